@@ -1,7 +1,9 @@
-//! Following the advice of a gap makes that gap smaller.
+//! Tests the invariant that following the advice for a coverage gap (something that couldn't be
+//! checked) makes the gap smaller.
 //!
-//! `tests/it/refresh/remedies.rs` follows each remedy once, with the real commands. This law follows the
-//! common ones in each case. Few cases have gaps, so it also takes their states away.
+//! `tests/it/refresh/remedies.rs` follows each piece of advice once, using the real commands,
+//! whereas this invariant follows the common ones in every case. Because few cases have gaps, it
+//! also runs them with their state removed.
 
 use std::fs;
 use std::sync::LazyLock;

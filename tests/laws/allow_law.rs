@@ -1,5 +1,5 @@
-//! An `allow` comment above the line that shows a problem accepts it: in the editor and in the gate,
-//! before and after the apply.
+//! Tests the invariant that an `allow` comment above the reported line suppresses the problem, in
+//! the editor and in `check --since`, both before and after the apply.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

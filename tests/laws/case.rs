@@ -1,4 +1,5 @@
-//! The workspaces on which the laws run: all case files, and the recorded plans.
+//! Loads the cases (test workspaces) that the invariants run on, from the case files and the
+//! recorded plans.
 
 use std::collections::BTreeMap;
 use std::fs;

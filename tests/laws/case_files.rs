@@ -1,4 +1,5 @@
-//! Runs the fixtures in `tests/data/cases/findings`. `tests/data/cases/README.md` describes their format.
+//! Tests that each fixture in `tests/data/cases/findings` produces the findings and coverage gaps
+//! it expects. `tests/data/cases/README.md` describes the format.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_inputs::settings::Settings;

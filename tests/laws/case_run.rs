@@ -1,4 +1,4 @@
-//! The results that several laws need for one case. They last as long as its test.
+//! Caches the analysis results that several invariants share, for the duration of one case's test.
 
 use crate::views::View;
 use std::cell::OnceCell;

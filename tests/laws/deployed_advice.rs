@@ -1,5 +1,5 @@
-//! Advice stays safe if more is deployed than the state shows: the edit itself, or further
-//! instances of the edited block.
+//! Tests the invariant that advice stays safe even if more is deployed than the state shows, such
+//! as the edit itself or other instances of the edited block.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,5 +1,5 @@
-//! The verdict on an edit must not depend on the states, on the moment of the owner's apply, or on the
-//! commit at which its branch has started.
+//! Tests the invariants that an edit is judged consistently, no matter which state is available,
+//! whether the owning stack has been applied yet, or which commit the branch started from.
 
 use std::collections::BTreeSet;
 use std::fs;

@@ -1,4 +1,5 @@
-//! The edit of a case, and its review.
+//! Models a case as an edit to a base revision, and reviews that edit as `check --since` and the
+//! editor would.
 
 use std::collections::BTreeMap;
 use std::fs;

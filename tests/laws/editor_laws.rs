@@ -1,4 +1,5 @@
-//! An editor shows the problems of `check --since` in the edited file, whatever else it has open.
+//! Tests the invariants that the editor reports the same problems as `check --since`, shows them in
+//! the edited file, and isn't affected by other open repositories.
 
 use std::collections::BTreeSet;
 use std::iter::zip;

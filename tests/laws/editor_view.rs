@@ -1,4 +1,4 @@
-//! The parts of an editor's problems that the laws compare.
+//! Reduces the problems shown in an editor to the parts that the invariants compare.
 
 use std::collections::BTreeSet;
 use std::path::Path;

@@ -1,4 +1,5 @@
-//! More evidence never makes the answer worse.
+//! Tests the invariants that more evidence, such as a plan, state, a module or a scope, never hides
+//! a breaking change.
 
 use std::collections::BTreeSet;
 use std::fs;

@@ -1,7 +1,7 @@
-//! Turns panics and messages into the failure of a test.
+//! Converts panics and error messages into test failures.
 //!
-//! `libtest-mimic` captures no output. A printed panic would appear far from the name of its test, and
-//! also if the test expects it.
+//! `libtest-mimic` doesn't capture output, so a panic would otherwise be printed far from the name
+//! of its test, even if the test expects it.
 
 use std::backtrace::{Backtrace, BacktraceStatus};
 use std::cell::Cell;

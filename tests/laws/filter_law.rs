@@ -1,6 +1,8 @@
-//! No filter of `check` hides the harm of an edit.
+//! Tests the invariant that filtering `check` with `--since`, a baseline or the edited path never
+//! hides a breaking change.
 //!
-//! The test takes the edit of each file back, and keeps those versions that have less harm.
+//! The test reverts one file at a time, and uses the result as the base revision if that removes a
+//! breaking change.
 
 use std::fs;
 use std::path::PathBuf;

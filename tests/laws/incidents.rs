@@ -1,4 +1,5 @@
-//! `check` reports each incident in `tests/data/cases/incidents`, but not its harmless twin.
+//! Tests that `check` reports each incident in `tests/data/cases/incidents`, and passes on its
+//! harmless lookalike.
 
 use std::path::Path;
 use std::process::Command;

@@ -1,4 +1,5 @@
-//! Defines a law, and keeps its exceptions honest.
+//! Defines `Law`, an invariant that must hold across test cases. A case can declare an exception,
+//! which fails once it is no longer needed.
 
 use std::fs;
 

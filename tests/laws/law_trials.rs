@@ -1,4 +1,5 @@
-//! The tests of a group of laws: one for each case, and one that counts the cases of each law.
+//! Generates the tests for a group of invariants: one per case, plus one that checks that each
+//! invariant applied to enough cases.
 
 use std::sync::mpsc::{self, Sender};
 

@@ -1,7 +1,8 @@
-//! A limit never turns a warning into a clean pass: with any limit set very low, each case has its
-//! warnings and errors, or names that limit.
+//! Tests the invariant that hitting a limit never turns a warning into a clean pass. With any limit
+//! set very low, a case must either keep its warnings and errors or report that limit.
 //!
-//! Limits hold for a whole process. So this program starts itself again for each limit.
+//! Limits apply to the whole process, so the test binary starts itself again for each set of
+//! lowered limits.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::env;

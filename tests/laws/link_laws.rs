@@ -1,4 +1,5 @@
-//! Laws about the links between stacks, which hold for each case file.
+//! Tests two invariants about links between stacks: every consumer in a finding has an edge in the
+//! graph, and every stack whose state contains a destroyed ID or name appears in a finding.
 
 use std::collections::BTreeSet;
 

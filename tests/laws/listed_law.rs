@@ -1,4 +1,5 @@
-//! An edit that produces a finding given full knowledge never passes silently with less.
+//! Tests the invariant that an edit which produces a finding given full information never passes
+//! silently with less. It must still produce a finding, or be listed as not checked.
 
 use gantrycd_analysis::ChangeReach;
 use gantrycd_checks::Review;

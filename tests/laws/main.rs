@@ -1,4 +1,5 @@
-//! Runs each case of `tests/data/cases` as named tests. The README of that folder explains them.
+//! Runs the cases in `tests/data/cases` as named tests, checking both their expected findings and
+//! the invariants that must hold across cases. See the README in that folder.
 
 mod advice_law;
 mod allow_law;

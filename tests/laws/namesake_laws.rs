@@ -1,4 +1,5 @@
-//! An object with the same name in another account, region or parent is another object.
+//! Tests the invariants that an object isn't confused with one of the same name in another account,
+//! region or parent.
 
 use std::fs;
 

@@ -1,7 +1,7 @@
-//! The texts of a case before its edit.
+//! Reconstructs a case's files as they were before its edit.
 //!
-//! Most cases have only the files after their edit. The differences between a configuration and its
-//! state show the older texts.
+//! Most cases only contain the edited files, so the older versions are inferred from the
+//! differences between the configuration and the state.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_identity::Mode;

@@ -1,4 +1,4 @@
-//! Writes the output of `show -json` for a plan that does exactly what the prediction says.
+//! Generates `terraform show -json` output for a plan that does exactly what the analysis predicts.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_identity::{Address, Mode};

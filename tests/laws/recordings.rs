@@ -1,4 +1,4 @@
-//! Turns the recorded plans of the real providers into cases.
+//! Converts plans recorded with the real providers into cases for the invariants.
 
 use std::collections::BTreeMap;
 use std::{env, fs};

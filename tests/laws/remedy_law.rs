@@ -1,4 +1,5 @@
-//! Advice from a part of the truth is safe in the whole truth.
+//! Tests the invariant that advice and fixes offered with partial information, such as missing
+//! state, are still safe in the complete case.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

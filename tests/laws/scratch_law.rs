@@ -1,4 +1,5 @@
-//! A stack without state or a backend gets the usual identities, but they only ever produce notes.
+//! Tests the invariant that a stack without state or a backend has the usual identities, but that
+//! they neither add nor remove a warning.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,5 @@
-//! Two states that differ only in a secret give equal stored resources and equal rows in the index.
+//! Tests the invariant that two states which differ only in a secret produce identical cached
+//! resources and identical rows in the organization index.
 
 use std::collections::BTreeSet;
 use std::fs;

@@ -1,4 +1,5 @@
-//! Files that mean the same to Terraform get the same verdict.
+//! Tests the invariants that rewriting a configuration without changing its meaning, for example by
+//! moving a value into a local, leaves the results unchanged.
 
 use std::fs;
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! All laws. `tests/data/cases/README.md` explains them.
+//! Lists all invariants. `tests/data/cases/README.md` explains each of them.
 
 use super::law::Group::{Edit, Other, View};
 use super::law::Law;

@@ -1,4 +1,5 @@
-//! The order in which the user types the blocks changes no verdict.
+//! Tests the invariant that findings and coverage gaps don't depend on which block the user types
+//! last.
 
 use std::fs;
 use std::path::Path;

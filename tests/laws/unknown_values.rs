@@ -1,4 +1,4 @@
-//! Rewrites the edit of a case so that it depends on a value which only the pipeline knows.
+//! Rewrites a case's edit so that it depends on a value that only the CI pipeline knows.
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -1,4 +1,5 @@
-//! The parts of an answer that the laws compare. They have no locations, because most laws edit files.
+//! Reduces an analysis to the findings, breaking changes and coverage gaps that the invariants
+//! compare. Source locations are left out, because most invariants edit the files.
 
 use std::collections::BTreeSet;
 use std::time::SystemTime;

@@ -1,4 +1,5 @@
-//! Each case file has one verdict, wherever its states come from and wherever it is shown.
+//! Tests the invariants that a case's results don't depend on where its state comes from, and that
+//! the editor shows them completely and concisely.
 
 use std::fs;
 

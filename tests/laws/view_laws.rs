@@ -1,4 +1,5 @@
-//! Missing knowledge adds no harm to an edit.
+//! Tests the invariants that missing information, such as absent state or an unreadable file,
+//! doesn't cause false positives for an edit.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,5 @@
-//! The parts of a case that a user may have. A case knows everything, and users do not.
+//! Derives more realistic variants of a case, called views. A case contains complete information,
+//! whereas users often lack some state, account IDs or modules.
 
 use std::collections::BTreeSet;
 use std::fs;

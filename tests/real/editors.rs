@@ -1,6 +1,7 @@
-//! The language server in real editors, and the graph page in a real browser.
+//! Tests the language server in real editors, and the graph page in a real browser.
 //!
-//! Each editor is set up as `docs/guide/editors.md` says. The server has its shipped timers.
+//! Each editor is configured as described in `docs/guide/editors.md`, and the server runs with its
+//! real timers.
 
 #![cfg(unix)]
 

@@ -1,4 +1,5 @@
-//! The organization index, with a real PostgreSQL.
+//! Tests the organization index, the database that repositories publish their stacks to, against a
+//! real PostgreSQL server.
 
 #![cfg(unix)]
 

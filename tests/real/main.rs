@@ -1,4 +1,4 @@
-//! Tests with real programs, or with their recorded answers: editors, PostgreSQL, OpenTofu, Terraform
+//! Tests that use real programs or their recorded results: editors, PostgreSQL, OpenTofu, Terraform
 //! and their providers.
 
 mod editors;

@@ -1,4 +1,4 @@
-//! The packages, the GitHub Action, and the recipes for pipelines in the docs.
+//! Tests for the release packages, the GitHub Action and the CI recipes in the docs.
 
 #![cfg(target_os = "linux")]
 

@@ -1,4 +1,5 @@
-//! Workspaces in temporary directories.
+//! Creates test workspaces in temporary directories, either empty or copied from a directory such
+//! as `tests/example`.
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -1,25 +1,40 @@
-//! Test workspaces, written as text.
+//! Builds test workspaces from a compact text format.
 //!
-//! One string has several files, each after a line `#- path`. A line `^^^ code: text` below a line
-//! of code expects a finding at the marked columns, with `text` in its message. A severity can
-//! stand before the code. A test fails if a finding is missing or not expected. `$0` is the cursor.
+//! A fixture is one string containing several files, each introduced by a `#- path` line. A
+//! `^^^ code: text` line below a line of code expects a finding at the marked columns, with `text`
+//! in its message. The code may be preceded by a severity. A test fails if any finding is missing
+//! or unexpected. `$0` marks the cursor.
 //!
-//! A state file can have one line for each row: the address, then `arn=…`, `id=…` and `realm=…`
-//! (own tags), `all-id=…` and `all-realm=…` (only in `tags_all`), `catalog=…`, `provider=…`,
-//! `deposed=…`, `tainted`, `skip_destroy`, or `untaggable` for a row without tags. `.NAME=…` is any
-//! other attribute, `.NAME[]=A,B` a list, `@KEY=…` a key of the Terraform identity, and `␣` a space
-//! in a value. `.BLOCK.NAME=…` is in a nested block, and `alias=…` names the provider configuration.
-//! `tag:KEY=…` and `all-tag:KEY=…` set any tag, and `filter:NAME=A,B` is a filter of a search.
-//! A line `output.NAME` is an output, and `output.NAME=JSON` one with this value.
+//! A state file can be written with one line per resource instance: its address, followed by any of
+//! these words, in which `␣` stands for a space:
 //!
-//! Files below `github.com/acme/payments/` are not in the workspace. They are a repository that has
-//! published its stacks to the organization index.
+//! - `arn=…` and `catalog=…` set the attributes `arn` and `catalog_id`.
+//! - `id=…` and `realm=…` set the resource's own identity and realm tags, and `tag:KEY=…` sets any
+//!   other tag.
+//! - `all-id=…`, `all-realm=…` and `all-tag:KEY=…` set those tags only in `tags_all`.
+//! - `untaggable` omits the tag attributes.
+//! - `provider=…` sets the provider's source address, and `alias=…` names the provider
+//!   configuration.
+//! - `deposed=…`, `tainted` and `skip_destroy` mark the instance accordingly.
+//! - `.NAME=…` sets any other attribute, `.NAME[]=A,B` a list, and `.BLOCK.NAME=…` an attribute in
+//!   a nested block.
+//! - `@KEY=…` sets a key of the resource identity that Terraform records.
+//! - `filter:NAME=A,B` adds a filter to a data source lookup.
 //!
-//! After `#- path (UTF-16)`, the file is saved in this encoding, and marks stand for the whole file.
+//! The line `output.NAME` declares an output in the state, and `output.NAME=JSON` also sets its
+//! value.
 //!
-//! A `main.tf` with a `provider` block and no resources gets a lock file, so that it is a stack.
+//! Files under `github.com/acme/payments/` aren't part of the workspace. They form a second
+//! repository that has published its stacks to the organization index.
 //!
-//! A file in `tests/data/cases/findings` has the same format, and needs no compile: see `tests/data/cases/README.md`.
+//! A file introduced by `#- path (UTF-16)` is saved in that encoding, and its `^^^` marks apply to
+//! the whole file.
+//!
+//! If a `main.tf` has a `provider` block but no resources, a lock file is added so that its
+//! directory is recognized as a stack.
+//!
+//! The files in `tests/data/cases/findings` use the same format and can be added without
+//! recompiling. See `tests/data/cases/README.md`.
 
 pub mod elsewhere;
 mod formatter;

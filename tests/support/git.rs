@@ -1,4 +1,4 @@
-//! Runs git without the user's settings.
+//! Runs Git without the user's global configuration.
 
 use std::path::Path;
 use std::process::Command;

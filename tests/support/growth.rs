@@ -1,4 +1,5 @@
-//! Workspaces that grow with one number. Tests count the work for them, and a benchmark times it.
+//! Generates workspaces that scale with a single size parameter. Tests count the work needed to
+//! analyze them, and a benchmark measures the time.
 
 mod changes;
 mod layouts;

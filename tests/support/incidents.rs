@@ -1,4 +1,5 @@
-//! The workspaces in `tests/data/cases/incidents`, in which one stack is about to hurt another.
+//! Loads the workspaces in `tests/data/cases/incidents`, in which one stack is about to break
+//! another.
 
 use std::fs;
 use std::path::PathBuf;

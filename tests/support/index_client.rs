@@ -1,4 +1,5 @@
-//! Uses the client of the organization index directly, for thousands of publications in seconds.
+//! Calls the organization index client directly instead of through the binary, so that tests can
+//! publish thousands of times in seconds.
 
 use std::time::{Duration, UNIX_EPOCH};
 

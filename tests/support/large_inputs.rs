@@ -1,4 +1,5 @@
-//! Stacks near and beyond each limit of the analysis, for tests and for the benchmark `growth`.
+//! Generates stacks that approach or exceed each analysis limit, for tests and for the `growth`
+//! benchmark.
 
 /// Paths and their texts.
 pub type Files = Vec<(String, String)>;

@@ -1,4 +1,5 @@
-//! Passes the workspaces of the large replays to the laws. See `tests/data/cases/README.md`.
+//! Exports workspaces from the large replay tests, so that the invariants in `tests/laws` can run
+//! on them. See `tests/data/cases/README.md`.
 
 use std::path::PathBuf;
 use std::{env, fs};

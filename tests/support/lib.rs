@@ -1,4 +1,4 @@
-//! Helpers that the test programs and benchmarks share.
+//! Helpers shared by the tests and benchmarks.
 
 pub mod example;
 pub mod fixture;

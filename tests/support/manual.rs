@@ -1,4 +1,4 @@
-//! The blocks of code in the manual, for the tests that run them.
+//! Extracts the code blocks from a page of the manual, so that tests can run them.
 
 pub struct CodeBlock<'a> {
     /// The text between the previous block and this one.

@@ -1,4 +1,5 @@
-//! Small servers on the loopback interface, for backends of the real tools.
+//! Provides small mock servers on the loopback interface, which serve as backends for the real
+//! Terraform and OpenTofu.
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};

@@ -1,4 +1,5 @@
-//! Names that could become Markdown, control a terminal, or run a command of a pipeline.
+//! Provides names that could inject Markdown, terminal escape sequences or CI commands, and
+//! assertions that they are printed as plain text.
 
 /// Each is a valid file name on Unix. No line of an output for people may start with `BREAK`.
 pub const AWKWARD_NAMES: &[&str] = &[

@@ -1,4 +1,5 @@
-//! An organization index in a real PostgreSQL, and Git repositories that publish to it.
+//! Sets up an organization index in a real PostgreSQL server, and Git repositories that publish to
+//! it.
 
 use std::ops::Deref;
 use std::process::Command;

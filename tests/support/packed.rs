@@ -1,7 +1,8 @@
-//! Recordings of plans and states, in which each large value stands only once.
+//! Compresses recordings of plans and states by storing each large value only once.
 //!
-//! The plans of one stack are nearly equal, and each repeats the attributes of a resource four times.
-//! A recording is a list of values. `{"@": N}` refers to an earlier one, and the last is the whole.
+//! A stack's plans are nearly identical, and each one repeats a resource's attributes four times. A
+//! packed recording is a list of values in which `{"@": N}` refers to the earlier value at index
+//! `N`. The last value is the recording itself.
 
 use std::collections::HashMap;
 

@@ -1,4 +1,4 @@
-//! The checkout, and the results of its build.
+//! Locates the repository, the binary under test and Cargo's target directory.
 
 use std::env;
 use std::path::{Path, PathBuf};

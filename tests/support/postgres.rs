@@ -1,4 +1,4 @@
-//! A real PostgreSQL on loopback, with its own data directory.
+//! Runs a real PostgreSQL server on the loopback interface, with its own data directory.
 
 use std::fs;
 use std::io::Write as _;

@@ -1,4 +1,5 @@
-//! Stands between a client and PostgreSQL. It counts round trips, and can stop passing them on.
+//! A PostgreSQL proxy that counts round trips, and can stop forwarding them to simulate an
+//! unresponsive server.
 
 use std::io::{self, Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};

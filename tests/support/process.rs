@@ -1,4 +1,4 @@
-//! Resources that a process uses. Always 0 on systems other than Linux.
+//! Measures a process's memory and CPU time. On systems other than Linux, both are reported as 0.
 
 use std::fs;
 use std::time::{Duration, UNIX_EPOCH};

@@ -1,7 +1,8 @@
-//! The real programs that judge the tests, in the versions of `.ci/versions`.
+//! Locates and runs the real programs that tests compare against, at the versions pinned in
+//! `.ci/versions`.
 //!
 //! `.ci/install-programs` installs them. Programs on the `PATH` are never used, because other
-//! versions give other answers.
+//! versions produce different results.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;

@@ -1,4 +1,4 @@
-//! Random numbers that are the same on every machine.
+//! Generates pseudorandom numbers that are the same on every machine.
 
 /// A small generator of pseudo-random numbers (SplitMix64).
 pub struct Random(pub u64);

@@ -1,4 +1,5 @@
-//! The files in `tests/released`, which released versions wrote.
+//! Helpers for testing compatibility with the files in `tests/released`, which were written by
+//! released versions.
 
 use std::collections::BTreeSet;
 use std::fs;

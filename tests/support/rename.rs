@@ -1,4 +1,4 @@
-//! Renames a name through the real server, and saves the edited files.
+//! Renames a symbol through the real language server, and saves the edited files.
 
 use std::fs;
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! Git repositories side by side. Their stacks have remote states, which are not fetched.
+//! Creates sibling Git repositories whose stacks have remote state that hasn't been fetched.
 
 use super::example::Example;
 use super::git;

@@ -1,4 +1,5 @@
-//! Reviews a fixture as `check --since` and the server do, without git.
+//! Compares a fixture with a base revision as `check --since` and the language server do, but
+//! without Git.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;

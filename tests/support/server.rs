@@ -1,4 +1,4 @@
-//! Emulators and other servers that tests start.
+//! Starts and stops the emulators and other server processes that tests need.
 
 use std::fs::File;
 use std::process::{Child, Command, Stdio};

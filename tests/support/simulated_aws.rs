@@ -1,6 +1,8 @@
-//! The real Terraform with a simulated AWS: real plans and states without a cloud.
+//! Runs the real Terraform or OpenTofu against a simulated AWS provider, to produce real plans and
+//! state without a cloud account.
 //!
-//! `tests/support/simulated_aws/simulated_aws.py` is the provider, and says what it simulates.
+//! The provider is `tests/support/simulated_aws/simulated_aws.py`, which documents what it
+//! simulates.
 
 use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};

@@ -1,4 +1,4 @@
-//! Writes the files of a stack.
+//! A builder that writes a stack's files into a test workspace.
 //!
 //! ```ignore
 //! workspace.stack("live/a").s3_backend("a").aws_account(ACCOUNT).blocks(TOPIC).write();

@@ -1,4 +1,4 @@
-//! States for tests, and a server for the `http` backend.
+//! Provides state files for tests, and a server for the `http` backend.
 
 use std::collections::HashMap;
 use std::io::{BufRead, BufReader, Read, Write};

@@ -1,4 +1,4 @@
-//! A terminal that a test reads and types into, with tmux.
+//! Runs a program in tmux, so that a test can type into it and read its screen.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};

@@ -1,4 +1,4 @@
-//! The real Terraform, and its recorded answers.
+//! Runs the real Terraform, and records its results so that tests can replay them.
 
 use std::fmt::Debug;
 use std::path::{Path, PathBuf};

@@ -1,4 +1,5 @@
-//! Units that the real Terragrunt and OpenTofu have applied, with their states on a local server.
+//! Provides Terragrunt units applied by the real Terragrunt and OpenTofu, with their state on a
+//! local server.
 
 use std::ffi::OsString;
 use std::fs;

@@ -1,4 +1,4 @@
-//! An editor for tests, with the real server.
+//! A simulated editor that drives the real language server in tests.
 //!
 //! ```ignore
 //! let mut editor = TestEditor::start(workspace.root());
@@ -6,8 +6,9 @@
 //! assert_eq!(editor.problems("b/main.tf"), ["4 error duplicate-identity"]);
 //! ```
 //!
-//! Each read first reports the changed files, and waits until the server is done. The server's clock
-//! stands still until [`TestEditor::advance`]. So a test can also assert that nothing happens.
+//! Before each read, the editor reports changed files and waits until the server is idle. The
+//! server's clock is frozen except during [`TestEditor::advance`], so a test can also assert that
+//! nothing happens.
 
 mod builder;
 mod connection;

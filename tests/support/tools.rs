@@ -1,7 +1,7 @@
-//! Editors and other tools that tests drive.
+//! Finds and installs the editors and other tools that tests drive.
 //!
-//! Tests install what a package registry has, below the target directory. Everything else must be
-//! there: `.ci/full` installs it on Debian.
+//! Tools that are available from a package registry are installed under the target directory.
+//! Everything else must already be present, and `.ci/full` installs it on Debian.
 
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};

@@ -1,3 +1,5 @@
+//! Unit tests for the four engine crates.
+
 mod analysis;
 mod checks;
 mod claims;

@@ -1,4 +1,5 @@
-//! `cargo run` and `cargo test` share one build of the library and of its dependencies.
+//! Tests that dev-dependencies enable no extra features in the product's dependencies, so that
+//! `cargo run` and `cargo test` can share one build.
 
 use std::collections::BTreeSet;
 use std::process::Command;

@@ -1,4 +1,5 @@
-//! The documentation names files, headings and fields that exist.
+//! Tests that the files, headings and tests mentioned in the docs exist, and that the manual covers
+//! all commands and JSON fields.
 
 use std::collections::BTreeSet;
 use std::fs;

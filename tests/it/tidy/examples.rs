@@ -1,4 +1,5 @@
-//! The HCL examples at the top of the source files.
+//! Tests that the HCL examples in the engine's module headers parse, and that each folder of the
+//! `plan` crate starts with one.
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -1,6 +1,7 @@
-//! The folders of `src/` are layers: each may use those before it in the list, and none after it.
+//! Enforces the layering of `src/`: a folder may only depend on the folders listed before it.
 //!
-//! Cargo enforces the order of the crates. These tests add that of the folders inside of them.
+//! Cargo already enforces the order of the crates, so these tests add the order of the folders
+//! within them. They also check other structural rules, such as which module may start Git.
 
 use std::fs;
 use std::path::Path;

@@ -1,7 +1,7 @@
-//! `docs/reference/settings.md` and the settings of the VS Code extension are generated from the
-//! table of settings.
+//! Generates `docs/reference/settings.md`, the VS Code extension's settings and the list of keys in
+//! `docs/guide/github.md` from the settings tables, and tests that they are up to date.
 //!
-//! After a change of the table, run `GANTRYCD_REGENERATE=1 cargo test --test it settings_reference`.
+//! After changing a table, run `GANTRYCD_REGENERATE=1 cargo test --test it settings_reference`.
 
 use std::path::Path;
 use std::sync::Arc;

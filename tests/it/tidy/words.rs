@@ -1,4 +1,4 @@
-//! Texts for users have none of the words that only the code needs.
+//! Tests that the internal terms "claim" and "row" don't appear in user-facing text.
 
 use std::collections::BTreeMap;
 use std::fs;

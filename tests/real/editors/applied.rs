@@ -1,4 +1,5 @@
-//! Two stacks that OpenTofu has applied with the real provider. Both manage the same two topics.
+//! Provides two stacks that manage the same two topics, applied by OpenTofu with the real AWS
+//! provider.
 
 use std::sync::LazyLock;
 

@@ -1,4 +1,4 @@
-//! Emacs with eglot.
+//! Tests the language server in Emacs with Eglot.
 
 use std::process::Command;
 

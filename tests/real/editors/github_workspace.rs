@@ -1,4 +1,5 @@
-//! A workspace whose workflow passes a malformed realm from the settings file to a stack.
+//! Creates a workspace in which a GitHub workflow passes a malformed realm from the GitHub settings
+//! file to a stack.
 
 use gantrycd_support::example::Example;
 

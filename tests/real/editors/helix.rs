@@ -1,4 +1,4 @@
-//! Helix, which has no mode without a terminal: tmux has one.
+//! Tests the language server in Helix. Helix has no headless mode, so it runs inside tmux.
 
 use std::fs;
 

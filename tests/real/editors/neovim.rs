@@ -1,4 +1,5 @@
-//! Neovim 0.11 from the Python package index, and the newer one of `.ci/versions`.
+//! Tests the language server and the plugin in two versions of Neovim: 0.11 from the Python package
+//! index, and the newer one pinned in `.ci/versions`.
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -1,4 +1,5 @@
-//! The screen of Neovim with the plugin and default settings, in a terminal of 100 or 80 columns.
+//! Tests what Neovim displays with the plugin and default settings, in a terminal 100 or 80 columns
+//! wide.
 
 use std::path::Path;
 

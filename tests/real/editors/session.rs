@@ -1,5 +1,6 @@
-//! Generates edits, reverts, closed and deleted files and branch switches for a real editor. After
-//! each step, it must show the diagnostics of a new server. `GANTRYCD_SEED` chooses other steps.
+//! Generates a random editing session for a real editor, with edits, reverts, closed and deleted
+//! files, and branch switches. After each step, the editor must show the same diagnostics as a
+//! freshly started server. Set `GANTRYCD_SEED` to generate different steps.
 
 use std::collections::HashMap;
 

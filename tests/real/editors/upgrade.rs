@@ -1,4 +1,5 @@
-//! A clone without states, in which `billing` reads the topic of a module that `orders` calls.
+//! Creates a clone without state for testing module upgrades. Stack `orders` calls a module that
+//! creates a topic, and stack `billing` reads that topic.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::git;

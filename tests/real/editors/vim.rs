@@ -1,4 +1,4 @@
-//! Vim with ALE.
+//! Tests the language server in Vim with ALE.
 
 use std::process::Command;
 

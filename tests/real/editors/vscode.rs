@@ -1,5 +1,5 @@
-//! VS Code in headless Chromium. code-server, which is VS Code for browsers, is installed from the npm
-//! registry, and the extension is built from `editors/vscode`.
+//! Tests the VS Code extension in headless Chromium. The tests install code-server (VS Code for
+//! browsers) from npm, and build the extension from `editors/vscode`.
 
 use std::ffi::{OsStr, OsString};
 use std::fs::{self, File};

@@ -1,4 +1,5 @@
-//! A working day in a real editor, with OpenTofu, the real provider, and states in S3 on loopback.
+//! Scripts a user's working day in a real editor, using OpenTofu, the real AWS provider and an S3
+//! backend on the loopback interface.
 
 use std::io::{self, BufRead as _, BufReader, Write as _};
 use std::net::{TcpListener, TcpStream};

@@ -1,4 +1,5 @@
-//! The language server while the database is down or silent.
+//! Tests how the language server copes with an index database that is down or unresponsive, and
+//! that it closes an idle connection.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;

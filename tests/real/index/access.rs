@@ -1,4 +1,5 @@
-//! Roles, hidden repositories, and texts from the index that are not trusted.
+//! Tests the index's database roles, hidden repositories, and the handling of untrusted strings
+//! from the index.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::organization::{FIRST_COMMIT, Index, Repository, topic};

@@ -1,4 +1,5 @@
-//! `index init`, `index status`, `index duplicates`, `explain` and `graph --index`.
+//! Tests `index init`, `index status`, `index duplicates`, `explain` and `graph --index` against a
+//! real index.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,5 @@
-//! Publishers that arrive in any order, run at once, or are killed.
+//! Tests that the index stays consistent when publishers arrive out of order, run concurrently or
+//! are killed.
 
 use std::process::Stdio;
 use std::sync::Barrier;

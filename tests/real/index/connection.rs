@@ -1,4 +1,5 @@
-//! TLS, passwords, a pooler, and servers that do not answer.
+//! Tests connecting to the index, including TLS, passwords, a connection pooler and unresponsive
+//! servers.
 
 use std::fs;
 use std::net::TcpListener;

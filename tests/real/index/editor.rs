@@ -1,4 +1,4 @@
-//! The language server with an index, over real messages.
+//! Tests the language server with an organization index, using real LSP messages.
 
 use std::ops::{Deref, DerefMut};
 use std::process::Command;

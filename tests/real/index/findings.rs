@@ -1,4 +1,5 @@
-//! `check` between repositories: with states, in a fresh clone, and with a real plan.
+//! Tests what `check` finds across repositories: with state, in a fresh clone, and with a real
+//! plan.
 
 use gantrycd_support::organization::{Index, Repository, topic, topic_attributes};
 use serde_json::{Value, json};

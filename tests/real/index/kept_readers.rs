@@ -1,4 +1,5 @@
-//! `publish` erases no reader that it cannot evaluate.
+//! Tests that `publish` keeps a previously published consumer that it can't evaluate, for example
+//! because its module isn't installed.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::organization::{FIRST_COMMIT, Index, Repository, topic, topic_attributes};

@@ -1,4 +1,4 @@
-//! A label in `scopes` means nothing to other repositories.
+//! Tests that an account ID in `scopes` matches across repositories, whereas a label doesn't.
 
 use gantrycd_support::organization::{Index, Repository};
 use serde_json::json;

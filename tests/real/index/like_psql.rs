@@ -1,4 +1,5 @@
-//! The real `psql` judges which certificates, URLs and variables connect.
+//! Tests that gantrycd-ls handles certificates, connection URLs and environment variables the way
+//! the real `psql` does.
 
 use std::fs;
 use std::io;

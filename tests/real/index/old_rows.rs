@@ -1,4 +1,5 @@
-//! Renamed and deleted stacks leave no rows, and an old state does not look new.
+//! Tests that renamed and deleted stacks leave no stale rows in the index, and that publishing old
+//! state doesn't make it look current.
 
 use std::fs;
 

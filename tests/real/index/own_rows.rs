@@ -1,4 +1,5 @@
-//! A checkout finds its own stacks in the index, and the gates fail if it does not.
+//! Tests that a checkout finds its own stacks in the index, and that the `--require-*` flags fail
+//! the check when it can't.
 
 use gantrycd_support::organization::{FIRST_COMMIT, Index, Outcome, Repository, topic_attributes};
 

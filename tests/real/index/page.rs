@@ -1,4 +1,4 @@
-//! Runs the commands of `docs/guide/organization-index.md`.
+//! Tests the commands in `docs/guide/organization-index.md` by running them.
 
 use std::path::Path;
 use std::process::Command;

@@ -1,4 +1,4 @@
-//! `publish`: what it writes, what it keeps and refuses, and what it prunes.
+//! Tests what `publish` writes, keeps, refuses and prunes.
 
 use std::fs;
 use std::time::{Duration, SystemTime};

@@ -1,4 +1,4 @@
-//! Repositories with today's version meet those that have published with a release.
+//! Tests that the current version works with an index that released versions have published to.
 
 use std::collections::BTreeSet;
 use std::fs;

@@ -1,4 +1,5 @@
-//! One state under several names is never its own duplicate.
+//! Tests that a state published under several names, as after a rename or a fork, isn't reported as
+//! a duplicate of itself.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::organization::{FIRST_COMMIT, Index, Repository, topic, topic_attributes};

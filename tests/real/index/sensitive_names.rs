@@ -1,4 +1,5 @@
-//! A name that a state marks as sensitive is neither printed nor published, but still compared.
+//! Tests that a name marked as sensitive in the state is still compared, but is neither printed nor
+//! published.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::organization::{FIRST_COMMIT, Index, Repository, topic_attributes};

@@ -1,4 +1,4 @@
-//! A copied repository keeps the backend of the original.
+//! Tests the `shared-state` check for a copied repository that still uses the original's backend.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! A stack of one repository has the id of another repository's object.
+//! Tests for stacks that use the ID of an object managed in another repository.
 
 use gantrycd_support::organization::{FIRST_COMMIT, Index, Repository};
 use serde_json::{Value, json};

@@ -1,4 +1,4 @@
-//! The steps of `action.yml`.
+//! Tests the GitHub Action by running the steps in `action.yml`.
 
 use std::fs;
 use std::process::Command;

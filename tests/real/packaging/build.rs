@@ -1,6 +1,6 @@
-//! The action builds itself if it has no release.
+//! Tests that the GitHub Action builds the binary from source when there is no release to download.
 //!
-//! A real build takes minutes, so a script stands in for cargo.
+//! A real build takes minutes, so the tests replace Cargo with a script.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;

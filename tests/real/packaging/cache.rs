@@ -1,4 +1,4 @@
-//! The action and the recipes with the cache of their forge.
+//! Tests how the GitHub Action and the CI recipes use the cache provided by GitHub or GitLab.
 
 use std::fs;
 

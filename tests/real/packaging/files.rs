@@ -1,4 +1,4 @@
-//! The lists of files in the Dockerfile, the crate and the pre-commit hook.
+//! Tests that the file lists in the Dockerfile, the crate and the pre-commit hook are complete.
 
 use std::collections::BTreeSet;
 use std::fs;

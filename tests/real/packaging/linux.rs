@@ -1,4 +1,4 @@
-//! The packages and the image for Linux.
+//! Tests for the Linux packages and the container image.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;

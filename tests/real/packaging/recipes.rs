@@ -1,4 +1,4 @@
-//! The workflows of this repository, and the recipes in the docs.
+//! Lints this repository's workflows, and runs the CI recipes from the docs.
 
 use std::fs;
 use std::process::Command;

@@ -1,4 +1,5 @@
-//! A release that `.ci/package` has built, and a server for it.
+//! Builds a release with `.ci/package` and serves it locally for other tests. Also checks that the
+//! release's version numbers agree.
 
 use std::fs;
 use std::io::{BufRead as _, BufReader, ErrorKind, Write as _};

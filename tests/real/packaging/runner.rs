@@ -1,4 +1,5 @@
-//! Runs the steps of a job and of `action.yml` as a runner of GitHub does.
+//! Emulates a GitHub Actions runner, so that tests can run the steps of a workflow job or of
+//! `action.yml`.
 
 use std::collections::BTreeMap;
 use std::fs;

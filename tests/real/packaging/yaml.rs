@@ -1,4 +1,4 @@
-//! Reads YAML as JSON. All scalars are strings, as the inputs of an action are.
+//! Parses YAML into JSON values. All scalars become strings, like the inputs of a GitHub Action.
 
 use std::collections::HashMap;
 use std::iter::from_fn;

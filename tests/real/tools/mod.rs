@@ -1,4 +1,4 @@
-//! OpenTofu, Terraform, Terragrunt and the providers judge our predictions.
+//! Tests our predictions against the real OpenTofu, Terraform, Terragrunt and providers.
 
 pub mod provider;
 pub mod servers;

@@ -1,4 +1,5 @@
-//! The binary is judged by OpenTofu and Terraform with the real AWS provider. moto plays AWS.
+//! Tests gantrycd-ls against OpenTofu and Terraform with real providers, mostly the AWS provider
+//! with moto emulating AWS.
 
 #![cfg(unix)]
 

@@ -1,4 +1,5 @@
-//! Kubernetes, Vault and PostgreSQL judge the rules of their providers. See `README.md`.
+//! Tests the rules for the Kubernetes, Vault and PostgreSQL providers against results recorded from
+//! real servers. See `servers/README.md`.
 
 mod evidence;
 mod replay;

@@ -1,6 +1,6 @@
-//! The analysis gives the same answers as Terraform.
+//! Tests that the analysis agrees with Terraform.
 //!
-//! The default tests take its answers from `tests/data/recordings`.
+//! By default, Terraform's results come from the recordings in `tests/data/recordings`.
 
 mod computed;
 mod expressions;

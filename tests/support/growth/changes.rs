@@ -1,4 +1,4 @@
-//! Workspaces in which one edit reaches many stacks or many objects.
+//! Generates workspaces in which one edit affects many stacks or objects.
 
 use serde_json::{Value, json};
 

@@ -1,4 +1,4 @@
-//! Workspaces in which all stacks share one folder, file, output or object.
+//! Generates workspaces in which all stacks share one folder, file, output or object.
 
 use serde_json::{Value, json};
 

@@ -1,4 +1,5 @@
-//! Workspaces with one large map. Their steps must grow no faster than its entries.
+//! Generates workspaces with one large map. The number of evaluation steps must grow at most
+//! linearly with its entries.
 
 use super::changes::with_one_reader;
 use super::large_inputs::{Files, file, repeat};

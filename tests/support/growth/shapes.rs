@@ -1,4 +1,5 @@
-//! Workspaces whose size is one number, with the findings that they must have.
+//! Defines `GrowingShape`, a workspace of adjustable size with its expected findings, and the basic
+//! set of shapes.
 
 use std::fs;
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! Starts a server, and initializes it.
+//! Configures a test editor, then starts and initializes its language server.
 
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};

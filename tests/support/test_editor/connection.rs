@@ -1,4 +1,4 @@
-//! The process of a server, and the messages on its pipes.
+//! Spawns the language server and exchanges LSP messages with it over standard input and output.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};

@@ -1,4 +1,4 @@
-//! The diagnostics that the editor shows.
+//! Tracks the diagnostics that the test editor shows, and formats them for assertions.
 
 use std::collections::BTreeMap;
 use std::fmt;

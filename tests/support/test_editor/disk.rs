@@ -1,4 +1,5 @@
-//! Reports changes on disk to the server.
+//! Detects file changes on disk and reports them to the language server, as an editor's file
+//! watcher would.
 
 use std::collections::BTreeMap;
 use std::fs;

@@ -1,4 +1,4 @@
-//! Opens, edits, saves and closes documents. None of that waits for the server.
+//! Opens, edits, saves and closes documents in the test editor, without waiting for the server.
 
 use std::collections::BTreeMap;
 use std::fs;

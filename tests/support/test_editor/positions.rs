@@ -1,4 +1,4 @@
-//! URIs, positions and ranges, as the protocol writes them.
+//! Converts paths and byte offsets to and from LSP URIs, positions and ranges.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! Requests diagnostics, one report after the other.
+//! Implements LSP pull diagnostics for the test editor, requesting one report at a time.
 
 use std::collections::{BTreeMap, BTreeSet};
 

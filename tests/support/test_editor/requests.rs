@@ -1,4 +1,4 @@
-//! The editor's requests.
+//! Sends LSP requests from the test editor and collects the responses.
 
 use std::collections::BTreeMap;
 

@@ -1,2 +1,4 @@
+//! Unit tests for the `analysis` crate.
+
 mod harm;
 mod snapshot;

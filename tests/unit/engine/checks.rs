@@ -1,4 +1,4 @@
-//! Tests that concern several checks.
+//! Unit tests for the `checks` crate. Tests for individual checks are in `rules`.
 
 mod allow_comments;
 mod call_sites;

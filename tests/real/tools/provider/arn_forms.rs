@@ -1,4 +1,4 @@
-//! The predicted ARN of a new resource is the one that the real provider records for it.
+//! Tests that the ARN predicted for a new resource matches the one that the real provider records.
 
 use std::collections::{BTreeMap, BTreeSet};
 

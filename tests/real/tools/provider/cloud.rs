@@ -1,4 +1,5 @@
-//! An empty AWS account on the loopback interface, and a tool that uses it with the real provider.
+//! Emulates an empty AWS account on the loopback interface, and runs Terraform or OpenTofu against
+//! it with the real provider.
 
 use std::fs;
 use std::path::{Path, PathBuf};

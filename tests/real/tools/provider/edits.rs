@@ -1,7 +1,9 @@
-//! Two stacks share objects, and `b` is edited. `check --plan` reports exactly the effects of the
-//! real apply on `a`. Without a plan, `check` may be silent, but it is never wrong.
+//! Tests edits to stack `b`, which shares objects with stack `a`. `check --plan` must report
+//! exactly the effects that the real apply has on `a`. Without a plan, `check` may miss an effect,
+//! but must not report a false one.
 //!
-//! The real runs take minutes, so `cargo xtask record_the_plans_and_effects` records them.
+//! The real runs take minutes, so they are recorded with
+//! `cargo xtask record_the_plans_and_effects`.
 
 pub mod edit;
 pub mod recording;

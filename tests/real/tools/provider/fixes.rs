@@ -1,4 +1,4 @@
-//! The real plan after a quick fix destroys nothing that another stack manages.
+//! Tests that the real plan after a quick fix destroys nothing that another stack manages.
 
 pub mod needed_objects;
 mod surrounding_code;

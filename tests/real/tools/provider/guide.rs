@@ -1,15 +1,18 @@
-//! Follows each job in `docs/guide` with OpenTofu, block by block.
+//! Tests the how-to pages in `docs/guide` by following them with OpenTofu, one code block at a
+//! time:
 //!
-//! | block | meaning |
-//! |---|---|
-//! | the first ones of `hcl` | files, named by a comment in the first line. Their stacks are applied |
-//! | a later one of `hcl` | text that this file must have by now |
-//! | `diff` | an edit. After "quick fix **TITLE**", that fix must make the same edit |
-//! | `sh` | one command on each line. Its comment must be in its output |
-//! | `text` | output of the last command, which must fail if this is an error or a warning |
+//! - The leading `hcl` blocks are files, named by a comment on their first line. Their stacks are
+//!   applied first.
+//! - A later `hcl` block is text that the named file must contain at that point.
+//! - A `diff` block is an edit. If it is introduced by "quick fix **TITLE**", that fix must make
+//!   the same edit.
+//! - An `sh` block contains one command per line. A trailing comment must appear in the command's
+//!   output.
+//! - A `text` block is the expected output of the last command. If it shows an error or a warning,
+//!   the command must fail.
 //!
-//! Stacks with AWS resources get the provider block of `start.md`. At the end, the plan of each
-//! stack must be empty.
+//! Stacks with AWS resources use the provider block from `start.md`. At the end, every stack's plan
+//! must be empty.
 
 use std::fs;
 use std::path::Path;

@@ -1,6 +1,6 @@
-//! The tables agree with recorded imports of each AWS type that moto can serve.
+//! Tests the provider tables against recorded imports of each AWS resource type that moto supports.
 //!
-//! `tests/xtask/recorders/imports` has the resources, and records their imports.
+//! The resources and the code that records their imports are in `tests/xtask/recorders/imports`.
 
 pub mod effects;
 pub mod finished_moves;

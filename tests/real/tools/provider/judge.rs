@@ -1,4 +1,6 @@
-//! The real tools judge generated changes between stacks. `README.md` has the method and commands.
+//! A differential test that generates changes across stacks, and compares our findings with what
+//! breaks in the real Terraform, OpenTofu and Terragrunt. See `judge/README.md` for the method and
+//! commands.
 
 mod answer;
 pub mod case;

@@ -1,7 +1,7 @@
-//! A stack is split as a user would do it, and no object is created or deleted.
+//! Tests that splitting a stack the way a user would doesn't create or destroy any object.
 //!
-//! The file `moving.tf` goes from `legacy` to `platform`. `legacy` refers to its table, and `app`
-//! reads its output and one of its topics.
+//! The file `moving.tf` moves from stack `legacy` to stack `platform`. `legacy` refers to the table
+//! in that file, and stack `app` reads the file's output and one of its topics.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

@@ -1,10 +1,11 @@
-//! An organization of six stacks is built from public modules and edited. `check` finds the harmful
-//! edits, and lets the legitimate ones pass.
+//! Tests edits to an organization of six stacks built from public modules. `check` should report
+//! the harmful edits and pass the legitimate ones.
 //!
-//! The modules are those of <https://github.com/terraform-aws-modules> (Apache-2.0), in the versions
-//! that the files in `live` name. The recording has none of their code. The edits are model-labelled.
+//! The modules come from <https://github.com/terraform-aws-modules> (Apache-2.0), at the versions
+//! named by the files in `live`. The recording contains none of their code. The edits are
+//! model-labelled.
 //!
-//! The real runs take minutes, so `cargo xtask record_the_organization` records them.
+//! The real runs take minutes, so they are recorded with `cargo xtask record_the_organization`.
 
 pub mod checker;
 pub mod edit;

@@ -1,7 +1,8 @@
-//! The tables of slots, lists and parents describe what the real provider does.
+//! Tests that the overlap tables match the real provider's behavior. An overlap is a conflict
+//! between different resources through a slot (a bucket's only policy), a list or a parent.
 //!
-//! The real runs take minutes, so `tests/xtask/recorders/overlaps` records them. The tests
-//! compare the tables and the binary with these recordings.
+//! The real runs take minutes, so `tests/xtask/recorders/overlaps` records them. The tests compare
+//! both the tables and the findings with these recordings.
 
 pub mod evidence;
 pub mod matrix;

@@ -1,4 +1,5 @@
-//! Real plans judge the predicted replacements of Azure and Google. `README.md` has the method.
+//! Tests the predicted replacements of Azure and Google Cloud resources against real plans. See
+//! `replacements/README.md` for the method.
 
 mod prediction;
 pub mod recording;

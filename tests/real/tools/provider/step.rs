@@ -1,4 +1,4 @@
-//! Changes to the files of a stack, of which edits consist.
+//! Defines the steps that make up a test edit, such as deleting a block or replacing a string.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! Each rule with the evidence `run` has a recording that shows its effect.
+//! Tests that each rule whose `evidence` is `run` is backed by a recording that shows its effect.
 
 use std::slice;
 

@@ -1,4 +1,5 @@
-//! Compares the findings of the binary with the recorded verdicts.
+//! Tests that gantrycd-ls reports exactly the resources that were affected in the recorded
+//! scenarios.
 
 use std::collections::BTreeSet;
 use std::fs;

@@ -1,4 +1,4 @@
-//! The scenarios of the `.txt` files, and their recordings.
+//! Loads the scenarios from the `.txt` files in this folder, along with their recordings.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;

@@ -1,4 +1,4 @@
-//! Module sources and backends with references, which `init` evaluates.
+//! Tests for module sources and backend arguments that contain references, which `init` evaluates.
 
 use std::collections::BTreeMap;
 use std::fs;

@@ -1,8 +1,8 @@
-//! Expressions.
+//! Compares our expression evaluator with `terraform console`.
 //!
-//! A value that the analysis knows must equal that of `terraform console`, and must not be an error there.
-//! Few values may be unknown that Terraform knows. The expressions are in text files and come from a
-//! random grammar.
+//! Whenever the analysis knows a value, Terraform must produce the same value without an error.
+//! Only a few values that Terraform knows may be unknown to the analysis. The expressions come from
+//! text files and from a random generator.
 
 mod console;
 mod grammar;

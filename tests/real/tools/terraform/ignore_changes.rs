@@ -1,7 +1,7 @@
-//! `ignore_changes` in a map of tags.
+//! Tests that `ignore_changes` affects a map of tags as it does in Terraform.
 //!
-//! Every kind of entry is combined with every change of a small map. In Terraform the map is the `input`
-//! of a `terraform_data`.
+//! Every kind of `ignore_changes` entry is combined with every change to a small map. On the
+//! Terraform side, the map is the `input` of a `terraform_data` resource.
 
 use std::fmt::Write as _;
 use std::fs;

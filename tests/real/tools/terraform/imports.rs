@@ -1,7 +1,7 @@
-//! `import` blocks.
+//! Tests that `import` blocks resolve to the same addresses and IDs as in Terraform.
 //!
-//! Terraform plans `imports.txt` with `terraform_data` as TYPE. The analysis needs a type whose
-//! resources have an ARN.
+//! Terraform plans `imports.txt` with `TYPE` replaced by `terraform_data`. The analysis uses
+//! `aws_sqs_queue` instead, because it needs a resource type that has an ARN.
 
 use std::collections::BTreeMap;
 

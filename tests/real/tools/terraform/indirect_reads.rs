@@ -1,7 +1,8 @@
-//! An owner removes or changes an output that its readers use without a direct reference.
+//! Tests removing or changing an output that downstream stacks use indirectly, for example through
+//! `merge`.
 //!
-//! Each line of `indirect_reads.txt` is one reader.
-//! `cargo xtask record_the_indirect_reads` records their real plans.
+//! Each case in `indirect_reads.txt` is one line that describes a downstream stack. Record their
+//! real plans with `cargo xtask record_the_indirect_reads`.
 
 use std::process::Command;
 

@@ -1,6 +1,7 @@
-//! Whether an installed module is still the called one.
+//! Tests that the analysis agrees with Terraform on whether an installed module still matches its
+//! call.
 //!
-//! No module is downloaded: the test writes the manifest as `terraform init` does.
+//! Nothing is downloaded: the test writes the module manifest as `terraform init` would.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;

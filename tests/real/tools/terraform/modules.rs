@@ -1,7 +1,9 @@
-//! Values in modules, override files, JSON, variable files and workspaces.
+//! Tests that values are evaluated as in Terraform across modules, override files, JSON syntax,
+//! variable files and workspaces.
 //!
-//! Each text in `modules/` is a root module. Terraform plans it, and the test compares every `input` of a
-//! `terraform_data`, entry by entry. A value that the analysis knows must be equal.
+//! Each text file in `modules/` describes a root module. Terraform plans it, and the test compares
+//! the `input` of every `terraform_data` resource, entry by entry. Any value that the analysis
+//! knows must match.
 
 use std::collections::{BTreeSet, HashMap};
 use std::path::Path;

@@ -1,6 +1,5 @@
-//! `moved` and `removed` blocks.
-//!
-//! Terraform applies `moved/before.txt`, then plans `moved/after.txt`.
+//! Tests that `moved` and `removed` blocks have the same effect as in Terraform, which applies
+//! `moved/before.txt` and then plans `moved/after.txt`.
 
 use std::collections::BTreeMap;
 use std::fs;

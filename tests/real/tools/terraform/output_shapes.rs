@@ -1,4 +1,5 @@
-//! An owner changes the shapes of its outputs. The real plan of the reader shows which changes break it.
+//! Tests changes to the shape of an output, such as a renamed key. The downstream stack's real plan
+//! shows which of them are breaking.
 
 use std::collections::BTreeSet;
 use std::fs;

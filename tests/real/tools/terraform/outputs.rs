@@ -1,7 +1,8 @@
-//! References to missing outputs of another state.
+//! Tests references to missing outputs of another stack against a real plan.
 //!
-//! Each reference in `outputs.txt` has a name of its own. `fails_…` fails the plan, and `passes_…`
-//! does not. `unproven_…` fails it too, but only the values of outputs show that.
+//! Each reference in `outputs.txt` has a unique name that states the expected result: `fails_…`
+//! fails the plan, and `passes_…` doesn't. `unproven_…` also fails it, but that can only be seen
+//! from the output values.
 
 use std::collections::BTreeSet;
 

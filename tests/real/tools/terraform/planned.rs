@@ -1,4 +1,4 @@
-//! The planned identities are those of the real plans in `tests/data/cases/planned`.
+//! Tests that the predicted identities match the real plans in `tests/data/cases/planned`.
 
 use std::collections::BTreeMap;
 use std::fs;

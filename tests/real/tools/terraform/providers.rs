@@ -1,7 +1,7 @@
-//! Which provider configuration a resource uses.
+//! Tests that each resource uses the same provider configuration as in Terraform.
 //!
-//! Modules with all kinds of provider configurations are called in all possible ways, and call each other
-//! in all possible ways.
+//! Modules with every kind of provider configuration are called in every possible way, both from
+//! the root module and from each other.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;

@@ -1,7 +1,7 @@
-//! What is predicted is what happens: random configurations are applied with the simulated AWS,
-//! edited, and planned.
+//! Tests predictions against what really happens when random configurations are applied to the
+//! simulated AWS, edited, and planned.
 //!
-//! The plan is applied too, because only then the ARNs of new objects are known.
+//! The plan is applied too, because the ARNs of new objects aren't known until then.
 
 mod configuration;
 

@@ -1,6 +1,7 @@
-//! After random renames, the real tools plan no change of a resource, whichever state they start from.
+//! Tests that after random renames through the language server, Terraform and OpenTofu plan no
+//! resource changes, whichever state they start from.
 //!
-//! `GANTRYCD_SEEDS=0..300` runs more seeds.
+//! Set `GANTRYCD_SEEDS=0..300` to run more seeds.
 
 mod configuration;
 

@@ -1,4 +1,5 @@
-//! Two directories that write one state.
+//! Compares the findings for two directories that write to the same state with what the real plan
+//! destroys.
 
 use std::path::Path;
 

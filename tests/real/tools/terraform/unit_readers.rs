@@ -1,6 +1,8 @@
-//! The findings about the outputs that a unit reads, and the applies of the real Terragrunt.
+//! Compares the findings about outputs that a Terragrunt unit reads with the results of real
+//! applies.
 //!
-//! `unit_readers.txt` has the cases. `cargo xtask record_the_readers_of_units` records their applies.
+//! The cases are in `unit_readers.txt`. Record their applies with
+//! `cargo xtask record_the_readers_of_units`.
 
 use std::collections::BTreeMap;
 use std::process::Output;

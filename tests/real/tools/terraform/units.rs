@@ -1,4 +1,5 @@
-//! The predicted action on a resource of a unit, and the plan of the real Terragrunt.
+//! Compares the predicted action for a resource in a Terragrunt unit with the real Terragrunt's
+//! plan.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;

@@ -1,4 +1,5 @@
-//! The real tools accept the text that fixes and `init` write, and the advice of refusals works.
+//! Tests that Terraform and OpenTofu accept the code written by fixes and `init`, and that the
+//! advice given when a move is refused works.
 
 use std::process::Command;
 

@@ -1,3 +1,5 @@
+//! Tests for the analysis of breaking changes between stacks, and of what couldn't be checked.
+
 mod coverage;
 mod outputs;
 mod uses;

@@ -1,3 +1,5 @@
+//! Tests for building and updating a `Snapshot`.
+
 mod incremental;
 mod line_diff;
 mod pinned_files;

@@ -1,4 +1,4 @@
-//! The findings that a `gantrycd-ls: allow` comment hides.
+//! Tests which findings a `gantrycd-ls: allow` comment suppresses.
 
 use gantrycd_support::fixture::check;
 

@@ -1,4 +1,5 @@
-//! An applied duplicate in a module is an error at each call.
+//! Tests that an already applied duplicate inside a module is reported as an error at each module
+//! call.
 
 use gantrycd_checks::{CheckRunner, Severity};
 use gantrycd_inputs::settings::Settings;

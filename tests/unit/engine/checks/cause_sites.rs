@@ -1,4 +1,5 @@
-//! Harm appears at the module call, the variable file or the input that causes it.
+//! Tests that a breaking change is reported at the module call, variable file or input that causes
+//! it.
 
 use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_base::text::Source;

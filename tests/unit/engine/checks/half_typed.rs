@@ -1,4 +1,4 @@
-//! A half-typed argument neither hides harm nor causes any.
+//! Tests that a half-typed argument neither hides a breaking change nor causes a false positive.
 
 use gantrycd_checks as checks;
 use gantrycd_checks::Severity;

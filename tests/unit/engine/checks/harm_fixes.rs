@@ -1,4 +1,5 @@
-//! No quick fix and no opt-out makes `check` pass while the apply still harms another stack.
+//! Tests that neither a quick fix nor opting out of identity makes `check` pass while the apply
+//! would still break another stack.
 
 mod keep;
 mod opt_outs;

@@ -1,13 +1,14 @@
-//! Generates the help pages of the checks from the doc comments of their files, and tests the
-//! examples.
+//! Generates each check's help page from the module header of its source file, and tests the
+//! examples in it.
 //!
-//! The doc comment starts with one sentence that says what the check finds. More paragraphs say why
-//! it matters. `# Example` has a fixture with findings. `# Fixed` says what to do, and has the files
-//! that must change so that nothing is found. The page leaves out the states of the fixtures, so the
-//! prose must say what is applied.
+//! The header starts with one sentence that says what the check finds, followed by paragraphs on
+//! why it matters. `# Example` contains a fixture that produces findings. `# Fixed` explains what
+//! to do, and contains the files that must change to resolve them. The page omits the fixtures'
+//! state, so the prose must say what has been applied.
 //!
-//! `GANTRYCD_REGENERATE=1 cargo test --test unit help_pages` writes the pages and the tables of codes.
-//! Before a new check compiles, create its page: `touch docs/checks/CODE.md`.
+//! Run `GANTRYCD_REGENERATE=1 cargo test --test unit help_pages` to write the pages and the tables
+//! of finding codes. A new check won't compile until its page exists, so create it first with
+//! `touch docs/checks/CODE.md`.
 
 use std::collections::BTreeSet;
 use std::fs;

@@ -1,4 +1,4 @@
-//! The ignore comment at the call of a downloaded module.
+//! Tests for an ignore comment placed on the call to a downloaded module.
 
 use gantrycd_checks as checks;
 use gantrycd_support::fixture::{Fixture, actions, check_action, hover};

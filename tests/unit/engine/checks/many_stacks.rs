@@ -1,4 +1,4 @@
-//! The shortcuts that only many stacks take give the same findings as the plain way.
+//! Tests that the optimizations for workspaces with many stacks don't change the findings.
 
 use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_base::text::Source;

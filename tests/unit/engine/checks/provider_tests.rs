@@ -1,4 +1,5 @@
-//! Checks, fixes, hover and completion for Google, Azure and AWS types without an ARN.
+//! Tests checks, fixes, hover and completion for Google Cloud, Azure, and the AWS resource types
+//! that have no ARN.
 
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;

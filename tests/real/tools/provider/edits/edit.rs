@@ -1,4 +1,4 @@
-//! An edit of the stack `b`, and its effects on the stack `a`.
+//! Describes an edit to stack `b` and its expected effects on stack `a`.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! The recorded plan and effects of each edit.
+//! Defines the format in which each edit's state, plan and effects are recorded.
 
 use std::collections::BTreeMap;
 

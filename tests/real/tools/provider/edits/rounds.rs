@@ -1,4 +1,4 @@
-//! The edits, in rounds.
+//! Lists the edits to test, grouped into rounds so that one apply can confirm several of them.
 
 use gantrycd_support::programs::Tool;
 

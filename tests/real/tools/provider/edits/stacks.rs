@@ -1,4 +1,4 @@
-//! The files of the stacks `a` and `b`.
+//! Writes and edits the configuration of the test stacks `a` and `b`.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::packed;

@@ -1,4 +1,4 @@
-//! Compares the findings of the binary with the effects of the real apply.
+//! Compares the findings of gantrycd-ls with the effects of the real apply.
 
 use std::path::Path;
 

@@ -1,7 +1,9 @@
-//! One edit of `a` deletes and renames many things that `b` needs. After the quick fixes, the real
-//! apply destroys none of them, and the plan of `b` has no change.
+//! Tests the quick fixes for an edit to stack `a` that deletes or renames many things that stack
+//! `b` needs. After the fixes, the real apply must destroy none of them, and the plan for `b` must
+//! be empty.
 //!
-//! The real runs take minutes, so `cargo xtask record_the_plans_after_fixes` records them.
+//! The real runs take minutes, so they are recorded with
+//! `cargo xtask record_the_plans_after_fixes`.
 
 use std::collections::{BTreeMap, BTreeSet};
 

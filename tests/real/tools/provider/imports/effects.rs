@@ -1,4 +1,5 @@
-//! The recorded effect of an import on each optional replacing argument and each secret.
+//! Reads the recorded effects of an import on secrets and on optional arguments that force
+//! replacement. Tests that each of these arguments was either tried or listed as untried.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;

@@ -1,5 +1,6 @@
-//! All applied blocks are cut from `a` and pasted into `b`. After `finish-move --write`, the real
-//! plans replace no object and overwrite no secret.
+//! Tests recorded moves in which all applied blocks are cut from stack `a` and pasted into stack
+//! `b`. After `finish-move --write`, the real plans must not replace an object or overwrite a
+//! secret.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! Confirms the template of each import id.
+//! Tests that the import ID templates produce the IDs that real imports accepted.
 
 use std::collections::{BTreeMap, BTreeSet};
 

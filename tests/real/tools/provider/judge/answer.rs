@@ -1,4 +1,4 @@
-//! Compares the answer of the binary for one case with the recorded harm.
+//! Compares what gantrycd-ls reports for a generated case with what broke in the recorded run.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;

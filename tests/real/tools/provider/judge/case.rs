@@ -1,4 +1,4 @@
-//! A change of some stacks, and its form as a text file.
+//! Defines a test case, which is a change to a few stacks, and its text file format.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;

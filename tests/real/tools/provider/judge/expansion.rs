@@ -1,4 +1,4 @@
-//! Turns the choices of a recipe into the files of one revision.
+//! Expands the grammar choices in a `Recipe` into the files for one revision of a case.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! Reads the files in `parts`. `README.md` describes their format.
+//! Parses the grammar in `parts`, from which cases are generated. `README.md` describes the format.
 
 use std::collections::BTreeMap;
 

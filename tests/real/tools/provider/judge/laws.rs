@@ -1,4 +1,5 @@
-//! Asks the binary about recorded changes in many ways, and collects its wrong answers.
+//! Runs gantrycd-ls on the recorded changes in many ways, such as with plans, with a cache or in an
+//! editor, and collects the invariants that it violates.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! The choices from which a case is generated.
+//! Makes the random grammar choices from which a case is generated.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;

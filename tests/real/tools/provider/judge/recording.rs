@@ -1,6 +1,7 @@
-//! Finds the harm of a change with real applies and plans. The binary takes no part in this.
+//! Records what a change breaks by running real applies and plans, without involving gantrycd-ls.
 //!
-//! Each order of the edited stacks is applied, so a recording stays valid when the advice changes.
+//! The edited stacks are applied in every possible order, so a recording stays valid when the
+//! advised order changes.
 
 use std::collections::{BTreeMap, BTreeSet};
 

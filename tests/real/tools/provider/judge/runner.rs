@@ -1,7 +1,9 @@
-//! Runs one stack of many cases with one command, because each start of a provider takes seconds.
+//! Plans or applies the same stack of many cases with a single command, because starting a provider
+//! takes seconds.
 //!
-//! All names of a case have its mark. So the files and states of the cases can be joined, and the
-//! marks attribute each error and each part of the new state.
+//! Every name in a case contains a marker unique to that case. This makes it possible to merge the
+//! files and states of the cases, and then trace each error and each part of the new state back to
+//! its case.
 
 use std::collections::BTreeMap;
 use std::process::Command;

@@ -1,4 +1,5 @@
-//! One repository with many cases, because the start of the binary takes longer than a case.
+//! Combines many cases into one repository, because starting gantrycd-ls takes longer than
+//! analyzing a case.
 
 use std::collections::BTreeSet;
 use std::fs;

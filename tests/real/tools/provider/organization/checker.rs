@@ -1,4 +1,4 @@
-//! Runs the binary in a workspace of the organization.
+//! Runs gantrycd-ls in the test organization's workspace and summarizes its findings.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::Command;

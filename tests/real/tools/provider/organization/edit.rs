@@ -1,16 +1,18 @@
-//! Reads the files in `edits`. Each line starts with one of these words:
+//! Parses the files in `edits`, which describe edits to the test organization and their expected
+//! results. Each line starts with a keyword:
 //!
-//! | line | meaning |
-//! |---|---|
-//! | `== NAME` | begins an edit |
-//! | `edit STACK [OPTION]` | selects the stack for the next steps. `OPTION` is for `plan`, or is `unplanned` |
-//! | `- OLD`, `append`, `write FILE` | a step. The lines `+ TEXT` after it are its new text |
-//! | `delete ADDRESS`, `remove` | deletes a block, or the directory |
-//! | `harms STACK...`, `proof ...` | the victims, and the [`Proof`] of that label |
-//! | `finds SEVERITY CODE STACK...` | a finding of `check` with the plans, and the other stacks that it names |
-//! | `missed REASON` | `check` finds nothing |
-//! | `order STACK...` | the real applies succeed in this order |
-//! | `reversed fails TEXT` | the last stack fails with this error if it is applied first |
+//! - `== NAME` starts an edit.
+//! - `edit STACK [OPTION]` selects the stack for the following steps. `OPTION` is either an option
+//!   for `plan` or the word `unplanned`.
+//! - `- OLD`, `append` and `write FILE` are steps that take their new text from the `+ TEXT` lines
+//!   below them.
+//! - `delete ADDRESS` deletes a block, and `remove` deletes the stack's directory.
+//! - `harms STACK...` lists the affected stacks, and `proof ...` is the [`Proof`] for that label.
+//! - `finds SEVERITY CODE STACK...` expects a finding from `check` with the plans, and lists the
+//!   other stacks that the finding names.
+//! - `missed REASON` means that `check` finds nothing.
+//! - `order STACK...` is the order in which the real applies succeed.
+//! - `reversed fails TEXT` is the error that the last stack fails with if it is applied first.
 
 use std::collections::BTreeSet;
 use std::fs;

@@ -1,4 +1,4 @@
-//! Confirms the label "harmful" with the results of the real programs.
+//! Uses the recorded plans and errors to confirm that an edit labeled "harmful" really is.
 
 use serde_json::{Value as Json, json};
 

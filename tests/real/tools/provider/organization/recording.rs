@@ -1,4 +1,4 @@
-//! The recorded states, plans and errors of the real programs.
+//! Defines the format in which the test organization's real states, plans and errors are recorded.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,5 @@
-//! The root modules of the organization, and the ids that its engineers have pasted.
+//! Writes the test organization's root modules, filling in hard-coded IDs from the state as if an
+//! engineer had pasted them.
 
 use std::collections::BTreeMap;
 use std::fs;

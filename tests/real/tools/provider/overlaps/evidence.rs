@@ -1,4 +1,5 @@
-//! Each AWS rule was confirmed by a real run, or has a reason why moto cannot confirm it.
+//! Tests that each AWS overlap rule was either confirmed by a real run or is listed with the reason
+//! moto can't confirm it.
 
 use std::collections::BTreeMap;
 use std::fs;

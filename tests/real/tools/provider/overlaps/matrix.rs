@@ -1,7 +1,8 @@
-//! Each relation is found through modules, `for_each` and data sources, with and without a plan.
+//! Tests that each kind of overlap is found through modules, `for_each` and data sources, with and
+//! without a plan.
 //!
-//! A file in `matrix` is a workspace of one cloud. `expected.txt` in it lists the findings. The plan
-//! of the stack `b` is recorded with Terraform and the real provider.
+//! Each file in `matrix` describes a workspace for one cloud, whose `expected.txt` lists the
+//! findings. The plan for stack `b` was recorded with Terraform and the real provider.
 
 use std::collections::BTreeMap;
 use std::fs;

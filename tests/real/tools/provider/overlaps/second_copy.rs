@@ -1,4 +1,5 @@
-//! A user copies the directory of a realistic stack, and changes no name.
+//! Tests that nearly all collisions are reported before the apply when a user copies a realistic
+//! stack without changing any names.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! Asks the binary what the next apply does to each resource of each edit.
+//! Runs `explain` to find out what gantrycd-ls predicts for each resource after each edit.
 
 use std::process::Command;
 

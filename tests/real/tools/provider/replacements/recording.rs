@@ -1,4 +1,5 @@
-//! The states that the real provider has built, and the resources that its plans replace.
+//! Reads the recording of the state built by the real provider, and of the resources that its plans
+//! replace.
 
 use std::collections::{BTreeMap, BTreeSet};
 

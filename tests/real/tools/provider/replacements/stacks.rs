@@ -1,4 +1,4 @@
-//! Reads the stacks and edits of a provider. `README.md` describes the format.
+//! Parses the test stacks and edits for a provider. `README.md` describes the format.
 
 use std::collections::BTreeMap;
 use std::fs;

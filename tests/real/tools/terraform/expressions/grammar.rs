@@ -1,4 +1,4 @@
-//! Random expressions.
+//! Generates random HCL expressions.
 
 use gantrycd_support::random::Random;
 

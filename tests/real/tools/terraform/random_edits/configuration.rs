@@ -1,4 +1,4 @@
-//! Generates a small configuration, and an edited version of it.
+//! Generates a small random configuration and an edited version of it.
 
 use gantrycd_identity::{IDENTITY_TAG, REALM_TAG};
 use gantrycd_support::random::Random;

@@ -1,6 +1,7 @@
-//! Generates two stacks and a module, in which all kinds of blocks share three names.
+//! Generates two stacks and a module in which all kinds of blocks share the same three names.
 //!
-//! Each value reaches a resource, and each variable has a default. So a missed name changes the plan.
+//! Every value ends up in a resource and every variable has a default, so a rename that misses an
+//! occurrence changes the plan.
 
 use gantrycd_support::random::Random;
 use regex::{Captures, Regex};

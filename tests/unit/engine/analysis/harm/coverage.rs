@@ -1,3 +1,5 @@
+//! Tests which resources are reported as compared, and the reasons given for the rest.
+
 mod names;
 mod removed_inputs;
 mod sweep;

@@ -1,5 +1,7 @@
-//! `a` is the owner and `b` the reader. `'` stands for `"`, and `remote` for the outputs of `a`.
-//! `tests/real/tools/terraform/output_shapes.rs` compares many more shapes with real plans.
+//! Tests how changes to the outputs of stack `a` affect the downstream stack `b`.
+//!
+//! In the fixtures, `'` stands for `"`, and `remote` for the outputs of `a`.
+//! `tests/real/tools/terraform/output_shapes.rs` compares many more output shapes with real plans.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,5 @@
-//! After any edits, an updated workspace gives the same results as a newly opened one.
+//! Tests that after random edits, an incrementally updated workspace produces the same results as a
+//! freshly opened one.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;

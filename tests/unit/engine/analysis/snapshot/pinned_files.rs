@@ -1,3 +1,6 @@
+//! Tests that when a cached stack is planned on demand, `fileset` returns the same files as in its
+//! original plan, even if the directory has changed since.
+
 use std::fs;
 
 use gantrycd_support::fixture::Fixture;

@@ -1,3 +1,6 @@
+//! Tests that when a `.tofu` file and a `.tf` file have the same name, only the one that Terraform
+//! or OpenTofu would read has findings.
+
 use gantrycd_analysis::Analyzer;
 use gantrycd_checks::CheckRunner;
 use gantrycd_inputs::settings::Settings;

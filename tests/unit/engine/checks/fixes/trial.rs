@@ -1,3 +1,6 @@
+//! Tests for fix validation, which applies edits to a copy of the snapshot and rejects those that
+//! introduce a problem.
+
 use std::path::Path;
 use std::sync::Arc;
 

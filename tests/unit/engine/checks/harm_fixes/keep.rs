@@ -1,3 +1,6 @@
+//! Tests for the fixes that add a `moved` or `removed` block to keep an object that another stack
+//! needs.
+
 use gantrycd_support::fixture::Fixture;
 
 use super::{BUCKET, SHARES_BUCKET, find_harm, fix_harm, workspace};

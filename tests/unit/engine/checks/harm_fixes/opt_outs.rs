@@ -1,3 +1,6 @@
+//! Tests that opting a resource out of identity, with the ignore comment or a tag, can't be used to
+//! hide a breaking change.
+
 use gantrycd_support::fixture::{Fixture, actions};
 
 use super::{BUCKET, SHARES_BUCKET, find_harm, workspace};

@@ -1,4 +1,5 @@
-//! A fix also suits the code around it.
+//! Tests that fixes account for the surrounding code, such as existing `moved` and `import` blocks
+//! and other uses of a value.
 
 use gantrycd_support::fixture::{actions, check_action};
 

@@ -1,3 +1,5 @@
+//! Tests for the checks that report invalid, unreadable or oversized input.
+
 mod analysis_limit;
 mod github_settings;
 mod hidden_settings;

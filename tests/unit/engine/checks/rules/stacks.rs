@@ -1,3 +1,5 @@
+//! Tests for the checks that find conflicts between stacks.
+
 mod apply_order;
 mod breaks_reader;
 mod dependency_cycle;

@@ -1,4 +1,4 @@
-//! A recorded name counts as unchanged only with proof.
+//! Tests that a name in the state is only considered unchanged when there is proof.
 
 use gantrycd_plan::Action;
 use gantrycd_plan::Action::{Keep, Replace};

@@ -1,5 +1,5 @@
-//! Removes one input at a time from a workspace with a harm. Each time, the finding stays, or the
-//! coverage names the gap.
+//! Removes one input at a time from a workspace with a breaking change, and tests that either the
+//! finding remains or a coverage gap explains what is missing.
 
 use std::collections::BTreeMap;
 use std::time::SystemTime;

@@ -1,5 +1,6 @@
-//! Two stacks add the same block, for each type of the three clouds. If that counts as compared, it
-//! gives a finding, or the tables say why it is harmless.
+//! Adds the same block to two stacks, for every resource type of AWS, Azure and Google Cloud. If
+//! the resource is reported as compared, it must produce a finding, unless the provider tables
+//! explain why a second one is harmless.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::read_to_string;

@@ -1,3 +1,5 @@
+//! Tests when an unknown value in a new block may refer to an object that another stack removes.
+
 use gantrycd_analysis::internals::find_unknown_uses;
 use gantrycd_inputs::project::StackId;
 use gantrycd_support::fixture::Fixture;

@@ -1,3 +1,6 @@
+//! Tests the finding for values in `gantrycd.hcl` that go unused because other `stack` blocks take
+//! precedence.
+
 use gantrycd_support::fixture::{Fixture, run_check};
 
 #[test]

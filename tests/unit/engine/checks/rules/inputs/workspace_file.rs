@@ -1,3 +1,5 @@
+//! Tests the findings for mistakes in `gantrycd.hcl`.
+
 use gantrycd_support::fixture::{Fixture, check, check_action, check_no_action};
 
 #[test]

@@ -1,4 +1,5 @@
-//! Changes that span stacks, with their findings and their waves. `'` stands for `"`.
+//! Tests the findings and the apply order for changes that span several stacks. In the fixtures,
+//! `'` stands for `"`.
 
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;

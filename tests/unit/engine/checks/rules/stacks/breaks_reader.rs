@@ -1,4 +1,6 @@
-//! Doubt about a reader or a successor gives a warning with its reason. `'` stands for `"`.
+//! Tests for `breaks-reader`. If it is uncertain whether a consumer still needs an object, or
+//! whether a new object takes its place, the finding is a warning that explains why. In the
+//! fixtures, `'` stands for `"`.
 
 mod objects;
 mod searches;

@@ -1,3 +1,5 @@
+//! Tests for the `dependency-cycle` check.
+
 mod unused_reads;
 
 use gantrycd_support::fixture::{Fixture, check, check_without_data_loss};

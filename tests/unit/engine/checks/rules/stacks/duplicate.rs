@@ -1,4 +1,4 @@
-//! Tests what the findings of duplicates say before an apply, and their fixes.
+//! Tests what a duplicate's findings say about the next apply, and which fixes they offer.
 
 mod keep_fix;
 mod read_fix;

@@ -1,4 +1,5 @@
-//! `tests/real/tools/terraform/outputs.txt` has the forms of references, with the real programs as judges.
+//! Tests for the `missing-output` check. The different forms of reference are in
+//! `tests/real/tools/terraform/outputs.txt`, where they are checked against real plans.
 
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;

@@ -1,3 +1,6 @@
+//! Tests for `same-slot`, `exclusive-list` and `destroys-parent`, which report conflicts between
+//! different resources, such as two policies for one bucket.
+
 mod edited_keys;
 mod endpoints;
 mod hidden_values;

@@ -1,3 +1,5 @@
+//! Tests for `breaks-reader` when a stack removes an object that another stack reads or uses.
+
 mod data_tests;
 mod name_tests;
 mod new_reader_tests;

@@ -1,3 +1,5 @@
+//! Tests for `breaks-reader` with data sources that look up objects by their tags or attributes.
+
 use std::fs;
 
 use gantrycd_analysis::Analyzer;

@@ -1,3 +1,6 @@
+//! Tests that the advice for a dependency cycle points out an unused `terraform_remote_state`
+//! block.
+
 use gantrycd_support::fixture::Fixture;
 
 fn stack(name: &str, other: &str, rest: &str) -> String {

@@ -1,4 +1,4 @@
-//! Tests where the finding of a deleted block appears, and the fixes that keep its object.
+//! Tests where the finding for a deleted block appears, and the fixes that keep its object.
 
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;

@@ -1,4 +1,5 @@
-//! Objects with one ARN on several servers.
+//! Tests for objects that have the same ARN but live on different servers, such as two
+//! S3-compatible endpoints.
 
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;

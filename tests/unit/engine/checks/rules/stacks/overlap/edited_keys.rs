@@ -1,4 +1,5 @@
-//! An edit gives a resource without an identity another key.
+//! Tests for edits that change the overlap key of a resource without an identity. The key is what
+//! matches the resource with conflicting ones in other stacks.
 
 use gantrycd_checks as checks;
 use gantrycd_support::fixture::Fixture;

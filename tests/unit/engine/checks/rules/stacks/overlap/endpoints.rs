@@ -1,4 +1,5 @@
-//! Objects meet only if their cluster or server is proven to be the same.
+//! Tests that objects in a cluster or on a server only conflict if their endpoint is proven to be
+//! the same.
 
 use gantrycd_support::fixture::{check, hover};
 

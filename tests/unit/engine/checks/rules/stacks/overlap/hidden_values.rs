@@ -1,4 +1,5 @@
-//! A slot whose key has an id that a plan or a state marks as sensitive.
+//! Tests that `same-slot` compares an ID that a plan or state marks as sensitive, without showing
+//! it.
 
 use gantrycd_checks as checks;
 use gantrycd_support::fixture::{Fixture, state_json};

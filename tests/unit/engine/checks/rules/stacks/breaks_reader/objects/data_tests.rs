@@ -1,4 +1,4 @@
-//! An object that holds data is destroyed, and created with the same id.
+//! Tests for an object that loses its data by being destroyed and recreated with the same ID.
 
 use gantrycd_checks::Severity;
 use gantrycd_support::fixture::{Fixture, run_without_data_loss};

@@ -1,5 +1,5 @@
-//! Objects that another stack knows by a unique name, or that a new object with the same id does not
-//! replace.
+//! Tests for objects that another stack refers to by a unique name, and for consumers that break
+//! even if the object is recreated with the same ID.
 
 use gantrycd_checks::Finding;
 use gantrycd_support::fixture::{Fixture, run_without_data_loss};

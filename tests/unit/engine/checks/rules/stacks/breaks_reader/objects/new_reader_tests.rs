@@ -1,4 +1,4 @@
-//! Readers that the state lacks, or has at another address.
+//! Tests for consumers that aren't in the state yet, or are recorded under a different address.
 
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;

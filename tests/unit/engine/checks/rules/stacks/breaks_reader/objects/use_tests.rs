@@ -1,4 +1,4 @@
-//! Objects whose id is in the state of another stack.
+//! Tests for removing an object whose ID appears in another stack's state.
 
 mod edited_users;
 

@@ -1,4 +1,5 @@
-//! An edit of the user ends a use only if it proves another object.
+//! Tests that an edited consumer is still considered to use an object, unless the edit provably
+//! points it at a different one.
 
 use gantrycd_checks as checks;
 use gantrycd_checks::Finding;
