@@ -1,4 +1,11 @@
-//! Turns the changes of a session into one immutable view.
+//! Turns the editor's changes into an immutable `AnalysisView` of all Terraform stacks, from which
+//! the language server answers requests and publishes diagnostics.
+//!
+//! The analysis runs in *steps* on its own thread. A step applies the pending changes and checks
+//! the affected stacks, and a background *job* compares the stacks with each other once typing
+//! pauses. During a slow step, some requests are answered from a *draft*, a copy of the analysis
+//! that only plans the stacks they need. [`Analysis`] is how request handlers wait for these
+//! results.
 
 pub(crate) mod bases;
 mod cache_writer;
@@ -27,19 +34,19 @@ use crate::session::Session;
 use draft::SharedDraft;
 use view::AnalysisView;
 
-/// The background job starts after the user has not typed for this long.
+/// How long typing must pause before the background job starts.
 pub(crate) const TYPING_PAUSE: Duration = Duration::from_millis(150);
 
-/// How long a request waits for a better answer than the one that it could get at once.
+/// How long a request waits for a complete answer before settling for a partial one.
 const PATIENCE: Duration = Duration::from_secs(1);
 
-/// The results of the analysis, for all other threads.
+/// The latest results of the analysis, shared with the rest of the server.
 pub(crate) struct Analysis {
     pub(crate) session: Arc<Session>,
     pub(crate) view: watch::Sender<Arc<AnalysisView>>,
-    /// The drafts of the running step. The first one with a file counts.
+    /// The drafts offered by the running step. If several cover a file, the first one is used.
     pub(crate) drafts: watch::Sender<Vec<Arc<SharedDraft>>>,
-    /// Whether a workspace gets its first analysis.
+    /// Whether a workspace is being analyzed for the first time.
     pub(crate) is_loading: watch::Sender<bool>,
     pub(crate) progress: Arc<Progress>,
 }
@@ -55,14 +62,14 @@ impl Analysis {
         }
     }
 
-    /// Waits for a view that has all changes until now.
+    /// Waits for a view that includes all changes received so far.
     pub(crate) async fn view(&self) -> Arc<AnalysisView> {
         self.session.file_events.wait_until_delivered().await;
         let revision = self.session.revision();
         self.wait_for(|view| view.revision >= revision).await
     }
 
-    /// Like [`Self::view`], unless `early` has a result first.
+    /// Like [`Self::view`], but returns the result of `early` instead if it yields `Some` first.
     pub(crate) async fn view_or<T>(
         &self,
         early: impl Future<Output = Option<T>>,
@@ -74,7 +81,8 @@ impl Analysis {
         }
     }
 
-    /// Like [`Self::view`], but also waits a while for the background job.
+    /// Like [`Self::view`], but also waits up to [`PATIENCE`] for the background job to finish its
+    /// cross-stack checks and the comparison with the base revision.
     pub(crate) async fn compared_view(&self) -> Arc<AnalysisView> {
         let view = self.view().await;
         let compared = self.wait_for(|view| view.workspaces.iter().all(|it| it.is_compared));
@@ -93,8 +101,8 @@ impl Analysis {
     }
 }
 
-/// Runs a computation on a thread for blocking work. Passes a panic on to the caller. `None` if the
-/// server is shutting down.
+/// Runs `compute` on a blocking thread, propagating any panic to the caller. Also returns `None` if
+/// the server is shutting down.
 pub(crate) async fn run_blocking<T: Send + 'static>(
     compute: impl FnOnce() -> Option<T> + Send + 'static,
 ) -> Option<T> {

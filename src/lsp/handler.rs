@@ -1,4 +1,9 @@
-//! Passes each message of the client to the session, or to the file of its request.
+//! The entry point for LSP messages from the editor.
+//!
+//! Notifications such as `textDocument/didChange` are recorded in the `Session`, where the main
+//! loop picks them up for analysis. Most requests wait for an up-to-date analysis and are then
+//! passed to their module in `requests`. Hover and completion also try to answer early, in case the
+//! analysis is slow.
 
 use std::sync::Arc;
 
@@ -26,7 +31,7 @@ pub(crate) struct LspHandler {
 }
 
 impl LspHandler {
-    /// Answers a request from an analysis that has seen the latest edit.
+    /// Answers a request from an analysis that includes the latest edit.
     async fn respond<T: Send + 'static>(
         &self,
         answer: impl FnOnce(&Server, &AnalysisView) -> Option<T> + Send + 'static,
@@ -36,7 +41,7 @@ impl LspHandler {
         Ok(run_blocking(move || answer(&server, &view)).await)
     }
 
-    /// Answers a request about a file, if an open workspace has it.
+    /// Answers a request about a document. Returns `None` if no open workspace contains it.
     async fn respond_in<T: Send + 'static>(
         &self,
         document: lsp::TextDocumentIdentifier,
@@ -48,7 +53,7 @@ impl LspHandler {
         Ok(run_blocking(move || answer(&OpenFile::new(&server, &view, &document.uri)?)).await)
     }
 
-    /// Answers a request about a cursor. `answer` gets its offset in bytes.
+    /// Answers a request about a cursor position, which is passed to `answer` as a byte offset.
     async fn respond_at<T: Send + 'static>(
         &self,
         at: lsp::TextDocumentPositionParams,
@@ -70,7 +75,8 @@ impl LspHandler {
         Ok(items.await?.unwrap_or_default())
     }
 
-    /// Handles `gantrycd/filesToSave`. It must not wait for an analysis, because it blocks a save.
+    /// Handles `gantrycd/filesToSave`. This request holds up a save, so it must not wait for the
+    /// analysis.
     pub(crate) async fn files_to_save(
         &self,
         document: lsp::TextDocumentIdentifier,
@@ -257,7 +263,8 @@ impl LanguageServer for LspHandler {
     }
 
     async fn code_lens(&self, params: lsp::CodeLensParams) -> Result<Option<Vec<lsp::CodeLens>>> {
-        // A lens names harm too. Meanwhile, the client keeps the lenses that it has.
+        // Lenses also report breaking changes, so wait until the user stops typing. The client
+        // keeps its current lenses in the meantime.
         self.session.wait_until_keys_rest().await;
         self.respond_in(params.text_document, code_lens::lenses)
             .await
@@ -285,7 +292,7 @@ impl LanguageServer for LspHandler {
         params: lsp::WorkspaceSymbolParams,
     ) -> Result<Option<lsp::WorkspaceSymbolResponse>> {
         let cancel = CancelToken::new();
-        // stops the search if the client cancels the request
+        // Stops the search if the client cancels the request.
         let _guard = cancel.clone().drop_guard();
         self.respond(move |server, view| {
             let symbols = symbols::symbols(&server.session, view, &params.query, &cancel);
@@ -322,7 +329,7 @@ impl LanguageServer for LspHandler {
             .path_of(&params.text_document.uri)
             .unwrap_or_default();
         self.session.note_activity(Some(path.clone()));
-        // A fix needs a finding with today's offsets.
+        // Fixes need findings whose offsets match the current text.
         let view = self.server.analysis.view_of(path.as_path().into()).await;
         if view.workspaces.iter().any(|it| it.awaits_comparison(&path)) {
             self.server.analysis.compared_view().await;

@@ -1,7 +1,9 @@
-//! Passes the changes of the session to the analysis, and its results to the client.
+//! The language server's main loop, which feeds the editor's changes to the analysis thread and
+//! publishes the results to the client.
 //!
-//! An edited stack is checked at once, and the stacks are compared after a short pause. During a slow
-//! step, a draft gives the findings at the cursor.
+//! Each iteration is one *step*. An edited stack is checked right away, while the cross-stack
+//! checks run in a background job after a short pause in typing. During a slow step, diagnostics at
+//! the edit come from a *draft*, a copy of the analysis that only plans the stack it needs.
 
 use std::panic::AssertUnwindSafe;
 use std::pin::pin;
@@ -23,10 +25,10 @@ use crate::runtime::{clock, tasks};
 use crate::session::Session;
 use crate::sources::file_watcher::DirectoryWatcher;
 
-/// The longest delay of the background job if the user types without a pause.
+/// The longest that the background job is postponed if the user types without pausing.
 const MAX_DELAY: Duration = Duration::from_secs(1);
 
-/// Handles events until the process ends.
+/// Handles events until the process exits.
 pub(crate) async fn run(server: Arc<Server>) {
     let Server {
         session, analysis, ..
@@ -49,7 +51,8 @@ pub(crate) async fn run(server: Arc<Server>) {
         };
         let step = AssertUnwindSafe(main_loop.run_step(event, &last)).catch_unwind();
         let outcome = step.await.map_err(Failure::from_panic).flatten();
-        // The next step takes changes that these drafts would miss, and they keep old stacks alive.
+        // Drop the drafts. They would miss the changes that the next step takes from the session,
+        // and they keep old stacks in memory.
         analysis.drafts.send_replace(Vec::new());
         last = match outcome {
             Ok(result) => result,
@@ -73,7 +76,7 @@ struct MainLoop<'a> {
 }
 
 impl MainLoop<'_> {
-    /// Analyses one event, and publishes the result.
+    /// Runs the analysis for one event and publishes the result.
     async fn run_step(
         &mut self,
         event: Event,
@@ -84,19 +87,21 @@ impl MainLoop<'_> {
         if !result.awaits_job {
             analysis.session.note_all_checked(result.view.revision);
         }
-        // The result knows more than the drafts of the start. The others also serve while it is published.
+        // The result supersedes the drafts from startup. The others remain useful while it is being
+        // published.
         analysis
             .drafts
             .send_modify(|all| all.retain(|it| !it.is_loading()));
         analysis.is_loading.send_if_modified(std::mem::take);
         analysis.view.send_replace(result.view.clone());
         if let Some((directories, folders)) = result.watch_targets.take() {
-            // before the client receives findings, because the user may then edit these files
+            // Start watching before the client receives findings, because the user may then edit
+            // these files.
             self.watcher.watch_workspaces(directories, folders);
         }
         self.publisher.publish(&analysis.session, &result).await;
         if result.has_stale_decorations {
-            // This visits all stacks, so it does not run after each key press.
+            // This visits every stack, so avoid running it after each keystroke.
             self.watcher.watch_read_paths(&result.view);
         }
         self.init_notice
@@ -104,7 +109,7 @@ impl MainLoop<'_> {
         Ok(result)
     }
 
-    /// Runs one step of the analysis, and meanwhile sends the diagnostics of drafts.
+    /// Runs one analysis step, sending preliminary diagnostics from drafts until it finishes.
     async fn analyse(
         &mut self,
         event: Event,
@@ -143,6 +148,7 @@ impl MainLoop<'_> {
     }
 }
 
+/// Waits for the next change or, if a background job has been postponed, for a pause in typing.
 async fn next_event(session: &Session, last: &AnalysisResult) -> Event {
     let change = session.wait_for_change_after(last.view.revision);
     if let Some(since) = last.deferred_since {

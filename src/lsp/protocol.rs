@@ -1,4 +1,5 @@
-//! Bytes, URIs, capabilities and the log. Nothing here knows a document.
+//! The language server's low-level protocol support: message framing, URIs, client capabilities,
+//! logging and the like. Nothing here knows about open documents or their analysis.
 
 pub(crate) mod capabilities;
 pub(crate) mod codec;
@@ -9,6 +10,6 @@ pub(crate) mod parent_process;
 pub(crate) mod redact;
 pub(crate) mod uri;
 
-/// For tests: the method whose handler panics. With `analysis`, the analysis panics while an open
-/// document contains the word `panic`.
+/// An environment variable for tests, naming the LSP method whose handler should panic. If it is
+/// set to `analysis`, the analysis panics while an open document contains the word `panic`.
 pub(crate) const PANIC_VARIABLE: &str = "GANTRYCD_LS_PANIC";

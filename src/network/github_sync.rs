@@ -1,7 +1,8 @@
-//! Makes the settings of a GitHub repository equal to its settings file. Only `cli` uses this.
+//! Implements the `github` commands, which make a repository's environments and Actions variables
+//! match its settings file, with a plan and an apply as in Terraform. Only `cli` uses this module.
 //!
-//! [`plan`] compares the file with GitHub, for each of the [`kinds`] of settings. They reach GitHub
-//! through the trait in [`service`], which [`api`] implements with HTTP.
+//! [`plan`] compares the file with GitHub for each of the [`kinds`] of settings. Both access GitHub
+//! through the trait in [`service`], which [`api`] implements over HTTP.
 
 pub mod api;
 pub mod change;

@@ -1,10 +1,14 @@
-//! The organization index: a PostgreSQL database with the facts that all repositories publish.
+//! The client for the organization index, a PostgreSQL database where repositories publish which
+//! objects and outputs their stacks manage and use. It makes it possible to find conflicts with
+//! stacks in other repositories.
 //!
-//! This folder knows neither HCL nor stacks of a checkout: keys go in, rows come out. Only `lsp` and
-//! `cli` connect. The analysis gets the rows as one more input.
+//! This module knows nothing about HCL or the local stacks: it takes hashed keys and returns
+//! database rows. Only `lsp` and `cli` connect, and they pass the rows to the analysis as another
+//! input.
 //!
-//! Readers see the ids of repositories that are not hidden. A fresh clone needs the recorded id of
-//! its own resources to see that a new name replaces an object.
+//! Users with the reader role can see object IDs, except in hidden repositories. That is
+//! deliberate: a fresh clone has no state, so it needs the published IDs of its own resources to
+//! tell that a new name forces replacement.
 
 mod answers;
 mod audit;

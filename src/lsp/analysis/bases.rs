@@ -1,4 +1,8 @@
-//! Keeps the base of each repository, and knows when git must read it again.
+//! Tracks each repository's *base*: the Git revision, such as `origin/main`, that the editor
+//! compares the user's files with to tell new findings from existing ones.
+//!
+//! This module doesn't run Git. When a change on disk may have made a base stale, it records a
+//! numbered request, which a background task answers. Answers to superseded requests are ignored.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
@@ -11,10 +15,10 @@ use gantrycd_network::git::Base;
 
 use crate::session::BaseResult;
 
-/// By a directory of each repository.
+/// The base revision of each open repository, keyed by a directory in that repository.
 #[derive(Clone, Default)]
 pub(crate) struct Bases {
-    /// The setting `since`. Without it, git looks for the team's branch.
+    /// The value of the `since` setting. If `None`, the base branch is detected automatically.
     pub(crate) revision: Option<String>,
     pub(crate) by_root: BTreeMap<PathBuf, RepositoryBase>,
     last_id: u64,
@@ -23,9 +27,11 @@ pub(crate) struct Bases {
 #[derive(Clone)]
 pub(crate) struct RepositoryBase {
     pub(super) result: BaseResult,
-    /// The id of the open request to git. The result is then outdated.
+    /// The ID of the pending request to read the base. While this is set, `result` may be out of
+    /// date.
     pub(crate) request: Option<u64>,
-    /// The content of the files that have caused the last request. One save gives several events.
+    /// Digests of the files that triggered the last request. One save produces several file events,
+    /// and these let us ignore the repeats.
     causes: Arc<HashMap<PathBuf, Digest>>,
 }
 
@@ -36,7 +42,8 @@ impl RepositoryBase {
 }
 
 impl Bases {
-    /// Keeps only these repositories, and requests the bases of the new ones.
+    /// Starts tracking exactly the repositories in `roots`, and requests a base for each new one.
+    /// If `since` has changed, all bases are requested again.
     pub(super) fn follow(&mut self, roots: BTreeSet<PathBuf>, since: &str) {
         if self.revision.as_deref().unwrap_or_default() != since {
             self.revision = Some(since.to_owned()).filter(|it| !it.is_empty());
@@ -55,10 +62,10 @@ impl Bases {
         }
     }
 
-    /// Requests a new read of each base that the changes of `paths` on disk may outdate. An earlier
-    /// request ends, because its answer may lack them.
+    /// Requests a new read of each base that may be stale now that `paths` have changed on disk.
+    /// This supersedes any pending request, whose answer might miss those changes.
     pub(super) fn note_changes(&mut self, mut paths: Vec<PathBuf>) {
-        // A nested repository comes first.
+        // Iterate in reverse, so that a nested repository takes its paths before its parent does.
         for (root, own) in self.by_root.iter_mut().rev() {
             let mut causes = HashMap::new();
             let mut is_outdated = false;
@@ -87,7 +94,7 @@ impl Bases {
         }
     }
 
-    /// The base of the innermost repository with a path.
+    /// Returns the base of the innermost repository that contains `path`.
     pub(crate) fn find(&self, path: &Path) -> Option<&Arc<Base>> {
         let (_, own) = self
             .by_root
@@ -96,7 +103,7 @@ impl Bases {
         own.base()
     }
 
-    /// Selects the bases of one workspace, by the roots of its repositories.
+    /// Returns a copy with just the bases for `roots`, the repositories in one workspace.
     pub(super) fn select(&self, roots: &[PathBuf]) -> Self {
         let mut selected = self.clone();
         selected.by_root.retain(|root, _| roots.contains(root));
@@ -126,14 +133,16 @@ impl Bases {
         self.by_root.values().all(|it| it.request.is_none())
     }
 
-    /// Whether both give the same review.
+    /// Whether both sets of bases have the same files, so that comparing against either has the
+    /// same result.
     pub(super) fn have_same_files(&self, other: &Self) -> bool {
         let mut pairs = self.iter().zip(other.iter());
         self.iter().count() == other.iter().count()
             && pairs.all(|((_, a), (_, b))| Arc::ptr_eq(a, b) || a.has_same_files(b))
     }
 
-    /// Whether a review may still show that a finding comes from the work of a colleague.
+    /// Whether a base branch has changes that the checkout lacks, or hasn't been read yet. If so, a
+    /// finding may turn out to come from a colleague's work.
     pub(super) fn may_be_behind(&self) -> bool {
         self.by_root.values().any(|own| match own.base() {
             Some(base) => !base.change.newer.is_empty(),

@@ -1,6 +1,9 @@
-//! Stores the plans of the first analysis and those that follow a fetch, so that the next start makes none.
+//! Saves the predicted plans of stacks to the on-disk cache, so that the language server doesn't
+//! have to recompute them the next time it starts.
 //!
-//! A key press must not wait for digests, so the workspace has the cache only during these updates.
+//! Using the cache means hashing each stack's inputs, which is too slow for every keystroke. The
+//! workspace therefore only has access to it during the first analysis and during updates that
+//! follow a state fetch.
 
 use std::sync::Arc;
 use std::thread::{Builder, JoinHandle};
@@ -17,10 +20,11 @@ pub(super) struct CacheWriter {
 }
 
 impl CacheWriter {
-    /// Gives the workspace a cache for its next update.
+    /// Lends the cache to `workspace` for its next update, opening it if necessary.
     pub(super) fn attach(&mut self, workspace: &mut Workspace) {
         if self.unsaved.is_none() {
-            // Otherwise, the next save would drop the entries of this one.
+            // Wait for a running save before reopening the cache, or the next save would drop its
+            // entries.
             if let Some(saving) = self.saving.take() {
                 _ = saving.join();
             }
@@ -31,14 +35,15 @@ impl CacheWriter {
         workspace.cache = self.unsaved.clone();
     }
 
-    /// Ends an update. Its snapshot still uses the cache.
+    /// Takes the cache back from `workspace` after an update. The resulting snapshot can still use
+    /// it.
     pub(super) fn detach(&mut self, workspace: &mut Workspace) {
         if let Some(cache) = workspace.cache.take() {
             self.unsaved = Some(cache);
         }
     }
 
-    /// Saves in the background.
+    /// Writes any unsaved cache to disk on a background thread.
     pub(super) fn save(&mut self) {
         if let Some(cache) = self.unsaved.take() {
             let work = Work::start();
@@ -46,7 +51,7 @@ impl CacheWriter {
                 cache.save();
                 drop(work);
             };
-            // If the system refuses the thread, only the next start is slower.
+            // If the thread can't be spawned, the only consequence is a slower next start.
             self.saving = Builder::new().spawn(save).ok();
         }
     }

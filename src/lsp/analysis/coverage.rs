@@ -1,4 +1,6 @@
-//! The share of the resources that are compared.
+//! Computes the *coverage* shown in the editor's status: how many resources could be compared with
+//! other stacks, and why the rest couldn't, for example because state is missing or a module isn't
+//! installed. Without this, a lack of findings could be mistaken for a clean result.
 
 use std::ops::Not;
 use std::sync::Arc;
@@ -12,7 +14,7 @@ use gantrycd_plan::{GapReason, LazyStack};
 use gantrycd_views::setup::{Advisor, CoverageReport};
 use serde::{Deserialize, Serialize};
 
-/// The member `coverage` of `gantrycd/status`.
+/// The `coverage` field of the `gantrycd/status` notification.
 #[derive(Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct CoverageStatus {
@@ -21,23 +23,25 @@ pub(crate) struct CoverageStatus {
     stacks_without_state: usize,
     #[serde(default, skip_serializing_if = "Not::not")]
     lacks_modules: bool,
-    /// The largest gaps in words, each with its remedy.
+    /// The main reasons why resources weren't checked, as messages that include how to fix them.
     pub(crate) gaps: Vec<String>,
     #[serde(skip)]
     counts: Option<Coverage>,
 }
 
 impl CoverageStatus {
+    /// Recomputes the coverage for `snapshot`, reusing `self` if the counts haven't changed.
     pub(super) fn updated(self: Arc<Self>, snapshot: &Snapshot, editor: &Settings) -> Arc<Self> {
         let settings = snapshot.merged_settings(editor).states;
         let counts = count_coverage(snapshot, &settings, SystemTime::now());
         if self.counts.as_ref() == Some(&counts) {
-            // The search for remedies reads files.
+            // Skip building the report, since looking for remedies reads files.
             return self;
         }
         let report = CoverageReport::from_coverage(&Advisor::quick(snapshot, settings), &counts);
         let lacks_modules = report.gap(GapReason::ModuleNotInstalled).is_some();
-        // A fetch closes most gaps of the set-up, so their own advice would mislead.
+        // Fetching state resolves most setup problems, so their individual advice would be
+        // misleading.
         let gaps = if snapshot.stacks.iter_lazy().any(|it| lacks_remote_state(it)) {
             let mut lines = report.lines_above_step();
             if lacks_modules {
@@ -68,7 +72,7 @@ impl CoverageStatus {
     }
 }
 
-/// Whether the backend may have a state that this machine lacks.
+/// Whether the stack's remote backend may hold state that isn't available locally.
 pub(crate) fn lacks_remote_state(stack: &LazyStack) -> bool {
     stack.state.is_none() && !stack.is_never_applied() && is_remote(stack)
 }

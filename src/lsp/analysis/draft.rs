@@ -1,20 +1,25 @@
-//! Answers while the analysis is busy.
+//! Keeps the editor responsive while a slow analysis is running.
 //!
-//! Before slow work, the analysis offers a [`Draft`] of its workspace. A request applies the latest
-//! changes to it, and evaluates only the stacks that it needs.
+//! Before the first analysis, or a change that may affect 16 or more stacks, the analysis offers a
+//! [`Draft`]: a copy of the workspace that plans stacks on demand. A request applies the latest
+//! edits to the draft and evaluates just the stacks it needs. At startup, the draft only loads
+//! state for stacks with open files.
 //!
-//! Slow work is the first analysis, and a change that may concern 16 or more stacks. At the start,
-//! the draft has only the states of the open stacks.
+//! A draft can provide:
 //!
-//! | result | from the draft | waits for the analysis |
-//! |---|---|---|
-//! | completion | tags, comments, settings. Realms and the owners of states are those of the last analysis | at the start: realms, outputs, `gantrycd.hcl`, and files that no stack uses |
-//! | hover | the value of a variable, a local or an argument in a module | identities, outputs, providers, and blocks with a gantrycd tag. At the start, also a called module, if states must be loaded |
-//! | findings at the edit | one stack checks a module of 16 or more stacks, and at the start any open file | findings between stacks |
+//! - Completion for tags, comments and settings. Realms (the namespaces that IDs are unique in) and
+//!   the owners of states come from the last analysis. At startup, completion waits for realms,
+//!   outputs, `gantrycd.hcl` and files that no stack uses.
+//! - Hovers for the value of a variable, local or module argument. Hovers for identities, outputs,
+//!   providers and blocks with a gantrycd tag wait. At startup, so do hovers in a called module if
+//!   state has to be loaded.
+//! - Findings at the edit, computed from a single stack, for a module shared by 16 or more stacks
+//!   or for any open file at startup. These may disappear again if the code turns out to be valid
+//!   in another stack. Cross-stack findings wait.
 //!
-//! All other requests compare stacks, so they wait. A finding from one stack can disappear again,
-//! because the text is valid in another stack. At the start, a request about a root module that has
-//! waited for a second gets its answer from that one stack.
+//! All other requests compare stacks, so they wait for the analysis. The exception is at startup,
+//! when a request about a root module is answered from that one stack once loading has taken a
+//! second.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -35,41 +40,45 @@ use super::{Analysis, PATIENCE};
 use crate::runtime::{clock, tasks};
 use crate::session::Session;
 
-/// With fewer stacks, the whole analysis is fast enough.
+/// The number of affected stacks at which a draft is worthwhile. With fewer, the full analysis is
+/// fast enough.
 pub(crate) const MIN_STACKS: usize = 16;
 
-/// In the common pool, a draft would wait for the analysis.
+/// A separate thread pool for drafts, which would be queued behind the analysis in the shared one.
 static POOL: LazyLock<Option<ThreadPool>> = LazyLock::new(|| {
     let threads = rayon::current_num_threads().min(4);
     ThreadPoolBuilder::new().num_threads(threads).build().ok()
 });
 
+/// A workspace's draft, which requests take turns updating and querying.
 pub(crate) struct SharedDraft {
     root: Arc<Path>,
     repositories: Repositories,
-    /// When the first analysis began. `None` if the draft has the results of one.
+    /// When the workspace's first analysis started. `None` if the draft is based on a completed
+    /// analysis.
     loading_since: Option<Instant>,
-    /// `None` after a panic.
+    /// The draft itself, or `None` if a query has panicked.
     content: Mutex<Option<DraftContent>>,
 }
 
 struct DraftContent {
     draft: Draft,
     editor_settings: Arc<Settings>,
-    /// The documents that are or were open.
+    /// The documents to keep in sync with the session, including those that have been closed since.
     documents: BTreeSet<Arc<Path>>,
-    /// How many of the session's pending file events it has.
+    /// How many of the session's pending file events have been applied to the draft.
     file_event_count: usize,
 }
 
 impl Analysis {
-    /// Lets requests use a draft until this step ends.
+    /// Makes `draft` available to requests until the current analysis step ends.
     pub(super) fn offer_draft(&self, draft: SharedDraft) {
         self.drafts.send_modify(|all| all.push(Arc::new(draft)));
     }
 
-    /// Offers the draft of a workspace that is still loading. If a file is open, it also finds the
-    /// stacks of the draft, which would take twice as long beside the first analysis.
+    /// Offers the draft of a workspace that is still loading. If a document is open, the draft's
+    /// stacks are discovered right away, which would take twice as long while competing with the
+    /// first analysis.
     pub(super) fn offer_first_draft(&self, mut draft: SharedDraft, started_at: Instant) {
         draft.loading_since = Some(started_at);
         if !self.session.documents.is_empty()
@@ -80,7 +89,8 @@ impl Analysis {
         self.offer_draft(draft);
     }
 
-    /// Waits for a draft with the file, which may never come.
+    /// Waits for a draft that covers `path`. None may ever be offered, so callers should race this
+    /// against the full analysis.
     pub(crate) async fn wait_for_draft(&self, path: &Path) -> Option<Arc<SharedDraft>> {
         let directory = path.parent()?;
         let find = |all: &[Arc<SharedDraft>]| {
@@ -93,7 +103,8 @@ impl Analysis {
         find(&drafts)
     }
 
-    /// Like [`Self::view`]. But if the first analysis is slow, the view has only one stack of the file.
+    /// Like [`Self::view`], but if the first analysis is slow and `path` is in a root module,
+    /// returns a partial view with just one stack that uses the file.
     pub(crate) async fn view_of(&self, path: Arc<Path>) -> Arc<AnalysisView> {
         let early = async {
             let shared = self
@@ -102,7 +113,8 @@ impl Analysis {
                 .filter(|it| it.is_loading())?;
             shared.wait_for_quick_load().await;
             let query = shared.query(&self.session, move |draft, mut view| {
-                // One caller of a module must not answer for all.
+                // A called module can behave differently for each caller, so one stack isn't
+                // enough.
                 if draft.is_called(path.parent()?) {
                     return None;
                 }
@@ -116,8 +128,8 @@ impl Analysis {
 }
 
 impl SharedDraft {
-    /// Wraps a draft, so that requests can use it. `view` has the documents and the settings of the
-    /// draft.
+    /// Wraps `draft` so that requests can use it. `view` supplies the documents and editor settings
+    /// that the draft already reflects.
     pub(super) fn new(draft: Draft, view: &AnalysisView) -> Self {
         Self {
             root: draft.workspace.root().clone(),
@@ -136,8 +148,8 @@ impl SharedDraft {
         self.loading_since.is_some()
     }
 
-    /// Waits a short time for the workspace to load. Most workspaces load so quickly that an answer
-    /// without the other stacks would only mislead.
+    /// Waits until the workspace has been loading for `PATIENCE`. Most workspaces finish within
+    /// that time, so an earlier answer that ignores the other stacks would only mislead.
     pub(crate) async fn wait_for_quick_load(&self) {
         self.wait_while_loading(PATIENCE).await;
     }
@@ -148,7 +160,8 @@ impl SharedDraft {
         }
     }
 
-    /// Updates the draft, and runs a query. It also gets a view of the draft, without findings.
+    /// Brings the draft up to date and runs `query` on it, along with a view of the draft that
+    /// contains no findings.
     pub(crate) async fn query<T: Send + 'static>(
         self: Arc<Self>,
         session: &Arc<Session>,
@@ -161,7 +174,7 @@ impl SharedDraft {
         let answer = tasks::in_thread(move || {
             let mut slot = self.content.lock();
             if waiting.strong_count() == 0 {
-                // Editors cancel a request with the next key press.
+                // The request was canceled while it waited, as editors do on the next keystroke.
                 return None;
             }
             let mut content = slot.take()?;
@@ -177,8 +190,8 @@ impl SharedDraft {
 }
 
 impl DraftContent {
-    /// Applies the changes of the session to the draft, and returns its view. The changes stay
-    /// pending in the session, for the next step of the analysis.
+    /// Applies the session's pending changes to the draft and returns a view of the result. The
+    /// changes remain pending, so that the next analysis step still sees them.
     fn update(&mut self, session: &Session) -> AnalysisView {
         let pending = session.pending_changes.lock();
         let has_new_files = pending.file_event_count > self.file_event_count;
@@ -191,7 +204,7 @@ impl DraftContent {
 
         let workspace = &mut self.draft.workspace;
         workspace.set_variables(&self.editor_settings.variables);
-        // At the start, a reload could read all states.
+        // Don't reload at startup, since that could read the state of every stack.
         if has_new_files && workspace.is_loaded() {
             files.reload(workspace);
         }
@@ -214,7 +227,7 @@ impl DraftContent {
     }
 }
 
-/// Plans and checks the first stack that uses a file.
+/// Plans the first stack that uses `path`, and runs the single-stack checks on that file.
 pub(crate) fn check_file(
     draft: &Draft,
     path: &Arc<Path>,
@@ -227,7 +240,7 @@ pub(crate) fn check_file(
     Some(WorkspaceView::new(&snapshot, findings))
 }
 
-/// Whether a file belongs to a module of at least [`MIN_STACKS`] stacks.
+/// Whether `path` belongs to a module used by at least [`MIN_STACKS`] stacks.
 pub(crate) fn is_widely_shared(snapshot: &Snapshot, path: &Path) -> bool {
     let nodes = snapshot.file(path).map(|file| snapshot.nodes_of_file(file));
     let stacks = nodes

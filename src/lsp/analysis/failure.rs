@@ -1,7 +1,8 @@
-//! Keeps a failed analysis from looking like a workspace without findings.
+//! Reports a failed analysis in the language server, such as one that panicked, so that it isn't
+//! mistaken for a workspace without findings.
 //!
-//! The client keeps the last findings until a later analysis is complete, and the status names the
-//! failure.
+//! The editor keeps the previous findings until a later analysis succeeds, and its status shows
+//! what went wrong.
 
 use std::any::Any;
 use std::sync::Arc;
@@ -13,7 +14,7 @@ use crate::analysis::workspaces::AnalysisResult;
 use crate::session::Session;
 use crate::session::notice::show_notice;
 
-/// The reason why a step of the analysis has no result.
+/// Why an analysis step failed to produce a result.
 pub(crate) struct Failure(pub(crate) String);
 
 impl Failure {
@@ -23,7 +24,8 @@ impl Failure {
         Self(text.unwrap_or("the reason is unknown").to_owned())
     }
 
-    /// Tells the user, and returns the result that stands in for the one of this revision.
+    /// Notifies the user, and returns a fallback result for the session's `revision` that keeps the
+    /// findings from `last`.
     pub(crate) async fn report(
         self,
         session: &Session,
@@ -35,7 +37,7 @@ impl Failure {
              after the next change. If it keeps failing, restart the server.",
             self.0
         );
-        // Each key press may fail again, and one notification is enough.
+        // The analysis may fail again on every keystroke, and one notification is enough.
         if last.failure.is_none() {
             show_notice(&session.client, MessageType::ERROR, &message).await;
         }
@@ -50,7 +52,8 @@ impl Failure {
     }
 }
 
-/// An old view for a newer revision. It answers no requests about documents that were edited since.
+/// Reuses the `old` view for a newer session revision. Documents that have been edited since are
+/// marked as outdated, so that requests about them aren't answered from stale text.
 fn keep_view(session: &Session, old: &AnalysisView, revision: u64) -> Arc<AnalysisView> {
     let mut view = AnalysisView {
         revision,

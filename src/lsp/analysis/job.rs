@@ -1,6 +1,9 @@
-//! The work after a pause in typing: the checks between stacks, the review, and the coverage.
+//! The background job that does the language server's expensive work once typing pauses. It runs
+//! the cross-stack checks, then the *review* (a comparison with the base revision that marks
+//! findings as new or existing), and finally counts how many resources could be checked.
 //!
-//! It runs on a copy of the analysis, so no key press waits for it.
+//! The job works on a copy of the analysis, so keystrokes don't have to wait for it. It sends each
+//! result as soon as it is ready, and is canceled when a change makes it obsolete.
 
 mod review;
 
@@ -20,7 +23,8 @@ use crate::session::Session;
 
 pub(super) use review::{KeptMerge, ReviewJob};
 
-/// In the common pool, a key press would wait for the job.
+/// A separate thread pool for jobs. In the shared one, they would delay the analysis of a
+/// keystroke.
 static POOL: LazyLock<Option<ThreadPool>> = LazyLock::new(|| {
     let threads = (rayon::current_num_threads() / 2).clamp(1, 4);
     ThreadPoolBuilder::new().num_threads(threads).build().ok()
@@ -29,21 +33,22 @@ static POOL: LazyLock<Option<ThreadPool>> = LazyLock::new(|| {
 pub(super) struct Job {
     pub runner: CheckRunner,
     pub editor: Arc<Settings>,
-    /// `None` without a current base.
+    /// The comparison with the base revision. `None` if there is no up-to-date base.
     pub review: Option<ReviewJob>,
-    /// That of the last job. `None` if the client shows no status.
+    /// The previous job's coverage. `None` if the client doesn't show a status.
     pub coverage: Option<Arc<CoverageStatus>>,
 }
 
-/// The results of a job, in their order.
+/// The results that a job sends, in the order they are sent.
 pub(super) enum Outcome {
     Checked(Box<CheckRunner>),
-    /// A failed review leaves the other findings valid.
+    /// The result of the comparison with the base revision. Panics are caught separately here,
+    /// because the other findings remain valid.
     Reviewed(thread::Result<Option<Arc<EditorReview>>>),
     Finished(Option<Arc<CoverageStatus>>),
 }
 
-/// Dropping it stops the job.
+/// A handle for receiving a job's results. Dropping it cancels the job.
 pub(super) struct RunningJob {
     pub outcomes: mpsc::Receiver<thread::Result<Outcome>>,
     _token: Arc<()>,
@@ -63,7 +68,7 @@ impl Job {
         tasks::spawn(async move {
             Hold::Job.wait_for_release().await;
             let work = Work::start();
-            // The unwinding of an interrupt is sent too, but has no receiver.
+            // Cancellation unwinds and is sent like a panic, but nobody is listening by then.
             let run = move || {
                 send(catch_unwind(AssertUnwindSafe(|| {
                     self.run(&interrupt, |it| send(Ok(it)))
@@ -72,7 +77,7 @@ impl Job {
             };
             match &*POOL {
                 Some(pool) => pool.spawn(run),
-                // The system has refused a thread.
+                // The job pool's threads couldn't be spawned.
                 None => rayon::spawn(run),
             }
         });

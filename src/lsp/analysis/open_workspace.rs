@@ -1,4 +1,9 @@
-//! The analysis of one workspace, which can have all repositories of a window.
+//! Incrementally analyzes one workspace: a set of Terraform stacks that are compared with each
+//! other, which may span all repositories in an editor window.
+//!
+//! Each analysis step replans the changed stacks and runs the single-stack checks. It also
+//! schedules a background *job* for the cross-stack checks and the *review*, which compares the
+//! findings with those of the base revision. A later step picks up the job's results.
 
 use std::collections::{BTreeSet, HashSet};
 use std::panic::resume_unwind;
@@ -27,20 +32,21 @@ use crate::runtime::{clock, tasks};
 use crate::session::Session;
 use crate::session::file_events::FileChanges;
 
+/// The mutable analysis state of one workspace, owned by the analysis thread.
 pub(super) struct OpenWorkspace {
     pub(super) workspace: Workspace,
     analyzer: Analyzer,
     runner: CheckRunner,
     pub(super) view: WorkspaceView,
     cache_writer: CacheWriter,
-    /// The facts from the organization index that the analyzer has.
+    /// The data from the organization index that was last passed to the analyzer.
     index_facts: Option<Arc<IndexFacts>>,
-    /// Whether git still works on a base.
+    /// Whether a base revision is still being read from Git.
     awaits_base: bool,
     kept_merge: KeptMerge,
     job: JobState,
     review_failure: Option<String>,
-    /// The gaps that the user has got in a message.
+    /// The messages about incomplete comparisons that the user has already been shown.
     reported_gaps: HashSet<String>,
 }
 
@@ -51,7 +57,8 @@ enum JobState {
 }
 
 impl OpenWorkspace {
-    /// Reads and analyses a listed workspace. Meanwhile, a draft answers for the open files.
+    /// Loads and analyzes a workspace whose files have been listed but not read. In the meantime,
+    /// requests about open files can use a draft.
     pub(super) fn open(
         analysis: &Analysis,
         mut workspace: Workspace,
@@ -99,7 +106,8 @@ impl OpenWorkspace {
         }
     }
 
-    /// Reads changed files again. Returns those that a comparison with the base needs.
+    /// Reloads the changed files. Returns the paths that are relevant to the comparison with the
+    /// base revision, or the repository roots if it isn't known which files changed.
     pub(super) fn reload(
         &mut self,
         files: &FileChanges,
@@ -132,7 +140,8 @@ impl OpenWorkspace {
         needed.filter(|it| is_editable(it)).collect()
     }
 
-    /// Makes the review run again. Call it for each change that no diff of the snapshot shows.
+    /// Schedules a new review and discards the kept merge. Call this for any change that doesn't
+    /// show up in a snapshot diff.
     pub(super) fn outdate_review(&mut self) {
         self.kept_merge = KeptMerge::default();
         self.job = JobState::Due;
@@ -151,7 +160,8 @@ impl OpenWorkspace {
         let has_waited = std::mem::replace(&mut self.awaits_base, !bases.are_current());
         self.view.may_be_behind = bases.may_be_behind();
         if self.awaits_base {
-            // A file that was saved meanwhile would seem to have its text of the base.
+            // Wait for Git. With the stale bases, a newly saved file would appear unchanged from
+            // the base revision.
             return;
         }
         let has_base = bases.iter().next().is_some();
@@ -187,7 +197,8 @@ impl OpenWorkspace {
         }
     }
 
-    /// Plans and checks the changed stacks. Returns whether there are any, or changed files.
+    /// Replans the changed stacks and runs their single-stack checks. Returns whether any stacks or
+    /// files have changed.
     pub(super) fn update(
         &mut self,
         session: &Arc<Session>,
@@ -215,9 +226,11 @@ impl OpenWorkspace {
         has_changed
     }
 
-    /// Plans the stacks that the pending changes concern. After a key press in a widely shared
-    /// module, it first waits for a pause. A further key press there stops the plans, because it
-    /// outdates all of them.
+    /// Plans the stacks affected by the pending changes.
+    ///
+    /// After a keystroke in a widely shared module, this first waits for a pause in typing. Another
+    /// keystroke in the same file restarts the planning, since it makes all of those plans
+    /// obsolete.
     fn plan(
         &mut self,
         session: &Arc<Session>,
@@ -277,8 +290,8 @@ impl OpenWorkspace {
         self.job = JobState::Running(job.start(session.clone()));
     }
 
-    /// Applies the outcomes that the background job has sent so far. Each change ends the job, so
-    /// its outcomes belong to the latest snapshot.
+    /// Applies the results that the background job has sent so far. Any change cancels the job, so
+    /// they belong to the latest snapshot.
     pub(super) fn take_outcomes(&mut self, result: &mut AnalysisResult) {
         while let JobState::Running(job) = &self.job
             && let Ok(outcome) = job.outcomes.try_recv()
@@ -306,12 +319,14 @@ impl OpenWorkspace {
         }
     }
 
-    /// The view at the end of a step. It also shows each new gap of the comparison in a message.
+    /// Returns the view at the end of an analysis step. It also collects what the comparison with
+    /// the base revision couldn't cover, and warns the user once about each important item.
     pub(super) fn finish(&mut self, session: &Session) -> WorkspaceView {
         let is_compared = !self.awaits_base && !self.awaits_job();
         let view = &mut self.view;
         view.is_compared = is_compared;
-        // States cover most of what a partial base lacks, so then the status is enough.
+        // State makes up for most of what an incomplete base misses, so if every stack has state,
+        // listing those items in the status is enough.
         let lacks_states = view
             .snapshot
             .stacks

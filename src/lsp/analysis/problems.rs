@@ -1,4 +1,9 @@
-//! The problems of a file, at their spans in the text that the user has now.
+//! Lists the problems to show in a file, positioned in the text that the user currently sees. A
+//! *problem* groups the findings that one edit causes.
+//!
+//! Cross-stack findings are computed in the background, so they may refer to older text, or to an
+//! in-memory merge with the base branch. Their spans are mapped to the current text to keep the
+//! underlines in place while the user types.
 
 use std::cmp::Reverse;
 use std::path::Path;
@@ -10,14 +15,15 @@ use gantrycd_checks::{Check, Problem};
 use super::workspace_view::WorkspaceView;
 
 pub(crate) struct ShownProblem<'a> {
-    /// The snapshot to which its findings refer.
+    /// The snapshot that the problem's findings refer to.
     pub(crate) snapshot: &'a Snapshot,
     pub(crate) problem: Problem<'a>,
     pub(crate) span: Span,
 }
 
 impl ShownProblem<'_> {
-    /// Follows an edit. If that has changed the underlined text, it goes to the first line that differs.
+    /// Maps the span from the `old` text to the `new` one. If the underlined text itself was
+    /// edited, the span moves to the start of the first changed line.
     pub(crate) fn move_between(&mut self, old: &Source, new: &Source) {
         if !old.is_same(new) {
             let change = TextChange::new(old.text(), new.text());
@@ -57,7 +63,8 @@ impl WorkspaceView {
         all
     }
 
-    /// One problem for each edit that harms another stack, the worst first.
+    /// Lists one problem for each edit that is a breaking change for another stack, most severe
+    /// first.
     pub(crate) fn list_harms(&self) -> Vec<Problem<'_>> {
         let mut harms = Vec::new();
         for path in self.problems.harmful_files() {
@@ -75,8 +82,11 @@ impl WorkspaceView {
         harms
     }
 
-    /// The findings of a file whose new text `fresh` has checked in one stack. That stack gives the findings
-    /// at the edit. The others move with their text.
+    /// Lists the problems in an edited file before the full analysis has caught up. `fresh` holds
+    /// the results of checking the new text in a single stack.
+    ///
+    /// Problems that touch the edit or depend only on the file's text come from `fresh`. The others
+    /// come from `self`, and move along with their text.
     pub(crate) fn shown_after_edit<'a>(
         &'a self,
         path: &Path,

@@ -1,10 +1,13 @@
-//! Chooses the workspaces.
+//! Decides which directories the language server analyzes, and groups them into workspaces: sets of
+//! Terraform stacks that are compared with each other.
 //!
-//! Each folder of the client brings a repository, and so does each open file outside of them. One
-//! workspace has all of these, as `check` has in their parent directory.
+//! Each folder in the editor contributes a *root*, usually its repository, and so does each open
+//! file outside those folders. The repositories are combined into one workspace, as if `check` had
+//! been run in their common parent directory, so that all results agree. A second checkout of the
+//! same repository is analyzed in a separate workspace.
 //!
-//! So all answers agree. A fetch and a base are still for one repository. Opening a further one
-//! analyses all again, because the names of the stacks change.
+//! Fetching state and choosing a base revision still happen per repository. Opening another
+//! repository reanalyzes everything, because the stack names change.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -25,9 +28,11 @@ use super::view::AnalysisView;
 #[derive(Clone, Copy, PartialEq)]
 enum RootKind {
     Repository,
-    /// A repository without configuration. In a window, it would only lengthen the names of stacks.
+    /// A repository without any configuration. It isn't combined with others, since that would only
+    /// make the stack names longer.
     Empty,
-    /// The directory of a file that belongs to no repository.
+    /// A single directory that isn't searched recursively, such as that of an open file outside any
+    /// repository.
     Directory,
 }
 
@@ -35,7 +40,8 @@ enum RootKind {
 pub(super) struct Roots(BTreeMap<Arc<Path>, RootKind>);
 
 impl Roots {
-    /// Returns whether it has opened or closed a workspace.
+    /// Opens and closes workspaces to match the editor's folders and open documents. Returns
+    /// whether the set of roots has changed.
     pub(super) fn update(
         &mut self,
         analysis: &Analysis,
@@ -86,7 +92,9 @@ impl Roots {
         true
     }
 
-    /// The workspace of the first waiting root. A second checkout stays waiting, and later gets its own.
+    /// Returns the root directory and extent of the workspace for the first `waiting` root, which
+    /// includes the repositories it can be compared with. A second checkout of a repository is left
+    /// out, so it stays waiting for a workspace of its own.
     fn group(&self, waiting: &BTreeSet<Arc<Path>>) -> (Arc<Path>, WorkspaceExtent) {
         let first = waiting.first().expect("a root is waiting");
         let mut members = BTreeSet::from([first.clone()]);
@@ -113,7 +121,7 @@ impl Roots {
 struct RootChoice<'a> {
     analysis: &'a Analysis,
     open: &'a [OpenWorkspace],
-    /// The new roots, whose files are not read yet.
+    /// Workspaces for the new roots, whose files have been listed but not read yet.
     listed: Vec<Workspace>,
     chosen: BTreeMap<Arc<Path>, RootKind>,
 }
@@ -121,7 +129,8 @@ struct RootChoice<'a> {
 impl RootChoice<'_> {
     fn add<'p>(&mut self, directories: impl Iterator<Item = &'p Path>, are_folders: bool) {
         let uncovered = directories.filter(|it| !self.covers(it));
-        // The outer root comes first, because a workspace includes those in its subdirectories.
+        // Sort so that outer roots come first, because a workspace includes the roots in its
+        // subdirectories.
         for (root, directory) in uncovered
             .map(|it| (find_root(it), it))
             .collect::<BTreeSet<_>>()
@@ -154,7 +163,7 @@ impl RootChoice<'_> {
         self.chosen.insert(root.into(), kind);
     }
 
-    /// A workspace that has listed the files below a root.
+    /// Finds a workspace that has already listed the files under `root`.
     fn find_tree(&self, root: &Path) -> Option<&Workspace> {
         let mut all = self.open.iter().map(|it| &it.workspace).chain(&self.listed);
         all.find(|it| {
@@ -175,8 +184,11 @@ impl RootChoice<'_> {
         })
     }
 
-    /// Whether the directory tree at `root` may be searched for stacks. The tree must contain
-    /// neither the home directory nor a chosen root, whose files would get each finding twice.
+    /// Whether the tree at `root` may be searched for stacks.
+    ///
+    /// It must not contain the home directory, unless `root` has a `gantrycd.hcl`. Nor may it
+    /// contain an already chosen root, whose findings would be reported twice, unless that is
+    /// another checkout of the same repository.
     fn may_search(&self, root: &Path) -> bool {
         let has_home = std::env::home_dir()
             .is_some_and(|it| resolve_links(&it).starts_with(resolve_links(root)));
@@ -197,8 +209,8 @@ fn list(analysis: &Analysis, root: &Path, extent: WorkspaceExtent) -> Workspace 
     )
 }
 
-/// Whether two roots can be compared: they are separate repositories below a common directory. Two
-/// drives of Windows have no common directory.
+/// Whether two roots can share a workspace. They must have a common ancestor, which different
+/// Windows drives don't, and be neither nested nor checkouts of the same repository.
 fn are_comparable(a: &Path, b: &Path) -> bool {
     a.components().next() == b.components().next()
         && !a.starts_with(b)
@@ -206,8 +218,8 @@ fn are_comparable(a: &Path, b: &Path) -> bool {
         && !are_checkouts_of_one([a, b])
 }
 
-/// Whether a file is configuration, a variable file, other HCL, or a file of `.github` that we
-/// read. Editors also send other files of the types JSON and YAML.
+/// Whether `path` is Terraform configuration, a variable file, other HCL, or one of the files in
+/// `.github` that we read. Editors also send us unrelated JSON and YAML files.
 fn is_infrastructure(path: &Path) -> bool {
     let name = file_name(path);
     is_module_file(path)

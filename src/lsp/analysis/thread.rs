@@ -1,7 +1,9 @@
-//! The thread that runs each step of the analysis.
+//! The dedicated thread on which the language server analyzes Terraform stacks. It runs one *step*
+//! for each [`Event`], and turns panics into failures so that the server keeps running.
 //!
-//! The allocator keeps freed memory for the thread that used it. If the steps ran on any thread for
-//! blocking work, each of these would in time hold enough for the largest stack.
+//! Using a single thread saves memory, because the allocator keeps freed memory for the thread that
+//! used it. If the steps ran on tokio's blocking pool, each of its threads would eventually hold
+//! enough for the largest stack.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, LazyLock};
@@ -17,29 +19,30 @@ use crate::protocol::PANIC_VARIABLE;
 use crate::runtime::tasks::Work;
 use crate::session::{Session, SessionChanges};
 
-/// Why the analysis runs.
+/// What triggers an analysis step.
 pub(crate) enum Event {
-    /// The client changed something, or files changed on disk. Has all changes since the last run.
+    /// Something changed in the editor or on disk. Holds all changes since the previous step.
     Changed(Box<SessionChanges>),
-    /// The user stopped typing, or the longest delay is over.
+    /// The user has stopped typing, or the background job has been postponed for as long as
+    /// allowed.
     Paused,
 }
 
 type StepResult = Result<AnalysisResult, Failure>;
 
-/// Dropping it ends the thread.
+/// A handle to the analysis thread, which exits when the handle is dropped.
 pub(crate) struct AnalysisThread {
     events: mpsc::UnboundedSender<(Event, oneshot::Sender<StepResult>)>,
-    /// The error if the system has refused the thread.
+    /// The error from spawning the thread, if that failed.
     refusal: Option<std::io::Error>,
 }
 
 impl AnalysisThread {
-    /// Starts the thread that runs all steps of the analysis. It must be called within tokio.
+    /// Starts the analysis thread. Must be called from within a tokio runtime.
     pub(crate) fn start(analysis: Arc<Analysis>) -> Self {
         let (events, mut queue) = mpsc::unbounded_channel::<(_, oneshot::Sender<_>)>();
         let runtime = Handle::current();
-        // If the system refuses a thread for `spawn_blocking`, tokio waits without an error.
+        // Avoid `spawn_blocking`, which hangs without an error if the system can't create a thread.
         let started = std::thread::Builder::new().spawn(move || {
             let _context = runtime.enter();
             let mut workspaces = OpenWorkspaces::default();
@@ -65,8 +68,8 @@ impl AnalysisThread {
     }
 }
 
-/// Runs one step. After a panic, all workspaces are loaded again with the next change, because an
-/// immediate retry would fail again.
+/// Runs one step. A panic closes all workspaces, which aren't reloaded until the next change
+/// because an immediate retry would fail again.
 fn run_or_reset(analysis: &Analysis, workspaces: &mut OpenWorkspaces, event: Event) -> StepResult {
     let result = catch_unwind(AssertUnwindSafe(|| run_step(analysis, workspaces, event)));
     result.map_err(|panic| {

@@ -1,4 +1,8 @@
-//! The result of the latest analysis, from which requests are answered.
+//! The result of the latest analysis, from which the language server answers requests. It is
+//! immutable once published, so handlers can read it while the next analysis is running.
+//!
+//! A view holds one `WorkspaceView` for each set of stacks that are compared with each other, and
+//! finds the workspace or repository that is responsible for a file.
 
 use std::collections::{HashMap, HashSet};
 use std::path::Path;
@@ -13,21 +17,23 @@ use crate::analysis::bases::Bases;
 use crate::analysis::workspace_view::WorkspaceView;
 use crate::session::Session;
 
-/// The immutable result of one analysis of all open workspaces.
+/// The immutable result of analyzing all open workspaces.
 #[derive(Clone, Default)]
 pub(crate) struct AnalysisView {
-    /// The revision of the session that was analysed.
+    /// The session's change counter at the time of the analysis. This isn't a Git revision.
     pub(crate) revision: u64,
     pub(crate) workspaces: Vec<Arc<WorkspaceView>>,
-    /// One for each workspace with sensitive ids.
+    /// The redactions that hide sensitive IDs, one for each workspace that has any.
     pub(crate) redactions: Vec<Redaction>,
     pub(crate) bases: Bases,
-    /// Whether it comes from a draft, and so lacks stacks.
+    /// Whether the view comes from a draft, a quick analysis in which most stacks haven't been
+    /// planned.
     pub(crate) is_partial: bool,
     pub(crate) editor_settings: Arc<Settings>,
-    /// The versions of the open documents that were analysed.
+    /// The LSP version of each open document at the time of the analysis.
     pub(crate) document_versions: HashMap<Arc<Path>, i32>,
-    /// The open documents in place of which the disk was analysed.
+    /// Open documents whose text this view doesn't reflect, either because the file on disk was
+    /// analyzed instead or because the analysis of their latest edit failed.
     pub(crate) outdated_documents: HashSet<Arc<Path>>,
 }
 
@@ -36,12 +42,14 @@ impl AnalysisView {
         self.workspaces.iter().map(|workspace| &workspace.snapshot)
     }
 
-    /// Lists the shown repositories of all workspaces. See [`WorkspaceView::repositories`].
+    /// Iterates over a snapshot of each repository that a workspace is responsible for. See
+    /// [`WorkspaceView::repositories`].
     pub(crate) fn repositories(&self) -> impl Iterator<Item = &Snapshot> {
         self.workspaces.iter().flat_map(|it| it.repositories())
     }
 
-    /// The workspace that has a file or a folder, or whose root that is.
+    /// Finds the workspace responsible for the repository that contains `path`, or else the one
+    /// whose root is `path`.
     pub(crate) fn find_workspace(&self, path: &Path) -> Option<&Arc<WorkspaceView>> {
         let mut all = self.workspaces.iter();
         match self.find_repository(path) {
@@ -50,14 +58,14 @@ impl AnalysisView {
         }
     }
 
-    /// The workspace that answers for a configuration file.
+    /// Finds the workspace that has loaded a configuration file and is responsible for it.
     pub(crate) fn find_owner(&self, path: &Path) -> Option<&Arc<WorkspaceView>> {
         self.workspaces
             .iter()
             .find(|it| it.shows(path) && it.snapshot.file(path).is_some())
     }
 
-    /// The innermost repository that has a file or a folder.
+    /// Finds the innermost repository that contains `path`.
     pub(crate) fn find_repository(&self, path: &Path) -> Option<&Snapshot> {
         let containing = self
             .repositories()
@@ -65,7 +73,8 @@ impl AnalysisView {
         containing.max_by_key(|snapshot| snapshot.root.components().count())
     }
 
-    /// Gives the workspaces the latest text of a document, and records its version.
+    /// Passes a document's latest text to `workspaces` and records its version. If the document is
+    /// closed or outdated, they use the file on disk instead.
     pub(crate) fn update_document<'a>(
         &mut self,
         session: &Session,
@@ -89,7 +98,7 @@ impl AnalysisView {
         }
     }
 
-    /// The files that have findings. A file can come twice.
+    /// Iterates over the files that have findings. A file may appear more than once.
     pub(crate) fn files_with_findings(&self) -> impl Iterator<Item = &Arc<Path>> {
         self.workspaces.iter().flat_map(|it| it.problems.files())
     }

@@ -1,4 +1,9 @@
-//! The snapshot and the findings of one workspace, with the result of its last review.
+//! The analysis results that the editor shows for one workspace, a set of Terraform stacks that are
+//! compared with each other.
+//!
+//! The snapshot and single-stack findings are updated after each edit. Cross-stack findings and the
+//! *review* (the comparison with the base revision) come from a background job and can lag behind,
+//! so fixes that depend on them are withheld until the job catches up.
 
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
@@ -17,16 +22,17 @@ use super::workspaces::AnalysisResult;
 pub(crate) struct WorkspaceView {
     pub(crate) snapshot: Snapshot,
     pub(crate) problems: EditorProblems,
-    /// The repositories for which it answers. The workspace of a second checkout only reads the others.
+    /// The repositories that this workspace shows results for. A workspace for a second checkout
+    /// also loads the other repositories, but only to compare against them.
     pub(crate) shown_roots: Vec<Arc<Path>>,
     repositories: OnceLock<Vec<Snapshot>>,
     pub(crate) bases: Bases,
     pub(super) may_be_behind: bool,
-    /// Whether the review and the findings between stacks belong to this snapshot.
+    /// Whether the review and the cross-stack findings are up to date with `snapshot`.
     pub(crate) is_compared: bool,
-    /// Everything that the review could not compare.
+    /// Messages describing what couldn't be compared with the base revision.
     pub(crate) gaps: Vec<String>,
-    /// `None` if the client shows no status.
+    /// How many resources could be checked. `None` if the client doesn't show a status.
     pub(crate) coverage: Option<Arc<CoverageStatus>>,
 }
 
@@ -76,16 +82,17 @@ impl WorkspaceView {
         self.problems.review = review;
     }
 
-    /// The problems of a file that may get a fix.
+    /// Returns the problems in a file that are current enough to offer fixes for.
     pub(crate) fn current_problems(&self, path: &Path) -> FileProblems<'_> {
         if self.awaits_review() {
-            // The other fixes may refer to an older text, or undo the work of a colleague.
+            // Other fixes might refer to outdated text, or undo a colleague's work.
             return self.problems.of_single_stacks(path);
         }
         self.problems.in_file(path).swap_remove(0)
     }
 
-    /// Whether a file has findings that get their fixes only after the running job.
+    /// Whether a file has findings whose fixes won't be available until the background job
+    /// finishes.
     pub(crate) fn awaits_comparison(&self, path: &Path) -> bool {
         if !self.awaits_review() {
             return false;
@@ -107,13 +114,15 @@ impl WorkspaceView {
         !self.is_compared && (self.problems.review.is_some() || self.may_be_behind)
     }
 
-    /// Whether this workspace answers for a path, and no other one.
+    /// Whether this workspace is responsible for `path`, instead of just loading it to compare
+    /// against.
     pub(crate) fn shows(&self, path: &Path) -> bool {
         let top = self.snapshot.top_of(path);
         *top == *self.snapshot.root || self.shown_roots.iter().any(|it| **it == *top)
     }
 
-    /// The stacks of each shown repository, with their names there. See [`Snapshot::of_repository`].
+    /// Returns a snapshot for each of `shown_roots`, with stack names relative to that repository.
+    /// See [`Snapshot::of_repository`].
     pub(crate) fn repositories(&self) -> &[Snapshot] {
         let roots = self.shown_roots.iter();
         self.repositories

@@ -1,4 +1,9 @@
-//! One step of the analysis: it applies the changes of a session to all workspaces.
+//! Runs one *step* of the language server's analysis, which applies the editor's pending changes to
+//! every open workspace (a set of Terraform stacks that are compared with each other).
+//!
+//! A step reloads changed files, opens or closes workspaces, updates the Git base revisions and
+//! rechecks the affected stacks. It then starts the background *job* for the cross-stack checks,
+//! unless the user is still typing. The [`AnalysisResult`] tells the main loop what to publish.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -17,44 +22,47 @@ use crate::runtime::clock;
 use crate::session::file_events::FileChanges;
 use crate::session::{FactsByRoot, Session, SessionChanges};
 
-/// The value of the setting `since` that turns the comparison off.
+/// The value of the `since` setting that turns off the comparison with a base revision.
 const OFF: &str = "off";
 
-/// The result of one step of the analysis.
+/// The new view produced by one analysis step, along with what has changed.
 #[derive(Default)]
 pub(crate) struct AnalysisResult {
     pub(crate) view: Arc<AnalysisView>,
     /// Files whose findings may have changed.
     pub(crate) changed_files: BTreeSet<Arc<Path>>,
-    /// The findings of all files may have changed.
+    /// Whether the findings in any file may have changed, regardless of `changed_files`.
     pub(crate) all_files_changed: bool,
     pub(super) has_new_directories: bool,
     /// Documents that the client opened, edited or closed.
     pub(crate) edited_documents: BTreeSet<Arc<Path>>,
-    /// The client has requested diagnostics and got those of a draft.
+    /// Whether the client pulled preliminary diagnostics from a draft, and so has to request them
+    /// again.
     pub(crate) replaces_draft: bool,
-    /// The client must request lenses and hints again.
+    /// Whether the client has to request code lenses and inlay hints again.
     pub(crate) has_stale_decorations: bool,
-    /// Stacks, claims or dependencies may have changed.
+    /// Whether the stacks, the objects they manage or their dependencies may have changed.
     pub(crate) stacks_changed: bool,
-    /// The findings between stacks can belong to an older text.
+    /// Whether a background job is still due or running, so that cross-stack findings may refer to
+    /// older text.
     pub(crate) awaits_job: bool,
-    /// Since when a job waits for a pause in typing.
+    /// When the background job was first postponed to wait for a pause in typing.
     pub(crate) deferred_since: Option<Instant>,
-    /// Files that could not be read. `None` if that did not change.
+    /// Warnings about files that couldn't be read. `None` if they haven't changed.
     pub(crate) warnings: Option<BTreeSet<String>>,
-    /// The directories to watch, and the client's folders. `None` if they did not change.
+    /// The directories to watch, and the client's workspace folders. `None` if they haven't
+    /// changed.
     pub(crate) watch_targets: Option<(BTreeSet<PathBuf>, BTreeSet<PathBuf>)>,
-    /// Why the analysis has failed. The view then has the findings of an earlier one.
+    /// Why the analysis failed, in which case `view` holds the findings of an earlier one.
     pub(crate) failure: Option<String>,
 }
 
 #[derive(Default)]
 pub(super) struct OpenWorkspaces {
-    /// The client's folders.
+    /// The client's workspace folders.
     folders: BTreeSet<PathBuf>,
     roots: Roots,
-    /// Usually one.
+    /// The open workspaces. Usually there is just one.
     workspaces: Vec<OpenWorkspace>,
     index_facts: FactsByRoot,
     view: AnalysisView,
@@ -68,7 +76,7 @@ impl OpenWorkspaces {
         mut changes: SessionChanges,
     ) -> AnalysisResult {
         let session = &analysis.session;
-        // first, so that a panic neither loses nor repeats these changes
+        // Do this first, so that a panic neither loses nor repeats these changes.
         self.remember(session, &mut changes);
         let mut result = AnalysisResult {
             changed_files: &changes.documents | &changes.compared_documents,
@@ -101,7 +109,7 @@ impl OpenWorkspaces {
         }
         self.update_bases(session, &mut result);
         for open in &mut self.workspaces {
-            // An unsaved edit of gantrycd.hcl can add directories.
+            // An unsaved edit to `gantrycd.hcl` can add directories.
             result.has_new_directories |= open.workspace.pending_changes.layout;
             open.set_index_facts(self.index_facts.get(&open.workspace.root));
             open.offer_draft_if_slow(analysis, &self.view);
@@ -123,13 +131,15 @@ impl OpenWorkspaces {
         self.finish(session, result)
     }
 
-    /// Resumes the deferred work after the user has stopped typing.
+    /// Starts the postponed background jobs, once typing has paused or the maximum delay has
+    /// passed.
     pub(super) fn pause(&mut self, session: &Arc<Session>) -> AnalysisResult {
         self.deferred_since = None;
         self.finish(session, AnalysisResult::default())
     }
 
-    /// Takes the changes that outlast a workspace.
+    /// Records the changes that must survive a reset of the workspaces, such as folders and editor
+    /// settings.
     fn remember(&mut self, session: &Session, changes: &mut SessionChanges) {
         self.view.revision = self.view.revision.max(changes.revision);
         self.view.bases.receive(std::mem::take(&mut changes.bases));
@@ -195,7 +205,7 @@ impl OpenWorkspaces {
         }
     }
 
-    /// Closes all workspaces after a failure. The next update opens them again.
+    /// Closes all workspaces after a failure. The next update reopens them.
     pub(super) fn reset(&mut self) {
         self.roots = Roots::default();
         self.workspaces.clear();

@@ -1,16 +1,19 @@
-//! Features that the client supports.
+//! Works out which LSP features the editor supports, from its `initialize` request.
+//!
+//! The nested, optional capabilities are flattened into plain flags that the rest of the server can
+//! check. Our own editor plugins announce additional features under `experimental.gantrycd`.
 
 use gantrycd_base::text::Encoding;
 use serde_json::{Value, json};
 use tower_lsp::ls_types as lsp;
 
-/// Features that the client supports.
+/// The features that the client supports, and the quirks that we have to work around.
 #[derive(Clone, Copy, Default, Debug)]
 pub(crate) struct ClientCapabilities {
     pub(crate) encoding: Encoding,
-    /// Edits can name the version of their document.
+    /// Workspace edits can specify the document version that they apply to.
     pub(crate) document_changes: bool,
-    /// Edits can create a file.
+    /// Workspace edits can create files.
     pub(crate) creates_files: bool,
     pub(crate) related_information: bool,
     /// Diagnostics can link to a help page.
@@ -18,35 +21,38 @@ pub(crate) struct ClientCapabilities {
     pub(crate) unnecessary_tag: bool,
     pub(crate) needs_plain_hovers: bool,
     pub(crate) needs_plain_completions: bool,
-    /// The client describes its rename, and leaves out `prepareSupport`.
+    /// The client declares rename capabilities, but not `prepareSupport`.
     pub(crate) lacks_prepare_rename: bool,
     pub(crate) snippets: bool,
     pub(crate) insert_replace_edits: bool,
-    /// The client requests the edit of a code action when the user selects the action.
+    /// The client can defer requesting a code action's edit until the user selects the action.
     pub(crate) resolves_edits: bool,
     pub(crate) watches_files: bool,
     /// The client answers `workspace/configuration`.
     pub(crate) provides_settings: bool,
-    /// The client only requests diagnostics, and requests them again if the server asks for it.
+    /// The client doesn't accept pushed diagnostics, but pulls them and supports refresh requests
+    /// from the server.
     pub(crate) pull_diagnostics: bool,
     pub(crate) definition_links: bool,
     pub(crate) refreshes_lenses: bool,
     pub(crate) refreshes_hints: bool,
     pub(crate) shows_progress: bool,
-    /// The client reports changed settings if the server registers for them.
+    /// The client supports dynamic registration for `workspace/didChangeConfiguration`.
     pub(crate) registers_settings: bool,
     pub(crate) shows_documents: bool,
-    /// The client shows `gantrycd/status`.
+    /// The client displays the `gantrycd/status` notification.
     pub(crate) shows_status: bool,
-    /// The client shows the `headline` of a diagnostic itself, so it needs no lens for it.
+    /// The client displays a diagnostic's `headline` itself, so no code lens is needed for it.
     pub(crate) shows_headlines: bool,
-    /// The client saves the files of `gantrycd/saveFiles`.
+    /// The client saves the files listed in `gantrycd/saveFiles`.
     pub(crate) saves_files: bool,
-    /// The client can lose the answer to `codeLens/resolve`, so each lens has its text at once.
+    /// The client may lose responses to `codeLens/resolve`, so lenses must include their text up
+    /// front.
     pub(crate) needs_resolved_lenses: bool,
-    /// The client shows a message with buttons.
+    /// The client can show a message with action buttons.
     pub(crate) shows_buttons: bool,
-    /// A question takes the keys that the user is typing, as in Neovim without our plugin.
+    /// A prompt would swallow the keystrokes that the user is typing, as in Neovim without our
+    /// plugin.
     pub(crate) blocks_on_questions: bool,
 }
 
@@ -63,16 +69,18 @@ impl ClientCapabilities {
             let items = capabilities.pointer(path).and_then(Value::as_array);
             items.is_some_and(|items| items.contains(&item))
         };
-        // A client that names no format has always got Markdown, and may show it.
+        // A client that doesn't list any formats may still render Markdown, and earlier releases
+        // sent it Markdown too.
         let lacks_markdown = |path: &str| declares(path) && !lists(path, json!("markdown"));
-        // offsets are bytes everywhere in this crate, so UTF-8 is the cheapest
+        // This crate uses byte offsets throughout, so UTF-8 is the cheapest encoding.
         let encoding = if lists("/general/positionEncodings", json!("utf-8")) {
             Encoding::Utf8
         } else {
             Encoding::Utf16
         };
-        // An edit causes findings later and in other files. Neovim 0.12 would not pull those,
-        // and VS Code would poll for them. A client that got both would show each one twice.
+        // Prefer pushing diagnostics, because an edit can cause findings later and in other files.
+        // Neovim 0.12 wouldn't pull those, and VS Code would poll for them. Offering both would
+        // show each diagnostic twice.
         let pull_diagnostics = !declares("/textDocument/publishDiagnostics")
             && declares("/textDocument/diagnostic")
             && has("/workspace/diagnostics/refreshSupport");

@@ -1,4 +1,8 @@
-//! Reads the versions of files that a commit has.
+//! Reads files as they were in a commit, without checking it out.
+//!
+//! Comparing Terraform configuration with a base revision requires the other version of each
+//! changed file. [`parse_diff`] extracts the blob IDs from a raw diff, and `read_blobs` loads their
+//! contents through `git cat-file --batch`.
 
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::path::PathBuf;
@@ -15,21 +19,21 @@ use super::{Git, GitError};
 
 const LINK_MODE: &str = "120000";
 
-/// A file of a commit.
+/// A file in a commit: its path in the working tree, and the ID of its Git object.
 pub(super) struct Blob {
     pub path: PathBuf,
     pub id: String,
     is_link: bool,
 }
 
-/// A file that differs.
+/// A changed file in a raw diff, with its file mode and object ID on each side.
 pub(super) struct DiffEntry<'a> {
     pub name: &'a str,
     pub modes: Versions<&'a str>,
     pub ids: Versions<&'a str>,
 }
 
-/// Reads the output of a diff with `-z --raw --no-renames`.
+/// Parses the output of a Git diff command that was run with `-z --raw --no-renames`.
 pub(super) fn parse_diff(diff: &str) -> Vec<DiffEntry<'_>> {
     let mut fields = diff.split_terminator('\0');
     let mut entries = Vec::new();
@@ -53,8 +57,8 @@ pub(super) fn parse_diff(diff: &str) -> Vec<DiffEntry<'_>> {
 }
 
 impl Git {
-    /// Reads the blobs with one call of git, and passes each to `insert`. Returns `None` if the
-    /// clone lacks one.
+    /// Reads `blobs` through a single `git` process, passing each one's contents to `insert`.
+    /// Returns `None` if a blob is missing from the clone.
     pub(super) fn read_blobs(
         &self,
         blobs: &[Blob],
@@ -70,7 +74,7 @@ impl Git {
         let (mut input, output) = pipes.ok_or(io::Error::from(io::ErrorKind::BrokenPipe))?;
         let ids: String = blobs.iter().flat_map(|blob| [&blob.id, "\n"]).collect();
         let result = thread::scope(|scope| {
-            // If git ends early, its answers show that.
+            // Write errors can be ignored: if `git` exits early, its output will be incomplete.
             let write = move || input.write_all(ids.as_bytes());
             thread::Builder::new()
                 .spawn_scoped(scope, write)
@@ -98,7 +102,8 @@ impl Blob {
         }
     }
 
-    /// Reads one answer of `cat-file --batch`. `None` if git lacks the blob.
+    /// Reads this blob's entry from the output of `cat-file --batch`. Returns `None` if Git doesn't
+    /// have the blob.
     fn read_version(&self, output: &mut impl BufRead) -> io::Result<Option<FileVersion>> {
         let mut header = String::new();
         output.read_line(&mut header)?;
@@ -114,10 +119,11 @@ impl Blob {
         } else {
             io::copy(&mut content, &mut io::sink())?;
         }
-        // A line end follows the content.
+        // Skip the newline that follows the content.
         output.read_exact(&mut [0])?;
         Ok(Some(if !is_read {
-            // The value of a missing file is unknown, like that of a large one.
+            // Treat an oversized file as missing, since the contents evaluate to unknown either
+            // way.
             FileVersion::Missing
         } else if self.is_link {
             let target = self.path.with_file_name(&*String::from_utf8_lossy(&bytes));

@@ -1,4 +1,9 @@
-//! Finds the branch into which the user's work will be merged.
+//! Guesses which branch the user's work will be merged into, so that the editor has a base revision
+//! to compare against when `since` isn't set.
+//!
+//! The candidates are the default branches, such as `origin/main`, the usual environment branches,
+//! such as `origin/staging`, and sometimes the current branch's upstream. The one whose merge base
+//! is closest to `HEAD` wins.
 
 use std::cmp::Reverse;
 
@@ -6,10 +11,10 @@ use gantrycd_base::files;
 
 use super::{Git, GitError};
 
-/// The usual default branches. `HEAD` stands for the branch that it names.
+/// The usual names of default branches. A remote's `HEAD` is resolved to the branch it points to.
 const DEFAULT_BRANCHES: [&str; 3] = ["HEAD", "main", "master"];
 
-/// The further branches that a team deploys.
+/// The usual names of the other branches that teams deploy from.
 const ENVIRONMENT_BRANCHES: [&str; 6] = [
     "develop",
     "dev",
@@ -19,36 +24,40 @@ const ENVIRONMENT_BRANCHES: [&str; 6] = [
     "production",
 ];
 
-/// The branches that the user's one may have started from.
+/// The branches that the current branch may have been created from.
 pub(super) struct Candidates(Vec<Candidate>);
 
 struct Candidate {
-    /// Such as `refs/remotes/origin/main`.
+    /// The full ref name, such as `refs/remotes/origin/main`.
     reference: String,
     preference: Preference,
 }
 
-/// Decides between equally near branches. The best comes first.
+/// Breaks ties between branches with equally close merge bases. Earlier variants win.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Preference {
-    /// The user's branch tracks this branch of an environment, or has its name.
+    /// An environment branch that the current branch tracks or shares its name with.
     OwnEnvironment,
-    /// Of these, the newest wins, because the `main` of a fork stays behind.
+    /// A default branch, or an upstream that isn't an environment branch. The newest of these wins,
+    /// because a fork's `main` tends to lag behind.
     Default,
-    /// `develop` contains `main`, so a branch of `main` is equally near to both.
+    /// Any other environment branch. These rank last because `develop` usually contains `main`, so
+    /// a branch created from `main` is equally close to both.
     OtherEnvironment,
 }
 
-/// One line of `for-each-ref`.
+/// A Git ref, parsed from one line of `git for-each-ref` output.
 struct Reference<'a> {
     name: &'a str,
-    /// Empty unless it is symbolic.
+    /// The ref that a symbolic ref points to. Empty for other refs.
     target: &'a str,
     upstream: &'a str,
     is_checked_out: bool,
 }
 
 impl Candidates {
+    /// Lists the candidate branches, using local branches if there are no remote ones. The list is
+    /// empty if there are no remote branches and a default or environment branch is checked out.
     pub(super) fn list(git: &Git) -> Result<Self, GitError> {
         let format = "--format=%(refname) %(symref) %(upstream) %(HEAD)";
         let lines = git.read_text(&["for-each-ref", format, "refs/heads", "refs/remotes"])?;
@@ -64,7 +73,8 @@ impl Candidates {
             let is_candidate = if reference.is_shared() {
                 reference.is_remote() == has_remote
             } else {
-                // A warning must survive the push of the user's own branch.
+                // Skip an upstream that is just the pushed copy of the user's own work. Comparing
+                // against it would make warnings disappear after a push.
                 is_tracked
                     && own.is_some_and(|it| it.branch() != reference.branch())
                     && !reference.was_pushed(git)?
@@ -103,8 +113,9 @@ impl Candidates {
         self.0.iter().map(|it| it.reference.clone())
     }
 
-    /// The reference with the nearest merge base. Of several, it is the newest, because a fork or a renamed
-    /// branch stays behind.
+    /// Returns the ref whose merge base is closest to `HEAD`. Ties are broken by [`Preference`],
+    /// and then in favor of the branch with the most new commits, because a fork or a renamed
+    /// branch lags behind.
     pub(super) fn find_nearest(&self, git: &Git) -> Result<Option<&str>, GitError> {
         if self.0.len() < 2 {
             return Ok(self.0.first().map(|it| &*it.reference));
@@ -143,17 +154,19 @@ impl<'a> Reference<'a> {
         self.remote().is_some()
     }
 
-    /// Its name without the remote.
+    /// Returns the branch name without the remote, such as `main`.
     fn branch(&self) -> &'a str {
         let name = shorten(self.name);
         self.remote()
             .map_or(name, |remote| &name[remote.len() + 1..])
     }
 
+    /// Whether this is a default or environment branch, judging by its name.
     fn is_shared(&self) -> bool {
         DEFAULT_BRANCHES.contains(&self.branch()) || ENVIRONMENT_BRANCHES.contains(&self.branch())
     }
 
+    /// Whether the reflog shows a push to this ref from this clone.
     fn was_pushed(&self, git: &Git) -> Result<bool, GitError> {
         let logs = git.locate_files([format!("logs/{}", self.name)])?;
         let mut texts = logs.iter().filter_map(|path| files::read_text(path).ok());
@@ -161,7 +174,7 @@ impl<'a> Reference<'a> {
     }
 }
 
-/// The name of a reference as users write it.
+/// Shortens a ref name to its usual form, such as `refs/remotes/origin/main` to `origin/main`.
 pub(super) fn shorten(reference: &str) -> &str {
     reference.splitn(3, '/').last().unwrap_or(reference)
 }

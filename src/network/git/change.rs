@@ -1,4 +1,11 @@
-//! Asks `git` for the files that differ from the merge base, on disk and in the tip of the other branch.
+//! Asks `git` how the working tree differs from a base revision, so that `check --since` and the
+//! editor can tell which findings the user's change introduces.
+//!
+//! For a revision such as `origin/main`, [`GitChange::read`] finds its merge base with `HEAD` and
+//! loads the old version of each changed file. If the revision has moved on since then, it also
+//! loads the files changed up to its latest commit (the *tip*), so that the branch can be analyzed
+//! as if it were merged. Nothing is checked out or downloaded: if a shallow or partial clone lacks
+//! something, the error says how to fetch it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -16,26 +23,27 @@ use super::{Git, GitFailure};
 const SUBMODULE_MODE: &str = "160000";
 const ABSENT_MODE: &str = "000000";
 
-/// The difference between a commit and the working tree, with the files that git does not track yet.
+/// The difference between a merge base and the working tree, including untracked files.
 #[derive(Clone)]
 pub struct GitChange {
-    /// The merge base.
+    /// The commit ID of the merge base.
     pub commit: String,
-    /// The older version of each file that differs.
+    /// The merge base's version of each file that differs from the working tree.
     pub files: FileVersions,
-    /// The commit of the revision.
+    /// The ID of the commit that the base revision resolves to.
     pub tip: String,
-    /// The number of its commits that the checkout lacks.
+    /// The number of commits between the merge base and `tip`, which the checkout doesn't have yet.
     pub commits_behind: usize,
-    /// Its version of each file that these commits change.
+    /// The version at `tip` of each file that has changed since the merge base.
     pub newer: FileVersions,
-    /// The parts that could not be read, each with its reason and remedy.
+    /// Messages that explain what couldn't be compared, and how to fix that.
     pub gaps: Vec<String>,
-    /// The further files that may differ, but whose other text only a filter of git can restore.
+    /// Files that may have changed, but whose other version can't be read without running a Git
+    /// filter such as git-crypt.
     pub filtered: BTreeSet<PathBuf>,
-    /// The submodules that `git submodule update` would bring forward.
+    /// Submodules that are behind their recorded commit and need `git submodule update`.
     pub outdated_submodules: Vec<PathBuf>,
-    /// The root of each repository.
+    /// The root directory of each repository that this change covers.
     repositories: Vec<PathBuf>,
 }
 
@@ -97,7 +105,7 @@ impl From<GitFailure> for GitError {
 }
 
 impl GitChange {
-    /// Compares the repository around a directory with the merge base of `HEAD` and `revision`.
+    /// Compares the repository containing `directory` with the merge base of `HEAD` and `revision`.
     pub fn read(directory: &Path, revision: &str) -> Result<Self, GitError> {
         let way_up = Git::new(directory).read_line(&["rev-parse", "--show-cdup"])?;
         let repository = GitRepository::new(&normalize(&directory.join(way_up)));
@@ -105,7 +113,8 @@ impl GitChange {
         let commit = repository.find_merge_base(revision, &tip)?;
         let mut filtered = BTreeSet::new();
         let files = match repository.read_older_files(Some(&commit), &mut filtered) {
-            // With only the files of the merge base, the next run would pass without the tip.
+            // Ask for the tip's files too. If the user fetched only those of the merge base, the
+            // next run would pass without comparing the tip.
             Err(GitError::MissingFiles(missing)) if missing == commit && tip != commit => {
                 return Err(GitError::MissingFilesBehind { commit, tip });
             }
@@ -122,7 +131,8 @@ impl GitChange {
             repositories: Vec::new(),
             outdated_submodules: repository.list_outdated_submodules(),
         };
-        // The user's own edits can be compared without the tip, so a colleague's commit fails no command.
+        // The user's own edits can be compared without the tip, so report this as not checked
+        // instead of letting a colleague's commit fail the command.
         if change.tip != change.commit
             && let Err(error) = change.read_tip(&repository)
         {
@@ -134,7 +144,8 @@ impl GitChange {
         Ok(change)
     }
 
-    /// Compares the files of its only repository with the same commit again.
+    /// Compares the working tree with the same merge base again. The change must cover a single
+    /// repository.
     pub(super) fn reload_files(&mut self) -> Result<(), GitError> {
         let repository = GitRepository::new(&self.repositories[0]);
         self.files = repository.read_older_files(Some(&self.commit), &mut self.filtered)?;
@@ -142,13 +153,15 @@ impl GitChange {
         Ok(())
     }
 
-    /// Whether a file has differed before, and still does. Git then has nothing new to say about it.
+    /// Whether `path` is already known to differ from the merge base and still does, in which case
+    /// there is no need to ask Git again.
     pub fn still_differs(&self, path: &Path) -> bool {
         self.files
             .get(path)
             .is_some_and(|old| path.is_file() && !is_on_disk(path, old))
     }
 
+    /// Fills in `commits_behind` and `newer` from the commits between the merge base and the tip.
     fn read_tip(&mut self, repository: &GitRepository) -> Result<(), GitError> {
         let git = &repository.git;
         let range = format!("{}..{}", self.commit, self.tip);
@@ -174,7 +187,7 @@ impl GitChange {
                     "the newer commit in submodule {name} wasn't compared: merge, then update the \
                      submodule"
                 )),
-                // This is a sparse checkout.
+                // The file is excluded by a sparse checkout.
                 (old, _) if old != ABSENT_MODE && is_left_out => {}
                 (_, ABSENT_MODE) => _ = newer.insert(path, FileVersion::Missing),
                 (_, mode) => blobs.push(Blob::new(path, ids.new, mode)),
@@ -188,7 +201,8 @@ impl GitChange {
         Ok(())
     }
 
-    /// Adds the change of a further repository. The commits stay those of the first one.
+    /// Adds the change from another repository. `commit` and `tip` keep referring to the first
+    /// repository.
     pub fn join(mut self, mut other: Self) -> Self {
         self.files.append(&mut other.files);
         self.newer.append(&mut other.newer);
@@ -201,8 +215,8 @@ impl GitChange {
         self
     }
 
-    /// Keeps the files of which git has no version: ignored ones, those of a nested clone, and
-    /// [`Self::filtered`].
+    /// Filters `files` down to those in the repositories whose older version Git can't provide:
+    /// ignored files, files in a nested clone, and [`Self::filtered`].
     pub fn retain_unversioned(&self, files: &mut BTreeSet<PathBuf>) -> Result<(), GitError> {
         for root in &self.repositories {
             let git = Git::new(root);
@@ -214,7 +228,8 @@ impl GitChange {
                 }
             }
         }
-        // Git knows a file in a linked directory only by its real path.
+        // Skip paths that go through a symlinked directory, because Git only knows those files by
+        // their real path.
         files.retain(|path| {
             self.repositories.iter().any(|it| path.starts_with(it))
                 && !self.files.contains_key(path)
@@ -226,12 +241,14 @@ impl GitChange {
 }
 
 struct GitRepository {
-    /// Runs in the root of the repository.
+    /// Runs commands in the repository's root directory.
     git: Git,
 }
 
+/// An entry in Git's index whose edits don't show up in the diff, so it has to be compared
+/// separately.
 enum UnwatchedEntry {
-    /// A file with `assume-unchanged` or `skip-worktree`.
+    /// A file marked `assume-unchanged` or `skip-worktree`.
     File(Blob),
     Submodule,
 }
@@ -282,7 +299,7 @@ impl GitRepository {
         answer.is_ok_and(|it| it == "true")
     }
 
-    /// The command that fetches a revision, and the history up to it.
+    /// Returns a `git fetch` command that downloads `revision` along with its history.
     fn suggest_fetch(&self, revision: &str) -> String {
         let name = revision.split(['^', '~']).next().unwrap_or(revision);
         let remotes = self.git.read_line(&["remote"]).unwrap_or_default();
@@ -294,7 +311,7 @@ impl GitRepository {
                 format!("{remote} {branch}:refs/remotes/{name}")
             }
             _ if name.len() >= 40 && is_hexadecimal(name) => format!("{first} {name}"),
-            // A server knows only whole ids.
+            // Servers don't accept abbreviated commit IDs, so fetch the whole remote.
             _ if name.len() >= 7 && is_hexadecimal(name) => first.to_owned(),
             _ => format!("{first} {name}:{name}"),
         };
@@ -306,8 +323,9 @@ impl GitRepository {
         format!("git fetch{depth} {source}")
     }
 
-    /// Reads the version at `commit` of each file that differs from it. Without a commit, all files
-    /// are new.
+    /// Reads the version at `commit` of each file that differs from the working tree. If `commit`
+    /// is `None`, every file is treated as new. Changed files that can't be read without a Git
+    /// filter are added to `filtered` instead.
     fn read_older_files(
         &self,
         commit: Option<&str>,
@@ -316,7 +334,7 @@ impl GitRepository {
         let mut files = BTreeMap::new();
         let mut listing = vec!["ls-files", "-z", "--others", "--exclude-standard"];
         listing.extend(commit.is_none().then_some("--cached"));
-        // A name with a slash at its end is another repository.
+        // Names with a trailing slash are nested repositories, which are skipped.
         let untracked = self.git.read_text(&listing)?;
         let untracked = untracked.split_terminator('\0');
         for name in untracked.filter(|name| !name.ends_with('/')) {
@@ -338,7 +356,7 @@ impl GitRepository {
                 }
                 (_, SUBMODULE_MODE) => files.extend(self.read_submodule(name, None, filtered)?),
                 (ABSENT_MODE, _) => _ = files.insert(path, FileVersion::Missing),
-                // A sparse checkout leaves the file out.
+                // The file is excluded by a sparse checkout, not deleted.
                 (_, mode) if mode != ABSENT_MODE && path.symlink_metadata().is_err() => {}
                 (mode, _) => blobs.push(Blob::new(path, ids.old, mode)),
             }
@@ -364,14 +382,14 @@ impl GitRepository {
         Ok(files)
     }
 
-    /// Removes the versions that a filter has made unreadable, so that the files on disk stand in for
-    /// them. Returns those of these files that may have changed.
+    /// Removes the versions that are unreadable because Git stores them through a filter, so that
+    /// the files on disk are used instead. Returns the paths among them that may have changed.
     fn remove_filtered(
         &self,
         blobs: &[Blob],
         files: &mut FileVersions,
     ) -> Result<Vec<PathBuf>, GitError> {
-        // This saves a process in a checkout without edits.
+        // Avoid spawning `git` when nothing has changed.
         if blobs.is_empty() {
             return Ok(Vec::new());
         }
@@ -394,15 +412,16 @@ impl GitRepository {
     }
 
     fn read_diff(&self, commit: &str) -> Result<String, GitError> {
-        // Unlike `diff`, this command never writes the index. To find edits in a submodule, it would
-        // run the filters of that one.
+        // Unlike `git diff`, `diff-index` doesn't write to the index. Dirty submodules are ignored
+        // because looking for edits in them would run their filters.
         let options = "diff-index -z --raw --no-renames --ignore-submodules=dirty";
         let arguments: Vec<_> = options.split(' ').chain([commit, "--"]).collect();
         let diff = self.git.without_filters()?.read_text(&arguments);
         diff.map_err(|failure| self.explain(failure, commit))
     }
 
-    /// The error of a diff. In a partial clone, git has tried to download what it lacks.
+    /// Converts a failed diff into an error. In a partial clone, the cause is taken to be missing
+    /// objects, which Git tried to download but wasn't allowed to.
     fn explain(&self, failure: GitFailure, commits: &str) -> GitError {
         let find_filter = ["config", "--get-regexp", r"^remote\..*\.promisor$"];
         match self.git.read_text(&find_filter) {
@@ -411,7 +430,8 @@ impl GitRepository {
         }
     }
 
-    /// The entries of the index whose edits no diff shows, by name.
+    /// Finds the entries whose edits don't show up in the diff, keyed by name. `index` is the
+    /// output of `git ls-files -z -v --stage`.
     fn list_unwatched_files<'a>(&self, index: &'a str) -> BTreeMap<&'a str, UnwatchedEntry> {
         let mut unwatched = BTreeMap::new();
         let entries = index.split_terminator('\0');
@@ -432,8 +452,8 @@ impl GitRepository {
         unwatched
     }
 
-    /// Lists the submodules that are behind the commit which the repository records. `git pull` and
-    /// `git checkout` leave a submodule at its older commit.
+    /// Lists the submodules that are behind the commit recorded in the parent repository. This is
+    /// common, because `git pull` and `git checkout` don't update submodules by default.
     fn list_outdated_submodules(&self) -> Vec<PathBuf> {
         let mut paths = files::list_submodules(self.root());
         paths.retain(|path| {
@@ -474,8 +494,8 @@ impl GitRepository {
     }
 }
 
-/// Whether the file on disk has this version. Git also lists a file of which only the time or the
-/// line ends have changed.
+/// Whether the file on disk matches `version`. This is needed because Git also reports files where
+/// just the modification time or the line endings have changed.
 fn is_on_disk(path: &Path, version: &FileVersion) -> bool {
     match version {
         FileVersion::Missing | FileVersion::Directory(_) => false,

@@ -1,5 +1,8 @@
-//! The files that git stores through a filter, such as git-crypt or LFS. No filter runs here, so their
-//! older texts are unknown.
+//! Handles files that Git stores through a filter, such as git-crypt or LFS.
+//!
+//! The blob of an encrypted `secrets.tfvars` is useless for comparing revisions, and we don't run
+//! filters to decode it. This module finds the filtered files, checks whether a blob is readable
+//! anyway, and uses Git's index to tell whether the file on disk may have changed.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -11,7 +14,7 @@ use gantrycd_inputs::config::ConfigFile;
 
 use super::{Git, GitFailure};
 
-/// The entry of such a file in the index.
+/// The entry in Git's index for a file that has a `filter` attribute.
 pub(super) struct FilteredFile {
     blob: String,
     modified: Option<SystemTime>,
@@ -21,7 +24,8 @@ impl FilteredFile {
     pub(super) fn list(git: &Git) -> Result<BTreeMap<PathBuf, Self>, GitFailure> {
         let with_filter = ":(exclude,attr:!filter)";
         let listing = git.read_text(&["ls-files", "-z", "--stage", "--debug", ".", with_filter])?;
-        // An entry is `MODE BLOB STAGE`, a tab, the name and a zero byte. Lines with its dates follow.
+        // Each entry is `MODE BLOB STAGE`, a tab, the file name and a NUL byte, followed by lines
+        // with its timestamps.
         let fields = listing.split('\0');
         let entries = fields
             .clone()
@@ -37,15 +41,16 @@ impl FilteredFile {
         Ok(entries.collect())
     }
 
-    /// Whether the file on disk is still that of a blob. Git compares whole seconds, so it doubts each
-    /// file of a fresh checkout.
+    /// Whether the file at `path` is an unmodified checkout of `blob`. This compares exact
+    /// modification times, because Git compares whole seconds and so can't tell for the files of a
+    /// fresh checkout.
     pub(super) fn is_checkout_of(&self, path: &Path, blob: &str) -> bool {
         let modified = path.metadata().and_then(|metadata| metadata.modified());
         self.blob == blob && modified.is_ok_and(|time| Some(time) == self.modified)
     }
 }
 
-/// Reads the line `mtime: SECONDS:NANOSECONDS`.
+/// Parses the `mtime: SECONDS:NANOSECONDS` line that `git ls-files --debug` prints.
 fn parse_modified(details: &str) -> Option<SystemTime> {
     let (_, rest) = details.split_once("mtime: ")?;
     let (seconds, nanoseconds) = rest.lines().next()?.split_once(':')?;
@@ -55,10 +60,11 @@ fn parse_modified(details: &str) -> Option<SystemTime> {
     ))
 }
 
-/// Whether a stored version is valid HCL, as after a filter that only formats.
+/// Whether a version stored in Git is usable without running its filter, which means that it parses
+/// as valid HCL. That is the case if the filter only reformats the file.
 pub(super) fn is_readable(path: &Path, version: &FileVersion) -> bool {
     let FileVersion::Content(bytes) = version else {
-        // A link passes no filter, and a large file is never read.
+        // Symlinks aren't filtered, and oversized files aren't read anyway.
         return true;
     };
     str::from_utf8(bytes).is_ok_and(|text| {

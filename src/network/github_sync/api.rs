@@ -1,4 +1,8 @@
-//! Implements [`SettingsApi`] with GitHub's REST API.
+//! Implements [`SettingsApi`] on top of GitHub's REST API, so that the `github` commands can read
+//! and change a repository's environments and Actions variables.
+//!
+//! A variable's *scope* is either the repository or one of its environments. The client records the
+//! variables that it sees in a `GithubCache`, which lets workflows be checked offline later.
 
 mod connection;
 mod environments;
@@ -24,19 +28,21 @@ use http::Freshness::{Cached, Fresh};
 use http::{Freshness, HttpClient};
 use response::ApiResponse;
 
-/// GitHub allows 80 writes a minute. A plan with more writes than this sends one a second.
+/// The most writes that a plan may send without pausing. GitHub allows 80 writes a minute, so
+/// larger plans are throttled to one write per second.
 const MAX_WRITES_AT_ONCE: usize = 60;
 
-/// The client of one command.
+/// A GitHub API client for one repository, which lives for the duration of one command.
 pub struct GithubClient {
     http: HttpClient,
-    /// Updated by each read and write of variables.
+    /// The last known variables, updated when variables are listed or written.
     cache: Mutex<GithubCache>,
 }
 
 impl GithubClient {
-    /// Creates a client for one repository. `cache` is that of earlier commands. `on_rate_limit` is
-    /// called before each wait.
+    /// Creates a client for one repository. `cache` comes from earlier commands, and is discarded
+    /// if it belongs to another repository. `on_rate_limit` is called before each wait for a rate
+    /// limit.
     pub fn new(
         connection: GithubConnection,
         cache: Option<GithubCache>,
@@ -51,19 +57,19 @@ impl GithubClient {
         }
     }
 
-    /// `OWNER/NAME`.
+    /// Returns the repository as `OWNER/NAME`.
     pub fn repository(&self) -> &str {
         &self.http.connection.repository
     }
 
-    /// Slows writes down if their number would reach GitHub's limit.
+    /// Throttles writes if sending `count` of them could hit GitHub's rate limit.
     pub fn expect_writes(&mut self, count: usize) {
         if count > MAX_WRITES_AT_ONCE {
             self.http.pause_before_write = Duration::from_secs(1);
         }
     }
 
-    /// The cache with everything that this client read and wrote.
+    /// Returns the cache, updated with the variables that this client read and wrote.
     pub fn into_cache(self) -> GithubCache {
         self.cache.into_inner()
     }
@@ -100,8 +106,8 @@ impl GithubClient {
         self.variables_url(scope) + "?per_page=30"
     }
 
-    /// Whether the scope is an environment that does not exist. GitHub also answers 404 if the token
-    /// lacks a permission, so the list of environments must confirm it.
+    /// Whether `scope` is an environment that doesn't exist. GitHub also responds with 404 if the
+    /// token lacks a permission, so this is confirmed against the list of environments.
     fn is_missing(&self, scope: &SettingScope) -> ApiResult<bool> {
         let status = self.http.read(&self.first_page_url(scope), Cached)?.status;
         let (StatusCode::NOT_FOUND, Some(name)) = (status, scope.environment()) else {
@@ -113,7 +119,8 @@ impl GithubClient {
         Ok(self.find_environment(name, Cached)?.is_none())
     }
 
-    /// Whether a variable has this value now. `None` means that it does not exist.
+    /// Whether a variable currently has `value` on GitHub, bypassing cached responses. A `value` of
+    /// `None` checks that the variable doesn't exist.
     fn has_value(&self, scope: &SettingScope, name: &str, value: Option<&str>) -> ApiResult<bool> {
         let found = self
             .read_variables(scope, Fresh)?
@@ -122,7 +129,8 @@ impl GithubClient {
         Ok(found.map(|variable| variable.value).as_deref() == value)
     }
 
-    /// Sends a request that gives a variable this value, or deletes it.
+    /// Sends a request that sets a variable to `value`, or deletes it if `value` is `None`, and
+    /// updates the cache. After a failure, the whole scope is dropped from the cache.
     fn write_variable(
         &self,
         (scope, name, value): (&SettingScope, &str, Option<&str>),
@@ -204,7 +212,7 @@ impl SettingsApi for GithubClient {
             if response.status != StatusCode::CONFLICT {
                 return require_success(response);
             }
-            // another client has created the variable since the plan
+            // Another client has created the variable since the plan was made.
             std::thread::sleep(http::READ_DELAY);
             if self.has_value(scope, name, Some(value))? {
                 return Ok(());
@@ -229,7 +237,7 @@ fn require_success(response: &ApiResponse) -> ApiResult<()> {
     response.success().map(drop)
 }
 
-/// Encodes a name as one segment of a path.
+/// Percent-encodes a name for use as one segment of a URL path.
 fn encode_segment(name: &str) -> String {
     const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.');
     utf8_percent_encode(name, RESERVED).to_string()

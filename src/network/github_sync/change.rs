@@ -1,4 +1,5 @@
-//! One change of a plan.
+//! Describes a single change in a `github plan`, such as updating the variable `REALM` in the
+//! `staging` environment. The same value is shown to the user and then applied.
 
 use std::fmt;
 
@@ -10,15 +11,17 @@ use gantrycd_inputs::github::scope::SettingScope;
 
 use super::kinds::KindId;
 
-/// The creation, update or deletion of one environment or variable.
+/// The creation, update or deletion of one GitHub environment or Actions variable.
 #[derive(Clone, PartialEq, Debug)]
 pub struct SettingChange {
     pub kind: KindId,
     pub action: ChangeAction,
-    /// The owner. Environments belong to the repository.
+    /// The repository or environment that owns the setting. Environments themselves belong to the
+    /// repository.
     pub scope: SettingScope,
     pub name: String,
-    /// The logical path of the declaration. `None` for a deletion.
+    /// Where the setting is declared in the settings file, such as `environments.0`. `None` for a
+    /// deletion.
     pub path: Option<SettingPath>,
     pub fields: Vec<FieldDiff>,
 }
@@ -31,7 +34,7 @@ pub enum ChangeAction {
     Delete,
 }
 
-/// `environment staging`, `variable REALM in environment staging`.
+/// Names the setting, as in `environment staging` or `variable REALM in environment staging`.
 impl fmt::Display for SettingChange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let name = escape_control_characters(&self.name);

@@ -1,5 +1,9 @@
-//! The kinds of settings. Each one knows its declarations, compares them with GitHub, and applies
-//! the differences.
+//! The kinds of GitHub settings that can be managed from a file: environments and Actions
+//! variables.
+//!
+//! Each kind implements [`SettingKind`], which finds its declarations in the file, compares them
+//! with GitHub and applies the differences. [`registry`] lists the kinds in dependency order, so
+//! that an environment is created before its variables.
 
 mod environments;
 mod variables;
@@ -26,16 +30,17 @@ impl KindId {
         }
     }
 
-    /// The word for one setting of this kind.
+    /// Returns the singular name, such as `variable`.
     pub(crate) fn noun(self) -> &'static str {
         self.as_str().trim_end_matches('s')
     }
 }
 
-/// Decides whether undeclared settings of managed scopes are deleted.
+/// Whether to delete settings that exist on GitHub but aren't declared in the file. This only
+/// affects the scopes (the repository or an environment) that the file manages.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Prune {
-    /// The flag of each section decides.
+    /// Follow the `prune` flag of each section.
     AsDeclared,
     Always,
     Never,
@@ -47,22 +52,25 @@ impl Prune {
     }
 }
 
-/// One kind of setting. The file may declare it in more than one section.
+/// Plans, applies and exports one kind of setting, whose declarations may be spread over several
+/// sections of the file.
 trait SettingKind {
     type Desired;
     type Current;
 
     const ID: KindId;
-    /// The kinds whose changes are applied first.
+    /// The kinds whose changes must be applied before this one's.
     const DEPENDS_ON: &'static [KindId];
 
-    /// The declarations of all sections that the kind owns. `None` if the kind is unmanaged.
+    /// Collects this kind's declarations from all sections. Returns `None` if the file doesn't
+    /// manage this kind.
     fn desired(settings: &RepositorySettings) -> Option<Self::Desired>;
 
-    /// Reads the declared scopes.
+    /// Reads the current settings from GitHub for the scopes in `desired`.
     fn current(api: &dyn SettingsApi, desired: &Self::Desired) -> ApiResult<Self::Current>;
 
-    /// The changes, in the order of the file.
+    /// Computes the changes that turn `current` into `desired`, with the declared settings in file
+    /// order.
     fn diff(desired: &Self::Desired, current: &Self::Current, prune: Prune) -> Vec<SettingChange>;
 
     fn apply(
@@ -71,11 +79,12 @@ trait SettingKind {
         change: &SettingChange,
     ) -> ApiResult<()>;
 
-    /// The items of the section with the name of the kind, including default values.
+    /// Reads the items for this kind's own section of the file from GitHub, including default
+    /// values.
     fn export(api: &dyn SettingsApi) -> ApiResult<hcl::Value>;
 }
 
-/// A [`SettingKind`] without its associated types, so that one list can hold all kinds.
+/// A type-erased [`SettingKind`], so that all kinds fit in one list.
 #[derive(Clone, Copy)]
 pub(super) struct RegisteredKind {
     pub(super) id: KindId,
@@ -108,8 +117,8 @@ impl RegisteredKind {
     }
 }
 
-/// Moves deletions to the end, and sorts them by name and scope. So a renamed setting exists under
-/// one of its names at all times.
+/// Moves deletions to the end, sorted by name and scope. This way, a renamed setting exists under
+/// at least one of its names throughout the apply.
 fn deletions_last(mut changes: Vec<SettingChange>) -> Vec<SettingChange> {
     changes.sort_by_cached_key(|change| {
         let is_deletion = change.action == ChangeAction::Delete;
@@ -118,7 +127,7 @@ fn deletions_last(mut changes: Vec<SettingChange>) -> Vec<SettingChange> {
     changes
 }
 
-/// All kinds, each after those that it depends on.
+/// Returns all kinds, ordered so that each comes after its dependencies.
 pub(super) fn registry() -> Vec<RegisteredKind> {
     sort_by_dependencies(&[
         RegisteredKind::new::<variables::VariablesKind>(),

@@ -1,4 +1,9 @@
-//! Plans, applies and exports all kinds of settings. Planning ends before the first write.
+//! The logic behind `github plan`, `apply` and `export`, for both GitHub environments and Actions
+//! variables.
+//!
+//! As in Terraform, the whole plan is computed before anything is written. Planning also looks for
+//! changes that GitHub would reject, such as an unknown reviewer or too many variables, so that an
+//! apply is less likely to stop halfway.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -13,27 +18,27 @@ use super::service::{ApiError, ApiResult, SettingsApi, read_each};
 /// The changes that make GitHub match a settings file.
 pub struct SettingsPlan<'a> {
     settings: &'a RepositorySettings,
-    /// In the order in which they are applied.
+    /// The changes, in the order they will be applied.
     pub changes: Vec<SettingChange>,
-    /// The contents of each environment that the plan deletes, by its name.
+    /// What each deleted environment still contains, keyed by environment name.
     pub deleted_contents: BTreeMap<String, EnvironmentContents>,
 }
 
-/// The numbers of settings that GitHub deletes with an environment.
+/// How many variables and secrets GitHub deletes along with an environment.
 pub struct EnvironmentContents {
     pub variables: usize,
     pub secrets: usize,
 }
 
-/// The change at which an apply stopped. All changes before it are applied, and none after it.
+/// The change at which an apply stopped. All earlier changes were applied, and no later ones.
 pub struct FailedChange {
-    /// The position in [`SettingsPlan::changes`].
+    /// The change's index in [`SettingsPlan::changes`].
     pub index: usize,
     pub error: ApiError,
 }
 
 impl<'a> SettingsPlan<'a> {
-    /// Plans the kinds in `only`, or all kinds if it is empty.
+    /// Plans changes for the kinds of settings in `only`, or for all kinds if it is empty.
     pub fn new(
         api: &dyn SettingsApi,
         settings: &'a RepositorySettings,
@@ -57,7 +62,7 @@ impl<'a> SettingsPlan<'a> {
         })
     }
 
-    /// The number of changes with this action.
+    /// Counts the changes with the given action.
     pub fn count(&self, action: ChangeAction) -> usize {
         self.changes
             .iter()
@@ -65,7 +70,8 @@ impl<'a> SettingsPlan<'a> {
             .count()
     }
 
-    /// The number of requests that apply the plan, including those for branch patterns.
+    /// Estimates how many write requests the apply needs: one per change, plus one per branch or
+    /// tag pattern that is added or removed.
     pub fn count_writes(&self, api: &dyn SettingsApi) -> ApiResult<usize> {
         let mut count = self.changes.len();
         if self
@@ -85,7 +91,7 @@ impl<'a> SettingsPlan<'a> {
         Ok(count)
     }
 
-    /// Applies one change after the other, and stops at the first failure.
+    /// Applies the changes in order, stopping at the first failure.
     pub fn apply(
         &self,
         api: &dyn SettingsApi,
@@ -102,7 +108,7 @@ impl<'a> SettingsPlan<'a> {
     }
 }
 
-/// Fails if a change needs an environment that does not exist.
+/// Fails if a change belongs to an environment that doesn't exist.
 fn require_environments(api: &dyn SettingsApi, changes: &[SettingChange]) -> ApiResult<()> {
     for change in changes {
         if let Some(name) = change.scope.environment()
@@ -117,7 +123,7 @@ fn require_environments(api: &dyn SettingsApi, changes: &[SettingChange]) -> Api
     Ok(())
 }
 
-/// Fails if GitHub would refuse the change of an environment.
+/// Fails if GitHub would reject the creation or update of an environment.
 fn check_environments(
     api: &dyn SettingsApi,
     settings: &RepositorySettings,
@@ -135,7 +141,8 @@ fn check_environments(
     Ok(())
 }
 
-/// Fails if a scope has no room for its new variables. Deletions come too late to make room.
+/// Fails if the new variables would exceed GitHub's limit for the repository or an environment.
+/// Planned deletions don't make room, because they are applied last.
 fn check_variable_counts(api: &dyn SettingsApi, changes: &[SettingChange]) -> ApiResult<()> {
     let mut counts = BTreeMap::new();
     for change in changes {
@@ -177,7 +184,8 @@ fn count_deleted_contents(
     Ok(names.into_iter().zip(contents).collect())
 }
 
-/// All settings on GitHub, as an object with the sections of a settings file.
+/// Reads all environments and variables from GitHub, as an object with the same sections as a
+/// settings file.
 pub fn export(api: &dyn SettingsApi) -> ApiResult<hcl::Value> {
     let sections = registry()
         .into_iter()

@@ -1,38 +1,45 @@
-//! The operations that planning and applying need from GitHub.
+//! Defines [`SettingsApi`], the operations that the `github` commands need in order to manage a
+//! repository's environments and Actions variables. Planning and applying go through this trait,
+//! which keeps them free of HTTP details.
 
 use gantrycd_base::text::escape_control_characters;
 use gantrycd_inputs::github::file::{Environment, Variable};
 use gantrycd_inputs::github::scope::SettingScope;
 use rayon::prelude::*;
 
-/// GitHub limits clients that send many requests at the same time.
+/// The maximum number of concurrent reads. GitHub rate limits clients that send many requests at
+/// once.
 const MAX_PARALLEL_READS: usize = 4;
 
-/// Replaces the token in all responses, also in the values of variables.
+/// The placeholder that replaces the token in response bodies, even inside variable values.
 pub(super) const HIDDEN_TOKEN: &str = "***hidden token***";
 
-/// The settings of one repository on GitHub. Hides URLs, pages, rate limits and retries.
+/// Access to one repository's settings on GitHub. Implementations take care of URLs, pagination,
+/// rate limits and retries.
 ///
-/// Responses are reused, so a repeated read does not show the writes since the first one.
+/// Responses are cached, so repeating a read doesn't show the writes made since the first one.
 pub trait SettingsApi: Sync {
-    /// The names of all environments.
+    /// Lists the names of all environments.
     fn list_environments(&self) -> ApiResult<Vec<String>>;
 
-    /// All settings of an environment, except its variables. `None` if it does not exist.
+    /// Reads an environment's settings, apart from its variables. Returns `None` if it doesn't
+    /// exist.
     fn read_environment(&self, name: &str) -> ApiResult<Option<Environment>>;
 
-    /// Fails if reads show that GitHub would refuse [`Self::update_environment`].
+    /// Fails if it can tell, without writing anything, that GitHub would reject
+    /// [`Self::update_environment`].
     fn check_environment(&self, declared: &Environment) -> ApiResult<()>;
 
-    /// Creates or changes an environment. Sends only the settings that differ.
+    /// Creates or updates an environment, sending only the settings that differ.
     fn update_environment(&self, declared: &Environment) -> ApiResult<()>;
 
-    /// Deletes an environment with its variables and secrets.
+    /// Deletes an environment, along with its variables and secrets.
     fn delete_environment(&self, name: &str) -> ApiResult<()>;
 
     fn count_secrets(&self, environment: &str) -> ApiResult<usize>;
 
-    /// The variables of a scope. `None` if its environment does not exist.
+    /// Lists the variables of the repository or an environment. Returns `None` if the environment
+    /// doesn't exist.
     fn list_variables(&self, scope: &SettingScope) -> ApiResult<Option<Vec<Variable>>>;
 
     fn create_variable(&self, scope: &SettingScope, name: &str, value: &str) -> ApiResult<()>;
@@ -44,12 +51,11 @@ pub trait SettingsApi: Sync {
 
 pub type ApiResult<T> = Result<T, ApiError>;
 
-/// Why an operation failed. Never contains the token.
+/// Why a GitHub operation failed. The text never contains the token.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ApiError {
-    /// What is wrong.
     pub message: String,
-    /// What to do.
+    /// Advice on how to fix the error.
     pub help: Option<String>,
 }
 
@@ -65,7 +71,8 @@ impl ApiError {
         Self { help, ..self }
     }
 
-    /// Puts the failed step before the message. The step can contain names from GitHub.
+    /// Prefixes the message with the operation that failed. `context` is escaped, because it may
+    /// contain names that came from GitHub.
     pub(super) fn in_context(self, context: &str) -> Self {
         let message = format!("{}: {}", escape_control_characters(context), self.message);
         Self { message, ..self }
@@ -81,8 +88,8 @@ impl From<ApiError> for String {
     }
 }
 
-/// Reads something for each item, a few at a time. Of several errors, it returns that of the first
-/// item.
+/// Calls `read` for each item, a few at a time in parallel. If several calls fail, returns the
+/// error for the earliest item.
 pub(super) fn read_each<T: Sync, R: Send>(
     items: &[T],
     read: impl Fn(&T) -> ApiResult<R> + Sync,

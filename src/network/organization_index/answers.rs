@@ -1,4 +1,9 @@
-//! The answers of the index, in memory and in the user's cache.
+//! Queries to the organization index, the database where repositories publish what their stacks
+//! manage and use, and the answers to them.
+//!
+//! A query lists hashed keys, such as that of a bucket's identity, and each answer holds the
+//! published rows for one key. Answers are timestamped and saved in the user's cache directory, so
+//! that later runs can reuse them.
 
 use std::collections::BTreeMap;
 use std::fs::DirBuilder;
@@ -15,21 +20,21 @@ use gantrycd_inputs::published::{IndexKey, IndexRow};
 
 use super::IndexServer;
 
-/// An answer that was not renewed for this long is dropped.
+/// How long an answer is kept if it isn't refreshed.
 const MAX_AGE: Duration = Duration::from_secs(30 * 24 * 60 * 60);
 
-/// The keys to ask for.
+/// The keys to look up in the organization index.
 #[derive(Default)]
 pub struct IndexQuery {
-    /// Asks for all rows with these keys.
+    /// Requests the rows that have any of these keys.
     pub keys: Vec<IndexKey>,
-    /// The rows of these stacks are left out of the answers for `keys`.
+    /// The stacks whose rows are excluded from the answers for `keys`.
     pub own_stacks: Vec<IndexKey>,
-    /// Asks for all rows of these stacks.
+    /// Requests all rows published by these stacks.
     pub stacks: Vec<IndexKey>,
 }
 
-/// The answer for each key that was asked. Most answers have no rows.
+/// The index's answer for each key that was looked up. Most answers are empty.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct IndexAnswers {
     pub by_key: BTreeMap<IndexKey, IndexAnswer>,
@@ -66,7 +71,7 @@ impl IndexAnswers {
             .is_some_and(|it| it.answered_at >= since)
     }
 
-    /// The time of the latest answer.
+    /// Returns the time of the most recent answer.
     pub fn answered_at(&self) -> Option<SystemTime> {
         let answers = self.by_key.values().chain(self.by_stack.values());
         answers.map(|answer| answer.answered_at).max()
@@ -79,13 +84,13 @@ impl IndexAnswers {
     }
 }
 
-/// The file with the last answers of one database for one workspace.
+/// The file that caches one database's latest answers for one workspace.
 #[derive(Clone)]
 pub struct AnswerFile(PathBuf);
 
 impl AnswerFile {
-    /// Locates the file with the stored answers of a server for a workspace. Returns `None` if the
-    /// user has no cache directory.
+    /// Locates the cache file for a server and workspace. Returns `None` if the user has no cache
+    /// directory.
     pub fn new(server: &IndexServer, workspace: &Path) -> Option<Self> {
         let cache = etcetera::choose_base_strategy().ok()?.cache_dir();
         let workspace = IndexKey::new([&*workspace.to_string_lossy()]);
@@ -96,8 +101,8 @@ impl AnswerFile {
         path.is_absolute().then_some(Self(path))
     }
 
-    /// Reads the stored answers. Returns `None` if the file is missing, damaged, or from a version
-    /// with another format.
+    /// Reads the cached answers. Returns `None` if the file is missing, corrupt or in an
+    /// incompatible format.
     pub fn read(&self) -> Option<IndexAnswers> {
         serde_json::from_slice(&files::read(&self.0).ok()?).ok()
     }

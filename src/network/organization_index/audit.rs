@@ -1,4 +1,8 @@
-//! Lists of the whole organization. They need the auditor's role, and also show hidden repositories.
+//! Organization-wide reports from the index that repositories publish their stacks to: a list of
+//! all stacks, and a list of the objects that more than one state manages.
+//!
+//! These queries bypass the views that ordinary readers use, so they need the auditor role and
+//! include hidden repositories. A *claim* is a published row saying that a stack manages an object.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::SystemTime;
@@ -11,18 +15,19 @@ use uuid::Uuid;
 use super::lookup::{decode_backend_key, decode_rows};
 use super::{IndexConnection, IndexError};
 
-/// A stack in the list of all stacks.
+/// A published stack, as returned by `list_stacks`.
 pub struct ListedStack {
     pub repository: Box<str>,
     pub is_hidden: bool,
-    /// With the instance, if it has one.
+    /// The stack's name, followed by its instance in parentheses if it has one.
     pub name: Box<str>,
     pub state_key: IndexKey,
     pub backend_key: Option<IndexKey>,
     pub published_at: SystemTime,
 }
 
-/// Builds the SQL that lists all stacks with their repositories. `stacks` is a table or a view.
+/// Builds the SQL that lists all stacks with their repositories. `stacks` is the table or view to
+/// read.
 fn stacks_statement(stacks: &str) -> String {
     format!(
         "select r.name as repository, r.hidden, s.*
@@ -31,12 +36,14 @@ fn stacks_statement(stacks: &str) -> String {
     )
 }
 
-/// Reads only the primary key. A join in the same statement would make it several times slower.
+/// Finds the keys that appear in more than one stack. This only reads primary key columns, because
+/// adding a join would make it several times slower.
 const SHARED_KEYS: &str = "
 select identity_key from gantrycd_index.resource_index
 group by identity_key having min(stack_id) <> max(stack_id)";
 
-/// Has the columns of `visible_resource`, and hides nothing.
+/// Builds the SQL that reads the claims for the keys in `$1`. It returns the same columns as the
+/// `visible_resource` view, but doesn't mask hidden repositories.
 fn claims_statement(has_backends: bool) -> String {
     let (stacks, backend_key) = if has_backends {
         ("current_stack", "s.backend_key")
@@ -56,7 +63,7 @@ fn claims_statement(has_backends: bool) -> String {
 }
 
 impl IndexConnection {
-    /// All stacks, sorted by repository and name.
+    /// Lists all published stacks, sorted by repository and name.
     pub async fn list_stacks(&self) -> Result<Vec<ListedStack>, IndexError> {
         let has_backends = self.knows_backends().await?;
         let statement = stacks_statement(if has_backends {
@@ -83,7 +90,8 @@ impl IndexConnection {
         stacks.collect()
     }
 
-    /// The claims on each object that several states manage, sorted by id.
+    /// Finds the objects that more than one state manages, and returns the claims on each, sorted
+    /// by object ID.
     pub async fn list_duplicates(&self) -> Result<Vec<Vec<IndexRow>>, IndexError> {
         let keys = self.query(SHARED_KEYS, &[]).await?;
         let keys = keys.iter().map(|row| row.try_get(0));
@@ -101,7 +109,7 @@ impl IndexConnection {
         let duplicates = by_object.into_values().filter(|claims| {
             let stacks = || claims.iter().map(|claim| &claim.stack);
             let lineages: BTreeSet<_> = stacks().map(|stack| stack.state_key).collect();
-            // A copy of a state has its lineage, and another address.
+            // A copied state keeps its lineage, but has a different backend address.
             let backends: BTreeSet<_> = stacks().filter_map(|stack| stack.backend_key).collect();
             lineages.len() > 1 || backends.len() > 1
         });
@@ -114,7 +122,7 @@ impl IndexConnection {
     }
 }
 
-/// Hides the id in all claims on an object if one publisher has hidden it.
+/// Hides the ID in all claims on an object if any publisher has hidden it.
 fn share_hidden_id(claims: &mut [IndexRow]) {
     let mut objects = claims.iter().filter_map(|claim| claim.object.as_ref());
     if let Some(hidden) = objects.find(|object| object.is_hidden()).cloned() {

@@ -1,4 +1,9 @@
-//! One connection to the index, and its errors.
+//! A connection to the organization index, the PostgreSQL database where repositories publish what
+//! their stacks manage and use.
+//!
+//! [`IndexConnection`] adds timeouts and transaction retries to the PostgreSQL client, and sibling
+//! modules implement the actual queries on it. [`IndexError`] classifies the driver's errors so
+//! that they can be explained to users.
 
 use std::error::Error as _;
 use std::time::Duration;
@@ -13,17 +18,19 @@ use tokio_postgres::{Client, Row};
 use super::IndexServer;
 use super::login::{SocketTask, log_in, tls_error};
 
-/// The values of a statement, with their types.
+/// The parameters of a statement, each with its SQL type.
 pub(super) type Parameters<'a> = &'a [(&'a (dyn ToSql + Sync), Type)];
 
-/// An open connection. Dropping it closes it, also in the middle of a statement.
+/// An open connection to the organization index. Dropping it closes the connection, even in the
+/// middle of a statement.
 pub struct IndexConnection {
     client: Client,
     task: SocketTask,
     answer_timeout: Duration,
 }
 
-/// Why the index gave no result. The text follows the name of the host.
+/// Why a request to the index failed. The messages are written to follow the host name, as in
+/// "db.example denied access".
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum IndexError {
     #[error("did not respond ({0})")]
@@ -38,7 +45,7 @@ pub enum IndexError {
     NoSchema,
     #[error("has an index that needs a newer gantrycd-ls")]
     NewerSchema,
-    /// Another transaction was in the way. The same statements may succeed now.
+    /// The transaction conflicted with another one, so retrying it may succeed.
     #[error("was too busy ({0})")]
     Conflict(Box<str>),
     #[error("reported an error ({0})")]
@@ -46,7 +53,7 @@ pub enum IndexError {
 }
 
 impl IndexError {
-    /// The state of the index in JSON output.
+    /// Returns the status of the index to report in JSON output.
     pub fn state(&self) -> &'static str {
         match self {
             Self::Denied(_) => "denied",
@@ -95,15 +102,17 @@ impl From<tokio_postgres::Error> for IndexError {
     }
 }
 
-/// Returns `default`, unless a test has set `GANTRYCD_LS_TEST_{name}_MS`. A database needs real time,
-/// and on a busy machine more of it than users should wait.
+/// Returns `default`, unless a test overrides it with `GANTRYCD_LS_TEST_{name}_MS`. Tests against a
+/// database run in real time, and on a busy machine they need longer than users should have to
+/// wait.
 fn choose_timeout(name: &str, default: Duration) -> Duration {
     let text = std::env::var(format!("GANTRYCD_LS_TEST_{name}_MS")).unwrap_or_default();
     text.parse().map_or(default, Duration::from_millis)
 }
 
 impl IndexConnection {
-    /// Connects to the index and logs in. Each statement may then take `answer_timeout`.
+    /// Connects to the index and authenticates. `answer_timeout` limits how long each subsequent
+    /// statement may take.
     pub async fn open(server: &IndexServer, answer_timeout: Duration) -> Result<Self, IndexError> {
         let limit = choose_timeout("CONNECT", server.connect_timeout());
         let (client, task) = timeout(limit, log_in(server))
@@ -120,7 +129,8 @@ impl IndexConnection {
         self.client.is_closed()
     }
 
-    /// Sends one statement in one round trip. It prepares nothing, so it also works behind a pooler.
+    /// Runs one statement in a single round trip. It doesn't use named prepared statements, so it
+    /// also works behind a connection pooler.
     pub(super) async fn query(
         &self,
         statement: &str,
@@ -130,12 +140,13 @@ impl IndexConnection {
             .await
     }
 
-    /// Sends statements without values and results.
+    /// Runs one or more statements that take no parameters, discarding any results.
     pub(super) async fn execute(&self, statements: &str) -> Result<(), IndexError> {
         self.wait_for(self.client.batch_execute(statements)).await
     }
 
-    /// Runs `statements` in one transaction, and again if another transaction was in the way.
+    /// Runs `statements` in a transaction, retrying up to five times after a serialization failure
+    /// or deadlock.
     pub(super) async fn transaction<T>(
         &self,
         statements: impl AsyncFn() -> Result<T, IndexError>,
@@ -162,7 +173,7 @@ impl IndexConnection {
         Ok(answer.map_err(|_| IndexError::timed_out(self.answer_timeout))??)
     }
 
-    /// Logs out, so that the server does not log a lost connection.
+    /// Disconnects cleanly, so that the server doesn't log a lost connection.
     pub async fn close(self) {
         let Self { client, task, .. } = self;
         drop(client);

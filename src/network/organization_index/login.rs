@@ -1,4 +1,8 @@
-//! Opens the socket to the server, and logs in.
+//! Connects and authenticates to the PostgreSQL server that hosts the organization index, where
+//! repositories publish what their stacks manage and use.
+//!
+//! The aim is that a URL which works with `psql` also works here, without sending the password to a
+//! server that we couldn't verify.
 
 use std::error::Error as _;
 use std::io;
@@ -11,7 +15,7 @@ use tokio_postgres::{Client, Config, Error, NoTls};
 use super::tls::{TlsMode, new_connector};
 use super::{IndexError, IndexServer};
 
-/// The task that reads and writes the socket. It ends when it is dropped.
+/// The background task that drives the connection's socket. Dropping this aborts the task.
 pub(super) struct SocketTask(JoinHandle<Result<(), Error>>);
 
 impl SocketTask {
@@ -26,7 +30,7 @@ impl Drop for SocketTask {
     }
 }
 
-/// Tries the passwords in their order.
+/// Connects to `server`, trying each candidate password in turn for as long as access is denied.
 pub(super) async fn log_in(server: &IndexServer) -> Result<(Client, SocketTask), IndexError> {
     let mut config = Config::new();
     config
@@ -59,9 +63,9 @@ async fn connect(
     let roots = server.roots.read()?;
     config.ssl_mode(SslMode::Require);
     let mut result = config.connect(new_connector(mode, &roots)?).await;
-    // With `require` and a file of roots, `psql` accepts any name. Other servers can have the same
-    // root, so this server must prove that it knows the password. The client never sends the
-    // password.
+    // With `sslmode=require` and a root certificate file, `psql` accepts any host name. Other
+    // servers may share that root, so we only do the same with channel binding, where the server
+    // has to prove that it knows the password and the client never sends it.
     if result.as_ref().is_err_and(is_wrong_name)
         && (mode == TlsMode::Require && !roots.is_empty())
         && (config.get_password().is_some() && server.channel_binding != ChannelBinding::Disable)
@@ -77,7 +81,7 @@ async fn connect(
     Ok((client, SocketTask(tokio::spawn(socket))))
 }
 
-/// The cause of an error, if it is in TLS.
+/// Returns the TLS error that caused `error`, if there is one.
 pub(super) fn tls_error(error: &Error) -> Option<&rustls::Error> {
     let cause = error.source()?.downcast_ref::<io::Error>()?.get_ref()?;
     cause.downcast_ref()

@@ -1,4 +1,9 @@
-//! Reads the views `visible_resource` and `visible_state`, which are all that a reader needs.
+//! Looks up what other repositories have published to the organization index, such as which stacks
+//! manage or read a given bucket.
+//!
+//! Objects, outputs and states are identified by hashed keys. The queries use the
+//! `visible_resource` and `visible_state` views, which the reader role can access and which leave
+//! out the names and IDs of hidden repositories. Large queries are sent in batches.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -12,16 +17,16 @@ use uuid::Uuid;
 
 use super::{IndexAnswer, IndexAnswers, IndexConnection, IndexError, IndexQuery};
 
-/// The most keys in one statement.
+/// The maximum number of keys to look up in one statement.
 const MAX_KEYS: usize = 10_000;
 
-/// The most rows in the answer for some keys.
+/// The maximum number of rows that one lookup by key returns.
 const MAX_ROWS: usize = 20_000;
 
-/// The most stacks whose rows one statement reads.
+/// The maximum number of stacks to read in one statement.
 const MAX_STACKS: usize = 40;
 
-/// The serial that a stack has published for a state.
+/// The serial of the Terraform state that a stack last published.
 pub struct PublishedVersion {
     pub(crate) stack_key: IndexKey,
     pub state_key: IndexKey,
@@ -30,8 +35,8 @@ pub struct PublishedVersion {
 }
 
 impl IndexQuery {
-    /// The SQL for `keys` and `own_stacks`. It names no columns, so it fits each version of the
-    /// view.
+    /// Returns the SQL that looks up `keys` (`$1`), excluding `own_stacks` (`$2`). It selects `*`
+    /// so that it works with every version of the view.
     pub fn statement() -> String {
         format!(
             "select * from gantrycd_index.visible_resource \
@@ -39,7 +44,7 @@ impl IndexQuery {
         )
     }
 
-    /// Splits a large query into at most `count` queries, for as many connections.
+    /// Splits a large query into at most `count` parts, to be sent over separate connections.
     pub fn split(self, count: usize) -> Vec<Self> {
         let statements = self.keys.len().div_ceil(MAX_KEYS);
         let count = statements
@@ -58,7 +63,7 @@ impl IndexQuery {
 }
 
 impl IndexConnection {
-    /// Answers all keys of a query. Up to 10,000 keys need one round trip.
+    /// Looks up all keys and stacks in `query`. Up to 10,000 keys are sent per round trip.
     pub async fn look_up(&self, query: &IndexQuery) -> Result<IndexAnswers, IndexError> {
         let mut answers = IndexAnswers::default();
         let own_stacks = uuids(&query.own_stacks);
@@ -72,7 +77,7 @@ impl IndexConnection {
                 )
                 .await?;
             if rows.len() == MAX_ROWS && keys.len() > 1 {
-                // Rows may be missing, so each half is asked again.
+                // The result may have been truncated, so look up each half separately.
                 pending.extend(keys.chunks(keys.len().div_ceil(2)));
             } else {
                 let rows = decode_rows(&rows)?;
@@ -92,8 +97,8 @@ impl IndexConnection {
         Ok(answers)
     }
 
-    /// All published versions of some states, also those of their copies. It needs
-    /// [`Self::knows_backends`].
+    /// Returns every published version of the given states, including copies that share their
+    /// lineage. Requires [`Self::knows_backends`].
     pub async fn find_versions(
         &self,
         states: &[IndexKey],
@@ -120,7 +125,8 @@ fn uuids(keys: &[IndexKey]) -> Vec<Uuid> {
     keys.iter().map(|key| key.0).collect()
 }
 
-/// One answer for each key. Its rows are sorted, so that equal answers compare as equal.
+/// Groups `rows` into one answer per key. Each answer's rows are sorted, so that the same result
+/// always compares equal.
 fn group(
     keys: &[IndexKey],
     rows: Vec<IndexRow>,
@@ -146,8 +152,8 @@ fn order(row: &IndexRow) -> impl Ord {
     (stack.is_hidden(), name, &row.address, row.key, row.line)
 }
 
-/// Decodes rows with the columns of `visible_resource`. Leaves out the uses that only a later
-/// version knows.
+/// Decodes database rows that have the columns of `visible_resource`. Skips rows with a kind of
+/// usage that only a later release understands.
 pub(super) fn decode_rows(rows: &[Row]) -> Result<Vec<IndexRow>, IndexError> {
     let mut decoder = RowDecoder::default();
     let rows = rows
@@ -157,13 +163,13 @@ pub(super) fn decode_rows(rows: &[Row]) -> Result<Vec<IndexRow>, IndexError> {
     rows.map_err(|error| IndexError::Failed(error.to_string().into()))
 }
 
-/// Reads the column `backend_key`. Returns `None` if it is null, and for version 1 of the index,
-/// which lacks the column.
+/// Reads the `backend_key` column. Returns `None` if it is null or missing, as it is in schema
+/// version 1.
 pub(super) fn decode_backend_key(row: &Row) -> Option<IndexKey> {
     row.try_get("backend_key").ok().map(IndexKey)
 }
 
-/// Shares one [`IndexStack`] between the rows of a stack.
+/// Decodes database rows, sharing one [`IndexStack`] among all rows from the same stack.
 #[derive(Default)]
 struct RowDecoder {
     stacks: HashMap<(Uuid, Uuid), Arc<IndexStack>>,

@@ -1,9 +1,13 @@
-//! Finds a password in PostgreSQL's password file.
+//! Reads PostgreSQL's password file (`~/.pgpass`), so that the password for the organization index
+//! can be stored in the same place as for `psql`.
+//!
+//! Each line has the form `host:port:database:user:password`, where `*` matches anything. The first
+//! matching line wins.
 
 use std::path::PathBuf;
 
-/// The password for a host, port, database and user. As in `psql`, a file that other users can read
-/// does not count.
+/// Looks up the password for `login`, which holds the host, port, database and user. As in `psql`,
+/// the file is ignored on Unix if other users have access to it.
 pub(super) fn find_password(login: [&str; 4]) -> Option<String> {
     let path = psql_file("PGPASSFILE", ".pgpass", "pgpass.conf")?;
     #[cfg(unix)]
@@ -13,7 +17,8 @@ pub(super) fn find_password(login: [&str; 4]) -> Option<String> {
     find_in_text(&gantrycd_base::files::read_text(&path).ok()?, login)
 }
 
-/// The file that a variable names, else the one below the home directory, or on Windows below
+/// Locates one of `psql`'s files. Returns the path in the environment variable `variable` if it is
+/// set, and otherwise `in_home` under the home directory or, on Windows, `on_windows` under
 /// `%APPDATA%/postgresql`.
 pub(super) fn psql_file(variable: &str, in_home: &str, on_windows: &str) -> Option<PathBuf> {
     if let Some(path) = std::env::var_os(variable).filter(|path| !path.is_empty()) {
@@ -41,7 +46,7 @@ fn find_in_text(text: &str, login: [&str; 4]) -> Option<String> {
     })
 }
 
-/// Splits a line at each `:`. A backslash protects the next character.
+/// Splits a line at each `:`. A backslash escapes the next character.
 fn split_fields(line: &str) -> Vec<String> {
     let mut fields = Vec::new();
     let mut field = String::new();

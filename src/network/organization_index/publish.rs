@@ -1,4 +1,10 @@
-//! Writes stacks to the index. The index keeps the newest state of each, in any order of arrival.
+//! Publishes stacks to the organization index, so that other repositories can see which objects and
+//! outputs they manage and use. Each of these facts becomes one database row.
+//!
+//! CI jobs can finish out of order, so the index has to keep the newest state no matter which
+//! arrives last. States with the same lineage are ordered by serial and then by commit time, and
+//! others by when they were read from the backend. A stack whose digest hasn't changed just has its
+//! timestamps and commit updated.
 
 mod readers;
 mod tables;
@@ -13,19 +19,20 @@ use uuid::Uuid;
 use super::{IndexConnection, IndexError};
 use tables::ResourceTable;
 
-/// The checkout from which stacks are published.
+/// The repository and commit that stacks are published from.
 pub struct PublishSource {
     pub repository: String,
     pub contact: Option<String>,
     pub links: Option<String>,
     pub is_hidden: bool,
-    /// Separates several states of one stack. It is usually empty.
+    /// The value of `--instance`, which distinguishes several states of the same stack. Usually
+    /// empty.
     pub instance: String,
     pub commit: Commit,
 }
 
 impl PublishSource {
-    /// The `state_key` of a stack whose state has no lineage.
+    /// Returns the `state_key` to use for a stack whose state has no lineage.
     pub(crate) fn key_without_lineage(&self, stack: &str) -> IndexKey {
         IndexKey::for_instance(&self.repository, stack, &self.instance)
     }
@@ -37,49 +44,56 @@ pub struct Commit {
 }
 
 pub struct StackToPublish {
-    /// Relative to the root of the repository.
+    /// The stack's name, relative to the repository root.
     pub name: String,
     pub state_key: IndexKey,
     pub serial: i64,
     /// When the state was read from its backend.
     pub read_at: SystemTime,
-    /// Equal rows must have the same order each time.
+    /// The rows to publish. Their order must be deterministic, because it affects the stack's
+    /// digest.
     pub rows: Vec<RowToPublish>,
 }
 
+/// One fact about a stack, such as that one of its resources manages the object identified by
+/// `key`.
 pub struct RowToPublish {
     pub key: IndexKey,
     pub details: RowDetails,
-    /// `None` for the use of an output, an id, a slot, a list or a parent.
+    /// The type and identity of the object or state. `None` for rows that don't have one, such as
+    /// those for outputs, mentioned IDs and overlaps.
     pub object: Option<PublishedObject>,
     pub address: String,
-    /// The path below the root of the repository, and the line.
+    /// The file path relative to the repository root, and the line number.
     pub position: Option<(String, u32)>,
 }
 
-/// The result for one stack.
+/// The result of publishing one stack.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum PublishOutcome {
-    /// Counts the objects that the stack has begun and ceased to manage.
+    /// The stack was written. The fields count the objects that it has started and stopped
+    /// managing.
     Published {
         new: usize,
         removed: usize,
     },
     Unchanged,
-    /// The index has the same state with this higher serial.
+    /// The index already has the same state with this higher serial.
     KeptSerial(i64),
-    /// The index has the same serial from a newer commit.
+    /// The index already has the same serial from a newer commit.
     KeptCommit,
-    /// The index has another state, which was read later.
+    /// The index has a state with a different lineage, which was read more recently.
     KeptState,
-    /// The index has a version that was read later. One of the two has no lineage.
+    /// The index has a version that was read more recently, and at least one of the two has no
+    /// lineage.
     KeptLaterRead,
-    /// Another state has replaced this one before.
+    /// The index previously replaced this state with one from another lineage, and won't switch
+    /// back.
     Refused,
 }
 
 impl StackToPublish {
-    /// The number of objects that the stack manages.
+    /// Counts the objects that the stack manages.
     pub fn object_count(&self) -> usize {
         self.rows.iter().filter(|row| row.is_claim()).count()
     }
@@ -107,7 +121,8 @@ on conflict (name) do update
   set contact = excluded.contact, links = excluded.links, hidden = r.hidden or excluded.hidden
 returning id";
 
-/// The subquery locks the stacks in one order, so that two publishers cannot deadlock.
+/// Updates the timestamps and commit of the stacks whose digest hasn't changed. The subquery locks
+/// them in a fixed order, so that two publishers can't deadlock.
 const RENEW_UNCHANGED: &str = "
 update gantrycd_index.stack s set
   published_at = now(),
@@ -123,10 +138,12 @@ from (
 where s.id = k.id
 returning s.name";
 
-/// Locks the stack. Returns no row if the index keeps its state.
+/// Inserts or updates a stack's record and locks it. Returns no row if the index keeps the version
+/// that it already has.
 ///
-/// `$11` is the key of the stack's state without a lineage. Such a state may be any other one, so
-/// only the time of reading orders them. Inventories have that time in whole seconds.
+/// `$11` is the key that the stack's state would have without a lineage. A state without a lineage
+/// could be the same as any other, so it can only be ordered by when it was read. Cached state
+/// records that time in whole seconds, hence the `>=`.
 const WRITE_STACK: &str = "
 insert into gantrycd_index.stack as s
   (repository_id, name, instance, stack_key, state_key, serial, read_at, commit_id, commit_at, \
@@ -152,7 +169,8 @@ select state_key, previous_state_key, serial from gantrycd_index.stack
 where repository_id = $1 and name = $2 and instance = $3";
 
 impl IndexConnection {
-    /// Publishes each stack in its own transaction, and reports its outcome at once.
+    /// Publishes `stacks`, writing each changed one in its own transaction. `report` is called with
+    /// each outcome as soon as it is known.
     pub async fn publish(
         &self,
         publisher: &PublishSource,
@@ -206,7 +224,8 @@ struct StackWriter<'a> {
 }
 
 impl StackWriter<'_> {
-    /// Gives new dates to the stacks whose digest the index has, and returns their names.
+    /// Updates the timestamps and commit of the stacks whose digest matches the one in the index,
+    /// and returns their names.
     async fn renew_unchanged(
         &self,
         stacks: &[StackToPublish],
@@ -274,7 +293,7 @@ impl StackWriter<'_> {
         })
     }
 
-    /// The reason why the index keeps its state of a stack.
+    /// Determines why the index kept its existing version instead of accepting `stack`.
     async fn explain_kept(&self, stack: &StackToPublish) -> Result<PublishOutcome, IndexError> {
         let rows = self
             .connection

@@ -1,4 +1,9 @@
-//! Removes stacks and repositories from the index.
+//! Removes stacks and repositories from the organization index, where repositories publish what
+//! their stacks manage. Otherwise, a deleted or renamed stack would keep causing findings in other
+//! repositories.
+//!
+//! *Pruning* cleans up after a publisher, and leaves alone anything that it published from a newer
+//! commit. *Forgetting* removes a stack or repository unconditionally.
 
 use gantrycd_inputs::published::IndexKey;
 use tokio_postgres::Row;
@@ -6,11 +11,13 @@ use tokio_postgres::types::Type;
 
 use super::{IndexConnection, IndexError, PublishSource};
 
-/// The stacks that a checkout may prune: those of its instance, and not from a newer commit.
+/// The SQL condition for the stacks that a checkout may prune: those with the same repository and
+/// instance that weren't published from a newer commit.
 const PRUNABLE: &str = "repository_id in (select id from gantrycd_index.repository where name = \
                         $1) and instance = $2 and commit_at <= $3";
 
-/// Removes the names that other repositories have for older versions of this repository's states.
+/// Deletes stacks that are published under another repository's name, but hold an older version of
+/// one of this repository's states.
 const REMOVE_OLD_NAMES: &str = "
 delete from gantrycd_index.stack s using gantrycd_index.repository r
 where r.id = s.repository_id and r.name <> $1 and s.instance = $2
@@ -25,7 +32,7 @@ pub struct PrunableStack {
     pub name: String,
     pub state_key: IndexKey,
     pub serial: i64,
-    /// Whether a backend file in Git defined the stack.
+    /// Whether the stack was defined by a `-backend-config` file in Git.
     pub(crate) has_backend_file: bool,
 }
 
@@ -34,7 +41,8 @@ impl IndexConnection {
         &self,
         publisher: &PublishSource,
     ) -> Result<Vec<PrunableStack>, IndexError> {
-        // Only the row of a backend file has the key of its stack.
+        // A row whose key equals its stack's key marks a backend file, since no other row uses that
+        // key.
         let statement = format!(
             "select name, state_key, serial, exists (
                select 1 from gantrycd_index.resource_use u
@@ -53,7 +61,8 @@ impl IndexConnection {
         stacks.collect()
     }
 
-    /// Removes some stacks of the publisher, and returns the names of those that it has removed.
+    /// Removes the named stacks if `publisher` may prune them, and returns the names of those that
+    /// were removed.
     pub async fn prune(
         &self,
         publisher: &PublishSource,
@@ -69,8 +78,8 @@ impl IndexConnection {
         decode_names(&self.transaction(delete).await?)
     }
 
-    /// Removes the stacks that a renamed repository has left behind. Returns `STACK in REPOSITORY`
-    /// for each. It needs [`Self::knows_backends`].
+    /// Removes the stacks left behind under a repository's former name, and returns
+    /// `STACK in REPOSITORY` for each. Requires [`Self::knows_backends`].
     pub async fn prune_old_names(
         &self,
         publisher: &PublishSource,
@@ -97,7 +106,8 @@ impl IndexConnection {
         .await
     }
 
-    /// Removes all instances of a stack, or a whole repository. Returns whether the index had it.
+    /// Removes all instances of `stack`, or the whole repository if `stack` is `None`. Returns
+    /// whether anything was removed.
     pub async fn forget(&self, repository: &str, stack: Option<&str>) -> Result<bool, IndexError> {
         self.require_writable_schema().await?;
         let statement = match stack {

@@ -1,10 +1,13 @@
-//! Creates and migrates the schema.
+//! Creates and migrates the PostgreSQL schema of the organization index, for `index init`.
+//!
+//! Repositories that share an index may run different releases, so the database records both its
+//! schema version and the oldest version that a publisher must support in order to write.
 
 use tokio_postgres::types::Type;
 
 use super::{IndexConnection, IndexError};
 
-/// A migration only adds things, and sets the new version.
+/// The migrations, in order. Each must only add to the schema, and must set the new version number.
 const MIGRATIONS: [&str; 2] = [
     include_str!("migrations/001.sql"),
     include_str!("migrations/002.sql"),
@@ -12,13 +15,14 @@ const MIGRATIONS: [&str; 2] = [
 
 pub const SCHEMA_VERSION: i32 = MIGRATIONS.len() as i32;
 
-/// The first version with the views `current_stack` and `visible_state`.
+/// The first schema version with the `current_stack` and `visible_state` views.
 const VERSION_WITH_BACKENDS: i32 = 2;
 
-/// Roles belong to the server, so they may exist already for another database.
+/// The roles that the schema grants access to. PostgreSQL roles are server-wide, so they may
+/// already exist for another database.
 const ROLES: [&str; 3] = ["gantrycd_reader", "gantrycd_publisher", "gantrycd_auditor"];
 
-/// The SQL that creates the roles and the schema on a new server.
+/// Returns the SQL that creates the roles and the schema on a new server.
 pub fn setup_script() -> String {
     let roles = ROLES.map(create_role).concat();
     format!("{roles}\nbegin;\n\n{}\ncommit;\n", MIGRATIONS.join("\n"))
@@ -29,7 +33,8 @@ fn create_role(name: &str) -> String {
 }
 
 impl IndexConnection {
-    /// Runs the missing migrations in one transaction. Returns the version before them.
+    /// Creates any missing roles and runs the pending migrations in one transaction. Returns the
+    /// previous schema version, or 0 if there was no schema.
     pub async fn migrate(&self) -> Result<i32, IndexError> {
         let version = match self.schema_version().await {
             Err(IndexError::NoSchema) => 0,
@@ -55,15 +60,13 @@ impl IndexConnection {
         self.read_version("version").await
     }
 
-    /// Whether the index knows which stacks have one state. Otherwise it needs `index init`.
+    /// Whether the schema is recent enough to tell which stacks share a backend address. If not, it
+    /// needs to be upgraded with `index init`.
     pub async fn knows_backends(&self) -> Result<bool, IndexError> {
         Ok(self.schema_version().await? >= VERSION_WITH_BACKENDS)
     }
 
-    /// Requires a schema to which this release may write.
-    ///
-    /// # Errors
-    /// This program is too old to write to the index.
+    /// Fails with `NewerSchema` if this release is too old to write to the index.
     pub(super) async fn require_writable_schema(&self) -> Result<(), IndexError> {
         if self.read_version("oldest_writer").await? > SCHEMA_VERSION {
             return Err(IndexError::NewerSchema);

@@ -1,5 +1,9 @@
-//! The address of the index, from a URL. No function here prints the URL, because it can have a
-//! password.
+//! Parses the URL of the organization index, the PostgreSQL database where repositories publish
+//! what their stacks manage and use, and finds the password for it.
+//!
+//! The URL looks like
+//! `postgres://reader@db.example/index?sslmode=require`, and supports a subset of `psql`'s parameters. Unlike in `psql`, remote hosts default to `verify-full`.
+//! The URL may contain a password, so nothing here prints it, not even in errors or `Debug` output.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -15,38 +19,41 @@ use tokio_postgres::config::ChannelBinding;
 use super::password_file::find_password;
 use super::tls::{RootSource, TlsMode};
 
-/// The environment variable with the URL.
+/// The environment variable that holds the index's URL.
 pub const SERVER_VARIABLE: &str = "GANTRYCD_LS_INDEX";
 const PASSWORD_VARIABLE: &str = "GANTRYCD_LS_INDEX_PASSWORD";
 
-/// No child process may inherit these.
+/// Environment variables that may contain the password, so child processes must not inherit them.
 pub(crate) const SECRET_VARIABLES: [&str; 2] = [SERVER_VARIABLE, PASSWORD_VARIABLE];
 
-/// The time for TCP, TLS and the login together, if the work can go on without the index.
+/// The default time limit for connecting, including TLS and authentication, when the caller can
+/// continue without the index.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// The same timeout if the work needs the index. A serverless database may have to resume first.
+/// The default time limit for connecting when the index is required. It is longer because a
+/// serverless database may have to wake up first.
 const REQUIRED_CONNECT_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// A database and a login.
+/// The address, credentials and TLS settings for the index's database.
 #[derive(Clone, PartialEq, Eq)]
 pub struct IndexServer {
-    /// A name, an IP address, or the directory of a socket.
+    /// A host name, an IP address, or the directory of a Unix socket.
     pub(super) host: String,
     pub(super) port: u16,
     pub(super) database: String,
     pub(super) user: String,
     password: Option<String>,
-    /// `None` for a connection without TLS.
+    /// How to verify the server's certificate. `None` disables TLS.
     pub(super) tls: Option<TlsMode>,
     pub(super) roots: RootSource,
     pub(super) channel_binding: ChannelBinding,
     connect_timeout: Option<Duration>,
-    /// False for the setting of an editor, which some editors read from the repository.
+    /// Whether the URL came from the environment. `PGPASSWORD` is only used if so, because some
+    /// editors read their settings from the repository, which could name any server.
     is_from_environment: bool,
 }
 
-/// Names the wrong part of a URL, and never has its text.
+/// Why an index URL is invalid. The message names the faulty part, but never quotes it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum ServerUrlError {
     #[error("it must start with postgres://")]
@@ -69,7 +76,7 @@ pub enum ServerUrlError {
 }
 
 impl IndexServer {
-    /// The server of the environment. `None` if no index is configured.
+    /// Reads the server from [`SERVER_VARIABLE`]. Returns `None` if no index is configured.
     pub fn from_environment() -> Result<Option<Self>, ServerUrlError> {
         let url = std::env::var_os(SERVER_VARIABLE).unwrap_or_default();
         let server = Self::parse(url.to_str().ok_or(ServerUrlError::Part("encoding"))?)?;
@@ -79,7 +86,7 @@ impl IndexServer {
         }))
     }
 
-    /// Parses a `postgres://` URL. Returns `None` for an empty text, which turns the index off.
+    /// Parses a `postgres://` URL. Returns `None` for an empty string, which turns the index off.
     pub fn parse(url: &str) -> Result<Option<Self>, ServerUrlError> {
         let url = url.trim();
         if url.is_empty() {
@@ -89,7 +96,7 @@ impl IndexServer {
             return Err(ServerUrlError::Scheme);
         };
         let (authority, rest) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
-        // Otherwise, a part of the password could count as the host, which messages show.
+        // Otherwise, part of the password could be mistaken for the host and end up in messages.
         if rest.contains('@') {
             return Err(ServerUrlError::MisplacedAt);
         }
@@ -114,7 +121,7 @@ impl IndexServer {
         parts.into_server().map(Some)
     }
 
-    /// The same server for a command that fails without it, and so waits longer.
+    /// Lengthens the default connection timeout, for a command that can't work without the index.
     pub fn into_required(mut self) -> Self {
         self.connect_timeout.get_or_insert(REQUIRED_CONNECT_TIMEOUT);
         self
@@ -124,8 +131,11 @@ impl IndexServer {
         self.connect_timeout.unwrap_or(CONNECT_TIMEOUT)
     }
 
-    /// The password from the URL, else from our variable, else those of `psql`. `PGPASSWORD` is the
-    /// last one, because it may be meant for a `pg` backend.
+    /// Returns the passwords to try, in order.
+    ///
+    /// A password in the URL, or else in [`PASSWORD_VARIABLE`], is used on its own. Failing that,
+    /// `psql`'s password file is tried and then, if the URL came from the environment,
+    /// `PGPASSWORD`. That variable comes last because it may be meant for Terraform's `pg` backend.
     pub(super) fn passwords(&self) -> Vec<String> {
         let from_variable = |name| std::env::var(name).ok().filter(|it| !it.is_empty());
         if let Some(given) = self.password.clone().or(from_variable(PASSWORD_VARIABLE)) {
@@ -142,7 +152,7 @@ impl IndexServer {
         from_file.into_iter().chain(of_psql).collect()
     }
 
-    /// Identifies the database, whatever the login is.
+    /// Returns a hash that identifies the database, regardless of the credentials.
     pub(super) fn key(&self) -> IndexKey {
         IndexKey::new([&*self.host, &self.port.to_string(), &self.database])
     }
@@ -164,7 +174,7 @@ impl fmt::Debug for IndexServer {
     }
 }
 
-/// The parts of a URL, still percent-encoded. A missing part is empty.
+/// The parts of a URL, still percent-encoded. Missing parts are empty.
 #[derive(Default)]
 struct UrlParts<'a> {
     host: &'a str,
@@ -254,8 +264,8 @@ impl<'a> UrlParts<'a> {
     }
 }
 
-/// Empties the value of each `server` or `index` member in a text of JSON that is a URL of PostgreSQL or can
-/// have a password. The JSON may be broken.
+/// Blanks out each `server` or `index` value in a JSON string that looks like a PostgreSQL URL or
+/// could contain a password. This also works on malformed JSON.
 pub fn hide_server_urls(json: &str) -> Cow<'_, str> {
     static MEMBER: LazyLock<Regex> = LazyLock::new(|| {
         let characters = r#"(?:[^"\\]|\\.)*"#;

@@ -1,4 +1,8 @@
-//! Decides whether the certificate of the server is trusted.
+//! Verifies the TLS certificate of the PostgreSQL server that hosts the organization index.
+//!
+//! Private databases often use certificates that `psql` accepts but rustls rejects, such as
+//! self-signed ones. We therefore run the standard verification first, and fall back to `psql`'s
+//! rules for certificates that chain to the user's own root certificate file.
 
 mod certificate;
 
@@ -21,27 +25,29 @@ use super::IndexError;
 use super::password_file::psql_file;
 use certificate::Certificate;
 
-/// The values of `sslmode` with TLS. Each checks who has signed the certificate.
+/// The `sslmode` values that use TLS. All of them verify who signed the certificate.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum TlsMode {
-    /// Accepts any name, and only the roots of the file.
+    /// Accepts any host name, but only trusts the root certificate file, not the system's roots.
     VerifyCa,
-    /// Checks the name, unless the file has the server's own certificate.
+    /// Verifies the host name, unless the root certificate file contains the server's own
+    /// self-signed certificate.
     Require,
     VerifyFull,
 }
 
-/// The parameter `sslrootcert`.
+/// Where root certificates come from, as set by the `sslrootcert` parameter.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) enum RootSource {
-    /// The file `PGSSLROOTCERT` or `~/.postgresql/root.crt`, if it can be read.
+    /// The file named by `PGSSLROOTCERT`, or else `~/.postgresql/root.crt`. It is ignored if it
+    /// can't be read.
     Default,
     System,
     File(PathBuf),
 }
 
 impl RootSource {
-    /// The certificates that the user trusts besides those of the system.
+    /// Reads the certificates that the user trusts in addition to the system's.
     pub(super) fn read(&self) -> Result<Vec<CertificateDer<'static>>, IndexError> {
         let read = |path: &PathBuf| CertificateDer::pem_file_iter(path)?.collect::<Result<_, _>>();
         match self {
@@ -50,7 +56,7 @@ impl RootSource {
                 let reason = format!("cannot read the `sslrootcert` file: {error}");
                 IndexError::Untrusted(reason.into())
             }),
-            // The variable may be meant for another program.
+            // Ignore errors, because the variable may be meant for another program.
             Self::Default => {
                 let path = psql_file("PGSSLROOTCERT", ".postgresql/root.crt", "root.crt");
                 let path = path.filter(|path| path.as_os_str() != "system");
@@ -78,7 +84,8 @@ pub(super) fn new_connector(
         let platform = (mode != TlsMode::VerifyCa)
             .then(|| Verifier::new_with_extra_roots(authorities.clone(), crypto.clone()));
         let platform = match platform {
-            // A system without roots can still trust the server's own certificate in the file.
+            // A system without root certificates can still trust the server's own certificate from
+            // the file.
             Some(Err(_)) if authorities.is_empty() && !roots.is_empty() => None,
             platform => platform.transpose()?,
         };
@@ -98,9 +105,11 @@ pub(super) fn new_connector(
         .map_err(|error| IndexError::Untrusted(error.to_string().into()))
 }
 
-/// Selects the certificates that may sign others at the time `now`. rustls trusts each root
-/// whatever its dates and constraints are, and ignores the key usage of an intermediate. So it gets
-/// only the certificates that may sign. One that only rustls can parse stays.
+/// Selects the certificates that are allowed to sign others at time `now`, and keeps any that we
+/// can't parse for rustls to judge.
+///
+/// We have to filter them ourselves, because rustls trusts a root regardless of its validity period
+/// and constraints, and ignores an intermediate's key usage.
 fn current_authorities<'a>(
     certificates: &[CertificateDer<'a>],
     now: UnixTime,
@@ -111,14 +120,15 @@ fn current_authorities<'a>(
     certificates.iter().filter(may_sign).cloned().collect()
 }
 
-/// Follows the rules of the web first. A certificate that leads to the user's own roots may also be
-/// of a kind that only `psql` accepts: self-signed, of version 1, or with its host only in `CN`.
+/// Verifies a server's certificate by the Web PKI rules first. If that fails, a certificate that
+/// chains to the user's own roots may still pass by `psql`'s rules, which allow self-signed
+/// certificates, X.509 version 1, and a host name that only appears in `CN`.
 #[derive(Debug)]
 struct ServerVerifier {
     mode: TlsMode,
     roots: Vec<CertificateDer<'static>>,
-    /// Has the roots of the system, and the authorities among `roots`. `None` for
-    /// [`TlsMode::VerifyCa`], or if there are neither.
+    /// The standard verifier, which trusts the system's roots and the certificate authorities among
+    /// `roots`. `None` for [`TlsMode::VerifyCa`], or if there are neither.
     platform: Option<Verifier>,
     algorithms: WebPkiSupportedAlgorithms,
 }
@@ -137,8 +147,8 @@ impl ServerVerifier {
         verify_server_cert_signed_by_trust_anchor(&parsed, &roots, intermediates, now, algorithms)
     }
 
-    /// Verifies the certificate of a server by the rules of `psql`. Returns `None` if the
-    /// certificate does not lead to one of `roots`.
+    /// Verifies the server's certificate by `psql`'s rules. Returns `None` if the certificate isn't
+    /// usable or doesn't chain to one of `roots`.
     fn verify_as_psql(
         &self,
         end_entity: &CertificateDer<'_>,
@@ -201,7 +211,8 @@ impl ServerCertVerifier for ServerVerifier {
         certificate: &CertificateDer<'_>,
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        // rustls cannot read the key of a certificate of version 1.
+        // rustls can't read the key from an X.509 version 1 certificate, so we check those
+        // ourselves.
         if ParsedCertificate::try_from(certificate).is_ok() {
             return crypto::verify_tls12_signature(message, certificate, signed, &self.algorithms);
         }

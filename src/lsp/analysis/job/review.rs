@@ -1,4 +1,10 @@
-//! Compares a workspace with the bases of its repositories, as `check --since` does.
+//! Runs the *review* for the editor: like `check --since`, it compares a workspace with each
+//! repository's base revision to find out which findings the user's change introduces. Unsaved
+//! edits are part of that change.
+//!
+//! If the base branch has newer changes, they are first merged with the user's files in memory.
+//! That merge is kept between reviews, so that it doesn't have to be analyzed from scratch after
+//! each edit.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -12,7 +18,8 @@ use parking_lot::Mutex;
 
 use crate::analysis::bases::Bases;
 
-/// The merge with the tip, as the last review has left it. It can follow key presses, but no other change.
+/// The analysis of the checkout merged with the base branch's latest commit, as the last review
+/// left it. It can catch up with edits to open documents, but must be reset after any other change.
 pub(crate) type KeptMerge = Arc<Mutex<Option<(Workspace, Analyzer, CheckRunner)>>>;
 
 pub(crate) struct ReviewJob {
@@ -23,7 +30,8 @@ pub(crate) struct ReviewJob {
 }
 
 impl ReviewJob {
-    /// The files of the bases, also for unsaved documents.
+    /// Collects the base version of each changed file. For a document whose only changes are
+    /// unsaved, that is the version on disk.
     pub(crate) fn list_older(bases: &Bases, workspace: &Workspace) -> FileVersions {
         let mut older: FileVersions = bases
             .iter()
@@ -33,8 +41,8 @@ impl ReviewJob {
         older
     }
 
-    /// Reviews the change since the bases, as `check --since` does. Returns `None` if the bases add
-    /// nothing to the findings of `check`.
+    /// Reviews the changes since the base revisions, as `check --since` does. Returns `None` if
+    /// nothing has changed and no finding depends on the comparison.
     pub(super) fn run(
         mut self,
         mut runner: CheckRunner,
@@ -42,7 +50,7 @@ impl ReviewJob {
     ) -> Option<Arc<EditorReview>> {
         let checkout = runner.snapshot().clone();
         let mut older = Self::list_older(&self.bases, &self.workspace);
-        // Git knows only the disk, but an unsaved edit can return to the base.
+        // Git only sees the disk, but an unsaved edit may have restored a file to its base version.
         older.retain(|path, old| match (old, checkout.file(path)) {
             (FileVersion::Content(old), Some(new)) => **old != *new.source().text().as_bytes(),
             _ => true,
@@ -88,6 +96,8 @@ impl ReviewJob {
         Some(Arc::new(EditorReview::new(review)))
     }
 
+    /// Updates `runner` to the findings for `branch` merged with its base branch, starting from the
+    /// kept merge if possible.
     fn merge(&mut self, runner: &mut CheckRunner, branch: Branch, editor: &Settings) {
         let kept = self.kept_merge.lock().clone();
         if let Some((mut workspace, analyzer, mut merged)) = kept

@@ -1,4 +1,9 @@
-//! Finds the repository, the address of the API, and the token for that address.
+//! Works out which repository the `github` commands act on, which API server hosts it, and which
+//! token to send there.
+//!
+//! The repository comes from `--repo`, `GITHUB_REPOSITORY` or the Git remote `origin`, in that
+//! order. The API URL comes from `GITHUB_API_URL` or the remote's host, and the token from an
+//! environment variable or `gh auth token`.
 
 use gantrycd_base::files::RemoteUrl;
 use std::path::Path;
@@ -9,20 +14,21 @@ use crate::fetch::https::is_confidential;
 use crate::fetch::program_output;
 use crate::git::Git;
 
-/// The target and the credentials of all requests. It has no `Debug`, so that no code prints the
-/// token by accident.
+/// The repository, API URL and token used for all requests. It deliberately doesn't implement
+/// `Debug`, so that the token can't be printed by accident.
 pub struct GithubConnection {
-    /// `OWNER/NAME`.
+    /// The repository as `OWNER/NAME`.
     pub(crate) repository: String,
-    /// Whether `origin` names this repository. Without that remote, `GITHUB_REPOSITORY` counts.
+    /// Whether `repository` is the one that is checked out locally, according to the `origin`
+    /// remote or, failing that, `GITHUB_REPOSITORY`.
     pub is_checked_out: bool,
     pub(super) api: Uri,
     pub(super) token: String,
-    /// The environment variable or the command that gave the token.
+    /// The environment variable or command that supplied the token, for error messages.
     pub(super) token_source: &'static str,
 }
 
-/// Why no request can be sent.
+/// Why a [`GithubConnection`] couldn't be set up.
 #[derive(Debug, thiserror::Error)]
 pub enum ConnectionError {
     #[error(
@@ -43,18 +49,19 @@ pub enum ConnectionError {
     },
 }
 
-/// The inputs of a connection.
+/// The outside inputs that determine a connection, abstracted so that tests can replace them.
 struct ConnectionSources<'a> {
-    /// The URL of the remote `origin`.
+    /// The URL of the Git remote `origin`.
     origin: Option<&'a str>,
     /// Reads an environment variable.
     variable: &'a dyn Fn(&str) -> Option<String>,
-    /// Runs a program with arguments, and returns its output.
+    /// Runs a program with the given arguments and returns its output.
     run: &'a dyn Fn(&str, &[&str]) -> Option<String>,
 }
 
 impl GithubConnection {
-    /// The connection for the Git repository in `directory`. `repository` is the value of `--repo`.
+    /// Determines the connection for the Git repository in `directory`. `repository` is the value
+    /// of `--repo`.
     pub fn find(directory: &Path, repository: Option<&str>) -> Result<Self, ConnectionError> {
         let non_empty = |text: &str| Some(text.trim().to_owned()).filter(|text| !text.is_empty());
         let run = |program: &str, arguments: &[&str]| program_output(directory, program, arguments);
@@ -67,7 +74,7 @@ impl GithubConnection {
         .connect(repository)
     }
 
-    /// Whether the API is that of a GitHub Enterprise Server.
+    /// Whether the API belongs to a GitHub Enterprise Server, judging by its path.
     pub(super) fn is_enterprise_server(&self) -> bool {
         self.api.path().starts_with("/api/v3")
     }
@@ -105,21 +112,25 @@ impl ConnectionSources<'_> {
         })
     }
 
-    /// The server behind an alias in the user's SSH configuration. `ssh -G` does not connect.
+    /// Resolves a host alias from the user's SSH configuration to the real host name. `ssh -G` just
+    /// prints the configuration and doesn't connect.
     fn resolve_alias(&self, host: RemoteHost) -> String {
         if !host.is_ssh || is_github_cloud(&host.name) {
             return host.name;
         }
         let settings = (self.run)("ssh", &["-G", &host.written]).unwrap_or_default();
         let server = settings.lines().find_map(|it| it.strip_prefix("hostname "));
-        // A host with a full domain name can use different addresses for SSH and for its API.
+        // A fully qualified host may use a different address for SSH than for its API, so keep its
+        // name unless it resolves to GitHub's cloud.
         let server = server.and_then(parse_host);
         let server = server.filter(|it| is_github_cloud(it) || !host.name.contains('.'));
         server.unwrap_or(host.name)
     }
 
-    /// The token and its source. A remote can name any host, so a token for github.com goes to
-    /// another host only if the user chose that host.
+    /// Finds the token for `api`, and returns it along with its source.
+    ///
+    /// A Git remote can point to any host, so `GH_TOKEN` and `GITHUB_TOKEN` are only sent outside
+    /// GitHub's cloud if the user selected the host with `GITHUB_API_URL` (`is_chosen`).
     fn find_token(
         &self,
         api: &Uri,
@@ -166,19 +177,19 @@ fn is_repository_name(text: &str) -> bool {
         .is_some_and(|(owner, name)| is_valid(owner) && is_valid(name))
 }
 
-/// The host in a Git remote.
+/// The host part of a Git remote URL.
 struct RemoteHost {
-    /// In lower case. Only HTTPS keeps its port.
+    /// The lowercase host name. It includes the port only for HTTPS remotes.
     name: String,
     /// The host as written, because SSH aliases are case-sensitive.
     written: String,
     is_ssh: bool,
 }
 
-/// The host and the repository of a Git remote, without its credentials.
+/// Extracts the host and `OWNER/NAME` from a Git remote URL, dropping any credentials.
 fn parse_remote(remote: &str) -> Option<(RemoteHost, String)> {
     let url = RemoteUrl::parse(remote)?;
-    // the port of SSH is not that of the API
+    // An SSH port says nothing about the API's port.
     let host = if url.scheme == "https" {
         url.host_and_port
     } else {
@@ -192,8 +203,8 @@ fn parse_remote(remote: &str) -> Option<(RemoteHost, String)> {
     is_repository_name(url.path).then(|| (host, url.path.to_owned()))
 }
 
-/// Reads `NAME` or `NAME:PORT`. Refuses text that `ssh` takes for an option, and text that only
-/// ends like a host of GitHub.
+/// Validates and normalizes `NAME` or `NAME:PORT`. Rejects strings that `ssh` would read as an
+/// option, and malformed ones that merely end like a GitHub host, such as `x.test:1.ghe.com`.
 fn parse_host(text: &str) -> Option<String> {
     let name = match text.rsplit_once(':') {
         Some((name, port)) if port.parse::<u16>().is_ok() => name,
@@ -223,8 +234,8 @@ fn parse_api_address(address: &str) -> Result<Uri, ConnectionError> {
 mod tests {
     use super::*;
 
-    /// `REPOSITORY API TOKEN`, or the error. The token of `gh` is the name of the host.
-    /// Variables also stand for the aliases of SSH.
+    /// Returns `REPOSITORY API TOKEN`, or the error message. The fake `gh` returns the host name as
+    /// its token, and `variables` also defines SSH aliases and `--repo`.
     fn connect(origin: &str, variables: &str) -> String {
         let variable = &|name: &str| {
             let mut pairs = variables.split(' ').filter_map(|pair| pair.split_once('='));

@@ -1,5 +1,9 @@
-//! Requests for environments. GitHub reads and writes them in different formats, and keeps their
-//! branch patterns at another address.
+//! Reads and writes GitHub deployment environments through the REST API, for the `github` commands.
+//!
+//! GitHub returns an environment in a different format than it accepts, and keeps its *patterns*
+//! (the branch and tag names that may deploy) at a separate endpoint. It may also silently ignore
+//! part of a write, such as a reviewer without access, so the response is compared with what was
+//! requested.
 
 use gantrycd_inputs::github::file::{
     BranchPolicy, Environment, FieldDiff, Reviewer, SettingsFormat,
@@ -20,7 +24,7 @@ use super::{GithubClient, encode_segment, require_success};
 struct EnvironmentResponse {
     name: String,
     can_admins_bypass: Option<bool>,
-    /// Inactive rules are absent.
+    /// The active rules. GitHub omits the others.
     #[serde(default)]
     protection_rules: Vec<ProtectionRule>,
     deployment_branch_policy: Option<PolicyResponse>,
@@ -58,12 +62,12 @@ struct PolicyResponse {
 struct PatternResponse {
     id: u64,
     name: String,
-    /// Old servers know only branches, and omit it.
+    /// `branch` or `tag`. Older servers only support branches, and omit this field.
     r#type: Option<String>,
 }
 
 impl PatternResponse {
-    /// The form of [`Environment::patterns`].
+    /// Returns the `(type, name)` pair that [`Environment::patterns`] uses.
     fn pattern(&self) -> (&str, &str) {
         (self.r#type.as_deref().unwrap_or("branch"), &self.name)
     }
@@ -108,7 +112,7 @@ impl From<EnvironmentResponse> for Environment {
 }
 
 impl GithubClient {
-    /// All environments, without their patterns.
+    /// Reads all environments, without their branch and tag patterns.
     pub(super) fn read_environments(&self, freshness: Freshness) -> ApiResult<Vec<Environment>> {
         let url = self.http.repository_url() + "/environments?per_page=100";
         let list = self
@@ -119,7 +123,8 @@ impl GithubClient {
         Ok(list.into_iter().map(Environment::from).collect())
     }
 
-    /// One environment without its patterns, with the name spelled as given.
+    /// Finds an environment by name, without its branch and tag patterns. The result uses the
+    /// spelling in `name` instead of GitHub's.
     pub(super) fn find_environment(
         &self,
         name: &str,
@@ -136,6 +141,7 @@ impl GithubClient {
         }))
     }
 
+    /// Fills in the branch and tag patterns of an environment that has a custom branch policy.
     pub(super) fn with_patterns(&self, mut environment: Environment) -> ApiResult<Environment> {
         if let Some(BranchPolicy::Custom {
             branches: Some(branches),
@@ -167,7 +173,8 @@ impl GithubClient {
         patterns.map_err(|error| error.in_context(&context))
     }
 
-    /// Fails if the reviewers of a declaration would make [`Self::write_environment`] fail.
+    /// Returns an error if the declared reviewer settings would make [`Self::write_environment`]
+    /// fail.
     pub(super) fn check_reviewers(&self, declared: &Environment) -> ApiResult<()> {
         let existing = self.read_environment(&declared.name)?;
         let before = existing.unwrap_or(Environment::GITHUB_DEFAULT);
@@ -203,16 +210,18 @@ impl GithubClient {
                     error
                 })?;
         }
-        // with another policy, GitHub deletes the patterns itself
+        // With any other policy, GitHub deletes the patterns itself.
         if expected.deployment_branch_policy == Some(CUSTOM_POLICY) {
             self.write_patterns(&before, &after)?;
         }
         Ok(())
     }
 
-    /// Restores the previous reviewers if a failed write has left none. GitHub drops reviewers
-    /// without read access. Returns a sentence for the error message. `None` if the environment
-    /// still has reviewers or does not exist.
+    /// Tries to restore the previous reviewers if a failed write left the environment without any,
+    /// which can happen because GitHub drops reviewers who lack read access.
+    ///
+    /// Returns a sentence to append to the error message, or `None` if the environment still has
+    /// reviewers or doesn't exist.
     fn restore_reviewers(&self, name: &str, before: &Environment) -> Option<&'static str> {
         std::thread::sleep(READ_DELAY);
         let Ok(actual) = self.find_environment(name, Fresh) else {
@@ -238,15 +247,17 @@ impl GithubClient {
         }
     }
 
-    /// Sends only changed fields: on GitHub's cheaper plans, the API rejects protection rules even
-    /// with default values.
+    /// Creates or updates an environment, and verifies that the result matches `expected`.
+    ///
+    /// Only the `changed` fields are sent, because on GitHub's cheaper plans the API rejects
+    /// protection rules even if they have their default values.
     fn put_environment(&self, changed: &[FieldDiff], expected: &Environment) -> ApiResult<()> {
         let reviewers = expected.reviewers.as_deref().unwrap_or_default();
         let mut body = json!({});
         for FieldDiff { name, after, .. } in changed {
             body[name] = match *name {
                 "reviewers" => self.identify_reviewers(reviewers)?,
-                // without reviewers, GitHub turns this off itself and rejects the key
+                // Without reviewers, GitHub turns this off itself and rejects the key.
                 "prevent_self_review" if reviewers.is_empty() && *after == false.into() => continue,
                 "deployment_branch_policy" if !after.is_null() => json!({
                     "protected_branches": after.is_string(),
@@ -271,6 +282,8 @@ impl GithubClient {
         self.http.write(request, check, is_applied)
     }
 
+    /// Looks up the numeric ID of each user and team, and returns the list in the format that the
+    /// API expects.
     fn identify_reviewers(&self, reviewers: &[Reviewer]) -> ApiResult<Value> {
         let owner = self.repository().split('/').next().unwrap_or_default();
         let identify = |reviewer: &Reviewer| {
@@ -289,7 +302,8 @@ impl GithubClient {
         reviewers.iter().map(identify).collect()
     }
 
-    /// Creates new patterns before it deletes old ones, so that deployments stay possible.
+    /// Updates an environment's branch and tag patterns. New patterns are created before old ones
+    /// are deleted, so that deployments remain possible in between.
     fn write_patterns(&self, before: &Environment, after: &Environment) -> ApiResult<()> {
         let old = before.patterns();
         let new = after.patterns();
@@ -339,7 +353,7 @@ fn without_patterns(environment: &Environment) -> Environment {
     environment
 }
 
-/// Fails if GitHub accepted a request, but ignored or changed a field.
+/// Returns an error if GitHub accepted a request but ignored or changed one of its fields.
 fn require_expected(actual: &Environment, expected: &Environment) -> ApiResult<()> {
     let Some(FieldDiff {
         name,

@@ -1,4 +1,9 @@
-//! Sends requests: the token, redirects, pages, rate limits and temporary errors.
+//! The HTTP layer of the GitHub client, which handles authentication, redirects, pagination, rate
+//! limits and temporary errors.
+//!
+//! Reads are retried, and can be cached for the rest of the command. A write with an unclear
+//! outcome isn't retried, but checked by reading the setting back. To protect the token, redirects
+//! and page links to other hosts are rejected, and the token is masked in response bodies.
 
 use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
@@ -25,10 +30,11 @@ const MAX_PAGES: usize = 1000;
 const MAX_RATE_LIMIT_RETRIES: u32 = 5;
 const MAX_RATE_LIMIT_WAIT: Duration = Duration::from_secs(300);
 
-/// GitHub can return old values for this long after a write.
+/// How long GitHub may keep returning old values after a write.
 pub(super) const READ_DELAY: Duration = Duration::from_secs(1);
 
-/// A shorter token is a placeholder. Hiding it would only garble messages.
+/// Tokens shorter than this are assumed to be placeholders. Masking them would only garble
+/// messages.
 const MIN_TOKEN_LENGTH: usize = 8;
 
 type SharedResponse = ApiResult<Arc<ApiResponse>>;
@@ -37,12 +43,12 @@ pub(super) struct HttpClient {
     pub(super) connection: GithubConnection,
     pub(super) pause_before_write: Duration,
     agent: Agent,
-    /// The response to each read, by address.
+    /// Cached read results, keyed by URL. Concurrent reads of the same URL share one request.
     responses: Mutex<HashMap<String, Arc<OnceLock<SharedResponse>>>>,
     on_rate_limit: fn(Duration),
 }
 
-/// Whether a read may return the response to an earlier one.
+/// Whether a read may reuse an earlier response for the same URL.
 #[derive(Clone, Copy)]
 pub(super) enum Freshness {
     Cached,
@@ -50,7 +56,7 @@ pub(super) enum Freshness {
 }
 
 enum SendError {
-    /// A server error, or no response. GitHub may have processed the request.
+    /// A server error or no response at all. GitHub may still have processed the request.
     Temporary(ApiError),
     Final(ApiError),
 }
@@ -73,7 +79,7 @@ impl HttpClient {
         }
     }
 
-    /// The address of a path of the API.
+    /// Returns the full URL for an API path.
     pub(super) fn url(&self, path: &str) -> String {
         let api = self.connection.api.to_string();
         format!("{}{path}", api.trim_end_matches('/'))
@@ -93,7 +99,7 @@ impl HttpClient {
             .clone()
     }
 
-    /// Reads the list at `key` of each page.
+    /// Reads every page of a list, collecting the items under `key` in each response.
     pub(super) fn read_list<T: DeserializeOwned>(
         &self,
         url: &str,
@@ -140,8 +146,8 @@ impl HttpClient {
         }
     }
 
-    /// Makes the target of a redirect or a link absolute. Refuses it if the token would go to
-    /// another scheme, host or port.
+    /// Converts the target of a redirect or page link to an absolute URL. Fails if following it
+    /// would send the token to another scheme, host or port.
     fn check_target(&self, target: &str) -> ApiResult<String> {
         let api = &self.connection.api;
         let absolute = target.parse::<Uri>().ok().and_then(|target| {
@@ -161,8 +167,10 @@ impl HttpClient {
         }
     }
 
-    /// Sends a write. `check` validates GitHub's response. A write is never repeated: if the
-    /// response leaves its result open, `is_applied` reads whether it succeeded.
+    /// Sends a write request and validates the response with `check`.
+    ///
+    /// The request isn't repeated, except after a rate limit. If the outcome is unclear, as after a
+    /// timeout, `is_applied` is called to find out whether the write took effect.
     pub(super) fn write(
         &self,
         (method, url, body): (Method, &str, Option<Value>),
@@ -173,9 +181,10 @@ impl HttpClient {
         let error = match self.send(&method, url, body.as_ref()) {
             Ok(response) => match (response.status.as_u16(), method) {
                 (301 | 307, _) => return Err(self.describe_rename()),
-                // The setting may be gone, or the token may lack a permission.
+                // Either the setting is already gone, or the token lacks a permission.
                 (404, Method::DELETE) => response.error(),
-                // GitHub has a pattern with this name, which may be for tags instead of branches.
+                // A deployment pattern with this name exists, but it may be for tags instead of
+                // branches.
                 (303, Method::POST) => response.error(),
                 _ => return check(&response),
             },
@@ -204,7 +213,7 @@ impl HttpClient {
         ApiError::new(error).with_help("pass the new name with `--repo`, or update the Git remote")
     }
 
-    /// Sends a request, and repeats it after a rate limit.
+    /// Sends a request, waiting and retrying if it hits a rate limit.
     fn send(
         &self,
         method: &Method,
@@ -266,7 +275,7 @@ impl HttpClient {
         })
     }
 
-    /// Hides the token in a text. Some gateways quote the request in their error message.
+    /// Masks the token in `text`, because some gateways quote the request in their error messages.
     fn hide_token(&self, text: String) -> String {
         let token = &self.connection.token;
         if token.len() < MIN_TOKEN_LENGTH {

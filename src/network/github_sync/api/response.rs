@@ -1,4 +1,6 @@
-//! Interprets a response of GitHub: pages, rate limits and errors.
+//! Interprets responses from GitHub's REST API: where the next page is, how long to wait after a
+//! rate limit, and how to explain an error to the user, including which permission their token may
+//! be missing.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -9,13 +11,13 @@ use ureq::http::{HeaderMap, StatusCode};
 
 use crate::github_sync::service::{ApiError, ApiResult};
 
-/// The value of `X-Accepted-GitHub-Permissions` for an endpoint that is open to all tokens.
+/// The value of `X-Accepted-GitHub-Permissions` for an endpoint that any token can access.
 const NO_PERMISSION_NEEDED: &str = "allows_permissionless_access";
 
 pub(super) struct ApiResponse {
     pub(super) status: StatusCode,
     pub(super) headers: HeaderMap,
-    /// Null if the body is not JSON.
+    /// The parsed body, or `null` if it isn't JSON.
     pub(super) body: Value,
 }
 
@@ -24,7 +26,7 @@ impl ApiResponse {
         self.headers.get(name)?.to_str().ok()
     }
 
-    /// The body of a successful response.
+    /// Returns the body if the request succeeded, and the error otherwise.
     pub(super) fn success(&self) -> ApiResult<&Value> {
         if self.status.is_success() {
             Ok(&self.body)
@@ -33,7 +35,7 @@ impl ApiResponse {
         }
     }
 
-    /// The address of the next page of a list.
+    /// Returns the URL of the next page from the `Link` header.
     pub(super) fn next_page(&self) -> Option<&str> {
         let mut links = self
             .header("link")?
@@ -43,7 +45,8 @@ impl ApiResponse {
         Some(address)
     }
 
-    /// The time to wait, if the response is a rate limit. `retries` counts the earlier waits.
+    /// Returns how long to wait if the request was rate limited. `retries` is the number of earlier
+    /// waits, which determines the backoff if the headers don't specify a time.
     pub(super) fn rate_limit_wait(&self, retries: u32, now: SystemTime) -> Option<Duration> {
         if !matches!(self.status.as_u16(), 403 | 429) {
             return None;
@@ -56,7 +59,7 @@ impl ApiResponse {
         } else {
             None
         };
-        // the clocks may differ, so the reset time may seem to be in the past
+        // The clocks may disagree, so the reset time can appear to be in the past.
         let until_reset = reset.map(|time| time.saturating_sub(now).max(Duration::from_secs(1)));
         let is_limit = is_used_up
             || self.status == StatusCode::TOO_MANY_REQUESTS
@@ -65,9 +68,9 @@ impl ApiResponse {
         seconds("retry-after").or(until_reset).or(backoff)
     }
 
-    /// Builds an error with GitHub's message, and with the permission that may be missing.
+    /// Builds an error from GitHub's message, with a hint about the permission that may be missing.
     pub(super) fn error(&self) -> ApiError {
-        // The header names the permissions that the endpoint needs, not those that the token lacks.
+        // The header lists the permissions that the endpoint needs, which the token may well have.
         let accepted = self.header("x-accepted-github-permissions");
         let accepted = accepted.filter(|it| !it.is_empty() && !it.contains(NO_PERMISSION_NEEDED));
         let grant = accepted.map(|it| {
@@ -95,7 +98,8 @@ impl ApiResponse {
     }
 }
 
-/// Reads a part of a response. The error does not quote it, because it may contain anything.
+/// Deserializes part of a response. The error doesn't quote the JSON, because it could contain
+/// anything.
 pub(super) fn parse<'a, T: Deserialize<'a>>(json: &'a Value) -> ApiResult<T> {
     T::deserialize(json).map_err(|_| {
         ApiError::new("the response has an unexpected format")
@@ -103,7 +107,8 @@ pub(super) fn parse<'a, T: Deserialize<'a>>(json: &'a Value) -> ApiResult<T> {
     })
 }
 
-/// Writes the header `X-Accepted-GitHub-Permissions` in the words of GitHub's page for tokens.
+/// Formats the `X-Accepted-GitHub-Permissions` header with the names used in GitHub's token
+/// settings. For example, `actions_variables=write` becomes `Variables: write`.
 fn describe_permissions(accepted: &str) -> String {
     let describe = |permission: &str| {
         let permission = permission.trim().replace("actions_variables", "variables");

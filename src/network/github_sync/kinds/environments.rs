@@ -1,8 +1,9 @@
-//! Environments with their protection rules and branch patterns.
+//! Plans, applies and exports GitHub deployment environments, including their protection rules and
+//! branch patterns.
 //!
-//! The variables of an environment are written in this section, but the kind `variables` plans and
-//! applies them. Only `export` includes them here: it is split by section, so that each kind
-//! produces one complete section of the file.
+//! An environment's variables are declared in the same section of the settings file, but the
+//! `variables` kind plans and applies them. They only appear here in `export`, where each kind has
+//! to produce one complete section of the file.
 
 use gantrycd_inputs::github::file::{
     Environment, RepositorySettings, SettingPath, SettingsSection,
@@ -20,9 +21,10 @@ use super::{KindId, Prune, SettingKind};
 pub(super) struct EnvironmentsKind;
 
 pub(super) struct CurrentEnvironments {
-    /// The names of all environments.
+    /// The names of all environments on GitHub.
     names: Vec<String>,
-    /// The settings of each requested environment. `None` if it does not exist.
+    /// The current settings of each declared environment, in file order. `None` if it doesn't exist
+    /// yet.
     requested: Vec<Option<Environment>>,
 }
 

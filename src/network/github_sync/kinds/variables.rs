@@ -1,9 +1,10 @@
-//! Actions variables of the repository and of its environments.
+//! Plans, applies and exports GitHub Actions variables. Each belongs to a *scope*, which is either
+//! the repository or one of its environments.
 //!
-//! This kind spans two sections: `variables`, and the lists `environments[].variables`. GitHub
-//! treats both scopes alike, so they share one `diff` and one `apply`, and `--only variables` covers
-//! both. `export` is split by section instead, because a nested list can only be written within its
-//! environment. So this kind exports only the variables of the repository.
+//! They are declared in two places in the settings file: the `variables` section and the
+//! `environments[].variables` lists. GitHub treats both alike, so they share `diff` and `apply`,
+//! and `--only variables` covers both. However, `export` only returns the repository's variables,
+//! because the nested lists have to be exported with their environments.
 
 use std::collections::BTreeMap;
 
@@ -19,12 +20,12 @@ use super::{KindId, Prune, SettingKind};
 
 pub(super) struct VariablesKind;
 
-/// The values of one scope, by stored name.
+/// The variables in one scope, keyed by the normalized name that GitHub stores.
 type VariableValues = BTreeMap<String, String>;
 
 impl SettingKind for VariablesKind {
     type Desired = Vec<ManagedScope>;
-    /// The values of each requested scope.
+    /// The current variables of each managed scope, in the same order as `Desired`.
     type Current = Vec<VariableValues>;
 
     const ID: KindId = KindId::Variables;
@@ -60,15 +61,16 @@ impl SettingKind for VariablesKind {
     }
 }
 
-/// Reads the variables of a scope from GitHub. An environment that does not exist yet has no
-/// variables.
+/// Reads a scope's variables from GitHub. An environment that doesn't exist yet is treated as
+/// having none.
 fn read_scope(api: &dyn SettingsApi, scope: &SettingScope) -> ApiResult<VariableValues> {
     let variables = api.list_variables(scope)?.into_iter().flatten();
     let entries = variables.map(|variable| (stored_variable_name(&variable.name), variable.value));
     Ok(entries.collect())
 }
 
-/// The list that declares the variables of a scope, sorted by name.
+/// Exports a scope's variables as a list for the settings file, sorted by name. Fails if a value
+/// contains the user's token.
 pub(super) fn export_scope(api: &dyn SettingsApi, scope: &SettingScope) -> ApiResult<Value> {
     let values = read_scope(api, scope)?;
     if let Some((name, _)) = values

@@ -1,4 +1,8 @@
-//! Reads the readers that a stack has published before.
+//! Retrieves a stack's previously published *readers* from the organization index: the rows saying
+//! that it reads an object, another stack's state or an output.
+//!
+//! When the publisher can't determine what a stack reads, it can carry these rows over, so that
+//! other repositories don't lose sight of the dependency.
 
 use gantrycd_inputs::published::{IndexKey, IndexUsage, PublishedObject, RowDetails};
 use tokio_postgres::Row;
@@ -8,8 +12,9 @@ use crate::organization_index::{IndexConnection, IndexError};
 
 use super::{PublishSource, RowToPublish, StackToPublish};
 
-/// A stack with a new name takes the rows of its old name. Both have the same lineage, and the same
-/// repository or backend address.
+/// Selects the lookup and usage rows last published for a stack. If nothing was published under its
+/// current name, it falls back to a former name, meaning a stack with the same lineage and either
+/// the same repository or the same backend address.
 const READERS: &str = "
 with source as (
   select id from gantrycd_index.stack s
@@ -27,7 +32,7 @@ from gantrycd_index.resource_use where stack_id = (select id from source)
 order by address, identity_key";
 
 impl IndexConnection {
-    /// The rows of the index by which a stack reads objects, states and outputs.
+    /// Returns the published rows that record which objects, states and outputs `stack` reads.
     pub async fn read_readers(
         &self,
         publisher: &PublishSource,
@@ -53,8 +58,8 @@ impl IndexConnection {
     }
 }
 
-/// Decodes a row by which a stack reads an object, a state or an output. Returns `None` for another
-/// use.
+/// Decodes a row that records a read of an object, state or output. Returns `None` for any other
+/// kind of row.
 fn decode_reader(row: &Row) -> Result<Option<RowToPublish>, tokio_postgres::Error> {
     let text = |column: &str| row.try_get::<_, Option<&str>>(column);
     let details = RowDetails::from_column(text("details")?, true);

@@ -1,4 +1,9 @@
-//! Replaces the rows of one stack. A row that stays the same is not written.
+//! Replaces the rows that one stack has published to the organization index. Each row says how the
+//! stack uses an object, state or output, which is identified by a hashed key.
+//!
+//! Within a stack and table, a row is identified by its key and its `ordinal` among the rows with
+//! that key. Rows that are gone are deleted, new and changed ones are upserted, and unchanged ones
+//! aren't written.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -10,7 +15,9 @@ use crate::organization_index::{IndexConnection, IndexError};
 
 use super::RowToPublish;
 
-/// One of the tables with the rows of stacks.
+/// One of the tables that store published rows. `Index` holds the objects that stacks manage and
+/// the states they write, `Lookup` the objects and states they read, and `Use` everything else,
+/// such as outputs.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum ResourceTable {
     Index,
@@ -39,7 +46,7 @@ impl RowToPublish {
     }
 }
 
-/// The values of some rows, column by column.
+/// A set of rows transposed into one array per column, for passing to `unnest`.
 #[derive(Default)]
 struct TableColumns<'a> {
     keys: Vec<Uuid>,
@@ -81,7 +88,7 @@ impl<'a> TableColumns<'a> {
 impl ResourceTable {
     pub(super) const ALL: [Self; 3] = [Self::Index, Self::Lookup, Self::Use];
 
-    /// Makes those of `rows` that belong in this table its only rows for the stack.
+    /// Replaces the stack's rows in this table with those of `rows` that belong here.
     pub(super) async fn write(
         self,
         connection: &IndexConnection,
@@ -125,14 +132,15 @@ impl ResourceTable {
         )
     }
 
-    /// Builds the SQL that inserts or updates the rows of a stack. The `where` of the `select`
-    /// keeps `on conflict` from locking the rows that stay the same.
+    /// Builds the SQL that inserts or updates a stack's rows. The `where not exists` clause filters
+    /// out unchanged rows, which `on conflict` would otherwise lock.
     fn insert(self) -> String {
         const COMMON: &str = "identity_key, ordinal, line, address, path, details";
         const OBJECT: &str = ", type, cloud_identity_id, cloud_identity_realm";
         let table = self.name();
         let object = if self == Self::Use { "" } else { OBJECT };
-        // The id of a key changes when its name becomes sensitive.
+        // The ID can change while the key stays the same, because it is replaced with a placeholder
+        // when the object's name becomes sensitive.
         let (same_id, set_id) = match self {
             Self::Use => ("", ""),
             Self::Index | Self::Lookup => (
@@ -156,7 +164,7 @@ impl ResourceTable {
 }
 
 impl IndexConnection {
-    /// The keys of the objects that a stack manages in the index.
+    /// Returns the keys of the objects that a stack manages, according to the index.
     pub(super) async fn claimed_keys(&self, stack_id: i64) -> Result<BTreeSet<Uuid>, IndexError> {
         let statement = "select identity_key from gantrycd_index.resource_index \
                          where stack_id = $1 and type <> $2";

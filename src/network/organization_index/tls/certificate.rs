@@ -1,9 +1,11 @@
-//! Checks the certificates that the manual of PostgreSQL creates, and that rustls refuses:
-//! <https://www.postgresql.org/docs/current/ssl-tcp.html>. A chain with a constraint that is not
-//! checked here is refused.
+//! A minimal X.509 verifier for connections to the organization index's PostgreSQL server. It
+//! accepts the certificates created by following PostgreSQL's manual, which rustls rejects:
+//! <https://www.postgresql.org/docs/current/ssl-tcp.html>. A chain with a constraint that isn't
+//! checked here is rejected.
 //!
-//! OpenSSL would be a system dependency. This check runs only after rustls has refused, and only
-//! against the user's own root file. Its tests compare the results with the real `psql`.
+//! Using OpenSSL instead would add a system dependency. Chains are only verified here after rustls
+//! has rejected them, and only against the user's own root certificate file. The tests compare the
+//! results with the real `psql`.
 
 use std::net::IpAddr;
 
@@ -54,7 +56,9 @@ impl Certificate {
         (start..=end).contains(&now.as_secs())
     }
 
-    /// Whether it may sign other certificates now. As in OpenSSL, an old root needs no `CA:TRUE`.
+    /// Whether this certificate may sign others at time `now`. As in OpenSSL, `CA:TRUE` isn't
+    /// required of a version 1 root, or of a certificate that has no basic constraints but whose
+    /// key usage allows signing certificates.
     pub(super) fn is_current_authority(&self, now: UnixTime) -> bool {
         let may_sign = match (self.body().get::<BasicConstraints>(), self.body().get()) {
             (Ok(None), Ok(Some((_, usage)))) => KeyUsage::key_cert_sign(&usage),
@@ -63,13 +67,14 @@ impl Certificate {
         may_sign && self.is_current(now)
     }
 
-    /// Whether this is a root of version 1, which has no extension that could mark it as an
-    /// authority.
+    /// Whether this is a self-issued version 1 certificate. That version has no extensions, so it
+    /// can't be marked as a certificate authority.
     fn is_old_root(&self) -> bool {
         self.body().version == Version::V1 && self.is_self_issued()
     }
 
-    /// Whether it is valid now and for servers, and has no constraint that is not checked here.
+    /// Whether this certificate is valid at time `now`, may be used for server authentication, and
+    /// has no constraint that we don't check.
     pub(super) fn is_usable(&self, now: UnixTime) -> bool {
         let body = self.body();
         let understood = [
@@ -88,7 +93,7 @@ impl Certificate {
         self.is_current(now) && is_for_servers && !is_constrained
     }
 
-    /// Whether a chain of signatures leads from this certificate to a root.
+    /// Whether a chain of valid signatures leads from this certificate to one of `roots`.
     pub(super) fn leads_to(
         &self,
         roots: &[Self],
@@ -113,7 +118,8 @@ impl Certificate {
         false
     }
 
-    /// Whether it may sign a chain that has `depth` intermediate certificates below it.
+    /// Whether this is a certificate authority that allows `depth` intermediate certificates below
+    /// it.
     fn is_authority(&self, depth: u8) -> bool {
         let Ok(Some((_, constraints))) = self.body().get::<BasicConstraints>() else {
             return false;
@@ -148,8 +154,9 @@ impl Certificate {
             && key.subject_public_key.as_bytes().is_some_and(verifies)
     }
 
-    /// Verifies that the certificate is for this host. As in `psql`, `CN` counts only without an
-    /// alternative name of the host's kind.
+    /// Verifies that the certificate was issued for `host`. As in `psql`, `CN` is only considered
+    /// if there is no subject alternative name of the same kind as the host (DNS name or IP
+    /// address).
     pub(super) fn verify_name(&self, host: &ServerName<'_>) -> Result<(), CertificateError> {
         let alternatives = self.body().get::<SubjectAltName>();
         let alternatives = alternatives.map_err(|_| CertificateError::BadEncoding)?;
@@ -188,21 +195,21 @@ impl Certificate {
     }
 }
 
-/// Whether an identifier names the algorithm that rustls writes as `contents`. rustls has an
-/// identifier without its outer tag and length.
+/// Whether `identifier` matches `contents`, which is an algorithm identifier as rustls stores it:
+/// in DER, without the outer tag and length.
 fn is_algorithm(identifier: &AlgorithmIdentifierOwned, contents: &[u8]) -> bool {
     let bytes = identifier.to_der().unwrap_or_default();
     AnyRef::from_der(&bytes).is_ok_and(|sequence| sequence.value() == contents)
 }
 
-/// Formats an IP address. The text is empty if the bytes are not an address.
+/// Formats an IP address. Returns an empty string if the bytes aren't an IPv4 or IPv6 address.
 fn format_address(bytes: &[u8]) -> String {
     let address = <[u8; 4]>::try_from(bytes).map(IpAddr::from);
     let address = address.or_else(|_| <[u8; 16]>::try_from(bytes).map(IpAddr::from));
     address.map(|it| it.to_string()).unwrap_or_default()
 }
 
-/// Whether a name in a certificate matches a host. `*` stands for the whole first label of a name.
+/// Whether a name in a certificate matches `host`. A leading `*.` matches exactly one DNS label.
 fn matches_host(pattern: &str, host: &ServerName<'_>) -> bool {
     let name = host.to_str();
     match (pattern.strip_prefix("*."), name.split_once('.'), host) {
