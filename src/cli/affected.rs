@@ -1,4 +1,9 @@
-//! `affected`: prints the stacks that a change of some files can affect.
+//! The `affected` command, which lists the stacks that a set of changed files may affect, so that
+//! CI only has to plan those.
+//!
+//! The files come from the command line or from Git (`--since`), and a stack is listed if it uses
+//! any of them. `--dependents` adds the stacks directly downstream, and `--order` groups the result
+//! into waves of stacks that can be applied in parallel.
 
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -85,7 +90,8 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
         .map(|it| (it, it.used_paths(&files)));
     let uses: Vec<_> = uses.filter(|(_, used)| !used.is_empty()).collect();
     let used: BTreeSet<_> = uses.iter().flat_map(|(_, used)| used).copied().collect();
-    // A file that was deleted together with its directory cannot change a stack that still exists.
+    // With `--since`, skip files whose directory was deleted too, because they can't affect a stack
+    // that still exists.
     let outside = files
         .iter()
         .filter(|path| arguments.since.is_none() || path.parent().is_some_and(Path::exists))
@@ -98,7 +104,8 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
     let edited: BTreeSet<_> = uses.iter().map(|(stack, _)| stack.id).collect();
     let mut listed = edited.clone();
     if arguments.dependents {
-        // Without a state, only the older revision has the links to a deleted block.
+        // Search both revisions. Without state, references to a deleted block can only be found in
+        // the older one.
         let gone = deleted.iter().map(|name| StackId::new(name));
         for owner in edited.iter().copied().chain(gone) {
             for revision in before.iter().map(|it| &it.snapshot).chain([&snapshot]) {
@@ -109,7 +116,7 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
     }
     let stacks = listed.iter().map(|stack| snapshot.stacks.lazy(*stack));
     let reviewed = LazyCell::new(|| {
-        // The order must rest on the same assumptions as the findings of `check --since`.
+        // Base the order on the same assumptions as the findings of `check --since`.
         let assumed = before.map(|older| {
             let scoped = loaded.analyzer.assume_scopes(&mut loaded.workspace, &older);
             loaded
@@ -117,7 +124,7 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
                 .assume_applied(&mut loaded.workspace, &scoped.unwrap_or(older))
                 .0
         });
-        // The tip may have deleted a listed stack.
+        // A listed stack may have been deleted on the tip of the base branch.
         let assumed = assumed.filter(|it| listed.iter().all(|id| it.claims.has_stack(*id)));
         assumed.unwrap_or_else(|| snapshot.clone())
     });
@@ -157,7 +164,7 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
             describe_stack(name)
         ));
     }
-    // These files may change a stack that is not listed.
+    // These files may affect a stack that is missing from the list.
     for (path, kind) in unused {
         let advice = kind.advice();
         super::print_message(format!(
@@ -182,8 +189,8 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
     })
 }
 
-/// Finds the stacks that read from `owner` or use its objects. Planning one stack too many costs
-/// little, so a possible link counts too.
+/// Finds the stacks that read from `owner` or use its objects. Unconfirmed references are included,
+/// because planning one stack too many is cheap.
 fn find_dependents(snapshot: &Snapshot, owner: StackId) -> Vec<StackId> {
     if !snapshot.claims.has_stack(owner) {
         return Vec::new();
@@ -205,7 +212,8 @@ fn render_waves(order: &ApplyOrder) -> String {
     lines.collect()
 }
 
-/// Warns if a listed stack waits for one that has a warning or an error of its own.
+/// Warns when a listed stack has to wait for another stack that isn't ready to apply because of its
+/// own warnings or errors.
 fn warn_of_unready_stacks(snapshot: &Snapshot, listed: &BTreeSet<StackId>) {
     let warnings: BTreeSet<_> = gantrycd_checks::run(snapshot, &Settings::default())
         .iter()
@@ -234,7 +242,7 @@ fn report_order_problems(order: &ApplyOrder) -> ExitCode {
     ExitCode::from(u8::from(!order.is_safe()))
 }
 
-/// The directory and the options with which the user plans a stack.
+/// Returns the directory and options needed to plan `stack`, as JSON.
 pub(super) fn invocation_json(snapshot: &Snapshot, stack: &StackInput) -> Value {
     let relative = |path: &Arc<Path>| snapshot.relative(path);
     json!({

@@ -1,7 +1,10 @@
-//! `check --fix`: writes safe fixes to files.
+//! Writes fixes to the user's files, for `check --fix`. This is unrelated to `terraform apply`.
 //!
-//! Each file is written to a temporary file beside it, which then takes its name. So it is replaced
-//! completely or not at all. Bytes outside of a fix stay as they are.
+//! Fixing runs in passes. Each pass writes the safe fixes that don't overlap, then reloads the
+//! workspace and runs the checks again.
+//!
+//! New contents go to a temporary file that is then renamed over the original, so a file is
+//! replaced completely or not at all. Its encoding and all bytes outside the edits are preserved.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
@@ -16,24 +19,26 @@ use gantrycd_inputs::project::is_editable;
 use super::LoadedWorkspace;
 use super::check::is_in_paths;
 
-/// Fixes whose edits touch each other are applied one after the other, in at most this many passes.
+/// The maximum number of passes. More than one is needed when fixes overlap or touch, since those
+/// are applied one after another.
 const MAX_PASSES: usize = 10;
 
 const FILE_CHANGED: &str = "the file has changed since it was read";
 
-/// The result of applying fixes.
+/// The outcome of `check --fix`.
 pub(super) struct AppliedFixes {
-    /// The workspace with the fixes.
+    /// The workspace, reloaded after the fixes were written.
     pub(super) workspace: LoadedWorkspace,
-    /// The remaining findings.
+    /// The findings that remain after fixing.
     pub(super) findings: Vec<Finding>,
-    /// `path: title` of each fix that was applied.
+    /// A `path: title` line for each fix that was applied.
     pub(super) changes: Vec<String>,
-    /// One line for each file that could not be written.
+    /// An error message for each batch of fixes that couldn't be written.
     pub(super) errors: Vec<String>,
 }
 
-/// Applies the safe fixes of the findings in `paths` until none is left.
+/// Applies the safe fixes for findings in `paths`, until none remain or `MAX_PASSES` is reached.
+/// `find` recomputes the findings after each pass.
 pub(super) fn apply(
     mut read: LoadedWorkspace,
     paths: &[PathBuf],
@@ -68,10 +73,11 @@ pub(super) fn apply(
     }
 }
 
-/// Writes the edits of one fix, to all of its files or to none.
+/// Writes the edits of a single fix, preparing all of its files before replacing any.
 ///
 /// # Errors
-/// A file cannot be written, or has changed since the snapshot. The message names it.
+/// Fails with a message naming the file if it is outside the workspace, can't be written, or has
+/// changed since the snapshot was taken.
 pub(super) fn write_edits(snapshot: &Snapshot, edits: Vec<Edit>) -> Result<(), String> {
     let mut files = FixFiles::new();
     for path in edits
@@ -79,7 +85,7 @@ pub(super) fn write_edits(snapshot: &Snapshot, edits: Vec<Edit>) -> Result<(), S
         .map(|edit| &edit.location.path)
         .collect::<BTreeSet<_>>()
     {
-        // A symbolic link may lead out of the workspace.
+        // A symbolic link may point outside the workspace.
         let real = canonical_path(path)
             .ok()
             .filter(|it| it.starts_with(&snapshot.root));
@@ -96,10 +102,11 @@ pub(super) fn write_edits(snapshot: &Snapshot, edits: Vec<Edit>) -> Result<(), S
     write(snapshot, &Batch { files, fixes })
 }
 
-/// The files that a fix changes: the real path, and the path that was read.
+/// The files that a fix changes, as a map from the canonical path to the path the file was read
+/// through.
 type FixFiles = BTreeMap<PathBuf, Arc<Path>>;
 
-/// Fixes of the same files that do not touch each other. They are written together or not at all.
+/// Fixes that edit the same set of files without overlapping, and are written together.
 struct Batch {
     files: FixFiles,
     fixes: Vec<Fix>,
@@ -131,7 +138,8 @@ impl Batch {
     }
 }
 
-/// Selects the fixes for one pass.
+/// Selects the fixes for one pass and groups them into batches. `refused` contains the canonical
+/// paths of files that an earlier pass failed to write.
 fn batches(
     snapshot: &Snapshot,
     findings: &[Finding],
@@ -143,7 +151,7 @@ fn batches(
     let mut lister = FixLister::new(snapshot);
     let is_settings_fix =
         |finding: &&Finding| finding.code == "workspace-file" && has_safe_fix(snapshot, finding);
-    // fixes the settings first, because they decide which other findings exist
+    // Fix the settings first, because they determine which other findings exist.
     let settings_first = refused.is_empty() && findings.iter().any(|it| is_settings_fix(&it));
     for finding in findings.iter().filter(|it| {
         is_settings_fix(it) || !settings_first && is_in_paths(paths, &it.location.path)
@@ -158,7 +166,7 @@ fn batches(
             (real.clone(), path.clone())
         });
         let files: FixFiles = files.collect();
-        // a symbolic link may lead out of the workspace
+        // A symbolic link may point outside the workspace.
         let is_writable = |(real, path): (&PathBuf, &Arc<Path>)| {
             real.starts_with(&snapshot.root)
                 && is_editable(real)
@@ -176,8 +184,10 @@ fn has_safe_fix(snapshot: &Snapshot, finding: &Finding) -> bool {
     finding.fixes(snapshot).iter().any(|it| it.is_safe)
 }
 
-/// Adds a fix to a batch. It waits for the next pass if it touches another fix, or if one of its files
-/// is in a batch with other files or under another name.
+/// Adds `fix` to the batch for its files, or starts a new batch.
+///
+/// The fix is left for the next pass if it touches another fix, or if one of its files is already
+/// in a batch that covers a different set of files or reaches it through another path.
 fn add_fix(batches: &mut Vec<Batch>, files: FixFiles, fix: Fix) {
     let has_same_file = |batch: &&mut Batch| batch.files.keys().any(|it| files.contains_key(it));
     match batches.iter_mut().find(has_same_file) {
@@ -190,10 +200,11 @@ fn add_fix(batches: &mut Vec<Batch>, files: FixFiles, fix: Fix) {
     }
 }
 
-/// Writes the files of a batch. Steps that may fail come before the first file is replaced.
+/// Writes the files of a batch. All new contents are prepared in temporary files before the first
+/// file is replaced, so most failures leave every file untouched.
 ///
 /// # Errors
-/// A file cannot be written. The message names it.
+/// Fails with a message naming the file if it can't be written or has changed since it was read.
 fn write(snapshot: &Snapshot, batch: &Batch) -> Result<(), String> {
     let not_fixed = |path: &Path, error: &dyn std::fmt::Display| {
         format!("{}: not fixed: {error}", snapshot.relative(path))
@@ -215,13 +226,14 @@ fn write(snapshot: &Snapshot, batch: &Batch) -> Result<(), String> {
         let beside = create_replacement(real, &edited).map_err(|error| not_fixed(path, &error))?;
         new.push((beside, bytes, real, path));
     }
+    // Write the edits that prevent a destroy first, in case a later file fails.
     new.sort_by_key(|(.., path)| {
         !aligned
             .iter()
             .any(|edit| edit.location.path == **path && edit.prevents_destruction())
     });
     for (file, bytes, real, path) in new {
-        // the user may have saved or deleted it in the meantime
+        // The user may have saved or deleted the file in the meantime.
         if files::read(real).ok().as_ref() != Some(&bytes) {
             return Err(not_fixed(path, &FILE_CHANGED));
         }
@@ -230,13 +242,13 @@ fn write(snapshot: &Snapshot, batch: &Batch) -> Result<(), String> {
     Ok(())
 }
 
-/// Whether a text was decoded from these bytes.
+/// Whether decoding `bytes` yields the same text as `source`.
 fn is_decoded_from(source: &Source, bytes: &[u8]) -> bool {
     Source::from_any_encoding(bytes).is_ok_and(|decoded| decoded.is_same(source))
 }
 
-/// Applies edits to the bytes of a file, and keeps its encoding. `None` if edits overlap or are out of
-/// range.
+/// Applies edits to a file's bytes, preserving its encoding. Returns `None` if the edits overlap or
+/// are out of range, or if the result can't be encoded.
 fn apply_edits(bytes: &[u8], edits: Vec<&Edit>) -> Option<Vec<u8>> {
     let encoding = FileEncoding::detect(bytes);
     encoding.encode(&Edit::apply_all(&encoding.decode(bytes), edits)?)
@@ -281,9 +293,9 @@ mod tests {
         ];
         for (bytes, expected) in [
             (&b"0123456789"[..], &b"# \xc3\xa9\r\n0123x569"[..]),
-            // an invalid UTF-8 byte counts as one byte of the text
+            // An invalid UTF-8 byte takes up one byte of the text.
             (b"01\xff345678\xe9", b"# \xc3\xa9\r\n01\xff3x56\xe9"),
-            // a byte order mark is not part of the text
+            // A byte order mark isn't part of the text.
             (
                 b"\xef\xbb\xbf0\r\n345678\r\n",
                 b"\xef\xbb\xbf# \xc3\xa9\r\n0\r\n3x56\r\n",
@@ -306,7 +318,7 @@ mod tests {
         assert!(!refused([edit("a", 1, 3, ""), edit("a", 3, 5, "")]));
     }
 
-    /// How many fixes there are in each batch, by the first of its files.
+    /// Batches `fixes`, and returns each batch's first file and number of fixes.
     fn batch_sizes(fixes: Vec<(&[(&str, &str)], Fix)>) -> Vec<(String, usize)> {
         let mut batches = Vec::new();
         for (files, fix) in fixes {
@@ -345,7 +357,7 @@ mod tests {
             (both, over_both(5)),
             (&[("a", "a")], fix(vec![edit("a", 9, 9, "x")])),
             (&[("b", "b"), ("c", "c")], fix(vec![edit("b", 9, 9, "x")])),
-            // the same file under another name, so this fix waits for the next pass
+            // This reaches the same file through another path, so it waits for the next pass.
             (&[("a", "link")], fix(vec![edit("link", 9, 9, "x")])),
         ]);
         assert_eq!(found, [("a".to_owned(), 2)]);

@@ -1,4 +1,10 @@
-//! `check`: finds problems and prints them in one of several formats.
+//! The `check` command, which runs the checks on a workspace and reports the findings in a terminal
+//! or in CI.
+//!
+//! `run` loads every stack, optionally applies fixes (`--fix`) or compares with a base revision
+//! (`--since`), and then filters the findings by baseline, code and path. The exit code is 1 if a
+//! finding reaches the `--fail-on` severity, and 2 if the check couldn't run or a fix couldn't be
+//! written.
 
 pub(crate) mod selection;
 
@@ -25,7 +31,7 @@ use selection::PathSelection;
 
 pub(super) use selection::is_in_paths;
 
-/// The end of the help. A test fails if it lacks the code of a check.
+/// The text at the end of `--help`. A test verifies that it lists the code of every check.
 const AFTER_HELP: &str = "\
 Exit code: 0 no problems, 1 problems found, 2 the check could not run
 
@@ -139,7 +145,8 @@ impl FailOn {
     }
 }
 
-/// Accepts the codes of all checks. For an unknown code, clap suggests a similar one.
+/// Builds a parser that accepts any finding code, which lets clap suggest a similar one after a
+/// typo.
 fn code_parser() -> PossibleValuesParser {
     PossibleValuesParser::new(checks::ALL.iter().map(|it| it.code))
 }
@@ -177,7 +184,8 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
     let mut read = arguments.plans.load_workspace(&arguments.paths[0])?;
     require_inventories(&read.snapshot).map_err(|error| error.to_string())?;
     warn_of_skipped_copies(&read, &parts);
-    // The findings of other stacks are not printed, but the check needs their states.
+    // Findings outside the requested paths aren't printed, but the comparison still needs those
+    // stacks' state, so warn if it is unreadable.
     super::warn_unreadable_states_if(&read.snapshot, |stack| {
         !is_in_paths(&parts, &stack.directory)
     });
@@ -241,7 +249,7 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
         finding.may_fail_check() && threshold.is_some_and(|least| finding.severity >= least)
     };
     let has_failure = findings.iter().any(fails);
-    // The process ends now, which frees the memory much faster.
+    // The process is about to exit, which frees the memory much faster than dropping it.
     std::mem::forget((read, findings));
     Ok(if has_write_errors {
         ExitCode::from(2)
@@ -252,7 +260,9 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
     })
 }
 
-/// Warns if the user may have meant a copy. Of two clones side by side, either can have the change.
+/// Warns about skipped copies of the code that the user may have meant to check: those containing a
+/// requested path, and those that aren't inside a repository. When two clones sit side by side, the
+/// change could be in either.
 fn warn_of_skipped_copies(read: &LoadedWorkspace, paths: &[PathBuf]) {
     let snapshot = &read.snapshot;
     let meant = snapshot.skipped_copies.iter().filter(|copy| {
@@ -285,11 +295,12 @@ fn write_baseline(arguments: &CheckArgs, file: &Path) -> Result<ExitCode, String
     Ok(ExitCode::SUCCESS)
 }
 
-/// Facts about the findings that `check` leaves out.
+/// Information about the findings that were filtered out of the report.
 #[derive(Clone, Copy, Default)]
 struct SelectionResult {
     outside_paths: ProblemCounts,
-    /// See [`Baseline::remove_known`].
+    /// Whether the baseline is in an older format that may hide newly affected resources. See
+    /// [`Baseline::remove_known`].
     may_hide_consumers: bool,
 }
 
@@ -300,7 +311,8 @@ impl CheckArgs {
         }
     }
 
-    /// Returns the findings to report.
+    /// Filters `findings` by baseline, `--only`, `--exclude` and `paths`, and returns the ones to
+    /// report.
     fn select_findings(
         &self,
         snapshot: &Snapshot,
@@ -339,7 +351,7 @@ impl CheckArgs {
             format: self.format,
             is_quiet: self.quiet,
             is_coloured: self.is_coloured(),
-            // with `--fail-on never`, a test report still shows failures
+            // A test report should still show failures with `--fail-on never`.
             failing: self.fail_on.severity().unwrap_or(Severity::Warning),
         }
     }
@@ -364,10 +376,10 @@ impl CheckArgs {
     }
 }
 
-/// Makes the paths absolute.
+/// Makes `paths` absolute.
 ///
 /// # Errors
-/// They are in different workspaces.
+/// Fails if a path can't be resolved or lies outside the workspace of the first one.
 fn resolve_paths(paths: &[PathBuf]) -> Result<Vec<PathBuf>, String> {
     let parts: Vec<_> = paths
         .iter()

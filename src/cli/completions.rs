@@ -1,4 +1,4 @@
-//! `completions`: prints the script that completes commands and options in a shell.
+//! The `completions` command, which generates a shell completion script from the clap definitions.
 
 use std::process::ExitCode;
 
@@ -17,7 +17,8 @@ pub(super) fn run(arguments: &CompletionsArgs) -> Result<ExitCode, String> {
     let name = command.get_name().to_owned();
     let mut script = Vec::new();
     clap_complete::generate(arguments.shell, &mut command, name, &mut script);
-    // For Bash, clap_complete 4.6 spells the hyphen of our name in two ways, and then finds no option.
+    // In its Bash script, clap_complete 4.6 encodes the hyphen in `gantrycd-ls` in two different
+    // ways, which breaks option completion.
     let script = String::from_utf8_lossy(&script).replace("gantrycd__subcmd__ls", "gantrycd__ls");
     super::print_verbatim(&script)?;
     Ok(ExitCode::SUCCESS)

@@ -1,4 +1,10 @@
-//! `explain`: everything known about a resource, a value, a stack or a check, as text or JSON.
+//! The `explain` command, which prints everything known about a resource, value, stack or check, as
+//! text or JSON.
+//!
+//! Its one argument can be any of these, so `run` tries each interpretation in turn: a finding
+//! code, a variable or local value, a resource (by address, ID or source position), a stack, and
+//! finally an ID that only the organization index knows. That index is the shared database to which
+//! repositories publish their resources.
 
 use std::path::Path;
 use std::process::ExitCode;
@@ -45,11 +51,11 @@ pub(super) struct ExplainArgs {
     plans: PlanOptions,
 }
 
-/// Explains the subject. The exit code is 1 if nothing matches.
+/// Explains the subject. Exits with 1 if nothing matches it.
 pub(super) fn run(arguments: &ExplainArgs) -> Result<ExitCode, String> {
     let subject = &arguments.subject;
     let stack = arguments.stack.as_deref();
-    // A check needs no workspace.
+    // A finding code can be explained without loading a workspace.
     if let Some(check) = Check::by_code(subject)
         && stack.is_none()
     {
@@ -59,7 +65,7 @@ pub(super) fn run(arguments: &ExplainArgs) -> Result<ExitCode, String> {
     let mut index = IndexLookup::start(false)?;
     let mut loaded = match arguments.plans.load_workspace(&arguments.workspace.path) {
         Ok(loaded) => loaded,
-        // The organization index knows an id outside of any workspace too.
+        // Even without a workspace, the organization index may know the subject as an ID.
         Err(error) if arguments.plans.is_empty() => {
             return arguments.print_users(index)?.ok_or(error);
         }
@@ -102,7 +108,8 @@ pub(super) fn run(arguments: &ExplainArgs) -> Result<ExitCode, String> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// The stacks of the resources that match the subject, else the stacks that it names.
+/// Returns the stacks that contain a resource matching the subject or, if none does, the stacks
+/// that the subject names.
 fn matching_stacks(snapshot: &Snapshot, arguments: &ExplainArgs, current: &Path) -> Vec<StackId> {
     let subject = &arguments.subject;
     match find_resources(snapshot, subject, current, arguments.stack.as_deref()) {
@@ -114,7 +121,8 @@ fn matching_stacks(snapshot: &Snapshot, arguments: &ExplainArgs, current: &Path)
     }
 }
 
-/// The stack that a name or a path means. Without one, all stacks of that directory.
+/// Finds the stack that `subject` refers to by name or path. If no stack has that name, returns all
+/// stacks in that directory.
 fn find_stacks<'a>(snapshot: &'a Snapshot, subject: &str, current: &Path) -> Vec<&'a Stack> {
     if subject.is_empty() {
         return Vec::new();
@@ -129,7 +137,7 @@ fn find_stacks<'a>(snapshot: &'a Snapshot, subject: &str, current: &Path) -> Vec
         .collect()
 }
 
-/// The message for a misspelt stack or code.
+/// Builds a "did you mean" message if `subject` resembles a stack name or finding code.
 fn suggest_name(snapshot: &Snapshot, subject: &str) -> Option<String> {
     let stacks = snapshot.stacks.iter_lazy().map(|stack| &*stack.name);
     let codes = checks::ALL.iter().map(|check| check.code);
@@ -154,7 +162,8 @@ impl ExplainArgs {
         }
     }
 
-    /// The JSON document. `fields` replace its empty fields.
+    /// Builds the JSON output by merging `fields` over the empty defaults that every response
+    /// includes.
     fn document(&self, fields: Value) -> String {
         let empty = json!({
             "version": FORMAT_VERSION,
@@ -179,8 +188,8 @@ impl ExplainArgs {
         Ok(ExitCode::from(1))
     }
 
-    /// Prints the stacks of the organization index that use the subject as an id. `None` if there are
-    /// none.
+    /// Treats the subject as an ID, and prints the resources in the organization index that manage
+    /// or use it. Returns `None` if there are none.
     fn print_users(&self, index: Option<IndexLookup>) -> Result<Option<ExitCode>, String> {
         let users = owners::find_users(index, &self.subject)?;
         if users.is_empty() {

@@ -1,4 +1,8 @@
-//! `export`: the recorded identities, duplicates and dependencies.
+//! The `export` command, which lists what the stacks' state contains, as text or as JSON for other
+//! tools.
+//!
+//! The output has three parts: each resource instance with its identity (the cloud ID and realm of
+//! its object), the objects that are managed more than once, and the dependencies between stacks.
 
 use std::fmt::Write;
 use std::process::ExitCode;
@@ -16,7 +20,6 @@ use serde_json::{Value, json};
 
 use super::{OutputFormat, OutputSyntax, WorkspaceArgs};
 
-/// Prints all resources with their identities, the duplicates and the dependencies.
 pub(super) fn run(args: &WorkspaceArgs) -> Result<ExitCode, String> {
     let read = super::load_workspace(&args.path)?;
     super::warn_unreadable_states(&read.snapshot);
@@ -83,7 +86,8 @@ fn stack_json(snapshot: &Snapshot, stack: &Stack) -> Value {
     })
 }
 
-/// The objects that several rows claim in their states, with these rows.
+/// Returns each object that several resource instances manage according to the state, along with
+/// those instances.
 fn recorded_duplicates(snapshot: &Snapshot) -> impl Iterator<Item = (&Duplicate, Vec<RowRef>)> {
     snapshot.duplicates().filter_map(|group| {
         let rows = group.recorded.rows.iter().copied();
@@ -92,13 +96,14 @@ fn recorded_duplicates(snapshot: &Snapshot) -> impl Iterator<Item = (&Duplicate,
     })
 }
 
-/// Whether a row is ignored, but the checks use it because the next apply removes its object.
-/// gantrycd does not use such a row.
+/// Whether a resource instance has an ignore comment that the checks override because the next
+/// apply removes its object. gantrycd still ignores such an instance, so the export does too.
 fn is_ignored(snapshot: &Snapshot, row: RowRef) -> bool {
     snapshot.row(row).extras.is_ignored_removal
 }
 
-/// The recorded dependencies on objects, and the configured ones on states.
+/// Returns the dependencies to export: those on objects if the state confirms them, and all
+/// configured dependencies on another stack's state.
 fn exported_dependencies(snapshot: &Snapshot) -> impl Iterator<Item = &StackDependency> {
     let dependencies = snapshot.dependencies();
     dependencies.filter(|dependency| {
@@ -111,7 +116,8 @@ fn exported_dependencies(snapshot: &Snapshot) -> impl Iterator<Item = &StackDepe
     })
 }
 
-/// One line for each row, then the duplicates and the dependencies.
+/// Renders each stack with one line per resource instance, followed by the duplicates and
+/// dependencies.
 fn render_text(snapshot: &Snapshot) -> String {
     let mut out = String::new();
     let mut write_line = |text: String| _ = writeln!(out, "{}", escape_control_characters(&text));

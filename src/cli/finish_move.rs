@@ -1,5 +1,10 @@
-//! `finish-move`: prints or writes the `removed` and `import` blocks of resources that were cut from
-//! one stack and pasted into another.
+//! The `finish-move` command, which generates `removed` and `import` blocks for resources that were
+//! cut from one stack and pasted into another.
+//!
+//! Without those blocks, the old stack would destroy the object and the new one would create it
+//! again. The command applies the fixes to a copy of the snapshot and prints the resulting diff,
+//! which `--write` also saves. If any move is refused, for example because its state is stale, no
+//! files are changed.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -42,7 +47,8 @@ pub(super) struct FinishMoveArgs {
     since: Option<String>,
 }
 
-/// The workspace after some fixes, which are not written yet.
+/// The in-memory result of finishing moves: the snapshot with the fixes applied, and the files they
+/// edit.
 struct FinishedMoves {
     after: Snapshot,
     files: BTreeSet<Arc<Path>>,
@@ -118,7 +124,7 @@ pub(super) fn run(arguments: &FinishMoveArgs) -> Result<ExitCode, String> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// The unfinished moves from or to the stacks below `path`.
+/// Lists the unfinished moves into or out of the stacks under `path`.
 fn list_moves<'a>(snapshot: &'a Snapshot, path: &Path) -> Vec<&'a StackMove> {
     let directory = directory_at(path);
     let is_below = |id| snapshot.stacks.lazy(id).directory.starts_with(directory);
@@ -132,7 +138,8 @@ fn directory_at(path: &Path) -> &Path {
     path.parent().filter(|_| !path.is_dir()).unwrap_or(path)
 }
 
-/// Returns whether a move relies on stale state, whose blocks could miss an object.
+/// Prints an error for each stack in a move whose cached state is stale, since blocks generated
+/// from it could miss an object. Returns whether there were any.
 fn refuse_stale_states(snapshot: &Snapshot, loaded: &mut LoadedWorkspace, path: &Path) -> bool {
     let mut cached = BTreeSet::new();
     for found in list_moves(snapshot, path) {
@@ -164,8 +171,8 @@ fn refuse_stale_states(snapshot: &Snapshot, loaded: &mut LoadedWorkspace, path: 
     is_refused
 }
 
-/// Compares the workspace with the base that an editor would use. Returns `None` if there is no
-/// commit to compare with.
+/// Compares the workspace with the base revision that the editor would choose. Returns `None` if
+/// there is no commit to compare with.
 fn compare_with_nearest_base(loaded: &mut LoadedWorkspace) -> Result<Option<Snapshot>, String> {
     let root = &loaded.workspace.root;
     let Some(base) = Base::find(root, None).map_err(|error| error.to_string())? else {
@@ -175,8 +182,8 @@ fn compare_with_nearest_base(loaded: &mut LoadedWorkspace) -> Result<Option<Snap
     Ok(Some(change.assume_applied(loaded)))
 }
 
-/// Finishes the moves from or to the stacks below `path`, in a copy of the snapshot. Returns `None`
-/// if a move is refused.
+/// Finishes the moves into or out of the stacks under `path`, in a copy of the snapshot. Returns
+/// `None` if any move is refused.
 fn finish_all(before: &Snapshot, path: &Path) -> Option<FinishedMoves> {
     let mut wanted = Vec::new();
     let mut seen = BTreeSet::new();
@@ -196,8 +203,11 @@ fn finish_all(before: &Snapshot, path: &Path) -> Option<FinishedMoves> {
 }
 
 impl FinishedMoves {
-    /// Tries all moves at once. If that fails, it finishes one half after the other, until a single
-    /// move is refused. Returns whether none is.
+    /// Finishes the moves between the `[from, to]` pairs in `wanted`, and returns whether all of
+    /// them succeeded.
+    ///
+    /// The moves are first tried together. If that fails, the list is halved recursively until each
+    /// part succeeds or a single move is refused, which is reported as an error.
     fn add(&mut self, wanted: &[[StackId; 2]]) -> bool {
         let before = self.after.clone();
         let moves: Vec<_> = wanted
@@ -233,7 +243,8 @@ impl FinishedMoves {
     }
 }
 
-/// Returns whether a stack at `path` has the blocks of a deleted stack whose state is unknown.
+/// Prints an error for each stack under `path` that took over the blocks of a deleted stack whose
+/// state is unavailable. Returns whether there were any.
 fn refuse_merges(snapshot: &Snapshot, path: &Path) -> bool {
     let directory = directory_at(path);
     let mut merges = find_absorbed_stacks(snapshot);
@@ -250,8 +261,8 @@ fn refuse_merges(snapshot: &Snapshot, path: &Path) -> bool {
     !merges.is_empty()
 }
 
-/// Warns of each resource whose data the next apply still destroys. A block with a new name or a
-/// new address may be a move that nothing shows.
+/// Warns about each resource whose data the next apply would still destroy. It may be part of a
+/// move that went undetected because the name or address changed too.
 fn warn_of_remaining_losses(snapshot: &Snapshot) {
     let losses = find_data_losses(snapshot);
     for row in &losses {
@@ -265,7 +276,8 @@ fn warn_of_remaining_losses(snapshot: &Snapshot) {
     }
 }
 
-/// Returns whether a stack at `path` has such a state.
+/// Warns about each stack whose state is known to be outdated or unreadable. Returns whether any of
+/// them is under `path`.
 fn warn_of_unsound_states(snapshot: &Snapshot, path: &Path) -> bool {
     let directory = directory_at(path);
     let mut is_at_path = false;
@@ -310,7 +322,8 @@ fn warn_if_likely(found: &StackMove) {
     }
 }
 
-/// One edit for each changed line. The bytes between them stay, also invalid ones.
+/// Converts the difference between `old` and `new` into one edit per deleted or inserted line. This
+/// preserves the bytes of all other lines, even if they are invalid in the file's encoding.
 fn list_edits(path: &Arc<Path>, old: &str, new: &str) -> Vec<Edit> {
     let mut edits = Vec::new();
     let mut offset = 0;

@@ -1,4 +1,9 @@
-//! `github plan`, `github apply` and `github export`.
+//! The `github` commands, which manage a repository's GitHub environments and variables from a
+//! settings file, with a workflow modeled on Terraform's.
+//!
+//! `plan` shows how GitHub differs from the file, `apply` makes those changes after confirmation,
+//! and `export` generates or updates the file from what is on GitHub. This module handles the
+//! arguments, prompts and exit codes, while `SettingsPlan` does the comparison.
 
 mod checkout;
 mod output;
@@ -120,7 +125,7 @@ impl GithubPlanArgs {
     }
 }
 
-/// Returns the number of changes.
+/// Prints the plan and returns the number of changes in it.
 fn print_plan(checkout: &Checkout, arguments: &GithubPlanArgs) -> Result<usize, String> {
     let file = &checkout.require_settings()?;
     checkout.with_client(|client| {
@@ -151,7 +156,7 @@ fn apply(
         file,
         plan,
     };
-    // A failure to print must not stop the work between two changes.
+    // Ignore errors while printing, so that they can't abort the apply halfway through.
     let show = |text: &str| match arguments.format {
         OutputFormat::Text => _ = print(text),
         OutputFormat::Json => print_rendered(text),

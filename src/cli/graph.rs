@@ -1,4 +1,8 @@
-//! `graph`: draws the dependencies and duplicates of the stacks as text, picture or page.
+//! The `graph` command, which draws the dependencies between stacks and the objects that several of
+//! them manage.
+//!
+//! This module parses the options, loads the workspace and writes the result to standard output or
+//! a file. `Graph` builds the graph and renders each format.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -57,7 +61,7 @@ impl GraphArgs {
     }
 }
 
-/// Checks the names in a template for links: an unknown one would break all links.
+/// Validates the placeholders in a `--links` template, since an unknown one would break every link.
 fn parse_links(text: &str) -> Result<String, String> {
     let opened = text.match_indices('{').map(|(at, _)| &text[at + 1..]);
     let names = opened.filter_map(|it| it.split_once('}')).map(|it| it.0);
@@ -72,7 +76,7 @@ fn parse_links(text: &str) -> Result<String, String> {
     Ok(text.to_owned())
 }
 
-/// Draws the graph. The exit code is 1 if no stack or realm matches.
+/// Draws the graph. Exits with 1 if `--stack` or `--realm` matches nothing.
 pub(super) fn run(arguments: &GraphArgs) -> Result<ExitCode, String> {
     let realm = arguments.realm.as_deref();
     let mut selection =
@@ -105,7 +109,7 @@ pub(super) fn run(arguments: &GraphArgs) -> Result<ExitCode, String> {
         None => super::print(&text)?,
     }
     super::warn_of_missing_links(&read.snapshot);
-    // JSON lists these blocks.
+    // The JSON output lists these references itself.
     if arguments.format() != GraphFormat::Json
         && let count @ 1.. = graph.unowned_readers().len()
     {

@@ -1,5 +1,9 @@
-//! `index`: sets up and inspects the organization index. The other files here connect `publish`,
-//! `check`, `explain` and `graph` to it.
+//! The `index` command, which sets up and inspects the organization index: a PostgreSQL database to
+//! which repositories publish their stacks' resources, so that conflicts can be found across
+//! repositories.
+//!
+//! This module also has the shared code for connecting to the index. Its submodules implement
+//! `publish`, and the lookups made by `check`, `explain` and `graph`.
 
 mod lists;
 pub(super) mod lookup;
@@ -21,7 +25,8 @@ use gantrycd_network::organization_index::{
 
 use super::OutputFormat;
 
-/// A list of the whole organization can take minutes, and a publisher may wait for another one.
+/// The timeout is generous because listing a whole organization can take minutes, and one publisher
+/// may have to wait for another.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(60 * 60);
 
 /// Arguments of `index`.
@@ -93,7 +98,7 @@ fn forget(server: &IndexServer, repository: &str, stack: Option<&str>) -> Result
     super::print(&format!("removed {name}\n"))
 }
 
-/// The server of the environment. `None` if no index is configured.
+/// Reads the index server's URL from the environment. Returns `None` if no index is configured.
 fn find_server() -> Result<Option<IndexServer>, String> {
     IndexServer::from_environment()
         .map_err(|error: ServerUrlError| format!("{SERVER_VARIABLE} is not valid: {error}"))
@@ -106,7 +111,8 @@ fn require_server() -> Result<IndexServer, String> {
     })
 }
 
-/// Returns whether the index has a current schema. If not, it prints which features are missing.
+/// Returns whether the index's schema is current. If it isn't, prints a note about the missing
+/// features.
 async fn note_old_schema(index: &IndexConnection) -> Result<bool, IndexError> {
     let is_current = index.knows_backends().await?;
     if !is_current {
@@ -133,7 +139,7 @@ fn with_connection<T>(
         connection.close().await;
         result
     });
-    // The lookup of a host name cannot be cancelled.
+    // Don't wait for the runtime, because a pending DNS lookup can't be canceled.
     runtime.shutdown_background();
     result.map_err(|error| format!("{} {error}", server.host()))
 }

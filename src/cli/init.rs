@@ -1,4 +1,10 @@
-//! `init`: writes the `gantrycd.hcl` that fits the repository.
+//! The `init` command, which creates or extends `gantrycd.hcl` with settings inferred from the
+//! repository.
+//!
+//! The `.tf` files alone often don't say which directories are stacks, or which `-var-file` and
+//! `-backend-config` files they are run with. `Proposal` infers those settings. This module
+//! analyzes the workspace with them before writing the file, and prints the questions that only the
+//! user can answer.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -13,7 +19,7 @@ use gantrycd_inputs::project::WORKSPACE_FILE;
 use gantrycd_language::syntax::realign;
 use gantrycd_views::setup::{Advisor, CoverageReport, Proposal, SettingsEdit};
 
-/// A question lists at most this many directories. `status` has all stacks.
+/// The maximum number of names to show in a list. `status` lists every stack.
 const MAX_NAMES: usize = 4;
 
 /// Arguments of `init`.
@@ -81,8 +87,9 @@ pub(super) fn run(arguments: &InitArgs) -> Result<ExitCode, String> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Refuses settings that `init` cannot edit safely. An edit of a file with a syntax error, or with
-/// bytes that are no text, could lose a part of it.
+/// Fails if `init` can't safely edit the settings. Editing a file with a syntax error or invalid
+/// bytes could lose part of it, and nested repositories with their own settings have to be
+/// initialized separately.
 fn require_readable_settings(snapshot: &Snapshot) -> Result<(), InitError> {
     if !snapshot.has_common_settings(&snapshot.root) && snapshot.workspace_file().is_none() {
         return Err(InitError::NestedSettings);
@@ -98,8 +105,8 @@ fn require_readable_settings(snapshot: &Snapshot) -> Result<(), InitError> {
     is_readable.then_some(()).ok_or(InitError::Unreadable)
 }
 
-/// Finds the settings to propose, as if the unnamed stacks were already added. The directories that
-/// become stacks can need further settings, such as variable files.
+/// Builds the proposal as if the directories that look like stacks had already been declared,
+/// because those new stacks may need further settings such as variable files.
 fn find_proposal(before: &Snapshot) -> Result<Proposal, InitError> {
     let mut stacks = Proposal::default();
     stacks.add_unnamed_stacks(before);
@@ -113,7 +120,8 @@ fn find_proposal(before: &Snapshot) -> Result<Proposal, InitError> {
     Ok(proposal)
 }
 
-/// The new settings, and the workspace with them.
+/// Turns the proposal into an edit to `gantrycd.hcl`, and returns it with a snapshot that uses the
+/// new settings. Scopes are proposed in a second step, based on the other settings.
 fn propose(
     proposal: &mut Proposal,
     before: &Snapshot,

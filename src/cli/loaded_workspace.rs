@@ -1,4 +1,8 @@
-//! A workspace and its first snapshot, as a command uses them.
+//! Loads and analyzes a workspace for a CLI command.
+//!
+//! `LoadedWorkspace` bundles the resulting `Snapshot` (the immutable analysis of all stacks) with
+//! what a command needs to update it, and with the statistics and other facts that end up in the
+//! report.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -20,20 +24,21 @@ pub(super) struct LoadedWorkspace {
     pub(super) snapshot: Snapshot,
     /// The number of configuration files.
     pub(super) files: usize,
-    /// Counts and timings, for `--stats`.
+    /// Input sizes and timings for `--stats`.
     pub(super) stats: Stats,
     pub(super) cache: Option<UnsavedCache>,
-    /// These two update the snapshot with the answers of the organization index.
+    /// Kept along with `analyzer` so that the snapshot can be recomputed, for example with results
+    /// from the organization index.
     pub(super) workspace: Workspace,
     pub(super) analyzer: Analyzer,
     pub(super) index: IndexSummary,
-    /// The states that are older than their versions in the organization index.
+    /// The stacks whose local state is older than the version in the organization index.
     pub(super) outdated_states: Vec<OutdatedState>,
-    /// Only after `check --since`.
+    /// The comparison with the base revision. Only set by `check --since`.
     pub(super) review: Option<SinceResult>,
 }
 
-/// Dropping it saves the cache.
+/// A guard that saves the snapshot's cache when dropped.
 pub(super) struct UnsavedCache(Snapshot);
 
 impl Drop for UnsavedCache {
@@ -60,17 +65,18 @@ impl LoadedWorkspace {
         }
     }
 
-    /// Reads the workspace again, without warnings.
+    /// Reads the workspace from disk again, without printing any warnings.
     pub(super) fn reload(&self) -> Self {
         Self::new(open_workspace(&self.snapshot.root, &[]))
     }
 
-    /// The findings of the whole workspace.
+    /// Runs the checks on the whole workspace.
     pub(super) fn find_all(&self) -> Vec<Finding> {
         checks::run(&self.snapshot, &Settings::default())
     }
 
-    /// The snapshot to which the reported findings refer.
+    /// Returns the snapshot that the reported findings refer to, which is the review's own snapshot
+    /// after `--since`.
     pub(super) fn checked_snapshot(&self) -> &Snapshot {
         (self.review.as_ref()).map_or(&self.snapshot, |review| &review.snapshot)
     }

@@ -1,4 +1,8 @@
-//! The output formats of `check`, one in each file.
+//! Renders the result of `check` in the format chosen with `--format` or `--report`.
+//!
+//! Each format has its own submodule, and they all read from the same `CheckReport`. This module
+//! dispatches to them, then redacts sensitive IDs and escapes anything that a CI runner could
+//! interpret as a command.
 
 mod concise;
 mod excerpt;
@@ -61,14 +65,15 @@ pub(super) struct OutputOptions {
     pub(super) format: CheckFormat,
     pub(super) is_quiet: bool,
     pub(super) is_coloured: bool,
-    /// Findings of this severity or worse are failures in a test report.
+    /// The minimum severity that a JUnit report shows as a failure.
     pub(super) failing: Severity,
 }
 
-/// Prints the report on standard output.
+/// Prints the report to standard output. If the format leaves out what wasn't checked, that goes to
+/// standard error.
 pub(super) fn print(report: &CheckReport, options: &OutputOptions) -> Result<(), String> {
     super::print_verbatim(&render(report, options)?)?;
-    // These formats have no place for the coverage.
+    // These formats have no way to say what wasn't checked.
     if matches!(options.format, CheckFormat::Github | CheckFormat::Gitlab) {
         let coverage = &report.summary.coverage;
         match report.summary.since {
@@ -86,7 +91,8 @@ pub(super) fn print(report: &CheckReport, options: &OutputOptions) -> Result<(),
     } else if options.is_quiet
         || !matches!(options.format, CheckFormat::Text | CheckFormat::Concise)
     {
-        // The log of a pipeline must show a partial comparison, wherever the report goes.
+        // If the comparison with the base was incomplete, the CI log must say so, even if the
+        // report is redirected to a file.
         for gap in report.summary.since.iter().flat_map(|it| &it.gaps) {
             super::print_message(format!("warning: {gap}"));
         }
@@ -97,7 +103,7 @@ pub(super) fn print(report: &CheckReport, options: &OutputOptions) -> Result<(),
     Ok(())
 }
 
-/// The report without sensitive names, and without commands for a pipeline.
+/// Renders the report, with sensitive IDs redacted and CI commands escaped.
 fn render(report: &CheckReport, options: &OutputOptions) -> Result<String, String> {
     let redaction = report.snapshot.stacks.redaction();
     let escape = |text: String| escape_output(&text, options.format.syntax());

@@ -1,4 +1,9 @@
-//! The option `--plan STACK=FILE` of `check`, `explain` and `affected`.
+//! The `--plan STACK=FILE` option of `check`, `explain` and `affected`.
+//!
+//! Normally we predict a stack's next apply from its configuration and state. This option supplies
+//! the real plan instead, as the output of `terraform show -json`. The module reads each plan,
+//! loads the workspace with it, and explains what to do if the file isn't a plan or doesn't match a
+//! stack.
 
 mod notes;
 mod scopes;
@@ -73,7 +78,8 @@ impl PlanOptions {
         self.plan.is_empty()
     }
 
-    /// Reads the plans and the workspace that contains `path`. Prints the notes about the plans.
+    /// Reads the plans, loads the workspace that contains `path` with them, and prints any warnings
+    /// and notes about the plans.
     pub(super) fn load_workspace(&self, path: &Path) -> Result<LoadedWorkspace, String> {
         if let Some(second) = self
             .plan
@@ -119,7 +125,8 @@ impl PlanOptions {
 
 impl PlanOption {
     fn parse(text: &str) -> Result<Self, PlanOptionError> {
-        // Both parts may contain `=`, as in `env=prod`.
+        // Both the stack and the file may contain `=`, as in `env=prod`, so prefer a split whose
+        // file exists.
         let splits = text
             .match_indices('=')
             .map(|(at, _)| (&text[..at], &text[at + 1..]));
@@ -141,7 +148,8 @@ impl PlanOption {
         let (path, (state, saved)) = match &*self.file {
             STANDARD_INPUT if io::stdin().is_terminal() => return Err(PlanOptionError::Terminal),
             STANDARD_INPUT => {
-                // After `< FILE`, this link leads to the file, which must not count as a state.
+                // With `< FILE`, this link resolves to the plan file. We need its path so that it
+                // isn't mistaken for a state file.
                 let file = canonical_path("/dev/stdin")
                     .ok()
                     .filter(|it| it.starts_with(root));
@@ -164,7 +172,8 @@ impl PlanOption {
         }))
     }
 
-    /// The message for an error. If the file is wrong, it has the commands that write the right one.
+    /// Formats `error` for this option. If the file isn't a readable plan, the message includes the
+    /// commands that produce one.
     fn describe(&self, error: &PlanOptionError) -> String {
         let Self { stack, file } = self;
         let message = format!("--plan {stack}={file}: {error}");
@@ -193,6 +202,7 @@ impl PlanOption {
     }
 }
 
+/// Verifies that `plan` was assigned to a stack, and otherwise works out why it wasn't.
 fn check_attached(snapshot: &Snapshot, plan: &Arc<GivenPlan>) -> Result<(), PlanOptionError> {
     let mut attached = snapshot
         .stacks

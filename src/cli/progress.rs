@@ -1,4 +1,5 @@
-//! Progress bars on standard error, if it is a terminal.
+//! Progress bars for slow CLI operations, such as reading a large workspace or fetching state. They
+//! are drawn on standard error, and only if it is a terminal.
 
 use std::sync::Arc;
 use std::sync::mpsc::{RecvTimeoutError, channel};
@@ -8,12 +9,12 @@ use std::time::Duration;
 use gantrycd_inputs::project::Progress;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 
-/// The bar appears after this time.
+/// The delay before the bar appears, so that quick runs don't show one.
 const SHOW_AFTER: Duration = Duration::from_secs(1);
 
 const REDRAW_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Does the work and shows how many files it has read.
+/// Runs `work`, while a background thread shows how many files it has read.
 pub(super) fn with_progress_bar<T>(work: impl FnOnce(Arc<Progress>) -> T) -> T {
     let progress = Arc::<Progress>::default();
     let bar = new_bar("Reading [{bar:40}] {pos} of {len} files");
@@ -22,9 +23,9 @@ pub(super) fn with_progress_bar<T>(work: impl FnOnce(Arc<Progress>) -> T) -> T {
     }
     thread::scope(|scope| {
         let counted = progress.clone();
-        // dropped at the end of the work, even after a panic
+        // Dropping `working` stops the thread, even if `work` panics.
         let (working, done) = channel::<()>();
-        // If the system refuses the thread, the work only lacks its bar.
+        // If the thread can't be spawned, carry on without a progress bar.
         _ = thread::Builder::new().spawn_scoped(scope, move || {
             let mut wait = SHOW_AFTER;
             while done.recv_timeout(wait) == Err(RecvTimeoutError::Timeout) {
@@ -43,7 +44,7 @@ pub(super) fn with_progress_bar<T>(work: impl FnOnce(Arc<Progress>) -> T) -> T {
     })
 }
 
-/// A bar that is invisible unless standard error is a terminal.
+/// Creates a progress bar that is hidden unless standard error is a terminal.
 pub(super) fn new_bar(template: &str) -> ProgressBar {
     let bar = ProgressBar::with_draw_target(None, ProgressDrawTarget::stderr());
     match ProgressStyle::with_template(template) {

@@ -1,4 +1,9 @@
-//! `refresh` and `import-state`: download and import states.
+//! The `refresh` and `import-state` commands, which fill the state cache in `.gantrycd/`.
+//!
+//! The analysis only reads local files, so remote state has to be cached first. `refresh` downloads
+//! it from each stack's backend, and with `--modules` downloads remote modules. `import-state`
+//! caches a state file that the user provides. This module handles the arguments, progress output
+//! and interrupts, and leaves the downloading to `FetchRun`.
 
 mod modules;
 
@@ -25,7 +30,8 @@ use super::progress;
 use super::since::RevisionLookup;
 use super::stack_argument::possible_names;
 
-/// Without a terminal, a line shows the progress after this number of lists of workspaces.
+/// Without a terminal, a progress line is printed each time this many stacks have had their
+/// workspaces listed.
 const LISTS_PER_LINE: usize = 25;
 
 /// Arguments of `refresh`.
@@ -97,12 +103,13 @@ pub(super) struct ImportStateArgs {
     workspace: DirectoryArgs,
 }
 
-/// How a part of `refresh` ended. The worst part decides the exit code.
+/// The outcome of one phase of `refresh`, ordered from best to worst. The worst outcome becomes the
+/// exit code.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum RefreshEnd {
     Done = 0,
     Failed = 1,
-    /// Its value is the code of a shell for SIGINT.
+    /// The user interrupted the command. 130 is the exit code that shells use for SIGINT.
     Cancelled = 130,
 }
 
@@ -118,10 +125,11 @@ impl RefreshEnd {
     }
 }
 
-/// Downloads states, and then modules: a copy of a branch must not be older than the state.
+/// Downloads state, then modules. The order matters because a module downloaded from a branch may
+/// be considered outdated if it is older than the state.
 pub(super) fn run(arguments: &RefreshArgs) -> Result<ExitCode, String> {
     let (snapshot, older) = run_in_pool(|| load_snapshots(arguments))?;
-    // The end of the process frees the memory much faster.
+    // Leak the snapshot, since exiting frees the memory much faster than dropping it.
     std::mem::forget(snapshot.clone());
     let mut end = RefreshEnd::Done;
     if !arguments.modules || arguments.all || arguments.changed {
@@ -133,7 +141,7 @@ pub(super) fn run(arguments: &RefreshArgs) -> Result<ExitCode, String> {
     Ok(ExitCode::from(end as u8))
 }
 
-/// The workspace as it is, and at the commits of `--since`.
+/// Loads the current snapshot and, with `--since`, snapshots of the commits it is compared with.
 fn load_snapshots(arguments: &RefreshArgs) -> Result<(Snapshot, Vec<Snapshot>), String> {
     let directory = &arguments.workspace.directory;
     if arguments.since.is_none()
@@ -151,8 +159,8 @@ fn load_snapshots(arguments: &RefreshArgs) -> Result<(Snapshot, Vec<Snapshot>), 
     Ok((loaded.snapshot, older))
 }
 
-/// Loads the stacks without planning them. Returns `None` if no stack has a backend. Only the whole
-/// analysis can explain that.
+/// Loads the stacks without predicting their next applies. Returns `None` if no stack has a
+/// backend, because it takes the full analysis to explain why.
 fn load_without_plans(directory: &Path) -> Result<Option<Snapshot>, String> {
     let root = super::workspace_root(&super::resolve(directory)?);
     let workspace = progress::with_progress_bar(|progress| {
@@ -253,7 +261,8 @@ fn refresh_states(arguments: &RefreshArgs, snapshot: Snapshot) -> Result<Refresh
         }
     }
     if mentions_copies {
-        // A copy no longer counts once its state is stored under a new name.
+        // Reload first, because cached state is no longer orphaned once it has been cached under a
+        // new stack name.
         mention_orphaned_copies(&super::load_workspace(&snapshot.root)?.snapshot);
     }
     super::print(&format!("{summary}\n"))?;
@@ -261,8 +270,8 @@ fn refresh_states(arguments: &RefreshArgs, snapshot: Snapshot) -> Result<Refresh
     Ok(RefreshEnd::new(summary.is_cancelled(), has_failure))
 }
 
-/// Deletes the stored states of the named stacks whose directories are gone. Returns the other
-/// names.
+/// Deletes the cached state of each named stack whose directory was deleted or has no
+/// configuration. Returns the remaining names.
 fn delete_orphaned_copies(snapshot: &Snapshot, names: Vec<String>) -> Result<Vec<String>, String> {
     let mut others = Vec::new();
     for name in names.into_iter().collect::<BTreeSet<_>>() {
@@ -288,8 +297,8 @@ fn mention_orphaned_copies(snapshot: &Snapshot) {
     }
 }
 
-/// Makes an argument absolute if it is a directory and not the name of a stack. `.` is always the
-/// current directory.
+/// Resolves `argument` to an absolute path if it is a directory rather than a stack name, and
+/// otherwise returns it unchanged. `.` always means the `current` directory.
 pub(super) fn resolve_argument(snapshot: &Snapshot, current: &Path, argument: &str) -> String {
     let is_name = argument != "." && snapshot.stack_id(argument).is_some();
     match canonical_path(current.join(argument)) {
@@ -298,7 +307,8 @@ pub(super) fn resolve_argument(snapshot: &Snapshot, current: &Path, argument: &s
     }
 }
 
-/// Runs until it is done or interrupted. An interrupt also ends the tools that it started.
+/// Runs `work` to completion on a new runtime. An interrupt triggers `cancel`, which stops the work
+/// and the programs it started.
 fn run_until_interrupted<T>(
     cancel: CancelToken,
     work: impl Future<Output = T>,
@@ -357,7 +367,7 @@ fn show_progress(bar: &ProgressBar, event: &FetchProgress) {
     }
 }
 
-/// The result of one stack; `None` if it was cancelled.
+/// Describes the outcome for one stack. Returns `None` if its fetch was canceled.
 fn result_line(name: &str, outcome: &FetchOutcome) -> Option<String> {
     Some(match outcome {
         FetchOutcome::Fetched { serial, rows, .. } => {
@@ -375,13 +385,14 @@ fn result_line(name: &str, outcome: &FetchOutcome) -> Option<String> {
     })
 }
 
-/// Imports a state file.
+/// Runs `import-state`, which caches a stack's state from a file or standard input.
 pub(super) fn import_state(arguments: &ImportStateArgs) -> Result<ExitCode, String> {
     let snapshot = super::load_workspace(&arguments.workspace.directory)?.snapshot;
     let file = Some(&*arguments.file).filter(|path| *path != Path::new("-"));
     let current = super::resolve(&arguments.workspace.directory)?;
     let mut names = possible_names(&arguments.stack, &snapshot.root, &current);
-    // `.` is the name of the stack in the root, from any directory.
+    // An exact stack name takes precedence, so `.` means the root stack regardless of the current
+    // directory.
     if snapshot.stack_id(&arguments.stack).is_some() || arguments.stack.starts_with(".@") {
         names.insert(0, arguments.stack.as_str().into());
     }

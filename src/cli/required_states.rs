@@ -1,4 +1,8 @@
-//! The option `--require-states` of `check`.
+//! `check --require-states`, which makes the check fail unless every stack has current state.
+//!
+//! A stack without state can't be fully compared with the others, so a CI job could pass only
+//! because state was never fetched. This module also has a check that runs even without the option:
+//! that the state cache is readable.
 
 use std::cell::LazyCell;
 use std::time::SystemTime;
@@ -11,10 +15,11 @@ use gantrycd_views::setup::Advisor;
 
 use super::LoadedWorkspace;
 
-/// Why `--require-states` fails.
+/// The reason why `--require-states` failed.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum MissingStates {
-    /// One line per stack, with the reason and the remedy that `status` would show.
+    /// Some state is missing or not current. Each line gives the reason and, where there is one,
+    /// the remedy that `status` would show.
     #[error(
         "--require-states needs current state for every stack:\n    {}\n  To skip a stack whose \
          state isn't available here, list it in `exclude` in gantrycd.hcl",
@@ -35,17 +40,18 @@ pub(super) enum MissingStates {
     UnnamedStacks(Vec<Box<str>>),
 }
 
-/// Requires a current state of each stack, for `--require-states`.
+/// Verifies that every stack has current state.
 ///
 /// # Errors
-/// There is no stack, a stack has no current state, or stacks or the states of an `external` block
-/// may be missing.
+/// Fails if there are no stacks, a stack lacks current state, a directory looks like a stack but
+/// isn't declared as one, or state from an `external` block may be missing.
 pub(super) fn require_states(loaded: &LoadedWorkspace) -> Result<(), MissingStates> {
-    // `refresh` cannot fetch the state of a stack that only the tip has.
+    // Use the checkout, because `refresh` can't fetch state for a stack that only exists on the tip
+    // of the base branch.
     let snapshot = loaded.snapshot.checkout();
     let unnamed = snapshot.list_unused(LikelyRole::Stack);
     if !unnamed.is_empty() {
-        // Their blocks change which stacks exist, so they come before all states.
+        // Report these first, because declaring them changes which stacks need state.
         return Err(MissingStates::UnnamedStacks(unnamed));
     }
     let settings = snapshot.merged_settings(&Settings::default()).states;
@@ -73,7 +79,7 @@ pub(super) fn require_states(loaded: &LoadedWorkspace) -> Result<(), MissingStat
     Ok(())
 }
 
-/// The stored states cannot be listed, so any stack may seem to have none.
+/// The state cache can't be listed, so any stack may wrongly appear to have no state.
 #[derive(Debug, thiserror::Error)]
 #[error(
     "cannot read {path}: {reason}. Cached state is only readable by the user who saved it, so \
@@ -84,10 +90,10 @@ pub(super) struct UnreadableInventories {
     reason: String,
 }
 
-/// Requires that all stored states can be found.
+/// Verifies that the state cache can be listed.
 ///
 /// # Errors
-/// A directory with inventories cannot be listed.
+/// Fails if a directory of cached state is unreadable.
 pub(super) fn require_inventories(snapshot: &Snapshot) -> Result<(), UnreadableInventories> {
     let mut unread = snapshot.unread_paths.iter();
     match unread.find(|(path, _)| path.ancestors().any(|it| it.ends_with(INVENTORY_DIRECTORY))) {

@@ -1,4 +1,9 @@
-//! The option `--since REV`: finds the change since the merge base, and judges it against `REV`.
+//! The `--since REV` option, which determines what has changed since the merge base with `REV`.
+//!
+//! `RevisionLookup` queries Git in the background and yields a `ChangeSince`. `check` uses that to
+//! report only the findings that the change introduces, while `affected`, `finish-move` and
+//! `refresh` use it to analyze the older files. If `REV` has newer commits that the checkout lacks,
+//! the workspace is analyzed as if they had been merged.
 
 use std::path::Path;
 use std::thread::{self, JoinHandle};
@@ -15,31 +20,32 @@ use serde::Serialize;
 use super::LoadedWorkspace;
 use super::output::ProblemCounts;
 
-/// A question to git, which runs while the command reads the workspace.
+/// A Git query that runs in the background while the command loads the workspace.
 pub(super) struct RevisionLookup {
     name: String,
     change: std::io::Result<JoinHandle<Result<GitChange, GitError>>>,
 }
 
-/// The change since a revision.
+/// The files that differ between the checkout and a base revision, with methods to analyze both
+/// sides.
 pub(super) struct ChangeSince {
-    /// The revision as the user has named it.
+    /// The revision as the user spelled it.
     name: String,
     bases: BaseRevisions,
     pub(super) git: GitChange,
 }
 
-/// The comparison with a revision, as JSON output has it.
+/// The summary of a comparison with a base revision, as reported in JSON output.
 #[derive(Clone, Serialize)]
 pub(super) struct SinceSummary {
     pub(super) revision: String,
-    /// The merge base.
+    /// The merge base commit.
     commit: String,
-    /// The number of commits of the revision that the checkout lacks.
+    /// The number of commits in the revision that the checkout doesn't have.
     commits_behind: usize,
-    /// The problems that are left out, because the revision has them too.
+    /// The problems that aren't reported because they also exist in the revision.
     pub(super) older: ProblemCounts,
-    /// The parts of the change or of the revision that could not be compared.
+    /// Descriptions of the parts of the change or revision that couldn't be compared.
     pub(super) gaps: Vec<String>,
     /// The edits that weren't checked, with one line for each cause.
     pub(super) unchecked: Vec<String>,
@@ -47,15 +53,15 @@ pub(super) struct SinceSummary {
 
 /// The result of `check --since`.
 pub(super) struct SinceResult {
-    /// The workspace with its assumptions. The findings refer to it, but it must never be asked which
-    /// stacks have a state.
+    /// The snapshot that the findings refer to. It may contain assumed state (derived from the base
+    /// revision for stacks that have none), so never use it to tell which stacks have state.
     pub(super) snapshot: Snapshot,
     pub(super) summary: SinceSummary,
 }
 
 impl RevisionLookup {
-    /// Starts to read the change since the revision `name`, in a thread. `path` is absolute, and in
-    /// the workspace.
+    /// Starts a thread that reads the changes since revision `name`. `path` must be an absolute
+    /// path inside the workspace.
     pub(super) fn start(path: &Path, name: &str) -> Self {
         let root = super::workspace_root(path);
         let revision = name.to_owned();
@@ -65,7 +71,8 @@ impl RevisionLookup {
         }
     }
 
-    /// Adds the changes of nested repositories, which only the workspace knows.
+    /// Waits for Git, then adds the changes in nested repositories, which aren't known until the
+    /// workspace has been loaded.
     pub(super) fn finish(self, workspace: &Workspace) -> Result<ChangeSince, String> {
         let own = self
             .change
@@ -102,9 +109,11 @@ impl RevisionLookup {
     }
 }
 
-/// Adds the edits of a nested clone to a change. The change may have chosen another version of a
-/// clone, such as one with modules. So the clone's files stay unversioned, and it need not have the
-/// revision.
+/// Adds the edits in a nested clone to `change`.
+///
+/// The change itself may have switched the clone (of a module repository, say) to another version.
+/// The clone's files are therefore still treated as unversioned, and a clone that lacks the
+/// revision is only noted as not checked.
 fn add_nested_clone(mut change: GitChange, clone: Result<GitChange, String>) -> GitChange {
     match clone {
         Ok(mut clone) => {
@@ -119,8 +128,8 @@ fn add_nested_clone(mut change: GitChange, clone: Result<GitChange, String>) -> 
 }
 
 impl ChangeSince {
-    /// Analyses the workspace as the revision has it. If the checkout is behind, `loaded.snapshot` becomes
-    /// its merge.
+    /// Analyzes the workspace as it is in the base revision. If the checkout is behind, this also
+    /// replaces `loaded.snapshot` with a merge of the two.
     pub(super) fn analyse_older(&self, loaded: &mut LoadedWorkspace) -> OlderSnapshot {
         for gap in &self.git.gaps {
             super::print_message(format!("warning: {gap}"));
@@ -144,7 +153,8 @@ impl ChangeSince {
             .0
     }
 
-    /// The workspace at the merge base, and then at the revision if that is newer.
+    /// Returns a snapshot of the merge base, followed by one of the revision itself if it has newer
+    /// changes.
     pub(super) fn analyse_commits(&self, loaded: &LoadedWorkspace) -> Vec<Snapshot> {
         let mut versions = vec![self.git.files.clone()];
         if !self.git.newer.is_empty() {
@@ -167,8 +177,8 @@ impl ChangeSince {
         snapshots.collect()
     }
 
-    /// Describes the checkout as a branch that lacks newer commits. Returns `None` if the checkout
-    /// is not behind.
+    /// Returns the inputs for merging the revision's newer commits into the checkout, or `None` if
+    /// the checkout isn't behind.
     fn find_branch<'a>(&'a self, checkout: &'a Snapshot) -> Option<Branch<'a>> {
         (!self.git.newer.is_empty()).then_some(Branch {
             checkout,
@@ -185,8 +195,9 @@ impl ChangeSince {
             .map_or(&self.git.files, |merge| &merge.older)
     }
 
-    /// Returns the findings that the change introduces, and stores their snapshot in `loaded.review`.
-    /// `prepare` can change the severity of a finding before it is compared.
+    /// Returns the findings that the change introduces, and stores their snapshot and a summary in
+    /// `loaded.review`. `prepare` may adjust a finding's severity before it is compared with the
+    /// base.
     pub(super) fn review(
         self,
         loaded: &mut LoadedWorkspace,

@@ -1,12 +1,16 @@
-//! The name of one stack on the command line. It may be a path, as a shell completes it.
+//! Interprets a command-line argument that refers to a single stack.
+//!
+//! Users may type a stack name such as `live/web@blue`, or a path that their shell completed, such
+//! as `./web/`. This module turns the argument into candidate stack names, which the caller then
+//! looks up.
 
 use std::path::{Path, PathBuf};
 
 use gantrycd_base::files::canonical_path;
 use gantrycd_inputs::project::{normalize, relative};
 
-/// The names that an argument can mean, in this order: the name of a stack, a path from the root of
-/// the workspace, and a path from the directory `current`.
+/// Lists the stack names that `argument` could mean, in order of preference: the literal name, a
+/// path relative to the workspace `root`, and a path relative to the `current` directory.
 pub(super) fn possible_names(argument: &str, root: &Path, current: &Path) -> Vec<Box<str>> {
     let (directory, suffix) = split_suffix(argument);
     let suffix = if suffix == "@default" { "" } else { suffix };
@@ -21,12 +25,12 @@ pub(super) fn possible_names(argument: &str, root: &Path, current: &Path) -> Vec
         .into_iter()
         .flatten()
         .map(|path| format!("{}{suffix}", relative(root, &path)).into());
-    // The name of an external stack is not a path.
+    // Try the argument verbatim too, because an external stack's name isn't a path.
     let name = (!is_path).then(|| argument.into());
     name.into_iter().chain(names).collect()
 }
 
-/// Splits an argument into the directory and the suffix `@NAME`, which may be empty.
+/// Splits an argument into its directory and its `@NAME` suffix, which is empty if there is none.
 pub(super) fn split_suffix(argument: &str) -> (&str, &str) {
     let suffix = argument
         .rfind('@')

@@ -1,4 +1,5 @@
-//! `check --stats`: how much was read, and how long each step took.
+//! `check --stats`, which prints input sizes, work counters, the time spent in each phase and peak
+//! memory use, to help diagnose a slow run.
 
 use std::fmt;
 use std::time::Duration;
@@ -7,14 +8,15 @@ use gantrycd_analysis::Snapshot;
 use gantrycd_base::work::Work;
 use gantrycd_inputs::project::{Phase, Workspace};
 
-/// Counts and timings of a check.
+/// The counts and phase timings for one run of `check`, in display order.
 pub(super) struct Stats {
     counts: Vec<(&'static str, u64)>,
     phases: Vec<(&'static str, Duration)>,
 }
 
 impl Stats {
-    /// The numbers of a workspace. `took` is the duration of the analysis.
+    /// Records the input sizes and loading times of `workspace`. `took` is the time spent computing
+    /// `snapshot`.
     pub(super) fn new(workspace: &Workspace, snapshot: &Snapshot, took: Duration) -> Self {
         let [bytes, state_bytes] = workspace.bytes();
         let rows = snapshot.stacks.iter_lazy().map(|it| it.record_count());
@@ -41,7 +43,8 @@ impl Stats {
         self.phases.push((name, took));
     }
 
-    /// Adds the work that was done on demand, and the time that belongs to no phase.
+    /// Adds the counters for work that was done on demand, the time not spent in any phase, and the
+    /// total.
     pub(super) fn finish(&mut self, snapshot: &Snapshot, total: Duration) {
         let planned = snapshot.stacks.iter_lazy().filter_map(|it| it.if_planned());
         let kept = snapshot
@@ -75,7 +78,7 @@ impl fmt::Display for Stats {
     }
 }
 
-/// The largest amount of memory that this process has used, in bytes. Known only on Linux.
+/// Returns this process's peak resident memory in bytes. Only available on Linux.
 fn peak_memory() -> Option<u64> {
     let status = std::fs::read_to_string("/proc/self/status").ok()?;
     let line = status.lines().find_map(|it| it.strip_prefix("VmHWM:"))?;

@@ -1,4 +1,9 @@
-//! `status`: prints the state of each stack, or what is missing and the next command.
+//! The `status` command, which shows where each stack's state comes from or, if it has none, why
+//! not and how to fetch it.
+//!
+//! Cross-stack checks are only as complete as the available state, so this is how users find out
+//! what is left to set up. After the list of stacks, it notes what can't be checked yet and
+//! recommends the next step. `explain` reuses the per-stack descriptions.
 
 use std::process::ExitCode;
 use std::time::SystemTime;
@@ -89,7 +94,8 @@ pub(super) fn run(arguments: &WorkspaceArgs) -> Result<ExitCode, String> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// One line for each stack. Of the stacks that lack the same, only the first has the advice.
+/// Renders a line for each stack. Stacks that need the same advice are grouped, and it is printed
+/// only for the first.
 fn list_stacks(snapshot: &Snapshot, advisor: &Advisor, settings: &StateSettings) -> Vec<String> {
     let stacks = snapshot.stacks.plan_all();
     let stacks: Vec<_> = stacks
@@ -119,7 +125,7 @@ fn list_stacks(snapshot: &Snapshot, advisor: &Advisor, settings: &StateSettings)
     lines
 }
 
-/// The state of a stack, and the next command if one is needed.
+/// Describes a stack's state, followed by any advice on what to do next.
 pub(super) fn describe_status(
     snapshot: &Snapshot,
     advisor: &Advisor,
@@ -131,9 +137,10 @@ pub(super) fn describe_status(
 
 #[derive(Default)]
 struct StackAdvice {
-    /// The text that follows the description of the state, with its leading punctuation.
+    /// The advice to append to the description of the state, including its leading punctuation.
     text: String,
-    /// Their parts that do not depend on the name of the stack.
+    /// The causes behind the advice. They don't include the stack's name, so they can be used to
+    /// group stacks.
     causes: Vec<String>,
 }
 
@@ -204,12 +211,12 @@ pub(super) fn next_step_json(snapshot: &Snapshot, advisor: &Advisor, stack: &Sta
 
 struct StackStep {
     cause: String,
-    /// For people. It can name a setting in place of the command.
+    /// The human-readable instruction, which may suggest a setting instead of `command`.
     clause: String,
     command: String,
 }
 
-/// The steps that fetch the state and install the modules of a stack.
+/// Returns the steps still needed to fetch a stack's state and install its modules.
 fn find_steps(
     snapshot: &Snapshot,
     advisor: &Advisor,
@@ -222,7 +229,7 @@ fn find_steps(
         clause: advisor.describe_step(step, stack),
         command: step.command(stack),
     });
-    // The gap of a Terragrunt unit already names a command.
+    // For a Terragrunt unit, `unit_gap` already suggests the command.
     let install = (coverage.gap(GapReason::ModuleNotInstalled))
         .filter(|_| unit_gap(stack).is_none())
         .and_then(|gap| gap.command.clone())

@@ -1,10 +1,12 @@
-//! Reads messages from the client, passes them to tower-lsp in order, and writes the responses.
+//! The language server's message loop: reads messages from the client, dispatches them to tower-lsp
+//! in order, and writes the responses.
 //!
-//! tower-lsp's own loop stops reading while the client does not read, and ends the process if a
-//! handler panics. So only its routing is used here.
+//! We use tower-lsp for routing but not its own loop, which stops reading input while the client
+//! isn't reading output, and terminates the process if a handler panics. Owning the loop also lets
+//! us normalize incoming URIs and redact sensitive IDs from outgoing messages.
 //!
-//! Each handler runs until its first `.await` before the next message is read. So a handler that
-//! applies a change before it waits applies it in order.
+//! Each handler runs until it first has to wait before the next message is read. Changes that a
+//! handler applies before its first `.await` therefore take effect in the order they were sent.
 
 use std::future::{Future as _, poll_fn};
 use std::io;
@@ -40,25 +42,28 @@ use crate::runtime::settle::SettleRequest;
 use crate::runtime::tasks::{self, Work};
 use crate::session::Session;
 
-/// How long the last responses and the end of child processes may take.
+/// How long shutdown waits for the last responses to be written, and again for child processes to
+/// exit.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// Messages gather here while the previous ones are written. Each write passes through another
-/// thread, so one write for each file would delay the first diagnostics of a large workspace.
+/// The size of the buffer that collects messages while earlier ones are being written. Every write
+/// goes through another thread, so writing once per file would delay the first diagnostics in a
+/// large workspace.
 const OUTPUT_BUFFER_SIZE: usize = 64 * 1024;
 
 const CANCEL_PROGRESS: &str = "window/workDoneProgress/cancel";
 
 const DID_CHANGE: &str = "textDocument/didChange";
 
-/// The client does not show these members. It writes them into a file, or sends them back.
+/// JSON members that are exempt from redaction. The client doesn't display them, but writes them to
+/// a file or sends them back, so they must stay intact.
 const EXACT_MEMBERS: [&str; 4] = ["arguments", "data", "id", "newText"];
 
 type ClientRequests = <ClientSocket as Loopback>::RequestStream;
 type ClientResponses = <ClientSocket as Loopback>::ResponseSink;
 
-/// Serves one client until it sends `exit`, closes a pipe or ends. Returns whether it sent
-/// `shutdown`.
+/// Serves one client until it sends `exit`, closes a pipe or its process exits. Returns whether the
+/// client sent `shutdown`.
 pub(crate) async fn serve(
     input: impl AsyncRead + Unpin,
     output: impl AsyncWrite + Unpin + Send + 'static,
@@ -73,7 +78,7 @@ pub(crate) async fn serve(
     })
     .custom_method(tree::METHOD, LspHandler::tree)
     .custom_method(unsaved_edits::METHOD, LspHandler::files_to_save)
-    // tower-lsp does not know this notification
+    // tower-lsp has no built-in handler for this notification.
     .custom_method(CANCEL_PROGRESS, LspHandler::work_done_progress_cancel)
     .finish();
     let server = service.inner().server.clone();
@@ -110,7 +115,7 @@ pub(crate) async fn serve(
         () = transport.read(BufReader::new(input)) => {
             _ = timeout(SHUTDOWN_TIMEOUT, &mut writer_task).await;
         }
-        // the client closed the pipe for output
+        // The client closed our output pipe.
         _ = &mut writer_task => {}
         () = parent_exited => {}
     }
@@ -119,17 +124,19 @@ pub(crate) async fn serve(
     session.is_shut_down()
 }
 
-/// Reads and handles the messages of the client.
+/// The reading half of the connection, which decodes and dispatches the client's messages.
 struct Transport {
     service: LspService<LspHandler>,
     session: Arc<Session>,
-    /// Receives the client's responses to our requests.
+    /// Forwards the client's responses to tower-lsp, which matches them with our requests.
     client_responses: ClientResponses,
-    /// Unbounded, because a client may send many requests before it reads a response.
+    /// The queue of responses for the `MessageWriter`. It is unbounded because a client may send
+    /// many requests before it reads any response.
     responses: mpsc::UnboundedSender<Response>,
     uri_normalizer: Arc<UriNormalizer>,
     log: Arc<SessionLog>,
-    /// Receives the id of the client's process.
+    /// Passes the client's process ID from `initialize` to the future that waits for that process
+    /// to exit.
     parent_id: Option<oneshot::Sender<u32>>,
     panicking_method: Option<String>,
 }
@@ -189,7 +196,8 @@ impl Transport {
                 let id = params["processId"]
                     .as_u64()
                     .and_then(|id| id.try_into().ok());
-                // in a container, the id can be that of a process outside
+                // If the server runs in a container, the ID may belong to a process outside it that
+                // we can't see.
                 if let Some(id) = id.filter(|id| parent_process::is_running(*id))
                     && let Some(parent_id) = self.parent_id.take()
                 {
@@ -199,7 +207,8 @@ impl Transport {
             DID_OPEN => document = document_path(&self.session, params),
             DID_CHANGE => {
                 document = document_path(&self.session, params);
-                // tower-lsp would ignore the edit
+                // tower-lsp would silently drop a malformed edit, leaving our copy of the document
+                // out of sync.
                 if DidChangeTextDocumentParams::deserialize(params).is_err() {
                     match document {
                         Some(path) => self.session.mark_desynced(&path),
@@ -223,7 +232,7 @@ impl Transport {
         let log = self.log.clone();
         let mut handling = Box::pin(async move {
             let response = match AssertUnwindSafe(call).catch_unwind().await {
-                // tower-lsp leaves unknown `$/…` requests without an answer
+                // tower-lsp doesn't respond to unknown `$/…` requests.
                 Ok(Ok(None)) => id.map(|id| Response::from_error(id, Error::method_not_found())),
                 Ok(response) => response.ok().flatten(),
                 Err(panic) if panic.is::<LostRows>() => {
@@ -233,7 +242,7 @@ impl Transport {
                 Err(_) => {
                     let message = format!("{method} failed because of a bug in gantrycd-ls");
                     session.log_to_client(MessageType::ERROR, message);
-                    // the edit may not have been applied
+                    // The edit may not have been applied before the panic.
                     if let Some(path) = document {
                         session.mark_desynced(&path);
                     }
@@ -242,7 +251,7 @@ impl Transport {
             };
             log.record_handled(&method, response.as_ref(), started);
             if let Some(response) = response {
-                // fails if the client has closed the pipe
+                // Sending fails if the client has closed the pipe.
                 _ = responses.send(response);
             }
         });
@@ -253,13 +262,14 @@ impl Transport {
     }
 }
 
-/// The path of the document that a notification is about.
+/// Returns the path of the document named in a notification's parameters.
 fn document_path(session: &Session, params: &Value) -> Option<PathBuf> {
     let uri = params["textDocument"]["uri"].as_str()?;
     session.path_of(&uri.parse::<Uri>().ok()?)
 }
 
-/// Writes messages to the client.
+/// The writing half of the connection. It restores the client's spelling of URIs and redacts
+/// sensitive IDs before sending a message.
 struct MessageWriter<W> {
     output: BufWriter<W>,
     analysis: Arc<Analysis>,
@@ -268,11 +278,12 @@ struct MessageWriter<W> {
 }
 
 impl<W: AsyncWrite + Unpin> MessageWriter<W> {
-    /// Writes responses and our own requests until the transport ends. Takes requests one by one,
-    /// so their senders wait for a slow client.
+    /// Writes responses and server-initiated messages until the response channel closes.
+    /// Server-initiated messages are taken one at a time, so a slow client applies backpressure to
+    /// their senders.
     ///
     /// # Errors
-    /// If the client closed the pipe.
+    /// Fails if the client has closed the pipe.
     async fn write(
         mut self,
         mut responses: mpsc::UnboundedReceiver<Response>,
@@ -317,7 +328,8 @@ impl<W: AsyncWrite + Unpin> MessageWriter<W> {
         };
         let mut framed = format!("Content-Length: {}\r\n\r\n", body.len()).into_bytes();
         framed.extend(body);
-        // Further messages can wait behind this one, without waking a task.
+        // Tell tests that the server is still busy, since more messages may be queued behind this
+        // write without any task being awake.
         let _work = Work::start();
         self.output.write_all(&framed).await
     }

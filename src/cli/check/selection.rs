@@ -1,7 +1,10 @@
-//! Selects the findings that the paths of `check` stand for.
+//! Decides which findings `check PATH...` reports. Every stack is analyzed regardless of the paths,
+//! which only filter the output.
 //!
-//! A path selects its files and its stacks. The findings of a stack count wherever their block is,
-//! for example in a shared module.
+//! A path selects the findings in its files, and the findings of the stacks under it, even if their
+//! block is in a shared module elsewhere. A path such as `modules/vpc/main.tf` also selects the
+//! breaking changes and apply order findings of the stacks that use that file, so that a pre-commit
+//! hook can pass just the changed files.
 
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
@@ -18,17 +21,18 @@ use gantrycd_plan::LazyStack;
 pub struct PathSelection<'a> {
     snapshot: &'a Snapshot,
     paths: &'a [PathBuf],
-    /// The stacks in the paths.
+    /// The stacks whose directories are under the paths.
     stacks: BTreeSet<StackId>,
-    /// The files outside of the paths that have a finding, and that these stacks use.
+    /// Files outside the paths that `stacks` use, and that contain a finding not tied to any stack.
     shared_files: BTreeSet<PathBuf>,
-    /// The other stacks that have a finding, and have a plan or use one of the files.
+    /// Stacks outside the paths that have a saved plan or use a selected file. Only their findings
+    /// about the next apply are selected.
     changed_stacks: BTreeSet<StackId>,
 }
 
 impl<'a> PathSelection<'a> {
-    /// Selects the stacks and files that the absolute `paths` concern. Only the stacks and files of
-    /// `findings` are examined.
+    /// Works out which stacks and files the absolute `paths` select. Outside the paths, only the
+    /// stacks and files involved in `findings` are examined.
     pub fn new(snapshot: &'a Snapshot, paths: &'a [PathBuf], findings: &[Finding]) -> Self {
         let stacks = snapshot.stacks.iter_lazy();
         let inside: Vec<_> = stacks
@@ -57,7 +61,8 @@ impl<'a> PathSelection<'a> {
             );
         }
         let files = LazyCell::new(|| list_files(snapshot, paths, &inside));
-        // A hook may pass only a lock file or a script. It stands for the module beside it.
+        // A hook may pass just a lock file or a script, which selects the module in the same
+        // directory.
         let directories = paths
             .iter()
             .filter(|it| it.is_file())
@@ -83,7 +88,7 @@ impl<'a> PathSelection<'a> {
 
     pub fn contains(&self, finding: &Finding) -> bool {
         let path = &finding.location.path;
-        // A mistake in gantrycd.hcl affects all paths.
+        // A mistake in `gantrycd.hcl` affects every path.
         if finding.code == "workspace-file" || is_in_paths(self.paths, path) {
             return true;
         }
@@ -104,12 +109,12 @@ pub(crate) fn is_in_paths(paths: &[PathBuf], path: &Path) -> bool {
     paths.iter().any(|part| path.starts_with(part))
 }
 
-/// Lists the stacks that cause a finding. A stack that starts to use a removed object causes the
-/// harm too, but has no finding of its own.
+/// Lists the stacks that cause `finding`. This includes a consumer that starts using an object that
+/// is being removed, since it shares the blame but has no finding of its own.
 fn list_causing_stacks(finding: &Finding) -> impl Iterator<Item = StackId> {
     let is_removal = ["breaks-reader", "destroys-parent"].contains(&finding.code);
     let conflicts = finding.conflict.iter();
-    // The reader of an output has `missing-output`.
+    // A stack that reads a removed output does have its own finding, `missing-output`.
     let conflicts = conflicts.filter(move |it| is_removal && it.missing_output().is_none());
     let new = conflicts
         .flat_map(|it| it.consumers.iter())
@@ -119,8 +124,11 @@ fn list_causing_stacks(finding: &Finding) -> impl Iterator<Item = StackId> {
         .chain(new.map(|consumer| consumer.party.stack))
 }
 
-/// Whether a finding counts for each file that its stack uses. A plain duplicate or a cycle usually
-/// is older than the edit of such a file, so it counts only if `--since` shows that it is new.
+/// Whether `finding` is about its stack's next apply, and is therefore selected by any file that
+/// the stack uses.
+///
+/// A plain duplicate or a cycle usually predates the edit to such a file, so it only qualifies with
+/// `--since`, which reports nothing but new findings.
 fn is_about_apply(snapshot: &Snapshot, finding: &Finding) -> bool {
     finding.caused_harm() > Some(Harm::Overwrites)
         || finding.is_about_order()
@@ -128,8 +136,11 @@ fn is_about_apply(snapshot: &Snapshot, finding: &Finding) -> bool {
         || snapshot.revision.is_some()
 }
 
-/// The paths, and the files below them. The directory of a stack stands only for that stack: before
-/// its apply, the harm of another stack that reads one of its files is no reason to stop.
+/// Expands `paths` into the files they cover, including the targets of symbolic links.
+///
+/// The directories of `stacks` aren't expanded, because naming a stack's directory selects only
+/// that stack. A check before its apply shouldn't fail because another stack that reads one of its
+/// files has a problem.
 fn list_files(
     snapshot: &Snapshot,
     paths: &[PathBuf],
@@ -145,7 +156,7 @@ fn list_files(
             is_in_paths(&directories, file) && !file.ancestors().any(|it| own.contains(it))
         }));
     }
-    // A directory also stands for the files that were deleted from it.
+    // Keep the directories themselves, so that they match files that were deleted from them.
     directories.retain(|directory| !own.iter().any(|it| it.starts_with(directory)));
     let targets: Vec<_> = files.iter().flat_map(canonical_path).collect();
     files

@@ -1,4 +1,8 @@
-//! The local files of the `github` commands: the settings file and the cache.
+//! Local file access for the `github` commands.
+//!
+//! `Checkout` finds the repository, and reads and writes the settings file in `.github` that
+//! declares its environments and variables. It also creates the API client, and caches what the
+//! client read from GitHub so that the analysis can use it offline.
 
 use std::fs;
 use std::io;
@@ -20,12 +24,12 @@ use crate::resolve;
 
 use super::output::problem_text;
 
-/// The Git repository around the current directory.
+/// The Git repository that contains the current directory.
 pub(super) struct Checkout<'a> {
     root: PathBuf,
-    /// The directory with the cache.
+    /// The directory under which the cache is stored: the one with `gantrycd.hcl`, or else `root`.
     workspace_root: PathBuf,
-    /// The value of `--repo`.
+    /// The `OWNER/NAME` passed to `--repo`.
     repository: Option<&'a str>,
 }
 
@@ -46,7 +50,8 @@ impl<'a> Checkout<'a> {
         })
     }
 
-    /// Runs a command with a client. Then saves the values that it read, also after an error.
+    /// Calls `run` with a GitHub client, then caches the values that the client read, even if `run`
+    /// failed.
     pub(super) fn with_client<T>(
         &self,
         run: impl FnOnce(&mut GithubClient) -> Result<T, String>,
@@ -62,7 +67,7 @@ impl<'a> Checkout<'a> {
             ));
         });
         let result = run(&mut client);
-        // the variables of another repository prove nothing about the workflows of this one
+        // Don't cache another repository's variables, which say nothing about this one's workflows.
         if !is_checked_out {
             return result;
         }
@@ -83,8 +88,8 @@ impl<'a> Checkout<'a> {
         ))
     }
 
-    /// The settings file, with a path relative to the repository. Prints its errors and fails if it
-    /// has any.
+    /// Reads the settings file, or returns `None` if there isn't one. Its path in the result is
+    /// relative to the repository root. If the file contains errors, prints them and fails.
     pub(super) fn read_settings(&self) -> Result<Option<SettingsFile>, String> {
         let path = match [HCL_SETTINGS, YAML_SETTINGS].map(|path| self.root.join(path).is_file()) {
             [true, true] if !is_for_other_tool(&self.parse_file(YAML_SETTINGS)?) => {
@@ -110,13 +115,13 @@ impl<'a> Checkout<'a> {
         Ok(ConfigFile::parse(Path::new(path).into(), source))
     }
 
-    /// Creates a file in `.github`, completely or not at all.
+    /// Atomically creates a file in `.github`. `path` is relative to the repository root.
     pub(super) fn create_file(&self, path: &str, text: &str) -> io::Result<()> {
         fs::create_dir_all(self.root.join(".github"))?;
         files::create(&self.root.join(path), text.as_bytes())
     }
 
-    /// Replaces the text of a file, completely or not at all.
+    /// Atomically replaces the contents of `file`, preserving its encoding.
     pub(super) fn replace_file(&self, file: &ConfigFile, text: &str) -> io::Result<()> {
         let path = canonical_path(self.root.join(&file.path))?;
         if !path.starts_with(&self.root) {
@@ -129,7 +134,8 @@ impl<'a> Checkout<'a> {
     }
 }
 
-/// Refuses invalid text, because it would be sent to GitHub with other characters.
+/// Reads a text file, rejecting invalid bytes because they would reach GitHub as different
+/// characters.
 fn read_source(path: &Path) -> io::Result<Source> {
     let source = Source::from_any_encoding(&files::read(path)?);
     let source = source.map_err(|error| io::Error::other(error.to_string()))?;

@@ -1,4 +1,8 @@
-//! Plans and their outcomes, as text and as JSON.
+//! Renders the output of `github plan` and `github apply`, as text or JSON.
+//!
+//! A plan lists the environments and variables that must be created, changed or deleted for GitHub
+//! to match the settings file, using Terraform's `+`, `~` and `-` notation. The outcome of an apply
+//! shows which changes were applied, which one failed and which weren't attempted.
 
 use std::cmp::Ordering;
 
@@ -13,7 +17,7 @@ use gantrycd_views::report::json::{FORMAT_VERSION, range_json};
 use serde_json::{Value, json};
 
 pub(super) struct PlanPrinter<'a> {
-    /// `OWNER/NAME`.
+    /// The repository, as `OWNER/NAME`.
     pub(super) repository: &'a str,
     pub(super) file: &'a SettingsFile,
     pub(super) plan: &'a SettingsPlan<'a>,
@@ -76,7 +80,8 @@ impl PlanPrinter<'_> {
         text + "\n"
     }
 
-    /// The error, at the declaration that GitHub rejected.
+    /// Renders the error for a failed change, pointing at its declaration in the settings file if
+    /// there is one.
     pub(super) fn failure_text(&self, FailedChange { index, error }: &FailedChange) -> String {
         let change = &self.plan.changes[*index];
         let title = match change.action {
@@ -105,7 +110,8 @@ impl PlanPrinter<'_> {
         Some(self.file.location(&change.path.as_ref()?.join("name")).span)
     }
 
-    /// The last lines of an apply.
+    /// Renders the closing summary of an apply. After a failure, it also lists the changes that
+    /// weren't attempted.
     pub(super) fn outcome_text(&self, failure: Option<&FailedChange>) -> String {
         let changes = &self.plan.changes;
         let Some(failure) = failure else {
@@ -164,7 +170,7 @@ impl PlanPrinter<'_> {
     }
 }
 
-/// `  + environment staging`
+/// Renders a change as one line, such as `  + environment staging`.
 pub(super) fn change_line(change: &SettingChange) -> String {
     match change.action {
         ChangeAction::Create => format!("  + {change}"),
@@ -173,7 +179,7 @@ pub(super) fn change_line(change: &SettingChange) -> String {
     }
 }
 
-/// An error in the settings file, with its line.
+/// Renders an error in the settings file with a source snippet.
 pub(super) fn problem_text(file: &SettingsFile, problem: &SettingsProblem) -> String {
     let first = problem
         .first_declaration

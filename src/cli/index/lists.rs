@@ -1,4 +1,8 @@
-//! `index status` and `index duplicates`.
+//! The `index status` and `index duplicates` commands, which report on the whole organization index
+//! (the database to which repositories publish their resources).
+//!
+//! `status` lists the published stacks by repository, and points out states that are published
+//! under more than one name. `duplicates` lists the cloud objects that more than one state manages.
 
 use std::collections::BTreeMap;
 use std::time::SystemTime;
@@ -42,7 +46,8 @@ pub(super) fn print_status(server: &IndexServer) -> Result<(), String> {
     print(&(out + &describe_shared_states(&stacks)))
 }
 
-/// Lists the states that are published under several names.
+/// Describes the states that are published under several names. Those without a known backend
+/// location are listed separately, because they may be copies.
 fn describe_shared_states(stacks: &[ListedStack]) -> String {
     let mut by_state: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for stack in stacks {

@@ -1,4 +1,9 @@
-//! Asks the organization index for the stacks that a command looks at. It uses no stored answers.
+//! Queries the organization index (the database to which repositories publish their resources) on
+//! behalf of `check`, `explain` and `graph`, so that they can see stacks in other repositories.
+//!
+//! `IndexLookup::start` connects in the background while the workspace loads, and `add_to` then
+//! queries the index and updates the snapshot. Cached results are never used. If the index can't be
+//! queried, the command continues with a warning unless the index is required.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -23,11 +28,12 @@ use super::{find_server, new_runtime, note_old_schema, require_server};
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(30);
 const MAX_CONNECTIONS: usize = 4;
 
-/// The use of the index by a command, as JSON output has it.
+/// The outcome of querying the index, as reported in JSON output.
 #[derive(Clone, Copy, Serialize)]
 pub(crate) struct IndexSummary {
     state: &'static str,
-    /// In seconds since 1970.
+    /// When the index responded, in seconds since the Unix epoch. `None` if the index is off or the
+    /// query failed.
     answered_at: Option<u64>,
 }
 
@@ -42,7 +48,8 @@ impl IndexSummary {
     }
 }
 
-/// A connection that opens while the command reads its files.
+/// A command's session with the index. The first connection opens in the background while the
+/// command reads its files.
 pub(crate) struct IndexLookup {
     server: IndexServer,
     is_required: bool,
@@ -52,8 +59,9 @@ pub(crate) struct IndexLookup {
 }
 
 impl IndexLookup {
-    /// Starts to connect to the index in the background. Returns `None` if no index is configured.
-    /// With `is_required`, a missing answer is an error.
+    /// Starts connecting to the index in the background. Returns `None` if no index is configured.
+    ///
+    /// With `is_required`, a missing configuration or a failed query is an error instead.
     pub(crate) fn start(is_required: bool) -> Result<Option<Self>, String> {
         let server = if is_required {
             Some(require_server()?)
@@ -75,7 +83,8 @@ impl IndexLookup {
         }))
     }
 
-    /// Adds what the index knows about the selected stacks to the snapshot.
+    /// Adds what the index knows about the selected stacks to the snapshot, and warns about local
+    /// state that is older than the published version.
     pub(crate) fn add_to(
         mut self,
         loaded: &mut LoadedWorkspace,
@@ -101,7 +110,8 @@ impl IndexLookup {
         Ok(())
     }
 
-    /// Asks one query. `None` if the index does not answer.
+    /// Runs a single query and closes the connections. Returns `None` if the query fails and the
+    /// index is optional.
     pub(super) fn ask_once(mut self, query: IndexQuery) -> Result<Option<IndexAnswers>, String> {
         let result = self.ask(query);
         self.finish(result)
@@ -129,7 +139,8 @@ impl IndexLookup {
         }
         let mut answers = self.ask(IndexQuery::default())?;
         let mut applied = IndexFacts::default();
-        // A stack that gets its published rows has more keys, so it asks again.
+        // A stack without state may receive its own published resources from the index. Those add
+        // more keys to look up, so repeat until they stop changing.
         loop {
             let question =
                 IndexQuestion::new(&loaded.snapshot, std::slice::from_ref(checkout), &selected);
@@ -148,8 +159,8 @@ impl IndexLookup {
             if !self.is_required || has_any_state(&loaded.snapshot) {
                 return Ok(());
             }
-            // The selected stacks may be new. Other stacks can show that the index knows the
-            // checkout.
+            // The selected stacks may simply be new. Widen the selection to find out whether the
+            // index knows any stack in this checkout.
             let others = loaded.snapshot.stacks.iter_lazy().map(|stack| stack.id);
             let others = others.filter(|id| !selected.contains(id));
             let others: Vec<_> = others.take(selected.len() + 1).collect();
@@ -195,12 +206,13 @@ impl IndexLookup {
         })
     }
 
-    /// Closes the connections, and reports a failure.
+    /// Closes the connections. A failed `result` becomes an error if the index is required, and
+    /// otherwise a warning and `None`.
     fn finish<T>(self, result: Result<T, IndexError>) -> Result<Option<T>, String> {
         for connection in self.connections {
             self.runtime.block_on(connection.close());
         }
-        // The lookup of a host name cannot be cancelled.
+        // Don't wait for the runtime, because a pending DNS lookup can't be canceled.
         self.runtime.shutdown_background();
         let error = match result {
             Ok(result) => return Ok(Some(result)),
@@ -225,7 +237,8 @@ impl IndexLookup {
     }
 }
 
-/// Whether `check` can report a finding of a stack for these absolute paths.
+/// Whether `check` may report findings for `stack` when given these absolute `paths`, which makes
+/// the stack worth looking up in the index.
 pub(crate) fn is_checked(stack: &StackInput, paths: &[PathBuf]) -> bool {
     let is_touched = |directory: &Path| {
         paths

@@ -1,4 +1,8 @@
-//! The part of `explain` that comes from the organization index.
+//! The "In the organization index" section of `explain`, which shows the published resources that
+//! manage, read or refer to an object.
+//!
+//! This answers "who owns this ARN?" even if the owner is in another repository. The module looks
+//! up bare IDs, and renders related resources as text or JSON.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -15,7 +19,8 @@ use serde_json::{Value, json};
 
 use super::lookup::IndexLookup;
 
-/// The stacks that manage, read or use an id without a realm, whatever its type is.
+/// Finds the published resources that manage, read or refer to `id`, with owners first. Every known
+/// resource type is tried, but objects that have a realm aren't matched.
 pub(crate) fn find_users(
     lookup: Option<IndexLookup>,
     id: &str,
@@ -50,7 +55,8 @@ pub(crate) fn find_users(
     Ok(users)
 }
 
-/// Renders a title and one line for each relation, or nothing if there are no relations.
+/// Renders a heading followed by one line per relation. Returns an empty string if there are no
+/// relations.
 pub(crate) fn render_text(relations: &[RelationElsewhere]) -> String {
     let lines = relations.iter().map(|related| {
         let phrase = related.relation.phrase();
@@ -76,7 +82,8 @@ pub(crate) fn relations_json(relations: &[RelationElsewhere]) -> Value {
     relations.collect()
 }
 
-/// Describes a published resource, followed by its age, its contact and a link to its source.
+/// Describes a published resource, followed by when it was published, whom to ask about it and a
+/// link to its source.
 pub(super) fn describe_with_link(row: &IndexRow) -> String {
     let age = format_age(published_age(row));
     let ask = row.stack.person_to_ask().map(|it| format!(", ask {it}"));

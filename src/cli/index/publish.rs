@@ -1,4 +1,9 @@
-//! `publish`: writes the stacks of this checkout to the organization index.
+//! The `publish` command, which uploads this checkout's stacks to the organization index. Other
+//! repositories query that database to find out which cloud objects these stacks manage and use.
+//!
+//! `run` prepares each selected stack from its state, uploads the stacks, and prints one line for
+//! each. It also removes the old name of a renamed stack and, with `--prune`, any stack that no
+//! longer exists.
 
 use std::collections::BTreeMap;
 use std::process::ExitCode;
@@ -49,18 +54,19 @@ pub(crate) struct PublishArgs {
     workspace: DirectoryArgs,
 }
 
-/// The line of each stack, by its name in the repository.
+/// Collects the outcome of each stack, for the table that `publish` prints. Stacks are named
+/// relative to the repository root.
 #[derive(Default)]
 struct PublishReport {
     lines: BTreeMap<String, (&'static str, String)>,
-    /// The name and the serial of each state that this run has written.
+    /// The stack name and serial of each state that this run has published, by state key.
     written: BTreeMap<IndexKey, (String, i64)>,
     kept_readers: BTreeMap<String, KeptReaders>,
     has_failures: bool,
 }
 
 impl PublishArgs {
-    /// Loads the workspace. With `--prune` it may be empty, so that pruning also works after the
+    /// Loads the workspace. With `--prune` it may be empty, so that pruning still works after the
     /// last stack is deleted.
     fn load_workspace(&self) -> Result<LoadedWorkspace, String> {
         let directory = &self.workspace.directory;
@@ -72,8 +78,8 @@ impl PublishArgs {
     }
 }
 
-/// Publishes the selected stacks to the organization index. The exit code is 1 if a stack is
-/// refused, or if a stack that an argument selects has no state.
+/// Publishes the selected stacks to the organization index. Exits with 1 if the index refuses a
+/// stack, or if a stack selected on the command line has no state.
 pub(crate) fn run(arguments: &PublishArgs) -> Result<ExitCode, String> {
     let server = require_server()?;
     let snapshot = &arguments.load_workspace()?.snapshot;
@@ -158,8 +164,10 @@ fn warn_older_inventory(stack: &Stack) {
     ));
 }
 
-/// Adds the published readers that the checkout cannot evaluate. `uncertainties` has the order of
-/// `stacks`.
+/// Adds to `stacks` the previously published dependencies that this checkout can't evaluate, so
+/// that publishing doesn't drop them. Returns what was kept, by stack name.
+///
+/// `uncertainties` has one entry per stack, in the same order.
 async fn keep_readers(
     index: &IndexConnection,
     publisher: &PublishSource,
@@ -184,7 +192,8 @@ fn find_publisher(
     checkout: &IndexedCheckout,
     instance: &str,
 ) -> Result<PublishSource, String> {
-    // An ignored `hidden` or `exclude` would publish what the user wants to keep back.
+    // If a broken `hidden` or `exclude` setting were ignored, we would publish what the user wants
+    // to keep private.
     if gantrycd_checks::has_settings_errors(snapshot) {
         return Err(
             "gantrycd.hcl has errors, so nothing was published. Run `gantrycd-ls check` to see \
@@ -208,8 +217,8 @@ fn find_publisher(
     })
 }
 
-/// Selects the stacks to publish. An argument is the name of a stack, else a directory with stacks,
-/// else a glob of names. The flag of each stack is true if an argument is its name.
+/// Selects the stacks to publish. Each argument is tried as a stack name, then as a directory
+/// containing stacks, then as a glob. A stack maps to `true` if an argument names it exactly.
 fn select_stacks(
     snapshot: &Snapshot,
     arguments: &PublishArgs,
@@ -324,7 +333,8 @@ impl PublishReport {
         self.lines.extend(lines);
     }
 
-    /// Whether a later version of a stack's state now has a name that is not in `known`.
+    /// Whether `stack` appears to have been renamed: this run published a newer serial of its state
+    /// under a name that isn't in `known`.
     fn is_old_name(&self, stack: &PrunableStack, known: &[PrunableStack]) -> bool {
         self.written
             .get(&stack.state_key)

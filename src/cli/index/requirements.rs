@@ -1,5 +1,9 @@
-//! The conditions under which `--require-index` and `--require-states` fail, although the index
-//! has answered.
+//! Checks for `--require-states` and `--require-index` that can fail even though the organization
+//! index (the database to which repositories publish their resources) was queried successfully.
+//!
+//! `--require-states` fails if the index has a higher serial than a stack's local state, which
+//! proves that the local copy is out of date. `--require-index` fails if no stack has state or
+//! published resources, because deletions can't be detected without them.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -10,7 +14,7 @@ use gantrycd_base::text::{describe_stacks, shell_word};
 use gantrycd_network::elsewhere::{IndexedCheckout, OwnStackKeys};
 use gantrycd_network::organization_index::{IndexConnection, IndexError};
 
-/// A state on this disk that is older than its version in the index.
+/// A stack whose local or cached state has a lower serial than the version in the index.
 pub(crate) struct OutdatedState {
     stack: String,
     serial: u64,
@@ -35,8 +39,8 @@ impl fmt::Display for OutdatedState {
     }
 }
 
-/// Compares the serials of all stored states with the index. The state in a real plan counts as
-/// current.
+/// Finds the stacks whose local or cached state is older than the version in the index. Stacks with
+/// a saved plan are skipped, because the plan's state is treated as current.
 pub(super) async fn find_outdated_states(
     index: &IndexConnection,
     snapshot: &Snapshot,
@@ -73,10 +77,10 @@ pub(super) async fn find_outdated_states(
     Ok(outdated.collect())
 }
 
-/// Requires that the index has no newer state than the workspace.
+/// Enforces `--require-states` against the serials in the index.
 ///
 /// # Errors
-/// There is an outdated state.
+/// Fails if `outdated` isn't empty.
 pub(crate) fn require_published_serials(outdated: &[OutdatedState]) -> Result<(), String> {
     if outdated.is_empty() {
         return Ok(());
@@ -88,7 +92,8 @@ pub(crate) fn require_published_serials(outdated: &[OutdatedState]) -> Result<()
     ))
 }
 
-/// Whether a stack of the checkout has a state, a plan or published rows.
+/// Whether any stack in the checkout has state, either its own or from a saved plan or its
+/// published resources.
 pub(super) fn has_any_state(snapshot: &Snapshot) -> bool {
     snapshot
         .stacks
@@ -96,10 +101,10 @@ pub(super) fn has_any_state(snapshot: &Snapshot) -> bool {
         .any(|stack| !stack.origin.is_external() && stack.state.is_some())
 }
 
-/// Requires a stack whose recorded resources are known.
+/// Enforces that `--require-index` has at least one stack whose existing resources are known.
 ///
 /// # Errors
-/// No stack has a state or published rows, so no deletion can be found.
+/// Fails if no stack has state or published resources, since deletions can't be detected then.
 pub(crate) fn require_known_stack(snapshot: &Snapshot) -> Result<(), String> {
     if has_any_state(snapshot) {
         return Ok(());

@@ -1,4 +1,5 @@
-//! One line for each finding, as compilers print them, for `grep` and the error lists of editors.
+//! `check --format concise`, which prints one compiler-style line per finding for `grep` and
+//! editors' error lists.
 
 use gantrycd_base::text::{Encoding, escape_control_characters};
 
@@ -6,7 +7,7 @@ use super::problem_counts::ProblemCounts;
 use super::report::CheckReport;
 use super::summary;
 
-/// Renders `PATH:LINE:COLUMN: SEVERITY[CODE]: TITLE` for each finding, then the summary.
+/// Renders `PATH:LINE:COLUMN: SEVERITY[CODE]: TITLE` for each finding, followed by the summary.
 pub(super) fn render(report: &CheckReport) -> String {
     let lines = report.findings.iter().map(|finding| {
         let location = &finding.location;

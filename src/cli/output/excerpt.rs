@@ -1,4 +1,8 @@
-//! The part of a file that the text output shows for one location.
+//! Decides how much of a source file the text output of `check` may quote for a finding.
+//!
+//! `Excerpt` limits the snippet to the relevant lines, and truncates very long ones. `may_quote`
+//! rules out places such as `.tfvars` files, whose values may be secrets that must not end up in a
+//! CI log.
 
 use std::path::Path;
 
@@ -10,14 +14,14 @@ use gantrycd_inputs::config::is_variables_file;
 use gantrycd_language::eval::Location;
 use memchr::{memchr, memrchr};
 
-/// The bytes of a line that are shown on each side of a span. A generated file can be one line,
-/// and the renderer reads all text that it gets.
+/// The maximum number of bytes to show on each side of a span. A generated file may be one huge
+/// line, and the renderer processes all the text it is given.
 const MAX_CONTEXT: usize = 500;
 
-/// The lines of a span, or a part of them.
+/// The range to quote for a span: its lines, truncated to `MAX_CONTEXT` bytes on each side.
 pub(super) struct Excerpt {
     pub(super) span: Span,
-    /// Whether it starts inside of a line.
+    /// Whether the excerpt starts in the middle of a line.
     pub(super) is_cut: bool,
 }
 
@@ -40,14 +44,14 @@ impl Excerpt {
     }
 }
 
-/// Whether a location is in code. Values can be secrets: those in variable files, backend files, the
-/// `inputs` of Terragrunt, and the files that functions read.
+/// Whether the source at `location` is code that is safe to print. Values may be secrets, so
+/// variable files, backend files, Terragrunt's `inputs` and files read by functions aren't quoted.
 pub(super) fn may_quote(snapshot: &Snapshot, location: &Location) -> bool {
     let path = &*location.path;
     let Some(file) = snapshot.file(path) else {
         return false;
     };
-    // After a syntax error, any line can belong to the inputs.
+    // In a file with a syntax error, any line could be part of `inputs`.
     let is_broken = !file.syntax_errors().is_empty();
     if snapshot.is_terragrunt_file(path)
         && (is_broken && file.source().text().contains("inputs")
@@ -63,7 +67,8 @@ pub(super) fn may_quote(snapshot: &Snapshot, location: &Location) -> bool {
     !has_values(path) && !snapshot.links_to(path).any(|link| has_values(link))
 }
 
-/// The variable or the backend argument that a file sets at a location.
+/// Returns the name of the top-level attribute at `location`, such as a variable or backend
+/// argument, if the name is safe to print.
 pub(super) fn find_variable_name(
     snapshot: &Snapshot,
     location: &Location,
@@ -75,7 +80,8 @@ pub(super) fn find_variable_name(
         (attribute.name.span.start..=attribute.value.span.end).contains(&offset)
     })?;
     let name = &attribute.name.text;
-    // After a syntax error, a piece of a secret can look like a name.
+    // After a syntax error, part of a secret may be parsed as a name, so only accept declared
+    // variables.
     let mut modules = snapshot
         .stacks
         .iter_lazy()

@@ -1,7 +1,8 @@
-//! Findings as annotations of a GitHub workflow, one command on each line.
+//! `check --format github`, which prints problems as workflow commands such as
+//! `::error file=main.tf,line=3::…`. GitHub Actions shows them as annotations on the pull request.
 //!
-//! See <https://docs.github.com/actions/reference/workflows-and-actions/workflow-commands>; the
-//! rules for escaping are in `command.ts` of the toolkit.
+//! See <https://docs.github.com/actions/reference/workflows-and-actions/workflow-commands>. The
+//! escaping rules come from `command.ts` in the Actions toolkit.
 
 use std::fmt::Write;
 
@@ -10,11 +11,12 @@ use gantrycd_checks::{Medium, Problem, Severity};
 use super::report::CheckReport;
 use super::repository_paths::RepositoryPaths;
 
-/// Renders the findings; without any, the text is empty.
+/// Renders one workflow command per line. Returns an empty string if there are no problems.
 pub(super) fn render(checked: &CheckReport) -> String {
     let paths = RepositoryPaths::new(checked.snapshot);
     let mut out = String::new();
-    // GitHub shows only the first 10 annotations of a step, so each problem gets one of those
+    // GitHub only shows a step's first 10 annotations, so list each problem once before any of its
+    // additional locations.
     let others: Vec<_> = checked
         .problems
         .iter()
@@ -34,7 +36,7 @@ pub(super) fn render(checked: &CheckReport) -> String {
             "::{command} file={path},line={},endLine={}",
             at.start_line, at.end_line
         );
-        // GitHub rejects columns if the lines differ
+        // GitHub rejects columns on an annotation that spans several lines.
         if at.start_line == at.end_line {
             _ = write!(out, ",col={},endColumn={}", at.start_column, at.end_column);
         }
@@ -53,7 +55,7 @@ fn escape_data(text: &str) -> String {
         '%' => "%25".to_owned(),
         '\r' => "%0D".to_owned(),
         '\n' => "%0A".to_owned(),
-        // could control the terminal that shows the log
+        // A control character could manipulate the terminal that displays the log.
         c if c.is_control() => c.escape_default().to_string(),
         c => c.to_string(),
     };

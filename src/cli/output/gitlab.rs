@@ -1,7 +1,10 @@
-//! Findings as a code quality report of GitLab.
+//! `check --format gitlab`, which renders findings as a GitLab Code Quality report.
 //!
-//! See <https://docs.gitlab.com/ci/testing/code_quality/#code-quality-report-format>. A merge request
-//! shows the fingerprints that the target branch lacks, so they include the harm.
+//! A merge request only shows findings whose fingerprints are missing from the target branch's
+//! report. The fingerprint therefore includes the finding's harm (its effect on another stack), so
+//! that a known duplicate shows up as new once an edit would destroy the object.
+//!
+//! See <https://docs.gitlab.com/ci/testing/code_quality/#code-quality-report-format>.
 
 use gantrycd_checks::{Finding, Severity, fingerprints, with_harm};
 use gantrycd_claims::Harm;

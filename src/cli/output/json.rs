@@ -1,6 +1,8 @@
-//! Findings as JSON. Its keys and values are stable.
+//! `check --format json`, which lists every finding with its fixes, along with a summary and the
+//! changed objects that other stacks use.
 //!
-//! The fields of each type are sorted, as in all other documents.
+//! Scripts rely on this format, so its keys and values must stay stable. Struct fields are declared
+//! in alphabetical order, to match the sorted keys of our other JSON documents.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_checks::{Finding, Fix};
@@ -38,7 +40,7 @@ struct JsonFinding<'a> {
     title: &'a str,
 }
 
-/// The problem as which the text shows a finding.
+/// The problem that a finding is grouped under in the text output.
 #[derive(Serialize)]
 struct JsonGroup<'a> {
     id: usize,
@@ -67,7 +69,7 @@ struct JsonEdit<'a> {
     location: JsonLocation,
 }
 
-/// The document of one check.
+/// Renders the report as a JSON document.
 pub(super) fn render(report: &CheckReport) -> String {
     let (fixes, omitted_fixes) = report.list_fixes();
     let mut summary = json!(report.summary);
@@ -97,7 +99,7 @@ pub(super) fn render(report: &CheckReport) -> String {
 }
 
 impl<'a> JsonFinding<'a> {
-    /// Converts a finding to its JSON form. `id` is the position of the finding's problem.
+    /// Converts a finding to its JSON form. `id` is the index of its problem in `report.problems`.
     fn new(report: &'a CheckReport, finding: &'a Finding, fixes: &'a [Fix], id: usize) -> Self {
         let snapshot = report.snapshot;
         let shown = &report.problems[id];

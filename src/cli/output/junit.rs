@@ -1,9 +1,11 @@
-//! Findings as a JUnit report, for the dashboards of pipelines.
+//! `check --format junit`, which renders findings as a JUnit XML report for CI dashboards.
 //!
-//! A suite is a file, a test case is a finding. The name of a case is code and address, without the
-//! line: a finding that moves keeps its history. A case fails only if the finding fails the run;
-//! others pass and have the finding in their output. A clean run has one case that passes, because
-//! dashboards treat an empty report as a lost one.
+//! Each file is a test suite and each finding is a test case. A case is named after the finding's
+//! code and resource address but not its line, so that it keeps its history when the block moves.
+//! Findings that aren't severe enough to fail become passing cases, with the message in their
+//! output.
+//!
+//! A clean run produces one passing case, because dashboards treat an empty report as missing.
 
 use std::collections::HashMap;
 
@@ -13,10 +15,10 @@ use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
 use super::report::CheckReport;
 use super::repository_paths::RepositoryPaths;
 
-/// Renders the report. Findings of severity `failing` or worse are failures.
+/// Renders the report, treating findings of severity `failing` or higher as failures.
 ///
 /// # Errors
-/// It cannot be written as XML.
+/// Fails if the report can't be serialized as XML.
 pub(super) fn render(checked: &CheckReport, failing: Severity) -> Result<String, String> {
     let paths = RepositoryPaths::new(checked.snapshot);
     let mut report = quick_junit::Report::new("gantrycd-ls");
@@ -52,7 +54,8 @@ pub(super) fn render(checked: &CheckReport, failing: Severity) -> Result<String,
     report.to_string().map_err(|it| it.to_string())
 }
 
-/// Numbers findings that have the same name: dashboards drop duplicates.
+/// Returns the test case name for `finding`. Repeated names are numbered, because dashboards drop
+/// duplicates.
 fn unique_name(finding: &Finding, seen: &mut HashMap<String, usize>) -> String {
     let mut name = finding.code.to_owned();
     if let Some(address) = &finding.address {
@@ -93,7 +96,8 @@ fn test_case(
     TestCase::new(replace_controls(&name), failure)
 }
 
-/// Replaces control characters by their pictures, because XML cannot contain them.
+/// Replaces control characters that XML can't safely contain with visible symbols, such as `␛` for
+/// escape.
 fn replace_controls(text: &str) -> String {
     let picture = |c: char| match c {
         '\n' | '\t' => c,

@@ -1,5 +1,8 @@
-//! A summary for a pull request: the problems with the worst first, the touched objects, the order of
-//! applies, and what was not compared.
+//! `check --format markdown`, which renders a summary to post as a pull request comment.
+//!
+//! After a headline, it lists the problems (most severe first), the changed objects and outputs
+//! that other stacks use, the required apply order, and anything that wasn't compared. Sections are
+//! truncated so that the whole summary fits in one GitHub comment.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -20,13 +23,15 @@ use super::summary::{describe_outside_paths, summary_line};
 use super::touched::{self, MAX_UNFOLDED};
 use crate::plans::find_notes;
 
-/// GitHub refuses a comment of more than 65,536 characters. The rest is for the text of a bot.
+/// The size limit for the whole summary. GitHub rejects comments longer than 65,536 characters, and
+/// this leaves room for a bot to add its own text.
 const MAX_BYTES: usize = 60_000;
 
-/// The limit for each section but the problems, which get the remaining space.
+/// The size limit for a folded list, and for each section except "Problems", which takes the
+/// remaining space.
 const MAX_SECTION_BYTES: usize = 9_000;
 
-/// A longer name or sentence is cut, so that it cannot displace the other problems.
+/// The length at which a name or sentence is truncated, so that it can't crowd out other problems.
 const MAX_TEXT_CHARACTERS: usize = 500;
 
 pub(super) fn render(report: &CheckReport, redaction: &Redaction) -> String {
@@ -40,7 +45,7 @@ pub(super) fn render(report: &CheckReport, redaction: &Redaction) -> String {
     problems.sort_by_key(|problem| Reverse((problem.severity, problem.main().harm())));
     let touched = touched::list_unreported(report);
     let summary = summary_line(report, ProblemCounts::from_problems(&report.problems));
-    // The name of the revision is a text of the user.
+    // The summary includes the revision name, which is user input and must be escaped.
     let summary = markdown::prose(summary.trim_end()) + "\n";
     let start = format!(
         "## gantrycd-ls: {}\n\n{summary}",
@@ -85,7 +90,8 @@ fn headline(report: &CheckReport, touched: usize) -> String {
     }
 }
 
-/// Hides a list behind a summary, which has no text of a user. `indent` puts it into a list item.
+/// Renders `items` in a collapsed `<details>` element. `summary` isn't escaped, so it must not
+/// contain user input. Use `indent` to nest the element in a list item.
 fn fold(summary: &str, items: impl ExactSizeIterator<Item = String>, indent: &str) -> String {
     let list = section("", items, MAX_SECTION_BYTES);
     let text = format!("<details><summary>{summary}</summary>\n{list}\n</details>\n");
@@ -99,7 +105,8 @@ fn fold(summary: &str, items: impl ExactSizeIterator<Item = String>, indent: &st
     format!("\n{}\n", String::from_iter(lines))
 }
 
-/// A heading and as many items as fit into `max_bytes`. Without items, it is empty.
+/// Renders `heading` and as many items as fit in `max_bytes`, noting how many were omitted. Returns
+/// an empty string if there are no items.
 fn section(
     heading: &str,
     items: impl ExactSizeIterator<Item = String>,
@@ -113,7 +120,7 @@ fn section(
     let max_bytes = max_bytes - describe_omitted(count).len();
     let mut text = format!("\n{heading}");
     for (index, item) in items.enumerate() {
-        // An escape is longer than its character, so it must be counted.
+        // Escaping makes the text longer, so do it before measuring.
         let item = escape_output(&item, OutputSyntax::Text);
         if text.len() + item.len() > max_bytes {
             return text + &describe_omitted(count - index);
@@ -155,7 +162,7 @@ impl SummaryPage<'_> {
         }
     }
 
-    /// Renders the section "Apply order", which is empty unless a stack must wait.
+    /// Renders the "Apply order" section, which is empty unless a stack has to wait for another.
     fn order(&self) -> String {
         if !self.report.findings.iter().any(Finding::is_about_order) {
             return String::new();
@@ -189,7 +196,7 @@ impl SummaryPage<'_> {
     }
 
     fn item(&self, problem: &Problem) -> String {
-        // The notes of a summary name its victims.
+        // A summarized problem already names the affected resources in its notes.
         let group = (!problem.is_summary()).then_some(&problem.parts[0]);
         let mut item = format!(
             "- **{}** `{}`: {}\n",
@@ -260,7 +267,8 @@ impl SummaryPage<'_> {
     fn location(&self, location: &Location) -> String {
         let line = self.paths.region(location).start_line;
         let position = format!("{}:{line}", self.paths.path(location));
-        // A link must not show a part of the path that the label hides.
+        // If the path was redacted or truncated, omit the link, since its URL would reveal the
+        // hidden part.
         let links = if self.printable(&position) == position {
             self.links.as_ref()
         } else {
@@ -280,7 +288,8 @@ impl SummaryPage<'_> {
         markdown::prose_with_names(&self.printable(sentence))
     }
 
-    /// Hides sensitive ids first, because markup or a cut within an id would make it unrecognisable.
+    /// Redacts sensitive IDs in `text`, then truncates it. Redaction has to come first, because it
+    /// wouldn't recognize an ID that has been truncated or had Markdown added to it.
     fn printable(&self, text: &str) -> String {
         let text = self.redaction.apply(text.to_owned());
         shorten(&text, MAX_TEXT_CHARACTERS)

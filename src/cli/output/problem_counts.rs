@@ -1,4 +1,6 @@
-//! Counts problems by their severity.
+//! Counts problems by severity for the summary of `check`, as in `1 error, 2 warnings, 0 notes`.
+//!
+//! Related findings, such as the two sides of a duplicate, are grouped and counted once.
 
 use std::collections::HashSet;
 use std::fmt;
@@ -8,7 +10,7 @@ use gantrycd_base::text::count_noun;
 use gantrycd_checks::{Finding, FindingGroup, Problem, Severity};
 use serde::Serialize;
 
-/// The number of problems of each severity.
+/// The number of problems of each severity. `notes` covers both information and hints.
 #[derive(Clone, Copy, Default, Serialize)]
 pub(crate) struct ProblemCounts {
     pub(super) errors: usize,
@@ -21,7 +23,8 @@ impl ProblemCounts {
         Self::from_groups(&FindingGroup::by_object(findings))
     }
 
-    /// Leaves out the duplicates that `reported` has a finding for.
+    /// Counts the problems in `findings`, except for duplicates that already have a finding in
+    /// `reported`.
     pub(crate) fn without_reported(
         snapshot: &Snapshot,
         mut findings: Vec<Finding>,

@@ -1,4 +1,9 @@
-//! The result of `check`, which every output format reads.
+//! Gathers the result of `check` into a `CheckReport`, which every output format renders.
+//!
+//! Besides the findings, the report says what couldn't be checked, so that a clean result isn't
+//! mistaken for a complete one. A *gap* is a reason why some resources couldn't be compared, such
+//! as missing state. With `--since`, the report focuses on the gaps that are relevant to the user's
+//! change, and lists the edits that weren't checked.
 
 use std::collections::HashSet;
 
@@ -14,25 +19,27 @@ use crate::plans::remove_sensitive_fixes;
 use crate::since::SinceSummary;
 use crate::{LoadedWorkspace, print_message};
 
-/// The result of a check.
+/// Everything that the output formats need to know about one run of `check`.
 pub(crate) struct CheckReport<'a> {
     workspace: &'a LoadedWorkspace,
     pub(super) snapshot: &'a Snapshot,
     pub(super) findings: &'a [Finding],
-    /// The same findings, joined by cause.
+    /// The `findings`, grouped by the edit that causes them.
     pub(super) problems: Vec<Problem<'a>>,
     pub(super) anchors: ReportProblems<'a>,
-    /// The edits of a change that were not compared.
+    /// With `--since`, describes the edits that weren't checked.
     pub(super) unchecked: UncheckedLines,
-    /// The gaps for people. With `--since`, only those that concern the change have a line.
+    /// Human-readable descriptions of the gaps. With `--since`, only gaps that are relevant to the
+    /// change are included.
     pub(super) gap_lines: Vec<String>,
-    /// Whether one of these gaps can hide a problem.
+    /// Whether a gap or an unchecked edit may be hiding a problem.
     pub(super) has_gaps: bool,
-    /// Whether a gap such as an unreadable file or a limit can hide edits of the change.
+    /// Whether a gap, such as an unreadable file or a limit, may have kept some of the change's
+    /// edits from being noticed.
     pub(super) hides_edits: bool,
-    /// Whether `gap_lines` are those of a change.
+    /// Whether the report is about a change (`--since`) rather than the whole workspace.
     is_review: bool,
-    /// Whether nothing is summed up.
+    /// Whether to list everything instead of summarizing (`--details`).
     pub(super) has_details: bool,
     pub(super) touched: Vec<TouchedObject>,
     pub(super) summary: CheckSummary,
@@ -99,8 +106,8 @@ impl<'a> CheckReport<'a> {
         }
     }
 
-    /// Recommends the next step of the set-up. Returns `None` for the report of a change, because
-    /// its author does not set up the workspace.
+    /// Recommends the next setup step. Returns `None` when reviewing a change, because its author
+    /// isn't the one setting up the workspace.
     pub(super) fn recommend(&self) -> Option<Recommendation> {
         if self.is_review {
             return None;
@@ -110,7 +117,9 @@ impl<'a> CheckReport<'a> {
             .recommend(&Advisor::new(&self.workspace.snapshot))
     }
 
-    /// The fixes of each finding that may be printed, and the number of fixes beyond the limits.
+    /// Returns the fixes that may be printed for each finding, and the number of possible fixes
+    /// that were omitted because validating them would take too long. Prints a note if any were
+    /// omitted.
     pub(super) fn list_fixes(&self) -> (Vec<Vec<Fix>>, usize) {
         let listed = list_fixes(self.snapshot, self.findings);
         if listed.untried_count > 0 {
@@ -129,7 +138,7 @@ impl<'a> CheckReport<'a> {
     }
 }
 
-/// An edit that already has a warning or an error needs no further line.
+/// Removes from the list of unchecked edits those that already have a warning or error.
 fn drop_reported_edits(change: &mut ChangeReach, findings: &[Finding]) {
     let failing = findings
         .iter()
@@ -140,7 +149,8 @@ fn drop_reported_edits(change: &mut ChangeReach, findings: &[Finding]) {
         .retain(|it| !reported.contains(&(it.stack, Some(it.subject.clone()))));
 }
 
-/// The numbers of a check. Each finding of a cycle or of one cause counts here, unlike in the text.
+/// The totals for a run of `check`, serialized as the JSON `summary`. Unlike in the text output,
+/// findings that share a cause or a cycle are counted separately.
 #[derive(Serialize)]
 pub(super) struct CheckSummary {
     pub(super) stacks: usize,

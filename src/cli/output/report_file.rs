@@ -1,4 +1,7 @@
-//! The option `--report FORMAT=FILE`. With it, one run serves several readers, and reads a piped plan once.
+//! The `check --report FORMAT=FILE` option, which writes an additional report to a file.
+//!
+//! This lets a single run produce several formats, such as text for the log and SARIF for code
+//! scanning. That matters for a plan piped to standard input, which can only be read once.
 
 use std::path::PathBuf;
 use std::str::FromStr;
@@ -38,7 +41,7 @@ impl ReportFile {
     /// Renders the report and writes it to the file.
     ///
     /// # Errors
-    /// The file cannot be written. An old report then stays as it was.
+    /// Fails if the report can't be rendered or written. An existing file is then left unchanged.
     pub(crate) fn write(
         &self,
         report: &CheckReport,

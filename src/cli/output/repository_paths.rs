@@ -1,7 +1,8 @@
-//! Paths and regions for the formats that GitHub and other forges read.
+//! Converts source locations to the paths and positions that CI reports use, such as SARIF and
+//! GitHub annotations.
 //!
-//! Paths start at the root of the repository, not of the workspace. Lines and columns count from 1,
-//! columns in UTF-16 units.
+//! GitHub and GitLab expect paths relative to the repository root, which may be above the workspace
+//! root. Lines and columns start at 1, and columns are measured in UTF-16 code units.
 
 use std::path::Path;
 
@@ -12,14 +13,16 @@ use gantrycd_inputs::github::paths::find_repository_root;
 use gantrycd_inputs::project::relative;
 use gantrycd_language::eval::Location;
 
-/// Converts locations of a snapshot.
+/// Converts a snapshot's locations to repository-relative paths and 1-based regions.
 pub(super) struct RepositoryPaths<'a> {
     snapshot: &'a Snapshot,
-    /// The nearest directory with `.git` above the workspace root, or that root itself.
+    /// The root of the Git repository that contains the workspace, or the workspace root if there
+    /// is none.
     pub(super) root: &'a Path,
 }
 
-/// The region of a location; the end is exclusive. The region of a state is its start.
+/// A 1-based source range with an exclusive end. A location in a state file maps to the start of
+/// that file.
 #[derive(serde::Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct LineRegion {
@@ -54,7 +57,8 @@ impl<'a> RepositoryPaths<'a> {
         }
     }
 
-    /// A line `path:line: text` for each related location, each after a line break.
+    /// Renders each related location as `path:line: message`, preceded by a newline so that the
+    /// result can be appended to a message.
     pub(super) fn related_lines(&self, text: &Text) -> String {
         let mut lines = String::new();
         for related in &text.related {

@@ -1,7 +1,11 @@
-//! Findings as SARIF 2.1.0, for GitHub, GitLab and editors.
+//! `check --format sarif`, which renders findings as SARIF 2.1.0 for GitHub code scanning, GitLab
+//! and editors.
 //!
-//! See <https://docs.oasis-open.org/sarif/sarif/v2.1.0/sarif-v2.1.0.html>. The output does not depend on
-//! the machine.
+//! Each check becomes a rule, and each finding becomes a result with its fixes and the fingerprints
+//! that identify it across runs. Paths in the repository are relative to its root, so the output
+//! doesn't depend on where it is checked out.
+//!
+//! See <https://docs.oasis-open.org/sarif/sarif/v2.1.0/sarif-v2.1.0.html>.
 
 use std::path::{Component, Path};
 
@@ -16,20 +20,20 @@ use serde_json::{Value, json};
 use super::report::CheckReport;
 use super::repository_paths::RepositoryPaths;
 
-/// Stands for the root of the repository. Readers of the file replace it by their own path.
+/// The placeholder for the repository root, which SARIF consumers replace with their own path.
 const SOURCE_ROOT: &str = "%SRCROOT%";
 
-/// GitHub's limit for the description of a rule, in characters.
+/// GitHub's limit on the length of a rule description, in characters.
 const MAX_DESCRIPTION: usize = 1024;
 
-/// All characters that a URI must escape.
+/// The characters to percent-encode in a URI path segment: all but the unreserved ones.
 const URI_CHARACTERS: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'-')
     .remove(b'.')
     .remove(b'_')
     .remove(b'~');
 
-/// The document of one check.
+/// Renders the report as a SARIF document.
 pub(super) fn render(checked: &CheckReport) -> String {
     let paths = RepositoryPaths::new(checked.snapshot);
     let fingerprints = fingerprints(checked.snapshot, checked.findings);
@@ -60,7 +64,7 @@ pub(super) fn render(checked: &CheckReport) -> String {
             "properties": { "coverage": checked.summary.coverage, "omitted_fixes": omitted_fixes },
         }],
     });
-    // `json!` would copy the results.
+    // Assign the results separately, because `json!` would copy them.
     document["runs"][0]["results"] = results.collect();
     format_json(&document)
 }
@@ -76,7 +80,8 @@ fn rule(check: &Check) -> Value {
     })
 }
 
-/// The first paragraphs of the description, as many as GitHub accepts.
+/// Returns as many leading paragraphs of the check's description as GitHub accepts, or its summary
+/// if not even one fits.
 fn full_description(check: &Check) -> &'static str {
     let description = check.description();
     let ends = description.match_indices("\n\n").map(|(end, _)| end);
@@ -87,7 +92,8 @@ fn full_description(check: &Check) -> &'static str {
     fitting.last().unwrap_or_else(|| check.summary())
 }
 
-/// The message, and a link to each related location. GitHub shows only those with a link.
+/// Builds a result's message, followed by a link to each related location. GitHub only shows the
+/// related locations that the message links to.
 fn message(paths: &RepositoryPaths, text: &Text) -> String {
     let links = text.related.iter().zip(1..).map(|(related, id)| {
         let path = escape_braces(&escape_brackets(&paths.path(&related.location)));
@@ -101,8 +107,10 @@ fn message(paths: &RepositoryPaths, text: &Text) -> String {
     }
 }
 
-/// A text without placeholders and links. Brackets that form no link stay as they are: addresses
-/// have many, and some readers show the backslashes.
+/// Escapes `text` so that SARIF consumers see no placeholders or links in it.
+///
+/// Brackets are only escaped if they could form a link, because they are common in resource
+/// addresses and some viewers display the backslashes.
 fn escape_message(text: &str) -> String {
     if text.contains("](") {
         escape_braces(&escape_brackets(text))
@@ -111,13 +119,14 @@ fn escape_message(text: &str) -> String {
     }
 }
 
-/// Doubles the braces, because `{0}` is a placeholder: section 3.11.5 of the standard.
+/// Doubles each brace, because SARIF treats `{0}` as a placeholder (section 3.11.5 of the
+/// standard).
 fn escape_braces(text: &str) -> String {
     text.replace('{', "{{").replace('}', "}}")
 }
 
-/// Escapes brackets and backslashes, because `[text](target)` is a link: section 3.11.6 of the
-/// standard.
+/// Escapes brackets and backslashes, because SARIF treats `[text](target)` as a link (section
+/// 3.11.6 of the standard).
 fn escape_brackets(text: &str) -> String {
     text.replace('\\', r"\\")
         .replace('[', r"\[")
@@ -132,8 +141,8 @@ fn level(severity: Severity) -> &'static str {
     }
 }
 
-/// Builds the SARIF result for a finding. A pull request shows only the alerts on its changed
-/// lines, so `shown` is at the edit.
+/// Builds the SARIF result for a finding. `shown` is the location to report, which is the edit that
+/// caused the finding if one is known, because a pull request only shows alerts on changed lines.
 fn result(paths: &RepositoryPaths, shown: &Anchor, fixes: &[Fix], fingerprint: &str) -> Value {
     let finding = shown.finding;
     let text = shown.text();
@@ -174,11 +183,12 @@ fn result(paths: &RepositoryPaths, shown: &Anchor, fixes: &[Fix], fingerprint: &
     })
 }
 
-/// The name and version of our [`fingerprints`]. GitHub's own name is avoided: its upload computes
-/// that fingerprint itself and warns about differences.
+/// The versioned key for our [`fingerprints`]. We avoid GitHub's own key because its upload step
+/// computes that fingerprint itself and warns if ours differs.
 const FINGERPRINT: &str = "gantrycdFinding/v1";
 
-/// The name of the fingerprint [`with_harm`].
+/// The key for the fingerprint that also includes the finding's effect on other stacks. See
+/// [`with_harm`].
 const FINGERPRINT_WITH_HARM: &str = "gantrycdFinding/v2";
 
 fn physical_location(paths: &RepositoryPaths, location: &Location) -> Value {
@@ -242,7 +252,7 @@ mod tests {
         let uri = |path: &str| location(path)["uri"].as_str().unwrap().to_owned();
         assert_eq!(uri("/repo/a b/ü:%#?.tf"), "a%20b/%C3%BC%3A%25%23%3F.tf");
         assert_eq!(uri("/repo/live/main_v2-x~.tf"), "live/main_v2-x~.tf");
-        // a state outside of the repository
+        // A state file can be outside the repository.
         assert_eq!(uri("/other one/x.tfstate"), "file:///other%20one/x.tfstate");
         assert_eq!(location("/other/x.tfstate").get("uriBaseId"), None);
     }

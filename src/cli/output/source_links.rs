@@ -1,4 +1,7 @@
-//! Links to the lines of the commit that is checked out.
+//! Builds web links to source lines at the checked-out commit, for the Markdown report.
+//!
+//! The URL template comes from the `index.links` setting, or is derived from the Git remote
+//! `origin`.
 
 use std::path::Path;
 
@@ -17,8 +20,8 @@ pub(super) struct SourceLinks<'a> {
 }
 
 impl<'a> SourceLinks<'a> {
-    /// Finds the template and the commit for links to source files. Returns `None` without a
-    /// commit, or if the web pages of the repository are unknown.
+    /// Finds the URL template and commit to link to. Returns `None` if there is no commit, or no
+    /// template is configured or known for the remote.
     pub(super) fn find(snapshot: &'a Snapshot) -> Option<Self> {
         let repository = find_repository_root(&snapshot.root)?;
         let git = GitDirectory::find(repository);
@@ -31,8 +34,8 @@ impl<'a> SourceLinks<'a> {
         })
     }
 
-    /// Builds the web link to a line of a file. Returns `None` for a state and for a downloaded
-    /// module, which are not committed.
+    /// Returns the URL of a line in a file. Returns `None` for files that aren't part of the
+    /// repository's source, such as state files and downloaded modules.
     pub(super) fn url(&self, path: &Path, line: u32) -> Option<String> {
         let is_source = self.snapshot.source(path).is_some()
             && is_editable(path)

@@ -1,4 +1,8 @@
-//! The last lines of `check`: the numbers of problems, and what was not compared.
+//! The closing lines of `check`'s human-readable output.
+//!
+//! The summary line counts the problems and says how many resources were compared. The lines around
+//! it explain what wasn't checked and recommend the next setup step, so that "0 errors" isn't
+//! mistaken for an all-clear.
 
 use gantrycd_base::text::{count_noun, escape_control_characters};
 use gantrycd_views::setup::is_lone_directory;
@@ -6,14 +10,14 @@ use gantrycd_views::setup::is_lone_directory;
 use super::problem_counts::ProblemCounts;
 use super::report::CheckReport;
 
-/// The edits that were not compared, the summary line, and its notes below it.
+/// Renders the unchecked edits, the summary line and the notes that follow it.
 pub(super) fn render(report: &CheckReport, problems: ProblemCounts) -> String {
     let step = report.recommend().map(|step| step.to_string());
     let lines = match step {
         Some(_) => &report.summary.coverage.lines_above_step(),
         None => &report.gap_lines,
     };
-    // A step can start with the line of its gap.
+    // The recommendation may already include a gap's line, so don't print it twice.
     let gaps = lines
         .iter()
         .filter(|line| step.as_ref().is_none_or(|step| !step.contains(*line)))
@@ -35,7 +39,8 @@ pub(super) fn render(report: &CheckReport, problems: ProblemCounts) -> String {
 /// Warns against reading "0 errors" as an all-clear when no resource could be compared.
 fn describe_empty_comparison(report: &CheckReport) -> Option<&'static str> {
     let coverage = &report.summary.coverage;
-    // A review can still find conflicts, through outputs or by assuming that its base was applied.
+    // `--since` can still find conflicts, through outputs or by assuming that the base revision was
+    // applied.
     let has_conflicts = report.findings.iter().any(|it| it.conflict.is_some());
     (coverage.compared == 0 && coverage.total > 0 && !has_conflicts)
         .then_some("No resource could be compared, so duplicates between stacks may go unnoticed.")
@@ -76,8 +81,8 @@ fn describe_unchecked(report: &CheckReport) -> String {
     }
 }
 
-/// The end of the summary line, which counts the problems that `--since` leaves out. Older notes need
-/// no attention.
+/// Builds the sentence that counts the problems `--since` omits because the base revision has them
+/// too. Existing notes need no attention, so they are only counted with `--details`.
 fn describe_older(report: &CheckReport) -> Option<String> {
     let since = report.summary.since.as_ref()?;
     let notes = if report.has_details {

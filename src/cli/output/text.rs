@@ -1,4 +1,9 @@
-//! Findings with their source code, for a terminal.
+//! The default output of `check`, which renders each problem like a compiler diagnostic, with
+//! source snippets, notes and help.
+//!
+//! A problem groups the findings that one edit causes, so it may point to several places, such as
+//! every block that manages the same bucket. `--details` also prints the individual findings. The
+//! output ends with the changed objects that other stacks use, and a summary.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,12 +22,12 @@ use super::report::CheckReport;
 use super::touched::{self, MAX_UNFOLDED};
 use super::{OutputOptions, ProblemCounts, summary};
 
-/// The output shows at most this many locations of one object, and counts the rest.
+/// The maximum number of locations to show for one object. The rest are only counted.
 const MAX_LOCATIONS: usize = 10;
 
 type StacksByLocation = BTreeMap<Location, BTreeSet<StackId>>;
 
-/// Renders all problems, the touched objects, and a summary.
+/// Renders all problems, then the changed objects that other stacks use, then the summary.
 pub(super) fn render(report: &CheckReport, options: &OutputOptions) -> String {
     let renderer = if options.is_coloured {
         Renderer::styled()
@@ -34,7 +39,8 @@ pub(super) fn render(report: &CheckReport, options: &OutputOptions) -> String {
     let rendered = report.problems.par_iter().map(|problem| {
         let mut text = render_one(problem);
         if report.has_details {
-            // Only a summary has other words than its first part.
+            // Skip the first part unless the problem is a summary, since it would repeat the same
+            // text.
             let parts = problem
                 .parts
                 .iter()
@@ -88,7 +94,7 @@ fn render_touched(objects: &[&TouchedObject], has_details: bool) -> String {
     text + "\n"
 }
 
-/// Renders only the last line; without findings, the text is empty.
+/// Renders just the summary line, for `--quiet`. Returns an empty string if there are no findings.
 pub(super) fn render_summary(report: &CheckReport) -> String {
     if report.findings.is_empty() {
         return String::new();
@@ -96,6 +102,8 @@ pub(super) fn render_summary(report: &CheckReport) -> String {
     summary::summary_line(report, ProblemCounts::from_problems(&report.problems))
 }
 
+/// Lays out one problem for the renderer: the title and primary snippet, a snippet for each other
+/// location, and finally the notes and help.
 fn snippet_groups<'a>(snapshot: &'a Snapshot, problem: &Problem) -> Vec<Group<'a>> {
     let level = match problem.severity {
         Severity::Error => Level::ERROR,
@@ -103,7 +111,7 @@ fn snippet_groups<'a>(snapshot: &'a Snapshot, problem: &Problem) -> Vec<Group<'a
         Severity::Information => Level::INFO.with_name("information"),
         Severity::Hint => Level::HELP.with_name("hint"),
     };
-    // The notes of a summary name its victims.
+    // A summarized problem already names the affected resources in its notes.
     let sides = (!problem.is_summary()).then_some(&problem.parts[0]);
     let locations = sides
         .map(|sides| problem_locations(snapshot, problem, sides))
@@ -142,13 +150,13 @@ fn snippet_groups<'a>(snapshot: &'a Snapshot, problem: &Problem) -> Vec<Group<'a
     groups
 }
 
-/// Builds a footer, such as a note. The renderer passes control characters of a footer to the
-/// terminal, so they are escaped here.
+/// Builds a footer such as a note or help line. Control characters are escaped here, because the
+/// renderer would pass them through to the terminal.
 fn footer<'a>(level: Level<'a>, text: &str) -> Element<'a> {
     level.message(escape_control_characters(text)).into()
 }
 
-/// Names the stacks of a block that several stacks use.
+/// Builds a note that lists the stacks sharing a block, if there is more than one.
 fn stacks_note<'a>(stacks: Option<&BTreeSet<StackId>>) -> Option<Element<'a>> {
     let stacks = stacks.filter(|stacks| stacks.len() > 1)?;
     let stacks = describe_stacks_up_to(MAX_NAMES, stacks);
@@ -158,7 +166,8 @@ fn stacks_note<'a>(stacks: Option<&BTreeSet<StackId>>) -> Option<Element<'a>> {
     ))
 }
 
-/// Names all stacks that depend on each other. The report shows only one path between them.
+/// Builds a note that lists the stacks involved in a group of dependency cycles, since the finding
+/// itself only shows one path between them.
 fn cycle_note<'a>(problem: &FindingGroup) -> Option<Element<'a>> {
     if problem.others.is_empty() {
         return None;
@@ -172,7 +181,8 @@ fn cycle_note<'a>(problem: &FindingGroup) -> Option<Element<'a>> {
     Some(footer(Level::NOTE, &note))
 }
 
-/// The locations after the main one, with their labels: other blocks of the object, then the rest.
+/// Returns the locations to show after the primary one, with their labels: first the object's other
+/// blocks, then the remaining related locations.
 fn secondary_labels<'a>(
     problem: &'a Problem,
     locations: &'a StacksByLocation,
@@ -190,7 +200,7 @@ fn secondary_labels<'a>(
             let label = related.iter().find(|related| related.location == *location);
             (location, label.map(|related| &*related.message))
         });
-    // The instances of one block have one location.
+    // All instances of a block share a location, so show it only once.
     let mut seen = BTreeSet::new();
     let rest = related
         .iter()
@@ -199,7 +209,8 @@ fn secondary_labels<'a>(
     blocks.chain(rest)
 }
 
-/// All locations of a problem. Those of claims have the names of their stacks.
+/// Collects the locations of a problem's findings. For a duplicate, this may add the other blocks
+/// that manage the object, each mapped to the stacks that use it.
 fn problem_locations(
     snapshot: &Snapshot,
     shown: &Problem,
@@ -214,10 +225,12 @@ fn problem_locations(
         .chain([&shown.location])
         .map(|location| (location.clone(), BTreeSet::new()))
         .collect();
-    // a claim has no finding if it has no block, or is outside of the reported paths
+    // A resource that manages the object has no finding if it has no block or is outside the
+    // reported paths.
     let object = problem.main.object();
     let duplicate = object.and_then(|it| snapshot.duplicate(it));
-    // If each claim has its finding, no stack needs a plan to find the locations.
+    // If each of those resources has its own finding, all locations are already known and we can
+    // avoid planning the stacks.
     let duplicate = duplicate.filter(|group| {
         group.one_sided_conflicts().next().is_some()
             || group.claimants().rows.len() != locations.len()
@@ -231,13 +244,14 @@ fn problem_locations(
         }
     }
     if shown.location != problem.main.location && shown.anchors[0].is_own() {
-        // The shown line is in the same block.
+        // The line being shown is in the same block as the main finding.
         locations.remove(&problem.main.location);
     }
     locations
 }
 
-/// The line of a location with its span underlined. A state or a variable file is only named.
+/// Renders the source at `location` with its span underlined. Deleted blocks, state files and files
+/// that may contain secrets are referred to by path instead of being quoted.
 fn snippet<'a>(
     snapshot: &'a Snapshot,
     location: &Location,
@@ -248,7 +262,7 @@ fn snippet<'a>(
     let [start, _] = snapshot.positions(location, Encoding::Utf32);
     let line = start.line as usize + 1;
     match snapshot.source(&location.path) {
-        // The line of a deleted block has other code now.
+        // The block was deleted, so quoting its line would show unrelated code.
         Some(_) if location.span.is_empty() && snapshot.revision.is_some() => {
             let label = label.map(|label| footer(Level::NOTE, label));
             [Origin::path(path).line(line).into()]
@@ -272,7 +286,7 @@ fn snippet<'a>(
             [origin.into()].into_iter().chain(note).collect()
         }
         Some(source) => {
-            // the renderer is slow with long files: give it only the shown lines
+            // The renderer is slow on long files, so pass it only the lines to show.
             let excerpt = Excerpt::around(source.text(), location.span);
             let from = excerpt.span.range().start;
             let span = location.span.range();
@@ -281,7 +295,8 @@ fn snippet<'a>(
                 .line_start(line)
                 .annotation(underline.label(label.map(escape_control_characters)));
             if excerpt.is_cut {
-                // the renderer would count the column from the start of the excerpt
+                // Set the column explicitly, since the renderer would count from the start of the
+                // excerpt.
                 let origin = Origin::path(path).line(line);
                 let column = start.character as usize + 1;
                 return vec![origin.char_column(column).into(), snippet.into()];

@@ -1,4 +1,8 @@
-//! The objects and outputs that a change edits, with the other stacks that use them.
+//! Reports the objects and outputs that a change edits and that other stacks use.
+//!
+//! Such an edit isn't necessarily a problem, but a reviewer should know who may be affected: for
+//! example, that stack `shop` uses the table that stack `data` updates. The text, Markdown and JSON
+//! formats of `check` share this module.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -13,16 +17,17 @@ use serde_json::{Value, json};
 
 use super::report::CheckReport;
 
-/// Further objects are folded.
+/// How many objects to list before folding or summarizing the rest.
 pub(super) const MAX_UNFOLDED: usize = 10;
 
-/// A line names at most this many users.
+/// The maximum number of consuming stacks to name on one line.
 const MAX_USERS: usize = 6;
 
-/// Leaves out an object if a problem names it with all its users.
+/// Lists the touched objects, except for those that a problem already reports along with all of
+/// their consumers.
 pub(super) fn list_unreported<'a>(report: &'a CheckReport) -> Vec<&'a TouchedObject> {
     if report.touched.is_empty() {
-        // The victims can be thousands.
+        // Return early, because there may be thousands of consumers to collect.
         return Vec::new();
     }
     let mut consumers: HashMap<(StackId, String), BTreeSet<StackId>> = HashMap::new();
@@ -38,7 +43,8 @@ pub(super) fn list_unreported<'a>(report: &'a CheckReport) -> Vec<&'a TouchedObj
                 consumers.entry(key).or_default().extend(&stacks);
             }
         }
-        // Either the owner or the user waits, so the rows of both sides count.
+        // Either the owner or the consumer may be the one that waits, so include the resources on
+        // both sides.
         let waits = problem
             .findings()
             .filter(|finding| finding.is_about_order());
@@ -55,7 +61,8 @@ pub(super) fn list_unreported<'a>(report: &'a CheckReport) -> Vec<&'a TouchedObj
             consumers
                 .is_some_and(|consumers| object.users.iter().all(|user| consumers.contains(user)))
         };
-        // The edits can be parts of the object, each with its own finding.
+        // The edits may be separate resources that are part of the object, each with its own
+        // finding.
         has_all_users(&object.address)
             || !object.edits.is_empty() && object.edits.iter().all(has_all_users)
     };
@@ -66,6 +73,7 @@ pub(super) fn list_unreported<'a>(report: &'a CheckReport) -> Vec<&'a TouchedObj
         .collect()
 }
 
+/// Describes a touched object, as in
 /// ``stack `data` updates `aws_dynamodb_table.orders`, which stack `shop` uses (edited: `ttl`)``.
 pub(super) fn describe(object: &TouchedObject) -> String {
     let output = parse_output_address(&object.address);

@@ -1,11 +1,16 @@
-//! Notes about a passed plan: its stack is new, or a part of it was not compared.
+//! Notes about the limits of a plan passed with `--plan`.
+//!
+//! Stacks are compared by identity (an object's cloud ID and realm), so the user is told when a
+//! plan imports, destroys or creates resources whose identity is unknown, or changes them with an
+//! unknown result. Another note says when a stack without state is treated as a new Terraform
+//! workspace.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{count_noun, quote};
 use gantrycd_identity::NoIdentity;
 use gantrycd_plan::{Action, IdentityAfter, ResolvedRow, Stack};
 
-/// A note names at most this many resources.
+/// The maximum number of resource addresses to list in a note.
 const MAX_ADDRESSES: usize = 3;
 
 pub(crate) fn find_notes(snapshot: &Snapshot) -> Vec<String> {
@@ -79,9 +84,11 @@ fn is_opted_out(reason: &NoIdentity) -> bool {
     )
 }
 
-/// The number of matching rows with its noun, and the first addresses.
+/// Returns a count such as `2 resources` and the first few addresses of the resource instances that
+/// match `is_wanted`. Returns `None` if there are none.
 fn list_rows(stack: &Stack, is_wanted: fn(&ResolvedRow) -> bool) -> Option<(String, String)> {
-    // A slot is compared in place of an identity.
+    // A resource that fills a slot, such as a bucket's only policy, can be compared without an
+    // identity.
     let is_compared =
         |at, row: &ResolvedRow| stack.has_slot(at) && row.change.action != Action::Unknown;
     let changed = stack

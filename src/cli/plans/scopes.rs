@@ -1,4 +1,9 @@
-//! The option `--scope PROVIDER=ID`, which belongs to `--plan`.
+//! The `--scope PROVIDER=ID` option, which sets the account, project or subscription for the stacks
+//! passed to `--plan`.
+//!
+//! Two resources with the same name only conflict within one scope, and a new stack's plan may not
+//! reveal which one it deploys to. This module parses and validates values such as
+//! `aws=111122223333`, and warns if a provider block or state contradicts them.
 
 use gantrycd_analysis::{Snapshot, find_scope_contradictions};
 use gantrycd_base::text::join_with;
@@ -21,7 +26,7 @@ pub(super) enum ScopeOptionError {
     Repeated(String),
 }
 
-/// The built-in providers that have a scope.
+/// Returns the names of the built-in providers that take a scope.
 fn provider_names() -> impl Iterator<Item = &'static str> {
     let providers =
         ProviderRules::built_in().filter(|it| it.has_identities() || it.endpoint().is_some());
@@ -51,7 +56,7 @@ pub(super) fn collect(options: &[(String, String)]) -> Result<ScopeValues, Scope
     Ok(values)
 }
 
-/// Describes the values that a provider block or a state contradicts.
+/// Returns a warning for each `--scope` value that a provider block or state contradicts.
 pub(super) fn find_warnings(snapshot: &Snapshot) -> Vec<String> {
     let mut contradictions = find_scope_contradictions(snapshot);
     contradictions.retain(|it| it.shown.setting.source == ScopeSource::CommandLine);

@@ -1,10 +1,15 @@
-//! Keeps the fixes with a sensitive name out of a report.
+//! Keeps fixes that would reveal a sensitive name out of JSON and SARIF reports.
+//!
+//! If an object's name is marked as sensitive in a plan or state, its ID is redacted from the
+//! output. A fix such as an `import` block may contain just the bare name, which that redaction
+//! wouldn't catch, so the whole fix is dropped.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_checks::{Finding, Fix};
 use gantrycd_plan::LazyStack;
 
-/// Removes the fixes with a sensitive name. A fix can write the bare name of an object.
+/// Removes each fix whose new text contains a sensitive name from one of its finding's stacks.
+/// `fixes` has one list per finding.
 pub(crate) fn remove_sensitive_fixes(
     snapshot: &Snapshot,
     findings: &[Finding],
@@ -21,7 +26,7 @@ pub(crate) fn remove_sensitive_fixes(
 fn remove_from_finding(snapshot: &Snapshot, finding: &Finding, fixes: &mut Vec<Fix>) {
     let stacks = finding.source_stacks().map(|id| snapshot.stacks.lazy(id));
     for text in stacks.flat_map(|stack| sensitive_texts(stack)) {
-        // A state has only the id, which usually ends with the name.
+        // For state we only have the ID, which usually ends with the name.
         let name = text
             .rsplit([':', '/'])
             .find(|it| !it.is_empty())
@@ -34,7 +39,8 @@ fn remove_from_finding(snapshot: &Snapshot, finding: &Finding, fixes: &mut Vec<F
     }
 }
 
-/// The sensitive names of the stack's plan, and the ids with those of its state, in lower case.
+/// Returns the sensitive names in the stack's saved plan, and the IDs in its state whose objects
+/// have a sensitive name, all in lowercase.
 fn sensitive_texts(stack: &LazyStack) -> impl Iterator<Item = String> {
     let names = stack
         .saved_plan()

@@ -1,4 +1,8 @@
-//! `refresh --modules`: downloads remote modules.
+//! `refresh --modules`, which downloads the remote modules that stacks call, so that their
+//! resources can be analyzed without running `terraform init`.
+//!
+//! This module selects the stacks and reports progress. `PackageRun` downloads each package (the
+//! contents of one remote module source).
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::describe_stack;
@@ -13,8 +17,8 @@ use crate::{print, print_message, progress};
 
 use super::{RefreshArgs, RefreshEnd, resolve_argument, run_until_interrupted};
 
-/// Downloads the remote modules of the selected stacks. `older` is the workspace at other commits,
-/// whose modules are downloaded too.
+/// Downloads the remote modules of the selected stacks. `older` contains snapshots of other
+/// commits, whose module versions are downloaded too.
 pub(super) fn refresh_modules(
     arguments: &RefreshArgs,
     snapshot: Snapshot,
@@ -54,7 +58,7 @@ fn select_stacks(arguments: &RefreshArgs, snapshot: &Snapshot) -> Result<StackFi
     Ok(StackFilter::Named(names))
 }
 
-/// Updates the progress bar, and prints a line for each download.
+/// Advances the progress bar, and prints a line if the package was downloaded or failed.
 fn show_progress(bar: &ProgressBar, result: &PackageResult, total: usize) {
     bar.set_length(total as u64);
     bar.inc(1);

@@ -1,4 +1,9 @@
-//! The result of a refresh in an editor.
+//! Summarizes a refresh started from the editor, which downloads remote state and modules for one
+//! or more workspace folders.
+//!
+//! `RefreshSummary` collects the results and renders them in three forms: a one-line message for
+//! the user, a log entry that lists each failure, and the JSON result of the `gantrycd.refresh`
+//! command.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -17,20 +22,21 @@ use crate::protocol::uri::uri_of;
 
 #[derive(Default)]
 pub(super) struct RefreshSummary {
-    /// The workspaces that were fetched.
+    /// The root directories of the workspaces that were refreshed.
     pub(super) roots: Vec<Arc<Path>>,
-    /// The repositories that were skipped, because the user has refused them.
+    /// The repositories that were skipped because the user turned off fetching for them.
     pub(super) refused: BTreeSet<PathBuf>,
     pub(super) states: FetchSummary,
     pub(super) modules: PackageSummary,
-    /// What to do about the failed states.
+    /// Advice on how to resolve the failed state downloads.
     pub(super) advice: Option<String>,
-    /// Says that rounds cannot follow some states, unless the user knows that already.
+    /// A notice that some stacks' state can't be polled in the background. `None` if there are no
+    /// such stacks or the user has already been told.
     pub(super) new_obstacles: Option<String>,
 }
 
 impl RefreshSummary {
-    /// Adds the results of one workspace, and records them in its history.
+    /// Adds one workspace's results to the summary and records them in that workspace's `history`.
     pub(super) fn add(
         &mut self,
         snapshot: &Snapshot,
@@ -64,7 +70,8 @@ impl RefreshSummary {
         self.modules.results.extend(modules.results);
     }
 
-    /// The stacks and then the packages that failed, and why.
+    /// Returns the name and failure of each download that failed: stacks first, then module
+    /// packages.
     fn failures(&self) -> impl Iterator<Item = (&str, &FetchFailure)> {
         let packages = self
             .modules
@@ -73,8 +80,8 @@ impl RefreshSummary {
         self.states.failures().chain(packages)
     }
 
-    /// Describes a failure that is worth another try. Returns `None` if a further try would change
-    /// nothing.
+    /// Describes a failure that a retry might resolve. Returns `None` if nothing failed, or if
+    /// every failure is a state that would only be cached with `--force`.
     pub(super) fn describe_failure(&self) -> Option<String> {
         let (name, failure) = self
             .failures()
@@ -83,7 +90,8 @@ impl RefreshSummary {
         Some(self.advice.clone().unwrap_or_else(fallback))
     }
 
-    /// Each failure and each note. `None` if there is none.
+    /// Builds a log entry with the summary followed by every failure and note. Returns `None` if
+    /// there are no failures or notes.
     pub(super) fn log(&self) -> Option<String> {
         let failures = self
             .failures()

@@ -1,4 +1,6 @@
-//! The texts about fetches that messages, hovers and the status share.
+//! Shared wording about fetching remote state, so that editor messages, hovers and the status
+//! describe it in the same way. Also has the helpers that select the stacks those messages are
+//! about.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{count_noun, describe_stacks};
@@ -21,7 +23,7 @@ pub(crate) fn count_remote_stacks(snapshot: &Snapshot) -> usize {
         .count()
 }
 
-/// The stacks whose backends contradict their stored states.
+/// Lists the remote stacks whose cached state was found to no longer match the backend.
 pub(crate) fn list_outdated(snapshot: &Snapshot) -> Vec<StackId> {
     let outdated = snapshot
         .stacks
@@ -38,8 +40,8 @@ pub(crate) fn describe_outdated(stacks: &[StackId]) -> String {
     )
 }
 
-/// Describes the stacks that cannot be kept current, with the first reason. Returns `None` if there
-/// is no obstacle.
+/// Builds a notice that counts the stacks whose state can't be polled in the background, and
+/// explains why for the first one. Returns `None` if `obstacles` is empty.
 pub(crate) fn describe_obstacles(obstacles: &[(StackId, &Obstacle)]) -> Option<String> {
     let (name, first) = obstacles.first()?;
     Some(format!(
@@ -50,7 +52,8 @@ pub(crate) fn describe_obstacles(obstacles: &[(StackId, &Obstacle)]) -> Option<S
     ))
 }
 
-/// The argument of `gantrycd.refresh` that fetches everything in one workspace.
+/// Builds the `gantrycd.refresh` argument that fetches everything under the snapshot's root,
+/// including all Terraform workspaces.
 pub(crate) fn fetch_argument(snapshot: &Snapshot) -> Value {
     json!({ "uri": uri_of(&snapshot.root), "workspaces": "all" })
 }
