@@ -1,4 +1,9 @@
-//! Sends the results of the analysis to the client, but only what differs from what the client has.
+//! Sends analysis results to the editor: diagnostics, status bar updates, and requests to refresh
+//! code lenses and inlay hints.
+//!
+//! An edit in one stack can change the findings in many other files, so the [`Publisher`] remembers
+//! what the client already has and only sends what differs. Clients that pull diagnostics are asked
+//! to request them again instead.
 
 pub(crate) mod diagnostics;
 pub(crate) mod init_notice;
@@ -28,7 +33,7 @@ use crate::session::client_paths::is_same_spelling;
 use crate::session::document::Document;
 
 pub(crate) struct Publisher {
-    /// The lists of diagnostics that the client has, by file.
+    /// The diagnostics last sent for each file. Files without diagnostics have no entry.
     published: HashMap<Arc<Path>, PublishedList>,
     diagnostic_refresh: RefreshRequest,
     lens_refresh: RefreshRequest,
@@ -41,15 +46,16 @@ pub(crate) struct Publisher {
 struct PublishedList {
     diagnostics: Vec<Diagnostic>,
     uris: Vec<Uri>,
-    /// Editors forget the diagnostics of a file when it is closed, so that they must be sent again
-    /// when it is opened.
+    /// The document's `opening_id` when the list was sent. Editors forget a file's diagnostics when
+    /// it is closed, so they must be resent once it is reopened.
     opening_id: Option<u64>,
-    /// Neovim also drops them from its list for the whole workspace, so they are sent again at once.
+    /// Whether the document has been closed since the list was sent. Neovim then drops the
+    /// diagnostics from its workspace-wide list too, so they are resent immediately.
     is_closed_since: bool,
 }
 
 impl Publisher {
-    /// Creates a publisher that has sent nothing yet. It must be called within tokio.
+    /// Creates a publisher that hasn't sent anything yet. Must be called within a Tokio runtime.
     pub(crate) fn new(session: &Session, status: StatusReporter) -> Self {
         Self {
             published: HashMap::new(),
@@ -77,14 +83,15 @@ impl Publisher {
                     list.is_closed_since |= !view.document_versions.contains_key(path);
                 }
             }
-            // Open files come first, because thousands of files can have findings at the start.
+            // Send open files first, because thousands of files may have findings at startup.
             let is_open = |path: &&Arc<Path>| view.document_versions.contains_key(*path);
             let (open, closed): (Vec<_>, Vec<_>) = files.iter().partition(is_open);
             for path in open.into_iter().chain(closed) {
                 self.publish_diagnostics(session, view, path).await;
             }
         } else if result.replaces_draft || !files.is_subset(&result.edited_documents) {
-            // the client itself requests the diagnostics of documents that it edits
+            // The client pulls diagnostics for the documents it edits on its own, so it only needs
+            // a prompt if other files changed or it was given preliminary results.
             self.diagnostic_refresh.send();
         }
         if result.has_stale_decorations && capabilities.refreshes_lenses {
@@ -100,7 +107,8 @@ impl Publisher {
         self.publish_status(session, result).await;
     }
 
-    /// Asks a client that pulls to request the diagnostics which have waited for the keys to rest.
+    /// Asks a client that pulls diagnostics to request them again, if some were withheld while the
+    /// user was typing and the typing has paused.
     pub(crate) fn offer_withheld(&self, session: &Session) {
         if !session.take_withheld_files().is_empty() {
             self.diagnostic_refresh.send();
@@ -120,7 +128,8 @@ impl Publisher {
         let document = session.documents.get(path).map(|document| document.clone());
         let version = document.as_ref().map(|document| document.version);
         if version != view.document_versions.get(path).copied() {
-            // the text is newer than the analysis; the next run publishes its diagnostics
+            // The document has changed since this analysis, so leave its diagnostics to the next
+            // one.
             return;
         }
         let diagnostics = diagnostics::list(session, view, path);
@@ -128,7 +137,9 @@ impl Publisher {
             .await;
     }
 
-    /// Sends the list of a revision, unless the client has it.
+    /// Sends a file's diagnostics as computed for `revision`, unless the client already has them.
+    /// New diagnostics are withheld while the user is typing. A file that is open under several
+    /// URIs receives the list under each.
     pub(crate) async fn send(
         &mut self,
         session: &Session,
@@ -183,7 +194,7 @@ impl Publisher {
     }
 }
 
-/// Logs the messages that were not logged before.
+/// Logs the warnings that aren't in `logged`, and then replaces `logged` with the current set.
 fn log_new(session: &Session, logged: &mut BTreeSet<String>, messages: BTreeSet<String>) {
     for message in messages.difference(logged) {
         session.log_to_client(MessageType::WARNING, message.clone());
@@ -191,8 +202,8 @@ fn log_new(session: &Session, logged: &mut BTreeSet<String>, messages: BTreeSet<
     *logged = messages;
 }
 
-/// Asks the client to request something again. Only one such request is open at a time. Calls in
-/// the meantime are merged into one further request.
+/// Sends a refresh request, such as `workspace/codeLens/refresh`, with at most one in flight. Calls
+/// made in the meantime are coalesced into a single follow-up request.
 struct RefreshRequest(Arc<Notify>);
 
 impl RefreshRequest {

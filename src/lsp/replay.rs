@@ -1,4 +1,8 @@
-//! Sends the messages of a recorded session to a new server, and prints its messages.
+//! Replays an editor session captured with `--record`, so that a bug can be reproduced without the
+//! editor.
+//!
+//! The recorded client messages are sent to a new in-process server over in-memory pipes, and
+//! everything the server sends back is printed.
 
 use std::io::{self, Write as _};
 use std::path::Path;
@@ -15,13 +19,14 @@ use crate::runtime::settle::{SettleParams, settle};
 use crate::runtime::{IS_TEST, tasks};
 use crate::transport;
 
-/// A server that sends nothing for this long has answered everything.
+/// How long the server must stay silent before we assume that it has answered everything.
 const QUIET_PERIOD: Duration = Duration::from_secs(1);
 
-/// Prints one line of JSON for each message of the server. Shortens pauses to `longest_pause`.
+/// Replays the recording in `file`, printing each of the server's messages as a line of JSON.
+/// Pauses between recorded messages are capped at `longest_pause`.
 ///
 /// # Errors
-/// If the file is no recording.
+/// Fails if the file can't be read or isn't a recording.
 pub(crate) async fn replay(file: &Path, longest_pause: Duration) -> io::Result<()> {
     let text = std::fs::read_to_string(file)
         .map_err(|error| io::Error::other(format!("{}: {error}", file.display())))?;
@@ -55,7 +60,7 @@ pub(crate) async fn replay(file: &Path, longest_pause: Duration) -> io::Result<(
     };
     let serve = tasks::count_while_awake(Box::pin(transport::serve(from_client, to_client, log)));
     let send = send_recording(recorded, to_server, activity, longest_pause);
-    // when one of them ends, its pipes close, and so the others end too
+    // When one of these futures finishes, its pipes close, which ends the others too.
     _ = tokio::join!(serve, print, send);
     Ok(())
 }
@@ -81,7 +86,7 @@ async fn send_recording(
                     wait_until_quiet(&mut activity).await;
                 }
                 if message["method"] == "initialize" {
-                    // the server would end with the recorded client
+                    // Don't tie the server's lifetime to the process ID of the recorded editor.
                     message["params"]["processId"] = Value::Null;
                 }
                 message.to_string()

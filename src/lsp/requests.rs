@@ -1,4 +1,8 @@
-//! One file for each request or command.
+//! Handlers for LSP requests and editor commands, with one module per feature, and the [`Server`]
+//! state that they share.
+//!
+//! Most handlers are thin adapters. They convert LSP positions to byte offsets, look up the answer
+//! in the latest analysis of the stacks, and convert the result back to LSP types.
 
 pub(crate) mod actions;
 pub(crate) mod call_hierarchy;
@@ -31,7 +35,7 @@ use crate::sources::state_fetch::StateFetcher;
 pub(crate) use open_file::OpenFile;
 use unsaved_edits::UnsavedEdits;
 
-/// Everything that a request can use.
+/// The shared state available to request handlers.
 pub(crate) struct Server {
     pub(crate) session: Arc<Session>,
     pub(crate) analysis: Arc<Analysis>,
@@ -41,7 +45,7 @@ pub(crate) struct Server {
 }
 
 impl Server {
-    /// Creates the server for a client. It must be called within tokio.
+    /// Creates the server state for a client. Must be called within a Tokio runtime.
     pub(crate) fn new(client: Client) -> Self {
         let session = Arc::new(Session::new(client));
         let analysis = Arc::new(Analysis::new(session.clone()));

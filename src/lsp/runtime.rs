@@ -1,7 +1,9 @@
-//! The tasks and the timers of the server. The other folders use these in place of tokio's.
+//! Wrappers around Tokio's tasks and timers, which the rest of the server uses instead of calling
+//! Tokio directly. They let tests run without depending on real time or machine load.
 //!
-//! For users, they only call tokio. If a test turns on the switch, the clock stands still, all work is
-//! counted, and [`settle`] tells the test when that work is done.
+//! Normally they just forward to Tokio. When a test sets `GANTRYCD_LS_TEST_CLOCK`, the clock is
+//! frozen and all unfinished work is counted, so that [`settle`] can tell the test when the server
+//! is idle.
 
 pub(crate) mod clock;
 pub(crate) mod settle;
@@ -9,6 +11,6 @@ pub(crate) mod tasks;
 
 use std::sync::LazyLock;
 
-/// The switch for tests. It is no interface.
+/// Whether the server is running in test mode. The environment variable is not a public interface.
 pub(crate) static IS_TEST: LazyLock<bool> =
     LazyLock::new(|| std::env::var_os("GANTRYCD_LS_TEST_CLOCK").is_some());

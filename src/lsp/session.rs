@@ -1,8 +1,11 @@
-//! The state of the connection to one client: its documents, settings and folders, and the changes
-//! that the analysis has not seen yet.
+//! The state of the connection to one editor: its open documents, settings and folders.
 //!
-//! If an edit does not fit the text that the server has, the document is out of sync. The server
-//! then uses the file on disk until the client sends the whole text again.
+//! Handlers and background tasks record what has changed in [`SessionChanges`], which increments
+//! the session's revision and wakes the main loop. The analysis then takes all pending changes at
+//! once.
+//!
+//! If an edit can't be applied to our copy of a document, the document is *out of sync*, and the
+//! server uses the file on disk until the client sends the full text again.
 
 pub(crate) mod client_paths;
 pub(crate) mod document;
@@ -38,13 +41,14 @@ use crate::session::settings::{ReceivedSettings, ServerChoice};
 use crate::session::shown_diagnostics::ShownDiagnostics;
 use crate::session::typing::Typing;
 
-/// How many lines are kept for the client's log while the client does not read.
+/// How many log lines can be queued while the client isn't reading.
 const MAX_LOG_LINES: usize = 64;
 
-/// The answers of the organization index, by the root of the workspace.
+/// What the organization index knows about each workspace, keyed by workspace root.
 pub(crate) type FactsByRoot = BTreeMap<Arc<Path>, Arc<IndexFacts>>;
 
-/// `None` if the repository has no commit.
+/// The result of reading a repository's base revision from Git. It is `Ok(None)` if the repository
+/// has no commits.
 pub(crate) type BaseResult = Result<Option<Arc<Base>>, String>;
 
 pub(crate) struct Session {
@@ -61,44 +65,48 @@ pub(crate) struct Session {
     shown_diagnostics: Mutex<ShownDiagnostics>,
     wake: Notify,
     revision: AtomicU64,
-    /// True at first, because most editors do not distinguish trusted workspaces.
+    /// Whether the editor trusts the workspace. Defaults to `true`, because most editors have no
+    /// concept of workspace trust.
     is_trusted: AtomicBool,
     pub(crate) index_server: watch::Sender<ServerChoice>,
-    /// The time and the file of the last edit or request.
+    /// When the user last made an edit or a request, and in which file.
     pub(crate) activity: Mutex<(Instant, Option<PathBuf>)>,
     log_lines: mpsc::Sender<(MessageType, String)>,
     is_started: AtomicBool,
     is_shut_down: AtomicBool,
 }
 
-/// Changes since the last analysis.
+/// The changes that the analysis hasn't processed yet.
 #[derive(Default)]
 pub(crate) struct SessionChanges {
-    /// The revision of the session after these changes.
+    /// The session's revision after these changes.
     pub(crate) revision: u64,
     /// Documents that were opened, edited or closed.
     pub(crate) documents: BTreeSet<Arc<Path>>,
-    /// Documents that became outdated, or current again, through a change on disk.
+    /// Open documents that became outdated, or up to date again, because their file changed on
+    /// disk.
     pub(crate) compared_documents: BTreeSet<Arc<Path>>,
     /// Files that changed on disk.
     pub(crate) files: FileChanges,
-    /// How many events these come from.
+    /// How many batches of file events have been merged into `files`.
     pub(crate) file_event_count: usize,
     pub(crate) added_folders: Vec<PathBuf>,
     pub(crate) removed_folders: Vec<PathBuf>,
     pub(crate) editor_settings: Option<Arc<Settings>>,
-    /// A request for diagnostics got those of a draft, so the client must ask again.
+    /// Whether a diagnostics request was answered with preliminary results, so that the client must
+    /// be prompted to ask again.
     pub(crate) has_sent_draft: bool,
-    /// The answers of git, by the id of their request.
+    /// The base revisions read from Git, keyed by request ID.
     pub(crate) bases: BTreeMap<u64, BaseResult>,
     pub(crate) index_facts: Option<FactsByRoot>,
-    /// The workspaces must be opened again. See [`LostRows`](gantrycd_inputs::state::LostRows).
+    /// Whether a state file changed while it was in use, so that the workspaces must be reopened.
+    /// See [`LostRows`](gantrycd_inputs::state::LostRows).
     pub(crate) has_lost_rows: bool,
 }
 
 impl Session {
-    /// Creates a session, and starts the task that sends its log to the client. It must be called
-    /// within tokio.
+    /// Creates a session and starts the task that forwards log lines to the client. Must be called
+    /// within a Tokio runtime.
     pub(crate) fn new(client: Client) -> Self {
         let (log_lines, mut queue) = mpsc::channel(MAX_LOG_LINES);
         let log_client = client.clone();
@@ -134,7 +142,7 @@ impl Session {
         let folders = params.workspace_folders.as_deref().unwrap_or_default();
         let mut folders = self.folder_paths(folders);
         if folders.is_empty() {
-            #[allow(deprecated)] // clients without workspace folders send it
+            #[allow(deprecated)] // Older clients only send `root_uri`.
             let root = params
                 .root_uri
                 .as_ref()
@@ -163,7 +171,8 @@ impl Session {
         }
     }
 
-    /// Applies the edits of `didChange` to the document.
+    /// Applies the edits in a `didChange` notification, marking the document as out of sync if they
+    /// don't fit its text.
     pub(crate) fn change_document(&self, params: &lsp::DidChangeTextDocumentParams) {
         let Some(path) = self.activate(&params.text_document.uri) else {
             return;
@@ -171,8 +180,8 @@ impl Session {
         let version = params.text_document.version;
         let edits = &params.content_changes;
         let encoding = self.capabilities().encoding;
-        // cloned, because a `DashMap` can deadlock if it changes while a reference to an entry is
-        // held
+        // Clone the document, because modifying a `DashMap` while holding a reference into it can
+        // deadlock.
         let document = self.documents.get(&*path).map(|document| document.clone());
         if let Some(document) = document {
             match document.with_edits(version, edits, encoding) {
@@ -193,7 +202,8 @@ impl Session {
     fn set_document(&self, path: Arc<Path>, document: Document) {
         self.note_activity(Some(path.to_path_buf()));
         self.desynced_documents.remove(&path);
-        // The entry stays locked, so that this comparison cannot replace a newer one.
+        // Compare while the entry is still locked, so that the result can't overwrite a newer
+        // comparison.
         self.documents
             .entry(path.clone())
             .insert(document)
@@ -214,7 +224,8 @@ impl Session {
         }
     }
 
-    /// Uses the file on disk in place of a document whose text is no longer known.
+    /// Marks a document as out of sync and logs a warning. The file on disk is analyzed instead,
+    /// because the editor's text is no longer known.
     pub(crate) fn mark_desynced(&self, path: &Path) {
         let Some((path, document)) = self.documents.remove(path) else {
             return;
@@ -230,7 +241,8 @@ impl Session {
         self.record_change(|changes| _ = changes.documents.insert(path));
     }
 
-    /// Marks all open documents as out of sync, after an edit whose document is unknown.
+    /// Marks all open documents as out of sync. Used when an edit was lost and we can't tell which
+    /// document it was for.
     pub(crate) fn mark_all_desynced(&self) {
         for path in self.open_paths() {
             self.mark_desynced(&path);
@@ -241,19 +253,20 @@ impl Session {
         self.documents.iter().map(|it| it.key().clone()).collect()
     }
 
-    /// The URI of a path. Open files have the URI that the client uses.
+    /// Converts a path to a URI, using the client's own spelling if the file is open.
     pub(crate) fn uri_of(&self, path: &Path) -> Option<Uri> {
         let client_uri = self.documents.get(path).map(|it| it.uri.clone());
         client_uri.or_else(|| uri_of(path))
     }
 
-    /// Records files that changed on disk, according to the client.
+    /// Records the files that the client reports as changed on disk.
     pub(crate) fn add_client_file_changes<'a>(&self, uris: impl Iterator<Item = &'a Uri>) {
-        // A state can be known by its path through a link.
+        // Report both the literal and the resolved path, because a state file may be known by a
+        // path through a symbolic link.
         let paths = uris
             .flat_map(|uri| [path_of(uri), self.path_of(uri)])
             .flatten();
-        // an open document is complete: there is no need to wait for more writes
+        // Skip debouncing for open documents, since there are no further writes to wait for.
         let (open_paths, others): (BTreeSet<_>, BTreeSet<_>) =
             paths.partition(|path| self.documents.contains_key(&**path));
         if !open_paths.is_empty() {
@@ -267,7 +280,8 @@ impl Session {
 
     pub(crate) fn add_file_changes(&self, files: FileChanges) {
         let mut compared = BTreeSet::new();
-        // The changed path can also be a directory, or the target of a link.
+        // Recheck every document, because a changed path may be a parent directory or the target of
+        // a symbolic link.
         for mut entry in self.documents.iter_mut() {
             let (path, document) = entry.pair_mut();
             if document.compare_with_file(path) {
@@ -301,18 +315,18 @@ impl Session {
             .collect()
     }
 
-    /// Increases with each change.
+    /// Returns the session's revision, a counter that increases with each recorded change.
     pub(crate) fn revision(&self) -> u64 {
         self.revision.load(Ordering::SeqCst)
     }
 
-    /// Writes a line to the client's log, without waiting for the client. Drops the line if too
-    /// many are queued.
+    /// Queues a line for the client's log without waiting for the client. The line is dropped if
+    /// the queue is full.
     pub(crate) fn log_to_client(&self, kind: MessageType, message: String) {
         _ = self.log_lines.try_send((kind, message));
     }
 
-    /// Asks the client to send a notification from now on.
+    /// Dynamically registers for a notification, asking the client to start sending `method`.
     pub(crate) fn register(&self, id: &str, method: &str, options: Option<lsp::LSPAny>) {
         let registration = lsp::Registration {
             id: id.into(),
@@ -320,7 +334,7 @@ impl Session {
             register_options: options,
         };
         let client = self.client.clone();
-        // a handler must not wait for the client
+        // Use a separate task, because a handler must not wait for the client.
         tasks::spawn(async move { client.register_capability(vec![registration]).await });
     }
 
@@ -332,13 +346,14 @@ impl Session {
         self.wake.notify_one();
     }
 
-    /// Starts a step without a change, which takes finished jobs and sends the status.
+    /// Triggers an analysis step without changing anything, so that finished jobs are picked up and
+    /// the status is sent.
     pub(crate) fn wake_analysis(&self) {
         self.record_change(|_| {});
     }
 
     pub(crate) async fn wait_for_change_after(&self, revision: u64) {
-        // the notification can belong to a change that was already taken
+        // Loop, because a wakeup may be left over from a change that was already taken.
         while self.revision() <= revision {
             self.wake.notified().await;
         }
@@ -349,7 +364,7 @@ impl Session {
         std::mem::take(&mut self.pending_changes.lock())
     }
 
-    /// Returns whether this is the first `initialized` notification.
+    /// Marks the session as started. Returns `true` only for the first `initialized` notification.
     pub(crate) fn mark_started(&self) -> bool {
         !self.is_started.swap(true, Ordering::SeqCst)
     }

@@ -1,4 +1,9 @@
-//! News from outside of the client. Each source owns its state, and sends changes to the session.
+//! Background sources of changes that don't come from the editor: the file system, Git, Terraform
+//! state backends, and the organization index (a shared database of the stacks in other
+//! repositories).
+//!
+//! Each source manages its own state and records its updates in the session, where the analysis
+//! picks them up just like edits.
 
 pub(crate) mod file_watcher;
 pub(crate) mod git;

@@ -1,5 +1,8 @@
-//! Splits the client's input into messages and decodes them. An invalid message does not affect the
-//! next one.
+//! Splits the client's input into JSON-RPC messages, each preceded by a `Content-Length` header,
+//! and decodes them.
+//!
+//! The reader recovers from malformed JSON and incorrect lengths, so that one bad message doesn't
+//! affect the following ones or end the editor session.
 
 use std::io;
 
@@ -27,10 +30,12 @@ impl InvalidMessage {
     }
 }
 
-/// Splits an input into messages. After a wrong `Content-Length`, it continues at the next header.
+/// Reads framed LSP messages from a byte stream. After an incorrect `Content-Length`, it
+/// resynchronizes at the next header.
 pub struct MessageReader<R> {
     input: R,
-    /// The last line of an invalid message. The next header may start in it.
+    /// The last line read for an invalid message. It is scanned again, because it may contain the
+    /// start of the next header.
     last_line: Vec<u8>,
 }
 
@@ -42,10 +47,11 @@ impl<R: AsyncBufRead + Unpin> MessageReader<R> {
         }
     }
 
-    /// Reads the JSON of the next message.
+    /// Reads the next message as JSON. The inner error describes an invalid message, after which
+    /// reading can continue.
     ///
     /// # Errors
-    /// If the input cannot be read or ends, even within a message.
+    /// Fails if the input can't be read or has ended, even in the middle of a message.
     pub async fn read_message(&mut self) -> io::Result<Result<Value, InvalidMessage>> {
         match self.read_header().await? {
             Ok(length) => self.read_body(length).await,
@@ -56,7 +62,8 @@ impl<R: AsyncBufRead + Unpin> MessageReader<R> {
         }
     }
 
-    /// Returns the length of the body, or the text that was there instead of a header.
+    /// Reads a header and returns the length of the body. The inner error contains the bytes that
+    /// were found instead of a valid header.
     async fn read_header(&mut self) -> io::Result<Result<u64, Vec<u8>>> {
         let mut text = std::mem::take(&mut self.last_line);
         let reported = text.len();
@@ -67,7 +74,8 @@ impl<R: AsyncBufRead + Unpin> MessageReader<R> {
                 self.read_line(u64::MAX, &mut text).await?;
             }
             match find_length(&text[line_start..]) {
-                // the rest of a message that was longer than its header said
+                // The text before this header is left over from a message that was longer than its
+                // declared length.
                 Some((start @ 1.., _)) if line_start + start > reported => {
                     self.last_line = text.split_off(line_start + start);
                     return Ok(Err(text));
@@ -82,7 +90,8 @@ impl<R: AsyncBufRead + Unpin> MessageReader<R> {
         }
     }
 
-    /// Reads `length` bytes, or fewer if a header comes first: the client may send any number.
+    /// Reads and parses a body of `length` bytes. The declared length may be wrong, so this stops
+    /// early if it encounters another header.
     async fn read_body(&mut self, length: u64) -> io::Result<Result<Value, InvalidMessage>> {
         let mut body = Vec::new();
         let mut line_start = 0;
@@ -98,7 +107,7 @@ impl<R: AsyncBufRead + Unpin> MessageReader<R> {
         }))
     }
 
-    /// Appends a line to `text`, or its first `limit` bytes.
+    /// Appends the next line to `text`, reading at most `limit` bytes.
     async fn read_line(&mut self, limit: u64, text: &mut Vec<u8>) -> io::Result<()> {
         match (&mut self.input)
             .take(limit)
@@ -114,12 +123,12 @@ impl<R: AsyncBufRead + Unpin> MessageReader<R> {
 /// Converts JSON to a request, a notification or a response.
 ///
 /// # Errors
-/// If the JSON is no message.
+/// Fails if the JSON is not a valid JSON-RPC message.
 pub(crate) fn decode(mut json: Value) -> Result<Message, InvalidMessage> {
     let message = if json.get("method").is_some() {
         serde_json::from_value(json).map(Message::Request)
     } else {
-        // some clients leave out a result that is null
+        // Some clients omit `result` when it is null.
         if let Value::Object(members) = &mut json
             && members.contains_key("id")
             && !members.contains_key("error")
@@ -131,8 +140,8 @@ pub(crate) fn decode(mut json: Value) -> Result<Message, InvalidMessage> {
     message.map_err(|error| InvalidMessage::new(&error, Vec::new()))
 }
 
-/// Where `Content-Length: N` starts at the end of a complete line, and `N`. No line of valid JSON
-/// ends like this, because its strings have no line breaks.
+/// If a complete line ends with `Content-Length: N`, returns the offset of that header and `N`.
+/// Valid JSON can't match, because its strings can't contain raw line breaks.
 fn find_length(line: &[u8]) -> Option<(usize, u64)> {
     const NAME: &[u8] = b"Content-Length";
     let colon = memchr::memrchr(b':', line.strip_suffix(b"\n")?)?;
@@ -148,8 +157,9 @@ fn find_length(line: &[u8]) -> Option<(usize, u64)> {
         .then_some((start, length))
 }
 
-/// Replaces each half of a surrogate pair that stands alone with U+FFFD. Clients in JavaScript can
-/// send such text. U+FFFD has the same length in UTF-16, so later edits still fit.
+/// Replaces each unpaired `\uXXXX` surrogate escape with U+FFFD. Clients written in JavaScript can
+/// send these. The replacement has the same length in UTF-16, so the positions in later edits stay
+/// valid.
 fn replace_lone_surrogates(body: &mut [u8]) {
     let unit = |body: &[u8], at: usize| {
         let digits = body.get(at..at + 6)?.strip_prefix(b"\\u")?;
@@ -179,7 +189,7 @@ mod tests {
         format!("Content-Length: {}\r\n\r\n{body}", body.len())
     }
 
-    /// The valid messages as JSON, and the number of invalid ones.
+    /// Returns the valid messages in `input` as JSON, and the number of invalid ones.
     fn read(input: &[u8]) -> (Vec<String>, usize) {
         let runtime = tokio::runtime::Builder::new_current_thread().build();
         runtime.unwrap().block_on(async {

@@ -1,10 +1,11 @@
-//! The errors of the commands that a client can execute.
+//! Errors from the commands that an editor runs through `workspace/executeCommand`, such as
+//! `gantrycd.refresh`, which fetches Terraform state. The messages are shown to the user.
 
 use gantrycd_network::fetch::TargetError;
 use gantrycd_views::graph::SelectionError;
 use gantrycd_views::report::QueryError;
 
-/// Why a command has no result.
+/// Why an editor command failed.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum CommandError {
     #[error("no workspace is open")]

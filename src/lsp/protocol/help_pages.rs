@@ -1,4 +1,7 @@
-//! The help pages of the checks as files in the user's cache, so that diagnostics can link to them.
+//! Writes each check's help page to the user's cache directory as a Markdown file, so that the code
+//! of a diagnostic, such as `duplicate-identity`, can link to a local explanation.
+//!
+//! Other files that the editor is asked to open, such as the stack graph, are written the same way.
 
 use std::collections::HashMap;
 use std::fs;
@@ -13,7 +16,8 @@ use tower_lsp::ls_types::Uri;
 
 use crate::protocol::uri::uri_of;
 
-/// The pages by the code of their check. Writes them on first use.
+/// The URI of each help page, keyed by check code. The files are written on first access, and any
+/// that can't be written are left out.
 static PAGES: LazyLock<HashMap<&str, Uri>> = LazyLock::new(|| {
     let Some(directory) = cache_directory() else {
         return HashMap::new();
@@ -26,25 +30,26 @@ static PAGES: LazyLock<HashMap<&str, Uri>> = LazyLock::new(|| {
     pages.collect()
 });
 
-/// Writes the pages if they are not written yet. Blocks until this is done.
+/// Writes the help pages unless that has already been done. Blocks until they are written.
 pub(crate) fn write() {
     LazyLock::force(&PAGES);
 }
 
-/// The URI of a check's help page.
+/// Returns the URI of a check's help page.
 pub(crate) fn uri(code: &str) -> Option<&'static Uri> {
     PAGES.get(code)
 }
 
-/// The cache directory of this version. `None` if the user has no home directory.
+/// Returns the cache directory for this version of gantrycd-ls, or `None` if the user has no home
+/// directory.
 pub(crate) fn cache_directory() -> Option<PathBuf> {
     let cache = etcetera::choose_base_strategy().ok()?.cache_dir();
     let subdirectory = Path::new("gantrycd-ls").join(env!("CARGO_PKG_VERSION"));
     cache.is_absolute().then(|| cache.join(subdirectory))
 }
 
-/// Writes a file that only the user can read. Replaces the old file in one step, because other
-/// servers may use it.
+/// Writes a file that only the user can read, unless it already contains `text`, and returns its
+/// path. The file is replaced atomically, because other running servers may be using it.
 pub(crate) fn write_file(directory: &Path, name: &str, text: &str) -> io::Result<PathBuf> {
     let path = directory.join(name);
     if files::read_text(&path).is_ok_and(|content| content == text) {

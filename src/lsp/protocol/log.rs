@@ -1,8 +1,9 @@
-//! The files of `--log` and `--record`: a log of messages and their durations, and a recording that
-//! can be replayed.
+//! Writes the two files used to debug an editor session. `--log` lists the messages and how long
+//! each took to handle, while `--record` stores the client's messages so that they can be replayed.
 //!
-//! The log contains no file contents, values or paths. A recording never has the URL of the
-//! organization index.
+//! The log contains no file contents, values or paths. A recording does, unless it is redacted, but
+//! the URL of the organization index (a PostgreSQL database) is removed either way, because it may
+//! contain a password.
 
 use std::fmt;
 use std::fs::File;
@@ -23,21 +24,21 @@ use crate::protocol::codec::InvalidMessage;
 use crate::protocol::redact;
 use crate::protocol::uri::path_of;
 
-/// The files to write during a session.
+/// Which debugging files to write during a session.
 #[derive(Default)]
 pub struct LogOptions {
-    /// The file for the names and durations of messages.
+    /// Where to log the method name and duration of each message.
     pub log: Option<PathBuf>,
-    /// The file for the client's messages.
+    /// Where to record the client's messages for replay.
     pub record: Option<PathBuf>,
-    /// Whether contents are removed from the recorded messages.
+    /// Whether to mask the user's text in the recorded messages.
     pub redact: bool,
 }
 
 /// One line of a recording.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct RecordedMessage {
-    /// Since the start of the session.
+    /// Milliseconds since the start of the session.
     #[serde(rename = "at")]
     pub(crate) elapsed_ms: u64,
     #[serde(flatten)]
@@ -55,17 +56,17 @@ pub(crate) struct SessionLog {
     start: Instant,
     log: Option<Mutex<File>>,
     recording: Option<Mutex<File>>,
-    /// The real paths of both files.
+    /// The canonical paths of the log and the recording.
     paths: Vec<PathBuf>,
     logged_plans: AtomicU64,
     redact: bool,
 }
 
 impl SessionLog {
-    /// Creates the log and the recording that the options ask for.
+    /// Creates the log and the recording, if `options` asks for them.
     ///
     /// # Errors
-    /// If a file cannot be created.
+    /// Fails if either file can't be created.
     pub(crate) fn new(options: &LogOptions) -> io::Result<Self> {
         let create = |path: &Option<PathBuf>| path.as_deref().map(create_file).transpose();
         let log = Self {
@@ -88,7 +89,8 @@ impl SessionLog {
         Ok(log)
     }
 
-    /// Whether the client only reports that these files have changed. Logging that would never end.
+    /// Whether `message` only reports changes to the log or the recording itself. Logging it would
+    /// change the file again and cause an endless loop.
     pub(crate) fn is_echo(&self, message: &Value) -> bool {
         let real_path =
             |change: &Value| canonical_path(path_of(&change["uri"].as_str()?.parse().ok()?)?).ok();
@@ -159,7 +161,7 @@ impl SessionLog {
         }
     }
 
-    /// Logs how a message of the client was handled.
+    /// Logs the outcome of a client's request or notification, and how long it took to handle.
     pub(crate) fn record_handled(
         &self,
         method: &str,
@@ -186,14 +188,14 @@ impl SessionLog {
         }
     }
 
-    /// Logs a message to the client that is no response.
+    /// Logs a request or notification sent to the client.
     pub(crate) fn record_sent(&self, method: &str) {
         self.write_log(format_args!("sent {method}"));
     }
 }
 
-/// Creates or empties a file. Only the user can read a new file, because a recording has the texts
-/// of open documents.
+/// Creates or truncates a file. On Unix, a new file is only readable by the user, because a
+/// recording contains the text of open documents.
 fn create_file(path: &Path) -> io::Result<Mutex<File>> {
     let mut options = File::options();
     #[cfg(unix)]
@@ -203,7 +205,7 @@ fn create_file(path: &Path) -> io::Result<Mutex<File>> {
         .map_err(|error| io::Error::other(format!("{}: {error}", path.display())))
 }
 
-/// Ignores errors, because a full disk must not end the session.
+/// Appends a line to `file`. Errors are ignored, because a full disk must not end the session.
 fn write_line(file: &Mutex<File>, line: &str) {
     let mut file = file.lock();
     _ = file.write_all(format!("{line}\n").as_bytes());

@@ -1,6 +1,8 @@
-//! Detects that the process that started the server has ended.
+//! Detects when the editor process that started the server has exited, so that the server can exit
+//! too.
 //!
-//! Usually its pipe closes then, but not if another process has inherited the pipe.
+//! Normally our input pipe closes at that point, but it stays open if another process has inherited
+//! it. We therefore also poll the process ID that the client sent in `initialize`.
 
 use std::time::Duration;
 
@@ -12,10 +14,10 @@ pub(crate) async fn wait_for_exit(id: u32) {
     }
 }
 
-/// Whether a process runs. Zombies do not.
+/// Whether a process is still running. A zombie is treated as having exited.
 #[cfg(target_os = "linux")]
 pub(crate) fn is_running(id: u32) -> bool {
-    // `pid (name) state …`, where the name can contain any bytes
+    // The format is `pid (name) state …`, where the name can contain arbitrary bytes.
     let stat = match std::fs::read(format!("/proc/{id}/stat")) {
         Ok(stat) => String::from_utf8_lossy(&stat).into_owned(),
         Err(error) => return error.kind() != std::io::ErrorKind::NotFound,
@@ -28,11 +30,11 @@ pub(crate) fn is_running(id: u32) -> bool {
 pub(crate) fn is_running(id: u32) -> bool {
     use rustix::process::{Pid, test_kill_process};
     let id = i32::try_from(id).ok().and_then(Pid::from_raw);
-    // other errors mean that the process belongs to another user
+    // Any other error means that the process exists but belongs to another user.
     id.is_some_and(|id| test_kill_process(id) != Err(rustix::io::Errno::SRCH))
 }
 
-/// Returns false, because the parent process is not watched on this system.
+/// Returns `false`, because the parent process isn't watched on this platform.
 #[cfg(not(unix))]
 pub(crate) fn is_running(_: u32) -> bool {
     false
@@ -60,7 +62,7 @@ mod tests {
         use std::os::unix::ffi::OsStrExt as _;
         use std::os::unix::process::CommandExt as _;
         let directory = tempfile::tempdir().unwrap();
-        // the kernel cuts long names, even within a character
+        // The kernel truncates long names, even in the middle of a UTF-8 character.
         let name = directory
             .path()
             .join(std::ffi::OsStr::from_bytes(b") x\xc3"));

@@ -1,10 +1,16 @@
-//! Removes contents from recorded messages, so that users can share them. Positions stay valid.
+//! Masks the user's text in recorded LSP messages, so that a recording can be shared in a bug
+//! report.
+//!
+//! For example, `password = "hunter2"` becomes `xxxxxxxx = "xxxxxxx"`. Line breaks and character
+//! lengths are preserved, so the positions in later messages stay valid when the recording is
+//! replayed.
 
 use serde_json::Value;
 
 use crate::protocol::uri::URI_MEMBERS;
 
-/// Members whose values come from the protocol or from gantrycd-ls, not from the user.
+/// JSON members that are left unmasked, because their values come from the protocol or from
+/// gantrycd-ls rather than from the user.
 const UNREDACTED_MEMBERS: &[&str] = &[
     "jsonrpc",
     "method",
@@ -29,7 +35,8 @@ const PATH_MEMBERS: &[&str] = &["rootPath"];
 /// Directories whose subdirectories are named after users.
 const HOME_DIRECTORIES: &[&str] = &["home", "Users", "users"];
 
-/// Masks all texts of a message except URIs, paths and the protocol's own words.
+/// Masks the strings in a message, except for protocol values. URIs and paths are kept, apart from
+/// the user name in a home directory.
 pub(crate) fn redact_message(message: &mut Value) {
     match message {
         Value::String(text) => *text = redact_text(text),
@@ -50,7 +57,8 @@ pub(crate) fn redact_message(message: &mut Value) {
     }
 }
 
-/// Masks the values of the user's variables. A variable may be called `token` or `uri`, too.
+/// Masks all strings and numbers in the `variables` setting. Member names are ignored here, because
+/// a Terraform variable may well be named `token` or `uri`.
 fn redact_values(value: &mut Value) {
     match value {
         Value::String(text) => *text = redact_text(text),
@@ -61,14 +69,14 @@ fn redact_values(value: &mut Value) {
     }
 }
 
-/// Masks letters and digits. The result has the same lines and lengths in UTF-8, UTF-16 and
-/// characters.
+/// Masks ASCII letters and digits, and non-ASCII characters. Each line keeps its length in UTF-8,
+/// UTF-16 and code points.
 pub(crate) fn redact_text(text: &str) -> String {
     let mask = |c: char| match c.len_utf8() {
         1 if c.is_ascii_alphanumeric() => 'x',
         1 => c,
         2 => 'é',
-        // a byte order mark is not part of the text
+        // Keep a byte order mark, because it isn't treated as part of the text.
         3 if c == '\u{feff}' => c,
         3 => '語',
         _ => '😀',
@@ -76,7 +84,7 @@ pub(crate) fn redact_text(text: &str) -> String {
     text.chars().map(mask).collect()
 }
 
-/// Replaces the name of a home directory in a path or URI.
+/// Replaces the user name in a path or URI, so that `/home/alice` becomes `/home/user`.
 fn redact_path(path: &str) -> String {
     let mut is_user_name = false;
     let parts = path.split_inclusive(['/', '\\']).map(|part| {

@@ -1,4 +1,8 @@
-//! Converts between URIs and paths, and repairs URIs that are not valid by RFC 3986.
+//! Converts between the `file:` URIs used in LSP messages and file system paths.
+//!
+//! Some clients send URIs that aren't valid under RFC 3986, such as `file:///[a].tf`, which would
+//! make the whole message fail to decode. [`UriNormalizer`] escapes them on the way in, and
+//! restores the client's spelling on the way out.
 
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
@@ -9,7 +13,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_encode};
 use serde_json::Value;
 use tower_lsp::ls_types::Uri;
 
-/// The characters of a path that must be escaped in a URI.
+/// The characters that are percent-encoded when a path is converted to a URI.
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'-')
     .remove(b'.')
@@ -17,7 +21,8 @@ const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'~')
     .remove(b'/');
 
-/// The path of a `file:` URI, without `.` and `..`. `None` for documents that are no local file.
+/// Converts a `file:` URI to an absolute path with `.` and `..` resolved. Returns `None` if the URI
+/// doesn't refer to a local file or, on Windows, a network share.
 pub(crate) fn path_of(uri: &Uri) -> Option<PathBuf> {
     if !uri.scheme().as_str().eq_ignore_ascii_case("file") {
         return None;
@@ -42,7 +47,8 @@ fn is_this_machine(host: &str) -> bool {
     host.is_empty() || host.eq_ignore_ascii_case("localhost")
 }
 
-/// A Windows path, with an upper-case drive letter or on a network share.
+/// Converts a URI's host and decoded path to a Windows path, which either has an uppercase drive
+/// letter or is on a network share.
 #[cfg(any(not(unix), test))]
 fn windows_path(host: &str, path: &str) -> Option<String> {
     let path = path.replace('/', "\\");
@@ -56,7 +62,7 @@ fn windows_path(host: &str, path: &str) -> Option<String> {
     is_drive.then(|| format!("{}{rest}", drive.to_ascii_uppercase()))
 }
 
-/// The URI of an absolute path.
+/// Converts an absolute path to a `file:` URI. Returns `None` for a relative path.
 pub(crate) fn uri_of(path: &Path) -> Option<Uri> {
     if !path.is_absolute() {
         return None;
@@ -80,7 +86,7 @@ fn windows_uri(path: &str) -> String {
 
 pub(crate) const DID_OPEN: &str = "textDocument/didOpen";
 
-/// The members of messages that contain URIs.
+/// The names of the JSON members that contain URIs in LSP messages.
 pub(crate) const URI_MEMBERS: &[&str] = &[
     "uri",
     "rootUri",
@@ -92,8 +98,7 @@ pub(crate) const URI_MEMBERS: &[&str] = &[
     "href",
 ];
 
-/// Calls a function with every URI in a message. The keys of a workspace edit's `changes` are URIs,
-/// too.
+/// Calls `visit` for every URI in a message, including the keys of a workspace edit's `changes`.
 fn for_each_uri(message: &mut Value, visit: &mut impl FnMut(&mut String)) {
     match message {
         Value::Array(items) => items.iter_mut().for_each(|item| for_each_uri(item, visit)),
@@ -118,14 +123,16 @@ fn for_each_uri(message: &mut Value, visit: &mut impl FnMut(&mut String)) {
     }
 }
 
-/// Repairs invalid URIs of the client, so that their messages can be decoded. Maps the repaired
-/// URIs of open documents to the original ones, because the client expects its own URIs in our
-/// messages.
+/// Repairs invalid URIs from the client, so that its messages can be decoded.
+///
+/// For documents that the client opens, it also maps each repaired URI back to the original,
+/// because the client expects its own spelling in our messages.
 #[derive(Default)]
 pub(crate) struct UriNormalizer(Mutex<HashMap<String, String>>);
 
 impl UriNormalizer {
-    /// Repairs the URIs of a message from the client.
+    /// Repairs the URIs in an incoming message, remembering the original if the message opens a
+    /// document.
     pub(crate) fn normalize_uris(&self, message: &mut Value) {
         let opens_document = message["method"] == DID_OPEN;
         for_each_uri(message, &mut |uri| {
@@ -142,12 +149,12 @@ impl UriNormalizer {
         });
     }
 
-    /// Whether no document has an invalid URI.
+    /// Whether there are no original URIs to restore.
     pub(crate) fn is_empty(&self) -> bool {
         self.0.lock().is_empty()
     }
 
-    /// Puts the client's own URIs into a message for the client.
+    /// Replaces the repaired URIs in an outgoing message with the client's originals.
     pub(crate) fn restore_uris(&self, message: &mut Value) {
         let originals = self.0.lock();
         for_each_uri(message, &mut |uri| {
@@ -158,8 +165,8 @@ impl UriNormalizer {
     }
 }
 
-/// Escapes all characters that are invalid in a URI. If the result is still invalid, returns a URI
-/// that belongs to no file.
+/// Percent-encodes the characters that aren't allowed in a URI. If the result is still invalid,
+/// returns an `unreadable:` URI, which doesn't refer to any file.
 fn normalized_uri(text: &str) -> String {
     let mut uri = String::new();
     for (at, byte) in text.bytes().enumerate() {
@@ -279,7 +286,7 @@ mod tests {
         assert_eq!(params["changes"][0]["uri"], "file:///b.tf");
         assert_eq!(params["changes"][1]["uri"], "file:///c%20d.tf");
         assert_eq!(params["text"], "uri: [a]");
-        // no document was opened
+        // The message didn't open a document, so nothing is remembered.
         assert!(normalizer.is_empty());
     }
 
@@ -296,7 +303,7 @@ mod tests {
         let mut edited = edit("file:///%5Ba%5D.tf");
         normalizer.restore_uris(&mut edited);
         assert_eq!(edited, edit("file:///[a].tf"));
-        // the client opens the document with the valid URI
+        // Reopening the document with the valid URI clears the mapping.
         normalizer.normalize_uris(&mut open("file:///%5Ba%5D.tf"));
         assert!(normalizer.is_empty());
     }

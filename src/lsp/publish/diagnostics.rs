@@ -1,4 +1,8 @@
-//! Converts problems to the protocol's diagnostics.
+//! Converts problems (groups of findings caused by one edit) to LSP diagnostics.
+//!
+//! [`list`] uses a finished analysis. While a slow analysis is still running, such as after an edit
+//! to a module that many stacks call, [`list_early`] provides preliminary diagnostics from a
+//! *draft*: a copy of the workspace in which only the stacks needed for a request are evaluated.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -17,10 +21,11 @@ use crate::session::Session;
 use crate::session::document::Document;
 use crate::session::locations::{location, range};
 
-/// If the first analysis is faster than this, the findings of a draft would only flicker.
+/// How long to wait for the first analysis before falling back on a draft. If the analysis finishes
+/// this quickly, preliminary diagnostics would only flicker.
 const QUICK_LOAD: Duration = Duration::from_millis(50);
 
-/// The diagnostics of a file.
+/// Returns a file's diagnostics from a finished analysis.
 pub(crate) fn list(session: &Session, view: &AnalysisView, path: &Path) -> Vec<lsp::Diagnostic> {
     let outdated = view
         .outdated_documents
@@ -33,8 +38,8 @@ pub(crate) fn list(session: &Session, view: &AnalysisView, path: &Path) -> Vec<l
             .and(outdated.as_ref())
             .or(workspace.snapshot.source(path));
         for mut shown in workspace.list_problems(path) {
-            // The findings of an outdated document come from the disk, but a client knows only its
-            // own text.
+            // The file changed on disk and was analyzed from there, but the editor still shows the
+            // old text, so translate the span to that text.
             if let Some((saved, outdated)) = saved.zip(outdated.as_ref()) {
                 shown.move_between(saved, outdated);
             }
@@ -44,8 +49,9 @@ pub(crate) fn list(session: &Session, view: &AnalysisView, path: &Path) -> Vec<l
     diagnostics
 }
 
-/// The diagnostics of a document that the analysis has not seen yet, from one of its stacks. `None` if
-/// the client should wait for the analysis.
+/// Computes preliminary diagnostics for a document that the analysis hasn't caught up with, by
+/// checking just one of the stacks that use it. Returns `None` if the client should wait for the
+/// full analysis.
 pub(crate) async fn list_early(
     analysis: &Analysis,
     path: Arc<Path>,
@@ -62,7 +68,8 @@ pub(crate) async fn list_early(
             return None;
         }
         if before.snapshot.source(&path)?.is_same(&document.source) {
-            // The user may have undone an edit that is still being analysed.
+            // The user may have undone an edit that is still being analyzed, in which case the
+            // previous diagnostics apply again.
             let is_undone = *analysed.document_versions.get(&path)? != document.version;
             return is_undone.then(|| (document, list(&session, &analysed, &path)));
         }
@@ -91,7 +98,8 @@ pub(crate) async fn list_early(
     answer.await
 }
 
-/// A problem in a file with this text. In a state or an unreadable file, it is at the start.
+/// Converts a problem to an LSP diagnostic. `source` is the file's text. Without it, as for a state
+/// file or an unreadable file, the diagnostic is placed at the start of the file.
 fn diagnostic(session: &Session, shown: &ShownProblem, source: Option<&Source>) -> lsp::Diagnostic {
     let snapshot = shown.snapshot;
     let problem = &shown.problem;
@@ -115,7 +123,8 @@ fn diagnostic(session: &Session, shown: &ShownProblem, source: Option<&Source>) 
     if !capabilities.related_information {
         lines.append(&mut details);
     }
-    // The last pass over the output does not know the stacks of a draft.
+    // Redact sensitive IDs here, because the transport's final redaction pass doesn't know about a
+    // draft's stacks.
     let prepare =
         |line: String| escape_control_characters(&snapshot.stacks.redaction().apply(line));
     let details = details.into_iter().filter_map(|detail| {

@@ -1,4 +1,8 @@
-//! Recommends `gantrycd-ls init` in the editor.
+//! Recommends running `gantrycd-ls init` when it would complete a stack's backend configuration.
+//!
+//! If a backend is configured through `-backend-config` options that aren't listed in
+//! `gantrycd.hcl`, we can't locate the stack's state. `init` can add those settings, so the editor
+//! shows a notification that points to it.
 
 use std::collections::HashSet;
 use std::path::Path;
@@ -12,7 +16,7 @@ use crate::runtime::tasks;
 use crate::session::Session;
 use crate::session::notice::show_notice;
 
-/// Searches each workspace once, after it is loaded.
+/// Checks each workspace once, after it has loaded, for settings that `init` could add.
 #[derive(Default)]
 pub(crate) struct InitNotice {
     searched_roots: HashSet<Arc<Path>>,

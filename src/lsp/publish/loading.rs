@@ -1,4 +1,5 @@
-//! Shows the progress while a workspace is loaded for the first time.
+//! Shows a progress indicator in the editor, such as "120 of 800 files", while a workspace's stacks
+//! are loaded for the first time. This can take a while in a large repository.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI32, Ordering};
@@ -9,12 +10,13 @@ use tower_lsp::ls_types::ProgressToken;
 use crate::analysis::Analysis;
 use crate::runtime::clock;
 
-/// Shorter loads show no progress.
+/// How long a load must take before its progress is shown.
 const SHOW_DELAY: Duration = Duration::from_millis(300);
 
 const REPORT_INTERVAL: Duration = Duration::from_millis(200);
 
-/// Reports the progress of each load until the process ends.
+/// Reports the progress of each load for as long as the server runs. Returns early if the client
+/// doesn't support progress or refuses to show it.
 pub(crate) async fn report_progress(analysis: Arc<Analysis>) {
     static TOKENS: AtomicI32 = AtomicI32::new(0);
     let session = &analysis.session;

@@ -1,4 +1,9 @@
-//! `gantrycd/status`: numbers about all workspaces, for clients that show them in a status bar.
+//! Sends `gantrycd/status`, a custom notification that editor plugins display in their status bar.
+//!
+//! It summarizes all open workspaces: the number of stacks, errors and warnings, the breaking
+//! changes that the next applies would cause, how much could be checked, and any trouble fetching
+//! state. It is only sent when something has changed, and new findings are held back while the user
+//! is typing.
 
 use std::sync::Arc;
 use std::time::UNIX_EPOCH;
@@ -29,21 +34,22 @@ impl Notification for StatusNotification {
 #[derive(Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct WorkspaceStatus {
-    /// The harm of the next applies in words, such as `2 destructions`.
+    /// A summary of how the next applies would affect other stacks, such as `2 destructions`.
     #[serde(skip_serializing_if = "Option::is_none")]
     harm: Option<String>,
-    /// Why the last analysis failed. The other fields then describe an earlier one, or none.
+    /// Why the last analysis failed. When this is set, the other fields describe an earlier
+    /// analysis, if there was one.
     #[serde(skip_serializing_if = "Option::is_none")]
     failure: Option<String>,
     #[serde(flatten)]
     fetches: FetchStatus,
     stacks: usize,
     coverage: CoverageStatus,
-    /// One for each repository that has a base.
+    /// The base revision that each repository is compared with, for those that have one.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     bases: Vec<BaseStatus>,
     duplicates: usize,
-    /// When the oldest stored state was written, in seconds since 1970.
+    /// When the oldest state on disk was written, as a Unix timestamp in seconds.
     oldest_state: Option<u64>,
     /// How many states could not be read.
     unreadable: usize,
@@ -51,7 +57,7 @@ struct WorkspaceStatus {
     loading: bool,
     errors: usize,
     warnings: usize,
-    /// Changes when the tree of stacks may have changed.
+    /// A counter that changes whenever the stack tree may have changed.
     #[serde(rename = "tree")]
     tree_revision: u64,
     index: IndexStatus,
@@ -69,12 +75,13 @@ struct BaseStatus {
 #[derive(Clone, PartialEq, Eq, Default, Serialize, Deserialize, Debug)]
 #[serde(rename_all = "camelCase")]
 struct FetchStatus {
-    /// Why the last fetch of a state has failed, and what to do.
+    /// Why the last state fetch failed, and what to do about it.
     #[serde(skip_serializing_if = "Option::is_none")]
     fetch_failure: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     not_kept_current: Option<NotKeptCurrent>,
-    /// The argument of `gantrycd.refresh` for the first of these two problems.
+    /// The `gantrycd.refresh` argument that addresses `fetch_failure`, or otherwise
+    /// `not_kept_current`.
     #[serde(skip_serializing_if = "Option::is_none")]
     refresh: Option<Value>,
 }
@@ -82,13 +89,13 @@ struct FetchStatus {
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize, Debug)]
 struct NotKeptCurrent {
     stacks: usize,
-    /// Why, and what to do.
+    /// Why these stacks' state can't be updated automatically, and what to do about it.
     message: String,
 }
 
 impl FetchStatus {
-    /// Collects the problems of fetches for the status. Each problem is that of the first workspace
-    /// which has one, because a fetch is for one workspace.
+    /// Collects the fetch problems to show in the status. Each kind of problem is taken from the
+    /// first repository that has it, because the suggested fetch targets a single repository.
     fn new(fetcher: &StateFetcher, view: &AnalysisView) -> Self {
         let mut status = Self::default();
         for snapshot in view.repositories() {
@@ -160,7 +167,8 @@ impl StatusReporter {
                 .as_ref()
                 .is_some_and(|it| status.adds_findings_to(it))
         {
-            // It would flash like their diagnostics.
+            // Hold back new findings while the user is typing, as we do for diagnostics, so that
+            // the status bar doesn't flicker.
             return;
         }
         if self.sent.replace(status.clone()).as_ref() != Some(&status) {

@@ -1,4 +1,8 @@
-//! Sums up the findings of all workspaces. After a key press, only the changed files are read again.
+//! Keeps running totals for the editor's status bar: errors, warnings and *harms* (the ways in
+//! which one stack's next apply would break another).
+//!
+//! The totals cover all workspaces but are tracked per file, so that after a keystroke only the
+//! files whose findings changed need to be recounted.
 
 use std::collections::HashMap;
 use std::path::Path;
@@ -16,13 +20,14 @@ pub(crate) struct FindingTotals {
     /// The sum of `by_file`.
     pub(crate) counts: FindingCounts,
     by_file: HashMap<Arc<Path>, FindingCounts>,
-    /// The harm that each file causes. Few files cause any.
+    /// The breaking changes that each file causes. Most files cause none and have no entry.
     harms: HashMap<Arc<Path>, Vec<Harm>>,
-    /// Whether the last update has read a file with harm.
+    /// Whether the last update recounted a file that causes a breaking change, or that caused one
+    /// before the update.
     pub(crate) has_new_harm: bool,
 }
 
-/// The numbers of errors and warnings that an editor shows.
+/// The number of errors and warnings shown in the editor.
 #[derive(Clone, Copy, Default, PartialEq, Debug)]
 pub(crate) struct FindingCounts {
     pub(crate) errors: usize,

@@ -1,5 +1,10 @@
-//! Code actions. If the client supports it, an edit is computed only when the user selects the
-//! action.
+//! Handles `textDocument/codeAction` and `codeAction/resolve`.
+//!
+//! The actions are quick fixes for findings, rewrites that opt a resource out of having an
+//! identity, a "fix all" action, and commands that fetch state, download modules or open another
+//! repository in the browser. If the client supports resolving, an action's edit is only sent once
+//! the user selects it. The action is then recomputed, and rejected if the file or the fix has
+//! changed.
 
 use std::hash::{DefaultHasher, Hash, Hasher as _};
 
@@ -20,10 +25,12 @@ use super::{OpenFile, Server};
 use crate::analysis::problems::ShownProblem;
 use crate::analysis::view::AnalysisView;
 
-/// Applies all safe fixes of a file. Only offered if the client requests this kind.
+/// The kind of the action that applies all safe fixes in a file. The action is only offered if the
+/// client explicitly requests a matching kind.
 pub(crate) const FIX_ALL: CodeActionKind = CodeActionKind::new("source.fixAll.gantrycd");
 
-/// The data that the client sends back to request the edit of an action.
+/// The data attached to an unresolved action. The client sends it back in `codeAction/resolve`, so
+/// that we can find the same action again.
 #[derive(Serialize, Deserialize)]
 struct CodeActionData {
     uri: Uri,
@@ -44,7 +51,8 @@ pub(crate) fn code_actions(
     let named = named_spans(file, &context.diagnostics);
     let shown = &file.workspace.list_problems(&file.path);
     let actions = offered_actions(file, span, &named, context.only.as_deref());
-    // If the state can settle a possible duplicate, fetching it beats guessing or ignoring it.
+    // If fetching state can settle whether a possible duplicate is real, offer that ahead of the
+    // fixes that guess or suppress the finding.
     let is_fetch_first = actions
         .iter()
         .filter_map(|(_, it)| it.finding)
@@ -86,8 +94,8 @@ pub(crate) fn code_actions(
     Some(groups.concat())
 }
 
-/// The spans of our diagnostics in a request. Neovim sends those of the whole line, wherever the
-/// cursor is.
+/// Returns the spans of our own diagnostics among those sent with a request. They may lie outside
+/// the requested range, because Neovim sends every diagnostic on the cursor's line.
 fn named_spans(file: &OpenFile, diagnostics: &[lsp::Diagnostic]) -> Vec<Span> {
     let is_ours = |diagnostic: &&lsp::Diagnostic| match &diagnostic.code {
         Some(lsp::NumberOrString::String(code)) => CHECK_CODES.contains(&code.as_str()),
@@ -97,7 +105,8 @@ fn named_spans(file: &OpenFile, diagnostics: &[lsp::Diagnostic]) -> Vec<Span> {
     ours.map(|diagnostic| file.span(diagnostic.range)).collect()
 }
 
-/// The actions that edit nothing: they open the other repository of a finding, or start a fetch.
+/// Lists the actions that run a command instead of editing files: opening a finding's other
+/// repository in the browser, fetching state or downloading modules.
 fn command_actions(
     file: &OpenFile,
     shown: &[ShownProblem],
@@ -170,7 +179,8 @@ fn command_actions(
     actions.map(lsp::CodeActionOrCommand::CodeAction).collect()
 }
 
-/// Adds the edit of an action. `None` if the file changed or the problem is solved.
+/// Fills in the edit for the action that the user selected. Returns `None` if the file has changed
+/// or the same fix is no longer offered.
 pub(crate) fn resolve_action(
     server: &Server,
     view: &AnalysisView,
@@ -191,7 +201,8 @@ pub(crate) fn resolve_action(
     Some(action)
 }
 
-/// The actions for a span. `only` has the kinds that the client requests; without it, all kinds.
+/// Lists the editing actions for `span` that the client can apply, each with its kind. `only`
+/// restricts the kinds. Without it, everything except [`FIX_ALL`] is included.
 fn offered_actions<'a>(
     file: &OpenFile<'a>,
     span: Span,
@@ -204,7 +215,7 @@ fn offered_actions<'a>(
     let problems = file.workspace.current_problems(&file.path);
     let mut actions = ide::actions(file.snapshot, &problems, span, named);
     if file.workspace.awaits_comparison(&file.path) {
-        // An opt-out could hide one of the problems that the list lacks.
+        // The cross-stack findings aren't ready yet, and an opt-out could hide one of them.
         actions.retain(|action| action.finding.is_some());
     }
     let actions = actions.into_iter().map(|action| match action.finding {
@@ -222,8 +233,8 @@ fn offered_actions<'a>(
     offered
 }
 
-/// Adds a warning to the title of a conflict's fix if a state may be old. Such a fix comes from
-/// states, and the user decides by its title.
+/// Appends "fetch state first" to the title of a conflict's fix if the cached state may be stale.
+/// These fixes are derived from state, and the title is what the user bases their decision on.
 fn with_state_warning<'a>(file: &OpenFile, mut action: OfferedFix<'a>) -> OfferedFix<'a> {
     let Some(finding) = action.finding.filter(|it| it.conflict.is_some()) else {
         return action;
@@ -239,15 +250,15 @@ fn with_state_warning<'a>(file: &OpenFile, mut action: OfferedFix<'a>) -> Offere
     action
 }
 
-/// Whether a requested kind includes another: `refactor` includes `refactor.rewrite`.
+/// Whether the `requested` kind covers `kind`. For example, `refactor` covers `refactor.rewrite`.
 fn includes_kind(requested: &CodeActionKind, kind: &CodeActionKind) -> bool {
     let requested = requested.as_str();
     let rest = kind.as_str().strip_prefix(requested);
     rest.is_some_and(|rest| requested.is_empty() || rest.is_empty() || rest.starts_with('.'))
 }
 
-/// The diagnostics of a finding, as the client sent them: some clients send only some of their
-/// fields.
+/// Selects the diagnostics in `sent` that correspond to `finding`. They are matched by range and
+/// code and returned as received, because some clients omit other fields.
 fn matching_diagnostics(
     file: &OpenFile,
     shown: &[ShownProblem],
@@ -268,15 +279,16 @@ fn matching_diagnostics(
     (!matching.is_empty()).then_some(matching)
 }
 
-/// A hash as text, because some clients store numbers with less precision.
+/// Hashes a value to a hexadecimal string. A JSON number wouldn't survive the round trip, because
+/// some clients store numbers with less than 64 bits of precision.
 pub(crate) fn hash_text(value: impl Hash) -> String {
     let mut hasher = DefaultHasher::new();
     value.hash(&mut hasher);
     format!("{:016x}", hasher.finish())
 }
 
-/// Identifies the text that a lens or action was computed for. A document version is not enough:
-/// closed files have none, and versions restart when a file is opened.
+/// Returns a hash that identifies the text a lens or action was computed for. A document version
+/// isn't enough, because closed files have none and versions restart when a file is reopened.
 pub(crate) fn text_hash(source: &Source) -> String {
     hash_text(source.text())
 }

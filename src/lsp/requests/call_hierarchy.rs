@@ -1,4 +1,8 @@
-//! The dependencies between stacks as a call hierarchy: readers call owners.
+//! Presents the dependencies between stacks as an LSP call hierarchy.
+//!
+//! A stack that reads another stack's objects or outputs, for example through
+//! `terraform_remote_state`, is treated as calling it. Incoming calls are therefore downstream
+//! stacks, outgoing calls are upstream stacks, and the data sources are the call sites.
 
 use std::path::{Path, PathBuf};
 
@@ -16,7 +20,8 @@ use crate::session::locations::{location, range};
 use super::{OpenFile, Server};
 use crate::analysis::view::AnalysisView;
 
-/// Identifies the stack of an item.
+/// Identifies the stack behind a hierarchy item, by its repository root and its name in that
+/// repository. The client sends this back when it expands the item.
 #[derive(Serialize, Deserialize)]
 struct HierarchyItemData {
     root: PathBuf,
@@ -67,7 +72,7 @@ pub(crate) fn outgoing_calls(
     Some(calls.collect())
 }
 
-/// The stack of an item. `None` if it was removed.
+/// Looks up the stack behind a hierarchy item. Returns `None` if the stack no longer exists.
 fn find_stack<'a>(
     view: &'a AnalysisView,
     item: &lsp::CallHierarchyItem,
@@ -78,8 +83,8 @@ fn find_stack<'a>(
     Some((snapshot, snapshot.stack_id(&name)?))
 }
 
-/// The item of a related stack, and the ranges of the data sources in a file that cause the
-/// dependency.
+/// Builds the hierarchy item for a related stack, along with the ranges of the data sources in
+/// `path` that create the dependency.
 fn to_call(
     session: &Session,
     snapshot: &Snapshot,

@@ -1,4 +1,6 @@
-//! The requests that the server offers.
+//! Builds the server capabilities for the `initialize` response, which tell the editor which LSP
+//! features it can use with gantrycd-ls. A few depend on what the client supports, such as the
+//! position encoding and pull diagnostics.
 
 use gantrycd_base::text::Encoding;
 use tower_lsp::ls_types as lsp;
@@ -7,7 +9,7 @@ use super::actions::FIX_ALL;
 use super::commands;
 use crate::protocol::capabilities::ClientCapabilities;
 
-/// Features that the server offers to this client.
+/// Returns the features that the server offers to a client with these capabilities.
 pub(crate) fn server_capabilities(client: ClientCapabilities) -> lsp::ServerCapabilities {
     lsp::ServerCapabilities {
         position_encoding: Some(match client.encoding {
@@ -57,7 +59,7 @@ pub(crate) fn server_capabilities(client: ClientCapabilities) -> lsp::ServerCapa
         inlay_hint_provider: Some(lsp::OneOf::Left(true)),
         workspace_symbol_provider: Some(lsp::OneOf::Left(true)),
         completion_provider: Some(lsp::CompletionOptions {
-            // editors request completions only within words, unless a trigger character is typed
+            // Outside of a word, editors only request completions after a trigger character.
             trigger_characters: Some(["\"", ":", "-", "."].map(str::to_owned).into()),
             ..Default::default()
         }),

@@ -1,4 +1,9 @@
-//! Code lenses above blocks, and inlay hints with the identity of each resource.
+//! Handles code lenses and inlay hints.
+//!
+//! A lens above a block summarizes how it relates to other stacks, such as
+//! `read by web; also managed by legacy`. Titles are expensive, so they are normally computed later
+//! in `codeLens/resolve`. If an edit to the block would break another stack, a lens with that
+//! problem's headline is shown instead. Inlay hints show each resource's identity.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashSet};
@@ -17,15 +22,17 @@ use crate::analysis::problems::ShownProblem;
 use crate::analysis::view::AnalysisView;
 use crate::session::locations;
 
-/// A command of the client that lists locations. Its arguments are a URI, a position and locations.
+/// The client-side command that shows a list of locations. Its arguments are a URI, a position and
+/// the locations.
 const SHOW_REFERENCES: &str = "gantrycd.showReferences";
 
-/// The data that the client sends back to request the text of a lens.
+/// The data attached to an unresolved lens. The client sends it back in `codeLens/resolve` to get
+/// the title.
 #[derive(Serialize, Deserialize)]
 struct CodeLensData {
     uri: Uri,
     text_hash: String,
-    /// The offset of the block.
+    /// The byte offset of the block's header.
     start: u32,
     relations: Vec<RowRelation>,
 }
@@ -59,7 +66,8 @@ pub(crate) fn lenses(file: &OpenFile) -> Option<Vec<lsp::CodeLens>> {
         let Some(lens) = harm_lens(file, shown) else {
             continue;
         };
-        // The harm replaces the lens of its block. An empty span stands for a deleted block.
+        // A breaking change replaces the block's regular lens. An empty span marks a deleted block,
+        // which has no lens to replace.
         if !shown.span.is_empty()
             && let Some(config) = file.snapshot.file(&file.path)
             && let Some(block) = config.block_at(shown.span.start)
@@ -84,7 +92,8 @@ pub(crate) fn lenses(file: &OpenFile) -> Option<Vec<lsp::CodeLens>> {
     Some(lenses)
 }
 
-/// Names the harm of the next apply, also where a block was deleted. It leads to the other stack.
+/// Builds a lens with the headline of a breaking change, which may be shown where a block was
+/// deleted. Clicking it leads to the affected stack. Returns `None` if the problem has no headline.
 fn harm_lens(file: &OpenFile, shown: &ShownProblem) -> Option<lsp::CodeLens> {
     let problem = &shown.problem;
     let title = problem.headline()?;
@@ -103,7 +112,8 @@ fn harm_lens(file: &OpenFile, shown: &ShownProblem) -> Option<lsp::CodeLens> {
     })
 }
 
-/// Opens `link`. Without one, lists the locations.
+/// Builds a lens command that opens `link` in the browser or, if there is no link, lists
+/// `locations`.
 fn lens_command(
     file: &OpenFile,
     title: &str,
@@ -119,7 +129,8 @@ fn lens_command(
     lsp::Command::new(title, SHOW_REFERENCES.to_owned(), Some(arguments))
 }
 
-/// Adds the text and the locations of a lens. `None` if the file changed.
+/// Fills in a lens's title and locations. Returns `None` if the file has changed or the relations
+/// no longer exist.
 pub(crate) fn resolve_lens(
     server: &Server,
     view: &AnalysisView,
@@ -134,7 +145,8 @@ pub(crate) fn resolve_lens(
     Some(lens)
 }
 
-/// One command for all relations of a block.
+/// Builds a single lens command that combines the titles and locations of all of a block's
+/// relations.
 fn find_command(file: &OpenFile, start: u32, relations: &[RowRelation]) -> Option<lsp::Command> {
     let parts: Vec<_> = relations
         .iter()

@@ -1,4 +1,6 @@
-//! `workspace/executeCommand`.
+//! Handles `workspace/executeCommand` by dispatching to the `gantrycd.*` commands, which explain a
+//! resource, render the stack graph, fetch state, report state status and open web links. Each
+//! command takes at most one argument, a JSON object.
 
 use std::sync::Arc;
 
@@ -22,7 +24,7 @@ pub(crate) const ALL: &[&str] = &[
     web_links::COMMAND,
 ];
 
-/// Runs a command and escapes its error, which editors show in a notification.
+/// Runs a command. Any error message is escaped, because editors show it in a notification.
 pub(crate) async fn execute(server: Arc<Server>, params: ExecuteCommandParams) -> Result<Value> {
     run_command(server, params).await.map_err(|error| Error {
         message: notice_text(&error.message).into(),

@@ -1,4 +1,9 @@
-//! `textDocument/completion`.
+//! Handles `textDocument/completion`, converting the suggestions from `ide::completion` (such as
+//! gantrycd tags, settings and stack names) to LSP items.
+//!
+//! Completion has to keep up with typing. While a slow analysis is running, [`early_completion`]
+//! therefore tries to answer from a *draft*: a copy of the workspace that includes the latest edits
+//! but only evaluates the stacks it needs.
 
 use std::sync::Arc;
 
@@ -8,7 +13,8 @@ use tower_lsp::ls_types as lsp;
 use super::hover::to_markup;
 use super::{OpenFile, Server};
 
-/// The answer of a draft. `None` if only the analysis can answer.
+/// Computes completions from a draft, without waiting for the running analysis. The outer `None`
+/// means that only the full analysis can answer, and the inner one that there are no completions.
 pub(crate) async fn early_completion(
     server: Arc<Server>,
     at: lsp::TextDocumentPositionParams,
@@ -36,7 +42,8 @@ pub(crate) fn completion(file: &OpenFile, offset: u32) -> Option<lsp::Completion
     if completions.is_empty() {
         return None;
     }
-    // before the first character is typed, other completions are possible too
+    // Until the first character is typed, other completions may still apply, so have the client ask
+    // again.
     let is_incomplete = completions
         .iter()
         .all(|completion| completion.span.start == offset);
@@ -72,7 +79,7 @@ pub(crate) fn completion(file: &OpenFile, offset: u32) -> Option<lsp::Completion
             documentation: documentation
                 .map(|text| to_markup(text, capabilities.needs_plain_completions))
                 .map(lsp::Documentation::MarkupContent),
-            // keeps the order of `completions`
+            // Preserve the order of `completions`.
             sort_text: Some(format!("{rank:04}")),
             filter_text: Some(completion.name.clone()),
             label: completion.name,

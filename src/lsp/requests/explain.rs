@@ -1,8 +1,9 @@
-//! `gantrycd.explain`: everything known about a resource, as text.
+//! The `gantrycd.explain` command, which returns a text report of everything known about a resource
+//! or value. It is the editor's equivalent of `gantrycd-ls explain`.
 //!
-//! The argument is `{uri, position}` or `{subject}`, which is an argument of the command `explain`.
-//! The result is `{title, text, root}`, where paths in `text` are relative to `root`, or `{why}` if
-//! there is nothing to explain.
+//! The argument is either `{uri, position}` or `{subject}`, where the subject uses the same syntax
+//! as on the command line. The result is `{title, text, root}`, with the paths in `text` relative
+//! to `root`, or `{why}` if there is nothing to explain.
 
 use std::sync::Arc;
 
@@ -57,7 +58,8 @@ fn explain(
         ExplainParams::Subject { subject } => {
             let mut first_error = None;
             for workspace in &view.workspaces {
-                // The subject can have the name that a stack has in its own repository.
+                // With several repositories open, stack names are prefixed with their repository.
+                // Accept a subject without that prefix too.
                 let roots = workspace.shown_roots.iter();
                 let qualified =
                     roots.map(|it| qualify_stack(&workspace.snapshot.relative(it), subject));

@@ -1,8 +1,9 @@
-//! `gantrycd.showGraph`: the dependency graph of the stacks.
+//! The `gantrycd.showGraph` command, which renders the dependency graph of the stacks for the
+//! editor.
 //!
-//! The argument is `{format, open, stack, depth, realm, uri}`, all optional. The result is
-//! `{format, text}`; with `open`, the client shows the graph, and the result is the `{path}` of its
-//! file.
+//! The argument is `{format, open, stack, depth, realm, uri}`, where every field is optional, and
+//! the result is `{format, text, root}`. With `open`, the graph is instead written to the user's
+//! cache directory, the client is asked to open it, and the result is `{path}`.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -27,7 +28,7 @@ use crate::session::notice::open_externally;
 
 pub(crate) const COMMAND: &str = "gantrycd.showGraph";
 
-/// The protocol's `RequestFailed`: the request is valid, but has no result.
+/// LSP's `RequestFailed` error code, for a request that is valid but couldn't be carried out.
 const REQUEST_FAILED: i64 = -32803;
 
 #[derive(Deserialize)]
@@ -35,14 +36,15 @@ const REQUEST_FAILED: i64 = -32803;
 pub(crate) struct ShowGraphParams {
     #[serde(default = "html")]
     format: GraphFormat,
-    /// Whether the client shows the graph. Otherwise it receives the text.
+    /// Whether to save the graph and have the client open it, instead of returning its text.
     #[serde(default)]
     open: bool,
-    /// A glob for the names of stacks.
+    /// A glob that selects stacks by name.
     stack: Option<String>,
     depth: Option<usize>,
     realm: Option<String>,
-    /// A file or folder of the workspace. Default: the first workspace with stacks.
+    /// A file or folder that selects the workspace. Defaults to the first workspace that has
+    /// stacks.
     uri: Option<Uri>,
 }
 
@@ -70,7 +72,8 @@ pub(crate) async fn execute(server: Arc<Server>, params: ShowGraphParams) -> Res
             .iter()
             .any(|top| window.snapshot.root.join(&*glob).starts_with(top))
     {
-        // The client knows the name that the stack has in its own repository.
+        // With several repositories open, stack names are prefixed with their repository, but the
+        // client sent the name without that prefix.
         *glob = qualify_stack(&window.snapshot.relative(root), glob);
     }
     let depth = params.depth.unwrap_or(DEFAULT_DEPTH);

@@ -1,4 +1,9 @@
-//! `textDocument/hover`.
+//! Handles `textDocument/hover`, which shows things like a resource's identity or a variable's
+//! value in each stack.
+//!
+//! The content comes from `ide::hover`. This module redacts sensitive IDs, appends a note about
+//! missing or stale state, and converts the Markdown to plain text for clients that need it. While
+//! a slow analysis is running, [`early_hover`] can answer for plain values.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -14,7 +19,9 @@ use tower_lsp::ls_types as lsp;
 use super::state_hints::{describe_states, has_other_remedy};
 use super::{OpenFile, Server};
 
-/// The answer of a draft. `None` unless the cursor is at a value.
+/// Computes a hover from a draft (a partially evaluated copy of the workspace), without waiting for
+/// the running analysis. Returns `None` unless the cursor is on a plain value that the draft can
+/// evaluate.
 pub(crate) async fn early_hover(
     server: Arc<Server>,
     at: lsp::TextDocumentPositionParams,
@@ -27,7 +34,8 @@ pub(crate) async fn early_hover(
     shared.wait_for_quick_load().await;
     let answer = shared.query(&session, move |draft, view| {
         let file = OpenFile::new(&server, &view, &at.text_document.uri)?;
-        // The states of its callers, which are not loaded yet, can add stacks and values.
+        // The state of this module's callers isn't loaded yet, and could add more stacks and
+        // values.
         if !draft.workspace.is_loaded() && draft.is_called(file.path.parent()?) {
             return None;
         }

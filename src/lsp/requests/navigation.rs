@@ -1,4 +1,8 @@
-//! Definitions, references and document links.
+//! Handles go to definition, find references and document links. These work across stacks: for
+//! example, a data source leads to the resource that manages its object, and a resource to its
+//! consumers.
+//!
+//! The lookups are done by the `ide` module, and this file converts their results to LSP locations.
 
 use gantrycd_base::text::Span;
 use gantrycd_views::ide::{self, NavigationTarget};
@@ -32,6 +36,8 @@ pub(crate) fn references(
     with_declaration: bool,
 ) -> Option<Vec<lsp::Location>> {
     let mut targets = ide::references(file.snapshot, &file.path, offset, with_declaration);
+    // Add the consumers affected by findings at the cursor. This covers a deleted block, which has
+    // no references left to look up.
     let problems = file.workspace.current_problems(&file.path);
     let snapshot = problems.snapshot;
     if let Some(cursor) = file.span_in(snapshot, Span::empty_at(offset as usize)) {

@@ -1,7 +1,8 @@
-//! Responses to requests for diagnostics, of one document or of all files.
+//! Handles `textDocument/diagnostic` and `workspace/diagnostic`, for clients that pull findings
+//! instead of having them pushed.
 //!
-//! Each list has an id, the hash of its content. If the client already has the list, the response
-//! is only that nothing changed.
+//! Each file's list has a result ID, which is a hash of its contents. If the client sends the ID of
+//! the current list, we respond with an "unchanged" report instead of repeating it.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -50,14 +51,14 @@ pub(crate) async fn document_report(
     lsp::DocumentDiagnosticReportResult::Report(report)
 }
 
-/// The diagnostics of all files that have some, and empty lists for files whose problems are
-/// solved.
+/// Reports the diagnostics of every file that has any, plus an empty list for each previously
+/// reported file whose problems have been resolved.
 pub(crate) fn workspace_report(
     session: &Session,
     view: &AnalysisView,
     params: &lsp::WorkspaceDiagnosticParams,
 ) -> lsp::WorkspaceDiagnosticReportResult {
-    // The key is the path, because the client may spell a URI in another way.
+    // Key by path, because the client may spell a URI differently than we do.
     let mut files: BTreeMap<PathBuf, (Uri, Option<&String>)> = BTreeMap::new();
     for path in view.files_with_findings() {
         if let Some(uri) = session.uri_of(path) {
@@ -73,7 +74,8 @@ pub(crate) fn workspace_report(
         let mut items = diagnostics::list(session, view, &path);
         session.withhold_new(&path, view.revision, &mut items);
         if items.is_empty() && previous_id.is_none() {
-            // The file only has a possible cause of a finding.
+            // There is nothing to show or to clear. This happens, for example, when the file is
+            // only a possible cause of a finding.
             return None;
         }
         let id = result_id(&items);
@@ -99,7 +101,7 @@ pub(crate) fn workspace_report(
     })
 }
 
-/// The id of a list of diagnostics.
+/// Computes the result ID for a list of diagnostics by hashing its contents.
 fn result_id(diagnostics: &[lsp::Diagnostic]) -> String {
     hash_text(serde_json::to_string(diagnostics).unwrap_or_default())
 }

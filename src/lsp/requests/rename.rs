@@ -1,7 +1,11 @@
-//! `textDocument/prepareRename` and `textDocument/rename`.
+//! Handles `textDocument/prepareRename` and `textDocument/rename`.
 //!
-//! A refusal is an error, because editors show its message. Without a name at the cursor, the result
-//! is null, so that an editor can ask another server.
+//! A rename can reach into other stacks, such as those that read a renamed output. Their
+//! repositories may not be open, so we also consult the organization index (a shared database of
+//! published stacks) if one is configured.
+//!
+//! A refused rename is returned as an error, because editors display its message. If there is no
+//! name at the cursor, the result is null so that the editor can ask another language server.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -18,7 +22,7 @@ use super::OpenFile;
 use super::workspace_edit::workspace_edit;
 use crate::analysis::view::AnalysisView;
 
-/// The protocol's code for a valid request that has failed.
+/// LSP's `RequestFailed` error code, for a request that is valid but couldn't be carried out.
 const REQUEST_FAILED: ErrorCode = ErrorCode::ServerError(-32803);
 
 const NO_INDEX: &str =
@@ -72,7 +76,8 @@ pub(crate) async fn rename(
     Ok(Some(edit))
 }
 
-/// Waits until all stacks are loaded, because any of them can have a reference.
+/// Calls `answer` with the file and the cursor's byte offset. Waits for all stacks to be loaded
+/// first, because any of them may refer to the name.
 async fn respond<T: Send + 'static>(
     server: Arc<Server>,
     at: lsp::TextDocumentPositionParams,
@@ -93,8 +98,8 @@ async fn respond<T: Send + 'static>(
     result.await.transpose()
 }
 
-/// Refuses the rename if an open file has changed on disk. The client would apply the edits of the
-/// file to the older text of its document.
+/// Refuses the rename if `path` has changed on disk while the editor still shows its old text. The
+/// edits are computed for the file on disk, but the client would apply them to that old text.
 fn check_current(view: &AnalysisView, path: &Path) -> Result<()> {
     if view.outdated_documents.contains(path) {
         return Err(refusal(format!(

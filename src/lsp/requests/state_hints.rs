@@ -1,4 +1,8 @@
-//! Says where a missing state, an old state or a failed fetch matters, and names the action for it.
+//! Tells the user when a result may be affected by missing or stale state, and offers to fetch it.
+//!
+//! Stacks are compared using locally cached copies of their remote state, which can be absent or
+//! predate an apply. This module writes the note about that in a resource's hover, including any
+//! failed fetch, and builds the quick fixes that fetch state or download missing modules.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -26,7 +30,8 @@ use crate::protocol::uri::uri_of;
 use crate::sources::state_fetch::REFRESH_COMMAND;
 use crate::sources::state_fetch::wording::{REPLACE_TITLE, fetch_argument, list_outdated};
 
-/// A finding offers a fetch for a stored state of this age, because it may lack an apply.
+/// The age at which cached state may be missing an apply, so that findings that rely on it offer a
+/// fetch.
 const OLD_STATE_AGE: Duration = Duration::from_secs(300);
 
 #[derive(Clone, Copy, PartialEq)]
@@ -35,7 +40,8 @@ pub(super) enum Fetchable {
     States,
 }
 
-/// The directories of those stacks of a finding that need a fetch or a download.
+/// Lists the stacks involved in a finding whose state should be fetched or whose modules should be
+/// downloaded. Each entry is what to fetch and the stack's directory.
 pub(super) fn list_fetchable<'a>(
     file: &OpenFile<'a>,
     finding: &Finding,
@@ -79,7 +85,8 @@ fn has_current_state(file: &OpenFile, stack: &LazyStack) -> bool {
         && !file.workspace.problems.old_states.contains(&stack.id)
 }
 
-/// Whether a span is in a block that can name a module, and a stack of the file lacks one.
+/// Whether `span` is in a block that can refer to a module (`module`, `terraform` or `include`),
+/// and one of the file's stacks is missing a module.
 pub(super) fn is_at_missing_module(file: &OpenFile, span: Span) -> bool {
     let snapshot = file.snapshot;
     let Some(config) = snapshot.file(snapshot.used_path(&file.path)) else {
@@ -103,7 +110,8 @@ fn lacks_modules(stack: &LazyStack) -> bool {
     })
 }
 
-/// The quick fixes that fetch the states or the modules of one repository.
+/// Builds the quick fix commands that fetch a repository's state or download its modules. If a
+/// backend contradicts the cached state, a command to overwrite the cache is offered too.
 pub(super) fn fetch_commands(
     file: &OpenFile,
     repository: &Snapshot,
@@ -140,8 +148,9 @@ pub(super) fn fetch_commands(
     commands
 }
 
-/// Markdown about the states on which the hover of a resource's header rests. `None` if all are there,
-/// and nothing shows that they are old.
+/// Returns a Markdown note about missing or stale state, for the hover on a resource's header.
+/// Returns `None` if `span` is elsewhere, or if no state is missing and nothing suggests that it is
+/// stale.
 pub(crate) fn describe_states(file: &OpenFile, span: Span) -> Option<String> {
     let snapshot = file.snapshot;
     let config = snapshot.file(snapshot.used_path(&file.path))?;
@@ -187,7 +196,8 @@ pub(crate) fn describe_states(file: &OpenFile, span: Span) -> Option<String> {
     )
 }
 
-/// Whether no fetch can find the state of a file's stack. The hover then names the command that helps.
+/// Whether the file's first stack has no state, and needs it imported because a fetch can't find
+/// it. The hover already names the right command in that case.
 pub(super) fn has_other_remedy(file: &OpenFile) -> bool {
     let snapshot = file.snapshot;
     let node = snapshot
@@ -201,7 +211,7 @@ pub(super) fn has_other_remedy(file: &OpenFile) -> bool {
         })
 }
 
-/// The reasons why the stored states of a file's stacks may lack an apply.
+/// Lists the reasons why the cached state of the file's stacks (`own`) may be missing an apply.
 fn describe_own_states(file: &OpenFile, own: &BTreeSet<StackId>) -> Vec<String> {
     let snapshot = file.snapshot;
     let mut lines = Vec::new();
@@ -209,7 +219,8 @@ fn describe_own_states(file: &OpenFile, own: &BTreeSet<StackId>) -> Vec<String> 
         .intersection(&file.workspace.problems.old_states)
         .copied()
         .collect();
-    // Only a commit that changes a stack leads to its apply.
+    // State that predates the base revision only matters if the stack has changed, since otherwise
+    // nobody had a reason to apply it.
     let newer = file
         .workspace
         .bases
@@ -225,7 +236,7 @@ fn describe_own_states(file: &OpenFile, own: &BTreeSet<StackId>) -> Vec<String> 
     {
         lines.push(format!("{age} and predates {}", quote(&base.name)));
     }
-    // A fetch knows a stack by its name in its own repository.
+    // The fetch history uses stack names without the repository prefix.
     let names = own
         .iter()
         .map(|id| snapshot.name_in_repository(snapshot.stacks.lazy(*id)));
@@ -250,8 +261,8 @@ fn describe_own_states(file: &OpenFile, own: &BTreeSet<StackId>) -> Vec<String> 
     lines
 }
 
-/// Describes the age of the oldest stored state of some stacks. Returns `None` if none of the
-/// stacks has a stored state.
+/// Describes the age of the oldest cached state among `stacks`. Returns `None` if none of them has
+/// cached state.
 fn describe_age(snapshot: &Snapshot, stacks: &[StackId]) -> Option<String> {
     let dates = stacks
         .iter()

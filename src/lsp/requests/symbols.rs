@@ -1,4 +1,5 @@
-//! Search for resources and stacks in all workspaces.
+//! Handles `workspace/symbol`, which lets the user search for stacks, resources and data sources.
+//! The matches from all open workspaces are merged by rank and limited to `MAX_SYMBOLS`.
 
 use gantrycd_base::text::escape_control_characters;
 use gantrycd_network::fetch::CancelToken;
@@ -29,7 +30,7 @@ pub(crate) fn symbols(
         Some(lsp::WorkspaceSymbol {
             location: lsp::OneOf::Left(location(session, snapshot, &symbol.location)?),
             name: escape_control_characters(&symbol.name),
-            // kinds that every client knows
+            // Stick to symbol kinds that every client supports.
             kind: match symbol.kind {
                 ide::SymbolKind::Stack => lsp::SymbolKind::MODULE,
                 ide::SymbolKind::Resource => lsp::SymbolKind::CLASS,

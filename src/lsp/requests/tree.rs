@@ -1,7 +1,9 @@
-//! `gantrycd/tree`: the workspaces as a tree, one level for each request.
+//! Handles `gantrycd/tree`, a custom request that editor plugins use to show the workspaces and
+//! their stacks in a tree view. Each request returns one level.
 //!
-//! The parameter `{node}` is the id of a node, or nothing for the top of the tree. An id contains
-//! the names of what it stands for, so it stays valid after edits and restarts.
+//! The `{node}` parameter is the ID of the node to expand, and is omitted for the top level. An ID
+//! is a serialized [`WorkspaceTreeNode`] that refers to things by name, so it stays valid across
+//! edits and restarts.
 
 use std::path::PathBuf;
 
@@ -26,28 +28,30 @@ pub(crate) struct TreeParams {
     node: Option<String>,
 }
 
+/// Identifies a node in the tree. Its JSON form is the ID that the client sees.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct WorkspaceTreeNode {
-    /// The first repository of the workspace.
+    /// The root of the workspace's first repository.
     root: PathBuf,
-    /// The directory at which the names start, if it is another one.
+    /// The directory that stack names are relative to, if it differs from `root` because several
+    /// repositories are open in the editor window.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     window: Option<PathBuf>,
-    /// `None` for the workspace itself.
+    /// The node within the workspace, or `None` for the workspace itself.
     node: Option<TreeNode>,
 }
 
-/// Parses the id of the node that the client asks for.
+/// Parses the ID of the requested node. Returns `None` if the client asked for the top level.
 ///
 /// # Errors
-/// If the id is invalid.
+/// Fails if the ID is invalid.
 pub(crate) fn parse_node(params: &TreeParams) -> Result<Option<WorkspaceTreeNode>> {
     let node = params.node.as_deref().map(serde_json::from_str).transpose();
     node.map_err(|_| Error::invalid_params("there is no such node"))
 }
 
-/// The children of a node, or the top of the tree. `id` is null for an item without children, and
-/// `isOpen` says whether the editor expands the item at first.
+/// Lists the children of `parent`, or the top level of the tree. In each item, `id` is null if
+/// there are no children, and `isOpen` says whether the editor should initially expand it.
 pub(crate) fn items(
     session: &Session,
     view: &AnalysisView,
@@ -59,7 +63,8 @@ pub(crate) fn items(
         };
         let mut node = parent.node.clone();
         if parent.window.is_none() {
-            // The id is from a time when its repository was open alone.
+            // The ID may have been issued while its repository was the only one open, so add the
+            // repository prefix if stack names need one by now.
             for name in node.iter_mut().flat_map(TreeNode::names_mut) {
                 *name = qualify_stack(&workspace.snapshot.relative(&parent.root), name);
             }

@@ -1,8 +1,12 @@
-//! Has the client save the files that a fix or a rename has changed out of sight, or warns of them.
+//! Makes sure that all files changed by a quick fix or rename get saved together, by asking the
+//! client to save them or by warning the user.
 //!
-//! Editors such as Neovim apply an edit to hidden buffers. The findings then disappear, although one
-//! half of a move is not on disk. The protocol does not say that a client has applied an edit, so the
-//! server recognises the resulting text.
+//! Editors such as Neovim apply a multi-file edit to hidden buffers. If a fix moves a resource
+//! between stacks and the user only saves the visible file, the findings disappear even though half
+//! of the move isn't on disk, and an apply could destroy the object.
+//!
+//! LSP doesn't report that a client has applied an edit, so we remember the edits we offered and
+//! recognize the text they produce.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::path::Path;
@@ -24,10 +28,12 @@ use crate::session::notice::show_notice;
 
 pub(crate) const METHOD: &str = "gantrycd/filesToSave";
 
-/// A client that cannot resolve actions gets the edits of all actions at each cursor position.
+/// How many offered edits are remembered. They pile up with clients that can't resolve code
+/// actions, which receive the edits of every action at each cursor position.
 const MAX_OFFERS: usize = 16;
 
-/// The time in which an editor saves further files by itself, as VS Code does after a fix.
+/// How long to wait before warning, so that the editor can save the remaining files on its own, as
+/// VS Code does after a fix.
 const SAVE_PAUSE: Duration = Duration::from_secs(1);
 
 /// Sent to clients with the capability `experimental: {gantrycd: {saveFiles: true}}`.
@@ -43,44 +49,47 @@ struct SaveFilesParams {
     uris: Vec<Uri>,
 }
 
-/// The files that the client writes before and after the one that the user saves.
+/// The files that the client should write before and after the one that the user is saving. Those
+/// in `before` prevent an object from being destroyed, typically with a `removed` block.
 #[derive(Default, Serialize)]
 pub(crate) struct FilesToSave {
     before: Vec<TextDocumentIdentifier>,
     after: Vec<TextDocumentIdentifier>,
 }
 
-/// The edits that reach beyond the file in which the user has asked for them.
+/// Tracks the fixes and renames that change files other than the one they were requested in.
 #[derive(Default)]
 pub(crate) struct UnsavedEdits {
-    /// The newest comes first.
+    /// The edits sent to the client that it hasn't applied yet, newest first.
     offered: Mutex<VecDeque<SpreadEdit>>,
-    /// Each stays until all of its files are saved.
+    /// The edits that the client has applied, kept while their files still need saving.
     applied: Mutex<Vec<SpreadEdit>>,
 }
 
+/// A fix or rename that changes at least one file other than the one it was requested in.
 struct SpreadEdit {
-    /// The file that the user sees.
+    /// The file in which the user requested the edit.
     origin: Arc<Path>,
     files: BTreeMap<Arc<Path>, EditedFile>,
     /// Whether the client has saved one of the files, or has asked which ones to save.
     is_save_started: bool,
-    /// Whether the pause before its warning has started, and not yet ended.
+    /// Whether a delayed warning about unsaved files is already scheduled.
     awaits_warning: bool,
 }
 
 struct EditedFile {
-    /// The path from the root of the workspace.
+    /// The path relative to the workspace root, for use in messages.
     name: Box<str>,
-    /// Empty for a new file.
+    /// The text before the edit, which is empty for a new file.
     before: Source,
     after: Source,
     prevents_destruction: bool,
-    /// Whether its document has had the text `after`.
+    /// Whether the document's text has matched `after` at some point.
     is_applied: bool,
-    /// Whether its document has returned to the text `before`, with no redo since.
+    /// Whether the document has gone back to `before`, and the edit hasn't been redone since.
     is_undone: bool,
-    /// Whether the client has saved it since the edit. Later changes are the user's to save.
+    /// Whether the client has saved the file since the edit. Saving any later changes is up to the
+    /// user.
     was_saved: bool,
 }
 
@@ -89,7 +98,8 @@ impl EditedFile {
         let saved = files::read_text(path).unwrap_or_default();
         match server.session.documents.get(path) {
             Some(document) => !document.is_outdated && !document.source.is_saved_as(&saved),
-            // A client need not open each file that it edits.
+            // A client may edit a file without opening it, so check whether the disk still has the
+            // old text.
             None => self.before.is_saved_as(&saved),
         }
     }
@@ -133,9 +143,9 @@ impl SpreadEdit {
         self.files.values().any(|file| file.is_undone)
     }
 
-    /// Adds the files that the client must save together with `path`.
+    /// Adds the edit's other unsaved files, which the client should save together with `path`.
     fn add_files_to_save(&self, server: &Server, path: &Path, to_save: &mut FilesToSave) {
-        // A save must not complete what the user took back.
+        // Saving must not complete an edit that the user has undone.
         if self.is_undone() {
             return;
         }
@@ -154,7 +164,8 @@ impl SpreadEdit {
     }
 }
 
-/// Remembers edits that the client may apply.
+/// Remembers edits that are being sent to the client, so that we can tell when it applies them.
+/// Edits confined to `file` are ignored.
 pub(crate) fn note_offer(file: &OpenFile, edits: &[Edit]) {
     if edits.iter().all(|edit| *edit.location.path == *file.path) {
         return;
@@ -166,7 +177,9 @@ pub(crate) fn note_offer(file: &OpenFile, edits: &[Edit]) {
     }
 }
 
-/// Compares the new text of a document with the results of the known edits.
+/// Compares a document's new text with the tracked edits, to detect that one was applied, undone or
+/// redone. Schedules a warning after a newly applied edit if the client can't save files on
+/// request.
 pub(crate) fn note_text(server: &Arc<Server>, path: &Path) {
     let Some(source) = server
         .session
@@ -176,7 +189,8 @@ pub(crate) fn note_text(server: &Arc<Server>, path: &Path) {
     else {
         return;
     };
-    // In Neovim, an empty file has one line, which stays below the inserted text.
+    // Ignore trailing whitespace, because an empty Neovim buffer has one line, which remains below
+    // the inserted text.
     let lines = source.text().trim_end().lines();
     let has_text = |other: &Source| other.text().trim_end().lines().eq(lines.clone());
     let mut offered = server.unsaved_edits.offered.lock();
@@ -184,7 +198,7 @@ pub(crate) fn note_text(server: &Arc<Server>, path: &Path) {
     let is_result = |edit: &SpreadEdit| edit.files.get(path).is_some_and(|it| has_text(&it.after));
     let position = offered.iter().position(is_result);
     if let Some(edit) = position.and_then(|it| offered.remove(it)) {
-        // The others were made for the older text.
+        // The other offers were computed for the previous text.
         offered.clear();
         applied.push(edit);
     }
@@ -195,7 +209,8 @@ pub(crate) fn note_text(server: &Arc<Server>, path: &Path) {
             file.is_undone &= !has_text(&file.after);
             let is_newly_applied = !file.is_applied && has_text(&file.after);
             file.is_applied |= is_newly_applied;
-            // A slow client can report a further file after the pause, which then starts again.
+            // A slow client may report another file after the warning delay has passed, in which
+            // case the delay starts again.
             if is_newly_applied && !saves_files && !edit.awaits_warning {
                 edit.awaits_warning = true;
                 tasks::spawn(warn_of_unsaved_files(server.clone(), edit.origin.clone()));
@@ -204,7 +219,8 @@ pub(crate) fn note_text(server: &Arc<Server>, path: &Path) {
     }
 }
 
-/// Lists the files to save with `path`. A further call lists them again, because a write can fail.
+/// Handles `gantrycd/filesToSave` by listing the files to save together with `path`. Files stay
+/// listed until the client reports saving them, because a write can fail.
 pub(crate) fn start_save(server: &Server, path: &Path) -> FilesToSave {
     let mut to_save = FilesToSave::default();
     let mut applied = server.unsaved_edits.applied.lock();
@@ -215,8 +231,8 @@ pub(crate) fn start_save(server: &Server, path: &Path) -> FilesToSave {
     to_save
 }
 
-/// Handles the save of one file of an edit. The other files must follow, so it asks the client to
-/// save them, and warns of those that stay unsaved.
+/// Records that `path` was saved. If it is part of an applied edit, asks a client that supports it
+/// to save the remaining files, and later warns about any that are still unsaved.
 pub(crate) fn note_save(server: &Arc<Server>, path: &Path) {
     let mut to_save = FilesToSave::default();
     let mut is_concerned = false;
@@ -238,7 +254,7 @@ pub(crate) fn note_save(server: &Arc<Server>, path: &Path) {
     let uris: Vec<_> = documents.map(|document| document.uri).collect();
     let server = server.clone();
     let path = Arc::from(path);
-    // a handler must not wait for the client
+    // Use a separate task, because a handler must not wait for the client.
     tasks::spawn(async move {
         if !uris.is_empty() {
             let client = &server.session.client;
@@ -251,7 +267,8 @@ pub(crate) fn note_save(server: &Arc<Server>, path: &Path) {
     });
 }
 
-/// Names the unsaved files of the edits that concern `seen`, except that file.
+/// Waits for [`SAVE_PAUSE`], and then warns about unsaved files in the edits that involve `seen`.
+/// That file itself is left out, because the user is looking at it.
 async fn warn_of_unsaved_files(server: Arc<Server>, seen: Arc<Path>) {
     clock::sleep(SAVE_PAUSE).await;
     let names = list_unsaved_files(&server, &seen);
@@ -267,6 +284,8 @@ async fn warn_of_unsaved_files(server: Arc<Server>, seen: Arc<Path>) {
     show_notice(&server.session.client, MessageType::WARNING, &message).await;
 }
 
+/// Returns the other unsaved files in the edits that involve `seen`, with their display names. Also
+/// stops tracking those edits that need no further reminders.
 fn list_unsaved_files(server: &Server, seen: &Path) -> BTreeMap<Arc<Path>, Box<str>> {
     let mut names = BTreeMap::new();
     server.unsaved_edits.applied.lock().retain_mut(|edit| {
@@ -278,7 +297,8 @@ fn list_unsaved_files(server: &Server, seen: &Path) -> BTreeMap<Arc<Path>, Box<s
         let mut is_pending = false;
         for (path, file) in &edit.files {
             if file.is_unsaved(server, path) {
-                // The user may have discarded a file that is not open, so one save reminds of it.
+                // The user may have discarded the changes to a file that isn't open, so stop
+                // reminding them after the first save.
                 is_pending |= awaits_save || server.session.documents.contains_key(path);
                 names.insert(path.clone(), file.name.clone());
             }

@@ -1,4 +1,7 @@
-//! The command `gantrycd.openLink`, which opens a line of another repository in the browser.
+//! The `gantrycd.openLink` command, which opens a web page in the browser.
+//!
+//! Code lenses and quick fixes use it when the other stack in a finding or dependency lives in a
+//! different repository, so there is no local file to jump to.
 
 use std::sync::Arc;
 
@@ -19,12 +22,12 @@ pub(crate) struct OpenLinkArguments {
     url: String,
 }
 
-/// The command of a lens or a code action.
+/// Builds the command that a code lens or code action uses to open `url`.
 pub(crate) fn open_command(title: String, url: &str) -> lsp::Command {
     lsp::Command::new(title, COMMAND.to_owned(), Some(vec![json!({ "url": url })]))
 }
 
-/// Asks the client to open a web link. A client that cannot open the link gets it in a message.
+/// Asks the client to open a web link. If the client can't, the link is shown in a message instead.
 pub(crate) fn execute(session: Arc<Session>, arguments: OpenLinkArguments) -> Result<Value> {
     let OpenLinkArguments { url } = arguments;
     let uri = match url.parse::<Uri>() {
@@ -32,7 +35,7 @@ pub(crate) fn execute(session: Arc<Session>, arguments: OpenLinkArguments) -> Re
         _ => return Err(Error::invalid_params("`url` must be a link to a web page")),
     };
     let message = format!("The other stack is at {url}");
-    // a handler must not wait for the client
+    // Use a separate task, because a handler must not wait for the client.
     tasks::spawn(open_externally(session, Some(uri), message));
     Ok(Value::Null)
 }

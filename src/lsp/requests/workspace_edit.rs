@@ -1,4 +1,8 @@
-//! Converts edits to the form of the protocol that the client supports.
+//! Converts the edits of a quick fix or rename to an LSP `WorkspaceEdit`.
+//!
+//! The edits may span several stacks and create new files. They are sent as versioned
+//! `documentChanges` if the client supports that or a file must be created, and as a plain
+//! `changes` map otherwise.
 
 use std::collections::HashMap;
 use std::path::Path;
@@ -10,7 +14,8 @@ use super::OpenFile;
 use super::unsaved_edits::note_offer;
 use crate::session::locations;
 
-/// Whether the client can create all new files, and has the text that the edits were made for.
+/// Whether the client can apply `edits`: none of the files may be outdated in the editor, and any
+/// new file must be one that the client is able to create.
 pub(crate) fn can_apply(file: &OpenFile, edits: &[Edit]) -> bool {
     let can_create = |path: &Path| file.session.capabilities().creates_files && !path.exists();
     edits.iter().map(|edit| &edit.location.path).all(|path| {
@@ -19,8 +24,8 @@ pub(crate) fn can_apply(file: &OpenFile, edits: &[Edit]) -> bool {
     })
 }
 
-/// Converts edits to the form of the protocol. Returns `None` unless the client [can
-/// apply](can_apply) the edits.
+/// Converts edits to an LSP `WorkspaceEdit`, and records the offer so that unsaved files can be
+/// tracked. Returns `None` unless the client [can apply](can_apply) the edits.
 pub(crate) fn workspace_edit(file: &OpenFile, edits: &[Edit]) -> Option<lsp::WorkspaceEdit> {
     if !can_apply(file, edits) {
         return None;
@@ -48,12 +53,13 @@ pub(crate) fn workspace_edit(file: &OpenFile, edits: &[Edit]) -> Option<lsp::Wor
         });
         files[position].1.push(text_edit);
     }
-    // The protocol allows any order, but simple clients apply the edits from the last to the first.
+    // LSP allows any order, but simple clients just apply the list from last to first.
     for (_, edits) in &mut files {
         edits.sort_by_key(|edit| edit.range.start);
     }
     let files = files.into_iter();
-    // Neovim announces only that it creates files, which implies the other form.
+    // Neovim declares that it can create files but not that it supports `documentChanges`, although
+    // the former implies the latter.
     if !capabilities.document_changes && new_files.is_empty() {
         let changes = files.map(|(path, edits)| Some((session.uri_of(path)?, edits)));
         return Some(lsp::WorkspaceEdit::new(changes.collect::<Option<_>>()?));
@@ -80,8 +86,8 @@ pub(crate) fn workspace_edit(file: &OpenFile, edits: &[Edit]) -> Option<lsp::Wor
     })
 }
 
-/// Builds the operation that creates a file unless it exists. Without options, Neovim would empty a
-/// file that exists by now.
+/// Builds an operation that creates a file unless it already exists. Without these options, Neovim
+/// would truncate a file that was created in the meantime.
 fn create_file(uri: Uri) -> lsp::DocumentChangeOperation {
     lsp::DocumentChangeOperation::Op(lsp::ResourceOp::Create(lsp::CreateFile {
         uri,

@@ -1,4 +1,9 @@
-//! The one clock of all timers. In a test, it stands still until the test adds time.
+//! The clock behind the language server's timers.
+//!
+//! Normally this is Tokio's clock. In test mode it is frozen until the test advances it, so that
+//! timing is deterministic. There are two kinds of timer: a [`sleep`] only ends when the test
+//! advances the clock far enough, whereas a [`pause`] is a debounce delay that a test skips by
+//! default.
 
 use std::sync::LazyLock;
 use std::time::Duration;
@@ -36,13 +41,13 @@ pub(crate) async fn sleep_until(deadline: Instant) {
     wait(deadline, TimerKind::Sleep).await;
 }
 
-/// Delays work that is already due, so that further events can join it. The server is not done
-/// before that work, so a test ends a pause without adding time.
+/// Delays work that is already due, so that further events can be batched with it. The server isn't
+/// idle until that work is done, so a test ends the pause without advancing the clock.
 pub(crate) async fn pause(time: Duration) {
     wait(now() + time, TimerKind::Pause).await;
 }
 
-/// Returns the result of `future`, or `None` if `timer` ends first.
+/// Returns the result of `future`, or `None` if `timer` finishes first.
 pub(crate) async fn before<T>(
     timer: impl Future<Output = ()>,
     future: impl Future<Output = T>,
@@ -87,20 +92,22 @@ pub(super) struct TestClock {
 }
 
 impl TestClock {
-    /// Ends the pause that would end first. Returns whether there was one.
+    /// Fires the pause with the earliest deadline, without advancing the clock. Returns whether
+    /// there was one.
     pub(super) fn end_next_pause(&mut self) -> bool {
         self.end_next(|timer| timer.kind == TimerKind::Pause)
             .is_some()
     }
 
-    /// Moves to the next timer and ends it, or else to `target`. Returns whether a timer has ended.
+    /// Advances the clock to the next timer and fires it, or to `target` if no timer is due by
+    /// then. Returns whether a timer fired.
     pub(super) fn advance_toward(&mut self, target: Instant) -> bool {
         let reached = self.end_next(|timer| timer.deadline <= target);
         self.now = self.now.max(reached.unwrap_or(target));
         reached.is_some()
     }
 
-    /// Ends the earliest of the selected timers, and returns its deadline.
+    /// Fires the earliest timer that matches `is_selected`, and returns its deadline.
     fn end_next(&mut self, is_selected: impl Fn(&Timer) -> bool) -> Option<Instant> {
         self.timers.retain(|timer| !timer.end.is_closed());
         self.timers.sort_by_key(|timer| timer.deadline);

@@ -1,11 +1,12 @@
-//! The request with which a test waits until the server is done.
+//! Implements `gantrycd/settle`, a test-only request that waits until the server is idle. It can
+//! also advance the frozen test clock, and hold back chosen steps to force an order of events.
 //!
 //! ```json
 //! {"id": 7, "method": "gantrycd/settle", "params": {"milliseconds": 30000, "held": ["Git"]}}
 //! ```
 //!
-//! Writing a message counts as work, so the answer follows all diagnostics, notices and log lines.
-//! It has the counts of `check --stats`.
+//! Writing a message is counted as work, so the response arrives after all diagnostics,
+//! notifications and log lines. It contains the same counters as `check --stats`.
 
 use std::sync::LazyLock;
 use std::time::Duration;
@@ -21,18 +22,19 @@ use super::tasks::UNFINISHED;
 
 static HELD: LazyLock<watch::Sender<Vec<Hold>>> = LazyLock::new(watch::Sender::default);
 
-/// A step that a test can hold back, to choose the order of events.
+/// A step that a test can hold back in order to control the order of events.
 #[derive(Clone, Copy, PartialEq, Deserialize)]
 pub(crate) enum Hold {
-    /// The states and the plans of the first analysis, and the plans of a widely shared module.
+    /// Loading state and planning stacks in the first analysis, and replanning after an edit to a
+    /// widely shared module.
     Plans,
-    /// The background job.
+    /// The background job that compares stacks with each other.
     Job,
-    /// The answer of git about a base.
+    /// The delivery of a base revision that was read from Git.
     Git,
-    /// Each [`clock::pause`] takes its time.
+    /// Makes each [`clock::pause`] wait for the clock to advance, instead of being skipped.
     Pauses,
-    /// A mock of the test does not answer, so the request must not wait for it.
+    /// Makes the request ignore pending network work, for tests with a mock that doesn't respond.
     Network,
 }
 
@@ -51,9 +53,9 @@ pub(crate) struct SettleRequest {
 
 #[derive(Default, Deserialize)]
 pub(crate) struct SettleParams {
-    /// The time to add to the clock.
+    /// How far to advance the clock.
     milliseconds: u64,
-    /// These stay held until a later request omits them.
+    /// The steps to hold back. They stay held until a later request omits them.
     held: Vec<Hold>,
 }
 
@@ -69,7 +71,7 @@ impl SettleRequest {
 
     pub(crate) fn start(self, respond: impl FnOnce(Response) + Send + 'static) {
         HELD.send_replace(self.params.held.clone());
-        // A counted task would wait for itself.
+        // Use Tokio directly, because a task counted as unfinished work would wait for itself.
         tokio::spawn(async move {
             settle(self.params).await;
             let counts = Work::ALL.iter().map(|work| (work.name(), work.count()));
@@ -78,7 +80,8 @@ impl SettleRequest {
     }
 }
 
-/// Ends one timer after the other, each when the work of the previous one is done.
+/// Waits until the server is idle, advancing the test clock by the requested time. Timers fire one
+/// at a time, each after the work triggered by the previous one has finished.
 pub(crate) async fn settle(params: SettleParams) {
     let target = clock::now() + Duration::from_millis(params.milliseconds);
     let ignores_network = params.held.contains(&Hold::Network);

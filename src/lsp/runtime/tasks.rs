@@ -1,8 +1,10 @@
-//! Starts tasks, and counts the unfinished work for tests.
+//! Spawns tasks and, in test mode, counts unfinished work so that a test can wait until the server
+//! is idle.
 //!
-//! A task counts from the moment that it is woken until it waits again. One task wakes the next while
-//! it still counts, so the count is zero only if all tasks wait for the client, the disk or the clock.
-//! Threads and the network wake a task from outside, so their work needs a [`Work`] guard.
+//! A task is counted from the moment it is woken until it suspends again. One task wakes the next
+//! while it is still counted, so the total only reaches zero when every task is waiting for the
+//! client, the file system or the clock. Threads and network I/O wake tasks from outside this
+//! chain, so they must hold a [`Work`] guard while they run.
 
 use std::future::poll_fn;
 use std::sync::{Arc, LazyLock, Weak, mpsc};
@@ -26,7 +28,8 @@ pub(super) struct WorkCounts {
     pub(super) network: i32,
 }
 
-/// Counts as unfinished until it is dropped.
+/// A guard that represents unfinished work until it is dropped. It has no effect outside of test
+/// mode.
 #[must_use]
 pub(crate) struct Work(WorkCounts);
 
@@ -57,18 +60,20 @@ impl Drop for Work {
     }
 }
 
-/// Starts a task. To wait for its result, use [`spawn_with_result`].
+/// Spawns a task. To wait for its result, use [`spawn_with_result`] instead.
 pub(crate) fn spawn<T: Send + 'static>(
     task: impl Future<Output = T> + Send + 'static,
 ) -> JoinHandle<T> {
     tokio::spawn(count_while_awake(task.boxed()))
 }
 
-/// Starts a task, which continues if the returned future is dropped.
+/// Spawns a task and returns a future for its result. The task keeps running if that future is
+/// dropped.
 pub(crate) fn spawn_with_result<T: Send + 'static>(
     task: impl Future<Output = T> + Send + 'static,
 ) -> impl Future<Output = Result<T, JoinError>> {
-    // The handle would wake the caller only after the task has stopped counting.
+    // The `JoinHandle` would only wake the caller after the task has stopped being counted, so the
+    // server could briefly appear idle. This channel wakes the caller earlier.
     let (running, ended) = oneshot::channel::<()>();
     let handle = spawn(async move {
         let _running = running;
@@ -81,7 +86,7 @@ pub(crate) fn spawn_with_result<T: Send + 'static>(
     }
 }
 
-/// Runs a computation on a thread for blocking work.
+/// Runs a computation on Tokio's blocking thread pool.
 pub(crate) async fn in_thread<T: Send + 'static>(
     compute: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, JoinError> {
@@ -89,13 +94,15 @@ pub(crate) async fn in_thread<T: Send + 'static>(
     tokio::task::spawn_blocking(compute).await
 }
 
-/// Waits for a backend, a database or a tool. Their timeouts use the real time.
+/// Awaits a backend, a database or an external program, counting it as network work. Any timeouts
+/// in `exchange` use real time rather than the test clock.
 pub(crate) async fn on_network<T>(exchange: impl Future<Output = T>) -> T {
     let _work = Work::add(WorkCounts { own: 0, network: 1 });
     exchange.await
 }
 
-/// Blocks a thread until `future` ends. The [`Work`] for that thread does not count meanwhile.
+/// Blocks the current thread until `future` completes. The thread's [`Work`] guard is excluded from
+/// the count in the meantime.
 pub(crate) fn block_on(future: impl Future<Output = ()> + Send + 'static) {
     let (end, ended) = mpsc::channel();
     spawn(async move {
@@ -111,13 +118,15 @@ pub(crate) fn block_on(future: impl Future<Output = ()> + Send + 'static) {
     _ = ended.recv();
 }
 
-/// Counts a future as [`spawn`] counts a task.
+/// Wraps a future so that it is counted as unfinished work whenever it is awake, like a task
+/// started with [`spawn`].
 pub(crate) fn count_while_awake<F: Future + Unpin>(task: F) -> impl Future<Output = F::Output> {
     if !*IS_TEST {
         return Either::Left(task);
     }
     let next_poll = Arc::new(Mutex::new(Some(Work::start())));
-    // If tokio interrupts a task for fairness, it wakes that task only after the poll.
+    // Disable cooperative scheduling. When Tokio makes a task yield for fairness, it only wakes the
+    // task after the poll has returned, which would leave a gap in the count.
     let mut task = unconstrained(task);
     Either::Right(poll_fn(move |context| {
         let _this_poll = next_poll.lock().take().unwrap_or_else(Work::start);
@@ -130,7 +139,8 @@ pub(crate) fn count_while_awake<F: Future + Unpin>(task: F) -> impl Future<Outpu
 }
 
 struct CountingWaker {
-    /// Gone if the task has ended.
+    /// Holds the task's [`Work`] guard between a wakeup and the next poll. It can't be upgraded
+    /// once the task has ended.
     next_poll: Weak<Mutex<Option<Work>>>,
     inner: Waker,
 }

@@ -1,7 +1,10 @@
-//! Gives a file one path, although links give it several URIs.
+//! Maps the client's URIs to a single path per file, even if symbolic links make the file reachable
+//! in several ways. Otherwise, an open document could fail to match the `.tf` file that the
+//! analysis loaded.
 //!
-//! That path is the real one, but starts as the client spells its folder. If a file is open by several
-//! URIs, the text with the latest edit counts, and all of them get its findings.
+//! That path has its directory links resolved, except that the workspace root keeps the client's
+//! spelling. If a file is open under several URIs (*spellings*), the most recently edited document
+//! is *active*: its text is analyzed, and the resulting findings are sent to all of them.
 
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
@@ -16,16 +19,19 @@ use crate::session::document::Document;
 
 #[derive(Default)]
 pub(crate) struct ClientPaths {
-    /// The real path and the client's path of the root of each folder. The first match counts.
+    /// The resolved path and the client's path for each folder's workspace root. The first match
+    /// wins.
     roots: Vec<(PathBuf, PathBuf)>,
-    /// The path of each open document, by the client's path. It stays if a link changes.
+    /// Maps each open document's client path to its analysis path. An entry stays the same even if
+    /// a link changes while the document is open.
     open: HashMap<PathBuf, PathBuf>,
-    /// The open documents whose texts do not count, each with its path.
+    /// Open documents whose text isn't analyzed because the same file is active under another URI,
+    /// each with its analysis path.
     inactive: Vec<(PathBuf, Document)>,
 }
 
 impl ClientPaths {
-    /// Returns the path of the folder.
+    /// Registers a workspace folder, and returns the path that the analysis uses for it.
     pub(crate) fn add_folder(&mut self, uri: &Uri) -> Option<PathBuf> {
         let folder = path_of(uri)?;
         let root = find_root(&folder);
@@ -45,12 +51,12 @@ impl ClientPaths {
         spelled.unwrap_or(real)
     }
 
-    /// Converts a path of the client to the path by which the analysis knows the file. A link to a
-    /// file keeps its name, because it belongs to the module of its own directory.
+    /// Converts a path from the client to the path that the analysis uses. A link to a file isn't
+    /// followed, because Terraform treats it as part of the module in the link's own directory.
     fn resolve(&self, written: PathBuf) -> PathBuf {
         match self.open.get(&written) {
             Some(known) => known.clone(),
-            // The workspace knows a downloaded module by its path through any link.
+            // The workspace refers to downloaded modules by their paths without resolving links.
             None if !is_editable(&written) => written,
             None => self.respell(resolve_directories(&written)),
         }
@@ -63,24 +69,25 @@ impl ClientPaths {
     }
 }
 
-/// Whether two URIs have the same path. Clients escape the characters of one path in different
-/// ways.
+/// Whether two URIs have the same path, without resolving links. Clients differ in how they escape
+/// a path.
 pub(crate) fn is_same_spelling(a: &Uri, b: &Uri) -> bool {
     a == b || path_of(a) == path_of(b)
 }
 
 impl Session {
-    /// The path by which the analysis knows a file.
+    /// Converts a URI to the path that the analysis uses for the file.
     pub(crate) fn path_of(&self, uri: &Uri) -> Option<PathBuf> {
         Some(self.client_paths.lock().resolve(path_of(uri)?))
     }
 
-    /// Converts a real path to the path by which the analysis knows the file.
+    /// Converts a path whose links are resolved to the path that the analysis uses for the file.
     pub(crate) fn respell(&self, real: &Path) -> PathBuf {
         self.client_paths.lock().respell(real.to_owned())
     }
 
-    /// Records a document that the client opens. Returns its path, and the document that counts there.
+    /// Registers a document that the client has opened. Returns its path and the active document
+    /// for that path, which is the existing one if the file is already open under another URI.
     pub(crate) fn add_spelling(&self, new: Document) -> Option<(PathBuf, Document)> {
         let path = self.activate(&new.uri)?;
         let active = self.documents.get(&*path).map(|it| it.clone());
@@ -95,7 +102,7 @@ impl Session {
         }
     }
 
-    /// Makes the text of a URI count. Returns its path.
+    /// Makes the document at `uri` the active one for its file, and returns the file's path.
     pub(crate) fn activate(&self, uri: &Uri) -> Option<PathBuf> {
         let path = self.path_of(uri)?;
         let mut client_paths = self.client_paths.lock();
@@ -109,7 +116,8 @@ impl Session {
         Some(path)
     }
 
-    /// Forgets a document that the client closes. Returns its path, and the document that counts next.
+    /// Unregisters a document that the client has closed. Returns its path and, if the file is
+    /// still open under another URI, the document that becomes active.
     pub(crate) fn remove_spelling(&self, uri: &Uri) -> Option<(PathBuf, Option<Document>)> {
         let path = self.activate(uri)?;
         let mut client_paths = self.client_paths.lock();
@@ -124,14 +132,14 @@ impl Session {
         ))
     }
 
-    /// The URIs by which a file is open, besides that of the text that counts.
+    /// Lists the URIs under which a file is open, other than the active one.
     pub(crate) fn further_uris(&self, path: &Path) -> Vec<Uri> {
         let client_paths = self.client_paths.lock();
         let documents = client_paths.inactive.iter().filter(|(it, _)| it == path);
         documents.map(|(_, it)| it.uri.clone()).collect()
     }
 
-    /// Whether the text of a URI differs from the one that counts.
+    /// Whether the document at `uri` is inactive and its text differs from the active document's.
     pub(crate) fn has_other_text(&self, path: &Path, uri: &Uri) -> bool {
         let client_paths = self.client_paths.lock();
         client_paths.find_inactive(uri).is_some_and(|position| {

@@ -1,4 +1,9 @@
-//! An open document and the client's edits of it.
+//! The server's copy of a document that is open in the editor, kept up to date by applying the
+//! client's incremental edits.
+//!
+//! An open document normally takes precedence over the file on disk, so that unsaved edits are
+//! analyzed. The exception is an *outdated* document: one without unsaved edits whose file has
+//! since changed, for example after a branch switch.
 
 use std::path::Path;
 
@@ -12,22 +17,26 @@ use super::typing::is_key_press;
 pub(crate) struct Document {
     /// The URI as the client spells it.
     pub(crate) uri: Uri,
-    /// Differs each time the file is opened: the revision of the session at that time.
+    /// The session's revision when the document was opened, which distinguishes one opening of a
+    /// file from the next.
     pub(crate) opening_id: u64,
     pub(crate) version: i32,
     pub(crate) source: Source,
-    /// The last text that the document and its file had in common.
+    /// The most recent text on which the document and the file on disk agreed.
     saved_source: Option<Source>,
-    /// The stamp of the file with that text. It saves a read at each key press.
+    /// The file's metadata when it contained `saved_source`. This avoids rereading the file on
+    /// every keystroke.
     saved_stamp: Option<FileStamp>,
-    /// Whether the file was changed or deleted, and the document has no unsaved edit. The disk then
-    /// counts: after a branch switch, editors keep the old text of hidden and deleted files.
+    /// Whether the file was changed or deleted on disk while the document has no unsaved edits. The
+    /// disk then takes precedence, because after a branch switch editors keep the old text of
+    /// hidden and deleted files.
     pub(crate) is_outdated: bool,
-    /// Whether only key presses have led to this version.
+    /// Whether all edits in the latest change looked like keystrokes.
     pub(super) is_typed: bool,
 }
 
-/// An edit does not fit the text: the client's text differs from the server's.
+/// The error for an edit that can't be applied, which means that the client's text differs from the
+/// server's.
 pub(crate) struct Desynced;
 
 impl Document {
@@ -44,8 +53,9 @@ impl Document {
         }
     }
 
-    /// Updates [`Self::is_outdated`], and returns whether that changed. The protocol does not say if a
-    /// document is saved, and a revert looks like any edit.
+    /// Updates [`Self::is_outdated`] and returns whether it changed. This has to consult the disk,
+    /// because LSP doesn't say whether a document has unsaved edits, and a revert looks like any
+    /// other edit.
     pub(crate) fn compare_with_file(&mut self, path: &Path) -> bool {
         let was_outdated = self.is_outdated;
         let stamp = FileStamp::from_path(path);
@@ -61,7 +71,8 @@ impl Document {
         self.is_outdated != was_outdated
     }
 
-    /// The document after these edits, each applied to the result of the one before.
+    /// Returns the document with `edits` applied in order. Fails if `version` isn't newer or an
+    /// edit's range doesn't fit the text.
     pub(crate) fn with_edits(
         &self,
         version: i32,
@@ -89,8 +100,8 @@ impl Document {
         })
     }
 
-    /// Applies the last edit that replaces the whole text, and all edits after it. Fails if no edit
-    /// replaces the whole text.
+    /// Recovers an out-of-sync document by applying the last edit that replaces the full text, and
+    /// any edits after it. Fails if there is no such edit.
     pub(crate) fn resync(
         &self,
         version: i32,
@@ -101,7 +112,8 @@ impl Document {
         self.with_edits(version, &edits[last_full_text.ok_or(Desynced)?..], encoding)
     }
 
-    /// The document while its text and version are not known.
+    /// Clears the text and version of a document that is out of sync, so that any later version is
+    /// accepted.
     pub(crate) fn without_text(self) -> Self {
         Self {
             version: i32::MIN,
@@ -125,7 +137,7 @@ fn replace_range(
             .then(|| source.offset(position, encoding) as usize)
     };
     let start = offset_at(range.start).ok_or(Desynced)?;
-    // clients may name the end of the text as the start of the next line
+    // Clients may express the end of the text as the start of a line that doesn't exist.
     let end = offset_at(range.end).unwrap_or(text.len());
     match (text.get(..start), text.get(end..)) {
         (Some(before), Some(after)) if start <= end => {

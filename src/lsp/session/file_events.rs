@@ -1,4 +1,8 @@
-//! Collects changes on disk until no more arrive for a moment, so that a branch switch is read once.
+//! Debounces file system events, from both the client and our own watcher.
+//!
+//! A branch switch can rewrite many `.tf` files in quick succession. Changes are collected until
+//! the disk has been quiet for a moment, and then passed to the session as one batch so that the
+//! stacks are only reloaded once.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -13,13 +17,13 @@ use tokio::sync::{Notify, watch};
 use super::Session;
 use crate::runtime::clock;
 
-/// How long no change must arrive before the collected changes are delivered.
+/// How long to wait after the latest event before delivering a batch.
 const QUIET_PERIOD: Duration = Duration::from_millis(60);
 
-/// The longest delay of a change if more changes arrive all the time.
+/// The longest that a batch is delayed when events keep arriving.
 const MAX_DELAY: Duration = Duration::from_millis(500);
 
-/// If more paths than this change, it is faster to check all files.
+/// The number of changed paths above which it is faster to check all files.
 const MAX_PATHS: usize = 1_000;
 
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
@@ -28,7 +32,7 @@ pub(crate) enum FileChanges {
     None,
     /// Files and directories that were created, written, renamed or removed.
     Paths(BTreeSet<PathBuf>),
-    /// Any file can have changed.
+    /// Any file may have changed.
     All,
 }
 
@@ -42,7 +46,8 @@ impl FileChanges {
         }
     }
 
-    /// Reads the files again. Returns whether the watched directories may have changed.
+    /// Rereads the changed files. Returns whether the whole workspace was reloaded, in which case
+    /// the directories to watch may have changed.
     pub(crate) fn reload(&self, workspace: &mut Workspace) -> bool {
         match self {
             Self::None => false,
@@ -65,21 +70,22 @@ impl FileChanges {
     }
 }
 
-/// Changes on disk that the session does not have yet.
+/// Collects changes on disk that haven't been delivered to the session yet.
 #[derive(Default)]
 pub(crate) struct FileEventDebouncer {
     pending: Mutex<PendingFileEvents>,
     wake: Notify,
-    /// How many events of the client the session has.
+    /// How many of the client's events have been delivered to the session.
     delivered_count: watch::Sender<u64>,
-    /// Whether the system has refused to watch a directory.
+    /// Whether the operating system refused to watch a directory, so that some changes go
+    /// unnoticed.
     pub(crate) misses_events: AtomicBool,
 }
 
 #[derive(Default)]
 struct PendingFileEvents {
     changes: FileChanges,
-    /// How many events the client sent.
+    /// The total number of events received from the client.
     client_event_count: u64,
 }
 
@@ -92,7 +98,7 @@ impl FileEventDebouncer {
         self.wake.notify_one();
     }
 
-    /// Compares all files with the disk, if some directories have no watcher.
+    /// Schedules a check of all files if some directories couldn't be watched.
     pub(crate) fn catch_up(&self) {
         if self.misses_events.load(Ordering::SeqCst) {
             self.add_client_event(FileChanges::All);
@@ -104,7 +110,8 @@ impl FileEventDebouncer {
         self.wake.notify_one();
     }
 
-    /// Waits until the session has all changes that the client has reported.
+    /// Waits until every change that the client has reported so far has been delivered to the
+    /// session.
     pub(crate) async fn wait_until_delivered(&self) {
         let count = self.pending.lock().client_event_count;
         let mut delivered_count = self.delivered_count.subscribe();
@@ -113,7 +120,8 @@ impl FileEventDebouncer {
             .await;
     }
 
-    /// Waits for the next changes. Also returns how many events of the client they include.
+    /// Waits for the next batch of changes. Also returns the total number of client events received
+    /// up to that point.
     async fn next_batch(&self) -> (FileChanges, u64) {
         self.wake.notified().await;
         let latest = clock::now() + MAX_DELAY;
@@ -130,7 +138,7 @@ impl FileEventDebouncer {
     }
 }
 
-/// Passes changes on disk to the session until the process ends.
+/// Delivers batches of changes to the session for as long as the server runs.
 pub(crate) async fn deliver_file_events(session: Arc<Session>) {
     loop {
         let (changes, count) = session.file_events.next_batch().await;
@@ -194,7 +202,8 @@ mod tests {
         assert_eq!(changes, FileChanges::All);
     }
 
-    /// The batches that are delivered for regular changes, and their times.
+    /// Reports `changes` events at a regular interval, and returns the resulting batches with their
+    /// delivery times.
     async fn delivered_batches(every: Duration, changes: usize) -> Vec<(Duration, FileChanges)> {
         let debouncer = FileEventDebouncer::default();
         let start = Instant::now();

@@ -1,4 +1,8 @@
-//! Converts locations to the positions and URIs of the client.
+//! Converts internal locations (a path and a byte span) to LSP ranges and URIs, using the position
+//! encoding negotiated with the client.
+//!
+//! A branch that is behind its base is analyzed as if the two had been merged, so a location may
+//! first have to be translated back to the text in the user's checkout.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{self, Encoding, Source, Span};
@@ -17,8 +21,9 @@ fn position(text::Position { line, character }: text::Position) -> lsp::Position
     lsp::Position { line, character }
 }
 
-/// A location with the URI that the client uses. For a file that is not configuration, such as a
-/// state, the range is its start. `None` for a file that only the tip has.
+/// Converts a location to LSP, using the client's URI for the file. In a file whose text isn't
+/// loaded, such as a state file, the range is the start of the file. Returns `None` if the file
+/// only exists on the base branch.
 pub(crate) fn location(
     session: &Session,
     snapshot: &Snapshot,

@@ -1,4 +1,8 @@
-//! Messages that the editor shows in a notification.
+//! Shows notifications and prompts in the editor, such as the question of whether to fetch remote
+//! state, with fallbacks for clients that lack buttons or can't open links.
+//!
+//! Messages can include names from an untrusted repository, so they are all sanitized by
+//! [`notice_text`].
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -15,15 +19,16 @@ pub(crate) async fn show_notice(client: &Client, kind: MessageType, message: &st
 }
 
 impl Session {
-    /// Shows a message without waiting for the client.
+    /// Shows a notification without waiting for the client.
     pub(crate) fn notify(&self, kind: MessageType, message: String) {
         let client = self.client.clone();
         tasks::spawn(async move { show_notice(&client, kind, &message).await });
     }
 }
 
-/// Shows a message with buttons, and returns the one that the user chooses. A client without buttons
-/// shows only the message.
+/// Shows a message with buttons, and returns the title of the one that the user chose. Returns
+/// `None` if the prompt was dismissed, or if the client doesn't support buttons and only shows the
+/// message.
 pub(crate) async fn ask<'a>(
     session: &Session,
     kind: MessageType,
@@ -45,8 +50,8 @@ pub(crate) async fn ask<'a>(
     titles.iter().copied().find(|title| *title == chosen.title)
 }
 
-/// Opens a URI in the program that the user's system has for it. If the client cannot do that, it
-/// shows the message.
+/// Asks the client to open `uri` in the system's default application. If that isn't possible, shows
+/// `message` instead.
 pub(crate) async fn open_externally(session: Arc<Session>, uri: Option<Uri>, message: String) {
     if let Some(uri) = uri
         && session.capabilities().shows_documents
@@ -64,9 +69,9 @@ pub(crate) async fn open_externally(session: Arc<Session>, uri: Option<Uri>, mes
     show_notice(&session.client, MessageType::INFO, &message).await;
 }
 
-/// Makes a message safe for a notification. VS Code turns `[label](address)` in a notification into
-/// a link, which can run any command of the editor. It has no escape for this, so a space separates
-/// the brackets.
+/// Sanitizes a message for use in a notification. VS Code renders `[label](target)` as a link,
+/// which can run any editor command. There is no way to escape this syntax, so we insert a space
+/// between the brackets.
 pub(crate) fn notice_text(message: &str) -> String {
     escape_control_characters(message).replace("](", "] (")
 }

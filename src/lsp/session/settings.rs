@@ -1,5 +1,9 @@
-//! Receives the settings of the editor: with `initialize`, with `workspace/didChangeConfiguration`,
-//! and in answer to `workspace/configuration`.
+//! Receives the editor's gantrycd settings, and passes them on to the analysis when they change.
+//!
+//! Settings can arrive in three ways: in `initialize`, in `workspace/didChangeConfiguration`, or in
+//! response to our `workspace/configuration` request. Two entries are handled separately from the
+//! rest: `trusted`, which says whether we may run programs in the workspace, and `index.server`, a
+//! database URL that may contain a password.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -13,24 +17,27 @@ use tower_lsp::ls_types::{ConfigurationItem, MessageType};
 use crate::runtime::tasks;
 use crate::session::Session;
 
-/// The section of the editor's settings that belongs to gantrycd.
+/// The name of gantrycd's section in the editor's settings.
 const SECTION: &str = "gantrycd";
 
-/// `None` if the user has set no server.
+/// The configured server for the organization index, or the reason its URL is invalid. `None` if no
+/// server is configured.
 pub(crate) type ServerChoice = Option<Result<IndexServer, ServerUrlError>>;
 
 /// The settings that the client sent.
 #[derive(Default)]
 pub(crate) struct ReceivedSettings {
-    /// The settings from `initialize`. They apply if the client sends no others.
+    /// The settings from `initialize`, which apply unless the client sends others.
     initial: Value,
-    /// The settings that apply.
+    /// The settings currently in effect.
     current: Value,
-    /// Increases with each change and each request. Only the answer to the latest request applies.
+    /// Incremented on every update and every request for settings, so that a response is ignored if
+    /// it has been superseded.
     revision: u64,
 }
 
-/// The settings for gantrycd: those in our section, or all if the client sends them without it.
+/// Extracts gantrycd's settings from what the client sent: the `gantrycd` section if there is one,
+/// or else the whole value if it looks like our settings.
 fn own_settings(sent: &Value) -> Option<&Value> {
     match sent.get(SECTION) {
         Some(section) => Some(section).filter(|it| !it.is_null()),
@@ -39,7 +46,8 @@ fn own_settings(sent: &Value) -> Option<&Value> {
 }
 
 impl Session {
-    /// Removes `trusted` from the editor's settings: editors send it there, but it is no setting.
+    /// Removes `trusted` from `settings` and records its value. Editors send it along with the
+    /// settings, but it isn't one itself.
     fn take_trust(&self, settings: &mut Value) {
         let trusted = settings
             .as_object_mut()
@@ -49,8 +57,8 @@ impl Session {
         }
     }
 
-    /// Removes `index.server` from the editor's settings, so that no message can show its password.
-    /// Without that setting, the environment counts.
+    /// Removes `index.server` from `settings`, so that its password can't appear in a message, and
+    /// selects that server. If the setting is absent, the server is taken from the environment.
     fn take_server(&self, settings: &mut Value) {
         let section = settings.get_mut("index").and_then(Value::as_object_mut);
         let chosen = match section.and_then(|section| section.remove("server")) {
@@ -71,12 +79,13 @@ impl Session {
         self.received_settings.lock().initial = section.clone();
     }
 
-    /// Applies the settings from `initialize`, and asks the client for changes.
+    /// Applies the settings from `initialize`. If the client supports it, also registers for
+    /// changes and requests the current settings.
     pub(crate) fn load_settings(self: &Arc<Self>) {
         self.update_settings(Value::Null, None);
         if self.capabilities().registers_settings {
             let method = "workspace/didChangeConfiguration";
-            // a client that refuses can still send settings
+            // A client that refuses the registration may still send settings.
             self.register("gantrycd-settings", method, None);
         }
         if self.capabilities().provides_settings {
@@ -84,7 +93,9 @@ impl Session {
         }
     }
 
-    /// Handles `workspace/didChangeConfiguration`. If it has no settings, requests them.
+    /// Handles `workspace/didChangeConfiguration`. If the notification doesn't contain our
+    /// settings, requests them from the client, or falls back on those from `initialize` if it
+    /// can't provide them.
     pub(crate) fn change_settings(self: &Arc<Self>, sent: &Value) {
         match own_settings(sent) {
             Some(settings) => self.update_settings(settings.clone(), None),
@@ -100,7 +111,7 @@ impl Session {
             configuration.revision
         };
         let session = self.clone();
-        // a handler must not wait for the client
+        // Use a separate task, because a handler must not wait for the client.
         tasks::spawn(async move {
             let item = ConfigurationItem {
                 scope_uri: None,
@@ -113,8 +124,9 @@ impl Session {
         });
     }
 
-    /// Applies settings; null stands for those from `initialize`. `requested` is the revision of
-    /// the request that they answer.
+    /// Applies `settings`, where null means the settings from `initialize`. For a response to
+    /// `workspace/configuration`, `requested` is the revision at the time of the request, and a
+    /// superseded response is ignored.
     fn update_settings(&self, mut settings: Value, requested: Option<u64>) {
         let mut received = self.received_settings.lock();
         if requested.is_some_and(|revision| revision != received.revision) {
@@ -135,7 +147,7 @@ impl Session {
             settings => read_editor_settings(settings),
         };
         received.current = settings;
-        // recorded while the lock is held, so that settings apply in order
+        // Record the change while holding the lock, so that updates are applied in order.
         self.record_change(|changes| changes.editor_settings = Some(Arc::new(editor_settings)));
         drop(received);
         if !mistakes.is_empty() {

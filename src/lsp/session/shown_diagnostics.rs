@@ -1,7 +1,10 @@
-//! Withholds new diagnostics while the user [types](super::typing).
+//! Withholds new diagnostics while the user is [typing](super::typing), so that a half-typed name
+//! doesn't make an error flash up. Syntax errors are exempt, and diagnostics that are already shown
+//! keep being updated.
 //!
-//! A key moves a diagnostic, and can change its words. So one counts as new only if its file then
-//! has more of its code and severity than the client shows.
+//! A keystroke can move a diagnostic or change its message, so neither identifies it reliably.
+//! Instead, a diagnostic is considered new if its file has more diagnostics with that code and
+//! severity than the client is currently showing.
 
 use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
@@ -16,11 +19,11 @@ use super::typing::Typing;
 #[derive(Default)]
 pub(crate) struct ShownDiagnostics {
     by_file: HashMap<Arc<Path>, Vec<Mark>>,
-    /// The files of which the client lacks a diagnostic.
+    /// The files for which at least one diagnostic is being withheld.
     incomplete: BTreeSet<Arc<Path>>,
 }
 
-/// The parts by which a diagnostic is recognised after a key press.
+/// The parts of a diagnostic that are used to recognize it again after a keystroke.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Mark {
     kind: (&'static str, Option<DiagnosticSeverity>),
@@ -41,7 +44,8 @@ impl Mark {
 }
 
 impl Session {
-    /// Takes the files whose diagnostics must be listed again, because the keys rest.
+    /// Takes the set of files with withheld diagnostics, so that they can be published again.
+    /// Returns an empty set while the user is still typing.
     pub(crate) fn take_withheld_files(&self) -> BTreeSet<Arc<Path>> {
         if *self.typing.borrow() == Typing::Active {
             return BTreeSet::new();
@@ -49,8 +53,8 @@ impl Session {
         std::mem::take(&mut self.shown_diagnostics.lock().incomplete)
     }
 
-    /// Removes the diagnostics that must wait, and remembers the others as shown. The list belongs
-    /// to `revision`.
+    /// Removes the new diagnostics that should be withheld from `list`, and records the rest as
+    /// shown. `revision` is the session revision that the list was computed for.
     pub(crate) fn withhold_new(&self, path: &Path, revision: u64, list: &mut Vec<Diagnostic>) {
         let typing = *self.typing.borrow();
         let must_wait = |code: &str| match typing {
@@ -79,7 +83,8 @@ impl Session {
     }
 }
 
-/// Finds the positions of the new diagnostics with some codes. `old` is sorted.
+/// Returns the indices of the new diagnostics in `list`, considering only codes that match
+/// `is_wanted`. `old` must be sorted.
 fn find_new(
     old: &[Mark],
     list: &[Diagnostic],
@@ -93,7 +98,7 @@ fn find_new(
         let old = &old
             [old.partition_point(|it| it.kind < kind)..old.partition_point(|it| it.kind <= kind)];
         if group.len() > old.len() && is_wanted(code) {
-            // The new ones are those that are farthest from an old one.
+            // Assume that the new diagnostics are the ones farthest from any that is already shown.
             group.sort_by_cached_key(|(mark, _)| {
                 old.iter().map(|it| it.line.abs_diff(mark.line)).min()
             });

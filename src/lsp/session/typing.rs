@@ -1,7 +1,8 @@
-//! Tells whether the user is typing.
+//! Tracks whether the user is typing, so that findings about half-typed text can be held back.
 //!
-//! On the way to `outputs.subnet_ids`, the text reads the output `subnet_i`, which does not exist.
-//! A finding about that would only flash, so new findings wait until the keys rest.
+//! While the user types `outputs.subnet_ids`, the configuration briefly refers to an output named
+//! `subnet_i`, which doesn't exist. A finding about that would only flicker, so new findings wait
+//! until the typing pauses. Larger edits, such as a paste or a quick fix, aren't treated as typing.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,23 +13,27 @@ use tower_lsp::ls_types::TextDocumentContentChangeEvent;
 use super::Session;
 use crate::runtime::clock;
 
-/// The keys rest if none was pressed for this long.
+/// How long after the last keystroke the user is considered to have stopped typing.
 const REST: Duration = Duration::from_millis(500);
 
-/// One key can add closing brackets too, and some clients join a few keys.
+/// The most non-whitespace characters that an edit can insert and still be considered typing. One
+/// keystroke may also insert closing brackets, and some clients batch a few keystrokes.
 const MAX_TYPED_CHARACTERS: usize = 3;
 
+/// Whether the user is typing (`Active`), has stopped but the checks haven't caught up yet
+/// (`Rested`), or nothing needs to be held back (`Over`).
 #[derive(Clone, Copy, PartialEq, Default)]
 pub(crate) enum Typing {
     Active,
-    /// The keys rest, but the findings between stacks can still be about a half-typed text, or about
-    /// the text before an undo. Has the first revision with the present text.
+    /// The user has stopped typing, but cross-stack findings may still refer to half-typed text or
+    /// to the text before an undo. Contains the first revision whose results can be shown.
     Rested(u64),
     #[default]
     Over,
 }
 
-/// Whether an edit from `old` to `new` looks like a key press, and not like a paste, a cut or a fix.
+/// Whether an edit from `old` to `new` looks like a keystroke rather than a paste, a cut or a quick
+/// fix.
 pub(super) fn is_key_press(edit: &TextDocumentContentChangeEvent, old: &str, new: &str) -> bool {
     let change = TextChange::new(old, new);
     let removed = &old.as_bytes()[change.old.range()];
@@ -36,7 +41,8 @@ pub(super) fn is_key_press(edit: &TextDocumentContentChangeEvent, old: &str, new
         Some(_) => edit.text.as_str().into(),
         None => String::from_utf8_lossy(&new.as_bytes()[change.new.range()]),
     };
-    // A key can replace a selected word, and it can add or remove indentation.
+    // A keystroke can replace a selected word or change indentation, so a removal only rules out
+    // typing if it includes both a line break and non-whitespace text.
     let cuts_line = removed.contains(&b'\n') && !removed.trim_ascii().is_empty();
     !cuts_line
         && added
@@ -47,7 +53,8 @@ pub(super) fn is_key_press(edit: &TextDocumentContentChangeEvent, old: &str, new
 }
 
 impl Session {
-    /// Records whether an edit was typed. It must be called before the edit is recorded.
+    /// Updates the typing state for an edit. Must be called before the edit is recorded as a
+    /// change, because it refers to the next revision.
     pub(super) fn note_edit(&self, is_typed: bool) {
         self.typing.send_replace(if is_typed {
             Typing::Active
@@ -56,7 +63,8 @@ impl Session {
         });
     }
 
-    /// Lets the next change show all new findings.
+    /// Marks the user as having stopped typing, so that new findings can be shown from the next
+    /// revision on.
     pub(crate) fn rest_keys(&self) {
         self.typing.send_if_modified(|typing| {
             let is_active = *typing == Typing::Active;
@@ -67,7 +75,8 @@ impl Session {
         });
     }
 
-    /// Records that all findings, also those between stacks, belong to this revision.
+    /// Records that all checks, including the cross-stack ones, have run for `revision`. If the
+    /// typing had stopped by that revision, nothing is held back any longer.
     pub(crate) fn note_all_checked(&self, revision: u64) {
         self.typing.send_if_modified(|typing| {
             let is_over = matches!(*typing, Typing::Rested(since) if since <= revision);
@@ -86,7 +95,8 @@ impl Session {
             .await;
     }
 
-    /// Ends each run of keys after a rest. It never returns.
+    /// Waits for each pause in typing, and then wakes the analysis so that withheld findings are
+    /// published. Never returns.
     pub(crate) async fn watch_typing(self: Arc<Self>) {
         let mut typing = self.typing.subscribe();
         loop {

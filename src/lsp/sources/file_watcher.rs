@@ -1,4 +1,9 @@
-//! Watches the directories outside of the client's folders, and all those of a client that watches none.
+//! Watches the file system, so that findings are updated when configuration or state changes
+//! outside the editor, for example after an apply or a branch switch.
+//!
+//! A client that supports file watching is asked to watch its own workspace folders.
+//! [`DirectoryWatcher`] covers the directories outside those folders, or all directories if the
+//! client can't watch any.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -17,15 +22,16 @@ use crate::analysis::view::AnalysisView;
 use crate::session::Session;
 use crate::session::file_events::FileChanges;
 
-/// Linux needs a watch for each directory. On macOS, each further one restarts the stream of events, and
-/// hundreds make the system close our input.
+/// Whether watches are recursive. Linux needs a separate watch for each directory. On macOS, each
+/// additional watch restarts the event stream, and hundreds of them cause the system to close our
+/// input, so other platforms watch whole trees.
 const MODE: RecursiveMode = if cfg!(target_os = "linux") {
     RecursiveMode::NonRecursive
 } else {
     RecursiveMode::Recursive
 };
 
-/// Asks the client to watch its folders.
+/// Asks the client to watch all files in its folders, if it supports that.
 pub(crate) fn register(session: &Session) {
     if !session.capabilities().watches_files {
         return;
@@ -43,17 +49,19 @@ pub(crate) fn register(session: &Session) {
 /// Watches the directories that the client does not watch.
 pub(crate) struct DirectoryWatcher {
     session: Arc<Session>,
-    /// `None` until there is a directory to watch, or if the system does not support it.
+    /// The underlying watcher. `None` until there is a directory to watch, or if it couldn't be
+    /// created.
     watcher: Option<RecommendedWatcher>,
-    /// The folders of the client.
+    /// The client's workspace folders.
     folders: BTreeSet<PathBuf>,
-    /// The directories of the workspaces.
+    /// The directories that belong to the open workspaces.
     listed: FxHashSet<PathBuf>,
-    /// The further directories in which expressions have read files.
+    /// Additional directories from which expressions such as `file()` have read files.
     read: BTreeSet<PathBuf>,
     watched: BTreeSet<PathBuf>,
-    /// Watched directories that were moved or removed. The system stops watching them, even if
-    /// another directory gets the same name.
+    /// Paths that may be watched directories that were moved or removed. The operating system stops
+    /// watching those even if a new directory takes the same name, so their watches must be
+    /// recreated.
     removed: Arc<Mutex<BTreeSet<PathBuf>>>,
 }
 
@@ -80,8 +88,8 @@ impl DirectoryWatcher {
         self.update();
     }
 
-    /// Watches the directories of the files that expressions read. Expressions also read files in
-    /// hidden directories, and outside of the workspace.
+    /// Watches the directories of files read by expressions such as `file()`. These files may be in
+    /// hidden directories or outside the workspace.
     pub(crate) fn watch_read_paths(&mut self, view: &AnalysisView) {
         let stacks = view.snapshots().flat_map(|it| it.stacks.iter_lazy());
         let paths: FxHashSet<_> = stacks.flat_map(|stack| stack.read_paths()).collect();
@@ -90,7 +98,8 @@ impl DirectoryWatcher {
             .into_iter()
             .map(|path| normalize(&path))
             .filter(|path| !is_listed(path));
-        // The system has only one watch for all names of a directory.
+        // Canonicalize the paths, because the operating system has only one watch per directory,
+        // however many paths lead to it.
         let directories = unlisted.filter_map(|path| {
             let directory = path.ancestors().take(2).find(|it| it.is_dir())?;
             canonical_path(directory).ok()
@@ -102,7 +111,8 @@ impl DirectoryWatcher {
         }
     }
 
-    /// Watches each directory, unless the client watches it.
+    /// Adds and removes watches so that they cover every needed directory that the client doesn't
+    /// watch.
     fn update(&mut self) {
         let mut directories: BTreeSet<_> = self.listed.iter().chain(&self.read).cloned().collect();
         if self.session.capabilities().watches_files {
@@ -123,7 +133,7 @@ impl DirectoryWatcher {
         let removed = std::mem::take(&mut *self.removed.lock());
         for old in &self.watched {
             if !directories.contains(old) || removed.contains(old) {
-                // fails if the directory was removed
+                // This fails if the directory was removed.
                 _ = watcher.unwatch(old);
             }
         }
@@ -134,9 +144,10 @@ impl DirectoryWatcher {
                 continue;
             }
             match watcher.watch(new, MODE) {
-                // its files may have changed since they were read
+                // The directory's files may have changed between being read and the start of the
+                // watch.
                 Ok(()) => _ = unread.insert(new.clone()),
-                // it was removed; the watcher of its parent reports that
+                // The directory was removed, which the watch on its parent will report.
                 Err(_) if !new.is_dir() => {}
                 Err(error) => failure = Some(error),
             }
@@ -151,7 +162,8 @@ impl DirectoryWatcher {
         }
     }
 
-    /// Shows only the first failure, because a limit of the system refuses each further directory too.
+    /// Records that events may be missed, and warns the user. Only the first failure is shown,
+    /// because once a system limit is reached, every further directory fails too.
     fn report_failure(&self, error: &notify::Error) {
         let events = &self.session.file_events;
         if events.misses_events.swap(true, Ordering::SeqCst) {
@@ -166,7 +178,8 @@ impl DirectoryWatcher {
         let removed = self.removed.clone();
         let on_event = move |mut event: notify::Result<notify::Event>| {
             if let Ok(event) = &mut event {
-                // macOS reports real paths, also below a root that is a link.
+                // macOS reports resolved paths even if the workspace root is a symbolic link, so
+                // add the client's spelling.
                 let respelled: Vec<_> = event.paths.iter().map(|it| session.respell(it)).collect();
                 event.paths.extend(respelled);
             }
@@ -179,7 +192,8 @@ impl DirectoryWatcher {
                 session.file_events.add_watcher_event(changes);
             }
         };
-        // The library ignores a refused thread, and panics at the first watch.
+        // Check this first, because `notify` ignores a failure to spawn its thread and then panics
+        // on the first watch.
         require_threads(1).map_err(|refused| notify::Error::generic(&refused.to_string()))?;
         notify::recommended_watcher(on_event)
     }
@@ -192,7 +206,8 @@ fn list_outermost(directories: BTreeSet<PathBuf>) -> BTreeSet<PathBuf> {
 }
 
 fn describe_failure(error: &notify::Error) -> String {
-    /// "Too many open files", which Linux also answers if the user has too many watchers.
+    /// "Too many open files", which Linux also returns when the user has too many inotify
+    /// instances.
     const EMFILE: i32 = 24;
     let problem = "gantrycd-ls cannot watch all files, so it only notices new state or a branch \
                    switch when you save a file";
@@ -213,7 +228,7 @@ fn describe_failure(error: &notify::Error) -> String {
 
 fn changes_from_event(event: notify::Result<notify::Event>) -> FileChanges {
     match event {
-        // errors do not always have a path
+        // An error doesn't always include a path, so assume that anything may have changed.
         Err(_) => FileChanges::All,
         Ok(event) if event.need_rescan() => FileChanges::All,
         Ok(event) => match event.kind {

@@ -1,4 +1,8 @@
-//! Reads the bases that the analysis requests, and notices a commit, a fetch or a pull.
+//! Keeps each repository's base revision up to date. The base is the Git revision that the user's
+//! files are compared with, to find out which findings their changes introduce.
+//!
+//! [`read_bases`] runs Git whenever the analysis requests a base, and [`follow_branches`] polls for
+//! a commit, fetch or pull that may have moved it.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -12,10 +16,11 @@ use crate::runtime::{clock, tasks};
 use crate::session::BaseResult;
 use crate::session::file_events::FileChanges;
 
-/// How often the server looks whether git has moved a branch.
+/// How often to check whether a Git reference has moved.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Runs until the process ends.
+/// Reads the base revisions that the analysis requests, oldest request first, and delivers them to
+/// the session. Never returns.
 pub(crate) async fn read_bases(analysis: Arc<Analysis>) {
     let mut last_id = None;
     loop {
@@ -41,7 +46,8 @@ pub(crate) async fn read_bases(analysis: Arc<Analysis>) {
 
 async fn read(root: PathBuf, revision: Option<String>, previous: Option<Arc<Base>>) -> BaseResult {
     let task = tasks::in_thread(move || match previous {
-        // The user may have closed a gap without moving a branch.
+        // Reuse the previous commits only if they were read completely, because the user may have
+        // fixed a read failure without moving a branch.
         Some(base) if !base.may_have_moved() && base.change.gaps.is_empty() => {
             base.with_current_files().map(Some)
         }
@@ -51,14 +57,16 @@ async fn read(root: PathBuf, revision: Option<String>, previous: Option<Arc<Base
     Ok(base.map_err(|error| error.to_string())?.map(Arc::new))
 }
 
-/// Reports the whole repository as changed, because some clients report only the files that they write
-/// themselves. Runs until the process ends.
+/// Polls for moved Git references, and reports the whole repository as changed when one has moved.
+/// This is needed because some clients only report the files that they write themselves. Never
+/// returns.
 pub(crate) async fn follow_branches(analysis: Arc<Analysis>) {
     loop {
         clock::sleep(POLL_INTERVAL).await;
         let bases = analysis.view().await.bases.clone();
         for (root, own) in bases.by_root {
-            // A second report would discard the answer that git is working on.
+            // Don't report again while a request is pending, because that would discard the result
+            // that Git is working on.
             if own.request.is_none() && own.base().is_some_and(|it| it.may_have_moved()) {
                 analysis
                     .session

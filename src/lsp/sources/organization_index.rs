@@ -1,7 +1,10 @@
-//! Asks the organization index for the stacks of the open files.
+//! Queries the organization index in the background. The index is a shared PostgreSQL database to
+//! which repositories publish their stacks, so it reveals duplicates and consumers in repositories
+//! that aren't open.
 //!
-//! This is a task of its own, so only the rename of an output waits for the database. An answer
-//! reaches the analysis like a changed state.
+//! Only the stacks that use an open file, or that a request needs, are looked up. The queries run
+//! in their own task, and their answers reach the analysis like any other change. Renaming an
+//! output is the only request that waits for the database.
 
 mod link;
 mod workspace_answers;
@@ -27,16 +30,18 @@ use link::IndexLink;
 pub(crate) use link::IndexStatus;
 use workspace_answers::WorkspaceAnswers;
 
-/// The keys of an edit are asked for after this time, so that not each letter causes a query.
+/// How long to wait after an edit before querying the index, so that we don't send a query for
+/// every keystroke.
 const EDIT_DELAY: Duration = Duration::from_secs(2);
 
-/// While the user works, older answers are asked for again.
+/// The age after which an answer is requested again, the next time the task is woken by activity.
 const MAX_ANSWER_AGE: Duration = Duration::from_secs(10 * 60);
 
-/// The longest time that a request waits for an answer.
+/// The longest that an LSP request waits for the index.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// The input and the results of the task.
+/// The state shared between the background task and the rest of the server: requests for stacks,
+/// and the resulting facts and status.
 pub(crate) struct OrganizationIndex {
     analysis: Arc<Analysis>,
     facts: Mutex<FactsByRoot>,
@@ -44,11 +49,12 @@ pub(crate) struct OrganizationIndex {
     requests: watch::Sender<StackRequests>,
 }
 
-/// The stacks without an open file that requests have needed in this session.
+/// The stacks that LSP requests have asked for during this session. They are looked up even if none
+/// of their files is open.
 #[derive(Default)]
 struct StackRequests {
     stacks: BTreeSet<StackId>,
-    /// The waiting requests. Each gets `true` if the index has answered.
+    /// The requests waiting for a lookup. Each receives `true` if the index responded.
     waiting: Vec<oneshot::Sender<bool>>,
 }
 
@@ -62,7 +68,8 @@ impl OrganizationIndex {
         }
     }
 
-    /// Asks for some stacks. Returns whether the next analysis has the answers.
+    /// Has `stacks` looked up, and waits for the result. Returns `true` if the next analysis will
+    /// include the answers, or `false` if the index failed or timed out.
     pub(crate) async fn ask_for(&self, stacks: &BTreeSet<StackId>) -> bool {
         let (sender, has_answers) = oneshot::channel();
         self.requests.send_modify(|requests| {
@@ -81,7 +88,9 @@ impl OrganizationIndex {
         self.analysis.session.wake_analysis();
     }
 
-    /// Returns whether the published rows of own stacks have changed.
+    /// Passes a workspace's facts to the analysis if they have changed. Returns whether the
+    /// published resource instances of the workspace's own stacks changed, since those can
+    /// introduce new keys to look up.
     fn set_facts(&self, root: &Arc<Path>, facts: IndexFacts) -> bool {
         let mut all = self.facts.lock();
         let previous = all.get(root).cloned().unwrap_or_default();
@@ -96,7 +105,8 @@ impl OrganizationIndex {
     }
 }
 
-/// Follows the setting for the server until the process ends.
+/// Runs the lookups against the configured server, starting over whenever that setting changes.
+/// Never returns.
 pub(crate) async fn run(index: Arc<OrganizationIndex>) {
     let session = &index.analysis.session;
     let mut choices = session.index_server.subscribe();
@@ -124,12 +134,13 @@ pub(crate) async fn run(index: Arc<OrganizationIndex>) {
     }
 }
 
-/// The work for one server.
+/// The lookup loop for one index server.
 struct IndexTask<'a> {
     index: &'a OrganizationIndex,
     link: IndexLink<'a>,
     workspaces: BTreeMap<Arc<Path>, WorkspaceAnswers>,
-    /// Answers of an earlier session are shown at once, and asked for again.
+    /// When this task started. Older answers, saved by an earlier session, are shown immediately
+    /// but requested again.
     started: SystemTime,
 }
 
@@ -165,8 +176,11 @@ impl<'a> IndexTask<'a> {
         }
     }
 
-    /// Passes on the known answers, and asks for the missing ones. Returns whether a stack got other
-    /// rows, and so other keys. `None` if the server is shutting down.
+    /// Passes a workspace's known answers to the analysis, and then queries for any that are
+    /// missing or stale.
+    ///
+    /// Returns whether a stack's published resource instances changed, in which case there may be
+    /// new keys to look up. Returns `None` if the server is shutting down.
     async fn update(&mut self, snapshot: Snapshot, paths: &BTreeSet<Arc<Path>>) -> Option<bool> {
         let root = snapshot.root.clone();
         let mut known = match self.workspaces.remove(&root) {
@@ -181,7 +195,8 @@ impl<'a> IndexTask<'a> {
 
         let oldest = self.started.max(SystemTime::now() - MAX_ANSWER_AGE);
         while self.link.may_ask() {
-            // If the clock is set back, a new answer must still count.
+            // Cap the cutoff at the current time, so that a new answer is still considered fresh if
+            // the system clock was set back.
             let query = known.open_query(&question, oldest.min(SystemTime::now()));
             if query.is_empty() && !self.link.is_failing() {
                 break;
@@ -196,8 +211,8 @@ impl<'a> IndexTask<'a> {
         Some(has_new_keys)
     }
 
-    /// Waits until the user opens a file, a request needs a stack, an edit is old enough, or the next
-    /// attempt is due.
+    /// Waits until there is a reason to query again: the user opens a file, a request needs a
+    /// stack, [`EDIT_DELAY`] has passed since an edit, or a retry is due.
     async fn wait(&mut self, revision: u64, paths: &BTreeSet<Arc<Path>>) {
         let mut views = self.index.analysis.view.subscribe();
         let mut requests = self.index.requests.subscribe();

@@ -1,8 +1,12 @@
-//! Fetches states and modules for the editor: by command, after a save, regularly, or to keep them
-//! current.
+//! Fetches remote Terraform state and downloads remote modules for the editor, since the analysis
+//! itself only reads local files.
 //!
-//! Only one fetch runs at a time. If the editor does not trust the workspace, no program runs in
-//! it. All programs end with the server.
+//! A fetch is started by the `gantrycd.refresh` command or a prompt, or by the settings that fetch
+//! on save or at an interval. If the user agrees, background polls called *rounds* also keep the
+//! cached state current.
+//!
+//! Only one fetch runs at a time. No programs are run in a workspace that the editor doesn't trust,
+//! and any that are still running are stopped when the server exits.
 
 mod consent;
 mod history;
@@ -42,10 +46,10 @@ use request::{FetchRequest, WorkspaceTargets};
 pub(crate) use settings::run_periodic_fetch;
 use summary::RefreshSummary;
 
-/// Fetches states and modules. [`FetchRequest`] is its argument.
+/// The command that fetches state and modules. Its argument is parsed into a [`FetchRequest`].
 pub(crate) const REFRESH_COMMAND: &str = "gantrycd.refresh";
 
-/// Returns the state file of each stack, and its age.
+/// The command that returns each stack's state file and its age.
 pub(crate) const STATUS_COMMAND: &str = "gantrycd.status";
 
 const REPORT_INTERVAL: Duration = Duration::from_millis(100);
@@ -55,24 +59,25 @@ type RunningFetches = Vec<FetchHandle>;
 struct FetchHandle {
     token: ProgressToken,
     cancel: CancelToken,
-    /// The workspaces that it fetches.
+    /// The roots of the repositories being fetched.
     roots: Vec<Arc<Path>>,
+    /// Whether this is a background poll, which is canceled when the user starts a fetch.
     is_round: bool,
 }
 
 pub(crate) struct StateFetcher {
     session: Arc<Session>,
     pub(crate) analysis: Arc<Analysis>,
-    /// Locked during a fetch.
+    /// Held during a fetch, so that only one runs at a time.
     fetch_lock: tokio::sync::Mutex<()>,
     running_fetches: watch::Sender<RunningFetches>,
-    /// Files that were saved since the last fetch.
+    /// The saved files that are waiting for a fetch on save.
     saved_files: Mutex<BTreeSet<Arc<Path>>>,
-    /// Cancels all fetches when the server ends.
+    /// Cancels all fetches when the server exits.
     shutdown: CancelToken,
     consents: Consents,
     logins: Logins,
-    /// By the root of the workspace.
+    /// The fetch history of each repository, keyed by its root.
     histories: Mutex<HashMap<Arc<Path>, FetchHistory>>,
 }
 
@@ -105,14 +110,15 @@ impl StateFetcher {
         })
     }
 
-    /// Reads the stored answer for a workspace. Returns whether its states are to stay current.
+    /// Rereads the user's saved answer for a repository and updates its history to match. Returns
+    /// whether they chose to keep its state current.
     fn follow_answer(&self, root: &Arc<Path>) -> bool {
         let is_kept_current = self.consents.read(root).answer == Some(Answer::Keep);
         self.history(root).is_kept_current = is_kept_current;
         is_kept_current
     }
 
-    /// Cancels the fetch whose progress the client shows under this token.
+    /// Cancels the fetch whose progress is reported under `token`.
     pub(crate) fn cancel(&self, token: &ProgressToken) {
         self.cancel_if(|fetch| fetch.token == *token);
     }
@@ -125,7 +131,7 @@ impl StateFetcher {
         }
     }
 
-    /// Cancels everything, and waits until all programs have ended.
+    /// Cancels all fetches, and waits until they and their programs have stopped.
     pub(crate) async fn shut_down(&self) {
         self.shutdown.cancel();
         let mut running = self.running_fetches.subscribe();
@@ -133,7 +139,7 @@ impl StateFetcher {
     }
 }
 
-/// Registers a fetch while it runs.
+/// A guard that keeps a fetch listed in `running_fetches` until it is dropped.
 struct RunningFetch<'a> {
     fetcher: &'a StateFetcher,
     token: ProgressToken,
@@ -175,7 +181,7 @@ async fn fetch_for_user(
     if !fetcher.session.is_trusted() {
         return Err(CommandError::NotTrusted);
     }
-    // A refusal must not wait for a running fetch.
+    // Store the answer first, so that a refusal doesn't have to wait for a running fetch.
     if let Some(answer) = request.answer {
         store_answer(&fetcher, &mut request, answer).await?;
         if answer == Answer::Never {
@@ -183,13 +189,13 @@ async fn fetch_for_user(
         }
     }
     let cancel = fetcher.shutdown.child_token();
-    // ends the fetch if the client cancels the command
+    // Cancel the fetch if the client cancels the command.
     let _guard = cancel.clone().drop_guard();
     tasks::spawn_with_result(fetch_and_report(fetcher, request, cancel, token)).await?
 }
 
-/// Stores whether the user allows fetches, and limits the request to the repository that the answer
-/// is for.
+/// Saves the user's answer to the fetch prompt, and limits `request` to the repository that the
+/// answer applies to. A refusal also cancels any running fetch of that workspace.
 async fn store_answer(
     fetcher: &StateFetcher,
     request: &mut FetchRequest,
@@ -205,7 +211,8 @@ async fn store_answer(
     if answer == Answer::Never {
         fetcher.cancel_if(|fetch| fetch.roots.contains(root));
     }
-    // The problems of an earlier answer end with it, also in the status.
+    // Problems recorded under the previous answer no longer apply, so clear them from the status
+    // too.
     *fetcher.history(root) = FetchHistory::default();
     fetcher.follow_answer(root);
     fetcher.session.wake_analysis();
@@ -231,13 +238,14 @@ async fn fetch_and_report(
     cancel: CancelToken,
     token: Option<ProgressToken>,
 ) -> Result<Value, CommandError> {
-    // A round may be waiting for a connection that is lost.
+    // A background poll may be stuck on a lost connection, so cancel it instead of waiting.
     fetcher.cancel_if(|fetch| fetch.is_round);
     let _lock = fetcher.fetch_lock.lock().await;
     let view = fetcher.analysis.view().await;
     let mut targets = request.targets(&fetcher, &view)?;
-    // With one open workspace, a command of the user can only mean that one. But an answer has replaced
-    // each older refusal, so it must yield to the one that is there now.
+    // With only one repository open, an explicit command clearly refers to it and overrides a
+    // refusal. A request with an answer doesn't, because that answer already replaced any older
+    // refusal, so one that exists now takes precedence.
     let is_overruled = view.repositories().count() == 1 && request.answer.is_none();
     let mut refused = BTreeSet::new();
     for workspace in &mut targets {
@@ -262,7 +270,8 @@ async fn fetch_and_report(
             .states
             .iter()
             .filter_map(FetchTarget::digest_backend);
-        // If they cannot be stored, the status of the next server names these backends as new.
+        // Allow background polls to contact these backends. If this can't be saved, the next
+        // session's status just reports them as new.
         _ = fetcher
             .consents
             .update(&workspace.snapshot.root, |consent| {
@@ -288,8 +297,8 @@ pub(crate) async fn execute_status(fetcher: Arc<StateFetcher>) -> Value {
     json!({ "version": 1, "stacks": stacks.collect::<Vec<_>>() })
 }
 
-/// Fetches states and then modules, shows the progress, and reloads the files that were written. With
-/// `force`, it may replace a stored state that its backend contradicts.
+/// Fetches state and then modules while showing progress, and has the session reload the files that
+/// were written. With `force`, cached state is overwritten even if the backend contradicts it.
 async fn fetch(
     fetcher: &Arc<StateFetcher>,
     workspace_targets: Vec<WorkspaceTargets>,
@@ -374,8 +383,8 @@ async fn fetch(
     summary
 }
 
-/// Turns the failure for a deleted state into the outcome "no state". `force` deletes the stored
-/// state of a Terraform workspace that is gone. The user has asked for that, so it is no failure.
+/// Changes the outcome from a failure to "no state" wherever `force` deleted the cached state of a
+/// Terraform workspace that no longer exists. The user asked for that, so it isn't an error.
 fn accept_deletions(states: &mut FetchSummary) {
     for result in &mut states.results {
         if let FetchOutcome::Failed(failure) = &result.outcome
@@ -393,7 +402,7 @@ fn next_token() -> ProgressToken {
     ProgressToken::String(format!("gantrycd-refreshing-{token}"))
 }
 
-/// Shows how many stacks are done until the sender of `counts` is dropped.
+/// Reports how many stacks have been fetched, until the sender of `counts` is dropped.
 async fn show_progress(
     fetcher: Arc<StateFetcher>,
     title: &'static str,

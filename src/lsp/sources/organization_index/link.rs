@@ -1,4 +1,8 @@
-//! The connection of the language server to the index: when it opens, closes and tries again.
+//! Manages the language server's connection to the organization index, the shared PostgreSQL
+//! database that describes the stacks in other repositories.
+//!
+//! The connection is opened on demand and closed when idle. Failed queries are retried with
+//! exponential backoff, and the connection's state is reported for the editor's status bar.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -14,13 +18,14 @@ use crate::runtime::{clock, tasks};
 
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// An unused connection closes after this time, so that 500 editors do not hold 500 connections.
+/// How long an unused connection stays open, so that 500 editors don't hold 500 database
+/// connections.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
 
 const FIRST_RETRY: Duration = Duration::from_secs(30);
 const LONGEST_RETRY: Duration = Duration::from_secs(10 * 60);
 
-/// The member `index` of `gantrycd/status`. Times are seconds since 1970.
+/// The `index` field of the `gantrycd/status` notification. Times are Unix timestamps in seconds.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct IndexStatus {
     state: Box<str>,
@@ -41,9 +46,9 @@ impl Default for IndexStatus {
 pub(super) struct IndexLink<'a> {
     index: &'a OrganizationIndex,
     server: IndexServer,
-    /// With the time of its last use.
+    /// The open connection, and when it was last used.
     connection: Option<(IndexConnection, Instant)>,
-    /// The number of failures since the last answer, and the time of the next attempt.
+    /// The number of consecutive failures, and when to retry. `None` unless the last query failed.
     failures: Option<(u32, Instant)>,
 }
 
@@ -70,7 +75,7 @@ impl<'a> IndexLink<'a> {
         self.failures.is_some()
     }
 
-    /// The time of the next attempt, if the last one failed and that time has not come yet.
+    /// Returns when to retry, if the last query failed and that time is still in the future.
     pub(super) fn retry_at(&self) -> Option<Instant> {
         let (_, time) = self.failures?;
         (time > clock::now()).then_some(time)
@@ -80,7 +85,7 @@ impl<'a> IndexLink<'a> {
         self.retry_at().is_none()
     }
 
-    /// Shows the time of an answer in the status, if it is the latest one.
+    /// Records the time of an answer in the status, unless the status already shows a later one.
     pub(super) fn remember_answer(&self, time: Option<SystemTime>) {
         let status = self.index.status();
         let answered_at = time.and_then(seconds);
@@ -92,8 +97,8 @@ impl<'a> IndexLink<'a> {
         }
     }
 
-    /// Asks the index, and records the success or the time of the next attempt. Returns `None` if
-    /// the index does not answer.
+    /// Queries the index and updates the status, scheduling a retry on failure. Returns `None` if
+    /// the query failed.
     pub(super) async fn ask(&mut self, query: &IndexQuery) -> Option<IndexAnswers> {
         let result = tasks::on_network(self.look_up(query)).await;
         let server = &self.server;
@@ -113,8 +118,8 @@ impl<'a> IndexLink<'a> {
         result.ok()
     }
 
-    /// Sends a query over the open connection, or over a new one. After an error, the connection is
-    /// dropped: it may still wait for an answer.
+    /// Sends a query, reusing the open connection if there is one. After an error the connection is
+    /// dropped, because it may still be waiting for a response.
     async fn look_up(&mut self, query: &IndexQuery) -> Result<IndexAnswers, IndexError> {
         let connection = match self.connection.take() {
             Some((connection, _)) if !connection.is_closed() => connection,
@@ -125,7 +130,7 @@ impl<'a> IndexLink<'a> {
         Ok(answers)
     }
 
-    /// Logs one line if the state changes.
+    /// Updates the connection state shown in the status, and logs `message` if the state changed.
     fn enter_state(&self, state: &str, kind: MessageType, message: &str) {
         let status = self.index.status();
         if *status.state != *state {
@@ -139,8 +144,8 @@ impl<'a> IndexLink<'a> {
         }
     }
 
-    /// Waits until the connection has been idle for `IDLE_TIMEOUT`, and closes it. Without a
-    /// connection, it never returns.
+    /// Waits until the connection has been idle for `IDLE_TIMEOUT`, and then closes it. Never
+    /// returns if there is no connection.
     pub(super) async fn close_when_idle(&mut self) {
         match &self.connection {
             Some((_, used_at)) => clock::sleep_until(*used_at + IDLE_TIMEOUT).await,

@@ -1,5 +1,10 @@
-//! The answers of the index for one workspace. Its slow steps run on threads for blocking work, and
-//! return `None` if the server is shutting down.
+//! Caches one workspace's answers from the organization index, the shared database that describes
+//! the stacks in other repositories. The answers are also saved to disk, so that the next session
+//! can show results right away.
+//!
+//! A *question* lists what the relevant stacks need to know, a *query* is the part of it that has
+//! no recent answer, and the *facts* are what the analysis receives. Slow steps run on the blocking
+//! thread pool, and return `None` if the server is shutting down.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -15,7 +20,7 @@ use gantrycd_network::organization_index::{AnswerFile, IndexAnswers, IndexQuery,
 use crate::analysis::run_blocking;
 
 pub(super) struct WorkspaceAnswers {
-    /// The roots of its repositories.
+    /// The roots of the workspace's repositories.
     pub(super) tops: Vec<PathBuf>,
     checkouts: Arc<[IndexedCheckout]>,
     answers: Arc<IndexAnswers>,
@@ -23,7 +28,7 @@ pub(super) struct WorkspaceAnswers {
 }
 
 impl WorkspaceAnswers {
-    /// Starts with the answers of the last session.
+    /// Loads the answers saved by the previous session, dropping those that have expired.
     pub(super) async fn load(server: &IndexServer, snapshot: Snapshot) -> Option<Self> {
         let file = AnswerFile::new(server, &snapshot.root);
         run_blocking(move || {
@@ -43,8 +48,8 @@ impl WorkspaceAnswers {
         self.answers.answered_at()
     }
 
-    /// The question of the `requested` stacks, and of those that use the open files. Of a module with
-    /// very many stacks, only the first ones ask.
+    /// Builds the question for the `requested` stacks and for those that use an open file. If many
+    /// stacks share a file, only the first `MAX_ACTIVE_STACKS` are included.
     pub(super) async fn question(
         &self,
         snapshot: Snapshot,
@@ -90,12 +95,12 @@ impl WorkspaceAnswers {
         .await
     }
 
-    /// Adds new answers, and stores all answers for the next session.
+    /// Merges in new answers, and saves all answers for the next session.
     pub(super) async fn add(&mut self, answers: IndexAnswers) {
         Arc::make_mut(&mut self.answers).merge(answers);
         let answers = self.answers.clone();
         let file = self.file.clone();
-        // Without the file, the next session only waits for its first answer.
+        // A failed write is harmless, since the next session just has to wait for its first answer.
         run_blocking(move || file?.write(&answers).ok()).await;
     }
 }

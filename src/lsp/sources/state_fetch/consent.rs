@@ -1,6 +1,9 @@
-//! The user's answer about the states of one repository, and the backends that the user has fetched from.
+//! Stores whether the user allows the editor to fetch a repository's remote state, and which
+//! backends they have already fetched from. Background polls use the user's credentials, so they
+//! only contact those backends.
 //!
-//! The file is outside of the repository, so that no branch can give the consent.
+//! There is one JSON file per repository in the user's state or data directory. It is kept outside
+//! the repository so that a checked-out branch can't grant itself consent.
 
 use std::collections::{BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
@@ -15,10 +18,11 @@ use sha2::{Digest as _, Sha256};
 
 const VERSION: u64 = 1;
 
+/// The user's response when asked whether to fetch a repository's remote state.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Answer {
-    /// Fetch, and keep the states current.
+    /// Fetch now, and keep the cached state current in the background.
     Keep,
     Once,
     Never,
@@ -26,12 +30,13 @@ pub(super) enum Answer {
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(super) struct Consent {
-    /// A file of version 1 can lack it.
+    /// The format version, which may be absent in a version 1 file.
     version: Option<u64>,
-    /// Only for a user who reads the file.
+    /// The repository's path, included only for the benefit of someone reading the file.
     root: String,
     pub(super) answer: Option<Answer>,
-    /// See [`gantrycd_network::fetch::FetchTarget::digest_backend`].
+    /// Digests of the backends that the user has fetched from. See
+    /// [`gantrycd_network::fetch::FetchTarget::digest_backend`].
     pub(super) backends: BTreeSet<String>,
 }
 
@@ -52,16 +57,18 @@ impl Consent {
     }
 }
 
-/// Each question reads the file again, because the user can answer in another editor.
+/// Reads and writes the consent files. Each lookup rereads the file, because the user may have
+/// answered in another editor.
 #[derive(Default)]
 pub(super) struct Consents {
-    /// Those that could not be written, by root. They hold until the server ends.
+    /// Consents that couldn't be written to disk, keyed by repository root. They apply until the
+    /// server exits.
     unsaved: Mutex<HashMap<PathBuf, Consent>>,
 }
 
 impl Consents {
-    /// Reads the user's consent to fetches for a repository. A missing, damaged or newer file gives
-    /// no consent.
+    /// Reads the user's consent for a repository. A missing or corrupt file, or one in an unknown
+    /// format version, is treated as no consent.
     pub(super) fn read(&self, root: &Path) -> Consent {
         if let Some(unsaved) = self.unsaved.lock().get(root) {
             return unsaved.clone();
@@ -87,8 +94,9 @@ impl Consents {
         written
     }
 
-    /// The refused repository that has a directory of a workspace. The user may have answered while a
-    /// nested repository or the whole repository was open, so the nearest answer counts.
+    /// If the user has refused fetches for `directory`, returns the ancestor directory that they
+    /// refused. They may have answered with either a nested repository or the enclosing one open,
+    /// so the nearest answer wins.
     pub(super) fn find_refusal<'a>(&self, root: &Path, directory: &'a Path) -> Option<&'a Path> {
         let top = find_repository_root(root).unwrap_or(root);
         for above in directory

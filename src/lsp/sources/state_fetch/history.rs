@@ -1,4 +1,9 @@
-//! Remembers the last fetch of each state of one workspace, and tells the user about its problems.
+//! Remembers the latest attempt to fetch each stack's state in one repository. This is used to back
+//! off from failing backends, and to explain problems such as expired credentials in the status bar
+//! and hovers.
+//!
+//! An attempt can end in a *failure*, or run into an *obstacle*: a reason why the state can't be
+//! polled in the background and has to be fetched explicitly, such as state encryption.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -14,10 +19,10 @@ use tokio::time::Instant;
 use super::wording::describe_outdated;
 use crate::runtime::clock;
 
-/// The pause before a further try in the background doubles at most this often.
+/// The maximum number of times that the delay between background retries doubles.
 const MAX_DOUBLINGS: u32 = 6;
 
-/// The name of the login, by the type of the backend.
+/// Maps each backend type to the name used for its credentials in messages.
 const LOGINS: [(&str, &str); 5] = [
     ("s3", "AWS"),
     ("gcs", "Google Cloud"),
@@ -28,23 +33,24 @@ const LOGINS: [(&str, &str); 5] = [
 
 #[derive(Default)]
 pub(crate) struct FetchHistory {
-    /// By the name of the state. A Terraform workspace is no stack before its state is stored.
+    /// The latest attempt for each state, keyed by stack name. A key may not be a known stack yet,
+    /// because a Terraform workspace only becomes one once its state is cached.
     pub(super) attempts: BTreeMap<StackId, Attempt>,
-    /// One stack for each module that the last download has failed to get.
+    /// For each module that failed in the last download, one stack that calls it.
     pub(super) failed_modules: Vec<String>,
-    /// Whether the user expects the states to stay current. Only then is an obstacle a problem.
+    /// Whether the user chose to keep the cached state current. Obstacles are only reported if so.
     pub(super) is_kept_current: bool,
-    /// Whether a message has named the obstacles.
+    /// Whether a notification has already told the user about the obstacles.
     pub(super) has_reported_obstacles: bool,
 }
 
 pub(super) struct Attempt {
-    /// The stack of the state, or one with the same backend.
+    /// The stack that the state belongs to, or another stack with the same backend.
     stack: StackId,
     pub(super) time: Instant,
     failure: Option<FetchFailure>,
     obstacle: Option<Obstacle>,
-    /// How many attempts have wasted a request before this one, without a success in between.
+    /// How many consecutive attempts before this one sent a request to the backend in vain.
     repeats: u32,
 }
 
@@ -60,7 +66,8 @@ impl Attempt {
         }
     }
 
-    /// Whether a round may try again. A cloud logs each refusal, so the tries get rare.
+    /// Whether a background poll may try this state again. After an unsuccessful request, the delay
+    /// starts at `pause` and grows exponentially, because cloud providers log every denied request.
     pub(super) fn is_repeatable(&self, pause: Duration) -> bool {
         !self.has_wasted_request()
             || clock::time_since(self.time) >= pause * (1 << self.repeats.min(MAX_DOUBLINGS))
@@ -75,7 +82,8 @@ impl FetchHistory {
             let failure = match &result.outcome {
                 FetchOutcome::Cancelled => continue,
                 FetchOutcome::Failed(failure) => Some(failure.clone()),
-                // A round cannot tell whether the tool would still fail.
+                // Keep the previous failure, because a background poll can't tell whether Terraform
+                // or OpenTofu would still fail.
                 FetchOutcome::Skipped => last.and_then(|last| last.failure.clone()),
                 FetchOutcome::Fetched { .. } | FetchOutcome::NoState | FetchOutcome::Deleted => {
                     None
@@ -93,7 +101,8 @@ impl FetchHistory {
         }
     }
 
-    /// Leaves out the stacks of other branches, and the states that are local now.
+    /// Iterates over the attempts that still matter, skipping stacks that no longer exist (after a
+    /// branch switch, for example) or whose state is now local.
     fn current_attempts(&self, snapshot: &Snapshot) -> impl Iterator<Item = (StackId, &Attempt)> {
         let attempts = self.attempts.iter().map(|(name, attempt)| (*name, attempt));
         attempts.filter(|(_, attempt)| {
@@ -104,7 +113,8 @@ impl FetchHistory {
         })
     }
 
-    /// The name, the stack and the failure of each failed state.
+    /// Iterates over the failed attempts, yielding each state's name, the stack whose backend was
+    /// used, and the failure.
     fn failures(
         &self,
         snapshot: &Snapshot,
@@ -112,7 +122,8 @@ impl FetchHistory {
         self.current_attempts(snapshot)
             .filter_map(|(name, attempt)| {
                 let failure = attempt.failure.as_ref()?;
-                // Neither the backend nor the workspace has this name, so nothing is missing.
+                // Neither the backend nor the repository knows this Terraform workspace, so nothing
+                // is missing.
                 if failure.kind == FailureKind::NoWorkspace
                     && snapshot.stacks.get_lazy(name).is_none()
                 {
@@ -126,7 +137,8 @@ impl FetchHistory {
         self.failures(snapshot).map(|(name, ..)| name).collect()
     }
 
-    /// The states that no round can read, although the user expects that. A failure says more.
+    /// Lists the states that background polls can't read, if the user chose to keep them current.
+    /// States that also have a failure are left out, because the failure is more informative.
     pub(crate) fn obstacles(&self, snapshot: &Snapshot) -> Vec<(StackId, &Obstacle)> {
         if !self.is_kept_current {
             return Vec::new();
@@ -139,7 +151,8 @@ impl FetchHistory {
             .collect()
     }
 
-    /// The advice for the most urgent failure among some stacks.
+    /// Describes the most urgent failure among the stacks that match `is_wanted`, with advice on
+    /// resolving it. Credential problems come first, and failures that need `force` last.
     pub(crate) fn describe_failure(
         &self,
         snapshot: &Snapshot,
@@ -170,7 +183,8 @@ impl FetchHistory {
 }
 
 fn describe_login_failure(login: &str, name: StackId, failure: &str) -> String {
-    /// The words of Terraform's backends if they find no login at all.
+    /// Lowercase fragments of the errors that Terraform's backends report when they find no
+    /// credentials at all.
     const NO_LOGIN: [&str; 4] = [
         "no valid credential",
         "nocredentialproviders",
@@ -183,7 +197,8 @@ fn describe_login_failure(login: &str, name: StackId, failure: &str) -> String {
     } else if NO_LOGIN.iter().any(|words| text.contains(words)) {
         format!("No {login} credentials found for {name}. Log in, then try again")
     } else {
-        // The login may work for other states, so only the failure gives advice.
+        // The credentials may work for other states, so show the backend's error instead of telling
+        // the user to log in.
         format!("Your {login} credentials can't read the state of {name}. Reason: {failure}")
     }
 }

@@ -1,7 +1,10 @@
-//! Keeps the states of each repository current, if the user has chosen that.
+//! Keeps cached Terraform state current by polling the backends, in repositories where the user has
+//! opted in. This way, a colleague's apply shows up in the editor without a manual fetch.
 //!
-//! It decides when a [`PollRound`] runs, and for which states. A round opens no message: the status and the
-//! hover show its problems.
+//! This module decides when each poll (a [`PollRound`]) runs and which states it covers. States
+//! that an open file depends on are *watched* and polled most often, and polling stops while the
+//! user is away. A round doesn't show notifications; its problems appear in the status bar and in
+//! hovers.
 
 use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
@@ -25,28 +28,32 @@ use crate::session::file_events::FileChanges;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-/// The time between two rounds in one workspace.
+/// The normal delay between two rounds in the same repository.
 const ROUND_PAUSE: Duration = Duration::from_secs(30);
 
-/// The least time between two questions about a state that no open file needs.
+/// The minimum delay between routine polls of a state that no open file depends on.
 const UNWATCHED_PAUSE: Duration = Duration::from_secs(5 * 60);
 
-/// The shorter time after the base has moved.
+/// The shorter delay between rounds that applies once the base branch has moved.
 const PAUSE_AFTER_MOVE: Duration = Duration::from_secs(5);
 
-/// After this long without an edit or a request, the user counts as away.
+/// How long without an edit or a request before the user is considered away.
 const AWAY_AFTER: Duration = Duration::from_secs(10 * 60);
 
-/// A shared module can have hundreds of stacks, and so can the rest of a workspace. They take turns.
+/// The maximum number of watched states, and separately of other states, to poll again in a routine
+/// round. Either group can contain hundreds of stacks, for example when a shared module is open, so
+/// they take turns.
 const MAX_TURNS: usize = 32;
 
 struct LastRound {
     time: Instant,
-    /// The commits of the bases.
+    /// The concatenated tip commits of the base branches, used to detect that one has moved.
     base: String,
 }
 
-/// Runs until the process ends.
+/// Runs a round for each repository whenever one is due, and prompts for consent when a repository
+/// is first seen. The first round covers all remote states, as does one after the base branch has
+/// moved. Never returns.
 pub(crate) async fn keep_current(fetcher: Arc<StateFetcher>) {
     let mut last_rounds: HashMap<Arc<Path>, LastRound> = HashMap::new();
     loop {
@@ -92,7 +99,8 @@ async fn run_round(fetcher: &StateFetcher, root: &Arc<Path>, is_for_all: bool) {
         is_round: true,
     };
     let _running = RunningFetch::new(fetcher, handle);
-    // During this wait, the user can fetch, close the workspace, or give another answer.
+    // While we wait for the lock, the user may start a fetch, close the workspace or change their
+    // answer, so check the repository and the consent again afterward.
     let turn = async {
         (
             fetcher.fetch_lock.lock().await,
@@ -140,13 +148,17 @@ async fn run_round(fetcher: &StateFetcher, root: &Arc<Path>, is_for_all: bool) {
     };
     let summary = tasks::on_network(round.run()).await;
     fetcher.history(root).record(&summary);
-    // This also sends the status.
+    // This also triggers a status update, even if no files changed.
     fetcher
         .session
         .add_file_changes(FileChanges::from_paths(summary.changed_files()));
 }
 
-/// All missing and new states, and those of the watched and the other ones that have waited longest.
+/// Selects the states to poll in a routine round, skipping those that are backing off.
+///
+/// The result includes every state that hasn't been tried yet, or that is still missing without a
+/// known problem. It also includes up to [`MAX_TURNS`] watched states and as many others,
+/// preferring those that have waited longest.
 fn choose_due(
     names: BTreeSet<StackId>,
     snapshot: &Snapshot,
@@ -178,7 +190,8 @@ fn choose_due(
     due
 }
 
-/// The directories of the stacks that use an open file or decide one of its findings, in any repository.
+/// Lists the directories of the stacks, in any repository, that use an open file or whose state one
+/// of its findings relies on.
 fn list_watched_directories<'a>(
     fetcher: &StateFetcher,
     view: &'a AnalysisView,

@@ -1,5 +1,8 @@
-//! The question before the first fetch, and the message after each fetch of the user. No caller waits for
-//! their buttons.
+//! The editor notifications for fetching remote state: the prompt that asks for permission before
+//! the first fetch, and the result shown after each fetch that the user started.
+//!
+//! Buttons such as "Retry" are handled in a separate task, so callers don't wait for the user to
+//! respond.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -22,8 +25,8 @@ use crate::protocol::uri::uri_of;
 use crate::runtime::tasks;
 use crate::session::notice::{ask, show_notice};
 
-/// Released Neovim plugins recognize a question by the title of its first button, so those titles
-/// must not change.
+/// The prompt's buttons and the answers they stand for. Released Neovim plugins recognize a prompt
+/// by the title of its first button, so those titles must not change.
 const ANSWERS: [(&str, Answer); 3] = [
     ("Fetch and keep current", Answer::Keep),
     ("Fetch once", Answer::Once),
@@ -44,8 +47,11 @@ impl Button {
     }
 }
 
-/// Asks whether to fetch the remote states, unless the user has already chosen. A user who closes
-/// the question gets it again at the next start.
+/// Asks whether to fetch a repository's remote state, unless the user has already answered or
+/// enabled fetching in the settings. A dismissed prompt is shown again in the next session.
+///
+/// Clients that can't show a non-blocking prompt get a hint about the quick fix instead, if any
+/// state is missing.
 pub(super) fn ask_at_start(fetcher: &Arc<StateFetcher>, view: &AnalysisView, snapshot: &Snapshot) {
     let settings = &view.editor_settings.states;
     let consents = &fetcher.consents;
@@ -71,7 +77,7 @@ pub(super) fn ask_at_start(fetcher: &Arc<StateFetcher>, view: &AnalysisView, sna
         "{fault}. Until you fetch it, gantrycd-ls may miss conflicts between stacks. {RISK}"
     );
     if view.repositories().count() > 1 {
-        // Neovim shows only the first sentence.
+        // Name the repository up front, because Neovim only shows the first sentence.
         let name = file_name(&snapshot.root);
         message = format!(
             "In {name}, {message} The repository is {}.",
@@ -82,15 +88,16 @@ pub(super) fn ask_at_start(fetcher: &Arc<StateFetcher>, view: &AnalysisView, sna
     if client.shows_buttons && !client.blocks_on_questions {
         ask_for_answer(fetcher, &snapshot.root, message);
     } else if missing > 0 {
-        // Neovim waits for a key after a message that is wider than the screen.
+        // Keep this short, because Neovim waits for a keystroke after a message that is wider than
+        // the screen.
         let message =
             format!("gantrycd needs state: use quick fix \"{FETCH_ACTION}\" on a resource");
         fetcher.session.notify(MessageType::INFO, message);
     }
 }
 
-/// Repeats the question for a user who asks for the states of a refused repository, maybe because
-/// its file has the focus.
+/// Shows the prompt again when the user runs a fetch for a repository that they refused earlier.
+/// They may not have meant that repository, if one of its files just happened to have the focus.
 pub(super) fn ask_again(fetcher: &Arc<StateFetcher>, root: &Path) {
     let message = format!("You turned off fetching for {}. {RISK}", file_name(root));
     ask_for_answer(fetcher, root, message);
@@ -102,8 +109,8 @@ fn ask_for_answer(fetcher: &Arc<StateFetcher>, root: &Path, message: String) {
     show_with_buttons(fetcher, MessageType::INFO, message, buttons.into());
 }
 
-/// Shows the result of a fetch to the user. A problem comes before the numbers, because an editor
-/// shows only the start of a long message.
+/// Shows the result of a fetch, with buttons for resolving any problems. Problems come before the
+/// counts, because editors only show the start of a long message.
 pub(super) async fn report(
     fetcher: &Arc<StateFetcher>,
     request: &FetchRequest,
@@ -141,7 +148,8 @@ pub(super) async fn report(
     show_with_buttons(fetcher, MessageType::WARNING, message, buttons);
 }
 
-/// The first fetched workspace whose backends contradict stored states, and a text about these.
+/// Finds the first fetched repository in which a backend contradicts the cached state. Returns its
+/// root and a description of the problem.
 async fn find_outdated(
     fetcher: &StateFetcher,
     summary: &RefreshSummary,
@@ -180,7 +188,7 @@ fn show_with_buttons(
             .find(|button| Some(button.title()) == chosen)
         {
             Some(Button::Fetch(_, request)) => {
-                // A button has no caller that could show an error.
+                // Show the error here, because a button click has no caller to return it to.
                 if let Err(error) = fetch_for_user(fetcher.clone(), request, None).await {
                     show_notice(
                         &fetcher.session.client,
@@ -196,8 +204,8 @@ fn show_with_buttons(
     });
 }
 
-/// Writes the log of a fetch to a file, and shows that file. The protocol cannot open the client's
-/// own log.
+/// Writes a fetch's log to a file and opens that in the editor, because LSP has no way to open the
+/// client's own log.
 async fn show_log(fetcher: &StateFetcher, text: &str) {
     let path = cache_directory().and_then(|it| write_file(&it, "fetch.log", text).ok());
     let Some(uri) = path.as_deref().and_then(uri_of) else {

@@ -1,4 +1,8 @@
-//! The argument of `gantrycd.refresh`, and the stacks that it selects.
+//! Parses the argument of the `gantrycd.refresh` command, such as `{"stacks": ["live/*"]}`, and
+//! resolves it to the remote states to fetch and the modules to download in each repository.
+//!
+//! "Workspace" has two meanings here. The `workspaces` field and `WorkspaceFilter` refer to
+//! Terraform workspaces, while elsewhere it means a repository that is open in the editor.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -23,28 +27,29 @@ use crate::protocol::command_error::CommandError;
 
 #[derive(Clone)]
 pub(super) struct FetchRequest {
-    /// A file or a folder of the workspace. `None` stands for all open workspaces.
+    /// A file or folder that selects the editor workspace. `None` selects all open workspaces.
     path: Option<PathBuf>,
     stacks: RequestedStacks,
-    /// `None` uses the workspace's setting.
+    /// Which Terraform workspaces to fetch. `None` defers to the `all_workspaces` setting.
     workspaces: Option<WorkspaceFilter>,
-    /// False if the user wants only the modules, which need no cloud login.
+    /// Whether to fetch state. `false` if the user only wants modules, which don't need cloud
+    /// credentials.
     has_states: bool,
     pub(super) force: bool,
-    /// The answer to the question whether to fetch the states.
+    /// The user's response to the fetch prompt, which is saved before fetching.
     pub(super) answer: Option<Answer>,
 }
 
 #[derive(Clone, Debug)]
 enum RequestedStacks {
     Matching(StackFilter),
-    /// The states and modules whose last fetch has failed.
+    /// The states and modules whose last fetch failed.
     Failed,
-    /// The stored states that their backends contradict.
+    /// The stacks whose cached state is contradicted by the backend.
     Outdated,
 }
 
-/// The states and modules of the selected stacks of one workspace.
+/// The states to fetch and the modules to download in one repository.
 pub(super) struct WorkspaceTargets {
     pub(super) snapshot: Snapshot,
     pub(super) settings: StateSettings,
@@ -64,7 +69,8 @@ impl FetchRequest {
         }
     }
 
-    /// Everything in one workspace.
+    /// Builds the request for a button in the fetch prompt. It saves `answer`, and selects all
+    /// stacks and Terraform workspaces in the repository at `root`.
     pub(super) fn with_answer(root: &Path, answer: Answer) -> Self {
         Self {
             path: Some(root.to_owned()),
@@ -83,8 +89,8 @@ impl FetchRequest {
         }
     }
 
-    /// Returns the request for a button that repeats this fetch. A button can be old, so it neither
-    /// stores an answer again nor forces.
+    /// Builds the request for a button that repeats this fetch. The button may be clicked much
+    /// later, so it doesn't save the answer again or use `force`.
     pub(super) fn repeated(&self) -> Self {
         Self {
             answer: None,
@@ -141,7 +147,8 @@ impl FetchRequest {
         })
     }
 
-    /// The workspaces that the user means. An answer is for exactly one.
+    /// Selects the repositories that the request applies to. A request with an answer is narrowed
+    /// down to one repository, and fails if it's unclear which.
     pub(super) fn select_workspaces<'a>(
         &self,
         fetcher: &StateFetcher,
@@ -163,7 +170,8 @@ impl FetchRequest {
         if self.answer.is_none() || snapshots.len() < 2 {
             return Ok(snapshots);
         }
-        // The plugins of 0.4.0 do not name the workspace. Such an answer must not end a refusal.
+        // The 0.4.0 editor plugins send an answer without naming the repository, so we have to
+        // infer it. An inferred choice must not override a refusal.
         snapshots.retain(|snapshot| count_remote_stacks(snapshot) > 0);
         if self.answer != Some(Answer::Never) {
             snapshots.retain(|snapshot| !fetcher.consents.is_refused(&snapshot.root));
@@ -180,8 +188,9 @@ impl FetchRequest {
         Ok(snapshots)
     }
 
-    /// Limits the request to the repository that its answer is for, and returns the root of that. The
-    /// question is about a whole workspace, but the user can refuse a nested repository, and allow it again.
+    /// Limits the request to the repository that its answer applies to, and returns that
+    /// repository's root. This is normally `root`, but the user can also refuse a nested repository
+    /// on its own, and later allow it again.
     pub(super) fn limit_to_answered(&mut self, fetcher: &StateFetcher, root: &Path) -> PathBuf {
         let path = self.path.replace(root.to_owned());
         if let Some(nested) = path.as_deref().and_then(find_repository_root)
@@ -195,10 +204,12 @@ impl FetchRequest {
         root.to_owned()
     }
 
-    /// The selected stacks of each workspace. Workspaces without a named stack are left out.
+    /// Resolves the request to the states and modules to fetch in each repository. Repositories
+    /// where the selection fails, for example because they lack a named stack, are left out.
     ///
     /// # Errors
-    /// If no workspace has a named stack.
+    /// Fails if the request doesn't identify a repository, or if the selection fails in all of
+    /// them.
     pub(super) fn targets(
         &self,
         fetcher: &StateFetcher,
@@ -222,8 +233,9 @@ impl FetchRequest {
         }
     }
 
-    /// Returns the request with the names that its stacks have in the repository at `root`. In the
-    /// messages of a window, the name of a stack starts with its repository.
+    /// Returns a copy of the request that uses the stack names local to the repository at `root`.
+    /// When several repositories are open, the names shown to the user are prefixed with their
+    /// repository.
     fn with_own_names(&self, view: &AnalysisView, root: &Path) -> Self {
         let mut request = self.clone();
         if let RequestedStacks::Matching(StackFilter::Named(names)) = &mut request.stacks
@@ -258,7 +270,7 @@ impl FetchRequest {
         let select_exactly = |ids: BTreeSet<StackId>, workspaces| {
             let names = ids.iter().map(|id| id.name().to_owned()).collect();
             let mut targets = select(StackFilter::Named(names), workspaces)?;
-            // A name can also select the stacks below its directory.
+            // A name also matches the stacks below that directory, so keep only the exact matches.
             targets.retain(|target| ids.contains(&StackId::new(&target.name)));
             Ok::<_, TargetError>(targets)
         };
@@ -300,7 +312,8 @@ impl FetchRequest {
     }
 }
 
-/// The stacks in the base of a repository that call a module which is not downloaded.
+/// Lists the stacks in a repository's base revision that call a module which hasn't been
+/// downloaded.
 fn list_older_callers<'a>(view: &'a AnalysisView, root: &Path) -> Vec<&'a StackInput> {
     let mut callers: Vec<&StackInput> = Vec::new();
     if let Some(workspace) = view.find_workspace(root)
@@ -316,8 +329,11 @@ fn list_older_callers<'a>(view: &'a AnalysisView, root: &Path) -> Vec<&'a StackI
 }
 
 impl WorkspaceTargets {
-    /// Leaves out each repository that the user has refused, and returns their roots. `is_overruled` says
-    /// that the user asks for this workspace despite a refusal. That never covers a nested repository.
+    /// Removes the states and modules in repositories where the user has refused fetching, and
+    /// returns the roots of those repositories.
+    ///
+    /// `is_overruled` means that the user explicitly asked for this workspace despite a refusal.
+    /// That doesn't extend to a refused repository nested inside it.
     pub(super) fn remove_refused(
         &mut self,
         fetcher: &StateFetcher,

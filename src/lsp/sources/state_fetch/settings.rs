@@ -1,5 +1,9 @@
-//! The fetches that the user has turned on in the settings: after a save, and at an interval. They can
-//! run tools.
+//! Runs the automatic fetches of remote state and modules that the user can enable in the editor's
+//! settings: after saving a file, and at a fixed interval.
+//!
+//! Unlike the background polls in `keep_current`, these are full fetches and may run Terraform,
+//! OpenTofu or Terragrunt. They are skipped in untrusted workspaces and in repositories that the
+//! user has refused.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -14,11 +18,12 @@ use super::fetch;
 use super::request::{FetchRequest, WorkspaceTargets};
 use crate::runtime::{clock, tasks};
 
-/// How often the server checks whether a regular fetch is due.
+/// How often to check whether a periodic fetch is due.
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
 
 impl StateFetcher {
-    /// Fetches the states and modules of the stacks that use a saved file, if the user has enabled that.
+    /// Starts fetching state and modules for the stacks that use a saved file, if the user has
+    /// enabled fetching on save.
     pub(crate) fn fetch_after_save(self: &Arc<Self>, path: &Path) {
         let is_enabled = self
             .analysis
@@ -60,7 +65,8 @@ impl StateFetcher {
         self.fetch_in_background(workspace_targets).await;
     }
 
-    /// Fetches states without a message for the user. Failures are only logged.
+    /// Fetches the targets, except in repositories that the user has refused. No notification is
+    /// shown, so failures only appear in the log and the status.
     async fn fetch_in_background(self: &Arc<Self>, mut workspace_targets: Vec<WorkspaceTargets>) {
         for workspace in &mut workspace_targets {
             workspace.remove_refused(self, false);
@@ -73,7 +79,8 @@ impl StateFetcher {
     }
 }
 
-/// Fetches all states at the interval that the user has set, until the process ends.
+/// Fetches state and modules for all stacks at the interval that the user has configured. Never
+/// returns.
 pub(crate) async fn run_periodic_fetch(fetcher: Arc<StateFetcher>) {
     let mut timer = FetchTimer(clock::now());
     loop {
@@ -96,11 +103,12 @@ pub(crate) async fn run_periodic_fetch(fetcher: Arc<StateFetcher>) {
     }
 }
 
-/// When the last regular fetch started, or when the user enabled regular fetches.
+/// Holds the time when the last periodic fetch started, or when the user enabled periodic fetches.
 struct FetchTimer(Instant);
 
 impl FetchTimer {
-    /// Returns whether a fetch is due, and starts the next interval then.
+    /// Returns whether a fetch is due, and starts the next interval if it is. While `interval` is
+    /// `None`, the timer keeps being reset.
     fn is_due(&mut self, interval: Option<Duration>, now: Instant) -> bool {
         let is_due = interval.is_some_and(|interval| now.duration_since(self.0) >= interval);
         if is_due || interval.is_none() {
