@@ -117,7 +117,7 @@ pub fn is_unreachable(path: &Path) -> bool {
 
 /// Whether this is an AppleDouble file, in which macOS stores another file's attributes. Archives
 /// can contain a `._NAME` file next to each `NAME`.
-pub fn is_companion(path: &Path) -> bool {
+pub fn is_apple_double_file(path: &Path) -> bool {
     path.file_name()
         .is_some_and(|name| name.as_encoded_bytes().starts_with(b"._"))
 }

@@ -13,12 +13,12 @@ const MIB: usize = 1 << 20;
 
 /// The environment variable that tests use to lower limits. Its value is JSON, such as
 /// `{"StackSteps": 10}`.
-pub const LOWERING_VARIABLE: &str = "GANTRYCD_LS_TEST_LIMITS";
+pub const TEST_LIMITS_ENV_VAR: &str = "GANTRYCD_LS_TEST_LIMITS";
 
-/// The overrides parsed from [`LOWERING_VARIABLE`]. They can affect any result, so the cache has to
-/// take them into account.
+/// The overrides parsed from [`TEST_LIMITS_ENV_VAR`]. They can affect any result, so the cache has
+/// to take them into account.
 pub(crate) static LOWERED: LazyLock<BTreeMap<Limit, usize>> = LazyLock::new(|| {
-    let text = std::env::var(LOWERING_VARIABLE).unwrap_or_default();
+    let text = std::env::var(TEST_LIMITS_ENV_VAR).unwrap_or_default();
     serde_json::from_str(&text).unwrap_or_default()
 });
 

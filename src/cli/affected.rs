@@ -71,7 +71,7 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
     let mut before = None;
     if let Some(since) = since {
         let change = since.finish(&loaded.workspace)?;
-        let older = change.analyse_older(&mut loaded);
+        let older = change.analyze_older(&mut loaded);
         deleted.extend(older.revision.deleted_stacks().map(StackId::name));
         files.extend(change.git.files.into_keys());
         files.extend(change.git.filtered);
@@ -95,7 +95,7 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
     let outside = files
         .iter()
         .filter(|path| arguments.since.is_none() || path.parent().is_some_and(Path::exists))
-        .filter_map(|path| Some((path, OutsideFile::recognise(&snapshot, path)?)));
+        .filter_map(|path| Some((path, OutsideFile::recognize(&snapshot, path)?)));
     let outside: Vec<_> = outside.collect();
     let unused = outside.iter().filter(|(path, _)| !used.contains(path));
     let unused: Vec<_> = unused

@@ -24,7 +24,7 @@ use super::index::lookup::{IndexLookup, is_checked};
 use super::index::requirements::{require_known_stack, require_published_serials};
 use super::output::{self, CheckFormat, CheckReport, OutputOptions, ProblemCounts, ReportFile};
 use super::plans::PlanOptions;
-use super::required_states::{require_inventories, require_states};
+use super::required_states::{require_readable_state_cache, require_states};
 use super::since::RevisionLookup;
 use super::{LoadedWorkspace, apply};
 use selection::PathSelection;
@@ -182,7 +182,7 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
     let since = (arguments.since.as_ref()).map(|name| RevisionLookup::start(&parts[0], name));
     let index = IndexLookup::start(arguments.require_index)?;
     let mut read = arguments.plans.load_workspace(&arguments.paths[0])?;
-    require_inventories(&read.snapshot).map_err(|error| error.to_string())?;
+    require_readable_state_cache(&read.snapshot).map_err(|error| error.to_string())?;
     warn_of_skipped_copies(&read, &parts);
     // Findings outside the requested paths aren't printed, but the comparison still needs those
     // stacks' state, so warn if it is unreadable.
@@ -284,7 +284,7 @@ fn write_baseline(arguments: &CheckArgs, file: &Path) -> Result<ExitCode, String
     if let Some(index) = index {
         index.add_to(&mut read, |stack| !stack.origin.is_external())?;
     }
-    require_inventories(&read.snapshot).map_err(|error| error.to_string())?;
+    require_readable_state_cache(&read.snapshot).map_err(|error| error.to_string())?;
     arguments.check_requirements(&read)?;
     let findings = read.find_all();
     Baseline::new(&read.snapshot, &findings).write(file)?;
@@ -350,7 +350,7 @@ impl CheckArgs {
         OutputOptions {
             format: self.format,
             is_quiet: self.quiet,
-            is_coloured: self.is_coloured(),
+            is_colored: self.is_colored(),
             // A test report should still show failures with `--fail-on never`.
             failing: self.fail_on.severity().unwrap_or(Severity::Warning),
         }
@@ -367,11 +367,11 @@ impl CheckArgs {
         Ok(())
     }
 
-    fn is_coloured(&self) -> bool {
+    fn is_colored(&self) -> bool {
         match self.color {
             ColorChoice::Always => true,
             ColorChoice::Never => false,
-            ColorChoice::Auto => super::is_stdout_coloured(),
+            ColorChoice::Auto => super::is_stdout_colored(),
         }
     }
 }

@@ -67,7 +67,7 @@ pub(super) fn run(arguments: &ExplainArgs) -> Result<ExitCode, String> {
         Ok(loaded) => loaded,
         // Even without a workspace, the organization index may know the subject as an ID.
         Err(error) if arguments.plans.is_empty() => {
-            return arguments.print_users(index)?.ok_or(error);
+            return arguments.print_index_matches(index)?.ok_or(error);
         }
         Err(error) => return Err(error),
     };
@@ -95,7 +95,7 @@ pub(super) fn run(arguments: &ExplainArgs) -> Result<ExitCode, String> {
             Err(message) if stack.is_some() => return arguments.fail(&redaction.apply(message)),
             Err(message) => match &find_stacks(snapshot, subject, &directory)[..] {
                 [] => {
-                    if let Some(code) = arguments.print_users(index)? {
+                    if let Some(code) = arguments.print_index_matches(index)? {
                         return Ok(code);
                     }
                     let message = suggest_name(snapshot, subject).unwrap_or(message);
@@ -190,7 +190,7 @@ impl ExplainArgs {
 
     /// Treats the subject as an ID, and prints the resources in the organization index that manage
     /// or use it. Returns `None` if there are none.
-    fn print_users(&self, index: Option<IndexLookup>) -> Result<Option<ExitCode>, String> {
+    fn print_index_matches(&self, index: Option<IndexLookup>) -> Result<Option<ExitCode>, String> {
         let users = owners::find_users(index, &self.subject)?;
         if users.is_empty() {
             return Ok(None);
@@ -236,8 +236,8 @@ impl ExplainArgs {
         let rows: Vec<_> = found.matches.iter().filter_map(|it| it.row).collect();
         let elsewhere = relations_elsewhere(snapshot, &rows);
         if !self.is_json() {
-            let coloured = super::is_stdout_coloured();
-            let text = render_text(snapshot, &self.subject, found, &explanations, coloured);
+            let colored = super::is_stdout_colored();
+            let text = render_text(snapshot, &self.subject, found, &explanations, colored);
             let separator = if elsewhere.is_empty() { "" } else { "\n" };
             return text + separator + &owners::render_text(&elsewhere);
         }
@@ -267,8 +267,8 @@ impl ExplainArgs {
                 let gaps = report.messages().map(String::from);
                 [report.share()].into_iter().chain(gaps).collect::<Vec<_>>()
             };
-            let is_coloured = super::is_stdout_coloured();
-            return render_stacks(snapshot, &reports, status, coverage, is_coloured);
+            let is_colored = super::is_stdout_colored();
+            return render_stacks(snapshot, &reports, status, coverage, is_colored);
         }
         let states = stack_states_json(snapshot, &settings, SystemTime::now());
         let states = states.into_iter().zip(snapshot.stacks.plan_all());

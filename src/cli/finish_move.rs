@@ -68,7 +68,7 @@ pub(super) fn run(arguments: &FinishMoveArgs) -> Result<ExitCode, String> {
         return Ok(ExitCode::FAILURE);
     }
     let finished = finish_all(before, &path);
-    let has_merge = refuse_merges(before, &path);
+    let has_merge = refuse_absorbed_stacks(before, &path);
     let Some(FinishedMoves { after, files }) = finished.filter(|_| !has_merge) else {
         print_message("No files were changed.");
         return Ok(ExitCode::FAILURE);
@@ -190,7 +190,7 @@ fn finish_all(before: &Snapshot, path: &Path) -> Option<FinishedMoves> {
     for found in list_moves(before, path) {
         let stacks = [found.from, found.to];
         let directories = stacks.map(|id| &before.stacks.lazy(id).directory);
-        warn_if_likely(found);
+        warn_if_move_is_uncertain(found);
         if seen.insert(directories) {
             wanted.push(stacks);
         }
@@ -245,7 +245,7 @@ impl FinishedMoves {
 
 /// Prints an error for each stack under `path` that took over the blocks of a deleted stack whose
 /// state is unavailable. Returns whether there were any.
-fn refuse_merges(snapshot: &Snapshot, path: &Path) -> bool {
+fn refuse_absorbed_stacks(snapshot: &Snapshot, path: &Path) -> bool {
     let directory = directory_at(path);
     let mut merges = find_absorbed_stacks(snapshot);
     merges.retain(|it| snapshot.stacks.lazy(it.to).directory.starts_with(directory));
@@ -303,7 +303,7 @@ fn warn_of_old_states(snapshot: &Snapshot, moves: &DirectoryMove) {
     }
 }
 
-fn warn_if_likely(found: &StackMove) {
+fn warn_if_move_is_uncertain(found: &StackMove) {
     if found.is_in_base {
         print_message(format!(
             "warning: this code in {} is already in the base commit. If a colleague has applied \

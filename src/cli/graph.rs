@@ -81,7 +81,7 @@ pub(super) fn run(arguments: &GraphArgs) -> Result<ExitCode, String> {
     let realm = arguments.realm.as_deref();
     let mut selection =
         Selection::new(&arguments.stacks, arguments.depth, realm).map_err(|it| it.to_string())?;
-    selection.has_neighbours = arguments.index;
+    selection.has_neighbors = arguments.index;
     let index = arguments
         .index
         .then(|| IndexLookup::start(true))

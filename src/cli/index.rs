@@ -113,8 +113,8 @@ fn require_server() -> Result<IndexServer, String> {
 
 /// Returns whether the index's schema is current. If it isn't, prints a note about the missing
 /// features.
-async fn note_old_schema(index: &IndexConnection) -> Result<bool, IndexError> {
-    let is_current = index.knows_backends().await?;
+async fn check_schema_version(index: &IndexConnection) -> Result<bool, IndexError> {
+    let is_current = index.supports_backend_keys().await?;
     if !is_current {
         super::print_message(
             "note: the index uses schema version 1, which can't detect outdated state or renamed \

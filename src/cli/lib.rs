@@ -394,7 +394,7 @@ fn warn_unreadable_states_if(snapshot: &Snapshot, is_selected: impl Fn(&StackDef
 
 /// Whether standard output should be colored, which is normally the case on a terminal unless
 /// `NO_COLOR` is set.
-fn is_stdout_coloured() -> bool {
+fn is_stdout_colored() -> bool {
     AutoStream::choice(&io::stdout()) != anstream::ColorChoice::Never
 }
 

@@ -64,7 +64,7 @@ impl CheckFormat {
 pub(super) struct OutputOptions {
     pub(super) format: CheckFormat,
     pub(super) is_quiet: bool,
-    pub(super) is_coloured: bool,
+    pub(super) is_colored: bool,
     /// The minimum severity that a JUnit report shows as a failure.
     pub(super) failing: Severity,
 }

@@ -106,14 +106,14 @@ pub(super) struct ImportStateArgs {
 /// The outcome of one phase of `refresh`, ordered from best to worst. The worst outcome becomes the
 /// exit code.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum RefreshEnd {
+enum RefreshStatus {
     Done = 0,
     Failed = 1,
     /// The user interrupted the command. 130 is the exit code that shells use for SIGINT.
     Cancelled = 130,
 }
 
-impl RefreshEnd {
+impl RefreshStatus {
     fn new(is_cancelled: bool, has_failure: bool) -> Self {
         if is_cancelled {
             Self::Cancelled
@@ -131,11 +131,11 @@ pub(super) fn run(arguments: &RefreshArgs) -> Result<ExitCode, String> {
     let (snapshot, older) = run_in_pool(|| load_snapshots(arguments))?;
     // Leak the snapshot, since exiting frees the memory much faster than dropping it.
     std::mem::forget(snapshot.clone());
-    let mut end = RefreshEnd::Done;
+    let mut end = RefreshStatus::Done;
     if !arguments.modules || arguments.all || arguments.changed {
         end = refresh_states(arguments, snapshot.clone())?;
     }
-    if arguments.modules && end != RefreshEnd::Cancelled {
+    if arguments.modules && end != RefreshStatus::Cancelled {
         end = end.max(modules::refresh_modules(arguments, snapshot, older)?);
     }
     Ok(ExitCode::from(end as u8))
@@ -154,7 +154,7 @@ fn load_snapshots(arguments: &RefreshArgs) -> Result<(Snapshot, Vec<Snapshot>), 
     if let Some(revision) = &arguments.since {
         let change = RevisionLookup::start(&super::resolve(directory)?, revision)
             .finish(&loaded.workspace)?;
-        older = change.analyse_commits(&loaded);
+        older = change.analyze_commits(&loaded);
     }
     Ok((loaded.snapshot, older))
 }
@@ -184,13 +184,13 @@ fn load_without_plans(directory: &Path) -> Result<Option<Snapshot>, String> {
     Ok(Some(snapshot))
 }
 
-fn refresh_states(arguments: &RefreshArgs, snapshot: Snapshot) -> Result<RefreshEnd, String> {
+fn refresh_states(arguments: &RefreshArgs, snapshot: Snapshot) -> Result<RefreshStatus, String> {
     let settings = snapshot.merged_settings(&Settings::default()).states;
     let mut names = arguments.stacks.clone();
     if arguments.force && !names.is_empty() {
-        names = delete_orphaned_copies(&snapshot, names)?;
+        names = delete_orphaned_cached_states(&snapshot, names)?;
         if names.is_empty() {
-            return Ok(RefreshEnd::Done);
+            return Ok(RefreshStatus::Done);
         }
     }
     let which = if names.is_empty() {
@@ -225,7 +225,7 @@ fn refresh_states(arguments: &RefreshArgs, snapshot: Snapshot) -> Result<Refresh
             .any(|it| it.orphaned_copy().is_some());
     if targets.is_empty() {
         if mentions_copies {
-            mention_orphaned_copies(&snapshot);
+            note_orphaned_cached_states(&snapshot);
         }
         super::print(if is_only_changed {
             "nothing to refresh: every remote stack's cached state is newer than its \
@@ -236,7 +236,7 @@ fn refresh_states(arguments: &RefreshArgs, snapshot: Snapshot) -> Result<Refresh
         if let Some(advice) = Advisor::new(&snapshot).describe_missing_states() {
             super::print_message(format!("note: {advice}"));
         }
-        return Ok(RefreshEnd::Done);
+        return Ok(RefreshStatus::Done);
     }
     if let Some(proposal) = Proposal::if_helpful(&snapshot) {
         super::print_message(format!("note: {}", proposal.recommendation()));
@@ -263,16 +263,19 @@ fn refresh_states(arguments: &RefreshArgs, snapshot: Snapshot) -> Result<Refresh
     if mentions_copies {
         // Reload first, because cached state is no longer orphaned once it has been cached under a
         // new stack name.
-        mention_orphaned_copies(&super::load_workspace(&snapshot.root)?.snapshot);
+        note_orphaned_cached_states(&super::load_workspace(&snapshot.root)?.snapshot);
     }
     super::print(&format!("{summary}\n"))?;
     let has_failure = summary.failures().next().is_some();
-    Ok(RefreshEnd::new(summary.is_cancelled(), has_failure))
+    Ok(RefreshStatus::new(summary.is_cancelled(), has_failure))
 }
 
 /// Deletes the cached state of each named stack whose directory was deleted or has no
 /// configuration. Returns the remaining names.
-fn delete_orphaned_copies(snapshot: &Snapshot, names: Vec<String>) -> Result<Vec<String>, String> {
+fn delete_orphaned_cached_states(
+    snapshot: &Snapshot,
+    names: Vec<String>,
+) -> Result<Vec<String>, String> {
     let mut others = Vec::new();
     for name in names.into_iter().collect::<BTreeSet<_>>() {
         let stack = snapshot.stack_id(name.trim_end_matches('/'));
@@ -287,7 +290,7 @@ fn delete_orphaned_copies(snapshot: &Snapshot, names: Vec<String>) -> Result<Vec
     Ok(others)
 }
 
-fn mention_orphaned_copies(snapshot: &Snapshot) {
+fn note_orphaned_cached_states(snapshot: &Snapshot) {
     let stacks = snapshot.stacks.iter_lazy();
     for stack in stacks.filter(|stack| stack.orphaned_copy().is_some()) {
         let step = NextStep::DeleteCopy;

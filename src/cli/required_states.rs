@@ -94,7 +94,9 @@ pub(super) struct UnreadableInventories {
 ///
 /// # Errors
 /// Fails if a directory of cached state is unreadable.
-pub(super) fn require_inventories(snapshot: &Snapshot) -> Result<(), UnreadableInventories> {
+pub(super) fn require_readable_state_cache(
+    snapshot: &Snapshot,
+) -> Result<(), UnreadableInventories> {
     let mut unread = snapshot.unread_paths.iter();
     match unread.find(|(path, _)| path.ancestors().any(|it| it.ends_with(INVENTORY_DIRECTORY))) {
         Some((path, unread)) => Err(UnreadableInventories {

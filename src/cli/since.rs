@@ -130,23 +130,23 @@ fn add_nested_clone(mut change: GitChange, clone: Result<GitChange, String>) -> 
 impl ChangeSince {
     /// Analyzes the workspace as it is in the base revision. If the checkout is behind, this also
     /// replaces `loaded.snapshot` with a merge of the two.
-    pub(super) fn analyse_older(&self, loaded: &mut LoadedWorkspace) -> OlderSnapshot {
+    pub(super) fn analyze_older(&self, loaded: &mut LoadedWorkspace) -> OlderSnapshot {
         for gap in &self.git.gaps {
             super::print_message(format!("warning: {gap}"));
         }
         if let Some(branch) = self.find_branch(&loaded.snapshot) {
             loaded.snapshot =
-                (loaded.analyzer).analyse_merge(&mut loaded.workspace, branch, |_, _| {});
+                (loaded.analyzer).analyze_merge(&mut loaded.workspace, branch, |_, _| {});
         }
         let overlay = loaded
             .workspace
             .build_overlay(self.older_files(&loaded.snapshot).clone());
-        (loaded.analyzer).analyse_revision(&mut loaded.workspace, &self.bases, overlay)
+        (loaded.analyzer).analyze_revision(&mut loaded.workspace, &self.bases, overlay)
     }
 
     /// Analyzes the workspace as if the revision had been applied.
     pub(super) fn assume_applied(&self, loaded: &mut LoadedWorkspace) -> Snapshot {
-        let older = self.analyse_older(loaded);
+        let older = self.analyze_older(loaded);
         loaded
             .analyzer
             .assume_applied(&mut loaded.workspace, &older)
@@ -155,7 +155,7 @@ impl ChangeSince {
 
     /// Returns a snapshot of the merge base, followed by one of the revision itself if it has newer
     /// changes.
-    pub(super) fn analyse_commits(&self, loaded: &LoadedWorkspace) -> Vec<Snapshot> {
+    pub(super) fn analyze_commits(&self, loaded: &LoadedWorkspace) -> Vec<Snapshot> {
         let mut versions = vec![self.git.files.clone()];
         if !self.git.newer.is_empty() {
             versions.push(
@@ -171,7 +171,7 @@ impl ChangeSince {
             let mut analyzer = loaded.analyzer.fork();
             let overlay = workspace.build_overlay(files);
             analyzer
-                .analyse_revision(&mut workspace, &self.bases, overlay)
+                .analyze_revision(&mut workspace, &self.bases, overlay)
                 .snapshot
         });
         snapshots.collect()

@@ -20,7 +20,8 @@ use gantrycd_plan::{GapReason, Stack};
 use gantrycd_views::report::describe_state;
 use gantrycd_views::report::json::FORMAT_VERSION;
 use gantrycd_views::setup::{
-    Advisor, CoverageReport, NO_STATE_SOURCE, environment_advice, find_first_scope,
+    Advisor, CoverageReport, NO_STATE_SOURCE, environment_advice,
+    suggest_scope_for_undeployed_stack,
 };
 use serde_json::{Value, json};
 
@@ -159,7 +160,7 @@ impl StackAdvice {
                 advice.add(step.cause, &format!(": {}", step.clause));
             }
         }
-        if let Some(block) = find_first_scope(stack) {
+        if let Some(block) = suggest_scope_for_undeployed_stack(stack) {
             advice.text += &format!(
                 ". If it isn't deployed yet, check a plan with `--plan`, or add `{block}` to \
                  {WORKSPACE_FILE}"

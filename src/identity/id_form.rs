@@ -154,7 +154,7 @@ impl IdForm {
     /// doesn't need to know.
     pub(super) fn fill_lookup(&self, source: KeySource) -> Option<String> {
         let parts = self.parts.iter().map(|(prefix, template)| {
-            let text = unasked_text(template)
+            let text = lookup_wildcard_text(template)
                 .or_else(|| evaluate(template, source, self.is_path).pop()?)?;
             Some([*prefix, &*text].concat())
         });
@@ -166,7 +166,11 @@ impl IdForm {
     pub(super) fn to_lookup(&self, id: &str) -> Option<String> {
         let parts = self.parts.iter().zip(self.split(id)?);
         let parts = parts.map(|((prefix, _), (template, text))| {
-            [*prefix, unasked_text(template).as_deref().unwrap_or(text)].concat()
+            [
+                *prefix,
+                lookup_wildcard_text(template).as_deref().unwrap_or(text),
+            ]
+            .concat()
         });
         Some(parts.collect::<String>() + self.end)
     }
@@ -258,7 +262,7 @@ impl IdForm {
 
 /// Returns the fixed text to substitute for a part of an ID that a lookup by name ignores, such as
 /// a secret's random suffix or a role's path. Returns `None` for all other parts.
-fn unasked_text<'a>(template: &ValueTemplate) -> Option<Cow<'a, str>> {
+fn lookup_wildcard_text<'a>(template: &ValueTemplate) -> Option<Cow<'a, str>> {
     match template.terms().next()? {
         TemplateTerm::Generated(Some(length)) => Some("?".repeat(*length).into()),
         TemplateTerm::Input(KeyInput::Attribute("path"), _) => Some("/".into()),

@@ -182,7 +182,7 @@ impl ImportRule {
 
 impl ResourceType {
     /// Whether the argument at `path` is part of the import ID.
-    pub fn is_imported_by(&self, path: &str) -> bool {
+    pub fn is_part_of_import_id(&self, path: &str) -> bool {
         let mut attributes = self.import.iter().flat_map(|rule| rule.attributes());
         attributes.any(|attribute| attribute == path)
     }

@@ -114,7 +114,7 @@ pub mod internals {
     pub use crate::provider::is_type_without_objects;
     pub use crate::provider_file::ProviderFile;
     pub use crate::resource_type::SecondResource;
-    pub use crate::resource_type::schema_names::{lacks_reader, schema_names};
+    pub use crate::resource_type::schema_names::{has_unchecked_data_source, schema_names};
     pub use crate::tables::types_file::cut_out_rows;
     pub use crate::tables::{TABLES, load_all_rows, load_all_rules};
     pub use crate::template::normal_form::NormalForm;

@@ -261,7 +261,7 @@ impl OverlapRule {
     }
 
     /// Whether a second resource for the same object would be detected through this rule's key.
-    pub fn finds_second_resource(&self) -> bool {
+    pub fn detects_duplicates(&self) -> bool {
         match self.role {
             OverlapRole::Slot => !self.has_entries(),
             OverlapRole::List => true,

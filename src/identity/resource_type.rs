@@ -489,8 +489,8 @@ impl ResourceType {
         self.id_lacks.contains(&PlacementPart::Region)
     }
 
-    /// Whether only one object in the whole cloud can have a given name, although the ID contains an
-    /// account, as with an Azure storage account.
+    /// Whether only one object in the whole cloud can have a given name, although the ID contains
+    /// an account, as with an Azure storage account.
     pub fn has_globally_unique_name(&self) -> bool {
         let mut rules = self.keys.rules.iter().map(|id| id.rule());
         rules.any(|rule| rule.role == OverlapRole::Slot && rule.scope == Some(CLOUD_SCOPE))

@@ -51,4 +51,4 @@ pub use provider::{ProviderInstance, ProviderRef, normalize_provider_source};
 pub use refactoring::{MoveEndpoint, MovedBlock};
 pub use references::ReferencedPart;
 pub(crate) use static_scope::StaticScope;
-pub use written_arguments::{WrittenArguments, WrittenDetail};
+pub use written_arguments::{ValueDistinctiveness, WrittenArguments};

@@ -67,11 +67,11 @@ pub use states::assumptions::{
     AppliedConfiguration, AssumedRead, AssumedScopes, AssumedState, Assumptions,
 };
 pub use states::given_plans::GivenPlan;
-pub use states::plan_fit::PlanMisfit;
+pub use states::plan_fit::SavedPlanMismatch;
 pub use states::published_states::PublishedRows;
 pub use states::readable_states::{ReadableOutputs, ReadableState, ReadableStates};
 pub use states::same_state::{
-    OtherClaim, SameState, SameStateReason, StateIdentity, are_checkouts_of_one,
+    OtherClaim, SameState, SameStateReason, StateIdentity, are_checkouts_of_same_repository,
 };
 pub use states::state_address::{AddressGap, StateAddress};
 pub use states::state_files::{local_state_path, workspace_dir};

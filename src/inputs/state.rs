@@ -29,7 +29,7 @@ mod objects;
 mod outputs;
 mod packed_rows;
 mod properties;
-pub(crate) mod recognise;
+pub(crate) mod recognize;
 mod rows;
 pub mod saved_plan;
 mod secret_copies;
@@ -60,7 +60,7 @@ pub use objects::ObjectSet;
 pub use outputs::{NAMING_ATTRIBUTES, OutputShape, OutputShapes, SequenceKind};
 pub(crate) use outputs::{PlannedShape, RowReference};
 pub(crate) use packed_rows::StateReader;
-pub(crate) use recognise::may_be_show_output;
+pub(crate) use recognize::may_be_show_output;
 pub use rows::{LostRows, RecordedRows};
 pub use saved_plan::read_whole_plan;
 
@@ -266,10 +266,12 @@ impl From<StateRow> for RecordedRow {
 /// Fails if the input isn't usable state, or its JSON has a syntax error.
 pub fn read(bytes: &[u8]) -> Result<State, ReadError> {
     let json = text::to_utf8(bytes);
-    read_utf8(&json).or_else(|error| match surrogates::replace_lone_ones(&json) {
-        Some(json) => read_utf8(&json),
-        None => Err(error),
-    })
+    read_utf8(&json).or_else(
+        |error| match surrogates::replace_unpaired_surrogates(&json) {
+            Some(json) => read_utf8(&json),
+            None => Err(error),
+        },
+    )
 }
 
 fn read_utf8(mut json: &[u8]) -> Result<State, ReadError> {

@@ -47,7 +47,7 @@ pub use file::{STACK_DIRECTORY, UNIT_FILES, is_entry_file, may_be_terragrunt_fil
 pub(crate) use file_cache::TrackedFile;
 pub use gap::UnitGap;
 pub use generated::GeneratedFile;
-pub use inspection::{UnitAnswer, UnitQuestion, list_marked_texts};
+pub use inspection::{UnitAnswer, UnitQuestion, list_sensitive_strings};
 pub use outputs::UnreadOutputs;
 pub use unit::Unit;
 pub use units::{BrokenFile, UnitFiles};

@@ -97,9 +97,7 @@ pub enum ChunkKind {
     /// A block, which may be incomplete.
     Block(Block),
     /// A top-level `name = …`, as in a `.tfvars` file.
-    Attribute {
-        name: Span,
-    },
+    Attribute { name: Span },
     /// Text that is neither a block nor an attribute.
     Unreadable(SyntaxError),
 }

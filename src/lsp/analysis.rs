@@ -38,7 +38,7 @@ use view::AnalysisView;
 pub(crate) const TYPING_PAUSE: Duration = Duration::from_millis(150);
 
 /// How long a request waits for a complete answer before settling for a partial one.
-const PATIENCE: Duration = Duration::from_secs(1);
+const COMPLETE_ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The latest results of the analysis, shared with the rest of the server.
 pub(crate) struct Analysis {
@@ -81,12 +81,12 @@ impl Analysis {
         }
     }
 
-    /// Like [`Self::view`], but also waits up to [`PATIENCE`] for the background job to finish its
-    /// cross-stack checks and the comparison with the base revision.
+    /// Like [`Self::view`], but also waits up to [`COMPLETE_ANSWER_TIMEOUT`] for the background job
+    /// to finish its cross-stack checks and the comparison with the base revision.
     pub(crate) async fn compared_view(&self) -> Arc<AnalysisView> {
         let view = self.view().await;
         let compared = self.wait_for(|view| view.workspaces.iter().all(|it| it.is_compared));
-        clock::before(clock::sleep(PATIENCE), compared)
+        clock::before(clock::sleep(COMPLETE_ANSWER_TIMEOUT), compared)
             .await
             .unwrap_or(view)
     }

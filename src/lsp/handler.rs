@@ -155,7 +155,7 @@ impl LanguageServer for LspHandler {
 
     async fn did_save(&self, params: lsp::DidSaveTextDocumentParams) {
         let uri = &params.text_document.uri;
-        self.session.rest_keys();
+        self.session.mark_typing_paused();
         self.session.add_client_file_changes([uri].into_iter());
         self.session.wake_analysis();
         self.session.file_events.catch_up();
@@ -265,7 +265,7 @@ impl LanguageServer for LspHandler {
     async fn code_lens(&self, params: lsp::CodeLensParams) -> Result<Option<Vec<lsp::CodeLens>>> {
         // Lenses also report breaking changes, so wait until the user stops typing. The client
         // keeps its current lenses in the meantime.
-        self.session.wait_until_keys_rest().await;
+        self.session.wait_until_typing_pauses().await;
         self.respond_in(params.text_document, code_lens::lenses)
             .await
     }

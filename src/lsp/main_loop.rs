@@ -82,7 +82,7 @@ impl MainLoop<'_> {
         event: Event,
         last: &AnalysisResult,
     ) -> Result<AnalysisResult, Failure> {
-        let mut result = self.analyse(event, last).await?;
+        let mut result = self.analyze(event, last).await?;
         let analysis = self.analysis;
         if !result.awaits_job {
             analysis.session.note_all_checked(result.view.revision);
@@ -110,7 +110,7 @@ impl MainLoop<'_> {
     }
 
     /// Runs one analysis step, sending preliminary diagnostics from drafts until it finishes.
-    async fn analyse(
+    async fn analyze(
         &mut self,
         event: Event,
         last: &AnalysisResult,

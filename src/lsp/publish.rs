@@ -152,7 +152,10 @@ impl Publisher {
         let version = document.as_ref().map(|document| document.version);
         let opening_id = document.as_ref().map(|document| document.opening_id);
         let main = document.map(|it| it.uri).or_else(|| uri_of(path));
-        let uris: Vec<_> = main.into_iter().chain(session.further_uris(path)).collect();
+        let uris: Vec<_> = main
+            .into_iter()
+            .chain(session.inactive_uris(path))
+            .collect();
         let is_known = match self.published.get(path) {
             Some(list) => {
                 list.diagnostics == diagnostics

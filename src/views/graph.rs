@@ -11,7 +11,7 @@ mod dot;
 mod json;
 pub(crate) mod layout;
 mod mermaid;
-mod neighbours;
+mod neighbors;
 mod overlaps;
 mod page;
 mod selection;
@@ -184,13 +184,13 @@ impl<'a> Graph<'a> {
     ///
     /// Fails if the selection doesn't match anything.
     pub fn new(snapshot: &'a Snapshot, selection: &Selection) -> Result<Self, SelectionError> {
-        let elsewhere = if selection.has_neighbours {
+        let elsewhere = if selection.has_neighbors {
             snapshot.claims_elsewhere()
         } else {
             None
         };
         let claims = elsewhere.unwrap_or(&snapshot.claims);
-        let node_id = |stack| neighbours::node_id(snapshot, stack);
+        let node_id = |stack| neighbors::node_id(snapshot, stack);
         let reads = select_dependencies(snapshot, claims, selection);
         let groups = claims.duplicates.values().map(|it| &**it).filter(|group| {
             group.claimants().across_stacks && selection.includes_realm(group.key.realm.as_ref())
@@ -202,11 +202,11 @@ impl<'a> Graph<'a> {
             .chain(groups.iter().map(|(_, stacks)| stacks.clone()))
             .chain(overlaps.iter().map(|it| overlaps::overlap_stacks(it)))
             .collect();
-        let own_lines = neighbours::lines_within_workspace(&lines);
+        let own_lines = neighbors::lines_within_workspace(&lines);
         let mut selected = selection.select_stacks(snapshot, &own_lines)?;
         let left_out = snapshot.stacks.len() - selected.len();
-        let neighbours = neighbours::find_neighbours(&lines, &selected);
-        selected.extend(neighbours.into_iter().map(node_id));
+        let neighbors = neighbors::find_neighbors(&lines, &selected);
+        selected.extend(neighbors.into_iter().map(node_id));
 
         let mut graph = Self {
             snapshot,
@@ -252,9 +252,7 @@ impl<'a> Graph<'a> {
 
     fn position(&self, stack: StackId) -> Option<usize> {
         self.stacks
-            .binary_search_by_key(&neighbours::node_id(self.snapshot, stack), |node| {
-                node.stack
-            })
+            .binary_search_by_key(&neighbors::node_id(self.snapshot, stack), |node| node.stack)
             .ok()
     }
 
@@ -320,7 +318,7 @@ impl<'a> Graph<'a> {
     /// its number of known objects.
     fn caption(&self, at: usize) -> String {
         let claims = count_noun(self.stacks[at].claims, "known object");
-        match report::summarise_harms(self.harms_by(at).filter_map(Finding::harm)) {
+        match report::summarize_harms(self.harms_by(at).filter_map(Finding::harm)) {
             Some(harm) => format!("next apply: {harm}; {claims}"),
             None => claims,
         }
@@ -366,7 +364,7 @@ fn select_dependencies(
 ) -> DependenciesByPair {
     let mut pairs = DependenciesByPair::new();
     let nodes = |(reader, owner): (StackId, StackId)| {
-        let node = |stack| neighbours::node_id(snapshot, stack);
+        let node = |stack| neighbors::node_id(snapshot, stack);
         (!reader.is_elsewhere() || !owner.is_elsewhere()).then(|| (node(reader), node(owner)))
     };
     for read in claims.dependencies() {

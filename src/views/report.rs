@@ -37,7 +37,7 @@ pub use explanation_json::explanation_json;
 pub(crate) use gap_phrases::describe_gap_reason;
 pub(crate) use gap_phrases::describe_missing_identity;
 pub(crate) use harms::harmful_findings;
-pub use harms::summarise_harms;
+pub use harms::summarize_harms;
 pub(crate) use missing_owner::MissingOwner;
 pub use phrases::{Markup, describe_dependency, describe_state, row_name, suggest_stacks_in};
 pub(crate) use phrases::{describe_gap, describe_state_age, name_in_stack, timing_prefix};

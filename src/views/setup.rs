@@ -50,7 +50,9 @@ use repository::{Repository, StackDirectory};
 pub use coverage_report::CoverageReport;
 pub(crate) use coverage_report::GapReport;
 pub use lone_directory::is_lone_directory;
-pub use next_step::{Advisor, NO_STATE_SOURCE, NextStep, environment_advice, find_first_scope};
+pub use next_step::{
+    Advisor, NO_STATE_SOURCE, NextStep, environment_advice, suggest_scope_for_undeployed_stack,
+};
 pub use outside_files::OutsideFile;
 pub use recommendation::Recommendation;
 pub(crate) use remedy::RefreshScope;
@@ -167,7 +169,7 @@ impl Proposal {
             }
         }
         add_directory_placeholders(&mut proposal.settings);
-        proposal.keep_environment_blocks(snapshot);
+        proposal.withdraw_overriding_settings(snapshot);
         proposal
     }
 
@@ -191,7 +193,10 @@ impl Proposal {
     /// read unless some backend looks incomplete.
     pub fn if_helpful(snapshot: &Snapshot) -> Option<Self> {
         let has_gap = snapshot.stacks.iter_lazy().any(|stack| {
-            let backend = stack.backend.as_ref().filter(|it| it.takes_files());
+            let backend = stack
+                .backend
+                .as_ref()
+                .filter(|it| it.accepts_backend_files());
             backend.is_some()
                 && stack.unit.is_none()
                 && !stack.has_backend_options()

@@ -82,7 +82,7 @@ pub fn an_edit_that_warns_with_states_names_its_victim_without_them(case: &CaseR
     let mut pairs = list_affected_stacks(&with_states.findings, |_| true);
     if case.base.is_none() && !pairs.is_empty() {
         // In many made-up cases, only the states have the link.
-        let base = without_states.edit.analyse_base();
+        let base = without_states.edit.analyze_base();
         let links = all_links(&base.claims, configured_uses(&base));
         pairs.retain(|pair| {
             links
@@ -361,7 +361,7 @@ pub fn an_assumed_state_agrees_with_the_recorded_one(case: &CaseRun) -> Violatio
     let edit = Edit::new(case)?;
     let real = edit.fixture.snapshot();
     let edit = edit.without_states();
-    let base = edit.analyse_base();
+    let base = edit.analyze_base();
     let stacks = real.stacks.ids().map(|id| real.stacks.plan(id));
     Some(
         stacks

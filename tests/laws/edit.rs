@@ -171,10 +171,10 @@ impl Edit {
         newer
     }
 
-    pub fn analyse_base(&self) -> Snapshot {
+    pub fn analyze_base(&self) -> Snapshot {
         let mut workspace = self.fixture.workspace();
         let overlay = workspace.build_overlay(self.older.clone());
-        let older = Analyzer::default().analyse_revision(
+        let older = Analyzer::default().analyze_revision(
             &mut workspace,
             &BaseRevisions::named("HEAD"),
             overlay,

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use gantrycd_analysis::{Snapshot, analyze};
-use gantrycd_base::limits::{LOWERING_VARIABLE, Limit};
+use gantrycd_base::limits::{Limit, TEST_LIMITS_ENV_VAR};
 use gantrycd_checks::{self as checks, Finding, Severity};
 use gantrycd_identity::IdentityRegistry;
 use gantrycd_inputs::project::Workspace;
@@ -87,7 +87,7 @@ pub fn print_answer(root: &Path) {
 fn check_with_limits(root: &Path, lowered: &BTreeMap<Limit, usize>) -> Answer {
     let mut command = Command::new(env::current_exe().unwrap());
     command.env(ROOT_VARIABLE, root);
-    command.env(LOWERING_VARIABLE, json!(lowered).to_string());
+    command.env(TEST_LIMITS_ENV_VAR, json!(lowered).to_string());
     serde_json::from_str(&tools::run(&mut command)).unwrap()
 }
 

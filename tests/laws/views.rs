@@ -220,7 +220,7 @@ fn beside_copy(edit: Edit, whole: &Snapshot) -> Option<Edit> {
         );
     }
     // The copy must share nothing with the original, such as the name of a bucket in a variable.
-    let harms = Verdict::new(&edit.analyse_base()).harms;
+    let harms = Verdict::new(&edit.analyze_base()).harms;
     (!harms.iter().any(|harm| harm.matches(COPY).count() == 1)).then_some(edit)
 }
 

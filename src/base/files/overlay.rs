@@ -161,7 +161,7 @@ impl Overlay {
 
     /// Applies the overlay to a file listing that was read from disk, adding and removing files as
     /// needed. `names` are relative to `directory` and at most `depth` levels deep.
-    pub fn correct_names(&self, directory: &Path, depth: usize, names: &mut Vec<String>) {
+    pub fn apply_to_listing(&self, directory: &Path, depth: usize, names: &mut Vec<String>) {
         let directory = normalize(directory);
         for (path, version) in self.versions_below(&directory) {
             let name = relative(&directory, path);

@@ -17,11 +17,11 @@ use serde_json::{Value, json};
 use crate::{OutputFormat, print, print_json};
 
 use super::owners::describe_with_link;
-use super::{note_old_schema, with_connection};
+use super::{check_schema_version, with_connection};
 
 pub(super) fn print_status(server: &IndexServer) -> Result<(), String> {
     let (version, stacks) = with_connection(server, async |index| {
-        note_old_schema(index).await?;
+        check_schema_version(index).await?;
         Ok((index.schema_version().await?, index.list_stacks().await?))
     })?;
     let repositories: Vec<_> = stacks

@@ -31,7 +31,7 @@ use crate::{
     warn_unreadable_states,
 };
 
-use super::{note_old_schema, require_server, with_connection};
+use super::{check_schema_version, require_server, with_connection};
 
 /// Arguments of `publish`.
 #[derive(clap::Args)]
@@ -119,9 +119,10 @@ pub(crate) fn run(arguments: &PublishArgs) -> Result<ExitCode, String> {
     }
     hide_sensitive_names(snapshot, &mut stacks);
     let result = with_connection(&server, async |index| {
-        let knows_backends = note_old_schema(index).await?;
+        let supports_backend_keys = check_schema_version(index).await?;
         let published = index.list_prunable(&publisher).await?;
-        report.kept_readers = keep_readers(index, &publisher, &mut stacks, &uncertainties).await?;
+        report.kept_readers =
+            keep_published_dependencies(index, &publisher, &mut stacks, &uncertainties).await?;
         let add = |stack: &StackToPublish, outcome| report.add(stack, outcome);
         index.publish(&publisher, &stacks, add).await?;
         let Ok(rule) = &prune_rule else {
@@ -134,7 +135,7 @@ pub(crate) fn run(arguments: &PublishArgs) -> Result<ExitCode, String> {
         });
         let gone: Vec<_> = gone.map(|stack| &*stack.name).collect();
         report.add_pruned(index.prune(&publisher, &gone).await?);
-        if arguments.prune && knows_backends {
+        if arguments.prune && supports_backend_keys {
             report.add_pruned(index.prune_old_names(&publisher).await?);
         }
         Ok(())
@@ -168,7 +169,7 @@ fn warn_older_inventory(stack: &Stack) {
 /// that publishing doesn't drop them. Returns what was kept, by stack name.
 ///
 /// `uncertainties` has one entry per stack, in the same order.
-async fn keep_readers(
+async fn keep_published_dependencies(
     index: &IndexConnection,
     publisher: &PublishSource,
     stacks: &mut [StackToPublish],

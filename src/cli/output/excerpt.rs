@@ -62,7 +62,7 @@ pub(super) fn may_quote(snapshot: &Snapshot, location: &Location) -> bool {
     let has_values = |path: &Path| {
         is_variables_file(file_name(path))
             || file_name(path).ends_with(".tfbackend")
-            || snapshot.stacks_passed(path).next().is_some()
+            || snapshot.stacks_given_file(path).next().is_some()
     };
     !has_values(path) && !snapshot.links_to(path).any(|link| has_values(link))
 }

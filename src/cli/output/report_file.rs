@@ -50,7 +50,7 @@ impl ReportFile {
         let options = OutputOptions {
             format: self.format,
             is_quiet: false,
-            is_coloured: false,
+            is_colored: false,
             ..*options
         };
         let text = super::render(report, &options)?;

@@ -67,7 +67,7 @@ pub(super) fn summary_line(report: &CheckReport, problems: ProblemCounts) -> Str
         count_noun(summary.stacks, "stack"),
         String::from_iter(counts),
         summary.coverage.share(),
-        describe_older(report).unwrap_or_default(),
+        describe_existing_problems(report).unwrap_or_default(),
         describe_unchecked(report)
     )
 }
@@ -83,7 +83,7 @@ fn describe_unchecked(report: &CheckReport) -> String {
 
 /// Builds the sentence that counts the problems `--since` omits because the base revision has them
 /// too. Existing notes need no attention, so they are only counted with `--details`.
-fn describe_older(report: &CheckReport) -> Option<String> {
+fn describe_existing_problems(report: &CheckReport) -> Option<String> {
     let since = report.summary.since.as_ref()?;
     let notes = if report.has_details {
         since.older.notes

@@ -29,7 +29,7 @@ type StacksByLocation = BTreeMap<Location, BTreeSet<StackId>>;
 
 /// Renders all problems, then the changed objects that other stacks use, then the summary.
 pub(super) fn render(report: &CheckReport, options: &OutputOptions) -> String {
-    let renderer = if options.is_coloured {
+    let renderer = if options.is_colored {
         Renderer::styled()
     } else {
         Renderer::plain()
@@ -236,7 +236,7 @@ fn problem_locations(
             || group.claimants().rows.len() != locations.len()
             || locations
                 .keys()
-                .any(|it| snapshot.has_other_names(&it.path))
+                .any(|it| snapshot.is_symlink_or_target(&it.path))
     });
     for row in duplicate.iter().flat_map(|it| &it.claimants().rows) {
         if let Some(location) = locate_claim(snapshot, *row) {

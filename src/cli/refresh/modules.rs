@@ -15,7 +15,7 @@ use indicatif::ProgressBar;
 
 use crate::{print, print_message, progress};
 
-use super::{RefreshArgs, RefreshEnd, resolve_argument, run_until_interrupted};
+use super::{RefreshArgs, RefreshStatus, resolve_argument, run_until_interrupted};
 
 /// Downloads the remote modules of the selected stacks. `older` contains snapshots of other
 /// commits, whose module versions are downloaded too.
@@ -23,7 +23,7 @@ pub(super) fn refresh_modules(
     arguments: &RefreshArgs,
     snapshot: Snapshot,
     older: Vec<Snapshot>,
-) -> Result<RefreshEnd, String> {
+) -> Result<RefreshStatus, String> {
     let settings = snapshot.merged_settings(&Settings::default()).states;
     let stacks = select_stacks(arguments, &snapshot)?;
     let snapshots = std::iter::once(&snapshot).chain(&older);
@@ -43,7 +43,7 @@ pub(super) fn refresh_modules(
     bar.finish_and_clear();
     print(&format!("{summary}\n"))?;
     let has_failure = summary.failures().next().is_some();
-    Ok(RefreshEnd::new(summary.is_cancelled(), has_failure))
+    Ok(RefreshStatus::new(summary.is_cancelled(), has_failure))
 }
 
 fn select_stacks(arguments: &RefreshArgs, snapshot: &Snapshot) -> Result<StackFilter, String> {

@@ -52,7 +52,7 @@ pub use harm::stack_moves::{
 pub use harm::state_gap::{StateGap, find_state_gap};
 pub use harm::truncated_searches::find_truncated_links;
 pub use harm::uses::{
-    configured_uses, find_configured_losses, find_holder, is_needed_by_others,
+    configured_uses, find_configured_losses, find_deletion_blocker, is_needed_by_others,
     known_configured_losses, prepare_users, row_coverage,
 };
 pub use merge::Branch;

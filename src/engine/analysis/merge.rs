@@ -54,7 +54,7 @@ impl Analyzer {
     /// Loads the merged files into `workspace` and analyzes it. The workspace must hold either the
     /// checkout or an earlier merge of the same commits. `on_update` is called with each new
     /// snapshot.
-    pub fn analyse_merge(
+    pub fn analyze_merge(
         &mut self,
         workspace: &mut Workspace,
         branch: Branch,

@@ -68,7 +68,7 @@ use assumptions::AssumedStacks;
 use defaults::confirm_older_defaults;
 use equal_blocks::find_pasted_blocks;
 use former_objects::find_former_objects;
-use orphans::{find_orphaned_uses, find_stacks_without_ids};
+use orphans::{find_deleted_stacks_with_unknown_ids, find_orphaned_uses};
 use pasted_blocks::find_added_fingerprints;
 use possible_consumers::find_assumed_scopes;
 use relocated_stacks::find_unmigrated_states;
@@ -97,7 +97,7 @@ pub struct OlderSnapshot {
 impl Analyzer {
     /// Analyzes the workspace with the base revision's files from `overlay`, and compares the
     /// result with the current version.
-    pub fn analyse_revision(
+    pub fn analyze_revision(
         &mut self,
         workspace: &mut Workspace,
         bases: &BaseRevisions,
@@ -257,10 +257,10 @@ impl Revision {
                     .zip(older.stacks.get_lazy(id).cloned()),
             );
             unresolved_backends.extend(new.filter(|it| may_move_state(old, it)).map(|it| it.id));
-            let is_given_up = |address: &StateAddress| {
+            let is_dropped_by_both_sides = |address: &StateAddress| {
                 new.is_none_or(|new| new.find_state_address().is_some_and(|it| it != *address))
             };
-            let address = old.find_state_address().filter(is_given_up);
+            let address = old.find_state_address().filter(is_dropped_by_both_sides);
             abandoned_states.extend(address.map(|address| (address, id)));
         }
         let mut added_stacks: Vec<_> = current.stacks.ids().collect();
@@ -299,7 +299,7 @@ impl Revision {
         };
         revision.inherited_states = find_unmigrated_states(&revision, older, current, &diff.stacks);
         revision.orphaned_uses = find_orphaned_uses(&revision, older, current);
-        revision.deleted_without_ids = find_stacks_without_ids(&revision, older);
+        revision.deleted_without_ids = find_deleted_stacks_with_unknown_ids(&revision, older);
         revision
     }
 }
@@ -335,7 +335,7 @@ impl OlderSnapshot {
     /// Whether a resource instance in the state matches the current configuration but not the base
     /// revision's. This means that the change has already been applied, and the instance doesn't
     /// belong to the base revision.
-    pub fn is_applied_later(&self, row: RowRef) -> bool {
+    pub fn is_already_applied_edit(&self, row: RowRef) -> bool {
         let stacks = [&self.snapshot, &self.current].map(|it| it.stacks.get_lazy(row.stack));
         let [Some(old), Some(new)] = stacks else {
             return false;

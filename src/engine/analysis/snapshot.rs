@@ -425,7 +425,7 @@ impl Snapshot {
         match self.file(path) {
             Some(file) if !is_for_all && self.github().of_file(path).is_none() => {
                 let mut stacks = self.stacks_of(file);
-                stacks.extend(self.stacks_passed(path));
+                stacks.extend(self.stacks_given_file(path));
                 stacks
             }
             _ => self.stacks.ids().collect(),
@@ -433,7 +433,7 @@ impl Snapshot {
     }
 
     /// Returns the stacks that are passed `path` as one of their `var_files` or backend files.
-    pub fn stacks_passed(&self, path: &Path) -> impl Iterator<Item = StackId> {
+    pub fn stacks_given_file(&self, path: &Path) -> impl Iterator<Item = StackId> {
         let is_passed = self.sources.is_passed(path) || self.file(path).is_none();
         let stacks = self.stacks.iter_lazy().take_while(move |_| is_passed);
         stacks.filter(|stack| stack.is_passed(path)).map(|it| it.id)
@@ -498,7 +498,7 @@ impl Snapshot {
     }
 
     /// Whether a file is a symbolic link or the target of one.
-    pub fn has_other_names(&self, path: &Path) -> bool {
+    pub fn is_symlink_or_target(&self, path: &Path) -> bool {
         self.symlinks.contains_key(path) || self.links_to(path).next().is_some()
     }
 

@@ -50,7 +50,7 @@ pub(super) fn indent_before(source: &Source, offset: u32) -> Option<&str> {
 
 /// Whether adding an ignore comment or a gantrycd tag to a block would have any effect. The block
 /// must be editable, outside an override file, and not already opted out.
-fn takes_declarations(block: &BlockRef) -> bool {
+fn can_add_identity_declaration(block: &BlockRef) -> bool {
     let path = &block.file.path;
     let name = path.file_name().and_then(|it| it.to_str());
     !block.is_opted_out() && is_editable(path) && name.is_some_and(|it| !is_override(it))

@@ -39,7 +39,7 @@ pub use evidence::anchors::Anchor;
 pub use evidence::calls::locate_claim;
 pub use evidence::sides::{FindingGroup, group_by_key};
 pub use evidence::state_age::{format_age, published_age};
-pub use fixes::download_calls::calls_download;
+pub use fixes::download_calls::calls_downloaded_module;
 pub use fixes::move_fix::{DirectoryMove, finish_together};
 pub use fixes::opt_out::forbids_opt_out;
 pub use fixes::tag_reach::{UnreachedTag, unreached_tag};

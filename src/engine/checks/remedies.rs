@@ -41,7 +41,7 @@ pub(crate) fn confirm_advice(snapshot: &Snapshot, findings: Vec<(&mut Finding, b
     let unready = UnreadyStacks::find(findings.iter().map(|(finding, _)| &**finding));
     let evidence = own_edit::EditEvidence::new(snapshot);
     for (finding, is_new) in findings {
-        unready.hold_back(finding);
+        unready.withhold_apply_advice(finding);
         evidence.confirm(finding, is_new);
     }
 }

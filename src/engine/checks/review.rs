@@ -23,7 +23,7 @@ mod proofs;
 mod unversioned_files;
 
 use crate::remedies::confirm_advice;
-use assumptions::limit_to_read_code;
+use assumptions::downgrade_if_consumers_unreadable;
 use std::collections::{BTreeSet, HashSet};
 use std::iter::zip;
 use std::path::PathBuf;
@@ -104,7 +104,7 @@ impl Reviewer<'_> {
         let overlay = self.workspace.build_overlay(self.files.clone());
         let unscoped = self
             .analyzer
-            .analyse_revision(self.workspace, self.bases, overlay);
+            .analyze_revision(self.workspace, self.bases, overlay);
         let scoped = self.analyzer.assume_scopes(self.workspace, &unscoped);
         let older = scoped.as_ref().unwrap_or(&unscoped);
         let (snapshot, diff) = self.analyzer.assume_applied(self.workspace, older);
@@ -117,7 +117,7 @@ impl Reviewer<'_> {
             .into_iter()
             .unzip();
         for finding in &mut found {
-            limit_to_read_code(&snapshot, finding);
+            downgrade_if_consumers_unreadable(&snapshot, finding);
             prepare(finding);
         }
 
@@ -194,7 +194,7 @@ impl Reviewer<'_> {
         let conflict = finding.conflict.iter().flat_map(|it| it.parties());
         let parties = conflict.chain(finding.parties.iter().copied());
         let mut rows = parties.filter_map(|party| party.row());
-        older.diff.stacks.is_empty() || !rows.any(|row| older.is_applied_later(row))
+        older.diff.stacks.is_empty() || !rows.any(|row| older.is_already_applied_edit(row))
     }
 
     fn update_findings(

@@ -55,8 +55,8 @@ pub use model::{
     StackDependency, Timing, Usage, WaitReason, WeakUse, harm,
 };
 pub use order::{
-    find_creator, find_unfollowed_owner, is_given_up, waiting_for_objects, waiting_for_outputs,
-    waiting_resources,
+    find_creator, find_owner_of_mismatched_read, is_dropped_by_both_sides, waiting_for_objects,
+    waiting_for_outputs, waiting_resources,
 };
 pub use published::{
     IdRole, IndexSubject, OtherStack, OtherStacks, OtherUse, RecordedAs, RecordedId, RecordedUse,
@@ -82,8 +82,8 @@ pub use uses::links::{
     links_to_row, links_to_stack,
 };
 pub use uses::mentions::{
-    harmed_users, has_successor, holds_object, is_bound_to, is_held_by, is_linked_by_state,
-    lost_ids, rows_mentioning,
+    blocks_object_deletion, harmed_users, has_successor, is_bound_to, is_held_by,
+    is_linked_by_state, lost_ids, rows_mentioning,
 };
 pub use uses::names::{NameOwner, has_object_with_former_name};
 pub use uses::unscoped::{

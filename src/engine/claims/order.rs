@@ -105,7 +105,7 @@ fn waiting_for_key(claims: &ClaimIndex, key: OverlapKey) -> Vec<Conflict> {
         };
         let others = others
             .iter()
-            .filter(|it| it.used.role() == role && cause.can_meet(it));
+            .filter(|it| it.used.role() == role && cause.can_conflict_with(it));
         let mut rows: Vec<_> = others.map(|other| other.row().into()).collect();
         rows.dedup();
         let reason = WaitReason::Overlap(cause.used.clone());
@@ -246,7 +246,7 @@ fn find_renaming_owner(claims: &ClaimIndex, reader: &StackFacts, read: &NewRead)
 
 /// For an edited data source, finds the resource that removes the object it used to read, provided
 /// that no stack declares the newly requested name. This suggests that the two edits don't match.
-pub fn find_unfollowed_owner(
+pub fn find_owner_of_mismatched_read(
     claims: &ClaimIndex,
     reader: StackId,
     read: &NewRead,
@@ -264,7 +264,7 @@ pub fn find_unfollowed_owner(
 
 /// Whether both sides drop a dependency: the owner removes the object, and the reader is certain to
 /// stop looking it up. Neither plan fails in that case, whichever is applied first.
-pub fn is_given_up(claims: &ClaimIndex, dependency: &StackDependency) -> bool {
+pub fn is_dropped_by_both_sides(claims: &ClaimIndex, dependency: &StackDependency) -> bool {
     let Some((reader, owner)) = dependency.reader.row().zip(dependency.owner.row()) else {
         return false;
     };
@@ -327,7 +327,7 @@ impl KeyUser<'_> {
             OverlapRole::Parent if self.used.is_renamed() => None,
             OverlapRole::Parent => self.used.is_removal().then_some(OverlapRole::Content),
             OverlapRole::List if self.used.action == Action::Destroy => {
-                (!self.starts_again(users)).then_some(OverlapRole::Child)
+                (!self.is_recreated_in_same_stack(users)).then_some(OverlapRole::Child)
             }
             OverlapRole::List => self.used.stays().then_some(OverlapRole::Child),
             OverlapRole::Slot => (self.used.action == Action::Create).then_some(OverlapRole::Slot),

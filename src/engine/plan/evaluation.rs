@@ -94,7 +94,7 @@ use secret_sources::SecretSources;
 use stack_limits::StackLimits;
 
 pub(super) use addresses::AddressTime;
-pub(super) use blocks::{BlockInstance, ServingBlock};
+pub(super) use blocks::{BlockInstance, ResolvedProviderBlock};
 pub(super) use compared_arguments::ArgumentReading;
 pub(super) use config_reader::StackConfigReader;
 pub(super) use defaults::{Evaluated, Evaluations};
@@ -117,7 +117,7 @@ pub(super) use scope::EvaluationScope;
 pub(super) use servers::find_servers;
 pub use stack_values::{argument_or_blocks_value, argument_values, instance_count};
 pub(super) use tag_mention::find_tag_mention;
-pub(super) use tag_support::shows_tags;
+pub(super) use tag_support::data_source_records_tags;
 pub use tag_support::{
     Evidence, find_support, gets_identity, known_resource_types, missing_support, takes_tags,
 };
@@ -287,7 +287,7 @@ impl<'a> Evaluation<'a> {
 
     /// Runs `evaluate` for one instance of a block. The second result is true if it read neither
     /// `each` nor `count`, so that the first result holds for every instance.
-    pub(super) fn for_any_key<T>(&self, evaluate: impl FnOnce() -> T) -> (T, bool) {
+    pub(super) fn track_instance_key_reads<T>(&self, evaluate: impl FnOnce() -> T) -> (T, bool) {
         let reads = self.key_reads.get();
         (evaluate(), self.key_reads.get() == reads)
     }
@@ -383,7 +383,7 @@ impl<'a> Evaluation<'a> {
         // Mark the symbol as in progress, so that a cycle stops here.
         self.symbol_values.borrow_mut().insert(key.clone(), None);
         let mut value = match &key.1 {
-            ModuleSymbol::Variable(name) => self.keep_variable(instance, name),
+            ModuleSymbol::Variable(name) => self.evaluate_variable_within_limits(instance, name),
             ModuleSymbol::Local(_) => self
                 .find_definition(instance, &key.1)
                 .map(|local| self.keep(local.evaluate())),
@@ -418,7 +418,7 @@ impl<'a> Evaluation<'a> {
 
     /// Evaluates a variable, subject to the stack's limits. An input that reads neither `each` nor
     /// `count` is shared by all instances of the module call.
-    fn keep_variable(&self, instance: InstanceId, name: &str) -> Option<Value> {
+    fn evaluate_variable_within_limits(&self, instance: InstanceId, name: &str) -> Option<Value> {
         let evaluate = || Some(self.keep(self.variable_value(instance, name)?));
         let called = self.instance_data(instance);
         if matches!(called.repetition, Repetition::Single) {
@@ -429,7 +429,7 @@ impl<'a> Evaluation<'a> {
             return Some(known.clone());
         }
         let truncations = self.truncation_count.get();
-        let (value, is_common) = self.for_any_key(evaluate);
+        let (value, is_common) = self.track_instance_key_reads(evaluate);
         if is_common && truncations == self.truncation_count.get() {
             self.common_inputs.borrow_mut().insert(key, value.clone()?);
         }

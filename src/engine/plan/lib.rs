@@ -55,8 +55,8 @@ pub use model::{
     PlanReason, PlannedOutcome, PossibleRead, ProviderConfig, ProviderLogin, QueryCache,
     ReadTarget, ReplacementUncertainty, ResolvedRow, ResolvedTagValue, ResourceConfig,
     ResourceEndpoint, RowServers, ScopeKey, SectionTags, ShownScope, Stack, StackContext,
-    StackOutputs, Successor, Successors, Tag, Uncertainty, UniqueName, UnknownReference, UnreadUse,
-    UnrecognizedKey, may_ignore_tag_changes, overlap_uses_of_row, rule_input,
+    StackOutputs, Successor, Successors, Tag, Uncertainty, UnimportedArgumentRisk, UniqueName,
+    UnknownReference, UnrecognizedKey, may_ignore_tag_changes, overlap_uses_of_row, rule_input,
 };
 pub use outputs::{
     GuessedRead, NextOutputs, OutputChanges, OutputSimulation, PassedValue, PlannedOutputs,

@@ -56,7 +56,7 @@ pub use gap::GapReason;
 pub(crate) use gap::{IdentityGap, KeyGaps, UnidentifiedInstances};
 pub use ignored_tags::IgnoredTags;
 pub(crate) use imports::{ImportRisks, PendingImports};
-pub use imports::{PendingImport, UnreadUse};
+pub use imports::{PendingImport, UnimportedArgumentRisk};
 pub use lookup_name::LookupName;
 pub use new_read::NewRead;
 pub(crate) use new_read::ReadingBlock;

@@ -46,7 +46,9 @@ use crate::model::{Limited, ProviderConfig, StackContext, StackPlan, TagMention}
 use crate::real_plan::inputs_of_plan;
 
 pub(super) use assumptions::predict_in_scope;
-pub use assumptions::{deciding_variables, is_default_in_use, is_value_shown, untagged_id};
+pub use assumptions::{
+    deciding_variables, is_default_in_use, is_value_confirmed_by_state, untagged_id,
+};
 pub use explanations::{declared_config, find_endpoint, planned_outcome};
 pub(super) use ids::{
     NameProof, compare_id, find_placement, has_predictable_id, on_conflict, own_placement,

@@ -55,7 +55,7 @@ pub use references::{FoundAttribute, Reference};
 pub use search_criteria::{Criterion, find_search};
 pub(super) use searchable_objects::assume_properties;
 pub use searchable_objects::{SearchableObject, recorded_scope, searchable_objects};
-pub use second_matches::{ExactSearch, GainedObject, SearchChanges};
+pub use second_matches::{ExactSearch, NewMatchCandidate, SearchChanges};
 pub(super) use second_matches::{find_search_changes, list_exact_searches};
 pub use unknown_ids::reports_unknown_ids;
 pub use written_searches::{WrittenObject, WrittenSearch};

@@ -105,7 +105,7 @@ impl ProviderBehavior for AwsBehavior {
     }
 
     fn find_other_placement(&self, row: &StateRow, placement: &Placement) -> Option<PlacementPart> {
-        placement::find_other_part(row, placement)
+        placement::find_mismatched_placement(row, placement)
     }
 
     fn recorded_placement<'a>(&self, row: &'a StateRow, part: PlacementPart) -> Option<&'a str> {

@@ -102,7 +102,10 @@ fn arn_field<'a>(arn: &Arn<'a>, part: PlacementPart) -> &'a str {
 }
 
 /// Returns the first part of `placement` that contradicts a resource instance's state.
-pub(super) fn find_other_part(row: &StateRow, placement: &Placement) -> Option<PlacementPart> {
+pub(super) fn find_mismatched_placement(
+    row: &StateRow,
+    placement: &Placement,
+) -> Option<PlacementPart> {
     let arn = row.attributes.arn.as_deref().and_then(Arn::split);
     PlacementPart::ALL.into_iter().find(|part| {
         placement.get(*part).is_some_and(|value| {

@@ -86,7 +86,7 @@ impl RecordedArguments {
     ) -> Option<Self> {
         let mut digests = SmallVec::new();
         for (position, argument) in (0..).zip(arguments) {
-            match read(argument).and_then(|it| assume_values(argument, it)) {
+            match read(argument).and_then(|it| predict_recorded_values(argument, it)) {
                 Some(values) => digests.extend(values.into_iter().map(|it| (position, it))),
                 None => digests.push((position, ValueDigest::Unknown)),
             }
@@ -130,7 +130,7 @@ impl RecordedArguments {
 
     /// Redacts each argument that has a digest matching `is_secret`, by replacing all of its
     /// digests with `ValueDigest::Unknown`.
-    pub fn hide_digests(&mut self, is_secret: impl Fn(ValueDigest) -> bool) {
+    pub fn redact_secret_digests(&mut self, is_secret: impl Fn(ValueDigest) -> bool) {
         let mut digests = std::mem::take(&mut self.0).into_vec();
         for of_argument in digests.chunk_by_mut(|a, b| a.0 == b.0) {
             if of_argument.iter().any(|(_, digest)| is_secret(*digest)) {
@@ -181,7 +181,7 @@ impl RecordedArguments {
 
 /// Predicts the values that an apply will record for an argument. Returns `None` if they are
 /// unknown or the provider can influence them.
-fn assume_values(
+fn predict_recorded_values(
     argument: &ComparedArgument,
     written: ConfiguredArgument,
 ) -> Option<SmallVec<[ValueDigest; 4]>> {

@@ -1,8 +1,8 @@
 //! Supports the tests that check our resource type tables against the real provider schemas.
 //!
 //! The tables refer to types and attributes by name, so a typo or a provider change would silently
-//! disable a rule. [`schema_names`] lists the names that must exist, and [`lacks_reader`] finds the
-//! data sources that the tables don't cover.
+//! disable a rule. [`schema_names`] lists the names that must exist, and
+//! [`has_unchecked_data_source`] finds the data sources that the tables don't cover.
 
 use crate::EndpointObject;
 use crate::naming::is_name_argument;
@@ -103,7 +103,7 @@ pub fn schema_names(provider: &str) -> Vec<(String, Vec<String>)> {
 /// Whether resources of a type are compared across stacks, but we can't tell which object the data
 /// source of the same name reads. `attributes` lists the attributes of the resource and of the data
 /// source, and `arguments` lists the data source's arguments.
-pub fn lacks_reader(name: &str, attributes: [&[&str]; 2], arguments: &[&str]) -> bool {
+pub fn has_unchecked_data_source(name: &str, attributes: [&[&str]; 2], arguments: &[&str]) -> bool {
     let row = ResourceType::find(name);
     let [has_id, finds_id] = attributes.map(|names| {
         let attribute = row.id_from.iter().flatten().next();

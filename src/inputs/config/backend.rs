@@ -96,7 +96,7 @@ impl BackendConfig {
 
     /// Returns the provider for the cloud that hosts the state bucket, such as `aws` for `s3`.
     /// Returns `None` if the backend doesn't use AWS, Google Cloud or Azure storage.
-    pub fn storing_cloud(&self) -> Option<&'static str> {
+    pub fn state_bucket_provider(&self) -> Option<&'static str> {
         match &*self.kind {
             // A custom endpoint may be an S3-compatible server, whose buckets are unrelated to AWS.
             "s3" if self.has_any(&["endpoint", "endpoints"]) => None,
@@ -136,7 +136,7 @@ impl BackendConfig {
 
     /// Whether backend files can complete this configuration. That excludes the `local` backend,
     /// and `cloud` blocks, for which Terraform rejects them.
-    pub fn takes_files(&self) -> bool {
+    pub fn accepts_backend_files(&self) -> bool {
         !self.is_local() && *self.kind != *"cloud"
     }
 

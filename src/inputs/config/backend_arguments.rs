@@ -125,11 +125,11 @@ pub fn is_backend_secret(name: &str, value: &str) -> bool {
         .any(|it| name.ends_with(it));
     SECRET.contains(&name)
         || is_secret_name(name) && !is_path && !PUBLIC.contains(&name)
-        || has_login(value)
+        || may_embed_credentials(value)
 }
 
 /// Whether a URL or connection string may contain a password or token.
-fn has_login(text: &str) -> bool {
+fn may_embed_credentials(text: &str) -> bool {
     let is_web = text.starts_with("http");
     let user = text
         .split_once("://")

@@ -123,7 +123,7 @@ impl Module {
     }
 
     /// Whether a `data` or `module` block may list `module.<call>` in its `depends_on`.
-    pub(crate) fn data_may_wait_for_call(&self, call: &str) -> bool {
+    pub(crate) fn data_or_module_depends_on_call(&self, call: &str) -> bool {
         let blocks = self
             .data_sources()
             .map(|(_, block)| block)

@@ -35,13 +35,13 @@ const KEPT_REFERENCES: [&str; 5] = ["local", "path", "terraform", "tofu", "var"]
 #[derive(Clone, Copy)]
 pub struct WrittenArguments {
     pub hash: u64,
-    pub detail: WrittenDetail,
+    pub detail: ValueDistinctiveness,
 }
 
 /// The most distinctive kind of value in a block, which shows how much a matching hash proves.
 /// Ordered from weakest to strongest.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum WrittenDetail {
+pub enum ValueDistinctiveness {
     /// The block is empty, or contains only references to other blocks.
     None,
     /// The block contains numbers, booleans, variables or local values, but no strings.
@@ -54,7 +54,7 @@ impl MergedBlock {
         let block = self.base();
         let mut hasher = ArgumentHasher {
             source: block.file.source(),
-            detail: WrittenDetail::None,
+            detail: ValueDistinctiveness::None,
         };
         let hash = hasher.hash_body(&block.parse_body_uncached(), &ADAPTED_ARGUMENTS);
         WrittenArguments {
@@ -95,7 +95,7 @@ fn find_name_tag(tags: &Expression) -> Option<&Expression> {
 struct ArgumentHasher<'a> {
     source: &'a Source,
     /// The most distinctive kind of value hashed so far.
-    detail: WrittenDetail,
+    detail: ValueDistinctiveness,
 }
 
 impl ArgumentHasher<'_> {
@@ -127,11 +127,11 @@ impl ArgumentHasher<'_> {
         for gap in references.into_iter().chain([end]) {
             let text = self.source.slice(start.min(gap.start)..gap.start);
             self.detail = self.detail.max(if text.contains(['"', '<']) {
-                WrittenDetail::Text
+                ValueDistinctiveness::Text
             } else if text.contains(char::is_alphanumeric) {
-                WrittenDetail::Settings
+                ValueDistinctiveness::Settings
             } else {
-                WrittenDetail::None
+                ValueDistinctiveness::None
             });
             let visible = text.bytes().filter(|byte| !byte.is_ascii_whitespace());
             visible.into_iter().collect::<Vec<_>>().hash(&mut hasher);

@@ -61,7 +61,7 @@ pub(crate) struct WorkflowInputs {
 impl WorkflowInputs {
     /// Whether a Terraform command that we couldn't trace, such as one run by an action, may set
     /// arbitrary variables. The command may also be meant for another stack.
-    pub(crate) fn may_get_any_value(&self, has_var_files: bool) -> bool {
+    pub(crate) fn may_have_untraced_inputs(&self, has_var_files: bool) -> bool {
         self.may_get_unknown_variable || self.may_get_unknown_file && !has_var_files
     }
 

@@ -31,7 +31,7 @@ use crate::config::ConfigFile;
 
 use super::scope::SettingScope;
 
-pub use backend_options::{BackendOption, BackendOptions, COMPUTED_STEPS};
+pub use backend_options::{BackendOption, BackendOptions, COMPUTED_PATH_SEGMENTS};
 pub(crate) use mentions::{MentionedInputs, MentionsByDirectory};
 pub(crate) use references::JobReferences;
 pub use shell::split_commands;

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use gantrycd_base::files::{file_name, is_companion, normalize};
+use gantrycd_base::files::{file_name, is_apple_double_file, normalize};
 
 use crate::config::{ConfigFile, Module};
 
@@ -69,7 +69,7 @@ impl PackageStore {
             entries.partition(|entry| entry.file_type().is_ok_and(|it| it.is_dir()));
         let directories: BTreeSet<_> = directories.iter().map(|it| it.file_name()).collect();
         for path in files.iter().map(|entry| entry.path()) {
-            if is_companion(&path) {
+            if is_apple_double_file(&path) {
                 continue;
             }
             let Some(key) = file_name(&path).strip_suffix(".json") else {

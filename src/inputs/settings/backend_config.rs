@@ -56,14 +56,14 @@ impl StackBlocks {
         let lists = self.matching_blocks(&[directory], |it| it.backend_environments.is_some());
         let listed = lists.last().and_then(|it| it.backend_environments.as_ref());
         let with_arguments = self.iter().filter(|it| !it.backend_config.is_empty());
-        let labelled = with_arguments.filter_map(|block| {
+        let labeled = with_arguments.filter_map(|block| {
             let name = block.label[label_directory(&block.label).len()..].strip_prefix('@')?;
             let is_own = block.matches(&format!("{directory}@{name}"));
             (is_environment_name(name) && is_own).then_some(name)
         });
         match listed {
-            Some(names) => names.iter().map(String::as_str).chain(labelled).collect(),
-            None => outer.chain(labelled).collect(),
+            Some(names) => names.iter().map(String::as_str).chain(labeled).collect(),
+            None => outer.chain(labeled).collect(),
         }
     }
 

@@ -106,7 +106,7 @@ impl Settings {
 
     /// Whether JSON from an LSP client looks like gantrycd settings, meaning that at least one
     /// top-level key matches or resembles one of ours.
-    pub fn are_meant(json: &Json) -> bool {
+    pub fn looks_like_our_settings(json: &Json) -> bool {
         let keys = SettingsKeys::new(SettingsSource::Editor, &[]);
         let mut names = json
             .as_object()

@@ -156,7 +156,7 @@ impl<'a> SettingsValidator<'a> {
             let setting = value.map(|value| (item.name.to_owned(), value));
             merge_settings(&mut values, setting);
         }
-        self.drop_equal_fixes(&unknown_keys);
+        self.drop_colliding_fixes(&unknown_keys);
         // A seemingly missing key may just be misspelled, or hidden by a syntax error.
         if unknown_keys.is_empty() && self.file.syntax_errors().is_empty() {
             self.report_missing_keys(holder, items);
@@ -236,7 +236,7 @@ impl<'a> SettingsValidator<'a> {
 
     /// Drops the fixes that would rename two misspelled keys to the same name. `indexes` are the
     /// positions of the unknown-key problems in `self.problems`.
-    fn drop_equal_fixes(&mut self, indexes: &[usize]) {
+    fn drop_colliding_fixes(&mut self, indexes: &[usize]) {
         let mut by_name = HashMap::new();
         for &index in indexes {
             if let Some(fix) = &self.problems[index].fix

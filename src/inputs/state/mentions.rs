@@ -234,12 +234,12 @@ fn drop_own_ids(address: &Address, attributes: &RowAttributes, mentions: &mut Me
         // If the resource's own ID appears in an attribute like `subnet_id`, it has borrowed the
         // subnet's ID, so the mention is real.
         !own.contains(&it.id)
-            || names_parent(address, &it.attribute) && !names.contains(&&*it.attribute)
+            || refers_to_other_object(address, &it.attribute) && !names.contains(&&*it.attribute)
     });
 }
 
 /// Whether an `*_id` attribute refers to a different object than the one its resource creates.
-fn names_parent(address: &Address, attribute: &str) -> bool {
+fn refers_to_other_object(address: &Address, attribute: &str) -> bool {
     let resource_type = &address.resource_type;
     attribute.ends_with("_id")
         && (!is_name_argument(resource_type, attribute)

@@ -56,7 +56,7 @@ impl<'a> ObjectSet<'a> {
 
     /// Whether the object of `row` is provably missing from this state, with no replacement at its
     /// address.
-    pub(crate) fn lacks_without_successor(&self, row: &StateRow) -> bool {
+    pub(crate) fn is_gone_without_replacement(&self, row: &StateRow) -> bool {
         find_id(row).is_some_and(|id| !self.ids.contains(id))
             && !self.addresses.contains_key(&row.address)
     }

@@ -42,7 +42,7 @@ impl SecretCopies {
             mentions.retain(|mention| !self.names.contains(&mention.id));
             attributes.mentions = mentions.into();
             if let Some(arguments) = &mut attributes.arguments {
-                arguments.hide_digests(|digest| self.digests.contains(&digest));
+                arguments.redact_secret_digests(|digest| self.digests.contains(&digest));
             }
         }
     }

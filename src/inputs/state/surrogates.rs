@@ -17,7 +17,7 @@ static ESCAPES: LazyLock<Regex> = LazyLock::new(|| {
 
 /// Replaces each lone surrogate escape with `\ufffd`, preserving all byte offsets. Returns `None`
 /// if there is nothing to replace.
-pub(super) fn replace_lone_ones(json: &[u8]) -> Option<Vec<u8>> {
+pub(super) fn replace_unpaired_surrogates(json: &[u8]) -> Option<Vec<u8>> {
     let mended = ESCAPES.replace_all(json, |escape: &Captures| match escape.get(1) {
         Some(_) => br"\ufffd".to_vec(),
         None => escape[0].to_vec(),

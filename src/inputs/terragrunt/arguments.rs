@@ -14,7 +14,7 @@ use crate::config::ConfigFile;
 
 use super::context::UnitContext;
 use super::root_module::RootFiles;
-use super::sections::{LabeledBlock, field, may_mention};
+use super::sections::{LabeledBlock, field, may_contain_text};
 
 /// A command-line option that sets variables for `plan` or `apply`.
 #[derive(Clone, Debug)]
@@ -138,7 +138,7 @@ pub(super) fn find_variable_arguments(
     // Terraform inserts the options from these environment variables before all others.
     let sets_variables = |variable: &ValueEntry| {
         ["TF_CLI_ARGS", "TF_CLI_ARGS_plan", "TF_CLI_ARGS_apply"].contains(&&*variable.key)
-            && may_mention(&variable.value, "-var")
+            && may_contain_text(&variable.value, "-var")
     };
     let has_more = environment.entries().iter().any(sets_variables);
     let mut found: Vec<_> = has_more

@@ -248,7 +248,7 @@ impl Scope for InputScope<'_> {
         (self.resolve)(root, names)
     }
 
-    fn asks_for_failures(&self) -> bool {
+    fn predicts_apply_errors(&self) -> bool {
         true
     }
 

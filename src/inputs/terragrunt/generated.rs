@@ -82,7 +82,7 @@ impl GeneratedFile {
             parsed = holes::parse(path, &pieces);
         }
         Self {
-            has_only_backend: backend.is_some() && has_one_setting(&parsed.file),
+            has_only_backend: backend.is_some() && has_single_nested_block(&parsed.file),
             file: parsed.file,
             pieces: parsed.spans.into_iter().zip(pieces).collect(),
             may_have_more: parsed.may_have_more,
@@ -121,7 +121,7 @@ fn find_backend(file: &Arc<ConfigFile>) -> Option<Arc<BackendConfig>> {
 }
 
 /// Whether a file consists of a single block that contains just one nested block.
-fn has_one_setting(file: &ConfigFile) -> bool {
+fn has_single_nested_block(file: &ConfigFile) -> bool {
     let mut bodies = file.block_ids().map(|id| file.parse_body_uncached(id));
     let only = bodies.next().filter(|_| bodies.next().is_none());
     only.is_some_and(|body| body.attributes.is_empty() && body.blocks.len() == 1)

@@ -17,7 +17,7 @@ use super::file::label;
 use super::gap::UnitGap;
 use super::root_module::is_module_input;
 use super::scope::FileScope;
-use super::sections::{may_be_true, may_mention};
+use super::sections::{may_be_true, may_contain_text};
 
 /// Programs that don't write files into the root module.
 const HARMLESS_PROGRAMS: &[&str] = &[
@@ -80,7 +80,7 @@ impl Hook {
             label: label(block).into(),
             is_before,
             gap: command.as_ref().and_then(find_hook_gap),
-            may_select_workspace: command.is_some_and(|it| may_mention(&it, "workspace")),
+            may_select_workspace: command.is_some_and(|it| may_contain_text(&it, "workspace")),
         })
     }
 
@@ -95,7 +95,7 @@ impl Hook {
 /// directory first.
 fn may_precede_apply(commands: &Value, is_before: bool) -> bool {
     if !is_before {
-        return may_mention(commands, "init") || may_mention(commands, "read-config");
+        return may_contain_text(commands, "init") || may_contain_text(commands, "read-config");
     }
     let mut names = commands.elements().iter().map(Value::as_text);
     !commands.is_known() || names.any(|name| name != Some("destroy"))

@@ -86,7 +86,7 @@ impl<'a> UnitInspection<'a> {
         let value = self
             .values
             .get(directory)?
-            .hidden_by_content(&self.secret_texts);
+            .mark_secrets_by_content(&self.secret_texts);
         let calls = self.unknown_calls.lock();
         let numbers = value.marks_of_unknown_parts().reference_numbers();
         let mut unknown_calls: Vec<_> = numbers.map(|number| calls[number].clone()).collect();
@@ -107,9 +107,9 @@ impl<'a> UnitInspection<'a> {
 
 /// Returns the strings in a value's sensitive parts that are long enough to search for in other
 /// values.
-pub fn list_marked_texts(value: &Value) -> Vec<String> {
+pub fn list_sensitive_strings(value: &Value) -> Vec<String> {
     if !value.is_sensitive() {
-        return value.children().flat_map(list_marked_texts).collect();
+        return value.children().flat_map(list_sensitive_strings).collect();
     }
     let mut texts = BTreeSet::new();
     collect_texts(value, &mut texts);
@@ -156,7 +156,7 @@ impl FileScope<'_> {
     /// suggest are secrets. Otherwise returns the value unchanged.
     pub(super) fn hide_secrets(&self, name: &str, value: Value) -> Value {
         match self.context.shared.inspection {
-            Some(_) => value.hidden_by_name(name),
+            Some(_) => value.mark_secrets_by_name(name),
             None => value,
         }
     }

@@ -6,7 +6,7 @@
 
 use gantrycd_language::eval::{KeyLookup, Value};
 
-use super::sections::{LabeledBlock, field, may_mention};
+use super::sections::{LabeledBlock, field, may_contain_text};
 
 #[derive(Clone, Default, Debug)]
 pub(super) struct Mocks {
@@ -26,7 +26,7 @@ impl Mocks {
         Self {
             values: match field("mock_outputs_allowed_terraform_commands") {
                 Some(commands)
-                    if !commands.elements().is_empty() && !may_mention(&commands, "apply") =>
+                    if !commands.elements().is_empty() && !may_contain_text(&commands, "apply") =>
                 {
                     None
                 }

@@ -120,7 +120,8 @@ impl Sections {
                         .filter_map(|it| Hook::read(scope, it))
                         .collect();
                     let omitted = scope.attribute(&block.body, "exclude_from_copy");
-                    sections.may_omit_files = omitted.is_some_and(|it| may_mention(&it, ".tf"));
+                    sections.may_omit_files =
+                        omitted.is_some_and(|it| may_contain_text(&it, ".tf"));
                 }
                 "generate" => sections.generate.push(labeled(block)),
                 "dependency" => {
@@ -243,9 +244,9 @@ pub(super) fn may_be_true(value: &Value) -> bool {
 
 /// Whether a string, or any string in a collection, may contain the substring `part`. Unknown
 /// values are assumed to contain it.
-pub(super) fn may_mention(list: &Value, part: &str) -> bool {
+pub(super) fn may_contain_text(list: &Value, part: &str) -> bool {
     match &list.data {
         ValueData::Text(text) => text.contains(part),
-        _ => !list.is_known() || list.children().any(|it| may_mention(it, part)),
+        _ => !list.is_known() || list.children().any(|it| may_contain_text(it, part)),
     }
 }

@@ -105,7 +105,7 @@ pub struct Unit {
     /// The directory containing the unit's `terragrunt.hcl`. For a unit from a stack file, this is
     /// its block's `source`.
     template: Arc<Path>,
-    pub(super) code: UnitCode,
+    pub(super) code: UnitConfigKind,
     pub includes: Vec<Arc<Path>>,
     /// The location of the `path` argument for each entry in `includes`.
     include_locations: Box<[Location]>,
@@ -122,7 +122,7 @@ impl PartialEq for Unit {
 
 /// What Terraform configuration a directory provides, which determines whether it is a unit at all.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum UnitCode {
+pub(super) enum UnitConfigKind {
     /// There is no configuration, or the directory is a template that needs `values` from a stack
     /// file.
     Missing,
@@ -192,7 +192,7 @@ impl Unit {
             unit.backend_location = None;
             unit.has_unknown_source &= !is_unread_template;
         } else if scope.as_ref().is_some_and(FileScope::is_template) {
-            unit.code = UnitCode::Missing;
+            unit.code = UnitConfigKind::Missing;
         }
         let includes = scope.iter().flat_map(FileScope::includes);
         let included = includes.filter_map(|include| include.scope.as_ref());
@@ -246,11 +246,11 @@ impl Unit {
         }
         let environment = find_environment(context, &sections.extra_arguments, &fallback);
         let code = if files.has_own_code {
-            UnitCode::Own
+            UnitConfigKind::Own
         } else if sections.source.is_some() || files.has_code() || context.gap().is_some() {
-            UnitCode::Inheritable
+            UnitConfigKind::Inheritable
         } else {
-            UnitCode::Missing
+            UnitConfigKind::Missing
         };
         let dependencies = UnitDependencies::new(context, &sections);
         let source = sections.source.as_ref();

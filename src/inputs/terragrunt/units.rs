@@ -27,7 +27,7 @@ use super::file_cache::{FileCache, OutdatedEntries, PathEntry, TrackedFile};
 use super::gap::UnitGap;
 use super::inspection::{UnitAnswer, UnitInspection, UnitQuestion};
 use super::stack_file::StackContents;
-use super::unit::{Unit, UnitCode, UnitPlacement};
+use super::unit::{Unit, UnitConfigKind, UnitPlacement};
 
 /// A file that Terragrunt needs to parse but that is unreadable or contains a syntax error.
 #[derive(Clone)]
@@ -269,9 +269,11 @@ impl Units {
             }
             self.unread_stacks.extend_from_slice(&file.unread);
             let units = file.units.iter().filter(|unit| match unit.code {
-                UnitCode::Missing => false,
-                UnitCode::Inheritable => file.is_stack_file || !included.contains(path.as_os_str()),
-                UnitCode::Own => true,
+                UnitConfigKind::Missing => false,
+                UnitConfigKind::Inheritable => {
+                    file.is_stack_file || !included.contains(path.as_os_str())
+                }
+                UnitConfigKind::Own => true,
             });
             let units = units.map(|unit| (unit.directory.as_os_str().into(), unit.clone()));
             self.by_directory.extend(units);

@@ -183,7 +183,7 @@ impl Budget {
     }
 
     /// Like [`Self::measure`], but for work outside an expression.
-    pub(super) fn measure_for_stack(&self, value: &Value) -> Option<Contents> {
+    pub(super) fn spend_stack_steps_for(&self, value: &Value) -> Option<Contents> {
         self.check_size(value)
             .filter(|size| self.spend_stack_steps(size.values))
     }

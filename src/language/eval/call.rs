@@ -59,7 +59,7 @@ impl Evaluator<'_> {
         let is_explained = self.scope.is_inspection()
             || TEXT_FUNCTIONS.contains(&name) && !arguments.iter().all(Value::is_wholly_known);
         let inspected = is_explained.then(|| arguments.clone());
-        let result = match large_encoded_text(call, &arguments) {
+        let result = match find_cacheable_decode(call, &arguments) {
             Some((name, text)) => {
                 let decoder = (name, Some(self.location(span)));
                 let source = shared_source(text);
@@ -120,7 +120,7 @@ impl Evaluator<'_> {
             ("contains" | "element" | "index" | "length", [collection, rest @ ..])
                 if !call.expands_last && !self.scope.is_inspection() =>
             {
-                (vec![self.eval_source(collection, frame)?], rest)
+                (vec![self.eval_for_selection(collection, frame)?], rest)
             }
             (_, all) => (Vec::with_capacity(all.len()), all),
         };
@@ -214,7 +214,7 @@ impl Evaluator<'_> {
         for expression in expressions {
             let (result, possible_errors) =
                 self.count_possible_errors(|| self.eval(expression, frame));
-            if result.is_err() && self.scope.asks_for_failures() {
+            if result.is_err() && self.scope.predicts_apply_errors() {
                 self.discard_possible_errors(possible_errors);
             } else if possible_errors > 0 {
                 return Ok(self.unsupported());
@@ -241,7 +241,10 @@ impl Evaluator<'_> {
 
 /// Returns the function name and argument if `call` passes a large, unmarked string to `jsondecode`
 /// or `yamldecode`. The results of these calls are worth caching.
-fn large_encoded_text<'a>(call: &Call, arguments: &'a [Value]) -> Option<(&'static str, &'a str)> {
+fn find_cacheable_decode<'a>(
+    call: &Call,
+    arguments: &'a [Value],
+) -> Option<(&'static str, &'a str)> {
     let [argument] = arguments else {
         return None;
     };

@@ -77,7 +77,7 @@ impl TypeConstraint {
         let attributes = Cell::new(0);
         let filled = self.add_defaults(value, &attributes);
         let fits = budget.check(Limit::ValueSize, attributes.get())
-            && budget.measure_for_stack(&filled).is_some();
+            && budget.spend_stack_steps_for(&filled).is_some();
         let converted = fits.then(|| convert(&filled, &target).ok()).flatten();
         converted.unwrap_or_else(|| Value::unknown_of(self.ty()))
     }

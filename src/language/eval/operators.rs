@@ -75,7 +75,7 @@ impl Evaluator<'_> {
                 self.note_possible_error();
                 let side = left.or(right)?;
                 let decisive = operator == BinaryOperator::Or;
-                if !side.is_known() && self.scope.asks_for_failures() {
+                if !side.is_known() && self.scope.predicts_apply_errors() {
                     return Ok(Value::unknown_of(Type::Bool));
                 }
                 if to_bool(&side)? != Some(decisive) {

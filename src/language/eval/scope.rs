@@ -130,7 +130,7 @@ pub trait Scope {
     /// In this mode, reading an existing entry with an unknown value isn't a possible error. An
     /// error in one operand of `&&` or `||` isn't reported if the other is unknown, because that
     /// operand may turn out to determine the result.
-    fn asks_for_failures(&self) -> bool {
+    fn predicts_apply_errors(&self) -> bool {
         false
     }
 

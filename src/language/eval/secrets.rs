@@ -25,7 +25,7 @@ impl Evaluator<'_> {
         if !self.scope.is_inspection() {
             return result;
         }
-        Ok(result?.hidden_by_name(""))
+        Ok(result?.mark_secrets_by_name(""))
     }
 
     pub(super) fn mark_secret_arguments(&self, function: &str, arguments: &mut [Value]) {
@@ -51,7 +51,7 @@ impl Evaluator<'_> {
             }
             (_, arguments) => {
                 for argument in arguments {
-                    *argument = argument.hidden_by_content(known);
+                    *argument = argument.mark_secrets_by_content(known);
                 }
             }
         }
@@ -64,7 +64,9 @@ impl Evaluator<'_> {
             return Marks::default();
         }
         let content = Value::text(&String::from_utf8_lossy(bytes));
-        content.hidden_by_content(self.scope.secret_texts()).marks
+        content
+            .mark_secrets_by_content(self.scope.secret_texts())
+            .marks
     }
 }
 
@@ -75,7 +77,7 @@ impl Value {
     ///
     /// Name-value pairs such as `{ name = "PASSWORD", value = "…" }` are recognized too. On/off
     /// values such as `"true"` stay visible.
-    pub fn hidden_by_name(self, name: &str) -> Self {
+    pub fn mark_secrets_by_name(self, name: &str) -> Self {
         let is_secret = holds_secret(name);
         let mut keys = self.entries().iter().map(|entry| &*entry.key);
         // In `["--password", "…"]`, the option serves as the name of the next element.
@@ -89,14 +91,14 @@ impl Value {
                 .next()
                 .or(options.next().flatten())
                 .filter(|_| !is_secret);
-            child.clone().hidden_by_name(key.unwrap_or(name))
+            child.clone().mark_secrets_by_name(key.unwrap_or(name))
         });
         match self.with_data(data) {
             value @ Self {
                 data: ValueData::Text(_) | ValueData::Unknown(_),
                 ..
             } if is_secret && !value.is_switch() => value.with_marks(Marks::SENSITIVE),
-            value => value.with_hidden_entries(|key| {
+            value => value.with_sensitive_entries(|key| {
                 let mut pairs = NAMED_VALUES
                     .iter()
                     .filter(|(_, value_key)| key == *value_key);
@@ -119,7 +121,7 @@ impl Value {
     }
 
     /// Marks an entry's value as sensitive if `is_hidden` returns true for its key.
-    pub fn with_hidden_entries(&self, is_hidden: impl Fn(&str) -> bool) -> Self {
+    pub fn with_sensitive_entries(&self, is_hidden: impl Fn(&str) -> bool) -> Self {
         let mut keys = self.entries().iter().map(|entry| &*entry.key);
         self.with_data(self.map_children(&mut |child| match keys.next() {
             Some(key) if is_hidden(key) => child.clone().with_marks(Marks::SENSITIVE),
@@ -129,7 +131,7 @@ impl Value {
 
     /// Marks strings as sensitive if they look like a secret or contain one of the `known` secrets.
     /// An object is marked as a whole if one of its keys does.
-    pub fn hidden_by_content(&self, known: &[String]) -> Self {
+    pub fn mark_secrets_by_content(&self, known: &[String]) -> Self {
         let is_secret =
             |text: &str| contains_secret(text) || known.iter().any(|secret| text.contains(secret));
         self.map_all(&mut |part| {
@@ -158,26 +160,26 @@ impl Value {
 
     /// Marks the nested values at `path` as sensitive. A `None` step matches any key, and list
     /// elements match any step.
-    pub fn hidden_at(self, path: &[Option<CompactString>]) -> Self {
+    pub fn mark_sensitive_at(self, path: &[Option<CompactString>]) -> Self {
         let Some((wanted, rest)) = path.split_first() else {
             return self.with_marks(Marks::SENSITIVE);
         };
         let mut keys = self.entries().iter().map(|entry| &*entry.key);
         self.with_data(self.map_children(&mut |child| match (wanted, keys.next()) {
             (Some(wanted), Some(key)) if wanted != key => child.clone(),
-            _ => child.clone().hidden_at(rest),
+            _ => child.clone().mark_sensitive_at(rest),
         }))
     }
 
     /// Copies the sensitive marks from `marked`, which is another evaluation of the same
     /// expression.
-    pub fn hidden_like(self, marked: &Self) -> Self {
+    pub fn copy_sensitive_marks(self, marked: &Self) -> Self {
         if self.entries().is_empty() || marked.entries().is_empty() {
             return self.with_marks(marked.all_marks().only_sensitive());
         }
         let mut others = self.entries().iter().map(|it| marked.entry_value(&it.key));
         let data = self.map_children(&mut |child| match others.next().flatten() {
-            Some(other) => child.clone().hidden_like(other),
+            Some(other) => child.clone().copy_sensitive_marks(other),
             None => child.clone(),
         });
         self.with_data(data)

@@ -23,7 +23,7 @@ pub(super) fn equal(a: &Value, b: &Value) -> Option<bool> {
         (ValueData::Bool(a), ValueData::Bool(b)) => Some(a == b),
         (ValueData::Number(a), ValueData::Number(b)) => Some(a == b),
         (ValueData::Text(a), ValueData::Text(b)) => Some(a == b),
-        _ if has_open_type(a) || has_open_type(b) => None,
+        _ if has_undetermined_type(a) || has_undetermined_type(b) => None,
         _ if a.ty() != b.ty() => Some(false),
         (ValueData::Set(..), _) if !a.is_wholly_known() || !b.is_wholly_known() => None,
         _ => equal_children(a, b),
@@ -48,12 +48,12 @@ fn equal_children(a: &Value, b: &Value) -> Option<bool> {
 }
 
 /// Whether the type of the value, or of any value nested in it, is undetermined.
-fn has_open_type(value: &Value) -> bool {
+fn has_undetermined_type(value: &Value) -> bool {
     match &value.data {
         ValueData::Unknown(ty) => ty.is_dynamic(),
         ValueData::Partial(_) => true,
         ValueData::Null(ty) => ty.contains_unknown(),
-        _ => value.children().any(has_open_type),
+        _ => value.children().any(has_undetermined_type),
     }
 }
 
@@ -89,7 +89,7 @@ impl ValueSet {
 ///
 /// The elements lose their marks, so the caller must mark the set as sensitive if any element is.
 pub(super) fn build_set(ty: Type, elements: Vec<Value>) -> ValueData {
-    let is_open = |element: &Value| !element.is_wholly_known() && has_open_type(element);
+    let is_open = |element: &Value| !element.is_wholly_known() && has_undetermined_type(element);
     let mut keyed = Vec::with_capacity(elements.len());
     for element in &elements {
         match sort_key(element) {

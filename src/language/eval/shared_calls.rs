@@ -52,7 +52,7 @@ impl Evaluator<'_> {
     /// Evaluates a call, or reuses a cached result from the same call site with the same arguments.
     ///
     /// A cache hit doesn't charge the budget for the size of the result, so this must only be
-    /// called from [`Self::eval_source`].
+    /// called from [`Self::eval_for_selection`].
     pub(super) fn eval_shared_call(
         &self,
         function: &Function,
@@ -60,7 +60,10 @@ impl Evaluator<'_> {
         span: Span,
         frame: Frame<'_>,
     ) -> EvalResult {
-        let arguments = call.arguments.iter().map(|it| self.eval_source(it, frame));
+        let arguments = call
+            .arguments
+            .iter()
+            .map(|it| self.eval_for_selection(it, frame));
         let arguments = arguments.collect::<Result<Vec<_>, _>>()?;
         let location = self.location(span);
         let is_same = |known: &&SharedCall| {

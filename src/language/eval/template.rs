@@ -339,11 +339,11 @@ impl Scope for TemplateScope<'_> {
     }
 
     fn lacks_variable(&self, _root: &str) -> bool {
-        self.files.asks_for_failures()
+        self.files.predicts_apply_errors()
     }
 
-    fn asks_for_failures(&self) -> bool {
-        self.files.asks_for_failures()
+    fn predicts_apply_errors(&self) -> bool {
+        self.files.predicts_apply_errors()
     }
 
     fn is_inspection(&self) -> bool {

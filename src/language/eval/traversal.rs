@@ -28,7 +28,7 @@ impl Evaluator<'_> {
     /// Evaluates a traversal such as `a.b[c]`. Charges one step for each value nested in the
     /// result, because the caller may read all of them.
     pub(super) fn eval_traversal(&self, expression: &Expression, frame: Frame<'_>) -> EvalResult {
-        let value = self.eval_source(expression, frame)?;
+        let value = self.eval_for_selection(expression, frame)?;
         // Loop variables are charged too, because each use of one can double the size of a value.
         match self.budget.measure(&value) {
             Some(_) => Ok(value),
@@ -38,13 +38,20 @@ impl Evaluator<'_> {
 
     /// Evaluates a collection for a caller that only needs one of its elements, or its size.
     /// References and cached calls aren't charged for the size of the whole collection.
-    pub(super) fn eval_source(&self, expression: &Expression, frame: Frame<'_>) -> EvalResult {
+    pub(super) fn eval_for_selection(
+        &self,
+        expression: &Expression,
+        frame: Frame<'_>,
+    ) -> EvalResult {
         match &expression.kind {
             ExpressionKind::Variable(_) | ExpressionKind::Attribute(..) => {
                 self.eval_path(expression, frame)
             }
             ExpressionKind::Index(source, key) => {
-                let Some(value) = self.budget.descend(|| self.eval_source(source, frame)) else {
+                let Some(value) = self
+                    .budget
+                    .descend(|| self.eval_for_selection(source, frame))
+                else {
                     return Ok(self.unsupported());
                 };
                 let value = value?;
@@ -74,7 +81,7 @@ impl Evaluator<'_> {
         key: &Expression,
         frame: Frame<'_>,
     ) -> Result<[Value; 2], EvalError> {
-        let mut map = self.eval_source(source, frame)?;
+        let mut map = self.eval_for_selection(source, frame)?;
         let key = self.eval(key, frame)?;
         let name = convert(&key, &Type::Text).ok();
         let needed = name.and_then(|name| map.pick_entry(name.as_text()?));
@@ -99,7 +106,7 @@ impl Evaluator<'_> {
         }
         names.reverse();
         let ExpressionKind::Variable(variable) = &root.kind else {
-            return self.get_attributes(self.eval_source(root, frame)?, &names);
+            return self.get_attributes(self.eval_for_selection(root, frame)?, &names);
         };
         if let Some(value) = frame.find(variable) {
             return self.get_attributes(value.clone(), &names);
@@ -152,7 +159,7 @@ impl Evaluator<'_> {
             })
         };
         if matches!(part.data, ValueData::Unknown(_))
-            && !(self.scope.asks_for_failures() && has_entry())
+            && !(self.scope.predicts_apply_errors() && has_entry())
         {
             self.note_possible_error();
         }

@@ -12,7 +12,7 @@ use super::string_text::find_string_stop;
 use super::{LabelSpans, Labels, SyntaxError};
 
 /// The keywords of top-level blocks that take labels.
-const LABELLED_KEYWORDS: &[&[u8]] = &[
+const LABELED_KEYWORDS: &[&[u8]] = &[
     b"resource",
     b"data",
     b"module",
@@ -27,7 +27,7 @@ const LABELLED_KEYWORDS: &[&[u8]] = &[
 ];
 
 /// The keywords of top-level blocks that take no labels.
-const UNLABELLED_KEYWORDS: &[&[u8]] = &[
+const UNLABELED_KEYWORDS: &[&[u8]] = &[
     b"locals",
     b"terraform",
     b"moved",
@@ -181,10 +181,10 @@ pub(super) fn is_header(line: &[u8]) -> bool {
     };
     let rest = trim_blanks(&line[word.range().end..]);
     let word = &line[word.range()];
-    if UNLABELLED_KEYWORDS.contains(&word) {
+    if UNLABELED_KEYWORDS.contains(&word) {
         return rest.first() == Some(&b'{');
     }
-    LABELLED_KEYWORDS.contains(&word)
+    LABELED_KEYWORDS.contains(&word)
         && match rest.first() {
             Some(b'"') => true,
             Some(byte) => starts_word(*byte) && brace_follows(rest),

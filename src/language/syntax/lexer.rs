@@ -329,7 +329,7 @@ impl<'a, N: LexerObserver> Lexer<'a, N> {
                 self.heredocs.pop();
                 return self.pop();
             }
-            if self.is_heredoc_end_lost() {
+            if self.should_abandon_heredoc() {
                 return self.end_unclosed();
             }
         }
@@ -348,7 +348,7 @@ impl<'a, N: LexerObserver> Lexer<'a, N> {
     /// A block header alone isn't enough, since a heredoc may contain HCL. But if a header is
     /// followed by another heredoc with the same marker, the next end marker must belong to that
     /// one. The search also stops once the budget is exhausted and there is a line to resume at.
-    fn is_heredoc_end_lost(&mut self) -> bool {
+    fn should_abandon_heredoc(&mut self) -> bool {
         let text = self.text;
         let start = self.pos;
         let innermost = self.innermost();

@@ -36,7 +36,7 @@ use tokio::time::Instant;
 
 use super::view::AnalysisView;
 use super::workspace_view::WorkspaceView;
-use super::{Analysis, PATIENCE};
+use super::{Analysis, COMPLETE_ANSWER_TIMEOUT};
 use crate::runtime::{clock, tasks};
 use crate::session::Session;
 
@@ -148,10 +148,11 @@ impl SharedDraft {
         self.loading_since.is_some()
     }
 
-    /// Waits until the workspace has been loading for `PATIENCE`. Most workspaces finish within
-    /// that time, so an earlier answer that ignores the other stacks would only mislead.
+    /// Waits until the workspace has been loading for `COMPLETE_ANSWER_TIMEOUT`. Most workspaces
+    /// finish within that time, so an earlier answer that ignores the other stacks would only
+    /// mislead.
     pub(crate) async fn wait_for_quick_load(&self) {
-        self.wait_while_loading(PATIENCE).await;
+        self.wait_while_loading(COMPLETE_ANSWER_TIMEOUT).await;
     }
 
     pub(crate) async fn wait_while_loading(&self, time: Duration) {

@@ -142,7 +142,7 @@ impl OpenWorkspace {
 
     /// Schedules a new review and discards the kept merge. Call this for any change that doesn't
     /// show up in a snapshot diff.
-    pub(super) fn outdate_review(&mut self) {
+    pub(super) fn schedule_review(&mut self) {
         self.kept_merge = KeptMerge::default();
         self.job = JobState::Due;
     }
@@ -152,7 +152,7 @@ impl OpenWorkspace {
             self.index_facts = facts.cloned();
             let applied = facts.cloned().unwrap_or_default();
             applied.apply(&mut self.workspace, &mut self.analyzer);
-            self.outdate_review();
+            self.schedule_review();
         }
     }
 
@@ -169,13 +169,13 @@ impl OpenWorkspace {
             if has_base {
                 let overlay = self
                     .workspace
-                    .build_overlay(ReviewJob::list_older(&bases, &self.workspace));
+                    .build_overlay(ReviewJob::list_base_versions(&bases, &self.workspace));
                 self.analyzer.set_base(&mut self.workspace, Some(&overlay));
             } else {
                 self.analyzer.set_base(&mut self.workspace, None);
                 self.view.show_review(None, result);
             }
-            self.outdate_review();
+            self.schedule_review();
         }
         self.view.bases = bases;
     }

@@ -17,7 +17,8 @@ use gantrycd_base::files::{file_name, resolve_links};
 use gantrycd_identity::IdentityRegistry;
 use gantrycd_inputs::github::paths::owning_directory;
 use gantrycd_inputs::project::{
-    WORKSPACE_FILE, Workspace, are_checkouts_of_one, find_root, is_module_file, is_variables_file,
+    WORKSPACE_FILE, Workspace, are_checkouts_of_same_repository, find_root, is_module_file,
+    is_variables_file,
 };
 use gantrycd_inputs::settings::WorkspaceExtent;
 
@@ -196,7 +197,7 @@ impl RootChoice<'_> {
             && !self
                 .chosen
                 .keys()
-                .any(|it| it.starts_with(root) && !are_checkouts_of_one([root, it]))
+                .any(|it| it.starts_with(root) && !are_checkouts_of_same_repository([root, it]))
     }
 }
 
@@ -215,7 +216,7 @@ fn are_comparable(a: &Path, b: &Path) -> bool {
     a.components().next() == b.components().next()
         && !a.starts_with(b)
         && !b.starts_with(a)
-        && !are_checkouts_of_one([a, b])
+        && !are_checkouts_of_same_repository([a, b])
 }
 
 /// Whether `path` is Terraform configuration, a variable file, other HCL, or one of the files in

@@ -62,7 +62,8 @@ impl WorkspaceView {
                 .bases
                 .find(&stack.directory)
                 .and_then(|it| it.arrived_at);
-            arrived_at.is_some_and(|time| stack.has_copy_older_than(time)) && is_remote(stack)
+            arrived_at.is_some_and(|time| stack.has_cached_state_older_than(time))
+                && is_remote(stack)
         });
         let old_states = old.map(|stack| stack.id).collect();
         result.all_files_changed |= old_states != self.problems.old_states;

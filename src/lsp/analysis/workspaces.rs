@@ -153,7 +153,7 @@ impl OpenWorkspaces {
             self.view.editor_settings = settings;
             self.workspaces
                 .iter_mut()
-                .for_each(OpenWorkspace::outdate_review);
+                .for_each(OpenWorkspace::schedule_review);
         }
         if changes.has_lost_rows {
             let message = "The cache is damaged and a state file has changed, so all stacks are \

@@ -59,8 +59,8 @@ pub(crate) async fn list_early(
     let shared = analysis.wait_for_draft(&path).await?;
     shared.wait_while_loading(QUICK_LOAD).await;
     let session = analysis.session.clone();
-    let analysed = analysis.view.borrow().clone();
-    let before = analysed.find_owner(&path).cloned();
+    let analyzed = analysis.view.borrow().clone();
+    let before = analyzed.find_owner(&path).cloned();
     let document = session.documents.get(&path)?.clone();
     let is_loading = shared.is_loading();
     if let Some(before) = &before {
@@ -70,8 +70,8 @@ pub(crate) async fn list_early(
         if before.snapshot.source(&path)?.is_same(&document.source) {
             // The user may have undone an edit that is still being analyzed, in which case the
             // previous diagnostics apply again.
-            let is_undone = *analysed.document_versions.get(&path)? != document.version;
-            return is_undone.then(|| (document, list(&session, &analysed, &path)));
+            let is_undone = *analyzed.document_versions.get(&path)? != document.version;
+            return is_undone.then(|| (document, list(&session, &analyzed, &path)));
         }
     }
     let answer = shared.query(&analysis.session, move |draft, view| {

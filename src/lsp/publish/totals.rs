@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use gantrycd_checks::Severity;
 use gantrycd_claims::Harm;
-use gantrycd_views::report::summarise_harms;
+use gantrycd_views::report::summarize_harms;
 
 use crate::analysis::view::AnalysisView;
 use crate::analysis::workspaces::AnalysisResult;
@@ -54,7 +54,7 @@ impl FindingTotals {
     }
 
     pub(crate) fn harm_summary(&self) -> Option<String> {
-        summarise_harms(self.harms.values().flatten().copied())
+        summarize_harms(self.harms.values().flatten().copied())
     }
 
     fn update_file(&mut self, view: &AnalysisView, path: &Arc<Path>) {

@@ -16,7 +16,7 @@ use gantrycd_views::ide;
 use gantrycd_views::report::markdown::to_plain_text;
 use tower_lsp::ls_types as lsp;
 
-use super::state_hints::{describe_states, has_other_remedy};
+use super::state_hints::{describe_states, needs_state_import};
 use super::{OpenFile, Server};
 
 /// Computes a hover from a draft (a partially evaluated copy of the workspace), without waiting for
@@ -74,7 +74,7 @@ fn hover_with(
     let settings = &file.view.editor_settings;
     let hover = find(file.snapshot, settings, &file.path, offset, &link)?;
     let mut text = file.snapshot.stacks.redaction().apply(hover.markdown);
-    if !has_other_remedy(file)
+    if !needs_state_import(file)
         && let Some(states) = describe_states(file, Span::empty_at(offset as usize))
     {
         text += &format!("\n\n{states}");

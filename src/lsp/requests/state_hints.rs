@@ -198,7 +198,7 @@ pub(crate) fn describe_states(file: &OpenFile, span: Span) -> Option<String> {
 
 /// Whether the file's first stack has no state, and needs it imported because a fetch can't find
 /// it. The hover already names the right command in that case.
-pub(super) fn has_other_remedy(file: &OpenFile) -> bool {
+pub(super) fn needs_state_import(file: &OpenFile) -> bool {
     let snapshot = file.snapshot;
     let node = snapshot
         .file(&file.path)

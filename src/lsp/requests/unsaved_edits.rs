@@ -61,13 +61,13 @@ pub(crate) struct FilesToSave {
 #[derive(Default)]
 pub(crate) struct UnsavedEdits {
     /// The edits sent to the client that it hasn't applied yet, newest first.
-    offered: Mutex<VecDeque<SpreadEdit>>,
+    offered: Mutex<VecDeque<MultiFileEdit>>,
     /// The edits that the client has applied, kept while their files still need saving.
-    applied: Mutex<Vec<SpreadEdit>>,
+    applied: Mutex<Vec<MultiFileEdit>>,
 }
 
 /// A fix or rename that changes at least one file other than the one it was requested in.
-struct SpreadEdit {
+struct MultiFileEdit {
     /// The file in which the user requested the edit.
     origin: Arc<Path>,
     files: BTreeMap<Arc<Path>, EditedFile>,
@@ -105,7 +105,7 @@ impl EditedFile {
     }
 }
 
-impl SpreadEdit {
+impl MultiFileEdit {
     fn new(file: &OpenFile, edits: &[Edit]) -> Option<Self> {
         let mut by_file: BTreeMap<_, Vec<&Edit>> = BTreeMap::new();
         for edit in edits {
@@ -170,7 +170,7 @@ pub(crate) fn note_offer(file: &OpenFile, edits: &[Edit]) {
     if edits.iter().all(|edit| *edit.location.path == *file.path) {
         return;
     }
-    if let Some(edit) = SpreadEdit::new(file, edits) {
+    if let Some(edit) = MultiFileEdit::new(file, edits) {
         let mut offered = file.server.unsaved_edits.offered.lock();
         offered.push_front(edit);
         offered.truncate(MAX_OFFERS);
@@ -195,7 +195,8 @@ pub(crate) fn note_text(server: &Arc<Server>, path: &Path) {
     let has_text = |other: &Source| other.text().trim_end().lines().eq(lines.clone());
     let mut offered = server.unsaved_edits.offered.lock();
     let mut applied = server.unsaved_edits.applied.lock();
-    let is_result = |edit: &SpreadEdit| edit.files.get(path).is_some_and(|it| has_text(&it.after));
+    let is_result =
+        |edit: &MultiFileEdit| edit.files.get(path).is_some_and(|it| has_text(&it.after));
     let position = offered.iter().position(is_result);
     if let Some(edit) = position.and_then(|it| offered.remove(it)) {
         // The other offers were computed for the previous text.

@@ -133,7 +133,7 @@ impl Session {
     }
 
     /// Lists the URIs under which a file is open, other than the active one.
-    pub(crate) fn further_uris(&self, path: &Path) -> Vec<Uri> {
+    pub(crate) fn inactive_uris(&self, path: &Path) -> Vec<Uri> {
         let client_paths = self.client_paths.lock();
         let documents = client_paths.inactive.iter().filter(|(it, _)| it == path);
         documents.map(|(_, it)| it.uri.clone()).collect()

@@ -41,7 +41,7 @@ pub(crate) struct ReceivedSettings {
 fn own_settings(sent: &Value) -> Option<&Value> {
     match sent.get(SECTION) {
         Some(section) => Some(section).filter(|it| !it.is_null()),
-        None => Some(sent).filter(|it| Settings::are_meant(it)),
+        None => Some(sent).filter(|it| Settings::looks_like_our_settings(it)),
     }
 }
 
@@ -171,8 +171,8 @@ mod tests {
         let among_others = json!({ "gantrycd": checks, "other": { "checks": 1 } });
         assert_eq!(own_settings(&among_others), Some(&checks));
         assert_eq!(own_settings(&checks), Some(&checks));
-        let misspelt = json!({ "cheks": {} });
-        assert_eq!(own_settings(&misspelt), Some(&misspelt));
+        let misspelled = json!({ "cheks": {} });
+        assert_eq!(own_settings(&misspelled), Some(&misspelled));
         let empty = json!({ "gantrycd": {} });
         assert_eq!(
             own_settings(&empty),

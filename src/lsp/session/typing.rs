@@ -65,7 +65,7 @@ impl Session {
 
     /// Marks the user as having stopped typing, so that new findings can be shown from the next
     /// revision on.
-    pub(crate) fn rest_keys(&self) {
+    pub(crate) fn mark_typing_paused(&self) {
         self.typing.send_if_modified(|typing| {
             let is_active = *typing == Typing::Active;
             if is_active {
@@ -87,7 +87,7 @@ impl Session {
         });
     }
 
-    pub(crate) async fn wait_until_keys_rest(&self) {
+    pub(crate) async fn wait_until_typing_pauses(&self) {
         _ = self
             .typing
             .subscribe()
@@ -105,7 +105,7 @@ impl Session {
                 .await
                 .is_none()
             {
-                self.rest_keys();
+                self.mark_typing_paused();
                 self.wake_analysis();
             }
         }

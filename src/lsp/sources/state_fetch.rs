@@ -112,7 +112,7 @@ impl StateFetcher {
 
     /// Rereads the user's saved answer for a repository and updates its history to match. Returns
     /// whether they chose to keep its state current.
-    fn follow_answer(&self, root: &Arc<Path>) -> bool {
+    fn sync_consent(&self, root: &Arc<Path>) -> bool {
         let is_kept_current = self.consents.read(root).answer == Some(Answer::Keep);
         self.history(root).is_kept_current = is_kept_current;
         is_kept_current
@@ -214,7 +214,7 @@ async fn store_answer(
     // Problems recorded under the previous answer no longer apply, so clear them from the status
     // too.
     *fetcher.history(root) = FetchHistory::default();
-    fetcher.follow_answer(root);
+    fetcher.sync_consent(root);
     fetcher.session.wake_analysis();
     if let Err(error) = stored {
         let message = format!(

@@ -112,7 +112,7 @@ const REMOVED_VARIABLES: &[&str] = &["TF_CLI_ARGS", "TF_LOG", "TF_TEMP_LOG_PATH"
 /// Environment variables that name a GitHub Actions step's output files, into which a wrapper
 /// around Terraform may copy the state. They are pointed at the null device instead of being unset,
 /// which would make the wrapper print the state twice.
-const STEP_FILES: &[&str] = &[
+const GITHUB_STEP_FILE_VARIABLES: &[&str] = &[
     "GITHUB_ENV",
     "GITHUB_OUTPUT",
     "GITHUB_PATH",
@@ -263,7 +263,11 @@ impl ToolProcess {
                 .env("TF_IN_AUTOMATION", "1")
                 .env("TF_INPUT", "0")
                 .env("CHECKPOINT_DISABLE", "1")
-                .envs(STEP_FILES.iter().map(|name| (name, NULL_DEVICE)));
+                .envs(
+                    GITHUB_STEP_FILE_VARIABLES
+                        .iter()
+                        .map(|name| (name, NULL_DEVICE)),
+                );
             if let Some(workspace) = call.workspace {
                 command.env("TF_WORKSPACE", workspace);
             }

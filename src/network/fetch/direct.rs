@@ -44,7 +44,7 @@ use super::pull::{
 };
 use super::stored_copy::{ReusableCopy, digest_inputs};
 use super::targets::FetchTarget;
-use super::unit_backend::{BOOTSTRAP_ARGUMENTS, find_own_setting};
+use super::unit_backend::{BOOTSTRAP_ARGUMENTS, find_terragrunt_override};
 
 pub(super) use self::arguments::digest_direct_backend;
 pub(super) use self::aws::SharedBuckets;
@@ -167,11 +167,11 @@ impl DirectError {
     /// failure, this rewrites `outcome` to say so instead. Telling the user to run `init` would be
     /// misleading.
     pub(super) fn explain(&self, outcome: &mut FetchOutcome) -> Option<String> {
-        use FailureKind::{NoCredentials, NotInitialised, ToolMissing};
+        use FailureKind::{NoCredentials, NotInitialized, ToolMissing};
         let reason = match (self, outcome) {
             (Self::NeedsTool(reason), FetchOutcome::Failed(failure))
                 if reason.kind == NoCredentials
-                    && matches!(failure.kind, NotInitialised | ToolMissing) =>
+                    && matches!(failure.kind, NotInitialized | ToolMissing) =>
             {
                 let message =
                     format!("{reason}. To use other kinds of credentials, initialize the stack");
@@ -179,7 +179,7 @@ impl DirectError {
                 return None;
             }
             (Self::Refused(reason) | Self::ExpiredToken(reason), FetchOutcome::Failed(failure))
-                if matches!(failure.kind, NotInitialised | ToolMissing) =>
+                if matches!(failure.kind, NotInitialized | ToolMissing) =>
             {
                 *failure = reason.clone();
                 return None;
@@ -212,12 +212,13 @@ impl<'a> StateService<'a> {
         let client = &context.client;
         let backend = target.stack.backend.as_deref();
         let backend = backend.ok_or(DirectError::OtherBackend)?;
-        let arguments = |known: &[&str]| match find_own_setting(&context.snapshot, &target.stack) {
-            Some(name) => Err(DirectError::unsupported(format!(
-                "Terragrunt sets `{name}` for it"
-            ))),
-            None => BackendArguments::for_stack(backend, &target.stack, known),
-        };
+        let arguments =
+            |known: &[&str]| match find_terragrunt_override(&context.snapshot, &target.stack) {
+                Some(name) => Err(DirectError::unsupported(format!(
+                    "Terragrunt sets `{name}` for it"
+                ))),
+                None => BackendArguments::for_stack(backend, &target.stack, known),
+            };
         Ok(match &*backend.kind {
             "s3" => {
                 let arguments = arguments(&[aws::ARGUMENTS, BOOTSTRAP_ARGUMENTS].concat())?;
@@ -467,7 +468,7 @@ async fn run_limited<T>(
         // Let Terraform or OpenTofu retry S3 failures, unless S3 gave a definite answer. They would
         // get the same answer, or mistake it for missing state.
         Err(DirectError::Failed(failure))
-            if target.has_backend("s3") && !failure.contradicts_copy =>
+            if target.has_backend("s3") && !failure.invalidates_cached_state =>
         {
             Err(DirectError::Refused(failure))
         }

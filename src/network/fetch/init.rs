@@ -35,7 +35,7 @@ const SELECTION_FILE: &str = ".terraform/environment";
 
 /// Returns a target that is ready for `state pull` and `workspace list`, initializing a temporary
 /// directory if possible. Never modifies the stack's own directory.
-pub(super) async fn initialise(
+pub(super) async fn initialize(
     context: &FetchContext,
     target: &FetchTarget,
     deadline: Instant,
@@ -69,18 +69,18 @@ pub(super) async fn initialise(
     let has_state = target.has_state && target.scheme == WorkspaceScheme::CreatesDefault;
     let may_init = context.always_init || has_state || READ_ONLY_BACKENDS.contains(&&*backend.kind);
     let Some(files) = copy_if_complete(context, target).filter(|_| may_init) else {
-        if !owns_directory(stack) {
-            let message = not_initialised_message(context, target, select_tool(context, target)?.0);
-            return Err(FetchFailure::new(FailureKind::NotInitialised, message).into());
+        if !may_run_in_directory(stack) {
+            let message = not_initialized_message(context, target, select_tool(context, target)?.0);
+            return Err(FetchFailure::new(FailureKind::NotInitialized, message).into());
         }
         return Ok(target.clone());
     };
-    initialise_copy(context, target, files, deadline).await
+    initialize_copy(context, target, files, deadline).await
 }
 
 /// Initializes a temporary copy of a Terragrunt unit's backend, so that Terraform or OpenTofu can
 /// run without Terragrunt. Returns `None` if the backend can't be copied or `init` fails.
-pub(super) async fn initialise_unit_copy(
+pub(super) async fn initialize_unit_copy(
     context: &FetchContext,
     target: &FetchTarget,
     deadline: Instant,
@@ -93,10 +93,10 @@ pub(super) async fn initialise_unit_copy(
         return None;
     }
     let files = copy_unit_backend(&context.snapshot, &target.stack)?;
-    initialise_copy(context, target, files, deadline).await.ok()
+    initialize_copy(context, target, files, deadline).await.ok()
 }
 
-async fn initialise_copy(
+async fn initialize_copy(
     context: &FetchContext,
     target: &FetchTarget,
     files: Vec<CopiedFile>,
@@ -133,8 +133,8 @@ async fn initialise_copy(
 /// Whether Terraform or OpenTofu can safely run in the stack's own directory. It can't if the
 /// directory was initialized with another stack's backend file, or with arguments that differ from
 /// the `backend_config` setting.
-pub(super) fn owns_directory(stack: &StackInput) -> bool {
-    let is_own = |backend| is_initialised_with(&stack.directory, backend) == Some(true);
+pub(super) fn may_run_in_directory(stack: &StackInput) -> bool {
+    let is_own = |backend| is_initialized_with(&stack.directory, backend) == Some(true);
     if stack.origin.is_backend_file() {
         return stack.backend.as_deref().is_some_and(is_own);
     }
@@ -156,7 +156,7 @@ fn copy_if_complete(context: &FetchContext, target: &FetchTarget) -> Option<Vec<
     let needs_selection = backend.is_cloud() && workspaces.is_none_or(|it| it["name"].is_null());
     // The last `init` used arguments that aren't in the files.
     let is_partial = !stack.has_backend_options()
-        && is_initialised_with(&stack.directory, backend) == Some(false);
+        && is_initialized_with(&stack.directory, backend) == Some(false);
     (!needs_selection && !is_partial).then(|| copy_backend(&context.snapshot, stack))?
 }
 
@@ -180,7 +180,7 @@ fn lacks_location(backend: &BackendConfig) -> bool {
 
 /// Whether the backend that `init` recorded in `directory` matches `backend`. Returns `None` if no
 /// backend was recorded.
-fn is_initialised_with(directory: &Path, backend: &BackendConfig) -> Option<bool> {
+fn is_initialized_with(directory: &Path, backend: &BackendConfig) -> Option<bool> {
     let record = recorded_backend(directory)?;
     let has_same_arguments =
         record["config"].as_object()?.iter().all(|(name, value)| {
@@ -234,7 +234,7 @@ fn write_files(files: &[CopiedFile], target: &FetchTarget) -> io::Result<TempDir
 }
 
 /// Builds the error message for a stack that isn't initialized, including the ways to fix that.
-pub(super) fn not_initialised_message(
+pub(super) fn not_initialized_message(
     context: &FetchContext,
     target: &FetchTarget,
     tool: Tool,

@@ -35,9 +35,9 @@ pub(super) fn write_inventory(
         && let Some(cached) = &cached
         && let Some(refusal) = store::refuse_replacement(cached, &state, address.as_ref())
     {
-        return Err(explain_refusal(refusal, directory).contradicting_copy());
+        return Err(explain_refusal(refusal, directory).invalidating_cached_state());
     }
-    state.first_cached_at = find_first_date(cached.as_ref(), &state, now);
+    state.first_cached_at = find_first_cached_at(cached.as_ref(), &state, now);
     let outcome = FetchOutcome::Fetched {
         path: path.clone(),
         serial: state.serial,
@@ -59,13 +59,17 @@ pub(super) fn write_inventory(
         writer.write()
     });
     json.and_then(|json| store::write_private(&snapshot.root, path, |file| file.write_all(&json)))
-        .map_err(|error| not_written(snapshot, target, &error).contradicting_copy())?;
+        .map_err(|error| not_written(snapshot, target, &error).invalidating_cached_state())?;
     Ok(outcome)
 }
 
 /// Returns when this serial of the state was first cached. Returns `None` if the state lacks a
 /// lineage or serial, since both are needed to recognize the same state again.
-fn find_first_date(cached: Option<&State>, state: &State, now: SystemTime) -> Option<SystemTime> {
+fn find_first_cached_at(
+    cached: Option<&State>,
+    state: &State,
+    now: SystemTime,
+) -> Option<SystemTime> {
     let lineage = state.lineage.as_deref().filter(|it| !it.is_empty())?;
     let version = (Some(lineage), Some(state.serial?));
     let same = cached.filter(|it| (it.lineage.as_deref(), it.serial) == version);
@@ -172,7 +176,7 @@ pub(super) fn discard_inventory(
 /// Marks a stack's inventory as outdated if its fetch failed in a way that shows the backend's
 /// state has changed.
 pub(super) fn mark_if_contradicted(context: &FetchContext, result: &mut StackResult) {
-    if result.outcome.contradicts_copy() {
+    if result.outcome.invalidates_cached_state() {
         mark_outdated(context, &result.name.clone(), result);
     }
 }

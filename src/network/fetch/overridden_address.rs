@@ -32,7 +32,7 @@ pub(super) fn refuse_overridden_address(
         let other = StateAddress::new(&overridden, name, &stack.directory);
         (other.as_ref() != Some(&own)).then_some((own, other))
     })?;
-    if is_initialised_for(stack, written, &overridden) {
+    if is_initialized_for(stack, written, &overridden) {
         return None;
     }
     let other = other.map_or("unknown".to_owned(), |it| it.describe(&snapshot.root));
@@ -48,7 +48,7 @@ pub(super) fn refuse_overridden_address(
 
 /// Whether the last `init` used the overridden values, in which case `refresh` follows the backend
 /// that it recorded.
-fn is_initialised_for(
+fn is_initialized_for(
     stack: &StackInput,
     written: &BackendConfig,
     overridden: &BackendConfig,

@@ -24,7 +24,9 @@ use super::deleted_workspaces::accept_deletion;
 use super::direct::{
     self, DirectError, DirectRead, DirectResult, Obstacle, ServiceClient, SharedBuckets,
 };
-use super::init::{initialise, initialise_unit_copy, not_initialised_message, owns_directory};
+use super::init::{
+    initialize, initialize_unit_copy, may_run_in_directory, not_initialized_message,
+};
 use super::inventories::{discard_inventory, mark_outdated, record_absent_state, write_inventory};
 use super::schemas::RequestedSchemas;
 use super::targets::{FetchTarget, relative_directory};
@@ -32,7 +34,7 @@ use super::terragrunt::{self, UnitRunLock};
 use super::tool::InstalledTools;
 use super::unresponsive_servers::UnresponsiveServers;
 use super::workspaces::{
-    initialise_and_list, search_other_workspaces, search_other_workspaces_directly,
+    initialize_and_list, search_other_workspaces, search_other_workspaces_directly,
     workspace_variable,
 };
 use super::{CancelToken, tool_errors};
@@ -124,7 +126,7 @@ pub struct FetchFailure {
     /// The external program's own error message with secrets masked, or an empty string.
     pub(crate) tool_message: String,
     /// Whether the failure shows that the backend's state is gone or differs from the cached state.
-    pub(super) contradicts_copy: bool,
+    pub(super) invalidates_cached_state: bool,
 }
 
 impl std::fmt::Display for FetchFailure {
@@ -141,7 +143,7 @@ impl std::fmt::Display for FetchFailure {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 #[allow(missing_docs)] // The names are self-explanatory.
 pub enum FailureKind {
-    NotInitialised,
+    NotInitialized,
     NoCredentials,
     TimedOut,
     ToolMissing,
@@ -162,7 +164,7 @@ impl FailureKind {
     /// Returns the phrase that follows a count in a summary, as in `2 not initialized`.
     pub(super) fn describe(self) -> &'static str {
         match self {
-            FailureKind::NotInitialised => "not initialized",
+            FailureKind::NotInitialized => "not initialized",
             FailureKind::NoCredentials => "without credentials",
             FailureKind::TimedOut => "timed out",
             FailureKind::ToolMissing => "missing a required program",
@@ -178,7 +180,7 @@ impl FailureKind {
     /// so they must not change.
     pub fn as_str(self) -> &'static str {
         match self {
-            FailureKind::NotInitialised => "not initialised",
+            FailureKind::NotInitialized => "not initialised",
             FailureKind::NoCredentials => "no credentials",
             FailureKind::TimedOut => "timeout",
             FailureKind::ToolMissing => "tool missing",
@@ -226,13 +228,13 @@ impl FetchFailure {
             kind,
             message: message.into(),
             tool_message: String::new(),
-            contradicts_copy: false,
+            invalidates_cached_state: false,
         }
     }
 
-    pub(super) fn contradicting_copy(self) -> Self {
+    pub(super) fn invalidating_cached_state(self) -> Self {
         Self {
-            contradicts_copy: true,
+            invalidates_cached_state: true,
             ..self
         }
     }
@@ -245,8 +247,8 @@ impl FetchOutcome {
         matches!(self, Self::Fetched { .. } | Self::NoState)
     }
 
-    pub(super) fn contradicts_copy(&self) -> bool {
-        matches!(self, Self::Failed(failure) if failure.contradicts_copy)
+    pub(super) fn invalidates_cached_state(&self) -> bool {
+        matches!(self, Self::Failed(failure) if failure.invalidates_cached_state)
     }
 }
 
@@ -296,7 +298,7 @@ pub(super) async fn fetch_stack(context: Arc<FetchContext>, target: FetchTarget)
 /// directory was initialized for. If that belongs to another stack, it may not exist, and some
 /// backends would then create it.
 fn may_read_schemas(target: &FetchTarget) -> bool {
-    let is_own = target.scheme == WorkspaceScheme::Plain || owns_directory(&target.stack);
+    let is_own = target.scheme == WorkspaceScheme::Plain || may_run_in_directory(&target.stack);
     // A Terragrunt unit's providers are in Terragrunt's cache, not in its directory.
     is_own && target.stack.unit.is_none()
 }
@@ -324,7 +326,7 @@ async fn fetch_state(context: &Arc<FetchContext>, target: &FetchTarget) -> Stack
             || !target.is_default_workspace() && obstacle.denial().is_some(),
         ..target.clone()
     };
-    let mut result = initialise_and_fetch(context, target).await;
+    let mut result = initialize_and_fetch(context, target).await;
     (context.unresponsive_servers).record(target, &obstacle, &result.outcome);
     result.explain(&obstacle);
     result
@@ -342,7 +344,7 @@ pub(super) async fn with_renewed_token<T, F: Future<Output = DirectResult<T>>>(
         result => return result,
     }
     // If renewal fails, each stack falls back to Terraform or OpenTofu and reports its own error.
-    let renew = || async { _ = Box::pin(initialise_and_list(context, target)).await };
+    let renew = || async { _ = Box::pin(initialize_and_list(context, target)).await };
     context.token_renewal.get_or_init(renew).await;
     read().await
 }
@@ -370,20 +372,22 @@ pub(super) async fn store_if_changed(
 
 /// Fetches a target's state with Terraform or OpenTofu, initializing it first if needed. For a
 /// Terragrunt unit, tries a copy of its backend before resorting to Terragrunt itself.
-async fn initialise_and_fetch(context: &Arc<FetchContext>, target: &FetchTarget) -> StackResult {
+async fn initialize_and_fetch(context: &Arc<FetchContext>, target: &FetchTarget) -> StackResult {
     let _turn = context.tool_turns.acquire().await;
     if context.cancel.is_cancelled() {
         return StackResult::new(target, FetchOutcome::Cancelled);
     }
     let deadline = Instant::now() + context.timeout;
-    if let Some(copy) = initialise_unit_copy(context, target, deadline).await {
+    if let Some(copy) = initialize_unit_copy(context, target, deadline).await {
         let result = fetch_with_tool(context, &copy, deadline).await;
-        if !matches!(result.outcome, FetchOutcome::Failed(_)) || result.outcome.contradicts_copy() {
+        if !matches!(result.outcome, FetchOutcome::Failed(_))
+            || result.outcome.invalidates_cached_state()
+        {
             return result;
         }
     }
     let deadline = Instant::now() + context.timeout;
-    match initialise(context, target, deadline).await {
+    match initialize(context, target, deadline).await {
         Ok(ready) => fetch_with_tool(context, &ready, deadline).await,
         Err(outcome) => StackResult::new(target, outcome),
     }
@@ -487,7 +491,7 @@ pub(super) fn missing_workspace(
         relative_directory(&context.snapshot, target),
         describe_workspaces(names)
     );
-    Some(FetchFailure::new(FailureKind::NoWorkspace, message).contradicting_copy())
+    Some(FetchFailure::new(FailureKind::NoWorkspace, message).invalidating_cached_state())
 }
 
 async fn cache_state(
@@ -612,8 +616,8 @@ pub(super) async fn run_stack_tool<T: Send + 'static>(
     let program = (tool.as_str(), program);
     match run_program(context, target, program, command, deadline, read).await {
         Ok(parsed) => Ok((tool, parsed)),
-        Err(FetchOutcome::Failed(mut failure)) if failure.kind == FailureKind::NotInitialised => {
-            failure.message = not_initialised_message(context, target, tool);
+        Err(FetchOutcome::Failed(mut failure)) if failure.kind == FailureKind::NotInitialized => {
+            failure.message = not_initialized_message(context, target, tool);
             Err(failure.into())
         }
         Err(outcome) => Err(outcome),
@@ -649,7 +653,7 @@ pub(super) async fn run_program<T: Send + 'static>(
         (ToolExit::Exited(status), _) => {
             let kind = match tool_errors::failure_kind(&output.stderr) {
                 // `init` has already been run, and many of its own errors mention `init`.
-                FailureKind::NotInitialised if has_run_init => FailureKind::Failed,
+                FailureKind::NotInitialized if has_run_init => FailureKind::Failed,
                 kind => kind,
             };
             let message = match kind {

@@ -149,7 +149,7 @@ async fn ask_backend(
         if store::may_have_state(&context.snapshot.root, &target.name) {
             let failure =
                 FetchFailure::new(FailureKind::Failed, "its backend no longer has the state");
-            return Err(DirectError::Failed(failure.contradicting_copy()));
+            return Err(DirectError::Failed(failure.invalidating_cached_state()));
         }
         check_other_workspaces(context, target).await?;
         record_absent_state(context, target, &mut result);

@@ -57,7 +57,7 @@ pub(super) async fn check_unit(
 ) -> Result<(), FetchOutcome> {
     if !target.directory.is_dir() {
         let message = "its directory is missing: run `terragrunt stack generate`";
-        return Err(FetchFailure::new(FailureKind::NotInitialised, message).into());
+        return Err(FetchFailure::new(FailureKind::NotInitialized, message).into());
     }
     let has_default = target.has_state || context.always_init || may_read_default(target);
     if target.scheme == WorkspaceScheme::CreatesDefault && !has_default {
@@ -83,7 +83,8 @@ pub(super) async fn pull_state(
     drop(shared);
     match first {
         Err(FetchOutcome::Failed(failure))
-            if failure.kind == FailureKind::Failed && is_connected(context, target) =>
+            if failure.kind == FailureKind::Failed
+                && has_dependency_or_dependent(context, target) =>
         {
             let _alone = context.unit_turns.0.write().await;
             pull_once(context, target, Instant::now() + context.timeout).await
@@ -93,7 +94,7 @@ pub(super) async fn pull_state(
 }
 
 /// Whether a unit depends on another unit, or another unit depends on it.
-fn is_connected(context: &FetchContext, target: &FetchTarget) -> bool {
+fn has_dependency_or_dependent(context: &FetchContext, target: &FetchTarget) -> bool {
     let mut units = context
         .snapshot
         .stacks

@@ -20,7 +20,7 @@ const MAX_MESSAGE_CHARS: usize = 400;
 /// Lowercase phrases that identify each kind of failure. The first matching kind wins.
 const KIND_PHRASES: &[(FailureKind, &[&str])] = &[
     (
-        FailureKind::NotInitialised,
+        FailureKind::NotInitialized,
         &[
             "initialization required",
             "terraform init",
@@ -95,8 +95,8 @@ pub(super) fn summarize(stderr: &str, secrets: &[String]) -> String {
 
 /// Splits output into single-line paragraphs, removing box-drawing characters, colors and warnings.
 fn paragraphs(stderr: &str) -> Vec<String> {
-    static COLOUR: LazyLock<Regex> = LazyLock::new(|| regex(r"\x1b\[[0-9;?]*[A-Za-z]"));
-    let plain_text = COLOUR.replace_all(stderr, "");
+    static COLOR: LazyLock<Regex> = LazyLock::new(|| regex(r"\x1b\[[0-9;?]*[A-Za-z]"));
+    let plain_text = COLOR.replace_all(stderr, "");
     let mut paragraphs = vec![String::new()];
     let mut is_warning = false;
     for line in plain_text.lines() {
@@ -234,7 +234,7 @@ mod tests {
         for (stderr, expected) in [
             (
                 "Error: Backend initialization required, please run \"terraform init\"",
-                FailureKind::NotInitialised,
+                FailureKind::NotInitialized,
             ),
             (
                 "Error: error configuring S3 Backend: no valid credential sources for S3 Backend \

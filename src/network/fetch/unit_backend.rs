@@ -73,7 +73,7 @@ static ASSIGNED_NAME: LazyLock<Regex> =
 
 /// Returns the name of a setting or environment variable that may cause Terragrunt to use different
 /// credentials or a different workspace than this process would.
-pub(super) fn find_own_setting(snapshot: &Snapshot, stack: &StackInput) -> Option<String> {
+pub(super) fn find_terragrunt_override(snapshot: &Snapshot, stack: &StackInput) -> Option<String> {
     let unit = stack.unit.as_ref()?;
     let backend = stack.backend.as_ref()?;
     let is_s3 = *backend.kind == *"s3";
@@ -158,5 +158,5 @@ pub(super) fn copy_unit_backend(
         text,
         is_backend_file: false,
     };
-    (is_literal && find_own_setting(snapshot, stack).is_none()).then(|| vec![file])
+    (is_literal && find_terragrunt_override(snapshot, stack).is_none()).then(|| vec![file])
 }

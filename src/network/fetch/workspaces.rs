@@ -17,7 +17,7 @@ use tokio::time::Instant;
 use super::command::ToolCommand;
 use super::deleted_workspaces::retire_if_deleted;
 use super::direct::{self, DirectError};
-use super::init::{initialise, initialise_unit_copy};
+use super::init::{initialize, initialize_unit_copy};
 use super::inventories::{discard_inventory, mark_outdated, record_absent_state};
 use super::pull::{
     FailureKind, FetchContext, FetchFailure, FetchOutcome, StackResult, describe_workspaces,
@@ -206,7 +206,7 @@ pub(super) async fn search_other_workspaces_directly(
         return Ok(StackResult::new(target, outcome));
     }
     let listed = match direct::list_workspaces(context, target).await {
-        Err(DirectError::Refused(failure)) if is_only_a_note(&failure, &outcome) => {
+        Err(DirectError::Refused(failure)) if is_list_failure_tolerable(&failure, &outcome) => {
             Err(failure.into())
         }
         listed => Ok(listed?),
@@ -225,7 +225,7 @@ fn may_hide_workspaces(target: &FetchTarget, outcome: &FetchOutcome) -> bool {
 
 /// Whether a failure to list workspaces should just be noted instead of failing the stack.
 /// Credentials may have permission to read state but not to list it.
-fn is_only_a_note(failure: &FetchFailure, outcome: &FetchOutcome) -> bool {
+fn is_list_failure_tolerable(failure: &FetchFailure, outcome: &FetchOutcome) -> bool {
     failure.kind == FailureKind::NoCredentials || matches!(outcome, FetchOutcome::Fetched { .. })
 }
 
@@ -250,7 +250,9 @@ fn describe_empty_default(
             Ok(note) => result.add_note(note),
             Err(outcome) => result.outcome = outcome,
         },
-        Err(FetchOutcome::Failed(failure)) if is_only_a_note(&failure, &result.outcome) => {
+        Err(FetchOutcome::Failed(failure))
+            if is_list_failure_tolerable(&failure, &result.outcome) =>
+        {
             result.add_note(Some(describe_unlisted(&failure)));
             result.is_unlisted = !target.is_requested;
         }
@@ -312,7 +314,7 @@ fn describe_others(
     }
     let message = format!("the `default` workspace has no state, but {hint}");
     let failure = FetchFailure::new(FailureKind::NoWorkspace, message);
-    Err(failure.contradicting_copy().into())
+    Err(failure.invalidating_cached_state().into())
 }
 
 fn describe_unlisted(failure: &FetchFailure) -> String {
@@ -411,7 +413,7 @@ impl WorkspaceResolver<'_> {
         let resolved = match target.scheme {
             WorkspaceScheme::Plain if target.has_all_workspaces => self.resolve_all(target).await,
             WorkspaceScheme::CreatesDefault if needs_list(target) => {
-                self.resolve_creating(target).await
+                self.resolve_auto_created_default(target).await
             }
             WorkspaceScheme::Matched => self.resolve_all(target).await,
             _ => Ok(vec![target.clone()].into()),
@@ -420,18 +422,18 @@ impl WorkspaceResolver<'_> {
     }
 
     async fn resolve_all(&self, target: &FetchTarget) -> Result<ResolvedTargets, FetchOutcome> {
-        let (ready, names) = initialise_and_list(self.context, target).await?;
+        let (ready, names) = initialize_and_list(self.context, target).await?;
         Ok(listed_targets(&ready, &names).into())
     }
 
     /// Chooses the targets for a backend where reading creates missing state. If there are no other
     /// workspaces, the user's `init` must have created `default`. Otherwise `default` may not
     /// exist, so it is skipped unless we know that reading it is safe.
-    async fn resolve_creating(
+    async fn resolve_auto_created_default(
         &self,
         target: &FetchTarget,
     ) -> Result<ResolvedTargets, FetchOutcome> {
-        let (mut ready, mut others) = initialise_and_list(self.context, target).await?;
+        let (mut ready, mut others) = initialize_and_list(self.context, target).await?;
         others.retain(|name| name != DEFAULT_WORKSPACE);
         let mut resolved = ResolvedTargets::default();
         if target.has_all_workspaces {
@@ -474,20 +476,20 @@ impl WorkspaceResolver<'_> {
 
 /// Initializes a target and lists its workspaces. Returns the target to use for further commands,
 /// along with the names.
-pub(super) async fn initialise_and_list(
+pub(super) async fn initialize_and_list(
     context: &FetchContext,
     target: &FetchTarget,
 ) -> Result<(FetchTarget, Vec<String>), FetchOutcome> {
     let _turn = context.tool_turns.acquire().await;
     let deadline = Instant::now() + context.timeout;
-    if let Some(copy) = initialise_unit_copy(context, target, deadline).await
+    if let Some(copy) = initialize_unit_copy(context, target, deadline).await
         && let Ok(names) = list_workspaces(context, &copy, deadline).await
     {
         // Return the original target, because pulling the state may still need Terragrunt.
         return Ok((target.clone(), names));
     }
     let deadline = Instant::now() + context.timeout;
-    let ready = initialise(context, target, deadline).await?;
+    let ready = initialize(context, target, deadline).await?;
     let names = list_if_supported(context, &ready, deadline).await?;
     if names.is_empty() {
         return Err(no_workspace(NONE_LISTED));

@@ -16,7 +16,7 @@ use super::{Git, GitChange, GitError};
 
 /// When a commit, fetch or checkout moves a reference, Git writes one of these files or the
 /// branch's own file.
-const MOVING_FILES: [&str; 6] = [
+const REF_UPDATE_FILES: [&str; 6] = [
     "MERGE_HEAD",
     "HEAD",
     "logs/HEAD",
@@ -146,7 +146,10 @@ fn read_stamps(
     git: &Git,
     references: impl IntoIterator<Item = String>,
 ) -> Result<Stamps, GitError> {
-    let names = MOVING_FILES.map(String::from).into_iter().chain(references);
+    let names = REF_UPDATE_FILES
+        .map(String::from)
+        .into_iter()
+        .chain(references);
     let paths = git.locate_files(names.chain(find_reference(git, "HEAD")))?;
     let stamps = paths.into_iter().map(|path| {
         let stamp = FileStamp::from_path(&path);

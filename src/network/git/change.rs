@@ -247,7 +247,7 @@ struct GitRepository {
 
 /// An entry in Git's index whose edits don't show up in the diff, so it has to be compared
 /// separately.
-enum UnwatchedEntry {
+enum UndiffedEntry {
     /// A file marked `assume-unchanged` or `skip-worktree`.
     File(Blob),
     Submodule,
@@ -345,7 +345,7 @@ impl GitRepository {
         };
         let index = self.git.read_text(&["ls-files", "-z", "-v", "--stage"])?;
         let diff = self.read_diff(commit)?;
-        let mut unwatched = self.list_unwatched_files(&index);
+        let mut unwatched = self.list_undiffed_entries(&index);
         let mut blobs = Vec::new();
         for DiffEntry { name, modes, ids } in parse_diff(&diff) {
             let path = normalize(&self.root().join(name));
@@ -363,8 +363,8 @@ impl GitRepository {
         }
         for (name, entry) in unwatched {
             match entry {
-                UnwatchedEntry::File(blob) => blobs.push(blob),
-                UnwatchedEntry::Submodule => {
+                UndiffedEntry::File(blob) => blobs.push(blob),
+                UndiffedEntry::Submodule => {
                     files.extend(self.read_submodule(name, Some("HEAD"), filtered)?)
                 }
             }
@@ -432,7 +432,7 @@ impl GitRepository {
 
     /// Finds the entries whose edits don't show up in the diff, keyed by name. `index` is the
     /// output of `git ls-files -z -v --stage`.
-    fn list_unwatched_files<'a>(&self, index: &'a str) -> BTreeMap<&'a str, UnwatchedEntry> {
+    fn list_undiffed_entries<'a>(&self, index: &'a str) -> BTreeMap<&'a str, UndiffedEntry> {
         let mut unwatched = BTreeMap::new();
         let entries = index.split_terminator('\0');
         for (entry, name) in entries.filter_map(|entry| entry.split_once('\t')) {
@@ -440,12 +440,12 @@ impl GitRepository {
                 continue;
             };
             if mode == SUBMODULE_MODE {
-                unwatched.insert(name, UnwatchedEntry::Submodule);
+                unwatched.insert(name, UndiffedEntry::Submodule);
             } else if matches!(tag, "h" | "s" | "S") {
                 let path = normalize(&self.root().join(name));
                 let is_sparse = tag != "h" && path.symlink_metadata().is_err();
                 if !is_sparse {
-                    unwatched.insert(name, UnwatchedEntry::File(Blob::new(path, id, mode)));
+                    unwatched.insert(name, UndiffedEntry::File(Blob::new(path, id, mode)));
                 }
             }
         }

@@ -65,7 +65,7 @@ fn claims_statement(has_backends: bool) -> String {
 impl IndexConnection {
     /// Lists all published stacks, sorted by repository and name.
     pub async fn list_stacks(&self) -> Result<Vec<ListedStack>, IndexError> {
-        let has_backends = self.knows_backends().await?;
+        let has_backends = self.supports_backend_keys().await?;
         let statement = stacks_statement(if has_backends {
             "located_stack"
         } else {
@@ -98,7 +98,7 @@ impl IndexConnection {
         let keys: Vec<Uuid> = keys.collect::<Result<_, _>>()?;
         let rows = self
             .query(
-                &claims_statement(self.knows_backends().await?),
+                &claims_statement(self.supports_backend_keys().await?),
                 &[(&keys, Type::UUID_ARRAY), (&STATE_TYPE, Type::TEXT)],
             )
             .await?;
@@ -116,14 +116,14 @@ impl IndexConnection {
         let mut duplicates: Vec<_> = duplicates.collect();
         duplicates
             .iter_mut()
-            .for_each(|claims| share_hidden_id(claims));
+            .for_each(|claims| propagate_hidden_id(claims));
         duplicates.sort_by(|a, b| a[0].object.cmp(&b[0].object));
         Ok(duplicates)
     }
 }
 
 /// Hides the ID in all claims on an object if any publisher has hidden it.
-fn share_hidden_id(claims: &mut [IndexRow]) {
+fn propagate_hidden_id(claims: &mut [IndexRow]) {
     let mut objects = claims.iter().filter_map(|claim| claim.object.as_ref());
     if let Some(hidden) = objects.find(|object| object.is_hidden()).cloned() {
         claims

@@ -98,7 +98,7 @@ impl IndexConnection {
     }
 
     /// Returns every published version of the given states, including copies that share their
-    /// lineage. Requires [`Self::knows_backends`].
+    /// lineage. Requires [`Self::supports_backend_keys`].
     pub async fn find_versions(
         &self,
         states: &[IndexKey],

@@ -62,7 +62,7 @@ impl IndexConnection {
 
     /// Whether the schema is recent enough to tell which stacks share a backend address. If not, it
     /// needs to be upgraded with `index init`.
-    pub async fn knows_backends(&self) -> Result<bool, IndexError> {
+    pub async fn supports_backend_keys(&self) -> Result<bool, IndexError> {
         Ok(self.schema_version().await? >= VERSION_WITH_BACKENDS)
     }
 

@@ -10,7 +10,7 @@ use gantrycd_claims::{Duplicate, LinkEnd, RowOrStack, is_broken};
 use gantrycd_inputs::state::merge_objects;
 use serde_json::{Value, json};
 
-use super::neighbours::node_id;
+use super::neighbors::node_id;
 use super::overlaps::overlap_json;
 use super::unowned_readers::UnownedReader;
 use super::{DuplicateLine, Graph, GraphDependency, timing_name};
@@ -88,7 +88,7 @@ fn stack_json(graph: &Graph, at: usize) -> Value {
     let snapshot = graph.snapshot;
     let node = &graph.stacks[at];
     let Some(stack) = graph.stack(at) else {
-        return graph.neighbour_json(at);
+        return graph.neighbor_json(at);
     };
     let state = stack.state.as_ref();
     let unreadable = stack.unreadable.iter();

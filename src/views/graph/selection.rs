@@ -28,7 +28,7 @@ pub struct Selection {
     /// objects without a realm.
     realm: Option<Box<str>>,
     /// Whether to include directly connected stacks from other repositories.
-    pub has_neighbours: bool,
+    pub has_neighbors: bool,
 }
 
 /// Why a [`Selection`] is invalid or matches nothing.
@@ -58,7 +58,7 @@ impl Selection {
             stacks: stacks.collect::<Result<_, _>>()?,
             depth,
             realm: realm.map(Into::into),
-            has_neighbours: false,
+            has_neighbors: false,
         })
     }
 

@@ -13,7 +13,7 @@ use gantrycd_base::text::{count_noun, escape_control_characters};
 use gantrycd_checks::Finding;
 use gantrycd_plan::GapReason;
 
-use crate::report::summarise_harms;
+use crate::report::summarize_harms;
 use crate::report::{OutputSyntax, escape_output};
 
 use super::layout::{LETTER_WIDTH, Layout, Point, Route, StackCaption};
@@ -72,7 +72,7 @@ pub(super) fn summary(graph: &Graph) -> String {
         .iter()
         .filter(|it| !it.duplicates.is_empty());
     let pairs = count_noun(with_duplicates.count(), "pair");
-    let harm = summarise_harms(graph.harms.iter().filter_map(Finding::harm));
+    let harm = summarize_harms(graph.harms.iter().filter_map(Finding::harm));
     let mut text = harm.map_or_else(String::new, |harm| format!("Next apply: {harm}. "));
     _ = write!(
         text,

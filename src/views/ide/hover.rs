@@ -29,7 +29,7 @@ use gantrycd_analysis::{ModuleNodeRef, Snapshot, supports_block};
 use gantrycd_base::text::{
     MAX_NAMES, Span, capitalize, count_noun, describe_stacks_up_to, join_names,
 };
-use gantrycd_checks::{calls_download, describe_malformed_realm};
+use gantrycd_checks::{calls_downloaded_module, describe_malformed_realm};
 use gantrycd_claims::{RowOrStack, RowRef};
 use gantrycd_identity::comment::IgnoreDirective;
 use gantrycd_identity::{
@@ -170,7 +170,7 @@ fn find_hover(
         let paragraphs: Vec<_> = printer
             .resource(file, block)
             .into_iter()
-            .chain(printer.describe_pending_tags(file, block))
+            .chain(printer.describe_unshown_tags(file, block))
             .chain(printer.elsewhere(file, block))
             .collect();
         let mut markdown = (!paragraphs.is_empty()).then(|| paragraphs.join("\n\n"))?;
@@ -272,7 +272,9 @@ impl<'a> HoverPrinter<'a> {
         ignore: bool,
         block: Option<BlockId>,
     ) -> String {
-        if ignore && block.is_some_and(|id| calls_download(self.snapshot, &BlockRef::new(file, id)))
+        if ignore
+            && block
+                .is_some_and(|id| calls_downloaded_module(self.snapshot, &BlockRef::new(file, id)))
         {
             return COMMENT_AT_CALL.to_owned();
         }

@@ -26,7 +26,7 @@ use serde::{Deserialize, Serialize};
 use crate::setup::{Advisor, CoverageReport, RefreshScope};
 use item::{
     line_of_claimant, line_of_dependency, line_of_directory, line_of_duplicate, line_of_duplicates,
-    line_of_gap, line_of_gaps, line_of_harm, line_of_harms, line_of_list, line_of_neighbour,
+    line_of_gap, line_of_gaps, line_of_harm, line_of_harms, line_of_list, line_of_neighbor,
     line_of_page, line_of_row,
 };
 
@@ -256,7 +256,7 @@ fn lines_below(snapshot: &Snapshot, harms: &[Problem], node: &TreeNode) -> Optio
                 .into_iter()
                 .map(|(owner, count)| (owner.name(), count));
             owners
-                .map(|(owner, count)| line_of_neighbour(name, owner, true, count))
+                .map(|(owner, count)| line_of_neighbor(name, owner, true, count))
                 .collect()
         }
         TreeNode::ReadBy(name) => {
@@ -264,7 +264,7 @@ fn lines_below(snapshot: &Snapshot, harms: &[Problem], node: &TreeNode) -> Optio
                 .into_iter()
                 .map(|(reader, count)| (reader.name(), count));
             readers
-                .map(|(reader, count)| line_of_neighbour(reader, name, false, count))
+                .map(|(reader, count)| line_of_neighbor(reader, name, false, count))
                 .collect()
         }
         TreeNode::Reads {

@@ -13,7 +13,7 @@ use gantrycd_analysis::{
 use gantrycd_base::text::{describe_stacks, quote_briefly, shell_word};
 use gantrycd_checks::{SPLIT_THE_CHANGE, find_cycles};
 use gantrycd_claims::{
-    Ambiguity, Confidence, Conflict, StackDependency, Timing, is_given_up, links_from,
+    Ambiguity, Confidence, Conflict, StackDependency, Timing, is_dropped_by_both_sides, links_from,
 };
 use gantrycd_identity::MentionKind;
 use gantrycd_inputs::project::StackId;
@@ -73,7 +73,7 @@ impl ApplyOrder {
         let dependencies = stacks.iter().flat_map(|it| snapshot.dependencies_of(*it));
         let (given_up, lasting): (Vec<&StackDependency>, Vec<_>) = dependencies
             .filter(|dependency| stacks.contains(&dependency.owner.stack))
-            .partition(|dependency| is_given_up(&snapshot.claims, dependency));
+            .partition(|dependency| is_dropped_by_both_sides(&snapshot.claims, dependency));
         // When both sides drop a dependency, prefer applying the consumer first. Until then, its
         // resources may still use the object by name.
         let readers_first = given_up.iter().map(|it| (it.owner.stack, it.reader.stack));
@@ -175,7 +175,7 @@ fn find_indirect_owners(
     while let Some(stack) = pending.pop() {
         for dependency in snapshot.dependencies_of(stack) {
             let owner = dependency.owner.stack;
-            if is_given_up(&snapshot.claims, dependency) || !seen.insert(owner) {
+            if is_dropped_by_both_sides(&snapshot.claims, dependency) || !seen.insert(owner) {
                 continue;
             }
             if !stacks.contains(&owner) {

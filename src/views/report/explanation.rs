@@ -282,12 +282,12 @@ impl<'a> Explanation<'a> {
             .flat_map(|configured| configured.tag.key.iter().chain(configured.tag.location()));
         is_in_block
             || locations.any(|location| *location == finding.location)
-                && self.is_decided_by(snapshot, finding)
+                && self.finding_affects_identity(snapshot, finding)
     }
 
     /// Whether a finding at one of the resource's tags is relevant to its identity. An invalid tag
     /// is irrelevant if an earlier identity rule already decided the result.
-    fn is_decided_by(&self, snapshot: &Snapshot, finding: &Finding) -> bool {
+    fn finding_affects_identity(&self, snapshot: &Snapshot, finding: &Finding) -> bool {
         let Some(row) = self.report.as_ref().map(|it| snapshot.row(it.row)) else {
             return true;
         };

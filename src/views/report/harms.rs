@@ -11,7 +11,7 @@ use gantrycd_claims::Harm;
 
 /// Counts harms by kind, worst first, as in `2 deletions, 1 failure`. Returns `None` if there are
 /// none.
-pub fn summarise_harms(harms: impl IntoIterator<Item = Harm>) -> Option<String> {
+pub fn summarize_harms(harms: impl IntoIterator<Item = Harm>) -> Option<String> {
     let mut counts: BTreeMap<Harm, usize> = BTreeMap::new();
     for harm in harms {
         *counts.entry(harm).or_default() += 1;

@@ -105,7 +105,7 @@ pub enum QueryError {
     #[error("there is no stack named {}", quote(.0))]
     NoStack(String),
     #[error("there is no stack named {}; did you mean {}?", quote(.0), quote(.1))]
-    MisspeltStack(String, String),
+    MisspelledStack(String, String),
     #[error("{0} is not in this workspace")]
     UnknownFile(String),
     #[error("line and column numbers start at 1")]
@@ -143,7 +143,7 @@ pub fn find_resources(
     {
         let names = snapshot.stacks.iter_lazy().map(|it| it.name.to_string());
         return Err(match find_nearest(wanted, None, names) {
-            Some((name, _)) => QueryError::MisspeltStack(wanted.into(), name),
+            Some((name, _)) => QueryError::MisspelledStack(wanted.into(), name),
             None => QueryError::NoStack(wanted.into()),
         });
     }

@@ -81,7 +81,8 @@ impl RelatedRow {
         let names = self.attributes.iter().map(|attribute| name(attribute));
         format!(
             " {}",
-            self.confidence.describe_place(&join_with("and", names))
+            self.confidence
+                .describe_attribute_use(&join_with("and", names))
         )
     }
 }

@@ -30,17 +30,17 @@ use super::{
 const WIDTH: usize = 96;
 
 /// Renders each explanation in turn, preceded by an overview if there are several matches or the
-/// query was an identity. `coloured` enables ANSI styling.
+/// query was an identity. `colored` enables ANSI styling.
 pub fn render_text(
     snapshot: &Snapshot,
     subject: &str,
     matches: &ResourceMatches,
     explanations: &[Explanation],
-    coloured: bool,
+    colored: bool,
 ) -> String {
     let mut printer = ReportPrinter {
         snapshot,
-        coloured,
+        colored,
         out: String::new(),
     };
     if explanations.len() > 1 || matches.omitted > 0 || matches.query_kind == QueryKind::Identity {
@@ -54,7 +54,7 @@ pub fn render_text(
 
 struct ReportPrinter<'a> {
     snapshot: &'a Snapshot,
-    coloured: bool,
+    colored: bool,
     out: String,
 }
 
@@ -102,7 +102,7 @@ impl ReportPrinter<'_> {
     }
 
     fn style(&self, code: &str, text: &str) -> String {
-        if self.coloured {
+        if self.colored {
             format!("\u{1b}[{code}m{text}\u{1b}[0m")
         } else {
             text.to_owned()
@@ -223,7 +223,7 @@ impl ReportPrinter<'_> {
                 return self.write_field("identity", &format!("none: {reason}"));
             }
             _ => {
-                let text = match self.planned_refusal(explanation) {
+                let text = match self.find_planned_no_identity_reason(explanation) {
                     Some(reason) => format!("none: {reason}"),
                     None if self.has_state(explanation) => {
                         "none yet: it is not in the state".to_owned()
@@ -247,7 +247,7 @@ impl ReportPrinter<'_> {
 
     /// Returns the reason why a resource that isn't in the state will have no identity, if its
     /// provider or an ignore comment already rules one out.
-    fn planned_refusal(&self, explanation: &Explanation) -> Option<NoIdentity> {
+    fn find_planned_no_identity_reason(&self, explanation: &Explanation) -> Option<NoIdentity> {
         let source = explanation.provider_source.as_ref();
         if let Some(Err(reason)) = source.map(|it| self.snapshot.registry.provider(it)) {
             return Some(reason);

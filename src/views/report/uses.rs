@@ -55,7 +55,7 @@ pub(crate) fn describe_use(link: &Link, snapshot: &Snapshot) -> String {
     let owner = end_name(&link.owner, snapshot);
     format!(
         "{verb} {owner} {}",
-        link.confidence.describe_place(&link.attribute)
+        link.confidence.describe_attribute_use(&link.attribute)
     )
 }
 

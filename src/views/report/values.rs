@@ -255,8 +255,8 @@ impl<'a> ValueReport<'a> {
             Some(text) if has_placeholder(text) => Value::unknown().with_marks(part.marks),
             _ => part,
         });
-        real.hidden_by_content(&[])
-            .hidden_by_name(&self.subject)
+        real.mark_secrets_by_content(&[])
+            .mark_secrets_by_name(&self.subject)
             .with_marks(marks)
     }
 
@@ -279,7 +279,7 @@ impl<'a> ValueReport<'a> {
             .collect();
         texts
             .iter()
-            .map(|text| cut_at_difference(text, &texts))
+            .map(|text| truncate_keeping_difference(text, &texts))
             .collect()
     }
 
@@ -415,7 +415,7 @@ impl<'a> ValueReport<'a> {
 
 /// Truncates a value. If the part that would remain is identical to another value in `all`, the
 /// start is dropped so that the difference is visible.
-fn cut_at_difference(text: &str, all: &[String]) -> String {
+fn truncate_keeping_difference(text: &str, all: &[String]) -> String {
     let others = all.iter().filter(|other| *other != text);
     let common = others.map(|other| {
         text.chars()
@@ -454,5 +454,5 @@ fn hide_sensitive_inputs(stack: &LazyStack, subject: &str, value: &Value) -> Val
     if subject.split('.').any(is_marked) {
         return Value::unknown().with_marks(Marks::SENSITIVE);
     }
-    value.map_all(&mut |part| part.with_hidden_entries(is_marked))
+    value.map_all(&mut |part| part.with_sensitive_entries(is_marked))
 }

@@ -51,7 +51,7 @@ impl BackendExample {
         is_in_use: impl FnOnce(&str) -> bool,
     ) -> Option<Self> {
         let backend = stack.backend.as_ref()?;
-        let takes_arguments = stack.unit.is_none() && backend.takes_files();
+        let takes_arguments = stack.unit.is_none() && backend.accepts_backend_files();
         if !takes_arguments {
             return None;
         }

@@ -238,7 +238,7 @@ fn find_file_sets(
         .iter()
         .any(|it| !it.backend_files.is_empty());
     let backend = directory.stack.backend.as_deref();
-    let Some(backend) = backend.filter(|it| it.takes_files() && !has_files) else {
+    let Some(backend) = backend.filter(|it| it.accepts_backend_files() && !has_files) else {
         return Ok(Vec::new());
     };
     let search = BackendSearch {
@@ -373,13 +373,13 @@ impl<'a> BackendSearch<'a> {
             if files.is_empty() && distance == 1 {
                 // A sibling stack may hold the environment files for its neighbors too. If it has
                 // only one such file, we assume that the file is its own.
-                let neighbours = self
+                let neighbors = self
                     .repository
                     .with_environments
                     .get(home)
                     .into_iter()
                     .flatten();
-                let sets = neighbours.map(|it| with_argument(it));
+                let sets = neighbors.map(|it| with_argument(it));
                 files = sets.filter(|files| files.len() > 1).flatten().collect();
             }
             if !files.is_empty() {

@@ -176,7 +176,7 @@ impl CoverageReport {
     /// [`Recommendation`] is printed afterward.
     pub fn lines_above_step(&self) -> Vec<String> {
         self.summarize(|gap| {
-            if gap.reason.is_of_setup() {
+            if gap.reason.is_setup_gap() {
                 &gap.without_remedy
             } else {
                 &gap.message
@@ -225,7 +225,7 @@ impl CoverageReport {
                 | GapReason::UnknownUses
                 | GapReason::UnknownReplacements
                 | GapReason::Limit => Some(gap.without_remedy.clone()),
-                reason if !reason.is_of_setup() && !is_listed(reason) => Some(gap.message.clone()),
+                reason if !reason.is_setup_gap() && !is_listed(reason) => Some(gap.message.clone()),
                 _ => None,
             })
             .collect()

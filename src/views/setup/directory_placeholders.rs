@@ -20,7 +20,7 @@ pub(super) fn add_directory_placeholders(settings: &mut BTreeMap<StackSelector, 
     };
     for (selector, new) in &*settings {
         for (name, value) in &new.backend_config {
-            for text in equal_texts(value, &selector.directory) {
+            for text in list_equivalent_templates(value, &selector.directory) {
                 *popularity.entry(key(selector, name, &text)).or_default() += 1;
             }
         }
@@ -29,7 +29,9 @@ pub(super) fn add_directory_placeholders(settings: &mut BTreeMap<StackSelector, 
         for (name, value) in &mut new.backend_config {
             // `max_by_key` returns the last of equal elements, so reverse the list to prefer the
             // simplest form.
-            let texts = equal_texts(value, &selector.directory).into_iter().rev();
+            let texts = list_equivalent_templates(value, &selector.directory)
+                .into_iter()
+                .rev();
             if let Some(text) = texts.max_by_key(|text| popularity[&key(selector, name, text)]) {
                 *value = text;
             }
@@ -39,7 +41,7 @@ pub(super) fn add_directory_placeholders(settings: &mut BTreeMap<StackSelector, 
 
 /// Lists ways to write `value`, with or without placeholders, that expand to the same string for
 /// `directory`. The simplest comes first.
-fn equal_texts(value: &str, directory: &str) -> Vec<String> {
+fn list_equivalent_templates(value: &str, directory: &str) -> Vec<String> {
     let steps: Vec<_> = directory.split('/').collect();
     let count = steps.len();
     let replace = |text: &str, part: &str, placeholder: &str| {

@@ -65,7 +65,7 @@ pub(super) fn find_names(
     hints: &BTreeSet<String>,
 ) -> BTreeSet<String> {
     let mut by_pattern: BTreeMap<String, BTreeMap<&str, &Path>> = BTreeMap::new();
-    for file in var_files::list_reaching(repository, directory, hints) {
+    for file in var_files::list_candidate_var_files(repository, directory, hints) {
         let path = path_from(directory.path, file);
         for name in list_possible_names(file).chain(hints.iter().map(String::as_str)) {
             if let Some(pattern) = with_wildcard(&path, name) {

@@ -88,7 +88,7 @@ fn find_marker(directory: &Path) -> Option<usize> {
 impl StackGenerator {
     /// Returns the generator that may use `file` as input, judging by its name and the project it
     /// is in.
-    pub(super) fn find_reader(root: &Path, file: &Path) -> Option<&'static Self> {
+    pub(super) fn find_for_input_file(root: &Path, file: &Path) -> Option<&'static Self> {
         let name = file.file_name()?.to_str()?;
         let mut readers = GENERATORS
             .iter()

@@ -101,7 +101,7 @@ impl HomeFiles {
     }
 
     /// Whether the parent of `folder` has more than one subdirectory that contains files.
-    pub(super) fn has_neighbour(&self, folder: &Path) -> bool {
+    pub(super) fn has_neighbor(&self, folder: &Path) -> bool {
         let folders = folder.parent().and_then(|parent| self.folders.get(parent));
         folders.is_some_and(|folders| folders.len() > 1)
     }

@@ -115,7 +115,7 @@ impl<'a> Advisor<'a> {
             _ if stack.origin.is_external() => return None,
             Some(_) if is_completed => NextStep::Init,
             Some(backend) if has_other_workspaces(stack, backend) => NextStep::RefreshWorkspaces,
-            Some(_) if stack.find_state_address().is_some() || is_initialised(stack) => {
+            Some(_) if stack.find_state_address().is_some() || is_initialized(stack) => {
                 NextStep::Refresh
             }
             // Terragrunt itself can resolve the parts of a unit that we couldn't.
@@ -215,7 +215,7 @@ impl<'a> Advisor<'a> {
 /// Suggests a `scopes` setting for a stack that shows no sign of being deployed, so that its
 /// predicted identities are fully checked. Returns `None` if the stack is deployed, or if none of
 /// its resources has a predictable ID.
-pub fn find_first_scope(stack: &StackInput) -> Option<ScopeExample> {
+pub fn suggest_scope_for_undeployed_stack(stack: &StackInput) -> Option<ScopeExample> {
     if stack.completeness.is_deployed() {
         return None;
     }
@@ -293,7 +293,7 @@ pub(super) fn names_workspace(stack: &StackInput) -> bool {
 }
 
 /// Whether `terraform init` has saved the full backend configuration in the stack's directory.
-fn is_initialised(stack: &StackInput) -> bool {
+fn is_initialized(stack: &StackInput) -> bool {
     stack
         .directory
         .join(".terraform/terraform.tfstate")

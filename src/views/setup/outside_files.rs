@@ -43,7 +43,7 @@ pub enum OutsideFile {
 impl OutsideFile {
     /// Classifies the file at `path`, which may have been deleted. Returns `None` if it isn't one
     /// of these kinds.
-    pub fn recognise(snapshot: &Snapshot, path: &Path) -> Option<Self> {
+    pub fn recognize(snapshot: &Snapshot, path: &Path) -> Option<Self> {
         let name = path.file_name()?.to_str()?;
         let relative = snapshot.relative(path).to_lowercase();
         if relative.starts_with(".github/") && !is_variables_file(name) {
@@ -59,7 +59,7 @@ impl OutsideFile {
             }
             None => has_backend_name && !path.exists() || name.ends_with(".backend"),
         };
-        if let Some(generator) = StackGenerator::find_reader(&snapshot.root, path) {
+        if let Some(generator) = StackGenerator::find_for_input_file(&snapshot.root, path) {
             Some(Self::Generator(generator.name))
         } else if is_backend_file || name.ends_with(".tfbackend") {
             Some(Self::Backend)

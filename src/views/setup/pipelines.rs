@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use gantrycd_analysis::Snapshot;
 use gantrycd_inputs::config::is_backend_secret;
 use gantrycd_inputs::github::workflows::{
-    BackendOption, BackendOptions, COMPUTED_STEPS, SelectedWorkspace, StackApply,
+    BackendOption, BackendOptions, COMPUTED_PATH_SEGMENTS, SelectedWorkspace, StackApply,
 };
 use gantrycd_inputs::project::{DEFAULT_WORKSPACE, locating_arguments, normalize, relative};
 use gantrycd_inputs::settings::{PassedArguments, Tool};
@@ -115,7 +115,7 @@ fn step_runs(
             .then(|| select_arguments(snapshot, &directory, options, &steps));
         let files = options
             .known_files()
-            .map(|file| file.replace(COMPUTED_STEPS, &steps));
+            .map(|file| file.replace(COMPUTED_PATH_SEGMENTS, &steps));
         let files = files.map(|file| normalize(&directory.join(file)));
         PipelineRun {
             source: source.to_owned(),
@@ -141,14 +141,14 @@ fn find_computed_directories(
     options: &BackendOptions,
 ) -> Vec<(PathBuf, String)> {
     let pattern = options.directory.as_deref().unwrap_or_default();
-    let Some((start, end)) = pattern.split_once(COMPUTED_STEPS) else {
+    let Some((start, end)) = pattern.split_once(COMPUTED_PATH_SEGMENTS) else {
         return Vec::new();
     };
     let has_steps = |option: &&BackendOption| {
         option
             .value
             .as_ref()
-            .is_some_and(|it| it.contains(COMPUTED_STEPS))
+            .is_some_and(|it| it.contains(COMPUTED_PATH_SEGMENTS))
     };
     let directories = snapshot.stacks.iter_lazy().filter_map(|stack| {
         let backend = &stack.module()?.backend()?.config;
@@ -190,7 +190,7 @@ pub(super) fn select_arguments(
         let value = option
             .value
             .as_ref()
-            .map(|it| it.replace(COMPUTED_STEPS, steps));
+            .map(|it| it.replace(COMPUTED_PATH_SEGMENTS, steps));
         let value =
             value.filter(|it| !it.contains(['{', '}', '*']) && !is_backend_secret(name, it));
         let is_needed = is_in(ADDRESS_ARGUMENTS) || is_in(ACCESS_ARGUMENTS) && value.is_some();

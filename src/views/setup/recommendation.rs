@@ -61,7 +61,7 @@ impl Recommendation {
         if let Some(proposal) = &advisor.proposal {
             return Some(Self::only(SetupStep::new(&proposal.remedy(), 0)));
         }
-        let gaps = coverage.gaps.iter().filter(|gap| gap.reason.is_of_setup());
+        let gaps = coverage.gaps.iter().filter(|gap| gap.reason.is_setup_gap());
         let mut steps: Vec<_> = gaps
             .filter_map(|gap| find_step(advisor, coverage, gap))
             .collect();
@@ -174,7 +174,9 @@ fn count_state_gain(advisor: &Advisor, coverage: &Coverage, states: &Gap) -> usi
         return states.extent.resources;
     }
     let reasons = coverage.gaps.iter().map(|gap| gap.reason);
-    let reasons: Vec<_> = reasons.filter(|reason| reason.is_of_unknown_id()).collect();
+    let reasons: Vec<_> = reasons
+        .filter(|reason| reason.is_unknown_id_gap())
+        .collect();
     let mut gain = states.extent.resources;
     for stack in &states.stacks {
         let gaps = &advisor.snapshot.stacks.lazy(*stack).outline.coverage.gaps;

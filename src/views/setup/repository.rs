@@ -232,7 +232,7 @@ impl StackDirectory<'_> {
             .stack
             .backend
             .as_ref()
-            .is_some_and(|it| it.takes_files());
+            .is_some_and(|it| it.accepts_backend_files());
         self.runs
             .iter()
             .filter(move |run| is_accepted && !run.arguments.is_empty())

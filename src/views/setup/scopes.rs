@@ -165,10 +165,10 @@ fn write_guesses(
         return None;
     }
     let index = LabelIndex::new(snapshot.stacks.iter_lazy().map(|stack| &*stack.name));
-    let mut labelled = Vec::new();
+    let mut labeled = Vec::new();
     for (guess, stacks) in guesses {
         let labels = index.cover(stacks, |_| false, |_| false);
-        labelled.extend(
+        labeled.extend(
             labels
                 .into_iter()
                 .map(|(label, count)| (label, count, guess)),
@@ -176,7 +176,7 @@ fn write_guesses(
     }
     let mut scopes = NewScopes::new();
     let mut blocks = Vec::new();
-    for (label, count, guess) in &labelled {
+    for (label, count, guess) in &labeled {
         let entries = BTreeMap::from([(guess.key, guess.value)]);
         let stacks = count_noun(*count, "stack");
         let block = scope_block(label, &entries);

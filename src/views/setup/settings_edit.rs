@@ -45,7 +45,7 @@ type BlockGroup<'a> = (BlockContent<'a>, BTreeSet<&'a str>);
 impl Proposal {
     /// Withdraws a directory's proposed settings if its new block would override an existing one
     /// such as `live/*@prod`, and asks the user to add them manually.
-    pub(super) fn keep_environment_blocks(&mut self, snapshot: &Snapshot) {
+    pub(super) fn withdraw_overriding_settings(&mut self, snapshot: &Snapshot) {
         let blocks = &snapshot.settings().stack;
         let hides_block = |selector: &&StackSelector| {
             let mut labels = blocks

@@ -95,7 +95,7 @@ fn group_by_cause(review: &Snapshot, change: &ChangeReach) -> BTreeMap<Cause, Gr
         group.stacks.extend(stacks);
     }
     for path in &change.unassigned_files {
-        if let Some(kind) = OutsideFile::recognise(review, path)
+        if let Some(kind) = OutsideFile::recognize(review, path)
             && review
                 .revision
                 .as_ref()

@@ -64,7 +64,7 @@ pub(super) fn choose(
 
 /// Lists the variable files that appear to be meant for `directory`, assuming that it has no
 /// Terraform workspaces other than `workspaces`.
-pub(super) fn list_reaching<'a>(
+pub(super) fn list_candidate_var_files<'a>(
     repository: &'a Repository,
     directory: &'a StackDirectory,
     workspaces: &BTreeSet<String>,
@@ -80,7 +80,9 @@ pub(super) fn list_reaching<'a>(
     let mut paths = Vec::new();
     for home in directory.ancestors() {
         let files = repository.files_for(home, directory, FileUse::Variables, search.own_names());
-        let files = files.into_iter().filter(|it| search.may_reach(it, home));
+        let files = files
+            .into_iter()
+            .filter(|it| search.may_be_passed_to_stack(it, home));
         paths.extend(files.map(|it| &*it.path));
     }
     paths
@@ -176,7 +178,10 @@ impl VariableSearch<'_> {
                 FileUse::Variables,
                 self.own_names(),
             );
-            for file in files.into_iter().filter(|it| self.may_reach(it, home)) {
+            for file in files
+                .into_iter()
+                .filter(|it| self.may_be_passed_to_stack(it, home))
+            {
                 let path = self.path_to(&file.path);
                 if !is_literal(&path) || self.may_be_for_one_environment(file, home) {
                     unclear.insert(&file.path);
@@ -320,12 +325,12 @@ impl VariableSearch<'_> {
         let has_alternative = self
             .repository
             .home_of(folder)
-            .is_some_and(|files| files.has_neighbour(folder));
+            .is_some_and(|files| files.has_neighbor(folder));
         !has_one_state || has_alternative && !self.directory.is_in(file_name(folder))
     }
 
     /// Whether `file` appears to be meant for this directory and has to be passed with `-var-file`.
-    fn may_reach(&self, file: &ValueFile, home: &Path) -> bool {
+    fn may_be_passed_to_stack(&self, file: &ValueFile, home: &Path) -> bool {
         let is_automatic = is_loaded_automatically(&file.path)
             && file
                 .path
@@ -338,8 +343,8 @@ impl VariableSearch<'_> {
         let share = if self.directory.names_workspace { 4 } else { 2 };
         let may_be_shared = || {
             share * declared >= file.names.len()
-                && !self.names_neighbour(&path_from(home, &file.path))
-                && !self.is_beside_own_folder(&file.path, home)
+                && !self.mentions_other_stack_directory(&path_from(home, &file.path))
+                && !self.has_counterpart_in_own_folder(&file.path, home)
         };
         let fits = declared > 0 && (home == self.directory.path || may_be_shared());
         let is_backend_file = !file.backends.is_empty()
@@ -349,7 +354,7 @@ impl VariableSearch<'_> {
 
     /// Whether a file such as `values/dns/dev.tfvars` must be for a different stack, because this
     /// directory has its own counterpart, `values/network/dev.tfvars`.
-    fn is_beside_own_folder(&self, file: &Path, home: &Path) -> bool {
+    fn has_counterpart_in_own_folder(&self, file: &Path, home: &Path) -> bool {
         let Some(folder) = file.parent().filter(|it| *it != home) else {
             return false;
         };
@@ -368,7 +373,7 @@ impl VariableSearch<'_> {
 
     /// Whether `path` contains the name of another stack's directory. Names that this directory
     /// shares, and common names such as `shared`, are ignored.
-    fn names_neighbour(&self, path: &str) -> bool {
+    fn mentions_other_stack_directory(&self, path: &str) -> bool {
         let is_own = |step: &str| self.own_names().any(|name| name == step);
         steps(path).any(|step| {
             self.repository.own_names.contains(step)

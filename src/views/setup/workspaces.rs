@@ -119,7 +119,7 @@ impl WorkspaceChoice {
         let in_files = find_in_files(repository, directory, hints);
         self.needs_no_file = !keys.is_empty()
             && !directory.module.variables.is_empty()
-            && var_files::list_reaching(repository, directory, &keys).is_empty();
+            && var_files::list_candidate_var_files(repository, directory, &keys).is_empty();
         // Go from stronger to weaker evidence. A set that shares no name with those found so far
         // probably just spells the same environments differently.
         for names in [keys, in_files] {

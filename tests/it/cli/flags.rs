@@ -221,20 +221,20 @@ fn a_linked_file_is_reported_by_the_name_of_the_link() {
 
 #[test]
 fn only_terminals_get_colours_by_default() {
-    let is_coloured = |arguments: &[&str]| {
+    let is_colored = |arguments: &[&str]| {
         let done = run_in_repository(&[&["check", "tests/example"], arguments].concat());
         // Annotations have their coverage on standard error.
         let has_coverage = arguments.contains(&"github");
         assert_eq!((done.code, !done.err.is_empty()), (Some(1), has_coverage));
         done.out.contains("\u{1b}[")
     };
-    assert!(!is_coloured(&[]), "on a pipe");
-    assert!(!is_coloured(&["--color", "auto"]));
-    assert!(!is_coloured(&["--color", "never"]));
-    assert!(is_coloured(&["--color", "always"]));
+    assert!(!is_colored(&[]), "on a pipe");
+    assert!(!is_colored(&["--color", "auto"]));
+    assert!(!is_colored(&["--color", "never"]));
+    assert!(is_colored(&["--color", "always"]));
     for format in ["json", "sarif", "github", "junit"] {
         assert!(
-            !is_coloured(&["--color=always", "--format", format]),
+            !is_colored(&["--color=always", "--format", format]),
             "{format}"
         );
     }

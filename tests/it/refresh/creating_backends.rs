@@ -53,10 +53,10 @@ const NOT_READ: &str = "the `default` workspace wasn't read, because reading it 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
 fn gcs_gets_no_state_in_the_default_workspace() {
-    with_each_tool(refresh_initialised);
+    with_each_tool(refresh_initialized);
 }
 
-fn refresh_initialised(tool: Tool) {
+fn refresh_initialized(tool: Tool) {
     let (world, bucket) = (Example::empty(), start_bucket());
     for (stack, workspace) in [("net", "prod"), ("both", "prod"), ("plain", "default")] {
         add_gcs_stack(&world, &bucket, stack, &format!("prefix = \"{stack}\""));

@@ -170,9 +170,9 @@ fn an_initialised_directory_serves_only_its_own_backend_file() {
             "a@secret: its backend file a/secret.tfbackend cannot be read",
         ]
     );
-    let misspelt =
+    let misspelled =
         "error: there is no stack named `a@prd` in this workspace: did you mean `a@prod`?\n";
-    assert_eq!(world.run(&["refresh", "a@prd"]).err, misspelt);
+    assert_eq!(world.run(&["refresh", "a@prd"]).err, misspelled);
 }
 
 #[test]

@@ -6,7 +6,7 @@ mod inventory_writer;
 mod outputs;
 mod packed_rows;
 mod properties;
-mod recognise;
+mod recognize;
 mod rows;
 mod saved_plan;
 mod sensitive;

@@ -34,7 +34,7 @@ use crate::harm::uses::is_needed_by_others;
 use crate::model::TruncatedSearches;
 use crate::snapshot::Snapshot;
 use consumer_plan::ConsumerPlan;
-use outputs::{digest_given_outputs, find_reached_readers, list_given_outputs, to_values};
+use outputs::{digest_given_outputs, find_affected_readers, list_given_outputs, to_values};
 use parameters::{ValueRead, find_value, list_reads};
 
 pub use outputs::OutputRef;
@@ -74,7 +74,7 @@ pub(crate) fn find_value_harms(
     snapshot: &Snapshot,
     truncated: &mut TruncatedSearches,
 ) -> Vec<ValueHarm> {
-    let reached = find_reached_readers(snapshot, truncated);
+    let reached = find_affected_readers(snapshot, truncated);
     let by_consumer = snapshot
         .stacks
         .iter_lazy()
@@ -83,10 +83,9 @@ pub(crate) fn find_value_harms(
         .map(|stack| {
             SearchResult::new(|truncated| {
                 let reads = list_reads(snapshot, stack, truncated);
-                let outputs =
-                    (reached.contains(&stack.id) && may_lose_much(snapshot, stack)).then(|| {
-                        digest_given_outputs(snapshot, stack.id, Limit::PassingStacks.maximum())
-                    });
+                let outputs = (reached.contains(&stack.id)
+                    && may_lose_data_or_used_object(snapshot, stack))
+                .then(|| digest_given_outputs(snapshot, stack.id, Limit::PassingStacks.maximum()));
                 if reads.is_empty() && outputs.is_none() {
                     return Vec::new();
                 }
@@ -105,7 +104,7 @@ pub(crate) fn find_value_harms(
     harms.retain_mut(|harm| match harm.effect {
         ValueEffect::Fails(..) => true,
         ValueEffect::Removes { row, is_dropped } => {
-            harm.is_small = !is_great_loss(snapshot, row);
+            harm.is_small = !holds_data_or_has_consumers(snapshot, row);
             is_dropped || !harm.is_small
         }
     });
@@ -182,14 +181,15 @@ fn blame(
 }
 
 /// Whether a resource's object holds data or is needed by other stacks.
-pub(crate) fn is_great_loss(snapshot: &Snapshot, row: RowRef) -> bool {
+pub(crate) fn holds_data_or_has_consumers(snapshot: &Snapshot, row: RowRef) -> bool {
     ResourceType::find(&snapshot.address(row).resource_type).has_content()
         || is_needed_by_others(snapshot, row)
 }
 
 /// A cheap filter that avoids planning the stack: whether it has state, and either
-/// [`is_great_loss`] could hold for one of its resources or some of its instances may be unknown.
-fn may_lose_much(snapshot: &Snapshot, stack: &LazyStack) -> bool {
+/// [`holds_data_or_has_consumers`] could hold for one of its resources or some of its instances may
+/// be unknown.
+fn may_lose_data_or_used_object(snapshot: &Snapshot, stack: &LazyStack) -> bool {
     let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
     let mut blocks = nodes
         .flat_map(|node| node.module.resources())

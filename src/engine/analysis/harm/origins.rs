@@ -91,7 +91,7 @@ pub fn has_stale_state(snapshot: &Snapshot, id: StackId) -> bool {
     let declared = match &in_base.assumed {
         _ if stack.plan.is_some() => return false,
         Some(assumed) if assumed.copy.is_some() => &assumed.applied,
-        None if arrival.is_some_and(|time| in_base.has_copy_older_than(time)) => {
+        None if arrival.is_some_and(|time| in_base.has_cached_state_older_than(time)) => {
             applied_configuration(in_base, &snapshot.registry)
         }
         _ => return false,

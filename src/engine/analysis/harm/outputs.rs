@@ -269,7 +269,7 @@ pub(super) fn digest_read_outputs(
 ) -> Digest {
     let stack = snapshot.stacks.lazy(reader);
     let facts = snapshot.claims.facts(reader);
-    let may_read_any = !facts.names_all_reads()
+    let may_read_any = !facts.has_only_explicit_output_reads()
         || stack.outline.coverage.gaps.contains_key(&GapReason::Limit)
         || stack
             .unit

@@ -157,9 +157,9 @@ fn find_common_fingerprints(
                     .for_each(|from| truncated.add_move(*from, limit));
             }
             if !fingerprint.is_type() {
-                let neighbours = StacksByNameWord::new(sources, |from| from);
+                let neighbors = StacksByNameWord::new(sources, |from| from);
                 for to in targets {
-                    for from in neighbours.find(to) {
+                    for from in neighbors.find(to) {
                         common.entry((*from, to)).or_default().push(*fingerprint);
                     }
                 }

@@ -26,7 +26,7 @@ use gantrycd_claims::{
 use gantrycd_identity::{Address, Mode};
 use gantrycd_inputs::project::{
     RootEvidence, RowId, SameState, SameStateReason, StackId, StateAddress, WrittenStates,
-    are_checkouts_of_one, may_set_variables,
+    are_checkouts_of_same_repository, may_set_variables,
 };
 use gantrycd_inputs::published::IndexUsage;
 use gantrycd_inputs::terragrunt::UnitGap;
@@ -185,7 +185,7 @@ fn compare_writers(
         .any(|it| matches!(it.written, WrittenStates::AnyWorkspace));
     let has_copied_prefix = may_meet && prefixes.is_shared_by(first.stack, second.stack);
     if shared.is_empty() && !has_copied_prefix
-        || are_checkouts_of_one([first, second].map(|it| &*it.stack.directory))
+        || are_checkouts_of_same_repository([first, second].map(|it| &*it.stack.directory))
     {
         return None;
     }
@@ -258,7 +258,8 @@ impl<'a> StateWriter<'a> {
         match &self.written {
             WrittenStates::Selected(addresses) => addresses,
             WrittenStates::AnyWorkspace
-                if !self.disproves_workspaces() && !other.disproves_workspaces() =>
+                if !self.was_applied_in_default_workspace()
+                    && !other.was_applied_in_default_workspace() =>
             {
                 &[]
             }
@@ -272,7 +273,7 @@ impl<'a> StateWriter<'a> {
 
     /// Whether the stack seems designed for Terraform workspaces but was actually applied in
     /// `default`.
-    fn disproves_workspaces(&self) -> bool {
+    fn was_applied_in_default_workspace(&self) -> bool {
         matches!(self.written, WrittenStates::AnyWorkspace)
             && self.stack.real_state().is_some()
             && self.stack.outline.keeps_objects

@@ -7,7 +7,7 @@
 use std::time::SystemTime;
 
 use gantrycd_base::text::{count_noun, describe_stack};
-use gantrycd_inputs::project::PlanMisfit;
+use gantrycd_inputs::project::SavedPlanMismatch;
 use gantrycd_inputs::settings::StateSettings;
 use gantrycd_plan::LazyStack;
 
@@ -17,7 +17,7 @@ use crate::snapshot::Snapshot;
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum StateGap {
     /// The saved plan that the user passed doesn't match the stack.
-    UnfittingPlan(PlanMisfit),
+    UnfittingPlan(SavedPlanMismatch),
     /// The state can't be read.
     Unreadable,
     /// The cached state is from this address, which the backend no longer points to.

@@ -27,16 +27,16 @@ impl Merge {
             // The tip may have moved the edited block to another file in the module, which would
             // duplicate it in the merge. Leave out the tip's changes to those files.
             let displaced = std::mem::take(&mut merge.displaced);
-            let neighbours: BTreeSet<_> = newer
+            let neighbors: BTreeSet<_> = newer
                 .keys()
                 .filter(|path| {
                     is_module_file(path) && displaced.iter().any(|it| it.parent() == path.parent())
                 })
                 .cloned()
                 .collect();
-            newer.retain(|path, _| !neighbours.contains(path));
+            newer.retain(|path, _| !neighbors.contains(path));
             merge = Self::from_files(branch, &newer);
-            merge.conflicts.extend(neighbours);
+            merge.conflicts.extend(neighbors);
         }
         merge.upgrades = upgrades;
         merge.files = workspace.select_versions(merge.files);

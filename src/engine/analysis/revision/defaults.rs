@@ -19,7 +19,7 @@ use gantrycd_base::versions::Versions;
 use gantrycd_identity::Address;
 use gantrycd_inputs::project::{Assumptions, StackId, StackInput};
 use gantrycd_language::eval::value_to_json;
-use gantrycd_plan::predict::{deciding_variables, is_default_in_use, is_value_shown};
+use gantrycd_plan::predict::{deciding_variables, is_default_in_use, is_value_confirmed_by_state};
 use gantrycd_plan::{Action, LazyStack, ResolvedRow, Stack};
 use rayon::prelude::*;
 
@@ -175,7 +175,7 @@ fn find_uncertain_variables(
     let mut names = deciding_variables(new, &uncertain, &edits.outputs);
     // The state has to pin down the value. Two values that produced the same state before the edit
     // may produce different results after it.
-    names.retain(|name| is_new_in_unit(old, name) || is_value_shown(old, name));
+    names.retain(|name| is_new_in_unit(old, name) || is_value_confirmed_by_state(old, name));
     names
 }
 

@@ -19,7 +19,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_base::limits::Limit;
 use gantrycd_identity::{Address, Mode, ResourceType};
-use gantrycd_inputs::config::{MergedBlock, WrittenArguments, WrittenDetail};
+use gantrycd_inputs::config::{MergedBlock, ValueDistinctiveness, WrittenArguments};
 use gantrycd_inputs::project::{ModuleTree, NodeId, StackId, StackInput, is_editable};
 use gantrycd_plan::moves::{BlockLabels, BlockSimilarity, PastedBlock};
 use rustc_hash::{FxHashMap, FxHashSet};
@@ -90,7 +90,10 @@ pub(super) fn find_pasted_blocks(
     for (&id, &successor) in successors {
         let new = successor.and_then(|it| find_tree(current, it));
         let stack = successor.unwrap_or(id);
-        deleted.insert(stack, list_own_blocks(stack, find_tree(older, id), new));
+        deleted.insert(
+            stack,
+            list_exclusive_blocks(stack, find_tree(older, id), new),
+        );
         predecessors.insert(stack, id);
     }
     let search = PasteSearch {
@@ -107,7 +110,7 @@ pub(super) fn find_pasted_blocks(
     let mut crowded = FxHashMap::default();
     for &id in changed {
         let old = predecessors.get(&id).and_then(|it| find_tree(older, *it));
-        for new in &list_own_blocks(id, find_tree(current, id), old) {
+        for new in &list_exclusive_blocks(id, find_tree(current, id), old) {
             let Some(by_key) = deleted_blocks.get(&new.resource_type()) else {
                 continue;
             };
@@ -121,7 +124,7 @@ pub(super) fn find_pasted_blocks(
                     if !may_move {
                         continue;
                     }
-                    let neighbours = crowded.entry(origins.as_ptr()).or_insert_with(|| {
+                    let neighbors = crowded.entry(origins.as_ptr()).or_insert_with(|| {
                         for old in origins {
                             // A deleted stack can't show a finding, so report it on the destination
                             // stack.
@@ -130,7 +133,7 @@ pub(super) fn find_pasted_blocks(
                         }
                         StacksByNameWord::new(origins, |old| old.stack)
                     });
-                    origins = neighbours.find(id);
+                    origins = neighbors.find(id);
                 }
                 for old in origins {
                     if let Some(similarity) = search.compare(old, new, &key) {
@@ -148,13 +151,13 @@ pub(super) fn find_pasted_blocks(
             }
         }
     }
-    pasted.values_mut().for_each(keep_likest_pairs);
+    pasted.values_mut().for_each(keep_most_similar_pairs);
     pasted
 }
 
 /// Returns the address of the first resource or module call that exists in `old` but not in `new`.
 pub(super) fn find_deleted_block(old: &StackInput, new: &StackInput) -> Option<String> {
-    let blocks = list_own_blocks(old.id, old.tree.as_deref(), new.tree.as_deref());
+    let blocks = list_exclusive_blocks(old.id, old.tree.as_deref(), new.tree.as_deref());
     let block = blocks.first()?;
     let own_count = if block.resource_type().is_some() {
         2
@@ -258,12 +261,16 @@ impl PasteSearch<'_> {
             BlockKey::Arguments(_) if is_in_call => BlockSimilarity::Common,
             BlockKey::Arguments(_) => match old.arguments().detail {
                 _ if old.labels == new.labels => BlockSimilarity::Same,
-                WrittenDetail::Text => BlockSimilarity::Same,
+                ValueDistinctiveness::Text => BlockSimilarity::Same,
                 // Equal settings, such as a password's length, can be a coincidence. If a block
                 // that refers to this one was deleted too, a real move would include that block, so
                 // this pair isn't enough evidence on its own.
-                WrittenDetail::Settings if !self.has_deleted_user(old) => BlockSimilarity::Likely,
-                WrittenDetail::Settings | WrittenDetail::None => BlockSimilarity::Common,
+                ValueDistinctiveness::Settings if !self.has_deleted_user(old) => {
+                    BlockSimilarity::Likely
+                }
+                ValueDistinctiveness::Settings | ValueDistinctiveness::None => {
+                    BlockSimilarity::Common
+                }
             },
         })
     }
@@ -281,7 +288,7 @@ impl PasteSearch<'_> {
 
 /// Keeps only the most similar matches for each block, preferring one with the same labels. Pairs
 /// that are still tied are marked as ambiguous.
-fn keep_likest_pairs(pairs: &mut Vec<PastedBlock>) {
+fn keep_most_similar_pairs(pairs: &mut Vec<PastedBlock>) {
     let rank = |pair: &PastedBlock| (pair.similarity, pair.old == pair.new);
     pairs.sort_by_key(|pair| Reverse(rank(pair)));
     // Two blocks that share several `BlockKey`s were paired more than once.
@@ -309,7 +316,7 @@ fn keep_likest_pairs(pairs: &mut Vec<PastedBlock>) {
 
 /// Lists the `resource` and `module` blocks that exist in `own` but not in `other`. An added or
 /// deleted call to a downloaded module is listed without the blocks inside it.
-fn list_own_blocks<'a>(
+fn list_exclusive_blocks<'a>(
     stack: StackId,
     own: Option<&'a ModuleTree>,
     other: Option<&ModuleTree>,

@@ -16,7 +16,7 @@ use std::fmt;
 use arcstr::ArcStr;
 use gantrycd_base::versions::Versions;
 use gantrycd_claims::{
-    AffectedConsumer, Confidence, RowRef, User, WeakUse, find_unfollowed_owner,
+    AffectedConsumer, Confidence, RowRef, User, WeakUse, find_owner_of_mismatched_read,
     list_ownerless_readers,
 };
 use gantrycd_identity::{Address, output_address};
@@ -26,7 +26,7 @@ use gantrycd_plan::assumed::applied_configuration;
 
 use super::OlderSnapshot;
 use super::former_outputs::find_former_outputs;
-use super::unwritten_readers::add_unwritten_readers;
+use super::unwritten_readers::add_state_only_readers;
 use crate::revision::stack_edit::{ConsumersByAddress, StackEdit, to_affected_consumer, weaken};
 use crate::snapshot::Snapshot;
 
@@ -81,7 +81,7 @@ pub enum ObjectChange {
     NewValue,
     /// The next apply destroys this resource instance and recreates its object at a different
     /// address.
-    Relabelled(RowRef),
+    Relabeled(RowRef),
 }
 
 /// Runs every search for former objects on each edited stack. `reviewed` is the current snapshot,
@@ -106,7 +106,7 @@ pub(super) fn find_former_objects(older: &OlderSnapshot, reviewed: &Snapshot) ->
             by_change_kind = edit.find_applied_breaks(reviewed, &ownerless);
         }
         edit.add_possible_duplicates(reviewed, &mut leaving);
-        add_unwritten_readers(older, reviewed, owner, &mut leaving);
+        add_state_only_readers(older, reviewed, owner, &mut leaving);
         by_change_kind.push((ObjectChange::Leaving, leaving));
         for (change_kind, objects) in by_change_kind {
             for (address, consumers) in objects.into_iter().filter(|(_, it)| !it.is_empty()) {
@@ -125,7 +125,7 @@ pub(super) fn find_former_objects(older: &OlderSnapshot, reviewed: &Snapshot) ->
             }
         }
         found.extend(find_misnamed_objects(older, reviewed, owner));
-        found.extend(new_labels::find_relabelled_objects(older, reviewed, owner));
+        found.extend(new_labels::find_relabeled_objects(older, reviewed, owner));
     }
     found
 }
@@ -139,7 +139,7 @@ fn find_misnamed_objects(
 ) -> Vec<FormerObject> {
     let mut found = Vec::new();
     for read in &reviewed.claims.facts(reader).new_reads {
-        if let Some(owner) = find_unfollowed_owner(&reviewed.claims, reader, read)
+        if let Some(owner) = find_owner_of_mismatched_read(&reviewed.claims, reader, read)
             && older.revision.edits(owner.stack)
         {
             let consumer = to_affected_consumer(

@@ -104,7 +104,10 @@ pub(super) fn find_orphaned_uses(
 
 /// Lists the deleted stacks that have no state and whose configuration doesn't reveal all of their
 /// object IDs, so that some of their consumers can't be found.
-pub(super) fn find_stacks_without_ids(revision: &Revision, older: &Snapshot) -> Vec<StackId> {
+pub(super) fn find_deleted_stacks_with_unknown_ids(
+    revision: &Revision,
+    older: &Snapshot,
+) -> Vec<StackId> {
     let mut deleted: Vec<_> = revision.deleted_stacks().collect();
     deleted.retain(|id| {
         let stack = older.stacks.lazy(*id);

@@ -31,7 +31,7 @@ use gantrycd_plan::{LazyStack, Place, PlaceMatch, PlaceScope};
 use rayon::prelude::*;
 
 use super::OlderSnapshot;
-use super::searches::{list_candidates, list_own_objects, list_searches};
+use super::searches::{list_candidates, list_changed_objects, list_searches};
 use crate::harm::uses::configured_uses;
 use crate::scopes::{ProviderUse, ScopeGroups};
 use crate::snapshot::Snapshot;
@@ -122,7 +122,7 @@ impl<'a> ChangedBlocks<'a> {
             .written_objects()
             .iter()
             .filter(|it| lost.contains(&it.address));
-        let retagged = list_own_objects(old, new).chain(list_own_objects(new, old));
+        let retagged = list_changed_objects(old, new).chain(list_changed_objects(new, old));
         Self {
             names,
             searchable: retagged.chain(replaced).collect(),

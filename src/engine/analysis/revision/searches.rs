@@ -52,7 +52,7 @@ pub(super) fn resolve_searches<'a>(
     let mut changed = Vec::new();
     for (&id, old) in &older.revision.edited {
         let new = older.current.stacks.lazy(id);
-        let objects = list_own_objects(old, new).chain(list_own_objects(new, old));
+        let objects = list_changed_objects(old, new).chain(list_changed_objects(new, old));
         let replaced = old
             .written_objects()
             .iter()
@@ -158,7 +158,7 @@ impl<'a> WrittenResult<'a> {
 
 /// Lists the objects in `stack` that its `other` version either lacks or declares with different
 /// tags or attributes.
-pub(super) fn list_own_objects<'a>(
+pub(super) fn list_changed_objects<'a>(
     stack: &'a LazyStack,
     other: &'a LazyStack,
 ) -> impl Iterator<Item = &'a WrittenObject> {
@@ -186,10 +186,10 @@ pub(super) fn list_retagged(
     if !may_be_found {
         return BTreeSet::new();
     }
-    let edited: BTreeMap<_, _> = list_own_objects(new, old)
+    let edited: BTreeMap<_, _> = list_changed_objects(new, old)
         .map(|it| (&it.address, it))
         .collect();
-    let pairs: Vec<_> = list_own_objects(old, new)
+    let pairs: Vec<_> = list_changed_objects(old, new)
         .filter_map(|it| Some([it, edited.get(&it.address)?]))
         .collect();
     if pairs.is_empty() {

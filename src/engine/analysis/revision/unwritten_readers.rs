@@ -23,7 +23,7 @@ use crate::snapshot::Snapshot;
 
 /// Adds the data sources that exist only in another stack's state, and that read an object which
 /// the change removes from stack `owner`.
-pub(super) fn add_unwritten_readers(
+pub(super) fn add_state_only_readers(
     older: &OlderSnapshot,
     reviewed: &Snapshot,
     owner: StackId,

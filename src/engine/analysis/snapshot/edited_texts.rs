@@ -41,7 +41,7 @@ struct Hunk {
 
 /// A block whose header appears in the old text but not in the new one.
 struct DeletedBlock {
-    /// See [`list_words`].
+    /// See [`list_header_tokens`].
     words: Vec<Box<str>>,
     header: Span,
 }
@@ -107,11 +107,11 @@ impl EditedText {
             };
             let mut kept = HashSet::new();
             if let Some(new) = &self.new {
-                kept.extend(new.blocks().map(|block| list_words(new, &block)));
+                kept.extend(new.blocks().map(|block| list_header_tokens(new, &block)));
             }
             let mut deleted = Vec::new();
             for block in old.blocks() {
-                let words = list_words(old, &block);
+                let words = list_header_tokens(old, &block);
                 if KEYWORDS.contains(&block.keyword) && !kept.contains(&words) {
                     deleted.push(DeletedBlock {
                         words: words.into_iter().map(Box::from).collect(),
@@ -267,7 +267,7 @@ impl Hunk {
 
 /// Returns the keyword and labels that identify a block. `removed` and `moved` blocks have no
 /// labels, so the text of their `from` argument is used instead.
-fn list_words<'a>(file: &'a ConfigFile, block: &BlockHeader<'a>) -> Vec<&'a str> {
+fn list_header_tokens<'a>(file: &'a ConfigFile, block: &BlockHeader<'a>) -> Vec<&'a str> {
     let mut words = vec![block.keyword];
     words.extend(block.labels.iter().map(|label| label.text));
     if matches!(block.keyword, "removed" | "moved")

@@ -162,7 +162,7 @@ impl Snapshot {
 
     /// Whether `block` was merely renamed from `old_header`, meaning that its body is identical to
     /// that of the deleted block in the same file.
-    pub fn is_relabelled(
+    pub fn is_relabeled(
         &self,
         file: &ConfigFile,
         block: &BlockHeader,
@@ -188,7 +188,7 @@ impl Snapshot {
 
     /// Returns the files that were edited in the editor, either since the base revision or, without
     /// one, since they were last saved.
-    pub fn typed_files(&self) -> impl Iterator<Item = &Arc<ConfigFile>> {
+    pub fn files_edited_in_editor(&self) -> impl Iterator<Item = &Arc<ConfigFile>> {
         let edited = self
             .edits
             .since_base
@@ -198,7 +198,7 @@ impl Snapshot {
     }
 
     /// Locates the first line of code in a file that was edited in the editor.
-    pub fn first_typed_line(&self, path: &Arc<Path>) -> Option<Location> {
+    pub fn first_edited_line(&self, path: &Arc<Path>) -> Option<Location> {
         let edited = self
             .edits
             .since_base

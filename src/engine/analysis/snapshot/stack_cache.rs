@@ -24,12 +24,12 @@ use crate::snapshot::Snapshot;
 
 /// A stack that was just planned or loaded from the cache, together with the facts that the
 /// cross-stack checks need.
-pub(crate) struct AnalysedStack {
+pub(crate) struct AnalyzedStack {
     pub(crate) stack: LazyStack,
     pub(crate) facts: StackFacts,
 }
 
-impl AnalysedStack {
+impl AnalyzedStack {
     pub(crate) fn new(stack: Stack, registry: &IdentityRegistry, digest: Option<Digest>) -> Self {
         Self {
             facts: StackFacts::new(&stack),
@@ -101,13 +101,13 @@ impl<'a> StackCache<'a> {
 
     /// Loads a stack and its facts from the cache. Calls `plan` on a cache miss, or if the files
     /// that the stack read can't be pinned in memory for planning it later.
-    pub(crate) fn analyse(
+    pub(crate) fn analyze(
         &self,
         mut input: StackInput,
         plan: impl FnOnce(StackInput) -> Stack,
-    ) -> AnalysedStack {
+    ) -> AnalyzedStack {
         let Some(inputs) = input.digest(self.cache) else {
-            return AnalysedStack::new(plan(input), self.registry, None);
+            return AnalyzedStack::new(plan(input), self.registry, None);
         };
         let toolchain = input.read_toolchain();
         let list_key = Digest::new(("stack", self.settings, inputs, &toolchain));
@@ -128,17 +128,17 @@ impl<'a> StackCache<'a> {
             // Without pinned files, planning can't be deferred. If the files are unchanged, the
             // digest can still be used to look up the stack's cached findings.
             let stack = plan(input);
-            return AnalysedStack::new(stack, self.registry, files.is_unchanged().then_some(key));
+            return AnalyzedStack::new(stack, self.registry, files.is_unchanged().then_some(key));
         };
         input.readable_states = states.readable.select(&states.listed);
         input.read_log.extend(&files);
         let stack = LazyStack::deferred(input, (outline, key), self.registry, toolchain, pinned);
-        AnalysedStack { stack, facts }
+        AnalyzedStack { stack, facts }
     }
 
     /// Caches the outline and facts of a freshly planned stack. `free_key` is the key that the
     /// lookup missed, which is only used if the stack read exactly the states listed in `states`.
-    fn store(&self, stack: Stack, states: &StateList, free_key: Option<Digest>) -> AnalysedStack {
+    fn store(&self, stack: Stack, states: &StateList, free_key: Option<Digest>) -> AnalyzedStack {
         let read = stack.read_states.clone();
         let key = if *read == *states.listed {
             free_key
@@ -146,18 +146,18 @@ impl<'a> StackCache<'a> {
             states.result_key(&read)
         };
         let Some(key) = key else {
-            return AnalysedStack::new(stack, self.registry, None);
+            return AnalyzedStack::new(stack, self.registry, None);
         };
         if states.listed.is_empty() && !read.is_empty() {
             self.cache.insert(states.key, &read);
         }
-        let mut analysed = AnalysedStack::new(stack, self.registry, None);
-        let AnalysedStack { stack, facts } = &mut analysed;
+        let mut analyzed = AnalyzedStack::new(stack, self.registry, None);
+        let AnalyzedStack { stack, facts } = &mut analyzed;
         let data_files = stack.data_files().into_iter().flatten();
         let data_paths: Vec<_> = data_files.map(|(path, _)| &**path).collect();
         let entry = (&stack.outline, facts, data_paths);
         stack.digest = self.entries(stack).insert(key, &entry);
-        analysed
+        analyzed
     }
 
     fn entries<'s>(&'s self, stack: &'s StackInput) -> FileEntries<'s> {

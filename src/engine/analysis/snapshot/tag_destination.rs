@@ -152,7 +152,7 @@ fn with_speculative_edit<'s>(
             .iter()
             .map(|it| it.stack);
         let stacks = snapshot
-            .stacks_passed(&file.path)
+            .stacks_given_file(&file.path)
             .chain(beside)
             .take(MAX_STACKS);
         let stacks = stacks.filter_map(|at| {

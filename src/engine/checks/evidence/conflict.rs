@@ -58,7 +58,7 @@ impl Finding {
         self = self
             .with_caveats(describe_ignore_comment(snapshot, conflict))
             .with_uncertainties(snapshot, conflict)
-            .with_table_evidence(snapshot, conflict)
+            .cap_severity_for_predicted_replacement(snapshot, conflict)
             .with_unstable_outputs(snapshot, conflict)
             .with_parties_elsewhere(snapshot, conflict);
         add_changing_parties(snapshot, &mut self, conflict);
@@ -147,7 +147,11 @@ impl Finding {
 
     /// Lowers an error to a warning if it depends on a replacement that was only predicted from our
     /// table of arguments that force replacement.
-    fn with_table_evidence(mut self, snapshot: &Snapshot, conflict: &Conflict) -> Self {
+    fn cap_severity_for_predicted_replacement(
+        mut self,
+        snapshot: &Snapshot,
+        conflict: &Conflict,
+    ) -> Self {
         // Two stacks that share an object or a slot (such as a bucket's only policy) conflict even
         // if nothing is replaced.
         let needs_removal = conflict.harm == Some(Harm::Breaks)

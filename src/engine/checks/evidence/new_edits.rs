@@ -79,7 +79,7 @@ fn find_own_edits(snapshot: &Snapshot, finding: &Finding) -> Vec<Location> {
             let units = snapshot.units_reading(path).map(|(stack, _)| stack);
             users
                 .chain(units)
-                .chain(snapshot.stacks_passed(path))
+                .chain(snapshot.stacks_given_file(path))
                 .any(|it| stacks.contains(&it))
         })
     };

@@ -21,7 +21,7 @@ use gantrycd_inputs::project::{StackId, is_editable, is_path};
 
 /// Whether a block calls a downloaded module, either as a `module` block or as the block that
 /// represents a Terragrunt unit with a remote source.
-pub fn calls_download(snapshot: &Snapshot, block: &BlockRef) -> bool {
+pub fn calls_downloaded_module(snapshot: &Snapshot, block: &BlockRef) -> bool {
     let file = &block.file;
     let header = block.block();
     if snapshot.is_terragrunt_file(&file.path) {
@@ -87,7 +87,7 @@ pub(crate) fn find_ignored_calls(snapshot: &Snapshot, row: RowRef) -> Vec<BlockR
         return Vec::new();
     }
     let mut calls = find_calls(snapshot, row);
-    calls.retain(|call| call.is_opted_out() && calls_download(snapshot, call));
+    calls.retain(|call| call.is_opted_out() && calls_downloaded_module(snapshot, call));
     calls
 }
 
@@ -110,7 +110,9 @@ pub(crate) fn has_comments(snapshot: &Snapshot, stack: StackId) -> bool {
 /// call instead of its own block.
 pub(crate) fn is_downloaded(snapshot: &Snapshot, row: RowRef) -> bool {
     let calls = find_calls(snapshot, row);
-    calls.iter().any(|call| calls_download(snapshot, call))
+    calls
+        .iter()
+        .any(|call| calls_downloaded_module(snapshot, call))
 }
 
 /// Iterates over the resource instances that a comment on `call` would cover, in the stacks

@@ -63,7 +63,7 @@ impl RemovalEdits {
         // A saved plan also lists a deletion when the provider merely forgets the object.
         let is_deleted = matches!(row.change.action, Action::Destroy | Action::Forget);
         let is_gone = is_deleted && row.change.identity_after == IdentityAfter::Gone;
-        if !is_gone && !row.has_open_removal() {
+        if !is_gone && !row.has_uncertain_removal() {
             return Err(ForgetObstacle::for_declared(stack.id, address));
         }
         if !can_forget(stack) {
@@ -287,7 +287,9 @@ pub(crate) fn can_forget(stack: &Stack) -> bool {
         .into_iter()
         .flat_map(|it| it.required_versions());
     stack.tool().is_none_or(StackTool::can_forget)
-        && required.all(|constraint| StackTool::may_forget_with(stack.tool(), constraint))
+        && required.all(|constraint| {
+            StackTool::constraint_allows_removed_without_destroy(stack.tool(), constraint)
+        })
 }
 
 pub fn removed_block(from: &str) -> String {
@@ -299,13 +301,13 @@ pub fn removed_block(from: &str) -> String {
 /// This rules out JSON, downloaded, generated and override files. It also rules out symlinked
 /// files, which belong to other modules too, and Git-ignored files, whose blocks would be missing
 /// when applying from another checkout.
-pub(crate) fn takes_blocks(snapshot: &Snapshot, file: &ConfigFile) -> bool {
+pub(crate) fn can_write_blocks_to(snapshot: &Snapshot, file: &ConfigFile) -> bool {
     let name = file.path.file_name().unwrap_or_default().to_string_lossy();
     file.syntax().is_some()
         && is_editable(&file.path)
         && !is_override(&name)
         && snapshot.generator(&file.path).is_none()
-        && !snapshot.has_other_names(&file.path)
+        && !snapshot.is_symlink_or_target(&file.path)
         && !is_ignored_by_git(snapshot.top_of(&file.path), &file.path)
 }
 
@@ -358,7 +360,7 @@ fn replace_with_removed_block(
     from: &str,
 ) -> Option<Edit> {
     let block = declared.base();
-    let is_replaceable = !declared.has_overrides() && takes_blocks(snapshot, &block.file);
+    let is_replaceable = !declared.has_overrides() && can_write_blocks_to(snapshot, &block.file);
     (is_replaceable && module.references_to(block)?.is_empty())
         .then(|| write_lines(&block.file, block.block().span, &removed_block(from)))
 }
@@ -424,7 +426,7 @@ pub(super) fn add_to_stack(snapshot: &Snapshot, row: RowRef, block: &str) -> Opt
     let with_finding = files.iter().filter(|file| file.path == finding.path);
     let file = with_finding
         .chain(files)
-        .find(|file| takes_blocks(snapshot, file))?;
+        .find(|file| can_write_blocks_to(snapshot, file))?;
     let deletion = snapshot
         .deletion_location(row)
         .filter(|location| location.path == file.path);
@@ -471,7 +473,7 @@ pub(super) fn delete_block(snapshot: &Snapshot, block: &BlockRef) -> Option<Edit
     {
         end = text.len() - text[end..].trim_start().len();
     }
-    takes_blocks(snapshot, file).then(|| Edit::in_file(file, Span::new(start, end), ""))
+    can_write_blocks_to(snapshot, file).then(|| Edit::in_file(file, Span::new(start, end), ""))
 }
 
 /// Whether fixes may call [`delete_block`] on blocks with this keyword.

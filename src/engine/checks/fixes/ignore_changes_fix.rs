@@ -24,9 +24,9 @@ use gantrycd_inputs::config::{ConfigFile, MergedBlock};
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
 use gantrycd_language::syntax::{ExpressionKind, NestedBlock};
-use gantrycd_plan::{Stack, UnreadUse};
+use gantrycd_plan::{Stack, UnimportedArgumentRisk};
 
-use super::forget_fix::{append_lines, takes_blocks, write_lines};
+use super::forget_fix::{append_lines, can_write_blocks_to, write_lines};
 use super::{Edit, indent_before};
 use crate::model::steps::Recipe;
 
@@ -51,7 +51,7 @@ pub(crate) enum IgnoreRefusal {
 /// a block share one entry.
 #[derive(Default)]
 pub(crate) struct IgnoredArguments<'a> {
-    blocks: BTreeMap<Location, (&'a MergedBlock, Vec<UnreadUse>)>,
+    blocks: BTreeMap<Location, (&'a MergedBlock, Vec<UnimportedArgumentRisk>)>,
 }
 
 impl<'a> IgnoredArguments<'a> {
@@ -66,7 +66,7 @@ impl<'a> IgnoredArguments<'a> {
         snapshot: &Snapshot,
         stack: &'a Stack,
         address: &Address,
-        unread: &[UnreadUse],
+        unread: &[UnimportedArgumentRisk],
     ) -> Result<(), IgnoreRefusal> {
         if unread.is_empty() {
             return Ok(());
@@ -75,7 +75,7 @@ impl<'a> IgnoredArguments<'a> {
         let block = find_block(stack, address).filter(|block| {
             let file = &block.base().file;
             !block.has_overrides()
-                && takes_blocks(snapshot, file)
+                && can_write_blocks_to(snapshot, file)
                 && !snapshot.is_generated_in_memory(&file.path)
                 && write_entries(block, unread).is_some()
         });
@@ -106,27 +106,32 @@ impl<'a> IgnoredArguments<'a> {
 }
 
 /// Formats the argument names for a message, such as `` `a` and `b` ``.
-pub(crate) fn describe_paths<'a>(unread: impl Iterator<Item = &'a UnreadUse>) -> String {
+pub(crate) fn describe_paths<'a>(
+    unread: impl Iterator<Item = &'a UnimportedArgumentRisk>,
+) -> String {
     let paths: BTreeSet<_> = unread.map(|used| used.argument.path).collect();
     join_with("and", paths.iter().map(|path| format!("`{path}`")))
 }
 
 /// Formats the arguments as `ignore_changes` entries, such as `a, b[0].c`.
-pub(crate) fn list_entries(unread: &[UnreadUse]) -> String {
+pub(crate) fn list_entries(unread: &[UnimportedArgumentRisk]) -> String {
     find_entries(unread)
         .into_iter()
         .collect::<Vec<_>>()
         .join(", ")
 }
 
-fn find_entries(unread: &[UnreadUse]) -> BTreeSet<&'static str> {
+fn find_entries(unread: &[UnimportedArgumentRisk]) -> BTreeSet<&'static str> {
     unread
         .iter()
         .flat_map(|used| used.argument.ignore_entries())
         .collect()
 }
 
-fn has_effect(unread: &[UnreadUse], effect: ImportEffect) -> impl Iterator<Item = &UnreadUse> {
+fn has_effect(
+    unread: &[UnimportedArgumentRisk],
+    effect: ImportEffect,
+) -> impl Iterator<Item = &UnimportedArgumentRisk> {
     (unread.iter()).filter(move |used| used.argument.rule.effect == effect)
 }
 
@@ -136,7 +141,7 @@ fn find_block<'a>(stack: &'a Stack, address: &Address) -> Option<&'a MergedBlock
 }
 
 /// Builds the HCL comment that explains why the `ignore_changes` entries are needed.
-fn write_comment(unread: &[UnreadUse]) -> String {
+fn write_comment(unread: &[UnimportedArgumentRisk]) -> String {
     let mut comment = String::new();
     for (effect, harm) in [
         (ImportEffect::Replaces, "replace the object"),
@@ -159,7 +164,7 @@ fn write_comment(unread: &[UnreadUse]) -> String {
 
 /// Adds the missing entries to `ignore_changes`, along with a comment. The comment goes above
 /// `lifecycle`, where it can't affect how `fmt` aligns the arguments.
-fn write_entries(block: &MergedBlock, unread: &[UnreadUse]) -> Option<Vec<Edit>> {
+fn write_entries(block: &MergedBlock, unread: &[UnimportedArgumentRisk]) -> Option<Vec<Edit>> {
     let file = &block.base().file;
     let body = block.base().body();
     let mut entries = find_entries(unread);

@@ -18,8 +18,8 @@ use gantrycd_inputs::config::BlockRef;
 use gantrycd_language::eval::Location;
 use gantrycd_language::syntax::CommentPosition;
 
-use super::download_calls::calls_download;
-use super::{indent_before, opt_out, takes_declarations};
+use super::download_calls::calls_downloaded_module;
+use super::{can_add_identity_declaration, indent_before, opt_out};
 use crate::model::{Finding, Fix};
 
 /// Returns the fix, if there is one, that adds an ignore comment to the block containing `finding`.
@@ -40,7 +40,7 @@ pub(crate) fn ignore_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
 /// - other code precedes the block on its first line
 /// - the comment would hide a breaking change
 pub fn ignore_comment_fix(snapshot: &Snapshot, block: &BlockRef) -> Option<Fix> {
-    if !takes_declarations(block) || !opt_out::may_ignore(snapshot, block) {
+    if !can_add_identity_declaration(block) || !opt_out::may_ignore(snapshot, block) {
         return None;
     }
     let title = describe_ignore_fix(snapshot, block)?;
@@ -70,7 +70,7 @@ fn describe_ignore_fix(snapshot: &Snapshot, block: &BlockRef) -> Option<String> 
             "Ignore {data}{resource_type}.{name} with a comment"
         ));
     }
-    calls_download(snapshot, block).then(|| {
+    calls_downloaded_module(snapshot, block).then(|| {
         format!(
             "Ignore duplicates for all resources in {}",
             describe_call(block)

@@ -39,7 +39,7 @@ use gantrycd_inputs::terragrunt::UNIT_FILES;
 use gantrycd_plan::moves::{DestinationAction, PlacementMatch};
 use gantrycd_plan::{Action, LazyStack, Stack};
 
-use super::forget_fix::{append_block, takes_blocks};
+use super::forget_fix::{append_block, can_write_blocks_to};
 use super::{Edit, Fix, FixKind, UnsoundState};
 use refusal::{MoveObstacle, Obstacles};
 
@@ -147,7 +147,12 @@ impl<'a> DirectoryMove<'a> {
         let mut obstacles = Obstacles::default();
         for found in &self.moves {
             let old = self.snapshot.stacks.plan(found.from);
-            if self.snapshot.stacks.plan(found.to).awaits_workspace_of(old) {
+            if self
+                .snapshot
+                .stacks
+                .plan(found.to)
+                .needs_named_workspace_like(old)
+            {
                 return Err(MoveRefusal::NoWorkspace(
                     found.to,
                     old.workspace.to_string(),
@@ -320,7 +325,7 @@ impl<'a> BlockTarget<'a> {
         let own = files.filter(|file| {
             file.path.parent() == Some(&*stack.directory)
                 && !snapshot.is_generated_in_memory(&file.path)
-                && takes_blocks(snapshot, file)
+                && can_write_blocks_to(snapshot, file)
         });
         let has_source = stack
             .unit
@@ -332,7 +337,8 @@ impl<'a> BlockTarget<'a> {
                 let mut files = UNIT_FILES
                     .iter()
                     .filter_map(|name| snapshot.file(&stack.directory.join(name)));
-                let file = files.find(|file| stack.unit.is_some() && takes_blocks(snapshot, file));
+                let file =
+                    files.find(|file| stack.unit.is_some() && can_write_blocks_to(snapshot, file));
                 let file = file.ok_or(MoveRefusal::NoFile(stack.id))?;
                 (Self::Unit(file), file)
             }

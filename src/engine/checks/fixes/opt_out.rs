@@ -19,7 +19,7 @@ use gantrycd_inputs::config::BlockRef;
 use gantrycd_language::eval::Location;
 
 use super::tag_reach::find_separating_declaration;
-use crate::fixes::download_calls::{calls_download, rows_of_call};
+use crate::fixes::download_calls::{calls_downloaded_module, rows_of_call};
 use crate::model::Finding;
 
 /// Whether adding a gantrycd tag to a block would hide nothing worse than stacks overwriting each
@@ -46,7 +46,7 @@ fn lacks_harm(
     block: &BlockRef,
     has_harm: fn(&Snapshot, RowRef) -> bool,
 ) -> bool {
-    if calls_download(snapshot, block) {
+    if calls_downloaded_module(snapshot, block) {
         let mut rows = rows_of_call(snapshot, block, |it| may_have_harm(snapshot, *it));
         return !rows.any(|row| has_harm(snapshot, row));
     }
@@ -76,13 +76,13 @@ pub fn forbids_opt_out(finding: &Finding) -> bool {
 
 /// Whether the block that declares a duplicate is also used by a module call or stack that has no
 /// duplicates. Opting the block out would disable the comparison for that caller too.
-pub(crate) fn has_correct_caller(snapshot: &Snapshot, duplicate: &Location) -> bool {
+pub(crate) fn has_caller_without_duplicates(snapshot: &Snapshot, duplicate: &Location) -> bool {
     let Some(block) = snapshot.block_at(duplicate) else {
         return false;
     };
     let are_correct =
         |rows: &[RowRef]| !rows.is_empty() && !rows.iter().any(|row| is_duplicate(snapshot, *row));
-    let is_call = calls_download(snapshot, &block);
+    let is_call = calls_downloaded_module(snapshot, &block);
     snapshot.stacks_of(&block.file).into_iter().any(|stack| {
         if is_call {
             return are_correct(

@@ -21,7 +21,7 @@ use gantrycd_language::syntax::parse_expression;
 use gantrycd_plan::moves::Move;
 
 use super::Edit;
-use super::forget_fix::{delete_block, takes_blocks};
+use super::forget_fix::{can_write_blocks_to, delete_block};
 
 /// Returns the edits to existing blocks that are needed before adding `moved`, or `None` if one of
 /// those blocks can't be edited.
@@ -74,7 +74,7 @@ fn continue_chain(snapshot: &Snapshot, tree: &ModuleTree, new: &MovedBlock) -> O
             // The user has gone back to the earlier name.
             edits.push(delete_block(snapshot, block)?);
         } else if to.as_ref() == Some(&old.to) && old.moves_instance() == new.moves_instance() {
-            if !takes_blocks(snapshot, &block.file) {
+            if !can_write_blocks_to(snapshot, &block.file) {
                 return None;
             }
             let span = block.body().attribute("to")?.span;

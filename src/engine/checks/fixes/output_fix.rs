@@ -56,7 +56,7 @@ pub(crate) fn find_new_name<'a>(snapshot: &'a Snapshot, output: &MissingOutput) 
         .map(|name| name.as_str())
         .collect();
     if let Some(block) = deletion_location(snapshot, output).and_then(|it| snapshot.block_at(&it))
-        && snapshot.is_relabelled(&block.file, &block.block(), ["output", &output.name])
+        && snapshot.is_relabeled(&block.file, &block.block(), ["output", &output.name])
         && let Some(name) = names.iter().find(|it| block.block().label() == Some(it))
         // Deleting a block also moves the next one into its position. An output that already has
         // consumers isn't new.

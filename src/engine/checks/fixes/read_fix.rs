@@ -14,7 +14,7 @@
 //! The fix also prefixes each reference to the resource with `data.`, and deletes its `import`
 //! blocks.
 
-use super::opt_out::has_correct_caller;
+use super::opt_out::has_caller_without_duplicates;
 use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_analysis::{ClaimedObjects, ModuleNodeRef, Snapshot};
@@ -29,7 +29,9 @@ use gantrycd_language::syntax::string_literal;
 use gantrycd_plan::{IdentityAfter, argument_values};
 
 use super::UnsoundState;
-use super::forget_fix::{can_forget, delete_block, removed_block, takes_blocks, write_lines};
+use super::forget_fix::{
+    can_forget, can_write_blocks_to, delete_block, removed_block, write_lines,
+};
 use crate::fixes::tag_reach::unreached_tag;
 use crate::model::{Edit, Finding, Fix};
 
@@ -49,7 +51,7 @@ type Arguments<'a> = Vec<(&'a str, String)>;
 /// Builds one fix for each other stack that manages all the objects declared by the finding's
 /// block.
 pub(crate) fn read_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
-    if has_correct_caller(snapshot, &finding.location) {
+    if has_caller_without_duplicates(snapshot, &finding.location) {
         return Vec::new();
     }
     let Some(resource) = ReadableResource::at(snapshot, &finding.location) else {
@@ -164,7 +166,7 @@ impl<'a> ReadableResource<'a> {
         let (_, resource_type, name) = block.resource()?;
         let nodes = snapshot.nodes_of_file(&block.file);
         let mut stacks = nodes.iter().map(|it| &**snapshot.stacks.plan(it.stack));
-        if !takes_blocks(snapshot, &block.file)
+        if !can_write_blocks_to(snapshot, &block.file)
             || (nodes.iter()).any(|it| UnsoundState::find(snapshot, it.stack).is_some())
             || self.resource.has_overrides()
             || self.resource.lifecycle("enabled").is_some()
@@ -183,7 +185,7 @@ impl<'a> ReadableResource<'a> {
         let mut edits = self.replace_block(&text);
         for reference in module.references_to(block)? {
             let Location { path, span } = &reference.location;
-            if !has_part(self.data_source, &reference.part) || snapshot.has_other_names(path) {
+            if !has_part(self.data_source, &reference.part) || snapshot.is_symlink_or_target(path) {
                 return None;
             }
             let start = Location::new(path, Span::empty_at(span.range().start));

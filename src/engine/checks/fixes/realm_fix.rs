@@ -145,10 +145,10 @@ fn find_tag_values(snapshot: &Snapshot, origin: &Location) -> Option<Vec<Locatio
         .collect::<Option<_>>()?;
     // A tag inside a module can receive a different realm from each caller.
     let paths: BTreeSet<_> = keys.iter().map(|key| &key.path).collect();
-    let mut neighbours = paths
+    let mut neighbors = paths
         .into_iter()
         .flat_map(|path| realm_tags(snapshot, path));
-    let is_shared = neighbours.any(|tag| {
+    let is_shared = neighbors.any(|tag| {
         tag.key.as_ref().is_some_and(|it| keys.contains(it)) && !has_origin(tag, origin)
     });
     if is_shared || keys.is_empty() {

@@ -31,7 +31,7 @@ use unicode_normalization::UnicodeNormalization;
 use unicode_normalization::char::is_combining_mark;
 
 use super::object_editor::ObjectEditor;
-use super::{Edit, Finding, Fix, indent_before, takes_declarations};
+use super::{Edit, Finding, Fix, can_add_identity_declaration, indent_before};
 
 /// Builds a fix that adds the opt-out tag to the resource that `finding` is about.
 pub(crate) fn opt_out_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
@@ -153,7 +153,7 @@ impl<'a> TaggableResource<'a> {
         let (Mode::Managed, resource_type, name) = block.resource()? else {
             return None;
         };
-        if !takes_declarations(&block) || !may_opt_out(snapshot, &block) {
+        if !can_add_identity_declaration(&block) || !may_opt_out(snapshot, &block) {
             return None;
         }
         let is_taggable = |row: &RowRef| {

@@ -236,7 +236,8 @@ fn deserves_warning(snapshot: &Snapshot, finding: &Finding) -> bool {
             .iter()
             .flat_map(|it| it.consumers.iter())
             .any(|consumer| {
-                is_likely_reader(consumer) && !logs_in_apart(snapshot, finding, consumer)
+                is_likely_reader(consumer)
+                    && !uses_different_credentials(snapshot, finding, consumer)
             })
 }
 
@@ -252,7 +253,11 @@ fn is_likely_reader(consumer: &AffectedConsumer) -> bool {
 }
 
 /// Whether a consumer whose account is unknown uses different credentials than the object's owner.
-fn logs_in_apart(snapshot: &Snapshot, finding: &Finding, reader: &AffectedConsumer) -> bool {
+fn uses_different_credentials(
+    snapshot: &Snapshot,
+    finding: &Finding,
+    reader: &AffectedConsumer,
+) -> bool {
     let Some(row) = finding.parties[0].row() else {
         return false;
     };

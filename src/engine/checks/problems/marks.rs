@@ -55,7 +55,7 @@ pub(super) fn list_marks<'a>(
         block.severity = None;
         return vec![block, mark(Anchor::new(finding, edit, Role::Edit), true)];
     }
-    let suspects = Suspects::find(snapshot, finding);
+    let suspects = LikelyCauses::find(snapshot, finding);
     let causes = suspects
         .distant()
         .filter(|cause| !is_accepted_for(snapshot, cause));
@@ -110,14 +110,14 @@ fn severity_in_editor(finding: &Finding) -> Severity {
 }
 
 /// The causes of a finding that may be the user's edit, most likely first.
-struct Suspects<'a> {
+struct LikelyCauses<'a> {
     finding: &'a Finding,
     causes: Vec<Anchor<'a>>,
     /// Whether the comparison with the base revision shows that the causes were edited.
     are_edited: bool,
 }
 
-impl<'a> Suspects<'a> {
+impl<'a> LikelyCauses<'a> {
     fn find(snapshot: &Snapshot, finding: &'a Finding) -> Self {
         let candidates = Candidate::list(snapshot, finding);
         let are_edited = candidates.iter().any(|candidate| candidate.is_edited);

@@ -17,7 +17,7 @@ use crate::evidence::anchors::{Anchor, Role};
 use crate::evidence::sides::FindingGroup;
 use crate::fixes::allow_fix::acceptance_fix;
 use crate::model::{Finding, Fix, Severity, Text, codes};
-use crate::run::moved_objects::ends_with_move;
+use crate::run::moved_objects::is_resolved_by_move;
 
 /// The findings that share a cause or, failing that, the sides of one conflict.
 #[derive(Clone)]
@@ -150,7 +150,7 @@ impl<'a> Problem<'a> {
     pub(super) fn add_users_of_move(&mut self, users: &[&'a Finding]) {
         let mut stacks = BTreeSet::new();
         for &user in users {
-            if self.findings().any(|own| ends_with_move(user, own)) {
+            if self.findings().any(|own| is_resolved_by_move(user, own)) {
                 stacks.extend(user.conflict.iter().flat_map(|it| it.consumer_stacks()));
                 self.severity = self.severity.max(user.severity);
                 self.text.related.extend_from_slice(&user.text.related);
@@ -176,7 +176,7 @@ pub(super) fn take_users_of_moves<'a>(findings: &mut Vec<&'a Finding>) -> Vec<&'
         .collect();
     findings
         .extract_if(.., |finding| {
-            moves.iter().any(|it| ends_with_move(finding, it))
+            moves.iter().any(|it| is_resolved_by_move(finding, it))
         })
         .collect()
 }

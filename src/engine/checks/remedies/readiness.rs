@@ -31,7 +31,7 @@ impl UnreadyStacks {
     }
 
     /// If the finding advises applying a stack that isn't ready, replaces that with advice to wait.
-    pub(crate) fn hold_back(&self, finding: &mut Finding) {
+    pub(crate) fn withhold_apply_advice(&self, finding: &mut Finding) {
         let Some(Step::Apply(apply)) = finding.text.step() else {
             return;
         };

@@ -46,7 +46,7 @@ impl Target {
 pub(super) fn has_other_callers(snapshot: &Snapshot, row: RowRef) -> bool {
     find_block(snapshot, row).is_some_and(|block| {
         let file = &block.base().file;
-        snapshot.nodes_of_file(file).len() > 1 || snapshot.has_other_names(&file.path)
+        snapshot.nodes_of_file(file).len() > 1 || snapshot.is_symlink_or_target(&file.path)
     })
 }
 

@@ -141,7 +141,7 @@ fn limit_to_assumed_states(snapshot: &Snapshot, finding: &mut Finding) -> bool {
         .collect();
     let revision = join_briefly(bases.len(), bases);
     if let Some(conflict) = &finding.conflict
-        && needs_second_creation(snapshot, conflict)
+        && assumes_duplicate_creation(snapshot, conflict)
     {
         if conflict.is_mutual() {
             // The object is only in both states because we assumed that both applies succeeded.
@@ -180,7 +180,7 @@ fn limit_to_assumed_states(snapshot: &Snapshot, finding: &mut Finding) -> bool {
 
 /// Downgrades a finding to a note if all of its consumers are in code that the change made
 /// unreadable, since the change may have updated them too.
-pub(super) fn limit_to_read_code(snapshot: &Snapshot, finding: &mut Finding) {
+pub(super) fn downgrade_if_consumers_unreadable(snapshot: &Snapshot, finding: &mut Finding) {
     let Some(conflict) = &finding.conflict else {
         return;
     };
@@ -201,7 +201,7 @@ pub(super) fn limit_to_read_code(snapshot: &Snapshot, finding: &mut Finding) {
 
 /// Whether a conflict depends on an assumed resource instance that may never have been created,
 /// because another resource in the base revision creates the same object.
-fn needs_second_creation(snapshot: &Snapshot, conflict: &Conflict) -> bool {
+fn assumes_duplicate_creation(snapshot: &Snapshot, conflict: &Conflict) -> bool {
     let has_collided = |party: RowOrStack| {
         let assumed = snapshot
             .stacks

@@ -31,7 +31,7 @@ use crate::run::allow::is_accepted;
 
 impl CheckRunner {
     /// Updates the findings for an in-memory merge of the checkout with the base branch's tip. See
-    /// [`Analyzer::analyse_merge`]. The findings are updated with each intermediate snapshot, so
+    /// [`Analyzer::analyze_merge`]. The findings are updated with each intermediate snapshot, so
     /// that they stay in sync with `analyzer`.
     pub fn update_for_merge(
         &mut self,
@@ -39,7 +39,7 @@ impl CheckRunner {
         branch: Branch,
         editor: &Settings,
     ) {
-        analyzer.analyse_merge(workspace, branch, |snapshot, diff| {
+        analyzer.analyze_merge(workspace, branch, |snapshot, diff| {
             self.update_single_stack(snapshot, diff, editor);
         });
         self.update_cross_stack(&self.snapshot().clone());

@@ -42,7 +42,7 @@ pub(super) fn compare_with_proofs(
     for (mut finding, is_unchanged) in found.into_iter().zip(is_unchanged) {
         if has_assumed_scopes && finding.asks_for_scope() {
             // This finding's advice would present an assumed scope as a fact, so drop it.
-            // `restore_own_findings` adds the version without assumptions.
+            // `restore_single_stack_findings` adds the version without assumptions.
             continue;
         }
         if is_unchanged {
@@ -59,13 +59,13 @@ pub(super) fn compare_with_proofs(
             kept.push((finding, severity.is_some()));
         }
     }
-    restore_own_findings(snapshot, proofs, &mut kept);
+    restore_single_stack_findings(snapshot, proofs, &mut kept);
     kept
 }
 
 /// Adds back the proven findings that the assumptions made disappear, if they are about a single
 /// stack (such as a malformed tag) or an unknown scope.
-fn restore_own_findings(
+fn restore_single_stack_findings(
     snapshot: &Snapshot,
     mut proofs: Vec<Finding>,
     kept: &mut Vec<(Finding, bool)>,
@@ -105,12 +105,12 @@ fn extends(snapshot: &Snapshot, finding: &Finding, proof: &Finding) -> bool {
     let has_same_subject = finding.subject() == proof.subject()
         || finding.object().is_some() && finding.object() == proof.object()
         || output.is_some() && output == output_block(snapshot, proof);
-    has_same_subject && !ends_uses_of(finding, proof)
+    has_same_subject && !consumers_may_stop_using(finding, proof)
 }
 
 /// Whether `finding` shows that every consumer in `proof` may stop using the object. For a partly
 /// unknown argument, only a comparison with the base revision can reveal this.
-fn ends_uses_of(finding: &Finding, proof: &Finding) -> bool {
+fn consumers_may_stop_using(finding: &Finding, proof: &Finding) -> bool {
     let (Some(own), Some(other)) = (&finding.conflict, &proof.conflict) else {
         return false;
     };

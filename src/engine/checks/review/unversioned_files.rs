@@ -85,7 +85,7 @@ impl Reviewer<'_> {
         let older = self
             .analyzer
             .fork()
-            .analyse_revision(&mut workspace, self.bases, overlay);
+            .analyze_revision(&mut workspace, self.bases, overlay);
         Ok(Some(UnversionedFiles { by_stack, older }))
     }
 }

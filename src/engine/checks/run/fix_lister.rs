@@ -88,7 +88,7 @@ impl<'a> FixLister<'a> {
     /// Lists the validated fixes for a finding. Unlike [`Finding::fixes`], this leaves out large
     /// fixes that were already listed for an earlier finding.
     pub fn fixes(&mut self, finding: &Finding) -> Vec<Fix> {
-        let mut fixes = self.untried_fixes(finding);
+        let mut fixes = self.unvalidated_fixes(finding);
         fixes.retain(|fix| self.validator.passes(fix));
         fixes
     }
@@ -126,7 +126,7 @@ impl<'a> FixLister<'a> {
 
     /// Returns the first validated fix that is safe to apply without confirmation.
     pub fn safe_fix(&mut self, finding: &Finding) -> Option<Fix> {
-        self.untried_fixes(finding)
+        self.unvalidated_fixes(finding)
             .into_iter()
             .find(|fix| fix.is_safe && self.validator.passes(fix))
     }
@@ -143,7 +143,7 @@ impl<'a> FixLister<'a> {
         Some(fix)
     }
 
-    fn untried_fixes(&mut self, finding: &Finding) -> Vec<Fix> {
+    fn unvalidated_fixes(&mut self, finding: &Finding) -> Vec<Fix> {
         if is_further_reader(finding) {
             return self.own_fixes(finding);
         }
@@ -159,14 +159,14 @@ impl<'a> FixLister<'a> {
         // If an apply destroys or renames the object, the fixes are specific to that object. For
         // other duplicates they only depend on the block, and can be shared.
         if group.is_none_or(|group| group.is_loss()) {
-            return list_untried(self.snapshot, finding);
+            return list_unvalidated(self.snapshot, finding);
         }
         self.shared_fixes(finding, finding.location.clone(), 0)
     }
 
     fn own_fixes(&self, finding: &Finding) -> Vec<Fix> {
         let fix_data = FixData::WithoutSharedFix;
-        list_untried(
+        list_unvalidated(
             self.snapshot,
             &Finding {
                 fix_data,
@@ -188,7 +188,7 @@ impl<'a> FixLister<'a> {
         if let Some(known) = self.repeated.get(&source) {
             return known.clone();
         }
-        let fixes: Vec<_> = list_untried(self.snapshot, finding)
+        let fixes: Vec<_> = list_unvalidated(self.snapshot, finding)
             .into_iter()
             .skip(own_count)
             .collect();
@@ -202,14 +202,14 @@ impl Finding {
     /// Returns this finding's validated quick fixes, most likely first. `snapshot` must be the one
     /// that the finding came from.
     pub fn fixes(&self, snapshot: &Snapshot) -> Vec<Fix> {
-        let mut fixes = list_untried(snapshot, self);
+        let mut fixes = list_unvalidated(snapshot, self);
         let mut validator = FixValidator::new(snapshot);
         fixes.retain(|fix| validator.passes(fix));
         fixes
     }
 }
 
-fn list_untried(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
+fn list_unvalidated(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
     if let Some(link) = &finding.link {
         // Checks only know the file by the path of the link that their stack uses.
         let in_link = Finding {
@@ -217,7 +217,7 @@ fn list_untried(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
             location: Location::new(link, finding.location.span),
             ..finding.clone()
         };
-        let mut fixes = list_untried(snapshot, &in_link);
+        let mut fixes = list_unvalidated(snapshot, &in_link);
         redirect_edits(snapshot, &mut fixes, &finding.location.path);
         return fixes;
     }
@@ -275,7 +275,7 @@ pub fn list_fixes(snapshot: &Snapshot, findings: &[Finding]) -> ListedFixes {
     let untried: Vec<_> = by_file
         .flat_map_iter(|findings| list_in_file(snapshot, findings))
         .collect();
-    let (selected, untried_count) = select_trials(findings, &untried);
+    let (selected, untried_count) = select_fixes_to_validate(findings, &untried);
     let passed = selected.par_iter().filter(|fix| try_fix(snapshot, fix));
     let passed: HashSet<Vec<Edit>> = passed.map(|fix| fix.edits.clone()).collect();
     let fixes = untried.into_iter().map(|mut fixes| {
@@ -303,7 +303,7 @@ fn list_in_file(snapshot: &Snapshot, findings: &[Finding]) -> Vec<MarkedFixes> {
         .map(|stack| snapshot.with_temporary(stack));
     let snapshot = temporary.as_ref().unwrap_or(snapshot);
     let mut lister = FixLister::for_file(snapshot, findings.iter());
-    let fixes = findings.iter().map(|it| lister.untried_fixes(it));
+    let fixes = findings.iter().map(|it| lister.unvalidated_fixes(it));
     let marked = mark_contained(snapshot, fixes);
     snapshot.file(path).inspect(|file| file.drop_bodies());
     marked
@@ -311,7 +311,10 @@ fn list_in_file(snapshot: &Snapshot, findings: &[Finding]) -> Vec<MarkedFixes> {
 
 /// Selects the distinct fixes to validate by planning, in order and up to the limits. Also returns
 /// how many were left out.
-fn select_trials<'a>(findings: &[Finding], untried: &'a [MarkedFixes]) -> (Vec<&'a Fix>, usize) {
+fn select_fixes_to_validate<'a>(
+    findings: &[Finding],
+    untried: &'a [MarkedFixes],
+) -> (Vec<&'a Fix>, usize) {
     let mut selected = Vec::new();
     let mut seen = HashSet::new();
     let mut omitted = HashSet::new();

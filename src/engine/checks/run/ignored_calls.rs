@@ -17,7 +17,7 @@
 use gantrycd_analysis::Snapshot;
 use gantrycd_claims::{Conflict, Harm, RowOrStack};
 
-use crate::fixes::download_calls::{calls_download, find_ignored_calls};
+use crate::fixes::download_calls::{calls_downloaded_module, find_ignored_calls};
 use crate::model::Finding;
 use crate::rules::tags::{declaration_does_not_reach, emulator_without_realm};
 
@@ -35,7 +35,7 @@ pub(super) fn is_ignored_at_call(
     .contains(&finding.code)
     {
         let call = snapshot.block_at(&finding.location);
-        return call.is_some_and(|it| it.is_opted_out() && calls_download(snapshot, &it));
+        return call.is_some_and(|it| it.is_opted_out() && calls_downloaded_module(snapshot, &it));
     }
     let Some(conflict) = ignorable_conflict(finding) else {
         return false;

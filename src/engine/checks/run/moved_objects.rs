@@ -15,7 +15,7 @@
 use crate::model::{Finding, codes};
 
 /// Whether finishing the move that `unfinished` reports would also resolve `finding`.
-pub(crate) fn ends_with_move(finding: &Finding, unfinished: &Finding) -> bool {
+pub(crate) fn is_resolved_by_move(finding: &Finding, unfinished: &Finding) -> bool {
     let Some(conflict) = &finding.conflict else {
         return false;
     };
@@ -30,7 +30,7 @@ pub(super) fn share_help_of_moves(findings: &mut [Finding]) {
         .iter_mut()
         .partition(|finding| !finding.causes.moved_rows.is_empty());
     for finding in others {
-        if let Some(unfinished) = moves.iter().find(|it| ends_with_move(finding, it)) {
+        if let Some(unfinished) = moves.iter().find(|it| is_resolved_by_move(finding, it)) {
             finding.text.help.clone_from(&unfinished.text.help);
             finding.remedy.clone_from(&unfinished.remedy);
         }

@@ -32,7 +32,7 @@ use super::finding_cache::FindingCache;
 use super::finding_store::{FindingSource, FindingStore, FindingsByFile};
 use super::moved_objects::share_help_of_moves;
 use super::settings::{MergedSettings, apply_severity, is_provider_off};
-use super::shared_files::join_links;
+use super::shared_files::merge_symlinked_findings;
 use crate::evidence::outdated_copies::{append_outdated_copies, find_former_owner};
 use crate::evidence::sites::add_cause_sites;
 use crate::evidence::state_age;
@@ -141,7 +141,7 @@ impl CheckRunner {
         // Once `self` is dropped, each `Arc` has a single owner, so no finding has to be cloned.
         drop(self);
         let mut findings = all.into_iter().map(Arc::unwrap_or_clone).collect();
-        join_links(&snapshot, &mut findings);
+        merge_symlinked_findings(&snapshot, &mut findings);
         share_help_of_moves(&mut findings);
         findings
     }
@@ -433,7 +433,9 @@ impl CheckRunner {
                 .all_except(&FindingSource::Workspace)
                 .chain(&findings);
             let unready = UnreadyStacks::find(all.filter(|it| !is_accepted(snapshot, it)));
-            findings.iter_mut().for_each(|it| unready.hold_back(it));
+            findings
+                .iter_mut()
+                .for_each(|it| unready.withhold_apply_advice(it));
         }
         self.store.replace(&FindingSource::Workspace, findings);
     }

@@ -13,7 +13,7 @@ use crate::model::Finding;
 
 /// Merges findings that repeat the same code and location through different symbolic links,
 /// preferring the one at the file's real path.
-pub(super) fn join_links(snapshot: &Snapshot, findings: &mut Vec<Finding>) {
+pub(super) fn merge_symlinked_findings(snapshot: &Snapshot, findings: &mut Vec<Finding>) {
     if snapshot.symlinks.is_empty() {
         return;
     }

@@ -130,7 +130,7 @@ impl StackFacts {
         let mut tentative = Vec::new();
         for row in stack.rows.indices() {
             let resolved = &stack.rows[row];
-            let to_use = |identity| new_lasting_use(stack, row, identity);
+            let to_use = |identity| new_planned_manager_use(stack, row, identity);
             ignored.extend(resolved.kept_ignored_claim().map(to_use));
             tentative.extend(resolved.tentative_claim().map(to_use));
             add_object_uses(stack, row, &mut objects);
@@ -272,7 +272,7 @@ fn add_object_uses(stack: &Stack, row: RowId, uses: &mut Vec<ObjectUse>) {
 }
 
 /// Builds the use for a resource instance that manages `identity` after the next apply.
-fn new_lasting_use(stack: &Stack, row: RowId, identity: &Identity) -> ObjectUse {
+fn new_planned_manager_use(stack: &Stack, row: RowId, identity: &Identity) -> ObjectUse {
     let timing = Timing::new(stack.record(row).is_some(), true);
     ObjectUse {
         row,

@@ -92,7 +92,7 @@ impl StackFacts {
     }
 
     /// Whether the state and the output name are known for every output that the stack reads.
-    pub fn names_all_reads(&self) -> bool {
+    pub fn has_only_explicit_output_reads(&self) -> bool {
         self.possible_reads.is_empty()
     }
 

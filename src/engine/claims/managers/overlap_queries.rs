@@ -81,7 +81,7 @@ pub fn own_contents(claims: &ClaimIndex, parent: RowRef) -> BTreeSet<RowRef> {
 
 /// Whether `owner`'s globally unique name is taken by a new object in the same stack, for a type
 /// that holds no data. The host name then keeps working even if the ID changes.
-pub(crate) fn passes_name_on(claims: &ClaimIndex, owner: RowRef) -> bool {
+pub(crate) fn is_name_reused_in_stack(claims: &ClaimIndex, owner: RowRef) -> bool {
     uses_with_role(claims, owner, OverlapRole::Slot).any(|slot| {
         let mut users = key_users_in(claims, slot.key, owner.stack);
         slot.rule().scope == Some(CLOUD_SCOPE)

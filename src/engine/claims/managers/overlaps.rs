@@ -112,7 +112,7 @@ impl<'a> KeyUsers<'a> {
         is_harmed: impl Fn(&KeyUser<'a>) -> bool,
     ) -> Vec<usize> {
         let mut harmed = candidates.to_vec();
-        harmed.retain(|at| is_harmed(&self.all[*at]) && cause.can_meet(&self.all[*at]));
+        harmed.retain(|at| is_harmed(&self.all[*at]) && cause.can_conflict_with(&self.all[*at]));
         harmed
     }
 
@@ -307,7 +307,7 @@ fn find_overlaps(claims: &ClaimIndex, key: OverlapKey) -> Vec<Conflict> {
     if with_ignored.is_none()
         && users
             .iter()
-            .all(|user| user.used.has_entry_of(users[0].used))
+            .all(|user| user.used.shares_slot_with(users[0].used))
     {
         return Vec::new();
     }
@@ -400,7 +400,7 @@ impl<'a> KeyUser<'a> {
         let is_loss = action == Action::Destroy;
         // If the same stack fills the slot again, the order of deletion and creation is unknown, so
         // the slot may not end up empty.
-        if is_loss && (self.used.is_renamed() || self.starts_again(&users.all))
+        if is_loss && (self.used.is_renamed() || self.is_recreated_in_same_stack(&users.all))
             || !is_loss && effect == OverlapEffect::Shares
         {
             return None;
@@ -458,7 +458,7 @@ impl<'a> KeyUser<'a> {
             .readers
             .iter()
             .map(|at| &users.all[*at])
-            .filter(|it| self.can_meet(it));
+            .filter(|it| self.can_conflict_with(it));
         let uncertainty = |user: &Self| user.used.uncertainty.as_deref().cloned();
         let consumers: Vec<_> = readers
             .clone()
@@ -490,7 +490,7 @@ impl<'a> KeyUser<'a> {
     /// the list is applied. An example is an `aws_route` that isn't among its table's `route`
     /// blocks.
     fn list_overlap(&self, users: &KeyUsers<'a>) -> Option<Conflict> {
-        if self.used.action == Action::Destroy && self.starts_again(&users.all) {
+        if self.used.action == Action::Destroy && self.is_recreated_in_same_stack(&users.all) {
             return None;
         }
         let listed = self.used.entries();
@@ -582,7 +582,7 @@ impl<'a> KeyUser<'a> {
     /// Whether this use can form an overlap with `other`. They must be in different states and
     /// possibly on the same API server, and must share neither an identity nor an entry that lets
     /// them share the slot.
-    pub(crate) fn can_meet(&self, other: &Self) -> bool {
+    pub(crate) fn can_conflict_with(&self, other: &Self) -> bool {
         let has_other_state = if self.has_own_state && other.has_own_state {
             !std::ptr::eq(self.stack, other.stack)
         } else {
@@ -601,12 +601,12 @@ impl<'a> KeyUser<'a> {
                 .stack
                 .is_apart(self.used.row, other.stack, other.used.row)
             && !self.has_identity_of(other)
-            && !self.used.has_entry_of(other.used)
+            && !self.used.shares_slot_with(other.used)
     }
 
     /// Whether this use's own stack creates or imports a resource with the same role among `users`,
     /// for example to fill the slot again.
-    pub(crate) fn starts_again(&self, users: &[Self]) -> bool {
+    pub(crate) fn is_recreated_in_same_stack(&self, users: &[Self]) -> bool {
         users.iter().any(|user| {
             user.stack.id == self.stack.id
                 && user.used.is_new()

@@ -36,7 +36,7 @@ impl Confidence {
 
     /// Whether the strings merely happen to match, while the attribute or the parent doesn't fit
     /// the object.
-    pub(crate) fn is_only_equal(self) -> bool {
+    pub(crate) fn is_coincidental_match(self) -> bool {
         matches!(
             self,
             Self::Possible(Ambiguity::OnlyText | Ambiguity::OtherParent)
@@ -53,7 +53,7 @@ impl Confidence {
 
     /// Describes where the use occurs, as the end of a sentence such as "in vpc_id" or "by name in
     /// role".
-    pub fn describe_place(self, attribute: &str) -> String {
+    pub fn describe_attribute_use(self, attribute: &str) -> String {
         match self {
             Self::Named if attribute.trim_matches('`') == "name" => "by name".to_owned(),
             Self::Named => format!("by name in {attribute}"),

@@ -79,7 +79,7 @@ pub(crate) fn find_confidence_among_many(
 
 /// Like [`rows_mentioning`], but skips plain names whose attribute doesn't refer to the object's
 /// type. The result is cached.
-pub(crate) fn rows_pointing_to<'a>(
+pub(crate) fn mentions_targeting_type<'a>(
     claims: &'a ClaimIndex,
     name: &ObjectName,
 ) -> Vec<(RowRef, &'a RowMention)> {

@@ -27,7 +27,7 @@ use crate::index::losses::{loss_key, loss_keys_of_id, removed_object};
 use crate::index::reach::can_use_id;
 use crate::index::table::{ClaimEntry, SortedEntries};
 use crate::index::{ClaimIndex, FactsChange};
-use crate::managers::overlap_queries::{overlaps_caused_by, passes_name_on};
+use crate::managers::overlap_queries::{is_name_reused_in_stack, overlaps_caused_by};
 use crate::model::{AffectedConsumer, ObjectKey, RowRef, SharedKey};
 use crate::reads::aliases::aliases_for;
 use crate::reads::readers::{Succession, empties_object};
@@ -156,7 +156,7 @@ pub fn is_held_by(claims: &ClaimIndex, owner: RowRef, user: &AffectedConsumer) -
 
 /// Whether the mention `used` stays in place, and makes the cloud refuse to delete `owner`'s
 /// object.
-pub fn holds_object(claims: &ClaimIndex, owner: RowRef, used: &RowMention) -> bool {
+pub fn blocks_object_deletion(claims: &ClaimIndex, owner: RowRef, used: &RowMention) -> bool {
     let Some(key) = removed_object(claims, owner) else {
         return false;
     };
@@ -243,7 +243,7 @@ pub fn harmed_users(
         is_held_by(claims, owner, user) || is_bound_to(claims, owner, user)
     };
     users.retain(|user| succession != Succession::Certain || needs_old_object(user));
-    if passes_name_on(claims, owner) {
+    if is_name_reused_in_stack(claims, owner) {
         users.retain(|user| needs_old_object(user) || has_full_id(claims, owner, user));
     }
     let successor = succession.into_uncertainty();

@@ -160,10 +160,10 @@ pub(crate) fn find_named_objects<'a>(
     let mut winners = Vec::new();
     let known = list_candidates(claims, used.mention.id, configured);
     let others = known.filter(|owner| also.is_none_or(|also| !also.is_same(owner)));
-    let is_crowded = is_crowded(claims, used.mention.id);
+    let has_too_many_owners = has_too_many_owners(claims, used.mention.id);
     for owner in others
         .chain(also)
-        .filter(|it| !is_crowded || it.name.form != NameForm::Generated)
+        .filter(|it| !has_too_many_owners || it.name.form != NameForm::Generated)
     {
         let Some((rank, confidence)) = rank_candidate(claims, used, &owner, configured) else {
             continue;
@@ -185,7 +185,7 @@ pub(crate) fn find_named_objects<'a>(
         let is_far = owner.facts.id.is_elsewhere() || used.user.stack.is_elsewhere();
         claims.compares(owner.facts.id, used.user.stack)
             && !(is_far && confidence.is_possible())
-            && !(is_crowded && confidence.is_only_equal())
+            && !(has_too_many_owners && confidence.is_coincidental_match())
     });
     winners
 }
@@ -210,17 +210,17 @@ pub fn has_object_with_former_name(
                     || name.place.compare(candidate.name.place) == PlaceMatch::Same
                     || may_share_scope(candidate.facts.id)
             };
-            name.is_served_by(&candidate.name) && is_in_reach()
+            name.is_interchangeable_with(&candidate.name) && is_in_reach()
                 || candidate.facts.id == stack && may_have_type
         })
 }
 
 /// Whether `name` is supposedly a generated ID, but is shared by too many objects to identify one.
-pub(crate) fn is_meaningless(claims: &ClaimIndex, name: &ObjectName) -> bool {
-    name.form == NameForm::Generated && is_crowded(claims, name.id)
+pub(crate) fn is_ambiguous_generated_id(claims: &ClaimIndex, name: &ObjectName) -> bool {
+    name.form == NameForm::Generated && has_too_many_owners(claims, name.id)
 }
 
-pub(crate) fn is_crowded(claims: &ClaimIndex, id: IdHash) -> bool {
+pub(crate) fn has_too_many_owners(claims: &ClaimIndex, id: IdHash) -> bool {
     claims.name_entries.with_hash(id.into()).len() > MAX_OBJECTS_PER_NAME
 }
 
@@ -237,7 +237,9 @@ pub(crate) fn find_confidence_for(
     let id = used.mention.id;
     let user = claims.facts(used.user.stack);
     let (rank, confidence) = rank_candidate(claims, used, &owner, configured)?;
-    if is_own(claims, used, &owner) || confidence.is_only_equal() && is_crowded(claims, id) {
+    if is_own(claims, used, &owner)
+        || confidence.is_coincidental_match() && has_too_many_owners(claims, id)
+    {
         return None;
     }
     let recorded = claims
@@ -250,7 +252,7 @@ pub(crate) fn find_confidence_for(
         .map(|name| NameOwner::declared(user, name));
     let own = recorded
         .chain(declared)
-        .filter(|it| it.name.id == id && !is_meaningless(claims, &it.name));
+        .filter(|it| it.name.id == id && !is_ambiguous_generated_id(claims, &it.name));
     if own
         .filter_map(|it| rank_candidate(claims, used, &it, configured))
         .any(|(own, _)| own >= rank)

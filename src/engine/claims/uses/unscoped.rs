@@ -38,7 +38,7 @@ pub fn list_blocks_declaring<'a>(
     };
     list_candidates(claims, name.id, configured)
         // An object in a module that couldn't be read may be of any type.
-        .filter(move |it| anywhere.is_served_by(&it.name) || !it.name.words.is_known())
+        .filter(move |it| anywhere.is_interchangeable_with(&it.name) || !it.name.words.is_known())
         .map(|it| NamingBlock {
             party: RowOrStack {
                 stack: it.facts.id,

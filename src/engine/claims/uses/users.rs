@@ -26,10 +26,12 @@ use crate::managers::overlaps::key_users;
 use crate::model::{Ambiguity, Confidence, ObjectKey, RowOrStack, RowRef};
 use crate::reads::readers::{Reader, readers_of};
 use crate::reads::searches::searches_with_id;
-use crate::uses::common_names::rows_pointing_to;
+use crate::uses::common_names::mentions_targeting_type;
 use crate::uses::configured::ConfiguredUses;
 use crate::uses::mentions::{mentions_of_id, rows_mentioning};
-use crate::uses::names::{NameOwner, NameUse, find_confidence_for, is_crowded, is_meaningless};
+use crate::uses::names::{
+    NameOwner, NameUse, find_confidence_for, has_too_many_owners, is_ambiguous_generated_id,
+};
 use crate::uses::references::as_user;
 
 /// A part of another stack that depends on an object.
@@ -175,13 +177,13 @@ pub fn users_of_name<'a>(
     owner: NameOwner,
     configured: &'a ConfiguredUses,
 ) -> Vec<User<'a>> {
-    if is_meaningless(claims, &owner.name) {
+    if is_ambiguous_generated_id(claims, &owner.name) {
         return Vec::new();
     }
     let find_confidence = |used: NameUse| find_confidence_for(claims, &used, owner, configured);
     let mut users = Vec::new();
-    let mentions = if is_crowded(claims, owner.name.id) {
-        rows_pointing_to(claims, &owner.name)
+    let mentions = if has_too_many_owners(claims, owner.name.id) {
+        mentions_targeting_type(claims, &owner.name)
     } else {
         rows_mentioning(claims, owner.name.id).collect::<Vec<_>>()
     };

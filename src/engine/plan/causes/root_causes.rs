@@ -29,7 +29,7 @@ struct RemovedIds(FxHashMap<IdHash, RowId>);
 pub fn find_root_cause(stack: &Stack, row: RowId) -> RowId {
     let mut chain = vec![row];
     while chain.len() < MAX_CHAIN
-        && let Some(next) = find_followed_row(stack, chain[chain.len() - 1])
+        && let Some(next) = find_cascade_cause(stack, chain[chain.len() - 1])
     {
         // All the members of a cycle must agree on the same root cause.
         if let Some(start) = chain.iter().position(|row| *row == next) {
@@ -41,7 +41,7 @@ pub fn find_root_cause(stack: &Stack, row: RowId) -> RowId {
 }
 
 /// Finds the resource instance whose change causes the removal of `row`, if there is one.
-fn find_followed_row(stack: &Stack, row: RowId) -> Option<RowId> {
+fn find_cascade_cause(stack: &Stack, row: RowId) -> Option<RowId> {
     let change = stack.rows.change(row);
     let origin = change.replacement().and_then(|it| it.origin.as_ref());
     if let Some(OriginEvent::Edited(first, _)) = origin.map(|it| it.event)

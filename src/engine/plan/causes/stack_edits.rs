@@ -408,7 +408,7 @@ impl Comparison<'_> {
 /// A variable that merely becomes unknown, for example because a workflow was added, hasn't been
 /// edited, so it's treated as unknown in both. The coverage report accounts for it instead.
 fn select_inputs<'a>(old: &'a StackContext, new: &'a StackContext) -> [Cow<'a, InputVariables>; 2] {
-    let hides_defaults = old.has_open_defaults() && new.has_open_defaults();
+    let hides_defaults = old.has_unverifiable_defaults() && new.has_unverifiable_defaults();
     let mut both = [old, new].map(|stack| match stack.module() {
         // Ignore the defaults, because a block that a default disables may still be deployed.
         Some(root) if hides_defaults => Cow::Owned(stack.input_variables.without_defaults(root)),

@@ -15,7 +15,7 @@ use gantrycd_inputs::project::{InputVariables, NodeId, ResourceId, RowId};
 
 use super::argument_digests::{ArgumentDigests, Digester, InputEdits, combine, hash};
 use crate::evaluation::{
-    BlockInstance, Evaluation, Instance, InstanceId, Repetition, ServingBlock,
+    BlockInstance, Evaluation, Instance, InstanceId, Repetition, ResolvedProviderBlock,
 };
 use crate::model::uncertainty::module_address;
 use crate::model::{Action, GapReason, ScopeKey, Stack, StackContext, Uncertainty};
@@ -115,8 +115,8 @@ impl<'a> StackVersion<'a> {
         let triggers = self.digester.digest_triggers(&resource);
         digests.extend(triggers.map(|it| ("replace_triggered_by".into(), it)));
         let wanted = evaluation.provider_of(&resource);
-        if let ServingBlock::Known(provider) =
-            evaluation.serving_block(resource.module_instance, wanted.as_ref())
+        if let ResolvedProviderBlock::Known(provider) =
+            evaluation.resolve_provider_block(resource.module_instance, wanted.as_ref())
         {
             let alias = self.digester.digest_argument(&provider, "alias");
             digests.extend(alias.map(|it| ("provider".into(), it)));

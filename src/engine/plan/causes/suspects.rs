@@ -273,7 +273,7 @@ impl<'a> SuspectSearch<'a> {
         let restores =
             |new: &Value| evaluate(new).is_some_and(|it| self.recorded.is_restored_by(&it));
         let marked = evaluate(&Value::text(MARKER))?;
-        let (old, fit) = match self.cut_name_part(&marked) {
+        let (old, fit) = match self.extract_name_part_at_marker(&marked) {
             Some(part) if restores(&Value::text(part)) => {
                 (Value::text(part), self.fit_of_name_part(part))
             }
@@ -406,7 +406,7 @@ impl<'a> SuspectSearch<'a> {
 
     /// Given a name that was evaluated with [`MARKER`], returns the part of the old name that
     /// corresponds to the marker.
-    fn cut_name_part(&self, marked: &Value) -> Option<&'a str> {
+    fn extract_name_part_at_marker(&self, marked: &Value) -> Option<&'a str> {
         let RecordedFact::Name(name) = self.recorded else {
             return None;
         };

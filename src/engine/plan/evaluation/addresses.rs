@@ -29,7 +29,7 @@ use serde::{Deserialize, Serialize};
 use crate::model::{Endpoint, EndpointProof};
 
 use super::endpoint_objects::recorded_identity;
-use super::{BlockInstance, Evaluation, Evaluations, Repetition, ServingBlock};
+use super::{BlockInstance, Evaluation, Evaluations, Repetition, ResolvedProviderBlock};
 
 /// The object that an opaque address refers to. It's encoded as JSON inside the opaque string.
 #[derive(Serialize, Deserialize)]
@@ -67,13 +67,13 @@ impl Evaluation<'_> {
     pub(super) fn find_endpoint(
         &self,
         source: &EndpointSource,
-        serving: &ServingBlock,
+        serving: &ResolvedProviderBlock,
         setting: Option<&ScopeSetting>,
     ) -> Endpoint {
         let block = match serving {
-            ServingBlock::Known(block) => Some(block),
-            ServingBlock::Implicit => None,
-            ServingBlock::Unknown => return Endpoint::Unknown,
+            ResolvedProviderBlock::Known(block) => Some(block),
+            ResolvedProviderBlock::Implicit => None,
+            ResolvedProviderBlock::Unknown => return Endpoint::Unknown,
         };
         let declared = match setting.map(|it| &it.value) {
             Some(None) => return Endpoint::TurnedOff,

@@ -26,7 +26,7 @@ pub(crate) struct BlockInstance<'a> {
 }
 
 /// The provider block that a resource uses.
-pub(crate) enum ServingBlock<'a> {
+pub(crate) enum ResolvedProviderBlock<'a> {
     Known(BlockInstance<'a>),
     /// The resource uses the provider's default configuration, for which there is no block.
     Implicit,
@@ -146,11 +146,11 @@ impl<'a> Evaluation<'a> {
     }
 
     /// Resolves a provider reference in a module instance to the provider block that it refers to.
-    pub(crate) fn serving_block(
+    pub(crate) fn resolve_provider_block(
         &self,
         instance: InstanceId,
         wanted: Option<&ProviderRef>,
-    ) -> ServingBlock<'a> {
+    ) -> ResolvedProviderBlock<'a> {
         let lookup = |provider: &ProviderRef| {
             let node = self.module_node(instance);
             let mut known = self.provider_blocks.borrow_mut();
@@ -166,8 +166,8 @@ impl<'a> Evaluation<'a> {
                 position,
                 instance,
             }) => (node, self.tree.provider(node, position), instance),
-            Some(ProviderLookup::Implicit) => return ServingBlock::Implicit,
-            Some(ProviderLookup::Unknown) | None => return ServingBlock::Unknown,
+            Some(ProviderLookup::Implicit) => return ResolvedProviderBlock::Implicit,
+            Some(ProviderLookup::Unknown) | None => return ResolvedProviderBlock::Unknown,
         };
         let key = match key {
             ProviderInstance::Single => None,
@@ -177,7 +177,7 @@ impl<'a> Evaluation<'a> {
         let key = key.map(|key| InstanceKey::Name((*key).into()));
         let above = self.enclosing_instance(instance, node);
         let above = above.unwrap_or_else(|| self.any_instance(node));
-        ServingBlock::Known(self.block_instance(above, provider, &key))
+        ResolvedProviderBlock::Known(self.block_instance(above, provider, &key))
     }
 
     /// Evaluates the instance key of a provider that is passed in a module call's `providers`. The

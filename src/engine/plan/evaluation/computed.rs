@@ -16,7 +16,7 @@ use gantrycd_language::eval::{Type, Value, ValueData};
 
 use super::output_sources::OutputSource;
 use super::tag_support::takes_tags;
-use super::{BlockInstance, Evaluation, ServingBlock};
+use super::{BlockInstance, Evaluation, ResolvedProviderBlock};
 
 /// The attributes of a data source type that [`Evaluation::computed_attribute`] can evaluate.
 pub(super) fn computed_attributes(data_type: &str) -> &'static [&'static str] {
@@ -67,7 +67,7 @@ impl Evaluation<'_> {
             PlacementPart::Account => self.placement(&provider, source.part),
             // The names of many existing objects contain parts such as the region, so use the
             // cheaper lookup to avoid slowing down every edit.
-            _ => self.evident_placement(&provider, source.part),
+            _ => self.stack_wide_placement(&provider, source.part),
         };
         Some(Value::text(
             &value.or_else(|| self.guess_placement(source.part))?,
@@ -116,14 +116,14 @@ impl Evaluation<'_> {
     /// unknown or may set `ignore_tags`.
     fn inherited_tags(&self, resource: &BlockInstance, scheme: &TagScheme) -> Option<Value> {
         let wanted = self.provider_of(resource);
-        match self.serving_block(resource.module_instance, wanted.as_ref()) {
-            ServingBlock::Known(block) => {
+        match self.resolve_provider_block(resource.module_instance, wanted.as_ref()) {
+            ResolvedProviderBlock::Known(block) => {
                 let is_unset = |name| self.nested_argument(&block, "ignore_tags", name).is_null();
                 let ignores_no_tags = is_unset("keys") && is_unset("key_prefixes");
                 ignores_no_tags.then(|| self.default_tags(&block, scheme))
             }
-            ServingBlock::Implicit => Some(Value::null(Type::Unknown)),
-            ServingBlock::Unknown => None,
+            ResolvedProviderBlock::Implicit => Some(Value::null(Type::Unknown)),
+            ResolvedProviderBlock::Unknown => None,
         }
     }
 }

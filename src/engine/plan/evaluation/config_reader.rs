@@ -31,7 +31,7 @@ use crate::model::{
 };
 
 use super::Evaluation;
-use super::blocks::{BlockInstance, ServingBlock};
+use super::blocks::{BlockInstance, ResolvedProviderBlock};
 use super::instances::{BlockInstances, InstanceId, Repetition};
 
 /// Evaluates the tags in one stack, caching the results for provider blocks.
@@ -189,15 +189,15 @@ impl<'a> StackConfigReader<'a> {
                 source: source.as_deref().map(Into::into),
             })
         };
-        match self.evaluation.serving_block(instance, wanted) {
+        match self.evaluation.resolve_provider_block(instance, wanted) {
             // Unknown `default_tags` already account for any tag that may be ignored.
-            ServingBlock::Unknown if scheme.defaults != DefaultTagsSyntax::None => {
+            ResolvedProviderBlock::Unknown if scheme.defaults != DefaultTagsSyntax::None => {
                 serve(self.tags_without_block(self.unknown_tags.clone()), None)
             }
-            ServingBlock::Unknown | ServingBlock::Implicit => {
+            ResolvedProviderBlock::Unknown | ResolvedProviderBlock::Implicit => {
                 serve(self.tags_without_block(self.no_tags.clone()), None)
             }
-            ServingBlock::Known(provider) => {
+            ResolvedProviderBlock::Known(provider) => {
                 let tags = self.provider_tags(scheme, &provider);
                 let key = (provider_block_key(&provider), source.clone());
                 let shared = self.shared_providers.entry(key);

@@ -20,7 +20,7 @@ use crate::evaluation::{
 };
 use crate::model::{Action, Exclusion, ResolvedRow, Uncertainty};
 
-use super::moved_blocks::recounted_module;
+use super::moved_blocks::module_path_after_count_change;
 
 /// Facts about a module instance that are needed for every resource in it.
 #[derive(Default)]
@@ -56,7 +56,7 @@ impl<'a> Evaluations<'a> {
                 .calls_have_instance
                 .contains(&Some(false))
         };
-        recounted_module(self.stack, &address.module).is_some_and(may_exist)
+        module_path_after_count_change(self.stack, &address.module).is_some_and(may_exist)
             && self
                 .stack
                 .tool()

@@ -16,7 +16,7 @@ use gantrycd_identity::{Address, EndpointKind, EndpointRules, ProviderRules};
 use gantrycd_inputs::config::{Argument, ProviderRef, provider_name};
 use gantrycd_language::eval::{Location, Value};
 
-use super::{BlockInstance, Evaluation, InstanceId, ServingBlock};
+use super::{BlockInstance, Evaluation, InstanceId, ResolvedProviderBlock};
 
 impl Evaluation<'_> {
     /// Finds the first endpoint in a provider block that points to an emulator, and returns its
@@ -35,7 +35,11 @@ impl Evaluation<'_> {
     }
 
     /// Whether a provider block may talk to a server other than the real cloud.
-    pub(super) fn may_leave_cloud(&self, rules: &ProviderRules, provider: &BlockInstance) -> bool {
+    pub(super) fn may_use_custom_endpoint(
+        &self,
+        rules: &ProviderRules,
+        provider: &BlockInstance,
+    ) -> bool {
         rules.behavior.endpoints().is_some_and(|rules| {
             let addresses = self.endpoint_addresses(rules, provider);
             addresses
@@ -51,7 +55,7 @@ impl Evaluation<'_> {
             node.module.providers().iter().any(|block| {
                 let source = node.module.provider_source(provider_name(block));
                 source.is_some_and(|source| rules.has_source(&source))
-                    && self.may_leave_cloud(
+                    && self.may_use_custom_endpoint(
                         rules,
                         &self.block_instance(self.any_instance(id), block, &None),
                     )
@@ -68,11 +72,14 @@ impl Evaluation<'_> {
             Some(resource) => (resource.module_instance, self.provider_of(&resource)),
             None => (InstanceId::ROOT, Some(ProviderRef::from_name(rules.name))),
         };
-        let ServingBlock::Known(provider) = self.serving_block(instance, wanted.as_ref()) else {
+        let ResolvedProviderBlock::Known(provider) =
+            self.resolve_provider_block(instance, wanted.as_ref())
+        else {
             return false;
         };
         let endpoints = rules.behavior.endpoints();
-        endpoints.is_some_and(|it| it.refuses_other_ids) && self.may_leave_cloud(rules, &provider)
+        endpoints.is_some_and(|it| it.refuses_other_ids)
+            && self.may_use_custom_endpoint(rules, &provider)
     }
 
     /// Evaluates a provider block's endpoint addresses: those in arguments first, then those in

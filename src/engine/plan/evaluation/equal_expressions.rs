@@ -35,7 +35,7 @@ impl Evaluation<'_> {
     ///
     /// The value must not be null, because the provider would then generate a different name for
     /// each resource.
-    pub(crate) fn constant_code<'b>(
+    pub(crate) fn invariant_argument_source<'b>(
         &self,
         resource: &BlockInstance<'b>,
         name: &str,

@@ -262,7 +262,7 @@ impl Evaluation<'_> {
             && *instance == InstanceId::ROOT
             && let Some(input) = inputs.entry_value(name)
         {
-            value = value.hidden_like(&input.clone().with_marks(inputs.marks));
+            value = value.copy_sensitive_marks(&input.clone().with_marks(inputs.marks));
         }
         let module = &self.tree.nodes()[self.module_node(*instance)].module;
         let (name, block) = match symbol {
@@ -272,7 +272,7 @@ impl Evaluation<'_> {
         };
         let marks = block.map(MergedBlock::secret_mark).unwrap_or_default();
         let sources = self.secret_sources(self.module_node(*instance));
-        sources.hide_in_symbol(symbol, value.hidden_by_name(name).with_marks(marks))
+        sources.hide_in_symbol(symbol, value.mark_secrets_by_name(name).with_marks(marks))
     }
 
     fn secret_sources(&self, node: NodeId) -> Rc<SecretSources> {

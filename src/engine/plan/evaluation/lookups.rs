@@ -29,7 +29,7 @@ impl Evaluation<'_> {
     /// Derives an evaluation with the same inputs that ignores the data source results in the
     /// state. Identical lookups in two stacks then produce equal strings, whether or not the stacks
     /// have been applied.
-    pub(crate) fn with_questions(&self) -> Self {
+    pub(crate) fn with_lookup_placeholders(&self) -> Self {
         Self {
             shows_questions: true,
             ..self.with_objects(Default::default())

@@ -93,7 +93,8 @@ impl Evaluation<'_> {
                 return manifest.clone();
             }
         }
-        let (value, is_common) = self.for_any_key(|| self.argument_or_blocks(resource, argument));
+        let (value, is_common) =
+            self.track_instance_key_reads(|| self.argument_or_blocks(resource, argument));
         let text = value.to_visible_text();
         let manifest = text.and_then(|text| self.parse_manifest_once(text));
         self.report_refusal(resource.module_instance, || {

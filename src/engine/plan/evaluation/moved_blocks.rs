@@ -144,7 +144,7 @@ impl<'a> Moves<'a> {
         let addresses: Vec<_> = addresses.enumerate().collect();
         let mut moved = Vec::new();
         for rows in addresses.chunk_by(|(_, a), (_, b)| a.module == b.module) {
-            if let Some(module) = recounted_module(self.stack, &rows[0].1.module)
+            if let Some(module) = module_path_after_count_change(self.stack, &rows[0].1.module)
                 && self.stack.tool().and_then(StackTool::moves_counted_modules) == Some(true)
             {
                 moved.extend(rows.iter().map(|(at, address)| {
@@ -187,7 +187,7 @@ impl<'a> Moves<'a> {
         let resource_type = &*address.resource_type;
         let name = &*address.name;
         let resource = module.resource(address.mode, resource_type, name)?;
-        let key = recounted_key(resource, &address.key)?;
+        let key = key_after_count_change(resource, &address.key)?;
         let has_move_block = self.blocks_of_resource(address).any(|block| {
             let block_module = block.enclosing_module(address);
             block_module
@@ -202,7 +202,10 @@ impl<'a> Moves<'a> {
 
 /// Returns the new key of an instance whose block gained or lost `count`, or `None` if the key
 /// doesn't change.
-fn recounted_key(block: &MergedBlock, key: &Option<InstanceKey>) -> Option<Option<InstanceKey>> {
+fn key_after_count_change(
+    block: &MergedBlock,
+    key: &Option<InstanceKey>,
+) -> Option<Option<InstanceKey>> {
     let has = |name| block.attribute(name).is_some();
     match key {
         None if has("count") => Some(Some(InstanceKey::Index(0))),
@@ -215,13 +218,16 @@ fn recounted_key(block: &MergedBlock, key: &Option<InstanceKey>) -> Option<Optio
 
 /// Returns the new path of a module instance if any call on its path gained or lost `count`.
 /// OpenTofu doesn't move a module that has no resources of its own in the state.
-pub(crate) fn recounted_module(stack: &StackContext, path: &ModulePath) -> Option<ModulePath> {
+pub(crate) fn module_path_after_count_change(
+    stack: &StackContext,
+    path: &ModulePath,
+) -> Option<ModulePath> {
     let tree = stack.tree.as_ref()?;
     let mut steps = Cow::Borrowed(path.steps());
     let mut node = tree.find(path)?;
     for (depth, (_, key)) in path.steps().iter().enumerate().rev() {
         let (caller, call) = tree.nodes()[node].caller.as_ref()?;
-        if let Some(new_key) = recounted_key(call, key)
+        if let Some(new_key) = key_after_count_change(call, key)
             && stack
                 .records()
                 .any(|record| record.row.address.module.steps() == &path.steps()[..=depth])

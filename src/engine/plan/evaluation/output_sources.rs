@@ -21,7 +21,7 @@ use gantrycd_language::syntax::ExpressionKind;
 use crate::model::{ReadTarget, StackContext};
 
 use super::Evaluation;
-use super::blocks::{BlockInstance, ServingBlock};
+use super::blocks::{BlockInstance, ResolvedProviderBlock};
 use super::recorded_locations::complete_from_state;
 
 /// A data source type that reads outputs from another stack's state.
@@ -280,11 +280,11 @@ pub(super) fn config_pattern(
 /// and the default organization come from the provider block.
 fn tfe_config(evaluation: &Evaluation, data: &BlockInstance, workspace: &Value) -> Value {
     let provider = evaluation.provider_of(data);
-    let provider = evaluation.serving_block(data.module_instance, provider.as_ref());
+    let provider = evaluation.resolve_provider_block(data.module_instance, provider.as_ref());
     let [hostname, organization] = ["hostname", "organization"].map(|name| match &provider {
-        ServingBlock::Known(provider) => evaluation.argument(provider, name),
-        ServingBlock::Implicit => Value::null(Type::Text),
-        ServingBlock::Unknown => Value::unknown(),
+        ResolvedProviderBlock::Known(provider) => evaluation.argument(provider, name),
+        ResolvedProviderBlock::Implicit => Value::null(Type::Text),
+        ResolvedProviderBlock::Unknown => Value::unknown(),
     });
     let organization = replace_null(evaluation.argument(data, "organization"), organization);
     let workspaces = Value::object(vec![ValueEntry::new("name", workspace.clone())]);

@@ -28,7 +28,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::model::{Endpoint, ScopeKey};
 
-use super::{BlockInstance, Evaluation, InstanceId, Repetition, ServingBlock};
+use super::{BlockInstance, Evaluation, InstanceId, Repetition, ResolvedProviderBlock};
 
 /// A provider configuration and what its block says about placement. Only built for providers that
 /// have `ProviderRules`.
@@ -131,7 +131,7 @@ impl<'a> Evaluation<'a> {
         let module = &self.tree.nodes()[self.module_node(instance)].module;
         let source = module.provider_source(&wanted.name)?;
         let rules = ProviderRules::in_any_registry(&source)?;
-        let serving = self.serving_block(instance, Some(wanted));
+        let serving = self.resolve_provider_block(instance, Some(wanted));
         let key = self.provider_key(&serving)?;
         if let Some(known) = self.placements.blocks.borrow().get(&key)
             && known.source == source
@@ -139,11 +139,13 @@ impl<'a> Evaluation<'a> {
             return Some(known.clone());
         }
         let (configured, may_be_emulated) = match &serving {
-            ServingBlock::Known(it) => (
+            ResolvedProviderBlock::Known(it) => (
                 self.configured_placement(rules, it),
-                self.may_leave_cloud(rules, it),
+                self.may_use_custom_endpoint(rules, it),
             ),
-            ServingBlock::Implicit | ServingBlock::Unknown => (Placement::default(), false),
+            ResolvedProviderBlock::Implicit | ResolvedProviderBlock::Unknown => {
+                (Placement::default(), false)
+            }
         };
         let (scope_key, setting) = self.find_scope_setting(rules, &source, &serving);
         let provider = Rc::new(PlacedProvider {
@@ -178,12 +180,12 @@ impl<'a> Evaluation<'a> {
     /// Returns one part of a provider configuration's placement, ignoring the `scopes` setting. A
     /// value in the provider block takes precedence. Otherwise, the configuration's resource
     /// instances in the state must all agree on one.
-    pub(crate) fn shown_placement(
+    pub(crate) fn placement_from_block_or_state(
         &self,
         provider: &PlacedProvider,
         part: PlacementPart,
     ) -> Option<Arc<str>> {
-        if let Some(value) = self.evident_placement(provider, part) {
+        if let Some(value) = self.stack_wide_placement(provider, part) {
             return Some(value);
         }
         let cache = &self.placements.by_provider;
@@ -199,10 +201,10 @@ impl<'a> Evaluation<'a> {
         cache.borrow().get(&key)?.get(&provider.key)?.clone()
     }
 
-    /// A cheaper version of [`Self::shown_placement`] that uses just the provider block and values
-    /// that hold for the whole stack. It doesn't resolve the provider configuration of every
-    /// resource instance.
-    pub(super) fn evident_placement(
+    /// A cheaper version of [`Self::placement_from_block_or_state`] that uses just the provider
+    /// block and values that hold for the whole stack. It doesn't resolve the provider
+    /// configuration of every resource instance.
+    pub(super) fn stack_wide_placement(
         &self,
         provider: &PlacedProvider,
         part: PlacementPart,
@@ -325,9 +327,9 @@ impl<'a> Evaluation<'a> {
                 continue;
             };
             let wanted = self.provider_of(&resource);
-            if let Some(key) =
-                self.provider_key(&self.serving_block(resource.module_instance, wanted.as_ref()))
-            {
+            if let Some(key) = self.provider_key(
+                &self.resolve_provider_block(resource.module_instance, wanted.as_ref()),
+            ) {
                 let common = values.entry(key).or_insert_with(|| Some(value.into()));
                 common.take_if(|common| **common != *value);
             }
@@ -360,9 +362,9 @@ impl<'a> Evaluation<'a> {
 
     /// Identifies one instance of a provider block. Returns `None` if the block or its instance is
     /// unknown.
-    fn provider_key(&self, serving: &ServingBlock) -> Option<ProviderKey> {
+    fn provider_key(&self, serving: &ResolvedProviderBlock) -> Option<ProviderKey> {
         match serving {
-            ServingBlock::Known(provider)
+            ResolvedProviderBlock::Known(provider)
                 if !matches!(provider.repetition, Repetition::Unknown) =>
             {
                 let instance = provider.module_instance;
@@ -374,7 +376,7 @@ impl<'a> Evaluation<'a> {
                     .position(|block| std::ptr::eq(block, provider.block))?;
                 Some(Some((instance, position, key.cloned())))
             }
-            ServingBlock::Implicit => Some(None),
+            ResolvedProviderBlock::Implicit => Some(None),
             _ => None,
         }
     }

@@ -140,7 +140,7 @@ impl Evaluation<'_> {
         if let Some(id) = provider.configured.get(PlacementPart::Account) {
             return to_id(id);
         }
-        let setting = provider.set_scope()?;
+        let setting = provider.scope_from_settings()?;
         if provider.rules.behavior.is_scope_id(setting) {
             return to_id(setting);
         }

@@ -168,13 +168,13 @@ impl Evaluation<'_> {
         }
         let mut value = self.evaluate(instance, repetition, argument);
         if self.is_inspection {
-            value = value.hidden_by_name(attribute);
+            value = value.mark_secrets_by_name(attribute);
             let label = resource.base().block().label();
             if label
                 .and_then(SensitiveAttributes::find)
                 .is_some_and(|it| it.covers(&[attribute]))
             {
-                value = value.hidden_at(&[]);
+                value = value.mark_sensitive_at(&[]);
             }
             self.has_read_argument.set(true);
         }

@@ -203,7 +203,7 @@ impl Scope for EvaluationScope<'_> {
                 }
             }
         }
-        (self.evaluation.stack.overlay).correct_names(&start, depth, &mut files);
+        (self.evaluation.stack.overlay).apply_to_listing(&start, depth, &mut files);
         Some(files)
     }
 
@@ -211,7 +211,7 @@ impl Scope for EvaluationScope<'_> {
         self.evaluation.is_inspection
     }
 
-    fn asks_for_failures(&self) -> bool {
+    fn predicts_apply_errors(&self) -> bool {
         self.evaluation.simulated_inputs.is_some()
     }
 

@@ -30,7 +30,9 @@ use gantrycd_language::eval::value_to_json;
 
 use crate::model::{Endpoint, EndpointProof, ProviderLogin, ScopeKey, ShownScope};
 
-use super::{BlockInstance, Evaluation, Evaluations, InstanceId, PlacedProvider, ServingBlock};
+use super::{
+    BlockInstance, Evaluation, Evaluations, InstanceId, PlacedProvider, ResolvedProviderBlock,
+};
 
 impl Evaluation<'_> {
     /// Returns a provider configuration's key in the `scopes` setting, and the matching entry if
@@ -40,18 +42,22 @@ impl Evaluation<'_> {
         &self,
         rules: &ProviderRules,
         source: &str,
-        serving: &ServingBlock,
+        serving: &ResolvedProviderBlock,
     ) -> (Option<ScopeKey>, Option<ScopeSetting>) {
         let (local_name, alias) = match serving {
-            ServingBlock::Known(it) if it.module_instance == InstanceId::ROOT => {
+            ResolvedProviderBlock::Known(it) if it.module_instance == InstanceId::ROOT => {
                 let alias = self.argument(it, "alias").to_visible_text();
                 (provider_name(it.block), alias)
             }
-            ServingBlock::Known(it) if self.has_login_of_stack(rules, it) => {
+            ResolvedProviderBlock::Known(it) if self.shares_root_credentials(rules, it) => {
                 (provider_name(it.block), None)
             }
-            ServingBlock::Implicit => (source.rsplit('/').next().unwrap_or_default(), None),
-            ServingBlock::Known(_) | ServingBlock::Unknown => return (None, None),
+            ResolvedProviderBlock::Implicit => {
+                (source.rsplit('/').next().unwrap_or_default(), None)
+            }
+            ResolvedProviderBlock::Known(_) | ResolvedProviderBlock::Unknown => {
+                return (None, None);
+            }
         };
         let keys = [local_name, rules.name, rules.scope_name()]
             .map(|it| ScopeKey::new(it, alias.as_deref()));
@@ -64,7 +70,7 @@ impl Evaluation<'_> {
 
     /// Whether a child module's provider block uses the same credentials as the root module's
     /// default configuration, because both leave the credentials and scope to the environment.
-    fn has_login_of_stack(&self, rules: &ProviderRules, block: &BlockInstance) -> bool {
+    fn shares_root_credentials(&self, rules: &ProviderRules, block: &BlockInstance) -> bool {
         let is_inherited = |it: &BlockInstance| {
             it.block.is_complete()
                 && rules
@@ -81,10 +87,10 @@ impl Evaluation<'_> {
         let default = ProviderRef::from_name(provider_name(block.block));
         rules.endpoint().is_none()
             && is_inherited(block)
-            && match self.serving_block(InstanceId::ROOT, Some(&default)) {
-                ServingBlock::Known(root) => is_inherited(&root),
-                ServingBlock::Implicit => true,
-                ServingBlock::Unknown => false,
+            && match self.resolve_provider_block(InstanceId::ROOT, Some(&default)) {
+                ResolvedProviderBlock::Known(root) => is_inherited(&root),
+                ResolvedProviderBlock::Implicit => true,
+                ResolvedProviderBlock::Unknown => false,
             }
     }
 
@@ -103,9 +109,9 @@ impl Evaluation<'_> {
             (Some(_), _) => return None,
             (None, _) => {}
         }
-        let value = match provider.set_scope() {
+        let value = match provider.scope_from_settings() {
             Some(value) if part == PlacementPart::Account => value,
-            _ => return self.shown_placement(provider, part),
+            _ => return self.placement_from_block_or_state(provider, part),
         };
         self.shown_scope(provider).or_else(|| {
             if provider.rules.behavior.is_scope_id(value) {
@@ -125,7 +131,7 @@ impl Evaluation<'_> {
         if provider.endpoint.is_some() {
             return None;
         }
-        let label = provider.set_scope()?;
+        let label = provider.scope_from_settings()?;
         let types = self.placements.types_with_scope.get_or_init(|| {
             let rows = self.stack.records().map(|record| &record.row);
             let rows = rows.filter(|row| recorded_scope(row).is_some());
@@ -137,7 +143,7 @@ impl Evaluation<'_> {
     /// Returns the scope revealed by the provider block or the state, ignoring the `scopes`
     /// setting.
     fn shown_scope(&self, provider: &PlacedProvider) -> Option<Arc<str>> {
-        self.shown_placement(provider, PlacementPart::Account)
+        self.placement_from_block_or_state(provider, PlacementPart::Account)
             .or_else(|| self.inherited_scope(provider))
     }
 
@@ -236,14 +242,14 @@ impl Evaluation<'_> {
         let logins = self.root_providers().into_iter().filter_map(|wanted| {
             let provider = self.root_provider(&wanted)?;
             let names = provider.rules.behavior.login_arguments().iter();
-            let values = match self.serving_block(InstanceId::ROOT, Some(&wanted)) {
-                ServingBlock::Known(block) if provider.endpoint.is_some() => {
+            let values = match self.resolve_provider_block(InstanceId::ROOT, Some(&wanted)) {
+                ResolvedProviderBlock::Known(block) if provider.endpoint.is_some() => {
                     vec![("", self.whole_login(&block))]
                 }
-                ServingBlock::Known(block) => names
+                ResolvedProviderBlock::Known(block) => names
                     .filter_map(|it| Some((*it, self.login(&block, it)?)))
                     .collect::<Vec<_>>(),
-                ServingBlock::Implicit | ServingBlock::Unknown => Vec::new(),
+                ResolvedProviderBlock::Implicit | ResolvedProviderBlock::Unknown => Vec::new(),
             };
             Some(ProviderLogin {
                 key: provider.scope_key.clone()?,
@@ -324,7 +330,11 @@ impl Evaluations<'_> {
             let provider = certain.root_provider(&wanted)?;
             let find = |it: &Evaluation| it.shown_scope(&*it.root_provider(&wanted)?);
             // An explicit ID in the settings is stronger evidence than a variable's default.
-            let id = if provider.rules.behavior.is_scope_id(provider.set_scope()?) {
+            let id = if provider
+                .rules
+                .behavior
+                .is_scope_id(provider.scope_from_settings()?)
+            {
                 find(certain)
             } else {
                 self.prove(Option::is_some, find)
@@ -342,7 +352,7 @@ impl Evaluations<'_> {
 
 impl PlacedProvider {
     /// The scope ID or label from the `scopes` setting.
-    pub(crate) fn set_scope(&self) -> Option<&Arc<str>> {
+    pub(crate) fn scope_from_settings(&self) -> Option<&Arc<str>> {
         self.setting.as_ref()?.value.as_ref()
     }
 
@@ -352,7 +362,7 @@ impl PlacedProvider {
 
     /// Whether the user has set this configuration's scope to `null`.
     pub(crate) fn is_turned_off(&self) -> bool {
-        self.setting.is_some() && self.set_scope().is_none()
+        self.setting.is_some() && self.scope_from_settings().is_none()
     }
 
     /// The configuration's key as `NAME` or `NAME.ALIAS`, using the provider's canonical name.

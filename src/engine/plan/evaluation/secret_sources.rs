@@ -220,7 +220,7 @@ fn locate(argument: &Argument) -> Location {
 
 fn hide(value: Value, paths: Option<&Vec<SecretPath>>) -> Value {
     let paths = paths.into_iter().flatten();
-    paths.fold(value, |value, path| value.hidden_at(path))
+    paths.fold(value, |value, path| value.mark_sensitive_at(path))
 }
 
 /// The file that contains an expression, and the block whose `for_each` defines `each` there.

@@ -21,7 +21,7 @@ use rustc_hash::FxHashMap;
 use crate::model::{ResolvedRow, RowServers};
 
 use super::Evaluation;
-use super::blocks::ServingBlock;
+use super::blocks::ResolvedProviderBlock;
 use super::defaults::Evaluations;
 use super::instances::InstanceId;
 
@@ -105,10 +105,12 @@ impl<'a> ServerFinder<'a> {
         let mut servers = configurations.into_iter().map(|wanted| {
             let blocks = self.endpoints.entry((instance, wanted));
             let blocks = blocks.or_insert_with_key(|(_, wanted)| {
-                match evaluation.serving_block(instance, Some(wanted)) {
-                    ServingBlock::Known(block) => evaluation.argument_or_blocks(&block, keyword),
-                    ServingBlock::Implicit => Value::null(Type::Unknown),
-                    ServingBlock::Unknown => Value::unknown(),
+                match evaluation.resolve_provider_block(instance, Some(wanted)) {
+                    ResolvedProviderBlock::Known(block) => {
+                        evaluation.argument_or_blocks(&block, keyword)
+                    }
+                    ResolvedProviderBlock::Implicit => Value::null(Type::Unknown),
+                    ResolvedProviderBlock::Unknown => Value::unknown(),
                 }
             });
             rules.find_server(blocks, service)

@@ -129,7 +129,11 @@ pub fn gets_identity(stack: &StackContext, resource_type: &str, source: &str) ->
 }
 
 /// Whether a data source type is known to record the tags of the object it reads.
-pub(crate) fn shows_tags(stack: &StackContext, data_type: &str, source: &str) -> bool {
+pub(crate) fn data_source_records_tags(
+    stack: &StackContext,
+    data_type: &str,
+    source: &str,
+) -> bool {
     let rows = stack.records().map(|it| &it.row);
     let mut rows = rows
         .filter(|row| row.address.mode == Mode::Data && *row.address.resource_type == *data_type);

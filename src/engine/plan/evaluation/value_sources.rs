@@ -249,7 +249,7 @@ impl EvaluationScope<'_> {
             return known.clone();
         }
         let (value, is_common) =
-            evaluation.for_any_key(|| evaluation.evaluate_in(self, expression));
+            evaluation.track_instance_key_reads(|| evaluation.evaluate_in(self, expression));
         let source = Rc::new(SourceValue {
             value,
             query_cache: QueryCache::default(),

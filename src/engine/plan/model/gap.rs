@@ -104,7 +104,7 @@ impl GapReason {
 
     /// Whether the gap comes from the project's setup and exists regardless of edits, like missing
     /// state. The other gaps concern a specific pending change.
-    pub fn is_of_setup(self) -> bool {
+    pub fn is_setup_gap(self) -> bool {
         !matches!(
             self,
             Self::MayReplace
@@ -127,7 +127,7 @@ impl GapReason {
 
     /// Whether the gap means that a resource's ID can't be derived from the configuration, although
     /// its state would contain it.
-    pub fn is_of_unknown_id(self) -> bool {
+    pub fn is_unknown_id_gap(self) -> bool {
         self.needs_provider_argument()
             || matches!(
                 self,

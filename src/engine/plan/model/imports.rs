@@ -31,7 +31,7 @@ pub struct PendingImport {
 #[derive(Clone, Default, Debug)]
 pub struct ImportRisks {
     /// The arguments that the import is known not to populate, most serious first.
-    pub unread: Vec<UnreadUse>,
+    pub unread: Vec<UnimportedArgumentRisk>,
     /// The arguments that aren't known to be harmful, but that no real import has shown to be safe.
     pub unconfirmed: Vec<&'static str>,
 }
@@ -39,7 +39,7 @@ pub struct ImportRisks {
 /// A configured argument that an import doesn't populate, so that the apply may replace the object
 /// or overwrite a secret.
 #[derive(Clone, Copy, Debug)]
-pub struct UnreadUse {
+pub struct UnimportedArgumentRisk {
     pub argument: UnreadArgument,
     /// Whether both the argument's value and its harmful effect are certain.
     pub is_certain: bool,

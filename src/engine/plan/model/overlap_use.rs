@@ -124,7 +124,7 @@ impl OverlapUse {
 
     /// Whether this is a slot use with the same non-empty entries as `other`, in which case the two
     /// can share the slot without conflict.
-    pub fn has_entry_of(&self, other: &Self) -> bool {
+    pub fn shares_slot_with(&self, other: &Self) -> bool {
         !self.entries().is_empty()
             && self.role() == OverlapRole::Slot
             && self.entries() == other.entries()

@@ -155,9 +155,9 @@ impl RowLinks {
         while let Some((first, mut pending)) = self.0.pop_first() {
             let mut group = vec![first];
             while let Some(row) = pending.pop() {
-                if let Some(neighbours) = self.0.remove(&row) {
+                if let Some(neighbors) = self.0.remove(&row) {
                     group.push(row);
-                    pending.extend(neighbours);
+                    pending.extend(neighbors);
                 }
             }
             group.sort_unstable();

@@ -40,7 +40,7 @@ impl ResolvedRow {
     /// Whether the resource's block is gone, but we can't tell if the apply destroys the object.
     /// For example, a `removed` block that omits `destroy` destroys it in Terraform but not in
     /// OpenTofu.
-    pub fn has_open_removal(&self) -> bool {
+    pub fn has_uncertain_removal(&self) -> bool {
         self.change.action == Action::Unknown
             && self.resource_id.is_none()
             && self.extras.uncertainty == Some(Uncertainty::UnknownRemoval)

@@ -142,17 +142,17 @@ impl Stack {
         let has_only_state = self.has_only_state();
         let leaving = self.records_enumerated().filter(move |(id, record)| {
             let change = &self.rows[*id].change;
-            let is_given_up = matches!(
+            let is_dropped_by_both_sides = matches!(
                 change.action,
                 Action::Destroy | Action::Replace | Action::Forget
             ) && change.identity_after != IdentityAfter::Unchanged;
             // An uncertain removal needs a `removed` or `import` block, or an import ID. A default
             // VPC can't be imported and probably survives, so it must not block the fix.
             let row = &self.rows[*id];
-            let is_uncertain = row.has_open_removal()
+            let is_uncertain = row.has_uncertain_removal()
                 && (row.extras.refactoring_block.is_some()
                     || record.row.compared_import_id().is_some());
-            (is_given_up || has_only_state || is_uncertain)
+            (is_dropped_by_both_sides || has_only_state || is_uncertain)
                 && record.row.address.mode == Mode::Managed
                 && record.row.deposed.is_none()
         });

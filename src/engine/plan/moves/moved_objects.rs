@@ -133,14 +133,14 @@ fn find_moved_objects(
     }
     refuted.extend(search.pair_pasted_blocks(pasted));
     refuted.retain(|row| !search.found.contains_key(row));
-    search.drop_contents_of(refuted);
+    search.drop_dependents_of(refuted);
     if !search.free.is_empty() {
         search.pair_in_renamed_calls();
         search.pair_renamed_settings();
     }
     std::mem::take(&mut search.found)
         .into_values()
-        .map(|object| search.add_harm(object))
+        .map(|object| search.add_loss_and_import_risks(object))
         .collect()
 }
 
@@ -316,7 +316,7 @@ impl MoveSearch<'_, '_, '_> {
     /// Drops unproven pairs that depend, directly or indirectly, on an object in `refuted`, which
     /// is known not to move. If the new VPC has a different CIDR range, its route tables are new
     /// too, although nothing in their own blocks shows that.
-    fn drop_contents_of(&mut self, mut refuted: Vec<RowId>) {
+    fn drop_dependents_of(&mut self, mut refuted: Vec<RowId>) {
         while !refuted.is_empty() {
             let records = refuted.drain(..).filter_map(|row| self.old.record(row));
             let ids: FxHashSet<_> = records.flat_map(|record| record.row.own_ids()).collect();

@@ -253,10 +253,13 @@ impl OutputTracer<'_> {
         let called = self
             .evaluation
             .intern_instance(instance, child, |_| Repetition::Unknown);
-        self.carrying_variables(called).next().is_some()
+        self.variables_with_remote_outputs(called).next().is_some()
     }
 
-    fn carrying_variables(&self, instance: InstanceId) -> impl Iterator<Item = Box<str>> {
+    fn variables_with_remote_outputs(
+        &self,
+        instance: InstanceId,
+    ) -> impl Iterator<Item = Box<str>> {
         let call = self.evaluation.calling_block(instance);
         let inputs = call
             .into_iter()
@@ -272,21 +275,21 @@ impl OutputTracer<'_> {
             .map(|source| source.data_type().to_owned())
             .collect();
         exports.extend(
-            self.carrying_variables(instance)
+            self.variables_with_remote_outputs(instance)
                 .map(|name| format!("var.{name}")),
         );
         let children = node.children().filter(|child| self.contains_source[*child]);
         exports.extend(children.map(|child| format!("module.{}", self.tree.nodes()[child].name)));
         let mut added = exports.clone();
         while !added.is_empty() {
-            added = &self.find_carrying_locals(instance, &added) - &exports;
+            added = &self.find_locals_with_remote_outputs(instance, &added) - &exports;
             exports.extend(added.iter().cloned());
         }
         exports
     }
 
     /// Finds the locals that obtain a state's whole `outputs` object from one of `exports`.
-    fn find_carrying_locals(
+    fn find_locals_with_remote_outputs(
         &self,
         instance: InstanceId,
         exports: &BTreeSet<String>,
@@ -459,7 +462,9 @@ impl OutputTracer<'_> {
         if parts.is_empty() || scope.mode != ReadMode::Required {
             return;
         }
-        if self.hides_users(&name.text, &scope) && !self.evaluate(value, &scope).is_primitive() {
+        if self.has_unevaluated_consumers(&name.text, &scope)
+            && !self.evaluate(value, &scope).is_primitive()
+        {
             self.lose(parts.clone(), &scope);
         }
         self.escape(parts, value.span, &scope);

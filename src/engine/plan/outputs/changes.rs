@@ -147,7 +147,7 @@ impl OutputChanges {
 
     /// Lists the outputs whose next value could change a consumer's plan, compared with their
     /// recorded shape. Changes that rely on a variable's default are excluded.
-    pub fn list_telling(&self) -> BTreeSet<&ArcStr> {
+    pub fn list_outputs_affecting_readers(&self) -> BTreeSet<&ArcStr> {
         let changed = self
             .changed
             .iter()

@@ -125,7 +125,7 @@ pub(super) fn find_failures(
         } else {
             evaluations.without_defaults
         };
-        let open_inputs = stack.evaluate_open_inputs(evaluation.budget());
+        let open_inputs = stack.evaluate_inputs_with_unknown_keys(evaluation.budget());
         let evaluation = evaluation.for_simulation(open_inputs.clone());
         let mut tracer = OutputTracer::new(stack, stack.tree.as_ref()?, &evaluation);
         tracer.simulation = Some(simulation);
@@ -283,7 +283,7 @@ impl OutputTracer<'_> {
 
     /// Whether the value of the argument `name` flows into expressions that the simulation doesn't
     /// evaluate, such as those in an unread module or in stacks further downstream.
-    pub(super) fn hides_users(&self, name: &str, scope: &TraceScope) -> bool {
+    pub(super) fn has_unevaluated_consumers(&self, name: &str, scope: &TraceScope) -> bool {
         let Some((simulation, block)) = self.simulation.zip(scope.block) else {
             return false;
         };

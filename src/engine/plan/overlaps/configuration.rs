@@ -151,7 +151,7 @@ impl<'a> StackConfiguration<'a> {
         let (entries, is_common) = self
             .evaluations
             .with_defaults
-            .for_any_key(|| self.evaluate_list(block, address, rule));
+            .track_instance_key_reads(|| self.evaluate_list(block, address, rule));
         if is_common && address.key.is_some() {
             lists.push(CommonList {
                 module: address.module.clone(),
@@ -270,7 +270,7 @@ impl<'a> StackConfiguration<'a> {
     /// Evaluates an argument that depends on a data source, substituting a placeholder derived from
     /// the data source's query for its result. Returns `None` if no such placeholder appears in the
     /// value.
-    pub(super) fn argument_with_questions<'v>(
+    pub(super) fn argument_with_lookup_placeholders<'v>(
         &self,
         block: &MergedBlock,
         address: &Address,
@@ -282,7 +282,7 @@ impl<'a> StackConfiguration<'a> {
         }
         let evaluation = self
             .questioning
-            .get_or_init(|| self.evaluations.with_defaults.with_questions());
+            .get_or_init(|| self.evaluations.with_defaults.with_lookup_placeholders());
         let values = read_argument(evaluation, address, path);
         values
             .iter()

@@ -274,7 +274,7 @@ impl<'a, 'c> NameReader<'a, 'c> {
         );
         let evaluation = evaluations.with_defaults;
         if let [None] = found[..]
-            && let Some(code) = evaluation.constant_code(&self.resource, path)
+            && let Some(code) = evaluation.invariant_argument_source(&self.resource, path)
         {
             self.mark(|unknown| unknown.argument = true);
             let name = format!("{:x}", hash((&self.address.module, code)));

@@ -123,7 +123,7 @@ impl<'a> RowReader<'a, '_> {
             _ if self.row.resolved.change.identity_after == IdentityAfter::Gone => Keys::new(),
             _ if self.is_new_object() => rule.keys(&planned),
             _ if rule.role == OverlapRole::Parent && self.gets_generated_id() => Keys::new(),
-            _ if self.is_replaced_beside_key(rule) => Keys::new(),
+            _ if self.is_replaced_by_non_key_argument(rule) => Keys::new(),
             _ if rule.role == OverlapRole::Content && !hidden.is_empty() => self
                 .find_other_parent(rule, &hidden)
                 .unwrap_or_else(|| old.clone()),
@@ -138,7 +138,7 @@ impl<'a> RowReader<'a, '_> {
             let (action, source): (_, KeySource) = match (old.contains(&key), new.contains(&key)) {
                 (true, true) => (action, &planned),
                 (true, false) if is_renamed => (Action::Destroy, &recorded),
-                (true, false) => (self.ending_action(rule), &recorded),
+                (true, false) => (self.removed_key_action(rule), &recorded),
                 (false, _) if action == Action::Import => (action, &planned),
                 (false, _) => (Action::Create, &planned),
             };
@@ -281,7 +281,7 @@ impl<'a> RowReader<'a, '_> {
         let mut used = OverlapUse::from_published(self.row.position, published)?;
         let rule = used.rule();
         let action = match resolved.change.identity_after {
-            IdentityAfter::Gone => self.ending_action(rule),
+            IdentityAfter::Gone => self.removed_key_action(rule),
             _ => resolved.change.action,
         };
         if rule.role == OverlapRole::List {
@@ -356,7 +356,7 @@ impl<'a> RowReader<'a, '_> {
     }
 
     /// Decides whether a key that the resource gives up is destroyed or merely forgotten.
-    fn ending_action(&self, rule: &OverlapRule) -> Action {
+    fn removed_key_action(&self, rule: &OverlapRule) -> Action {
         let is_protected = || {
             let block = self
                 .row
@@ -389,12 +389,12 @@ impl<'a> RowReader<'a, '_> {
             })
         };
         let mut in_key = rule.replaced_by.iter().filter(|it| rule.is_named_by(it));
-        rule.replaces() || self.is_replaced_beside_key(rule) || in_key.any(is_edited)
+        rule.replaces() || self.is_replaced_by_non_key_argument(rule) || in_key.any(is_edited)
     }
 
     /// Whether an edit to an attribute outside the key forces replacement, as a new name does for
     /// an object keyed by its generated ID.
-    fn is_replaced_beside_key(&self, rule: &OverlapRule) -> bool {
+    fn is_replaced_by_non_key_argument(&self, rule: &OverlapRule) -> bool {
         rule.replacing_attributes_beside_key().any(|path| {
             let Some(keys) = OverlapType::find(&rule.resource_type) else {
                 return false;

@@ -53,7 +53,7 @@ pub fn deciding_variables(stack: &Stack, rows: &[RowId], outputs: &[ArcStr]) -> 
 
 /// Whether the state pins down a root variable's value, meaning that a slightly different value
 /// would change how the configuration compares with the state.
-pub fn is_value_shown(stack: &Stack, name: &str) -> bool {
+pub fn is_value_confirmed_by_state(stack: &Stack, name: &str) -> bool {
     with_evaluations(stack, |it| {
         has_other_facts_with_other_value(it, stack, name)
     }) == Some(true)

@@ -44,8 +44,8 @@ pub(crate) fn configured_id(evaluation: &Evaluation, instance: &BlockInstance) -
 }
 
 /// Predicts the identity of the object that a data source will find under `id`, or returns `None`
-/// if that is uncertain. `shows_tags` says whether the data source is known to store the object's
-/// tags.
+/// if that is uncertain. `data_source_records_tags` says whether the data source is known to store
+/// the object's tags.
 ///
 /// IDs can repeat, for example across emulators, so the realm must be known too. A provider
 /// configuration connects to one environment and its `default_tags` apply to the objects there, so
@@ -56,7 +56,7 @@ pub(crate) fn planned_identity(
     registry: &IdentityRegistry,
     address: &Address,
     configured: &ResourceConfig,
-    (id, shows_tags): (&str, bool),
+    (id, data_source_records_tags): (&str, bool),
 ) -> Option<Identity> {
     let own = &configured.own_tags;
     let default = &configured.provider.default_tags;
@@ -71,7 +71,8 @@ pub(crate) fn planned_identity(
         ResolvedTagValue::Sensitive | ResolvedTagValue::Unknown(_) => return None,
     };
     if realm.is_some()
-        && (!shows_tags || configured.provider.ignored_tags.may_ignore_gantrycd_tags())
+        && (!data_source_records_tags
+            || configured.provider.ignored_tags.may_ignore_gantrycd_tags())
     {
         return None;
     }

@@ -18,7 +18,7 @@ use gantrycd_inputs::project::{ResourceId, RowId};
 use gantrycd_inputs::state::RecordedRow;
 use gantrycd_language::eval::Value;
 
-use crate::evaluation::ServingBlock;
+use crate::evaluation::ResolvedProviderBlock;
 use crate::evaluation::takes_tags;
 use crate::model::{
     Action, ChangeEvidence, IdentityAfter, PlanReason, PlannedOutcome, PlannedTags, Replacement,
@@ -257,10 +257,13 @@ impl Planner<'_> {
         let scheme = instance.block.tag_scheme();
         recorded.any(|tag| tag.is_empty())
             || may_be_empty(evaluation.argument(&instance, scheme.own))
-            || match evaluation.serving_block(instance.module_instance, provider.as_ref()) {
-                ServingBlock::Known(it) => may_be_empty(evaluation.default_tags(&it, scheme)),
-                ServingBlock::Implicit => false,
-                ServingBlock::Unknown => true,
+            || match evaluation.resolve_provider_block(instance.module_instance, provider.as_ref())
+            {
+                ResolvedProviderBlock::Known(it) => {
+                    may_be_empty(evaluation.default_tags(&it, scheme))
+                }
+                ResolvedProviderBlock::Implicit => false,
+                ResolvedProviderBlock::Unknown => true,
             }
     }
 }

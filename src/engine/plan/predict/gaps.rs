@@ -22,7 +22,9 @@ use gantrycd_language::eval::Value;
 use index_vec::IndexSlice;
 use rustc_hash::FxHashMap;
 
-use crate::evaluation::{BlockInstance, Evaluation, Evaluations, PlannedObject, ServingBlock};
+use crate::evaluation::{
+    BlockInstance, Evaluation, Evaluations, PlannedObject, ResolvedProviderBlock,
+};
 use crate::model::{Action, GapReason, IdentityGap, ResolvedRow, Uncertainty};
 
 use super::Planner;
@@ -43,7 +45,7 @@ impl Planner<'_> {
                 if self.stack.completeness.is_deployed()
                     && predict_attributes(self.evaluations, address).is_none()
                 {
-                    return self.explain_refused_defaults(address, &[]);
+                    return self.explain_untrusted_defaults(address, &[]);
                 }
             } else if let Some(gap) = self.explain_missing_placement(instance) {
                 return gap;
@@ -59,15 +61,15 @@ impl Planner<'_> {
         if !known.has_predictable_id() && !self.needs_key(address, instance) {
             return GapReason::NoRule.into();
         }
-        match &self.find_refused_key_arguments(address)[..] {
+        match &self.find_default_dependent_key_arguments(address)[..] {
             [] => GapReason::UnknownValue.into(),
-            paths => self.explain_refused_defaults(address, paths),
+            paths => self.explain_untrusted_defaults(address, paths),
         }
     }
 
     /// Lists the arguments in a new resource's overlap keys that are only unknown because the
     /// stack's variable defaults can't be trusted.
-    fn find_refused_key_arguments(&self, address: &Address) -> Vec<&'static str> {
+    fn find_default_dependent_key_arguments(&self, address: &Address) -> Vec<&'static str> {
         if !self.evaluations.have_defaults() {
             return Vec::new();
         }
@@ -100,7 +102,7 @@ impl Planner<'_> {
                 OverlapRole::Child | OverlapRole::Content => is_harmless,
                 // A list's key is usually the new object's own ID.
                 OverlapRole::List => rule.clears,
-                _ => rule.finds_second_resource(),
+                _ => rule.detects_duplicates(),
             };
             is_enough && rule.may_have_key(|name| !object.argument(name).is_null())
         })
@@ -142,8 +144,10 @@ impl Planner<'_> {
             return None;
         };
         let wanted = evaluation.provider_of(instance);
-        match evaluation.serving_block(instance.module_instance, wanted.as_ref()) {
-            ServingBlock::Known(block) if !evaluation.argument(&block, argument).is_null() => {
+        match evaluation.resolve_provider_block(instance.module_instance, wanted.as_ref()) {
+            ResolvedProviderBlock::Known(block)
+                if !evaluation.argument(&block, argument).is_null() =>
+            {
                 let value = evaluation.argument(&block, argument);
                 needs_unknown_input(&value).then(|| GapReason::UnknownValue.into())
             }
@@ -156,7 +160,7 @@ impl Planner<'_> {
     ///
     /// This needs a fresh evaluation, because an evaluation tracks which variables it has read but
     /// not what for.
-    fn explain_refused_defaults(&self, address: &Address, key_arguments: &[&str]) -> IdentityGap {
+    fn explain_untrusted_defaults(&self, address: &Address, key_arguments: &[&str]) -> IdentityGap {
         let root = self.tree.root_module();
         let inputs = &self.stack.input_variables;
         let certain = inputs.without_defaults(root);
@@ -239,9 +243,9 @@ impl Planner<'_> {
                         .then(|| lasting.get(&source.address).copied())?
                 });
                 let objects: Vec<_> = objects.collect::<Option<_>>().unwrap_or_default();
-                let is_confirmed = objects
-                    .iter()
-                    .any(|object| has_supplied(object, changed.recorded, sources.is_transformed));
+                let is_confirmed = objects.iter().any(|object| {
+                    is_name_derived_from(object, changed.recorded, sources.is_transformed)
+                });
                 changed.is_certain || sources.has_other_source || !is_confirmed
             })
         });
@@ -250,7 +254,7 @@ impl Planner<'_> {
 
 /// Whether `name`, as found in the state, came from the name or ID of `object`. If `is_transformed`
 /// is set, a template may have added text around it.
-fn has_supplied(object: &StateRow, name: &str, is_transformed: bool) -> bool {
+fn is_name_derived_from(object: &StateRow, name: &str, is_transformed: bool) -> bool {
     let source = IdSource::for_type(&object.address.resource_type, Mode::Data);
     let texts = [source.name(), "id", "name"]
         .into_iter()

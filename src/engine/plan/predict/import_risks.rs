@@ -24,7 +24,7 @@ use gantrycd_inputs::state::saved_plan::{ResourceAction, ResourceChange};
 use gantrycd_language::eval::{KeyLookup, Type, Value, ValueData};
 
 use crate::evaluation::{Evaluation, Evaluations};
-use crate::model::{ImportRisks, PendingImport, UnreadUse};
+use crate::model::{ImportRisks, PendingImport, UnimportedArgumentRisk};
 
 /// The effect of one argument on an imported object, ordered from best to worst.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -79,7 +79,7 @@ pub(crate) fn find_import_risks(
                 false
             }
         };
-        risks.unread.push(UnreadUse {
+        risks.unread.push(UnimportedArgumentRisk {
             argument,
             is_certain,
         });

@@ -205,7 +205,7 @@ pub(crate) fn explain_replacement(
             .recorded_names(row)
             .is_empty()
         {
-            return find_other_slot(evaluation, row, address);
+            return find_changed_slot_argument(evaluation, row, address);
         }
         match compare_id(evaluation, row, NameProof::KnownParts, || {
             evaluation.resource_at(address)
@@ -299,7 +299,7 @@ pub(crate) fn explain_regenerated_name(
 
 /// Finds a changed argument that forces replacement of an object with a generated ID, such as a
 /// security group's name or a subnet's CIDR range.
-fn find_other_slot(
+fn find_changed_slot_argument(
     evaluation: &Evaluation,
     row: &StateRow,
     address: &Address,

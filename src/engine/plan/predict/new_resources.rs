@@ -25,7 +25,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use smallvec::SmallVec;
 
 use crate::evaluation::{
-    BlockInstance, Instance, InstancePaths, is_repeated, shows_tags, takes_tags,
+    BlockInstance, Instance, InstancePaths, data_source_records_tags, is_repeated, takes_tags,
 };
 use crate::model::{
     Action, Change, GapReason, IdentityAfter, IdentityGap, PendingImports, PlanReason,
@@ -87,7 +87,7 @@ impl<'a> Planner<'a> {
                 let rows = blocks.get(&id).map_or(&[][..], |rows| rows);
                 if !self.needs_instances(block)
                     || self.keeps_all_instances(block, rows, &modules)
-                    || repeats_label(&node.module, resource)
+                    || has_duplicate_address(&node.module, resource)
                 {
                     continue;
                 }
@@ -228,7 +228,7 @@ impl<'a> Planner<'a> {
         };
         let configured = self.reader.instance_config(id, instance, None);
         let source = configured.provider.source.as_deref()?;
-        let has_tags = shows_tags(self.stack, &address.resource_type, source);
+        let has_tags = data_source_records_tags(self.stack, &address.resource_type, source);
         let identity = planned_identity(self.registry, &address, &configured, (&object, has_tags))?;
         let change = Change::predicted(
             Action::Keep,
@@ -381,7 +381,7 @@ fn reads_slot(data_type: &str) -> bool {
 
 /// Whether an earlier block in the module has the same address. Terraform rejects such a module,
 /// and a lookup by address would evaluate both blocks with the same arguments.
-fn repeats_label(module: &Module, position: usize) -> bool {
+fn has_duplicate_address(module: &Module, position: usize) -> bool {
     let label = module.resources()[position].base().resource();
     let first = label.and_then(|(mode, kind, name)| module.resource_index(mode, kind, name));
     first.is_some_and(|first| first != position)

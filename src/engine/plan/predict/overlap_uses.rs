@@ -76,7 +76,7 @@ impl Planner<'_> {
                 plan.unidentified[at].gap = GapReason::UnknownEndpoint.into();
             }
             self.mark_unread_uses(row, &mut uses[count..]);
-            self.end_excluded_contents(row, &mut uses[count..]);
+            self.remove_disabled_contents(row, &mut uses[count..]);
             uses.len() > count
         };
         for (id, row) in plan.rows.iter_enumerated() {
@@ -235,7 +235,7 @@ impl Planner<'_> {
     ///
     /// A default is too weak to prove a breaking change, but the stack that owns the parent still
     /// has to wait for this one.
-    fn end_excluded_contents(&self, row: &ResolvedRow, uses: &mut [OverlapUse]) {
+    fn remove_disabled_contents(&self, row: &ResolvedRow, uses: &mut [OverlapUse]) {
         let is_content = |used: &OverlapUse| used.role() == OverlapRole::Content && used.stays();
         if uses.iter().any(is_content) && self.evaluations.is_excluded_by_default(row) {
             let does_default_count = self.evaluations.accepts(false);

@@ -291,8 +291,13 @@ impl Planner<'_> {
         let configured = self
             .reader_without_defaults
             .resource_config(resource_id, address, None);
-        let shows_tags = record.row.attributes.tags.is_some();
-        let identity = planned_identity(self.registry, address, &configured, (&id, shows_tags));
+        let data_source_records_tags = record.row.attributes.tags.is_some();
+        let identity = planned_identity(
+            self.registry,
+            address,
+            &configured,
+            (&id, data_source_records_tags),
+        );
         Some(PlannedOutcome::new(
             Action::Keep,
             IdentityAfter::Reads(identity),

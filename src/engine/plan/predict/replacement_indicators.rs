@@ -183,7 +183,7 @@ impl<'a> IndicatorFinder<'a> {
                 let certain = self.read_without_defaults(compared.at, argument);
                 add(match argument.compare(recorded, &certain.configured) {
                     ArgumentChange::Same | ArgumentChange::Unknown => unknown(),
-                    ArgumentChange::Replaces if self.fits_table(compared.at) => {
+                    ArgumentChange::Replaces if self.replacement_table_applies(compared.at) => {
                         IndicatorKind::Changes(effect)
                     }
                     ArgumentChange::Replaces | ArgumentChange::MayReplace => differs(),
@@ -255,12 +255,13 @@ impl<'a> IndicatorFinder<'a> {
             .read_without_defaults(at, argument)
             .references
             .into_iter();
-        references.any(|it| it.is_whole && it.resource == *resource) && self.fits_table(at)
+        references.any(|it| it.is_whole && it.resource == *resource)
+            && self.replacement_table_applies(at)
     }
 
     /// Whether our replacement table, which lists the arguments that force replacement, is valid
     /// for the provider and version that a row uses.
-    fn fits_table(&self, at: RowId) -> bool {
+    fn replacement_table_applies(&self, at: RowId) -> bool {
         let address = self.rows[at].planned_address();
         let evaluation = self.planner.evaluation;
         let Some(table) = ReplacementTable::for_type(&address.resource_type) else {
@@ -326,7 +327,7 @@ impl<'a> IndicatorFinder<'a> {
         let mut visited = 0;
         while let Some(&at) = rows.get(visited) {
             visited += 1;
-            for input in self.find_inputs_of_read(at) {
+            for input in self.find_data_source_inputs(at) {
                 if !rows.contains(&input) {
                     rows.push(input);
                 }
@@ -337,7 +338,7 @@ impl<'a> IndicatorFinder<'a> {
 
     /// Lists the rows that a data source's arguments refer to. Replacing any of them defers the
     /// read until the apply, which makes all of its results unknown in the plan.
-    fn find_inputs_of_read(&self, at: RowId) -> Vec<RowId> {
+    fn find_data_source_inputs(&self, at: RowId) -> Vec<RowId> {
         let address = self.rows[at].planned_address();
         let evaluation = self.planner.evaluation;
         let is_read = address.mode == Mode::Data;

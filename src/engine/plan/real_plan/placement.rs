@@ -99,7 +99,7 @@ impl PlannedObject for ObjectInPlan<'_, '_> {
             .or_else(|| {
                 placements
                     .evaluation?
-                    .shown_placement(provider.as_ref()?, part)
+                    .placement_from_block_or_state(provider.as_ref()?, part)
             })
             .or_else(|| {
                 placements

@@ -257,8 +257,8 @@ impl Stack {
             .iter()
             .filter(|used| !used.rule().is_for_host() && !used.is_further_key());
         // For a new resource, knowing its parent isn't enough either.
-        let is_untested = record.is_none() && !has_harmless_second(&row.address.resource_type);
-        let uses = uses.filter(|used| !is_untested || used.rule().finds_second_resource());
+        let is_untested = record.is_none() && !has_harmless_duplicates(&row.address.resource_type);
+        let uses = uses.filter(|used| !is_untested || used.rule().detects_duplicates());
         let has_id = row.recorded_claim().or(row.predicted_claim()).is_some()
             || row.extras.short_id.is_some();
         let has_only_lookups = !has_id && uses.clone().all(|used| used.has_lookup());
@@ -405,14 +405,14 @@ impl Stack {
 }
 
 /// Whether it is harmless to declare a second resource of this type with the same arguments.
-fn has_harmless_second(resource_type: &str) -> bool {
+fn has_harmless_duplicates(resource_type: &str) -> bool {
     ResourceType::find(resource_type).second_resource.is_some()
 }
 
 /// Returns `reason`, unless it is `NoRule` for a type whose duplicates are harmless and which
 /// therefore needs no rule.
 fn unless_harmless(reason: GapReason, resource_type: &str) -> Option<GapReason> {
-    (reason != GapReason::NoRule || !has_harmless_second(resource_type)).then_some(reason)
+    (reason != GapReason::NoRule || !has_harmless_duplicates(resource_type)).then_some(reason)
 }
 
 /// Finds the files in a module that are incomplete or have syntax errors. Fully parsing a

@@ -6,7 +6,7 @@
 use gantrycd_identity::ModulePath;
 use gantrycd_inputs::config::ConfigFile;
 use gantrycd_inputs::project::NodeId;
-use gantrycd_inputs::terragrunt::{DependentInput, list_marked_texts};
+use gantrycd_inputs::terragrunt::{DependentInput, list_sensitive_strings};
 use gantrycd_language::eval::{Budget, Value};
 use gantrycd_language::syntax::Expression;
 
@@ -58,7 +58,7 @@ impl LazyStack {
         let context = self.evaluation_context();
         let inputs =
             Evaluation::new(tree, &self.input_variables, &context).hide_passed_inputs(&unit.inputs);
-        value.hidden_by_content(&list_marked_texts(&inputs))
+        value.mark_secrets_by_content(&list_sensitive_strings(&inputs))
     }
 
     /// Returns the path of every instance of the module call `name` in module `caller`, or `None`

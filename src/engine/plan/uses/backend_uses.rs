@@ -31,7 +31,7 @@ pub(super) fn find_backend_uses(evaluations: &Evaluations, stack: &Stack) -> Vec
     let (Some(backend), true) = (&stack.backend, stack.completeness.is_deployed()) else {
         return Vec::new();
     };
-    let cloud = backend.storing_cloud();
+    let cloud = backend.state_bucket_provider();
     let mut place = match cloud {
         Some(cloud) if !backend.has_own_login() => evaluations.find_default_place(cloud),
         _ => Place::for_provider(cloud.unwrap_or_default()),

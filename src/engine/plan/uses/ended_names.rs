@@ -26,7 +26,7 @@ use crate::evaluation::{BlockInstance, Evaluations, Guesses};
 use crate::model::{Action, PlanReason, ResolvedRow, StackPlan};
 
 /// Lists the names that objects lose in the next apply, sorted by row. Returns nothing for a saved
-/// plan, whose changes are checked by [`ends_name`] instead.
+/// plan, whose changes are checked by [`removes_name`] instead.
 pub(crate) fn find_ended_names(
     evaluations: &Evaluations,
     plan: &StackPlan,
@@ -54,7 +54,7 @@ pub(crate) fn find_ended_names(
             let new = evaluations.configured_names(&guesses, row.planned_address(), block);
             lost.extend(names.iter().filter(|old| {
                 has_other_text(old, &new) && !block.may_ignore_path(&old.path)
-                    || gets_prefix(row, old)
+                    || is_regenerated_from_prefix(row, old)
             }));
         } else if evaluations.find_unread_block(row).is_none()
             && let Some(resource) = evaluations
@@ -132,7 +132,7 @@ fn has_other_text(old: &OwnName, new: &[OwnName]) -> bool {
 
 /// Whether the object is replaced because the matching `_prefix` argument changed, so that the
 /// provider generates a new name.
-fn gets_prefix(row: &ResolvedRow, old: &OwnName) -> bool {
+fn is_regenerated_from_prefix(row: &ResolvedRow, old: &OwnName) -> bool {
     matches!(
         row.change.reason(),
         Some(PlanReason::Replaced(changed)) if changed.strip_suffix("_prefix") == Some(&*old.path)
@@ -246,7 +246,7 @@ fn is_ended(
 }
 
 /// Whether an update or replacement in a saved plan makes the object lose `name`.
-pub(super) fn ends_name(change: &ResourceChange, name: &OwnName) -> bool {
+pub(super) fn removes_name(change: &ResourceChange, name: &OwnName) -> bool {
     let Some(after) = &change.after else {
         return false;
     };

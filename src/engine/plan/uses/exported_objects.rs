@@ -320,7 +320,7 @@ fn repeats(resource_type: &str, attribute: &str, argument: &str) -> bool {
         .into_iter()
         .flat_map(OverlapType::references);
     repeated.any(|it| it == (attribute, Some(argument)))
-        || attribute == "id" && ResourceType::find(resource_type).is_imported_by(argument)
+        || attribute == "id" && ResourceType::find(resource_type).is_part_of_import_id(argument)
 }
 
 /// Whether a computed attribute changes whenever the name in `argument` does.

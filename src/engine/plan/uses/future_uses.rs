@@ -25,7 +25,7 @@ use crate::predict::with_evaluations;
 use super::argument_contents::{ArgumentContent, read_content};
 use super::found_ids::has_hash;
 use super::mentioned_ids::{RowMention, StackIds};
-use super::questions::{Question, find_unchanged_question};
+use super::questions::{Question, find_unchanged_lookup};
 use super::using_blocks::find_argument;
 
 /// A resource instance in the state, together with one of its mentions.
@@ -154,7 +154,7 @@ fn decide_result(evaluations: &Evaluations, used: &UsingRow) -> FutureUse {
     match evaluations.find_unread_block(used.row) {
         Some(_) if evaluations.is_module_excluded(used.row.planned_address()) => FutureUse::Ends,
         Some(uncertainty) => FutureUse::MayStay(uncertainty),
-        None => match find_unchanged_question(evaluations, used.row, &used.record.row) {
+        None => match find_unchanged_lookup(evaluations, used.row, &used.record.row) {
             Some(question) => FutureUse::Found(question),
             None => FutureUse::Ends,
         },

@@ -227,7 +227,7 @@ impl IdSearch<'_, '_> {
                 self.apply_rule_for_reads(&searched, start);
             }
             match block.kind {
-                BlockKind::Reader if !searched.is_recorded => self.add_question(&searched, start),
+                BlockKind::Reader if !searched.is_recorded => self.add_new_lookup(&searched, start),
                 BlockKind::Reader | BlockKind::Provider => {}
                 BlockKind::Resource | BlockKind::UnreadCall => self.add_own_names(&searched),
             }
@@ -292,7 +292,7 @@ impl IdSearch<'_, '_> {
 
     /// Records the tag that a new data source looks up and, if the object it names can't be
     /// determined, an unknown ID. The block's entries in `known` begin at `start`.
-    fn add_question(&mut self, searched: &SearchedBlock, start: usize) {
+    fn add_new_lookup(&mut self, searched: &SearchedBlock, start: usize) {
         let block = searched.block;
         let instance = searched.instance;
         if let Some((mention, guess)) =

@@ -32,7 +32,7 @@ use gantrycd_language::syntax::ExpressionKind;
 use rustc_hash::{FxHashMap, FxHashSet};
 use serde::{Deserialize, Serialize};
 
-use super::ended_names::ends_name;
+use super::ended_names::removes_name;
 use crate::model::{Action, IdentityAfter, Place, ResolvedRow, Stack, overlap_uses_of_row};
 
 use super::object_names::{
@@ -251,7 +251,7 @@ fn read_state(stack: &Stack) -> RecordedIds {
                 .names
                 .iter()
                 .any(|it| it.id == mention.id && it.form == NameForm::Generated);
-            if !is_own && (is_own_name || !own_names.has_meant_object(mention, place)) {
+            if !is_own && (is_own_name || !own_names.resolves_locally(mention, place)) {
                 foreign.push((id, position, place.for_mention(&row.address, mention)));
             }
         }
@@ -456,7 +456,7 @@ fn find_lost_ids(stack: &Stack, at: RowId, changes: &Changes, owned: &OwnedIds) 
     let own_names = recorded.own_names();
     let is_lost = |id: &IdHash| match (own_names.iter().find(|name| name.id == *id), change) {
         _ if row.change.action == Action::Destroy => true,
-        (Some(name), Some(change)) => ends_name(change, name),
+        (Some(name), Some(change)) => removes_name(change, name),
         (Some(_), None) => ended.contains(&(at, *id)),
         // This name is a `Name` tag. Whether the replacement has it too is determined from its
         // block.

@@ -48,7 +48,7 @@ impl ObjectName {
     }
 
     /// Whether a consumer that uses this name would find `other`'s object just as well.
-    pub fn is_served_by(&self, other: &Self) -> bool {
+    pub fn is_interchangeable_with(&self, other: &Self) -> bool {
         self.id == other.id
             && (self.form == NameForm::Generated
                 || self.words == other.words
@@ -82,12 +82,13 @@ impl<'a> OwnNames<'a> {
     }
 
     pub(super) fn serves(&self, lost: &ObjectName) -> bool {
-        self.with_id(lost.id).any(|name| lost.is_served_by(name))
+        self.with_id(lost.id)
+            .any(|name| lost.is_interchangeable_with(name))
     }
 
     /// Whether a mention refers to one of the stack's own objects, so that it needn't be compared
     /// with other stacks.
-    pub(super) fn has_meant_object(&self, mention: &Mention, place: Place) -> bool {
+    pub(super) fn resolves_locally(&self, mention: &Mention, place: Place) -> bool {
         let Some(target_types) = mention.target_types else {
             return false;
         };

@@ -33,7 +33,7 @@ pub struct Question(Box<[IdHash]>, Place);
 
 /// Returns the lookup that a data source in the state will repeat. Returns `None` if the block was
 /// removed, or if it uses a name that it didn't use in the last apply.
-pub(crate) fn find_unchanged_question(
+pub(crate) fn find_unchanged_lookup(
     evaluations: &Evaluations,
     row: &ResolvedRow,
     recorded: &StateRow,

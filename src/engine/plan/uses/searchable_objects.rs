@@ -24,7 +24,7 @@ use gantrycd_language::eval::{KeyLookup, Type, Value, ValueData};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::evaluation::{
-    BlockInstance, Evaluation, Evaluations, Instance, PlannedObject, ServingBlock,
+    BlockInstance, Evaluation, Evaluations, Instance, PlannedObject, ResolvedProviderBlock,
 };
 use crate::model::{Action, ExceededLimits, ObjectScope, ResolvedRow, Stack};
 use crate::predict::{successors_in_unread_modules, with_evaluations};
@@ -180,7 +180,7 @@ fn updated_properties(
     let instance = evaluations.instance_without_defaults(address, row.resource_id?)?;
     let provider = find_provider_block(evaluations.without_defaults, &instance);
     // If no provider block is visible, another tool may generate one that sets the default tags.
-    let has_provider_block = matches!(provider, ServingBlock::Known(_));
+    let has_provider_block = matches!(provider, ResolvedProviderBlock::Known(_));
     // Treat values that depend on a variable default as unknown, since the pipeline may override
     // it.
     let planned = configured_properties(evaluations.without_defaults, &instance, search_type);
@@ -274,9 +274,9 @@ fn objects_in_unread_modules(
 fn find_provider_block<'a>(
     evaluation: &Evaluation<'a>,
     instance: &BlockInstance,
-) -> ServingBlock<'a> {
+) -> ResolvedProviderBlock<'a> {
     let wanted = evaluation.provider_of(instance);
-    evaluation.serving_block(instance.module_instance, wanted.as_ref())
+    evaluation.resolve_provider_block(instance.module_instance, wanted.as_ref())
 }
 
 pub(super) fn configured_properties(
@@ -287,9 +287,9 @@ pub(super) fn configured_properties(
     let scheme = instance.block.tag_scheme();
     let own = evaluation.argument(instance, scheme.own);
     let default = match find_provider_block(evaluation, instance) {
-        ServingBlock::Known(provider) => evaluation.default_tags(&provider, scheme),
-        ServingBlock::Implicit => Value::null(Type::Unknown),
-        ServingBlock::Unknown => Value::unknown(),
+        ResolvedProviderBlock::Known(provider) => evaluation.default_tags(&provider, scheme),
+        ResolvedProviderBlock::Implicit => Value::null(Type::Unknown),
+        ResolvedProviderBlock::Unknown => Value::unknown(),
     };
     let hash = |value: &Value| value.to_visible_text().map(|text| TextHash::new(&text));
     let mut properties = ObjectProperties {

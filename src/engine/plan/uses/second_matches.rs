@@ -46,7 +46,7 @@ pub struct ExactSearch {
 /// An object that may start to match a lookup, because the next apply certainly creates it or
 /// changes its properties.
 #[derive(Serialize, Deserialize)]
-pub struct GainedObject {
+pub struct NewMatchCandidate {
     pub block: Arc<LinkedBlock>,
     pub object_type: ArcStr,
     pub scope: ObjectScope,
@@ -65,7 +65,7 @@ impl ExactSearch {
     }
 
     /// Whether `object` certainly meets the criteria after the apply, and didn't before.
-    pub fn gains(&self, object: &GainedObject) -> bool {
+    pub fn gains(&self, object: &NewMatchCandidate) -> bool {
         let fails = |old| {
             self.criteria
                 .iter()
@@ -154,7 +154,7 @@ pub(super) fn read_switches(
 pub struct SearchChanges {
     /// The sorted rows whose object is removed or loses a property.
     pub leaving: Limited<Arc<[RowId]>>,
-    pub gained: Limited<Vec<GainedObject>>,
+    pub gained: Limited<Vec<NewMatchCandidate>>,
 }
 
 pub(crate) fn find_search_changes(stack: &Stack) -> SearchChanges {
@@ -176,7 +176,10 @@ pub(crate) fn find_search_changes(stack: &Stack) -> SearchChanges {
     changes
 }
 
-fn list_gained_objects(stack: &Stack, objects: &SearchableObjects) -> Limited<Vec<GainedObject>> {
+fn list_gained_objects(
+    stack: &Stack,
+    objects: &SearchableObjects,
+) -> Limited<Vec<NewMatchCandidate>> {
     let find = |evaluations: &Evaluations| {
         let mut gained = list_new_objects(evaluations, stack);
         for object in &objects.all {
@@ -190,7 +193,7 @@ fn list_gained_objects(stack: &Stack, objects: &SearchableObjects) -> Limited<Ve
             // Assumed state omits tags whose values are unknown.
             before.is_complete &= stack.assumed.is_none();
             if before.values != object.properties.values {
-                gained.push(GainedObject {
+                gained.push(NewMatchCandidate {
                     block: link_block(evaluations, row.planned_address()),
                     object_type: object.object_type.into(),
                     scope: object.scope.clone(),
@@ -207,10 +210,10 @@ fn list_gained_objects(stack: &Stack, objects: &SearchableObjects) -> Limited<Ve
     gained
 }
 
-fn list_new_objects(evaluations: &Evaluations, stack: &Stack) -> Vec<GainedObject> {
+fn list_new_objects(evaluations: &Evaluations, stack: &Stack) -> Vec<NewMatchCandidate> {
     let mut objects = Vec::new();
     let mut add = |address: &Address, search_type: &SearchType, scope, after| {
-        objects.push(GainedObject {
+        objects.push(NewMatchCandidate {
             block: link_block(evaluations, address),
             object_type: search_type.finds.into(),
             scope,

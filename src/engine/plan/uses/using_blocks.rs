@@ -24,7 +24,7 @@ use gantrycd_inputs::project::{NodeId, ResourceId, RowId};
 use gantrycd_language::eval::{Location, Value};
 use gantrycd_language::syntax::{Expression, ExpressionKind};
 
-use crate::evaluation::{Evaluations, Instance, OutputSource, ServingBlock};
+use crate::evaluation::{Evaluations, Instance, OutputSource, ResolvedProviderBlock};
 use crate::model::{Action, IdentityAfter, Place, Stack, Uncertainty};
 
 use super::declared_names::{CALL_NAME, LinkedBlock};
@@ -260,10 +260,14 @@ impl UsingBlock<'_> {
             }
             for resource in module.resources().iter().chain(&module.ephemeral_blocks) {
                 let provider = module.provider_of(resource);
-                match evaluation.serving_block(evaluation.any_instance(node), provider.as_ref()) {
-                    ServingBlock::Known(it) if !std::ptr::eq(it.block, self.block) => {}
-                    ServingBlock::Implicit => {}
-                    ServingBlock::Known(_) | ServingBlock::Unknown => return false,
+                match evaluation
+                    .resolve_provider_block(evaluation.any_instance(node), provider.as_ref())
+                {
+                    ResolvedProviderBlock::Known(it) if !std::ptr::eq(it.block, self.block) => {}
+                    ResolvedProviderBlock::Implicit => {}
+                    ResolvedProviderBlock::Known(_) | ResolvedProviderBlock::Unknown => {
+                        return false;
+                    }
                 }
             }
         }

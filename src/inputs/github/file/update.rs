@@ -33,7 +33,7 @@ pub enum UpdateError {
     #[error("`{0}` is formatted in a way that can't be edited automatically")]
     UnsupportedLayout(SettingPath),
     #[error("changing `{0}` would also change a multi-line string next to it")]
-    ChangesNeighbour(SettingPath),
+    ChangesNeighbor(SettingPath),
 }
 
 impl SettingsFile {
@@ -67,9 +67,9 @@ impl SettingsFile {
             }
             if file
                 .yaml()
-                .is_some_and(|new| !has_same_texts_around(span, &tree, new))
+                .is_some_and(|new| !preserves_strings_outside_edit(span, &tree, new))
             {
-                return Err(UpdateError::ChangesNeighbour(path));
+                return Err(UpdateError::ChangesNeighbor(path));
             }
         }
     }
@@ -77,7 +77,7 @@ impl SettingsFile {
 
 /// Whether an edit left every string outside its span unchanged. In YAML that isn't a given,
 /// because blank lines and comments below a block scalar can be part of its value.
-fn has_same_texts_around(edit: Span, old: &Expression, new: &Expression) -> bool {
+fn preserves_strings_outside_edit(edit: Span, old: &Expression, new: &Expression) -> bool {
     let old = texts(old);
     let new = texts(new);
     let before = old.iter().filter(|(_, span)| span.end <= edit.start);

@@ -4,7 +4,7 @@
 //! Workflows often compute a directory and reuse the same expression in the state key, as in
 //! `working-directory: live/${{ inputs.stack }}` with `-backend-config=key=${{ inputs.stack
 //! }}.tfstate`. To recognize this, unknown references keep their names while they are evaluated
-//! here, and the one used in the directory becomes [`COMPUTED_STEPS`].
+//! here, and the one used in the directory becomes [`COMPUTED_PATH_SEGMENTS`].
 
 use std::path::Path;
 use std::sync::LazyLock;
@@ -23,7 +23,7 @@ use super::text::{Contexts, TextPart, WorkflowText, evaluate};
 
 /// A placeholder for the path segments of a directory that the workflow computes at run time. It
 /// also appears in any option that uses the same expression.
-pub const COMPUTED_STEPS: &str = "\u{e002}";
+pub const COMPUTED_PATH_SEGMENTS: &str = "\u{e002}";
 
 /// Matches a placeholder created by [`name_unknown`].
 static NAMED_UNKNOWN: LazyLock<Regex> =
@@ -39,7 +39,7 @@ pub struct BackendOptions {
     pub files: Vec<String>,
     pub arguments: Vec<BackendOption>,
     /// The directory that `init` runs in, assuming every preceding `cd` takes effect. It can
-    /// contain [`COMPUTED_STEPS`].
+    /// contain [`COMPUTED_PATH_SEGMENTS`].
     pub directory: Option<String>,
 }
 
@@ -47,7 +47,7 @@ pub struct BackendOptions {
 #[derive(Clone, PartialEq, Debug)]
 pub struct BackendOption {
     pub name: String,
-    /// The value, or `None` if it's unknown. It can contain [`COMPUTED_STEPS`].
+    /// The value, or `None` if it's unknown. It can contain [`COMPUTED_PATH_SEGMENTS`].
     pub value: Option<String>,
     /// The number of backend files that precede this option on the command line. Files that come
     /// later override it.
@@ -71,7 +71,8 @@ impl BackendOptions {
         options
     }
 
-    /// Returns the files whose paths are known, apart from any [`COMPUTED_STEPS`] they contain.
+    /// Returns the files whose paths are known, apart from any [`COMPUTED_PATH_SEGMENTS`] they
+    /// contain.
     pub fn known_files(&self) -> impl Iterator<Item = &String> {
         self.files.iter().filter(|file| !file.contains(UNKNOWN))
     }
@@ -110,8 +111,8 @@ pub(super) fn read_init_options(
 }
 
 /// Reads the options of one `init` command whose step starts in the directory `start`. The first
-/// unknown reference in the directory is replaced with [`COMPUTED_STEPS`] wherever it occurs, and
-/// all others with `UNKNOWN`.
+/// unknown reference in the directory is replaced with [`COMPUTED_PATH_SEGMENTS`] wherever it
+/// occurs, and all others with `UNKNOWN`.
 fn read_call(words: &[String], start: &str, call: &TerraformCall) -> BackendOptions {
     let changes = call.directory_changes.iter().chain([&call.directory]);
     let steps: Vec<_> = [start]
@@ -122,7 +123,7 @@ fn read_call(words: &[String], start: &str, call: &TerraformCall) -> BackendOpti
     let replace_names = |text: &str| {
         let marked = NAMED_UNKNOWN.replace_all(text, |name: &Captures| {
             match computed.filter(|it| *it.as_str() == name[0]) {
-                Some(_) => COMPUTED_STEPS.to_owned(),
+                Some(_) => COMPUTED_PATH_SEGMENTS.to_owned(),
                 None => UNKNOWN.to_string(),
             }
         });

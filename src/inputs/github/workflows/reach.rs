@@ -33,7 +33,7 @@ pub(super) fn may_action_apply(name: &str) -> bool {
 /// Returns the directories in which a script's own commands may run Terraform. The script files it
 /// calls aren't read here. `start` is the initial directory, or `None` if that's unknown or outside
 /// the repository.
-pub(super) fn find_reached(
+pub(super) fn find_terraform_directories(
     script: &str,
     start: Option<&CommandDirectory>,
     checkouts: &[StepCheckout],

@@ -18,7 +18,7 @@ use regex::{Captures, NoExpand, Regex};
 use super::UnknownSource;
 use super::directory::{CommandDirectory, StepCheckout};
 use super::environment_variables::EarlierSteps;
-use super::reach::{find_reached, may_action_apply};
+use super::reach::{find_terraform_directories, may_action_apply};
 use super::script_calls::{ScriptCalls, is_shell_script};
 use super::shell::UNKNOWN;
 
@@ -140,7 +140,7 @@ impl<'a> ScriptReader<'a> {
         let calls = ScriptCalls::find(script);
         let mut effects = ScriptEffects::default();
         effects.variables.add_script(script);
-        effects.reached = find_reached(script, directory.as_ref(), checkouts);
+        effects.reached = find_terraform_directories(script, directory.as_ref(), checkouts);
         if calls.has_task_runner {
             effects.merge(&ScriptEffects::unread());
         }

@@ -14,7 +14,10 @@ use crate::project::{DEFAULT_WORKSPACE, StackOrigin, Workspace};
 
 /// Returns the Terraform workspaces that `stack` labels of the form `DIRECTORY@NAME` declare for a
 /// directory.
-pub(super) fn find_labelled(workspace: &Workspace, directory: &Path) -> BTreeSet<Box<str>> {
+pub(super) fn find_workspaces_in_labels(
+    workspace: &Workspace,
+    directory: &Path,
+) -> BTreeSet<Box<str>> {
     let base = relative(&workspace.root, directory);
     // The `@` may instead be part of another folder's name.
     let is_folder = |name: &str| {
@@ -49,7 +52,7 @@ pub(super) fn add_declared(workspace: &Workspace, stacks: &mut Vec<FoundStack>) 
         .layout
         .blocks_at(&directory)
         .listed_workspaces(&base);
-    let mut names = find_labelled(workspace, &directory);
+    let mut names = find_workspaces_in_labels(workspace, &directory);
     names.extend(listed.into_iter().flatten().map(|it| it.as_str().into()));
     for stack in stacks.iter_mut() {
         stack.is_declared = names.remove(stack.origin.workspace());

@@ -23,7 +23,9 @@ use super::declared_workspaces::{add_declared, remove_unused_defaults};
 use super::ignored_stacks::remove_ignored_copies;
 use super::module_sources::{local_directories, source_patterns};
 use super::root_modules::RootModules;
-use super::state_copies::{follow_renamed_directories, pass_copies_to_plans, remove_copies};
+use super::state_copies::{
+    follow_renamed_directories, move_inventories_to_planned_stacks, remove_copies,
+};
 use crate::project::loading::layout::BackendFiles;
 use crate::project::loading::paths::is_editable;
 use crate::project::states::external;
@@ -197,7 +199,7 @@ pub fn discover(workspace: &Workspace, modules: &HashMap<Arc<Path>, Arc<Module>>
     remove_copies(&mut stacks);
     external::use_inventory_names(&mut stacks);
     add_planned_workspaces(workspace, &mut stacks);
-    pass_copies_to_plans(workspace, &mut stacks);
+    move_inventories_to_planned_stacks(workspace, &mut stacks);
     remove_unused_defaults(workspace, &mut stacks);
     let mut stacks = define_stacks(workspace, stacks);
     attach_published_states(workspace, &mut stacks);
@@ -206,7 +208,10 @@ pub fn discover(workspace: &Workspace, modules: &HashMap<Arc<Path>, Arc<Module>>
     directories.retain(|it| !workspace.listing.ignored_directories.contains(&**it));
     directories.extend(copies.unproven);
     for stack in &mut stacks {
-        stack.unit = stack.unit.as_ref().map(|it| stack.view_unit(it).clone());
+        stack.unit = stack
+            .unit
+            .as_ref()
+            .map(|it| stack.unit_marked_if_outdated(it).clone());
     }
     for stack in stacks.iter().filter(|it| it.root_module.is_some()) {
         directories.remove(&stack.directory);

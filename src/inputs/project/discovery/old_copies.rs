@@ -23,7 +23,7 @@ impl StackDefinition {
 
     /// Returns the version of a Terragrunt unit to use for this stack. If the unit's root module is
     /// an unpinned download older than the state, the result is marked as outdated.
-    pub fn view_unit<'a>(&self, unit: &'a Arc<Unit>) -> &'a Arc<Unit> {
+    pub fn unit_marked_if_outdated<'a>(&self, unit: &'a Arc<Unit>) -> &'a Arc<Unit> {
         if is_older(unit.current_at, self.recorded_at()) {
             unit.with_outdated_download()
         } else {
@@ -36,7 +36,7 @@ impl StackInput {
     /// Marks unpinned module downloads as outdated if they're older than the state and the state
     /// may have resources in them. The stack gets its own copy of the tree, since other stacks may
     /// share the original.
-    pub fn with_old_copies_outdated(mut self) -> Self {
+    pub fn with_stale_downloads_marked(mut self) -> Self {
         let recorded_at = self.recorded_at();
         let is_old = |node: &ModuleNode| is_older(node.current_at, recorded_at);
         let tree = self.tree.as_ref();

@@ -17,7 +17,7 @@ use crate::config::is_test_file;
 use crate::config::{MissingFiles, Module};
 use crate::project::{BACKEND_RECORD, is_module_file};
 
-use super::declared_workspaces::find_labelled;
+use super::declared_workspaces::find_workspaces_in_labels;
 use super::discover::called_directories;
 use super::module_sources::local_directories;
 use crate::project::Workspace;
@@ -52,9 +52,9 @@ impl RootEvidence {
         Self {
             has_standard_files: has_file("variables.tf") && has_file("outputs.tf"),
             has_backend: module.backend().is_some(),
-            has_empty_backend: module
-                .backend()
-                .is_some_and(|it| it.config.arguments.is_empty() && it.config.takes_files()),
+            has_empty_backend: module.backend().is_some_and(|it| {
+                it.config.arguments.is_empty() && it.config.accepts_backend_files()
+            }),
             has_provider: !module.providers().is_empty(),
             configures_provider: module.configures_provider(),
             has_resources: !module.resources().is_empty()
@@ -158,7 +158,7 @@ impl<'a> RootModules<'a> {
             || is_locked && !(uses_backends && is_in_library(&path))
             || has_glob;
         blocks.has_scopes_for(&name)
-            || !find_labelled(self.workspace, &module.directory).is_empty()
+            || !find_workspaces_in_labels(self.workspace, &module.directory).is_empty()
             || may_be_applied && evidence.has_resources && !self.is_called(module)
     }
 

@@ -71,7 +71,9 @@ impl<'a> StackTrees<'a> {
         let is_current = |node: &ModuleNode| {
             let directory = &node.module.directory;
             let current = match unit {
-                Some(unit) if node.caller.is_none() => Some(&stack.view_unit(unit).module),
+                Some(unit) if node.caller.is_none() => {
+                    Some(&stack.unit_marked_if_outdated(unit).module)
+                }
                 _ => (self.workspace.packages.module(directory)).or(self.modules.get(directory)),
             };
             current.is_some_and(|current| Arc::ptr_eq(current, &node.module))

@@ -51,7 +51,10 @@ pub(super) fn remove_copies(stacks: &mut Vec<FoundStack>) {
 
 /// Moves a renamed directory's inventory to the stack that has a saved plan but no state yet. A
 /// plan has no lineage, so [`remove_copies`] can't tell that the two describe the same state.
-pub(super) fn pass_copies_to_plans(workspace: &Workspace, stacks: &mut Vec<FoundStack>) {
+pub(super) fn move_inventories_to_planned_stacks(
+    workspace: &Workspace,
+    stacks: &mut Vec<FoundStack>,
+) {
     for plan in &workspace.plans {
         let relocated_stack = plan
             .stack_names

@@ -67,7 +67,10 @@ impl StackTool {
 
     /// Whether a `required_version` constraint allows a version that supports `removed` blocks with
     /// `destroy = false`. Assumes Terraform if `tool` is `None`.
-    pub fn may_forget_with(tool: Option<Self>, required_version: &str) -> bool {
+    pub fn constraint_allows_removed_without_destroy(
+        tool: Option<Self>,
+        required_version: &str,
+    ) -> bool {
         let (major, minor) = first_forgetting_version(tool.map_or(Tool::Terraform, |it| it.tool));
         !allows_only_older(required_version, &format!("{major}.{minor}.0"))
     }

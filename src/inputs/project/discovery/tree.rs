@@ -350,7 +350,7 @@ impl ModuleTree {
                 call.attribute("depends_on").is_some()
                     || self.nodes[*caller]
                         .module
-                        .data_may_wait_for_call(&called.name)
+                        .data_or_module_depends_on_call(&called.name)
             })
         })
     }

@@ -248,7 +248,7 @@ impl Listing {
         let walk = WalkBuilder::new(directory)
             .standard_filters(false)
             .follow_links(true)
-            .filter_entry(|entry| !files::is_companion(entry.path()))
+            .filter_entry(|entry| !files::is_apple_double_file(entry.path()))
             .build();
         for entry in walk {
             let Some(entry) = check_entry(entry, &mut self.unreadable_directories) else {

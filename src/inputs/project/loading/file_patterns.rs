@@ -8,7 +8,7 @@ use std::cell::RefCell;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
-use gantrycd_base::files::{Overlay, is_companion, normalize};
+use gantrycd_base::files::{Overlay, is_apple_double_file, normalize};
 use rustc_hash::FxHashMap;
 
 /// Finds the files that match a pattern. Directory listings are cached, because the patterns of
@@ -75,7 +75,7 @@ impl<'a> PatternMatcher<'a> {
                 .overlay
                 .list(directory)
                 .into_iter()
-                .filter(|entry| !is_companion(entry));
+                .filter(|entry| !is_apple_double_file(entry));
             entries
                 .filter_map(|entry| Some(entry.file_name()?.to_str()?.to_owned()))
                 .collect()

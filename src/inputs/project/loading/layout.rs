@@ -13,7 +13,7 @@ use std::sync::Arc;
 use super::file_patterns::{PatternMatcher, resolve_pattern};
 use super::repositories::Repositories;
 
-use gantrycd_base::files::{Overlay, file_name, is_companion, relative};
+use gantrycd_base::files::{Overlay, file_name, is_apple_double_file, relative};
 
 use crate::config::{Module, is_configuration, is_test_file};
 use crate::github::paths::is_github_file;
@@ -99,7 +99,7 @@ impl WorkspaceLayout {
             || is_test_file(name)
             || name == WORKSPACE_FILE && path.parent().is_some_and(is_root)
             || is_github_file(self.repositories.extent.top_of(root, path), path);
-        has_known_name && !is_companion(path)
+        has_known_name && !is_apple_double_file(path)
     }
 
     /// Whether a directory is skipped, because it is outside the workspace's extent, in a second
@@ -266,7 +266,7 @@ impl BackendFiles {
         } else {
             None
         };
-        let Some(backend) = backend.filter(|config| config.takes_files()) else {
+        let Some(backend) = backend.filter(|config| config.accepts_backend_files()) else {
             return Self::default();
         };
         let layout = &workspace.layout;

@@ -83,7 +83,7 @@ impl Workspace {
 
     /// Brings this copy's open documents in line with those of `original`. Stops and returns
     /// `false` if a `gantrycd.hcl` differs, because new settings can trigger a reload from disk.
-    pub fn follow_documents(&mut self, original: &Self) -> bool {
+    pub fn sync_documents_from(&mut self, original: &Self) -> bool {
         let paths = self.documents.keys().chain(original.documents.keys());
         for path in paths.cloned().collect::<BTreeSet<_>>() {
             match (self.documents.get(&path), original.documents.get(&path)) {

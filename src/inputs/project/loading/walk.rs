@@ -45,7 +45,7 @@ impl Walk {
                     .and_then(Path::file_name)
                     .is_some_and(|it| it == ".git")
                 || is_directory(entry) && walk_layout.is_excluded(&walk_root, path);
-            !is_skipped && !files::is_companion(path)
+            !is_skipped && !files::is_apple_double_file(path)
         });
         let mut entries = Vec::new();
         for top in layout.repositories.extent.tops(root) {

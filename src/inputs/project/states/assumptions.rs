@@ -205,7 +205,7 @@ impl StackInput {
 
     /// Whether the pipeline may override variable defaults, with no real state to show whether it
     /// does.
-    pub fn has_open_defaults(&self) -> bool {
+    pub fn has_unverifiable_defaults(&self) -> bool {
         self.completeness.inputs.is_partial() && self.real_state().is_none()
     }
 

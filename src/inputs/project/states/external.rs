@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 
-use gantrycd_base::files::{is_companion, normalize, path_text, relative};
+use gantrycd_base::files::{is_apple_double_file, normalize, path_text, relative};
 use gantrycd_base::limits::Limit;
 use globset::GlobMatcher;
 use ignore::WalkBuilder;
@@ -142,7 +142,7 @@ impl Workspace {
                 .standard_filters(false)
                 .filter_entry(move |entry| {
                     block.may_contain(&entry.file_name().to_string_lossy(), entry.depth())
-                        && !is_companion(entry.path())
+                        && !is_apple_double_file(entry.path())
                 })
                 .build();
             let mut is_unmatched = true;

@@ -17,7 +17,7 @@ use crate::state::{ObjectSet, State};
 
 /// Why a saved plan doesn't match the stack it was passed for.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-pub enum PlanMisfit {
+pub enum SavedPlanMismatch {
     #[error("it was created without state, but the stack has state")]
     NoState,
     #[error(
@@ -39,7 +39,7 @@ pub enum PlanMisfit {
 #[derive(Clone, Debug)]
 pub struct RejectedPlan {
     pub(crate) given: Arc<GivenPlan>,
-    pub misfit: PlanMisfit,
+    pub misfit: SavedPlanMismatch,
 }
 
 impl PartialEq for RejectedPlan {
@@ -51,7 +51,7 @@ impl PartialEq for RejectedPlan {
 impl StackDefinition {
     /// Rejects the attached plan if it doesn't match the stack, and restores the state that it
     /// replaced.
-    pub(crate) fn without_unfitting_plan(
+    pub(crate) fn reject_mismatched_plan(
         self: Arc<Self>,
         tree: Option<&ModuleTree>,
         backend: Option<&BackendConfig>,
@@ -76,11 +76,11 @@ impl StackDefinition {
     }
 }
 
-fn compare_states(known: &StackState, given: &GivenPlan) -> Option<PlanMisfit> {
+fn compare_states(known: &StackState, given: &GivenPlan) -> Option<SavedPlanMismatch> {
     let plan = &given.saved;
     let prior = ObjectSet::new(&given.prior_state);
     if known.file.has_content() && !given.prior_state.has_content() && plan.vanished.is_empty() {
-        return Some(PlanMisfit::NoState);
+        return Some(SavedPlanMismatch::NoState);
     }
     let rows = known.file.managed_rows();
     let rows = rows.filter(|row| !plan.vanished.contains(&row.address));
@@ -91,29 +91,32 @@ fn compare_states(known: &StackState, given: &GivenPlan) -> Option<PlanMisfit> {
         .iter()
         .filter(|row| found.is_empty() || plan.provider_keys.get(&row.address).is_some());
     if unexplained.count() > found.len() {
-        return Some(PlanMisfit::OtherObjects);
+        return Some(SavedPlanMismatch::OtherObjects);
     }
-    let newer = lost.iter().find(|row| prior.lacks_without_successor(row))?;
-    (plan.made_at? < known.modified?).then(|| PlanMisfit::OlderState(newer.address.to_string()))
+    let newer = lost
+        .iter()
+        .find(|row| prior.is_gone_without_replacement(row))?;
+    (plan.made_at? < known.modified?)
+        .then(|| SavedPlanMismatch::OlderState(newer.address.to_string()))
 }
 
 fn compare_blocks(
     tree: &ModuleTree,
     known: Option<&StackState>,
     plan: &SavedPlan,
-) -> Option<PlanMisfit> {
+) -> Option<SavedPlanMismatch> {
     let root = Some(tree.root_module()).filter(|root| root.is_complete())?;
     let declared = declared_blocks(root);
     let planned = plan.provider_keys.blocks();
     let planned = planned.filter(|block| !block.starts_with("ephemeral."));
     let (found, missing): (Vec<_>, Vec<_>) = planned.partition(|block| declared.contains(block));
     if found.len() < missing.len() {
-        return Some(PlanMisfit::OtherBlocks);
+        return Some(SavedPlanMismatch::OtherBlocks);
     }
     let deleted = known.and_then(|known| find_deleted_block(tree, &known.file, plan));
     let added = || find_added_block(tree, NodeId::ROOT, &plan.provider_keys);
-    let deleted = deleted.map(PlanMisfit::DeletedBlock);
-    deleted.or_else(|| added().map(PlanMisfit::AddedBlock))
+    let deleted = deleted.map(SavedPlanMismatch::DeletedBlock);
+    deleted.or_else(|| added().map(SavedPlanMismatch::AddedBlock))
 }
 
 /// Finds a resource or output that is in the state and in the plan's configuration, but no longer

@@ -44,7 +44,7 @@ pub enum ReadableOutputs {
 impl ReadableStates {
     pub fn new<'a>(stacks: impl Iterator<Item = &'a StackInput>) -> Self {
         let mut states = FxHashMap::default();
-        for (address, state) in stacks.flat_map(StackInput::offered_states) {
+        for (address, state) in stacks.flat_map(StackInput::list_exported_states) {
             match states.entry(address) {
                 Entry::Vacant(entry) => _ = entry.insert(Some(state)),
                 Entry::Occupied(mut entry) => _ = entry.insert(None),
@@ -210,7 +210,7 @@ impl fmt::Debug for ReadableState {
 impl StackInput {
     /// Lists the addresses at which other stacks can read this stack's outputs and parameters, each
     /// with the state to read.
-    pub fn offered_states(&self) -> impl Iterator<Item = (StateAddress, ReadableState)> {
+    pub fn list_exported_states(&self) -> impl Iterator<Item = (StateAddress, ReadableState)> {
         // Ignore assumed state. The base revision is analyzed without assumed outputs, so any
         // finding derived from one would look new.
         let state = self.real_state();

@@ -305,7 +305,7 @@ impl StateIdentity {
 
 /// Whether the directories are in separate checkouts of the same repository. A workspace normally
 /// skips a second checkout, but keeps it if a project deliberately has both under its root.
-pub fn are_checkouts_of_one(directories: [&Path; 2]) -> bool {
+pub fn are_checkouts_of_same_repository(directories: [&Path; 2]) -> bool {
     let [first, second] = directories.map(find_repository_root);
     first != second
         && matches!(directories.map(Checkout::find), [Some(a), Some(b)] if a.is_copy_of(&b))

@@ -23,7 +23,7 @@ impl StackDefinition {
 
     /// Whether the cached state was fetched before `time`, and so may not reflect a commit that
     /// arrived then. Always false for published state and for stacks without configuration.
-    pub fn has_copy_older_than(&self, time: SystemTime) -> bool {
+    pub fn has_cached_state_older_than(&self, time: SystemTime) -> bool {
         self.root_module.is_some()
             && self.published.is_none()
             && self.copied_at().is_some_and(|copied| copied < time)

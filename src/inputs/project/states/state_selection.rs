@@ -120,7 +120,7 @@ impl StackInput {
     /// Whether this stack is probably meant to run in a named Terraform workspace like `other`'s,
     /// which doesn't exist yet. That is the case if its configuration uses `terraform.workspace`,
     /// but all we know of is a `default` workspace without state.
-    pub fn awaits_workspace_of(&self, other: &Self) -> bool {
+    pub fn needs_named_workspace_like(&self, other: &Self) -> bool {
         let mut nodes = self.tree.iter().flat_map(|tree| tree.nodes());
         *self.workspace == *DEFAULT_WORKSPACE
             && other.workspace != self.workspace

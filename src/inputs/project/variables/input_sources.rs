@@ -121,7 +121,7 @@ impl InputSources {
         let backend = module.and_then(|it| self.backend(&stack, it));
         let stack = stack
             .with_backend(backend.as_deref(), root)
-            .without_unfitting_plan(tree.as_deref(), backend.as_deref());
+            .reject_mismatched_plan(tree.as_deref(), backend.as_deref());
         let variables = module.map(|it| self.variables(&stack, it, backend.as_deref()));
         let variables = variables.unwrap_or_default();
         let github = self.github.applying(&stack.directory);
@@ -271,7 +271,8 @@ impl InputSources {
         workflows: WorkflowInputs,
     ) -> Vec<VariableLayer> {
         let mut layers = Vec::new();
-        let may_get_any_value = workflows.may_get_any_value(stack.var_files.is_some());
+        let may_have_untraced_inputs =
+            workflows.may_have_untraced_inputs(stack.var_files.is_some());
         if workflows.may_override_files(stack.var_files.is_some()) {
             layers.push(VariableLayer::Unreadable);
         }
@@ -292,7 +293,7 @@ impl InputSources {
         layers.push(VariableLayer::Unknown(
             workflows.overridden.into_iter().collect::<Vec<_>>(),
         ));
-        if may_get_any_value {
+        if may_have_untraced_inputs {
             layers.push(VariableLayer::MayOverride(
                 root.variables.names().map(Box::from).collect(),
             ));

@@ -55,7 +55,7 @@ impl StackInput {
         if used.is_empty() {
             return None;
         }
-        if backend.takes_files() {
+        if backend.accepts_backend_files() {
             for option in option_values(&words, "backend-config") {
                 if let Some((name, value)) = option.split_once('=') {
                     Arc::make_mut(&mut backend).add_argument(name, Some(value));

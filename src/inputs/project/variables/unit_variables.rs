@@ -66,7 +66,7 @@ impl StackInput {
     /// Evaluates `inputs` arguments whose keys aren't known up front, such as
     /// `inputs = dependency.a.outputs`. Returns an object with the variables that no other source
     /// sets, or `None` if the stack has no such argument.
-    pub fn evaluate_open_inputs(&self, budget: &Budget) -> Option<Value> {
+    pub fn evaluate_inputs_with_unknown_keys(&self, budget: &Budget) -> Option<Value> {
         let layers = self.unit_layers()?;
         layers.unit.open_inputs.iter().flatten().next()?;
         if layers

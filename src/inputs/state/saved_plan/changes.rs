@@ -155,7 +155,7 @@ struct ChangeOutline {
 }
 
 /// Reads a `resource_drift` entry, and returns its address if the object no longer exists.
-pub(super) fn read_vanished(
+pub(super) fn read_drift_deletion(
     json: &[u8],
     text: &RawValue,
 ) -> Result<Option<Address>, PlanFileError> {

@@ -18,7 +18,7 @@ use serde::de::IgnoredAny;
 use serde_json::Deserializer;
 use serde_json::value::RawValue;
 
-use super::changes::{ResourceAction, ResourceChange, read_change, read_vanished};
+use super::changes::{ResourceAction, ResourceChange, read_change, read_drift_deletion};
 use super::configuration::CallEntry;
 use super::outputs::{OutputEntry, OutputReader, PlannedValues};
 use super::prior_state::{PriorState, StateEntry};
@@ -112,7 +112,7 @@ impl PlanDocument<'_> {
     ) -> Result<(State, SavedPlan), PlanFileError> {
         let mut vanished = FxHashSet::default();
         for text in self.resource_drift.unwrap_or_default() {
-            vanished.extend(read_vanished(json, text)?);
+            vanished.extend(read_drift_deletion(json, text)?);
         }
         let mut changes = Vec::new();
         for text in self.resource_changes.unwrap_or_default() {

@@ -60,7 +60,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         Ok(content.with_marks(args[0].marks))
     }),
     fixed("fileexists", &[PATH], BOOL, |evaluator, args| {
-        let exists = match visible_path(&args[0]) {
+        let exists = match non_home_path(&args[0]) {
             Some(path) if evaluator.scope.has_file(path) => Value::bool(true),
             Some(path) if evaluator.scope.lacks_file(path) => Value::bool(false),
             _ => Value::unknown_of(Type::Bool),
@@ -72,7 +72,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
         Ok(files.unwrap_or_else(|| Value::unknown_of(Type::set(Type::Text))))
     }),
     fixed("pathexpand", &[TEXT], TEXT, |it, args| {
-        or_unknown(it, visible_path(&args[0]).map(Value::text))
+        or_unknown(it, non_home_path(&args[0]).map(Value::text))
     }),
     fixed("templatestring", &[TEXT, ANY], TEXT, |evaluator, args| {
         let rendered = evaluator.render(text(&args[0])?, "", &args[1])?;
@@ -147,7 +147,7 @@ pub(super) fn read_file(
     evaluator: &Evaluator<'_>,
     path: &Value,
 ) -> Result<Option<Arc<[u8]>>, EvalError> {
-    let Some(path) = visible_path(path) else {
+    let Some(path) = non_home_path(path) else {
         return Ok(None);
     };
     if evaluator.scope.lacks_file(path) {
@@ -164,7 +164,7 @@ pub(super) fn encode_file(
     args: &[Value],
     encode: fn(&[u8]) -> String,
 ) -> EvalResult {
-    let size = visible_path(&args[0]).and_then(|path| evaluator.scope.file_size(path));
+    let size = non_home_path(&args[0]).and_then(|path| evaluator.scope.file_size(path));
     if size.is_none_or(|size| size > MAX_ENCODED_FILE) {
         return Ok(evaluator.unsupported());
     }
@@ -176,6 +176,6 @@ pub(super) fn encode_file(
 
 /// Returns a path argument as a string, or `None` if it is unknown or starts with `~`. The home
 /// directory depends on who runs Terraform.
-fn visible_path(path: &Value) -> Option<&str> {
+fn non_home_path(path: &Value) -> Option<&str> {
     path.as_text().filter(|path| !path.starts_with('~'))
 }

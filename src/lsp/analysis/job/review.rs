@@ -32,7 +32,7 @@ pub(crate) struct ReviewJob {
 impl ReviewJob {
     /// Collects the base version of each changed file. For a document whose only changes are
     /// unsaved, that is the version on disk.
-    pub(crate) fn list_older(bases: &Bases, workspace: &Workspace) -> FileVersions {
+    pub(crate) fn list_base_versions(bases: &Bases, workspace: &Workspace) -> FileVersions {
         let mut older: FileVersions = bases
             .iter()
             .flat_map(|(_, it)| it.change.files.clone())
@@ -49,7 +49,7 @@ impl ReviewJob {
         editor: &Settings,
     ) -> Option<Arc<EditorReview>> {
         let checkout = runner.snapshot().clone();
-        let mut older = Self::list_older(&self.bases, &self.workspace);
+        let mut older = Self::list_base_versions(&self.bases, &self.workspace);
         // Git only sees the disk, but an unsaved edit may have restored a file to its base version.
         older.retain(|path, old| match (old, checkout.file(path)) {
             (FileVersion::Content(old), Some(new)) => **old != *new.source().text().as_bytes(),
@@ -101,7 +101,7 @@ impl ReviewJob {
     fn merge(&mut self, runner: &mut CheckRunner, branch: Branch, editor: &Settings) {
         let kept = self.kept_merge.lock().clone();
         if let Some((mut workspace, analyzer, mut merged)) = kept
-            && workspace.follow_documents(&self.workspace)
+            && workspace.sync_documents_from(&self.workspace)
         {
             merged.interrupt = runner.interrupt.clone();
             *runner = merged;

@@ -63,7 +63,7 @@ impl WorkspaceAnswers {
                 snapshot
                     .stacks_of(file)
                     .into_iter()
-                    .chain(snapshot.stacks_passed(&file.path))
+                    .chain(snapshot.stacks_given_file(&file.path))
                     .take(MAX_ACTIVE_STACKS)
             });
             let stacks = stacks.chain(snapshot.stacks.ids().filter(|it| requested.contains(it)));

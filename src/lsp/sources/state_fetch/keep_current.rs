@@ -43,7 +43,7 @@ const AWAY_AFTER: Duration = Duration::from_secs(10 * 60);
 /// The maximum number of watched states, and separately of other states, to poll again in a routine
 /// round. Either group can contain hundreds of stacks, for example when a shared module is open, so
 /// they take turns.
-const MAX_TURNS: usize = 32;
+const MAX_STATES_PER_QUEUE: usize = 32;
 
 struct LastRound {
     time: Instant,
@@ -81,7 +81,7 @@ pub(crate) async fn keep_current(fetcher: Arc<StateFetcher>) {
                 }
                 Some(_) => continue,
             };
-            if fetcher.follow_answer(root) {
+            if fetcher.sync_consent(root) {
                 run_round(&fetcher, root, is_for_all).await;
             }
             let time = clock::now();
@@ -157,8 +157,8 @@ async fn run_round(fetcher: &StateFetcher, root: &Arc<Path>, is_for_all: bool) {
 /// Selects the states to poll in a routine round, skipping those that are backing off.
 ///
 /// The result includes every state that hasn't been tried yet, or that is still missing without a
-/// known problem. It also includes up to [`MAX_TURNS`] watched states and as many others,
-/// preferring those that have waited longest.
+/// known problem. It also includes up to [`MAX_STATES_PER_QUEUE`] watched states and as many
+/// others, preferring those that have waited longest.
 fn choose_due(
     names: BTreeSet<StackId>,
     snapshot: &Snapshot,
@@ -185,7 +185,12 @@ fn choose_due(
     }
     for mut queue in [watched, others] {
         queue.sort();
-        due.extend(queue.iter().take(MAX_TURNS).map(|(_, name)| name));
+        due.extend(
+            queue
+                .iter()
+                .take(MAX_STATES_PER_QUEUE)
+                .map(|(_, name)| name),
+        );
     }
     due
 }
@@ -212,7 +217,9 @@ fn list_watched_directories<'a>(
                 .anchors
                 .iter()
                 .flat_map(|anchor| list_state_sources(anchor.finding));
-            let ids = users.chain(snapshot.stacks_passed(&path)).chain(sources);
+            let ids = users
+                .chain(snapshot.stacks_given_file(&path))
+                .chain(sources);
             let stacks = ids.filter_map(|id| snapshot.stacks.get_lazy(id));
             directories.extend(stacks.map(|stack| &*stack.directory));
         }

@@ -300,7 +300,7 @@ impl FetchRequest {
             RequestedStacks::Matching(StackFilter::All | StackFilter::Changed)
                 | RequestedStacks::Failed
         ) {
-            let older = list_older_callers(view, &snapshot.root);
+            let older = list_base_stacks_missing_modules(view, &snapshot.root);
             modules.extend(list_package_requests(snapshot, &settings, older));
         }
         Ok(WorkspaceTargets {
@@ -314,7 +314,10 @@ impl FetchRequest {
 
 /// Lists the stacks in a repository's base revision that call a module which hasn't been
 /// downloaded.
-fn list_older_callers<'a>(view: &'a AnalysisView, root: &Path) -> Vec<&'a StackInput> {
+fn list_base_stacks_missing_modules<'a>(
+    view: &'a AnalysisView,
+    root: &Path,
+) -> Vec<&'a StackInput> {
     let mut callers: Vec<&StackInput> = Vec::new();
     if let Some(workspace) = view.find_workspace(root)
         && let Some(review) = &workspace.problems.review

@@ -132,7 +132,7 @@ pub(super) async fn read_body(
     // outdated even if we can't read the new one.
     let damaged = |message| {
         DirectError::Failed(
-            FetchFailure::new(FailureKind::Unreadable, message).contradicting_copy(),
+            FetchFailure::new(FailureKind::Unreadable, message).invalidating_cached_state(),
         )
     };
     match parsed {

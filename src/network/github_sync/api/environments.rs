@@ -184,7 +184,7 @@ impl GithubClient {
             return Err(error.with_help("add `reviewers`, or set `prevent_self_review` to false"));
         }
         if before.diff(&after).iter().any(|it| it.name == "reviewers") {
-            self.identify_reviewers(after.reviewers.as_deref().unwrap_or_default())?;
+            self.resolve_reviewer_ids(after.reviewers.as_deref().unwrap_or_default())?;
         }
         Ok(())
     }
@@ -256,7 +256,7 @@ impl GithubClient {
         let mut body = json!({});
         for FieldDiff { name, after, .. } in changed {
             body[name] = match *name {
-                "reviewers" => self.identify_reviewers(reviewers)?,
+                "reviewers" => self.resolve_reviewer_ids(reviewers)?,
                 // Without reviewers, GitHub turns this off itself and rejects the key.
                 "prevent_self_review" if reviewers.is_empty() && *after == false.into() => continue,
                 "deployment_branch_policy" if !after.is_null() => json!({
@@ -284,7 +284,7 @@ impl GithubClient {
 
     /// Looks up the numeric ID of each user and team, and returns the list in the format that the
     /// API expects.
-    fn identify_reviewers(&self, reviewers: &[Reviewer]) -> ApiResult<Value> {
+    fn resolve_reviewer_ids(&self, reviewers: &[Reviewer]) -> ApiResult<Value> {
         let owner = self.repository().split('/').next().unwrap_or_default();
         let identify = |reviewer: &Reviewer| {
             let (kind, path, name) = match reviewer {

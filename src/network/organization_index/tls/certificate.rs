@@ -62,14 +62,14 @@ impl Certificate {
     pub(super) fn is_current_authority(&self, now: UnixTime) -> bool {
         let may_sign = match (self.body().get::<BasicConstraints>(), self.body().get()) {
             (Ok(None), Ok(Some((_, usage)))) => KeyUsage::key_cert_sign(&usage),
-            _ => self.is_authority(0) || self.is_old_root(),
+            _ => self.is_authority(0) || self.is_version_1_root(),
         };
         may_sign && self.is_current(now)
     }
 
     /// Whether this is a self-issued version 1 certificate. That version has no extensions, so it
     /// can't be marked as a certificate authority.
-    fn is_old_root(&self) -> bool {
+    fn is_version_1_root(&self) -> bool {
         self.body().version == Version::V1 && self.is_self_issued()
     }
 
@@ -105,7 +105,7 @@ impl Certificate {
             let is_issuer = |issuer: &&Self| current.is_signed_by(issuer, algorithms);
             let mut roots = roots
                 .iter()
-                .filter(|it| it.is_authority(depth) || it.is_old_root());
+                .filter(|it| it.is_authority(depth) || it.is_version_1_root());
             if roots.any(|root| is_issuer(&root)) {
                 return true;
             }

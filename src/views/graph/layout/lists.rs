@@ -25,7 +25,7 @@ const ROW_HEIGHT: f64 = 24.0;
 const ARC_WIDTH: f64 = 64.0;
 
 /// A group of stacks under one label, or part of a group that is too long for one column.
-struct LabelledList<'a> {
+struct LabeledList<'a> {
     label: String,
     members: &'a [GroupMember<'a>],
 }
@@ -74,7 +74,7 @@ pub(super) fn lay_out(graph: &Graph, parts: &[Ranks]) -> Layout {
 }
 
 impl Layout {
-    fn place_column(&mut self, lists: Vec<LabelledList>, mut corner: Point) {
+    fn place_column(&mut self, lists: Vec<LabeledList>, mut corner: Point) {
         for list in lists {
             self.labels.push((corner, list.label));
             corner.y += ROW_HEIGHT;
@@ -108,7 +108,7 @@ fn format_label((start, end): (&str, &str)) -> String {
 
 /// Tries a range of column heights, and returns the packing that fits the smallest screen with our
 /// preferred aspect ratio.
-fn choose_columns<'a>(groups: &'a NameGroups, column_width: f64) -> Vec<Vec<LabelledList<'a>>> {
+fn choose_columns<'a>(groups: &'a NameGroups, column_width: f64) -> Vec<Vec<LabeledList<'a>>> {
     let rows: usize = groups.values().map(|members| members.len() + 1).sum();
     let ideal = (rows as f64 * column_width / (ROW_HEIGHT * ASPECT)).sqrt() as usize;
     let heights = (ideal * 2 / 3..=ideal * 3 / 2).map(|height| height.max(2));
@@ -122,15 +122,15 @@ fn choose_columns<'a>(groups: &'a NameGroups, column_width: f64) -> Vec<Vec<Labe
 
 /// Packs the groups into columns of `height` rows. Starting with the largest group, each list goes
 /// into the first column with enough room.
-fn fill_columns<'a>(groups: &'a NameGroups, height: usize) -> Vec<Vec<LabelledList<'a>>> {
+fn fill_columns<'a>(groups: &'a NameGroups, height: usize) -> Vec<Vec<LabeledList<'a>>> {
     let mut groups: Vec<_> = groups.iter().collect();
     groups.sort_by_key(|(_, members)| Reverse(members.len()));
-    let mut columns: Vec<(usize, Vec<LabelledList>)> = Vec::new();
+    let mut columns: Vec<(usize, Vec<LabeledList>)> = Vec::new();
     for (ends, members) in groups {
         for members in members.chunks(height - 1) {
             let label = format_label(*ends);
             let rows = members.len() + 1;
-            let list = LabelledList { label, members };
+            let list = LabeledList { label, members };
             match columns.iter_mut().find(|(used, _)| used + rows <= height) {
                 Some((used, lists)) => {
                     *used += rows;

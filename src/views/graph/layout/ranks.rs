@@ -42,7 +42,7 @@ impl Ranks {
         };
         let (uses, others) = arrows(graph, stacks).into_iter().partition(is_use);
         let (mut arrows, mut dag) = remove_cycles(others);
-        arrows.extend(follow_order(uses, &mut dag));
+        arrows.extend(add_arrows_without_cycles(uses, &mut dag));
         let mut rank = assign_ranks(&dag, stacks);
         // Renumber the ranks to remove empty columns.
         let used: BTreeSet<usize> = rank.values().copied().collect();
@@ -116,7 +116,10 @@ fn remove_cycles(mut arrows: Vec<Arrow>) -> (Vec<Arrow>, DiGraphMap<usize, ()>) 
 
 /// Adds edges to an acyclic graph, reversing any that would create a cycle. Returns the edges as
 /// they were added.
-fn follow_order(mut arrows: Vec<Arrow>, dag: &mut DiGraphMap<usize, ()>) -> Vec<Arrow> {
+fn add_arrows_without_cycles(
+    mut arrows: Vec<Arrow>,
+    dag: &mut DiGraphMap<usize, ()>,
+) -> Vec<Arrow> {
     for (from, to, _) in &mut arrows {
         let [start, end] = [*from, *to].map(|stack| dag.add_node(stack));
         if has_path_connecting(&*dag, end, start, None) {

@@ -20,7 +20,7 @@ use super::{HoverPrinter, code};
 impl HoverPrinter<'_> {
     /// Describes the gantrycd tags on a block's instances that the rest of the hover doesn't show,
     /// without repeating identical lines.
-    pub(super) fn describe_pending_tags(
+    pub(super) fn describe_unshown_tags(
         &self,
         file: &ConfigFile,
         block: &BlockHeader,
@@ -36,12 +36,12 @@ impl HoverPrinter<'_> {
                 .resource_configs
                 .iter()
                 .filter(|it| Some(it.resource_id) == id);
-            lines.extend(configs.filter_map(|config| self.describe_pending_tag(stack, config)));
+            lines.extend(configs.filter_map(|config| self.describe_unshown_tag(stack, config)));
         }
         (!lines.is_empty()).then(|| join_names(lines.into_iter(), "  \n"))
     }
 
-    fn describe_pending_tag(&self, stack: &Stack, config: &ResourceConfig) -> Option<String> {
+    fn describe_unshown_tag(&self, stack: &Stack, config: &ResourceConfig) -> Option<String> {
         let recorded = config.row.filter(|row| stack.record(*row).is_some());
         if recorded.is_some_and(|row| {
             unreached_tag(

@@ -107,7 +107,12 @@ impl HoverPrinter<'_> {
             Some(NextStep::Refresh | NextStep::RefreshWorkspaces) => return None,
             // Searching for backend files is too slow for a hover, so just suggest `init`, which
             // reports if it finds none.
-            Some(NextStep::Import) if stack.backend.as_ref().is_some_and(|it| it.takes_files()) => {
+            Some(NextStep::Import)
+                if stack
+                    .backend
+                    .as_ref()
+                    .is_some_and(|it| it.accepts_backend_files()) =>
+            {
                 NextStep::Init
             }
             Some(NextStep::Import)

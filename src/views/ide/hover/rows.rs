@@ -256,7 +256,7 @@ impl HoverPrinter<'_> {
     /// Formats several resource instances as a bulleted list, because Neovim can't render a table.
     pub(super) fn list_rows(&self, rows: &[RowRef]) -> String {
         let has_one_stack = rows.iter().all(|row| row.stack == rows[0].stack);
-        let names_claimants = are_instances(rows);
+        let names_claimants = has_several_in_one_stack(rows);
         let items = rows.iter().map(|row| {
             let report = ResourceReport::new(self.snapshot, *row);
             let mut name = code(self.snapshot.address(*row));
@@ -292,7 +292,7 @@ impl HoverPrinter<'_> {
         rows.sort_by_cached_key(|row| self.snapshot.duplicate_of(*row).is_none());
         let list = self.list_rows(&rows);
         let mut related = related_and_used_rows(self.snapshot, &rows[..rows.len().min(MAX_NAMES)]);
-        if are_instances(&rows) {
+        if has_several_in_one_stack(&rows) {
             related.retain(|row| !is_claimant(row));
         }
         match &self.describe_related(&rows, related)[..] {
@@ -304,7 +304,7 @@ impl HoverPrinter<'_> {
 
 /// Whether any stack contains more than one of `rows`. In that case, duplicates are listed under
 /// each instance instead of once at the end.
-fn are_instances(rows: &[RowRef]) -> bool {
+fn has_several_in_one_stack(rows: &[RowRef]) -> bool {
     let mut stacks = HashSet::new();
     rows.iter().any(|row| !stacks.insert(row.stack))
 }

@@ -42,7 +42,7 @@ impl HoverPrinter<'_> {
         let markdown = match path.keywords()[..] {
             _ if ArgumentKind::at(path) != ArgumentKind::Value => None,
             [] if is_variables_file(file_name(&file.path))
-                || self.snapshot.stacks_passed(&file.path).next().is_some() =>
+                || self.snapshot.stacks_given_file(&file.path).next().is_some() =>
             {
                 self.input(file, &path.attribute.name.text)
             }
@@ -152,7 +152,7 @@ impl HoverPrinter<'_> {
         };
         let marks = nodes
             .iter()
-            .filter_map(|at| self.receiver_mark(*at, path))
+            .filter_map(|at| self.receiver_sensitivity(*at, path))
             .collect();
         self.print_values(&ValueReport::in_modules(
             self.snapshot,
@@ -192,7 +192,7 @@ impl HoverPrinter<'_> {
 
     /// Returns the sensitivity of whatever receives an argument's value: the enclosing output, or
     /// the called module's variable.
-    fn receiver_mark(&self, at: ModuleNodeRef, path: &SyntaxPath) -> Option<Marks> {
+    fn receiver_sensitivity(&self, at: ModuleNodeRef, path: &SyntaxPath) -> Option<Marks> {
         let stack = self.snapshot.stacks.lazy(at.stack);
         let label = &path.blocks.first()?.labels.first()?.text;
         let receiver = match path.keywords()[..] {

@@ -228,7 +228,7 @@ impl<'a> CodeIndex<'a> {
     }
 
     /// Returns every path that leads to a file: its symbolic links, and then its real path.
-    pub(crate) fn names_of_file<'p>(&'p self, path: &'p Path) -> impl Iterator<Item = &'p Path> {
+    pub(crate) fn paths_to_file<'p>(&'p self, path: &'p Path) -> impl Iterator<Item = &'p Path> {
         let real = self.snapshot.resolve_symlink(path);
         let links = self.links.get(real).into_iter().flatten();
         links.copied().chain([real])

@@ -66,7 +66,7 @@ impl Renamer<'_> {
     /// paths through which the edit was requested.
     fn check_links(&self, real: &Location, edited: &BTreeSet<&Path>) -> Outcome {
         let text = |path| self.snapshot.source(path).map(|source| source.text());
-        let other = self.index.names_of_file(&real.path).find(|&name| {
+        let other = self.index.paths_to_file(&real.path).find(|&name| {
             let is_link = *name != *real.path;
             if edited.contains(name) {
                 return is_link && text(name) != text(&real.path);

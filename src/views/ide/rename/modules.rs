@@ -37,7 +37,7 @@ impl<'a> Renamer<'a> {
                 self.rename_in_code(directory, &code)?;
                 if self.edits.len() > edit_count && !code.is_test() {
                     self.check_editable(&self.edits[edit_count].location)?;
-                    pending.extend(self.index.names_of_file(&code.file.path).map(parent));
+                    pending.extend(self.index.paths_to_file(&code.file.path).map(parent));
                     pending.extend(self.index.joined_directories(directory));
                 }
             }

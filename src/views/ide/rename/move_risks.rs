@@ -98,7 +98,7 @@ impl Renamer<'_> {
     /// Refuses to rename a module call if a downloaded module below it may store `path.module`.
     /// Terraform names the download directory after the chain of module calls, so the rename would
     /// change that value.
-    pub(super) fn check_downloads(&mut self) -> Outcome {
+    pub(super) fn check_downloaded_module_paths(&mut self) -> Outcome {
         let mut downloads = BTreeMap::new();
         let mut has_unread_module = false;
         for at in self.nodes() {
@@ -117,7 +117,8 @@ impl Renamer<'_> {
             }
         }
         let mut files = downloads.values().flat_map(|module| &module.files);
-        Obstacle::ModulePath.refuse_at(files.find_map(|file| self.find_kept_module_path(file)))?;
+        Obstacle::ModulePath
+            .refuse_at(files.find_map(|file| self.find_stored_module_path_use(file)))?;
         self.notes
             .push("Run `init` before the next plan.".to_owned());
         if has_unread_module {
@@ -130,7 +131,7 @@ impl Renamer<'_> {
 
     /// Finds a use of `path.module` whose value may end up in a resource, meaning one that isn't
     /// inside a call to a function such as `file` or `templatefile`.
-    fn find_kept_module_path(&self, file: &ConfigFile) -> Option<Location> {
+    fn find_stored_module_path_use(&self, file: &ConfigFile) -> Option<Location> {
         let code = self.index.read(file);
         let kept = code.body.find_variables("path").into_iter().find(|path| {
             let reads_file = path.parents.iter().any(|parent| {

@@ -59,7 +59,7 @@ impl Renamer<'_> {
             self.check_state(at, is_reversed, has_moves)?;
         }
         if *self.namespace == Namespace::Call {
-            self.check_downloads()?;
+            self.check_downloaded_module_paths()?;
         }
         let from = self.namespace.reference(self.old);
         let to = self.namespace.reference(self.new);

@@ -145,7 +145,7 @@ impl<'a> Renamer<'a> {
         keys.iter()
             .try_for_each(|key| self.check_tests_below(key))?;
         if !stacks.is_empty() {
-            self.check_commands()?;
+            self.check_indirect_inputs()?;
             let note = "Scripts and pipeline settings weren't searched for the old name.";
             self.notes.push(note.to_owned());
         }
@@ -255,7 +255,7 @@ impl<'a> Renamer<'a> {
 
     /// Refuses the rename if a workflow, Terragrunt file or other non-module file uses the variable
     /// indirectly, by passing it through `TF_VAR_` or `-var` or by reading it from `inputs`.
-    fn check_commands(&self) -> Outcome {
+    fn check_indirect_inputs(&self) -> Outcome {
         let files = self
             .index
             .files

@@ -211,7 +211,7 @@ impl<'a> Renamer<'a> {
     /// Its state is unknown, so it may if the module mentions the old name. A file that is the
     /// target of a symbolic link is instead checked in the modules that link to it.
     fn match_unused_module(&self, directory: &Path, block: &MergedBlock) -> StateMatch {
-        let is_link_target = self.index.names_of_file(&block.base().file.path).count() > 1;
+        let is_link_target = self.index.paths_to_file(&block.base().file.path).count() > 1;
         if !is_link_target
             && self
                 .index

@@ -105,13 +105,15 @@ impl Renamer<'_> {
                 );
             }
         }
-        files.values().try_for_each(|code| self.check_texts(code))
+        files
+            .values()
+            .try_for_each(|code| self.check_terragrunt_strings(code))
     }
 
     /// Refuses the rename if a string in a Terragrunt file contains a reference to the old name.
     /// This catches `generate` blocks that are disabled or can't be evaluated, as well as hook
     /// commands.
-    fn check_texts(&self, code: &Code) -> Outcome {
+    fn check_terragrunt_strings(&self, code: &Code) -> Outcome {
         let mut words = find_word(code.file, &self.namespace.reference(self.old)).into_iter();
         Obstacle::TerragruntText.refuse_at(words.find(|word| {
             let path = code.body.path_at(word.span.start);

@@ -15,7 +15,7 @@ use gantrycd_inputs::project::StackInput;
 use super::{TreeLine, TreeLineKind, TreeNode};
 use crate::report::{
     Markup, ResourceReport, describe_dependency, describe_state, name_in_stack, row_name,
-    summarise_harms, timing_prefix,
+    summarize_harms, timing_prefix,
 };
 use crate::setup::{CoverageReport, GapReport};
 
@@ -25,7 +25,7 @@ const MAX_OPEN: usize = 10;
 /// Builds the "Next apply" heading for the breaking changes, or returns `None` if there are none.
 pub(super) fn line_of_harms(problems: &[Problem]) -> Option<TreeLine> {
     Some(TreeLine {
-        description: summarise_harms(problems.iter().filter_map(|it| it.main().harm()))?,
+        description: summarize_harms(problems.iter().filter_map(|it| it.main().harm()))?,
         is_open: problems.len() <= MAX_OPEN,
         ..TreeLine::new(TreeLineKind::Harms, "Next apply", Some(TreeNode::Harms))
     })
@@ -133,7 +133,7 @@ pub(super) fn line_of_claimant(snapshot: &Snapshot, row: RowRef) -> TreeLine {
 
 /// Builds the entry for the stack at the other end of `count` dependencies: `owner` if
 /// `from_reader` is set, and `reader` otherwise.
-pub(super) fn line_of_neighbour(
+pub(super) fn line_of_neighbor(
     reader: &str,
     owner: &str,
     from_reader: bool,

@@ -42,9 +42,9 @@ impl ReportPrinter<'_> {
         let text = match (explanation.plan_reason, &explanation.report) {
             (Some(reason), _) => describe_outcome(explanation, reason),
             (None, Some(report)) => {
-                describe_real_change(&self.snapshot.row(report.row).change, report.planned)
+                describe_saved_plan_change(&self.snapshot.row(report.row).change, report.planned)
             }
-            (None, None) => match self.planned_refusal(explanation) {
+            (None, None) => match self.find_planned_no_identity_reason(explanation) {
                 Some(reason) => format!("no identity: {reason} ({})", reason.name()),
                 None if self.has_state(explanation) => "unknown until it is created".to_owned(),
                 None if explanation.gap == Some(GapReason::UnknownScope) => {
@@ -217,7 +217,7 @@ impl ReportPrinter<'_> {
 }
 
 /// Describes the identity and action according to a saved Terraform plan.
-fn describe_real_change(change: &Change, planned: Option<IdentityStatus>) -> String {
+fn describe_saved_plan_change(change: &Change, planned: Option<IdentityStatus>) -> String {
     let status = match (planned, change.action, &change.identity_after) {
         (_, Action::Unknown, _) => return "unknown: the plan doesn't show the result".to_owned(),
         (_, Action::Create, IdentityAfter::UnknownId) => "unknown until it is created".to_owned(),

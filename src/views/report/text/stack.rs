@@ -23,11 +23,11 @@ pub fn render_stacks(
     reports: &[StackReport],
     describe_status: impl Fn(&Stack) -> String,
     describe_coverage: impl Fn(&Stack) -> Vec<String>,
-    coloured: bool,
+    colored: bool,
 ) -> String {
     let mut printer = ReportPrinter {
         snapshot,
-        coloured,
+        colored,
         out: String::new(),
     };
     for report in reports {

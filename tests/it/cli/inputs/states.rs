@@ -178,7 +178,7 @@ fn malformed_resources_are_counted_and_the_others_compared() {
     let inventory = json!({ "version": 1, "resources": [
         { "address": "aws_s3_bucket.b", "cloud_identity_id": "arn:aws:s3:::files-one" },
     ]});
-    let misspelt = json!({ "adress": "aws_vpc.v", "cloud_identity_id": "v" });
+    let misspelled = json!({ "adress": "aws_vpc.v", "cloud_identity_id": "v" });
     let nameless = json!({ "mode": "managed", "type": "aws_vpc", "instances": [{}] });
     let state = with_malformed(&state("b"), "/resources", [nameless.clone(), json!(7)]);
     let shown = with_malformed(
@@ -189,7 +189,7 @@ fn malformed_resources_are_counted_and_the_others_compared() {
     let inventory = with_malformed(
         &inventory.to_string(),
         "/resources",
-        [misspelt, json!(null)],
+        [misspelled, json!(null)],
     );
     for (file, text) in [
         ("b/terraform.tfstate", &state),

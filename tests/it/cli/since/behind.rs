@@ -248,12 +248,12 @@ fn a_block_that_both_sides_add_is_deployed_as_the_tip_has_it() {
 #[test]
 fn an_edit_counts_although_the_tip_moves_its_block() {
     let moved = |to| format!("moved {{\n  from = aws_sns_topic.sales\n  to = {to}\n}}\n");
-    let relabelled = TOPIC.replace("\"sales\" {", "\"main\" {") + &moved("aws_sns_topic.main");
+    let relabeled = TOPIC.replace("\"sales\" {", "\"main\" {") + &moved("aws_sns_topic.main");
     let call = "module \"m\" {\n  source = \"./m\"\n}\n".to_owned()
         + &moved("module.m.aws_sns_topic.sales");
     for (text, address) in [
         (TOPIC, "aws_sns_topic.sales"),
-        (&relabelled, "aws_sns_topic.main"),
+        (&relabeled, "aws_sns_topic.main"),
         (&call, "module.m.aws_sns_topic.sales"),
     ] {
         let repository = behind(

@@ -47,10 +47,10 @@ fn a_line_with_two_harms_has_one_problem_and_one_lens() {
 
 #[test]
 fn the_first_action_at_a_deleted_block_is_for_that_block() {
-    let neighbour = TOPIC.replace("sales", "news");
-    let both = format!("{TOPIC}{neighbour}");
+    let neighbor = TOPIC.replace("sales", "news");
+    let both = format!("{TOPIC}{neighbor}");
     let repository = Repository::new(&[("a", &both), ("b", READER)]);
-    repository.write("a/main.tf", neighbour);
+    repository.write("a/main.tf", neighbor);
     let mut editor = TestEditor::start(repository.root());
     assert_eq!(editor::list_problems(&mut editor).len(), 1);
     let actions = editor.code_actions("a/main.tf", [0; 4], None);

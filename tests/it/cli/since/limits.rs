@@ -1,6 +1,6 @@
 //! Tests that the output says so when a search for consumers or moves is truncated by a limit.
 
-use gantrycd_base::limits::LOWERING_VARIABLE;
+use gantrycd_base::limits::TEST_LIMITS_ENV_VAR;
 use gantrycd_support::example::Example;
 
 use super::Repository;
@@ -24,7 +24,7 @@ fn run_with_limits(
     let output = binary(repository.root(), &Vec::from_iter(arguments.split(' ')))
         .env_remove("GANTRYCD_LS_NO_CACHE")
         .env("XDG_CACHE_HOME", cache.root())
-        .env(LOWERING_VARIABLE, limits)
+        .env(TEST_LIMITS_ENV_VAR, limits)
         .output()
         .unwrap();
     let text = String::from_utf8([output.stdout, output.stderr].concat());

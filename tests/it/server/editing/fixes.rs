@@ -269,7 +269,7 @@ fn a_fix_is_refused_after_its_finding_disappeared() {
 }
 
 /// A workspace with a misspelt key, which has a safe fix, and a duplicate, which does not.
-fn workspace_with_misspelt_key() -> Example {
+fn workspace_with_misspelled_key() -> Example {
     let example = Example::copy();
     let file = example.read("live/legacy/main.tf");
     let queue = r#"
@@ -284,7 +284,7 @@ resource "aws_sqs_queue" "jobs" {
 #[test]
 fn fix_all_applies_every_safe_fix_of_a_file() {
     const FILE: &str = "live/legacy/main.tf";
-    let example = workspace_with_misspelt_key();
+    let example = workspace_with_misspelled_key();
     let line = example.read(FILE).lines().count() as u32 - 2;
     for capabilities in [modern_capabilities(), resolving_capabilities()] {
         let mut editor = TestEditor::builder(example.root())
@@ -329,7 +329,7 @@ fn fix_all_applies_every_safe_fix_of_a_file() {
 #[test]
 fn a_safe_fix_is_preferred() {
     const FILE: &str = "live/legacy/main.tf";
-    let example = workspace_with_misspelt_key();
+    let example = workspace_with_misspelled_key();
     let mut editor = modern_editor(&example).start();
     let end = [0, 0, 9999, 0];
     let actions = editor.code_actions(FILE, end, Some(&["quickfix"]));

@@ -227,7 +227,7 @@ fn unexpected_answers_are_ignored() {
 }
 
 #[test]
-fn deeply_nested_text_is_analysed() {
+fn deeply_nested_text_is_analyzed() {
     let (_example, mut editor) = open_main();
     let deep = 10_000;
     for (open, close) in [

@@ -75,7 +75,7 @@ fn in_inputs(lines: &str) -> String {
 const FORMS: [fn(&str) -> String; 4] = [in_resource, in_call, in_locals, in_inputs];
 
 #[test]
-fn a_complete_neighbour_decides() {
+fn a_complete_neighbor_decides() {
     for form in FORMS {
         for typed in HALF_TYPED {
             for (name, is_harm) in [("new", true), ("orders", false)] {

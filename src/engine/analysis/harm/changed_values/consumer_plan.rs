@@ -85,8 +85,8 @@ impl ConsumerPlan {
 
     fn add_outputs(&mut self, usual: &LazyStack, later: &Stack) {
         let changes = OutputChanges::find(later);
-        let names = changes.list_telling();
-        let own = usual.output_changes().list_telling();
+        let names = changes.list_outputs_affecting_readers();
+        let own = usual.output_changes().list_outputs_affecting_readers();
         let passed_on: BTreeSet<_> = names.difference(&own).map(|name| (*name).clone()).collect();
         self.digest = Some(changes.digest(|_| true));
         self.limits.extend(changes.limits.clone());

@@ -102,7 +102,7 @@ fn list_owners(snapshot: &Snapshot, reader: StackId) -> Vec<(&StateAddress, Stac
 
 /// Finds the stacks that may read a changed output value, directly or through intermediate stacks.
 /// Readers beyond the depth limit are recorded in `truncated`.
-pub(super) fn find_reached_readers(
+pub(super) fn find_affected_readers(
     snapshot: &Snapshot,
     truncated: &mut TruncatedSearches,
 ) -> BTreeSet<StackId> {
@@ -115,7 +115,7 @@ pub(super) fn find_reached_readers(
         let facts = snapshot.claims.facts(*reader);
         owners.iter().any(|(state, owner)| {
             find_output_changes(snapshot, *owner)
-                .list_telling()
+                .list_outputs_affecting_readers()
                 .into_iter()
                 .any(|name| facts.may_use_output(state, name))
         })
@@ -217,7 +217,7 @@ pub(super) fn list_given_outputs(
         let is_used = |name: &ArcStr| snapshot.claims.facts(reader).may_use_output(state, name);
         let stack = snapshot.stacks.lazy(owner);
         let changes = find_output_changes(snapshot, owner);
-        let names = changes.list_telling();
+        let names = changes.list_outputs_affecting_readers();
         let mut causes = Vec::new();
         for &name in names.iter().filter(|name| is_used(name)) {
             let state = state.clone();

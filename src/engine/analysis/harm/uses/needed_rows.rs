@@ -15,7 +15,7 @@
 //! Each stack is planned without knowledge of the others, so the planner records this uncertainty
 //! for every resource it applies to. That is so common that the results have to be filtered here.
 
-use gantrycd_claims::{RowRef, User, holds_object, object_of};
+use gantrycd_claims::{RowRef, User, blocks_object_deletion, object_of};
 use gantrycd_plan::{GapReason, ResourceCoverage};
 
 use super::configured_ids::configured_uses;
@@ -43,12 +43,13 @@ pub fn is_needed_by_others(snapshot: &Snapshot, row: RowRef) -> bool {
 /// Finds the first resource instance in another stack that would make the cloud refuse to delete
 /// `owner`'s object.
 #[deny(clippy::wildcard_enum_match_arm)]
-pub fn find_holder(snapshot: &Snapshot, owner: RowRef) -> Option<RowRef> {
+pub fn find_deletion_blocker(snapshot: &Snapshot, owner: RowRef) -> Option<RowRef> {
     users_of(snapshot, owner)
         .into_iter()
         .find_map(|user| match user {
             User::Mention(row, used, confidence)
-                if !confidence.is_possible() && holds_object(&snapshot.claims, owner, used) =>
+                if !confidence.is_possible()
+                    && blocks_object_deletion(&snapshot.claims, owner, used) =>
             {
                 Some(row)
             }

@@ -182,7 +182,7 @@ fn finds_other_object(snapshot: &Snapshot, question: &SearchQuestion) -> bool {
     });
     let has_match = |&stack: &StackId| {
         let is_found = |object: &SearchableObject| {
-            may_match(object) && !was_passed_over(snapshot, question, stack, object)
+            may_match(object) && !was_unmatched_by_last_search(snapshot, question, stack, object)
         };
         any_object(snapshot.stacks.lazy(stack), &is_found)
     };
@@ -192,7 +192,7 @@ fn finds_other_object(snapshot: &Snapshot, question: &SearchQuestion) -> bool {
 /// Whether an unchanged object was not among the lookup's previous results. Wildcards can't be
 /// matched against cached state, which doesn't keep the tag values, but a tag that didn't match
 /// before still won't.
-fn was_passed_over(
+fn was_unmatched_by_last_search(
     snapshot: &Snapshot,
     question: &SearchQuestion,
     stack: StackId,

@@ -22,7 +22,7 @@ use gantrycd_identity::MentionKind;
 use gantrycd_identity::search::FILTER_BLOCK;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::LazyStack;
-use gantrycd_plan::uses::{ExactSearch, GainedObject, searchable_objects};
+use gantrycd_plan::uses::{ExactSearch, NewMatchCandidate, searchable_objects};
 use rayon::prelude::*;
 
 use super::searches::{differs_in_scope, has_blocks_of_type};
@@ -61,7 +61,7 @@ fn list_gains<'a>(
     snapshot: &'a Snapshot,
     types: &BTreeSet<&str>,
     truncated: &mut TruncatedSearches,
-) -> Vec<(StackId, &'a GainedObject)> {
+) -> Vec<(StackId, &'a NewMatchCandidate)> {
     let may_gain = |stack: &&LazyStack| {
         types.iter().any(|it| has_blocks_of_type(stack, it))
             && (stack.knows_all_rows() || stack.assumed.is_some())
@@ -84,7 +84,7 @@ fn link_search(
     snapshot: &Snapshot,
     stack: StackId,
     search: &ExactSearch,
-    gained: &[(StackId, &GainedObject)],
+    gained: &[(StackId, &NewMatchCandidate)],
 ) -> Vec<Link> {
     let reader = RowRef {
         stack,

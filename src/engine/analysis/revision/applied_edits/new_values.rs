@@ -12,7 +12,7 @@ use gantrycd_claims::RowRef;
 use gantrycd_plan::assumed::ChangedValues;
 use gantrycd_plan::{GivenValues, Stack, replan};
 
-use crate::harm::changed_values::is_great_loss;
+use crate::harm::changed_values::holds_data_or_has_consumers;
 use crate::revision::former_objects::FormerAddress;
 use crate::revision::stack_edit::{ConsumersByAddress, StackEdit, to_affected_consumer};
 use crate::snapshot::Snapshot;
@@ -54,7 +54,7 @@ impl StackEdit<'_> {
                     if removes(&after)
                         && !removes(&before)
                         && removes(reader.force())
-                        && is_great_loss(reviewed, row)
+                        && holds_data_or_has_consumers(reviewed, row)
                     {
                         let consumer = to_affected_consumer(
                             reader.id,

@@ -18,7 +18,7 @@ use gantrycd_inputs::project::StackId;
 use gantrycd_plan::uses::{ObjectProperties, WrittenObject, WrittenSearch};
 use gantrycd_plan::{LazyStack, PlaceMatch};
 
-use crate::revision::searches::{list_candidates, list_own_objects, list_searches};
+use crate::revision::searches::{list_candidates, list_changed_objects, list_searches};
 use crate::revision::stack_edit::{ConsumersByAddress, StackEdit, to_affected_consumer};
 use crate::scopes::may_share_scope;
 use crate::snapshot::Snapshot;
@@ -52,7 +52,7 @@ impl<'a> StackEdit<'a> {
     /// longer match anything in its state or in the current configuration.
     pub(crate) fn add_searches(&self, found: &mut ConsumersByAddress) {
         let records = self.new.temporary_records();
-        for object in list_own_objects(self.old, self.new) {
+        for object in list_changed_objects(self.old, self.new) {
             let rows: Vec<_> = records
                 .unpack_all()
                 .iter()
@@ -81,7 +81,7 @@ impl<'a> StackEdit<'a> {
     /// the applied edit has given a second match.
     pub(crate) fn add_second_matches(&self, found: &mut ConsumersByAddress) {
         let records = self.new.temporary_records();
-        for object in list_own_objects(self.new, self.old) {
+        for object in list_changed_objects(self.new, self.old) {
             let record = records
                 .unpack_all()
                 .iter()

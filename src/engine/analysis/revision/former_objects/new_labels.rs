@@ -20,7 +20,7 @@ use crate::revision::OlderSnapshot;
 use crate::revision::stack_edit::{to_affected_consumer, weaken};
 use crate::snapshot::Snapshot;
 
-pub(super) fn find_relabelled_objects(
+pub(super) fn find_relabeled_objects(
     older: &OlderSnapshot,
     reviewed: &Snapshot,
     owner: StackId,
@@ -37,7 +37,7 @@ pub(super) fn find_relabelled_objects(
             found.push(FormerObject {
                 owner,
                 address: reviewed.address(row).into(),
-                change_kind: ObjectChange::Relabelled(row),
+                change_kind: ObjectChange::Relabeled(row),
                 consumers,
                 causes: Vec::new(),
             });

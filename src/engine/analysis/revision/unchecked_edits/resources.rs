@@ -200,7 +200,8 @@ pub(crate) fn find_gap(
         // The block's instances may be unknown, in which case no resource instance matches the
         // edit's address.
         (None, Some(block)) => stack.find_block_gap(block, &snapshot.registry).or_else(|| {
-            let may_be_enabled = stack.has_open_defaults() && !stack.is_ignored(Some(block));
+            let may_be_enabled =
+                stack.has_unverifiable_defaults() && !stack.is_ignored(Some(block));
             may_be_enabled.then_some(GapReason::UnconfirmedDefault)
         }),
         (None, None) => stack.real_state().is_none().then_some(GapReason::NoState),

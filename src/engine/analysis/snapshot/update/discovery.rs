@@ -118,7 +118,7 @@ impl AnalysisCache {
                 && has_new_units
                 && let Some(unit) = workspace
                     .unit(&stack.directory)
-                    .map(|it| stack.view_unit(it))
+                    .map(|it| stack.unit_marked_if_outdated(it))
                 && unit != old
             {
                 let definition = Arc::new(stack.with_unit(unit));

@@ -16,7 +16,7 @@ use super::discovery::StackUpdates;
 use super::{AnalysisCache, Analyzer};
 use crate::snapshot::Snapshot;
 use crate::snapshot::diff::SnapshotDiff;
-use crate::snapshot::stack_cache::AnalysedStack;
+use crate::snapshot::stack_cache::AnalyzedStack;
 use crate::snapshot::units::UnitIndex;
 
 /// A copy of the analysis that reflects the latest files, but only plans a stack when a query needs
@@ -88,7 +88,7 @@ impl Draft {
         let all = self.snapshot();
         let planned = StackUpdates::some(ids).map(|id| {
             let stack = plan_stack(StackInput::clone(all.stacks.lazy(id)), &all.registry, None);
-            let AnalysedStack { stack, facts } = AnalysedStack::new(stack, &all.registry, None);
+            let AnalyzedStack { stack, facts } = AnalyzedStack::new(stack, &all.registry, None);
             (Arc::new(stack), Arc::new(facts))
         });
         let (stacks, facts) = planned.stacks.into_iter().unzip();

@@ -20,7 +20,7 @@ use super::discovery::StackUpdates;
 use super::inputs::InputChanges;
 use crate::snapshot::Snapshot;
 use crate::snapshot::diff::SnapshotDiff;
-use crate::snapshot::stack_cache::AnalysedStack;
+use crate::snapshot::stack_cache::AnalyzedStack;
 
 /// New versions of files, by path.
 pub type EditedFiles = BTreeMap<Arc<Path>, Arc<ConfigFile>>;
@@ -62,8 +62,8 @@ impl Snapshot {
             input.overlay = overlay.clone();
             let before = self.stacks.lazy(input.id).if_planned();
             let stack = plan_stack(input, &self.registry, before.map(|it| &**it));
-            let AnalysedStack { mut stack, facts } =
-                AnalysedStack::new(stack, &self.registry, None);
+            let AnalyzedStack { mut stack, facts } =
+                AnalyzedStack::new(stack, &self.registry, None);
             if is_bulk_change {
                 stack.drop_root_bodies();
                 stack = stack.into_packed(&self.registry);
@@ -139,7 +139,7 @@ impl Snapshot {
         };
         let mut definition = StackDefinition::clone(old);
         if let Some(unit) = &old.unit {
-            definition = old.with_unit(old.view_unit(&self.evaluate_unit(unit)?));
+            definition = old.with_unit(old.unit_marked_if_outdated(&self.evaluate_unit(unit)?));
         }
         definition.plan = None;
         let root = definition.unit.as_ref().map(|unit| &unit.module);

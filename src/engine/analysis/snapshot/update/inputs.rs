@@ -54,7 +54,7 @@ impl InputChanges {
         });
         stacks
             .map(|stack| stack.id)
-            .chain(snapshot.stacks_passed(path))
+            .chain(snapshot.stacks_given_file(path))
             .collect()
     }
 }

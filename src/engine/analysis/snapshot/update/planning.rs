@@ -22,12 +22,12 @@ use super::reviewed_plans::reuse_plan;
 use super::{AnalysisCache, MAX_ACTIVE_STACKS, Purpose};
 use crate::snapshot::Snapshot;
 use crate::snapshot::labels::{find_label_ids, has_imported_labels};
-use crate::snapshot::stack_cache::{AnalysedStack, StackCache};
+use crate::snapshot::stack_cache::{AnalyzedStack, StackCache};
 
 impl AnalysisCache {
     pub(super) fn keep_reviewed_plan(&self, plan: Stack) {
         let registry = &self.snapshot.registry;
-        let AnalysedStack { stack, facts } = AnalysedStack::new(plan, registry, None);
+        let AnalyzedStack { stack, facts } = AnalyzedStack::new(plan, registry, None);
         stack.set_summary(StackSummary::new(&stack));
         self.reviewed_plans
             .insert(&stack.into_packed(registry).into(), &facts.into());
@@ -42,7 +42,7 @@ impl AnalysisCache {
             let mut input = self.snapshot.sources.resolve(workspace, stack, tree);
             workspace.add_assumptions_to(&mut input);
             let input = input.with_computed_calls(workspace, &self.modules);
-            input.with_old_copies_outdated()
+            input.with_stale_downloads_marked()
         })
     }
 
@@ -143,7 +143,7 @@ impl AnalysisCache {
             if let Some(stack) = snapshot.reuse_plan_of_checkout(&input) {
                 return (stack, snapshot.checkout().claims.shared_facts(input.id));
             }
-            let (stack, facts) = analyse(
+            let (stack, facts) = analyze(
                 input,
                 previous,
                 &snapshot.registry,
@@ -167,7 +167,7 @@ impl AnalysisCache {
     }
 }
 
-fn analyse(
+fn analyze(
     input: StackInput,
     previous: Option<&Arc<LazyStack>>,
     registry: &Arc<IdentityRegistry>,
@@ -178,9 +178,9 @@ fn analyse(
         let before = previous.and_then(|it| it.if_planned());
         plan_stack(input, registry, before.map(|it| &**it))
     };
-    let AnalysedStack { mut stack, facts } = match cache {
-        Some(cache) => cache.analyse(input, plan),
-        None => AnalysedStack::new(plan(input), registry, None),
+    let AnalyzedStack { mut stack, facts } = match cache {
+        Some(cache) => cache.analyze(input, plan),
+        None => AnalyzedStack::new(plan(input), registry, None),
     };
     // Leave a stack that is being edited unpacked, because the next keystroke plans it again and
     // needs all its resource instances.
@@ -219,7 +219,7 @@ impl Snapshot {
         let previous = &self.stacks;
         let offers_other_state = |input: &StackInput| {
             let old = previous.get_lazy(input.id);
-            old.is_none_or(|old| old.offered_states().ne(input.offered_states()))
+            old.is_none_or(|old| old.list_exported_states().ne(input.list_exported_states()))
         };
         let is_count_changed = updates.are_all && updates.stacks.len() != previous.len();
         if !is_count_changed && !updates.stacks.iter().any(offers_other_state) {

@@ -31,7 +31,7 @@ pub fn finish_together(
         .iter()
         .map(DirectoryMove::draft)
         .collect::<Result<_, _>>()?;
-    if repeat_a_block(&fixes) {
+    if fixes_write_same_block(&fixes) {
         return Ok(None);
     }
     let after = try_edits(snapshot, &merge_edits(snapshot, &fixes))?;
@@ -43,7 +43,7 @@ pub fn finish_together(
 
 /// Whether two fixes write the same text or `generate` label to one file, for example because both
 /// forget the same module call.
-fn repeat_a_block(fixes: &[Fix]) -> bool {
+fn fixes_write_same_block(fixes: &[Fix]) -> bool {
     let mut writers = HashMap::new();
     for (position, fix) in fixes.iter().enumerate() {
         for edit in &fix.edits {

@@ -60,7 +60,7 @@ pub(super) fn find_removals(
     for address in instances {
         // Names can collide: the keys `a.b` and `a-b` produce the same name, as do all keys written
         // entirely in non-ASCII characters.
-        let spelled = spell_as_label(address);
+        let spelled = resource_name_for_instance(address);
         let mut name = spelled.clone();
         let number = numbers.entry(spelled.clone()).or_insert(1);
         while taken.contains(&name) || !given.insert((&address.resource_type, name.clone())) {
@@ -114,7 +114,7 @@ fn list_taken_labels(all: &DirectoryMove) -> BTreeSet<String> {
 
 /// Derives a resource name from an address, such as `moved_db_this_orders` for
 /// `module.db.aws_dynamodb_table.this["orders"]`.
-fn spell_as_label(address: &Address) -> String {
+fn resource_name_for_instance(address: &Address) -> String {
     let text = address.to_string();
     let words = text.split(|letter: char| !letter.is_ascii_alphanumeric() && letter != '_');
     let words = words.filter(|word| !["", "module", &address.resource_type].contains(word));

@@ -37,7 +37,7 @@ pub fn are_contained(snapshot: &Snapshot, edits: &[Edit]) -> bool {
         return true;
     }
     EditedBlock::new(snapshot, &in_code)
-        .is_some_and(|block| block.is_only_forgotten() || block.keeps_arguments())
+        .is_some_and(|block| block.only_becomes_data_source() || block.keeps_arguments())
 }
 
 /// Whether `edit` only touches blank or comment lines at the top level of a module file.
@@ -86,7 +86,10 @@ impl<'a> EditedBlock<'a> {
         let span = old.block().span;
         let is_inside =
             |edit: &&Edit| edit.location.path == *path && span.contains(edit.location.span);
-        if !edits.iter().all(is_inside) || !is_module_file(path) || snapshot.has_other_names(path) {
+        if !edits.iter().all(is_inside)
+            || !is_module_file(path)
+            || snapshot.is_symlink_or_target(path)
+        {
             return None;
         }
         let relative: Vec<_> = edits
@@ -116,7 +119,7 @@ impl<'a> EditedBlock<'a> {
 
     /// Whether the edits just turn a resource into a data source plus a `removed` block, where
     /// nothing refers to the resource and no destructive change would be hidden.
-    fn is_only_forgotten(&self) -> bool {
+    fn only_becomes_data_source(&self) -> bool {
         let blocks: Vec<_> = self.new.blocks().collect();
         let (Some((Mode::Managed, resource_type, name)), [data, removed]) =
             (self.old.resource(), &blocks[..])

@@ -57,7 +57,7 @@ impl<'a> MoveKey<'a> {
 /// The parts of a `duplicate-in-stack` finding that don't change when one of its resource blocks is
 /// renamed.
 #[derive(PartialEq, Eq, Hash)]
-struct UnlabelledDuplicate {
+struct UnlabeledDuplicate {
     stack: Option<StackId>,
     resource_type: Option<String>,
     body: String,
@@ -65,7 +65,7 @@ struct UnlabelledDuplicate {
     parties: usize,
 }
 
-impl UnlabelledDuplicate {
+impl UnlabeledDuplicate {
     fn new(snapshot: &Snapshot, finding: &Finding) -> Option<Self> {
         if finding.code != "duplicate-in-stack" {
             return None;
@@ -121,12 +121,12 @@ impl<'a> OlderFindings<'a> {
                 by_key.entry(key).or_default().push(position);
             }
         }
-        let old_duplicates = UnlabelledDuplicate::count_all(self.snapshot, &self.findings);
-        let duplicates = UnlabelledDuplicate::count_all(snapshot, findings);
+        let old_duplicates = UnlabeledDuplicate::count_all(self.snapshot, &self.findings);
+        let duplicates = UnlabeledDuplicate::count_all(snapshot, findings);
         for (finding, is_known) in findings.iter().zip(&mut is_known) {
             // Renaming a block keeps the count the same, whereas another copy increases it and is
             // therefore new.
-            *is_known |= UnlabelledDuplicate::new(snapshot, finding)
+            *is_known |= UnlabeledDuplicate::new(snapshot, finding)
                 .is_some_and(|it| old_duplicates.get(&it) >= duplicates.get(&it));
             // Conflicts have already been matched by the stacks and resources involved, and that
             // result is final.

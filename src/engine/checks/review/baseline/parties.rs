@@ -111,7 +111,12 @@ impl AcceptedParties {
     /// Whether the removal of an object was accepted before its owner applied it. At that time the
     /// conflict's parties were resource instances rather than stacks, so this reconstructs the
     /// hashes they would have had.
-    fn accepts_applied(&self, snapshot: &Snapshot, finding: &Finding, conflict: &Conflict) -> bool {
+    fn accepts_applied_removal(
+        &self,
+        snapshot: &Snapshot,
+        finding: &Finding,
+        conflict: &Conflict,
+    ) -> bool {
         let (Some(owner), Some(object)) = (finding.stack_name(), finding.address.as_deref()) else {
             return false;
         };
@@ -159,7 +164,7 @@ impl AcceptedParties {
         let verdicts = findings.iter().map(|finding| {
             let conflict = tracked_conflict(finding)?;
             if conflict.subject == ConflictSubject::FormerObject {
-                return Some(self.accepts_applied(snapshot, finding, conflict));
+                return Some(self.accepts_applied_removal(snapshot, finding, conflict));
             }
             let is_error = finding.severity == Severity::Error && !finding.has_custom_severity;
             let kind = ConflictKind::new(finding, conflict, &|stack| stack);

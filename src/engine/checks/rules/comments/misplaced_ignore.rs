@@ -39,7 +39,7 @@ use gantrycd_language::eval::Location;
 use gantrycd_language::syntax::CommentPosition;
 
 use crate::fixes;
-use crate::fixes::download_calls::calls_download;
+use crate::fixes::download_calls::calls_downloaded_module;
 use crate::model::{Check, CheckScope, Finding, Fix, Severity};
 
 pub(crate) const CHECK: Check = Check {
@@ -87,7 +87,9 @@ fn misplaced_reason(
     let block = file.find_block(id)?;
     let name = file.path.file_name().and_then(|it| it.to_str());
     match block.keyword {
-        _ if block.resource().is_some() || calls_download(snapshot, &BlockRef::new(file, id)) => {
+        _ if block.resource().is_some()
+            || calls_downloaded_module(snapshot, &BlockRef::new(file, id)) =>
+        {
             name.is_some_and(is_override)
                 .then(|| "it is in an override file".to_owned())
         }

@@ -67,7 +67,7 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
         let calls = has_calls.then(|| find_ignored_calls(snapshot, row));
         let blocks = own.into_iter().chain(calls.iter().flatten());
         for location in blocks.flat_map(BlockRef::ignore_comments) {
-            let Some(reason) = refusal_without_comment(snapshot, row) else {
+            let Some(reason) = no_identity_reason_without_comment(snapshot, row) else {
                 findings.suppress(location);
                 continue;
             };
@@ -89,7 +89,7 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
 
 /// Explains why a resource instance would have no identity even without its ignore comment, both
 /// now and after the next apply. Returns `None` if it would have one, or if we can't tell.
-fn refusal_without_comment(snapshot: &Snapshot, row_ref: RowRef) -> Option<NoIdentity> {
+fn no_identity_reason_without_comment(snapshot: &Snapshot, row_ref: RowRef) -> Option<NoIdentity> {
     let stack = snapshot.stack(row_ref);
     let record = stack.record(row_ref.row)?;
     if let Some(inventory) = record.inventory_verdict() {
@@ -137,13 +137,13 @@ fn refusal_without_comment(snapshot: &Snapshot, row_ref: RowRef) -> Option<NoIde
 
 /// If none of `rows` would have an identity even without an ignore comment, returns the reason for
 /// the first one. Returns `None` if any would have one, if we can't tell, or if `rows` is empty.
-pub(crate) fn refusal_of_all_rows(
+pub(crate) fn no_identity_reason_for_all(
     snapshot: &Snapshot,
     rows: impl IntoIterator<Item = RowRef>,
 ) -> Option<NoIdentity> {
     let mut refusals = rows
         .into_iter()
-        .map(|it| refusal_without_comment(snapshot, it));
+        .map(|it| no_identity_reason_without_comment(snapshot, it));
     let first = refusals.next()??;
     refusals.all(|it| it.is_some()).then_some(first)
 }

@@ -43,14 +43,14 @@ pub(crate) const CHECK: Check = Check {
 };
 
 fn check(snapshot: &Snapshot) -> Vec<Finding> {
-    let unused = snapshot.typed_files().filter(|file| {
+    let unused = snapshot.files_edited_in_editor().filter(|file| {
         is_variables_file(file_name(&file.path))
             && !snapshot
                 .stacks
                 .iter_lazy()
                 .any(|it| it.takes_values_from(&file.path))
     });
-    let edits = unused.filter_map(|file| snapshot.first_typed_line(&file.path));
+    let edits = unused.filter_map(|file| snapshot.first_edited_line(&file.path));
     let findings = edits.map(|location| {
         CHECK
             .finding(

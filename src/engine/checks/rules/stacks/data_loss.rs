@@ -43,7 +43,7 @@ use rayon::prelude::*;
 use super::harm_wording::describe_change;
 use crate::evidence::sites::add_cause_sites;
 use crate::fixes::UnsoundState;
-use crate::fixes::forget_fix::takes_blocks;
+use crate::fixes::forget_fix::can_write_blocks_to;
 use crate::fixes::keep_fix::keep_fix;
 use crate::model::causes::ChangingParty;
 use crate::model::{Check, CheckScope, Finding, NoteVisibility, Severity, codes, no_fixes};
@@ -89,7 +89,7 @@ fn check_stack(snapshot: &Snapshot, stack: &LazyStack, moving: &BTreeSet<RowRef>
         rows.filter_map(|row| finding(snapshot, row))
             .collect::<Vec<_>>()
     };
-    let Some(surroundings) = digest_surroundings(snapshot, stack) else {
+    let Some(surroundings) = digest_external_inputs(snapshot, stack) else {
         return find();
     };
     snapshot.query((CHECK.code, surroundings, &moving), stack, find)
@@ -98,7 +98,7 @@ fn check_stack(snapshot: &Snapshot, stack: &LazyStack, moving: &BTreeSet<RowRef>
 /// Hashes the facts outside a stack that determine where its findings are shown and whether a fix
 /// can keep their objects, for use in the cache key. Returns `None` if a location may depend on
 /// blocks deleted in the editor, in which case the result can't be cached.
-fn digest_surroundings(snapshot: &Snapshot, stack: &LazyStack) -> Option<Digest> {
+fn digest_external_inputs(snapshot: &Snapshot, stack: &LazyStack) -> Option<Digest> {
     let mut builder = DigestBuilder::default();
     for node in stack.tree.iter().flat_map(|tree| tree.nodes()) {
         let directory = &node.module.directory;
@@ -106,11 +106,11 @@ fn digest_surroundings(snapshot: &Snapshot, stack: &LazyStack) -> Option<Digest>
             return None;
         }
         builder.add(snapshot.nodes_of_directory(directory).len() == 1);
-        // `takes_blocks` reads Git's ignore files, so skip it if objects are only replaced. No fix
-        // can keep those anyway.
+        // `can_write_blocks_to` reads Git's ignore files, so skip it if objects are only replaced.
+        // No fix can keep those anyway.
         if stack.outline.destroys_data {
             for file in &node.module.files {
-                builder.add(takes_blocks(snapshot, file));
+                builder.add(can_write_blocks_to(snapshot, file));
             }
         }
     }

@@ -33,7 +33,7 @@ use gantrycd_plan::{Action, ResolvedRow};
 use super::harm_wording::describe_change;
 use crate::evidence::calls::locate_claim;
 use crate::fixes::ignore_fixes;
-use crate::fixes::opt_out::has_correct_caller;
+use crate::fixes::opt_out::has_caller_without_duplicates;
 use crate::model::{Check, Command, Finding, Fix, Phrase, RelatedLocation, limit_related};
 use crate::remedies::kept_object::offer_to_keep;
 use crate::remedies::shared_object::offer_to_read;
@@ -264,7 +264,9 @@ pub(crate) fn fixes(
         ignore_fixes(snapshot, finding)
     } else if finding.is_loss_of_shared_object() || group.is_some_and(Duplicate::is_loss) {
         Vec::new()
-    } else if finding.object().is_some() && has_correct_caller(snapshot, &finding.location) {
+    } else if finding.object().is_some()
+        && has_caller_without_duplicates(snapshot, &finding.location)
+    {
         // The block is shared with module callers that have no duplicate, and a tag would change
         // their objects too.
         ignore_fixes(snapshot, finding)

@@ -84,7 +84,8 @@ fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
             && conflict.causes[0].stack.is_elsewhere()
         {
             let children = conflict.consumer_rows();
-            findings.extend(children.filter_map(|row| child_finding(snapshot, conflict, row)));
+            findings
+                .extend(children.filter_map(|row| removed_entry_finding(snapshot, conflict, row)));
         }
     }
     findings
@@ -92,7 +93,11 @@ fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
 
 /// Builds the finding at the resource that an authoritative list removes. This is used when the
 /// list is in another repository, where we can't show a finding.
-fn child_finding(snapshot: &Snapshot, conflict: &Conflict, child: RowRef) -> Option<Finding> {
+fn removed_entry_finding(
+    snapshot: &Snapshot,
+    conflict: &Conflict,
+    child: RowRef,
+) -> Option<Finding> {
     let list = conflict.causes[0];
     let rule = conflict.overlap_use()?.rule();
     let address = snapshot.address(child);

@@ -67,7 +67,7 @@ fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
     let mut findings = Vec::new();
     for conflict in conflicts {
         if conflict.subject == ConflictSubject::UnfitOutputs {
-            findings.extend(misfit_findings(snapshot, conflict));
+            findings.extend(mismatched_output_findings(snapshot, conflict));
         }
         let Some(output) = conflict.missing_output() else {
             continue;
@@ -157,7 +157,10 @@ fn reader_findings(
 
 /// Reports expressions that use an index, key or type which the upstream stack's outputs don't
 /// provide.
-fn misfit_findings(snapshot: &Snapshot, conflict: &Conflict) -> impl Iterator<Item = Finding> {
+fn mismatched_output_findings(
+    snapshot: &Snapshot,
+    conflict: &Conflict,
+) -> impl Iterator<Item = Finding> {
     let owner = conflict.causes[0].stack;
     let mut locations = BTreeMap::<_, Vec<_>>::new();
     for consumer in conflict.consumers.iter() {

@@ -131,7 +131,7 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
         }
     }
     check_branches(snapshot, stack, findings);
-    literals::mark_overridable(snapshot, stack, findings);
+    literals::skip_modules_with_overrides(snapshot, stack, findings);
 }
 
 /// Checks the values that a stack's realm tags could take but currently don't, such as the other

@@ -98,7 +98,7 @@ fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
                 stack: stack_id,
                 row,
             });
-            unused_ignore::refusal_of_all_rows(snapshot, rows)
+            unused_ignore::no_identity_reason_for_all(snapshot, rows)
         });
         let argument = configured.scheme.own;
         let fails = tagging == TagSupport::None && stack.resource(id).attribute(argument).is_some();
@@ -149,7 +149,7 @@ fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
 fn block_fixes(snapshot: &Snapshot, block: &BlockRef) -> Option<Vec<Fix>> {
     let (_, resource_type, name) = block.resource()?;
     let rows = snapshot.rows_of(&block.file, block.id());
-    let mut ignore = match unused_ignore::refusal_of_all_rows(snapshot, rows) {
+    let mut ignore = match unused_ignore::no_identity_reason_for_all(snapshot, rows) {
         Some(_) => None,
         None => fixes::ignore_comment_fix(snapshot, block),
     };
@@ -158,7 +158,7 @@ fn block_fixes(snapshot: &Snapshot, block: &BlockRef) -> Option<Vec<Fix>> {
         return Some(ignore.into_iter().collect());
     }
     let mut deletions = vec![delete_argument(block, argument)?];
-    deletions.extend(stop_ignoring(block, argument));
+    deletions.extend(remove_from_ignore_changes(block, argument));
     if let Some(ignore) = &mut ignore {
         ignore.title += &format!(", and delete its {argument}");
         ignore.edits.extend(deletions.clone());
@@ -188,7 +188,7 @@ fn lacks_tags(snapshot: &Snapshot, block: &BlockRef, resource_type: &str) -> boo
 
 /// Removes the argument `name` from a block's `ignore_changes`, where Terraform would also reject
 /// it.
-fn stop_ignoring(block: &BlockRef, name: &str) -> Option<Edit> {
+fn remove_from_ignore_changes(block: &BlockRef, name: &str) -> Option<Edit> {
     let source = block.file.source();
     let body = block.body();
     let list = body

@@ -98,7 +98,8 @@ impl MoveSearch<'_, '_, '_> {
         })
     }
 
-    /// Builds the `MovedObject` for a pair. [`Self::add_harm`] fills in the remaining fields later.
+    /// Builds the `MovedObject` for a pair. [`Self::add_loss_and_import_risks`] fills in the
+    /// remaining fields later.
     pub(super) fn describe_pair(
         &self,
         row: RowId,
@@ -128,7 +129,7 @@ impl MoveSearch<'_, '_, '_> {
 
     /// Adds the details that don't affect pairing: what could be lost, the risks of importing, and
     /// whether the import forces replacement.
-    pub(super) fn add_harm(&self, mut object: MovedObject) -> MovedObject {
+    pub(super) fn add_loss_and_import_risks(&self, mut object: MovedObject) -> MovedObject {
         let evaluations = self.new_evaluations;
         let address = &object.new_address;
         object.loss = find_loss(evaluations, address);
@@ -157,7 +158,7 @@ impl MoveSearch<'_, '_, '_> {
     /// case if `ignore_changes` may cover the name, or if the stack depends on its workspace name
     /// and we can only evaluate it for `default`.
     fn is_name_open(&self, recorded: &StateRow, address: &Address) -> bool {
-        if self.new.awaits_workspace_of(self.old) {
+        if self.new.needs_named_workspace_like(self.old) {
             return true;
         }
         let Some(id) = self.new_evaluations.find_resource(address) else {

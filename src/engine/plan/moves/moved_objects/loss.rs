@@ -34,7 +34,7 @@ pub(super) fn find_loss(evaluations: &Evaluations, address: &Address) -> Option<
     if ImportEffects::find(&address.resource_type).is_some_and(|it| it.generates_secret) {
         return Some(Loss::Content("its credentials"));
     }
-    if let Some(argument) = find_outside_value(evaluations, address) {
+    if let Some(argument) = find_externally_set_argument(evaluations, address) {
         return Some(Loss::OutsideValue(argument));
     }
     (has_objects(&address.resource_type) && !known.loses_nothing()).then_some(Loss::Unknown)
@@ -44,12 +44,12 @@ pub(super) fn find_loss(evaluations: &Evaluations, address: &Address) -> Option<
 /// creating a topic simply adopts the existing one.
 pub(super) fn needs_import(evaluations: &Evaluations, address: &Address) -> bool {
     let adopts = on_conflict(evaluations, address).is_some_and(|it| it != OnConflict::Fails);
-    !adopts || find_outside_value(evaluations, address).is_some()
+    !adopts || find_externally_set_argument(evaluations, address).is_some()
 }
 
 /// Finds an ignored or write-only argument, other than tags. Terraform doesn't compare these, so a
 /// person or another program may have set the real value.
-fn find_outside_value(evaluations: &Evaluations, address: &Address) -> Option<Box<str>> {
+fn find_externally_set_argument(evaluations: &Evaluations, address: &Address) -> Option<Box<str>> {
     let resource = evaluations.with_defaults.resource_at(address)?;
     let tags = TagScheme::for_type(&address.resource_type);
     let is_tags = |name: &str| name == tags.own || Some(name) == tags.all;

@@ -18,7 +18,7 @@ use gantrycd_identity::overlap::{KeyValues, OverlapType, PROVIDER_ATTRIBUTE};
 use gantrycd_identity::{Address, PlacementPart, ProviderRules};
 use gantrycd_inputs::config::ProviderRef;
 
-use crate::evaluation::{AddressTime, Evaluation, InstanceId, ServingBlock};
+use crate::evaluation::{AddressTime, Evaluation, InstanceId, ResolvedProviderBlock};
 use crate::model::{Endpoint, ResourceEndpoint};
 use crate::overlaps::values;
 
@@ -30,11 +30,15 @@ impl StackConfiguration<'_> {
     pub(crate) fn provider_argument<'v>(&self, address: &Address, path: &str) -> KeyValues<'v> {
         self.prove(are_known, |evaluation| {
             let read = |instance, wanted: &ProviderRef| {
-                Some(match evaluation.serving_block(instance, Some(wanted)) {
-                    ServingBlock::Known(provider) => read_path(evaluation, &provider, path),
-                    ServingBlock::Implicit => KeyValues::new(),
-                    ServingBlock::Unknown => return None,
-                })
+                Some(
+                    match evaluation.resolve_provider_block(instance, Some(wanted)) {
+                        ResolvedProviderBlock::Known(provider) => {
+                            read_path(evaluation, &provider, path)
+                        }
+                        ResolvedProviderBlock::Implicit => KeyValues::new(),
+                        ResolvedProviderBlock::Unknown => return None,
+                    },
+                )
             };
             self.read_provider(evaluation, address, read)
                 .unwrap_or_else(values::unknown)

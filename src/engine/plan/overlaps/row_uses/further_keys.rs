@@ -51,7 +51,7 @@ impl<'a> RowReader<'a, '_> {
             return None;
         }
         let has_other_form = Cell::new(false);
-        let keys = rule.keys(&|input| match self.find_other_form(input, asks) {
+        let keys = rule.keys(&|input| match self.find_placeholder_value(input, asks) {
             Some(values) => {
                 has_other_form.set(true);
                 values
@@ -80,7 +80,7 @@ impl<'a> RowReader<'a, '_> {
 
     /// Returns an input's value with a placeholder for its sensitive ID or, if `asks` is set, for
     /// the data source result it contains. Returns `None` if neither applies.
-    fn find_other_form(&self, input: KeyInput, asks: bool) -> Option<KeyValues<'a>> {
+    fn find_placeholder_value(&self, input: KeyInput, asks: bool) -> Option<KeyValues<'a>> {
         let KeyInput::Attribute(path) = input else {
             return None;
         };
@@ -96,7 +96,7 @@ impl<'a> RowReader<'a, '_> {
         }
         let block = self.stack.resource(self.row.resolved.resource_id?);
         self.configuration?
-            .argument_with_questions(block, self.row.address, path)
+            .argument_with_lookup_placeholders(block, self.row.address, path)
     }
 
     /// Returns the hash of the ID in an attribute that the state marks as sensitive, provided that

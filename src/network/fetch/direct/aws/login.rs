@@ -175,7 +175,7 @@ impl LoginSearch<'_> {
             web_identity_token_file: profile.get("web_identity_token_file"),
             ..AwsRole::default()
         });
-        let mut sources = self.list_own_logins(name, &profile)?;
+        let mut sources = self.list_roleless_logins(name, &profile)?;
         if let Some(role) = role.take_if(|role| role.web_identity_token_file.is_some()) {
             sources.push(self.web_identity(role)?);
         }
@@ -203,7 +203,11 @@ impl LoginSearch<'_> {
 
     /// Lists the credential sources in a profile that don't involve a role: static keys,
     /// `credential_process` and SSO.
-    fn list_own_logins(&self, name: &str, profile: &AwsProfile) -> DirectResult<Vec<AwsLogin>> {
+    fn list_roleless_logins(
+        &self,
+        name: &str,
+        profile: &AwsProfile,
+    ) -> DirectResult<Vec<AwsLogin>> {
         let keys = [
             "aws_access_key_id",
             "aws_secret_access_key",

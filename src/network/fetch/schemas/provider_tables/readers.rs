@@ -8,7 +8,7 @@
 use std::collections::BTreeSet;
 use std::fs;
 
-use gantrycd_identity::internals::lacks_reader;
+use gantrycd_identity::internals::has_unchecked_data_source;
 use serde_json::Value as Json;
 
 use super::{RECORDS, RealSchema, entries, in_repository};
@@ -19,7 +19,7 @@ fn each_data_source_of_a_compared_type_is_a_reader_or_has_a_reason() {
     let lines = text.lines().filter(|line| !line.starts_with('#'));
     let listed: BTreeSet<_> = lines.flat_map(str::split_whitespace).collect();
     let mut outdated = listed.clone();
-    outdated.retain(|name| !lacks_reader(name, [&["arn", "id"], &[]], &[]));
+    outdated.retain(|name| !has_unchecked_data_source(name, [&["arn", "id"], &[]], &[]));
     assert!(outdated.is_empty(), "these need no reason: {outdated:?}");
 
     let mut unlisted = Vec::new();
@@ -36,7 +36,11 @@ fn each_data_source_of_a_compared_type_is_a_reader_or_has_a_reason() {
             let is_policy = name.starts_with("google_") && name.ends_with("_iam_policy");
             if !resource.is_null()
                 && !is_policy
-                && lacks_reader(name, attributes.each_ref().map(Vec::as_slice), &arguments)
+                && has_unchecked_data_source(
+                    name,
+                    attributes.each_ref().map(Vec::as_slice),
+                    &arguments,
+                )
                 && !listed.contains(name)
             {
                 unlisted.push(name.to_owned());

@@ -68,7 +68,7 @@ fn finding(snapshot: &Snapshot, former: &FormerObject) -> Option<Finding> {
         },
     };
     let (title, help) = match (former.change_kind, is_harmful) {
-        (ObjectChange::Relabelled(row), _) => (
+        (ObjectChange::Relabeled(row), _) => (
             format!("The next apply destroys and recreates {object} that {names} read{ending}"),
             advise_on_loss(snapshot, row),
         ),
@@ -109,7 +109,7 @@ fn finding(snapshot: &Snapshot, former: &FormerObject) -> Option<Finding> {
             ),
             Investigate::WhichStateOwns.into(),
         ),
-        _ if conflict.consumers.iter().all(may_ask_elsewhere) => (
+        _ if conflict.consumers.iter().all(may_read_other_scope) => (
             format!("After this change, {names} may not find {object}"),
             Investigate::Plan(stacks).into(),
         ),
@@ -134,7 +134,7 @@ fn finding(snapshot: &Snapshot, former: &FormerObject) -> Option<Finding> {
         .with_consumers(&conflict, describe_use)
         .with_conflict(snapshot, &conflict, vec![(*owner).into()]);
     finding.address = Some(address.to_string());
-    if let ObjectChange::Relabelled(row) = former.change_kind {
+    if let ObjectChange::Relabeled(row) = former.change_kind {
         finding = finding.with_label(format!("{quoted} has a new address, but no `moved` block"));
         finding = offer_to_keep(snapshot, finding, [row]);
     }
@@ -172,7 +172,7 @@ fn describe_use(consumer: &AffectedConsumer) -> String {
 /// Whether a consumer is a data source that may be looking in a different account, because a scope
 /// is unknown. The object it looks for may merely be retagged, so the title must not say that it is
 /// removed.
-fn may_ask_elsewhere(consumer: &AffectedConsumer) -> bool {
+fn may_read_other_scope(consumer: &AffectedConsumer) -> bool {
     consumer.is_read
         && consumer.uncertainty
             == Some(HarmUncertainty::Weak(WeakUse::Possible(

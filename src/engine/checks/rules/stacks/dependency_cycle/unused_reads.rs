@@ -55,7 +55,7 @@ fn find_block<'a>(
         return None;
     };
     // A symlinked file may be part of another module, which could refer to the block.
-    if data_type.text != DATA_TYPE || snapshot.has_other_names(&file.path) {
+    if data_type.text != DATA_TYPE || snapshot.is_symlink_or_target(&file.path) {
         return None;
     }
     let node = snapshot.module_node(*snapshot.nodes_of_file(file).first()?);

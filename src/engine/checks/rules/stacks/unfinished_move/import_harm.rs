@@ -8,7 +8,7 @@ use gantrycd_base::text::quote;
 use gantrycd_base::text::secrets::is_secret_name;
 use gantrycd_identity::{Address, ImportEffect};
 use gantrycd_inputs::project::StackId;
-use gantrycd_plan::UnreadUse;
+use gantrycd_plan::UnimportedArgumentRisk;
 
 use crate::fixes::ignore_changes_fix::{describe_paths, list_entries};
 use crate::model::Severity;
@@ -22,7 +22,7 @@ pub(super) enum ImportHarm<'a> {
     OtherValues(&'a str),
     /// The block matches the object, but importing doesn't populate these arguments. The list is
     /// never empty, and starts with the most serious one.
-    Unread(&'a [UnreadUse]),
+    Unread(&'a [UnimportedArgumentRisk]),
 }
 
 impl ImportHarm<'_> {

@@ -16,7 +16,7 @@
 //! new stack imports or creates it. Here, creating the table fails because it still exists. Without
 //! the `removed` block, its data would be lost.
 
-use gantrycd_analysis::{Snapshot, StackMove, find_holder, is_needed_by_others};
+use gantrycd_analysis::{Snapshot, StackMove, find_deletion_blocker, is_needed_by_others};
 use gantrycd_base::text::{capitalize, quote, with_article};
 use gantrycd_claims::{Harm, RowRef};
 use gantrycd_identity::{ProviderRules, ResourceType};
@@ -92,9 +92,9 @@ impl<'a> MoveProblem<'a> {
             found,
             object,
             outcome,
-            holder: find_holder(snapshot, row),
+            holder: find_deletion_blocker(snapshot, row),
             is_needed: is_needed_by_others(snapshot, row),
-            is_removal_open: snapshot.row(row).has_open_removal(),
+            is_removal_open: snapshot.row(row).has_uncertain_removal(),
         })
     }
 

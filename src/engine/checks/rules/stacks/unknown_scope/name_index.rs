@@ -131,8 +131,8 @@ fn describe(
         .describe_uncertainty()
         .or_else(|| other.describe_uncertainty());
     let collision = own
-        .ask_for_scope(other)
-        .or_else(|| other.ask_for_scope(own));
+        .collision_for_scope_fixes(other)
+        .or_else(|| other.collision_for_scope_fixes(own));
     let fixes = collision.map(|it| ScopeWording::new(snapshot, &it, taken).list_fixes());
     let header = other
         .stack
@@ -201,7 +201,7 @@ impl<'a> NamedResource<'a> {
     /// Builds a collision from which to derive the fixes that declare this resource's scope.
     /// Returns `None` if that scope is already known, or if the `scopes` setting can't express the
     /// scopes of both resources.
-    fn ask_for_scope(self, other: Self) -> Option<PossibleCollision<'a>> {
+    fn collision_for_scope_fixes(self, other: Self) -> Option<PossibleCollision<'a>> {
         Some(PossibleCollision {
             stack: self.stack.id,
             key: self.name.missing_scope.as_ref()?,

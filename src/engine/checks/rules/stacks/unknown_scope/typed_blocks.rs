@@ -31,7 +31,7 @@ pub(super) struct TypedBlock<'a> {
 impl<'a> TypedBlock<'a> {
     pub(super) fn list(snapshot: &'a Snapshot) -> Vec<Self> {
         let mut typed = Vec::new();
-        for file in snapshot.typed_files() {
+        for file in snapshot.files_edited_in_editor() {
             let paths = Arc::new(list_call_paths(snapshot, file));
             let blocks = file.blocks().filter(|it| has_new_name(snapshot, file, it));
             typed.extend(blocks.map(|block| Self {

@@ -39,7 +39,7 @@ pub(super) fn check_file(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Finding>
     schemes.sort_by_key(|it| it.realm_key);
     schemes.dedup_by_key(|it| it.realm_key);
     for scheme in schemes {
-        if has_root_variables(snapshot, file) {
+        if has_unevaluated_variables(snapshot, file) {
             check_body(file, scheme, &file.top_level(), &mut findings);
         }
         // Blocks in a Terragrunt file only matter if their values reach a unit.
@@ -60,7 +60,7 @@ pub(super) fn check_file(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Finding>
 /// Whether a file's top-level arguments set variables that may go unevaluated. This applies to a
 /// variable file that no stack is known to load, and to a Terragrunt unit that can't be fully
 /// evaluated.
-fn has_root_variables(snapshot: &Snapshot, file: &ConfigFile) -> bool {
+fn has_unevaluated_variables(snapshot: &Snapshot, file: &ConfigFile) -> bool {
     let path = &*file.path;
     let name = file_name(&file.path);
     if is_variables_file(name) {
@@ -68,7 +68,7 @@ fn has_root_variables(snapshot: &Snapshot, file: &ConfigFile) -> bool {
         // precedence.
         let is_automatic =
             is_loaded_automatically(path) && !snapshot.nodes_of_file(file).is_empty();
-        return !is_automatic && snapshot.stacks_passed(path).next().is_none();
+        return !is_automatic && snapshot.stacks_given_file(path).next().is_none();
     }
     snapshot
         .units_reading(path)
@@ -77,7 +77,11 @@ fn has_root_variables(snapshot: &Snapshot, file: &ConfigFile) -> bool {
 
 /// Cancels the single-file findings in modules that contain override files, where one file alone
 /// doesn't show which code takes effect.
-pub(super) fn mark_overridable(snapshot: &Snapshot, stack: &Stack, findings: &mut StackFindings) {
+pub(super) fn skip_modules_with_overrides(
+    snapshot: &Snapshot,
+    stack: &Stack,
+    findings: &mut StackFindings,
+) {
     for node in stack.tree.iter().flat_map(|tree| tree.nodes()) {
         let files = &node.module.files;
         // Override files are sorted last.

@@ -134,8 +134,8 @@ impl Search<'_> {
         offset: usize,
         character: char,
     ) {
-        let is_mended = self.is_lowercased && character.is_ascii_uppercase();
-        if is_mended || !is_refused(self.scheme, character) {
+        let is_repaired = self.is_lowercased && character.is_ascii_uppercase();
+        if is_repaired || !is_refused(self.scheme, character) {
             return;
         }
         let written = Span::new(offset, offset + character.len_utf8()).shifted(span.start);

@@ -165,7 +165,7 @@ fn list_losses(files: &Files) -> Vec<(&str, Option<String>, &'static [GapReason]
 }
 
 /// Whether the finding fails a check, and the coverage.
-fn analyse(files: &Files, code: &str) -> (bool, Coverage) {
+fn analyze(files: &Files, code: &str) -> (bool, Coverage) {
     let text = String::from_iter(
         files
             .iter()
@@ -196,14 +196,14 @@ fn a_finding_stays_or_the_coverage_names_the_gap() {
                 if is_output { Home::Root } else { home },
             );
             add_stack(&mut files, "b", consumer, home);
-            let (is_found, coverage) = analyse(&files, code);
+            let (is_found, coverage) = analyze(&files, code);
             assert!(is_found, "{code} in {files:#?}");
             assert_eq!(coverage.gaps, [], "{files:#?}");
             for (path, text, reasons) in list_losses(&files) {
                 let mut rest = files.clone();
                 rest.remove(path);
                 rest.extend(text.clone().map(|text| (path.to_owned(), text)));
-                let (is_found, coverage) = analyse(&rest, code);
+                let (is_found, coverage) = analyze(&rest, code);
                 let is_named = coverage.gaps.iter().any(|gap| {
                     reasons.contains(&gap.reason)
                         && gap.stacks.iter().any(|it| it.name() == &path[..1])

@@ -279,7 +279,7 @@ locals {
 }
 
 #[test]
-fn a_misspelt_word_is_corrected() {
+fn a_misspelled_word_is_corrected() {
     let fixed = |before: &str, title: &str, after: &str| {
         check_action(
             &format!("#- a/main.tf\nresource \"a\" \"b\" {{}}\n#- gantrycd.hcl\n{before}"),

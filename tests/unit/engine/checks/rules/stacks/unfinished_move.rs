@@ -49,7 +49,7 @@ fn import(address: &str, id: &str) -> String {
     format!("import {{\n  to = {address}\n  id = \"{id}\"\n}}")
 }
 
-fn summarise(findings: &[Finding]) -> Vec<String> {
+fn summarize(findings: &[Finding]) -> Vec<String> {
     let lines = findings.iter().map(|it| {
         format!(
             "{} in {}: {}",
@@ -68,7 +68,7 @@ fn assert_findings(text: &str, expected: &[&str]) -> String {
     for fixture in [Fixture::new(text), Fixture::noisy(text)] {
         for snapshot in [fixture.snapshot(), fixture.cached_snapshot()] {
             let findings = run_without_data_loss(&snapshot, &Default::default());
-            let found = summarise(&findings);
+            let found = summarize(&findings);
             let fits = found.len() == expected.len()
                 && found
                     .iter()

@@ -6,7 +6,7 @@ use serde_json::json;
 
 use super::{
     KEY, KEY_ROW, TABLE, TABLE_ROW, VPC, VPC_ROWS, assert_findings, forget, import, pasted, stack,
-    summarise,
+    summarize,
 };
 
 const ORDERS: &str = "aws_dynamodb_table.orders";
@@ -255,7 +255,7 @@ fn an_import_by_identity_meets_the_stack_that_destroys_the_object() {
 #[test]
 fn a_typo_in_the_import_hides_no_destruction() {
     let text = pasted(&[TABLE, &import(ORDERS, "order")], &[TABLE_ROW]);
-    let found = summarise(&run_without_data_loss(
+    let found = summarize(&run_without_data_loss(
         &Fixture::new(&text).snapshot(),
         &Default::default(),
     ));
@@ -386,7 +386,7 @@ fn a_claim_is_lost_by_a_paste_by_another_name_and_with_its_namespace() {
     assert!(
         findings.iter().any(|it| it.code == "destroys-parent"),
         "{:?}",
-        summarise(&findings)
+        summarize(&findings)
     );
 }
 

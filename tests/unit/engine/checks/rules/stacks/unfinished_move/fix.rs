@@ -7,7 +7,7 @@ use gantrycd_support::fixture::{Fixture, run_without_data_loss};
 
 use super::{
     AWS, KEY, KEY_ROW, TABLE, TABLE_ROW, VPC, VPC_ROWS, assert_findings, forget, import, pasted,
-    stack, summarise,
+    stack, summarize,
 };
 
 /// Takes the fix that all findings offer, and returns the text of the edited files.
@@ -23,7 +23,7 @@ pub(super) fn finish(text: &str) -> String {
         assert!(
             fixes.len() == 1 && fixes[0].len() == 1,
             "{refusal:?} {:#?}",
-            summarise(&findings)
+            summarize(&findings)
         );
         let fix = &fixes[0][0];
         assert!(!fix.is_safe);
@@ -41,7 +41,7 @@ pub(super) fn finish(text: &str) -> String {
         assert!(
             !after.is_empty() && after.iter().all(is_wait),
             "{:#?}\n{written}",
-            summarise(&after)
+            summarize(&after)
         );
     }
     written

@@ -10,7 +10,7 @@ use gantrycd_support::fixture::{Fixture, run_without_data_loss};
 use serde_json::json;
 
 use super::fix::{assert_refused, finish};
-use super::{assert_findings, forget, import, pasted, stack, summarise};
+use super::{assert_findings, forget, import, pasted, stack, summarize};
 
 const DATABASE: &str = "aws_rds_cluster.main";
 const DATABASE_ROW: &str = "aws_rds_cluster.main .id=shop .cluster_identifier=shop \
@@ -102,7 +102,7 @@ fn a_written_import_is_an_error_until_it_ignores_the_argument() {
     let fixture = Fixture::new(&adopted(&block, DATABASE, "shop"));
     let snapshot = fixture.snapshot();
     let findings = run_without_data_loss(&snapshot, &Default::default());
-    assert_eq!(summarise(&findings), [error.replace(" from stack `a`", "")]);
+    assert_eq!(summarize(&findings), [error.replace(" from stack `a`", "")]);
     let edits = &findings[0].fixes(&snapshot)[0].edits;
     let path = &edits[0].location.path;
     std::fs::write(path, gantrycd_support::fixture::apply_edits(path, edits)).unwrap();

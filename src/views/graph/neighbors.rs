@@ -41,10 +41,7 @@ pub(super) fn lines_within_workspace(lines: &[Vec<StackId>]) -> Vec<Vec<StackId>
 
 /// Finds the stacks in other repositories that share a line with a selected stack. The result may
 /// contain repeats.
-pub(super) fn find_neighbours(
-    lines: &[Vec<StackId>],
-    selected: &BTreeSet<StackId>,
-) -> Vec<StackId> {
+pub(super) fn find_neighbors(lines: &[Vec<StackId>], selected: &BTreeSet<StackId>) -> Vec<StackId> {
     let touching = lines
         .iter()
         .filter(|line| line.iter().any(|it| selected.contains(it)));
@@ -73,7 +70,7 @@ impl<'a> Graph<'a> {
 
     /// Builds the JSON for a node from another repository. It has the same fields as a stack in the
     /// workspace, mostly empty, plus `elsewhere`.
-    pub(super) fn neighbour_json(&self, at: usize) -> Value {
+    pub(super) fn neighbor_json(&self, at: usize) -> Value {
         let hidden = || json!({ "repository": null, "stack": null, "url": null });
         json!({
             "name": self.name(at),
