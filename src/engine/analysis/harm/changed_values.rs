@@ -33,7 +33,7 @@ use crate::harm::truncated_searches::SearchResult;
 use crate::harm::uses::is_needed_by_others;
 use crate::model::TruncatedSearches;
 use crate::snapshot::Snapshot;
-use consumer_plan::ConsumerPlan;
+use consumer_plan::{ConsumerPlan, find_failure};
 use outputs::{digest_given_outputs, find_affected_readers, list_given_outputs, to_values};
 use parameters::{ValueRead, find_value, list_reads};
 
@@ -170,7 +170,16 @@ fn blame(
         if unexplained.is_empty() || suspects.len() == 1 {
             break;
         }
-        let effects = ConsumerPlan::new(snapshot, stack, alone).effects;
+        let effects = match unexplained[..] {
+            // A plan only finds removals, so it can't help to explain a failure.
+            [ValueEffect::Fails(..)] => Vec::from_iter(find_failure(
+                snapshot,
+                stack,
+                alone,
+                &mut ExceededLimits::new(),
+            )),
+            _ => ConsumerPlan::new(snapshot, stack, alone).effects,
+        };
         let explained = unexplained.extract_if(.., |it| effects.binary_search(it).is_ok());
         harms.extend(explained.map(|effect| to_harm(source, effect)));
     }

@@ -57,13 +57,8 @@ impl ConsumerPlan {
 
     pub(super) fn new(snapshot: &Snapshot, stack: &LazyStack, given: &GivenValues) -> Self {
         let mut plan = Self::default();
-        if !given.parameters.is_empty()
-            && let Some(location) = find_value_failure(&given.to_input(stack), &mut plan.limits)
-        {
-            plan.effects.push(ValueEffect::Fails(
-                stack.id,
-                snapshot.written_location(location),
-            ));
+        if let Some(failure) = find_failure(snapshot, stack, given, &mut plan.limits) {
+            plan.effects.push(failure);
             return plan;
         }
         let later = replan(stack, given, &snapshot.registry);
@@ -95,6 +90,23 @@ impl ConsumerPlan {
             self.outputs = Some((outputs, passed_on));
         }
     }
+}
+
+/// Finds an expression that fails with the given parameter values, without planning the stack.
+pub(super) fn find_failure(
+    snapshot: &Snapshot,
+    stack: &LazyStack,
+    given: &GivenValues,
+    limits: &mut ExceededLimits,
+) -> Option<ValueEffect> {
+    if given.parameters.is_empty() {
+        return None;
+    }
+    let location = find_value_failure(&given.to_input(stack), limits)?;
+    Some(ValueEffect::Fails(
+        stack.id,
+        snapshot.written_location(location),
+    ))
 }
 
 /// Lists the resource instances whose objects are removed in the `later` plan but not in the
