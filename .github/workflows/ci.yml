@@ -13,7 +13,7 @@ jobs:
     runs-on: ubuntu-24.04
     # .ci/run installs Debian packages as root
     container:
-      # A newer clippy has new warnings, which would fail an unchanged commit.
+      # Pinned, because new Clippy lints would fail commits that haven't changed.
       image: rust:1.95.0-bookworm
       # Chromium needs more shared memory than the default
       options: --shm-size=1g
@@ -23,7 +23,7 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version: 22
-      # .ci/install-programs needs it for OpenTofu, Terraform and the AWS provider
+      # .ci/install-programs uses micromamba to install OpenTofu, Terraform and the AWS provider
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

@@ -1,4 +1,4 @@
-# All tests, by area. A release calls this workflow too.
+# Runs the full test suite, with one job per area. The release workflow also calls this one.
 name: Full tests
 
 on:
@@ -28,7 +28,7 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version: 22
-      # .ci/install-programs needs it for OpenTofu, Terraform and the AWS provider
+      # .ci/install-programs uses micromamba to install OpenTofu, Terraform and the AWS provider
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

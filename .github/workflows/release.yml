@@ -1,10 +1,11 @@
-# A tag like `v1.2.3` creates a release. `.ci/package` builds its files on each platform.
+# Pushing a tag such as `v1.2.3` creates a release, with packages built by `.ci/package` on each
+# platform.
 name: Release
 
 on:
   push:
     tags: ["v*"]
-  # builds everything without creating a release
+  # A manual run on a branch builds everything without creating a release
   workflow_dispatch:
 
 permissions:
@@ -46,7 +47,7 @@ jobs:
         uses: actions/setup-python@v5
         with:
           python-version: "3.13"
-      # the allocator needs a C compiler for musl
+      # mimalloc needs a C compiler that targets musl
       - if: matrix.container
         run: apt-get update -qq && apt-get install -qq -y musl-tools python3-venv
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --target "$TARGET"
