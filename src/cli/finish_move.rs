@@ -171,7 +171,8 @@ fn refuse_stale_states(snapshot: &Snapshot, loaded: &mut LoadedWorkspace, path: 
     is_refused
 }
 
-/// Compares the workspace with the base revision that the editor would choose. Returns `None` if
+/// Compares the workspace with the editor's default base revision: the nearest shared branch, or
+/// `HEAD` as a fallback. A base configured in the editor doesn't apply here. Returns `None` if
 /// there is no commit to compare with.
 fn compare_with_nearest_base(loaded: &mut LoadedWorkspace) -> Result<Option<Snapshot>, String> {
     let root = &loaded.workspace.root;

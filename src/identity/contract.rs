@@ -7,8 +7,8 @@
 //! ```hcl
 //! resource "aws_s3_bucket" "logs" {
 //!   tags = {
-//!     "gantrycd:resource-identity"       = "shop-logs" # replaces the ARN
-//!     "gantrycd:resource-identity-realm" = "emulator"  # separates equal ids
+//!     "gantrycd:resource-identity"       = "shop-logs" # used instead of the ARN
+//!     "gantrycd:resource-identity-realm" = "emulator"  # tells apart objects with equal IDs
 //!   }
 //! }
 //!

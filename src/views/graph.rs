@@ -6,6 +6,9 @@
 //! object (a *duplicate*) or whose resources otherwise conflict (an *overlap*, such as two policies
 //! for one bucket). The graph also marks dependency cycles and *harms*: the ways in which a stack's
 //! next apply would break another stack.
+//!
+//! The graph can be limited to one *realm*, an optional tag value that tells apart objects with
+//! equal IDs.
 
 mod dot;
 mod json;

@@ -2,8 +2,7 @@
 //!
 //! Each file is a test suite and each finding is a test case. A case is named after the finding's
 //! code and resource address but not its line, so that it keeps its history when the block moves.
-//! Findings that aren't severe enough to fail become passing cases, with the message in their
-//! output.
+//! Findings that don't fail the check become passing cases, with the message in their output.
 //!
 //! A clean run produces one passing case, because dashboards treat an empty report as missing.
 
@@ -15,7 +14,8 @@ use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
 use super::report::CheckReport;
 use super::repository_paths::RepositoryPaths;
 
-/// Renders the report, treating findings of severity `failing` or higher as failures.
+/// Renders the report. A finding is a failure if its severity is `failing` or higher, unless
+/// `may_fail_check` is false, as it is by default for `branch-behind`.
 ///
 /// # Errors
 /// Fails if the report can't be serialized as XML.

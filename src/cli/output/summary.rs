@@ -1,8 +1,8 @@
 //! The closing lines of `check`'s human-readable output.
 //!
 //! The summary line counts the problems and says how many resources were compared. The lines around
-//! it explain what wasn't checked and recommend the next setup step, so that "0 errors" isn't
-//! mistaken for an all-clear.
+//! it explain what wasn't checked and why (the *gaps*), and recommend the next setup step, so that
+//! "0 errors" isn't mistaken for an all-clear.
 
 use gantrycd_base::text::{count_noun, escape_control_characters};
 use gantrycd_views::setup::is_lone_directory;

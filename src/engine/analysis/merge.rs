@@ -5,7 +5,7 @@
 //! # events: the user's branch deletes this block.
 //! resource "aws_sns_topic" "orders" { name = "orders" }
 //!
-//! # billing: a colleague has added this block on main, after the branch started.
+//! # billing: a colleague added this block to `main` after the user's branch was created.
 //! data "aws_sns_topic" "orders" { name = "orders" }
 //! ```
 //!

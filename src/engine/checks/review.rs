@@ -3,7 +3,7 @@
 //! `check --since` and the editor.
 //!
 //! ```hcl
-//! # The base has this duplicate of another stack's bucket too, so that finding is old.
+//! # This duplicates another stack's bucket in the base revision too, so the finding isn't new.
 //! resource "aws_s3_bucket" "logs" { bucket = "acme-logs" }
 //!
 //! # The branch renames the queue "jobs", which another stack reads. That finding is new.

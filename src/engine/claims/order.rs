@@ -1,7 +1,7 @@
 //! Finds the stacks that can only be applied safely after another stack.
 //!
 //! ```hcl
-//! # network: this output is new, so the state lacks it.
+//! # network: this output is new, so it isn't in the state yet.
 //! output "vpc_id" { value = aws_vpc.main.id }
 //!
 //! # app: its plan fails until network is applied.

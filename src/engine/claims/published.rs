@@ -4,7 +4,8 @@
 //! The organization index is a database to which repositories publish what their states contain. A
 //! stack with a bucket publishes that it manages the bucket's ARN, and queries which stacks in
 //! other repositories manage or read it. Each thing that can be published or queried is an
-//! [`IndexSubject`].
+//! [`IndexSubject`]. An object is published with its *realm*, an optional tag value that tells
+//! apart objects with equal IDs.
 //!
 //! Subjects include the keys of *overlaps*, where different resources meet in a *slot* (a unique
 //! name or setting), a *list* (a table's routes) or a *parent* (a DNS zone).

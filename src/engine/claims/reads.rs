@@ -2,7 +2,7 @@
 //! still work after that stack's next apply.
 //!
 //! ```hcl
-//! # a: the name was "jobs".
+//! # a: the queue is renamed from "jobs" to "tasks".
 //! resource "aws_sqs_queue" "jobs" { name = "tasks" }
 //!
 //! # b

@@ -3,7 +3,7 @@
 //!
 //! ```hcl
 //! resource "aws_sqs_queue" "jobs" {
-//!   name = "tasks"  # It was "jobs". The remote state is not fetched.
+//!   name = "tasks"  # was "jobs", and the remote state hasn't been fetched
 //! }
 //! ```
 //!

@@ -2,7 +2,7 @@
 //! can be shown where the user has to act.
 //!
 //! ```hcl
-//! # prod.tfvars: it was "prod".
+//! # prod.tfvars: the value changes from "prod" to "live".
 //! env = "live"
 //!
 //! # main.tf

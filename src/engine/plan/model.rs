@@ -2,7 +2,7 @@
 //! do. They don't depend on the rest of `plan` and don't evaluate expressions.
 //!
 //! ```hcl
-//! # The state has the bucket "logs".
+//! # In the state, this bucket is named "logs".
 //! resource "aws_s3_bucket" "logs" { bucket = "audit" }
 //! ```
 //!

@@ -2,7 +2,7 @@
 //! its own outputs.
 //!
 //! ```hcl
-//! # network: before the edit, the output had the name `vpc_id`.
+//! # network: this output is renamed from `vpc_id`.
 //! output "main_vpc_id" { value = aws_vpc.main.id }
 //!
 //! # app

@@ -2,7 +2,7 @@
 //! Terraform.
 //!
 //! ```hcl
-//! # The state has this bucket with the name "acme-logs", and a queue whose block is gone.
+//! # The state contains this bucket, named "acme-logs", and a queue whose block was deleted.
 //! resource "aws_s3_bucket" "logs" { bucket = "acme-audit" }
 //! resource "aws_sns_topic" "new" { name = "sales" }
 //! ```

@@ -2,7 +2,7 @@
 //! `terraform show -json`), instead of predicting it from the configuration.
 //!
 //! ```hcl
-//! # The state has the bucket "logs". The pipeline plans with -var name=audit.
+//! # In the state, the bucket is named "logs". The pipeline plans with `-var name=audit`.
 //! variable "name" {}
 //! resource "aws_s3_bucket" "logs" { bucket = var.name }
 //! ```

@@ -2,10 +2,10 @@
 //! next apply.
 //!
 //! ```hcl
-//! # network: the new range replaces the subnet.
+//! # network: changing the CIDR block forces replacement of the subnet.
 //! resource "aws_subnet" "a" { cidr_block = "10.0.2.0/24" }
 //!
-//! # app: this is the id of the old subnet.
+//! # app: this is the old subnet's ID.
 //! resource "aws_lb" "web" { subnets = ["subnet-0a1b2c3d4e5f60718"] }
 //! ```
 //!

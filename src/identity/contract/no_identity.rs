@@ -3,6 +3,8 @@
 //!
 //! When the identity rules can't be sure, they return one of these instead of guessing. Each reason
 //! has a stable name for JSON output and cached state, and a message for users.
+//!
+//! Some reasons concern the *realm*, an optional tag value that tells apart objects with equal IDs.
 
 use arcstr::ArcStr;
 

@@ -1,8 +1,9 @@
 //! The identity rules that providers share, and helpers for writing a provider's own rules.
 //!
 //! Most of these handle gantrycd's tags: opting out, rejecting an ID in the default tags,
-//! validating the realm, and declaring an ID. Providers put them at the start of their `RULES`, so
-//! that the user's tags take precedence over the ID recorded in the state.
+//! validating the realm (an optional tag value that tells apart objects with equal IDs), and
+//! declaring an ID. Providers put them at the start of their `RULES`, so that the user's tags take
+//! precedence over the ID recorded in the state.
 
 use std::sync::Arc;
 

@@ -1,5 +1,7 @@
 //! Describes how each provider names and restricts tags, so that the rest of the code can handle
-//! gantrycd's identity and realm tags the same way everywhere.
+//! gantrycd's identity and realm tags the same way everywhere. The identity tag overrides an
+//! object's ID, and the realm tag tells apart objects with equal IDs, such as those on different
+//! emulators.
 //!
 //! For example, AWS uses `tags`, `tags_all` and a `default_tags` block, whereas Google Cloud uses
 //! `labels`, `terraform_labels` and `default_labels`, and allows fewer characters. The code says

@@ -1,9 +1,18 @@
-//! One provider's table of resource types, with a lazily parsed *row* of facts for each type.
+//! One provider's table of resource types, loaded from its `types.json`. Each type has a lazily
+//! parsed *row* of facts (a `ResourceType`), such as which attribute holds its ID, how to import
+//! it, and what messages call its objects.
+//!
+//! Two kinds of facts need extra work here:
+//!
+//! - An *ID form* is a pattern, such as an ARN with placeholders, that predicts an object's ID from
+//!   its arguments. Generated forms are kept in a separate file, `ids.json`.
+//! - An *overlap rule* detects conflicts between different resources, such as two policies for one
+//!   bucket. Loading a row assigns each rule a `RuleId`, its position in the table.
 //!
 //! A row named `*SUFFIX` is a wildcard that supplies defaults to every type ending in that suffix.
 //! A lookup tries the type's own row, then its generated line in `ids.json`, and finally falls back
-//! to the wildcard row. Loading a row also assigns IDs to its overlap rules, which detect conflicts
-//! between different resources.
+//! to the wildcard row. Loaded rows are leaked, so that they can be shared as `&'static`
+//! references.
 
 use std::mem::take;
 use std::sync::LazyLock;
@@ -37,6 +46,8 @@ struct Content {
     positions: FxHashMap<&'static str, usize>,
     /// The wildcard rows and their suffixes. If several match a type, the last one wins.
     endings: Vec<(&'static str, &'static ResourceType)>,
+    /// The ID suffixes that name part of an object, such as `/index/NAME` after a DynamoDB table's
+    /// ARN.
     id_suffixes: Vec<IdSuffix>,
 }
 
@@ -148,12 +159,17 @@ struct RowContext {
     table: u16,
     row: u16,
     provider: &'static ProviderRules,
+    /// The table's named scopes. Each lists the values, such as account and region, within which an
+    /// overlap rule's key is unique.
     scopes: &'static Scopes,
     /// The wildcard row to inherit from.
     general: &'static ResourceType,
 }
 
 impl RowContext {
+    /// Turns freshly parsed `facts` into a usable row: adds the generated ID form and the inherited
+    /// defaults, registers the overlap rules, and records which attributes the state reader must
+    /// keep.
     fn complete(self, mut facts: Box<ResourceType>) -> Row {
         let Self {
             name, table, row, ..
@@ -164,12 +180,15 @@ impl RowContext {
         facts.is_listed = name != "*";
         facts.complete(self.provider, self.general);
         let mut rules = take(&mut facts.overlaps);
+        // A rule for address ranges gets a second rule for the enclosing ranges, so that a range
+        // also conflicts with one that contains it.
         rules.extend(
             rules
                 .iter()
                 .filter_map(OverlapRule::for_larger_ranges)
                 .collect::<Vec<_>>(),
         );
+        // Fill in the parts of each rule that come from its provider, type and scope.
         for rule in &mut rules {
             rule.complete(self.provider.scope_name(), name, self.scopes);
         }
@@ -177,9 +196,15 @@ impl RowContext {
         for (rule, written) in (0..).zip(rules) {
             facts.keys.add_rule(RuleId { table, row, rule }, written);
         }
+        // This provider connects to a configurable server. Keep each resource's provider
+        // configuration from the state, so that we can find the server even without the resource's
+        // block.
         if self.provider.endpoint().is_some() {
             facts.keys.keep(Mode::Managed, PROVIDER_ATTRIBUTE, &[]);
         }
+        // Objects of this type, such as database instances, can be another provider's server. If
+        // the data source returns their ID in a different attribute than the resource does, keep
+        // that attribute too.
         if let Some(id) = EndpointObject::find(name).and_then(EndpointObject::data_id) {
             facts.keys.keep(Mode::Data, id, &[]);
         }

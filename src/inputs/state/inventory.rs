@@ -5,6 +5,9 @@
 //! recomputed just as it is for real state. For an entry without attributes, we trust the identity
 //! that the inventory records (its `RowVerdict`). An entry that contradicts itself, or has values
 //! that this release doesn't recognize, is counted as malformed.
+//!
+//! An identity is an ID plus an optional *realm*, a tag value that tells apart objects with equal
+//! IDs.
 
 use std::time::{Duration, UNIX_EPOCH};
 

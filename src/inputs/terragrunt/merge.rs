@@ -5,6 +5,9 @@
 //! merge replaces each of the parent's inputs as a whole, whereas a deep merge combines objects
 //! recursively and concatenates lists. Finally, `terragrunt.autoinclude.hcl` takes precedence over
 //! the file next to it.
+//!
+//! If a file can't be read or a merge can't be reproduced, we record a *gap*: a reason why the
+//! unit's root module isn't fully known.
 
 use gantrycd_language::eval::{KeyLookup, Value, ValueData, ValueEntry};
 

@@ -5,6 +5,9 @@
 //! [`FileScope`] represents one file as seen by one unit. Locals are evaluated on demand and
 //! cached. References to `dependency` are left unknown, because no state is available at this
 //! stage.
+//!
+//! A problem such as an unreadable or unknown include is recorded as a *gap*: a reason why the
+//! unit's root module isn't fully known.
 
 use std::cell::{Cell, OnceCell, RefCell};
 use std::path::{Path, PathBuf};

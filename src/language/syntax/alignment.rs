@@ -2,7 +2,8 @@
 //! doesn't leave a formatted file unformatted.
 //!
 //! On consecutive lines, the formatter aligns the `=` signs in one column and trailing comments in
-//! another. Adding or removing an argument can therefore change the spacing of its neighbors. See
+//! another. Adding or removing an argument can therefore change the spacing of its neighbors. A
+//! [`Gap`] is the whitespace before one such `=` or comment. See
 //! <https://github.com/hashicorp/hcl/blob/v2.23.0/hclwrite/format.go#L200>.
 
 use std::collections::HashSet;

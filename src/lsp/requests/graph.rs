@@ -42,6 +42,8 @@ pub(crate) struct ShowGraphParams {
     /// A glob that selects stacks by name.
     stack: Option<String>,
     depth: Option<usize>,
+    /// Limits the graph to connections through objects in this realm, a tag value that tells apart
+    /// objects with equal IDs.
     realm: Option<String>,
     /// A file or folder that selects the workspace. Defaults to the first workspace that has
     /// stacks.

@@ -1,9 +1,10 @@
 //! Builds the Markdown that an editor shows on hover.
 //!
-//! Hovering over a resource shows its identity (the ID that matches it across stacks), what the
-//! next apply does to it, and which other stacks manage or use the same object. Provider blocks,
-//! gantrycd tags and ignore comments explain their effect on identities, while variables and other
-//! names show their value in each stack.
+//! Hovering over a resource shows its identity (the ID that matches it across stacks, plus any
+//! *realm*, a tag value that tells apart objects with equal IDs), what the next apply does to it,
+//! and which other stacks manage or use the same object. Provider blocks, gantrycd tags and ignore
+//! comments explain their effect on identities, while variables and other names show their value in
+//! each stack.
 //!
 //! [`hover`] is the entry point. The text is assembled by methods of `HoverPrinter`, which are
 //! spread over the submodules. One block can have many *rows* (resource instances), because of

@@ -5,6 +5,9 @@
 //! again. This module only collects the facts, which `text` and `explanation_json` render for the
 //! `explain` command. A resource that is only declared has no row (an instance in the state or
 //! plan), so many of the fields are optional.
+//!
+//! An identity is an ID plus an optional *realm*, a tag value that tells apart objects with equal
+//! IDs.
 
 use std::collections::BTreeSet;
 

@@ -5,7 +5,7 @@
 //! manages. Rows are related if they claim the same object, if one looks up the other's object with
 //! a data source, if they overlap, or if one links to the other by containing its ID or name. This
 //! module also finds the stacks whose state a data source reads, and rows that have the same ID in
-//! a different realm.
+//! a different *realm* (an optional tag value that tells such objects apart).
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 

@@ -4,6 +4,9 @@
 //! backend, `init` first discovers missing backend options, and `import-state` is the fallback when
 //! we can't locate the state ourselves. The [`Advisor`] picks one [`NextStep`] per stack, and
 //! combines them into advice for a summary.
+//!
+//! A *gap* is a reason why something can't be checked, such as missing state, and a `GapRemedy` is
+//! the advice for resolving it.
 
 use std::cell::OnceCell;
 use std::cmp::Reverse;

@@ -4,6 +4,9 @@
 //!
 //! Edits are grouped by cause, and each cause produces one line with its remedy, such as "Not
 //! checked (no state): `module.cdn` in stack `web`. Run `gantrycd-ls refresh --all`."
+//!
+//! Many causes are *gaps*: missing information, such as state or a variable's value, in either the
+//! edited stack or another one (`GapElsewhere`).
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -2,10 +2,10 @@
 //! parameter takes its next value.
 //!
 //! ```hcl
-//! # base: the value was "shop".
+//! # base: the value changes from "shop" to "store".
 //! output "prefix" { value = "store" }
 //!
-//! # app: the new name replaces the table, and its items are lost.
+//! # app: the new name forces replacement of the table, and its items are lost.
 //! resource "aws_dynamodb_table" "orders" {
 //!   name = "${data.terraform_remote_state.base.outputs.prefix}-orders"
 //! }

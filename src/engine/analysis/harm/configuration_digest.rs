@@ -5,7 +5,7 @@
 //! # app
 //! resource "aws_sqs_queue" "jobs" { name = "jobs" }
 //!
-//! # app-copy has the same backend block, but another value.
+//! # app-copy: the backend block is the same, but the queue's name is different.
 //! resource "aws_sqs_queue" "jobs" { name = "jobs-test" }
 //! ```
 //!

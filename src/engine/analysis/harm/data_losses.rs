@@ -2,7 +2,7 @@
 //! part of a move between stacks.
 //!
 //! ```hcl
-//! # This block is deleted, and no other stack gains one like it.
+//! # This block is deleted, and no matching block is added to another stack.
 //! resource "aws_dynamodb_table" "orders" { name = "orders" }
 //! ```
 //!

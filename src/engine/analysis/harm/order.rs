@@ -4,7 +4,7 @@
 //! # network: this block is deleted.
 //! resource "aws_security_group" "old" { name = "old" }
 //!
-//! # app: the edit takes the id of that group out of the list, but the state still has it.
+//! # app: the edit removes that group's ID from the list, but the ID is still in the state.
 //! resource "aws_lb" "web" { security_groups = ["sg-0a1b2c3d4e5f60718"] }
 //! ```
 //!

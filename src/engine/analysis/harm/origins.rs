@@ -2,7 +2,7 @@
 //! its base revision. Findings use this to avoid blaming the user for something they didn't edit.
 //!
 //! ```hcl
-//! # The state has this table, but today's code lacks the block.
+//! # This table is in the state, but its block is missing from the current configuration.
 //! resource "aws_dynamodb_table" "carts" { name = "carts" }
 //! ```
 //!

@@ -2,7 +2,7 @@
 //! applies a change to its outputs.
 //!
 //! ```hcl
-//! # db: the key was `host`.
+//! # db: the key `host` is renamed to `address`.
 //! output "db" { value = { address = "db.internal" } }
 //!
 //! # app

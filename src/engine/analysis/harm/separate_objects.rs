@@ -1,9 +1,9 @@
 //! Decides whether resources with the same identity actually manage different objects. This happens
 //! when a copied block keeps its identity tag, or when an ignore comment is used instead of a realm
-//! to tell two objects apart.
+//! (a tag value that tells apart objects with equal IDs).
 //!
 //! ```hcl
-//! # A copy of the block of "acme-logs". It has a new name, but the old tag.
+//! # Copied from the bucket "acme-logs". The name was changed, but the tag wasn't.
 //! resource "aws_s3_bucket" "assets" {
 //!   bucket = "acme-assets"
 //!   tags   = { "gantrycd:resource-identity" = "logs" }

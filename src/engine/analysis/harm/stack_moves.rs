@@ -1,7 +1,7 @@
 //! Detects objects that are being moved from one stack to another.
 //!
 //! ```hcl
-//! # This block is cut from app, and pasted into db.
+//! # This block is cut from stack `app` and pasted into stack `db`.
 //! resource "aws_dynamodb_table" "orders" { name = "orders" }
 //! ```
 //!

@@ -2,7 +2,7 @@
 //! them would destroy.
 //!
 //! ```hcl
-//! # billing has copied this block from shop, and kept the key.
+//! # billing: this block was copied from stack `shop` without changing the key.
 //! terraform {
 //!   backend "s3" {
 //!     bucket = "acme-states"

@@ -1,4 +1,5 @@
-//! Determines whether we have up-to-date state for a stack, and if not, why.
+//! Determines whether we have up-to-date state for a stack, and if not, why. The reason is called a
+//! [`StateGap`].
 //!
 //! For example, a stack with an S3 backend lacks current state if `refresh` has never fetched it,
 //! or if its `key` has changed since. Every `check` run asks this for all stacks, so it is answered

@@ -1,7 +1,7 @@
 //! Detects a `workspace_key_prefix` that was copied from another directory by mistake.
 //!
 //! ```hcl
-//! # billing has copied this block from the directory shop.
+//! # billing: this block was copied from the `shop` directory.
 //! terraform {
 //!   backend "s3" {
 //!     bucket               = "acme-states"

@@ -5,7 +5,7 @@
 //! # The user appends this block to main.tf.
 //! resource "aws_sqs_queue" "jobs" { name = "jobs" }
 //!
-//! # The tip, the newest commit of the base branch, appends this one.
+//! # Meanwhile, this one was appended on the base branch, whose latest commit is the "tip".
 //! resource "aws_sns_topic" "alerts" { name = "alerts" }
 //! ```
 //!

@@ -2,7 +2,7 @@
 //! to *absorb* them.
 //!
 //! ```hcl
-//! # The change deletes the directory db/, and pastes this block from there into app/.
+//! # The change moves this block from db/ to app/, and deletes the db/ directory.
 //! resource "aws_dynamodb_table" "orders" { name = "orders" }
 //! ```
 //!

@@ -1,7 +1,7 @@
 //! Finds the consumers that an edit has already broken because it was applied before being merged.
 //!
 //! ```hcl
-//! # events: the name was "orders", and the state already contains the new topic.
+//! # events: the topic was renamed from "orders", and the new one is already in the state.
 //! resource "aws_sns_topic" "orders" { name = "orders-v2" }
 //!
 //! # billing

@@ -2,7 +2,7 @@
 //! have written.
 //!
 //! ```hcl
-//! # storage: the name was "logs". Neither stack has cached state.
+//! # storage: the bucket is renamed from "logs". Neither stack has cached state.
 //! resource "aws_s3_bucket" "logs" { bucket = "audit-logs" }
 //!
 //! # app

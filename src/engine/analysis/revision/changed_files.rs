@@ -3,7 +3,7 @@
 //! checked.
 //!
 //! ```hcl
-//! # terragrunt.hcl: this was `outputs.name`.
+//! # terragrunt.hcl: the reference changes from `outputs.name` to `outputs.id`.
 //! inputs = { bucket = dependency.storage.outputs.id }
 //! ```
 //!

@@ -5,7 +5,7 @@
 //! # platform
 //! resource "aws_iam_role" "deploy" { name = "deploy" }
 //!
-//! # app: the change deletes this block, whose apply may have failed with EntityAlreadyExists.
+//! # app: the change deletes this block. Creating it may have failed with EntityAlreadyExists.
 //! resource "aws_iam_role" "deploy" { name = "deploy" }
 //! ```
 //!

@@ -2,9 +2,9 @@
 //! against the stack's state.
 //!
 //! ```hcl
-//! variable "env" { default = "live" }  # It was "prod".
+//! variable "env" { default = "live" }  # was "prod"
 //!
-//! # The state has the bucket "prod-logs".
+//! # In the state, this bucket is named "prod-logs".
 //! resource "aws_s3_bucket" "logs" { bucket = "${var.env}-logs" }
 //! ```
 //!

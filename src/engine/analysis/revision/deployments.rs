@@ -2,7 +2,7 @@
 //! deployment, in which case reusing the old state could change or destroy objects.
 //!
 //! ```hcl
-//! # The change deletes eu/, and adds us/ with the same resources.
+//! # The change deletes the eu/ directory and adds us/ with the same resources.
 //! provider "aws" { region = "us-east-1" }  # It was "eu-west-1".
 //! ```
 //!

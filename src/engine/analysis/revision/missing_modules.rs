@@ -3,7 +3,7 @@
 //! ```hcl
 //! module "vpc" {
 //!   source  = "terraform-aws-modules/vpc/aws"
-//!   version = "6.0.0"  # It was "5.0.0", which is not downloaded.
+//!   version = "6.0.0"  # was "5.0.0", which hasn't been downloaded
 //! }
 //! ```
 //!

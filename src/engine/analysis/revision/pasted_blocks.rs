@@ -2,7 +2,7 @@
 //! stack and pasted into another can be recognized as a move.
 //!
 //! ```hcl
-//! # The change cuts this block from app, and pastes it into storage, which has no cached state.
+//! # The change moves this block from stack `app` to `storage`, which has no cached state.
 //! resource "aws_s3_bucket" "uploads" { bucket = "uploads" }
 //! ```
 //!

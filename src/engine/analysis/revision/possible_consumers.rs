@@ -3,7 +3,7 @@
 //! breaking changes would otherwise go unnoticed.
 //!
 //! ```hcl
-//! # vault: the change renames this secret. Neither provider block names an account.
+//! # vault: the change renames this secret. Neither stack specifies its account.
 //! resource "aws_secretsmanager_secret" "key" { name = "shop/key" }
 //!
 //! # app

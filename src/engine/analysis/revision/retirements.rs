@@ -5,7 +5,7 @@
 //! # events: the change deletes this block.
 //! resource "aws_sns_topic" "old" { name = "old-alerts" }
 //!
-//! # app: the same change takes the ARN of that topic out of the list.
+//! # app: the same change removes the topic's ARN from this list.
 //! resource "aws_cloudwatch_metric_alarm" "errors" { alarm_actions = [] }
 //! ```
 //!

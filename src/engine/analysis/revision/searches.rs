@@ -2,7 +2,7 @@
 //! revision, when either stack's state is missing.
 //!
 //! ```hcl
-//! # network: the tag was "shop".
+//! # network: the tag changes from "shop" to "store".
 //! resource "aws_vpc" "main" { tags = { Name = "store" } }
 //!
 //! # app

@@ -2,7 +2,7 @@
 //! new just because its predicted effect (its `Harm`) differs.
 //!
 //! ```hcl
-//! # app: the stack legacy manages this role too, in both revisions.
+//! # app: in both revisions, stack `legacy` also manages this role.
 //! resource "aws_iam_role" "ci" { name = "ci" }
 //!
 //! # The change deletes only this block.

@@ -2,7 +2,7 @@
 //! can show how far the change reaches.
 //!
 //! ```hcl
-//! # network: the states show that other stacks use the security group.
+//! # network: other stacks use this rule's security group, according to their state.
 //! resource "aws_vpc_security_group_ingress_rule" "postgres" {
 //!   security_group_id = aws_security_group.db.id
 //!   cidr_ipv4         = "10.0.1.0/24"  # It was "10.0.0.0/16".
@@ -12,6 +12,15 @@
 //! No rule can tell whether changing a firewall rule breaks anything. A reviewer can, but needs to
 //! know which stacks use the security group. The edits come from a stack's saved plan if there is
 //! one, and otherwise from comparing it with the base revision.
+//!
+//! Edits to a part of an object, such as this rule, are attributed to the object itself. We find
+//! those parts through the stack's *overlap uses*, which record that a *row* (resource instance)
+//! contains others (`Parent`), is inside another (`Content`), is an object's only setting of some
+//! kind (`Slot`), or is one entry in a list (`Child`). Consumers, called *users* here, come from
+//! `claims`, the index of what every stack manages and refers to.
+//!
+//! This module also decides which *gaps* (reasons why something wasn't checked, such as missing
+//! state) are relevant to the change.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -49,9 +58,10 @@ pub struct ChangeReach {
     /// Whether the change may edit or remove an object or output. If not, it can't take anything
     /// away from another stack.
     changes_objects: bool,
+    /// The stacks that the change edits or that have a saved plan.
     stacks: BTreeSet<StackId>,
-    /// The reasons for not checking a resource that are new with this change, or that apply to a
-    /// resource it edits.
+    /// The gaps (reasons for not checking a resource) that are new with this change, or that apply
+    /// to a resource it edits.
     own_gaps: BTreeSet<(StackId, GapReason)>,
 }
 
@@ -124,6 +134,8 @@ impl ChangeReach {
                 Some(old) => Some(&**old),
                 None => (!it.is_new_stack(lazy.id) && lazy.plan.is_none()).then_some(lazy),
             });
+        // Work on a temporary copy, so that the rows we unpack from their compact form are freed
+        // afterwards.
         let snapshot = &snapshot.with_temporary(lazy.id);
         let stack = snapshot.stacks.plan(lazy.id);
         let search = UserSearch::new(snapshot, stack);
@@ -134,6 +146,7 @@ impl ChangeReach {
             }
             (None, None) => StackEdits::for_new_stack(stack),
         };
+        // The outline is a stack's cached summary, which is available without planning it.
         let gaps = &lazy.outline.coverage.gaps;
         let is_new_gap = |reason: &&GapReason| {
             old.is_none_or(|old| old.outline.coverage.gaps.get(reason) != gaps.get(reason))
@@ -182,11 +195,17 @@ impl ChangeReach {
             return true;
         };
         match reason {
+            // We can't tell whether an edit forces replacement, which only matters in a changed
+            // stack.
             GapReason::UnknownReplacements => self.changes_objects && self.stacks.contains(&stack),
+            // These may hide a consumer in any stack, which matters if the change edits or removes
+            // something that could be in use.
             GapReason::UnknownUses
             | GapReason::UnknownRead
             | GapReason::UnknownId
             | GapReason::HiddenParent => self.changes_objects,
+            // Whole blocks or resource instances are unknown. They could be consumers or, in a
+            // changed stack, part of the edit.
             _ if reason.hides_code()
                 || matches!(
                     reason,
@@ -195,6 +214,8 @@ impl ChangeReach {
             {
                 self.changes_objects || self.stacks.contains(&stack)
             }
+            // Any other gap only matters if the change introduces it or edits a resource that has
+            // it.
             _ => self.own_gaps.contains(&(stack, reason)),
         }
     }
@@ -209,6 +230,8 @@ struct UserSearch<'a> {
     /// The consumers of objects that have no resource instance (row) to look them up by, keyed by
     /// the object's address.
     without_row: BTreeMap<String, BTreeSet<StackId>>,
+    /// The stack's objects that can contain others, by the key (a hash of identifying values) that
+    /// they share with their contents.
     parents: BTreeMap<OverlapKey, RowId>,
 }
 
@@ -252,6 +275,7 @@ impl<'a> UserSearch<'a> {
         let new = self.snapshot.stacks.lazy(self.stack.id);
         let older = OlderStack {
             context: &old.evaluation_context(),
+            // Reuse the current plan if possible. Otherwise, `force` plans the base version.
             plan: if old.has_same_changes(new) {
                 self.stack
             } else {
@@ -274,10 +298,14 @@ impl<'a> UserSearch<'a> {
                 .outputs
                 .retain(|it| it.action == Action::Destroy && new.has_all_files());
         }
+        // Free the block bodies that the comparison parsed, to save memory.
         new.drop_inactive_bodies();
         edits
     }
 
+    /// Lists the edited objects and outputs that have a consumer in another stack. An edit to a
+    /// part of an existing object, such as a security group's rule, is also recorded as an edit to
+    /// that object.
     fn find_touched(&self, edits: &StackEdits) -> Vec<TouchedObject> {
         let mut objects = BTreeMap::new();
         for edit in edits
@@ -465,6 +493,9 @@ impl<'a> UserSearch<'a> {
 /// Whether a contained resource is part of its parent, either as a setting (a bucket's policy) or
 /// as an entry in one of its lists (a security group's rule). In contrast, a DNS zone in a resource
 /// group is a separate object.
+///
+/// `content` is the rule that places resources of `own_type` inside `parent_type`. The answer is
+/// inferred from the other overlap rules of the two types.
 fn is_part(content: &OverlapRule, own_type: &str, parent_type: &str) -> bool {
     // This type's data source is treated as reading the parent, as with a secret's version.
     if ResourceType::find(own_type)
@@ -485,11 +516,15 @@ fn is_part(content: &OverlapRule, own_type: &str, parent_type: &str) -> bool {
     }
     let key: BTreeSet<_> = content.naming_attributes().collect();
     rules(own_type).any(|rule| match rule.role {
+        // If the attributes that name the parent also name a slot, each parent can only have one
+        // such resource, which makes it a setting.
         OverlapRole::Slot => {
             !key.is_empty() && rule.naming_attributes().collect::<BTreeSet<_>>() == key
         }
-        // Check the type's prefix too. The list that `google_storage_bucket_iam_member` adds to is
-        // managed by a separate resource type rather than by the bucket.
+        // The resource is a list entry. The list belongs to the parent if one of the parent's rules
+        // could produce the same key (`may_meet`), or if the parent's type is a prefix of this one.
+        // The prefix covers cases like `google_storage_bucket_iam_member`, whose list is managed by
+        // a separate resource type rather than by the bucket.
         OverlapRole::Child => {
             own_type.starts_with(parent_type) || rules(parent_type).any(|list| list.may_meet(rule))
         }

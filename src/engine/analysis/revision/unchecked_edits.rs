@@ -3,13 +3,14 @@
 //!
 //! ```hcl
 //! resource "aws_s3_bucket" "logs" {
-//!   bucket        = var.log_bucket  # It was var.bucket. Neither has a known value.
-//!   force_destroy = true            # It was false.
+//!   bucket        = var.log_bucket  # was `var.bucket`, and both variables are unknown
+//!   force_destroy = true            # was false
 //! }
 //! ```
 //!
 //! An edit is listed unless it is irrelevant to other stacks, like the one to `force_destroy`, or
-//! the checks had all the information they need to judge it.
+//! the checks had all the information they need to judge it. A *gap* (`GapReason`) says which
+//! information was missing, such as state or a variable's value.
 
 mod other_stacks;
 mod resources;

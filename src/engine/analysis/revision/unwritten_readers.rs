@@ -5,7 +5,7 @@
 //! # config: the change deletes this block.
 //! resource "aws_ssm_parameter" "host" { name = "/db/host" }
 //!
-//! # app: its state has this data source, but neither revision has the block.
+//! # app: this data source is in the state, but isn't declared in either revision.
 //! data "aws_ssm_parameter" "host" { name = "/db/host" }
 //! ```
 //!

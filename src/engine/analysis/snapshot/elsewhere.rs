@@ -2,10 +2,10 @@
 //! publish to the organization index.
 //!
 //! ```hcl
-//! # This repository: the block is deleted.
+//! # In this repository, the block is deleted.
 //! resource "aws_sqs_queue" "jobs" { name = "jobs" }
 //!
-//! # Another repository has published this read to the organization index, a shared database.
+//! # Another repository has published this lookup to the organization index, a shared database.
 //! data "aws_sqs_queue" "jobs" { name = "jobs" }
 //! ```
 //!

@@ -1,7 +1,7 @@
 //! Resolves the labels in the `scopes` setting to real account, project or subscription IDs.
 //!
 //! ```hcl
-//! # gantrycd.hcl: "prod" is a label, a name for an account whose id the user leaves out.
+//! # gantrycd.hcl: "prod" is a label, which names an account without specifying its ID.
 //! stack "live/prod/*" {
 //!   scopes = { aws = "prod" }
 //! }

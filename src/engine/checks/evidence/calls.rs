@@ -2,7 +2,7 @@
 //! that has already been applied.
 //!
 //! ```hcl
-//! # Both dev and prod have this call, so both manage one bucket.
+//! # Stacks `dev` and `prod` both contain this call, so they manage the same bucket.
 //! module "logs" {
 //!   source = "../modules/bucket"
 //!   name   = "acme-logs"

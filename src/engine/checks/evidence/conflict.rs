@@ -5,7 +5,7 @@
 //! sides are called its *parties*.
 //!
 //! ```hcl
-//! # app: another stack destroys this queue, and the value of the variable is unknown.
+//! # app: another stack destroys this queue, and `var.has_worker` is unknown.
 //! data "aws_sqs_queue" "jobs" {
 //!   count = var.has_worker ? 1 : 0
 //!   name  = "jobs"

@@ -2,7 +2,7 @@
 //! to describe that change.
 //!
 //! ```hcl
-//! # The new range replaces the VPC, and with it the subnet that another stack reads.
+//! # A new CIDR block forces replacement of the VPC and its subnet, which another stack reads.
 //! resource "aws_vpc" "main" { cidr_block = "10.1.0.0/16" }
 //! resource "aws_subnet" "a" { vpc_id = aws_vpc.main.id }
 //! ```

@@ -4,7 +4,7 @@
 //! ```hcl
 //! provider "aws" {
 //!   default_tags {
-//!     tags = { Tier = "core" } # It was "shared", and another stack finds the VPC by that tag.
+//!     tags = { Tier = "core" } # was "shared", which another stack uses to look up the VPC
 //!   }
 //! }
 //! resource "aws_vpc" "main" { cidr_block = "10.0.0.0/16" }

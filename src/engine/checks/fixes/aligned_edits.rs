@@ -3,7 +3,7 @@
 //!
 //! ```hcl
 //! tags = {
-//!   Name                         = "logs" # This `=` moves, because a fix adds the next line.
+//!   Name                         = "logs" # This `=` moves when a fix adds the next line.
 //!   "gantrycd:resource-identity" = "null"
 //! }
 //! ```

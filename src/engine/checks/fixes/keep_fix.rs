@@ -2,7 +2,7 @@
 //! object. The fix also covers related objects: its settings, its parts and its parents.
 //!
 //! ```hcl
-//! # The user has changed the label from "logs" to "audit".
+//! # The user has renamed the resource from "logs" to "audit".
 //! resource "aws_s3_bucket" "audit" { bucket = "acme-logs" }
 //!
 //! # The fix adds:

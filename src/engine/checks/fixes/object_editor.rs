@@ -4,7 +4,8 @@
 //!
 //! `terraform fmt` aligns the `=` signs of entries on consecutive lines:
 //! <https://github.com/hashicorp/hcl/blob/v2.23.0/hclwrite/format.go#L200>. If the entries around
-//! an edited one were aligned before the edit, they are realigned.
+//! an edited one were aligned before the edit, they are realigned by resizing each *gap*, the
+//! whitespace between a key and its `=`.
 
 use std::sync::Arc;
 

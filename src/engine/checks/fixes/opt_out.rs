@@ -3,7 +3,7 @@
 //! must not be offered where it would merely hide damage.
 //!
 //! ```hcl
-//! # legacy: the next apply destroys the bucket, which another stack manages too.
+//! # legacy: the next apply destroys the bucket, which another stack also manages.
 //! resource "aws_s3_bucket" "logs" {
 //!   count  = 0
 //!   bucket = "acme-logs"

@@ -2,10 +2,10 @@
 //! new `moved` block.
 //!
 //! ```hcl
-//! # The state has `b`, and the user has replaced "b" with "c" everywhere.
+//! # The bucket is `b` in the state, and the user has replaced "b" with "c" everywhere.
 //! moved {
 //!   from = aws_s3_bucket.a
-//!   to   = aws_s3_bucket.c # The fix writes `aws_s3_bucket.b` here again.
+//!   to   = aws_s3_bucket.c # The fix changes this back to `aws_s3_bucket.b`.
 //! }
 //! ```
 //!

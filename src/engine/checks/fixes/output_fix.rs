@@ -2,7 +2,7 @@
 //! in downstream stacks. Also suggests the intended name when a reference is misspelled.
 //!
 //! ```hcl
-//! # network: the user has renamed the output "vpc".
+//! # network: the user has renamed this output from "vpc".
 //! output "vpc_id" { value = aws_vpc.main.id }
 //!
 //! # app: the fix changes `outputs.vpc` to `outputs.vpc_id`.

@@ -10,7 +10,7 @@
 //!   }
 //! }
 //!
-//! # The opt-out of a resource that had `tags = var.tags`.
+//! # To opt this resource out, the fix wraps its `tags = var.tags` in a `merge` call.
 //! resource "aws_sqs_queue" "jobs" {
 //!   tags = merge(var.tags, { "gantrycd:resource-identity" = "null" })
 //! }

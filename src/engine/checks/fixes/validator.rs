@@ -2,7 +2,7 @@
 //! snapshot and comparing what the next applies would do before and after.
 //!
 //! ```hcl
-//! # The state has the bucket "acme-logs" and the queue "corp-jobs".
+//! # The state contains the bucket "acme-logs" and the queue "corp-jobs".
 //! locals { prefix = "corp" }
 //! resource "aws_s3_bucket" "logs" { bucket = "${local.prefix}-logs" }
 //! resource "aws_sqs_queue" "jobs" { name = "${local.prefix}-jobs" }

@@ -4,7 +4,7 @@
 //! ```hcl
 //! module "jobs" {
 //!   source = "../modules/queue"
-//!   name   = "tasks" # The mark is here: the state has "jobs", which another stack reads.
+//!   name   = "tasks" # Marked, because another stack reads the queue by its old name "jobs".
 //! }
 //! ```
 //!

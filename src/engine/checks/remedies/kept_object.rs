@@ -3,7 +3,7 @@
 //! resource was deleted:
 //!
 //! ```hcl
-//! # The user has deleted the block of the bucket. The fix adds:
+//! # The user has deleted the bucket's `resource` block. The fix adds:
 //! removed {
 //!   from = aws_s3_bucket.logs
 //!   lifecycle { destroy = false }

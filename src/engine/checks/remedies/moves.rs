@@ -3,12 +3,12 @@
 //! it from its state and the new one should import it:
 //!
 //! ```hcl
-//! # shop: the user has cut the block of the bucket.
+//! # shop: the user has cut the bucket's `resource` block from this stack.
 //! removed {
 //!   from = aws_s3_bucket.invoices
 //!   lifecycle { destroy = false }
 //! }
-//! # files: the user has pasted it here.
+//! # files: the user has pasted the `resource` block into this stack.
 //! import {
 //!   to = aws_s3_bucket.invoices
 //!   id = "invoices"

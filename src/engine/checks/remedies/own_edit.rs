@@ -2,7 +2,7 @@
 //! A colleague's apply can look exactly like a local deletion:
 //!
 //! ```hcl
-//! # Only the branch of a colleague has this block, and the colleague has applied it.
+//! # This block only exists on a colleague's branch, which they have already applied.
 //! resource "aws_dynamodb_table" "carts" {
 //!   name = "carts"
 //! }

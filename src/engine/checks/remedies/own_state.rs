@@ -2,7 +2,7 @@
 //! copied. One of them needs a different key, and it matters which:
 //!
 //! ```hcl
-//! # In orders, and in its new copy search:
+//! # This block is in both stack `orders` and `search`, a new copy of it.
 //! terraform {
 //!   backend "s3" {
 //!     bucket = "shop-states"

@@ -3,7 +3,7 @@
 //! been applied.
 //!
 //! ```hcl
-//! # events has no known state. In the older revision, the name was "jobs".
+//! # events: no state is available. In the base revision, the queue was named "jobs".
 //! resource "aws_sqs_queue" "jobs" { name = "tasks" }
 //!
 //! # app

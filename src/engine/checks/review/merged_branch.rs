@@ -6,7 +6,7 @@
 //! # events: the user's branch renames the queue "jobs".
 //! resource "aws_sqs_queue" "jobs" { name = "tasks" }
 //!
-//! # app: only origin/main has this block.
+//! # app: this block only exists on `origin/main`.
 //! data "aws_sqs_queue" "jobs" { name = "jobs" }
 //! ```
 //!

@@ -2,7 +2,7 @@
 //! the resource blocks themselves.
 //!
 //! ```hcl
-//! # Another stack manages the queue "jobs" too. The comment hides that in both stacks.
+//! # Another stack also manages this queue. The comment suppresses the finding in both stacks.
 //! # gantrycd:resource-identity: ignore=true
 //! module "jobs" {
 //!   source = "terraform-aws-modules/sqs/aws"

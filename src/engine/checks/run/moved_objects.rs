@@ -2,10 +2,10 @@
 //! causes.
 //!
 //! ```hcl
-//! # In stack `orders`. The user moved this block here from `shop`, whose next apply destroys the table.
+//! # orders: the user moved this block here from `shop`, whose next apply destroys the table.
 //! resource "aws_dynamodb_table" "orders" { name = "orders" }
 //!
-//! # In stack `reports`.
+//! # reports
 //! data "aws_dynamodb_table" "orders" { name = "orders" }
 //! ```
 //!

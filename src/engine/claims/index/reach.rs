@@ -1,9 +1,18 @@
 //! Decides whether an ID in one stack (the *user*) can refer to an object managed by another (the
 //! *owner*), which keeps equal IDs from causing false positives.
 //!
-//! A match is irrelevant if both stacks write the same state, or if they use different realms or
-//! API servers. Short regional IDs are also only unique within one account and region. A *row* is
-//! one resource instance.
+//! For example, two developers' emulators can each contain a queue with the same ARN. A *realm* is
+//! an optional tag value that tells such objects apart, so the developers might use the realms
+//! `alice` and `bob`. An object without the tag has the realm `None`, which only matches another
+//! `None`.
+//!
+//! Besides different realms, a match is ruled out if both stacks write the same state, or if they
+//! are known to call different API servers. Short IDs such as `subnet-…` are also only unique
+//! within one account and region. Things that are known to differ in their server, account or
+//! region are said to be *apart*.
+//!
+//! A *row* is one resource instance, and `claims` is the index of what every stack manages and
+//! refers to.
 
 use gantrycd_identity::{IdHash, Realm};
 use gantrycd_inputs::project::{RowId, StackId};
@@ -20,8 +29,10 @@ pub fn may_share_objects(claims: &ClaimIndex, owner: StackId, user: StackId) -> 
 }
 
 /// Whether `user` could access the object that `owner` manages in `row`: it belongs to another
-/// stack with a different state, and may use the same API server. Also requires that this index
-/// compares the two stacks.
+/// stack with a different state, and may use the same API server.
+///
+/// Also returns `false` for two stacks that `claims` isn't responsible for. The cross-repository
+/// index only pairs a local stack with one from another repository.
 pub(crate) fn can_reach(
     claims: &ClaimIndex,
     user: RowOrStack,
@@ -59,6 +70,7 @@ pub(crate) fn may_mean_object(
     row: RowId,
     id: IdHash,
 ) -> bool {
+    // A short regional ID can't match if the two states have no account, or no region, in common.
     let own_ids = &claims.facts(user.stack).ids.owned;
     can_reach(claims, user, owner, row)
         && !(id.is_regional() && own_ids.is_apart_from(&owner.ids.owned))
@@ -86,7 +98,12 @@ impl StackFacts {
         self.realms().any(|realm| realm == wanted)
     }
 
-    /// Returns the realms of the stack's managed objects, or a single `None` if there aren't any.
+    /// Returns the realms that the stack works in, where `None` stands for objects without a realm.
+    /// A stack with no known objects yields a single `None`.
+    ///
+    /// The realms come from the stack's managed objects. For a stack in another repository, those
+    /// are mostly unknown, so we also use `published_realms`: the realms of the IDs that it
+    /// published to the shared organization index.
     fn realms(&self) -> impl Iterator<Item = Option<&Realm>> {
         let realms = self
             .objects

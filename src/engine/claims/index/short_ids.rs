@@ -2,7 +2,7 @@
 //! identities.
 //!
 //! ```hcl
-//! # app: the state of network has this subnet too.
+//! # app: this subnet is already in the state of stack `network`.
 //! import {
 //!   to = aws_subnet.a
 //!   id = "subnet-0a1b2c3d4e5f60718"

@@ -3,7 +3,7 @@
 //! *settings*.
 //!
 //! ```hcl
-//! # Both account and legacy have applied these two blocks.
+//! # Stacks `account` and `legacy` have both applied these two blocks.
 //! resource "aws_s3_bucket" "logs" { bucket = "acme-logs" }
 //! resource "aws_s3_bucket_policy" "logs" { bucket = aws_s3_bucket.logs.id }
 //! ```

@@ -6,7 +6,8 @@
 //! zone and its records).
 //!
 //! ```hcl
-//! # Both account and legacy have applied these two blocks. The notifications have no identity.
+//! # Stacks `account` and `legacy` have both applied these two blocks.
+//! # The notification resources have no identity.
 //! resource "aws_s3_bucket" "logs" { bucket = "acme-logs" }
 //! resource "aws_s3_bucket_notification" "logs" { bucket = aws_s3_bucket.logs.id }
 //! ```

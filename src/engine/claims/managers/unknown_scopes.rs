@@ -2,10 +2,10 @@
 //! *scope*: the account, project, subscription or endpoint of a provider configuration.
 //!
 //! ```hcl
-//! # billing: the block is new, and nothing shows the account of its provider.
+//! # billing: this block is new, and its provider's account is unknown.
 //! resource "aws_iam_role" "deploy" { name = "deploy" }
 //!
-//! # shop: applied in the account 111122223333.
+//! # shop: already applied in account 111122223333.
 //! resource "aws_iam_role" "deploy" { name = "deploy" }
 //! ```
 //!

@@ -3,9 +3,9 @@
 //!
 //! For example, one repository publishes that it owns a subnet, while another publishes a
 //! *mention*: the subnet's ID appears in its `subnet_ids`. Each then queries the key for the
-//! opposite role. Keys include the realm and, where necessary, the account and region, so that
-//! unrelated objects with the same ID don't match. A *row* is a resource instance, whereas an
-//! `IndexRow` is a database record.
+//! opposite role. Keys include the *realm* (an optional tag value that separates environments such
+//! as emulators) and, where necessary, the account and region, so that unrelated objects with the
+//! same ID don't match. A *row* is a resource instance, whereas an `IndexRow` is a database record.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,7 +1,7 @@
 //! Finds the data sources that look up an object through an alias that another stack removes.
 //!
 //! ```hcl
-//! # keys: this block is deleted, and the key stays.
+//! # keys: this alias is deleted, but the key itself remains.
 //! resource "aws_kms_alias" "app" { name = "alias/app" }
 //!
 //! # app

@@ -5,7 +5,7 @@
 //! # storage: this block is deleted.
 //! resource "aws_s3_bucket" "logs" { bucket = "acme-logs" }
 //!
-//! # app: this block is new, so no state has its result.
+//! # app: this block is new, so its result isn't in any state.
 //! data "aws_s3_bucket" "logs" { bucket = "acme-logs" }
 //! ```
 //!

@@ -2,7 +2,7 @@
 //! manages it (the *owner*) is applied.
 //!
 //! ```hcl
-//! # events: the name was "orders", so the apply replaces the topic.
+//! # events: changing the name from "orders" forces replacement of the topic.
 //! resource "aws_sns_topic" "orders" { name = "orders-v2" }
 //!
 //! # app

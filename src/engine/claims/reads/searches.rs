@@ -5,7 +5,7 @@
 //! # network
 //! resource "aws_subnet" "a" { tags = { Tier = "private" } }
 //!
-//! # app: a search. Its state has the ids of the subnets that it has found.
+//! # app: the state records the IDs of the subnets that this search found.
 //! data "aws_subnets" "private" { tags = { Tier = "private" } }
 //! ```
 //!

@@ -2,10 +2,10 @@
 //! to find out who breaks when an ID is *lost*, or ceases to exist.
 //!
 //! ```hcl
-//! # network: the block is deleted, so its row loses the id sg-0a1b2c3d4e5f60718.
+//! # network: this block is deleted, so the ID sg-0a1b2c3d4e5f60718 is lost.
 //! resource "aws_security_group" "web" { name = "web" }
 //!
-//! # app: the state has that id in an attribute, which is a mention.
+//! # app: an attribute in the state mentions that ID.
 //! resource "aws_lb" "web" { security_groups = ["sg-0a1b2c3d4e5f60718"] }
 //! ```
 //!

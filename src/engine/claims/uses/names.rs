@@ -8,7 +8,7 @@
 //! # queues
 //! resource "aws_sqs_queue" "orders" { name = "shop-orders" }
 //!
-//! # app: `role` points to the type of the role, so the queue is not meant.
+//! # app: the `role` argument expects an IAM role, so this doesn't refer to the queue.
 //! resource "aws_iam_instance_profile" "app" { role = "shop-orders" }
 //! ```
 //!
@@ -529,8 +529,9 @@ fn find_confidence(
         return possible(Ambiguity::OtherParent);
     }
     match (guesses, place) {
-        // The same expression in the same Terraform workspace is presumably meant to name the same
-        // object.
+        // Both names were evaluated by guessing only their stack's Terraform workspace. Since they
+        // came out equal and the type fits, they presumably name the same object, even if the
+        // account is unknown.
         ([Some(Guess::Workspace), Some(Guess::Workspace)], _) if fit == Fit::Type => {
             Some(Confidence::Named)
         }

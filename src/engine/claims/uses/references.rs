@@ -2,7 +2,7 @@
 //! matching the arguments that read the value with the objects exported in it.
 //!
 //! ```hcl
-//! # jobs: the output carries the queue.
+//! # jobs: this output exports the queue's URL.
 //! output "queue_url" { value = aws_sqs_queue.jobs.url }
 //!
 //! # app

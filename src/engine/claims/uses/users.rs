@@ -2,7 +2,7 @@
 //! break it. The code calls these consumers *users*.
 //!
 //! ```hcl
-//! # Each block is another kind of user of a VPC that network manages.
+//! # Each block depends on another stack's VPC in a different way.
 //! data "aws_vpc" "reader" { id = "vpc-0a1b2c3d4e5f60718" }
 //! data "aws_vpcs" "search" { tags = { Name = "main" } }
 //! resource "aws_flow_log" "mention" { vpc_id = "vpc-0a1b2c3d4e5f60718" }

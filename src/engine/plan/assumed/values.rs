@@ -3,9 +3,11 @@
 //! to work out what it has deployed.
 //!
 //! ```hcl
-//! output "prefix" { value = "store" }  # In a. It was "shop".
+//! # a: the value changes from "shop" to "store".
+//! output "prefix" { value = "store" }
 //!
-//! resource "aws_dynamodb_table" "orders" {  # In b, whose state is unknown.
+//! # b: no state is available.
+//! resource "aws_dynamodb_table" "orders" {
 //!   name = "${data.terraform_remote_state.a.outputs.prefix}-orders"
 //! }
 //! ```

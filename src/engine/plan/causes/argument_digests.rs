@@ -5,8 +5,8 @@
 //! locals { retention = 30 }
 //!
 //! resource "aws_cloudwatch_log_group" "app" {
-//!   count             = contains(["dev"], var.env) ? 1 : 0  # The list also had "prod".
-//!   retention_in_days = local.retention                     # It was 30.
+//!   count             = contains(["dev"], var.env) ? 1 : 0  # "prod" was removed from the list
+//!   retention_in_days = local.retention                     # was the literal 30
 //! }
 //! ```
 //!

@@ -4,7 +4,7 @@
 //! ```hcl
 //! locals { prefix = "store" }
 //!
-//! # The state has the table "shop-orders".
+//! # In the state, this table is named "shop-orders".
 //! resource "aws_dynamodb_table" "orders" { name = "${local.prefix}-orders" }
 //! ```
 //!

@@ -2,7 +2,7 @@
 //! change can be reported where the edit was made.
 //!
 //! ```hcl
-//! locals { teams = ["shop"] }  # It also had "billing".
+//! locals { teams = ["shop"] }  # The edit removes "billing" from this list.
 //!
 //! output "prefixes" {
 //!   value = { for team in local.teams : team => "/teams/${team}" }

@@ -2,7 +2,8 @@
 //! values that could be edited to undo the change.
 //!
 //! ```hcl
-//! # The module has `count = var.is_live || var.has_backup ? 1 : 0`, and loses that instance.
+//! # The apply destroys a resource in this module that sets
+//! # `count = var.is_live || var.has_backup ? 1 : 0`.
 //! module "db" {
 //!   source     = "../modules/db"
 //!   is_live    = false

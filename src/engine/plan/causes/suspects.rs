@@ -5,7 +5,7 @@
 //! variable "env" { default = "test" }
 //! locals { names = { prod = "shop-logs", test = "scratch" } }
 //!
-//! # The state has the bucket "shop-logs".
+//! # In the state, this bucket is named "shop-logs".
 //! resource "aws_s3_bucket" "logs" { bucket = local.names[var.env] }
 //! ```
 //!

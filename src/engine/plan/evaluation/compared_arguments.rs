@@ -2,7 +2,7 @@
 //! whether an edit replaces an object.
 //!
 //! ```hcl
-//! # The last apply had "10.0.0.0/16".
+//! # The CIDR block was "10.0.0.0/16" at the last apply.
 //! resource "aws_vpc" "main" { cidr_block = "10.1.0.0/16" }
 //! ```
 //!

@@ -2,7 +2,7 @@
 //! apply keeps a row (a resource instance in the state) or destroys it.
 //!
 //! ```hcl
-//! # The state has aws_sqs_queue.jobs[0] and aws_sqs_queue.jobs[1].
+//! # The state contains aws_sqs_queue.jobs[0] and aws_sqs_queue.jobs[1].
 //! resource "aws_sqs_queue" "jobs" { count = 1 }
 //! ```
 //!

@@ -2,7 +2,7 @@
 //! it with `-var` or an environment variable.
 //!
 //! ```hcl
-//! # The state has the topic "sales".
+//! # In the state, the topic is named "sales".
 //! variable "topic" { default = "orders" }
 //! resource "aws_sns_topic" "main" { name = var.topic }
 //! ```

@@ -4,7 +4,7 @@
 //! ```hcl
 //! # gantrycd:resource-identity: ignore=true
 //! resource "aws_s3_bucket" "logs" {
-//!   bucket = "logs-v2" # The state has "logs", which another stack manages too.
+//!   bucket = "logs-v2" # was "logs", a bucket that another stack also manages
 //! }
 //! ```
 //!

@@ -5,7 +5,7 @@
 //! ```hcl
 //! provider "aws" { region = "eu-west-1" }
 //!
-//! # The state has arn:aws:sns:eu-west-1:111122223333:orders.
+//! # In the state, this topic's ARN is arn:aws:sns:eu-west-1:111122223333:orders.
 //! resource "aws_sns_topic" "orders" { name = "orders" }
 //! resource "aws_sns_topic" "refunds" { name = "refunds" } # new
 //! ```

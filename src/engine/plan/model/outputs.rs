@@ -2,7 +2,7 @@
 //! references to other stacks' outputs.
 //!
 //! ```hcl
-//! # network: the state also has the output vpc_id, which the user has renamed.
+//! # network: the user has renamed this output, which is still called `vpc_id` in the state.
 //! output "main_vpc_id" { value = aws_vpc.main.id }
 //!
 //! # app

@@ -7,7 +7,8 @@
 //! - A *parent* contains other objects, such as a VPC and its subnets.
 //!
 //! Each use has a *key*, a hash of identifying values such as the bucket name. Resources in two
-//! stacks can overlap when their uses have the same key.
+//! stacks can overlap when their uses have the same key. A key can be confined to a *realm*, an
+//! optional tag value that separates environments such as emulators.
 
 use std::hash::Hash;
 use std::sync::Arc;

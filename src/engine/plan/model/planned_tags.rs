@@ -1,9 +1,10 @@
-//! Predicts which gantrycd tags a resource will have in the state after the next apply. These tags
-//! override the resource's identity, and they don't always match the configuration.
+//! Predicts which gantrycd tags a resource will have in the state after the next apply. One tag
+//! overrides the resource's ID, and the other sets its *realm*, which tells apart objects with
+//! equal IDs. The tags in the state don't always match the configuration.
 //!
 //! ```hcl
 //! resource "aws_vpc" "main" {
-//!   tags = { "gantrycd:resource-identity" = "net/new" } # The state has "net/main".
+//!   tags = { "gantrycd:resource-identity" = "net/new" } # "net/main" in the state
 //!   lifecycle { ignore_changes = [tags] }
 //! }
 //! ```

@@ -4,6 +4,9 @@
 //! A stack has a row for each resource instance, which holds its identity and the change that the
 //! next apply makes to it. It also records the other states that it reads, its own outputs, and the
 //! other facts needed to compare it with other stacks.
+//!
+//! A *realm* is the optional part of an identity: a tag value that tells apart objects with equal
+//! IDs. A *gap* is a reason why a resource can't be compared.
 
 use std::collections::{BTreeSet, HashMap};
 use std::ops::Deref;

@@ -2,7 +2,7 @@
 //! apply removes.
 //!
 //! ```hcl
-//! # queues: the block was called "old", and no moved block exists.
+//! # queues: the resource is renamed from "old" without a `moved` block.
 //! resource "aws_sqs_queue" "new" { name = "jobs" }
 //!
 //! # app

@@ -2,9 +2,10 @@
 //! comparing the inputs, names, accounts and regions of both stacks.
 //!
 //! ```hcl
-//! module "db" {            # The change deletes acme/, and adds globex/.
+//! # The change deletes the acme/ directory and adds globex/.
+//! module "db" {
 //!   source     = "../db"
-//!   identifier = "globex"  # It was "acme".
+//!   identifier = "globex"  # was "acme"
 //! }
 //! ```
 //!

@@ -2,7 +2,8 @@
 //! stacks.
 //!
 //! ```hcl
-//! # The state of app has the role "ci", but its block is gone. The stack iam gets:
+//! # The role "ci" is in the state of stack `app`, but its block has been deleted.
+//! # This block is added to stack `iam`:
 //! import {
 //!   to = aws_iam_role.pipeline
 //!   id = "ci"

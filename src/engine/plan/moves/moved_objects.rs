@@ -2,7 +2,7 @@
 //! leave one with the new resources in the other.
 //!
 //! ```hcl
-//! # The user cuts both blocks from app, and pastes them into storage.
+//! # The user cuts both blocks from stack `app` and pastes them into stack `storage`.
 //! resource "aws_s3_bucket" "logs" { bucket = "logs" }
 //! resource "aws_kms_key" "logs" { enable_key_rotation = true }
 //! ```

@@ -1,7 +1,7 @@
 //! Finds the resources and module calls that were renamed within a stack without a `moved` block.
 //!
 //! ```hcl
-//! module "orders" {  # It was "db".
+//! module "orders" {  # renamed from "db"
 //!   source = "../modules/db"
 //! }
 //! ```

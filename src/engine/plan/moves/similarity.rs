@@ -2,7 +2,7 @@
 //! to detect renames and moves.
 //!
 //! ```hcl
-//! # The state has aws_subnet.a with the range 10.0.1.0/24, and its block is gone.
+//! # `aws_subnet.a` is in the state with the range 10.0.1.0/24, but its block has been deleted.
 //! resource "aws_subnet" "public" { cidr_block = "10.0.1.0/24" }
 //! resource "aws_subnet" "private" { cidr_block = "10.0.2.0/24" }
 //! ```

@@ -1,7 +1,7 @@
 //! Works out which changed outputs of an upstream stack cause each failure in a downstream stack.
 //!
 //! ```hcl
-//! # The owner removes the outputs `vpc_id`, `vpc` and `zone`.
+//! # The upstream stack removes the outputs `vpc_id`, `vpc` and `zone`.
 //! locals {
 //!   net = data.terraform_remote_state.network.outputs
 //!   vpc = try(local.net.vpc_id, local.net.vpc)

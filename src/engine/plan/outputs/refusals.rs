@@ -2,7 +2,7 @@
 //! downstream stack this way even though the expression still evaluates.
 //!
 //! ```hcl
-//! # The output `subnet` changes from one id to a list of ids.
+//! # The output `subnet` changes from a single ID to a list of IDs.
 //! resource "aws_instance" "web" {
 //!   subnet_id = data.terraform_remote_state.network.outputs.subnet
 //! }

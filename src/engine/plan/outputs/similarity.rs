@@ -1,7 +1,7 @@
 //! Decides whether a new output may be a renamed version of one in the state.
 //!
 //! ```hcl
-//! # The state has the id of this VPC in the output `vpc`, whose block is gone.
+//! # In the state, this VPC's ID is in the output `vpc`, whose block has been deleted.
 //! output "vpc_id" { value = aws_vpc.main.id }
 //! ```
 //!

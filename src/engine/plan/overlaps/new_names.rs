@@ -9,7 +9,8 @@
 //!
 //! Whatever the unknown values are, both roles get the same name in the same account, so the apply
 //! fails. This applies to predicted IDs and to *slots*: names or settings that only one resource
-//! can own.
+//! can own. Names only collide within one *realm*, an optional tag value that separates
+//! environments such as emulators.
 //!
 //! To make such names comparable, we substitute a placeholder for each unknown part that is
 //! guaranteed to be equal within the stack: the account or region of a single provider

@@ -8,10 +8,10 @@
 //! ```
 //!
 //! An overlap *key* is a hash that matches up conflicting resources across stacks, here derived
-//! from the bucket name. A *realm* separates environments that reuse the same names. Unlike an
-//! identity, a key inherits the realm in the provider's `default_tags` even if the resource type
-//! doesn't support tags, so this policy doesn't conflict with a policy for `acme-logs` in another
-//! realm.
+//! from the bucket name. A *realm* is an optional tag value that separates environments, such as
+//! emulators, that reuse the same names. Unlike an identity, a key inherits the realm in the
+//! provider's `default_tags` even if the resource type doesn't support tags, so this policy doesn't
+//! conflict with a policy for `acme-logs` in another realm.
 
 use gantrycd_identity::overlap::OverlapRole;
 use gantrycd_identity::{

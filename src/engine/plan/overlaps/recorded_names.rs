@@ -2,7 +2,7 @@
 //! identities.
 //!
 //! ```hcl
-//! # The state has the name "shop-prod" for this resource.
+//! # In the state, the repository is named "shop-prod".
 //! variable "env" { default = "dev" }
 //! resource "github_repository" "shop" { name = "shop-${var.env}" }
 //! ```

@@ -1,7 +1,7 @@
 //! Predicts the IDs of new objects, and detects edits that change the ID of an existing one.
 //!
 //! ```hcl
-//! # The state has arn:aws:sns:eu-west-1:111122223333:sales.
+//! # In the state, this topic's ARN is arn:aws:sns:eu-west-1:111122223333:sales.
 //! resource "aws_sns_topic" "sales" { name = "orders" }
 //! ```
 //!

@@ -2,7 +2,7 @@
 //! break if another stack removed that object.
 //!
 //! ```hcl
-//! # The state has the topic "sales-prod" for all three, and `var.env` is unknown.
+//! # According to the state, all three found the topic "sales-prod". `var.env` is unknown.
 //! data "aws_sns_topic" "same" { name = "sales-prod" }
 //! data "aws_sns_topic" "maybe" { name = "sales-${var.env}" }
 //! data "aws_sns_topic" "other" { name = "orders-${var.env}" }

@@ -2,7 +2,7 @@
 //! changed.
 //!
 //! ```hcl
-//! # The state has the result under the old address `data.aws_route53_zone.this`.
+//! # The state records the result under the old address `data.aws_route53_zone.this`.
 //! data "aws_route53_zone" "shop" { name = "shop.example" }
 //! ```
 //!

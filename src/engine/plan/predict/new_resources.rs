@@ -1,7 +1,7 @@
 //! Predicts the identities of resources and data sources that aren't in the state yet.
 //!
 //! ```hcl
-//! # The state has neither of them.
+//! # Neither resource is in the state yet.
 //! resource "aws_s3_bucket" "logs" { bucket = "acme-logs" }
 //! resource "aws_vpc" "main" { cidr_block = "10.0.0.0/16" }
 //! ```

@@ -3,7 +3,7 @@
 //! resource in another stack.
 //!
 //! ```hcl
-//! # The state does not have this resource yet.
+//! # This resource isn't in the state yet.
 //! resource "aws_s3_bucket_policy" "logs" {
 //!   count  = var.has_policy ? 1 : 0
 //!   bucket = "acme-logs"

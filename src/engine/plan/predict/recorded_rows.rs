@@ -2,7 +2,7 @@
 //! behind a change on demand.
 //!
 //! ```hcl
-//! # The state has `aws_sqs_queue.old` and `aws_sqs_queue.mail`.
+//! # The state contains `aws_sqs_queue.old` and `aws_sqs_queue.mail`.
 //! moved {
 //!   from = aws_sqs_queue.old
 //!   to   = aws_sqs_queue.jobs

@@ -3,8 +3,8 @@
 //!
 //! ```hcl
 //! resource "aws_subnet" "a" {
-//!   cidr_block        = "10.0.2.0/24"   # Differs from the state: a change.
-//!   availability_zone = var.zone        # Unknown: uncertain.
+//!   cidr_block        = "10.0.2.0/24"   # Changed, because it differs from the state.
+//!   availability_zone = var.zone        # May have changed, because the value is unknown.
 //!   vpc_id            = aws_vpc.main.id # Changes if the VPC is replaced.
 //! }
 //! ```

@@ -1,7 +1,7 @@
 //! Finds the objects that the next apply replaces even though their names are unchanged.
 //!
 //! ```hcl
-//! # The new range replaces the VPC, and so the unedited subnet too.
+//! # A new CIDR block forces replacement of the VPC, and therefore of the unedited subnet.
 //! resource "aws_vpc" "main" { cidr_block = "10.1.0.0/16" }
 //! resource "aws_subnet" "a" { vpc_id = aws_vpc.main.id }
 //! ```

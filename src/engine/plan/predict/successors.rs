@@ -2,7 +2,7 @@
 //! that the next apply removes.
 //!
 //! ```hcl
-//! # events: the label was "old", and there is no `moved` block.
+//! # events: the resource is renamed from "old" without a `moved` block.
 //! resource "aws_sns_topic" "new" { name = "orders" }
 //!
 //! # app

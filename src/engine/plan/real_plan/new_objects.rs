@@ -2,7 +2,7 @@
 //! applied. The plan itself usually doesn't contain the ID of a new object.
 //!
 //! ```hcl
-//! # The plan creates the role, and its arn is "(known after apply)".
+//! # The plan creates the role, and its `arn` is "(known after apply)".
 //! resource "aws_iam_role" "deploy" { name = "deploy" }
 //! ```
 //!

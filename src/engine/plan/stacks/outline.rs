@@ -3,6 +3,9 @@
 //!
 //! For example, the check for destroyed databases can skip every stack whose outline says that its
 //! next apply loses no data.
+//!
+//! The outline also lists the stack's *realms*: the optional tag values that tell apart objects
+//! with equal IDs, such as those on different emulators.
 
 use std::collections::BTreeSet;
 

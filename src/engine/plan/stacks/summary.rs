@@ -148,8 +148,8 @@ impl LazyStack {
         })
     }
 
-    /// Returns the scope (account, project or subscription) of each provider configuration whose
-    /// block or state reveals it.
+    /// Returns the scope (account, project or subscription) of each provider configuration in the
+    /// root module whose block or state reveals it.
     pub fn login_scopes(&self) -> &[(ScopeKey, Arc<str>)] {
         self.query_cache
             .get_or_init::<Vec<_>>(|| list_login_scopes(&self.evaluation_context()))

@@ -2,7 +2,7 @@
 //! object's ID but the configuration doesn't contain it.
 //!
 //! ```hcl
-//! # app: the state has the whole path of the network, which another stack manages.
+//! # app: the state records the full path of this network, which another stack manages.
 //! resource "google_compute_firewall" "web" { network = "shared" }
 //! ```
 //!

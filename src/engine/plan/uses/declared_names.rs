@@ -1,7 +1,7 @@
 //! Finds the names and IDs that a configuration declares for objects that aren't in the state.
 //!
 //! ```hcl
-//! # iam: not applied yet, or its state was not fetched.
+//! # iam: this stack hasn't been applied yet, or its state hasn't been fetched.
 //! resource "aws_iam_role" "worker" { name = "shop-worker" }
 //!
 //! # app

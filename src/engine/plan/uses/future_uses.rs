@@ -1,7 +1,7 @@
 //! Decides whether a resource will still refer to another stack's object after its next apply.
 //!
 //! ```hcl
-//! # The state has the subnet subnet-0a1b2c3d4e5f60718 for all three.
+//! # According to the state, all three use subnet-0a1b2c3d4e5f60718.
 //! resource "aws_lb" "stays" { subnets = ["subnet-0a1b2c3d4e5f60718"] }
 //! resource "aws_lb" "ends" { subnets = ["subnet-0f9e8d7c6b5a40312"] }
 //! resource "aws_lb" "may_stay" { subnets = var.unknown_subnets }

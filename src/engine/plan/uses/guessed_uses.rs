@@ -11,7 +11,16 @@
 //!
 //! An ID or name in an argument is called a *mention*. Here, `app` only mentions the role if the
 //! unknown `var.env` has the same value in both stacks, so the dependency is rated as possible
-//! rather than proven.
+//! rather than proven. From safest to riskiest, the guesses are:
+//!
+//! - `Workspace`: the stack is applied in the Terraform workspace that its name suggests.
+//! - `EqualInputs`: unknown variables with the same name are equal in both stacks, which also use
+//!   the same account.
+//! - `OneTag`: an object that has one of the tags a data source asks for also has the others.
+//!
+//! The second half of this file handles data sources that look up an object by tags, such as
+//! `data "aws_vpc"` with `tags = { Name = "main" }`. One of the tags is treated as the object's
+//! name, so that the lookup can be matched like any other mention.
 
 use gantrycd_identity::mention::{Guess, PlainName, TargetTypes, replace_accounts};
 use gantrycd_identity::search::{FILTER_BLOCK, NAME_TAG, SearchType, TAG_FILTER, TextHash};
@@ -23,7 +32,11 @@ use crate::evaluation::{ANY_ACCOUNT, BlockInstance, Evaluation, Evaluations, Gue
 use super::using_blocks::UsingBlock;
 
 /// Finds the mentions in an argument that depend on a guess, each with the safest guess that
-/// produces it. `proven` lists the IDs that were found without guessing.
+/// produces it.
+///
+/// `is_unknown` says whether any part of the argument is unknown, and `proven` lists the IDs that
+/// were found without guessing. `evaluate` computes the argument under a guess, and `find` extracts
+/// the mentions from the result.
 pub(super) fn find_guessed_mentions(
     guesses: &Guesses,
     is_unknown: bool,
@@ -32,6 +45,7 @@ pub(super) fn find_guessed_mentions(
     find: impl Fn(&Value) -> Vec<Mention>,
 ) -> Vec<(Mention, Guess)> {
     let mut guessed: Vec<(Mention, Guess)> = Vec::new();
+    // A fully known argument that mentions nothing leaves nothing to guess.
     if !is_unknown && proven.is_empty() {
         return guessed;
     }
@@ -81,6 +95,8 @@ pub(super) fn find_wanted_tag(
         tags.into_iter().min_by_key(|tag| tag.key != NAME_TAG)
     };
     let is_known = |tag: &Option<WantedTag>| tag.as_ref().is_some_and(|it| it.value.is_some());
+    // Try without guessing first. `prove` only uses variable defaults if they are needed and can be
+    // trusted.
     let mut tag = evaluations.prove(is_known, find);
     let mut guess = None;
     for (next, evaluation) in guesses.iter() {
@@ -90,11 +106,15 @@ pub(super) fn find_wanted_tag(
     }
     let tag = tag?;
     let mention = Mention {
+        // Hash the tag's key and value into a synthetic name, which can be looked up like any other
+        // object name.
         id: PlainName::for_tag(TextHash::for_tag(&tag.key), tag.value?).id,
         attribute: tag.argument.into(),
         kind: MentionKind::Use,
         target_types: Some(TargetTypes::to_types(&[search.finds])),
     };
+    // Only a `Name` tag in a lookup for a single object is taken to identify that object. Any other
+    // match is just a guess.
     if tag.key != NAME_TAG || search.is_list {
         guess = Some(Guess::OneTag);
     }
@@ -109,12 +129,16 @@ struct WantedTag {
     value: Option<TextHash>,
 }
 
+/// Lists the tags that a data source asks for, both in its tags argument and in `filter` blocks
+/// named `tag:KEY`. Only a filter's first value is used.
 fn list_wanted_tags(
     evaluation: &Evaluation,
     data: &BlockInstance,
     search: &SearchType,
 ) -> Vec<WantedTag> {
     let hash = |value: &Value| value.to_visible_text().map(|text| TextHash::new(&text));
+    // By default, the data source uses the same argument as the provider's resources, such as
+    // `tags`.
     let argument = search.tags_argument.unwrap_or(data.block.tag_scheme().own);
     let mut wanted = Vec::new();
     for tag in evaluation.argument(data, argument).entries() {

@@ -3,10 +3,10 @@
 //! second.
 //!
 //! ```hcl
-//! # keys: owns the ARN of this key, and loses it if the user deletes the block.
+//! # keys: owns this key's ARN, and loses it if the user deletes the block.
 //! resource "aws_kms_key" "data" {}
 //!
-//! # app: mentions the key, because its state has that ARN in `kms_key_id`.
+//! # app: mentions the key, because its state records that ARN in `kms_key_id`.
 //! resource "aws_ebs_volume" "db" { kms_key_id = var.key_arn }
 //! ```
 //!

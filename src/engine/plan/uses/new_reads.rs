@@ -2,7 +2,7 @@
 //! result for that lookup.
 //!
 //! ```hcl
-//! # app: this block is new, or had another name in its last apply.
+//! # app: this block is new, or looked up a different name during the last apply.
 //! data "aws_sns_topic" "sales" { name = "sales" }
 //! ```
 //!

@@ -2,7 +2,7 @@
 //! sources that require exactly one result, and the objects that an apply creates or retags.
 //!
 //! ```hcl
-//! # app: has found the VPC of the stack `network`.
+//! # app: this lookup currently finds the VPC in stack `network`.
 //! data "aws_vpc" "main" { tags = { Name = "main" } }
 //!
 //! # sandbox: a new VPC in the same account and region.

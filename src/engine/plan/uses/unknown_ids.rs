@@ -2,7 +2,7 @@
 //! refer to another stack's object.
 //!
 //! ```hcl
-//! # The pipeline sets the variable, and the subscription is not applied yet.
+//! # The pipeline sets the variable, and the subscription hasn't been created yet.
 //! variable "topic" {}
 //! resource "aws_sns_topic_subscription" "mail" { topic_arn = var.topic }
 //! ```

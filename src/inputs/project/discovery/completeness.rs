@@ -1,5 +1,6 @@
 //! Assesses how much we know about a stack's files, variable values and state, so that checks don't
-//! draw conclusions from missing information.
+//! draw conclusions from missing information. A *gap* is the reason why one of these is only partly
+//! known.
 //!
 //! For example, a resource's name may depend on a variable's default, but that default proves
 //! nothing if a pipeline passes its own values. This module also decides whether a stack is

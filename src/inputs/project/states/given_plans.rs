@@ -165,8 +165,11 @@ fn new_workspace<'a>(name: &str, stacks: &[FoundStack<'a>]) -> Option<FoundStack
     ))
 }
 
-/// Attaches each plan to its stack. If two plans name the same stack, the second is left
-/// unattached.
+/// Attaches each plan to its stack, and replaces the stack's state with the plan's prior state. If
+/// two plans name the same stack, the second is ignored.
+///
+/// When the workspace shows an older revision, no plan is attached and only the prior state is
+/// used. In that case, the last plan for a stack wins.
 pub(crate) fn attach_plans(workspace: &Workspace, stacks: &mut [StackDefinition]) {
     for given in &workspace.plans {
         let position = given

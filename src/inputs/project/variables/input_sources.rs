@@ -193,6 +193,10 @@ impl InputSources {
     }
 
     /// Evaluates the stack's backend block, substituting any variables that it uses.
+    ///
+    /// Unconfirmed defaults and overridable values are treated as unknown if the stack is one
+    /// environment of its directory (`DIRECTORY@NAME`), or if another source might override any of
+    /// its variables.
     fn evaluate_backend(
         &self,
         stack: &StackDefinition,

@@ -1,5 +1,6 @@
 //! Completes the keys and values of gantrycd's identity and realm tags, in any map that ends up in
-//! a resource's tags or a provider's default tags.
+//! a resource's tags or a provider's default tags. The identity tag overrides an object's ID, and
+//! the realm tag tells apart objects with equal IDs, such as those on different emulators.
 //!
 //! Other language servers complete everything else in the same editor, so nothing is offered unless
 //! the map is known to contain tags. To find out, we insert a probe key at the cursor and evaluate

@@ -4,6 +4,9 @@
 //! A single instance is described in full: its identity and where that came from, what the next
 //! apply changes, related resources in other stacks, and the state it was found in. Several
 //! instances, from `count`, `for_each` or a shared module, are shown as a shorter list.
+//!
+//! An identity is an ID plus an optional *realm*, a tag value that tells apart objects with equal
+//! IDs.
 
 use std::collections::HashSet;
 

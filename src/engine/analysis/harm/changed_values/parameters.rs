@@ -10,7 +10,7 @@
 //!   value = "orders-v2" # was "orders"
 //! }
 //!
-//! # app: the new name replaces the table.
+//! # app: the new name forces replacement of the table.
 //! data "aws_ssm_parameter" "table" { name = "/shop/table" }
 //! resource "aws_dynamodb_table" "orders" { name = data.aws_ssm_parameter.table.value }
 //! ```

@@ -2,7 +2,7 @@
 //! each new resource has at most one origin.
 //!
 //! ```hcl
-//! # This block leaves dev/app and prod/app, and arrives in dev/network and prod/network.
+//! # This block moves from `dev/app` and `prod/app` to `dev/network` and `prod/network`.
 //! resource "aws_vpc" "main" { cidr_block = "10.0.0.0/16" }
 //! ```
 //!

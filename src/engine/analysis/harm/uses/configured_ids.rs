@@ -2,7 +2,7 @@
 //! dependencies that aren't in any state yet.
 //!
 //! ```hcl
-//! # app: this block is not applied yet, and network deletes the security group.
+//! # app: this block hasn't been applied yet, and stack `network` deletes the security group.
 //! resource "aws_lb" "web" { security_groups = ["sg-0a1b2c3d4e5f60718"] }
 //! ```
 //!

@@ -5,10 +5,10 @@
 //! # events: this block is deleted.
 //! resource "aws_sns_topic" "alerts" { name = "alerts" }
 //!
-//! # app reads the topic.
+//! # app: looks up the topic.
 //! data "aws_sns_topic" "alerts" { name = "alerts" }
 //!
-//! # monitoring mentions its id.
+//! # monitoring: refers to the topic by its ARN.
 //! resource "aws_cloudwatch_metric_alarm" "cpu" {
 //!   alarm_actions = ["arn:aws:sns:eu-west-1:111122223333:alerts"]
 //! }

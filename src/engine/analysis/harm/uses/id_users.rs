@@ -3,12 +3,12 @@
 //! be applied first.
 //!
 //! ```hcl
-//! # Both stacks have sg-0a1b2c3d4e5f60718 in their state, and network deletes it.
+//! # Stack `network` deletes sg-0a1b2c3d4e5f60718, which appears in both consumers' state.
 //!
-//! # shop is staying: it keeps the ID, so it breaks.
+//! # Stack `shop` is staying: it keeps using the ID, so it breaks.
 //! resource "aws_lb" "web" { security_groups = ["sg-0a1b2c3d4e5f60718"] }
 //!
-//! # billing is leaving: it switches to another ID, so it must be applied first.
+//! # Stack `billing` is leaving: it switches to another ID, so it must be applied first.
 //! resource "aws_lb" "api" { security_groups = ["sg-0f9e8d7c6b5a40312"] }
 //! ```
 //!

@@ -3,7 +3,7 @@
 //! needs it.
 //!
 //! ```hcl
-//! # network: the variable is unknown, and another range would replace the VPC.
+//! # network: the variable is unknown, and a different CIDR block would force replacement.
 //! resource "aws_vpc" "main" { cidr_block = var.cidr }
 //!
 //! # app

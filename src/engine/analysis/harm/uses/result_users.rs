@@ -2,7 +2,7 @@
 //! available.
 //!
 //! ```hcl
-//! # network: the new range replaces the VPC.
+//! # network: changing the CIDR block forces replacement of the VPC.
 //! resource "aws_vpc" "main" {
 //!   cidr_block = "10.1.0.0/16"
 //!   tags       = { Name = "main" }

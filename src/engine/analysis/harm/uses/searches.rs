@@ -2,7 +2,7 @@
 //! after another stack is applied.
 //!
 //! ```hcl
-//! # network: the tag was "main".
+//! # network: the tag changes from "main" to "core".
 //! resource "aws_vpc" "main" { tags = { Name = "core" } }
 //!
 //! # app: its plan fails once network is applied.

@@ -2,7 +2,8 @@
 //! already been applied, and so no longer shows up in the upstream plan.
 //!
 //! ```hcl
-//! output "prefix" { value = aws_sns_topic.store.name }  # Applied. It was aws_sns_topic.shop.name.
+//! # The value was changed from `aws_sns_topic.shop.name`, and that edit has been applied.
+//! output "prefix" { value = aws_sns_topic.store.name }
 //! ```
 //!
 //! The downstream plan now replaces a table named with this prefix, even at the base revision. To

@@ -2,11 +2,11 @@
 //! applied edit, and that only need to be applied themselves to pick up the new ID.
 //!
 //! ```hcl
-//! # network: the user has applied a new range, which has replaced the VPC.
+//! # network: the user has already applied a new CIDR block, which replaced the VPC.
 //! resource "aws_vpc" "main" { cidr_block = "10.1.0.0/16" }
 //! output "vpc_id" { value = aws_vpc.main.id }
 //!
-//! # app: its state still has the id of the old VPC.
+//! # app: its state still contains the old VPC's ID.
 //! resource "aws_security_group" "web" {
 //!   vpc_id = data.terraform_remote_state.network.outputs.vpc_id
 //! }

@@ -2,7 +2,8 @@
 //! being merged.
 //!
 //! ```hcl
-//! data "aws_vpc" "main" {  # In b. It fails unless exactly one VPC has this tag.
+//! # This lookup fails unless exactly one VPC has the tag.
+//! data "aws_vpc" "main" {
 //!   tags = { Name = "shop" }
 //! }
 //! ```

@@ -2,7 +2,7 @@
 //! `moved` block.
 //!
 //! ```hcl
-//! resource "aws_sns_topic" "returns_v1" {  # It was "returns".
+//! resource "aws_sns_topic" "returns_v1" {  # renamed from "returns"
 //!   name = "returns"
 //! }
 //! ```

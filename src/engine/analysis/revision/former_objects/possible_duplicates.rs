@@ -2,7 +2,8 @@
 //! scope (account, project or subscription) prevents us from proving that it is the same object.
 //!
 //! ```hcl
-//! # Stacks `a` and `b` both had this block, and their accounts are unknown. The change deletes it in `a`.
+//! # Stacks `a` and `b` both declare this topic, and their accounts are unknown.
+//! # The change deletes the block from `a`.
 //! resource "aws_sns_topic" "alerts" { name = "alerts" }
 //! ```
 //!

@@ -2,13 +2,19 @@
 //! renames, when that object isn't in its owner's state.
 //!
 //! ```hcl
-//! data "aws_secretsmanager_secret" "key" {  # In b. The change renames the secret of a.
+//! # Stack `b` looks up a secret that stack `a` manages. The edit renames the secret in `a`.
+//! data "aws_secretsmanager_secret" "key" {
 //!   name = "shop/key"
 //! }
 //! ```
 //!
 //! The state of `b` contains the secret's generated ID. That ID can't be predicted from the
 //! configuration of `a`, so the name is the only thing that connects the two.
+//!
+//! The *owner* is the stack that manages the object. Its consumers are called *users*, or *readers*
+//! if they are data sources. A `WrittenName` is an object's name as it appears in the
+//! configuration, and a *scope* is the account, project or subscription in which that name is
+//! unique.
 
 use std::ops::Deref;
 
@@ -30,6 +36,8 @@ impl StackEdit<'_> {
         ownerless: &impl Deref<Target = Vec<OwnerlessReader<'r>>>,
         found: &mut ConsumersByAddress,
     ) {
+        // A name has *ended* if the base revision declared it, but it no longer appears in any
+        // state or configuration.
         let ended = self.list_ended_names();
         if ended.is_empty() || ownerless.is_empty() {
             return;
@@ -40,12 +48,16 @@ impl StackEdit<'_> {
                 continue;
             }
             for read @ &(reader, _, wanted) in ownerless.iter() {
+                // An ended name isn't proof enough. The edited stack must not declare a possibly
+                // equal name in any block, and the edit must really remove or rename the object
+                // (`is_lost`), as opposed to forgetting it with a `removed` block.
                 if self.is_asked_for(name, read)
                     && !may_have_name(self.new, name)
                     && self.is_lost(&name.address)
                 {
                     let consumers = found.entry((&name.address).into()).or_default();
-                    // The same consumer has often been found already through a predicted ID.
+                    // Add at most one consumer per stack (`party` is its stack and row). The same
+                    // one has often been found already through a predicted ID.
                     if consumers.iter().all(|it| it.party.stack != reader.stack) {
                         let uncertainty = self
                             .current
@@ -78,6 +90,7 @@ impl StackEdit<'_> {
             .stacks
             .get_lazy(reader.stack)
             .is_some_and(|it| it.state.is_some())
+            // `Same` means that the name and scope match, and the regions aren't known to differ.
             && name.compare_with_lookup(wanted) == PlaceMatch::Same
             && !self.current.stacks.iter_lazy().any(|other| {
                 other.id != self.new.id
@@ -87,6 +100,8 @@ impl StackEdit<'_> {
     }
 }
 
+/// Whether `stack` declares a resource with the same type and name, and nothing known tells the two
+/// objects apart.
 fn may_have_name(stack: &LazyStack, name: &WrittenName) -> bool {
     stack.declares_type(&name.address.resource_type)
         && stack.written_names().iter().any(|it| it.may_repeat(name))

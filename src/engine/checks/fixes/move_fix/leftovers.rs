@@ -2,7 +2,7 @@
 //! resource is now moving to.
 //!
 //! ```hcl
-//! # The table once left this stack. The fix deletes this block.
+//! # Left over from when the table moved out of this stack. The fix deletes this block.
 //! removed {
 //!   from = aws_dynamodb_table.orders
 //!   lifecycle { destroy = false }

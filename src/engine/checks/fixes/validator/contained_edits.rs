@@ -3,7 +3,7 @@
 //!
 //! ```hcl
 //! resource "aws_sqs_queue" "jobs" {
-//!   # A fix adds this line. No expression and no data source reads the tags of the queue.
+//!   # A fix adds this line. No expression or data source reads the queue's tags.
 //!   tags = { "gantrycd:resource-identity" = "null" }
 //! }
 //! ```

@@ -2,7 +2,7 @@
 //! create one.
 //!
 //! ```hcl
-//! # A fix would add this block, but a third stack manages the VPC and keeps it.
+//! # A fix would add this block, but a third stack manages the VPC and will continue to.
 //! import {
 //!   to = aws_vpc.main
 //!   id = "vpc-0a1b2c3d"

@@ -3,8 +3,8 @@
 //! affects.
 //!
 //! ```hcl
-//! # The baseline accepts that events destroys this queue, although app reads it.
-//! # Later, billing gets the same block:
+//! # The baseline accepts that stack `events` destroys this queue even though `app` reads it.
+//! # Later, the same lookup is added to stack `billing`:
 //! data "aws_sqs_queue" "jobs" { name = "jobs" }
 //! ```
 //!

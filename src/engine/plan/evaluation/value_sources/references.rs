@@ -2,10 +2,10 @@
 //! that an argument is built from, even if their values are unknown.
 //!
 //! ```hcl
-//! # The root module
+//! # In the root module:
 //! resource "aws_subnet" "a" { vpc_id = module.network.vpc_id }
 //!
-//! # The module network
+//! # In module `network`:
 //! output "vpc_id" { value = aws_vpc.main.id }
 //! ```
 //!

@@ -2,10 +2,10 @@
 //! available for the deleted one.
 //!
 //! ```hcl
-//! # The change deletes the stack ci, which had this block.
+//! # The change deletes stack `ci`, which contained this block.
 //! resource "aws_iam_role" "runner" { name = "${local.env}-runner" }
 //!
-//! # platform gets this one.
+//! # It also adds this block to stack `platform`.
 //! resource "aws_iam_role" "runner" { name = "prod-runner" }
 //! ```
 //!

@@ -2,13 +2,14 @@
 //! rates the evidence.
 //!
 //! ```hcl
-//! # app destroys the queue "jobs" in eu-west-1. The stack worker gets its block:
+//! # Stack `app` destroys the queue "jobs" in eu-west-1, and its block moves to stack `worker`:
 //! provider "aws" { region = "us-east-1" }
 //! resource "aws_sqs_queue" "jobs" { name = "jobs" }
 //! ```
 //!
 //! The address and name match, but a queue in another region is a different object. A different
-//! account, realm or ID is also evidence against a move.
+//! account, ID or realm (a tag value that tells apart objects with equal IDs) is also evidence
+//! against a move.
 
 use std::sync::Arc;
 

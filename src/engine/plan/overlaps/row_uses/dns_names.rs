@@ -2,7 +2,7 @@
 //! does.
 //!
 //! ```hcl
-//! # The state has this zone with the name "shop.example".
+//! # In the state, the zone is named "shop.example".
 //! resource "aws_route53_record" "www" {
 //!   zone_id = aws_route53_zone.main.zone_id
 //!   name    = "www"

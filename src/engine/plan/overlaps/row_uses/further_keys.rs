@@ -2,7 +2,7 @@
 //! a data source's arguments, or as the hash of a sensitive value.
 //!
 //! ```hcl
-//! # Two stacks have these blocks, and neither is applied.
+//! # Two stacks contain these blocks, and neither has been applied.
 //! data "aws_route53_zone" "main" { name = "shop.example" }
 //! resource "aws_route53_record" "www" {
 //!   zone_id = data.aws_route53_zone.main.zone_id

@@ -2,7 +2,7 @@
 //! stack has yet to create.
 //!
 //! ```hcl
-//! # network: this output is not applied yet.
+//! # network: this output hasn't been applied yet.
 //! output "vpc_id" { value = aws_vpc.main.id }
 //!
 //! # app

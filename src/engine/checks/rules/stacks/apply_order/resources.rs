@@ -2,10 +2,10 @@
 //! example until they stop using its object or create one that it needs.
 //!
 //! ```hcl
-//! # network: the edit turns the zone off.
+//! # network: the edit sets `count` to 0, which destroys the zone.
 //! resource "aws_route53_zone" "old" { count = 0 }
 //!
-//! # web: the code has another zone, but the applied record is still in the old one.
+//! # web: the configuration points to a different zone, but the record is still in the old one.
 //! resource "aws_route53_record" "www" { zone_id = "Z9876543210" }
 //! ```
 //!

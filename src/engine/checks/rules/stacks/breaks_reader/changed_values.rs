@@ -2,7 +2,7 @@
 //! new value makes a downstream stack destroy an object or fail.
 //!
 //! ```hcl
-//! # base: the value was "shop".
+//! # base: the value changes from "shop" to "store".
 //! output "prefix" { value = "store" }
 //!
 //! # app

@@ -2,7 +2,7 @@
 //! because the user has already applied the removal of an object or output.
 //!
 //! ```hcl
-//! # events: the branch changes the name from "sales", and the user has applied that already.
+//! # events: the branch renames the topic from "sales", and the user has already applied it.
 //! resource "aws_sns_topic" "sales" { name = "orders" }
 //!
 //! # billing

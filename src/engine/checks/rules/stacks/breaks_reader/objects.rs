@@ -2,7 +2,7 @@
 //! another stack reads with a data source or refers to in an argument.
 //!
 //! ```hcl
-//! # events: the name was "alerts", so the apply replaces the topic.
+//! # events: changing the name from "alerts" forces replacement of the topic.
 //! resource "aws_sns_topic" "alerts" { name = "alarms" }
 //!
 //! # app

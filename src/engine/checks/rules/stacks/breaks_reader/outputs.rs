@@ -2,7 +2,7 @@
 //! changes its shape, while a downstream stack still reads it.
 //!
 //! ```hcl
-//! # network: the state has this output under the name vpc_id.
+//! # network: this output is still called `vpc_id` in the state.
 //! output "main_vpc_id" { value = aws_vpc.main.id }
 //!
 //! # app

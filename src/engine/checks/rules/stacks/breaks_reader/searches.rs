@@ -2,7 +2,7 @@
 //! (a *search* by tags or attributes) no longer matches anything.
 //!
 //! ```hcl
-//! # network: the tag was "main".
+//! # network: the tag changes from "main" to "core".
 //! resource "aws_vpc" "main" { tags = { Name = "core" } }
 //!
 //! # app

@@ -2,7 +2,7 @@
 //! stacks refer to by name.
 //!
 //! ```hcl
-//! # platform: the name was "shop".
+//! # platform: the repository is renamed from "shop" to "store".
 //! resource "github_repository" "shop" { name = "store" }
 //!
 //! # deploy

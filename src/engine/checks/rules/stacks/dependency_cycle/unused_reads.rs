@@ -2,7 +2,7 @@
 //! suggest deleting them.
 //!
 //! ```hcl
-//! # network: web reads this stack, and no expression refers to this block.
+//! # network: nothing refers to this block, and stack `web` reads this stack's state in turn.
 //! data "terraform_remote_state" "web" {
 //!   backend = "local"
 //!   config  = { path = "../web/terraform.tfstate" }

@@ -2,7 +2,7 @@
 //! ignore comment.
 //!
 //! ```hcl
-//! # account: the name was "shop-logs", so the apply replaces the bucket.
+//! # account: changing the name from "shop-logs" forces replacement of the bucket.
 //! resource "aws_s3_bucket" "logs" { bucket = "shop-audit" }
 //!
 //! # legacy

@@ -2,7 +2,7 @@
 //! example on two emulators.
 //!
 //! ```hcl
-//! # Two stacks have this code, and each runs against its own LocalStack.
+//! # Two stacks contain this code, and each runs against its own LocalStack.
 //! provider "aws" {
 //!   endpoints { sqs = "http://localhost:4566" }
 //! }

@@ -5,6 +5,9 @@
 //! resources. If both buckets have been applied, the title is "This bucket is also managed by stack
 //! `legacy`". Deleting one of the blocks changes it to "The next apply destroys a bucket managed by
 //! stack `legacy`".
+//!
+//! If the resources may really be separate objects, the advice can suggest a *realm*: a tag value
+//! that tells apart objects with equal IDs, such as those on different emulators.
 
 use gantrycd_analysis::{ClaimedObjects, Snapshot, is_added_by_change};
 use gantrycd_base::text::{

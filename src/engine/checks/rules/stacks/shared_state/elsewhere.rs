@@ -3,7 +3,7 @@
 //! their stacks to.
 //!
 //! ```hcl
-//! # The organization index shows the same bucket and key for a stack of acme/payments.
+//! # According to the index, a stack in the acme/payments repository uses this bucket and key.
 //! terraform {
 //!   backend "s3" {
 //!     bucket = "acme-states"

@@ -3,7 +3,8 @@
 //! if more than the scope (the account, project or subscription) is unknown.
 //!
 //! ```hcl
-//! # The user adds this block to web. The stack shop has a record with the same name and type.
+//! # The user adds this block to stack `web`. Stack `shop` already declares a record with the
+//! # same name and type.
 //! resource "aws_route53_record" "www" {
 //!   zone_id = var.zone_id
 //!   name    = "www.shop.example"
