@@ -58,7 +58,7 @@ fn finding(snapshot: &Snapshot, former: &FormerObject) -> Option<Finding> {
     stacks.sort_unstable();
     stacks.dedup();
     let names = describe_stacks(&stacks);
-    let quoted = quote(&address.to_string());
+    let quoted = quote(address.to_string());
     let ending = if stacks.len() == 1 { "s" } else { "" };
     let object = match address {
         FormerAddress::Output(name) => format!("the output {}", quote(name)),
