@@ -44,9 +44,17 @@ pub(super) fn assert_same_problems(repository: &Repository, revision: &str) {
     let settings = json!({ "since": revision });
     let shown = start(repository, settings.clone()).all_problems();
 
-    let annotation = Regex::new(r"(?m)^::\w+ file=(.*?),line=(\d+),.*?title=(.*?)::").unwrap();
-    for (_, [file, line, code]) in annotation.captures_iter(&report.out).map(|it| it.extract()) {
-        let starts = locate(repository, file, line.parse().unwrap());
+    let annotation = Regex::new(r"(?m)^::\w+ file=(.*?),line=(\d+),.*?title=(.*?)::(.*)").unwrap();
+    let related = Regex::new(r"%0A([^%: ]+):(\d+): ").unwrap();
+    for found in annotation.captures_iter(&report.out) {
+        let (_, [file, line, code, message]) = found.extract();
+        let mut starts = locate(repository, file, line.parse().unwrap());
+        // The editor shows this note on a new block, and omits the one that points back to it.
+        if code == "unknown-scope" {
+            for (_, [file, line]) in related.captures_iter(message).map(|it| it.extract()) {
+                starts.extend(locate(repository, file, line.parse().unwrap()));
+            }
+        }
         let is_shown = |it: &String| {
             starts.iter().any(|start| it.starts_with(start)) && it.contains(&format!(" {code}: "))
         };
