@@ -116,7 +116,7 @@ pub struct Workspace {
     pub(crate) manifests: BTreeMap<PathBuf, (Option<FileStamp>, Arc<Manifest>)>,
     pub packages: Arc<PackageStore>,
     pub(crate) schemas: SchemaCache,
-    /// The cached GitHub settings for each directory in [`Self::tops`].
+    /// The cached GitHub settings for each directory in [`Self::top_directories`].
     pub github_caches: BTreeMap<PathBuf, Arc<GithubCache>>,
     /// The Terragrunt units, or `None` until the workspace contains a Terragrunt file.
     pub units: Option<Units>,
@@ -358,7 +358,7 @@ impl Workspace {
         self.listing.uses_terragrunt
             && may_be_terragrunt_file(file_name(path))
             && path
-                .strip_prefix(self.top_of(path))
+                .strip_prefix(self.top_directory_of(path))
                 .is_ok_and(loading::disk::is_walked)
     }
 

@@ -20,7 +20,7 @@ pub(super) fn render(checked: &CheckReport) -> String {
     let others: Vec<_> = checked
         .problems
         .iter()
-        .flat_map(|problem| checked.anchors.list_further_anchors(problem))
+        .flat_map(|problem| checked.anchors.list_additional_anchors(problem))
         .map(Problem::for_anchor)
         .collect();
     for problem in checked.problems.iter().chain(&others) {

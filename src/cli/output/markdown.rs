@@ -218,7 +218,7 @@ impl SummaryPage<'_> {
             for related in problem.text.related.iter().take(MAX_NAMES) {
                 add_detail(&self.location(&related.location), Some(&related.message));
             }
-            let mut reads = group.further_reads();
+            let mut reads = group.additional_reads();
             for read in reads.by_ref().take(MAX_NAMES) {
                 add_detail(&self.location(&read.location), read.text.label.as_deref());
             }

@@ -706,7 +706,7 @@ impl Snapshot {
     /// Returns the settings of the repository that contains `path`, with the editor's settings
     /// layered on top.
     pub fn merged_settings_at(&self, path: &Path, editor: &Settings) -> Settings {
-        let own = self.settings_files().at(self.top_of(path));
+        let own = self.settings_files().at(self.top_directory_of(path));
         match own.file {
             Some(_) => Settings::clone(&own.settings).with_editor(editor),
             None => editor.clone(),

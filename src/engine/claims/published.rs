@@ -186,7 +186,7 @@ impl StackFacts {
     fn shared_overlap_uses(&self) -> impl Iterator<Item = &OverlapUse> {
         self.overlap_uses
             .iter()
-            .filter(|used| !used.has_label() && !used.is_further_key())
+            .filter(|used| !used.has_label() && !used.is_alternative_key())
     }
 
     fn recorded_overlap(&self, used: &OverlapUse) -> RecordedUse {

@@ -51,6 +51,6 @@ impl Stack {
     pub fn has_slot(&self, row: RowId) -> bool {
         overlap_uses_of_row(&self.overlap_uses, row)
             .iter()
-            .any(|used| used.role() == OverlapRole::Slot && !used.is_further_key())
+            .any(|used| used.role() == OverlapRole::Slot && !used.is_alternative_key())
     }
 }

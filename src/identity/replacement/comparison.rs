@@ -143,9 +143,9 @@ impl Comparison<'_> {
         let has_other_form = new.is_set()
             && self.set_values().next().is_some()
             && !self.set_values().any(|it| it.has_form_of(new));
-        let is_further_block =
+        let is_additional_block =
             has_several_blocks && self.set_values().all(|it| self.is_written(it));
-        if has_other_form || is_further_block && !argument.has(ArgumentTrait::NewBlock) {
+        if has_other_form || is_additional_block && !argument.has(ArgumentTrait::NewBlock) {
             return ArgumentChange::MayReplace;
         }
         ArgumentChange::Replaces

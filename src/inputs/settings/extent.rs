@@ -40,17 +40,17 @@ impl WorkspaceExtent {
 
     /// Returns the directories where the search for files starts: the root, or each member of a
     /// window.
-    pub fn tops<'a>(&'a self, root: &'a Path) -> Vec<&'a Path> {
+    pub fn top_directories<'a>(&'a self, root: &'a Path) -> Vec<&'a Path> {
         match self {
             Self::Tree | Self::Directory => vec![root],
             Self::Window(members) => members.iter().map(Arc::as_ref).collect(),
         }
     }
 
-    /// Returns the [top-level directory](Self::tops) that contains `path`, falling back to `root`.
-    /// Stacks under one of these directories may not read files under another.
-    pub fn top_of<'a>(&'a self, root: &'a Path, path: &Path) -> &'a Path {
-        self.tops(root)
+    /// Returns the [top-level directory](Self::top_directories) that contains `path`, falling back
+    /// to `root`. Stacks under one of these directories may not read files under another.
+    pub fn top_directory_of<'a>(&'a self, root: &'a Path, path: &Path) -> &'a Path {
+        self.top_directories(root)
             .into_iter()
             .find(|top| path.starts_with(top))
             .unwrap_or(root)

@@ -24,7 +24,7 @@ const MAX_SOURCES: usize = 16;
 
 /// The outputs that a unit may declare in addition to those in its known root module.
 #[derive(Clone, Default, Debug)]
-pub struct FurtherOutputs {
+pub struct ExtraOutputs {
     /// The outputs declared in at least one branch of an unknown condition.
     pub names: BTreeSet<Box<str>>,
     pub unread: Option<UnreadOutputs>,
@@ -48,7 +48,7 @@ struct SourceBranch {
     conditions: Vec<(String, bool)>,
 }
 
-impl FurtherOutputs {
+impl ExtraOutputs {
     /// Adds possible outputs by name. `None` means that any output may exist.
     pub(super) fn add(&mut self, names: Option<BTreeSet<Box<str>>>) {
         self.is_unknown |= names.is_none();

@@ -23,7 +23,7 @@ use super::download::find_download;
 use super::file_cache::TrackedFile;
 use super::gap::UnitGap;
 use super::generated::{GeneratedFile, has_signature};
-use super::outputs::{FurtherOutputs, list_outputs};
+use super::outputs::{ExtraOutputs, list_outputs};
 use super::sections::{LabeledBlock, Sections, field};
 
 /// The environment variables that override a unit's `source`.
@@ -63,7 +63,7 @@ pub(super) struct RootFiles {
     /// Whether the files next to `terragrunt.hcl` may contain a handwritten resource or module
     /// call.
     pub(super) has_own_code: bool,
-    pub(super) further_outputs: FurtherOutputs,
+    pub(super) extra_outputs: ExtraOutputs,
 }
 
 impl RootFiles {
@@ -92,14 +92,14 @@ impl RootFiles {
             remote_source: None,
             current_at: None,
             has_own_code: beside.iter().any(is_own_code),
-            further_outputs: FurtherOutputs::default(),
+            extra_outputs: ExtraOutputs::default(),
         };
         if let Some(source) = &sections.source
             && let Err(gap) = files.add_source(context, &source.value, sections)
         {
             if gap == UnitGap::UnknownSource && !is_source_replaced(context) {
                 context.add_resource_gap(gap);
-                files.further_outputs.add_sources(context, source);
+                files.extra_outputs.add_sources(context, source);
             } else {
                 context.add_gap(gap);
             }
@@ -219,7 +219,7 @@ impl RootFiles {
             if let Some(file) = self.by_name.remove(name)
                 && is_configuration(name)
             {
-                self.further_outputs
+                self.extra_outputs
                     .add(file.and_then(|it| list_outputs(&it)));
             }
             return Err(UnitGap::UnknownGeneratedFile);
@@ -249,7 +249,7 @@ impl RootFiles {
         if file.may_have_more {
             if is_configuration(name) {
                 context.add_resource_gap(UnitGap::UnknownGeneratedFile);
-                self.further_outputs.add(file.possible_outputs());
+                self.extra_outputs.add(file.possible_outputs());
             } else {
                 self.by_name.insert(name.into(), None);
             }
@@ -265,7 +265,7 @@ impl RootFiles {
         let name = path.map_or("unknown.tf", |path| file_name(Path::new(path)));
         if is_configuration(name) {
             let file = render(context, name, block).ok();
-            self.further_outputs
+            self.extra_outputs
                 .add(file.and_then(|it| it.possible_outputs()));
         }
     }

@@ -30,7 +30,7 @@ use super::gap::UnitGap;
 use super::generated::GeneratedFile;
 use super::merge::MergeStrategy;
 use super::output_references::SelectedName;
-use super::outputs::{FurtherOutputs, UnreadOutputs};
+use super::outputs::{ExtraOutputs, UnreadOutputs};
 use super::root_module::{RootFiles, is_module_input};
 use super::scope::FileScope;
 use super::sections::Sections;
@@ -90,7 +90,7 @@ pub struct Unit {
     /// The units that this one requires from a stack file that doesn't declare them, each with that
     /// file's directory.
     pub absent_units: Box<[(Arc<Path>, SelectedName)]>,
-    pub further_outputs: FurtherOutputs,
+    pub extra_outputs: ExtraOutputs,
     /// Whether `skip`, `exclude` or `enabled` may prevent the unit from being applied.
     pub is_excluded: bool,
     pub may_select_workspace: bool,
@@ -238,11 +238,11 @@ impl Unit {
             .for_each(|gap| context.add_resource_gap(gap));
         let mut files = RootFiles::new(context, &sections);
         let module = files.to_module(context);
-        let mut further_outputs = std::mem::take(&mut files.further_outputs);
-        further_outputs.is_unknown |= context.hides_outputs();
+        let mut extra_outputs = std::mem::take(&mut files.extra_outputs);
+        extra_outputs.is_unknown |= context.hides_outputs();
         let mut hooks = sections.hooks.iter();
         if let Some(hook) = hooks.find(|hook| hook.gap == Some(UnitGap::ChangedFiles)) {
-            further_outputs.unread = Some(UnreadOutputs::Hook(Box::from(&*hook.label)));
+            extra_outputs.unread = Some(UnreadOutputs::Hook(Box::from(&*hook.label)));
         }
         let environment = find_environment(context, &sections.extra_arguments, &fallback);
         let code = if files.has_own_code {
@@ -277,7 +277,7 @@ impl Unit {
             output_reads: dependencies.reads.into(),
             indirect_reads: dependencies.indirect_reads.into(),
             absent_units: dependencies.absent_units.into(),
-            further_outputs,
+            extra_outputs,
             is_excluded: sections.exclusion.may_prevent_apply(),
             may_select_workspace: sections.hooks.iter().any(|it| it.may_select_workspace)
                 || environment.entry_value("TF_WORKSPACE").is_some(),
@@ -314,9 +314,9 @@ impl Unit {
             Arc::new(Self {
                 module: Module::new(directory, files, Some(MissingFiles::Terragrunt)).into(),
                 gap: Some(UnitGap::OutdatedDownload),
-                further_outputs: FurtherOutputs {
+                extra_outputs: ExtraOutputs {
                     is_unknown: true,
-                    ..FurtherOutputs::default()
+                    ..ExtraOutputs::default()
                 },
                 ..self.clone()
             })

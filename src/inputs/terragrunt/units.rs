@@ -207,13 +207,13 @@ impl Units {
         // Keep neighboring units together, since they tend to read the same files.
         outdated.sort_unstable_by_key(|(path, _)| path.as_os_str());
         let shared: BTreeMap<_, _> = extent
-            .tops(root)
+            .top_directories(root)
             .into_iter()
             .map(|top| (top, SharedContext::new(root, top, settings, &self.files)))
             .collect();
         let evaluate = |(path, file): (&Arc<Path>, &mut Option<EntryFile>)| {
             let old = file.replace(EntryFile::read(
-                shared.get(extent.top_of(root, path))?,
+                shared.get(extent.top_directory_of(root, path))?,
                 path,
             ));
             file.as_ref()?.replacement_for(&old?).cloned()
@@ -368,7 +368,7 @@ impl UnitFiles {
         let inspection = UnitInspection::new(question, units);
         let top = units
             .first()
-            .map_or(root, |it| self.extent.top_of(root, &it.directory));
+            .map_or(root, |it| self.extent.top_directory_of(root, &it.directory));
         let mut shared = SharedContext::new(root, top, &self.settings, &self.files);
         shared.inspection = Some(&inspection);
         let paths = units.iter().flat_map(|unit| unit.read_files());
@@ -413,7 +413,7 @@ impl UnitFiles {
 
     /// Re-evaluates a unit against these files. Returns `None` if they no longer produce it.
     pub fn evaluate(&self, root: &Path, unit: &Unit) -> Option<Arc<Unit>> {
-        let top = self.extent.top_of(root, &unit.directory);
+        let top = self.extent.top_directory_of(root, &unit.directory);
         let shared = SharedContext::new(root, top, &self.settings, &self.files);
         let paths = unit.read_paths().filter(|it| is_entry_file(file_name(it)));
         let mut candidates = paths.flat_map(|path| EntryFile::read(&shared, path).units);

@@ -84,7 +84,7 @@ impl Roots {
                 )
             });
             workspace.view.shown_roots = extent
-                .tops(&root)
+                .top_directories(&root)
                 .into_iter()
                 .filter_map(|it| waiting.take(it))
                 .collect();
@@ -168,7 +168,8 @@ impl RootChoice<'_> {
     fn find_tree(&self, root: &Path) -> Option<&Workspace> {
         let mut all = self.open.iter().map(|it| &it.workspace).chain(&self.listed);
         all.find(|it| {
-            it.repositories().extent != WorkspaceExtent::Directory && it.tops().contains(&root)
+            it.repositories().extent != WorkspaceExtent::Directory
+                && it.top_directories().contains(&root)
         })
     }
 

@@ -41,7 +41,11 @@ impl WorkspaceView {
         Self {
             snapshot: snapshot.clone(),
             problems: EditorProblems::new(snapshot, findings),
-            shown_roots: snapshot.tops().into_iter().map(Arc::from).collect(),
+            shown_roots: snapshot
+                .top_directories()
+                .into_iter()
+                .map(Arc::from)
+                .collect(),
             repositories: OnceLock::new(),
             bases: Bases::default(),
             may_be_behind: false,
@@ -118,7 +122,7 @@ impl WorkspaceView {
     /// Whether this workspace is responsible for `path`, instead of just loading it to compare
     /// against.
     pub(crate) fn shows(&self, path: &Path) -> bool {
-        let top = self.snapshot.top_of(path);
+        let top = self.snapshot.top_directory_of(path);
         *top == *self.snapshot.root || self.shown_roots.iter().any(|it| **it == *top)
     }
 

@@ -70,7 +70,7 @@ pub(crate) async fn execute(server: Arc<Server>, params: ShowGraphParams) -> Res
         && let Some(window) = view.find_workspace(root)
         && !window
             .snapshot
-            .tops()
+            .top_directories()
             .iter()
             .any(|top| window.snapshot.root.join(&*glob).starts_with(top))
     {

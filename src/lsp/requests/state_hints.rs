@@ -184,7 +184,7 @@ pub(crate) fn describe_states(file: &OpenFile, span: Span) -> Option<String> {
     if file
         .server
         .fetcher
-        .may_suggest_fetch(snapshot.top_of(&file.path))
+        .may_suggest_fetch(snapshot.top_directory_of(&file.path))
     {
         let last = lines.pop().map(end_sentence)?;
         lines.push(format!("{last} Quick fix: \"{title}\""));

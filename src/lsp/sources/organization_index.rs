@@ -184,7 +184,7 @@ impl<'a> IndexTask<'a> {
     async fn update(&mut self, snapshot: Snapshot, paths: &BTreeSet<Arc<Path>>) -> Option<bool> {
         let root = snapshot.root.clone();
         let mut known = match self.workspaces.remove(&root) {
-            Some(known) if known.tops == snapshot.tops() => known,
+            Some(known) if known.top_directories == snapshot.top_directories() => known,
             _ => WorkspaceAnswers::load(self.link.server(), snapshot.clone()).await?,
         };
         self.link.remember_answer(known.answered_at());

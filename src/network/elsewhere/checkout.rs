@@ -44,7 +44,7 @@ impl IndexedCheckout {
     /// several.
     pub fn list(snapshot: &Snapshot) -> Vec<Self> {
         snapshot
-            .tops()
+            .top_directories()
             .iter()
             .map(|top| Self::find_at(&snapshot.root, top))
             .collect()

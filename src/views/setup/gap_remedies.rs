@@ -149,7 +149,7 @@ impl Advisor<'_> {
             }
             UnitGap::ChangedFiles => {
                 let hook = self.stacks_in(gap).find_map(|stack| {
-                    match stack.unit.as_ref()?.further_outputs.unread.as_ref()? {
+                    match stack.unit.as_ref()?.extra_outputs.unread.as_ref()? {
                         UnreadOutputs::Hook(label) => Some(string_literal(label)),
                         UnreadOutputs::Source(_) => None,
                     }

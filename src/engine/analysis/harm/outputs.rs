@@ -244,7 +244,8 @@ fn find_verdicts(snapshot: &Snapshot, reader: StackId) -> ReadVerdicts {
         .addresses()
         .any(|it| !snapshot.claims.states.readers(it).is_empty());
     let reader = snapshot.stacks.lazy(reader);
-    snapshot.query(("rehearsal", &states, &edited, has_readers), reader, || {
+    let key = ("output changes", &states, &edited, has_readers);
+    snapshot.query(key, reader, || {
         let next = states.iter().map(|(state, owner, names, _)| {
             (
                 (*state).clone(),

@@ -36,7 +36,7 @@ impl Snapshot {
         if let Some((_, answer)) = recent.lock().iter().find(|(known, _)| *known == question) {
             return answer.clone();
         }
-        let answer = self.query_cache(question, stack, || {
+        let answer = self.query_disk_cache(question, stack, || {
             let answer = compute();
             // Keeping the parsed block bodies of every stack would use too much memory.
             stack.drop_inactive_bodies();
@@ -48,7 +48,7 @@ impl Snapshot {
         answer
     }
 
-    fn query_cache<T: Serialize + DeserializeOwned>(
+    fn query_disk_cache<T: Serialize + DeserializeOwned>(
         &self,
         question: Digest,
         stack: &LazyStack,

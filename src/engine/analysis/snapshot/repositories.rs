@@ -15,16 +15,20 @@ use crate::snapshot::Snapshot;
 
 impl Snapshot {
     /// Returns the workspace root, or each repository's root if an editor window contains several.
-    pub fn tops(&self) -> Vec<&Path> {
-        self.sources.layout.repositories.extent.tops(&self.root)
-    }
-
-    pub fn top_of(&self, path: &Path) -> &Path {
+    pub fn top_directories(&self) -> Vec<&Path> {
         self.sources
             .layout
             .repositories
             .extent
-            .top_of(&self.root, path)
+            .top_directories(&self.root)
+    }
+
+    pub fn top_directory_of(&self, path: &Path) -> &Path {
+        self.sources
+            .layout
+            .repositories
+            .extent
+            .top_directory_of(&self.root, path)
     }
 
     /// Returns a stack's name as used by the settings and commands in its own repository.

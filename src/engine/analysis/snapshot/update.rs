@@ -367,8 +367,10 @@ impl AnalysisCache {
     fn update_registry(&mut self, workspace: &Workspace) {
         // Disable a provider only if every repository does, so that one repository can't hide
         // another's findings.
-        let tops = workspace.tops();
-        let files = tops.iter().map(|top| workspace.workspace_file.at(top));
+        let top_directories = workspace.top_directories();
+        let files = top_directories
+            .iter()
+            .map(|top| workspace.workspace_file.at(top));
         let registry = workspace.registry.without(|provider| {
             files
                 .clone()

@@ -138,7 +138,7 @@ impl<'a> FindingGroup<'a> {
 
     /// Iterates over the other findings about a missing output, skipping those that the main
     /// finding already lists as related locations.
-    pub fn further_reads(&self) -> impl Iterator<Item = &Finding> {
+    pub fn additional_reads(&self) -> impl Iterator<Item = &Finding> {
         self.others.iter().copied().filter(|finding| {
             let conflict = finding.conflict.as_ref();
             let mut related = self.main.text.related.iter();

@@ -308,7 +308,7 @@ pub(crate) fn can_write_blocks_to(snapshot: &Snapshot, file: &ConfigFile) -> boo
         && !is_override(&name)
         && snapshot.generator(&file.path).is_none()
         && !snapshot.is_symlink_or_target(&file.path)
-        && !is_ignored_by_git(snapshot.top_of(&file.path), &file.path)
+        && !is_ignored_by_git(snapshot.top_directory_of(&file.path), &file.path)
 }
 
 /// Builds an edit that replaces `span` with `lines`, converted to the file's line endings.
@@ -373,7 +373,7 @@ fn turn_off_destroy(snapshot: &Snapshot, removed: &BlockRef) -> Option<Edit> {
     let body = removed.body();
     let is_lasting = is_editable(&file.path)
         && snapshot.generator(&file.path).is_none()
-        && !is_ignored_by_git(snapshot.top_of(&file.path), &file.path);
+        && !is_ignored_by_git(snapshot.top_directory_of(&file.path), &file.path);
     if !is_lasting {
         return None;
     }

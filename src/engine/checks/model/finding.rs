@@ -71,7 +71,7 @@ pub struct Finding {
     #[serde(skip)]
     pub elsewhere: Box<[Arc<IndexRow>]>,
     /// Stacks whose state is evidence for the finding, in addition to the parties to `conflict`.
-    pub(crate) further_sources: Vec<StackId>,
+    pub(crate) other_evidence_stacks: Vec<StackId>,
     /// The stacks that cause the finding by changing their state address or directory.
     pub moved_stacks: Vec<StackId>,
 
@@ -139,7 +139,7 @@ impl Check {
             cycle: None,
             problem_id: None,
             elsewhere: Box::default(),
-            further_sources: Vec::new(),
+            other_evidence_stacks: Vec::new(),
             moved_stacks: Vec::new(),
             has_custom_severity: false,
             is_tentative: false,

@@ -73,7 +73,8 @@ impl Fix {
                 && snapshot.generator(path).is_none()
                 && !snapshot.is_generated_in_memory(path)
                 // The fix may come from a cached finding that predates a change to `.gitignore`.
-                && !(edit.adds_refactoring() && is_ignored_by_git(snapshot.top_of(path), path))
+                && !(edit.adds_refactoring()
+                    && is_ignored_by_git(snapshot.top_directory_of(path), path))
         })
     }
 

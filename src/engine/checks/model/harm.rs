@@ -101,7 +101,7 @@ impl Finding {
             conflict.parties().take(count.unwrap_or(usize::MAX))
         });
         let stacks = parties.map(|party| party.stack);
-        let stacks = stacks.chain(self.further_sources.iter().copied());
+        let stacks = stacks.chain(self.other_evidence_stacks.iter().copied());
         stacks.filter(|stack| !stack.is_elsewhere())
     }
 
@@ -109,7 +109,7 @@ impl Finding {
     pub fn involved_stacks(&self) -> impl Iterator<Item = StackId> {
         let parties = self.conflict.iter().flat_map(|it| it.parties());
         let cycle = self.cycle.iter().flat_map(|it| &**it);
-        let further = cycle.chain(&self.further_sources).copied();
+        let further = cycle.chain(&self.other_evidence_stacks).copied();
         parties
             .map(|party| party.stack)
             .chain(self.responsible_stacks())

@@ -72,9 +72,9 @@ impl FindingNote {
             NoteVisibility::All | NoteVisibility::Essential | NoteVisibility::Caveat => true,
             NoteVisibility::Reports => output != NoteVisibility::Editors,
             NoteVisibility::OnlyReports => output == NoteVisibility::Reports,
-            NoteVisibility::Editors | NoteVisibility::Messages | NoteVisibility::Stories => {
-                output == self.visibility
-            }
+            NoteVisibility::Editors
+            | NoteVisibility::Messages
+            | NoteVisibility::ProblemSummaries => output == self.visibility,
         }
     }
 }
@@ -102,7 +102,7 @@ pub(crate) enum NoteVisibility {
     Messages,
     /// Restates the title, for use as a note when the finding is part of a problem with a different
     /// title.
-    Stories,
+    ProblemSummaries,
 }
 
 pub(crate) fn describe_assumed_apply(revision: &str) -> FindingNote {

@@ -347,7 +347,9 @@ fn merge(finding: &mut Finding, other: &Finding) {
         .text
         .related
         .extend(other.text.related.iter().cloned());
-    finding.further_sources.extend(&other.further_sources);
+    finding
+        .other_evidence_stacks
+        .extend(&other.other_evidence_stacks);
     if other.stack() != finding.stack() {
         finding.parties.extend(&other.parties);
     }

@@ -95,7 +95,7 @@ impl<'a> ReportProblems<'a> {
 
     /// Lists the additional locations of a problem that no change explains, such as the other sides
     /// of a duplicate. Empty if the problem has a cause.
-    pub fn list_further_anchors(&self, problem: &Problem<'a>) -> Vec<Anchor<'a>> {
+    pub fn list_additional_anchors(&self, problem: &Problem<'a>) -> Vec<Anchor<'a>> {
         let main = id(problem.main());
         if self.causes.contains_key(&main) || self.edits.contains_key(&main) {
             return Vec::new();

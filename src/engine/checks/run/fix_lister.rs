@@ -144,7 +144,7 @@ impl<'a> FixLister<'a> {
     }
 
     fn unvalidated_fixes(&mut self, finding: &Finding) -> Vec<Fix> {
-        if is_further_reader(finding) {
+        if is_additional_reader(finding) {
             return self.own_fixes(finding);
         }
         if has_unreached_tag(finding) {
@@ -370,7 +370,7 @@ fn mark_contained(
 
 /// Whether the finding is on a consumer of a missing output, other than the first, and there are
 /// too many consumers to repeat their shared fix for each one.
-fn is_further_reader(finding: &Finding) -> bool {
+fn is_additional_reader(finding: &Finding) -> bool {
     let conflict = finding.conflict.as_ref();
     conflict.is_some_and(|conflict| {
         conflict.missing_output().is_some()

@@ -97,7 +97,7 @@ impl MergedSettings {
 /// findings arise because an editor window plans with every provider that any of its repositories
 /// enables.
 pub(super) fn is_provider_off(snapshot: &Snapshot, finding: &Finding) -> bool {
-    let top = snapshot.top_of(&finding.location.path);
+    let top = snapshot.top_directory_of(&finding.location.path);
     if *top != *snapshot.root
         && let Some(address) = finding.address.as_deref().and_then(Address::parse)
     {

@@ -592,8 +592,8 @@ impl<'a> KeyUser<'a> {
         };
         // A secondary key only exists to match a new resource with a recorded one. Two new or two
         // recorded resources already match through their primary keys.
-        let is_repeated = self.used.is_further_key()
-            && other.used.is_further_key()
+        let is_repeated = self.used.is_alternative_key()
+            && other.used.is_alternative_key()
             && self.used.is_new() == other.used.is_new();
         has_other_state
             && !is_repeated

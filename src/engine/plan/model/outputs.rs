@@ -127,7 +127,7 @@ impl StackOutputs {
     pub(crate) fn predict(stack: &StackContext) -> Self {
         let state = stack.state.as_ref();
         let recorded = state.and_then(|state| state.file.outputs.as_deref());
-        let further = stack.unit.as_ref().map(|unit| &unit.further_outputs);
+        let further = stack.unit.as_ref().map(|unit| &unit.extra_outputs);
         let unread = further.and_then(|it| it.unread.as_ref());
         let is_read = declares_no_unseen_output(stack);
         let is_complete = is_read && unread.is_none();
@@ -225,7 +225,7 @@ fn declares_no_unseen_output(stack: &StackContext) -> bool {
     });
     let has_all_files = match stack.unit.as_ref().filter(|unit| unit.gap.is_some()) {
         Some(unit) => {
-            !unit.further_outputs.is_unknown && root.files.iter().all(|it| it.is_complete())
+            !unit.extra_outputs.is_unknown && root.files.iter().all(|it| it.is_complete())
         }
         None => root.has_all_blocks(),
     };

@@ -60,7 +60,7 @@ pub struct UseDetails {
     pub has_lookup: bool,
     /// Whether this is a slot's alternative key, which lets a new resource match an existing one
     /// when a value is only known as a data source lookup or a hashed sensitive ID.
-    pub is_further_key: bool,
+    pub is_alternative_key: bool,
     /// For a key that goes away, whether the object is just renamed instead of destroyed.
     pub is_renamed: bool,
 }
@@ -114,8 +114,10 @@ impl OverlapUse {
     }
 
     /// Whether this is a slot's alternative key, which lets a new resource match an existing one.
-    pub fn is_further_key(&self) -> bool {
-        self.details.as_ref().is_some_and(|it| it.is_further_key)
+    pub fn is_alternative_key(&self) -> bool {
+        self.details
+            .as_ref()
+            .is_some_and(|it| it.is_alternative_key)
     }
 
     /// Whether the key goes away just because its object is renamed.

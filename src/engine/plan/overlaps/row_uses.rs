@@ -14,9 +14,9 @@
 //! The same mechanism covers *lists* that own all of an object's children (a route table's inline
 //! routes), and *parents* with their *contents* (a DNS zone and its records).
 
+mod alternative_keys;
 mod dns_names;
 mod finder;
-mod further_keys;
 mod readers;
 
 use std::cell::{Cell, OnceCell, RefCell};
@@ -166,7 +166,7 @@ impl<'a> RowReader<'a, '_> {
                 entries: entries.into(),
                 description: description.unwrap_or_default().into(),
                 has_lookup: self.has_lookup.get(),
-                is_further_key: false,
+                is_alternative_key: false,
                 is_renamed,
             });
             uses.push(OverlapUse {

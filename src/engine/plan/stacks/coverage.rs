@@ -255,7 +255,7 @@ impl Stack {
         // for the same object.
         let uses = overlap_uses_of_row(&self.overlap_uses, id)
             .iter()
-            .filter(|used| !used.rule().is_for_host() && !used.is_further_key());
+            .filter(|used| !used.rule().is_for_host() && !used.is_alternative_key());
         // For a new resource, knowing its parent isn't enough either.
         let is_untested = record.is_none() && !has_harmless_duplicates(&row.address.resource_type);
         let uses = uses.filter(|used| !is_untested || used.rule().detects_duplicates());

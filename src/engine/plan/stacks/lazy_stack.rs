@@ -243,7 +243,7 @@ impl LazyStack {
     }
 
     /// Whether a query has read a file that `digest` doesn't cover.
-    pub(crate) fn has_read_further_files(&self) -> bool {
+    pub(crate) fn has_read_additional_files(&self) -> bool {
         self.read_log.path_count() > self.digested_paths
     }
 
@@ -319,7 +319,7 @@ impl LazyStack {
     /// Returns the stack's digest for use in a cache key, or `None` if results that depend on this
     /// stack must not be cached.
     pub fn cacheable_digest(&self) -> Option<Digest> {
-        if self.has_read_further_files() {
+        if self.has_read_additional_files() {
             None
         } else {
             self.digest

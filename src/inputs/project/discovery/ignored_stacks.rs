@@ -98,7 +98,10 @@ fn has_path_of_copy(
         let suffix = file_name(&stack.directory).strip_prefix(file_name(&other.directory));
         suffix.is_some_and(|suffix| !suffix.starts_with(char::is_alphanumeric))
     };
-    let path = relative(workspace.top_of(&stack.directory), &stack.directory);
+    let path = relative(
+        workspace.top_directory_of(&stack.directory),
+        &stack.directory,
+    );
     path.split('/').any(|step| step.starts_with('.')) || others.iter().any(is_original)
 }
 

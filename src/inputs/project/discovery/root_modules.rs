@@ -103,9 +103,9 @@ impl<'a> RootModules<'a> {
             modules,
             backend_labels: OnceCell::new(),
             linked: links.filter_map(|(_, target)| target.parent()).collect(),
-            libraries: find_libraries(&workspace.tops(), modules, &called),
+            libraries: find_libraries(&workspace.top_directories(), modules, &called),
             called,
-            with_backends: applied.map(|it| workspace.top_of(it)).collect(),
+            with_backends: applied.map(|it| workspace.top_directory_of(it)).collect(),
         }
     }
 
@@ -147,7 +147,7 @@ impl<'a> RootModules<'a> {
         }
         // From here on we have to guess, because a script may copy a backend into each directory. A
         // lock file or a matching glob outweighs indications that this is a reusable module.
-        let top = self.workspace.top_of(&module.directory);
+        let top = self.workspace.top_directory_of(&module.directory);
         let path = relative(top, &module.directory);
         let uses_backends = self.with_backends.contains(top);
         let may_be_source = module.missing_files == Some(MissingFiles::Terragrunt);
@@ -220,15 +220,15 @@ fn is_in_library(name: &str) -> bool {
 /// directly inside it are called, the uncalled ones don't call their siblings, and none has a
 /// backend.
 fn find_libraries(
-    tops: &[&Path],
+    top_directories: &[&Path],
     modules: &HashMap<Arc<Path>, Arc<Module>>,
     called: &HashSet<PathBuf>,
 ) -> HashSet<PathBuf> {
     let mut by_parent: HashMap<&Path, Vec<&Module>> = HashMap::new();
     for module in modules.values() {
         if let Some(parent) = module.directory.parent()
-            && !tops.contains(&parent)
-            && !tops.contains(&&*module.directory)
+            && !top_directories.contains(&parent)
+            && !top_directories.contains(&&*module.directory)
         {
             by_parent.entry(parent).or_default().push(module);
         }

@@ -106,7 +106,7 @@ impl<'a> StackTrees<'a> {
                 stack.tool_setting(&self.workspace.workspace_file.at(&stack.directory).settings);
             let tool = StackTool::find(
                 setting,
-                self.workspace.top_of(&stack.directory),
+                self.workspace.top_directory_of(&stack.directory),
                 &stack.directory,
             );
             let tool = tool.map_or(Tool::Tofu, |it| it.tool);

@@ -170,7 +170,7 @@ pub(super) fn follow_renamed_directories(workspace: &Workspace, stacks: &mut Vec
         if let Some(backend) = stack.backend(workspace)
             && let Some(address) =
                 StateAddress::new(backend, stack.origin.workspace(), &stack.directory)
-            && let Some(stored) = address.to_stored(workspace.top_of(&stack.directory))
+            && let Some(stored) = address.to_stored(workspace.top_directory_of(&stack.directory))
         {
             writers.entry(stored.digest).or_default().push(position);
         }

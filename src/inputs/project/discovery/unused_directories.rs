@@ -71,7 +71,7 @@ impl UnusedDirectory {
             is_shared: root_modules.is_shared(directory)
                 || **directory != *workspace.root && file_name(directory).starts_with('.')
                 || module.missing_files == Some(MissingFiles::Terragrunt)
-                || relative(workspace.top_of(directory), directory)
+                || relative(workspace.top_directory_of(directory), directory)
                     .split('/')
                     .any(is_sample),
             has_variable_file: below.any(|path| is_variables_file(file_name(path))),

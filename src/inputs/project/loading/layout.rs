@@ -98,7 +98,7 @@ impl WorkspaceLayout {
             || is_variables_file(name)
             || is_test_file(name)
             || name == WORKSPACE_FILE && path.parent().is_some_and(is_root)
-            || is_github_file(self.repositories.extent.top_of(root, path), path);
+            || is_github_file(self.repositories.extent.top_directory_of(root, path), path);
         has_known_name && !is_apple_double_file(path)
     }
 

@@ -80,7 +80,7 @@ impl Workspace {
             unread_formats: self.listing.unread_formats.clone(),
             ..MissingContent::default()
         };
-        for top in self.tops() {
+        for top in self.top_directories() {
             if let Some(repository) = find_repository_root(top) {
                 missing
                     .empty_submodules

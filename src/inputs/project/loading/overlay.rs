@@ -32,7 +32,7 @@ impl Workspace {
         // Prefer the current settings for both revisions, because new settings only reveal more
         // about each. The exception is when a directory was moved or deleted, since the current
         // settings may no longer mention it.
-        for top in self.tops() {
+        for top in self.top_directories() {
             let settings = top.join(WORKSPACE_FILE);
             let is_gone = |path: &PathBuf| {
                 path.starts_with(top) && path.parent().is_some_and(|it| !it.exists())
@@ -49,7 +49,9 @@ impl Workspace {
     /// file are added, so that they follow their target.
     pub fn select_versions(&self, mut files: FileVersions) -> FileVersions {
         files.retain(|path, _| {
-            let below = path.strip_prefix(self.top_of(path)).unwrap_or(path);
+            let below = path
+                .strip_prefix(self.top_directory_of(path))
+                .unwrap_or(path);
             let is_nested_settings =
                 path.ends_with(WORKSPACE_FILE) && below != Path::new(WORKSPACE_FILE);
             is_editable(path) && !is_skipped(below) && !is_nested_settings
@@ -111,7 +113,7 @@ impl Workspace {
         self.pending_changes.states_or_listing |= !self.plans.is_empty();
         self.listing.uses_terragrunt |= paths.iter().any(|it| is_entry_file(file_name(it)));
         let settings: BTreeSet<_> = self
-            .tops()
+            .top_directories()
             .into_iter()
             .filter_map(|top| paths.take(&top.join(WORKSPACE_FILE)))
             .collect();

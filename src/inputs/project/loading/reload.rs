@@ -116,7 +116,7 @@ impl Workspace {
         {
             return true;
         }
-        let Ok(below) = path.strip_prefix(self.top_of(path)) else {
+        let Ok(below) = path.strip_prefix(self.top_directory_of(path)) else {
             return false;
         };
         let name = path.file_name().unwrap_or_default().to_string_lossy();
@@ -168,7 +168,7 @@ impl Workspace {
         self.pending_changes.manifests |= !Arc::ptr_eq(&packages, &self.packages);
         self.packages = packages;
         let mut github_caches = BTreeMap::new();
-        for root in self.tops() {
+        for root in self.top_directories() {
             if let Some(cache) = GithubCache::read(&GithubCache::path(root)) {
                 github_caches.insert(root.to_owned(), Arc::new(cache));
             }

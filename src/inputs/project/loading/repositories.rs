@@ -28,7 +28,7 @@ impl Repositories {
     /// Finds the nested repositories and second checkouts below `root`. `markers` holds the sorted
     /// paths of every `.git` and `gantrycd.hcl`.
     pub(super) fn find(root: &Path, extent: WorkspaceExtent, markers: &[&Path]) -> Self {
-        let tops = extent.tops(root);
+        let top_directories = extent.top_directories(root);
         let with_marker = |name| {
             let paths = markers.iter().filter(move |path| path.ends_with(name));
             paths
@@ -37,7 +37,7 @@ impl Repositories {
         };
         let mut repositories = with_marker(".git");
         let with_settings = with_marker(WORKSPACE_FILE);
-        repositories.retain(|it| !tops.contains(it));
+        repositories.retain(|it| !top_directories.contains(it));
         let copies = find_copies(root, &extent, &repositories);
         // Within a nested repository, only the outermost `gantrycd.hcl` applies, just as it would
         // if that repository were opened on its own.
@@ -47,7 +47,7 @@ impl Repositories {
                 .take_while(|it| !with_settings.contains(it))
                 .any(|it| repositories.contains(it))
         });
-        let roots = tops.iter().chain(&repositories).chain(settings);
+        let roots = top_directories.iter().chain(&repositories).chain(settings);
         let roots =
             roots.filter(|it| **it != root && !copies.iter().any(|copy| it.starts_with(copy)));
         Self {
@@ -91,11 +91,14 @@ fn find_copies(
 ) -> BTreeSet<PathBuf> {
     let mut checkouts: Vec<_> = nested.iter().filter_map(|it| Checkout::find(it)).collect();
     checkouts.sort_by_key(Checkout::is_linked_worktree);
-    let tops = extent.tops(root).into_iter().filter(|_| !nested.is_empty());
-    let mut originals: Vec<_> = tops.filter_map(Checkout::find).collect();
+    let top_directories = extent
+        .top_directories(root)
+        .into_iter()
+        .filter(|_| !nested.is_empty());
+    let mut originals: Vec<_> = top_directories.filter_map(Checkout::find).collect();
     let mut copies = BTreeSet::new();
     for checkout in checkouts {
-        let top = extent.top_of(root, &checkout.root);
+        let top = extent.top_directory_of(root, &checkout.root);
         // A project may deliberately contain two clones, for example to use two versions of its
         // modules.
         let is_in_project = top.join(WORKSPACE_FILE).is_file() || Checkout::find(top).is_some();
@@ -141,13 +144,16 @@ impl Workspace {
     }
 
     /// Returns the workspace root, or each repository's root if an editor window contains several.
-    pub fn tops(&self) -> Vec<&Path> {
-        self.repositories().extent.tops(&self.root)
+    pub fn top_directories(&self) -> Vec<&Path> {
+        self.repositories().extent.top_directories(&self.root)
     }
 
-    /// Returns the directory from [`Self::tops`] that contains `path`, or else the workspace root.
-    pub fn top_of(&self, path: &Path) -> &Path {
-        self.repositories().extent.top_of(&self.root, path)
+    /// Returns the directory from [`Self::top_directories`] that contains `path`, or else the
+    /// workspace root.
+    pub fn top_directory_of(&self, path: &Path) -> &Path {
+        self.repositories()
+            .extent
+            .top_directory_of(&self.root, path)
     }
 
     /// Returns one directory for each Git repository that contains configuration, outermost first.

@@ -96,7 +96,7 @@ impl Workspace {
             ));
         }
         let without_cache = self
-            .tops()
+            .top_directories()
             .into_iter()
             .filter(|it| !self.github_caches.contains_key(*it));
         let damaged: Vec<_> = without_cache
@@ -110,7 +110,7 @@ impl Workspace {
             warnings.push(line(path, reason));
         }
         for (root, file) in &self.workspace_file.nested {
-            if file.settings.identity.has_any_off() && self.top_of(root) != &**root {
+            if file.settings.identity.has_any_off() && self.top_directory_of(root) != &**root {
                 warnings.push(line(
                     &root.join(WORKSPACE_FILE),
                     "`identity` only takes effect at the workspace root",

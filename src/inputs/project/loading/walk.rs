@@ -48,7 +48,7 @@ impl Walk {
             !is_skipped && !files::is_apple_double_file(path)
         });
         let mut entries = Vec::new();
-        for top in layout.repositories.extent.tops(root) {
+        for top in layout.repositories.extent.top_directories(root) {
             // The starting directory may itself be a symlink, which has to be followed.
             entries.extend(
                 WalkBuilder::new(top)
@@ -93,7 +93,7 @@ impl Walk {
         let ignored = layout
             .repositories
             .extent
-            .tops(root)
+            .top_directories(root)
             .into_iter()
             .flat_map(|top| {
                 let entries = self.0.iter().flatten().filter(|it| is_directory(it));

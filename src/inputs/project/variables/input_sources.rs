@@ -116,7 +116,7 @@ impl InputSources {
     ) -> StackInput {
         let settings = &self.workspace_file.at(&stack.directory).settings;
         let repositories = workspace.repositories();
-        let root = workspace.top_of(&stack.directory);
+        let root = workspace.top_directory_of(&stack.directory);
         let module = tree.as_ref().map(|tree| &**tree.root_module());
         let backend = module.and_then(|it| self.backend(&stack, it));
         let stack = stack

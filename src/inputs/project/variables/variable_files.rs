@@ -58,7 +58,7 @@ impl VariableFiles {
                 (None, Some(file)) => {
                     for above in directory
                         .ancestors()
-                        .take_while(|it| it.starts_with(workspace.top_of(directory)))
+                        .take_while(|it| it.starts_with(workspace.top_directory_of(directory)))
                     {
                         let known = files.manual_directories.entry(above.into());
                         if *known.or_insert_with(|| workspace.has_module_in(above)) {

@@ -21,7 +21,7 @@ use crate::analysis::run_blocking;
 
 pub(super) struct WorkspaceAnswers {
     /// The roots of the workspace's repositories.
-    pub(super) tops: Vec<PathBuf>,
+    pub(super) top_directories: Vec<PathBuf>,
     checkouts: Arc<[IndexedCheckout]>,
     answers: Arc<IndexAnswers>,
     file: Option<AnswerFile>,
@@ -35,7 +35,11 @@ impl WorkspaceAnswers {
             let mut answers = file.as_ref().and_then(AnswerFile::read).unwrap_or_default();
             answers.drop_old();
             Some(Self {
-                tops: snapshot.tops().into_iter().map(PathBuf::from).collect(),
+                top_directories: snapshot
+                    .top_directories()
+                    .into_iter()
+                    .map(PathBuf::from)
+                    .collect(),
                 checkouts: IndexedCheckout::list(&snapshot).into(),
                 answers: answers.into(),
                 file,

@@ -323,7 +323,7 @@ fn list_base_stacks_missing_modules<'a>(
         && let Some(review) = &workspace.problems.review
     {
         for stack in &review.older_callers {
-            if workspace.snapshot.top_of(&stack.directory) == root {
+            if workspace.snapshot.top_directory_of(&stack.directory) == root {
                 callers.push(stack);
             }
         }

@@ -52,7 +52,10 @@ impl Renamer<'_> {
             } else if !is_editable(path) {
                 Obstacle::InstalledModule
             } else if snapshot.source(path).is_none()
-                || !snapshot.tops().iter().any(|top| path.starts_with(top))
+                || !snapshot
+                    .top_directories()
+                    .iter()
+                    .any(|top| path.starts_with(top))
             {
                 Obstacle::OutsideFile
             } else {

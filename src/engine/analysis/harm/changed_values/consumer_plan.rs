@@ -63,7 +63,7 @@ impl ConsumerPlan {
         }
         let later = replan(stack, given, &snapshot.registry);
         plan.limits.extend(later.exceeded_limits());
-        for row in list_further_removals(snapshot, stack, &later) {
+        for row in list_additional_removals(snapshot, stack, &later) {
             plan.effects.push(ValueEffect::Removes {
                 row: RowRef {
                     stack: stack.id,
@@ -111,7 +111,7 @@ pub(super) fn find_failure(
 
 /// Lists the resource instances whose objects are removed in the `later` plan but not in the
 /// `usual` one.
-fn list_further_removals(snapshot: &Snapshot, usual: &LazyStack, later: &Stack) -> Vec<RowId> {
+fn list_additional_removals(snapshot: &Snapshot, usual: &LazyStack, later: &Stack) -> Vec<RowId> {
     let removes = |stack: &Stack, row: RowId| stack.rows.change(row).action.removes_object();
     let recorded = (0..usual.record_count()).map(RowId::new);
     let mut rows: Vec<_> = recorded

@@ -51,7 +51,7 @@ impl StackEdit<'_> {
                 // An ended name isn't proof enough. The edited stack must not declare a possibly
                 // equal name in any block, and the edit must really remove or rename the object
                 // (`is_lost`), as opposed to forgetting it with a `removed` block.
-                if self.is_asked_for(name, read)
+                if self.is_looked_up(name, read)
                     && !may_have_name(self.new, name)
                     && self.is_lost(&name.address)
                 {
@@ -78,7 +78,7 @@ impl StackEdit<'_> {
     /// Whether a data source in another stack's state looks up the object that `name` declared in
     /// the base revision. Returns `false` if a stack besides the edited one may declare the same
     /// name in that scope.
-    fn is_asked_for(
+    fn is_looked_up(
         &self,
         name: &WrittenName,
         &(reader, resource_type, wanted): &OwnerlessReader,

@@ -81,7 +81,7 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
                 .with_help("you can remove the comment")
                 .with_row(snapshot, row);
 
-            finding.further_sources = vec![stack];
+            finding.other_evidence_stacks = vec![stack];
             findings.report(finding);
         }
     }

@@ -21,7 +21,7 @@ use crate::model::{Finding, Severity};
 
 pub(crate) fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let mut findings = Vec::new();
-    for top in snapshot.tops() {
+    for top in snapshot.top_directories() {
         if snapshot.settings_at(top).stack.iter().next().is_some() {
             let repository = snapshot.of_repository(&top.into());
             // A block that names a stack exactly can't be overridden, so skip those.

@@ -72,8 +72,9 @@ fn check_provider_files(snapshot: &Snapshot) -> Vec<Finding> {
 }
 
 fn check_unread_provider_files(snapshot: &Snapshot) -> Vec<Finding> {
-    let mut tops = snapshot.tops().into_iter();
-    let Some(setting) = tops.find_map(|top| snapshot.settings_at(top).location("provider_files"))
+    let mut top_directories = snapshot.top_directories().into_iter();
+    let Some(setting) =
+        top_directories.find_map(|top| snapshot.settings_at(top).location("provider_files"))
     else {
         return Vec::new();
     };

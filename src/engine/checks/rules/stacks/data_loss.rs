@@ -154,14 +154,14 @@ fn finding(snapshot: &Snapshot, row: RowRef) -> Option<Finding> {
             format!("The next apply {verb} {}{result}", with_article(noun)),
         )
         .with_label(describe_change(snapshot, row))
-        .with_notes_for(NoteVisibility::Stories, [note])
+        .with_notes_for(NoteVisibility::ProblemSummaries, [note])
         .with_step(step)
         .with_row(snapshot, row);
     finding.causes.changing_parties = vec![ChangingParty {
         party: row.into(),
         title: None,
     }];
-    finding.further_sources = vec![row.stack];
+    finding.other_evidence_stacks = vec![row.stack];
     if keep_fix(snapshot, row).is_some() {
         finding = offer_to_keep(snapshot, finding, [row]);
     }

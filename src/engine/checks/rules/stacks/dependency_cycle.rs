@@ -306,7 +306,7 @@ fn finding(
     finding.text.related = related.collect();
     let omitted = steps.len().saturating_sub(MAX_RELATED);
     append_omitted_count(&mut finding.text.related, omitted);
-    finding.further_sources = return_path.unwrap_or_else(|| vec![owner, reader]);
+    finding.other_evidence_stacks = return_path.unwrap_or_else(|| vec![owner, reader]);
     finding.parties = vec![dependency.reader];
     finding.address = Some(snapshot.reader_name(dependency));
     finding

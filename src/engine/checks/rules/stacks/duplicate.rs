@@ -178,7 +178,7 @@ fn report_group(
             .one_sided_conflicts()
             .filter(|it| !std::ptr::eq(*it, conflict));
         let causes = further.flat_map(|it| it.causes.iter());
-        finding.further_sources = causes.map(|cause| cause.stack).collect();
+        finding.other_evidence_stacks = causes.map(|cause| cause.stack).collect();
         let parties = own.iter().map(|claim| claim.row.into());
         finding
             .with_conflict(snapshot, conflict, parties.collect())

@@ -237,7 +237,7 @@ fn state_findings(
             .with_caveats(former.revision.map(describe_assumed_apply))
             .with_step(help);
         let stored = former.revision.is_none().then_some(owner);
-        finding.further_sources.extend(stored);
+        finding.other_evidence_stacks.extend(stored);
         finding.moved_stacks.clone_from(&former.relocated_stacks);
         Some(finding)
     });

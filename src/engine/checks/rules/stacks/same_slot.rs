@@ -88,7 +88,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
         .with_note(describe_slot(wording))
         .with_notes(used.rule().note.map(String::from));
 
-    let finding = if used.is_further_key() {
+    let finding = if used.is_alternative_key() {
         with_lookup_uncertainty(finding)
     } else {
         finding
@@ -137,7 +137,7 @@ fn range_finding(wording: &OverlapWording) -> Finding {
         .finding(&CHECK, title, "has an overlapping range")
         .with_summary(format!("it overlaps the range of {}", wording.row_names()))
         .with_step(Target::for_row(wording.snapshot, wording.cause).revise(Revision::OtherRange));
-    if wording.used.is_further_key() {
+    if wording.used.is_alternative_key() {
         return with_lookup_uncertainty(finding);
     }
     finding

@@ -184,7 +184,7 @@ fn finding(
             "to suppress duplicates in this module, add an ignore comment above the module call"
                 .to_owned()
         });
-    finding.further_sources = vec![stack.id];
+    finding.other_evidence_stacks = vec![stack.id];
     finding.address = Some(address);
     finding.parties = vec![match configured.row {
         Some(row) => RowRef {

@@ -91,7 +91,7 @@ impl<'a> OverlapFinder<'a> {
                 found.extend(reader.find_reads(id));
             } else {
                 reader.add_uses(id, &mut found);
-                found.extend(reader.find_further_key(id, &found));
+                found.extend(reader.find_alternative_key(id, &found));
             }
         }
         if !is_reader && !reader.provider.has_identities() {

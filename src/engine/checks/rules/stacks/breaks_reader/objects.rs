@@ -47,8 +47,8 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
     let is_held = is_held_by(claims, owner, first);
     let is_unbound = has_successor && !is_held && is_bound_to(claims, owner, first);
     let argument = harmed_argument(snapshot, first);
-    let is_asked_for = argument.is_none() || is_search(snapshot, first);
-    let is_read = is_asked_for || first.is_read;
+    let is_looked_up = argument.is_none() || is_search(snapshot, first);
+    let is_read = is_looked_up || first.is_read;
     let is_renamed = !action.removes_object() && first.confidence != Confidence::Proven;
     let noun = snapshot.noun(owner);
     let user = first.party.stack;

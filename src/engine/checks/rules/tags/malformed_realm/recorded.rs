@@ -69,7 +69,7 @@ pub(super) fn check(
             describe_valid_realms(configured.scheme)
         ));
     finding.fix_data = FixData::WithoutFix;
-    finding.further_sources = vec![stack.id];
+    finding.other_evidence_stacks = vec![stack.id];
     Some(finding)
 }
 

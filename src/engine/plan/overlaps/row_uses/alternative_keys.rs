@@ -33,7 +33,11 @@ use super::RowReader;
 impl<'a> RowReader<'a, '_> {
     /// Builds a use with the slot's second key, if the resource needs one. `uses` holds the
     /// resource's uses found so far.
-    pub(super) fn find_further_key(&self, id: RuleId, uses: &[OverlapUse]) -> Option<OverlapUse> {
+    pub(super) fn find_alternative_key(
+        &self,
+        id: RuleId,
+        uses: &[OverlapUse],
+    ) -> Option<OverlapUse> {
         let rule = id.rule();
         let action = match self.row.resolved.change.action {
             Action::Create => Action::Create,
@@ -71,7 +75,7 @@ impl<'a> RowReader<'a, '_> {
             details: Some(Arc::new(UseDetails {
                 description: self.describe(rule, &|input| self.planned(input)).into(),
                 has_lookup: true,
-                is_further_key: true,
+                is_alternative_key: true,
                 ..UseDetails::default()
             })),
             uncertainty: None,
