@@ -4,7 +4,7 @@ use super::law::Group::{Edit, Other, View};
 use super::law::Law;
 use super::{
     advice_law, allow_law, deployed_advice, deployed_laws, editor_laws, evidence_laws, filter_law,
-    limit_law, link_laws, listed_law, namesake_laws, remedy_law, scratch_law, secret_laws,
+    limit_law, link_laws, listed_law, remedy_law, same_name_laws, scratch_law, secret_laws,
     spelling_laws, typing_law, verdict_laws, view_laws,
 };
 
@@ -32,8 +32,8 @@ pub const LAWS: &[Law] = &[
     Law::new(Other, "module", 400, spelling_laws::a_value_that_a_module_passes_on_changes_no_verdict),
     Law::new(Other, "input", 350, spelling_laws::a_resource_that_gets_its_values_as_inputs_changes_no_verdict),
     Law::new(Other, "unknown", 400, spelling_laws::an_unknown_value_beside_a_value_changes_no_verdict),
-    Law::new(Other, "new-namesake", 140, namesake_laws::a_new_namesake_is_no_successor),
-    Law::new(Other, "old-namesake", 250, namesake_laws::a_recorded_namesake_changes_no_harm),
+    Law::new(Other, "new-same-name", 140, same_name_laws::creating_the_same_name_elsewhere_changes_nothing),
+    Law::new(Other, "old-same-name", 250, same_name_laws::the_same_name_in_other_state_changes_nothing),
     Law::new(Other, "scratch", 100, scratch_law::a_scratch_copy_has_identities_that_change_no_warning),
     Law::new(Other, "plan", 250, evidence_laws::a_plan_that_repeats_the_prediction_changes_no_harm),
     Law::new(Other, "real-plan", 100, evidence_laws::a_real_plan_hides_no_harm_and_adds_none_to_a_right_prediction),

@@ -14,7 +14,7 @@ use super::editor_view::list_problems;
 use super::law::Violations;
 use super::verdict::list_gaps;
 
-/// Whether the editor shows a finding, alone or in the story of its line.
+/// Whether the editor shows a finding, alone or in the problem summary on its line.
 fn is_shown(snapshot: &Snapshot, findings: &CheckRunner, finding: &Finding) -> bool {
     let check = Check::by_code(finding.code).unwrap();
     let severity = finding.severity.min(check.severity_in_editor());

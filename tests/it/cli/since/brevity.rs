@@ -22,7 +22,7 @@ fn shared_module() -> Repository {
 }
 
 #[test]
-fn a_story_has_each_assumption_and_each_address_once() {
+fn a_problem_lists_each_assumption_and_each_address_once() {
     let repository = shared_module();
     repository.edit("modules/m/main.tf", "shop-", "store-");
     let report = repository.run("check --since=HEAD").out;

@@ -201,7 +201,7 @@ fn the_value_of_a_parameter_must_fit_its_reader() {
 }
 
 #[test]
-fn a_namesake_of_the_older_revision_is_no_successor() {
+fn an_object_with_the_same_name_in_the_base_is_not_a_successor() {
     let public = "resource \"aws_route53_zone\" \"public\" {\n  name = \"acme.example\"\n}\n";
     let private = public.replace("public\" {", "private\" {\n  vpc { vpc_id = \"vpc-1\" }");
     assert_edits(

@@ -109,7 +109,7 @@ fn the_new_range_of_a_vpc_is_one_diagnostic_that_names_all_stacks() {
 }
 
 #[test]
-fn an_action_accepts_the_harm_of_a_story() {
+fn an_action_suppresses_a_summarized_problem() {
     let fixture = Fixture::new(&root_network(r#""10.9.0.0/16""#));
     let (snapshot, path) = (fixture.snapshot(), fixture.path("net/main.tf"));
     let findings = CheckRunner::new(&snapshot, &Settings::default());
@@ -129,7 +129,7 @@ fn an_action_accepts_the_harm_of_a_story() {
 }
 
 #[test]
-fn the_story_is_at_the_value_that_reaches_the_vpc() {
+fn the_summary_is_at_the_value_that_reaches_the_vpc() {
     let local =
         root_network("local.range") + "#- net/values.tf\nlocals { range = \"10.9.0.0/16\" }\n";
     assert_eq!(

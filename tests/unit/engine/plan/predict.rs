@@ -330,7 +330,7 @@ fn prevent_destroy_is_the_reason_only_if_the_plan_fails() {
 }
 
 #[test]
-fn the_identity_stays_unless_the_fate_of_the_object_is_certain() {
+fn the_identity_stays_unless_the_action_on_the_object_is_certain() {
     for (resource_type, action, identity) in [
         ("aws_default_security_group", Forget, IdentityAfter::Gone),
         ("aws_default_vpc", Unknown, IdentityAfter::Unchanged),

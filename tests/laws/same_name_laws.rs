@@ -22,7 +22,8 @@ enum Difference {
     Parent,
 }
 
-/// The text in a row that shows its place, and the text of a namesake. `None` if no namesake can exist.
+/// Returns the account, region or parent of a resource instance, and a different one to substitute
+/// for it. Returns `None` if the same name can't exist there.
 fn find_other_place<'a>(
     row: &'a StateRow,
     attributes: &'a Value,
@@ -36,7 +37,7 @@ fn find_other_place<'a>(
     let account = rules.behavior.recorded_scope(row)?;
     Some(match (difference, rules.name) {
         (Difference::Account, "aws") => [account, "999988887777"],
-        (Difference::Account, "google") => [account, "namesake-project"],
+        (Difference::Account, "google") => [account, "unrelated-project"],
         (Difference::Account, "azurerm") => [account, "99999999-8888-7777-6666-555555555555"],
         (Difference::Region, "aws") => [
             rules
@@ -48,7 +49,7 @@ fn find_other_place<'a>(
             let parents =
                 ReferringType::new(row.address.mode, resource_type).list_parent_arguments();
             let parent = parents.iter().find_map(|name| attributes[name].as_str())?;
-            [parent.rsplit('/').next()?, "namesake-parent"]
+            [parent.rsplit('/').next()?, "unrelated-parent"]
         }
         _ => return None,
     })
@@ -78,7 +79,7 @@ fn list_naming_arguments<'a>(
     arguments
 }
 
-/// The block of a namesake, with a provider block of its own.
+/// Writes a resource with the same name in another place, along with its own provider block.
 fn write_block(
     row: &StateRow,
     attributes: &Value,
@@ -136,14 +137,14 @@ fn list_objects(stack: &Stack) -> Vec<(&StateRow, Action, Value, Value)> {
     objects
 }
 
-pub fn a_new_namesake_is_no_successor(case: &CaseRun) -> Violations {
+pub fn creating_the_same_name_elsewhere_changes_nothing(case: &CaseRun) -> Violations {
     let (fixture, mut trials) = (case.write_without_plans(), Vec::new());
     let snapshot = fixture.snapshot();
     for stack in list_plain_stacks(&snapshot).filter(|stack| !stack.has_siblings()) {
         let mut blocks = String::new();
         for (row, action, _, attributes) in list_objects(stack) {
             for difference in [Difference::Account, Difference::Region, Difference::Parent] {
-                let label = format!("namesake{}", blocks.len());
+                let label = format!("same_name{}", blocks.len());
                 blocks.extend(
                     write_block(row, &attributes, difference, &label)
                         .filter(|_| action.removes_object()),
@@ -153,7 +154,7 @@ pub fn a_new_namesake_is_no_successor(case: &CaseRun) -> Violations {
         if blocks.is_empty() {
             continue;
         }
-        let path = stack.directory.join("zz_namesakes.tf");
+        let path = stack.directory.join("zz_same_name.tf");
         append(&path, &blocks);
         let edited = fixture.snapshot();
         trials.push(compare(&case.predict().harms, &Verdict::new(&edited).harms));
@@ -169,7 +170,7 @@ pub fn a_new_namesake_is_no_successor(case: &CaseRun) -> Violations {
     join(trials)
 }
 
-pub fn a_recorded_namesake_changes_no_harm(case: &CaseRun) -> Violations {
+pub fn the_same_name_in_other_state_changes_nothing(case: &CaseRun) -> Violations {
     let (fixture, mut resources) = (case.write_without_plans(), Vec::new());
     let snapshot = fixture.snapshot();
     for (row, _, resource, attributes) in list_plain_stacks(&snapshot).flat_map(list_objects) {
@@ -188,10 +189,10 @@ pub fn a_recorded_namesake_changes_no_harm(case: &CaseRun) -> Violations {
         }
         for difference in [Difference::Account, Difference::Region] {
             if let Some([old, new]) = find_other_place(row, &attributes, difference) {
-                let namesake: Value = names.to_string().replace(old, new).parse().unwrap();
+                let same_name: Value = names.to_string().replace(old, new).parse().unwrap();
                 resources.push(json!({
-                    "mode": "managed", "type": resource["type"], "name": format!("namesake{}", resources.len()),
-                    "provider": resource["provider"], "instances": [{ "attributes": namesake }],
+                    "mode": "managed", "type": resource["type"], "name": format!("same_name{}", resources.len()),
+                    "provider": resource["provider"], "instances": [{ "attributes": same_name }],
                 }));
             }
         }
@@ -200,9 +201,9 @@ pub fn a_recorded_namesake_changes_no_harm(case: &CaseRun) -> Violations {
         return None;
     }
     let state =
-        json!({ "version": 4, "serial": 1, "lineage": "namesakes", "resources": resources });
+        json!({ "version": 4, "serial": 1, "lineage": "same_name", "resources": resources });
     append(
-        &fixture.path("namesakes/terraform.tfstate"),
+        &fixture.path("same_name/terraform.tfstate"),
         &state.to_string(),
     );
     Some(compare(
