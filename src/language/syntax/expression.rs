@@ -216,6 +216,15 @@ pub struct Call {
     pub expands_last: bool,
 }
 
+impl Call {
+    /// Whether this calls a built-in function that reads from the path in its first argument, such
+    /// as `file`, `fileset` or `templatefile`.
+    pub fn reads_files(&self) -> bool {
+        let name = self.name.text.trim_start_matches("core::");
+        name.starts_with("file") || name == "templatefile"
+    }
+}
+
 /// A `for` expression.
 #[derive(Clone, Debug)]
 pub struct ForExpression {

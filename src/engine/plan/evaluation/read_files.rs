@@ -115,13 +115,8 @@ fn calls_in_body(body: &Body) -> Vec<&Call> {
 }
 
 fn as_file_call(expression: &Expression) -> Option<&Call> {
-    let ExpressionKind::Call(call) = &expression.kind else {
-        return None;
-    };
-    let name = call.name.text.trim_start_matches("core::");
-    if name.starts_with("file") || name == "templatefile" {
-        Some(call)
-    } else {
-        None
+    match &expression.kind {
+        ExpressionKind::Call(call) if call.reads_files() => Some(call),
+        _ => None,
     }
 }

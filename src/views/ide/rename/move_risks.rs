@@ -12,7 +12,7 @@ use gantrycd_identity::{Address, InstanceKey, Mode};
 use gantrycd_inputs::config::{ConfigFile, MergedBlock};
 use gantrycd_inputs::project::{ModuleTree, NodeId, is_editable};
 use gantrycd_language::eval::Location;
-use gantrycd_language::syntax::ExpressionKind;
+use gantrycd_language::syntax::{Expression, ExpressionKind};
 
 use crate::ide::namespace::Namespace;
 
@@ -130,19 +130,30 @@ impl Renamer<'_> {
     }
 
     /// Finds a use of `path.module` whose value may end up in a resource, meaning one that isn't
-    /// inside a call to a function such as `file` or `templatefile`.
+    /// part of the path passed to a function such as `file` or `templatefile`.
     fn find_stored_module_path_use(&self, file: &ConfigFile) -> Option<Location> {
         let code = self.index.read(file);
         let kept = code.body.find_variables("path").into_iter().find(|path| {
-            let reads_file = path.parents.iter().any(|parent| {
-                matches!(
-                    &parent.kind,
-                    ExpressionKind::Call(call) if call.name.text.contains("file")
-                )
-            });
-            !reads_file && matches!(path.reference_names().as_deref(), Some([_, ("module", _)]))
+            let is_file_path = path
+                .parents
+                .iter()
+                .filter_map(|parent| path_argument(parent))
+                .any(|argument| argument.span.contains(path.expression.span));
+            !is_file_path && matches!(path.reference_names().as_deref(), Some([_, ("module", _)]))
         });
         Some(code.location(kept?.expression.span))
+    }
+}
+
+/// Returns the argument that tells a file function what to read. Other arguments, such as the
+/// variables of `templatefile`, can appear in the function's result.
+fn path_argument(expression: &Expression) -> Option<&Expression> {
+    match &expression.kind {
+        ExpressionKind::Call(call) if call.reads_files() => {
+            let is_expanded = call.expands_last && call.arguments.len() == 1;
+            call.arguments.first().filter(|_| !is_expanded)
+        }
+        _ => None,
     }
 }
 

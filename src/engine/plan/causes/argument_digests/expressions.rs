@@ -190,10 +190,9 @@ impl Digester<'_> {
                 hash((name, digest_all(arguments, path)))
             }
             (_, arguments) => {
-                let reads_file = name.starts_with("file") || name == "templatefile";
                 let file = arguments
                     .first()
-                    .filter(|_| reads_file)
+                    .filter(|_| call.reads_files())
                     .map(|it| self.digest_file(context, it));
                 hash((
                     name,

@@ -142,6 +142,36 @@ resource "x_y" "NAME" { a = file("${path.module}/a") }
 }
 
 #[test]
+fn a_downloaded_module_may_only_use_its_path_to_read_files() {
+    let text = r#"
+#- main.tf
+module "CALL" { source = "acme/m/aws" }MOVED
+#- .terraform/modules/modules.json
+{"Modules": [{"Key": "old", "Source": "acme/m/aws", "Dir": ".terraform/modules/old"}]}
+#- .terraform/modules/old/main.tf
+resource "x_y" "z" { a = VALUE }
+"#;
+    let added = format!("‹→{}›", moved("module.old", "module.new"));
+    let renamed = text.replace("CALL", "«old»").replace("MOVED", &added);
+    for value in [
+        r#"templatefile("${path.module}/a", { dir = "b" })"#,
+        r#"templatefile("a", { b = core::file("${path.module}/b") })"#,
+        r#"fileset(path.module, "*.json")"#,
+    ] {
+        check(&renamed.replace("VALUE", value));
+    }
+    let refused = text.replace("CALL", "$0old").replace("MOVED", "");
+    for value in [
+        r#"templatefile("${path.module}/a", { dir = path.module })"#,
+        r#"templatefile(["a", { dir = path.module }]...)"#,
+        r#"fileset(".", "${path.module}/*")"#,
+        "provider::x::profile(path.module)",
+    ] {
+        check_refusal("`path.module`", &refused.replace("VALUE", value));
+    }
+}
+
+#[test]
 fn a_call_is_refused_while_a_resource_in_it_waits_for_its_index() {
     let text = r#"
 #- a/main.tf
