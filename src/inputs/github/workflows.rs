@@ -35,6 +35,7 @@ pub use backend_options::{BackendOption, BackendOptions, COMPUTED_PATH_SEGMENTS}
 pub(crate) use mentions::{MentionedInputs, MentionsByDirectory};
 pub(crate) use references::JobReferences;
 pub use shell::split_commands;
+pub(crate) use terraform_call::list_options;
 pub use terraform_call::option_values;
 pub use text::TextPart;
 pub(crate) use text::WorkflowText;

@@ -172,19 +172,21 @@ fn read_call(
     })
 }
 
-/// Returns every value that a command passes for an option such as `var-file`. Both `-option=value`
-/// and `-option value` are accepted, with one or two dashes.
-pub fn option_values<'a>(words: &'a [String], option: &'a str) -> impl Iterator<Item = &'a str> {
-    words.iter().enumerate().filter_map(move |(at, word)| {
-        match word
-            .strip_prefix('-')?
-            .trim_start_matches('-')
-            .strip_prefix(option)?
-        {
-            "" => Some(words.get(at + 1)?.as_str()),
-            rest => rest.strip_prefix('='),
-        }
+/// Returns a command's options in order, as pairs of a name and a value. Both `-option=value` and
+/// `-option value` are accepted, with one or two dashes. A flag that takes no value is paired with
+/// the next word, so callers must select options by name.
+pub(crate) fn list_options(words: &[String]) -> impl Iterator<Item = (&str, &str)> {
+    words.iter().enumerate().filter_map(|(at, word)| {
+        let option = word.strip_prefix('-')?.trim_start_matches('-');
+        option
+            .split_once('=')
+            .or_else(|| Some((option, words.get(at + 1)?.as_str())))
     })
+}
+
+/// Returns every value that a command passes for an option such as `var-file`.
+pub fn option_values<'a>(words: &'a [String], option: &'a str) -> impl Iterator<Item = &'a str> {
+    list_options(words).filter_map(move |(name, value)| (name == option).then_some(value))
 }
 
 /// Parses the arguments of `plan` or `apply`. Returns `None` for `-destroy`, and for a `plan`

@@ -14,14 +14,14 @@ use gantrycd_base::text::Source;
 use gantrycd_language::eval::{Value, ValueOrigin, constant};
 
 use crate::config::{BackendConfig, ConfigFile, StaticScope, is_variables_file};
-use crate::github::workflows::{option_values, split_commands};
+use crate::github::workflows::{list_options, option_values, split_commands};
 use crate::project::StackInput;
 
 use super::workflow_inputs::parse_input;
 
 /// The environment variables whose contents Terraform or OpenTofu inserts before the command-line
-/// options of `init`.
-const OPTION_VARIABLES: [&str; 2] = ["TF_CLI_ARGS", "TF_CLI_ARGS_init"];
+/// options of `init`, in the resulting order. Later options win, so `TF_CLI_ARGS` takes precedence.
+const OPTION_VARIABLES: [&str; 2] = ["TF_CLI_ARGS_init", "TF_CLI_ARGS"];
 
 impl StackInput {
     /// Whether a root variable is set by a variable file, which takes precedence over
@@ -100,17 +100,24 @@ impl StackInput {
         Some(block.evaluate(&StaticScope::new(module, &input)))
     }
 
-    /// Collects the variable values from the `-var-file` and `-var` options in `words`.
+    /// Collects the variable values from the `-var-file` and `-var` options in `words`. If several
+    /// options set a variable, the last one wins.
     fn read_variable_options(&self, words: &[String]) -> HashMap<String, Value> {
         let mut values = HashMap::new();
-        for file in option_values(words, "var-file").filter_map(|it| self.read_option_file(it)) {
-            for attribute in &file.top_level().attributes {
-                let value = constant(&attribute.value, &file.path);
-                values.insert(attribute.name.text.to_string(), value);
+        for (option, argument) in list_options(words) {
+            if option == "var-file"
+                && let Some(file) = self.read_option_file(argument)
+            {
+                for attribute in &file.top_level().attributes {
+                    let value = constant(&attribute.value, &file.path);
+                    values.insert(attribute.name.text.to_string(), value);
+                }
+            } else if option == "var"
+                && let Some((name, text)) = argument.split_once('=')
+                && let Some(value) = self.parse_variable(name, text)
+            {
+                values.insert(name.to_owned(), value);
             }
-        }
-        for (name, text) in option_values(words, "var").filter_map(|it| it.split_once('=')) {
-            values.extend((self.parse_variable(name, text)).map(|value| (name.to_owned(), value)));
         }
         values
     }

@@ -133,6 +133,7 @@ fn an_address_from_the_environment_must_be_in_the_files_too() {
         ("TF_CLI_ARGS_init", "-backend-config '../prod.conf'"),
         ("TF_CLI_ARGS", "-var env=prod"),
         ("TF_CLI_ARGS_init", "-var-file=../prod.values"),
+        ("TF_CLI_ARGS_init", "-var=env=dev -var-file=../prod.values"),
     ] {
         let expected = format!(
             "a: its configuration stores state at s3:states/dev/a, but with {} from your \
@@ -147,9 +148,19 @@ fn an_address_from_the_environment_must_be_in_the_files_too() {
         ("TF_VAR_env", "dev"),
         ("TF_VAR_other", "prod"),
         ("TF_CLI_ARGS_init", "-backend-config=encrypt=true"),
+        ("TF_CLI_ARGS_init", "-var-file=../prod.values -var=env=dev"),
     ] {
         assert_eq!(message(harmless), "a: no state yet");
     }
+
+    // `TF_CLI_ARGS` takes precedence, although it is less specific.
+    let with_both = |general, init| {
+        let variables = [("TF_CLI_ARGS", general), ("TF_CLI_ARGS_init", init)];
+        clone.message(&[LOGGED_IN, &variables].concat())
+    };
+    let (dev, prod) = ("-backend-config=key=dev/a", "-backend-config=key=prod/a");
+    assert_eq!(with_both(dev, prod), "a: no state yet");
+    assert!(with_both(prod, dev).contains("the location is s3:states/prod/a"));
 
     let arguments = "stack \"a\" {\n  backend_config = { key = \"prod/a\" }\n}\n";
     for (settings, moving) in [
