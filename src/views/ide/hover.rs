@@ -437,15 +437,21 @@ impl<'a> HoverPrinter<'a> {
         let mut affected = BTreeSet::new();
         for stack in stacks {
             for config in &self.snapshot.stacks.plan(*stack).resource_configs {
-                for section in [&config.own_tags, &config.provider.default_tags] {
+                for (section, placement) in [
+                    (&config.own_tags, TagPlacement::Resource),
+                    (
+                        &config.provider.default_tags,
+                        TagPlacement::ProviderDefaults,
+                    ),
+                ] {
                     let realm = Some(&section.realm).filter(|it| is_tag_at_cursor(it));
                     let identity = Some(&section.identity).filter(|it| is_tag_at_cursor(it));
                     if realm.is_none() && identity.is_none() {
                         continue;
                     }
                     affected.insert((stack, config.resource_id, config.row));
-                    let new =
-                        describe_tags(config.scheme, identity, realm, "the resources that use it");
+                    let subject = "the resources that use it";
+                    let new = describe_tags(config.scheme, placement, identity, realm, subject);
                     lines.extend(new);
                 }
             }
@@ -466,7 +472,13 @@ impl<'a> HoverPrinter<'a> {
             "every resource that uses this provider and supports {}s",
             scheme.noun
         );
-        let mut lines = describe_tags(scheme, Some(&tags.identity), Some(&tags.realm), &subject);
+        let mut lines = describe_tags(
+            scheme,
+            TagPlacement::ProviderDefaults,
+            Some(&tags.identity),
+            Some(&tags.realm),
+            &subject,
+        );
         if tags.realm.unknown_references().is_some() {
             lines.push(format!(
                 "The value of `{}` is unknown",
@@ -500,10 +512,18 @@ fn stack_list<'a>(names: impl IntoIterator<Item = &'a str>) -> String {
     prose(&describe_stacks_up_to(MAX_NAMES, names))
 }
 
+/// Whether tags are set on a resource itself or inherited from its provider.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum TagPlacement {
+    Resource,
+    ProviderDefaults,
+}
+
 /// Describes the effect of an identity tag and a realm tag. `subject` is a phrase for the resources
-/// they apply to. If it starts with "every", the tags are treated as a provider's defaults.
+/// they apply to.
 fn describe_tags(
     scheme: &'static TagScheme,
+    placement: TagPlacement,
     identity: Option<&Tag>,
     realm: Option<&Tag>,
     subject: &str,
@@ -513,7 +533,7 @@ fn describe_tags(
         Some(value) if opts_out(value) => {
             lines.push(format!("Turns off the identity of {subject}"))
         }
-        Some(value) if subject.starts_with("every") => lines.push(format!(
+        Some(value) if placement == TagPlacement::ProviderDefaults => lines.push(format!(
             "The ID {} isn't allowed here, because `{}` would give every resource the same ID",
             code(value),
             scheme.defaults_name()

@@ -251,3 +251,21 @@ fn the_list_has_the_next_apply_only_for_a_change_and_each_duplicate_at_its_key()
          state  \n  Also managed by `aws_s3_bucket.b[1]` in stack `b`"
     );
 }
+
+#[test]
+fn an_id_in_a_local_is_allowed_on_a_resource_but_not_in_default_tags() {
+    let text = r#"
+#- main.tf
+locals {
+  tags = { "gantrycd$0:resource-identity" = "mine" }
+}
+provider "aws" {
+  default_tags { tags = DEFAULTS }
+}
+resource "aws_sqs_queue" "q" { tags = OWN }
+"#;
+    let describe =
+        |defaults, own| hover(&text.replace("DEFAULTS", defaults).replace("OWN", own)).unwrap();
+    assert!(describe("{}", "local.tags").starts_with("Sets the ID `mine`"));
+    assert!(describe("local.tags", "{}").starts_with("The ID `mine` isn't allowed here"));
+}
