@@ -166,10 +166,11 @@ impl EditAudit<'_> {
                 return Some(GapReason::NoState.into());
             }
             let gap = self.stack.row_coverage(id, &self.snapshot.registry).gap();
-            gap.map(EditObstacle::Gap).or_else(|| {
-                self.others
-                    .find_possible_owner(self.stack, row.planned_address())
-            })
+            let Self { stack, others, .. } = self;
+            let address = row.planned_address();
+            gap.map(EditObstacle::Gap)
+                .or_else(|| others.find_possible_owner(stack, address))
+                .or_else(|| others.find_generated_id_owners(stack, &address.resource_type))
         })
     }
 

@@ -63,6 +63,26 @@ fn only_an_edit_with_a_gap_is_named() {
 }
 
 #[test]
+fn importing_a_generated_id_is_named_until_the_other_stacks_have_state() {
+    let repository = Repository::new(&[("a", TOPIC), ("b", CALL)]);
+    let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
+    repository.import_state("a", &[("aws_sns_topic.sales", topic)]);
+    let import = |block: &str, address: &str, id: &str| {
+        let text = format!("{block}\nimport {{\n  to = {address}\n  id = {id:?}\n}}\n");
+        repository.write("a/imports.tf", text);
+        list_unchecked(&repository).concat()
+    };
+    assert_eq!(import(BUCKET, "aws_s3_bucket.logs", "shop-logs"), "");
+    let vpc = r#"resource "aws_vpc" "main" { cidr_block = "10.0.0.0/16" }"#;
+    assert_eq!(
+        import(vpc, "aws_vpc.main", "vpc-0123456789abcdef0"),
+        "(some dependencies only show up in state): `aws_vpc.main` in stack `a`"
+    );
+    repository.import_state("b", &[]);
+    assert_eq!(list_unchecked(&repository).concat(), "");
+}
+
+#[test]
 fn unknown_instances_are_named() {
     let bucket = BUCKET.replace(
         "\"shop-logs\"",

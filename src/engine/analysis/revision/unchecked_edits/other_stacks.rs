@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::OnceLock;
 
 use gantrycd_identity::search::SearchType;
-use gantrycd_identity::{Address, ProviderRules};
+use gantrycd_identity::{Address, ProviderRules, ResourceType};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::{GapReason, LazyStack, ReadTarget, Stack, read_targets};
 
@@ -93,6 +93,20 @@ impl<'a> OtherStacks<'a> {
             })?;
             Some(EditObstacle::GapElsewhere(found.gap, vec![other.id]))
         })
+    }
+
+    /// Finds the stacks that may already manage an imported object whose ID the cloud generates.
+    /// That ID doesn't appear in the owner's configuration, so only state can rule a stack out.
+    pub(super) fn find_generated_id_owners(
+        &self,
+        importer: &Stack,
+        resource_type: &str,
+    ) -> Option<EditObstacle> {
+        if ResourceType::find(resource_type).has_predictable_id() {
+            return None;
+        }
+        self.list_without_state(|it| it.id != importer.id)
+            .map(EditObstacle::UsesInState)
     }
 
     /// Finds the stacks whose cluster or server is unknown, so that their objects may collide with

@@ -63,10 +63,8 @@ impl EditAudit<'_> {
     fn audit_against_others(&self, edit: &ResourceEdit) -> Option<EditObstacle> {
         let Self { stack, others, .. } = self;
         let resource_type = &edit.address.resource_type;
-        // Only state shows which stack already manages a generated ID.
         if edit.action == Action::Import
-            && !ResourceType::find(resource_type).has_predictable_id()
-            && let Some(obstacle) = others.find_unknown_consumers(stack)
+            && let Some(obstacle) = others.find_generated_id_owners(stack, resource_type)
         {
             return Some(obstacle);
         }
