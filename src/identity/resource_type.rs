@@ -23,6 +23,7 @@ use super::import::ImportRule;
 use super::mention::{BindingAttributes, FurtherId, IdHash, ObjectPart, find_ids, hash_whole_id};
 use super::naming::is_name_argument;
 use super::overlap::{CLOUD_SCOPE, OverlapRole, OverlapRule, OverlapType};
+use super::placeholder::has_placeholder;
 use super::replacement::{ArgumentList, StableResults};
 use super::search::{GENERATED_ATTRIBUTE, SearchType};
 use super::tables::find_row;
@@ -134,8 +135,9 @@ pub struct ResourceType {
     pub(super) free_names: Vec<&'static str>,
     /// Whether several objects can share a name, like the revisions of an API.
     pub shares_name: bool,
-    /// A computed attribute that has the same value as `id`.
-    pub id_copy: Option<&'static str>,
+    /// Templates for the computed attributes that follow from the ID, such as a service account's
+    /// `email`. They are evaluated for an object that doesn't exist yet.
+    from_id: BTreeMap<&'static str, ValueTemplate>,
     /// Whether the objects hold data, so that recreating one with the same ID doesn't restore it.
     pub holds_data: bool,
     /// Whether the objects are encryption keys, so that losing one makes other objects' data
@@ -530,11 +532,21 @@ impl ResourceType {
     /// Builds the attributes of a new object with the given ID.
     pub fn attributes_with_id(&'static self, id: &str) -> RowAttributes {
         let source = self.id_source(Mode::Managed);
-        RowAttributes::with_id(
+        let mut attributes = RowAttributes::with_id(
             source,
             |name| (name == source.name()).then(|| id.into()),
             None,
-        )
+        );
+        for (name, template) in &self.from_id {
+            let values = template.evaluate(&|_| known(Some(id)), normalize);
+            // A value with a placeholder would seem to differ from the same value written out.
+            if let [Some(value)] = &values[..]
+                && (value == id || !has_placeholder(value))
+            {
+                attributes.others.insert(name, value);
+            }
+        }
+        attributes
     }
 
     /// Returns a managed resource's ID from the state, or `None` for a data source.

@@ -33,6 +33,13 @@ fn a_rule_of_a_cloud_has_a_noun_only_for_a_part_of_its_object() {
     nouns.dedup();
     assert_eq!(
         nouns,
-        ["DNS record", "alias", "port", "rule priority", "stage"]
+        [
+            "DNS record",
+            "alias",
+            "collection priority",
+            "port",
+            "rule priority",
+            "stage"
+        ]
     );
 }

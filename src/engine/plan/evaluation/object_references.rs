@@ -18,7 +18,7 @@ use std::rc::Rc;
 
 use gantrycd_identity::overlap::OverlapType;
 use gantrycd_identity::template::split_path;
-use gantrycd_identity::{Address, Mode, ModulePath, ModuleStep, ResourceType, RowAttributes};
+use gantrycd_identity::{Address, Mode, ModulePath, ModuleStep, RowAttributes};
 use gantrycd_language::eval::Value;
 use rustc_hash::FxHashMap;
 
@@ -86,9 +86,6 @@ impl<'a> Evaluation<'a> {
             }
             (_, None) => {
                 let recorded = objects.get(&self.instance_address(resource)?).copied();
-                if recorded.is_none() && ResourceType::find(resource_type).id_copy == Some(name) {
-                    return self.referenced_attribute(resource, "id");
-                }
                 let predicted = match (recorded, mode) {
                     (Some(_), _) => None,
                     (None, Mode::Managed) => self.object(resource.clone()).predict_id(),
