@@ -33,9 +33,9 @@ const FILLER_WORDS: &[&str] = &[
     "vars",
 ];
 
-/// Guesses a directory's environments from its variable files. Returns `None` unless at least two
-/// files are named like environments and the files can be assigned to stacks without asking the
-/// user.
+/// Guesses a directory's environments from its variable files. Returns `None` unless there are
+/// several, at least one of which has a typical name, and the files can be assigned to stacks without
+/// asking the user.
 pub(super) fn choose(repository: &Repository, directory: &StackDirectory) -> Option<BackendChoice> {
     let block = directory.block(repository.snapshot);
     let is_open = matches!(
@@ -49,12 +49,13 @@ pub(super) fn choose(repository: &Repository, directory: &StackDirectory) -> Opt
         return None;
     }
     let names = find_names(repository, directory, &BTreeSet::new());
-    let known_count = names.iter().filter(|it| names_environment(it)).count();
+    let are_environments = names.len() > 1 && names.iter().any(|it| names_environment(it));
     let choice = BackendChoice {
         environments: names.into_iter().map(|it| (it, Vec::new())).collect(),
         ..BackendChoice::default()
     };
-    (known_count > 1 && var_files::choose(repository, directory, &choice).is_ok()).then_some(choice)
+    (are_environments && var_files::choose(repository, directory, &choice).is_ok())
+        .then_some(choice)
 }
 
 /// Finds the names that distinguish a directory's variable files, such as `dev` and `prod`. `hints`

@@ -492,10 +492,21 @@ fn variable_files_show_the_environments_of_an_incomplete_backend() {
             "a? The environments were guessed from variable files alone",
         ],
     );
-    // These files may be passed together.
+    // One familiar name is enough if the files set the same variables.
     check(
         "a/ bucket var.v
-         a/config/dns.tfvars: v
+         a/config/t1.tfvars: v
+         a/config/prod.tfvars: v",
+        &[
+            "a { backend_environments = [prod, t1] var_files = [config/*.tfvars] }",
+            &format!("a? {asked}"),
+            "a? The environments were guessed from variable files alone",
+        ],
+    );
+    // These files may be passed together.
+    check(
+        "a/ bucket var.v var.w
+         a/config/dns.tfvars: w
          a/config/prod.tfvars: v",
         &[&format!("a? {asked}")],
     );

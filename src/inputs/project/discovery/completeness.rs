@@ -276,10 +276,10 @@ fn find_overriding_inputs(
 }
 
 fn is_configured_elsewhere(stack: &StackDefinition, backend: &BackendConfig) -> bool {
-    backend.is_cloud()
-        || stack.has_backend_options() && stack.var_files.is_none()
+    let is_completed_by_pipeline = stack.has_backend_options()
         || stack.unit.is_none()
-            && StateAddress::new(backend, DEFAULT_WORKSPACE, &stack.directory).is_none()
+            && StateAddress::new(backend, DEFAULT_WORKSPACE, &stack.directory).is_none();
+    backend.is_cloud() || is_completed_by_pipeline && stack.var_files.is_none()
 }
 
 fn find_rows_gap(

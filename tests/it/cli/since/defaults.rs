@@ -75,3 +75,25 @@ fn a_new_shape_of_an_output() {
         ],
     );
 }
+
+#[test]
+fn init_proposes_unusual_environments_and_their_defaults_then_count() {
+    let topic = r#"
+variable "env" {}
+variable "product" { default = "shop" }
+resource "aws_sns_topic" "sales" { name = "${var.product}-${var.env}" }
+"#;
+    let repository = Repository::new(&[("a", topic), ("b", "")]);
+    repository.edit("a/setup.tf", r#"bucket = "states""#, "");
+    for name in ["t1", "t2", "prod"] {
+        repository.write(&format!("a/{name}.tfvars"), format!("env = \"{name}\""));
+    }
+    repository.run("init");
+    repository.commit();
+    repository.write("b/main.tf", TOPIC.replace("= \"sales\"", "= \"shop-t2\""));
+    let findings = repository.new_findings();
+    assert!(
+        findings.contains(&"error duplicate-identity a@t2".to_owned()),
+        "{findings:?}"
+    );
+}
