@@ -48,6 +48,7 @@ enum Cause {
     GapElsewhere(GapReason),
     UsesInState,
     UnknownStateAddress,
+    SharedState,
     ProviderTarget,
     NoCaller,
 }
@@ -86,6 +87,7 @@ fn group_by_cause(review: &Snapshot, change: &ChangeReach) -> BTreeMap<Cause, Gr
             EditObstacle::GapElsewhere(gap, others) => (Cause::GapElsewhere(*gap), &others[..]),
             EditObstacle::UsesInState(stacks) => (Cause::UsesInState, &stacks[..]),
             EditObstacle::UnknownStateAddress => (Cause::UnknownStateAddress, own),
+            EditObstacle::SharedState => (Cause::SharedState, own),
             EditObstacle::ProviderTarget => (Cause::ProviderTarget, own),
             EditObstacle::NoCaller => (Cause::NoCaller, own),
         };
@@ -215,6 +217,11 @@ impl Cause {
                 "unresolved backend or remote state",
                 "run `gantrycd-ls status` to see which backend arguments or variables are \
                  missing"
+                    .to_owned(),
+            ),
+            Self::SharedState => (
+                "another stack has the same backend key",
+                "if each uses its own Terraform workspace, set `workspaces` in gantrycd.hcl"
                     .to_owned(),
             ),
             Self::ProviderTarget => (

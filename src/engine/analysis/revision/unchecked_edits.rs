@@ -48,6 +48,8 @@ pub enum EditObstacle {
     /// The state that the edited stack writes or reads can't be matched with the stack on the other
     /// side.
     UnknownStateAddress,
+    /// The edited stack seems to write to the same state as another, so the two weren't compared.
+    SharedState,
     /// The edited provider configuration may deploy to a different account, region or server.
     ProviderTarget,
     /// No stack in the workspace calls the edited module.

@@ -1,8 +1,6 @@
 //! Tests for Terraform workspaces that are only known because `gantrycd.hcl` declares them.
 
-use serde_json::json;
-
-use super::{NOTHING, Repository};
+use super::*;
 
 const OWNER: &str = r#"variable "name" {}
 resource "aws_sns_topic" "t" { name = "${terraform.workspace}-${var.name}" }
@@ -66,4 +64,23 @@ fn only_a_list_hides_a_default_workspace_without_resources() {
     assert_eq!(list_stacks(&repository), "a@dev a@prod b");
     repository.import_state("a", &[("aws_sns_topic.t", json!({ "name": "old" }))]);
     assert_eq!(list_stacks(&repository), "a a@dev a@prod b");
+}
+
+#[test]
+fn a_new_resource_is_listed_while_its_stack_seems_to_share_a_state() {
+    let repository = Repository::new(&[("a", TOPIC), ("b", BUCKET)]);
+    repository.edit("b/setup.tf", "\"b\"", "\"a\"");
+    repository.commit();
+    assert!(repository.run("check").out.contains("set `workspaces`"));
+    repository.write("b/topic.tf", TOPIC);
+    let report = json(&repository.run("check --since=HEAD --format=json"));
+    let unchecked = report["summary"]["since"]["unchecked"].to_string();
+    assert!(unchecked.contains("aws_sns_topic.sales"), "{report}");
+
+    repository.write(
+        "gantrycd.hcl",
+        "stack \"a\" { workspaces = [\"one\"] }\nstack \"b\" { workspaces = [\"two\"] }\n",
+    );
+    let report = repository.run("check --since=HEAD --format=concise");
+    assert_says(&report.out, "duplicate-identity", "shared-state");
 }

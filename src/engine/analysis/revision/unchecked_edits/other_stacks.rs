@@ -67,6 +67,14 @@ impl<'a> OtherStacks<'a> {
             .map(EditObstacle::UsesInState)
     }
 
+    /// Whether a stack without state has the same state address as another. Such stacks aren't
+    /// compared, although their pipeline may select a different Terraform workspace for each.
+    pub(super) fn seems_to_share_state(&self, stack: &Stack) -> bool {
+        let states = &self.snapshot.claims.states;
+        let mut address = stack.state_address.iter();
+        stack.real_state().is_none() && address.any(|it| states.owners(it).len() > 1)
+    }
+
     /// Finds a stack that may already manage a new or imported object, through a resource that
     /// couldn't be compared.
     pub(super) fn find_possible_owner(

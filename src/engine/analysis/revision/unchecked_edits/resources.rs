@@ -69,6 +69,9 @@ impl EditAudit<'_> {
             return Some(obstacle);
         }
         if edit.collision_risk == CollisionRisk::UniqueKey && !stack.is_ignored(edit.block) {
+            if others.seems_to_share_state(stack) {
+                return Some(EditObstacle::SharedState);
+            }
             let owner = others.find_unknown_endpoints(stack, resource_type);
             if let Some(obstacle) =
                 owner.or_else(|| others.find_possible_owner(stack, &edit.address))

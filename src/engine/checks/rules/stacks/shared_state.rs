@@ -33,7 +33,10 @@
 //!
 //! # Fixed
 //!
-//! First work out who owns the state: `state list` shows its resources, and `git log` shows which
+//! If your pipeline selects a different Terraform workspace in each directory, the states are
+//! separate. Declare those with [`workspaces`](../reference/settings.md#stack-nameworkspaces).
+//!
+//! Otherwise, work out who owns the state: `state list` shows its resources, and `git log` shows which
 //! backend is newer. If an already applied stack was edited to use this key, restore its old one.
 //!
 //! For a new copy, choose a separate key and run `terraform init -reconfigure` or
@@ -174,8 +177,16 @@ fn describe(
     );
     let prefix_note = "both stacks have the same `workspace_key_prefix`, so workspaces with the \
                        same name share their state";
+    let may_select_workspace = conflict.is_mutual()
+        && !is_prefix
+        && stack.real_state().is_none()
+        && stack.unit.is_none()
+        && stack.workspace_pattern().is_some();
+    let workspace_note = "if each directory uses its own Terraform workspace, set `workspaces` in \
+                          gantrycd.hcl";
     let finding = finding
         .with_notes(is_prefix.then_some(prefix_note))
+        .with_details(may_select_workspace.then_some(workspace_note))
         .with_label(format!("{id} and {other} write to the same state"))
         .with_related(format!("{other} uses the same state"), other_location)
         .with_details(describe_backend_files(snapshot, stack))
