@@ -20,8 +20,8 @@ use gantrycd_claims::{
     Conflict, ConflictSubject, Harm, RowRef, own_contents, rows_with_key, slot_overlaps,
 };
 use gantrycd_identity::{Address, OnConflict, ResourceType};
-use gantrycd_language::eval::Value;
-use gantrycd_plan::{Action, Stack};
+use gantrycd_language::eval::{Type, Value};
+use gantrycd_plan::{Action, NewName, Stack};
 
 use super::OlderSnapshot;
 
@@ -51,23 +51,28 @@ impl OlderSnapshot {
     fn list_colliding_addresses<'a>(&self, old: &'a Stack) -> impl Iterator<Item = &'a Address> {
         let mut groups: HashMap<_, Vec<_>> = HashMap::new();
         for new in old.new_names.iter().filter(|new| new.is_exclusive) {
-            groups
-                .entry((&new.name, new.configuration))
-                .or_default()
-                .push(&new.address);
+            let group = groups.entry((&new.name, new.configuration));
+            group.or_default().push(new);
         }
-        groups.retain(|(name, _), addresses| {
-            addresses.len() > 1
-                && ResourceType::find(&addresses[0].resource_type)
-                    .on_conflict(&|_| Value::unknown())
-                    == Some(OnConflict::Fails)
+        let fails_if_taken = |new: &&NewName| {
+            // An argument such as `overwrite` can make the provider adopt the existing object.
+            let argument = |name: &str| match old.resource(new.block).attribute(name) {
+                Some(_) => Value::unknown(),
+                None => Value::null(Type::Unknown),
+            };
+            ResourceType::find(&new.address.resource_type).on_conflict(&argument)
+                == Some(OnConflict::Fails)
+        };
+        groups.retain(|(name, _), rivals| {
+            rivals.len() > 1
+                && rivals.iter().all(fails_if_taken)
                 && self
                     .current
                     .stacks
                     .try_plan(old.id)
                     .is_some_and(|stack| stack.new_names.iter().any(|it| it.name == **name))
         });
-        groups.into_values().flatten()
+        groups.into_values().flatten().map(|new| &new.address)
     }
 
     /// Whether creating `row` may have failed in the base revision because another resource in
