@@ -18,7 +18,7 @@ use crate::{PlacementPart, ProviderRules, ResourceType, StateRow};
 use super::attributes::{has_objects, is_computed, is_echo};
 use super::document::FoundId;
 use super::references::to_path;
-use super::{IdHash, KeyMeaning, Mention, NameShape, PlainName, ReferringType};
+use super::{IdHash, KeyMeaning, Mention, NameShape, PlainName, ReferringType, WordHash};
 
 /// The DNS record types that make a hostname resolve. Clients of the host don't depend on other
 /// types, such as `TXT`.
@@ -56,7 +56,19 @@ pub enum NameForm {
     Id,
     /// A name that is only correct if a [`Guess`] holds. Names read from state never have this
     /// form.
-    Guessed(Guess),
+    Guessed(GuessedName),
+}
+
+/// Describes a name that was evaluated with placeholders for its unknown inputs, such as
+/// `"shop-${var.env}"`.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub struct GuessedName {
+    pub guess: Guess,
+    /// A hash of which placeholders the name contains. Two guessed names with different inputs may
+    /// be equal in reality, even though their hashes differ.
+    pub inputs: WordHash,
+    /// Whether the text around the placeholders is more than a common word.
+    pub has_distinctive_text: bool,
 }
 
 /// An assumption that a name or a match depends on, ordered from safest to riskiest.
@@ -86,6 +98,26 @@ impl NameForm {
 
     pub fn parse(text: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|form| form.as_str() == text)
+    }
+
+    /// Whether the name says enough to single out an object, unlike `main` or
+    /// `"${var.project}-${var.env}"`.
+    pub fn is_distinctive(self) -> bool {
+        match self {
+            Self::Common => false,
+            Self::Guessed(name) => name.has_distinctive_text,
+            Self::Word | Self::Compound | Self::Host | Self::Generated | Self::Id => true,
+        }
+    }
+
+    /// Whether two names with different hashes really differ, whatever values their unknown inputs
+    /// have. That is only so if both were built from the same inputs.
+    pub fn is_comparable_with(self, other: Self) -> bool {
+        let inputs = |form| match form {
+            Self::Guessed(name) => Some((name.guess, name.inputs)),
+            _ => None,
+        };
+        inputs(self) == inputs(other)
     }
 }
 

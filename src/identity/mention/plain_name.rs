@@ -58,6 +58,15 @@ impl PlainName {
         })
     }
 
+    /// Whether a string is a name that unrelated objects are unlikely to share.
+    pub fn is_distinctive(text: &str) -> bool {
+        Self::find(text).is_some_and(|name| name.shape != NameShape::Common)
+    }
+
+    pub fn has_several_parts(&self) -> bool {
+        self.shape >= NameShape::Compound
+    }
+
     /// Returns a synthetic name for the `Name` tag, which AWS displays as an object's name.
     pub fn for_name_tag(value: TextHash) -> Self {
         Self::for_tag(TextHash::for_tag(NAME_TAG), value)

@@ -462,7 +462,7 @@ fn find_confidence(
 ) -> Option<Confidence> {
     let possible = |reason| Some(Confidence::Possible(reason));
     let guesses = match name.form {
-        NameForm::Guessed(guess) => [used.guess, Some(guess)],
+        NameForm::Guessed(name) => [used.guess, Some(name.guess)],
         _ => [used.guess, None],
     };
     let Some(target_types) = used.mention.target_types else {

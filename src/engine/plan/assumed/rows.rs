@@ -113,7 +113,7 @@ fn add_ids_and_names(
     }
     let mut names = evaluations.configured_names(guesses, address, resource.block);
     // IDs that are certain are already among the row's attributes, so only add the other forms.
-    let ids = predict_ids(evaluations, guesses, address, resource.block);
+    let ids = predict_ids(evaluations, guesses, address, resource.block, &names);
     names.extend(ids.into_iter().filter(|id| id.form != NameForm::Id));
     row.attributes.names = names.into();
 

@@ -17,7 +17,7 @@
 use std::cell::OnceCell;
 use std::sync::Arc;
 
-use gantrycd_identity::mention::{Guess, PlainName};
+use gantrycd_identity::mention::{Guess, GuessedName, PlainName, WordHash};
 use gantrycd_identity::{IdHash, PlacementPart};
 use gantrycd_inputs::config::MergedBlock;
 use gantrycd_language::eval::{Type, Value};
@@ -28,6 +28,9 @@ use super::{Evaluation, Evaluations, InstanceId};
 /// Placeholders for an unknown account and an unknown region, formatted like real ones.
 pub(crate) const ANY_ACCOUNT: &str = "999999999999";
 const ANY_REGION: &str = "us-any-9";
+
+/// The word on either side of a variable's name in its placeholder.
+const VARIABLE_MARK: &str = "var";
 
 /// The evaluations of a stack that guess unknown inputs, starting with the one that assumes the
 /// least.
@@ -104,7 +107,7 @@ impl Evaluation<'_> {
         if self.guess != Some(Guess::EqualInputs) {
             return None;
         }
-        let text = Value::text(&format!("var-{name}-var"));
+        let text = Value::text(&[VARIABLE_MARK, name, VARIABLE_MARK].join("-"));
         match variable.type_constraint() {
             Some(constraint) => {
                 let value = constraint.apply(&text, self.budget());
@@ -122,4 +125,38 @@ impl Evaluation<'_> {
             _ => None,
         }
     }
+
+    /// Separates the placeholders in a name from its literal text. Returns `None` unless this
+    /// evaluation guesses.
+    pub(super) fn describe_guessed_name(&self, text: &str) -> Option<GuessedName> {
+        let guess = self.guess?;
+        let mut literal: String = letters_and_digits(text).collect();
+        let mut inputs = String::new();
+        let variables = self.tree.root_module().variables.names();
+        let placeholders = variables
+            .map(|name| [VARIABLE_MARK, name, VARIABLE_MARK])
+            .chain([ANY_ACCOUNT, ANY_REGION].map(|it| ["", it, ""]));
+        let mut placeholder = String::new();
+        for parts in placeholders {
+            placeholder.clear();
+            placeholder.extend(parts.into_iter().flat_map(letters_and_digits));
+            if literal.contains(&placeholder) {
+                literal = literal.replace(&placeholder, "");
+                inputs += &placeholder;
+            }
+        }
+        Some(GuessedName {
+            guess,
+            inputs: WordHash::new(&inputs),
+            has_distinctive_text: PlainName::is_distinctive(&literal),
+        })
+    }
+}
+
+/// Lowercases a string and drops its separators, so that a placeholder can still be recognized
+/// after a call such as `upper(name)` or `replace(name, "-", "")`.
+fn letters_and_digits(text: &str) -> impl Iterator<Item = char> {
+    text.chars()
+        .filter(char::is_ascii_alphanumeric)
+        .map(|it| it.to_ascii_lowercase())
 }

@@ -22,15 +22,14 @@ use super::{BlockInstance, Evaluation, Evaluations, Guesses};
 
 impl Evaluations<'_> {
     /// Collects the names returned by `find`, which also reports whether its list is complete.
-    /// While the list is incomplete, `find` is retried under each guess about the unknown inputs,
-    /// and any additional names are marked as guessed.
+    /// While the list is incomplete, `find` is retried under each guess about the unknown inputs.
     pub(crate) fn prove_or_guess_names(
         &self,
         guesses: &Guesses,
         find: impl Fn(&Evaluation) -> (Vec<OwnName>, bool),
     ) -> Vec<OwnName> {
         let (mut names, mut is_complete) = self.prove(|found: &(_, bool)| found.1, &find);
-        for (guess, evaluation) in guesses.iter() {
+        for (_, evaluation) in guesses.iter() {
             if is_complete {
                 break;
             }
@@ -39,8 +38,7 @@ impl Evaluations<'_> {
             for name in guessed {
                 if !guesses.is_bare_input(name.id) && names.iter().all(|known| known.id != name.id)
                 {
-                    let form = NameForm::Guessed(guess);
-                    names.push(OwnName { form, ..name });
+                    names.push(name);
                 }
             }
         }
@@ -82,9 +80,11 @@ impl Evaluations<'_> {
             };
             let (mut names, mut is_complete) = evaluation.read_names(&resource, &paths);
             if !names.is_empty() {
-                ResourceType::find(resource_type).mark_host_names(&mut names, |name| {
-                    evaluation.argument(&resource, name).to_visible_text()
-                });
+                if evaluation.guess.is_none() {
+                    ResourceType::find(resource_type).mark_host_names(&mut names, |name| {
+                        evaluation.argument(&resource, name).to_visible_text()
+                    });
+                }
                 let parent = evaluation
                     .find_parent_name(&resource, &rules)
                     .or_else(|| self.find_parent(address, block));
@@ -108,16 +108,35 @@ impl Evaluation<'_> {
     ) -> (Vec<OwnName>, bool) {
         let mut names = Vec::new();
         let mut is_complete = true;
-        for path in paths {
+        // An argument that is part of the ID isn't a secret, even if it is called `secret_id`.
+        let known = resource
+            .block
+            .base()
+            .block()
+            .label()
+            .map(ResourceType::find);
+        let is_in_id = |path| known.is_some_and(|it| it.used_arguments().any(|name| name == path));
+        for &path in paths {
             let value = self.argument_at(resource, path);
             is_complete &= value.is_known();
-            if let Some(name) = value.to_visible_text().and_then(|it| PlainName::find(&it))
-                && !KeyMeaning::find(path).is_secret
+            if let Some(text) = value.to_visible_text()
+                && let Some(name) = PlainName::find(&text)
+                && (!KeyMeaning::find(path).is_secret || is_in_id(path))
             {
-                names.push(OwnName::given(name, (*path).into()));
+                names.push(self.to_own_name(name, &text, path));
             }
         }
         (names, is_complete)
+    }
+
+    /// Builds the name that `text` gives an object, marking it as guessed if this evaluation
+    /// guesses.
+    pub(crate) fn to_own_name(&self, name: PlainName, text: &str, path: &str) -> OwnName {
+        let mut own = OwnName::given(name, path.into());
+        if let Some(guessed) = self.describe_guessed_name(text) {
+            own.form = NameForm::Guessed(guessed);
+        }
+        own
     }
 
     /// Returns the hashed name of a resource's parent: the object within which the resource's name
@@ -154,7 +173,7 @@ impl Evaluation<'_> {
                 && !KeyMeaning::find(&tag.key).is_secret
             {
                 let name = PlainName::for_tag(TextHash::for_tag(&tag.key), TextHash::new(&value));
-                names.push(OwnName::given(name, argument.into()));
+                names.push(self.to_own_name(name, &value, argument));
             }
         }
         tags.is_wholly_known()

@@ -14,7 +14,9 @@
 use std::sync::Arc;
 
 use arcstr::ArcStr;
-use gantrycd_identity::mention::{Guess, NameForm, OwnName, PlainName, ReferringType, TypeWords};
+use gantrycd_identity::mention::{
+    Guess, GuessedName, NameForm, OwnName, PlainName, ReferringType, TypeWords, WordHash,
+};
 use gantrycd_identity::search::TextHash;
 use gantrycd_identity::{Address, IdHash, Mode, PlacementPart, ResourceType};
 use gantrycd_inputs::config::MergedBlock;
@@ -100,6 +102,7 @@ impl NameSearch<'_, '_> {
             self.guesses,
             address,
             block.block,
+            &names,
         ));
         if names.is_empty() {
             return Vec::new();
@@ -130,15 +133,17 @@ impl NameSearch<'_, '_> {
                 let Some(call) = evaluation.instance_at(&instance.address, block.block) else {
                     return (Vec::new(), true);
                 };
-                let (mut names, is_complete) = evaluation.read_names(&call, &[CALL_NAME]);
-                // Without a resource type, a single word is too likely to match by chance.
-                names.retain(|name| name.form == NameForm::Compound);
-                // Network modules put their `name` input in the `Name` tag.
-                if let Some(text) = evaluation.argument(&call, CALL_NAME).to_visible_text() {
+                let value = evaluation.argument(&call, CALL_NAME);
+                let mut names = Vec::new();
+                if let Some(text) = value.to_visible_text() {
+                    // Without a resource type, a single word is too likely to match by chance.
+                    let name = PlainName::find(&text).filter(PlainName::has_several_parts);
+                    names.extend(name.map(|it| evaluation.to_own_name(it, &text, CALL_NAME)));
+                    // Network modules put their `name` input in the `Name` tag.
                     let tag = PlainName::for_name_tag(TextHash::new(&text));
-                    names.push(OwnName::given(tag, ArcStr::new()));
+                    names.push(evaluation.to_own_name(tag, &text, ""));
                 }
-                (names, is_complete)
+                (names, value.is_known())
             });
         let names = names.iter().map(|name| ObjectName {
             words: TypeWords::UNKNOWN,
@@ -149,12 +154,14 @@ impl NameSearch<'_, '_> {
 }
 
 /// Predicts the IDs of a new object. The result also contains guessed variants, including ones with
-/// a placeholder account, to match consumers whose account is unknown.
+/// a placeholder account, to match consumers whose account is unknown. A guessed ID is only as
+/// distinctive as the object's `configured` names.
 pub(crate) fn predict_ids(
     evaluations: &Evaluations,
     guesses: &Guesses,
     address: &Address,
     block: &MergedBlock,
+    configured: &[OwnName],
 ) -> Vec<OwnName> {
     let known = ResourceType::find(&address.resource_type);
     if !known.owns_predictable_id() {
@@ -192,9 +199,17 @@ pub(crate) fn predict_ids(
             PlacementPart::Account => Some(ANY_ACCOUNT.into()),
             _ => placement(part),
         };
+        let rules = ReferringType::new(Mode::Managed, &address.resource_type);
+        let guessed = GuessedName {
+            guess: Guess::EqualInputs,
+            inputs: WordHash::default(),
+            has_distinctive_text: configured
+                .iter()
+                .any(|name| name.form.is_distinctive() && rules.is_own_name(&name.path)),
+        };
         for id in [predict(&object, &placement), predict(&object, &any_account)].concat() {
             if names.iter().all(|name| name.id != id) {
-                names.push(to_name(id, NameForm::Guessed(Guess::EqualInputs)));
+                names.push(to_name(id, NameForm::Guessed(guessed)));
             }
         }
     }

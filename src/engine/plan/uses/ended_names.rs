@@ -122,12 +122,11 @@ pub(crate) fn list_likely_renamed(evaluations: &Evaluations) -> Vec<Address> {
 
 /// Whether the block sets a different name at the path of `old`, and no longer sets `old` anywhere.
 fn has_other_text(old: &OwnName, new: &[OwnName]) -> bool {
-    let is_guess = |name: &OwnName| matches!(name.form, NameForm::Guessed(_));
     let mut in_place = new.iter().filter(|name| name.path == old.path).peekable();
     in_place.peek().is_some()
         && new.iter().all(|name| name.id != old.id)
-        // A guessed name stands for an unknown value, which may turn out to be the old name.
-        && (is_guess(old) || !in_place.any(is_guess))
+        // A name built from other unknown values may turn out to be the old name.
+        && in_place.all(|name| name.form.is_comparable_with(old.form))
 }
 
 /// Whether the object is replaced because the matching `_prefix` argument changed, so that the
