@@ -12,6 +12,7 @@
 //! | Module | Purpose |
 //! |---|---|
 //! | `model` | Defines what a snapshot remembers about the base revision |
+//! | `sole_owner` | Decides when an uncertain link between two stacks can be assumed |
 //! | `scopes` | Decides whether two stacks share an account that neither one names |
 //! | `snapshot` | Builds the snapshot, and updates it when files or state change |
 //! | `harm` | Finds applies that would break another stack |
@@ -26,6 +27,7 @@ mod model;
 mod revision;
 mod scopes;
 mod snapshot;
+mod sole_owner;
 
 pub use coverage::{Coverage, Gap, count_coverage, count_reviewed_coverage, count_stack_coverage};
 pub use harm::abandoned_states::{
@@ -62,7 +64,7 @@ pub use revision::retirements::list_retirements;
 pub use revision::touched::{ChangeReach, TouchedObject};
 pub use revision::unchecked_edits::{EditObstacle, UncheckedEdit};
 pub use revision::{AbsorbedStack, OlderSnapshot, find_absorbed_stacks};
-pub use scopes::{has_same_login, may_share_scope};
+pub use scopes::has_same_login;
 pub use snapshot::bases::{BaseRevision, BaseRevisions};
 pub use snapshot::diff::SnapshotDiff;
 pub use snapshot::edits::{list_edits, locate_deletion, locate_edit};

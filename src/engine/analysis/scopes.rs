@@ -11,6 +11,10 @@
 //! consumer is assumed to share the scope of the only stack that declares the object and uses the
 //! same credentials. `prod/billing` is therefore paired with `prod/events`, and `dev/billing` with
 //! `dev/events`. If all four used the same profile, nothing would be assumed.
+//!
+//! Two questions are answered here. [`may_share_scope`] asks whether a stack is a candidate at all,
+//! so any equal login will do, and its answer never raises a severity by itself. [`ScopeGroups`]
+//! makes the assumption, which also requires the candidate to be the [only one](find_sole_owner).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -20,6 +24,8 @@ use gantrycd_base::cache::Digest;
 use gantrycd_identity::{Address, Mode, ProviderRules};
 use gantrycd_inputs::project::{AssumedScopes, StackId};
 use gantrycd_plan::{LazyStack, Place, ProviderLogin, ScopeKey, Stacks};
+
+use crate::sole_owner::find_sole_owner;
 
 /// Whether the provider configuration `key` in `stack` selects the same credentials as `other_key`
 /// in `other`. If `other_key` is `None`, any configuration of the same provider may match.
@@ -41,12 +47,18 @@ pub fn has_same_login(
 
 /// Whether two stacks may manage resources of a type in the same scope. A different profile or role
 /// usually means a different account.
-pub fn may_share_scope(stack: &LazyStack, other: &LazyStack, resource_type: &str) -> bool {
+pub(crate) fn may_share_scope(stack: &LazyStack, other: &LazyStack, resource_type: &str) -> bool {
     let provider = ProviderRules::for_type(resource_type).scope_name();
     [stack, other]
         .iter()
         .any(|it| list_logins(it, provider).next().is_none())
         || list_logins(stack, provider).any(|login| has_same_login(stack, &login.key, other, None))
+}
+
+/// Whether a stack's use of the provider configuration `key` is compared with other stacks. That
+/// isn't so if the stack may just be an example, or if the user has set the scope to `null`.
+pub(crate) fn is_compared(stack: &LazyStack, key: &str) -> bool {
+    stack.completeness.is_deployed() && stack.scopes.get(key).is_none_or(|it| it.value.is_some())
 }
 
 fn list_logins<'a>(
@@ -121,7 +133,7 @@ pub(crate) struct ProviderUse {
     /// The configuration's scope. There is usually one entry, but the two revisions and the state
     /// may each know something different.
     scopes: BTreeSet<Scope>,
-    /// `false` if the stack may just be an example, or if the user has set the scope to `null`.
+    /// See [`is_compared`].
     is_compared: bool,
 }
 
@@ -138,13 +150,6 @@ impl ProviderUse {
         let find_scope = |it: &&LazyStack| {
             Scope::find_known(it, key).unwrap_or_else(|| Scope::Unknown(it.id, key.clone()))
         };
-        let is_compared = |it: &&LazyStack| {
-            it.completeness.is_deployed()
-                && it
-                    .scopes
-                    .get(key.as_str())
-                    .is_none_or(|setting| setting.value.is_some())
-        };
         // A project that is only known from Google Cloud state isn't applied to new objects unless
         // there is a setting. Add an unknown scope so that one is generated.
         let unplaced = place
@@ -155,7 +160,7 @@ impl ProviderUse {
             stack,
             login: login.digest,
             scopes: versions.iter().map(find_scope).chain(unplaced).collect(),
-            is_compared: versions.iter().all(is_compared),
+            is_compared: versions.iter().all(|it| is_compared(it, key.as_str())),
         }
     }
 
@@ -204,9 +209,10 @@ impl ScopeGroups {
         consumer: &ProviderUse,
         owners: impl Iterator<Item = &'a ProviderUse>,
     ) {
-        let mut alike = owners.filter(|owner| owner.may_share_scope(consumer));
-        if let Some(owner) = alike.next()
-            && alike.all(|other| other.stack == owner.stack)
+        let alike: Vec<_> = owners.filter(|it| it.may_share_scope(consumer)).collect();
+        let candidates: Vec<_> = alike.iter().map(|it| it.stack).collect();
+        let sole = find_sole_owner(consumer.stack, &candidates);
+        if let Some(owner) = alike.iter().find(|it| Some(it.stack) == sole)
             && owner.is_compared
             && consumer.is_compared
         {

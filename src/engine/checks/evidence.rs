@@ -7,6 +7,7 @@
 pub(crate) mod anchors;
 pub(crate) mod calls;
 pub(crate) mod candidates;
+mod certainty;
 pub(crate) mod conflict;
 mod impact;
 pub(crate) mod new_edits;

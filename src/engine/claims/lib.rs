@@ -50,9 +50,9 @@ pub use managers::overlap_queries::{
 };
 pub use managers::unknown_scopes::{OtherScope, PossibleCollision, UnscopedNames, find_same_name};
 pub use model::{
-    AffectedConsumer, AffectedConsumers, Ambiguity, Confidence, Conflict, ConflictSubject,
-    Duplicate, Harm, HarmUncertainty, MissingOutput, ObjectKey, RowOrStack, RowRef, SharedKey,
-    StackDependency, Timing, Usage, WaitReason, WeakUse, harm,
+    AffectedConsumer, AffectedConsumers, Ambiguity, Certainty, Confidence, Conflict,
+    ConflictSubject, Duplicate, Harm, HarmUncertainty, MissingOutput, ObjectKey, RowOrStack,
+    RowRef, SharedKey, StackDependency, Timing, Usage, WaitReason, WeakUse, harm,
 };
 pub use order::{
     find_creator, find_owner_of_mismatched_read, is_dropped_by_both_sides, waiting_for_objects,
@@ -85,7 +85,9 @@ pub use uses::mentions::{
     blocks_object_deletion, harmed_users, has_successor, is_bound_to, is_held_by,
     is_linked_by_state, lost_ids, rows_mentioning,
 };
-pub use uses::names::{NameOwner, has_object_with_former_name};
+pub use uses::names::{
+    NameOwner, has_object_with_former_name, list_possible_owners, measure_nearness,
+};
 pub use uses::unscoped::{
     NamingBlock, list_blocks_declaring, list_blocks_mentioning, list_blocks_with_id,
     select_readers_of_name,

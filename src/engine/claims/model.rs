@@ -15,7 +15,7 @@ mod missing_output;
 mod timing;
 mod wait_reason;
 
-pub use confidence::{Ambiguity, Confidence};
+pub use confidence::{Ambiguity, Certainty, Confidence};
 pub use conflict::{AffectedConsumer, Conflict, ConflictSubject, HarmUncertainty, WeakUse};
 pub use consumers::AffectedConsumers;
 pub use dependency::StackDependency;

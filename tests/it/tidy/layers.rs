@@ -98,7 +98,14 @@ const CLAIM_FOLDERS: &[&str] = &[
 
 /// The same for `engine/analysis`.
 const ANALYSIS_FOLDERS: &[&str] = &[
-    "model", "scopes", "snapshot", "harm", "revision", "merge", "coverage",
+    "model",
+    "sole_owner",
+    "scopes",
+    "snapshot",
+    "harm",
+    "revision",
+    "merge",
+    "coverage",
 ];
 
 /// The same for `engine/checks`.

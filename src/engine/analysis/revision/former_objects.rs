@@ -9,6 +9,7 @@
 mod new_labels;
 mod possible_duplicates;
 mod recorded_users;
+mod unplanned_blocks;
 
 use std::cell::LazyCell;
 use std::fmt;
@@ -16,18 +17,16 @@ use std::fmt;
 use arcstr::ArcStr;
 use gantrycd_base::versions::Versions;
 use gantrycd_claims::{
-    AffectedConsumer, Confidence, RowRef, User, WeakUse, find_owner_of_mismatched_read,
-    list_ownerless_readers,
+    AffectedConsumer, RowRef, WeakUse, find_owner_of_mismatched_read, list_ownerless_readers,
 };
 use gantrycd_identity::{Address, output_address};
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
-use gantrycd_plan::assumed::applied_configuration;
 
 use super::OlderSnapshot;
 use super::former_outputs::find_former_outputs;
 use super::unwritten_readers::add_state_only_readers;
-use crate::revision::stack_edit::{ConsumersByAddress, StackEdit, to_affected_consumer, weaken};
+use crate::revision::stack_edit::{StackEdit, to_affected_consumer, weaken};
 use crate::snapshot::Snapshot;
 
 /// An object or output in stack `owner` whose removal or change since the base revision affects
@@ -157,44 +156,6 @@ fn find_misnamed_objects(
         }
     }
     found
-}
-
-impl<'a> StackEdit<'a> {
-    /// Adds the consumers of a removed name whose block can't be planned, for example because its
-    /// module isn't installed. The assumed state has no entry for such a block, so these consumers
-    /// are marked as uncertain.
-    fn add_unplanned_users(&self, found: &mut ConsumersByAddress) {
-        let rows = &applied_configuration(self.old, &self.current.registry).rows;
-        for (address, names) in self.list_ended_names() {
-            if Address::parse(address).is_some_and(|it| rows.contains_key(&it)) {
-                continue;
-            }
-            for user in self.list_users(&names) {
-                let (consumer, confidence) = match user {
-                    User::Argument(party, it, confidence) if it.gap.is_none() => {
-                        (self.for_argument(party.stack, it), confidence)
-                    }
-                    User::Mention(row, _, confidence) => (self.for_row(row), confidence),
-                    _ => continue,
-                };
-                let reason = match confidence {
-                    Confidence::Possible(reason) => WeakUse::Possible(reason),
-                    Confidence::Proven | Confidence::Named => WeakUse::UnknownObject,
-                };
-                let consumer = weaken(
-                    AffectedConsumer {
-                        confidence,
-                        ..consumer
-                    },
-                    reason,
-                );
-                found
-                    .entry(FormerAddress::Block(address.clone()))
-                    .or_default()
-                    .push(consumer);
-            }
-        }
-    }
 }
 
 /// Returns the base revision's objects whose consumers are affected in a way that the plans don't

@@ -10,21 +10,25 @@
 //! }
 //! ```
 //!
-//! The plan of `app` succeeds, but the queue silently loses its key. We also include consumers that
-//! only possibly read the edited stack's state, for example when the backend's `key` matches but
-//! its `bucket` is unknown.
+//! The plan of `app` succeeds, but the queue silently loses its key. Two more kinds of consumer are
+//! found here: those of a Terragrunt unit that wasn't fully read, and those that may read the edited
+//! stack's state through a partly known address.
+
+mod unresolved_reads;
 
 use std::collections::BTreeSet;
 
-use gantrycd_claims::{AffectedConsumer, SharedKey, WeakUse, output_readers};
+use gantrycd_claims::{AffectedConsumer, HarmUncertainty, SharedKey, WeakUse, output_readers};
 use gantrycd_inputs::project::{StackId, StateAddress};
+use gantrycd_inputs::terragrunt::UnreadOutputs;
 use gantrycd_plan::LazyStack;
 
 use super::OlderSnapshot;
 use crate::harm::conflicts::find_conflicts;
 use crate::revision::former_objects::FormerAddress;
-use crate::revision::stack_edit::{ConsumersByAddress, to_affected_consumer, weaken};
+use crate::revision::stack_edit::{ConsumersByAddress, to_affected_consumer};
 use crate::snapshot::Snapshot;
+use unresolved_reads::list_possible_readers;
 
 pub(super) fn find_former_outputs(
     older: &OlderSnapshot,
@@ -32,34 +36,45 @@ pub(super) fn find_former_outputs(
     owner: StackId,
 ) -> ConsumersByAddress {
     let facts = reviewed.claims.facts(owner);
-    let old = &older
-        .snapshot
-        .claims
-        .facts(older.revision.edited[&owner].id)
-        .outputs;
-    let deleted: BTreeSet<_> = old
-        .planned()
+    let old = &older.revision.edited[&owner];
+    let old_outputs = older.snapshot.claims.facts(old.id).outputs.planned();
+    let mut deleted: BTreeSet<_> = old_outputs
         .filter(|name| facts.outputs.will_lack(name))
         .collect();
+    deleted.extend(list_deleted_from_unit(old, reviewed.stacks.lazy(owner)));
     let mut found = ConsumersByAddress::new();
     if deleted.is_empty() {
         return found;
     }
     // Skip consumers whose plans fail, since they already have a finding.
     let keys = facts.state.addresses().cloned().map(SharedKey::State);
-    let conflicts = keys.flat_map(|key| find_conflicts(reviewed, &key));
-    let failing = conflicts.filter(|it| it.output_name().is_some());
+    let conflicts: Vec<_> = keys
+        .flat_map(|key| find_conflicts(reviewed, &key))
+        .collect();
+    let may_come_from_hook = |name| {
+        let source = facts.outputs.only_possible_source(name);
+        matches!(source, Some(UnreadOutputs::Hook(_)))
+    };
+    let failing = conflicts.iter().filter(|it| {
+        it.output_name()
+            .is_some_and(|name| !may_come_from_hook(name))
+    });
     let skipped: BTreeSet<_> = failing
         .flat_map(|it| it.consumer_stacks())
         .chain([owner])
         .collect();
-    let mut readers = list_possible_readers(reviewed, owner, &deleted);
+    let mut readers = list_possible_readers(older, reviewed, owner, &deleted);
     readers.retain(|(_, consumer)| !skipped.contains(&consumer.party.stack));
     for state in facts.state.addresses() {
         for (name, stacks) in output_readers(&reviewed.claims, state) {
             if deleted.contains(name) {
-                let stacks = stacks.difference(&skipped);
-                readers.extend(stacks.map(|it| (name, with_fallback(reviewed, *it, state, name))));
+                let may_be_generated = !facts.outputs.will_lack(name);
+                readers.extend(stacks.difference(&skipped).map(|it| {
+                    (
+                        name,
+                        to_reader(reviewed, *it, (state, name), may_be_generated),
+                    )
+                }));
             }
         }
     }
@@ -72,57 +87,55 @@ pub(super) fn find_former_outputs(
     found
 }
 
-fn with_fallback(
-    snapshot: &Snapshot,
-    reader: StackId,
-    state: &StateAddress,
-    name: &str,
-) -> AffectedConsumer {
-    let read = snapshot
-        .stacks
-        .plan(reader)
-        .reads_of_output(state, name)
-        .next();
-    let location = read.map(|it| snapshot.written_location(it.location.clone()));
-    weaken(
-        to_affected_consumer(reader, name, location),
-        WeakUse::Fallback,
-    )
+/// Lists the outputs that the change deletes from the readable files of a Terragrunt unit that also
+/// has an unread part, such as a hook.
+///
+/// Terraform rejects duplicate outputs, so the unread part didn't declare these in the base revision.
+/// That says nothing about the present if the change makes a different part unreadable.
+fn list_deleted_from_unit<'a>(old: &'a LazyStack, new: &'a LazyStack) -> BTreeSet<&'a str> {
+    let (Some(old), Some(new)) = (&old.unit, &new.unit) else {
+        return BTreeSet::new();
+    };
+    let is_comparable = new.gap.is_some()
+        && (old.gap, &old.source) == (new.gap, &new.source)
+        && new.module.files.iter().all(|it| it.is_complete())
+        && !new.module.has_invalid_blocks
+        // `missing-output` already warns if only a branch of `source` is unread.
+        && !matches!(new.extra_outputs.unread, Some(UnreadOutputs::Source(_)));
+    if !is_comparable {
+        return BTreeSet::new();
+    }
+    let [before, after] = [old, new].map(|unit| {
+        let conditional = unit.extra_outputs.names.iter().map(|it| &**it);
+        BTreeSet::from_iter(unit.module.outputs.names().chain(conditional))
+    });
+    &before - &after
 }
 
-/// Lists the consumers that read a `deleted` output from a state that may belong to `owner`: the
-/// key matches, but another part of either state address is unknown. A state that could also belong
-/// to another stack is skipped.
-fn list_possible_readers<'a>(
-    snapshot: &'a Snapshot,
-    owner: StackId,
-    deleted: &BTreeSet<&str>,
-) -> Vec<(&'a str, AffectedConsumer)> {
-    let mut readers = Vec::new();
-    let may_write = |stack: &LazyStack, state: &StateAddress| {
-        stack
-            .find_state_glob()
-            .is_some_and(|own| own.has_same_key(state))
+/// Describes a stack that reads a deleted output from a known state. `may_be_generated` says that the
+/// output's absence isn't certain, which is then the only reason why the plan isn't known to fail.
+fn to_reader(
+    snapshot: &Snapshot,
+    reader: StackId,
+    (state, name): (&StateAddress, &str),
+    may_be_generated: bool,
+) -> AffectedConsumer {
+    let reads = || snapshot.stacks.plan(reader).reads_of_output(state, name);
+    let failing =
+        reads().find(|it| may_be_generated && (it.is_required || it.uncertainty.is_some()));
+    let read = failing.or_else(|| reads().next());
+    let location = read.map(|it| snapshot.written_location(it.location.clone()));
+    let uncertainty = match failing {
+        Some(_) => HarmUncertainty::GeneratedOutput,
+        None => HarmUncertainty::Weak(WeakUse::Fallback),
     };
-    for reader in snapshot
-        .stacks
-        .iter_lazy()
-        .filter(|it| may_name_output(it, deleted))
-    {
-        for read in reader.guessed_reads() {
-            let mut others = snapshot.stacks.iter_lazy().filter(|it| it.id != owner);
-            if deleted.contains(read.name.as_str())
-                && snapshot.claims.states.owners(&read.state).is_empty()
-                && may_write(snapshot.stacks.lazy(owner), &read.state)
-                && !others.any(|other| may_write(other, &read.state))
-            {
-                let location = snapshot.written_location(read.location.clone());
-                let consumer = to_affected_consumer(reader.id, read.name.clone(), Some(location));
-                readers.push((read.name.as_str(), weaken(consumer, WeakUse::UnknownState)));
-            }
-        }
+    let empty_state = snapshot.claims.facts(reader).reader_uncertainty(None);
+    AffectedConsumer {
+        uncertainty: empty_state
+            .filter(|_| failing.is_some())
+            .or(Some(uncertainty)),
+        ..to_affected_consumer(reader, name, location)
     }
-    readers
 }
 
 /// Whether a stack reads another stack's state and contains one of `names` in its source text. This

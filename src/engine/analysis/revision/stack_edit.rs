@@ -10,17 +10,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use arcstr::ArcStr;
 use gantrycd_base::versions::Versions;
 use gantrycd_claims::{
-    AffectedConsumer, HarmUncertainty, NameOwner, RowRef, User, WeakUse,
+    AffectedConsumer, Confidence, HarmUncertainty, NameOwner, RowRef, User, WeakUse,
     has_object_with_former_name, users_of_name,
 };
-use gantrycd_identity::Address;
+use gantrycd_identity::{Address, MentionKind};
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
 use gantrycd_plan::LazyStack;
 use gantrycd_plan::uses::{DeclaredName, IdArgument};
 
 use super::OlderSnapshot;
-use crate::harm::uses::configured_uses;
+use crate::harm::uses::{ChangedObject, configured_uses, rate_permission, settle_link};
 use crate::revision::former_objects::FormerAddress;
 use crate::scopes::may_share_scope;
 use crate::snapshot::Snapshot;
@@ -73,13 +73,59 @@ impl<'a> StackEdit<'a> {
         ended
     }
 
-    pub(crate) fn list_users(&self, names: &[&DeclaredName]) -> Vec<User<'a>> {
+    fn to_owners(&self, names: &[&'a DeclaredName]) -> Vec<NameOwner<'a>> {
         let facts = self.older.snapshot.claims.facts(self.old.id);
         let owners = names.iter().map(|name| NameOwner::declared(facts, name));
+        owners.collect()
+    }
+
+    pub(crate) fn list_users(&self, names: &[&'a DeclaredName]) -> Vec<User<'a>> {
         let configured = configured_uses(self.current);
+        let owners = self.to_owners(names).into_iter();
         owners
             .flat_map(|it| users_of_name(&self.current.claims, it, configured))
             .collect()
+    }
+
+    /// Applies [`settle_link`] to a consumer of an object that had these `names` in the base revision.
+    pub(crate) fn settle_link(
+        &self,
+        resource_type: &str,
+        names: &[&'a DeclaredName],
+        user: &mut User,
+    ) -> bool {
+        let object = ChangedObject {
+            stack: self.new.id,
+            resource_type,
+            names: &self.to_owners(names),
+        };
+        settle_link(self.current, &self.current.claims, &object, user)
+    }
+
+    /// Describes a consumer whose link to an object of `resource_type` is assumed or only possible.
+    pub(crate) fn for_uncertain_user(
+        &self,
+        user: &User,
+        resource_type: &str,
+    ) -> Option<AffectedConsumer> {
+        let (consumer, mention, confidence) = match *user {
+            User::Argument(party, it, confidence) if it.gap.is_none() => {
+                (self.for_argument(party.stack, it), &it.mention, confidence)
+            }
+            User::Mention(row, used, confidence) => (self.for_row(row), &used.mention, confidence),
+            _ => return None,
+        };
+        let facts = self.current.claims.facts(consumer.party.stack);
+        let uncertainty = match confidence {
+            Confidence::Possible(reason) => Some(HarmUncertainty::Weak(WeakUse::Possible(reason))),
+            _ if mention.kind == MentionKind::Permission => Some(rate_permission(resource_type)),
+            _ => facts.reader_uncertainty(None),
+        };
+        Some(AffectedConsumer {
+            confidence,
+            uncertainty,
+            ..consumer
+        })
     }
 
     /// Whether the edit removes a resource's object, or makes it give up a name or an overlap key

@@ -21,8 +21,8 @@ use std::sync::Arc;
 use gantrycd_analysis::{Snapshot, unstable_output_owners};
 use gantrycd_base::text::{describe_stacks, quote};
 use gantrycd_claims::{
-    AffectedConsumer, Ambiguity, Conflict, Harm, HarmUncertainty, RowOrStack, RowRef, Timing,
-    WeakUse,
+    AffectedConsumer, Ambiguity, Certainty, Conflict, Harm, HarmUncertainty, RowOrStack, RowRef,
+    Timing, WeakUse,
 };
 use gantrycd_identity::output_address;
 use gantrycd_identity::overlap::{OverlapRelation, OverlapRole};
@@ -31,6 +31,7 @@ use gantrycd_inputs::published::IndexRow;
 use gantrycd_plan::Uncertainty;
 
 use super::calls::add_call_sites;
+use super::certainty::{describe_assumed_link, is_assumed};
 use super::sites::add_changing_parties;
 use super::state_age::{format_age, published_age};
 use crate::model::{
@@ -89,34 +90,26 @@ impl Finding {
         if conflict
             .consumers
             .iter()
-            .all(|consumer| consumer.uncertainty.is_none())
+            .all(|consumer| consumer.certainty() == Certainty::Certain)
         {
             return self;
         }
-        let is_at_cause = conflict.causes.contains(&self.parties[0]);
+        let own = self.parties[0];
+        let is_at_cause = conflict.causes.contains(&own);
         let consumers = conflict
             .consumers
             .iter()
-            .filter(|consumer| is_at_cause || consumer.party == self.parties[0]);
-        let limits = consumers
-            .clone()
-            .map(|consumer| match consumer.uncertainty {
-                None => Severity::Error,
-                Some(
-                    HarmUncertainty::Use(_)
-                    | HarmUncertainty::Successor(_)
-                    | HarmUncertainty::Ignored,
-                ) => Severity::Warning,
-                Some(HarmUncertainty::EmptyState | HarmUncertainty::Weak(_)) => {
-                    Severity::Information
-                }
-            });
-        let limit = limits.max().unwrap_or(Severity::Error);
-        let is_lowered = limit < self.severity;
-        self.severity = self.severity.min(limit);
+            .filter(|consumer| is_at_cause || consumer.party == own);
+        let certainty = consumers.clone().map(AffectedConsumer::certainty).max();
+        let severity = self.severity;
+        self.limit_to(certainty.unwrap_or(Certainty::Certain));
+        let is_lowered = self.severity < severity;
         let cause = conflict.causes[0].stack;
         // Don't mention a weak use in a stack that is seriously affected in some other way.
         let harmed = consumers.clone().filter(|consumer| consumer.is_harmed());
+        if harmed.clone().any(is_assumed) && harmed.clone().all(is_assumed) {
+            self.withdraw_state_changes(snapshot);
+        }
         let harmed: BTreeSet<_> = harmed.map(|consumer| consumer.party.stack).collect();
         let consumers = consumers.filter(|it| it.is_harmed() || !harmed.contains(&it.party.stack));
         let mut caveats = BTreeSet::new();
@@ -136,6 +129,7 @@ impl Finding {
             } else {
                 &mut caveats
             };
+            notes.extend(describe_assumed_link(consumer));
             notes.extend(describe_uncertainty(snapshot, consumer, cause));
         }
         self.with_caveats(caveats.into_iter().take(MAX_NOTES))
@@ -172,7 +166,7 @@ impl Finding {
                 })
         };
         if needs_removal && conflict.causes.iter().any(rests_on_table) {
-            self.severity = self.severity.min(Severity::Warning);
+            self.limit_to(Certainty::Likely);
         }
         self
     }
@@ -200,7 +194,7 @@ impl Finding {
             .or_else(|| describe_all(&mut conflict.causes.iter().copied()))
             .or_else(|| describe_all(&mut consumers.filter(|party| *party != self.parties[0])));
         if note.is_some() {
-            self.severity = Severity::Warning;
+            self.limit_to(Certainty::Likely);
         }
         self.with_caveats(note)
     }
@@ -244,10 +238,10 @@ impl Finding {
         let is_planned = self.is_cause()
             || conflict.timing == Timing::AfterApply
             || conflict.consumers.iter().any(is_own_and_new);
-        self.severity = self.severity.min(if is_planned {
-            Severity::Warning
+        self.limit_to(if is_planned {
+            Certainty::Likely
         } else {
-            Severity::Information
+            Certainty::Possible
         });
         let notes = self.elsewhere.iter().take(MAX_NOTES);
         let sources: Vec<_> = notes.map(|row| describe_source(row)).collect();
@@ -332,6 +326,13 @@ fn describe_uncertainty(
             cause,
         ),
         HarmUncertainty::Ignored => describe_ignored_consumer(snapshot, consumer)?.into(),
+        HarmUncertainty::UnusedAccess => {
+            format!("this assumes that {stack} uses the access that it grants").into()
+        }
+        HarmUncertainty::GeneratedOutput => format!(
+            "this assumes that no hook or other unread part of {cause} generates the output"
+        )
+        .into(),
         HarmUncertainty::EmptyState => {
             format!("the state of {stack} is empty, so this matters only if it is applied again")
                 .into()
@@ -390,13 +391,11 @@ fn describe_weak_use(weak: WeakUse, stack: StackId) -> Option<String> {
         WeakUse::Fallback => {
             format!("the plan for {stack} won't fail, but may use a different value")
         }
-        WeakUse::UnknownState => format!(
-            "{stack} reads a state with the same key, but at least one of the two state buckets \
-             is unknown"
-        ),
-        WeakUse::UnknownObject => "the objects that this block manages are unknown, so the match \
+        WeakUse::Possible(Ambiguity::UnknownObject) => {
+            "the objects that this block manages are unknown, so the match \
                                    is based on the name alone"
-            .to_owned(),
+                .to_owned()
+        }
         WeakUse::InList => format!("{stack} only reads it as part of a list, and may not need it"),
         WeakUse::Possible(Ambiguity::UnknownScope) => format!(
             "{stack} may refer to a different object with that name, because one stack's account \
@@ -416,6 +415,9 @@ fn describe_weak_use(weak: WeakUse, stack: StackId) -> Option<String> {
         }
         WeakUse::Possible(Ambiguity::OnlyText) => {
             format!("{stack} contains the same string, which may refer to something else")
+        }
+        WeakUse::Possible(Ambiguity::UnknownState) => {
+            format!("{stack} may read a different state, because part of the address is unknown")
         }
         WeakUse::NoDirectory => return None,
     })

@@ -10,8 +10,7 @@ use std::path::Path;
 use std::ptr;
 use std::sync::Arc;
 
-use gantrycd_analysis::{Snapshot, may_share_scope};
-use gantrycd_claims::{AffectedConsumer, Ambiguity, Confidence};
+use gantrycd_analysis::Snapshot;
 use gantrycd_language::eval::Location;
 use gantrycd_plan::LazyStack;
 
@@ -198,9 +197,8 @@ fn is_other_side(finding: &Finding, other: &Finding) -> bool {
         || finding.conflict.is_some() && other.conflict == finding.conflict && !finding.is_cause()
 }
 
-/// Adapts a finding that only the review reports, upgrading likely breaking changes to warnings. A
-/// pipeline must not fail on a guess, but a warning in an editor blocks nothing, and fetching state
-/// settles it.
+/// Adapts a finding that only the review reports. `branch-behind` becomes a warning in a stack that
+/// the user has edited, since they are about to apply it.
 ///
 /// If an involved stack's state is still waiting to be fetched, advice to set `scopes` is dropped.
 fn fit_to_editor(snapshot: &Snapshot, reviewed: ReviewedFinding) -> Finding {
@@ -208,7 +206,11 @@ fn fit_to_editor(snapshot: &Snapshot, reviewed: ReviewedFinding) -> Finding {
     if reviewed.is_proven {
         return finding;
     }
-    if !finding.has_custom_severity && deserves_warning(snapshot, &finding) {
+    let stack = finding.stack().zip(snapshot.revision.as_ref());
+    if finding.is_merge_advice()
+        && !finding.has_custom_severity
+        && stack.is_some_and(|(stack, revision)| revision.edits(stack))
+    {
         finding.severity = finding.severity.max(Severity::Warning);
     }
     let parties = finding.conflict.iter().flat_map(|it| it.parties());
@@ -221,52 +223,4 @@ fn fit_to_editor(snapshot: &Snapshot, reviewed: ReviewedFinding) -> Finding {
         }
     }
     finding
-}
-
-fn deserves_warning(snapshot: &Snapshot, finding: &Finding) -> bool {
-    if finding.is_merge_advice() {
-        // Being behind matters most in a stack that the user has edited, since they are about to
-        // apply it.
-        let stack = finding.stack().zip(snapshot.revision.as_ref());
-        return stack.is_some_and(|(stack, revision)| revision.edits(stack));
-    }
-    finding.is_cause()
-        && finding
-            .conflict
-            .iter()
-            .flat_map(|it| it.consumers.iter())
-            .any(|consumer| {
-                is_likely_reader(consumer)
-                    && !uses_different_credentials(snapshot, finding, consumer)
-            })
-}
-
-/// Whether the consumer is a data source lookup that matches the object's type and name, so that
-/// only state is missing to prove the dependency.
-fn is_likely_reader(consumer: &AffectedConsumer) -> bool {
-    use Ambiguity::{OtherParent, UnknownScope, UnknownValues};
-    (consumer.is_read || consumer.is_from_read)
-        && matches!(
-            consumer.confidence,
-            Confidence::Possible(UnknownScope | OtherParent | UnknownValues)
-        )
-}
-
-/// Whether a consumer whose account is unknown uses different credentials than the object's owner.
-fn uses_different_credentials(
-    snapshot: &Snapshot,
-    finding: &Finding,
-    reader: &AffectedConsumer,
-) -> bool {
-    let Some(row) = finding.parties[0].row() else {
-        return false;
-    };
-    let resource_type = &snapshot.address(row).resource_type;
-    reader.confidence == Confidence::Possible(Ambiguity::UnknownScope)
-        && snapshot
-            .stacks
-            .get_lazy(reader.party.stack)
-            .is_some_and(|stack| {
-                !may_share_scope(stack, snapshot.stacks.lazy(row.stack), resource_type)
-            })
 }

@@ -20,15 +20,16 @@ use std::sync::Arc;
 
 use gantrycd_analysis::{Snapshot, has_newly_unread_code};
 use gantrycd_base::text::{describe_stacks, join_briefly};
-use gantrycd_claims::{AffectedConsumer, Conflict, ConflictSubject, Harm, RowOrStack};
+use gantrycd_claims::{
+    AffectedConsumer, Ambiguity, Certainty, Confidence, Conflict, ConflictSubject, Harm, RowOrStack,
+};
 use gantrycd_identity::overlap::OverlapRole;
 use gantrycd_plan::LazyStack;
 
-use crate::fixes::keep_fix::move_step;
 use crate::model::causes::Causes;
 use crate::model::notes::{describe_assumed_apply, describe_assumed_scope};
 use crate::model::steps::Investigate;
-use crate::model::{Finding, Remedy, Severity, codes};
+use crate::model::{Finding, Remedy, codes};
 
 /// Adjusts a finding that only appears in the comparison with the base revision, and returns
 /// whether it is worth reporting. Assumed state is good enough to reveal breaking changes between
@@ -54,12 +55,6 @@ fn list_stacks<'a>(
         .filter_map(|party| snapshot.stacks.get_lazy(party.stack))
 }
 
-fn limit_severity(finding: &mut Finding) {
-    if !finding.has_custom_severity {
-        finding.severity = finding.severity.min(Severity::Warning);
-    }
-}
-
 fn limit_to_assumed_scopes(snapshot: &Snapshot, finding: &mut Finding) -> bool {
     let Some(conflict) = finding.conflict.clone() else {
         return true;
@@ -78,14 +73,8 @@ fn limit_to_assumed_scopes(snapshot: &Snapshot, finding: &mut Finding) -> bool {
         let known: BTreeSet<_> = known.iter().map(|stack| stack.id).collect();
         return known.len() > 1 && finding.stack().is_some_and(|own| known.contains(&own));
     }
-    limit_severity(finding);
-    // Withdraw state-changing fixes, except for `moved` blocks, which are correct in any account.
-    if !matches!(
-        &finding.remedy,
-        Remedy::Keep(rows) if rows.iter().all(|row| move_step(snapshot, *row).is_some())
-    ) {
-        finding.remedy = Remedy::default();
-    }
+    finding.limit_to(Certainty::Likely);
+    finding.withdraw_state_changes(snapshot);
     finding
         .text
         .add_caveat(describe_assumed_scope(setting.provider()));
@@ -114,11 +103,12 @@ fn needs_assumed_scope(stack: &LazyStack, conflict: &Conflict) -> bool {
         | Subject::Move { .. }
         | Subject::MissingImport
         | Subject::Order(_) => {
-            stack.scopes.has_assumption()
-                && conflict
-                    .consumers
-                    .iter()
-                    .any(|it| !it.confidence.is_possible())
+            // The assumption about unknown values already covers the account.
+            let needs_scope = |it: &AffectedConsumer| {
+                !it.confidence.is_possible()
+                    && it.confidence != Confidence::Assumed(Ambiguity::UnknownValues)
+            };
+            stack.scopes.has_assumption() && conflict.consumers.iter().any(needs_scope)
         }
         Subject::Output(_)
         | Subject::OutputValue(_)
@@ -147,7 +137,7 @@ fn limit_to_assumed_states(snapshot: &Snapshot, finding: &mut Finding) -> bool {
             // The object is only in both states because we assumed that both applies succeeded.
             return false;
         }
-        finding.severity = finding.severity.min(Severity::Information);
+        finding.limit_to(Certainty::Possible);
         finding.text.title = format!(
             "Several resources create the same object in {revision}, so only the first apply can \
              succeed"
@@ -165,7 +155,7 @@ fn limit_to_assumed_states(snapshot: &Snapshot, finding: &mut Finding) -> bool {
         finding.text.set_step(Investigate::WhichStateOwns);
         return true;
     }
-    limit_severity(finding);
+    finding.limit_to(Certainty::Likely);
     let stacks = describe_stacks(assumed.keys());
     let reason = if assumed.values().any(|state| state.copy.is_some()) {
         format!("the cached state of {stacks} predates it")
@@ -191,11 +181,8 @@ pub(super) fn downgrade_if_consumers_unreadable(snapshot: &Snapshot, finding: &m
                 None => consumer.uncertainty.is_some(),
             }
     };
-    if !finding.has_custom_severity
-        && !conflict.consumers.is_empty()
-        && conflict.consumers.iter().all(is_unread)
-    {
-        finding.severity = finding.severity.min(Severity::Information);
+    if !conflict.consumers.is_empty() && conflict.consumers.iter().all(is_unread) {
+        finding.limit_to(Certainty::Possible);
     }
 }
 

@@ -17,6 +17,9 @@ pub enum Confidence {
     /// The consumer contains the object's name, in an attribute that refers to objects of that
     /// type.
     Named,
+    /// The match is ambiguous, but no other stack can own what the consumer refers to. Only the
+    /// comparison with a base revision makes this assumption.
+    Assumed(Ambiguity),
     Possible(Ambiguity),
 }
 
@@ -26,7 +29,7 @@ impl Confidence {
         match self {
             Self::Proven => "proven",
             Self::Named => "named",
-            Self::Possible(_) => "possible",
+            Self::Assumed(_) | Self::Possible(_) => "possible",
         }
     }
 
@@ -57,12 +60,12 @@ impl Confidence {
         match self {
             Self::Named if attribute.trim_matches('`') == "name" => "by name".to_owned(),
             Self::Named => format!("by name in {attribute}"),
-            Self::Proven | Self::Possible(_) => format!("in {attribute}"),
+            Self::Proven | Self::Assumed(_) | Self::Possible(_) => format!("in {attribute}"),
         }
     }
 }
 
-/// Why a matching name may refer to a different object.
+/// Why a matching name or state key may refer to something else.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Ambiguity {
     UnknownScope,
@@ -74,4 +77,19 @@ pub enum Ambiguity {
     UnknownValues,
     /// The string matches, but the attribute isn't known to refer to objects of this type.
     OnlyText,
+    /// The name matches, but the owner's module or instances are unknown, so it may not manage any
+    /// such object.
+    UnknownObject,
+    /// The consumer reads an output, but part of its state address or the owner's is unknown.
+    UnknownState,
+}
+
+/// How certain it is that a consumer is affected, ordered from least to most certain. This alone
+/// decides whether a finding can be an error, a warning or just a note.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Certainty {
+    Possible,
+    /// The consumer is affected unless an assumption is wrong, or something unknown intervenes.
+    Likely,
+    Certain,
 }

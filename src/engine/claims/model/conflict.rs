@@ -17,7 +17,7 @@ use gantrycd_language::eval::Location;
 use gantrycd_plan::{OverlapUse, Uncertainty};
 use serde::{Deserialize, Serialize};
 
-use crate::model::confidence::{Ambiguity, Confidence};
+use crate::model::confidence::{Ambiguity, Certainty, Confidence};
 use crate::model::consumers::AffectedConsumers;
 use crate::model::harm::Harm;
 use crate::model::keys::{ObjectKey, RowOrStack, RowRef};
@@ -130,6 +130,12 @@ pub enum HarmUncertainty {
     Successor(Uncertainty),
     /// The consumer has an ignore comment, which may mean that it manages a different object.
     Ignored,
+    /// The consumer only has permission to access the object. Since the object holds data, the
+    /// permission is assumed to be in use.
+    UnusedAccess,
+    /// The output was deleted from a file that we could read, but a part of the Terragrunt unit that
+    /// we couldn't, such as a hook, may now generate it.
+    GeneratedOutput,
     /// The consumer's state is empty, so it is only affected if it is applied again.
     EmptyState,
     /// The consumer refers to the subject, but may not depend on it.
@@ -140,7 +146,7 @@ pub enum HarmUncertainty {
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum WeakUse {
     /// The ID only appears as the resource in a policy statement, which stays valid without the
-    /// object.
+    /// object, and the object holds no data.
     Permission,
     /// Objects of this type are only needed while their consumers are being created or started.
     Survives,
@@ -168,21 +174,26 @@ pub enum WeakUse {
     OtherName,
     /// The consumer's plan succeeds without the output, but may use a different value.
     Fallback,
-    /// The consumer reads a state with the same key, but the rest of the state address is unknown.
-    UnknownState,
-    /// The owner's module or instances are unknown, so it may not manage any such object.
-    UnknownObject,
     /// The name may refer to a different object.
     Possible(Ambiguity),
 }
 
 impl AffectedConsumer {
+    /// Combines the evidence that the consumer refers to the subject with the evidence that it would
+    /// be affected.
+    pub fn certainty(&self) -> Certainty {
+        match (&self.uncertainty, self.confidence) {
+            (Some(HarmUncertainty::EmptyState | HarmUncertainty::Weak(_)), _) => {
+                Certainty::Possible
+            }
+            (Some(_), _) | (_, Confidence::Assumed(_)) => Certainty::Likely,
+            (None, _) => Certainty::Certain,
+        }
+    }
+
     /// Whether the effect on this consumer is serious enough for a warning.
     pub fn is_harmed(&self) -> bool {
-        !matches!(
-            self.uncertainty,
-            Some(HarmUncertainty::EmptyState | HarmUncertainty::Weak(_))
-        )
+        self.certainty() >= Certainty::Likely
     }
 
     pub fn new(party: impl Into<RowOrStack>, is_new: bool) -> Self {

@@ -32,6 +32,7 @@ use crate::index::{ClaimIndex, FactsChange};
 use crate::model::{Ambiguity, Confidence, RowOrStack, StackDependency};
 use crate::uses::common_names::{find_confidence_among_many, has_common_name};
 use crate::uses::configured::ConfiguredUses;
+use crate::uses::users::User;
 
 /// If more objects in state share a name than this, the name can't be a unique generated ID, and a
 /// mere string match is no evidence.
@@ -114,6 +115,10 @@ impl<'a> NameOwner<'a> {
         })
     }
 
+    pub fn stack(&self) -> StackId {
+        self.facts.id
+    }
+
     pub(crate) fn is_same(&self, other: &Self) -> bool {
         self.facts.id == other.facts.id && self.block == other.block && self.row == other.row
     }
@@ -188,6 +193,30 @@ pub(crate) fn find_named_objects<'a>(
             && !(has_too_many_owners && confidence.is_coincidental_match())
     });
     winners
+}
+
+/// Lists every object that a consumer's name or ID could refer to, however it ranks, along with how
+/// the two places compare. `also` is an extra candidate that may be missing from the index.
+pub fn list_possible_owners<'a>(
+    claims: &'a ClaimIndex,
+    user: &User,
+    configured: &'a ConfiguredUses,
+    also: NameOwner<'a>,
+) -> Vec<(NameOwner<'a>, PlaceMatch)> {
+    let used = match *user {
+        User::Mention(row, used, _) => NameUse::in_row(row.stack, used),
+        User::Argument(party, argument, _) => NameUse::in_argument(party.stack, argument),
+        _ => return Vec::new(),
+    };
+    let candidates = list_candidates(claims, used.mention.id, configured)
+        .chain([also])
+        .filter(|owner| {
+            rank_candidate(claims, &used, owner, configured)
+                .is_some_and(|(rank, _)| rank.fit > Fit::None)
+        });
+    candidates
+        .map(|owner| (owner, compare_places(&used, &owner.name)))
+        .collect()
 }
 
 /// Whether a name or ID that an object in `stack` had in the base revision still belongs to some
@@ -354,16 +383,8 @@ pub(crate) fn judge(
     configured: &ConfiguredUses,
 ) -> Option<(Rank, Confidence)> {
     let name = &owner.name;
-    let fit = used
-        .mention
-        .target_types
-        .map_or(Fit::Type, |it| it.fit(name.words));
-    let place = match used.place.compare(name.place) {
-        _ if name.is_global && (used.place.provider == name.place.provider || fit == Fit::Type) => {
-            PlaceMatch::Same
-        }
-        place => place,
-    };
+    let fit = find_fit(used, name);
+    let place = compare_places(used, name);
     // Looking up the parent is slow, so first reject candidates that fail even with a matching
     // parent.
     find_confidence(used, name, place, fit, true)?;
@@ -388,6 +409,21 @@ pub(crate) fn judge(
         is_in_place: place == PlaceMatch::Same,
     };
     Some((rank, confidence))
+}
+
+fn find_fit(used: &NameUse, name: &ObjectName) -> Fit {
+    let target_types = used.mention.target_types;
+    target_types.map_or(Fit::Type, |it| it.fit(name.words))
+}
+
+/// Compares the places of a mention and a name. A global name is the same in every place.
+fn compare_places(used: &NameUse, name: &ObjectName) -> PlaceMatch {
+    if name.is_global
+        && (used.place.provider == name.place.provider || find_fit(used, name) == Fit::Type)
+    {
+        return PlaceMatch::Same;
+    }
+    used.place.compare(name.place)
 }
 
 /// Whether the parent that a data source looks in (`asked`) is the object's `parent`. One block may
@@ -585,7 +621,7 @@ fn break_ties(user: StackId, winners: &mut Vec<(NameOwner, Confidence)>) {
 
 /// Scores how similar two stack names are, by the number of shared words and then the number of
 /// shared leading words. `prod/web` is nearer to `prod/network` than to `dev/network` or `dev/web`.
-fn measure_nearness(user: StackId, owner: StackId) -> [usize; 2] {
+pub fn measure_nearness(user: StackId, owner: StackId) -> [usize; 2] {
     let split = |stack: StackId| stack.name().split(|letter: char| !letter.is_alphanumeric());
     let shared = split(owner).filter(|word| split(user).any(|own| own == *word));
     let at_start = split(owner).zip(split(user)).take_while(|(a, b)| a == b);

@@ -63,7 +63,7 @@ pub struct OwnedObject<'a> {
     pub(crate) row: RowId,
     keys: Vec<ObjectKey>,
     ids: Vec<IdHash>,
-    names: Vec<NameOwner<'a>>,
+    pub names: Vec<NameOwner<'a>>,
 }
 
 impl<'a> OwnedObject<'a> {
@@ -91,14 +91,24 @@ impl<'a> OwnedObject<'a> {
 }
 
 impl User<'_> {
+    /// Returns the strength of the evidence, for a consumer that mentions an ID or a name.
+    pub fn confidence(&self) -> Option<Confidence> {
+        match self {
+            Self::Mention(.., confidence) | Self::Argument(.., confidence) => Some(*confidence),
+            _ => None,
+        }
+    }
+
+    pub fn set_confidence(&mut self, new: Confidence) {
+        if let Self::Mention(.., confidence) | Self::Argument(.., confidence) = self {
+            *confidence = new;
+        }
+    }
+
     /// Whether the evidence for this dependency is only rated as possible, as with a mere string
     /// match.
     pub fn is_only_possible(&self) -> bool {
-        matches!(
-            self,
-            Self::Mention(.., confidence) | Self::Argument(.., confidence)
-                if confidence.is_possible()
-        )
+        self.confidence().is_some_and(Confidence::is_possible)
     }
 }
 

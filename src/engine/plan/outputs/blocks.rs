@@ -75,6 +75,8 @@ pub struct GuessedRead {
     pub state: Arc<StateAddress>,
     pub name: ArcStr,
     pub location: Location,
+    /// Whether the plan may fail without the output, as opposed to falling back on another value.
+    pub may_fail: bool,
 }
 
 /// Finds the references to named outputs, including those whose state address is only partly known.
@@ -87,17 +89,12 @@ pub(crate) fn guess_output_reads<'a>(evaluations: &'a Evaluations<'a>) -> Vec<Gu
     tracer.guesses_states = true;
     tracer.visit_module(InstanceId::ROOT, (ReadMode::Required, None));
     let mut reads = Vec::new();
-    for OutputRead {
-        state,
-        name,
-        location,
-        ..
-    } in tracer.reads.take()
-    {
+    for read in tracer.reads.take() {
         reads.push(GuessedRead {
-            state,
-            name,
-            location,
+            may_fail: read.is_required || read.uncertainty.is_some(),
+            state: read.state,
+            name: read.name,
+            location: read.location,
         });
     }
     for (PossibleRead { state, name, .. }, location) in tracer.possible_reads.take() {
@@ -105,6 +102,7 @@ pub(crate) fn guess_output_reads<'a>(evaluations: &'a Evaluations<'a>) -> Vec<Gu
             state,
             name,
             location,
+            may_fail: true,
         }));
     }
     reads

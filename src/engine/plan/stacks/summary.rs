@@ -12,7 +12,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use arcstr::ArcStr;
-use gantrycd_identity::Address;
+use gantrycd_identity::{Address, Mode};
+use gantrycd_inputs::config::MergedBlock;
 use gantrycd_inputs::project::RowId;
 use serde::{Deserialize, Serialize};
 
@@ -131,9 +132,20 @@ impl LazyStack {
     /// Whether the configuration declares a resource or data source of this type. Doesn't evaluate
     /// anything.
     pub fn declares_type(&self, wanted: &str) -> bool {
+        self.list_blocks()
+            .any(|it| it.base().block().label() == Some(wanted))
+    }
+
+    /// Like [`Self::declares_type`], but ignores data sources.
+    pub fn manages_type(&self, wanted: &str) -> bool {
+        self.list_blocks().any(
+            |it| matches!(it.base().resource(), Some((Mode::Managed, name, _)) if name == wanted),
+        )
+    }
+
+    fn list_blocks(&self) -> impl Iterator<Item = &MergedBlock> {
         let modules = self.tree.iter().flat_map(|tree| tree.distinct_modules());
-        let mut blocks = modules.flat_map(|module| module.resources());
-        blocks.any(|it| it.base().block().label() == Some(wanted))
+        modules.flat_map(|module| module.resources())
     }
 
     /// Runs a query that needs the configuration but no plan, and memoizes the result.

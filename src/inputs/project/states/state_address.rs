@@ -118,17 +118,28 @@ impl StateAddress {
         }
     }
 
-    /// Whether two remote addresses end in the same fully known key, and are compatible in all
-    /// other parts. Either may use `*` for unknown parts.
-    pub fn has_same_key(&self, other: &Self) -> bool {
+    /// Whether two remote addresses could be the same. Either may use `*` for unknown parts.
+    pub fn may_equal(&self, other: &Self) -> bool {
         let (Self::Remote(own), Self::Remote(others)) = (self, other) else {
             return false;
         };
         let matches = |glob: &str, text: &str| TextPattern::from_glob(glob).may_match(text);
         let mut pairs = own.iter().zip(others);
-        own.last() == others.last()
-            && own.last().is_some_and(|key| !key.contains('*'))
-            && pairs.all(|(own, other)| matches(own, other) || matches(other, own))
+        pairs.all(|(own, other)| matches(own, other) || matches(other, own))
+    }
+
+    /// Returns the part of a remote address that usually names the stack, such as an S3 `key` or a
+    /// Cloud Storage `prefix`.
+    pub fn key(&self) -> Option<&str> {
+        match self {
+            Self::Remote(values) => match &values[..] {
+                // These addresses end in the Terraform workspace.
+                [kind, .., key, _] if matches!(&**kind, "gcs" | "kubernetes" | "pg") => Some(key),
+                [.., key] => Some(key),
+                [] => None,
+            },
+            _ => None,
+        }
     }
 }
 
@@ -147,17 +158,26 @@ impl StackInput {
         })
     }
 
-    /// Returns the stack's state address with `*` for each missing or unknown argument, such as one
-    /// that is only passed to `init`.
-    pub fn find_state_glob(&self) -> Option<StateAddress> {
-        let Some(AddressGap::Arguments { missing, unknown }) = self.address_gap() else {
-            return self.find_state_address();
+    /// Lists the addresses that the stack may write to, with `*` for each missing or unknown
+    /// argument, such as one that is only passed to `init`. A stack in the `default` Terraform
+    /// workspace also stands for the workspaces that we don't know about.
+    pub fn list_state_globs(&self) -> Vec<StateAddress> {
+        let Some(mut backend) = self.backend.as_deref().cloned() else {
+            return Vec::new();
         };
-        let mut backend = BackendConfig::clone(self.backend.as_ref()?);
-        for name in missing.into_iter().chain(unknown) {
-            backend.arguments.insert(name.into(), Some("*".into()));
+        let any_workspace = (*self.workspace == *DEFAULT_WORKSPACE).then_some("*");
+        if let Some(AddressGap::Arguments { missing, unknown }) = self.address_gap() {
+            // In a service such as HCP Terraform, `workspaces` isn't a string, and the workspace
+            // completes the address.
+            let names = missing.into_iter().chain(unknown);
+            for name in names.filter(|name| *name != "workspaces") {
+                backend.arguments.insert(name.into(), Some("*".into()));
+            }
         }
-        StateAddress::new(&backend, &self.workspace, &self.directory)
+        let workspaces = [&*self.workspace].into_iter().chain(any_workspace);
+        workspaces
+            .filter_map(|it| StateAddress::new(&backend, it, &self.directory))
+            .collect()
     }
 
     /// Explains why the stack's backend doesn't determine a state address. Returns `None` if it

@@ -212,27 +212,29 @@ fn an_object_with_the_same_name_in_the_base_is_not_a_successor() {
 }
 
 #[test]
-fn a_possible_link_gives_a_note() {
+fn an_uncertain_link_warns_unless_a_second_stack_could_own_it() {
     let call = "module \"q\" {\n  source = \"acme/sqs/aws\"\n  name   = \"shop-orders\"\n}\n";
     assert_edits(
         call,
         "data \"aws_sqs_queue\" \"q\" {\n  name = \"shop-orders\"\n}\n",
         &[
-            ("orders", "sales", &NOTE),
-            (call, "", &NOTE),
+            ("orders", "sales", &WARNING),
+            (call, "", &WARNING),
             ("\"q\"", "\"queue\"", &NOTHING),
         ],
     );
 
-    let reader = remote_state("a").replace("\"states\"", "var.states") + "variable \"states\" {}\n";
+    let reader =
+        remote_state("net").replace("\"states\"", "var.states") + "variable \"states\" {}\n";
     let repository = Repository::new(&[("a", "output \"id\" { value = 1 }\n"), ("b", &reader)]);
     repository.edit("a/setup.tf", "bucket", "# ");
+    repository.edit("a/setup.tf", "\"a\"", "\"net\"");
     repository.commit();
     repository.write("a/main.tf", "\n");
+    assert_eq!(repository.new_findings(), WARNING);
+    repository.add_stack("c", "output \"id\" { value = 1 }\n");
+    repository.edit("c/setup.tf", "\"c\"", "\"net\"");
     assert_eq!(repository.new_findings(), NOTE);
-    repository.add_stack("c", "");
-    repository.edit("c/setup.tf", "\"c\"", "\"a\"");
-    assert_eq!(repository.new_findings(), NOTHING);
 }
 
 #[test]

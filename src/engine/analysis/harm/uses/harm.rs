@@ -30,6 +30,7 @@ use gantrycd_inputs::project::StackId;
 use gantrycd_plan::uses::ObjectName;
 use gantrycd_plan::{Action, Uncertainty};
 
+use super::assumed_links::{ChangedObject, settle_link};
 use super::configured_ids::configured_uses;
 use super::id_users::{IdUsers, Users};
 use super::result_users::list_result_users;
@@ -55,7 +56,7 @@ pub(crate) fn find_harmed_users(snapshot: &Snapshot, owner: RowRef) -> Vec<Confl
 fn find_in_index(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> Vec<Conflict> {
     let object = object_of(claims, owner).with_key(removed_object(claims, owner));
     let configured = configured_uses(snapshot);
-    let users = users_of(claims, &object, configured);
+    let mut users = users_of(claims, &object, configured);
     let former = list_former_users(snapshot, claims, owner, &users);
     // Most objects have no consumers, and returning early avoids unpacking their rows.
     if users.is_empty() && former.is_empty() {
@@ -69,6 +70,14 @@ fn find_in_index(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> Vec
     };
     let full_id = lost_ids(claims, owner).and_then(|it| it.full_id.as_deref());
     let resource_type = &snapshot.address(owner).resource_type;
+    if users.iter().any(User::is_only_possible) && is_lost_by_change(snapshot, owner) {
+        let object = ChangedObject {
+            stack: owner.stack,
+            resource_type,
+            names: &object.names,
+        };
+        users.retain_mut(|user| settle_link(snapshot, claims, &object, user));
+    }
     let mut ids = IdUsers::new(
         snapshot,
         Some(owner),
@@ -146,6 +155,17 @@ fn find_in_index(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> Vec
         &mut conflicts,
     );
     conflicts
+}
+
+/// Whether the change under review causes `owner`'s loss, as opposed to it being pending in the base
+/// revision already.
+fn is_lost_by_change(snapshot: &Snapshot, owner: RowRef) -> bool {
+    let revision = snapshot.revision.as_ref();
+    let old = revision.and_then(|it| it.edited.get(&owner.stack));
+    old.is_some_and(|old| {
+        !old.has_same_state(snapshot.stacks.lazy(owner.stack))
+            || old.force().losing_rows().all(|row| row != owner.row)
+    })
 }
 
 /// Returns two lists: the IDs and names that stop working after `owner`'s apply, and the names that
@@ -244,13 +264,6 @@ fn find_harmed_ids(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef, ids:
     let users = ids.finish();
     let mut staying = harmed_users(claims, owner, users.staying);
     let mut leaving = harmed_users(claims, owner, users.leaving);
-    if empties_object(claims, owner) {
-        // The permission remains valid, but the data that it granted access to is gone.
-        for user in &mut staying {
-            user.uncertainty
-                .take_if(|it| *it == HarmUncertainty::Weak(WeakUse::Permission));
-        }
-    }
     if ResourceType::find(&snapshot.address(owner).resource_type).users_survive {
         for user in staying
             .iter_mut()

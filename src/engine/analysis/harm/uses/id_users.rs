@@ -21,7 +21,7 @@ use gantrycd_claims::{
     AffectedConsumer, Confidence, HarmUncertainty, RowOrStack, RowRef, User, WeakUse, object_of,
     rows_losing, users_of,
 };
-use gantrycd_identity::{MentionKind, is_echo};
+use gantrycd_identity::{MentionKind, ResourceType, is_echo};
 use gantrycd_plan::uses::{
     FutureUse, IdArgument, Question, RowMention, UseEdit, find_use_edit, future_use, selects_entry,
 };
@@ -103,7 +103,7 @@ impl<'a> IdUsers<'a> {
                 Some(HarmUncertainty::Weak(WeakUse::InList))
             }
             _ if is_gone => Some(HarmUncertainty::Weak(WeakUse::NoDirectory)),
-            _ if is_permission => Some(HarmUncertainty::Weak(WeakUse::Permission)),
+            _ if is_permission => Some(rate_permission(self.resource_type)),
             FutureUse::Ignored => Some(HarmUncertainty::Weak(WeakUse::IgnoredChanges)),
             FutureUse::MayStay(_) if edit.is_some() => Some(HarmUncertainty::Weak(WeakUse::Edited)),
             FutureUse::MayStay(uncertainty) => Some(HarmUncertainty::Use(uncertainty)),
@@ -183,7 +183,7 @@ impl<'a> IdUsers<'a> {
             is_read: argument.is_read,
             uncertainty: match argument.mention.kind {
                 _ if confidence.is_possible() => to_uncertainty(confidence),
-                MentionKind::Permission => Some(HarmUncertainty::Weak(WeakUse::Permission)),
+                MentionKind::Permission => Some(rate_permission(self.resource_type)),
                 MentionKind::Use | MentionKind::Binding => {
                     argument.uncertainty.clone().map(HarmUncertainty::Use)
                 }
@@ -225,10 +225,20 @@ pub(crate) struct Users {
     pub leaving: Vec<AffectedConsumer>,
 }
 
+/// Decides what a mere permission to access a removed object is worth. The policy stays valid, but
+/// access to data is rarely granted without being used.
+pub(crate) fn rate_permission(resource_type: &str) -> HarmUncertainty {
+    if ResourceType::find(resource_type).holds_data {
+        HarmUncertainty::UnusedAccess
+    } else {
+        HarmUncertainty::Weak(WeakUse::Permission)
+    }
+}
+
 fn to_uncertainty(confidence: Confidence) -> Option<HarmUncertainty> {
     match confidence {
         Confidence::Possible(reason) => Some(HarmUncertainty::Weak(WeakUse::Possible(reason))),
-        Confidence::Proven | Confidence::Named => None,
+        Confidence::Proven | Confidence::Named | Confidence::Assumed(_) => None,
     }
 }
 

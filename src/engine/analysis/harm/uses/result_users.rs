@@ -30,6 +30,7 @@ use gantrycd_identity::{IdHash, MentionKind};
 use gantrycd_inputs::project::{AssumedRead, StackId};
 use gantrycd_plan::uses::{FoundAttribute, Reference, find_search};
 
+use super::id_users::rate_permission;
 use crate::snapshot::Snapshot;
 
 /// A data source that has found an object and still looks it up. `address` is a string such as
@@ -79,7 +80,7 @@ pub(super) fn list_result_users(
                 && lost.contains(&id)
                 && is_applied(reference)
             {
-                consumers.push(to_affected_consumer(snapshot, &read, reference));
+                consumers.push(to_affected_consumer(snapshot, owner, &read, reference));
             }
         }
     }
@@ -121,9 +122,10 @@ fn to_read(snapshot: &Snapshot, user: &User) -> Option<Read> {
 }
 
 /// Builds the `AffectedConsumer` for the argument that contains `reference`. A link that is merely
-/// possible, or an ID in a permission, only warrants a note.
+/// possible only warrants a note.
 fn to_affected_consumer(
     snapshot: &Snapshot,
+    owner: RowRef,
     read: &Read,
     reference: &Reference<FoundAttribute>,
 ) -> AffectedConsumer {
@@ -155,7 +157,7 @@ fn to_affected_consumer(
         is_from_read: !is_permission,
         uncertainty: match confidence {
             Confidence::Possible(reason) => Some(HarmUncertainty::Weak(WeakUse::Possible(reason))),
-            _ if is_permission => Some(HarmUncertainty::Weak(WeakUse::Permission)),
+            _ if is_permission => Some(rate_permission(&snapshot.address(owner).resource_type)),
             _ => reference.uncertainty.clone().map(HarmUncertainty::Use),
         },
         location: reference

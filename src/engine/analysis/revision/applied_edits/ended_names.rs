@@ -30,17 +30,22 @@ impl StackEdit<'_> {
             let mut users = object.find_users(&self.older.snapshot, self.current);
             users.retain(|user| matches!(user, User::Manager(_) | User::Reader(_)));
             let mut consumers = Vec::new();
-            for user in self.list_users(&names) {
+            let mut by_name = self.list_users(&names);
+            by_name.retain_mut(|user| self.settle_link(&address.resource_type, &names, user));
+            for user in by_name {
                 match user {
                     User::Mention(row, used, _)
                         if self.reads_output(row, &used.mention.attribute) =>
                     {
                         consumers.push(weaken(self.for_row(row), WeakUse::NeedsApply));
                     }
-                    User::Mention(row, used, Confidence::Possible(reason))
+                    User::Mention(row, used, Confidence::Assumed(_) | Confidence::Possible(_))
                         if used.is_read && !self.older.revision.edits(row.stack) =>
                     {
-                        consumers.push(weaken(self.for_row(row), WeakUse::Possible(reason)));
+                        consumers.extend(self.for_uncertain_user(&user, &address.resource_type));
+                    }
+                    User::Argument(.., Confidence::Assumed(_)) => {
+                        consumers.extend(self.for_uncertain_user(&user, &address.resource_type));
                     }
                     _ => users.push(user),
                 }

@@ -43,9 +43,11 @@
 
 use std::collections::BTreeMap;
 
-use gantrycd_analysis::Snapshot;
+use gantrycd_analysis::{FormerAddress, Snapshot, former_objects};
 use gantrycd_base::text::{capitalize, join_first, quote};
-use gantrycd_claims::{ClaimIndex, Conflict, ConflictSubject, MissingOutput, RowOrStack};
+use gantrycd_claims::{
+    Certainty, ClaimIndex, Conflict, ConflictSubject, HarmUncertainty, MissingOutput, RowOrStack,
+};
 use gantrycd_inputs::project::{StackId, WORKSPACE_FILE};
 use gantrycd_inputs::terragrunt::UnreadOutputs;
 use gantrycd_language::eval::Location;
@@ -83,7 +85,7 @@ fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
         // If the consumers aren't harmed, for example because their states are empty, the finding
         // in the upstream stack is enough.
         let is_teardown = output.is_recorded && conflict.harm.is_none();
-        if output.owner == owners[0] && !is_teardown {
+        if output.owner == owners[0] && !is_teardown && !is_reported_as_removed(snapshot, output) {
             findings.extend(reader_findings(snapshot, claims, conflict, output));
         }
         if let Some(line) = edit_location(snapshot, output)
@@ -93,6 +95,17 @@ fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
         }
     }
     findings
+}
+
+/// Whether `breaks-reader` already reports that the change removes the output, which takes a base
+/// revision if a hook could be generating it.
+fn is_reported_as_removed(snapshot: &Snapshot, output: &MissingOutput) -> bool {
+    former_objects(snapshot).iter().any(|former| {
+        let mut consumers = former.consumers.iter();
+        former.owner == output.owner
+            && former.address == FormerAddress::Output(output.name.clone())
+            && consumers.any(|it| it.uncertainty == Some(HarmUncertainty::GeneratedOutput))
+    })
 }
 
 fn reader_findings(
@@ -138,13 +151,11 @@ fn reader_findings(
             // that wasn't read.
             Some(UnreadOutputs::Source(_)) => is_required && !readers.iter().all(is_excluded),
         };
-        CHECK
-            .finding(location.clone(), &title)
-            .with_severity(if is_proven {
-                CHECK.severity
-            } else {
-                Severity::Information
-            })
+        let mut finding = CHECK.finding(location.clone(), &title);
+        if !is_proven {
+            finding.limit_to(Certainty::Possible);
+        }
+        finding
             .with_label(format!(
                 "this reference makes every {command} in {names} fail{timing}"
             ))

@@ -67,6 +67,9 @@ fn finding(snapshot: &Snapshot, former: &FormerObject) -> Option<Finding> {
             None => "an object".to_owned(),
         },
     };
+    let is_read = matches!(address, FormerAddress::Output(_))
+        || conflict.consumers.iter().any(|it| it.is_read);
+    let verb = if is_read { "read" } else { "use" };
     let (title, help) = match (former.change_kind, is_harmful) {
         (ObjectChange::Relabeled(row), _) => (
             format!("The next apply destroys and recreates {object} that {names} read{ending}"),
@@ -87,8 +90,18 @@ fn finding(snapshot: &Snapshot, former: &FormerObject) -> Option<Finding> {
             Investigate::Plan(stacks).into(),
         ),
         (ObjectChange::Leaving, true) => (
-            format!("This change removes {object} that {names} read{ending}"),
-            Add::Update(stacks, ConsumerUpdate::StopUsing(address.to_string())).into(),
+            format!("This change removes {object} that {names} {verb}{ending}"),
+            match address {
+                FormerAddress::Output(name) => Add::OldOutput {
+                    name: name.to_string(),
+                    new_name: None,
+                    consumers: stacks,
+                },
+                FormerAddress::Block(block) => {
+                    Add::Update(stacks, ConsumerUpdate::StopUsing(block.to_string()))
+                }
+            }
+            .into(),
         ),
         (ObjectChange::Gone, true) => (
             format!("{owner} no longer has {object} that {names} need{ending}"),

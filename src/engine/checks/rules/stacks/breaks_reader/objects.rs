@@ -17,7 +17,7 @@
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{describe_stacks, quote, with_article};
 use gantrycd_claims::{
-    AffectedConsumer, Confidence, Conflict, ConflictSubject, HarmUncertainty, WeakUse,
+    AffectedConsumer, Certainty, Confidence, Conflict, ConflictSubject, HarmUncertainty, WeakUse,
     empties_object, find_new_read, has_successor, is_bound_to, is_held_by,
 };
 use gantrycd_identity::placeholder::readable_id;
@@ -145,7 +145,8 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
         }
         _ => advise_on_replacement(snapshot, owner, stacks),
     };
-    let way_out = (first.confidence == Confidence::Named).then(|| {
+    let is_by_name = matches!(first.confidence, Confidence::Named | Confidence::Assumed(_));
+    let way_out = is_by_name.then(|| {
         format!(
             "if {user} refers to a different {noun}, add `# gantrycd-ls: allow breaks-reader` \
              above its block"
@@ -198,7 +199,7 @@ fn worst_of_each_stack<'a>(
             consumer.confidence.is_possible(),
             !consumer.is_harmed(),
             is_user,
-            consumer.uncertainty.is_some(),
+            consumer.certainty() != Certainty::Certain,
         )
     };
     let mut consumers: Vec<_> = conflict.consumers.iter().collect();

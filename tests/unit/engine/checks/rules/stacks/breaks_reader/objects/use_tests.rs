@@ -244,11 +244,11 @@ fn an_owner_needs_no_identity() {
 }
 
 #[test]
-fn a_permission_and_a_surviving_user_get_a_note() {
+fn a_permission_on_data_warns_and_a_surviving_user_gets_a_note() {
     let bucket = "aws_s3_bucket.b arn=arn:aws:s3:::logs";
     let b = "resource 'aws_iam_role_policy' 'p' { policy = var.policy }";
-    let note = "information: The next apply destroys a bucket that stack `b` uses";
-    for (effect, expected) in [("Allow", note), ("Deny", "")] {
+    let warning = "warning: The next apply destroys a bucket that stack `b` uses";
+    for (effect, expected) in [("Allow", warning), ("Deny", "")] {
         let policy = format!(
             "aws_iam_role_policy.p untaggable \
              .policy={{'Statement':[{{'Effect':'{effect}','Resource':'arn:aws:s3:::logs/*'}}]}}"
@@ -268,14 +268,14 @@ fn a_permission_and_a_surviving_user_get_a_note() {
 
 #[test]
 fn a_permission_gets_no_note_beside_a_real_use() {
-    let arn = "arn:aws:s3:::logs";
-    let bucket = format!("aws_s3_bucket.b arn={arn}");
+    let arn = "arn:aws:sns:eu-west-1:111122223333:logs";
+    let topic = format!("aws_sns_topic.t arn={arn}");
     let policy = format!("aws_iam_role_policy.p .policy={{'Effect':'Allow','Resource':'{arn}'}}");
     let b = "resource 'aws_iam_role_policy' 'p' { policy = var.policy }\n\
              resource 'aws_flow_log' 'f' { log_destination = var.bucket }";
     for (log, has_note) in [("none", true), (arn, false)] {
         let state = format!("{policy}\naws_flow_log.f .log_destination={log}");
-        let notes = findings(&stacks((&bucket, ""), (&state, b)))[0]
+        let notes = findings(&stacks((&topic, ""), (&state, b)))[0]
             .text
             .notes()
             .collect::<Vec<_>>()

@@ -1,0 +1,326 @@
+//! Tests for the rule that an uncertain link is assumed when only one stack can own what the
+//! consumer refers to.
+
+use super::*;
+
+const QUEUE: &str = r#"
+variable "env" {}
+resource "aws_sqs_queue" "jobs" { name = "jobs-${var.env}" }
+"#;
+
+const QUEUE_LOOKUP: &str = r#"
+variable "env" {}
+data "aws_sqs_queue" "jobs" { name = "jobs-${var.env}" }
+"#;
+
+const VPC_CALL: &str = r#"
+module "vpc" {
+  source = "terraform-aws-modules/vpc/aws"
+  name   = "shop-net"
+}
+"#;
+
+const VPC_LOOKUP: &str = r#"data "aws_vpc" "main" { tags = { Name = "shop-net" } }"#;
+
+const OUTPUT: &str = r#"output "vpc_id" { value = "vpc" }"#;
+
+const HOOK: &str = r#"
+terraform {
+  before_hook "prepare" {
+    commands = ["apply"]
+    execute  = ["./prepare.sh"]
+  }
+}
+"#;
+
+const UNKNOWN_FILE: &str = r#"
+generate "provider" {
+  path      = "provider.tf"
+  if_exists = "overwrite"
+  contents  = run_cmd("./provider.sh")
+}
+"#;
+
+impl Repository {
+    /// Asserts that `--since` reports exactly these findings, and that the editor agrees.
+    #[track_caller]
+    fn assert_reports(&self, expected: &[&str]) {
+        assert_eq!(self.new_findings(), expected);
+        editor::assert_same_problems(self, "HEAD");
+    }
+
+    fn remove_bucket(&self, stack: &str) {
+        self.edit(&format!("{stack}/setup.tf"), r#"bucket = "states""#, "");
+    }
+}
+
+/// Returns a stack that reads `vpc_id` from the state with this key, in an unknown bucket.
+fn read_output(key: &str) -> String {
+    format!(
+        r#"
+variable "bucket" {{}}
+variable "env" {{}}
+data "terraform_remote_state" "net" {{
+  backend = "s3"
+  config  = {{ bucket = var.bucket, key = "{key}", region = "eu-west-1" }}
+}}
+output "id" {{ value = data.terraform_remote_state.net.outputs.vpc_id }}
+"#
+    )
+}
+
+/// Returns two Terragrunt units, of which `app` reads an output and looks up a queue of `net`.
+fn with_units(unread_part: &str) -> Repository {
+    let repository = Repository::new(&[("net", OUTPUT), ("app", "variable \"id\" {}")]);
+    repository.write("net/terragrunt.hcl", unread_part);
+    repository.write("net/topic.tf", TOPIC);
+    repository.write("app/topic.tf", READER);
+    repository.write(
+        "app/terragrunt.hcl",
+        r#"
+dependency "net" { config_path = "../net" }
+inputs = { id = dependency.net.outputs.vpc_id }
+"#,
+    );
+    repository.commit();
+    repository
+}
+
+#[test]
+fn a_name_built_the_same_way_warns_and_states_the_assumption() {
+    for (old, new) in [("jobs-", "tasks-"), (QUEUE, "")] {
+        let repository = Repository::new(&[("queues", QUEUE), ("app", QUEUE_LOOKUP)]);
+        repository.edit("queues/main.tf", old, new);
+        repository.assert_reports(&["warning breaks-reader queues"]);
+        let report = json(&repository.run("check --since=HEAD --format=json --exclude=data-loss"));
+        let finding = &report["findings"][0];
+        assert_says(
+            &finding["message"].to_string(),
+            "assumes that unknown",
+            "may use",
+        );
+        assert_says(&finding["fixes"].to_string(), "", "removed");
+    }
+}
+
+#[test]
+fn a_second_candidate_leaves_a_note_about_the_nearest_consumer() {
+    let repository = Repository::new(&[
+        ("dev/queues", QUEUE),
+        ("dev/app", QUEUE_LOOKUP),
+        ("prod/queues", QUEUE),
+        ("prod/app", QUEUE_LOOKUP),
+    ]);
+    repository.edit("dev/queues/main.tf", "jobs-", "tasks-");
+    repository.assert_reports(&["information breaks-reader dev/queues"]);
+    assert_says(
+        &repository.run("check --since=HEAD").out,
+        "dev/app",
+        "prod/app",
+    );
+}
+
+#[test]
+fn a_copy_whose_name_is_known_keeps_its_environment_out_of_the_warning() {
+    let repository = Repository::new(&[
+        ("dev/queues", QUEUE),
+        ("prod/queues", &QUEUE.replace("${var.env}", "prod")),
+        ("prod/app", QUEUE_LOOKUP),
+    ]);
+    repository.edit("dev/queues/main.tf", "jobs-", "tasks-");
+    repository.assert_reports(&["information breaks-reader dev/queues"]);
+}
+
+#[test]
+fn other_credentials_rule_out_a_candidate() {
+    let stacks = [("a", QUEUE, "dev"), ("b", QUEUE_LOOKUP, "prod")];
+    let repository = Repository::new(&stacks.map(|(name, code, _)| (name, code)));
+    for (name, _, profile) in stacks {
+        repository.use_profile(name, profile);
+    }
+    repository.commit();
+    repository.edit("a/main.tf", "jobs-", "tasks-");
+    repository.assert_reports(&["information breaks-reader a"]);
+}
+
+#[test]
+fn environments_of_one_directory_are_paired_by_name() {
+    let repository = Repository::new(&[("queues", QUEUE), ("app", QUEUE_LOOKUP)]);
+    repository.write(
+        "gantrycd.hcl",
+        r#"stack "*" { workspaces = ["dev", "prod"] }"#,
+    );
+    repository.commit();
+    repository.edit("queues/main.tf", "jobs-", "tasks-");
+    let report = repository.run("check --since=HEAD --format=concise --exclude=data-loss");
+    assert_eq!(report.code, Some(1), "{report:?}");
+    assert_says(&report.out, "app@prod", "information");
+}
+
+#[test]
+fn a_name_without_distinctive_text_only_gets_a_note() {
+    for prefix in ["${var.team}-", "default-"] {
+        let [owner, consumer] = [QUEUE, QUEUE_LOOKUP]
+            .map(|code| code.replace("jobs-", prefix) + "variable \"team\" {}");
+        let repository = Repository::new(&[("queues", &owner), ("app", &consumer)]);
+        repository.write("queues/main.tf", "");
+        repository.assert_reports(&["information breaks-reader queues"]);
+    }
+}
+
+#[test]
+fn building_a_name_from_other_variables_is_listed_but_not_a_rename() {
+    for (old, new) in [("env", "environment"), ("${var.env}", "prod")] {
+        let repository = Repository::new(&[("queues", QUEUE), ("app", QUEUE_LOOKUP)]);
+        repository.edit("queues/main.tf", old, new);
+        let report = json(&repository.run("check --since=HEAD --format=json"));
+        assert_eq!(report["summary"]["warnings"], 0, "{report}");
+        let unchecked = report["summary"]["since"]["unchecked"].to_string();
+        assert!(unchecked.contains("aws_sqs_queue.jobs"), "{report}");
+    }
+}
+
+#[test]
+fn an_arn_in_another_account_is_never_assumed() {
+    let alarm = r#"
+resource "aws_cloudwatch_metric_alarm" "cpu" {
+  alarm_actions = ["arn:aws:sns:eu-west-1:444455556666:sales"]
+}
+"#;
+    let repository = Repository::new(&[("a", TOPIC), ("b", alarm)]);
+    repository.write("a/main.tf", "");
+    assert_eq!(repository.run("check --since=HEAD").code, Some(0));
+}
+
+#[test]
+fn a_module_that_is_not_installed_warns_once_its_name_is_plainly_gone() {
+    let forget = "removed {\n  from = module.vpc\n  lifecycle { destroy = false }\n}\n";
+    let unknown = VPC_CALL.replace("\"shop-net\"", "var.name") + "variable \"name\" {}";
+    for (edited, severity) in [
+        ("", "warning"),
+        (&VPC_CALL.replace("shop-net", "shop-vpc"), "warning"),
+        (forget, "information"),
+        (&unknown, "information"),
+    ] {
+        let repository = Repository::new(&[("net", VPC_CALL), ("app", VPC_LOOKUP)]);
+        repository.write("net/main.tf", edited);
+        let findings = repository.findings("--since=HEAD --only=breaks-reader");
+        assert_eq!(
+            findings,
+            [format!("{severity} breaks-reader net")],
+            "{edited}"
+        );
+    }
+}
+
+#[test]
+fn an_output_in_an_unknown_bucket_warns_if_only_one_stack_has_the_key_and_the_output() {
+    for key in ["live/net", "${var.env}/net"] {
+        let repository = Repository::new(&[("live/net", OUTPUT), ("app", &read_output(key))]);
+        // This stack has the same key, but not the output.
+        repository.add_stack("other", "");
+        repository.edit("other/setup.tf", "\"other\"", "\"live/net\"");
+        repository.remove_bucket("live/net");
+        repository.commit();
+        repository.write("live/net/main.tf", "");
+        repository.assert_reports(&["warning breaks-reader live/net"]);
+    }
+}
+
+#[test]
+fn an_output_that_two_stacks_may_provide_only_gets_a_note() {
+    let reader = read_output("${var.env}/net");
+    let repository =
+        Repository::new(&[("dev/net", OUTPUT), ("prod/net", OUTPUT), ("app", &reader)]);
+    repository.write("dev/net/main.tf", "");
+    repository.assert_reports(&["information breaks-reader dev/net"]);
+}
+
+#[test]
+fn a_generic_key_only_gets_a_note() {
+    let repository =
+        Repository::new(&[("net", OUTPUT), ("app", &read_output("terraform.tfstate"))]);
+    repository.edit("net/setup.tf", "\"net\"", "\"terraform.tfstate\"");
+    repository.commit();
+    repository.write("net/main.tf", "");
+    repository.assert_reports(&["information breaks-reader net"]);
+}
+
+#[test]
+fn an_unknown_key_is_matched_by_the_name_of_the_directory() {
+    let reader = r#"
+variable "env" {}
+data "tfe_outputs" "net" {
+  organization = "acme"
+  workspace    = "network-${var.env}"
+}
+output "id" { value = data.tfe_outputs.net.values.vpc_id }
+"#;
+    let backend = r#"
+terraform {
+  cloud {
+    organization = "acme"
+    workspaces { tags = ["aws"] }
+  }
+}
+"#;
+    for (directory, expected) in [
+        ("network", &["warning breaks-reader network"][..]),
+        ("dns", &[]),
+    ] {
+        let repository = Repository::new(&[(directory, OUTPUT), ("app", reader)]);
+        repository.write(&format!("{directory}/setup.tf"), backend);
+        repository.commit();
+        repository.write(&format!("{directory}/main.tf"), "");
+        repository.assert_reports(expected);
+    }
+}
+
+#[test]
+fn a_read_with_a_fallback_does_not_warn() {
+    let reader = read_output("net")
+        .replace("value = data", "value = try(data")
+        .replace("vpc_id }", "vpc_id, null) }");
+    let repository = Repository::new(&[("net", OUTPUT), ("app", &reader)]);
+    repository.write("net/main.tf", "");
+    assert_eq!(repository.run("check --since=HEAD").code, Some(0));
+}
+
+#[test]
+fn an_unread_part_of_a_unit_does_not_hide_a_deleted_output_or_resource() {
+    for unread_part in [HOOK, UNKNOWN_FILE, &UNKNOWN_FILE.repeat(2)] {
+        let repository = with_units(unread_part);
+        repository.write("net/main.tf", "");
+        repository.assert_reports(&["warning breaks-reader net"]);
+    }
+    let repository = with_units(HOOK);
+    repository.write("net/topic.tf", "");
+    repository.assert_reports(&["warning breaks-reader net"]);
+}
+
+#[test]
+fn an_output_that_moves_into_a_new_hook_does_not_warn() {
+    let repository = with_units("");
+    repository.write("net/terragrunt.hcl", HOOK);
+    repository.write("net/main.tf", "");
+    assert_eq!(repository.run("check --since=HEAD").code, Some(0));
+}
+
+#[test]
+fn a_permission_is_a_use_only_if_the_object_holds_data() {
+    for (owner, arn, severity) in [
+        (BUCKET, "arn:aws:s3:::shop-logs", "warning"),
+        (TOPIC, TOPIC_ARN, "information"),
+    ] {
+        let policy = format!(
+            r#"
+resource "aws_iam_policy" "access" {{
+  policy = jsonencode({{ Statement = [{{ Effect = "Allow", Action = "*", Resource = "{arn}" }}] }})
+}}
+"#
+        );
+        let repository = Repository::new(&[("a", owner), ("b", &policy)]);
+        repository.write("a/main.tf", "");
+        repository.assert_reports(&[&format!("{severity} breaks-reader a")]);
+    }
+}
