@@ -202,12 +202,13 @@ pub(crate) struct ScopeGroups(BTreeMap<&'static str, Vec<BTreeSet<Scope>>>);
 impl ScopeGroups {
     /// Assumes that `consumer` shares a scope with the stack that declares the object it refers to.
     /// Does nothing unless exactly one stack among `owners` has the same credentials and a
-    /// compatible scope.
+    /// compatible scope. `may_have_own_copy` can veto that owner.
     pub(crate) fn pair<'a>(
         &mut self,
         provider: &'static str,
         consumer: &ProviderUse,
         owners: impl Iterator<Item = &'a ProviderUse>,
+        may_have_own_copy: impl Fn(StackId) -> bool,
     ) {
         let alike: Vec<_> = owners.filter(|it| it.may_share_scope(consumer)).collect();
         let candidates: Vec<_> = alike.iter().map(|it| it.stack).collect();
@@ -215,6 +216,7 @@ impl ScopeGroups {
         if let Some(owner) = alike.iter().find(|it| Some(it.stack) == sole)
             && owner.is_compared
             && consumer.is_compared
+            && !may_have_own_copy(owner.stack)
         {
             let groups = self.0.entry(provider).or_default();
             let mut joined = &owner.scopes | &consumer.scopes;

@@ -14,9 +14,11 @@
 //! With several candidates, the link stays *possible* and only produces a note.
 //!
 //! Each kind of uncertainty lists its own candidates and passes them to [`find_sole_owner`]: `scopes`
-//! for accounts, `assumed_links` for names, and `unresolved_reads` for state addresses.
+//! for accounts, `assumed_links` for names, and `unresolved_reads` for state addresses. Each also
+//! asks [`may_have_own_copy`], which keeps an edit in one environment from warning about another.
 
-use gantrycd_claims::measure_nearness;
+use gantrycd_claims::{measure_nearness, words_in_name};
+use gantrycd_identity::IdentityRegistry;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::{LazyStack, Stacks};
 
@@ -44,21 +46,61 @@ pub(crate) fn find_sole_owner(consumer: StackId, candidates: &[StackId]) -> Opti
     owners.all(|it| it == owner).then_some(*owner)
 }
 
-/// Lists the stacks that sit closer to `consumer` than `owner` does, as `prod/net` does for
-/// `prod/app` compared with `dev/net`.
+/// Whether one of `candidates` is nearer to `consumer` than `owner` is, so that the consumer
+/// presumably means that one.
+pub(crate) fn has_nearer_candidate(
+    consumer: StackId,
+    owner: StackId,
+    mut candidates: impl Iterator<Item = StackId>,
+) -> bool {
+    let nearness = measure_nearness(consumer, owner);
+    candidates.any(|it| measure_nearness(consumer, it) > nearness)
+}
+
+/// Whether `consumer` may have its own copy of what `owner` declares, in a stack that is nearer to
+/// it. That copy may not be among the candidates, because we evaluate its name differently or can't
+/// read it at all.
 ///
-/// When a match relies on unknown values, such a stack may hold the consumer's own copy of the
-/// object under a name that we evaluate differently. It is therefore a candidate too, if it declares
-/// the same kind of thing.
-pub(crate) fn list_closer_stacks(
+/// For `prod/app` and the owner `dev/net`, this examines the stacks under `prod`. Any of them may
+/// have the copy if it satisfies `may_declare`. Unread code is too common to be a sign by itself, so
+/// it only counts in the owner's counterpart, `prod/net`.
+pub(crate) fn may_have_own_copy(
     stacks: &Stacks,
     consumer: StackId,
     owner: StackId,
-) -> impl Iterator<Item = &LazyStack> {
+    may_declare: impl Fn(&LazyStack) -> bool,
+) -> bool {
+    let has_unread_code = |stack: &LazyStack| {
+        let mut gaps = stack.outline.coverage.gaps.keys();
+        stack.real_state().is_none() && gaps.any(|it| it.hides_code())
+    };
+    let is_counterpart = |stack: StackId| {
+        let known = || words_in_name(owner).chain(words_in_name(consumer));
+        words_in_name(stack).all(|word| known().any(|it| it == word))
+    };
     let nearness = measure_nearness(consumer, owner);
-    let own_directory = &stacks.lazy(consumer).directory;
-    let closer = stacks.iter_lazy().filter(move |it| {
-        it.directory != *own_directory && measure_nearness(consumer, it.id) > nearness
-    });
-    closer.map(|it| &**it)
+    let own_directory = stacks.get_lazy(consumer).map(|it| &it.directory);
+    stacks.iter_lazy().any(|it| {
+        Some(&it.directory) != own_directory
+            && measure_nearness(consumer, it.id) > nearness
+            && (has_unread_code(it) && is_counterpart(it.id) || may_declare(it))
+    })
+}
+
+/// Whether a stack has a resource that couldn't be compared, and whose object may be called `name`.
+/// If the name is unknown, any resource of the type will do.
+pub(crate) fn may_declare_name(
+    stack: &LazyStack,
+    registry: &IdentityRegistry,
+    resource_type: &str,
+    name: Option<&str>,
+) -> bool {
+    if !stack.manages_type(resource_type) {
+        return false;
+    }
+    name.is_none()
+        || stack.uncompared_blocks(registry).iter().any(|it| {
+            stack.resource(it.block).base().block().label() == Some(resource_type)
+                && it.may_have_name(name)
+        })
 }

@@ -86,7 +86,7 @@ pub use uses::mentions::{
     is_linked_by_state, lost_ids, rows_mentioning,
 };
 pub use uses::names::{
-    NameOwner, has_object_with_former_name, list_possible_owners, measure_nearness,
+    NameOwner, has_object_with_former_name, list_possible_owners, measure_nearness, words_in_name,
 };
 pub use uses::unscoped::{
     NamingBlock, list_blocks_declaring, list_blocks_mentioning, list_blocks_with_id,

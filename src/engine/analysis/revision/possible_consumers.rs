@@ -35,6 +35,7 @@ use super::searches::{list_candidates, list_changed_objects, list_searches};
 use crate::harm::uses::configured_uses;
 use crate::scopes::{ProviderUse, ScopeGroups};
 use crate::snapshot::Snapshot;
+use crate::sole_owner::{may_declare_name, may_have_own_copy};
 
 /// Returns the scopes to assume for the owners of changed objects and for their possible consumers.
 pub(super) fn find_assumed_scopes(older: &OlderSnapshot) -> AssumedScopes {
@@ -99,6 +100,8 @@ struct ChangedBlocks<'a> {
 struct ChangedName<'a> {
     provider: &'static str,
     owner: NameOwner<'a>,
+    /// The base version of the stack that declares the name, and the resource's address in it.
+    resource: (&'a LazyStack, Address),
     /// The object's ID with a placeholder for the scope, if that is the only unknown part.
     unscoped_id: Option<&'a str>,
 }
@@ -173,6 +176,7 @@ fn list_names<'a>(
                 provider,
                 owner: NameOwner::declared(facts, declared),
                 unscoped_id: unscoped.get(&address).copied(),
+                resource: (old, address),
             });
         }
     }
@@ -182,6 +186,7 @@ fn list_names<'a>(
                 NameOwner::recorded(facts, row.into()).map(|owner| ChangedName {
                     provider,
                     owner,
+                    resource: (old, record.row.address.clone()),
                     unscoped_id: None,
                 }),
             );
@@ -284,8 +289,19 @@ impl<'a> ConsumerSearch<'a> {
             .iter()
             .filter_map(|it| to_site(current, it))
             .collect();
+        let (old, address) = &name.resource;
+        let text = old.force().find_object_name(address);
+        let may_declare = |stack: &LazyStack| {
+            declaring.contains(&stack.id)
+                || may_declare_name(
+                    stack,
+                    &current.registry,
+                    &address.resource_type,
+                    text.as_deref(),
+                )
+        };
         for consumer in consumers {
-            self.pair(provider, &consumer, &owners);
+            self.pair(provider, &consumer, &owners, may_declare);
         }
     }
 
@@ -317,7 +333,10 @@ impl<'a> ConsumerSearch<'a> {
                         .iter()
                         .all(|it| it.provider.stack != consumer.provider.stack)
                     {
-                        self.pair(provider, &consumer, &owners);
+                        self.pair(provider, &consumer, &owners, |stack| {
+                            stack.manages_type(search.search_type.finds)
+                                && stack.written_objects().iter().any(|it| search.may_find(it))
+                        });
                     }
                 }
             }
@@ -325,8 +344,15 @@ impl<'a> ConsumerSearch<'a> {
     }
 
     /// Proposes that `consumer` shares a scope with the `owners` it might reach, unless it is
-    /// already known to share an account and region with one of them.
-    fn pair(&mut self, provider: &'static str, consumer: &Site, owners: &[Site]) {
+    /// already known to share an account and region with one of them. `may_declare` says whether
+    /// another stack could have the same object.
+    fn pair(
+        &mut self,
+        provider: &'static str,
+        consumer: &Site,
+        owners: &[Site],
+        may_declare: impl Fn(&LazyStack) -> bool,
+    ) {
         if owners
             .iter()
             .all(|it| consumer.place.compare(it.place) != PlaceMatch::Same)
@@ -334,10 +360,12 @@ impl<'a> ConsumerSearch<'a> {
             let reachable = owners
                 .iter()
                 .filter(|it| is_undecided(consumer.place, it.place));
+            let stacks = &self.older.current.stacks;
             self.groups.pair(
                 provider,
                 &consumer.provider,
                 reachable.map(|it| &it.provider),
+                |owner| may_have_own_copy(stacks, consumer.provider.stack, owner, &may_declare),
             );
         }
     }

@@ -98,6 +98,8 @@ impl<'a> StackEdit<'a> {
             stack: self.new.id,
             resource_type,
             names: &self.to_owners(names),
+            name: Address::parse(&names[0].block.address)
+                .and_then(|it| self.old.force().find_object_name(&it)),
         };
         settle_link(self.current, &self.current.claims, &object, user)
     }

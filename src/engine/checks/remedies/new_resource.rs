@@ -52,9 +52,13 @@ fn select_names(
     arguments: impl Iterator<Item = &'static str>,
 ) -> Vec<String> {
     let arguments: Vec<_> = arguments.collect();
-    // The other arguments select the Kubernetes object that the resource is meant to modify.
-    if arguments.contains(&"field_manager") {
-        return vec!["field_manager".to_owned()];
+    // The other arguments select the object that the resource is meant to modify, such as a
+    // Kubernetes object or a firewall.
+    if let Some(name) = arguments
+        .iter()
+        .find(|it| matches!(**it, "field_manager" | "priority"))
+    {
+        return vec![(*name).to_owned()];
     }
     let block = find_block(snapshot, row);
     let resource_type = &snapshot.address(row).resource_type;
@@ -110,5 +114,5 @@ fn selects_other_object(resource_type: &str, argument: &str) -> bool {
     let noun = argument
         .strip_suffix("_id")
         .or_else(|| argument.strip_suffix("_ids"));
-    noun.is_some_and(|noun| !resource_type.contains(noun))
+    noun.is_some_and(|noun| !resource_type.ends_with(noun))
 }

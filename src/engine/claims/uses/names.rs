@@ -622,10 +622,13 @@ fn break_ties(user: StackId, winners: &mut Vec<(NameOwner, Confidence)>) {
 /// Scores how similar two stack names are, by the number of shared words and then the number of
 /// shared leading words. `prod/web` is nearer to `prod/network` than to `dev/network` or `dev/web`.
 pub fn measure_nearness(user: StackId, owner: StackId) -> [usize; 2] {
-    let split = |stack: StackId| stack.name().split(|letter: char| !letter.is_alphanumeric());
-    let shared = split(owner).filter(|word| split(user).any(|own| own == *word));
-    let at_start = split(owner).zip(split(user)).take_while(|(a, b)| a == b);
-    [shared.count(), at_start.count()]
+    let shared = words_in_name(owner).filter(|word| words_in_name(user).any(|own| own == *word));
+    let pairs = words_in_name(owner).zip(words_in_name(user));
+    [shared.count(), pairs.take_while(|(a, b)| a == b).count()]
+}
+
+pub fn words_in_name(stack: StackId) -> impl Iterator<Item = &'static str> {
+    stack.name().split(|letter: char| !letter.is_alphanumeric())
 }
 
 fn name_entries(facts: &StackFacts) -> impl Iterator<Item = ClaimEntry> {

@@ -132,6 +132,31 @@ fn a_copy_whose_name_is_known_keeps_its_environment_out_of_the_warning() {
 }
 
 #[test]
+fn an_edit_in_dev_never_warns_about_prod_however_its_copy_is_written() {
+    let from_variable = TOPIC.replace("= \"sales\"", "= var.name") + "variable \"name\" {}";
+    let in_module = r#"module "topic" { source = "git::https://example.com/topic.git" }"#;
+    for (stack, copy, profile, expected) in [
+        ("prod/topics", &*from_variable, "ci", 0),
+        ("prod/messaging", &from_variable, "ci", 0),
+        ("prod/topics", in_module, "ci", 0),
+        ("prod/topics", TOPIC, "admin", 0),
+        // These aren't copies, so `prod/app` really depends on `dev/topics`.
+        ("prod/topics", &TOPIC.replace("sales", "alerts"), "ci", 1),
+        ("prod/cluster", in_module, "ci", 1),
+    ] {
+        let repository =
+            Repository::new(&[("dev/topics", TOPIC), ("prod/app", READER), (stack, copy)]);
+        for (name, profile) in [("dev/topics", "ci"), ("prod/app", "ci"), (stack, profile)] {
+            repository.use_profile(name, profile);
+        }
+        repository.commit();
+        repository.edit("dev/topics/main.tf", "= \"sales\"", "= \"orders\"");
+        let report = repository.run("check --since=HEAD");
+        assert_eq!(report.code, Some(expected), "{stack} {copy} {report:?}");
+    }
+}
+
+#[test]
 fn other_credentials_rule_out_a_candidate() {
     let stacks = [("a", QUEUE, "dev"), ("b", QUEUE_LOOKUP, "prod")];
     let repository = Repository::new(&stacks.map(|(name, code, _)| (name, code)));

@@ -4,24 +4,26 @@
 //! For example, two stacks may both spell a name `"jobs-${var.env}"` while the variable is unknown.
 //! The candidates are then the stacks that declare the same name and log in like the consumer.
 
-use gantrycd_claims::{
-    Ambiguity, ClaimIndex, Confidence, NameOwner, User, list_possible_owners, measure_nearness,
-};
+use gantrycd_claims::{Ambiguity, ClaimIndex, Confidence, NameOwner, User, list_possible_owners};
 use gantrycd_identity::{Mention, ProviderRules};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::uses::ObjectName;
-use gantrycd_plan::{PlaceMatch, PlaceScope};
+use gantrycd_plan::{LazyStack, PlaceMatch, PlaceScope};
 
 use super::configured_ids::configured_uses;
 use crate::scopes::{is_compared, may_share_scope};
 use crate::snapshot::Snapshot;
-use crate::sole_owner::{find_sole_owner, list_closer_stacks};
+use crate::sole_owner::{
+    find_sole_owner, has_nearer_candidate, may_declare_name, may_have_own_copy,
+};
 
 /// An object that the change under review removes or renames.
 pub(crate) struct ChangedObject<'a> {
     pub stack: StackId,
     pub resource_type: &'a str,
     pub names: &'a [NameOwner<'a>],
+    /// The object's name in the base revision's configuration, if it is fully known.
+    pub name: Option<String>,
 }
 
 /// Upgrades a possible link to an assumed one if only `object` can be meant. Returns `false` if the
@@ -46,10 +48,16 @@ pub(crate) fn settle_link(
     let (Some(consumer), Some(matched)) = (stacks.get_lazy(consumer), matched) else {
         return true;
     };
+    let owners = list_possible_owners(claims, user, configured_uses(snapshot), *matched);
+    if has_nearer_candidate(
+        consumer.id,
+        object.stack,
+        owners.iter().map(|(it, _)| it.stack()),
+    ) {
+        return false;
+    }
     let mut candidates = Vec::new();
-    for (candidate, place) in
-        list_possible_owners(claims, user, configured_uses(snapshot), *matched)
-    {
+    for (candidate, place) in owners {
         let stack = stacks.get_lazy(candidate.stack());
         if place == PlaceMatch::Same
             || stack.is_none_or(|it| may_share_scope(consumer, it, object.resource_type))
@@ -57,23 +65,19 @@ pub(crate) fn settle_link(
             candidates.push(candidate.stack());
         }
     }
-    let nearness = |stack| measure_nearness(consumer.id, stack);
-    if candidates
-        .iter()
-        .any(|it| nearness(*it) > nearness(object.stack))
-    {
-        return false;
-    }
-    if reason != Ambiguity::UnknownScope {
-        let closer = list_closer_stacks(stacks, consumer.id, object.stack);
-        let with_type = closer.filter(|it| it.manages_type(object.resource_type));
-        candidates.extend(with_type.map(|it| it.id));
-    }
+    // The consumer is only known to want the object's name if it wasn't guessed.
+    let name = object
+        .name
+        .as_deref()
+        .filter(|_| reason != Ambiguity::UnknownValues);
+    let may_declare =
+        |stack: &LazyStack| may_declare_name(stack, &snapshot.registry, object.resource_type, name);
     let provider = ProviderRules::for_type(object.resource_type).scope_name();
     if can_identify(mention, &matched.name, reason)
         && is_compared(consumer, provider)
         && is_compared(stacks.lazy(object.stack), provider)
         && find_sole_owner(consumer.id, &candidates) == Some(object.stack)
+        && !may_have_own_copy(stacks, consumer.id, object.stack, may_declare)
     {
         user.set_confidence(Confidence::Assumed(reason));
     }

@@ -28,7 +28,7 @@ use gantrycd_identity::mention::{NameForm, ReferringType};
 use gantrycd_identity::{IdHash, Mention, Mode, ResourceType};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::uses::ObjectName;
-use gantrycd_plan::{Action, Uncertainty};
+use gantrycd_plan::{Action, Stack, Uncertainty};
 
 use super::assumed_links::{ChangedObject, settle_link};
 use super::configured_ids::configured_uses;
@@ -70,11 +70,14 @@ fn find_in_index(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> Vec
     };
     let full_id = lost_ids(claims, owner).and_then(|it| it.full_id.as_deref());
     let resource_type = &snapshot.address(owner).resource_type;
-    if users.iter().any(User::is_only_possible) && is_lost_by_change(snapshot, owner) {
+    if users.iter().any(User::is_only_possible)
+        && let Some(old) = find_intact_version(snapshot, owner)
+    {
         let object = ChangedObject {
             stack: owner.stack,
             resource_type,
             names: &object.names,
+            name: old.find_object_name(snapshot.address(owner)),
         };
         users.retain_mut(|user| settle_link(snapshot, claims, &object, user));
     }
@@ -157,15 +160,13 @@ fn find_in_index(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> Vec
     conflicts
 }
 
-/// Whether the change under review causes `owner`'s loss, as opposed to it being pending in the base
-/// revision already.
-fn is_lost_by_change(snapshot: &Snapshot, owner: RowRef) -> bool {
-    let revision = snapshot.revision.as_ref();
-    let old = revision.and_then(|it| it.edited.get(&owner.stack));
-    old.is_some_and(|old| {
-        !old.has_same_state(snapshot.stacks.lazy(owner.stack))
-            || old.force().losing_rows().all(|row| row != owner.row)
-    })
+/// Returns the base version of `owner`'s stack, provided that the change under review causes the loss
+/// and it wasn't already pending there.
+fn find_intact_version(snapshot: &Snapshot, owner: RowRef) -> Option<&Stack> {
+    let old = snapshot.revision.as_ref()?.edited.get(&owner.stack)?;
+    let was_pending = old.has_same_state(snapshot.stacks.lazy(owner.stack))
+        && old.force().losing_rows().any(|row| row == owner.row);
+    (!was_pending).then(|| &**old.force())
 }
 
 /// Returns two lists: the IDs and names that stop working after `owner`'s apply, and the names that

@@ -28,7 +28,7 @@ use super::may_name_output;
 use crate::revision::OlderSnapshot;
 use crate::revision::stack_edit::to_affected_consumer;
 use crate::snapshot::Snapshot;
-use crate::sole_owner::{find_sole_owner, list_closer_stacks};
+use crate::sole_owner::{find_sole_owner, has_nearer_candidate, may_have_own_copy};
 
 /// Words that appear in the state keys of unrelated stacks.
 const GENERIC_WORDS: [&str; 7] = [
@@ -63,9 +63,19 @@ pub(super) fn list_possible_readers<'a>(
                 if !is_distinctive && !has_same_key(&read.state, address) {
                     continue;
                 }
+                let candidates = list_candidates(older, reader.id, read);
+                if has_nearer_candidate(reader.id, owner.id, candidates.iter().copied()) {
+                    continue;
+                }
+                let has_output = |stack: &LazyStack| {
+                    stack
+                        .module()
+                        .is_some_and(|root| root.outputs.contains(&read.name))
+                };
                 let is_assumed = is_distinctive
                     && reader.completeness.is_deployed()
-                    && find_owner(older, reader.id, read, owner.id) == Some(owner.id);
+                    && find_sole_owner(reader.id, &candidates) == Some(owner.id)
+                    && !may_have_own_copy(&reviewed.stacks, reader.id, owner.id, has_output);
                 let consumer = to_consumer(reviewed, reader.id, read, is_assumed);
                 readers.push((read.name.as_str(), consumer));
             }
@@ -96,43 +106,25 @@ fn list_words(key: &str) -> BTreeSet<&str> {
         .collect()
 }
 
-/// Returns the only stack that can have provided the output in the base revision, if there is just
-/// one. `edited` is the stack that deletes it.
-fn find_owner(
-    older: &OlderSnapshot,
-    reader: StackId,
-    read: &GuessedRead,
-    edited: StackId,
-) -> Option<StackId> {
-    let stacks = &older.current.stacks;
-    let may_write = |stack: &&LazyStack| {
+/// Lists the stacks that can have provided the output in the base revision, and the new stacks that
+/// it may have moved to.
+fn list_candidates(older: &OlderSnapshot, reader: StackId, read: &GuessedRead) -> Vec<StackId> {
+    let may_write = |stack: &LazyStack| {
         let addresses = stack.list_state_globs();
         addresses.iter().any(|it| it.may_equal(&read.state))
     };
-    let may_have_output = |stack: &&LazyStack| {
-        let Some(versions) = older.find_versions(stack.id) else {
-            // The output may have moved to a stack that the change adds.
-            return !older
-                .current
-                .claims
-                .facts(stack.id)
-                .outputs
-                .will_lack(&read.name);
+    let may_have_output = |stack: StackId| {
+        let facts = match older.find_versions(stack) {
+            Some(versions) => older.snapshot.claims.facts(versions.old.id),
+            None => older.current.claims.facts(stack),
         };
-        let facts = older.snapshot.claims.facts(versions.old.id);
         !facts.outputs.will_lack(&read.name)
     };
-    let fitting = stacks.iter_lazy().map(|it| &**it).filter(may_write);
-    let closer = list_closer_stacks(stacks, reader, edited).filter(|it| {
-        it.module()
-            .is_some_and(|root| root.outputs.contains(&read.name))
-    });
-    let candidates = fitting.filter(may_have_output).chain(closer);
-    let candidates: Vec<_> = candidates
+    let stacks = older.current.stacks.iter_lazy();
+    stacks
+        .filter(|it| it.id != reader && may_write(it) && may_have_output(it.id))
         .map(|it| it.id)
-        .filter(|it| *it != reader)
-        .collect();
-    find_sole_owner(reader, &candidates)
+        .collect()
 }
 
 fn to_consumer(
