@@ -75,6 +75,7 @@ pub use snapshot::skipped_files::is_skipped;
 pub use snapshot::tag_destination::{TagDestination, find_tag_destination, supports_block};
 pub use snapshot::update::{Analyzer, Draft, EditedFiles, MAX_ACTIVE_STACKS, analyze};
 pub use snapshot::{ModuleNodeRef, Snapshot};
+pub use sole_owner::is_environment_word;
 
 /// Internal items exposed only for `tests/unit`.
 #[doc(hidden)]

@@ -17,10 +17,41 @@
 //! for accounts, `assumed_links` for names, and `unresolved_reads` for state addresses. Each also
 //! asks [`may_have_own_copy`], which keeps an edit in one environment from warning about another.
 
+use std::collections::BTreeSet;
+
 use gantrycd_claims::{measure_nearness, words_in_name};
 use gantrycd_identity::IdentityRegistry;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::{LazyStack, Stacks};
+
+/// Words that typically name an environment. Stacks whose names differ in these words often deploy
+/// to different scopes.
+const ENVIRONMENT_WORDS: &[&str] = &[
+    "acc",
+    "acceptance",
+    "demo",
+    "dev",
+    "development",
+    "int",
+    "nonprod",
+    "nonproduction",
+    "preprod",
+    "preproduction",
+    "prd",
+    "prod",
+    "production",
+    "qa",
+    "sandbox",
+    "stage",
+    "staging",
+    "stg",
+    "test",
+    "uat",
+];
+
+pub fn is_environment_word(word: &str) -> bool {
+    ENVIRONMENT_WORDS.contains(&word)
+}
 
 /// Returns the only one of `candidates` that `consumer` can mean, if there is just one.
 ///
@@ -63,7 +94,8 @@ pub(crate) fn has_nearer_candidate(
 ///
 /// For `prod/app` and the owner `dev/net`, this examines the stacks under `prod`. Any of them may
 /// have the copy if it satisfies `may_declare`. Unread code is too common to be a sign by itself, so
-/// it only counts in the owner's counterpart, `prod/net`.
+/// it only counts in the owner's counterpart, `prod/net`, or if the link would cross from one
+/// environment to another.
 pub(crate) fn may_have_own_copy(
     stacks: &Stacks,
     consumer: StackId,
@@ -78,13 +110,26 @@ pub(crate) fn may_have_own_copy(
         let known = || words_in_name(owner).chain(words_in_name(consumer));
         words_in_name(stack).all(|word| known().any(|it| it == word))
     };
+    let crosses_environments = are_in_different_environments(consumer, owner);
     let nearness = measure_nearness(consumer, owner);
     let own_directory = stacks.get_lazy(consumer).map(|it| &it.directory);
     stacks.iter_lazy().any(|it| {
+        if it.id == consumer {
+            return crosses_environments && has_unread_code(it);
+        }
         Some(&it.directory) != own_directory
             && measure_nearness(consumer, it.id) > nearness
-            && (has_unread_code(it) && is_counterpart(it.id) || may_declare(it))
+            && (has_unread_code(it) && (crosses_environments || is_counterpart(it.id))
+                || may_declare(it))
     })
+}
+
+fn are_in_different_environments(one: StackId, other: StackId) -> bool {
+    let [one, other] = [one, other].map(|stack| {
+        let words = words_in_name(stack).filter(|word| is_environment_word(word));
+        BTreeSet::from_iter(words)
+    });
+    !one.is_empty() && !other.is_empty() && one.is_disjoint(&other)
 }
 
 /// Whether a stack has a resource that couldn't be compared, and whose object may be called `name`.

@@ -13,7 +13,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use gantrycd_analysis::{Gap, Snapshot};
+use gantrycd_analysis::{Gap, Snapshot, is_environment_word};
 use gantrycd_base::cache::Digest;
 use gantrycd_base::text::{count_noun, join_with, quote, without_hash_comments};
 use gantrycd_checks::scope_fix::{NewScopes, add_scopes, scope_block};
@@ -33,31 +33,6 @@ const ROLE_INPUT: (&str, &str) = ("role-to-assume:", "aws");
 /// requires parsing their configuration, which a cached `check` otherwise avoids. If no guess is
 /// found within the limit, the summary shows a block to paste instead of recommending `init`.
 const MAX_LOGINS: usize = 64;
-
-/// Words that typically name an environment. Stacks whose names differ in these words often deploy
-/// to different scopes.
-const ENVIRONMENT_WORDS: &[&str] = &[
-    "acc",
-    "acceptance",
-    "demo",
-    "dev",
-    "development",
-    "int",
-    "nonprod",
-    "nonproduction",
-    "preprod",
-    "preproduction",
-    "prd",
-    "prod",
-    "production",
-    "qa",
-    "sandbox",
-    "stage",
-    "staging",
-    "stg",
-    "test",
-    "uat",
-];
 
 /// A proposed `scopes` entry, with a description of the evidence for it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -297,7 +272,7 @@ impl<'a> ScopeEvidence<'a> {
 
 pub(super) fn environment_words(name: &str) -> BTreeSet<&str> {
     words(name)
-        .filter(|word| ENVIRONMENT_WORDS.contains(word))
+        .filter(|word| is_environment_word(word))
         .collect()
 }
 

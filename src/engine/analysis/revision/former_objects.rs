@@ -26,7 +26,7 @@ use gantrycd_language::eval::Location;
 use super::OlderSnapshot;
 use super::former_outputs::find_former_outputs;
 use super::unwritten_readers::add_state_only_readers;
-use crate::revision::stack_edit::{StackEdit, to_affected_consumer, weaken};
+use crate::revision::stack_edit::{ConsumersByAddress, StackEdit, to_affected_consumer, weaken};
 use crate::snapshot::Snapshot;
 
 /// An object or output in stack `owner` whose removal or change since the base revision affects
@@ -72,6 +72,8 @@ impl fmt::Display for FormerAddress {
 pub enum ObjectChange {
     /// The owner's next apply removes the object or output.
     Leaving,
+    /// The object's block remains, but gives it a different name.
+    Renamed,
     /// The edit has been applied, and the object is no longer in the owner's state.
     Gone,
     /// The object has become a second match for a lookup that requires exactly one.
@@ -99,7 +101,9 @@ pub(super) fn find_former_objects(older: &OlderSnapshot, reviewed: &Snapshot) ->
         let mut by_change_kind = Vec::new();
         let mut leaving = find_former_outputs(older, reviewed, owner);
         if new.state.is_none() && older.lacks_state(Versions { old, new }) {
-            edit.add_unplanned_users(&mut leaving);
+            let mut renamed = ConsumersByAddress::new();
+            edit.add_unplanned_users(&mut leaving, &mut renamed);
+            by_change_kind.push((ObjectChange::Renamed, renamed));
             edit.add_recorded_readers(&ownerless, &mut leaving);
         } else if reviewed.stacks.lazy(owner).local_state().is_some() && old.has_same_state(new) {
             by_change_kind = edit.find_applied_breaks(reviewed, &ownerless);

@@ -140,9 +140,18 @@ fn an_edit_in_dev_never_warns_about_prod_however_its_copy_is_written() {
         ("prod/messaging", &from_variable, "ci", 0),
         ("prod/topics", in_module, "ci", 0),
         ("prod/topics", TOPIC, "admin", 0),
+        ("prod/platform", in_module, "ci", 0),
+        (
+            "prod/topics",
+            &in_module
+                .replace("}", "\ntopic_name = \"sales\"\n}")
+                .replace("{", "{\n"),
+            "ci",
+            0,
+        ),
         // These aren't copies, so `prod/app` really depends on `dev/topics`.
         ("prod/topics", &TOPIC.replace("sales", "alerts"), "ci", 1),
-        ("prod/cluster", in_module, "ci", 1),
+        ("shared/cluster", in_module, "ci", 1),
     ] {
         let repository =
             Repository::new(&[("dev/topics", TOPIC), ("prod/app", READER), (stack, copy)]);

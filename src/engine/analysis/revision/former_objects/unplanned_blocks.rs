@@ -27,13 +27,23 @@ use crate::revision::former_objects::FormerAddress;
 use crate::revision::stack_edit::{ConsumersByAddress, StackEdit};
 
 impl StackEdit<'_> {
-    pub(super) fn add_unplanned_users(&self, found: &mut ConsumersByAddress) {
+    pub(super) fn add_unplanned_users(
+        &self,
+        leaving: &mut ConsumersByAddress,
+        renamed: &mut ConsumersByAddress,
+    ) {
         for (block, names) in self.list_ended_names() {
             let address = Address::parse(block);
             if address.as_ref().is_some_and(|it| self.is_planned(it)) {
                 continue;
             }
             let is_evident = self.plainly_removes(block, &names);
+            let remains = self.new.tree.as_ref().is_some_and(|it| declares(it, block));
+            let found = if is_evident && remains {
+                &mut *renamed
+            } else {
+                &mut *leaving
+            };
             for mut user in self.list_users(&names) {
                 // In a module that wasn't read, the consumer's lookup is the only sign of the type.
                 let lookup = find_lookup(&user).filter(|_| address.is_none());

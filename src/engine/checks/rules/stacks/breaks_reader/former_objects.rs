@@ -103,6 +103,10 @@ fn finding(snapshot: &Snapshot, former: &FormerObject) -> Option<Finding> {
             }
             .into(),
         ),
+        (ObjectChange::Renamed, true) => (
+            format!("This change renames {object} that {names} {verb}{ending}"),
+            Add::Update(stacks, ConsumerUpdate::NewName).into(),
+        ),
         (ObjectChange::Gone, true) => (
             format!("{owner} no longer has {object} that {names} need{ending}"),
             Add::Update(stacks, ConsumerUpdate::CatchUp(address.to_string())).into(),
