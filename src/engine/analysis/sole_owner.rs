@@ -13,9 +13,10 @@
 //! somewhere. If no other stack declares it, the finding is a warning that states its assumption.
 //! With several candidates, the link stays *possible* and only produces a note.
 //!
-//! Each kind of uncertainty lists its own candidates and passes them to [`find_sole_owner`]: `scopes`
-//! for accounts, `assumed_links` for names, and `unresolved_reads` for state addresses. Each also
-//! asks [`may_have_own_copy`], which keeps an edit in one environment from warning about another.
+//! Each kind of uncertainty lists its own candidates and passes them to [`find_sole_owner`]:
+//! `scopes` for accounts, `assumed_links` for names, and `unresolved_reads` for state addresses.
+//! Each also asks [`may_have_own_copy`], which keeps an edit in one environment from warning about
+//! another.
 
 use std::collections::BTreeSet;
 
@@ -93,8 +94,8 @@ pub(crate) fn has_nearer_candidate(
 /// read it at all.
 ///
 /// For `prod/app` and the owner `dev/net`, this examines the stacks under `prod`. Any of them may
-/// have the copy if it satisfies `may_declare`. Unread code is too common to be a sign by itself, so
-/// it only counts in the owner's counterpart, `prod/net`, or if the link would cross from one
+/// have the copy if it satisfies `may_declare`. Unread code is too common to be a sign by itself,
+/// so it only counts in the owner's counterpart, `prod/net`, or if the link would cross from one
 /// environment to another.
 pub(crate) fn may_have_own_copy(
     stacks: &Stacks,
@@ -115,7 +116,7 @@ pub(crate) fn may_have_own_copy(
     let own_directory = stacks.get_lazy(consumer).map(|it| &it.directory);
     stacks.iter_lazy().any(|it| {
         if it.id == consumer {
-            return crosses_environments && has_unread_code(it);
+            return crosses_environments && (has_unread_code(it) || may_declare(it));
         }
         Some(&it.directory) != own_directory
             && measure_nearness(consumer, it.id) > nearness

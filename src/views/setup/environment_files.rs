@@ -34,8 +34,8 @@ const FILLER_WORDS: &[&str] = &[
 ];
 
 /// Guesses a directory's environments from its variable files. Returns `None` unless there are
-/// several, at least one of which has a typical name, and the files can be assigned to stacks without
-/// asking the user.
+/// several, at least one of which has a typical name, and the files can be assigned to stacks
+/// without asking the user.
 pub(super) fn choose(repository: &Repository, directory: &StackDirectory) -> Option<BackendChoice> {
     let block = directory.block(repository.snapshot);
     let is_open = matches!(

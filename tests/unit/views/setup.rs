@@ -39,8 +39,8 @@ fn workspace(files: &str) -> String {
     text + literal
 }
 
-/// Compares the blocks, each on one line and without quotes, and the starts of the questions. A second
-/// run must add nothing, and the settings must have no mistake. Returns their text.
+/// Compares the blocks, each on one line and without quotes, and the starts of the questions. A
+/// second run must add nothing, and the settings must have no mistake. Returns their text.
 #[track_caller]
 pub(super) fn check(files: &str, expected: &[&str]) -> String {
     let fixture = Fixture::new(&workspace(files));

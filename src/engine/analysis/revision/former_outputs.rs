@@ -11,8 +11,8 @@
 //! ```
 //!
 //! The plan of `app` succeeds, but the queue silently loses its key. Two more kinds of consumer are
-//! found here: those of a Terragrunt unit that wasn't fully read, and those that may read the edited
-//! stack's state through a partly known address.
+//! found here: those of a Terragrunt unit that wasn't fully read, and those that may read the
+//! edited stack's state through a partly known address.
 
 mod unresolved_reads;
 
@@ -90,8 +90,8 @@ pub(super) fn find_former_outputs(
 /// Lists the outputs that the change deletes from the readable files of a Terragrunt unit that also
 /// has an unread part, such as a hook.
 ///
-/// Terraform rejects duplicate outputs, so the unread part didn't declare these in the base revision.
-/// That says nothing about the present if the change makes a different part unreadable.
+/// Terraform rejects duplicate outputs, so the unread part didn't declare these in the base
+/// revision. That says nothing about the present if the change makes a different part unreadable.
 fn list_deleted_from_unit<'a>(old: &'a LazyStack, new: &'a LazyStack) -> BTreeSet<&'a str> {
     let (Some(old), Some(new)) = (&old.unit, &new.unit) else {
         return BTreeSet::new();
@@ -112,8 +112,9 @@ fn list_deleted_from_unit<'a>(old: &'a LazyStack, new: &'a LazyStack) -> BTreeSe
     &before - &after
 }
 
-/// Describes a stack that reads a deleted output from a known state. `may_be_generated` says that the
-/// output's absence isn't certain, which is then the only reason why the plan isn't known to fail.
+/// Describes a stack that reads a deleted output from a known state. `may_be_generated` says that
+/// the output's absence isn't certain, which is then the only reason why the plan isn't known to
+/// fail.
 fn to_reader(
     snapshot: &Snapshot,
     reader: StackId,

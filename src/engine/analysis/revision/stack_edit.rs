@@ -87,7 +87,8 @@ impl<'a> StackEdit<'a> {
             .collect()
     }
 
-    /// Applies [`settle_link`] to a consumer of an object that had these `names` in the base revision.
+    /// Applies [`settle_link`] to a consumer of an object that had these `names` in the base
+    /// revision.
     pub(crate) fn settle_link(
         &self,
         resource_type: &str,

@@ -133,8 +133,8 @@ pub enum HarmUncertainty {
     /// The consumer only has permission to access the object. Since the object holds data, the
     /// permission is assumed to be in use.
     UnusedAccess,
-    /// The output was deleted from a file that we could read, but a part of the Terragrunt unit that
-    /// we couldn't, such as a hook, may now generate it.
+    /// The output was deleted from a file that we could read, but a part of the Terragrunt unit
+    /// that we couldn't, such as a hook, may now generate it.
     GeneratedOutput,
     /// The consumer's state is empty, so it is only affected if it is applied again.
     EmptyState,
@@ -179,8 +179,8 @@ pub enum WeakUse {
 }
 
 impl AffectedConsumer {
-    /// Combines the evidence that the consumer refers to the subject with the evidence that it would
-    /// be affected.
+    /// Combines the evidence that the consumer refers to the subject with the evidence that it
+    /// would be affected.
     pub fn certainty(&self) -> Certainty {
         match (&self.uncertainty, self.confidence) {
             (Some(HarmUncertainty::EmptyState | HarmUncertainty::Weak(_)), _) => {

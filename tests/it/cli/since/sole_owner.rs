@@ -232,6 +232,13 @@ fn a_module_that_is_not_installed_warns_once_its_name_is_plainly_gone() {
     let unknown = VPC_CALL.replace("\"shop-net\"", "var.name") + "variable \"name\" {}";
     for (edited, severity) in [
         ("", "warning"),
+        (BUCKET, "warning"),
+        (
+            &VPC_CALL
+                .replace("\"vpc\"", "\"net\"")
+                .replace("name ", "title "),
+            "information",
+        ),
         (&VPC_CALL.replace("shop-net", "shop-vpc"), "warning"),
         (forget, "information"),
         (&unknown, "information"),
@@ -272,9 +279,11 @@ fn an_output_that_two_stacks_may_provide_only_gets_a_note() {
 
 #[test]
 fn a_generic_key_only_gets_a_note() {
-    let repository =
-        Repository::new(&[("net", OUTPUT), ("app", &read_output("terraform.tfstate"))]);
-    repository.edit("net/setup.tf", "\"net\"", "\"terraform.tfstate\"");
+    let repository = Repository::new(&[
+        ("net", OUTPUT),
+        ("app", &read_output("prod/terraform.tfstate")),
+    ]);
+    repository.edit("net/setup.tf", "\"net\"", "\"prod/terraform.tfstate\"");
     repository.commit();
     repository.write("net/main.tf", "");
     repository.assert_reports(&["information breaks-reader net"]);

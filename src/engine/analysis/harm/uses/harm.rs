@@ -160,8 +160,8 @@ fn find_in_index(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> Vec
     conflicts
 }
 
-/// Returns the base version of `owner`'s stack, provided that the change under review causes the loss
-/// and it wasn't already pending there.
+/// Returns the base version of `owner`'s stack, provided that the change under review causes the
+/// loss and it wasn't already pending there.
 fn find_intact_version(snapshot: &Snapshot, owner: RowRef) -> Option<&Stack> {
     let old = snapshot.revision.as_ref()?.edited.get(&owner.stack)?;
     let was_pending = old.has_same_state(snapshot.stacks.lazy(owner.stack))

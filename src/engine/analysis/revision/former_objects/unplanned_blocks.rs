@@ -12,8 +12,8 @@
 //! data "aws_vpc" "main" { tags = { Name = "shop" } }
 //! ```
 //!
-//! No plan shows what such a block manages, so its links are only possible. They can be assumed like
-//! any other if the edit plainly deletes the block or changes the name.
+//! No plan shows what such a block manages, so its links are only possible. They can be assumed
+//! like any other if the edit plainly deletes the block or changes the name.
 
 use std::collections::BTreeSet;
 
@@ -26,6 +26,12 @@ use gantrycd_plan::uses::DeclaredName;
 use crate::revision::former_objects::FormerAddress;
 use crate::revision::stack_edit::{ConsumersByAddress, StackEdit};
 
+/// How an edit takes a name away.
+enum Removal {
+    Deletion,
+    Rename,
+}
+
 impl StackEdit<'_> {
     pub(super) fn add_unplanned_users(
         &self,
@@ -37,12 +43,10 @@ impl StackEdit<'_> {
             if address.as_ref().is_some_and(|it| self.is_planned(it)) {
                 continue;
             }
-            let is_evident = self.plainly_removes(block, &names);
-            let remains = self.new.tree.as_ref().is_some_and(|it| declares(it, block));
-            let found = if is_evident && remains {
-                &mut *renamed
-            } else {
-                &mut *leaving
+            let removal = self.find_plain_removal(block, &names);
+            let found = match removal {
+                Some(Removal::Rename) => &mut *renamed,
+                Some(Removal::Deletion) | None => &mut *leaving,
             };
             for mut user in self.list_users(&names) {
                 // In a module that wasn't read, the consumer's lookup is the only sign of the type.
@@ -52,7 +56,7 @@ impl StackEdit<'_> {
                 }
                 let typed = address.as_ref().or(lookup.as_ref());
                 let resource_type = typed.map_or("", |it| &it.resource_type);
-                if is_evident
+                if removal.is_some()
                     && typed.is_some()
                     && !self.settle_link(resource_type, &names, &mut user)
                 {
@@ -66,34 +70,36 @@ impl StackEdit<'_> {
         }
     }
 
-    /// Whether the plan against the assumed state shows what happens to a resource. In a partly read
-    /// unit, it can't tell that a block is gone.
+    /// Whether the plan against the assumed state shows what happens to a resource. In a partly
+    /// read unit, it can't tell that a block is gone.
     fn is_planned(&self, address: &Address) -> bool {
         let rows = &applied_configuration(self.old, &self.current.registry).rows;
         let is_partly_read = self.new.unit.as_ref().is_some_and(|it| it.gap.is_some());
         rows.contains_key(address) && (!is_partly_read || self.is_lost(address))
     }
 
-    /// Whether the edit deletes `block` or changes the literal text of one of its `ended` names. If
-    /// the edit also adds a block, the object may just have moved there, or been forgotten.
-    fn plainly_removes(&self, block: &str, ended: &[&DeclaredName]) -> bool {
-        let (Some(old), Some(new)) = (&self.old.tree, &self.new.tree) else {
-            return false;
-        };
+    /// Determines whether the edit deletes `block` or changes the literal text of one of its
+    /// `ended` names. Returns `None` if the object may keep its name, for example because that has
+    /// merely become unknown.
+    fn find_plain_removal(&self, block: &str, ended: &[&DeclaredName]) -> Option<Removal> {
+        let (old, new) = (self.old.tree.as_ref()?, self.new.tree.as_ref()?);
         let [old_gap, new_gap] = [self.old, self.new].map(|it| it.unit.as_ref()?.gap);
         let mut files = new.distinct_modules().flat_map(|it| &it.files);
-        if old_gap != new_gap || !files.all(|it| it.is_complete()) || adds_block(old, new) {
-            return false;
+        if old_gap != new_gap || !files.all(|it| it.is_complete()) {
+            return None;
+        }
+        if !declares(new, block) {
+            return (!may_take_over(old, new, block)).then_some(Removal::Deletion);
         }
         let old_names = &self.old.argument_ids().declared;
         let mut gained = self.new.argument_ids().declared.iter().filter(|new| {
             new.block.address == block && old_names.iter().all(|it| it.name.id != new.name.id)
         });
-        !declares(new, block)
-            || gained.any(|new| {
-                let mut old = ended.iter();
-                old.any(|it| it.name.form.is_comparable_with(new.name.form))
-            })
+        let replaces_ended = |new: &DeclaredName| {
+            let mut forms = ended.iter().map(|it| it.name.form);
+            forms.any(|it| it.is_comparable_with(new.name.form))
+        };
+        gained.any(replaces_ended).then_some(Removal::Rename)
     }
 }
 
@@ -123,22 +129,38 @@ fn declares(tree: &ModuleTree, address: &str) -> bool {
     node.is_some_and(|it| tree.nodes()[it].module.calls.contains(name))
 }
 
-/// Whether `new` has a resource, a module call or a block such as `moved` that `old` doesn't.
-fn adds_block(old: &ModuleTree, new: &ModuleTree) -> bool {
-    !list_blocks(new).is_subset(&list_blocks(old))
+/// Whether another block in `new` may keep the object of the `deleted` one: a `moved` or `removed`
+/// block that mentions it, or a new block of the same kind.
+fn may_take_over(old: &ModuleTree, new: &ModuleTree, deleted: &str) -> bool {
+    let resource = Address::parse(deleted);
+    let path = ModulePath::parse(deleted).or_else(|| Some(resource.as_ref()?.module.clone()));
+    let calls = path.iter().flat_map(|it| it.steps());
+    let mut targets: Vec<_> = calls.map(|(name, _)| format!("module.{name}")).collect();
+    targets.extend(
+        resource
+            .iter()
+            .map(|it| format!("{}.{}", it.resource_type, it.name)),
+    );
+    let mut refactorings = new.distinct_modules().flat_map(|it| &it.refactorings);
+    let is_mentioned = refactorings.any(|it| {
+        let text = it.file.source().slice(it.block().span);
+        it.block().keyword != "import" && targets.iter().any(|target| text.contains(target))
+    });
+    let resource_type = resource.as_ref().map(|it| &*it.resource_type);
+    is_mentioned || !list_labels(new, resource_type).is_subset(&list_labels(old, resource_type))
 }
 
-fn list_blocks(tree: &ModuleTree) -> BTreeSet<[&str; 2]> {
-    let mut blocks = BTreeSet::new();
-    for module in tree.distinct_modules() {
-        for block in module.resources() {
-            if let Some((Mode::Managed, resource_type, name)) = block.base().resource() {
-                blocks.insert([resource_type, name]);
-            }
-        }
-        blocks.extend(module.calls.names().map(|name| ["module", name]));
-        let refactorings = module.refactorings.iter();
-        blocks.extend(refactorings.map(|it| ["", it.file.source().slice(it.block().span)]));
-    }
-    blocks
+/// Lists the names of the resources of one type, or of the module calls if `resource_type` is
+/// `None`.
+fn list_labels<'a>(tree: &'a ModuleTree, resource_type: Option<&str>) -> BTreeSet<&'a str> {
+    let modules = tree.distinct_modules();
+    let Some(wanted) = resource_type else {
+        return modules.flat_map(|it| it.calls.names()).collect();
+    };
+    let resources = modules.flat_map(|it| it.resources());
+    resources
+        .filter_map(|it| it.base().resource())
+        .filter(|(mode, resource_type, _)| *mode == Mode::Managed && *resource_type == wanted)
+        .map(|(.., name)| name)
+        .collect()
 }

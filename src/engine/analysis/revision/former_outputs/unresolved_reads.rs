@@ -28,7 +28,9 @@ use super::may_name_output;
 use crate::revision::OlderSnapshot;
 use crate::revision::stack_edit::to_affected_consumer;
 use crate::snapshot::Snapshot;
-use crate::sole_owner::{find_sole_owner, has_nearer_candidate, may_have_own_copy};
+use crate::sole_owner::{
+    find_sole_owner, has_nearer_candidate, is_environment_word, may_have_own_copy,
+};
 
 /// Words that appear in the state keys of unrelated stacks.
 const GENERIC_WORDS: [&str; 7] = [
@@ -58,25 +60,9 @@ pub(super) fn list_possible_readers<'a>(
             if deleted.contains(read.name.as_str())
                 && reviewed.claims.states.owners(&read.state).is_empty()
                 && let Some(address) = addresses.iter().find(|it| it.may_equal(&read.state))
+                && let Some(confidence) = rate_read(older, (reader, read), (owner, address))
             {
-                let is_distinctive = names_stack(&read.state, address, owner);
-                if !is_distinctive && !has_same_key(&read.state, address) {
-                    continue;
-                }
-                let candidates = list_candidates(older, reader.id, read);
-                if has_nearer_candidate(reader.id, owner.id, candidates.iter().copied()) {
-                    continue;
-                }
-                let has_output = |stack: &LazyStack| {
-                    stack
-                        .module()
-                        .is_some_and(|root| root.outputs.contains(&read.name))
-                };
-                let is_assumed = is_distinctive
-                    && reader.completeness.is_deployed()
-                    && find_sole_owner(reader.id, &candidates) == Some(owner.id)
-                    && !may_have_own_copy(&reviewed.stacks, reader.id, owner.id, has_output);
-                let consumer = to_consumer(reviewed, reader.id, read, is_assumed);
+                let consumer = to_consumer(reviewed, reader.id, read, confidence);
                 readers.push((read.name.as_str(), consumer));
             }
         }
@@ -84,12 +70,44 @@ pub(super) fn list_possible_readers<'a>(
     readers
 }
 
+/// Rates the evidence that `read` refers to the state at `address`, which it could be equal to.
+/// Returns `None` if nothing but that suggests it, or if another stack is more likely.
+fn rate_read(
+    older: &OlderSnapshot,
+    (reader, read): (&LazyStack, &GuessedRead),
+    (owner, address): (&LazyStack, &StateAddress),
+) -> Option<Confidence> {
+    let is_distinctive = names_stack(&read.state, address, owner);
+    if !is_distinctive && !has_same_key(&read.state, address) {
+        return None;
+    }
+    let candidates = list_candidates(older, reader.id, read);
+    if has_nearer_candidate(reader.id, owner.id, candidates.iter().copied()) {
+        return None;
+    }
+    let has_output = |stack: &LazyStack| {
+        stack.id != reader.id
+            && stack
+                .module()
+                .is_some_and(|it| it.outputs.contains(&read.name))
+    };
+    let is_assumed = is_distinctive
+        && reader.completeness.is_deployed()
+        && find_sole_owner(reader.id, &candidates) == Some(owner.id)
+        && !may_have_own_copy(&older.current.stacks, reader.id, owner.id, has_output);
+    Some(if is_assumed {
+        Confidence::Assumed(Ambiguity::UnknownState)
+    } else {
+        Confidence::Possible(Ambiguity::UnknownState)
+    })
+}
+
 fn has_same_key(read: &StateAddress, written: &StateAddress) -> bool {
     read.key() == written.key() && read.key().is_some_and(|key| !key.contains('*'))
 }
 
-/// Whether the known part of a consumer's key singles out the stack that writes to `written`. If the
-/// stack's own key is unknown, the consumer's has to contain the name of its directory.
+/// Whether the known part of a consumer's key singles out the stack that writes to `written`. If
+/// the stack's own key is unknown, the consumer's has to contain the name of its directory.
 fn names_stack(read: &StateAddress, written: &StateAddress, stack: &LazyStack) -> bool {
     let wanted = list_words(read.key().unwrap_or_default());
     let own = match written.key() {
@@ -101,8 +119,9 @@ fn names_stack(read: &StateAddress, written: &StateAddress, stack: &LazyStack) -
 
 fn list_words(key: &str) -> BTreeSet<&str> {
     let words = key.split(|it: char| !it.is_alphanumeric());
+    let is_generic = |word| GENERIC_WORDS.contains(&word) || is_environment_word(word);
     words
-        .filter(|word| PlainName::find(word).is_some() && !GENERIC_WORDS.contains(word))
+        .filter(|word| PlainName::find(word).is_some() && !is_generic(word))
         .collect()
 }
 
@@ -131,18 +150,12 @@ fn to_consumer(
     snapshot: &Snapshot,
     reader: StackId,
     read: &GuessedRead,
-    is_assumed: bool,
+    confidence: Confidence,
 ) -> AffectedConsumer {
-    let reason = Ambiguity::UnknownState;
-    let (confidence, uncertainty) = if !is_assumed {
-        let uncertainty = HarmUncertainty::Weak(WeakUse::Possible(reason));
-        (Confidence::Possible(reason), Some(uncertainty))
-    } else if read.may_fail {
-        let empty_state = snapshot.claims.facts(reader).reader_uncertainty(None);
-        (Confidence::Assumed(reason), empty_state)
-    } else {
-        let uncertainty = HarmUncertainty::Weak(WeakUse::Fallback);
-        (Confidence::Assumed(reason), Some(uncertainty))
+    let uncertainty = match confidence {
+        Confidence::Possible(reason) => Some(HarmUncertainty::Weak(WeakUse::Possible(reason))),
+        _ if !read.may_fail => Some(HarmUncertainty::Weak(WeakUse::Fallback)),
+        _ => snapshot.claims.facts(reader).reader_uncertainty(None),
     };
     let location = snapshot.written_location(read.location.clone());
     AffectedConsumer {

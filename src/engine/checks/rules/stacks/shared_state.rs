@@ -36,8 +36,9 @@
 //! If your pipeline selects a different Terraform workspace in each directory, the states are
 //! separate. Declare those with [`workspaces`](../reference/settings.md#stack-nameworkspaces).
 //!
-//! Otherwise, work out who owns the state: `state list` shows its resources, and `git log` shows which
-//! backend is newer. If an already applied stack was edited to use this key, restore its old one.
+//! Otherwise, work out who owns the state: `state list` shows its resources, and `git log` shows
+//! which backend is newer. If an already applied stack was edited to use this key, restore its old
+//! one.
 //!
 //! For a new copy, choose a separate key and run `terraform init -reconfigure` or
 //! `tofu init -reconfigure` there. Don't use `-migrate-state`: it copies the state, so the next
