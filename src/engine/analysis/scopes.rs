@@ -12,9 +12,9 @@
 //! same credentials. `prod/billing` is therefore paired with `prod/events`, and `dev/billing` with
 //! `dev/events`. If all four used the same profile, nothing would be assumed.
 //!
-//! Two questions are answered here. [`may_share_scope`] asks whether a stack is a candidate at all,
-//! so any equal login will do, and its answer never raises a severity by itself. [`ScopeGroups`]
-//! makes the assumption, which also requires the candidate to be the [only one](find_sole_owner).
+//! [`may_share_scope`] decides whether a stack is a candidate at all. Any equal login will do,
+//! because that alone never raises a severity. [`ScopeGroups`] makes the assumption, which also
+//! requires the candidate to be the [only one](find_sole_owner).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;

@@ -112,9 +112,8 @@ fn list_deleted_from_unit<'a>(old: &'a LazyStack, new: &'a LazyStack) -> BTreeSe
     &before - &after
 }
 
-/// Describes a stack that reads a deleted output from a known state. `may_be_generated` says that
-/// the output's absence isn't certain, which is then the only reason why the plan isn't known to
-/// fail.
+/// Describes a stack that reads a deleted output from a known state. If the output
+/// `may_be_generated`, a read without a fallback is only assumed to fail.
 fn to_reader(
     snapshot: &Snapshot,
     reader: StackId,

@@ -40,7 +40,7 @@ impl Finding {
 pub(super) fn is_assumed(consumer: &AffectedConsumer) -> bool {
     consumer.is_harmed()
         && (matches!(consumer.confidence, Confidence::Assumed(_))
-            || consumer.uncertainty == Some(HarmUncertainty::UnusedAccess))
+            || consumer.uncertainty == Some(HarmUncertainty::AssumedAccess))
 }
 
 /// States why a consumer is taken to refer to the object or output, if that is an assumption.

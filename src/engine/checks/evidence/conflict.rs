@@ -326,7 +326,7 @@ fn describe_uncertainty(
             cause,
         ),
         HarmUncertainty::Ignored => describe_ignored_consumer(snapshot, consumer)?.into(),
-        HarmUncertainty::UnusedAccess => {
+        HarmUncertainty::AssumedAccess => {
             format!("this assumes that {stack} uses the access that it grants").into()
         }
         HarmUncertainty::GeneratedOutput => format!(
@@ -392,8 +392,8 @@ fn describe_weak_use(weak: WeakUse, stack: StackId) -> Option<String> {
             format!("the plan for {stack} won't fail, but may use a different value")
         }
         WeakUse::Possible(Ambiguity::UnknownObject) => {
-            "the objects that this block manages are unknown, so the match \
-                                   is based on the name alone"
+            "the objects that this block manages are unknown, so the match is based on the name \
+             alone"
                 .to_owned()
         }
         WeakUse::InList => format!("{stack} only reads it as part of a list, and may not need it"),

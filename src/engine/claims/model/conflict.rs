@@ -132,7 +132,7 @@ pub enum HarmUncertainty {
     Ignored,
     /// The consumer only has permission to access the object. Since the object holds data, the
     /// permission is assumed to be in use.
-    UnusedAccess,
+    AssumedAccess,
     /// The output was deleted from a file that we could read, but a part of the Terragrunt unit
     /// that we couldn't, such as a hook, may now generate it.
     GeneratedOutput,

@@ -225,11 +225,11 @@ pub(crate) struct Users {
     pub leaving: Vec<AffectedConsumer>,
 }
 
-/// Decides what a mere permission to access a removed object is worth. The policy stays valid, but
-/// access to data is rarely granted without being used.
+/// Rates a consumer that only has permission to access a removed object. The policy stays valid,
+/// but access to data is rarely granted without being used.
 pub(crate) fn rate_permission(resource_type: &str) -> HarmUncertainty {
     if ResourceType::find(resource_type).holds_data {
-        HarmUncertainty::UnusedAccess
+        HarmUncertainty::AssumedAccess
     } else {
         HarmUncertainty::Weak(WeakUse::Permission)
     }

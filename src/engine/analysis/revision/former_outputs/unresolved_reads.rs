@@ -70,8 +70,8 @@ pub(super) fn list_possible_readers<'a>(
     readers
 }
 
-/// Rates the evidence that `read` refers to the state at `address`, which it could be equal to.
-/// Returns `None` if nothing but that suggests it, or if another stack is more likely.
+/// Rates the evidence that `read` refers to the compatible state at `address`. Returns `None` if
+/// the two keys have nothing specific in common, or if another stack is a likelier owner.
 fn rate_read(
     older: &OlderSnapshot,
     (reader, read): (&LazyStack, &GuessedRead),

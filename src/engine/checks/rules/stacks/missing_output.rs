@@ -97,8 +97,8 @@ fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
     findings
 }
 
-/// Whether `breaks-reader` already reports that the change removes the output, which takes a base
-/// revision if a hook could be generating it.
+/// Whether `breaks-reader` already reports that the change removes the output. If a hook could be
+/// generating it, only the base revision shows that it was removed.
 fn is_reported_as_removed(snapshot: &Snapshot, output: &MissingOutput) -> bool {
     former_objects(snapshot).iter().any(|former| {
         let mut consumers = former.consumers.iter();
