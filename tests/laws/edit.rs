@@ -45,6 +45,12 @@ fn find_older_files(case: &Case, fixture: &Fixture, snapshot: &Snapshot) -> Olde
     files
 }
 
+pub fn is_code(path: &Path) -> bool {
+    path.extension().is_some_and(|it| it == "tf" || it == "hcl")
+        && !path.ends_with("gantrycd.hcl")
+        && !path.is_symlink()
+}
+
 pub fn is_state(path: &Path) -> bool {
     path.extension() == Some("tfstate".as_ref()) || path.iter().any(|step| step == ".gantrycd")
 }
@@ -111,6 +117,35 @@ impl Edit {
         let old = FileVersion::Content(fs::read(&path).unwrap().into());
         fs::write(&path, text).unwrap();
         self.older.entry(path).or_insert(old);
+    }
+
+    /// Adds a further edit that changes the file at `path` from `old` to `new`.
+    pub fn set_versions(&mut self, path: &Path, old: &str, new: &str) {
+        fs::write(path, new).unwrap();
+        self.older
+            .insert(path.to_owned(), FileVersion::Content(old.as_bytes().into()));
+    }
+
+    /// Rewrites both versions of every configuration file.
+    pub fn rewrite_code(&mut self, rewrite: impl Fn(&Path, &str) -> String) {
+        for path in list_files(&self.fixture.path("")) {
+            if is_code(&path)
+                && let Ok(text) = fs::read_to_string(&path)
+            {
+                fs::write(&path, rewrite(&path, &text)).unwrap();
+            }
+        }
+        for (path, version) in &mut self.older {
+            if let FileVersion::Content(bytes) = version
+                && let Ok(text) = str::from_utf8(bytes)
+            {
+                *bytes = rewrite(path, text).as_bytes().into();
+            }
+        }
+    }
+
+    pub fn review_for_gate(&self) -> Review {
+        review_for_gate(&self.fixture, &self.older, &OlderFiles::new())
     }
 
     /// The findings of `check --since`.
@@ -196,7 +231,7 @@ pub struct ReviewedEdit {
 
 impl ReviewedEdit {
     pub fn new(edit: Edit) -> Self {
-        let gate = review_for_gate(&edit.fixture, &edit.older, &OlderFiles::new());
+        let gate = edit.review_for_gate();
         let editor = edit.open_in_editor();
         Self {
             snapshot: editor.snapshot.clone(),

@@ -2,13 +2,14 @@
 //! silently with less. It must still produce a finding, or be listed as not checked.
 
 use gantrycd_analysis::ChangeReach;
-use gantrycd_checks::Review;
-use gantrycd_support::review::{OlderFiles, list_new, review_for_gate};
+use gantrycd_checks::{Finding, Review};
+use gantrycd_support::review::list_new;
 use gantrycd_views::setup::{Advisor, CoverageReport, UncheckedLines};
 
 use crate::case_run::CaseRun;
 use crate::edit::Edit;
 use crate::law::Violations;
+use crate::toggles::Toggle;
 use crate::views::View;
 
 pub fn each_view_has_a_finding_or_lists_the_edit(case: &CaseRun) -> Violations {
@@ -23,19 +24,48 @@ pub fn each_view_has_a_finding_or_lists_the_edit(case: &CaseRun) -> Violations {
     }
     for view in [View::WITH_UNKNOWN_VALUES, View::WITH_MORE_DEPLOYED].concat() {
         if let Some(edit) = view.write(case, whole)
-            && is_silent(
-                &edit,
-                &review_for_gate(&edit.fixture, &edit.older, &OlderFiles::new()),
-            )
+            && is_silent(&edit, &edit.review_for_gate())
         {
             silent.push(view);
         }
     }
+    Some(describe_silence(&silent, finding))
+}
+
+pub fn switching_a_block_off_has_a_finding_or_lists_the_edit(case: &CaseRun) -> Violations {
+    let whole = case.whole()?;
+    let finding = whole.findings.iter().max_by_key(|it| it.severity)?;
+    Toggle::Count.apply(Edit::new(case)?, &whole.snapshot)?;
+    let mut silent = Vec::new();
+    let views = View::WITH_FEWER_STATES.into_iter().flatten().map(Some);
+    for view in views.chain([None]) {
+        for toggle in Toggle::ALL {
+            let edit = view.map_or_else(|| Edit::new(case), |it| it.write(case, whole));
+            if let Some(edit) = edit.and_then(|it| toggle.apply(it, &whole.snapshot))
+                && is_silent(&edit, &edit.review_for_gate())
+            {
+                silent.push((toggle, view));
+            }
+        }
+    }
+    Some(describe_silence(&silent, finding))
+}
+
+fn describe_silence(silent: &[impl std::fmt::Debug], finding: &Finding) -> Vec<String> {
     let violation = format!(
         "{silent:?} says nothing about {}: {}",
         finding.code, finding.text.title
     );
-    Some(Vec::from_iter((!silent.is_empty()).then_some(violation)))
+    Vec::from_iter((!silent.is_empty()).then_some(violation))
+}
+
+/// Returns the "Not checked" lines about the edits in a change, with every edit named.
+pub fn list_unchecked(edit: &Edit, review: &Review, change: &ChangeReach) -> Vec<String> {
+    if change.unchecked.is_empty() && change.unassigned_files.is_empty() {
+        return Vec::new();
+    }
+    let snapshot = edit.fixture.snapshot();
+    UncheckedLines::new(&Advisor::new(&snapshot), &review.snapshot, change, true).lines
 }
 
 /// Whether `check --since` prints neither a finding nor a line about something it didn't check.
@@ -43,10 +73,12 @@ fn is_silent(edit: &Edit, review: &Review) -> bool {
     if !list_new(review).is_empty() || !review.gaps.is_empty() {
         return false;
     }
+    let change = ChangeReach::find(&review.snapshot).unwrap();
+    if !list_unchecked(edit, review, &change).is_empty() {
+        return false;
+    }
     let snapshot = edit.fixture.snapshot();
     let advisor = Advisor::new(&snapshot);
-    let change = ChangeReach::find(&review.snapshot).unwrap();
     let coverage = CoverageReport::for_review(&advisor, &review.snapshot, Some(&change));
-    let unchecked = UncheckedLines::new(&advisor, &review.snapshot, &change, false);
-    unchecked.lines.is_empty() && coverage.lines_for_change(&change).is_empty()
+    coverage.lines_for_change(&change).is_empty()
 }

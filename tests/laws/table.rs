@@ -5,7 +5,7 @@ use super::law::Law;
 use super::{
     advice_law, allow_law, deployed_advice, deployed_laws, editor_laws, evidence_laws, filter_law,
     limit_law, link_laws, listed_law, remedy_law, same_name_laws, scratch_law, secret_laws,
-    spelling_laws, typing_law, verdict_laws, view_laws,
+    spelling_laws, typing_law, unrelated_edit_law, verdict_laws, view_laws,
 };
 
 /// The number is the minimum of cases to which the law must apply.
@@ -16,6 +16,8 @@ pub const LAWS: &[Law] = &[
     Law::new(View, "remedy", 100, remedy_law::the_advice_of_a_view_is_safe_in_the_whole_case),
     Law::new(View, "deployed", 100, deployed_advice::advice_is_safe_if_more_is_deployed),
     Law::new(View, "listed", 100, listed_law::each_view_has_a_finding_or_lists_the_edit),
+    Law::new(View, "toggle", 40, listed_law::switching_a_block_off_has_a_finding_or_lists_the_edit),
+    Law::new(View, "unrelated-edit", 200, unrelated_edit_law::something_unrelated_changes_no_verdict),
     Law::new(View, "unread", 200, view_laws::what_was_not_read_is_not_deleted),
     Law::new(View, "knowledge", 100, deployed_laws::a_further_state_plan_or_module_ends_no_warning),
     Law::new(View, "victim", 50, deployed_laws::an_edit_that_warns_with_states_names_its_victim_without_them),

@@ -1,7 +1,7 @@
 //! Rewrites a case's edit so that it depends on a value that only the CI pipeline knows.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::LazyLock;
 
 use gantrycd_analysis::Snapshot;
@@ -35,12 +35,7 @@ pub fn with_unassigned_var_file(mut edit: Edit, whole: &Snapshot) -> Option<Edit
     })?;
     fs::write(&file.path, code + &variables).unwrap();
     edit.older.remove(&file.path);
-    set_versions(
-        &mut edit,
-        &file.path.with_file_name("passed.tfvars"),
-        &old,
-        &new,
-    );
+    edit.set_versions(&file.path.with_file_name("passed.tfvars"), &old, &new);
     Some(edit)
 }
 
@@ -52,18 +47,12 @@ pub fn with_unknown_condition(mut edit: Edit, whole: &Snapshot) -> Option<Edit> 
         .replace_literals(|before, after| format!("{CONDITION} ? {before} : {after}"))
         .or_else(|| file.add_to_deleted_resources(&format!("count = {CONDITION} ? 1 : 0")))?;
     let new = old.replace(CONDITION, &CONDITION.replace("prod", "dev"));
-    set_versions(&mut edit, &file.path, &old, &new);
+    edit.set_versions(&file.path, &old, &new);
     append(
         &file.path.with_file_name("pipeline_stage.tf"),
         "variable \"pipeline_stage\" {}\n",
     );
     Some(edit)
-}
-
-fn set_versions(edit: &mut Edit, path: &Path, old: &str, new: &str) {
-    fs::write(path, new).unwrap();
-    edit.older
-        .insert(path.to_owned(), FileVersion::Content(old.as_bytes().into()));
 }
 
 fn find_edited_file(edit: &Edit, whole: &Snapshot) -> Option<EditedFile> {

@@ -3,7 +3,6 @@
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::path::Path;
 use std::sync::LazyLock;
 
 use gantrycd_analysis::Snapshot;
@@ -11,7 +10,7 @@ use gantrycd_base::files::FileVersion;
 use regex::{Captures, Regex};
 
 use crate::case::{Case, append, list_files};
-use crate::edit::{Edit, ReviewedEdit, declare_without_scope, is_state};
+use crate::edit::{Edit, ReviewedEdit, declare_without_scope, is_code, is_state};
 use crate::unknown_values::{with_unassigned_var_file, with_unknown_condition};
 use crate::verdict::Verdict;
 
@@ -150,12 +149,6 @@ fn without_states_of(edit: Edit, whole: &ReviewedEdit, side: Side) -> Option<Edi
     (!states.is_empty()).then_some(edit)
 }
 
-fn is_code(path: &Path) -> bool {
-    path.extension().is_some_and(|it| it == "tf" || it == "hcl")
-        && !path.ends_with("gantrycd.hcl")
-        && !path.is_symlink()
-}
-
 /// Each text keeps its length, so that a fix also fits the whole case.
 fn with_profiles(case: &Case) -> Option<Edit> {
     if !case.files.contains("provider \"aws\"") || case.files.contains("scopes") {
@@ -169,29 +162,14 @@ fn with_profiles(case: &Case) -> Option<Edit> {
             );
         }
     })?;
-    let rewrite = |bytes: &[u8]| {
-        let to_profile = |found: &Captures| {
-            format!(
-                "{:1$}",
-                format!("profile = \"p{}\"", &found[1]),
-                found[0].len()
-            )
-        };
-        ACCOUNT
-            .replace_all(&String::from_utf8_lossy(bytes), to_profile)
-            .into_owned()
+    let to_profile = |found: &Captures| {
+        format!(
+            "{:1$}",
+            format!("profile = \"p{}\"", &found[1]),
+            found[0].len()
+        )
     };
-    for path in list_files(&edit.fixture.path(""))
-        .iter()
-        .filter(|path| is_code(path))
-    {
-        fs::write(path, rewrite(&fs::read(path).unwrap())).unwrap();
-    }
-    for version in edit.older.values_mut() {
-        if let FileVersion::Content(bytes) = version {
-            *bytes = rewrite(bytes).as_bytes().into();
-        }
-    }
+    edit.rewrite_code(|_, text| ACCOUNT.replace_all(text, to_profile).into_owned());
     Some(edit)
 }
 

@@ -1,0 +1,241 @@
+//! Tests the invariant that something unrelated to an edit changes neither its findings nor the
+//! list of edits that weren't checked.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::Path;
+use std::time::SystemTime;
+
+use gantrycd_analysis::{ChangeReach, Snapshot};
+use gantrycd_base::files::FileVersion;
+use gantrycd_base::text::Source;
+use gantrycd_checks::Review;
+use gantrycd_inputs::config::ConfigFile;
+use gantrycd_inputs::state::{self, InventoryWriter, State};
+use gantrycd_language::syntax::{Body, ExpressionKind};
+use gantrycd_plan::LazyStack;
+use gantrycd_support::review::list_new;
+
+use crate::case::list_files;
+use crate::case_run::CaseRun;
+use crate::edit::{Edit, is_state};
+use crate::law::{Violations, join};
+use crate::listed_law::list_unchecked;
+use crate::verdict::compare;
+use crate::views::View;
+
+const HARMLESS_FILE: &str = "unrelated.tf";
+
+type Addition = fn(&mut Edit);
+
+const ADDITIONS: [(&str, Addition); 2] = [
+    ("a harmless edit", add_harmless_edits),
+    ("an ignored part", ignore_other_parts),
+];
+
+pub fn something_unrelated_changes_no_verdict(case: &CaseRun) -> Violations {
+    let whole = case.whole()?;
+    let mut trials = vec![compare_with_additions(&whole.gate, &whole.edit, || {
+        Edit::new(case)
+    })];
+    for (view, part) in case.parts() {
+        let differences =
+            compare_with_additions(&part.gate, &part.edit, || view.write(case, whole));
+        trials.push(label(view, differences));
+    }
+    for view in View::WITH_UNKNOWN_VALUES {
+        let write = || view.write(case, whole);
+        trials.extend(write().map(|edit| {
+            let differences = compare_with_additions(&edit.review_for_gate(), &edit, write);
+            label(&view, differences)
+        }));
+    }
+    trials.extend(compare_empty_with_absent_state(|| Edit::new(case)));
+    trials.extend(compare_empty_with_absent_state(|| {
+        View::WithoutStates.write(case, whole)
+    }));
+    join(trials)
+}
+
+fn label(view: &View, differences: Vec<String>) -> Vec<String> {
+    let lines = differences.iter();
+    lines.map(|line| format!("{view:?}: {line}")).collect()
+}
+
+/// Describes the new findings with their help, and the edits that weren't checked.
+fn describe(review: &Review, edit: &Edit) -> BTreeSet<String> {
+    let mut change = ChangeReach::find(&review.snapshot).unwrap();
+    // In a Terragrunt unit that can't be read, even the harmless edit is rightly listed.
+    (change.unchecked).retain(|it| !it.subject.ends_with(HARMLESS_FILE));
+    let findings = list_new(review).into_iter().map(|finding| {
+        let (severity, stack) = (finding.severity.as_str(), finding.stack_name());
+        let (title, help) = (&finding.text.title, &finding.text.help);
+        format!("{severity} {} {stack:?}: {title} {help:?}", finding.code)
+    });
+    let root = edit.fixture.path("").display().to_string();
+    findings
+        .chain(list_unchecked(edit, review, &change))
+        .map(|line| line.replace(&root, ""))
+        .collect()
+}
+
+/// Makes all additions at once, which is faster. Only if that changes the verdict are they tried
+/// one by one, to tell which is responsible.
+fn compare_with_additions(
+    review: &Review,
+    edit: &Edit,
+    write: impl Fn() -> Option<Edit>,
+) -> Vec<String> {
+    let expected = describe(review, edit);
+    let compare_with = |additions: &[(&str, Addition)]| {
+        let mut edit = write().unwrap();
+        additions.iter().for_each(|(_, add)| add(&mut edit));
+        compare(&expected, &describe(&edit.review_for_gate(), &edit))
+    };
+    let together = compare_with(&ADDITIONS);
+    if together.is_empty() {
+        return together;
+    }
+    let alone = ADDITIONS.into_iter().flat_map(|addition| {
+        let lines = compare_with(&[addition]).into_iter();
+        lines.map(move |line| format!("{} {line}", addition.0))
+    });
+    Some(alone.collect::<Vec<_>>())
+        .filter(|it| !it.is_empty())
+        .unwrap_or(together)
+}
+
+/// Edits a resource without an object in each root module that exists in both revisions. Its type
+/// sorts before those of all cloud providers.
+fn add_harmless_edits(edit: &mut Edit) {
+    let block = |path: &str| {
+        format!("resource \"archive_file\" \"unrelated\" {{\n  output_path = \"{path}\"\n}}\n")
+    };
+    let snapshot = edit.fixture.snapshot();
+    let modules = snapshot.stacks.iter_lazy().filter_map(|it| it.module());
+    for module in modules {
+        let mut files = module.files.iter();
+        if files.any(|file| edit.older.get(&*file.path) != Some(&FileVersion::Missing)) {
+            let path = module.directory.join(HARMLESS_FILE);
+            edit.set_versions(&path, &block("old.zip"), &block("new.zip"));
+        }
+    }
+}
+
+/// Makes every resource ignore a part that it doesn't set in each of its nested blocks and maps.
+fn ignore_other_parts(edit: &mut Edit) {
+    edit.rewrite_code(|path, text| {
+        let file = ConfigFile::parse(path.into(), Source::new(text));
+        let mut text = text.to_owned();
+        if path.extension() != Some("tf".as_ref()) || !file.syntax_errors().is_empty() {
+            return text;
+        }
+        let resources = file.blocks().filter(|it| it.keyword == "resource");
+        for block in Vec::from_iter(resources).iter().rev() {
+            let range = block.span.range();
+            let edited = add_ignored_parts(&text[range.clone()], range.start, &file.body(block.id));
+            text.replace_range(range, &edited);
+        }
+        text
+    });
+}
+
+/// Rewrites the `text` of a resource block that starts at byte `start` of its file.
+fn add_ignored_parts(text: &str, start: usize, body: &Body) -> String {
+    let (entries, mut text) = (list_other_parts(body), text.to_owned());
+    if entries.is_empty() {
+        return text;
+    }
+    let lifecycle = body.blocks("lifecycle").next();
+    let ignored = lifecycle.and_then(|it| it.body.attribute("ignore_changes"));
+    let settings = lifecycle.map_or(&[][..], |it| &it.body.attributes);
+    match (ignored, settings.first().zip(settings.last())) {
+        (Some(list), _) if matches!(list.kind, ExpressionKind::Tuple(_)) => {
+            text.insert_str(list.span.range().start + 1 - start, &entries);
+        }
+        (None, Some((first, last))) => {
+            text.insert(last.value.span.range().end - start, '\n');
+            let line = format!("\nignore_changes = [{entries}]\n");
+            text.insert_str(first.name.span.range().start - start, &line);
+        }
+        (None, None) if lifecycle.is_none() => {
+            let is_one_line = !text.contains('\n');
+            let block = format!("\nlifecycle {{ ignore_changes = [{entries}] }}\n");
+            text.insert_str(text.rfind('}').unwrap(), &block);
+            if is_one_line {
+                text = text.replacen('{', "{\n", 1);
+            }
+        }
+        _ => {}
+    }
+    text
+}
+
+fn list_other_parts(body: &Body) -> String {
+    let is_meta = |name: &str| ["connection", "lifecycle", "provisioner"].contains(&name);
+    let blocks = body.blocks.iter().map(|it| it.effective_keyword());
+    let blocks = blocks.filter(|name| !is_meta(name));
+    let maps = body.attributes.iter().filter(|it| {
+        matches!(&*it.name.text, "tags" | "labels")
+            || it.name.text != "for_each" && matches!(it.value.kind, ExpressionKind::Object(_))
+    });
+    let entries: BTreeSet<_> = blocks
+        .map(|name| format!("{name}[0].unrelated, "))
+        .chain(maps.map(|it| format!("{}[\"Unrelated\"], ", it.name.text)))
+        .collect();
+    entries.into_iter().collect()
+}
+
+/// Treats each edited stack without resources in its state as one that the change adds, and
+/// compares having no state yet with the empty state that `init` writes to some backends.
+fn compare_empty_with_absent_state(write: impl Fn() -> Option<Edit>) -> Option<Vec<String>> {
+    const EMPTY: &str = r#"{"version": 4, "serial": 1, "lineage": "new", "resources": []}"#;
+    let review_with = |state: &State| {
+        let mut edit = write()?;
+        let snapshot = edit.fixture.snapshot();
+        let added = list_unapplied_stacks(&edit, &snapshot);
+        for stack in &added {
+            for path in list_files(&stack.directory) {
+                if is_state(&path) {
+                    fs::remove_file(path).unwrap();
+                } else {
+                    edit.older.insert(path, FileVersion::Missing);
+                }
+            }
+            cache_state(&snapshot.root, stack, state);
+        }
+        (!added.is_empty()).then(|| describe(&edit.review_for_gate(), &edit))
+    };
+    let absent = review_with(&State::absent())?;
+    let empty = review_with(&state::read(EMPTY.as_bytes()).ok()?)?;
+    let lines = compare(&absent, &empty).into_iter();
+    Some(lines.map(|line| format!("an empty state {line}")).collect())
+}
+
+fn list_unapplied_stacks<'a>(edit: &Edit, snapshot: &'a Snapshot) -> Vec<&'a LazyStack> {
+    let stacks = snapshot.stacks.iter_lazy().filter(|stack| {
+        let mut edited = edit.older.keys();
+        *stack.directory != *snapshot.root
+            && stack.module().is_some()
+            && !stack.has_siblings()
+            && stack.local_state().is_none_or(|it| !it.file.has_content())
+            && edited.any(|path| path.parent() == Some(&stack.directory))
+    });
+    stacks.map(|it| &**it).collect()
+}
+
+fn cache_state(root: &Path, stack: &LazyStack, state: &State) {
+    let inventory = InventoryWriter {
+        name: &stack.name,
+        directory: stack.base_name(),
+        workspace: &stack.workspace,
+        address: stack.stored_address(&stack.workspace),
+        cached_at: SystemTime::now(),
+        source_version: None,
+        state,
+        verdicts: &[],
+    };
+    let path = root.join(format!(".gantrycd/state/{}.json", stack.name));
+    fs::create_dir_all(path.parent().unwrap()).unwrap();
+    fs::write(path, inventory.write().unwrap()).unwrap();
+}
