@@ -18,6 +18,7 @@ mod computed_source;
 mod facts;
 mod file;
 mod generator;
+mod ignore_changes;
 mod mentions;
 mod merged_block;
 mod module;
@@ -39,8 +40,9 @@ pub use block::{BlockHeader, BlockRef};
 pub(crate) use computed_source::{ComputedSource, SourceEnds};
 pub use file::{ConfigFile, IgnoreComment};
 pub use generator::Generator;
+pub use ignore_changes::IgnoredPart;
 pub use mentions::mentions_gantrycd_tag;
-pub use merged_block::{Argument, IgnoredPart, META_ARGUMENTS, MergedBlock};
+pub use merged_block::{Argument, META_ARGUMENTS, MergedBlock};
 pub use module::{
     MissingFiles, Module, is_configuration, is_override, is_test_file, is_variables_file,
     provider_name,

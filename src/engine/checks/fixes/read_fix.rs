@@ -290,7 +290,7 @@ impl<'a> ReadableResource<'a> {
             };
             let mut by_stack = self.rows.chunk_by(|a, b| a.stack == b.stack);
             // With `ignore_changes`, the object's real name may differ from the argument.
-            let is_ignored = self.resource.may_ignore_changes(&|it, _| it == source);
+            let is_ignored = self.resource.may_ignore_part_of(source);
             let text = self.source_text(source)?;
             if self.waits_for_resource(source) {
                 return None;

@@ -136,7 +136,7 @@ fn assume_arguments(
         let outer = evaluation.argument_or_blocks(resource, split_path(argument.path).0);
         // With `ignore_changes`, the state may hold an older value. Sensitive values are never
         // digested.
-        if resource.block.may_ignore_path(argument.path) || outer.all_marks().is_sensitive() {
+        if resource.block.may_ignore_part_of(argument.path) || outer.all_marks().is_sensitive() {
             return None;
         }
         // The provider only fills in an argument such as `name_prefix` if the name looks generated.

@@ -90,17 +90,19 @@ impl<'a> Digester<'a> {
     pub(super) fn digest_block(&self, block: &BlockInstance) -> ArgumentDigests {
         let names = block.block.provider_arguments().into_iter();
         names
-            .filter(|name| !block.block.may_ignore_path(name))
             .filter_map(|name| self.digest_argument(block, &name).map(|it| (name, it)))
             .collect()
     }
 
     /// Digests an argument, or the nested blocks of that type. `path` may lead into nested blocks,
     /// as in `metadata.name`. Returns `None` for null, which Terraform treats like an omitted
-    /// argument.
+    /// argument, and for a path that `ignore_changes` covers.
     pub(super) fn digest_argument(&self, block: &BlockInstance, path: &str) -> Option<u64> {
+        if block.block.may_ignore_path(path) {
+            return None;
+        }
         let (name, rest) = split_path(path);
-        let value = self.evaluation.argument_or_blocks(block, name);
+        let value = self.evaluation.argument_without_ignored(block, name);
         if value.is_wholly_known() {
             return digest_nested(&value, rest);
         }

@@ -126,6 +126,9 @@ pub(super) fn may_replace(
                 && new.is_some()
                 && !argument.has(ArgumentTrait::List)
                 && !argument.path.contains('.');
-            old != new && (is_respelled || !agrees_with_state)
+            // An argument with an ignored part isn't compared with the state at all.
+            let is_compared =
+                agrees_with_state && !versions.new.1.block.may_ignore_part_of(argument.path);
+            old != new && (is_respelled || !is_compared)
         })
 }

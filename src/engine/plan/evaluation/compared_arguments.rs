@@ -78,7 +78,7 @@ impl Evaluation<'_> {
             .list_recorded_arguments(row)
             .map(|(argument, recorded)| {
                 let reading = self.read_argument(resource, argument);
-                let is_ignored = resource.block.may_ignore_path(argument.path);
+                let is_ignored = resource.block.may_ignore_part_of(argument.path);
                 let change = match argument.compare(&recorded, &reading.configured) {
                     _ if is_ignored => ArgumentChange::Same,
                     ArgumentChange::Same if reading.unknown.is_some() => ArgumentChange::Unknown,

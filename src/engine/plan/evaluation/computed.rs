@@ -43,8 +43,11 @@ impl Evaluation<'_> {
         let (mode, resource_type, _) = resource.block.base().resource()?;
         if mode == Mode::Managed {
             let scheme = TagScheme::for_type(resource_type);
-            let is_known = scheme.all == Some(name) && scheme.is_merge_known;
-            return is_known.then(|| self.all_tags(resource, resource_type, scheme))?;
+            let may_be_ignored = |map| resource.block.may_ignore_part_of(map);
+            let is_known = scheme.all == Some(name)
+                && !may_be_ignored(scheme.own)
+                && !may_be_ignored(scheme.sent);
+            return is_known.then(|| self.merge_tags(resource, resource_type))?;
         }
         if let Some(outputs) = self.remote_outputs(resource, name) {
             return Some(outputs);
@@ -86,18 +89,15 @@ impl Evaluation<'_> {
     }
 
     /// Merges the provider's default tags with the resource's own tags, which take precedence.
-    /// Returns `None` if any tags may be ignored, or are unknown or sensitive.
-    fn all_tags(
+    /// Returns `None` if the provider may ignore any tags, or if some are unknown or sensitive.
+    pub(crate) fn merge_tags(
         &self,
         resource: &BlockInstance,
         resource_type: &str,
-        scheme: &TagScheme,
     ) -> Option<Value> {
+        let scheme = TagScheme::for_type(resource_type);
         let provider = self.placed_provider(resource)?;
-        let block = resource.block;
-        if !takes_tags(self.stack, resource_type, &provider.source)?
-            || block.may_ignore_changes(&|name, _| name == scheme.own || name == scheme.sent)
-        {
+        if !scheme.is_merge_known || !takes_tags(self.stack, resource_type, &provider.source)? {
             return None;
         }
         let inherit = || self.inherited_tags(resource, scheme).filter(are_known_tags);

@@ -13,6 +13,7 @@
 //! `ingress` evaluates to `[{ from_port = 80 }, { from_port = 443 }]`, just as if two blocks had
 //! been written out.
 
+use gantrycd_inputs::config::MergedBlock;
 use gantrycd_language::eval::{Type, Value, ValueData, ValueEntry};
 use gantrycd_language::syntax::{Body, ExpressionKind, NestedBlock};
 
@@ -39,6 +40,16 @@ impl Evaluation<'_> {
             };
             inner.with_marks(outer.marks).with_marks(object.marks)
         })
+    }
+
+    /// Like [`Self::argument_or_blocks`], but without the nested arguments and map entries that
+    /// `ignore_changes` covers.
+    pub(crate) fn argument_without_ignored(&self, instance: &BlockInstance, name: &str) -> Value {
+        let value = self.argument_or_blocks(instance, name);
+        if !instance.block.may_ignore_part_of(name) {
+            return value;
+        }
+        remove_ignored(instance.block, &[name], &value)
     }
 
     /// Evaluates an argument, or the nested blocks of that type as a tuple of objects. The result
@@ -75,6 +86,24 @@ impl Evaluation<'_> {
             Value::tuple(objects)
         }
     }
+}
+
+/// Removes the parts that `block` ignores from its `value` at `path`.
+fn remove_ignored(block: &MergedBlock, path: &[&str], value: &Value) -> Value {
+    let elements = value.elements().iter();
+    let elements = elements.map(|element| remove_ignored(block, path, element));
+    let entries = value.entries().iter().filter_map(|entry| {
+        let path = [path, &[&entry.key]].concat();
+        let is_kept = !block.may_ignore_at(path.iter().copied());
+        is_kept.then(|| ValueEntry::new(&entry.key, remove_ignored(block, &path, &entry.value)))
+    });
+    let rest = match &value.data {
+        ValueData::Tuple(_) | ValueData::List(..) => Value::tuple(Vec::from_iter(elements)),
+        ValueData::Object(_) | ValueData::Map(..) => Value::object(entries.collect()),
+        ValueData::Partial(partial) => Value::partial(entries.collect(), !partial.all_keys_known()),
+        _ => return value.clone(),
+    };
+    rest.with_marks(value.marks)
 }
 
 impl EvaluationScope<'_> {

@@ -163,7 +163,7 @@ impl Evaluation<'_> {
         };
         // With `ignore_changes`, Terraform keeps the value in the state, which may differ from the
         // configuration.
-        if resource.may_ignore_changes(&|name, _| name == attribute) {
+        if resource.may_ignore_part_of(attribute) {
             return Value::unknown();
         }
         let mut value = self.evaluate(instance, repetition, argument);

@@ -36,6 +36,19 @@ impl Flow {
             .unwrap_or(&self.keys)
     }
 
+    /// The known prefix of the source's path in a resource, as `ignore_changes` would name it. It
+    /// omits list indices, and the `content` of `dynamic` blocks.
+    pub(crate) fn path_in<'a>(
+        &'a self,
+        argument: &'a str,
+    ) -> impl Iterator<Item = &'a str> + Clone {
+        let names = self.position().iter().filter_map(|key| match key {
+            InstanceKey::Name(name) if name != "content" => Some(name.as_str()),
+            InstanceKey::Name(_) | InstanceKey::Index(_) => None,
+        });
+        [argument].into_iter().chain(names)
+    }
+
     /// Descends into an object entry or list element. `key` is `None` if it is unknown.
     pub(super) fn below(&self, key: Option<InstanceKey>) -> Self {
         let mut flow = if key.is_some() {

@@ -161,7 +161,7 @@ pub fn may_ignore_tag_changes(resource: &MergedBlock) -> bool {
             && match part {
                 IgnoredPart::All | IgnoredPart::Unknown => true,
                 IgnoredPart::Entry(key) => scheme.keys().contains(&key),
-                IgnoredPart::Attribute => false,
+                IgnoredPart::Attribute(_) => false,
             }
     })
 }

@@ -20,6 +20,7 @@ use gantrycd_identity::placeholder::{has_lookup_placeholder, has_placeholder};
 use gantrycd_identity::{Address, Mode, ModulePath, ResourceType};
 use gantrycd_inputs::config::MergedBlock;
 use gantrycd_inputs::project::RowId;
+use gantrycd_language::eval::{Value, ValueEntry};
 use index_vec::IndexSlice;
 use rustc_hash::FxHashMap;
 
@@ -171,26 +172,32 @@ impl<'a> StackConfiguration<'a> {
     ) -> Option<Vec<ListEntry>> {
         let name = rule.list?;
         let is_owned = rule.always || block.attribute(name).is_some() || block.has_blocks(&[name]);
-        let (outer, inner) = values::split_path(name);
-        let is_ignored = match inner {
-            "" => block.may_ignore_changes(&|ignored, _| ignored == outer),
-            _ => block.may_ignore_path(name),
+        let scheme = block.tag_scheme();
+        let is_tags = scheme.all == Some(name);
+        let arguments: &[&str] = if is_tags {
+            &[scheme.own, scheme.sent]
+        } else {
+            &[name]
         };
-        if !is_owned || is_ignored {
+        if !is_owned || arguments.iter().any(|it| block.may_ignore_path(it)) {
             return None;
         }
+        // The apply leaves an ignored key alone, just as if the resource listed it.
+        let ignored = arguments.iter().flat_map(|it| block.ignored_keys(it));
+        let ignored = ignored.map(|key| ValueEntry::new(&key, Value::unknown()));
+        let ignored = values::list_entries(rule, &Value::object(ignored.collect()))?;
         let is_complete = |list: &Option<Vec<ListEntry>>| {
             list.as_ref()
                 .is_some_and(|list| list.iter().all(|entry| entry.unknown_parts() == 0))
         };
         self.prove(is_complete, |evaluation| {
             let resource = evaluation.resource_at(address)?;
-            let list = if block.tag_scheme().all == Some(name) {
-                evaluation.computed_attribute(&resource, name)?
+            let list = if is_tags {
+                evaluation.merge_tags(&resource, &address.resource_type)?
             } else {
                 evaluation.argument_at(&resource, name)
             };
-            values::list_entries(rule, &list)
+            Some([values::list_entries(rule, &list)?, ignored.clone()].concat())
         })
     }
 

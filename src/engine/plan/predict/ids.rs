@@ -235,7 +235,7 @@ impl ComparedBlock<'_> {
         let block = self.resource.block;
         placement
             .chain(names)
-            .filter(move |changed| !block.may_ignore_changes(&|name, _| name == changed.name))
+            .filter(move |changed| !block.may_ignore_path(changed.name))
     }
 
     /// Returns the argument that determines a name, and whether the name is unchanged (`None` if

@@ -157,7 +157,7 @@ impl<'a> IndicatorFinder<'a> {
                     });
                 }
             });
-            if indicators.len() > count && resource.block.may_ignore_path(argument.path) {
+            if indicators.len() > count && resource.block.may_ignore_part_of(argument.path) {
                 indicators.truncate(count);
             }
         }

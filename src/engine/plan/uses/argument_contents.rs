@@ -39,6 +39,9 @@ pub struct ArgumentContent {
     /// The objects whose IDs make up the argument's unknown parts. Empty if any unknown part has
     /// another source.
     pub(crate) objects: Vec<SuppliedObject>,
+    /// Whether `ignore_changes` covers a part of the argument, which the other fields leave out.
+    /// The state doesn't record which part holds an ID, so it may be that one.
+    has_ignored_part: bool,
 }
 
 /// An object whose ID reaches an argument through a reference such as `data.aws_vpc.main.id`.
@@ -94,6 +97,8 @@ impl ArgumentContent {
         let has_plain_name = self.texts.iter().any(|(_, text)| !text.contains('.'));
         if self.has_only_names && has_plain_name && !shows_name {
             FutureUse::Stays
+        } else if self.has_ignored_part {
+            FutureUse::Ignored
         } else {
             FutureUse::Ends
         }
@@ -110,7 +115,9 @@ pub(super) fn read_content(
     value: &Value,
 ) -> ArgumentContent {
     let name = mention.attribute.as_str();
+    let block = evaluations.find_resource(address);
     let mut content = ArgumentContent {
+        has_ignored_part: block.is_some_and(|id| evaluations.resource(id).may_ignore_part_of(name)),
         has_only_names: mention.is_id() && has_only_names(value),
         ..ArgumentContent::default()
     };

@@ -219,7 +219,7 @@ fn is_ended(
             texts.is_some_and(|(old, new)| !old.eq_ignore_ascii_case(new))
                 && !resource.block.may_ignore_path(setting)
         };
-        return part.is_removed(id, name.id, &value) && !resource.block.may_ignore_path(argument)
+        return part.is_removed(id, name.id, &value) && !resource.block.may_ignore_path(&name.path)
             || known.part_settings(part).any(is_edited);
     }
     if matches!(

@@ -111,14 +111,18 @@ fn decide(evaluations: &Evaluations, stack: &Stack, used: &UsingRow) -> FutureUs
     let name = &*used.mention.attribute;
     let address = row.planned_address();
     let block = row.resource_id.map(|id| evaluations.resource(id));
-    if block.is_some_and(|it| it.may_ignore_changes(&|ignored, _| ignored == name)) {
+    if block.is_some_and(|it| it.may_ignore_path(name)) {
         return FutureUse::Ignored;
     }
     if address.mode == Mode::Data && is_found_object(name) {
         return decide_result(evaluations, used);
     }
     let instance = evaluations.without_defaults.resource_at(address);
-    let value = instance.map(|it| evaluations.without_defaults.argument_or_blocks(&it, name));
+    let value = instance.map(|it| {
+        evaluations
+            .without_defaults
+            .argument_without_ignored(&it, name)
+    });
     // If the block doesn't set a name, the value in the state is a default or was copied from
     // another object.
     let is_copy = is_echo(&address.resource_type, name)
@@ -217,7 +221,7 @@ fn has_id(evaluation: &Evaluation, used: &UsingRow, argument: &str) -> bool {
     let instance = evaluation.resource_at(used.row.planned_address());
     instance.is_some_and(|instance| {
         has_hash(
-            &evaluation.argument_or_blocks(&instance, argument),
+            &evaluation.argument_without_ignored(&instance, argument),
             used.mention.id,
         )
     })

@@ -193,7 +193,9 @@ impl ReferenceSearch<'_> {
                 InstanceKey::Name(name) => Some(name.as_str()),
                 InstanceKey::Index(_) => None,
             });
-            if keys.clone().any(|key| KeyMeaning::find(key).is_ignored) {
+            if keys.clone().any(|key| KeyMeaning::find(key).is_ignored)
+                || block.block.may_ignore_at(flow.path_in(name))
+            {
                 continue;
             }
             // Treat a use in a policy as a mere permission, because only the policy's text could

@@ -374,7 +374,9 @@ fn may_be_ignored(property: &Property, instance: &BlockInstance) -> bool {
     instance.block.may_ignore_changes(&|name, part| match part {
         _ if property.kind == PropertyKind::Attribute => TextHash::new(name) == property.name,
         _ if name != scheme.own && name != scheme.sent => false,
-        IgnoredPart::Entry(key) => TextHash::for_tag(key) == property.name,
-        IgnoredPart::All | IgnoredPart::Unknown | IgnoredPart::Attribute => true,
+        IgnoredPart::Entry(key) | IgnoredPart::Attribute(key) => {
+            TextHash::for_tag(key) == property.name
+        }
+        IgnoredPart::All | IgnoredPart::Unknown => true,
     })
 }
