@@ -63,7 +63,7 @@ pub use revision::former_objects::{FormerAddress, FormerObject, ObjectChange, fo
 pub use revision::retirements::list_retirements;
 pub use revision::touched::{ChangeReach, TouchedObject};
 pub use revision::unchecked_edits::{EditObstacle, UncheckedEdit};
-pub use revision::{AbsorbedStack, OlderSnapshot, find_absorbed_stacks};
+pub use revision::{AbsorbedStack, OlderSnapshot, find_absorbed_stacks, list_assumed_defaults};
 pub use scopes::has_same_login;
 pub use snapshot::bases::{BaseRevision, BaseRevisions};
 pub use snapshot::diff::SnapshotDiff;

@@ -76,6 +76,7 @@ use retirements::find_retirements;
 use successors::{find_successors, has_configuration};
 
 pub use absorbed_stacks::{AbsorbedStack, find_absorbed_stacks};
+pub use defaults::list_assumed_defaults;
 
 /// The analysis of the workspace at the base revision, and how it differs from the current one.
 #[derive(Clone)]
@@ -263,8 +264,16 @@ impl Revision {
             let address = old.find_state_address().filter(is_dropped_by_both_sides);
             abandoned_states.extend(address.map(|address| (address, id)));
         }
+        // The base revision may know a new stack's name from its cached state, which is the same in
+        // both revisions, or from another stack that has moved away.
+        let existed = |id: &StackId| {
+            older.stacks.get_lazy(*id).is_some()
+                && (!diff.stacks.contains(id)
+                    || !has_configuration(current.stacks.lazy(*id))
+                    || successors.get(id) == Some(&Some(*id)))
+        };
         let mut added_stacks: Vec<_> = current.stacks.ids().collect();
-        added_stacks.retain(|id| older.stacks.get_lazy(*id).is_none() && !edited.contains_key(id));
+        added_stacks.retain(|id| !existed(id) && !edited.contains_key(id));
         let mut edited_files = EditedTexts::default();
         for path in overlay.paths() {
             let old = older.file(path).cloned();

@@ -80,6 +80,12 @@ impl State {
     pub fn has_content(&self) -> bool {
         self.managed_rows().next().is_some() || self.outputs.iter().flatten().next().is_some()
     }
+
+    /// Whether the state has never held anything, like the one that `init` writes to the `gcs` and
+    /// `azurerm` backends. A destroyed stack's state is empty too, but has a higher serial.
+    pub fn is_unused(&self) -> bool {
+        !self.has_content() && self.rows.is_empty() && self.serial.is_some_and(|it| it <= 1)
+    }
 }
 
 fn find_id(row: &StateRow) -> Option<&str> {

@@ -16,11 +16,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use arcstr::ArcStr;
 use gantrycd_base::versions::Versions;
+use gantrycd_claims::RowOrStack;
 use gantrycd_identity::Address;
 use gantrycd_inputs::project::{Assumptions, StackId, StackInput};
 use gantrycd_language::eval::value_to_json;
 use gantrycd_plan::predict::{deciding_variables, is_default_in_use, is_value_confirmed_by_state};
-use gantrycd_plan::{Action, LazyStack, ResolvedRow, Stack};
+use gantrycd_plan::{Action, LazyStack, ResolvedRow, Stack, Uncertainty};
 use rayon::prelude::*;
 
 use super::OlderSnapshot;
@@ -64,6 +65,7 @@ pub(super) fn find_confirmed_defaults(
 ) -> BTreeSet<Box<str>> {
     let old = versions.old;
     let mut names = confirm(&older.current, versions, becomes_uncertain);
+    names.extend(find_new_toggles(versions));
     // Include the defaults that `confirm_older_defaults` confirmed against the current version.
     names.extend(
         older
@@ -73,6 +75,53 @@ pub(super) fn find_confirmed_defaults(
             .flat_map(|it| it.used_defaults.clone()),
     );
     names
+}
+
+/// Lists the new variables that decide whether an existing object still has a block, as in
+/// `count = var.create ? 1 : 0`. No state can confirm their defaults yet, but nothing suggests that
+/// the stack receives other values, so we assume that it uses them.
+fn find_new_toggles(stacks: Versions<&LazyStack>) -> Vec<Box<str>> {
+    let Versions { old, new } = stacks;
+    let is_new = |name: &str| {
+        is_new_variable(old, name)
+            && !new.completeness.inputs.is_partial()
+            && new.input_variables.input(name).is_none()
+    };
+    let mut variables = new.module().into_iter().flat_map(|it| it.variables.names());
+    if !is_predicted(stacks) || !variables.any(is_new) {
+        return Vec::new();
+    }
+    let new = new.force().temporary();
+    let mut toggled: Vec<_> = new.rows.indices().take(new.record_count()).collect();
+    toggled.retain(|id| {
+        let uncertainty = &new.rows.unpack_all()[*id].extras.uncertainty;
+        matches!(uncertainty, Some(Uncertainty::UnknownInstances(_)))
+    });
+    let mut names = deciding_variables(&new, &toggled, &[]);
+    names.retain(|name| is_new(name));
+    names
+}
+
+/// Lists the new variables whose assumed defaults may be why `party` changes. A Terragrunt unit has
+/// none, because its defaults are more than an assumption.
+pub fn list_assumed_defaults(snapshot: &Snapshot, party: RowOrStack) -> Vec<Box<str>> {
+    let older = (snapshot.revision.as_ref()).and_then(|it| it.edited.get(&party.stack));
+    let Some(old) = older.filter(|it| it.unit.is_none()) else {
+        return Vec::new();
+    };
+    let stack = snapshot.stacks.lazy(party.stack);
+    let mut names: Vec<_> = (stack.input_variables.used_defaults.iter().cloned()).collect();
+    names.retain(|name| stack.assumed.is_none() && is_new_variable(old, name));
+    if let Some(row) = party.row().filter(|_| !names.is_empty()) {
+        let deciding = deciding_variables(snapshot.stack(row), &[row.row], &[]);
+        names.retain(|name| deciding.contains(name));
+    }
+    names
+}
+
+/// Whether the next apply is predicted from a state that is the same in both versions.
+fn is_predicted(Versions { old, new }: Versions<&LazyStack>) -> bool {
+    new.state.is_some() && new.plan.is_none() && old.has_same_state(new)
 }
 
 /// Given a resource instance before and after an edit, decides whether predicting its change
@@ -137,8 +186,7 @@ fn confirm(
     is_open: RowFilter,
 ) -> BTreeSet<Box<str>> {
     let Versions { old, new } = stacks;
-    let is_predicted = new.state.is_some() && new.plan.is_none() && old.has_same_state(new);
-    if !is_predicted {
+    if !is_predicted(stacks) {
         return BTreeSet::new();
     }
     let mut names = find_edited_values(old, new);
@@ -183,12 +231,12 @@ fn find_uncertain_variables(
 /// their values through `inputs`, so we don't expect a pipeline to override a variable that was
 /// just added.
 fn is_new_in_unit(old: &Stack, name: &str) -> bool {
-    old.unit.is_some()
-        && old.has_all_files()
-        && !old.completeness.inputs.is_partial()
-        && old
-            .module()
-            .is_some_and(|root| !root.variables.contains(name))
+    old.unit.is_some() && !old.completeness.inputs.is_partial() && is_new_variable(old, name)
+}
+
+fn is_new_variable(old: &StackInput, name: &str) -> bool {
+    let mut root = old.module().into_iter();
+    old.has_all_files() && root.any(|root| !root.variables.contains(name))
 }
 
 /// Lists the variables whose default was edited, or whose edited value could still be overridden by

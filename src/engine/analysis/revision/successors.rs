@@ -55,7 +55,9 @@ pub(super) fn find_successors(
     // workspace in the base revision. Drop such a stack, since it didn't really exist then.
     older.retain(|old| {
         let new = snapshots.new.stacks.get_lazy(old.stack.id);
-        old.stack.foreign_state.is_none() && !old.stack.is_never_applied()
+        let is_unused = old.stack.is_never_applied()
+            || (old.stack.local_state()).is_some_and(|it| it.file.is_unused());
+        old.stack.foreign_state.is_none() && !is_unused
             || old.stack.origin.is_backend_file()
             || new.is_none_or(|new| !new.origin.is_backend_file())
     });

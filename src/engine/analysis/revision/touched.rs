@@ -287,7 +287,7 @@ impl<'a> UserSearch<'a> {
                 && input_edits.variables.is_empty(),
             input_edits,
         };
-        let mut edits = StackEdits::between(&older, self.stack, |edit| self.is_wanted(edit));
+        let mut edits = StackEdits::between(&older, self.stack);
         if has_newly_unread_code(self.snapshot, new.id) {
             // Part of the code has become unreadable, so values and blocks may only appear to have
             // changed or vanished. Keep just the removals that are certain.
@@ -393,18 +393,6 @@ impl<'a> UserSearch<'a> {
             let parent_type = &self.stack.address(*parent).resource_type;
             is_part(used.rule(), own_type, parent_type).then_some(parent)
         })
-    }
-
-    /// Whether an edit to a resource may need to appear in the report, either because another stack
-    /// uses the object or because the edit couldn't be checked.
-    fn is_wanted(&self, edit: &ResourceEdit) -> bool {
-        let parents = self
-            .list_parents(edit)
-            .map(|row| (self.stack.rows[*row].planned_address(), Some(*row)));
-        let mut objects = parents.chain([(&edit.address, edit.row)]);
-        self.stack.real_state().is_none()
-            || find_gap(self.snapshot, self.stack, edit).is_some()
-            || objects.any(|(address, row)| !self.find_users(address, row, false).is_empty())
     }
 
     fn new_object(

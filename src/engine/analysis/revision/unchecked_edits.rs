@@ -172,7 +172,7 @@ impl EditAudit<'_> {
             let address = row.planned_address();
             gap.map(EditObstacle::Gap)
                 .or_else(|| others.find_possible_owner(stack, address))
-                .or_else(|| others.find_generated_id_owners(stack, &address.resource_type))
+                .or_else(|| others.find_hidden_owners(stack, &address.resource_type))
         })
     }
 

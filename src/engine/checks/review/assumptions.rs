@@ -18,8 +18,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use gantrycd_analysis::{Snapshot, has_newly_unread_code};
-use gantrycd_base::text::{describe_stacks, join_briefly};
+use gantrycd_analysis::{Snapshot, has_newly_unread_code, list_assumed_defaults};
+use gantrycd_base::text::{describe_stacks, join_briefly, quote};
 use gantrycd_claims::{
     AffectedConsumer, Ambiguity, Certainty, Confidence, Conflict, ConflictSubject, Harm, RowOrStack,
 };
@@ -35,6 +35,7 @@ use crate::model::{Finding, Remedy, codes};
 /// whether it is worth reporting. Assumed state is good enough to reveal breaking changes between
 /// stacks, but says nothing about tags.
 pub(super) fn limit_to_revision(snapshot: &Snapshot, finding: &mut Finding) -> bool {
+    limit_to_assumed_defaults(snapshot, finding);
     if !list_stacks(snapshot, finding).any(|stack| stack.has_assumptions()) {
         return true;
     }
@@ -53,6 +54,26 @@ fn list_stacks<'a>(
     parties
         .chain(finding.parties.iter().copied())
         .filter_map(|party| snapshot.stacks.get_lazy(party.stack))
+}
+
+/// Lowers an error to a warning if it depends on the default of a variable that the change adds,
+/// which a pipeline may be about to override.
+fn limit_to_assumed_defaults(snapshot: &Snapshot, finding: &mut Finding) {
+    let causes = finding.conflict.as_ref().map(|it| &it.causes[..]);
+    let causes = causes.unwrap_or(&finding.parties).iter();
+    let names: BTreeSet<_> = causes
+        .flat_map(|party| list_assumed_defaults(snapshot, *party))
+        .collect();
+    if names.is_empty() {
+        return;
+    }
+    finding.limit_to(Certainty::Likely);
+    finding.withdraw_state_changes(snapshot);
+    let variables = names.iter().map(|name| quote(format!("var.{name}")));
+    finding.text.add_caveat(format!(
+        "this assumes that nothing overrides the default of {}",
+        join_briefly(names.len(), variables)
+    ));
 }
 
 fn limit_to_assumed_scopes(snapshot: &Snapshot, finding: &mut Finding) -> bool {

@@ -228,13 +228,13 @@ impl ObjectUse {
 }
 
 /// Whether the state exists but is empty, as it is after `destroy`. A stack that was never applied
-/// has no state at all.
+/// has either no state at all or an unused one.
 ///
 /// Only a local copy of the state can show this, because published records omit many resources. A
 /// saved plan with changes rules it out, since applying the plan fills the state again.
 fn has_empty_state(stack: &Stack) -> bool {
     let is_empty = |state: &StackState| {
-        state.file.rows.is_empty() && state.file.outputs.as_deref().is_none_or(<[_]>::is_empty)
+        state.file.rows.is_empty() && !state.file.has_content() && !state.file.is_unused()
     };
     stack.local_state().is_some_and(is_empty)
         && stack.unreadable.is_empty()

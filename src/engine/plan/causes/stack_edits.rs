@@ -169,14 +169,7 @@ impl StackEdits {
     }
 
     /// Lists the edits between two versions of a stack.
-    ///
-    /// Comparing arguments is slow. Once an edit other than a creation has been found, a resource
-    /// that keeps its object is only compared if `is_wanted` returns true for it.
-    pub fn between(
-        old: &OlderStack,
-        new: &Stack,
-        is_wanted: impl Fn(&ResourceEdit) -> bool,
-    ) -> Self {
+    pub fn between(old: &OlderStack, new: &Stack) -> Self {
         let [old_inputs, new_inputs] = select_inputs(old.context, new);
         let before = StackVersion::new(old.context, &old_inputs, old.plan, None);
         let after = StackVersion::new(new, &new_inputs, new, Some(old.input_edits));
@@ -197,7 +190,7 @@ impl StackEdits {
             reached: reached.flatten(),
         };
         let mut edits = Self {
-            resources: comparison.compare_resources(resources, is_wanted),
+            resources: comparison.compare_resources(resources),
             outputs: comparison.compare_outputs(),
             unread_calls: comparison.compare_unread_calls(),
             providers: comparison.compare_providers(),
@@ -256,14 +249,22 @@ impl Comparison<'_> {
         self.reached.as_ref().is_none_or(|it| it.contains(&node))
     }
 
-    fn compare_resources(
-        &self,
-        mut resources: Resources,
-        is_wanted: impl Fn(&ResourceEdit) -> bool,
-    ) -> Vec<ResourceEdit> {
+    /// Finds the row (resource instance) for an address that either version declares.
+    ///
+    /// The plan may move a row to an address that isn't declared. For example, adding `count` moves
+    /// `t` to `t[0]`, even if the count is zero. Such a row is found by its address in the state.
+    fn find_row(&self, address: &Address) -> Option<RowId> {
+        let Self { before, after, .. } = self;
+        after.rows.get(address).copied().or_else(|| {
+            let older = before.rows.get(address);
+            let recorded = older.map_or(address, |row| &before.plan.rows[*row].address);
+            after.moved_rows.get(recorded).copied()
+        })
+    }
+
+    fn compare_resources(&self, mut resources: Resources) -> Vec<ResourceEdit> {
         let Self { before, after, .. } = self;
         let mut edits = Vec::new();
-        let mut has_edit = false;
         for (address, declared) in resources.new {
             let moved_from = after.digester.old_addresses.get(&address);
             let older = resources
@@ -283,13 +284,11 @@ impl Comparison<'_> {
                 None if is_displaced => Action::Unknown,
                 None => Action::Update,
             };
-            let row = after.rows.get(&address).copied();
-            let mut edit = ResourceEdit::new(address, row, Some(declared.block), action);
-            if action == Action::Update
-                && (!self.is_reached(declared.block.module_node) || has_edit && !is_wanted(&edit))
-            {
+            if action == Action::Update && !self.is_reached(declared.block.module_node) {
                 continue;
             }
+            let row = self.find_row(&address);
+            let mut edit = ResourceEdit::new(address, row, Some(declared.block), action);
             if let Some((old_address, old)) = older {
                 self.compare_arguments(&mut edit, &old_address, Versions { old, new: declared });
             }
@@ -297,12 +296,11 @@ impl Comparison<'_> {
                 edit.arguments.push("provider".into());
             }
             if action != Action::Update || !edit.arguments.is_empty() {
-                has_edit |= action != Action::Create;
                 edits.push(edit);
             }
         }
         for (address, old) in resources.old {
-            let row = after.rows.get(&address).copied();
+            let row = self.find_row(&address);
             let action = row.map_or(Action::Destroy, |row| after.plan.rows.change(row).action);
             edits.push(ResourceEdit {
                 old_block: Some(old.block),
@@ -386,13 +384,21 @@ impl Comparison<'_> {
             .collect()
     }
 
-    /// Compares the provider configurations that exist in both versions. A resource that switches
-    /// to a different configuration is listed as a resource edit instead.
+    /// Compares the provider configurations that exist in both versions. A default configuration
+    /// exists even without a block, as long as something uses it. A resource that switches to a
+    /// different configuration is listed as a resource edit instead.
     fn compare_providers(&self) -> BTreeSet<ScopeKey> {
-        let old = self.before.digest_providers();
-        let new = self.after.digest_providers().into_iter();
-        let edited = new.filter(|(key, digest)| old.get(key).is_some_and(|it| it != digest));
-        edited.map(|((_, key), _)| key).collect()
+        let versions = [self.before, self.after];
+        let [old, new] = versions.map(StackVersion::digest_providers);
+        let omitted = ArgumentDigests::new();
+        let edited = old.keys().chain(new.keys()).filter(|block| {
+            let (old, new) = (old.get(*block), new.get(*block));
+            let (module, key) = block;
+            old.unwrap_or(&omitted) != new.unwrap_or(&omitted)
+                && (old.is_some() && new.is_some()
+                    || versions.iter().all(|it| it.may_use_default(module, key)))
+        });
+        edited.map(|(_, key)| key.clone()).collect()
     }
 
     fn compare_imports(&self) -> Vec<String> {

@@ -27,7 +27,10 @@ const TARGET_ARGUMENTS: [&str; 4] = ["allowed_account_ids", "endpoints", "for_ea
 /// One revision of a stack, prepared for comparison with another.
 pub(super) struct StackVersion<'a> {
     pub(super) plan: &'a Stack,
+    /// The rows (resource instances), keyed by their address after the apply.
     pub(super) rows: BTreeMap<&'a Address, RowId>,
+    /// The rows that the apply moves, keyed by their address in the state.
+    pub(super) moved_rows: BTreeMap<&'a Address, RowId>,
     pub(super) digester: Digester<'a>,
 }
 
@@ -48,9 +51,13 @@ impl<'a> StackVersion<'a> {
         input_edits: Option<&'a InputEdits>,
     ) -> Option<Self> {
         let evaluation = Evaluation::new(stack.tree.as_ref()?, inputs, stack);
+        let rows = index_rows(plan);
+        let recorded = rows.values().map(|row| (&plan.rows[*row], *row));
+        let moved = recorded.filter(|(row, _)| row.extras.moved_to.is_some());
         Some(Self {
             plan,
-            rows: index_rows(plan),
+            moved_rows: moved.map(|(row, id)| (&row.address, id)).collect(),
+            rows,
             digester: Digester::new(evaluation, input_edits),
         })
     }
@@ -168,7 +175,7 @@ impl<'a> StackVersion<'a> {
     }
 
     /// Digests the arguments that determine where each provider configuration deploys.
-    pub(super) fn digest_providers(&self) -> BTreeMap<(Vec<Box<str>>, ScopeKey), u64> {
+    pub(super) fn digest_providers(&self) -> BTreeMap<(Vec<Box<str>>, ScopeKey), ArgumentDigests> {
         let mut digests = BTreeMap::new();
         let evaluation = self.evaluation();
         for (id, node) in evaluation.tree.current_nodes() {
@@ -185,24 +192,38 @@ impl<'a> StackVersion<'a> {
         digests
     }
 
-    fn digest_target(&self, provider: &BlockInstance) -> u64 {
+    fn digest_target(&self, provider: &BlockInstance) -> ArgumentDigests {
         let behavior = ProviderRules::for_type(provider_name(provider.block)).behavior;
         if behavior.login_arguments().is_empty() {
             // Without rules for this provider, any argument may select the server, such as a
             // kubeconfig context.
             let mut digests = self.digester.digest_block(provider);
             digests.remove("version");
-            return hash(digests);
+            return digests;
         }
         let placement = behavior.placement_settings().iter().map(|(_, name)| name);
         let paths = placement
             .chain(behavior.login_arguments())
             .chain(&TARGET_ARGUMENTS);
-        hash(
-            paths
-                .map(|path| self.digester.digest_argument(provider, path))
-                .collect::<Vec<_>>(),
-        )
+        let digest =
+            |path: &str| Some((path.into(), self.digester.digest_argument(provider, path)?));
+        paths.filter_map(|path| digest(path)).collect()
+    }
+
+    /// Whether `key` is a provider's default configuration, and may be used in or below the module
+    /// that the calls in `module` lead to.
+    pub(super) fn may_use_default(&self, module: &[Box<str>], key: &ScopeKey) -> bool {
+        let Evaluation { tree, stack, .. } = self.evaluation();
+        let nodes = tree.nodes().iter_enumerated();
+        let mut nodes = nodes.filter(|(id, _)| tree.call_path(*id).starts_with(module));
+        key.as_str() == key.provider()
+            && nodes.any(|(id, node)| {
+                let resources = node.module.resources().iter();
+                let mut providers = resources.filter_map(|it| node.module.provider_of(it));
+                let mut calls = node.module.calls.names();
+                providers.any(|it| it.name == key.provider() && it.alias.is_none())
+                    || calls.any(|name| Uncertainty::for_call(stack, id, name).is_some())
+            })
     }
 
     pub(super) fn output(&self, name: &str) -> Option<BlockInstance<'a>> {

@@ -78,7 +78,7 @@ pub struct InputVariables {
     /// The variables whose values depend on the outputs of Terragrunt dependencies.
     from_outputs: BTreeSet<Box<str>>,
     /// The variables whose defaults are confirmed to apply if `values` doesn't set them.
-    pub(super) used_defaults: BTreeSet<Box<str>>,
+    pub used_defaults: BTreeSet<Box<str>>,
 }
 
 impl InputVariables {

@@ -3,10 +3,10 @@
 
 use super::*;
 
-const CALL: &str = "module \"m\" {\n  source = \"acme/topic/aws\"\n  name = local.name\n}\nlocals \
+pub(super) const CALL: &str = "module \"m\" {\n  source = \"acme/topic/aws\"\n  name = local.name\n}\nlocals \
                     { name = \"one\" }\n";
 
-fn list_unchecked(repository: &Repository) -> Vec<String> {
+pub(super) fn list_unchecked(repository: &Repository) -> Vec<String> {
     let report = repository.run("check --since=HEAD").out;
     report
         .lines()
@@ -72,7 +72,6 @@ fn importing_a_generated_id_is_named_until_the_other_stacks_have_state() {
         repository.write("a/imports.tf", text);
         list_unchecked(&repository).concat()
     };
-    assert_eq!(import(BUCKET, "aws_s3_bucket.logs", "shop-logs"), "");
     let vpc = r#"resource "aws_vpc" "main" { cidr_block = "10.0.0.0/16" }"#;
     assert_eq!(
         import(vpc, "aws_vpc.main", "vpc-0123456789abcdef0"),
@@ -80,6 +79,50 @@ fn importing_a_generated_id_is_named_until_the_other_stacks_have_state() {
     );
     repository.import_state("b", &[]);
     assert_eq!(list_unchecked(&repository).concat(), "");
+}
+
+#[test]
+fn an_import_is_listed_if_a_missing_module_may_manage_the_object() {
+    let import = "import {\n  to = aws_s3_bucket.logs\n  id = \"shop-logs\"\n}\n";
+    for (other, added, is_listed) in [
+        (CALL, format!("{BUCKET}{import}"), true),
+        (CALL, BUCKET.to_owned(), false),
+        (READER, format!("{BUCKET}{import}"), false),
+    ] {
+        let repository = Repository::new(&[("a", TOPIC), ("b", other)]);
+        let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
+        repository.import_state("a", &[("aws_sns_topic.sales", topic.clone())]);
+        repository.write("a/logs.tf", added);
+        let lines = list_unchecked(&repository).concat();
+        assert_eq!(lines.contains("`aws_s3_bucket.logs`"), is_listed, "{lines}");
+        assert_eq!(lines.contains("in stack `b`"), is_listed, "{lines}");
+        repository.import_state("b", &[("data.aws_sns_topic.sales", topic)]);
+        assert_eq!(list_unchecked(&repository), NOTHING);
+    }
+}
+
+#[test]
+fn adding_or_deleting_a_default_provider_block_is_listed_if_it_selects_something() {
+    let with_profile = "provider \"aws\" {\n  profile = \"prod\"\n}\n";
+    let with_alias = with_profile.replace("  profile", "  alias = \"other\"\n  profile");
+    let with_retries = "provider \"aws\" {\n  max_retries = 3\n}\n";
+    for (provider, code, is_listed) in [
+        (with_profile, TOPIC, true),
+        (with_profile, CALL, true),
+        (with_profile, "locals {}\n", false),
+        (&with_alias, TOPIC, false),
+        (with_retries, TOPIC, false),
+    ] {
+        let repository = Repository::new(&[("a", code)]);
+        let setup = repository.read("a/setup.tf");
+        repository.write("a/setup.tf", setup.split("provider").next().unwrap());
+        for next in [provider, ""] {
+            repository.commit();
+            repository.write("a/provider.tf", next);
+            let lines = list_unchecked(&repository).concat();
+            assert_eq!(lines.contains("`provider.aws"), is_listed, "{next}{lines}");
+        }
+    }
 }
 
 #[test]

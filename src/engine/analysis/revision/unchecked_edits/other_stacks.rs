@@ -10,7 +10,7 @@ use std::sync::OnceLock;
 
 use gantrycd_identity::search::SearchType;
 use gantrycd_identity::{Address, ProviderRules, ResourceType};
-use gantrycd_inputs::project::StackId;
+use gantrycd_inputs::project::{StackId, StackInput};
 use gantrycd_plan::{GapReason, LazyStack, ReadTarget, Stack, read_targets};
 
 use super::EditObstacle;
@@ -24,8 +24,8 @@ type StacksByType = BTreeMap<&'static str, BTreeSet<StackId>>;
 /// them.
 pub(crate) struct OtherStacks<'a> {
     snapshot: &'a Snapshot,
-    /// The deployed stacks that have no real state, so that only their configuration shows what
-    /// they use.
+    /// The deployed stacks whose real state is missing or unused, so that only their configuration
+    /// shows what they use.
     without_state: Vec<&'a LazyStack>,
     /// For each resource type, the stacks with a data source that looks it up by tags or filters.
     searching: OnceLock<StacksByType>,
@@ -34,8 +34,7 @@ pub(crate) struct OtherStacks<'a> {
 impl<'a> OtherStacks<'a> {
     pub(crate) fn new(snapshot: &'a Snapshot) -> Self {
         let stacks = snapshot.stacks.iter_lazy().map(|it| &**it);
-        let without_state =
-            stacks.filter(|it| it.real_state().is_none() && it.completeness.is_deployed());
+        let without_state = stacks.filter(|it| has_no_records(it) && it.completeness.is_deployed());
         Self {
             snapshot,
             without_state: without_state.collect(),
@@ -56,15 +55,21 @@ impl<'a> OtherStacks<'a> {
     /// Returns the reason why some consumers of an object in stack `owner` may be unknown, if there
     /// is one.
     pub(super) fn find_unknown_consumers(&self, owner: &Stack) -> Option<EditObstacle> {
-        let gap = GapReason::ModuleNotInstalled;
-        if let Some(stacks) = self.list_without_state(|it| {
-            it.id != owner.id && it.outline.coverage.gaps.contains_key(&gap)
-        }) {
-            return Some(EditObstacle::GapElsewhere(gap, stacks));
-        }
         let has_others = self.snapshot.stacks.len() > 1;
-        self.list_without_state(|_| has_others)
-            .map(EditObstacle::UsesInState)
+        self.find_missing_modules(owner).or_else(|| {
+            self.list_without_state(|it| has_others && is_state_unknown(it))
+                .map(EditObstacle::UsesInState)
+        })
+    }
+
+    /// Finds the stacks other than `edited` that have no state and call a module that isn't
+    /// downloaded, so that nothing shows which objects the module manages or uses.
+    fn find_missing_modules(&self, edited: &Stack) -> Option<EditObstacle> {
+        let gap = GapReason::ModuleNotInstalled;
+        let stacks = self.list_without_state(|it| {
+            it.id != edited.id && it.outline.coverage.gaps.contains_key(&gap)
+        });
+        Some(EditObstacle::GapElsewhere(gap, stacks?))
     }
 
     /// Whether a stack without state has the same state address as another. Such stacks aren't
@@ -72,7 +77,7 @@ impl<'a> OtherStacks<'a> {
     pub(super) fn seems_to_share_state(&self, stack: &Stack) -> bool {
         let states = &self.snapshot.claims.states;
         let mut address = stack.state_address.iter();
-        stack.real_state().is_none() && address.any(|it| states.owners(it).len() > 1)
+        has_no_records(stack) && address.any(|it| states.owners(it).len() > 1)
     }
 
     /// Finds a stack that may already manage a new or imported object, through a resource that
@@ -103,17 +108,18 @@ impl<'a> OtherStacks<'a> {
         })
     }
 
-    /// Finds the stacks that may already manage an imported object whose ID the cloud generates.
-    /// That ID doesn't appear in the owner's configuration, so only state can rule a stack out.
-    pub(super) fn find_generated_id_owners(
+    /// Finds the stacks that may already manage an imported object without their configuration
+    /// showing it. A name may be hidden in a module that isn't downloaded. An ID that the cloud
+    /// generates doesn't appear in any configuration, so only state can rule a stack out.
+    pub(super) fn find_hidden_owners(
         &self,
         importer: &Stack,
         resource_type: &str,
     ) -> Option<EditObstacle> {
         if ResourceType::find(resource_type).has_predictable_id() {
-            return None;
+            return self.find_missing_modules(importer);
         }
-        self.list_without_state(|it| it.id != importer.id)
+        self.list_without_state(|it| it.id != importer.id && is_state_unknown(it))
             .map(EditObstacle::UsesInState)
     }
 
@@ -171,7 +177,7 @@ impl<'a> OtherStacks<'a> {
             .get_or_init(|| list_searching_stacks(self.snapshot));
         let others = searching.get(wanted)?.iter().filter(|id| **id != owner.id);
         let mut stacks: BTreeSet<_> = others.flat_map(|id| [*id, owner.id]).collect();
-        stacks.retain(|id| self.snapshot.stacks.lazy(*id).real_state().is_none());
+        stacks.retain(|id| is_state_unknown(self.snapshot.stacks.lazy(*id)));
         (!stacks.is_empty()).then(|| EditObstacle::UsesInState(stacks.into_iter().collect()))
     }
 
@@ -206,6 +212,16 @@ impl<'a> OtherStacks<'a> {
             }
         })
     }
+}
+
+/// Whether no real state records anything about a stack.
+fn has_no_records(stack: &StackInput) -> bool {
+    stack.real_state().is_none_or(|it| it.is_unused())
+}
+
+/// Whether a stack may have state that we haven't seen.
+fn is_state_unknown(stack: &StackInput) -> bool {
+    stack.real_state().is_none() && !stack.is_never_applied()
 }
 
 fn list_searching_stacks(snapshot: &Snapshot) -> StacksByType {

@@ -64,7 +64,7 @@ impl EditAudit<'_> {
         let Self { stack, others, .. } = self;
         let resource_type = &edit.address.resource_type;
         if edit.action == Action::Import
-            && let Some(obstacle) = others.find_generated_id_owners(stack, resource_type)
+            && let Some(obstacle) = others.find_hidden_owners(stack, resource_type)
         {
             return Some(obstacle);
         }

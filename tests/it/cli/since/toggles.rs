@@ -1,0 +1,83 @@
+//! Tests edits that switch an existing block off with a variable, when all state is available.
+
+use super::unchecked_edits::list_unchecked;
+use super::*;
+
+const OFF: &str = "variable \"create\" { default = false }\n";
+const COUNT: &str = "count = var.create ? 1 : 0";
+
+/// Stack `b` reads the topic in stack `a`, whose other code is `rest`.
+fn with_applied_topic(rest: &str) -> Repository {
+    let repository = Repository::new(&[("a", &format!("{TOPIC}{rest}")), ("b", READER)]);
+    let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
+    repository.import_state("a", &[("aws_sns_topic.sales", topic.clone())]);
+    repository.import_state("b", &[("data.aws_sns_topic.sales", topic)]);
+    repository
+}
+
+fn add_count(repository: &Repository) {
+    repository.edit("a/main.tf", "  name", &format!("  {COUNT}\n  name"));
+}
+
+#[test]
+fn a_new_variable_that_is_off_by_default_is_a_warning() {
+    let repository = with_applied_topic("");
+    add_count(&repository);
+    repository.write("a/toggle.tf", OFF);
+    assert_eq!(repository.new_findings(), ["warning breaks-reader a"]);
+    for advice in repository.advice() {
+        assert!(advice.contains("`var.create`"), "{advice}");
+    }
+}
+
+#[test]
+fn a_new_variable_that_is_on_destroys_nothing() {
+    for (variable, values) in [(&*OFF.replace("false", "true"), ""), (OFF, "create = true")] {
+        let repository = with_applied_topic("");
+        add_count(&repository);
+        repository.write("a/toggle.tf", variable);
+        repository.write("a/terraform.tfvars", values);
+        assert_eq!(repository.new_findings(), NOTHING);
+        assert_eq!(list_unchecked(&repository), NOTHING);
+    }
+}
+
+#[test]
+fn a_toggle_that_a_pipeline_may_switch_on_is_listed() {
+    for (older, added) in [
+        (OFF, None),
+        ("", Some(("a/toggle.tf", "variable \"create\" {}\n"))),
+        (OFF, Some(("a/prod.tfvars", "create = true\n"))),
+    ] {
+        let repository = with_applied_topic(older);
+        add_count(&repository);
+        added.inspect(|(file, text)| repository.write(file, text));
+        assert_eq!(repository.new_findings(), NOTHING);
+        let lines = list_unchecked(&repository).concat();
+        assert!(lines.contains("`aws_sns_topic.sales`"), "{lines}");
+    }
+}
+
+#[test]
+fn a_new_variable_is_not_trusted_if_a_variable_file_may_set_it() {
+    let repository = with_applied_topic("");
+    add_count(&repository);
+    repository.write("a/toggle.tf", OFF);
+    repository.write("a/prod.tfvars", "create = true\n");
+    assert_eq!(repository.new_findings(), NOTHING);
+    assert_ne!(list_unchecked(&repository), NOTHING);
+}
+
+#[test]
+fn moving_a_block_into_a_module_that_is_off_is_never_silent() {
+    let moved =
+        "moved {\n  from = aws_sns_topic.sales\n  to = module.m[0].aws_sns_topic.sales\n}\n";
+    let call = format!("module \"m\" {{\n  source = \"./m\"\n  {COUNT}\n}}\n{moved}{OFF}");
+    for (older, expected) in [("", &["warning breaks-reader a"][..]), (OFF, &[])] {
+        let repository = with_applied_topic(older);
+        repository.write("a/m/main.tf", TOPIC);
+        repository.write("a/main.tf", &call);
+        assert_eq!(repository.new_findings(), expected);
+        assert_eq!(list_unchecked(&repository).len(), 1 - expected.len());
+    }
+}

@@ -1,0 +1,169 @@
+//! Tests that a risky edit gets the same verdict beside something unrelated: an `ignore_changes`
+//! entry for another part of a block, a harmless edit, or the empty state of a new stack.
+
+use super::unchecked_edits::{CALL, list_unchecked};
+use super::*;
+
+const SUBNET_ID: &str = "subnet-0123456789abcdef0";
+
+fn ignoring(entry: &str) -> String {
+    format!("  lifecycle {{\n    ignore_changes = [{entry}]\n  }}\n")
+}
+
+/// Stack `eks` runs a cluster in the subnet of stack `net`, and ignores `entry`.
+fn with_cluster(entry: &str) -> Repository {
+    let subnet = "resource \"aws_subnet\" \"a\" {\n  cidr_block = \"10.0.1.0/24\"\n}\noutput \"id\" \
+                  {\n  value = aws_subnet.a.id\n}\n";
+    let cluster = format!(
+        "{}resource \"aws_eks_cluster\" \"main\" {{\n  name = \"main\"\n  vpc_config {{\n    \
+         subnet_ids = [data.terraform_remote_state.other.outputs.id]\n  }}\n{}}}\n",
+        remote_state("net").split("output \"").next().unwrap(),
+        ignoring(entry)
+    );
+    Repository::new(&[("net", subnet), ("eks", &cluster)])
+}
+
+fn import_cluster_states(repository: &Repository) {
+    let arn =
+        |service: &str, name: &str| format!("arn:aws:{service}:eu-west-1:111122223333:{name}");
+    let subnet = json!({
+        "id": SUBNET_ID, "arn": arn("ec2", &format!("subnet/{SUBNET_ID}")),
+        "cidr_block": "10.0.1.0/24",
+    });
+    let rows = [("aws_subnet.a", subnet), ("output.id", json!(SUBNET_ID))];
+    repository.import_state("net", &rows);
+    let cluster = json!({
+        "arn": arn("eks", "cluster/main"), "name": "main",
+        "vpc_config": [{ "subnet_ids": [SUBNET_ID] }],
+    });
+    repository.import_state("eks", &[("aws_eks_cluster.main", cluster)]);
+}
+
+#[test]
+fn only_ignoring_the_part_with_the_subnet_weakens_its_use() {
+    const BROKEN: &[&str] = &["warning breaks-reader net"];
+    const POSSIBLE: &[&str] = &["information breaks-reader net"];
+    for (entry, without_state, with_state) in [
+        ("", BROKEN, BROKEN),
+        ("vpc_config[0].public_access_cidrs", BROKEN, BROKEN),
+        ("vpc_config[0].subnet_ids", &[], POSSIBLE),
+        ("vpc_config", &[], POSSIBLE),
+    ] {
+        let repository = with_cluster(entry);
+        repository.edit("net/main.tf", "10.0.1.0", "10.0.2.0");
+        assert_eq!(repository.new_findings(), without_state, "{entry}");
+        import_cluster_states(&repository);
+        assert_eq!(repository.new_findings(), with_state, "{entry}");
+    }
+}
+
+#[test]
+fn an_edit_beside_an_ignored_part_is_listed_but_an_ignored_edit_is_not() {
+    let namespace = "resource \"kubernetes_namespace\" \"n\" {\n  metadata {\n    name = \"shop\"\n    \
+                     labels = { team = \"red\" }\n  }\n";
+    let vpc = "resource \"aws_vpc\" \"v\" {\n  tags = { Name = \"shop\", Owner = \"red\" }\n";
+    let search = "data \"aws_vpc\" \"v\" {\n  tags = { Name = \"shop\" }\n}\n";
+    for (block, entry) in [
+        (namespace, "metadata[0].labels"),
+        (vpc, "tags[\"Owner\"]"),
+        (vpc, "tags.Owner"),
+    ] {
+        let review = |entry: &str, old: &str| {
+            let code = format!("{block}{}}}\n", ignoring(entry));
+            let repository = Repository::new(&[("a", &code), ("b", search)]);
+            repository.edit("a/main.tf", old, "other");
+            [repository.new_findings(), list_unchecked(&repository)].concat()
+        };
+        assert_ne!(review("", "shop"), NOTHING);
+        assert_eq!(review(entry, "shop"), review("", "shop"), "{entry}");
+        assert_eq!(review(entry, "red"), NOTHING, "{entry}");
+    }
+}
+
+#[test]
+fn ignoring_one_tag_only_protects_that_tag_from_removal() {
+    const VPC_ID: &str = "vpc-0123456789abcdef0";
+    let arn = format!("arn:aws:ec2:eu-west-1:111122223333:vpc/{VPC_ID}");
+    let tag = format!(
+        "resource \"aws_ec2_tag\" \"t\" {{\n  resource_id = \"{VPC_ID}\"\n  key = \"Cluster\"\n  \
+         value = \"main\"\n}}\n"
+    );
+    for (entry, conflicts) in [
+        ("", true),
+        ("tags[\"Owner\"]", true),
+        ("tags[\"Cluster\"]", false),
+        ("tags", false),
+    ] {
+        let vpc = format!(
+            "resource \"aws_vpc\" \"v\" {{\n  tags = {{ Name = \"shop\" }}\n{}}}\n",
+            ignoring(entry)
+        );
+        let repository = Repository::new(&[("a", &vpc), ("b", "locals {}\n")]);
+        let tags = json!({ "Name": "shop" });
+        let recorded = json!({ "id": VPC_ID, "arn": arn, "tags": tags, "tags_all": tags });
+        repository.import_state("a", &[("aws_vpc.v", recorded)]);
+        repository.write("b/main.tf", &tag);
+        let findings = repository.new_findings().concat();
+        assert_eq!(findings.contains("exclusive-list"), conflicts, "{entry}");
+    }
+}
+
+#[test]
+fn a_harmless_edit_that_sorts_first_hides_no_unchecked_edit() {
+    let code = r#"variable "key" {}
+variable "new_key" {}
+resource "aws_cloudwatch_log_group" "app" {
+  name              = "app"
+  retention_in_days = 7
+}
+resource "aws_db_instance" "orders" {
+  identifier = "orders"
+  kms_key_id = var.key
+}
+"#;
+    let repository = Repository::new(&[("a", code)]);
+    let arn =
+        |service: &str, name: &str| format!("arn:aws:{service}:eu-west-1:111122223333:{name}");
+    let logs = json!({ "arn": arn("logs", "log-group:app"), "name": "app" });
+    let database = json!({ "arn": arn("rds", "db:orders"), "identifier": "orders" });
+    let rows = [
+        ("aws_cloudwatch_log_group.app", logs),
+        ("aws_db_instance.orders", database),
+    ];
+    repository.import_state("a", &rows);
+    repository.edit("a/main.tf", "= var.key", "= var.new_key");
+    let alone = list_unchecked(&repository);
+    assert!(alone.concat().contains("`aws_db_instance.orders`"));
+    repository.edit("a/main.tf", "= 7", "= 14");
+    assert_eq!(list_unchecked(&repository), alone);
+}
+
+#[test]
+fn a_new_stack_with_an_empty_state_is_part_of_the_change() {
+    let repository = Repository::new(&[("a", TOPIC)]);
+    let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
+    repository.import_state("a", &[("aws_sns_topic.sales", topic)]);
+    let queue = "variable \"n\" {}\nresource \"aws_sqs_queue\" \"q\" {\n  name = var.n\n}\n";
+    repository.add_stack("b", &format!("{queue}{CALL}{TOPIC}{}", remote_state("a")));
+    repository.import_state("b", &[]);
+    let lines = list_unchecked(&repository).concat();
+    for edit in ["`aws_sqs_queue.q`", "`module.m`"] {
+        assert!(lines.contains(edit), "{lines}");
+    }
+    let findings = repository.new_findings();
+    assert!(findings.contains(&"error duplicate-identity b".into()));
+    assert!(findings.contains(&"warning missing-output b".into()));
+    for advice in repository.advice() {
+        assert!(!advice.contains("part of your change"), "{advice}");
+    }
+}
+
+#[test]
+fn a_new_stack_is_part_of_the_change_if_it_takes_the_name_of_a_moved_one() {
+    let repository = Repository::new(&[("a", TOPIC)]);
+    repository.rename("a", "b");
+    repository.add_stack("a", CALL);
+    repository.edit("a/setup.tf", "\"a\"", "\"new\"");
+    let lines = list_unchecked(&repository).concat();
+    assert!(lines.contains("`module.m` in stack `a`"), "{lines}");
+}
