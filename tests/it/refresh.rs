@@ -4,6 +4,7 @@
 #![cfg(unix)]
 
 mod backend_config;
+mod backend_values;
 mod cached_rows;
 mod cloud_workspaces;
 mod creating_backends;

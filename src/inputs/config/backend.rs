@@ -123,7 +123,7 @@ impl BackendConfig {
         names.iter().any(|name| self.arguments.contains_key(*name))
     }
 
-    pub(crate) fn has_unknown_arguments(&self) -> bool {
+    pub fn has_unknown_arguments(&self) -> bool {
         self.arguments.values().any(Option::is_none)
     }
 

@@ -3,7 +3,8 @@
 //!
 //! This lets us fetch state without initializing the stack's own directory or installing its
 //! modules and providers. The copy keeps the `backend`, `cloud` and `encryption` blocks and the
-//! `-backend-config` options, with relative file paths made absolute.
+//! `-backend-config` options, with relative file paths made absolute. A backend that uses variables
+//! or local values is written with their values instead.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -13,6 +14,7 @@ use gantrycd_base::text::Span;
 use gantrycd_inputs::config::ConfigFile;
 use gantrycd_inputs::project::StackInput;
 use gantrycd_language::syntax::{Body, Expression, ExpressionKind, NestedBlock, string_literal};
+use serde_json::{Map, Value as Json, json};
 
 /// Suffixes of the backend argument names that may hold a file path.
 const FILE_ARGUMENTS: &[&str] = &[
@@ -61,10 +63,17 @@ pub fn copy_backend(snapshot: &Snapshot, stack: &StackInput) -> Option<Vec<Copie
         });
     };
     let module = stack.module()?;
+    let is_computed = has_computed_backend(stack);
+    let copied_blocks: &[&str] = if is_computed {
+        &["encryption"]
+    } else {
+        &["backend", "cloud", "encryption"]
+    };
     let mut variables = BTreeSet::new();
     for file in &module.files {
         for block in file.blocks().filter(|block| block.keyword == "terraform") {
-            let text = copier(file).copy_settings(&file.body(block.id), &mut variables)?;
+            let body = file.body(block.id);
+            let text = copier(file).copy_settings(&body, copied_blocks, &mut variables)?;
             add(&copied_name(file)?, file, text);
         }
     }
@@ -92,7 +101,55 @@ pub fn copy_backend(snapshot: &Snapshot, stack: &StackInput) -> Option<Vec<Copie
             is_backend_file: true,
         });
     }
+    if is_computed {
+        let backend = stack.backend.as_deref().filter(|it| it.is_complete)?;
+        let arguments = backend.arguments.iter().map(|(name, value)| {
+            let value = with_absolute_paths(&stack.directory, name, value.clone()?);
+            Some((name.to_string(), value))
+        });
+        files.push(write_backend(
+            &backend.kind,
+            arguments.collect::<Option<_>>()?,
+        )?);
+    }
     Some(files)
+}
+
+/// Whether a stack's backend block uses variables or local values, as OpenTofu allows.
+pub(super) fn has_computed_backend(stack: &StackInput) -> bool {
+    let backend = stack.module().and_then(|it| it.backend());
+    stack.unit.is_none() && backend.is_some_and(|it| it.config.has_unknown_arguments())
+}
+
+/// Writes a backend of type `kind` as a configuration file. Returns `None` if a value contains `${`
+/// or `%{`, which OpenTofu would interpret as a template but Terraform wouldn't.
+pub(super) fn write_backend(kind: &str, arguments: Map<String, Json>) -> Option<CopiedFile> {
+    let settings = match kind {
+        "cloud" => json!({ "cloud": arguments }),
+        _ => json!({ "backend": { kind: arguments } }),
+    };
+    let text = json!({ "terraform": settings }).to_string();
+    (!text.contains("${") && !text.contains("%{")).then(|| CopiedFile {
+        name: "backend.tf.json".to_owned(),
+        text,
+        is_backend_file: false,
+    })
+}
+
+/// Replaces each string in the argument `name` that names an existing file with its absolute path.
+fn with_absolute_paths(directory: &Path, name: &str, value: Json) -> Json {
+    match value {
+        Json::String(text) => absolute_path(directory, name, &text).unwrap_or(text).into(),
+        Json::Array(elements) => elements
+            .into_iter()
+            .map(|it| with_absolute_paths(directory, name, it))
+            .collect(),
+        Json::Object(entries) => entries
+            .into_iter()
+            .map(|(name, it)| (name.clone(), with_absolute_paths(directory, &name, it)))
+            .collect(),
+        _ => value,
+    }
 }
 
 /// Returns the file name suffix for a block copied from `file`. Keeping the original name lets
@@ -118,10 +175,8 @@ fn copy_arguments(stack: &StackInput) -> Option<String> {
     let lines = stack.backend_arguments.iter().map(|(name, value)| {
         let value = value.as_deref()?;
         let path = absolute_path(&stack.directory, name, value);
-        Some(format!(
-            "{name} = {}\n",
-            path.unwrap_or_else(|| string_literal(value))
-        ))
+        let literal = string_literal(path.as_deref().unwrap_or(value));
+        Some(format!("{name} = {literal}\n"))
     });
     lines.collect()
 }
@@ -132,12 +187,12 @@ pub(super) fn takes_path(argument: &str) -> bool {
         .any(|ending| argument.ends_with(ending))
 }
 
-/// If the argument's value names an existing file, returns its absolute path as a string literal.
+/// If the argument's value names an existing file, returns its absolute path.
 fn absolute_path(directory: &Path, name: &str, value: &str) -> Option<String> {
     let path = directory.join(value);
     // Some of these arguments also accept the file's contents, so check that the path exists.
     (takes_path(name) && !value.is_empty() && path.exists())
-        .then(|| string_literal(&path.to_string_lossy()))
+        .then(|| path.to_string_lossy().into_owned())
 }
 
 struct BlockCopier<'a> {
@@ -147,19 +202,18 @@ struct BlockCopier<'a> {
 }
 
 impl BlockCopier<'_> {
-    /// Copies the parts of a `terraform` block that `state pull` needs, and adds the variables they
+    /// Copies the blocks of the `needed` types from a `terraform` block, and adds the variables they
     /// use to `variables`. Returns `None` if they can't be used outside the stack's directory.
-    fn copy_settings(&self, body: &Body, variables: &mut BTreeSet<String>) -> Option<String> {
-        let is_needed = |name: &str| matches!(name, "backend" | "cloud" | "encryption");
+    fn copy_settings(
+        &self,
+        body: &Body,
+        needed: &[&str],
+        variables: &mut BTreeSet<String>,
+    ) -> Option<String> {
+        let is_needed = |name: &str| needed.contains(&name);
         let blocks = body.blocks.iter().filter(|it| is_needed(&it.keyword.text));
         for block in blocks.clone() {
-            let used = find_variables(&block.body)?;
-            // The user's `init` may have been given different values for these variables, and so a
-            // different state address.
-            if block.keyword.text != "encryption" && !used.is_empty() {
-                return None;
-            }
-            variables.extend(used);
+            variables.extend(find_variables(&block.body)?);
         }
         if self.file.syntax().is_some() {
             let blocks: String = blocks.map(|it| self.copy_block(it)).collect();
@@ -252,7 +306,9 @@ impl BlockCopier<'_> {
             _ => {
                 let literal = value.literal();
                 let path = literal.and_then(|(text, _)| absolute_path(self.directory, name, text));
-                path.map(|path| (value.span, path)).into_iter().collect()
+                path.map(|path| (value.span, string_literal(&path)))
+                    .into_iter()
+                    .collect()
             }
         }
     }

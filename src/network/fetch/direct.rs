@@ -51,6 +51,7 @@ pub(super) use self::aws::SharedBuckets;
 pub(super) use self::client::ServiceClient;
 pub(super) use self::download::BodyBuffers;
 pub use self::logins::Logins;
+pub(super) use aws::IRRELEVANT_ARGUMENTS;
 
 /// The maximum number of concurrent downloads. Each one uses a thread, a connection and an open
 /// file.
@@ -221,7 +222,9 @@ impl<'a> StateService<'a> {
             };
         Ok(match &*backend.kind {
             "s3" => {
-                let arguments = arguments(&[aws::ARGUMENTS, BOOTSTRAP_ARGUMENTS].concat())?;
+                let arguments = arguments(
+                    &[aws::ARGUMENTS, IRRELEVANT_ARGUMENTS, BOOTSTRAP_ARGUMENTS].concat(),
+                )?;
                 Self::Aws(S3Bucket::connect(context, &arguments).await?)
             }
             "gcs" => {

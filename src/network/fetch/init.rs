@@ -13,12 +13,12 @@ use std::{fs, io};
 use gantrycd_inputs::config::BackendConfig;
 use gantrycd_inputs::project::{BACKEND_RECORD, StackInput, WorkspaceScheme, recorded_backend};
 use gantrycd_inputs::settings::Tool;
-use serde_json::Value as Json;
 use tempfile::TempDir;
 use tokio::time::Instant;
 
-use super::backend_copy::{CopiedFile, copy_backend};
+use super::backend_copy::{CopiedFile, copy_backend, has_computed_backend};
 use super::command::{StdoutReader, ToolCommand};
+use super::last_init::{is_initialized_with, is_same_value, may_have_other_state};
 use super::pull::{
     FailureKind, FetchContext, FetchFailure, FetchOutcome, run_stack_tool, select_tool,
 };
@@ -29,6 +29,9 @@ use super::unit_backend::copy_unit_backend;
 /// Backends for which `init` has no side effects. Others create whatever is missing: `gcs` an empty
 /// state, `cloud` a workspace, and `pg` its tables.
 const READ_ONLY_BACKENDS: &[&str] = &["s3", "http"];
+
+pub(super) const SET_VARIABLES: &str =
+    "set the variables that its backend uses with `variables` or `var_files` in gantrycd.hcl";
 
 /// The file that records a directory's selected Terraform workspace.
 const SELECTION_FILE: &str = ".terraform/environment";
@@ -67,7 +70,14 @@ pub(super) async fn initialize(
     }
     // The state is known to exist, so `init` won't create it.
     let has_state = target.has_state && target.scheme == WorkspaceScheme::CreatesDefault;
-    let may_init = context.always_init || has_state || READ_ONLY_BACKENDS.contains(&&*backend.kind);
+    // Terraform or OpenTofu wouldn't receive the stack's variables in its own directory, and the
+    // user's `init` has already created whatever ours would.
+    let repeats_init =
+        has_computed_backend(stack) && is_initialized_with(&stack.directory, backend);
+    let may_init = context.always_init
+        || has_state
+        || repeats_init
+        || READ_ONLY_BACKENDS.contains(&&*backend.kind);
     let Some(files) = copy_if_complete(context, target).filter(|_| may_init) else {
         if !may_run_in_directory(stack) {
             let message = not_initialized_message(context, target, select_tool(context, target)?.0);
@@ -134,7 +144,7 @@ async fn initialize_copy(
 /// directory was initialized with another stack's backend file, or with arguments that differ from
 /// the `backend_config` setting.
 pub(super) fn may_run_in_directory(stack: &StackInput) -> bool {
-    let is_own = |backend| is_initialized_with(&stack.directory, backend) == Some(true);
+    let is_own = |backend| is_initialized_with(&stack.directory, backend);
     if stack.origin.is_backend_file() {
         return stack.backend.as_deref().is_some_and(is_own);
     }
@@ -155,8 +165,8 @@ fn copy_if_complete(context: &FetchContext, target: &FetchTarget) -> Option<Vec<
     let workspaces = backend.arguments.get("workspaces").and_then(Option::as_ref);
     let needs_selection = backend.is_cloud() && workspaces.is_none_or(|it| it["name"].is_null());
     // The last `init` used arguments that aren't in the files.
-    let is_partial = !stack.has_backend_options()
-        && is_initialized_with(&stack.directory, backend) == Some(false);
+    let is_partial =
+        !stack.has_backend_options() && may_have_other_state(&stack.directory, backend);
     (!needs_selection && !is_partial).then(|| copy_backend(&context.snapshot, stack))?
 }
 
@@ -175,38 +185,6 @@ fn lacks_location(backend: &BackendConfig) -> bool {
         // Falling back to `TF_HTTP_ADDRESS` would give all of these stacks the same state.
         "http" => lacks("address"),
         _ => backend.arguments.is_empty(),
-    }
-}
-
-/// Whether the backend that `init` recorded in `directory` matches `backend`. Returns `None` if no
-/// backend was recorded.
-fn is_initialized_with(directory: &Path, backend: &BackendConfig) -> Option<bool> {
-    let record = recorded_backend(directory)?;
-    let has_same_arguments =
-        record["config"].as_object()?.iter().all(|(name, value)| {
-            match backend.arguments.get(&**name) {
-                None => is_same_value(value, &Json::Null),
-                Some(written) => written.as_ref().is_none_or(|it| is_same_value(value, it)),
-            }
-        });
-    Some(record["type"] == *backend.kind && has_same_arguments)
-}
-
-/// Compares a backend argument with the value that `init` recorded for it. The comparison is loose,
-/// because `init` converts values to the schema's types and fills in unset keys with null.
-pub(super) fn is_same_value(recorded: &Json, written: &Json) -> bool {
-    let text = |value: &Json| {
-        value
-            .as_str()
-            .map_or_else(|| value.to_string(), str::to_owned)
-    };
-    match recorded {
-        Json::Object(entries) => entries
-            .iter()
-            .all(|(key, value)| is_same_value(value, &written[key])),
-        // Lists never determine the state's location, and `init` reorders sets.
-        Json::Array(_) => true,
-        _ => text(recorded) == text(written),
     }
 }
 
@@ -262,12 +240,14 @@ pub(super) fn not_initialized_message(
             ", or use `gantrycd-ls refresh --init`, which creates the state if it is missing";
     } else if stack.backend.as_deref().is_some_and(lacks_location) {
         message += ", or set `backend_files` or `backend_config` in gantrycd.hcl";
+    } else if has_computed_backend(stack) {
+        message += &format!(", or {SET_VARIABLES}");
     }
-    if target
-        .directory
-        .join(".terraform/terraform.tfstate")
-        .exists()
-    {
+    if target.directory.join(BACKEND_RECORD).exists() {
+        // Another `init` would leave the variables just as unknown.
+        if has_computed_backend(stack) {
+            message = format!("its last `init` may have used other values: {SET_VARIABLES}");
+        }
         // `init` would suggest migrating, which could overwrite the state at the new address.
         message += ". If the backend has changed, pass `-reconfigure` to `init`, and don't migrate \
             the state";

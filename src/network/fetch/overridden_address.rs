@@ -12,7 +12,7 @@ use gantrycd_inputs::project::{
     DEFAULT_WORKSPACE, StackInput, StateAddress, WORKSPACE_FILE, recorded_backend,
 };
 
-use super::init::is_same_value;
+use super::last_init::is_same_value;
 use super::pull::{FailureKind, FetchFailure};
 
 /// Returns a failure if the environment changes the stack's state address, unless the directory was

@@ -19,13 +19,14 @@ use gantrycd_inputs::state::{self, ReadError, SourceVersion, State};
 use tokio::sync::{OnceCell, Semaphore};
 use tokio::time::Instant;
 
+use super::backend_copy::has_computed_backend;
 use super::command::{StdoutReader, ToolCall, ToolCommand, ToolExit, run_tool};
 use super::deleted_workspaces::accept_deletion;
 use super::direct::{
     self, DirectError, DirectRead, DirectResult, Obstacle, ServiceClient, SharedBuckets,
 };
 use super::init::{
-    initialize, initialize_unit_copy, may_run_in_directory, not_initialized_message,
+    SET_VARIABLES, initialize, initialize_unit_copy, may_run_in_directory, not_initialized_message,
 };
 use super::inventories::{discard_inventory, mark_outdated, record_absent_state, write_inventory};
 use super::schemas::RequestedSchemas;
@@ -620,8 +621,21 @@ pub(super) async fn run_stack_tool<T: Send + 'static>(
             failure.message = not_initialized_message(context, target, tool);
             Err(failure.into())
         }
+        Err(FetchOutcome::Failed(mut failure)) if lacks_variables(target, &failure) => {
+            failure.message = format!("its backend can't be evaluated: {SET_VARIABLES}");
+            Err(failure.into())
+        }
         Err(outcome) => Err(outcome),
     }
+}
+
+/// Whether Terraform or OpenTofu presumably failed because it had no value for a variable in the
+/// backend block.
+fn lacks_variables(target: &FetchTarget, failure: &FetchFailure) -> bool {
+    let backend = target.stack.backend.as_ref();
+    failure.kind == FailureKind::Failed
+        && has_computed_backend(&target.stack)
+        && backend.is_some_and(|it| it.has_unknown_arguments())
 }
 
 /// Runs `program` for a stack and parses its standard output with `read`. Failures are classified

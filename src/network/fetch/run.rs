@@ -21,6 +21,7 @@ use super::pull::{
     FailureKind, FetchContext, FetchFailure, FetchOutcome, StackResult, fetch_stack,
 };
 use super::schemas::RequestedSchemas;
+use super::shared_address::refuse_shared_address;
 use super::targets::FetchTarget;
 use super::terragrunt::UnitRunLock;
 use super::tool::InstalledTools;
@@ -133,10 +134,12 @@ impl FetchRun {
         };
         let mut accepted = Vec::new();
         let mut refused = Vec::new();
-        for target in self.targets {
-            match refuse_overridden_address(&context.snapshot, &target.stack) {
-                Some(failure) => refused.push(StackResult::new(&target, failure.into())),
-                None => accepted.push(target),
+        for target in &self.targets {
+            let refusal = refuse_overridden_address(&context.snapshot, &target.stack)
+                .or_else(|| refuse_shared_address(&context.snapshot, target, &self.targets));
+            match refusal {
+                Some(failure) => refused.push(StackResult::new(target, failure.into())),
+                None => accepted.push(target.clone()),
             }
         }
         let ResolvedTargets {

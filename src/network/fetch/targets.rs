@@ -69,6 +69,9 @@ pub struct FetchTarget {
     /// The stack's Terraform workspace.
     pub(crate) workspace: Box<str>,
     pub(super) scheme: WorkspaceScheme,
+    /// Whether the user selected this stack by its name or path, as opposed to all or all changed
+    /// stacks.
+    pub(super) is_named: bool,
     /// Whether the user explicitly asked for this workspace.
     pub(super) is_requested: bool,
     /// Whether this target represents all of the directory's workspaces, which have yet to be
@@ -225,6 +228,7 @@ pub fn select_targets(
     targets.retain(|target| seen.insert((target.name.clone(), target.has_all_workspaces)));
     targets.sort_by(|a, b| a.name.cmp(&b.name));
     for target in &mut targets {
+        target.is_named = matches!(selection.stacks, StackFilter::Named(_));
         target.tool = settings.tool(StackName {
             full: &target.name,
             directory: target.stack.base_name(),
@@ -352,6 +356,7 @@ fn target(stack: &Arc<LazyStack>) -> FetchTarget {
         directory: stack.directory.clone(),
         workspace: stack.workspace.clone(),
         scheme: WorkspaceScheme::new(stack),
+        is_named: false,
         is_requested: false,
         has_all_workspaces: false,
         fetched_workspaces: Vec::new(),

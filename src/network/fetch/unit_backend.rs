@@ -11,9 +11,9 @@ use gantrycd_analysis::Snapshot;
 use gantrycd_base::files::{self, file_name};
 use gantrycd_inputs::project::StackInput;
 use regex::Regex;
-use serde_json::{Map, json};
+use serde_json::Map;
 
-use super::backend_copy::{CopiedFile, takes_path};
+use super::backend_copy::{CopiedFile, takes_path, write_backend};
 
 /// The `s3` arguments that Terragrunt uses to create the bucket and doesn't pass to the backend.
 pub(super) const BOOTSTRAP_ARGUMENTS: &[&str] = &[
@@ -150,13 +150,8 @@ pub(super) fn copy_unit_backend(
             arguments.insert(name.to_string(), value.clone()?);
         }
     }
-    let text = json!({ "terraform": { "backend": { "s3": arguments } } }).to_string();
-    // OpenTofu would interpret these sequences as templates, but Terraform wouldn't.
-    let is_literal = !text.contains("${") && !text.contains("%{");
-    let file = CopiedFile {
-        name: "backend.tf.json".to_owned(),
-        text,
-        is_backend_file: false,
-    };
-    (is_literal && find_terragrunt_override(snapshot, stack).is_none()).then(|| vec![file])
+    let file = write_backend("s3", arguments)?;
+    find_terragrunt_override(snapshot, stack)
+        .is_none()
+        .then(|| vec![file])
 }

@@ -7,7 +7,6 @@
 //! belongs to the cloud service itself. [`BackendArguments::is_from_repository`] lets callers check
 //! for this.
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -17,7 +16,7 @@ use gantrycd_inputs::project::{StackInput, recorded_backend};
 use serde_json::Value as Json;
 use sha2::{Digest as _, Sha256};
 
-use crate::fetch::init::is_same_value;
+use crate::fetch::last_init::may_be_override;
 
 use super::{DirectError, DirectResult};
 
@@ -190,24 +189,21 @@ fn complete_backend(backend: &BackendConfig, stack: &StackInput) -> DirectResult
         && let Some(record) = recorded_backend(&stack.directory)
         && record["type"] == *backend.kind
     {
-        add_recorded(&mut backend.arguments, &record["config"])?;
+        add_recorded(&mut backend, &record["config"])?;
     }
     Ok(backend)
 }
 
 /// Adds the arguments that the user passed to `terraform init`. Fails if one contradicts the
 /// configuration.
-fn add_recorded(
-    arguments: &mut BTreeMap<Box<str>, Option<Json>>,
-    recorded: &Json,
-) -> DirectResult<()> {
+fn add_recorded(backend: &mut BackendConfig, recorded: &Json) -> DirectResult<()> {
     for (name, recorded) in recorded.as_object().into_iter().flatten() {
-        let written = arguments.entry((**name).into());
+        let written = backend.arguments.entry((**name).into());
         match written.or_insert_with(|| Some(recorded.clone())) {
             Some(placeholder) if *placeholder == "" => placeholder.clone_from(recorded),
             // Only Terraform or OpenTofu can tell a `-backend-config` override from an edit made
             // after `init`.
-            Some(written) if !is_same_value(recorded, written) => {
+            Some(written) if may_be_override(&backend.kind, name, recorded, written) => {
                 let reason = format!("the last `init` used a different `{name}`");
                 return Err(DirectError::unsupported(reason));
             }

@@ -47,7 +47,11 @@ pub(super) const ARGUMENTS: &[&str] = &[
     "use_fips_endpoint",
     "use_path_style",
     "workspace_key_prefix",
-    // The rest affect neither the state's location nor the credentials.
+];
+
+/// Further `s3` arguments that we recognize, which affect neither the state's location nor the
+/// credentials.
+pub(in crate::fetch) const IRRELEVANT_ARGUMENTS: &[&str] = &[
     "acl",
     "dynamodb_endpoint",
     "dynamodb_table",

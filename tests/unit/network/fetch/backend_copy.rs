@@ -96,3 +96,23 @@ fn encryption_is_copied_unless_it_needs_the_module() {
         assert_eq!(with(argument), None, "{argument}");
     }
 }
+
+#[test]
+fn a_backend_is_written_with_the_values_of_its_variables_and_locals() {
+    let text = r#"
+#- a.tf
+terraform {
+  backend "gcs" {
+    prefix      = "${var.env}/${local.name}"
+    credentials = local.name
+  }
+}
+locals { name = "x" }
+variable "env" {}
+#- x
+"#;
+    let expected = r#"backend.tf.json: {"terraform":{"backend":{"gcs":{"credentials":"ROOT/x","prefix":"dev/x"}}}}"#;
+    let copied = copy(&format!("{text}#- terraform.tfvars\nenv = \"dev\"\n")).unwrap();
+    assert!(copied.ends_with(expected), "{copied}");
+    assert_eq!(copy(text), None);
+}

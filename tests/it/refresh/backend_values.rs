@@ -1,0 +1,208 @@
+//! Uses real Terraform and OpenTofu to test backends whose arguments come from variables or the
+//! environment, or have changed since the last `init`.
+
+use gantrycd_support::example::Example;
+use gantrycd_support::mock::{StateBucket, isolated_command, state};
+use gantrycd_support::programs::{Tool, with_each_tool};
+use gantrycd_support::states::{StateServer, bucket};
+
+use crate::refresh::real::push;
+use crate::refresh::{World, arn, run_binary};
+
+const FETCHED: &str = "2 resources, serial 1";
+
+/// Starts a server with state for `a` and `b`, each of which manages a bucket of that name.
+fn start_server(tool: Tool) -> StateServer {
+    tool.require();
+    let (pipeline, server) = (Example::empty(), StateServer::start());
+    for name in ["a", "b"] {
+        pipeline.write(&format!("{name}/main.tf"), server.backend(name));
+        push(tool, &pipeline, name, &bucket(&arn(name), 1));
+    }
+    server
+}
+
+fn http_backend(arguments: &str) -> String {
+    format!("terraform {{\n  backend \"http\" {{\n    {arguments}\n  }}\n}}\n")
+}
+
+fn refresh(
+    tool: Tool,
+    clone: &Example,
+    arguments: &str,
+    variables: &[(&str, &str)],
+) -> Vec<String> {
+    clone.write("tool.tfrc", "");
+    let mut command = isolated_command(tool, clone, &format!("refresh {arguments}"));
+    command.envs(StateServer::credentials());
+    run_binary(command.envs(variables.iter().copied())).stack_messages()
+}
+
+fn init(tool: Tool, clone: &Example, stack: &str, variables: &[(&str, &str)]) {
+    let variables = [&StateServer::credentials()[..], variables].concat();
+    tool.run(&clone.path(stack), &["init", "-input=false"], &variables);
+}
+
+fn has_own_state(clone: &Example, stack: &str) -> bool {
+    let inventory = clone.read(&format!(".gantrycd/state/{stack}.json"));
+    inventory.contains(&format!("\"{}\"", arn(stack)))
+}
+
+#[test]
+#[ignore = "needs OpenTofu and Terraform"]
+fn gitlab_managed_state_is_never_cached_for_another_stack() {
+    with_each_tool(|tool| {
+        let (clone, server) = (Example::empty(), start_server(tool));
+        for name in ["a", "b"] {
+            clone.write(&format!("{name}/main.tf"), http_backend(""));
+            init(
+                tool,
+                &clone,
+                name,
+                &[("TF_HTTP_ADDRESS", &server.address(name))],
+            );
+        }
+        let variables = [("TF_HTTP_ADDRESS", &*server.address("b"))];
+        for arguments in ["--all", "a b"] {
+            let messages = refresh(tool, &clone, arguments, &variables);
+            assert_eq!(messages.len(), 2);
+            assert!(messages.iter().all(|it| it.contains("`backend_config`")));
+            assert!(!clone.path(".gantrycd/state").exists());
+        }
+        assert_eq!(
+            refresh(tool, &clone, "b", &variables),
+            [format!("b: {FETCHED}")]
+        );
+        // Only `a` still lacks state, but the variable isn't meant for it.
+        refresh(tool, &clone, "--changed", &variables);
+        assert!(!clone.path(".gantrycd/state/a.json").exists());
+
+        let address = server.address("{directory:-1}");
+        let settings =
+            format!("stack \"*\" {{\n  backend_config = {{ address = {address:?} }}\n}}\n");
+        clone.write("gantrycd.hcl", settings);
+        refresh(tool, &clone, "--all", &variables);
+        assert!(has_own_state(&clone, "a") && has_own_state(&clone, "b"));
+    });
+}
+
+#[test]
+fn an_address_variable_is_only_refused_if_several_stacks_rely_on_it() {
+    for (kind, variable, argument) in [
+        ("http", "TF_HTTP_ADDRESS", "address"),
+        ("pg", "PG_SCHEMA_NAME", "schema_name"),
+    ] {
+        let world = World::new(&["a", "b"]);
+        let backend = format!("terraform {{\n  backend \"{kind}\" {{}}\n}}\n");
+        world.workspace.write("a/main.tf", &backend);
+        world.workspace.write("b/main.tf", &backend);
+        let count_refusals = |value: &str| {
+            let mut command = world.command(&["refresh", "--all"]);
+            let messages = run_binary(command.env(variable, value)).stack_messages();
+            messages.iter().filter(|it| it.contains(variable)).count()
+        };
+        assert_eq!([count_refusals("x"), count_refusals("")], [2, 0]);
+        // The last `init` in `b` received the address as an argument.
+        let record =
+            serde_json::json!({ "backend": { "type": kind, "config": { argument: "b" } } });
+        (world.workspace).write("b/.terraform/terraform.tfstate", record.to_string());
+        assert_eq!(count_refusals("x"), 0);
+    }
+}
+
+#[test]
+#[ignore = "needs OpenTofu"]
+fn a_backend_with_known_locals_and_variables_is_fetched() {
+    let tool = Tool::OpenTofu;
+    let (clone, server) = (Example::empty(), start_server(tool));
+    let local = format!("locals {{\n  server = {:?}\n}}\n", server.address(""));
+    clone.write(
+        "a/main.tf",
+        http_backend("address = \"${local.server}a\"") + &local,
+    );
+    clone.write(
+        "b/main.tf",
+        http_backend("address = var.url") + "variable \"url\" {}\n",
+    );
+    clone.write(
+        "b/prod.tfvars",
+        format!("url = {:?}\n", server.address("b")),
+    );
+    clone.write(
+        "gantrycd.hcl",
+        "stack \"b\" {\n  var_files = [\"prod.tfvars\"]\n}\n",
+    );
+    let expected = ["a", "b"].map(|name| format!("{name}: {FETCHED}"));
+    assert_eq!(refresh(tool, &clone, "--all", &[]), expected);
+    assert!(has_own_state(&clone, "a") && has_own_state(&clone, "b"));
+
+    init(
+        tool,
+        &clone,
+        "b",
+        &[("TF_CLI_ARGS_init", "-var-file=prod.tfvars")],
+    );
+    assert_eq!(refresh(tool, &clone, "--all", &[]), expected);
+}
+
+#[test]
+#[ignore = "needs OpenTofu"]
+fn a_variable_that_only_init_received_has_advice_that_works() {
+    let tool = Tool::OpenTofu;
+    let server = start_server(tool);
+    let backend = http_backend(&format!("address = \"{}\"", server.address("${var.name}")));
+    let variables = [("TF_CLI_ARGS_init", "-var=name=a")];
+    for default in ["", "default = \"b\""] {
+        let clone = Example::empty();
+        clone.write(
+            "a/main.tf",
+            format!("{backend}variable \"name\" {{ {default} }}\n"),
+        );
+        init(tool, &clone, "a", &variables);
+        for variables in [&variables[..], &[]] {
+            let message = refresh(tool, &clone, "a", variables).concat();
+            assert!(message.contains("`variables`"), "{message}");
+            assert!(!message.contains("run `tofu init`"), "{message}");
+            assert!(!clone.path(".gantrycd/state").exists());
+        }
+        clone.write("gantrycd.hcl", "variables = { name = \"a\" }\n");
+        refresh(tool, &clone, "a", &variables);
+        assert!(has_own_state(&clone, "a"));
+    }
+}
+
+#[test]
+#[ignore = "needs OpenTofu"]
+fn an_old_init_only_blocks_a_refresh_if_it_may_lead_to_another_state() {
+    let tool = Tool::OpenTofu;
+    tool.require();
+    let bucket = StateBucket::start(["a", "b"].map(|key| (key, state(key, 1))).into());
+    let backend = bucket
+        .backend("a")
+        .replace("key = \"a\"", "key = \"a\"\nmax_retries = 1");
+    let clone = Example::empty();
+    clone.write("a/main.tf", &backend);
+    init(tool, &clone, "a", &[("AWS_EC2_METADATA_DISABLED", "true")]);
+    let endpoint = format!("http://{}", bucket.0.host);
+    // State is read directly only if the environment confirms the endpoint.
+    for variables in [&[][..], &[("AWS_ENDPOINT_URL_S3", &*endpoint)]] {
+        for (old, new, is_fetched) in [
+            (
+                "max_retries",
+                "use_lockfile = true\nencrypt = true\nmax_retries",
+                true,
+            ),
+            ("max_retries = 1", "max_retries = 2", true),
+            ("max_retries = 1", "", true),
+            ("key = \"a\"", "key = \"b\"", false),
+        ] {
+            clone.write("a/main.tf", backend.replace(old, new));
+            let message = refresh(tool, &clone, "a", variables).concat();
+            assert_eq!(
+                message.starts_with("a: 1 resource"),
+                is_fetched,
+                "{message}"
+            );
+        }
+    }
+}
