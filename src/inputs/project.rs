@@ -17,7 +17,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use gantrycd_base::cache::Cache;
-use gantrycd_base::files::{Overlay, file_name, is_encrypted};
+use gantrycd_base::files::{Overlay, file_name};
 use gantrycd_base::text::Source;
 use gantrycd_identity::IdentityRegistry;
 use gantrycd_language::eval::ValueEntry;
@@ -86,6 +86,7 @@ pub use variables::variable_files::{
 use loading::disk::Listing;
 use loading::layout::WorkspaceLayout;
 use loading::manifest::Manifest;
+use loading::missing_content::Encryption;
 use loading::schemas::SchemaCache;
 use states::external::ExternalFiles;
 use states::published_states::PublishedState;
@@ -148,8 +149,8 @@ pub struct TrackedConfigFile {
     pub on_disk: Option<Arc<ConfigFile>>,
     in_editor: Option<Arc<ConfigFile>>,
     problem: Option<String>,
-    /// Whether the file on disk is encrypted with git-crypt.
-    is_encrypted: bool,
+    /// How the file on disk is encrypted, if it is.
+    encryption: Option<Encryption>,
 }
 
 #[derive(Clone)]
@@ -371,8 +372,9 @@ impl Workspace {
         }
         let target_text = || self.documents.get(&**self.listing.symlinks.get(&*path)?);
         let source = self.documents.get(&path).or_else(target_text).cloned();
-        let is_read =
-            |source: &Source| self.is_config_file(&path) && !is_encrypted(source.text().as_bytes());
+        let is_read = |source: &Source| {
+            self.is_config_file(&path) && Encryption::detect(source.text().as_bytes()).is_none()
+        };
         let Some(source) = source.filter(is_read) else {
             return self.use_disk_text(path);
         };
@@ -399,7 +401,7 @@ impl Workspace {
             entry.in_editor = None;
             self.pending_changes
                 .add_if_changed(&path, previous.as_ref(), entry.file());
-            if entry.on_disk.is_none() && entry.problem.is_none() && !entry.is_encrypted {
+            if entry.on_disk.is_none() && entry.problem.is_none() && entry.encryption.is_none() {
                 self.config_files.remove(&path);
             }
         }

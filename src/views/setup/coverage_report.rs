@@ -390,7 +390,7 @@ fn describe_size(gap: &Gap) -> String {
         GapReason::ModuleNotFound => (IN, modules("missing, excluded or unknown")),
         GapReason::ModuleInDownload => (IN, modules("missing from `.terraform/modules`")),
         GapReason::UnreadableFile => (IN, format!("{} that can't be read", causes("file"))),
-        GapReason::EncryptedFile => (IN, format!("{} encrypted by git-crypt", causes("file"))),
+        GapReason::EncryptedFile => (IN, causes("encrypted file")),
         GapReason::UnitFiles(unit_gap) => {
             let units = count_noun(gap.stacks.len(), "unit");
             (IN, format!("{units} where {unit_gap}"))

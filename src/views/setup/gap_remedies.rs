@@ -50,7 +50,11 @@ impl Advisor<'_> {
                 GapRemedy::NameOrExclude(string_literal(gap.extent.causes.first()?))
             }
             GapReason::LegacyProvider => GapRemedy::UpgradeState,
-            GapReason::EncryptedFile => GapRemedy::Decrypt,
+            GapReason::EncryptedFile if self.snapshot.missing_content.is_locked => {
+                GapRemedy::Decrypt
+            }
+            // SOPS files stay encrypted in a checkout, so only a plan can show their values.
+            GapReason::EncryptedFile => GapRemedy::Plan,
             GapReason::UnitFiles(unit_gap) => self.find_unit_remedy(gap, unit_gap),
             GapReason::EmptySubmodule => GapRemedy::InitSubmodules,
             GapReason::SparseCheckout => GapRemedy::DisableSparseCheckout,

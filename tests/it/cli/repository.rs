@@ -50,6 +50,23 @@ fn without_states_check_says_that_it_compared_planned_identities() {
 }
 
 #[test]
+fn a_variable_file_encrypted_by_sops_is_not_a_syntax_error() {
+    const SOPS: &str =
+        r#"{"data": "ENC[AES256_GCM,data:eA==]", "sops": {"mac": "ENC[AES256_GCM,data:eQ==]"}}"#;
+    let workspace = Example::empty();
+    workspace.write("a/main.tf", RESOURCE);
+    workspace.write("a/terraform.tfstate", r#"{"version": 4, "resources": []}"#);
+    workspace.write("a/secrets.enc.tfvars", SOPS);
+    let checked = run(workspace.root(), &["check", "--details"]);
+    assert_eq!(checked.code, Some(0), "{checked:?}");
+    assert!(checked.out.contains("a/secrets.enc.tfvars"), "{checked:?}");
+    assert!(!checked.out.contains("git-crypt"), "{checked:?}");
+
+    workspace.write("a/secrets.enc.tfvars", SOPS.replace("sops", "other"));
+    assert!(run(workspace.root(), &["check"]).out.contains("[syntax]"));
+}
+
+#[test]
 fn check_ends_with_missing_states_and_encrypted_files() {
     let workspace = Example::empty();
     workspace.write("a/main.tf", RESOURCE);
@@ -62,7 +79,7 @@ fn check_ends_with_missing_states_and_encrypted_files() {
         "0 errors, 0 warnings, 0 notes in 1 stack, 1 without a state. Compared 0 of 1 resource.\n\
          No resource could be compared, so duplicates between stacks may go unnoticed.\n  At least \
          1 resource needs state to be compared, and there is no state for 1 stack (`a`)\n  More \
-         resources may be in 2 files encrypted by git-crypt (a/secrets.tf and a/terraform.tfvars)\n\
+         resources may be in 2 encrypted files (a/secrets.tf and a/terraform.tfvars)\n\
          Next step: run `git-crypt unlock`\n"
     );
     assert_eq!(run(workspace.root(), &["check", "--quiet"]).out, "");

@@ -7,9 +7,10 @@ use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
-use gantrycd_base::files::{self, FileStamp, is_encrypted};
+use gantrycd_base::files::{self, FileStamp};
 use gantrycd_base::text::{DecodeError, Source};
 
+use super::missing_content::Encryption;
 use crate::config::ConfigFile;
 use crate::github::paths::owning_directory;
 use crate::project::{LoadedState, TrackedConfigFile, WORKSPACE_FILE};
@@ -33,11 +34,12 @@ pub(super) fn parse_config_file(
 ) -> TrackedConfigFile {
     let mut read = TrackedConfigFile {
         stamp,
+        encryption: bytes.as_deref().ok().and_then(Encryption::detect),
         ..TrackedConfigFile::default()
     };
     match bytes {
         Err(error) => read.problem = Some(describe_failure(path, &error)),
-        Ok(bytes) if is_encrypted(&bytes) => read.is_encrypted = true,
+        Ok(_) if read.encryption.is_some() => {}
         Ok(bytes) => match decode(path, &bytes) {
             Err(error) => read.problem = Some(error.to_string()),
             Ok(source) => {

@@ -1,4 +1,4 @@
-//! Detects parts of a repository that the analysis can't see: files locked by git-crypt, submodules
+//! Detects parts of a repository that the analysis can't see: encrypted files, submodules
 //! that aren't checked out, directories omitted by a sparse checkout, and formats that we don't
 //! support.
 //!
@@ -9,8 +9,9 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use gantrycd_base::files::{GitDirectory, list_submodules, read_text};
+use gantrycd_base::files::{GitDirectory, is_encrypted, list_submodules, read_text};
 use ignore::gitignore::GitignoreBuilder;
+use serde::Deserialize;
 
 use crate::github::paths::find_repository_root;
 use crate::project::Workspace;
@@ -60,11 +61,39 @@ pub(super) fn find_unread_format(name: &str, path: &Path) -> Option<&'static str
     has_line.then_some(format.name)
 }
 
+/// The tool that has encrypted a configuration file.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Encryption {
+    GitCrypt,
+    /// SOPS turns a variable file into JSON, and adds its own metadata under the key `sops`.
+    Sops,
+}
+
+impl Encryption {
+    pub(crate) fn detect(bytes: &[u8]) -> Option<Self> {
+        #[derive(Deserialize)]
+        struct SopsFile {
+            sops: SopsMetadata,
+        }
+        #[derive(Deserialize)]
+        struct SopsMetadata {
+            mac: String,
+        }
+        if is_encrypted(bytes) {
+            return Some(Self::GitCrypt);
+        }
+        let file: SopsFile = serde_json::from_slice(bytes).ok()?;
+        file.sops.mac.starts_with("ENC[").then_some(Self::Sops)
+    }
+}
+
 /// The content that is absent from a checkout or can't be read. Each kind can hide whole stacks.
 #[derive(Default, Debug)]
 pub struct MissingContent {
-    /// The configuration files that are still encrypted by git-crypt.
+    /// The configuration files that are encrypted by git-crypt or SOPS.
     pub encrypted_files: Vec<Arc<Path>>,
+    /// Whether git-crypt has yet to unlock any of those files.
+    pub is_locked: bool,
     pub empty_submodules: Vec<PathBuf>,
     /// Whether a sparse checkout may omit directories of the workspace.
     pub is_sparse: bool,
@@ -74,8 +103,13 @@ pub struct MissingContent {
 
 impl Workspace {
     pub fn missing_content(&self) -> MissingContent {
-        let encrypted = self.config_files.iter().filter(|(_, it)| it.is_encrypted);
+        let encrypted = self
+            .config_files
+            .iter()
+            .filter(|(_, it)| it.encryption.is_some());
         let mut missing = MissingContent {
+            is_locked: (encrypted.clone())
+                .any(|(_, it)| it.encryption == Some(Encryption::GitCrypt)),
             encrypted_files: encrypted.map(|(path, _)| path.clone()).collect(),
             unread_formats: self.listing.unread_formats.clone(),
             ..MissingContent::default()
@@ -93,7 +127,7 @@ impl Workspace {
 
     pub fn is_encrypted_file(&self, path: &Path) -> bool {
         let tracked = self.config_files.get(path);
-        tracked.is_some_and(|it| it.is_encrypted)
+        tracked.is_some_and(|it| it.encryption.is_some())
     }
 }
 

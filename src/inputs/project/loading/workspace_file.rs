@@ -53,12 +53,12 @@ impl WorkspaceFile {
                 })
             }
         };
-        let has_problem = tracked.file().is_none() && !tracked.is_encrypted;
+        let has_problem = tracked.file().is_none() && tracked.encryption.is_none();
         Self {
             file: tracked.file().cloned(),
             settings,
             problem: has_problem.then(|| (path, tracked.problem.clone().unwrap_or_default())),
-            is_encrypted: tracked.is_encrypted,
+            is_encrypted: tracked.encryption.is_some(),
             nested: BTreeMap::new(),
         }
     }

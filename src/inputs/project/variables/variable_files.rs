@@ -67,7 +67,7 @@ impl VariableFiles {
                     }
                     files.insert_manual(file);
                 }
-                (None, None) if tracked.is_encrypted || tracked.problem.is_some() => {
+                (None, None) if tracked.encryption.is_some() || tracked.problem.is_some() => {
                     files.unread.push(path.clone())
                 }
                 (None, None) => {}
