@@ -111,7 +111,7 @@ fn list_deleted_blocks(path: &Path, old: &[u8]) -> Vec<DeletedBlock> {
         .map(|path| fs::read_to_string(path).unwrap_or_default())
         .collect();
     let blocks = file.blocks().filter_map(|block| {
-        let labels = Vec::from_iter(block.labels.iter().map(|it| &*it.text));
+        let labels = Vec::from_iter(block.labels.iter().map(|it| it.text));
         let address = match block.keyword {
             "resource" => labels.join("."),
             "module" => format!("module.{}", labels.first()?),

@@ -74,9 +74,7 @@ impl MergedBlock {
             return Vec::new();
         };
         let key = |entry| match ignored_argument(&unquote(entry))? {
-            (name, IgnoredPart::Entry(key) | IgnoredPart::Attribute(key)) if name == argument => {
-                Some(key.into())
-            }
+            (name, part) if name == argument => part.key().map(Into::into),
             _ => None,
         };
         ignored.value.elements().iter().filter_map(key).collect()
@@ -134,6 +132,16 @@ pub enum IgnoredPart<'a> {
     Attribute(&'a str),
     /// Any other part, such as a list element or a deeper path.
     Unknown,
+}
+
+impl<'a> IgnoredPart<'a> {
+    /// Returns the key, if the part is a single entry or attribute.
+    pub fn key(self) -> Option<&'a str> {
+        match self {
+            Self::Entry(key) | Self::Attribute(key) => Some(key),
+            Self::All | Self::Unknown => None,
+        }
+    }
 }
 
 /// Returns the path of names in an `ignore_changes` entry, omitting list indices: `metadata` and

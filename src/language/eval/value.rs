@@ -375,6 +375,31 @@ impl Value {
         .into()
     }
 
+    /// Forgets the values of `keys` in an object or map, and whether they exist at all. Any other
+    /// value becomes unknown.
+    pub fn with_uncertain_keys(&self, keys: &[Box<str>]) -> Self {
+        let (possible, may_have_more) = match &self.data {
+            ValueData::Object(_) | ValueData::Map(..) => (&[][..], false),
+            ValueData::Partial(it) if it.hashed_entries.is_none() => {
+                (&it.possible_keys[..], it.may_have_more)
+            }
+            _ => return Self::unknown().with_marks(self.marks),
+        };
+        let mut possible_keys = possible.to_vec();
+        possible_keys.extend(keys.iter().map(|key| Arc::from(&**key)));
+        possible_keys.sort();
+        possible_keys.dedup();
+        let mut entries = self.entries().to_vec();
+        entries.retain(|entry| !possible_keys.contains(&entry.key));
+        let partial = PartialObject {
+            entries: sort_entries(entries),
+            possible_keys: possible_keys.into(),
+            may_have_more,
+            hashed_entries: None,
+        };
+        Self::from(ValueData::Partial(Arc::new(partial))).with_marks(self.marks)
+    }
+
     /// Adds the entries of `defaults` that are missing from this object. Values other than objects
     /// are returned unchanged.
     pub fn with_default_entries(self, defaults: &Self) -> Self {

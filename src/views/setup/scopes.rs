@@ -180,7 +180,7 @@ impl<'a> ScopeEvidence<'a> {
         let applied: Vec<_> = snapshot
             .stacks
             .iter_lazy()
-            .filter(|it| it.state.is_some())
+            .filter(|it| it.has_used_state())
             .collect();
         if applied.len() <= max_states {
             for &stack in applied.iter() {

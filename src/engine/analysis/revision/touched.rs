@@ -312,6 +312,7 @@ impl<'a> UserSearch<'a> {
             .resources
             .iter()
             .filter(|it| !matches!(it.action, Action::Create | Action::Import | Action::Keep))
+            .filter(|it| !self.moves_out_of_sight(it))
         {
             let mut object = self.new_object(&edit.address, edit.row, is_only_tagged(edit));
             object.action = edit.action;
@@ -393,6 +394,14 @@ impl<'a> UserSearch<'a> {
             let parent_type = &self.stack.address(*parent).resource_type;
             is_part(used.rule(), own_type, parent_type).then_some(parent)
         })
+    }
+
+    /// Whether a resource moves into code that wasn't read, where it may well be unchanged.
+    fn moves_out_of_sight(&self, edit: &ResourceEdit) -> bool {
+        let is_moved = |row: RowId| self.stack.rows[row].extras.moved_to.is_some();
+        edit.action == Action::Unknown
+            && edit.row.is_some_and(is_moved)
+            && find_gap(self.snapshot, self.stack, edit).is_some_and(GapReason::hides_code)
     }
 
     fn new_object(

@@ -27,6 +27,7 @@ use crate::revision::touched::TouchedObject;
 use crate::snapshot::Snapshot;
 
 pub(super) use other_stacks::OtherStacks;
+use other_stacks::is_state_unknown;
 pub(super) use resources::find_gap;
 
 pub struct UncheckedEdit {
@@ -164,7 +165,7 @@ impl EditAudit<'_> {
             // An assumed state may already contain the resource, in which case no import is planned
             // for it.
             let is_unknown = row.planned_claim().is_none() || self.stack.record(id).is_some();
-            if is_unknown && self.stack.real_state().is_none() {
+            if is_unknown && is_state_unknown(self.stack) {
                 return Some(GapReason::NoState.into());
             }
             let gap = self.stack.row_coverage(id, &self.snapshot.registry).gap();

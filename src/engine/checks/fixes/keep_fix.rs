@@ -123,7 +123,7 @@ impl<'a> KeptObjects<'a> {
                 .copied()
                 .filter(is_destroyed)
                 .all(|row| new.contains_key(&row)),
-            Some(NewAddress::Unknown) => return None,
+            Some(NewAddress::Unmovable | NewAddress::Unknown) => return None,
             None => false,
         };
         let mut kept = Self {
@@ -137,7 +137,7 @@ impl<'a> KeptObjects<'a> {
                 _ if is_moved && !is_destroyed(&row) => {}
                 Some(NewAddress::Evident(moved)) => kept.add_move(moved),
                 Some(NewAddress::Likely(moved)) if is_moved => kept.add_move(moved),
-                Some(NewAddress::Unknown) if is_moved => return None,
+                Some(NewAddress::Unmovable | NewAddress::Unknown) if is_moved => return None,
                 _ => kept.removals.add(snapshot, RowRef { row, ..at }).ok()?,
             }
             if kept.block_count() > MAX_BLOCKS {

@@ -46,7 +46,7 @@ impl Evaluation<'_> {
         if let Some(attributes) = lookup.predict_id() {
             return OverlapType::recorded_reference(&attributes, name).map(Value::text);
         }
-        if !self.shows_questions && self.stack.state.is_some() && self.stack.assumed.is_none() {
+        if !self.shows_questions && self.stack.has_used_state() && self.stack.assumed.is_none() {
             // A placeholder would never match the real IDs in the state.
             return None;
         }

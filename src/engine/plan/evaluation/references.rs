@@ -163,10 +163,14 @@ impl Evaluation<'_> {
         };
         // With `ignore_changes`, Terraform keeps the value in the state, which may differ from the
         // configuration.
-        if resource.may_ignore_part_of(attribute) {
+        if resource.may_ignore_changes(&|name, part| name == attribute && part.key().is_none()) {
             return Value::unknown();
         }
         let mut value = self.evaluate(instance, repetition, argument);
+        let ignored_keys = resource.ignored_keys(attribute);
+        if !ignored_keys.is_empty() {
+            value = value.with_uncertain_keys(&ignored_keys);
+        }
         if self.is_inspection {
             value = value.mark_secrets_by_name(attribute);
             let label = resource.base().block().label();

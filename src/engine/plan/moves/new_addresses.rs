@@ -47,8 +47,10 @@ pub enum NewAddress {
     Evident(Move),
     /// No name confirms the move, but this new resource is the single best match.
     Likely(Move),
-    /// We can't suggest a `moved` block, for example because several new resources match, a name is
-    /// unknown, or Terraform would reject the move.
+    /// A new resource has the name recorded in the state, but Terraform would reject the move.
+    Unmovable,
+    /// We can't suggest a `moved` block, for example because several new resources match or a name
+    /// is unknown.
     Unknown,
 }
 
@@ -349,7 +351,8 @@ impl AddressSearch<'_> {
         // added.
         let is_recounted = resolved.address.key != old.key && resolved.address.name == old.name;
         match (is_declared || is_recounted, is_named) {
-            (true, _) => NewAddress::Unknown,
+            (true, true) => NewAddress::Unmovable,
+            (true, false) => NewAddress::Unknown,
             (false, true) => NewAddress::Evident(Move::new(old, new)),
             (false, false) => NewAddress::Likely(Move::new(old, new)),
         }

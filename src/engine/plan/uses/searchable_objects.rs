@@ -17,7 +17,6 @@ use std::sync::Arc;
 
 use gantrycd_identity::search::{Property, PropertyKind, SearchType, TextHash, to_attribute_form};
 use gantrycd_identity::{Address, Mode, PlacementPart, ProviderRules, StateRow};
-use gantrycd_inputs::config::IgnoredPart;
 use gantrycd_inputs::project::{ResourceId, RowId};
 use gantrycd_inputs::state::RecordedRow;
 use gantrycd_language::eval::{KeyLookup, Type, Value, ValueData};
@@ -374,9 +373,6 @@ fn may_be_ignored(property: &Property, instance: &BlockInstance) -> bool {
     instance.block.may_ignore_changes(&|name, part| match part {
         _ if property.kind == PropertyKind::Attribute => TextHash::new(name) == property.name,
         _ if name != scheme.own && name != scheme.sent => false,
-        IgnoredPart::Entry(key) | IgnoredPart::Attribute(key) => {
-            TextHash::for_tag(key) == property.name
-        }
-        IgnoredPart::All | IgnoredPart::Unknown => true,
+        _ => (part.key()).is_none_or(|key| TextHash::for_tag(key) == property.name),
     })
 }

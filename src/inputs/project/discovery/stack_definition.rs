@@ -82,6 +82,11 @@ impl StackDefinition {
         self.state.is_none() && self.absent_state.is_some()
     }
 
+    /// Whether the stack has state other than the empty one that `init` writes to some backends.
+    pub fn has_used_state(&self) -> bool {
+        self.state.as_ref().is_some_and(|it| !it.file.is_unused())
+    }
+
     /// Whether this is an undeclared `default` workspace that was never applied, in a directory
     /// that has other Terraform workspaces.
     pub fn is_unused_default_workspace(&self) -> bool {

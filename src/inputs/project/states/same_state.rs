@@ -74,6 +74,8 @@ pub struct StateIdentity {
     /// Whether the stack is known to be deployed, because its state contains resources or a saved
     /// plan was passed.
     is_applied: bool,
+    /// Whether the backend is known to have no state for the stack.
+    is_never_applied: bool,
     /// The distinct directories of the stack's modules. Empty for a stack without configuration.
     modules: Box<[Arc<Path>]>,
     origin: StackOrigin,
@@ -153,6 +155,7 @@ impl StateIdentity {
             file: state.map(|state| state.path.clone()),
             lineage: state.and_then(|state| state.file.lineage.clone()),
             is_applied: state.is_some() && stack.record_count() > 0 || stack.plan.is_some(),
+            is_never_applied: stack.is_never_applied(),
             modules: modules.collect(),
             origin: stack.origin.clone(),
         }
@@ -176,6 +179,7 @@ impl StateIdentity {
             file: Some(path),
             lineage: None,
             is_applied: true,
+            is_never_applied: false,
             modules: Box::default(),
             origin: if own != SameState::Different {
                 StackOrigin::StateOnly(name)
@@ -186,9 +190,10 @@ impl StateIdentity {
         }
     }
 
-    /// Whether we know which objects the stack manages, from its state or a saved plan.
+    /// Whether we know which objects the stack manages, from its state, its lack of one or a saved
+    /// plan.
     pub fn is_known(&self) -> bool {
-        self.file.is_some() || self.is_applied
+        self.file.is_some() || self.is_applied || self.is_never_applied
     }
 
     /// Lists the addresses at which other stacks can read this state.

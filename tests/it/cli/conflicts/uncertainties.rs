@@ -129,7 +129,15 @@ fn a_teardown_in_the_right_order_passes() {
     ];
     for code in [by_id, by_output.concat()] {
         let workspace = deleted_topic();
+        // A state that has never held anything belongs to a new stack, not to a destroyed one.
         write_with_state(&workspace, "b", &code, &[]);
+        assert_reported(&workspace, "error", "The next apply");
+
+        let state = workspace.read("b/terraform.tfstate");
+        workspace.write(
+            "b/terraform.tfstate",
+            state.replace("\"serial\":1", "\"serial\":2"),
+        );
         assert_reported(&workspace, "information", "the state of stack `b` is empty");
         let markdown = run(workspace.root(), &["check", "--format", "markdown"]);
         assert_eq!(markdown.code, Some(0));

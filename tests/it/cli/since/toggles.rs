@@ -69,6 +69,15 @@ fn a_new_variable_is_not_trusted_if_a_variable_file_may_set_it() {
 }
 
 #[test]
+fn switching_to_another_block_with_the_same_name_is_a_note() {
+    let repository = with_applied_topic("");
+    add_count(&repository);
+    let twin = TOPIC.replacen("\"sales\"", "\"twin\"", 1);
+    repository.write("a/toggle.tf", format!("{OFF}{twin}"));
+    assert_eq!(repository.new_findings(), ["information breaks-reader a"]);
+}
+
+#[test]
 fn moving_a_block_into_a_module_that_is_off_is_never_silent() {
     let moved =
         "moved {\n  from = aws_sns_topic.sales\n  to = module.m[0].aws_sns_topic.sales\n}\n";

@@ -31,7 +31,7 @@ pub(super) fn find_relabeled_objects(
         if !consumers.is_empty()
             && matches!(
                 new_addresses(reviewed.stack(row)).get(&row.row),
-                Some(NewAddress::Evident(_))
+                Some(NewAddress::Evident(_) | NewAddress::Unmovable)
             )
         {
             found.push(FormerObject {

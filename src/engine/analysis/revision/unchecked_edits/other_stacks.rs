@@ -220,7 +220,7 @@ fn has_no_records(stack: &StackInput) -> bool {
 }
 
 /// Whether a stack may have state that we haven't seen.
-fn is_state_unknown(stack: &StackInput) -> bool {
+pub(super) fn is_state_unknown(stack: &StackInput) -> bool {
     stack.real_state().is_none() && !stack.is_never_applied()
 }
 
