@@ -59,6 +59,12 @@ impl Backend {
         })
     }
 
+    /// Whether the block refers to variables or local values, as OpenTofu allows.
+    pub fn is_computed(&self) -> bool {
+        let literals = read_arguments(&self.file, &self.block.body, &());
+        literals.values().any(Option::is_none)
+    }
+
     /// Returns the configuration with references to variables and local values evaluated in
     /// `scope`. OpenTofu allows these in a backend block, but Terraform doesn't.
     pub(crate) fn evaluate(&self, scope: &StaticScope) -> BackendConfig {

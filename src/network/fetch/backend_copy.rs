@@ -115,10 +115,10 @@ pub fn copy_backend(snapshot: &Snapshot, stack: &StackInput) -> Option<Vec<Copie
     Some(files)
 }
 
-/// Whether a stack's backend block uses variables or local values, as OpenTofu allows.
+/// Whether a stack's own backend block uses variables or local values.
 pub(super) fn has_computed_backend(stack: &StackInput) -> bool {
     let backend = stack.module().and_then(|it| it.backend());
-    stack.unit.is_none() && backend.is_some_and(|it| it.config.has_unknown_arguments())
+    stack.unit.is_none() && backend.is_some_and(|it| it.is_computed())
 }
 
 /// Writes a backend of type `kind` as a configuration file. Returns `None` if a value contains `${`

@@ -14,11 +14,12 @@ use gantrycd_identity::Mode;
 use gantrycd_inputs::state::{self, RowVerdict, SourceVersion, State};
 
 use super::pull::{FailureKind, FetchContext, FetchFailure, FetchOutcome, StackResult};
+use super::shared_address::refuse_state_of_other_stack;
 use super::store::{self, ReplacementRefusal};
 use super::targets::{FetchTarget, relative_directory};
 
 /// Writes a stack's state to its inventory file. Without `force`, fails if the cached state is
-/// newer or has a different lineage.
+/// newer or has a different lineage, or if the state evidently belongs to another stack.
 pub(super) fn write_inventory(
     snapshot: &Snapshot,
     target: &FetchTarget,
@@ -31,6 +32,9 @@ pub(super) fn write_inventory(
     let address = target.stored_address();
     let cached = store::read_inventory(path);
     let now = SystemTime::now();
+    if !force && let Some(failure) = refuse_state_of_other_stack(snapshot, &target.stack, &state) {
+        return Err(failure);
+    }
     if !force
         && let Some(cached) = &cached
         && let Some(refusal) = store::refuse_replacement(cached, &state, address.as_ref())

@@ -6,6 +6,7 @@
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_inputs::project::{StackInput, WORKSPACE_FILE, recorded_backend};
+use gantrycd_inputs::state::State;
 use serde_json::Value as Json;
 
 use super::pull::{FailureKind, FetchFailure};
@@ -17,6 +18,17 @@ struct AddressVariable {
     name: &'static str,
     /// The arguments that tell stacks apart, starting with the one that the variable supplies.
     arguments: &'static [&'static str],
+}
+
+impl AddressVariable {
+    fn refuse(&self) -> FetchFailure {
+        let (name, argument) = (self.name, self.arguments[0]);
+        let message = format!(
+            "`{name}` would give several stacks the same state: set each stack's `{argument}` with \
+             `backend_config` in {WORKSPACE_FILE}"
+        );
+        FetchFailure::new(FailureKind::Failed, message)
+    }
 }
 
 const ADDRESS_VARIABLES: [AddressVariable; 2] = [
@@ -33,8 +45,9 @@ const ADDRESS_VARIABLES: [AddressVariable; 2] = [
 ];
 
 /// Returns a failure if `target` takes its state address from an environment variable that may be
-/// meant for another stack. That is any other stack in `run`, or in the whole workspace unless the
-/// user asked for the target by name.
+/// meant for another stack. That is a stack with this very address, or one that relies on the
+/// variable too. If the user asked for the target by name, only the stacks in `run` count as relying
+/// on it.
 pub(super) fn refuse_shared_address(
     snapshot: &Snapshot,
     target: &FetchTarget,
@@ -51,12 +64,30 @@ pub(super) fn refuse_shared_address(
     } else {
         snapshot.stacks.iter_lazy().any(|it| is_rival(it))
     };
-    let (name, argument) = (variable.name, variable.arguments[0]);
-    let message = format!(
-        "`{name}` would give several stacks the same state: set each stack's `{argument}` with \
-         `backend_config` in {WORKSPACE_FILE}"
-    );
-    is_shared.then(|| FetchFailure::new(FailureKind::Failed, message))
+    let value = std::env::var(variable.name).ok()?;
+    let mut backends = snapshot
+        .stacks
+        .iter_lazy()
+        .filter_map(|it| it.backend.as_ref());
+    let is_taken = backends.any(|it| it.text(variable.arguments[0]) == Some(&value));
+    (is_shared || is_taken).then(|| variable.refuse())
+}
+
+/// Returns a failure if an environment variable has led to a `state` that is new to `stack`, but
+/// already cached for a stack in another directory.
+pub(super) fn refuse_state_of_other_stack(
+    snapshot: &Snapshot,
+    stack: &StackInput,
+    state: &State,
+) -> Option<FetchFailure> {
+    let variable = find_variable(snapshot, stack)?;
+    let has_lineage = |stack: &StackInput| {
+        let cached = stack.stored_state();
+        state.lineage.is_some() && cached.is_some_and(|it| it.file.lineage == state.lineage)
+    };
+    let mut others = (snapshot.stacks.iter_lazy())
+        .filter(|it| it.backend.is_some() && it.directory != stack.directory);
+    (!has_lineage(stack) && others.any(|it| has_lineage(it))).then(|| variable.refuse())
 }
 
 /// Finds the variable in our environment that selects a stack's state, because its files, its last

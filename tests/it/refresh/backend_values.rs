@@ -4,20 +4,25 @@
 use gantrycd_support::example::Example;
 use gantrycd_support::mock::{StateBucket, isolated_command, state};
 use gantrycd_support::programs::{Tool, with_each_tool};
-use gantrycd_support::states::{StateServer, bucket};
+use gantrycd_support::states::StateServer;
 
 use crate::refresh::real::push;
-use crate::refresh::{World, arn, run_binary};
+use crate::refresh::{World, run_binary};
 
-const FETCHED: &str = "2 resources, serial 1";
+const FETCHED: &str = "1 resource, serial 1";
 
-/// Starts a server with state for `a` and `b`, each of which manages a bucket of that name.
+fn lineage(stack: &str) -> String {
+    format!("lineage-of-{stack}")
+}
+
+/// Starts a server with state for `a` and `b`. Neither needs a provider, which `init` would download.
 fn start_server(tool: Tool) -> StateServer {
     tool.require();
     let (pipeline, server) = (Example::empty(), StateServer::start());
     for name in ["a", "b"] {
         pipeline.write(&format!("{name}/main.tf"), server.backend(name));
-        push(tool, &pipeline, name, &bucket(&arn(name), 1));
+        let state = serde_json::from_str(&state(&lineage(name), 1)).unwrap();
+        push(tool, &pipeline, name, &state);
     }
     server
 }
@@ -45,7 +50,7 @@ fn init(tool: Tool, clone: &Example, stack: &str, variables: &[(&str, &str)]) {
 
 fn has_own_state(clone: &Example, stack: &str) -> bool {
     let inventory = clone.read(&format!(".gantrycd/state/{stack}.json"));
-    inventory.contains(&format!("\"{}\"", arn(stack)))
+    inventory.contains(&lineage(stack))
 }
 
 #[test]
@@ -75,7 +80,16 @@ fn gitlab_managed_state_is_never_cached_for_another_stack() {
         );
         // Only `a` still lacks state, but the variable isn't meant for it.
         refresh(tool, &clone, "--changed", &variables);
+        refresh(tool, &clone, "a", &variables);
         assert!(!clone.path(".gantrycd/state/a.json").exists());
+        // Nor is it if `a` is the only stack left without an address of its own.
+        std::fs::remove_dir_all(clone.path(".gantrycd")).unwrap();
+        let address = server.address("b");
+        let settings =
+            format!("stack \"b\" {{\n  backend_config = {{ address = {address:?} }}\n}}\n");
+        clone.write("gantrycd.hcl", settings);
+        refresh(tool, &clone, "--all", &variables);
+        assert!(has_own_state(&clone, "b") && !clone.path(".gantrycd/state/a.json").exists());
 
         let address = server.address("{directory:-1}");
         let settings =
