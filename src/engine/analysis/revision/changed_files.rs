@@ -89,15 +89,6 @@ impl ChangedFiles {
                 files.flat_map(|it| list_definitions(it)).collect(),
             );
         }
-        // A value that goes from known to unknown is reported separately.
-        let is_known = |stack: &LazyStack, name: &str| {
-            stack
-                .input_variables
-                .values
-                .get(name)
-                .is_some_and(|it| it.is_wholly_known())
-        };
-        variables.retain(|name| !is_known(old, name) || is_known(new, name));
         InputEdits {
             variables,
             has_data_files: new.reads_from(&old.overlay),

@@ -262,6 +262,24 @@ impl Comparison<'_> {
         })
     }
 
+    /// For a block whose instances were unknown in the old version, finds one of its rows that the
+    /// apply may not keep.
+    fn find_row_at_risk(&self, old: Declared) -> Option<RowId> {
+        let Self { before, after, .. } = self;
+        let older = before
+            .plan
+            .rows_of_resource(old.block)
+            .filter(|_| old.is_placeholder);
+        older
+            .filter_map(|row| self.find_row(before.plan.rows[row].planned_address()))
+            .find(|row| {
+                !matches!(
+                    after.plan.rows.change(*row).action,
+                    Action::Keep | Action::Update
+                )
+            })
+    }
+
     fn compare_resources(&self, mut resources: Resources) -> Vec<ResourceEdit> {
         let Self { before, after, .. } = self;
         let mut edits = Vec::new();
@@ -300,7 +318,7 @@ impl Comparison<'_> {
             }
         }
         for (address, old) in resources.old {
-            let row = self.find_row(&address);
+            let row = (self.find_row(&address)).or_else(|| self.find_row_at_risk(old));
             let action = row.map_or(Action::Destroy, |row| after.plan.rows.change(row).action);
             edits.push(ResourceEdit {
                 old_block: Some(old.block),

@@ -16,6 +16,7 @@ use gantrycd_base::files::file_name;
 use imbl::{HashMap, HashSet, OrdMap};
 
 use super::layers::VariableLayer;
+use crate::project::loading::missing_content::Encryption;
 use crate::project::{StackDefinition, Workspace};
 
 /// All the `.tfvars` files in a workspace. Cheap to clone.
@@ -67,6 +68,8 @@ impl VariableFiles {
                     }
                     files.insert_manual(file);
                 }
+                // SOPS files hold secrets, which have no other known value to override.
+                (None, None) if tracked.encryption == Some(Encryption::Sops) => {}
                 (None, None) if tracked.encryption.is_some() || tracked.problem.is_some() => {
                     files.unread.push(path.clone())
                 }

@@ -69,6 +69,23 @@ fn a_new_variable_is_not_trusted_if_a_variable_file_may_set_it() {
 }
 
 #[test]
+fn switching_off_a_block_with_an_unknown_count_is_listed() {
+    let repository =
+        with_applied_topic("variable \"create\" {}\nvariable \"env\" { default = \"dev\" }\n");
+    add_count(&repository);
+    repository.commit();
+    let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
+    repository.import_state("a", &[("aws_sns_topic.sales[0]", topic)]);
+    repository.edit(
+        "a/main.tf",
+        "var.create ?",
+        "var.create && var.env == \"prod\" ?",
+    );
+    let lines = list_unchecked(&repository).concat();
+    assert!(lines.contains("`aws_sns_topic.sales`"), "{lines}");
+}
+
+#[test]
 fn switching_to_another_block_with_the_same_name_is_a_note() {
     let repository = with_applied_topic("");
     add_count(&repository);

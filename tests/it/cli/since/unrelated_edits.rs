@@ -167,3 +167,23 @@ fn a_new_stack_is_part_of_the_change_if_it_takes_the_name_of_a_moved_one() {
     let lines = list_unchecked(&repository).concat();
     assert!(lines.contains("`module.m` in stack `a`"), "{lines}");
 }
+
+#[test]
+fn a_new_variable_file_hides_no_edit_to_the_same_variable() {
+    const SOPS: &str = r#"{"data": "ENC[]", "sops": {"mac": "ENC[]"}}"#;
+    let topic = TOPIC.replace("= \"sales\"", "= var.name") + "variable \"name\" {}\n";
+    let review_beside = |text: &str| {
+        let repository = Repository::new(&[("a", &topic), ("b", READER)]);
+        repository.write("a/terraform.tfvars", "name = \"sales\"\n");
+        repository.commit();
+        repository.write("a/terraform.tfvars", "name = \"other\"\n");
+        repository.write("a/prod.tfvars", text);
+        (
+            repository.new_findings(),
+            list_unchecked(&repository).concat(),
+        )
+    };
+    assert_eq!(review_beside(SOPS).0, ["warning breaks-reader a"]);
+    let (_, lines) = review_beside("name = \"third\"\n");
+    assert!(lines.contains("`aws_sns_topic.sales`"), "{lines}");
+}
