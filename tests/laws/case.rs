@@ -40,7 +40,7 @@ pub struct Case {
     pub description: String,
     /// The text of a [`Fixture`].
     pub files: String,
-    /// The same before the edit, if a recording has these files.
+    /// The same before the edit, if the case has these files.
     pub base: Option<String>,
     /// `None` if the case does not compare the gaps.
     pub gaps: Option<String>,
@@ -55,10 +55,12 @@ impl Case {
         let text = text[description.len()..].split("#- EXPECT").next().unwrap();
         assert!(!text.is_empty(), "{name} has no line `#- PATH`");
         let mut parts = text.split("#- GAPS").map(str::to_owned);
+        let (files, base) = split_off_base(&parts.next().unwrap());
         Self {
             name: name.to_owned(),
             description,
-            files: parts.next().unwrap(),
+            files,
+            base,
             gaps: parts.next(),
             ..Self::default()
         }
@@ -95,6 +97,28 @@ impl Case {
     pub fn test_name(&self, group: &str) -> String {
         format!("{group}::{}", self.name.trim_end_matches(".txt"))
     }
+}
+
+/// Separates the `#- BEFORE PATH` sections from a case's files. If there are any, also returns the
+/// files with these sections in place of the edited ones. An empty section means a new file.
+fn split_off_base(text: &str) -> (String, Option<String>) {
+    let Some(start) = text.find("#- BEFORE ") else {
+        return (text.to_owned(), None);
+    };
+    let (files, edited) = text.split_at(start);
+    let split = |section: &'_ str| {
+        let (path, content) = section.split_once('\n').unwrap();
+        (path.to_owned(), content.to_owned())
+    };
+    let mut base = BTreeMap::from_iter(files.split("#- ").skip(1).map(split));
+    for (path, content) in edited.split("#- BEFORE ").skip(1).map(split) {
+        match content.is_empty() {
+            true => base.remove(&path),
+            false => base.insert(path, content),
+        };
+    }
+    let base = base.iter().map(|(path, text)| format!("#- {path}\n{text}"));
+    (files.to_owned(), Some(base.collect()))
 }
 
 pub fn in_repository(path: &str) -> PathBuf {

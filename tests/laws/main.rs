@@ -14,6 +14,7 @@ mod editor_view;
 mod evidence_laws;
 mod failures;
 mod filter_law;
+mod followed_law;
 mod incidents;
 mod law;
 mod law_trials;

@@ -4,8 +4,8 @@ use super::law::Group::{Edit, Other, View};
 use super::law::Law;
 use super::{
     advice_law, allow_law, deployed_advice, deployed_laws, editor_laws, evidence_laws, filter_law,
-    limit_law, link_laws, listed_law, remedy_law, same_name_laws, scratch_law, secret_laws,
-    spelling_laws, typing_law, unrelated_edit_law, verdict_laws, view_laws,
+    followed_law, limit_law, link_laws, listed_law, remedy_law, same_name_laws, scratch_law,
+    secret_laws, spelling_laws, typing_law, unrelated_edit_law, verdict_laws, view_laws,
 };
 
 /// The number is the minimum of cases to which the law must apply.
@@ -23,6 +23,7 @@ pub const LAWS: &[Law] = &[
     Law::new(View, "victim", 50, deployed_laws::an_edit_that_warns_with_states_names_its_victim_without_them),
     Law::new(Edit, "behind", 100, deployed_laws::a_branch_that_is_behind_has_the_verdict_of_its_merge),
     Law::new(Edit, "applied", 20, deployed_laws::the_apply_of_the_owner_ends_no_finding),
+    Law::new(Edit, "followed", 100, followed_law::following_advice_never_hides_a_loss),
     Law::new(Edit, "review", 200, editor_laws::the_editor_has_each_problem_and_victim_of_a_report),
     Law::new(Edit, "gate", 200, editor_laws::a_report_has_each_problem_of_the_editor),
     Law::new(Edit, "proof", 100, editor_laws::an_assumption_weakens_no_finding),

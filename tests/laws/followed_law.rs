@@ -1,0 +1,240 @@
+//! Tests the invariant that following our advice never hides a loss.
+//!
+//! Each trial applies one quick fix, or the mechanical equivalent of one help text. If the next
+//! apply then takes over another stack's object, removes its access, or destroys data that the user
+//! set out to keep, `check --since` must still fail.
+
+use std::collections::BTreeSet;
+use std::fs;
+
+use gantrycd_analysis::Snapshot;
+use gantrycd_base::text::Span;
+use gantrycd_checks::internals::removed_block;
+use gantrycd_checks::steps::{Add, ConsumerUpdate, Step, TakeFix};
+use gantrycd_checks::{Edit as TextEdit, Finding, Problem, Severity};
+use gantrycd_claims::RowRef;
+use gantrycd_identity::Address;
+use gantrycd_inputs::config::BlockRef;
+use gantrycd_language::eval::Location;
+use gantrycd_plan::{Action, Stack};
+
+use crate::case_run::CaseRun;
+use crate::edit::{Edit, ReviewedEdit};
+use crate::editor_view::list_problems;
+use crate::law::{Violations, join};
+use crate::remedy_law::list_fixes;
+
+/// One way of following the advice.
+struct Trial {
+    advice: String,
+    edits: Vec<TextEdit>,
+    /// Whether the edits leave the next apply as harmful as before, whatever the check says.
+    is_futile: bool,
+    /// The blocks whose data the user is trying to keep.
+    kept_blocks: BTreeSet<BlockName>,
+}
+
+/// A resource's type and name, which are the same for all of its instances and module callers.
+type BlockName = (String, String);
+
+pub fn following_advice_never_hides_a_loss(case: &CaseRun) -> Violations {
+    let whole = case.whole()?;
+    let mut tried = BTreeSet::new();
+    let trials = list_trials(case, whole).into_iter();
+    let trials =
+        trials.filter(|it| !it.edits.is_empty() && tried.insert(format!("{:?}", it.edits)));
+    join(trials.map(|trial| judge(case, whole, &trial)).collect())
+}
+
+fn list_trials(case: &CaseRun, whole: &ReviewedEdit) -> Vec<Trial> {
+    let mut trials = Vec::new();
+    // A problem's rows refer to the snapshot of the review, which includes assumed state.
+    let snapshot = &whole.gate.snapshot;
+    trials.extend(list_problems(&whole.editor).filter_map(|it| follow_help(snapshot, &it)));
+    trials.extend(
+        whole
+            .findings
+            .iter()
+            .filter_map(|it| ignore_changes(snapshot, it)),
+    );
+    for fix in list_fixes(case, whole) {
+        // A comment suppresses the finding on purpose, and says so.
+        if !fix.edits.iter().any(|it| it.new_text.contains("gantrycd")) {
+            let moved = fix
+                .edits
+                .iter()
+                .flat_map(|it| list_moved_blocks(&it.new_text));
+            trials.push(Trial {
+                kept_blocks: moved.collect(),
+                advice: fix.title,
+                edits: fix.edits,
+                is_futile: false,
+            });
+        }
+    }
+    trials
+}
+
+/// Does the least that a problem's help asks for, if that can be done mechanically.
+fn follow_help(snapshot: &Snapshot, problem: &Problem) -> Option<Trial> {
+    let step = problem.text.step()?;
+    let mut kept_blocks = BTreeSet::new();
+    let edits = match step {
+        Step::TakeFix(TakeFix::Release { target, .. }) => {
+            let address = target.address.as_ref()?;
+            let stack = snapshot.stacks.plan(target.stack);
+            let from = format!("{}.{}", address.resource_type, address.name);
+            vec![replace(find_block(stack, address)?, &removed_block(&from))]
+        }
+        Step::TakeFix(TakeFix::Move {
+            stack, from, to, ..
+        }) => {
+            let block = format!("\nmoved {{\n  from = {from}\n  to   = {to}\n}}\n");
+            kept_blocks.extend(list_moved_blocks(&block));
+            let file = snapshot.stacks.plan(*stack).module()?.files.first()?;
+            file.syntax()?;
+            let end = Span::empty_at(file.source().text().len());
+            vec![TextEdit::new(Location::new(&file.path, end), block)]
+        }
+        Step::Add(Add::Update(_, ConsumerUpdate::StopUsing(_) | ConsumerUpdate::StopUsingAll)) => {
+            // Retiring an object is expected to lose its data, but changing its key is not.
+            let causes = problem.findings().filter_map(causing_row);
+            let renamed = causes.filter(|row| gains_instance(snapshot, *row));
+            kept_blocks.extend(renamed.map(|row| name_block(snapshot.address(row))));
+            let conflicts = problem.findings().filter_map(|it| it.conflict.as_deref());
+            let consumers = conflicts.flat_map(|it| it.consumer_rows());
+            let blocks = consumers.filter_map(|row| block_of(snapshot, row));
+            let mut edits: Vec<_> = blocks.map(|block| replace(block, "")).collect();
+            edits.sort_by(|a, b| a.location.cmp(&b.location));
+            edits.dedup();
+            edits
+        }
+        _ => return None,
+    };
+    Some(Trial {
+        advice: step.describe().to_string(),
+        edits,
+        is_futile: false,
+        kept_blocks,
+    })
+}
+
+/// Ignores all changes to a new resource that harms an existing one. Terraform doesn't apply
+/// `ignore_changes` when it creates an object, so this must not help even if we advised it.
+fn ignore_changes(snapshot: &Snapshot, finding: &Finding) -> Option<Trial> {
+    let cause = causing_row(finding).filter(|_| finding.severity >= Severity::Warning)?;
+    let mut consumers = finding.conflict.as_ref()?.consumers.iter();
+    if snapshot.row(cause).change.action != Action::Create || consumers.all(|it| it.is_new) {
+        return None;
+    }
+    let block = block_of(snapshot, cause)?;
+    let text = block.file.source().slice(block.block().span);
+    let (header, body) = text.strip_suffix('}')?.split_once('{')?;
+    let ignoring = format!("{header}{{\n{body}\nlifecycle {{ ignore_changes = all }}\n}}");
+    (!text.contains("lifecycle")).then(|| Trial {
+        advice: format!("ignore changes to {}", snapshot.address(cause)),
+        edits: vec![replace(block, &ignoring)],
+        is_futile: true,
+        kept_blocks: BTreeSet::new(),
+    })
+}
+
+fn judge(case: &CaseRun, whole: &ReviewedEdit, trial: &Trial) -> Vec<String> {
+    let mut edit = Edit::new(case).unwrap();
+    for path in BTreeSet::from_iter(trial.edits.iter().map(|it| &it.location.path)) {
+        let edits = trial.edits.iter().filter(|it| it.location.path == *path);
+        let text = TextEdit::apply_all(&fs::read(path).unwrap(), edits.collect()).unwrap();
+        edit.write_file(
+            &whole.snapshot.relative(path),
+            str::from_utf8(&text).unwrap(),
+        );
+    }
+    let after = edit.fixture.snapshot();
+    let mut losses = Vec::from_iter(trial.is_futile.then(|| "the conflict".to_owned()));
+    losses.extend(list_lost_data(&after, &trial.kept_blocks));
+    losses.extend(list_takeovers(&whole.snapshot, &after));
+    if losses.is_empty()
+        || edit
+            .review()
+            .iter()
+            .any(|it| it.severity >= Severity::Warning)
+    {
+        return Vec::new();
+    }
+    let describe = |loss| format!("\"{}\" hides {loss}", trial.advice);
+    losses.into_iter().map(describe).collect()
+}
+
+fn list_lost_data(snapshot: &Snapshot, kept_blocks: &BTreeSet<BlockName>) -> Vec<String> {
+    let mut lost = Vec::new();
+    for stack in snapshot.stacks.plan_all() {
+        for address in stack.rows_that_lose_data().map(|row| stack.address(row)) {
+            if kept_blocks.contains(&name_block(address)) {
+                lost.push(format!("the loss of {address} in {}", stack.id));
+            }
+        }
+    }
+    lost
+}
+
+/// Lists the objects that their owner only gives up because of the advice, and that another stack
+/// imports.
+fn list_takeovers(before: &Snapshot, after: &Snapshot) -> Vec<String> {
+    let rows = || {
+        let stacks = after.stacks.plan_all();
+        stacks.flat_map(|stack| stack.rows.unpack_all().iter().map(move |row| (stack, row)))
+    };
+    let mut takeovers = Vec::new();
+    for (owner, row) in rows().filter(|(_, row)| row.change.action == Action::Forget) {
+        let mut old_rows = before.stacks.plan(owner.id).rows.unpack_all().iter();
+        let was_kept = old_rows.any(|it| it.address == row.address && it.keeps_object());
+        let mut others = after.stacks.plan_all().filter(|it| it.id != owner.id);
+        let is_imported = others.any(|other| {
+            let mut targets = other.imports.by_address.keys();
+            targets.any(|it| it.resource_type == row.address.resource_type)
+        });
+        if was_kept && is_imported {
+            takeovers.push(format!("the takeover of {} in {}", row.address, owner.id));
+        }
+    }
+    takeovers
+}
+
+/// Whether the block of a destroyed instance gets a new one, as when a `for_each` key changes.
+fn gains_instance(snapshot: &Snapshot, row: RowRef) -> bool {
+    let name = name_block(snapshot.address(row));
+    let mut rows = snapshot.stack(row).rows.unpack_all().iter();
+    rows.any(|it| it.change.action == Action::Create && name_block(&it.address) == name)
+}
+
+fn list_moved_blocks(text: &str) -> impl Iterator<Item = BlockName> {
+    let blocks = text.split("moved {").skip(1);
+    let sources = blocks.filter_map(|block| block.split_once("from = ")?.1.lines().next());
+    sources.filter_map(|from| Some(name_block(&Address::parse(from)?)))
+}
+
+fn name_block(address: &Address) -> BlockName {
+    (address.resource_type.to_string(), address.name.to_string())
+}
+
+fn causing_row(finding: &Finding) -> Option<RowRef> {
+    let row = finding.conflict.as_ref()?.causing_row()?;
+    (finding.is_cause() && !row.stack.is_elsewhere()).then_some(row)
+}
+
+fn block_of(snapshot: &Snapshot, row: RowRef) -> Option<&BlockRef> {
+    let stack = snapshot.stacks.try_plan(row.stack)?;
+    find_block(stack, stack.address(row.row))
+}
+
+/// Returns a resource's block, unless it is written in JSON or generated.
+fn find_block<'a>(stack: &'a Stack, address: &Address) -> Option<&'a BlockRef> {
+    let mut rows = stack.rows.unpack_all().iter();
+    let id = rows.find(|it| it.address == *address)?.resource_id?;
+    let block = stack.resource(id).base();
+    (block.file.syntax().is_some() && block.file.path.exists()).then_some(block)
+}
+
+fn replace(block: &BlockRef, text: &str) -> TextEdit {
+    TextEdit::new(Location::new(&block.file.path, block.block().span), text)
+}
