@@ -116,6 +116,16 @@ pub struct Address {
 }
 
 impl Address {
+    /// Removes all instance keys, so that the address covers every instance of the resource.
+    pub fn without_keys(&self) -> Self {
+        let calls = self.module.steps().iter();
+        Self {
+            module: calls.map(|(name, _)| (name.clone(), None)).collect(),
+            key: None,
+            ..self.clone()
+        }
+    }
+
     /// Like `to_string`, but preallocates enough space for a typical address.
     pub fn to_text(&self) -> String {
         let mut text = String::with_capacity(96);

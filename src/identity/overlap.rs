@@ -214,6 +214,10 @@ pub struct OverlapRule {
     /// For a list, whether destroying the resource removes all children.
     #[serde(default)]
     pub clears: bool,
+    /// For a list, whether the resource type exists only to forbid other entries, so that giving up
+    /// the list would defeat its purpose.
+    #[serde(default)]
+    pub is_lock: bool,
     /// For a parent, a provider setting that blocks destroying the parent while it has content,
     /// unless set to false.
     pub protected_by: Option<&'static str>,

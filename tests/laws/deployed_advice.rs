@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_checks::steps::{Step, TakeFix, Target};
+use gantrycd_checks::steps::{Revision, Step, TakeFix, Target};
 use gantrycd_checks::{Finding, Fix, run, try_edits};
 use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::settings::Settings;
@@ -55,6 +55,8 @@ fn judge_step(snapshot: &Snapshot, finding: &Finding) -> Option<&'static str> {
         Step::Revise(_) if !step.describe().to_string().starts_with("if ") => {
             Some("reverts an applied edit without a condition")
         }
+        // An `import` block does nothing for the instances that are already in a state.
+        Step::Revise(revise) if matches!(revise.revision, Revision::CheckImport(_)) => None,
         Step::Revise(revise) if count_instances(snapshot, &revise.target) > 1 => {
             let is_limited = snapshot.revision.is_some() && revise.target.is_shared;
             (!is_limited).then_some("edits the block of other instances")

@@ -10,7 +10,7 @@ use std::fs;
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::Span;
 use gantrycd_checks::internals::removed_block;
-use gantrycd_checks::steps::{Add, ConsumerUpdate, Step, TakeFix};
+use gantrycd_checks::steps::{Add, ConsumerUpdate, MovePlace, Step, TakeFix};
 use gantrycd_checks::{Edit as TextEdit, Finding, Problem, Severity};
 use gantrycd_claims::RowRef;
 use gantrycd_identity::Address;
@@ -87,12 +87,18 @@ fn follow_help(snapshot: &Snapshot, problem: &Problem) -> Option<Trial> {
             vec![replace(find_block(stack, address)?, &removed_block(&from))]
         }
         Step::TakeFix(TakeFix::Move {
-            stack, from, to, ..
+            place, from, to, ..
         }) => {
             let block = format!("\nmoved {{\n  from = {from}\n  to   = {to}\n}}\n");
             kept_blocks.extend(list_moved_blocks(&block));
-            let file = snapshot.stacks.plan(*stack).module()?.files.first()?;
-            file.syntax()?;
+            let directory = match place {
+                MovePlace::Stack(id) => snapshot.stacks.lazy(*id).module()?.directory.to_path_buf(),
+                MovePlace::Module(directory) => snapshot.root.join(&**directory),
+            };
+            let mut files = snapshot.editable_files();
+            let file = files.find(|it| {
+                it.path.parent() == Some(&directory) && it.path.extension() == Some("tf".as_ref())
+            })?;
             let end = Span::empty_at(file.source().text().len());
             vec![TextEdit::new(Location::new(&file.path, end), block)]
         }

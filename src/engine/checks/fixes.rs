@@ -15,6 +15,7 @@ mod ignore_comment_fix;
 pub(crate) mod keep_fix;
 pub(super) mod key_uses;
 pub(super) mod move_fix;
+mod move_place;
 pub(super) mod object_editor;
 pub(super) mod opt_out;
 mod outdated_blocks;

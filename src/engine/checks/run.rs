@@ -14,6 +14,7 @@ pub(crate) mod moved_objects;
 mod runner;
 mod settings;
 mod shared_files;
+mod shared_state_losses;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_inputs::settings::Settings;

@@ -13,6 +13,7 @@
 //! user needs a `removed` and an `import` block, or a `moved` block if it stays in the same stack.
 //! `moved_objects` finds moves between stacks, and `new_addresses` finds renames within one.
 
+mod changed_keys;
 mod deployment;
 mod fingerprints;
 mod moved_object;
@@ -21,6 +22,7 @@ mod new_addresses;
 mod pasted_block;
 mod similarity;
 
+pub use changed_keys::ChangedKeys;
 pub use deployment::{Deployment, select_declared};
 pub use fingerprints::MoveFingerprint;
 pub(super) use fingerprints::MoveFingerprints;

@@ -7,12 +7,13 @@
 //! applied. For example, `from = aws_vpc.old` in `module.net["a"]` means
 //! `module.net["a"].aws_vpc.old`.
 
+use gantrycd_base::text::{Source, Span};
 use gantrycd_identity::address::{AddressParts, ResourceStep};
 use gantrycd_identity::{Address, InstanceKey, Mode, ModulePath, ModuleStep};
-use gantrycd_language::syntax::Expression;
+use gantrycd_language::syntax::{Expression, parse_expression};
 
 use super::address_index::{AddressIndex, IndexStep};
-use super::{BlockRef, Module};
+use super::{BlockRef, MergedBlock, Module};
 
 /// An address in a `moved`, `removed` or `import` block. It names a module call, a resource or one
 /// instance of either, relative to the module that contains the block.
@@ -103,12 +104,27 @@ impl MoveEndpoint {
 
     /// Whether `module` declares the module call or resource that the address starts with.
     pub(crate) fn starts_in(&self, module: &Module) -> bool {
+        self.find_start(module).is_some()
+    }
+
+    /// Returns the module call or resource that the address starts with, if `module` declares it.
+    pub fn find_start<'m>(&self, module: &'m Module) -> Option<&'m MergedBlock> {
         if let Some(call) = self.first_call() {
-            return module.calls.contains(call);
+            return module.calls.get(call);
         }
-        self.resource.iter().any(|(mode, resource_type, name, _)| {
-            module.resource(*mode, resource_type, name).is_some()
-        })
+        let (mode, resource_type, name, _) = self.resource.as_ref()?;
+        module.resource(*mode, resource_type, name)
+    }
+
+    pub fn parse(text: &str) -> Option<Self> {
+        let span = Span::new(0, text.len());
+        Self::from_expression(&parse_expression(&Source::new(text), span))
+    }
+
+    fn keys(&self) -> impl Iterator<Item = &InstanceKey> {
+        let calls = self.module.iter().map(|(_, key)| key);
+        let resource = self.resource.iter().map(|(.., key)| key);
+        calls.chain(resource).flatten()
     }
 
     /// Converts the address to steps for an [`AddressIndex`], prefixed with the module calls in
@@ -239,6 +255,24 @@ impl MovedBlock {
     /// from the root to the module that contains the block.
     pub fn index_steps<'a>(&'a self, module: &'a [Box<str>]) -> [Vec<IndexStep<'a>>; 2] {
         [self.from.index_steps(module), self.to.index_steps(module)]
+    }
+
+    /// If both addresses lead into the same module instance, returns the name of its call and the
+    /// block as it would be written inside that module.
+    pub fn inside_common_call(&self) -> Option<(&str, Self)> {
+        let inner = Self {
+            from: self.from.inside_first_call()?,
+            to: self.to.inside_first_call()?,
+        };
+        let call = self.from.first_call()?;
+        (self.from.module.first() == self.to.module.first()).then_some((call, inner))
+    }
+
+    /// Whether an address has an instance key that may differ between the module's callers. That is
+    /// any key except `[0]`, which `count` gives to an optional resource.
+    pub fn names_chosen_key(&self) -> bool {
+        let mut keys = self.from.keys().chain(self.to.keys());
+        keys.any(|key| *key != InstanceKey::Index(0))
     }
 
     /// Whether the block moves a module, along with all of its resources.

@@ -16,6 +16,7 @@ mod editor;
 mod everyday_mistakes;
 mod external_readers;
 mod filters;
+mod followed_advice;
 mod foreign_edits;
 mod generated_ids;
 mod git;

@@ -81,7 +81,8 @@ impl ChangedFiles {
             .edited_names
             .iter()
             .filter(|(path, _)| new.takes_values_from(path));
-        let mut variables: BTreeSet<_> = files.flat_map(|(_, names)| names.clone()).collect();
+        let edited = files.clone().flat_map(|(_, names)| names.clone());
+        let mut variables: BTreeSet<_> = edited.collect();
         if let Some(unit) = new.unit.as_ref().filter(|_| !variables.is_empty()) {
             let files = unit.read_files().filter_map(|path| snapshot.file(path));
             add_dependents(
@@ -89,6 +90,16 @@ impl ChangedFiles {
                 files.flat_map(|it| list_definitions(it)).collect(),
             );
         }
+        // Deleting a variable's only value makes it unknown, which is reported separately.
+        let files = files.filter_map(|(path, _)| snapshot.file(path));
+        let assigned: BTreeMap<_, _> = files.flat_map(|it| list_definitions(it)).collect();
+        let is_known = |stack: &LazyStack, name: &str| {
+            let value = stack.input_variables.values.get(name);
+            value.is_some_and(|it| it.is_wholly_known())
+        };
+        variables.retain(|name| {
+            assigned.contains_key(name) || !is_known(old, name) || is_known(new, name)
+        });
         InputEdits {
             variables,
             has_data_files: new.reads_from(&old.overlay),

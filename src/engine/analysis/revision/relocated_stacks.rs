@@ -16,7 +16,7 @@
 use std::collections::{BTreeSet, HashSet};
 
 use gantrycd_identity::Mode;
-use gantrycd_inputs::project::{StackId, StackInput, StateAddress};
+use gantrycd_inputs::project::{StackId, StackInput, StateAddress, WrittenStates};
 use gantrycd_plan::LazyStack;
 
 use super::successors::has_configuration;
@@ -70,7 +70,7 @@ pub(super) fn find_unmigrated_states(
             .map(|id| current.stacks.lazy(*id))
             .any(|relocated_stack| {
                 uses_address_without_backend_config(relocated_stack, address)
-                    || resource_count.is_none() && has_applied_workspace(current, relocated_stack)
+                    || resource_count.is_none() && has_known_workspaces(current, relocated_stack)
             });
         // If two stacks swap their state keys, each state is still in use, but by the wrong stack.
         let is_swapped = relocated_stacks == [former]
@@ -84,16 +84,24 @@ pub(super) fn find_unmigrated_states(
             && !is_explained
             && (is_swapped || !is_state_written(current, address))
         {
+            let pattern = old.workspace_pattern().filter(|_| {
+                resource_count.is_none()
+                    && relocated_stacks == [former]
+                    && !matches!(old.written_states(), WrittenStates::Own)
+            });
             states.push(AbandonedState {
                 former,
-                address: address.describe(&older.root),
+                is_for_workspaces: pattern.is_some(),
+                address: match pattern {
+                    Some(pattern) => pattern.describe_pattern(&older.root),
+                    None => address.describe(&older.root),
+                },
                 resource_count,
                 difference: DeploymentDifference::find(
                     old,
                     current.stacks.lazy(relocated_stacks[0]),
                 ),
                 relocated_stacks,
-                is_for_workspaces: false,
             });
         }
     }
@@ -134,7 +142,7 @@ fn find_abandoned_workspaces(
         && old.find_state_address() == new.find_state_address()
         && old.seems_to_use_workspaces()
         && may_have_remote_resources(old, &address)
-        && !has_applied_workspace(current, new);
+        && !has_known_workspaces(current, new);
     is_abandoned.then(|| AbandonedState {
         former: old.id,
         address: address.describe_pattern(&current.root),
@@ -247,13 +255,21 @@ fn uses_address_without_backend_config(stack: &StackInput, address: &StateAddres
     stack.origin.is_backend_file() && !stack.has_siblings() && own.as_ref() == Some(address)
 }
 
-/// Whether another Terraform workspace in the same directory has resources in its state. If the
-/// other workspaces have been migrated, the one left behind is probably an unused `default`.
-fn has_applied_workspace(snapshot: &Snapshot, stack: &StackInput) -> bool {
-    stack.has_siblings()
-        && snapshot.stacks.iter_lazy().any(|other| {
-            other.directory == stack.directory
-                && other.workspace != stack.workspace
-                && StateContent::new(other).has_resources()
-        })
+/// Whether we know all the Terraform workspaces that `stack` stands for, so that each is checked on
+/// its own. An undeclared `default` workspace stands for any that neither `gantrycd.hcl` nor a CI
+/// workflow lists, and migrating one of those proves nothing about the others.
+fn has_known_workspaces(snapshot: &Snapshot, stack: &StackInput) -> bool {
+    let is_migrated = |address: &StateAddress| {
+        let mut owners = snapshot.claims.states.owners(address).iter();
+        owners.any(|id| StateContent::new(snapshot.stacks.lazy(*id)).has_resources())
+    };
+    match stack.written_states() {
+        WrittenStates::Own => false,
+        WrittenStates::Selected(addresses) if addresses.iter().all(is_migrated) => true,
+        WrittenStates::Selected(_) | WrittenStates::AnyWorkspace => {
+            let mut others = snapshot.stacks.iter_lazy();
+            stack.has_siblings()
+                && others.any(|it| it.directory == stack.directory && it.is_declared)
+        }
+    }
 }

@@ -146,7 +146,7 @@ impl<'a> Anchor<'a> {
             Role::Edit => {
                 related.retain(|other| other.location != self.location);
                 related.push(RelatedLocation::new(
-                    "the edit causes the problem here",
+                    "the problem shows up here",
                     block.clone(),
                 ));
             }

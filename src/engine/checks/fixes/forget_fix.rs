@@ -75,7 +75,7 @@ impl RemovalEdits {
             return self.add_call(snapshot, stack, call);
         }
         let resource = format!("{}.{}", address.resource_type, address.name);
-        let whole = whole_resource(address);
+        let whole = address.without_keys().to_string();
         if self.known_addresses.contains(&whole) {
             return Ok(());
         }
@@ -206,17 +206,6 @@ fn enclosing_calls(address: &Address) -> impl Iterator<Item = ModulePath> {
     (1..=steps.len()).map(|length| without_keys(&steps[..length]))
 }
 
-/// Formats an address without any instance keys, so that it covers every instance of the resource.
-fn whole_resource(address: &Address) -> String {
-    let module = without_keys(address.module.steps());
-    Address {
-        module,
-        key: None,
-        ..address.clone()
-    }
-    .to_string()
-}
-
 /// A stack's `import` blocks, indexed by each `removed` address that would cover their target: the
 /// resource and its enclosing module calls.
 struct ImportBlocks(HashMap<String, Vec<BlockRef>>);
@@ -233,7 +222,7 @@ fn index_imports(stack: &Stack) -> ImportBlocks {
             continue;
         };
         let calls = enclosing_calls(&target).map(|call| call.to_string());
-        for address in calls.chain([whole_resource(&target)]) {
+        for address in calls.chain([target.without_keys().to_string()]) {
             imports.entry(address).or_default().push(block.clone());
         }
     }

@@ -16,17 +16,21 @@
 //! two cases must be told apart, because forgetting a resource that was only renamed would make the
 //! apply fail or create a second object.
 
-use crate::model::steps::TakeFix;
+use std::collections::BTreeMap;
+
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{count_noun, quote};
 use gantrycd_claims::RowRef;
+use gantrycd_inputs::config::ConfigFile;
 use gantrycd_inputs::project::RowId;
 use gantrycd_plan::Action;
-use gantrycd_plan::moves::{Move, NewAddress, NewAddresses, new_addresses};
+use gantrycd_plan::moves::{ChangedKeys, Move, NewAddress, NewAddresses, new_addresses};
 
-use super::forget_fix::{RemovalEdits, add_to_stack};
+use super::forget_fix::{RemovalEdits, add_to_stack, append_block, has_keys};
+use super::move_place::PlacedMove;
 use super::outdated_blocks::prepare_move;
 use super::{Fix, UnsoundState};
+use crate::model::steps::TakeFix;
 
 /// The largest group of related resource instances that the fix is offered for. The limit exists
 /// because every finding in a group repeats the fix.
@@ -45,8 +49,14 @@ pub fn keep_fix(snapshot: &Snapshot, row: RowRef) -> Option<Fix> {
 /// Returns the advice that describes [`keep_fix`], if that fix is available or the user can write
 /// its `moved` block by hand.
 pub(crate) fn keep_step(snapshot: &Snapshot, row: RowRef) -> Option<TakeFix> {
+    // Switching to `for_each` doesn't keep the element that was removed from the list.
+    if let Some(step) = shift_step(snapshot, row)
+        && ChangedKeys::of(snapshot.stack(row)).is_recreated_elsewhere(row.row)
+    {
+        return Some(step);
+    }
     let kept = KeptObjects::find(snapshot, row)?;
-    let step = kept.to_step(row);
+    let step = kept.to_step(snapshot, row);
     // The fix can't edit every file, but a handwritten `moved` block is just as safe.
     (kept.is_moved || kept.into_fix(snapshot, row).is_some()).then_some(step)
 }
@@ -54,12 +64,24 @@ pub(crate) fn keep_step(snapshot: &Snapshot, row: RowRef) -> Option<TakeFix> {
 /// Returns the advice for an object that is only destroyed or replaced because a `moved` block is
 /// missing.
 pub(crate) fn move_step(snapshot: &Snapshot, row: RowRef) -> Option<TakeFix> {
-    own_move_step(snapshot, row).or_else(|| origin_move_step(snapshot, row))
+    shift_step(snapshot, row)
+        .or_else(|| own_move_step(snapshot, row))
+        .or_else(|| origin_move_step(snapshot, row))
+}
+
+/// Returns the advice for a block whose objects shift to other `count` indexes. There is no fix,
+/// because a `moved` block can't free an index that is still declared.
+fn shift_step(snapshot: &Snapshot, row: RowRef) -> Option<TakeFix> {
+    let address = snapshot.planned_address(row);
+    let is_shifted = has_keys(address)
+        && snapshot.row(row).change.action.removes_object()
+        && ChangedKeys::of(snapshot.stack(row)).is_shifted(address);
+    is_shifted.then_some(TakeFix::UseForEach)
 }
 
 fn own_move_step(snapshot: &Snapshot, row: RowRef) -> Option<TakeFix> {
     let kept = KeptObjects::find(snapshot, row)?;
-    kept.is_moved.then(|| kept.to_step(row))
+    kept.is_moved.then(|| kept.to_step(snapshot, row))
 }
 
 /// Whether [`keep_fix`] would keep the object with a `moved` block instead of a `removed` block.
@@ -79,13 +101,8 @@ fn origin_move_step(snapshot: &Snapshot, replaced: RowRef) -> Option<TakeFix> {
     new_addresses(snapshot.stack(replaced))
         .iter()
         .find_map(|(&row, address)| {
-            let (NewAddress::Evident(Move { to, .. }) | NewAddress::Likely(Move { to, .. })) =
-                address
-            else {
-                return None;
-            };
             // Moving a module call or a whole resource also moves every address inside it.
-            let below = origin.strip_prefix(&to.to_string())?;
+            let below = origin.strip_prefix(&*address.as_move()?.to)?;
             let is_origin = below.is_empty() || below.starts_with(['.', '[']);
             is_origin.then(|| own_move_step(snapshot, RowRef { row, ..replaced }))?
         })
@@ -96,7 +113,7 @@ fn origin_move_step(snapshot: &Snapshot, replaced: RowRef) -> Option<TakeFix> {
 #[derive(Default)]
 struct KeptObjects<'a> {
     is_moved: bool,
-    moves: Vec<&'a Move>,
+    moves: Vec<PlacedMove<'a>>,
     removals: RemovalEdits,
 }
 
@@ -135,8 +152,8 @@ impl<'a> KeptObjects<'a> {
                 // This instance isn't destroyed, and will refer to the old object again after the
                 // move.
                 _ if is_moved && !is_destroyed(&row) => {}
-                Some(NewAddress::Evident(moved)) => kept.add_move(moved),
-                Some(NewAddress::Likely(moved)) if is_moved => kept.add_move(moved),
+                Some(NewAddress::Evident(moved)) => kept.add_move(snapshot, at, moved),
+                Some(NewAddress::Likely(moved)) if is_moved => kept.add_move(snapshot, at, moved),
                 Some(NewAddress::Unmovable | NewAddress::Unknown) if is_moved => return None,
                 _ => kept.removals.add(snapshot, RowRef { row, ..at }).ok()?,
             }
@@ -145,14 +162,40 @@ impl<'a> KeptObjects<'a> {
             }
         }
         kept.add_moves_out_of_calls(snapshot, at, new)?;
+        kept.add_other_instances(snapshot, at, new);
         Some(kept)
+    }
+
+    /// Adds the moves of the other instances of the same blocks, so that one fix finishes an edit
+    /// such as switching from `count` to `for_each`. Stops at `MAX_BLOCKS`.
+    fn add_other_instances(&mut self, snapshot: &'a Snapshot, at: RowRef, new: &'a NewAddresses) {
+        if !self.is_moved || self.moves[0].module.is_some() {
+            return;
+        }
+        let stack = snapshot.stack(at);
+        let block = stack.address(at.row).without_keys();
+        for (&row, address) in new {
+            if let NewAddress::Evident(moved) = address
+                && stack.address(row).name == block.name
+                && stack.address(row).without_keys() == block
+            {
+                let related = stack.related_removals().group(row).iter();
+                let related = related.filter_map(|it| new.get(it)?.as_move());
+                for moved in [moved].into_iter().chain(related) {
+                    if self.block_count() == MAX_BLOCKS {
+                        return;
+                    }
+                    self.add_move(snapshot, at, moved);
+                }
+            }
+        }
     }
 
     /// Adds a move for every other resource that was in a forgotten module call but now has a new
     /// address, so that it isn't forgotten along with the call.
     fn add_moves_out_of_calls(
         &mut self,
-        snapshot: &Snapshot,
+        snapshot: &'a Snapshot,
         at: RowRef,
         new: &'a NewAddresses,
     ) -> Option<()> {
@@ -165,16 +208,20 @@ impl<'a> KeptObjects<'a> {
                     .removals
                     .has_call_of(snapshot.planned_address(RowRef { row, ..at }))
             {
-                self.add_move(moved);
+                self.add_move(snapshot, at, moved);
                 (self.block_count() <= MAX_BLOCKS).then_some(())?;
             }
         }
         Some(())
     }
 
-    fn add_move(&mut self, moved: &'a Move) {
-        if !self.moves.contains(&moved) {
-            self.moves.push(moved);
+    fn add_move(&mut self, snapshot: &'a Snapshot, at: RowRef, moved: &'a Move) {
+        if self.moves.iter().any(|it| it.absolute == moved) {
+            return;
+        }
+        let placed = PlacedMove::new(snapshot, snapshot.stack(at), moved);
+        if !self.moves.contains(&placed) {
+            self.moves.push(placed);
         }
     }
 
@@ -183,56 +230,68 @@ impl<'a> KeptObjects<'a> {
     }
 
     fn into_fix(mut self, snapshot: &Snapshot, at: RowRef) -> Option<Fix> {
-        let title = self.title(at);
+        let title = self.title(snapshot, at);
+        let stack = snapshot.stack(at);
+        let mut in_root = Vec::new();
+        let mut in_modules = BTreeMap::<_, (&ConfigFile, Vec<_>)>::new();
         for moved in &self.moves {
-            for edit in prepare_move(snapshot, snapshot.stack(at).tree.as_ref()?, moved)? {
+            for edit in prepare_move(snapshot, stack.tree.as_ref()?, moved.absolute)? {
                 self.removals.add_edit(edit);
             }
+            let blocks = match moved.find_file(snapshot) {
+                Some(file) if file.path.parent() != Some(&stack.module()?.directory) => {
+                    &mut in_modules.entry(&file.path).or_insert((file, Vec::new())).1
+                }
+                _ => &mut in_root,
+            };
+            blocks.push(moved.block.to_block());
         }
         let RemovalEdits {
             mut edits,
             new_blocks,
             ..
         } = self.removals;
-        let moved = self.moves.iter().map(|it| it.to_block());
-        let blocks: Vec<_> = moved.chain(new_blocks).collect();
-        // All the blocks go in the same place, so combine them into one edit.
-        if !blocks.is_empty() {
-            edits.push(add_to_stack(snapshot, at, &blocks.join("\n\n"))?);
+        in_root.extend(new_blocks);
+        // Blocks that go in the same place must be combined into one edit.
+        for (file, blocks) in in_modules.into_values() {
+            edits.push(append_block(file, &blocks.join("\n\n")));
+        }
+        if !in_root.is_empty() {
+            edits.push(add_to_stack(snapshot, at, &in_root.join("\n\n"))?);
         }
         Some(Fix::new(title, edits))
     }
 
-    fn to_step(&self, RowRef { stack, .. }: RowRef) -> TakeFix {
+    fn to_step(&self, snapshot: &Snapshot, at: RowRef) -> TakeFix {
         match self.moves.first() {
-            Some(Move { from, to }) if self.is_moved => TakeFix::Move {
-                stack,
-                from: from.to_string(),
-                to: to.to_string(),
+            Some(moved) if self.is_moved => TakeFix::Move {
+                place: moved.to_place(snapshot, at.stack),
+                from: moved.block.from.to_string(),
+                to: moved.block.to.to_string(),
                 related: self.block_count() - 1,
                 other_stacks: Vec::new(),
             },
             _ => TakeFix::Keep {
-                stack,
+                stack: at.stack,
                 addresses: self.removals.addresses.clone(),
                 other_stacks: Vec::new(),
             },
         }
     }
 
-    fn title(&self, at: RowRef) -> String {
+    fn title(&self, snapshot: &Snapshot, at: RowRef) -> String {
         let related = match self.block_count() - 1 {
             0 => String::new(),
             count => format!(", and keep {}", count_noun(count, "related resource")),
         };
-        let stack = at.stack;
-        let action = match self.moves.first() {
-            Some(Move { from, to }) if self.is_moved => {
-                format!("move {} to {} in {stack}", quote(from), quote(to))
-            }
+        let action = match self.to_step(snapshot, at) {
+            TakeFix::Move {
+                place, from, to, ..
+            } => format!("move {} to {} in {place}", quote(from), quote(to)),
             _ => format!(
-                "remove {} from {stack} with `destroy = false`",
-                quote(&self.removals.addresses[0])
+                "remove {} from {} with `destroy = false`",
+                quote(&self.removals.addresses[0]),
+                at.stack
             ),
         };
         format!("Keep the object: {action}{related}")

@@ -13,11 +13,9 @@
 //! deleted.
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::{Source, Span};
 use gantrycd_identity::ModulePath;
 use gantrycd_inputs::config::{MoveEndpoint, MovedBlock};
 use gantrycd_inputs::project::{ModuleTree, NodeId};
-use gantrycd_language::syntax::parse_expression;
 use gantrycd_plan::moves::Move;
 
 use super::Edit;
@@ -30,16 +28,7 @@ pub(super) fn prepare_move(
     tree: &ModuleTree,
     moved: &Move,
 ) -> Option<Vec<Edit>> {
-    let parse = |text: &str| {
-        MoveEndpoint::from_expression(&parse_expression(
-            &Source::new(text),
-            Span::new(0, text.len()),
-        ))
-    };
-    let new = MovedBlock {
-        from: parse(&moved.from)?,
-        to: parse(&moved.to)?,
-    };
+    let new = moved.parse()?;
     let mut edits = continue_chain(snapshot, tree, &new)?;
     // The object is already in the state, so its `import` block is no longer needed.
     for (node, block) in tree.refactoring_blocks("import") {

@@ -26,8 +26,8 @@ pub use apply::{Apply, ApplyTime};
 pub use backend::{Backend, KeyEvidence};
 pub use investigate::{Investigate, Refusal};
 pub use recipe::Recipe;
-pub use revise::{Alternative, Revise, Revision, Target};
-pub use take_fix::TakeFix;
+pub use revise::{Alternative, Handover, Revise, Revision, Target};
+pub use take_fix::{MovePlace, TakeFix};
 
 macro_rules! steps {
     ($($kind:ident),*) => {

@@ -10,7 +10,7 @@ use std::collections::{BTreeSet, HashSet};
 use gantrycd_inputs::project::StackId;
 
 use crate::model::Finding;
-use crate::model::steps::{Add, ConsumerUpdate, Revise, Revision, Step, TakeFix};
+use crate::model::steps::{Add, ConsumerUpdate, MovePlace, Revise, Revision, Step, TakeFix};
 
 pub(super) fn widen_step(step: &mut Step, findings: &[&Finding], affected: Vec<StackId>) {
     let steps = findings.iter().filter_map(|finding| finding.text.step());
@@ -33,34 +33,27 @@ pub(super) fn widen_step(step: &mut Step, findings: &[&Finding], affected: Vec<S
             *has_data |= findings.iter().any(|it| it.is_data_loss());
         }
         Step::TakeFix(TakeFix::Move {
-            stack,
-            from,
+            place,
             related,
             other_stacks,
             ..
         }) => {
-            *other_stacks = list_other_stacks(steps.clone(), *stack);
-            let mut others = BTreeSet::new();
-            for step in steps {
-                if let Step::TakeFix(TakeFix::Move {
-                    stack: other_stack,
-                    from: other,
-                    ..
-                }) = step
-                    && other_stack == stack
-                    && other != from
-                {
-                    others.insert(other);
-                }
-            }
-            *related = others.len().max(*related);
+            *other_stacks = list_other_stacks(steps.clone(), place);
+            let sources = steps.filter_map(|step| match step {
+                Step::TakeFix(TakeFix::Move {
+                    place: other, from, ..
+                }) if other == place => Some(from),
+                _ => None,
+            });
+            let count = sources.collect::<BTreeSet<_>>().len();
+            *related = count.saturating_sub(1).max(*related);
         }
         Step::TakeFix(TakeFix::Keep {
             stack,
             addresses,
             other_stacks,
         }) => {
-            *other_stacks = list_other_stacks(steps.clone(), *stack);
+            *other_stacks = list_other_stacks(steps.clone(), &MovePlace::Stack(*stack));
             let mut seen: HashSet<_> = addresses.iter().cloned().collect();
             for step in steps {
                 if let Step::TakeFix(TakeFix::Keep {
@@ -78,16 +71,18 @@ pub(super) fn widen_step(step: &mut Step, findings: &[&Finding], affected: Vec<S
     }
 }
 
-/// Lists the stacks other than `own` that need their own blocks to keep an object. The "Keep the
-/// object" fix writes to the root module, so it doesn't protect the other callers of a shared
-/// module.
-fn list_other_stacks<'a>(steps: impl Iterator<Item = &'a Step>, own: StackId) -> Vec<StackId> {
-    let mut stacks = BTreeSet::new();
-    for step in steps {
-        if let Step::TakeFix(TakeFix::Move { stack, .. } | TakeFix::Keep { stack, .. }) = step {
-            stacks.insert(*stack);
-        }
-    }
-    stacks.remove(&own);
-    stacks.into_iter().collect()
+/// Lists the stacks that need blocks in their own root module, apart from the one at `own`.
+fn list_other_stacks<'a>(steps: impl Iterator<Item = &'a Step>, own: &MovePlace) -> Vec<StackId> {
+    let stacks = steps.filter_map(|step| match step {
+        Step::TakeFix(
+            TakeFix::Move {
+                place: MovePlace::Stack(stack),
+                ..
+            }
+            | TakeFix::Keep { stack, .. },
+        ) => Some(*stack),
+        _ => None,
+    });
+    let others = stacks.filter(|stack| *own != MovePlace::Stack(*stack));
+    others.collect::<BTreeSet<_>>().into_iter().collect()
 }

@@ -17,6 +17,7 @@ use gantrycd_claims::RowRef;
 use gantrycd_identity::ResourceType;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::Action;
+use gantrycd_plan::moves::{ChangedKeys, new_addresses};
 
 use crate::fixes::keep_fix::{keep_step, move_step};
 use crate::model::steps::{Add, ConsumerUpdate, Investigate, Revision, Step, Target};
@@ -63,8 +64,24 @@ pub(crate) fn advise_on_deletion(
     if let Some(step) = move_step(snapshot, row) {
         return step.into();
     }
+    if may_be_renamed(snapshot, row) {
+        return advise_on_replacement(snapshot, row, consumers);
+    }
     let address = snapshot.address(row).to_string();
     Add::Update(consumers, ConsumerUpdate::StopUsing(address)).into()
+}
+
+/// Whether an object that holds data is destroyed while a similar one is created, as when a
+/// `for_each` key changes. Treating that as a retirement would lose the data.
+pub(crate) fn may_be_renamed(snapshot: &Snapshot, row: RowRef) -> bool {
+    let address = snapshot.planned_address(row);
+    if snapshot.row(row).change.action != Action::Destroy
+        || !ResourceType::find(&address.resource_type).holds_data
+    {
+        return false;
+    }
+    let stack = snapshot.stack(row);
+    new_addresses(stack).contains_key(&row.row) || ChangedKeys::of(stack).is_exchanged(address)
 }
 
 /// Returns advice for an apply that replaces an object which holds data or which `consumers` need.

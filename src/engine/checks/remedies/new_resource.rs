@@ -11,7 +11,7 @@ use gantrycd_claims::RowRef;
 use gantrycd_identity::overlap::{OverlapRole, OverlapType};
 use gantrycd_inputs::project::StackId;
 
-use super::target::find_block;
+use super::target::{are_workspaces, find_block};
 use crate::model::steps::{Alternative, Investigate, Revision, Step, Target};
 
 /// Suggests another name for the resource. A setting such as a bucket policy has no name of its
@@ -34,7 +34,10 @@ pub(crate) fn advise_on_new_resource(
         return target.revise(Revision::RevertName).into();
     }
     // Switching to a data source would affect every instance of a shared block.
-    let alternative = alternative.filter(|_| !target.is_shared);
+    let mut alternative = alternative.filter(|_| !target.is_shared);
+    if are_workspaces(snapshot, row.stack, owner) {
+        alternative = Some(Alternative::WorkspaceName);
+    }
     let names = select_names(snapshot, row, arguments);
     let revision = if names.is_empty() {
         Revision::MergeInto(owner)

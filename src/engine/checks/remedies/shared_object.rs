@@ -17,10 +17,10 @@ use gantrycd_claims::RowRef;
 use gantrycd_inputs::config::MissingFiles;
 use gantrycd_inputs::project::{StackId, is_editable};
 
-use super::target::{find_block, has_other_callers};
+use super::target::{are_workspaces, find_block, has_other_callers, is_one_of_instances};
 use crate::fixes::UnsoundState;
 use crate::fixes::forget_fix::can_forget;
-use crate::model::steps::{Investigate, Recipe, Step, TakeFix, Target};
+use crate::model::steps::{Handover, Investigate, Recipe, Revision, Step, TakeFix, Target};
 use crate::model::{Finding, Remedy};
 
 /// Limits how many resources we examine per finding. Each resource in a duplicate has its own
@@ -47,25 +47,53 @@ pub(crate) fn advise_release(
     }
 }
 
-/// Advises removing `row` from its state, given that `keeper` keeps or imports the object. A
-/// `removed` block applies to every instance and module caller, so for a shared block we point to
-/// the manual instead.
-pub(crate) fn advise_handover(snapshot: &Snapshot, row: RowRef, keeper: StackId) -> Step {
-    if row.stack.is_elsewhere() {
-        return Investigate::Recipe(Recipe::OtherRepository).into();
+/// Advises removing `row` from its state, given that `keeper` keeps the object.
+fn advise_handover(snapshot: &Snapshot, row: RowRef, keeper: StackId) -> Step {
+    let target = || Target::for_row(snapshot, row);
+    match find_handover(snapshot, row, keeper) {
+        Handover::RemovedBlock(_) => TakeFix::Release {
+            target: target(),
+            keeper,
+        }
+        .into(),
+        Handover::Recipe(recipe @ (Recipe::OtherRepository | Recipe::ForgetByHand)) => {
+            Investigate::Recipe(recipe).into()
+        }
+        Handover::Recipe(recipe) => Investigate::SharedBlock(target(), recipe).into(),
     }
-    let target = Target::for_row(snapshot, row);
+}
+
+/// Returns advice for an `import` block that names the object of `owner`. Such a block is often
+/// just a leftover in a copied directory, so the advice questions it before mentioning a handover.
+pub(crate) fn advise_on_import(snapshot: &Snapshot, importer: RowRef, owner: RowRef) -> Step {
+    let imports = &snapshot.stack(importer).imports.by_address;
+    let import = imports.get(snapshot.address(importer));
+    let keeps_object = import.is_none_or(|it| it.replacement.is_none());
+    let handover = keeps_object.then(|| find_handover(snapshot, owner, importer.stack));
+    Target::for_row(snapshot, importer)
+        .revise(Revision::CheckImport(handover))
+        .into()
+}
+
+/// Decides how to remove `row` from its state. A `removed` block applies to every instance, module
+/// caller and workspace, so for a shared block we point to the manual instead.
+fn find_handover(snapshot: &Snapshot, row: RowRef, keeper: StackId) -> Handover {
+    if row.stack.is_elsewhere() {
+        return Handover::Recipe(Recipe::OtherRepository);
+    }
     let has_own_block =
         find_block(snapshot, row).is_some_and(|it| is_editable(&it.base().file.path));
-    if has_other_callers(snapshot, row) {
-        Investigate::SharedBlock(target, Recipe::SharedModule).into()
-    } else if target.is_shared {
-        Investigate::SharedBlock(target, Recipe::OneInstance).into()
+    Handover::Recipe(if are_workspaces(snapshot, row.stack, keeper) {
+        Recipe::Workspaces
+    } else if has_other_callers(snapshot, row) {
+        Recipe::SharedModule
+    } else if is_one_of_instances(snapshot, row) {
+        Recipe::OneInstance
     } else if has_own_block && can_forget(snapshot.stack(row)) {
-        TakeFix::Release { target, keeper }.into()
+        return Handover::RemovedBlock(row.stack);
     } else {
-        Investigate::Recipe(Recipe::ForgetByHand).into()
-    }
+        Recipe::ForgetByHand
+    })
 }
 
 /// Offers the "Read it here" fix, which replaces the resource with a data source, on a duplicate's

@@ -38,12 +38,7 @@ const RENAME_STEPS: [&str; 2] = [
 ];
 
 /// Proof that an abandoned state belongs at exactly one new address, which no other stack uses.
-pub(crate) struct StateCopy {
-    relocated_stack: StackId,
-    /// The `refresh` command that must first confirm that the new address is empty. `None` if we
-    /// already know that.
-    check: Option<Command>,
-}
+pub(crate) struct StateCopy(Backend);
 
 impl StateCopy {
     /// Proves that an abandoned state can be copied to the relocated stack's address. `all` lists
@@ -57,30 +52,20 @@ impl StateCopy {
             return Err(Backend::RestoreOrCompare(uncertainty));
         }
         let relocated_stack = state.relocated_stacks[0];
-        let check = if state.is_for_workspaces {
-            Some(Command::fetch([relocated_stack.name(), "--all-workspaces"]))
-        } else if StateContent::new(snapshot.stacks.lazy(relocated_stack)) == StateContent::Empty {
-            None
-        } else {
-            Some(Command::fetch([relocated_stack.name()]))
-        };
-        Ok(Self {
+        if state.is_for_workspaces {
+            let check = Command::fetch([relocated_stack.name(), "--all-workspaces"]);
+            return Ok(Self(Backend::CopyWorkspaces { check }));
+        }
+        let content = StateContent::new(snapshot.stacks.lazy(relocated_stack));
+        Ok(Self(Backend::Copy {
             relocated_stack,
-            check,
-        })
+            check: (content != StateContent::Empty)
+                .then(|| Command::fetch([relocated_stack.name()])),
+        }))
     }
 
     pub(crate) fn advise(self, finding: Finding) -> Finding {
-        let Self {
-            relocated_stack,
-            check,
-        } = self;
-        finding
-            .with_step(Backend::Copy {
-                relocated_stack,
-                check,
-            })
-            .with_details(COPY_STEPS)
+        finding.with_step(self.0).with_details(COPY_STEPS)
     }
 
     /// Adds advice to rename the workspace in a service such as HCP Terraform. There is no need to

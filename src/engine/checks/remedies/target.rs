@@ -50,6 +50,13 @@ pub(super) fn has_other_callers(snapshot: &Snapshot, row: RowRef) -> bool {
     })
 }
 
+/// Whether two different stacks are Terraform workspaces of the same directory.
+pub(super) fn are_workspaces(snapshot: &Snapshot, first: StackId, second: StackId) -> bool {
+    let stacks = &snapshot.stacks;
+    let pair = stacks.get_lazy(first).zip(stacks.get_lazy(second));
+    pair.is_some_and(|(a, b)| a.directory == b.directory && a.workspace != b.workspace)
+}
+
 pub(crate) fn find_block(snapshot: &Snapshot, row: RowRef) -> Option<&MergedBlock> {
     let stack = snapshot.stacks.try_plan(row.stack)?;
     Some(stack.resource(stack.rows[row.row].resource_id?))

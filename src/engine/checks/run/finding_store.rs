@@ -16,6 +16,7 @@ use rayon::prelude::*;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::allow::{is_accepted, may_be_accepted_elsewhere};
+use super::shared_state_losses::SharedStateLosses;
 use crate::model::Finding;
 use crate::model::stack_findings::FindingKey;
 use crate::rules::tags::declaration_does_not_reach::drop_notes_at_duplicates;
@@ -103,7 +104,7 @@ pub(super) struct FindingStore {
     by_source: FxHashMap<Arc<Path>, FindingsBySource>,
     files_of_source: FxHashMap<Arc<FindingSource>, Vec<Arc<Path>>>,
     uncommitted_files: FxHashSet<Arc<Path>>,
-
+    shared_state_losses: SharedStateLosses,
     /// The files with a finding that a comment in another file could suppress.
     files_allowed_elsewhere: BTreeSet<Arc<Path>>,
     /// The files whose findings have changed since the last call to `take_changed`.
@@ -129,6 +130,10 @@ impl FindingStore {
 
     /// Replaces all the findings from one source.
     pub(super) fn replace(&mut self, source: &FindingSource, findings: Vec<Finding>) {
+        if self.shared_state_losses.update(source, &findings) {
+            self.uncommitted_files
+                .extend(self.by_source.keys().cloned());
+        }
         for path in self.files_of_source.remove(source).unwrap_or_default() {
             if let Some(sources) = self.by_source.get_mut(&path) {
                 sources.remove(source);
@@ -210,7 +215,7 @@ impl FindingStore {
     }
 
     /// Rebuilds the entries in `by_file` for the files with uncommitted changes, leaving out
-    /// suppressed findings.
+    /// suppressed findings and those that a shared state explains.
     pub(super) fn commit(&mut self, snapshot: &Snapshot) {
         let paths: Vec<_> = std::mem::take(&mut self.uncommitted_files)
             .into_iter()
@@ -221,6 +226,7 @@ impl FindingStore {
             let mut shown: Vec<_> = all
                 .clone()
                 .filter(|it| !is_accepted(snapshot, it))
+                .filter(|it| !self.shared_state_losses.explain(snapshot, it))
                 .collect();
             drop_notes_at_duplicates(&mut shown);
             shown.sort_by(|a, b| a.sort_key().cmp(&b.sort_key()));

@@ -498,6 +498,7 @@ impl<'a> KeyUser<'a> {
             let mut entries = other.used.entries().iter();
             (self.used.stays() || !other.used.is_new())
                 && entries.any(|entry| !listed.iter().any(|it| it.may_equal(entry)))
+                && !self.competes_for_slot_with(other)
         });
         self.overlap(users, Harm::Destroys, others)
     }
@@ -612,6 +613,17 @@ impl<'a> KeyUser<'a> {
                 && user.used.is_new()
                 && user.used.role() == self.used.role()
         })
+    }
+
+    /// Whether this list and `other` also overwrite each other's slot, as two IAM bindings for one
+    /// role do. That conflict is reported instead, because no list entry can resolve it.
+    fn competes_for_slot_with(&self, other: &Self) -> bool {
+        let slots = |user: &Self| {
+            let uses = overlap_uses_of_row(&user.stack.overlap_uses, user.used.row).iter();
+            uses.filter(|it| it.role() == OverlapRole::Slot && it.effect == OverlapEffect::Adopts)
+        };
+        other.used.role() == OverlapRole::List
+            && slots(self).any(|own| slots(other).any(|it| it.key == own.key))
     }
 
     /// Whether this is a new resource that may really be `other`, because the two stacks may turn

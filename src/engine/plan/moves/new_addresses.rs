@@ -15,6 +15,7 @@ use std::sync::Arc;
 
 use gantrycd_identity::overlap::{OverlapEffect, OverlapRole};
 use gantrycd_identity::{Address, Mode, ModulePath};
+use gantrycd_inputs::config::{MoveEndpoint, MovedBlock};
 use gantrycd_inputs::project::{ResourceId, RowId};
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -54,6 +55,15 @@ pub enum NewAddress {
     Unknown,
 }
 
+impl NewAddress {
+    pub fn as_move(&self) -> Option<&Move> {
+        match self {
+            Self::Evident(moved) | Self::Likely(moved) => Some(moved),
+            Self::Unmovable | Self::Unknown => None,
+        }
+    }
+}
+
 /// The addresses for a `moved` block in the root module. Both refer to resources, or both to module
 /// calls.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -65,6 +75,13 @@ pub struct Move {
 impl Move {
     pub fn to_block(&self) -> String {
         format!("moved {{\n  from = {}\n  to   = {}\n}}", self.from, self.to)
+    }
+
+    pub fn parse(&self) -> Option<MovedBlock> {
+        Some(MovedBlock {
+            from: MoveEndpoint::parse(&self.from)?,
+            to: MoveEndpoint::parse(&self.to)?,
+        })
     }
 
     pub fn new(from: &impl Display, to: &impl Display) -> Self {
@@ -100,12 +117,13 @@ fn find_new_addresses(evaluations: &Evaluations, stack: &Stack) -> NewAddresses 
     };
     let mut found = search.take_renamed_calls();
     found.extend(search.renamed_resources());
+    search.join_instances(&mut found);
     found.extend(find_retyped_rows(stack).map(|row| (row, NewAddress::Unknown)));
     found
 }
 
 /// Lists the new resources that have the same type as a destroyed one and aren't imported.
-fn created_resources(
+pub(super) fn created_resources(
     evaluations: &Evaluations,
     stack: &Stack,
     destroyed: &[RowId],
@@ -168,7 +186,7 @@ fn find_retyped_rows(stack: &Stack) -> impl Iterator<Item = RowId> {
         .map(|used| used.row)
 }
 
-fn find_addresses_with_same_name<'a>(
+pub(super) fn find_addresses_with_same_name<'a>(
     stack: &'a Stack,
     destroyed: &[RowId],
 ) -> FxHashMap<RowId, &'a Address> {
@@ -340,6 +358,42 @@ impl AddressSearch<'_> {
             );
         }
         found
+    }
+
+    /// Replaces the moves of a renamed block's instances with one move of the whole block, if they
+    /// all keep their keys and go to the same new block.
+    fn join_instances(&self, found: &mut NewAddresses) {
+        let keyless = |address: &Address| Address {
+            key: None,
+            ..address.clone()
+        };
+        let mut by_block = BTreeMap::<_, Vec<_>>::new();
+        for &row in &self.destroyed {
+            let old = self.old_address(row);
+            if old.key.is_some() && self.stack.rows[row].resource_id.is_none() {
+                by_block.entry(keyless(old)).or_default().push(row);
+            }
+        }
+        for (from, mut rows) in by_block {
+            rows.retain(|row| found.contains_key(row));
+            let new_block = |row: &RowId| {
+                let to = Address::parse(&found[row].as_move()?.to)?;
+                (to.key == self.old_address(*row).key).then(|| keyless(&to))
+            };
+            let Some(to) = rows.first().and_then(new_block) else {
+                continue;
+            };
+            if rows.iter().all(|row| new_block(row).as_ref() == Some(&to)) {
+                let whole = Move::new(&from, &to);
+                for row in rows {
+                    if let Some(NewAddress::Evident(moved) | NewAddress::Likely(moved)) =
+                        found.get_mut(&row)
+                    {
+                        *moved = whole.clone();
+                    }
+                }
+            }
+        }
     }
 
     fn new_address(&self, row: RowId, new: &Address, is_named: bool) -> NewAddress {

@@ -137,7 +137,7 @@ impl<'a> StackConfiguration<'a> {
     }
 
     /// Returns the entries that a resource declares in the list described by `rule`. Returns `None`
-    /// if the resource doesn't own the list or may ignore changes to it, or if the list is unknown.
+    /// if the resource doesn't own the list, or if the list is unknown.
     pub(super) fn list(
         &self,
         block: &MergedBlock,
@@ -172,18 +172,12 @@ impl<'a> StackConfiguration<'a> {
     ) -> Option<Vec<ListEntry>> {
         let name = rule.list?;
         let is_owned = rule.always || block.attribute(name).is_some() || block.has_blocks(&[name]);
-        let scheme = block.tag_scheme();
-        let is_tags = scheme.all == Some(name);
-        let arguments: &[&str] = if is_tags {
-            &[scheme.own, scheme.sent]
-        } else {
-            &[name]
-        };
-        if !is_owned || arguments.iter().any(|it| block.may_ignore_path(it)) {
+        if !is_owned {
             return None;
         }
+        let is_tags = block.tag_scheme().all == Some(name);
         // The apply leaves an ignored key alone, just as if the resource listed it.
-        let ignored = arguments.iter().flat_map(|it| block.ignored_keys(it));
+        let ignored = list_arguments(block, name).flat_map(|it| block.ignored_keys(it));
         let ignored = ignored.map(|key| ValueEntry::new(&key, Value::unknown()));
         let ignored = values::list_entries(rule, &Value::object(ignored.collect()))?;
         let is_complete = |list: &Option<Vec<ListEntry>>| {
@@ -297,6 +291,23 @@ impl<'a> StackConfiguration<'a> {
             .any(|text| has_lookup_placeholder(text))
             .then_some(values)
     }
+}
+
+/// Whether `ignore_changes` may cover the whole list that `rule` describes.
+pub(super) fn may_ignore_list(block: &MergedBlock, rule: &OverlapRule) -> bool {
+    let mut arguments = rule
+        .list
+        .iter()
+        .flat_map(|name| list_arguments(block, name));
+    arguments.any(|it| block.may_ignore_path(it))
+}
+
+/// Returns the arguments that can name a list in `ignore_changes`. For tags, there are two.
+fn list_arguments(block: &MergedBlock, list: &'static str) -> impl Iterator<Item = &'static str> {
+    let scheme = block.tag_scheme();
+    let is_tags = scheme.all == Some(list);
+    let first = if is_tags { scheme.own } else { list };
+    [first].into_iter().chain(is_tags.then_some(scheme.sent))
 }
 
 fn read_argument<'v>(evaluation: &Evaluation, address: &Address, path: &str) -> KeyValues<'v> {

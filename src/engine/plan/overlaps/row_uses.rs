@@ -31,7 +31,7 @@ use gantrycd_identity::placeholder::{
 };
 use gantrycd_identity::template::as_flag;
 use gantrycd_identity::{
-    Address, IdHash, PlacementPart, ProviderRules, ResourceType, SENSITIVE, find_ids,
+    Address, IdHash, OnConflict, PlacementPart, ProviderRules, ResourceType, SENSITIVE, find_ids,
 };
 use gantrycd_inputs::project::RowId;
 use gantrycd_inputs::published::PublishedOverlap;
@@ -39,6 +39,7 @@ use gantrycd_inputs::state::RecordedRow;
 use gantrycd_inputs::state::saved_plan::ResourceChange;
 use smallvec::SmallVec;
 
+use super::configuration::may_ignore_list;
 use crate::evaluation::PlannedObject;
 use crate::model::{
     Action, IdentityAfter, KeyScope, OverlapUse, ResolvedRow, StackContext, UseDetails,
@@ -143,7 +144,11 @@ impl<'a> RowReader<'a, '_> {
                 (false, _) => (Action::Create, &planned),
             };
             let entries = match (rule.role, &list) {
-                (OverlapRole::List, Some(entries)) if new.contains(&key) => entries.clone(),
+                (OverlapRole::List, Some(entries))
+                    if new.contains(&key) && !self.leaves_list_alone(rule, action) =>
+                {
+                    entries.clone()
+                }
                 (OverlapRole::List, _) if action == Action::Destroy && rule.clears => Vec::new(),
                 (OverlapRole::List, _) => continue,
                 (OverlapRole::Child, _) => rule.entries(source).into_vec(),
@@ -286,8 +291,10 @@ impl<'a> RowReader<'a, '_> {
         };
         if rule.role == OverlapRole::List {
             let cleared = (action == Action::Destroy && rule.clears).then(Vec::new);
+            let written = self.list_entries(rule);
+            let written = written.filter(|_| !self.leaves_list_alone(rule, action));
             used.details = Some(Arc::new(UseDetails {
-                entries: self.list_entries(rule).or(cleared)?.into(),
+                entries: written.or(cleared)?.into(),
                 ..UseDetails::default()
             }));
         }
@@ -463,6 +470,25 @@ impl<'a> RowReader<'a, '_> {
             Some(_) => OverlapEffect::Fails,
             None => OverlapEffect::DeletesOrFails,
         }
+    }
+
+    /// Whether `ignore_changes` keeps the apply from removing other entries from a rule's list.
+    ///
+    /// Terraform disregards `ignore_changes` when it creates a resource, so a new IAM binding still
+    /// replaces the role's members. That takes state to prove, and is harmless if the resource can
+    /// only create a new object, whose list starts out empty.
+    fn leaves_list_alone(&self, rule: &OverlapRule, action: Action) -> bool {
+        let block = self.row.resolved.resource_id;
+        if !block.is_some_and(|id| may_ignore_list(self.stack.resource(id), rule)) {
+            return false;
+        }
+        let has_state = self.stack.knows_all_rows() || self.stack.assumed.is_some();
+        let mut rules = ResourceType::find(&rule.resource_type).keys.rules.iter();
+        let needs_new_object = self.row.resolved.change.on_conflict == Some(OnConflict::Fails)
+            || rules.any(|id| {
+                id.rule().role == OverlapRole::Slot && id.rule().effect == OverlapEffect::Fails
+            });
+        action != Action::Create || !has_state || needs_new_object
     }
 
     /// Returns the entries that the resource puts in a rule's list, or `None` unless it definitely

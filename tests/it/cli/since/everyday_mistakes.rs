@@ -61,7 +61,8 @@ fn a_copied_backend_file_warns_while_it_keeps_its_key() {
         assert!(is_shared(), "{settings}");
         for advice in repository.advice() {
             assert!(
-                advice.contains("give stack `a@test` its own `key`") && !advice.contains("delete"),
+                advice.contains("from stack `a@test` yet, give it its own `key`")
+                    && !advice.contains("delete"),
                 "{advice}"
             );
         }

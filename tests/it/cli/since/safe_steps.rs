@@ -172,11 +172,15 @@ fn the_help_for_a_shared_module_covers_each_caller() {
     let repository = with_bucket_module(&["dev", "prod"]);
     repository.edit("m/main.tf", "\"logs\"", "\"audit\"");
     for text in repository.advice() {
-        assert_says(&text, "Repeat this in stack `prod`", "related resource");
+        assert_says(
+            &text,
+            "to `aws_s3_bucket.audit` in module `m`",
+            "Repeat this",
+        );
     }
     repository.write("m/main.tf", "variable \"name\" {}\n");
     for text in repository.advice() {
-        assert_says(&text, "Repeat this in stack `prod`", "`moved`");
+        assert_says(&text, "for every instance in stack `prod`", "`moved`");
     }
 
     let repository = with_bucket_module(&["dev"]);

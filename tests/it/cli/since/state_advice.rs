@@ -27,7 +27,7 @@ fn a_directory_with_other_inputs_is_another_deployment() {
         for text in replace_directory(code, code).advice() {
             assert_says(
                 &text,
-                "Only if it reports \"no state yet\" for stack `new`, copy the state",
+                "Only if it finds no state for stack `new`, copy the state",
                 "may be unsafe",
             );
         }
@@ -102,7 +102,11 @@ fn only_a_new_stack_is_given_another_key() {
     repository.add_stack("b", BUCKET);
     repository.edit("b/setup.tf", "\"b\"", "\"a\"");
     for text in repository.advice() {
-        assert_says(&text, "give stack `b` its own `key`", "give stack `a` its");
+        assert_says(
+            &text,
+            "if nothing has been applied or imported from stack `b` yet, give it its own `key`",
+            "from stack `a`",
+        );
     }
     repository.commit();
     assert_says(

@@ -48,6 +48,14 @@ fn resolve_a_duplicate_inside_a_shared_module() {
 
 #[test]
 #[ignore = "needs OpenTofu, the AWS provider and moto"]
+fn resolve_a_duplicate_between_workspaces() {
+    let page = read_page("special-duplicates");
+    let section = page.split_once("## Between workspaces").unwrap().1;
+    follow_in_workspaces(section, 1, &["dev", "prod"]);
+}
+
+#[test]
+#[ignore = "needs OpenTofu, the AWS provider and moto"]
 fn keep_emulators_apart() {
     follow(&read_page("keep-emulators-apart"), 2);
 }
@@ -95,6 +103,12 @@ fn read_page(name: &str) -> String {
 }
 
 fn follow(page: &str, cloud_count: usize) {
+    follow_in_workspaces(page, cloud_count, &[]);
+}
+
+/// Follows a page whose stacks start out applied in each of `workspaces`, or in `default` if there
+/// are none.
+fn follow_in_workspaces(page: &str, cloud_count: usize, workspaces: &[&str]) {
     let mut blocks = manual::code_blocks(page).peekable();
     let mut repository = GuideRepository {
         files: Example::empty(),
@@ -104,8 +118,8 @@ fn follow(page: &str, cloud_count: usize) {
     while let Some(block) = blocks.next_if(|block| block.language == "hcl") {
         repository.add_files(&block);
     }
-    assert!(repository.stacks.len() > 1 && blocks.peek().is_some());
-    repository.apply_and_commit();
+    assert!(repository.stacks.len() + workspaces.len() > 1 && blocks.peek().is_some());
+    repository.apply_and_commit(workspaces);
     while let Some(block) = blocks.next() {
         match block.language {
             "diff" => repository.edit(&block),
@@ -167,9 +181,16 @@ impl GuideRepository {
         &self.clouds[position % self.clouds.len()]
     }
 
-    fn apply_and_commit(&self) {
+    fn apply_and_commit(&self, workspaces: &[&str]) {
         for stack in &self.stacks {
-            self.cloud(stack).apply(&self.files.path(stack));
+            let apply = || self.cloud(stack).apply(&self.files.path(stack));
+            if workspaces.is_empty() {
+                apply();
+            }
+            for name in workspaces {
+                self.run(&format!("tofu -chdir={stack} workspace new {name}"), "");
+                apply();
+            }
         }
         self.files.write(".gitignore", ".terraform\n*.tfstate*\n");
         for command in [

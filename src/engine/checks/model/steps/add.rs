@@ -9,7 +9,7 @@ use gantrycd_base::text::{quote, quote_briefly};
 use gantrycd_inputs::project::{StackId, WORKSPACE_FILE};
 use serde::{Deserialize, Serialize};
 
-use super::{Recipe, name_stacks};
+use super::{Recipe, Target, name_stacks};
 
 /// The advice for stacks that would each have to wait for the other's apply.
 pub const SPLIT_THE_CHANGE: &str = "make two changes: first add the new objects and outputs \
@@ -56,6 +56,7 @@ pub enum Add {
     IgnoreList {
         list: String,
         additive: String,
+        target: Target,
     },
     /// Add these arguments to `ignore_changes`, because an import doesn't read them.
     IgnoreUnread(String),
@@ -144,9 +145,13 @@ impl Add {
                  one removes the {noun}"
             ),
             Self::IgnoreTags => "add the key to the provider's `ignore_tags`".to_owned(),
-            Self::IgnoreList { list, additive } => format!(
-                "add `{list}` to `ignore_changes`, and use `{additive}` from now on. Don't \
-                 delete this resource or empty `{list}`: that wipes it for all stacks"
+            Self::IgnoreList {
+                list,
+                additive,
+                target,
+            } => format!(
+                "add `{list}` to the `ignore_changes` of {target}, and use `{additive}` from now \
+                 on. Don't delete that resource or empty `{list}`: that wipes it for all stacks"
             ),
             Self::IgnoreUnread(entries) => {
                 format!("add `ignore_changes = [{entries}]` to the resource's `lifecycle` block")

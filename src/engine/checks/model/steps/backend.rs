@@ -6,10 +6,12 @@
 //! whether there is enough evidence for each piece of advice.
 
 use gantrycd_base::text::shell_word;
-use gantrycd_inputs::project::StackId;
+use gantrycd_inputs::project::{StackId, WORKSPACE_FILE};
 use serde::{Deserialize, Serialize};
 
 use crate::model::{Command, Phrase, codes};
+
+const RESTORE_OR: &str = "restore the old address in the backend. To use the new one instead, ";
 
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Backend {
@@ -25,6 +27,10 @@ pub enum Backend {
     Copy {
         relocated_stack: StackId,
         check: Option<Command>,
+    },
+    /// Copy the state of every Terraform workspace that `check` doesn't find at the new address.
+    CopyWorkspaces {
+        check: Command,
     },
     RenameWorkspace {
         old: String,
@@ -92,15 +98,20 @@ impl Backend {
                 relocated_stack,
                 check,
             } => {
-                let mut help = Phrase::from(
-                    "restore the old address in the backend. To use the new one instead, ",
-                );
+                let mut help = Phrase::from(RESTORE_OR);
                 if let Some(fetch) = check {
                     help = help.then(fetch.clone()).then(format!(
-                        " first. Only if it reports \"no state yet\" for {relocated_stack}, "
+                        " first. Only if it finds no state for {relocated_stack}, "
                     ));
                 }
                 help.then("copy the state with `state pull` and `state push`")
+            }
+            Self::CopyWorkspaces { check } => {
+                Phrase::from(RESTORE_OR).then(check.clone()).then(format!(
+                    " first. Copy the state of each workspace that it doesn't find with `state \
+                     pull` and `state push`, and list them all under `workspaces` in \
+                     {WORKSPACE_FILE}"
+                ))
             }
             Self::RenameWorkspace { old, new } => format!(
                 "rename the workspace `{old}` to `{new}` before the next `init`, or restore the \
@@ -152,7 +163,11 @@ impl KeyEvidence {
             ""
         };
         let separate =
-            format!("give {stack} its own `{argument}`{place}, and run `init -reconfigure` there");
+            format!("give it its own `{argument}`{place}, and run `init -reconfigure` there");
+        // Whatever the stack has created is in the shared state, where the other stack's next apply
+        // would destroy it.
+        let separate =
+            format!("if nothing has been applied or imported from {stack} yet, {separate}");
         match self {
             Self::Edited => format!(
                 "restore the `{argument}` of {stack}, because its own state is still at the old \

@@ -101,6 +101,11 @@ impl Investigate {
                 "{target} isn't part of your change, so it may be deployed. "
             ))
             .then(Self::WhichStateOwns.describe()),
+            Self::SharedBlock(_, recipe @ Recipe::Workspaces) => format!(
+                "each workspace needs its own name, usually built from `terraform.workspace`. \
+                 Renaming an object that has been applied destroys it, so first see {recipe}"
+            )
+            .into(),
             Self::SharedBlock(target, recipe) => format!(
                 "{target} shares its block with other instances or stacks, so editing that block \
                  affects them too. See {recipe}"

@@ -11,6 +11,7 @@ use gantrycd_identity::Address;
 use gantrycd_inputs::project::StackId;
 use serde::{Deserialize, Serialize};
 
+use super::take_fix::KEEP_OBJECT;
 use super::{Investigate, Recipe, name_stacks};
 use crate::model::{Command, Phrase};
 
@@ -50,6 +51,9 @@ pub enum Revision {
     PinValue(Vec<StackId>),
     /// Make an imported resource's arguments match the existing object.
     MatchImport,
+    /// Correct or delete an `import` block for an object that another resource manages. Holds how
+    /// to hand the object over if that is intended, unless the import would replace it.
+    CheckImport(Option<Handover>),
     /// Choose a different value for one of these arguments of a new resource.
     Rename(Vec<String>, Option<Alternative>),
     /// Drop a new resource, and merge its settings into the resource in this stack that already
@@ -62,11 +66,21 @@ pub enum Revision {
     ReadInstead,
 }
 
-/// What the user can do instead of renaming a new resource.
+/// What else the user can do about a new resource that needs another name.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Alternative {
     DataSource,
     IgnoreComment,
+    /// Derive the name from the workspace, because another workspace has the same one.
+    WorkspaceName,
+}
+
+/// How a stack can give up an object that another one takes over.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum Handover {
+    /// Replace the block in this stack with a `removed` block.
+    RemovedBlock(StackId),
+    Recipe(Recipe),
 }
 
 impl Revise {
@@ -85,10 +99,12 @@ impl Revise {
     /// Returns the advice to give instead when the block is shared and there is no base revision to
     /// show which instance was edited. Returns `None` if the block isn't shared.
     pub(crate) fn fallback_without_base(&self) -> Option<Investigate> {
-        let recipe = if self.is_about_new_resource() {
-            Recipe::NewInstance
-        } else {
-            Recipe::AppliedEdit
+        let recipe = match self.revision {
+            // Editing an `import` block leaves the other instances alone.
+            Revision::CheckImport(_) => return None,
+            Revision::Rename(_, Some(Alternative::WorkspaceName)) => Recipe::Workspaces,
+            _ if self.is_about_new_resource() => Recipe::NewInstance,
+            _ => Recipe::AppliedEdit,
         };
         let target = &self.target;
         target
@@ -108,11 +124,25 @@ impl Revise {
         }
         let mut help = Phrase::from(format!("if {target} hasn't been applied yet, {action}. "));
         if target.is_shared {
-            help = help.then("Change only that instance, as its block is shared. ");
+            help = help.then(match revision {
+                Revision::Rename(_, Some(Alternative::WorkspaceName)) => {
+                    "Use a condition on `terraform.workspace`, so that the other workspaces keep \
+                     their names. "
+                }
+                Revision::CheckImport(_) => "",
+                _ => "Change only that instance, as its block is shared. ",
+            });
         }
         match revision {
             Revision::Rename(_, Some(Alternative::IgnoreComment)) => {
                 help.then("If the duplicate is intended, add an ignore comment")
+            }
+            Revision::CheckImport(Some(Handover::RemovedBlock(owner))) => help.then(format!(
+                "To hand the object over instead, replace the block in {owner} (and duplicated \
+                 attachments) with a `removed` block that sets {KEEP_OBJECT}"
+            )),
+            Revision::CheckImport(Some(Handover::Recipe(recipe))) => {
+                help.then(format!("To hand the object over instead, see {recipe}"))
             }
             _ => help
                 .then("If it has been applied, ")
@@ -153,6 +183,7 @@ impl Revision {
             Self::MatchImport => "check the import ID, and make the block match that object. If \
                 it already matches, add the argument to `ignore_changes`"
                 .to_owned(),
+            Self::CheckImport(_) => "correct or delete the `import` block".to_owned(),
             Self::Rename(arguments, alternative) => {
                 let name = match arguments[..] {
                     [] => "its name".to_owned(),
@@ -162,7 +193,7 @@ impl Revision {
                     Some(Alternative::DataSource) => {
                         ", or read the existing object with a data source"
                     }
-                    Some(Alternative::IgnoreComment) | None => "",
+                    Some(Alternative::IgnoreComment | Alternative::WorkspaceName) | None => "",
                 };
                 format!("choose another value for {name}{alternative}")
             }

@@ -4,6 +4,8 @@
 //! For example, renaming a `resource` block makes Terraform destroy and recreate the object, unless
 //! a `moved` block connects the two addresses.
 
+use std::fmt;
+
 use gantrycd_base::text::{count_noun, describe_stacks, quote, quote_briefly};
 use gantrycd_inputs::project::StackId;
 use serde::{Deserialize, Serialize};
@@ -12,7 +14,7 @@ use super::Target;
 use crate::model::{Command, Phrase};
 
 /// The setting that stops Terraform's `removed` block from destroying the object.
-const KEEP_OBJECT: &str = "`lifecycle { destroy = false }`";
+pub(super) const KEEP_OBJECT: &str = "`lifecycle { destroy = false }`";
 
 /// Advice to add blocks that change a state. Only valid if the blocks work in this stack and don't
 /// affect any other instance or module caller.
@@ -21,13 +23,15 @@ pub enum TakeFix {
     /// Add a `moved` block for a resource whose address changed. The "Keep the object" fix also
     /// writes blocks for `related` other resources.
     Move {
-        stack: StackId,
+        place: MovePlace,
         from: String,
         to: String,
         related: usize,
-        /// The other stacks that need the same fix, because they share the edited code.
+        /// The other stacks that need blocks of their own, because their instance keys differ.
         other_stacks: Vec<StackId>,
     },
+    /// Switch a block whose `count` indexes shift to `for_each`, so that its objects can be moved.
+    UseForEach,
     /// Add `removed` blocks for deleted resources, as the "Keep the object" fix does.
     Keep {
         stack: StackId,
@@ -47,18 +51,35 @@ pub enum TakeFix {
     },
 }
 
+/// Where to write a `moved` block.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum MovePlace {
+    Stack(StackId),
+    /// The directory of a module, in which one block covers every stack that uses it.
+    Module(Box<str>),
+}
+
+impl fmt::Display for MovePlace {
+    fn fmt(&self, out: &mut fmt::Formatter) -> fmt::Result {
+        match self {
+            Self::Stack(stack) => stack.fmt(out),
+            Self::Module(directory) => write!(out, "module {}", quote(directory)),
+        }
+    }
+}
+
 impl TakeFix {
     pub(super) fn describe(&self) -> Phrase {
         match self {
             Self::Move {
-                stack,
+                place,
                 from,
                 to,
                 related,
                 other_stacks,
             } => {
                 let mut help = format!(
-                    "keep the object with a `moved` block from {} to {} in {stack}",
+                    "keep the object with a `moved` block from {} to {} in {place}",
                     quote(from),
                     quote(to)
                 );
@@ -72,6 +93,9 @@ impl TakeFix {
                     .then(", and confirm it with a plan")
                     .then(repeat_in(other_stacks))
             }
+            Self::UseForEach => "keep the objects by switching from `count` to `for_each`, with a \
+                `moved` block for each instance that stays, and confirm it with a plan"
+                .into(),
             Self::Keep {
                 stack,
                 addresses,
@@ -124,7 +148,10 @@ impl TakeFix {
 fn repeat_in(other_stacks: &[StackId]) -> String {
     match other_stacks.len() {
         0 => String::new(),
-        1..=3 => format!(". Repeat this in {}", describe_stacks(other_stacks)),
-        count => format!(". Repeat this in the other {count} stacks"),
+        1..=3 => format!(
+            ". Repeat this for every instance in {}",
+            describe_stacks(other_stacks)
+        ),
+        count => format!(". Repeat this for every instance in the other {count} stacks"),
     }
 }

@@ -223,12 +223,6 @@ fn describe(
         }
         (AddressChange::Move, Ok(copy)) => copy.advise(finding),
     };
-    if state.is_for_workspaces {
-        finding = finding.with_detail(
-            "if you've already migrated each workspace's state, run \
-             `gantrycd-ls refresh --all-workspaces`",
-        );
-    }
     finding.parties = relocated_stacks
         .iter()
         .map(|&relocated_stack| relocated_stack.into())
@@ -260,6 +254,10 @@ fn describe_addresses(
     };
     match change {
         AddressChange::LostBackend => format!("no stack uses the state {old} anymore"),
+        _ if state.is_for_workspaces => format!(
+            "the workspaces of {former} kept their state at {old}, and some may not be at \
+             {quoted_addresses} yet"
+        ),
         AddressChange::WorkspaceName { old, new } => {
             let (old, new) = (quote(old), quote(new));
             format!("{former} used workspace {old}, but {new_state} in workspace {new}")

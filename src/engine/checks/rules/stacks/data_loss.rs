@@ -3,6 +3,9 @@
 //! A replacement table or bucket starts empty, and a replacement key can't decrypt existing data.
 //! This matters even with only one stack.
 //!
+//! The finding is a warning if the same apply creates the object again at another address, because
+//! that means a `moved` block is missing.
+//!
 //! # Example
 //!
 //! You rename the existing `orders` table, which forces replacement:
@@ -37,6 +40,7 @@ use gantrycd_base::text::with_article;
 use gantrycd_claims::RowRef;
 use gantrycd_identity::ResourceType;
 use gantrycd_inputs::project::RowId;
+use gantrycd_plan::moves::ChangedKeys;
 use gantrycd_plan::{Action, LazyStack, object_noun};
 use rayon::prelude::*;
 
@@ -47,7 +51,9 @@ use crate::fixes::forget_fix::can_write_blocks_to;
 use crate::fixes::keep_fix::keep_fix;
 use crate::model::causes::ChangingParty;
 use crate::model::{Check, CheckScope, Finding, NoteVisibility, Severity, codes, no_fixes};
-use crate::remedies::kept_object::{advise_on_loss, advise_on_replacement, offer_to_keep};
+use crate::remedies::kept_object::{
+    advise_on_loss, advise_on_replacement, may_be_renamed, offer_to_keep,
+};
 
 pub(crate) const CHECK: Check = Check {
     code: codes::DATA_LOSS,
@@ -140,7 +146,8 @@ fn finding(snapshot: &Snapshot, row: RowRef) -> Option<Finding> {
             },
         )
     };
-    let step = if is_replaced {
+    let fix = keep_fix(snapshot, row);
+    let step = if is_replaced || fix.is_none() && may_be_renamed(snapshot, row) {
         advise_on_replacement(snapshot, row, Vec::new())
     } else {
         advise_on_loss(snapshot, row)
@@ -162,7 +169,11 @@ fn finding(snapshot: &Snapshot, row: RowRef) -> Option<Finding> {
         title: None,
     }];
     finding.other_evidence_stacks = vec![row.stack];
-    if keep_fix(snapshot, row).is_some() {
+    // Nobody means to lose an object's data just by giving it another address.
+    if ChangedKeys::of(snapshot.stack(row)).is_recreated_elsewhere(row.row) {
+        finding = finding.with_severity(Severity::Warning);
+    }
+    if fix.is_some() {
         finding = offer_to_keep(snapshot, finding, [row]);
     }
     add_cause_sites(snapshot, &mut finding);

@@ -32,7 +32,8 @@
 //! # Fixed
 //!
 //! Add the entry to the list. If the resource has been applied, you can instead add the list to
-//! `ignore_changes`, although later edits to it will have no effect.
+//! `ignore_changes`, although later edits to it will have no effect. That doesn't help a new
+//! resource, whose first apply still removes the other entries.
 //!
 //! Alternatively, let each stack manage only its own entry. You need the `removed` block because
 //! destroying the binding would remove every stack's members:
@@ -60,7 +61,7 @@ use gantrycd_base::text::{quote, with_article};
 use gantrycd_claims::{Conflict, RowRef};
 use gantrycd_identity::TagScheme;
 use gantrycd_identity::overlap::OverlapRelation;
-use gantrycd_plan::object_noun;
+use gantrycd_plan::{Action, object_noun};
 
 use super::overlap::{self, OverlapWording};
 use crate::fixes::conflict_fixes;
@@ -150,18 +151,16 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
     let list = used.rule().list?;
     // `ignore_changes` has no effect when a resource is created, so only suggest it for an applied
     // one.
-    let is_applied = wording
-        .snapshot
-        .stack(wording.cause)
-        .record(wording.cause.row)
-        .is_some();
+    let is_applied = used.action != Action::Create;
     let is_tags = scheme.all == Some(list);
     let list = if is_tags { scheme.own } else { list };
-    let help: Step = match used.rule.child_types().next() {
+    let additive = used.rule.child_types().next();
+    let help: Step = match additive.filter(|_| !used.rule().is_lock) {
         _ if is_tags => Add::IgnoreTags.into(),
         Some(additive) if is_applied => Add::IgnoreList {
             list: list.to_owned(),
             additive: additive.to_string(),
+            target: Target::for_row(wording.snapshot, wording.cause),
         }
         .into(),
         Some(additive) => Target::for_row(wording.snapshot, wording.cause)

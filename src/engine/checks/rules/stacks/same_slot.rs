@@ -5,7 +5,8 @@
 //! fails to apply.
 //!
 //! Two stacks can grant the same Google Cloud IAM role to the same member, but destroying either
-//! grant revokes it for both.
+//! grant revokes it for both. Two IAM bindings for one role and condition overwrite each other's
+//! members.
 //!
 //! # Example
 //!
@@ -61,7 +62,7 @@ use crate::model::steps::{Revision, Target};
 use crate::model::{Check, CheckScope, Finding, Severity, codes};
 use crate::remedies::kept_object::advise_on_loss;
 use crate::remedies::new_resource::advise_on_new_resource;
-use crate::remedies::shared_object::{advise_handover, advise_release};
+use crate::remedies::shared_object::{advise_on_import, advise_release};
 
 pub(crate) const CHECK: Check = Check {
     code: codes::SAME_SLOT,
@@ -104,7 +105,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
         Action::Destroy => wording
             .with_removal(finding)
             .with_step(advise_on_loss(snapshot, cause)),
-        Action::Import => finding.with_step(advise_handover(snapshot, other, cause.stack)),
+        Action::Import => finding.with_step(advise_on_import(snapshot, cause, other)),
         Action::Create => {
             let arguments = used.rule().naming_arguments();
             finding

@@ -26,7 +26,7 @@ use crate::model::steps::{Add, Alternative, Investigate, Recipe, Step};
 use crate::model::{Check, Finding, NoteVisibility, Severity};
 use crate::remedies::kept_object::advise_on_loss;
 use crate::remedies::new_resource::advise_on_new_resource;
-use crate::remedies::shared_object::{advise_handover, advise_release};
+use crate::remedies::shared_object::{advise_on_import, advise_release};
 use crate::rules::stacks::harm_wording::{
     FAILS_IF_DIFFERENT, describe_change, describe_double_creation, name_object,
 };
@@ -222,7 +222,7 @@ impl DuplicateWording<'_> {
         }
         finding.with_step(match owner {
             Some(old) if change.action == Action::Import => {
-                advise_handover(self.snapshot, *old, cause.stack)
+                advise_on_import(self.snapshot, cause, *old)
             }
             None if change.action == Action::Import => Investigate::WhichStateOwns.into(),
             // The owner's next apply is unknown and may be giving up the object. Advising a

@@ -620,7 +620,7 @@ google_project_iam_member.it .project=shop .role=roles/viewer .member=group:b@sh
             text,
             "if `google_project_iam_binding.it` in stack `a` hasn't been applied",
         ),
-        (&applied, "add `members` to `ignore_changes`"),
+        (&applied, "add `members` to the `ignore_changes` of"),
     ] {
         let found = gantrycd_checks::run(&Fixture::new(text).snapshot(), &Default::default());
         let help = found[0].text.help().unwrap();

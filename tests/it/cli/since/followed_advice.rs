@@ -1,0 +1,135 @@
+//! Tests that a check keeps failing until its advice has been followed completely, and passes
+//! afterwards.
+
+use super::behind::bucket;
+use super::*;
+
+const BUCKETS: &str = r#"resource "aws_s3_bucket" "all" {
+  count  = length(local.names)
+  bucket = "shop-${local.names[count.index]}"
+}
+locals {
+  names = ["carts", "orders", "stock"]
+}
+"#;
+
+const WORKSPACE_TOPIC: &str = r#"resource "aws_sns_topic" "sales" {
+  name = "sales-${terraform.workspace}"
+}
+"#;
+
+fn append(repository: &Repository, file: &str, text: &str) {
+    repository.write(file, repository.read(file) + text);
+}
+
+fn moved(from: &str, to: &str) -> String {
+    format!("moved {{\n  from = {from}\n  to   = {to}\n}}\n")
+}
+
+fn with_counted_buckets() -> Repository {
+    let repository = Repository::new(&[("a", BUCKETS)]);
+    let rows = [
+        ("aws_s3_bucket.all[0]", bucket("carts")),
+        ("aws_s3_bucket.all[1]", bucket("orders")),
+        ("aws_s3_bucket.all[2]", bucket("stock")),
+    ];
+    repository.import_state("a", &rows);
+    repository
+}
+
+fn exit_code(repository: &Repository) -> Option<i32> {
+    repository.run("check --since=HEAD").code
+}
+
+#[test]
+fn a_shifted_count_index_fails_until_every_remaining_bucket_is_moved() {
+    let repository = with_counted_buckets();
+    repository.edit("a/main.tf", "\"carts\", ", "");
+    assert_eq!(exit_code(&repository), Some(1));
+    for text in repository.advice() {
+        assert_says(&text, "from `count` to `for_each`", "beside the old one");
+    }
+
+    repository.edit("a/main.tf", "count  = length", "for_each = toset");
+    repository.edit("a/main.tf", "local.names[count.index]", "each.key");
+    for (index, name) in [(1, "orders"), (2, "stock")] {
+        assert_eq!(exit_code(&repository), Some(1), "{name}");
+        let from = format!("aws_s3_bucket.all[{index}]");
+        let to = format!("aws_s3_bucket.all[\"{name}\"]");
+        append(&repository, "a/main.tf", &moved(&from, &to));
+    }
+    assert_eq!(
+        repository.findings("--since=HEAD"),
+        ["information data-loss a"]
+    );
+}
+
+#[test]
+fn removing_the_last_element_of_a_count_list_is_only_a_note() {
+    let repository = with_counted_buckets();
+    repository.edit("a/main.tf", ", \"stock\"", "");
+    assert_eq!(
+        repository.findings("--since=HEAD"),
+        ["information data-loss a"]
+    );
+    assert!(!repository.advice().concat().contains("`for_each`"));
+}
+
+#[test]
+fn a_pasted_backend_key_hides_only_the_losses_that_it_causes() {
+    let repository = Repository::new(&[("a", &format!("{TOPIC}{BUCKET}")), ("reader", READER)]);
+    let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
+    let rows = [
+        ("aws_sns_topic.sales", topic.clone()),
+        ("aws_s3_bucket.logs", bucket("logs")),
+    ];
+    repository.import_state("a", &rows);
+    repository.import_state("reader", &[("data.aws_sns_topic.sales", topic)]);
+    repository.add_stack("copy", "resource \"aws_sqs_queue\" \"jobs\" {}\n");
+    repository.edit("copy/setup.tf", "\"copy\"", "\"a\"");
+    let findings = repository.findings("--since=HEAD");
+    assert!(!findings.is_empty() && findings.iter().all(|it| it.contains("shared-state")));
+
+    repository.write("a/main.tf", BUCKET);
+    let findings = repository.findings("--since=HEAD --only=breaks-reader");
+    assert_eq!(findings, ["error breaks-reader a"]);
+}
+
+#[test]
+fn a_new_backend_key_warns_until_every_workspace_is_migrated() {
+    let repository = Repository::new(&[("a", WORKSPACE_TOPIC)]);
+    repository.edit("a/setup.tf", "= \"a\"", "= \"live/a\"");
+    let migrate = |workspace: &str| {
+        let topic = json!({ "arn": format!("{TOPIC_ARN}-{workspace}") });
+        repository.import_state(&format!("a@{workspace}"), &[("aws_sns_topic.sales", topic)]);
+    };
+    for text in repository.advice() {
+        assert_says(&text, "Copy the state of each workspace", "Only if");
+    }
+
+    migrate("dev");
+    assert_eq!(repository.new_findings(), ["warning abandoned-state a"]);
+    let settings = "stack \"a\" { workspaces = [\"dev\", \"prod\"] }\n";
+    repository.write("gantrycd.hcl", settings);
+    assert_eq!(
+        repository.new_findings(),
+        ["warning abandoned-state a@prod"]
+    );
+    migrate("prod");
+    assert_eq!(repository.new_findings(), NOTHING);
+}
+
+#[test]
+fn a_new_workspace_is_told_to_derive_its_name_from_the_workspace() {
+    let repository = Repository::new(&[("a", TOPIC)]);
+    repository.write("gantrycd.hcl", "stack \"a\" { workspaces = [\"prod\"] }\n");
+    let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
+    repository.import_state("a@prod", &[("aws_sns_topic.sales", topic)]);
+    repository.commit();
+    repository.edit("gantrycd.hcl", "\"prod\"", "\"dev\", \"prod\"");
+    assert_says(
+        &repository.run("check").out,
+        "`terraform.workspace`",
+        "shared module",
+    );
+}
