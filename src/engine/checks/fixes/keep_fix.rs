@@ -16,7 +16,7 @@
 //! two cases must be told apart, because forgetting a resource that was only renamed would make the
 //! apply fail or create a second object.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{count_noun, quote};
@@ -162,31 +162,37 @@ impl<'a> KeptObjects<'a> {
             }
         }
         kept.add_moves_out_of_calls(snapshot, at, new)?;
-        kept.add_other_instances(snapshot, at, new);
+        if is_moved {
+            kept.add_other_moves(snapshot, at, new);
+        }
         Some(kept)
     }
 
-    /// Adds the moves of the other instances of the same blocks, so that one fix finishes an edit
-    /// such as switching from `count` to `for_each`. Stops at `MAX_BLOCKS`.
-    fn add_other_instances(&mut self, snapshot: &'a Snapshot, at: RowRef, new: &'a NewAddresses) {
-        if !self.is_moved || self.moves[0].module.is_some() {
-            return;
-        }
+    /// Adds the stack's other evident moves, so that one fix finishes an edit such as renaming
+    /// several blocks or switching from `count` to `for_each`. Stops at `MAX_BLOCKS`.
+    fn add_other_moves(&mut self, snapshot: &'a Snapshot, at: RowRef, new: &'a NewAddresses) {
         let stack = snapshot.stack(at);
-        let block = stack.address(at.row).without_keys();
-        for (&row, address) in new {
-            if let NewAddress::Evident(moved) = address
-                && stack.address(row).name == block.name
-                && stack.address(row).without_keys() == block
-            {
-                let related = stack.related_removals().group(row).iter();
-                let related = related.filter_map(|it| new.get(it)?.as_move());
-                for moved in [moved].into_iter().chain(related) {
-                    if self.block_count() == MAX_BLOCKS {
-                        return;
-                    }
-                    self.add_move(snapshot, at, moved);
-                }
+        let evident = new
+            .iter()
+            .filter(|(_, address)| matches!(address, NewAddress::Evident(_)));
+        // One block in a module covers all of its instances.
+        let mut covered = BTreeSet::new();
+        for (&row, _) in evident.take(MAX_BLOCKS) {
+            let block = stack.address(row).without_keys();
+            if covered.contains(&block) {
+                continue;
+            }
+            let related = stack.related_removals().group(row);
+            let rows = [&row].into_iter().chain(related);
+            let moves: Vec<_> = rows.filter_map(|it| new.get(it)?.as_move()).collect();
+            if self.block_count() + moves.len() > MAX_BLOCKS {
+                return;
+            }
+            if PlacedMove::new(snapshot, stack, moves[0]).module.is_some() {
+                covered.insert(block);
+            }
+            for moved in moves {
+                self.add_move(snapshot, at, moved);
             }
         }
     }

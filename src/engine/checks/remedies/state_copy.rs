@@ -17,7 +17,7 @@
 
 use gantrycd_analysis::{AbandonedState, DeploymentDifference, Snapshot, StateContent};
 use gantrycd_base::text::quote;
-use gantrycd_inputs::project::StackId;
+use gantrycd_inputs::project::{StackId, WrittenStates};
 
 use crate::model::steps::Backend;
 use crate::model::{Command, Finding};
@@ -52,11 +52,12 @@ impl StateCopy {
             return Err(Backend::RestoreOrCompare(uncertainty));
         }
         let relocated_stack = state.relocated_stacks[0];
-        if state.is_for_workspaces {
+        let stack = snapshot.stacks.lazy(relocated_stack);
+        if state.is_for_workspaces || !matches!(stack.written_states(), WrittenStates::Own) {
             let check = Command::fetch([relocated_stack.name(), "--all-workspaces"]);
             return Ok(Self(Backend::CopyWorkspaces { check }));
         }
-        let content = StateContent::new(snapshot.stacks.lazy(relocated_stack));
+        let content = StateContent::new(stack);
         Ok(Self(Backend::Copy {
             relocated_stack,
             check: (content != StateContent::Empty)

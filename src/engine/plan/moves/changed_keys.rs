@@ -15,7 +15,9 @@ use gantrycd_identity::{Address, InstanceKey};
 use gantrycd_inputs::project::RowId;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::new_addresses::{created_resources, find_addresses_with_same_name};
+use super::new_addresses::{
+    NewAddress, NewAddresses, created_resources, find_addresses_with_same_name, new_addresses,
+};
 use crate::model::{Action, Stack};
 use crate::predict::with_evaluations;
 
@@ -35,7 +37,7 @@ impl ChangedKeys {
     pub fn of(stack: &Stack) -> &Self {
         stack
             .query_cache
-            .get_or_init(|| Self::find(&stack.temporary()))
+            .get_or_init(|| Self::find(&stack.temporary(), new_addresses(stack)))
     }
 
     /// Whether the next apply removes a resource instance's object and creates one with the same
@@ -54,7 +56,7 @@ impl ChangedKeys {
         self.exchanged.contains(&address.without_keys())
     }
 
-    fn find(stack: &Stack) -> Self {
+    fn find(stack: &Stack, new_addresses: &NewAddresses) -> Self {
         let removed = stack.records_enumerated().filter(|(id, record)| {
             let row = &stack.rows[*id];
             matches!(row.change.action, Action::Destroy | Action::Replace)
@@ -72,6 +74,15 @@ impl ChangedKeys {
             }
             if old != new && is_shift(old, new) {
                 found.shifted.insert(old.without_keys());
+            }
+        }
+        // Some objects have a name but no predictable ID, such as a secret.
+        for (row, new) in new_addresses {
+            if let NewAddress::Evident(moved) = new
+                && !found.recreated.contains(row)
+                && moved.parse().is_some_and(|it| !it.moves_module())
+            {
+                found.recreated.insert(*row);
             }
         }
         let created = with_evaluations(stack, |it| created_resources(it, stack, &removed));

@@ -133,3 +133,54 @@ fn a_new_workspace_is_told_to_derive_its_name_from_the_workspace() {
         "shared module",
     );
 }
+
+#[test]
+fn every_workspace_is_copied_even_if_default_has_resources() {
+    let repository = Repository::new(&[("a", WORKSPACE_TOPIC)]);
+    let topic = json!({ "arn": format!("{TOPIC_ARN}-default") });
+    repository.import_state("a", &[("aws_sns_topic.sales", topic)]);
+    repository.edit("a/setup.tf", "= \"a\"", "= \"live/a\"");
+    for text in repository.advice() {
+        assert_says(&text, "Copy the state of each workspace", "Only if");
+    }
+}
+
+#[test]
+fn one_fix_moves_every_renamed_block_in_the_stack() {
+    let repository = Repository::new(&[("a", &format!("{BUCKET}{TOPIC}"))]);
+    repository.edit("a/main.tf", "\"logs\" {", "\"audit\" {");
+    repository.edit("a/main.tf", "\"sales\" {", "\"news\" {");
+    let report = json(&repository.run("check --since=HEAD --format=json"));
+    let fix = report["findings"][0]["fixes"][0].to_string();
+    for address in ["aws_s3_bucket.audit", "aws_sns_topic.news"] {
+        assert!(fix.contains(&format!("to   = {address}")), "{fix}");
+    }
+}
+
+#[test]
+fn a_secret_that_keeps_its_name_needs_a_moved_block() {
+    let secret = "resource \"aws_secretsmanager_secret\" \"old\" { name = \"token\" }\n";
+    let repository = Repository::new(&[("a", secret)]);
+    repository.edit("a/main.tf", "old", "new");
+    assert_eq!(repository.findings("--since=HEAD"), ["warning data-loss a"]);
+    repository.edit("a/main.tf", "token", "other");
+    assert_eq!(
+        repository.findings("--since=HEAD"),
+        ["information data-loss a"]
+    );
+}
+
+#[test]
+fn a_report_tells_only_one_stack_to_give_up_a_shared_setting() {
+    let policy = "resource \"aws_s3_bucket_policy\" \"p\" { bucket = \"shop-logs\" }\n";
+    let repository = Repository::new(&[("a", policy), ("b", policy)]);
+    for stack in ["a", "b"] {
+        let row = json!({ "id": "shop-logs", "bucket": "shop-logs" });
+        repository.import_state(stack, &[("aws_s3_bucket_policy.p", row)]);
+    }
+    assert_eq!(
+        repository.findings(""),
+        ["error same-slot a", "error same-slot b"]
+    );
+    assert_eq!(repository.run("check").out.matches("help:").count(), 1);
+}

@@ -173,9 +173,10 @@ impl KeyEvidence {
                 "restore the `{argument}` of {stack}, because its own state is still at the old \
                  address"
             ),
-            Self::New => {
-                format!("{separate}. If it replaces the other stack, delete that directory instead")
-            }
+            Self::New => format!(
+                "{separate}. If it replaces the other stack, move all of that stack's blocks into \
+                 it and delete the old directory instead"
+            ),
             Self::NewEnvironment => separate,
             Self::Stranger => {
                 format!(

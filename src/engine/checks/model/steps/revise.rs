@@ -138,8 +138,9 @@ impl Revise {
                 help.then("If the duplicate is intended, add an ignore comment")
             }
             Revision::CheckImport(Some(Handover::RemovedBlock(owner))) => help.then(format!(
-                "To hand the object over instead, replace the block in {owner} (and duplicated \
-                 attachments) with a `removed` block that sets {KEEP_OBJECT}"
+                "To hand the object over instead, copy its settings, and replace the block in \
+                 {owner} (and duplicated attachments) with a `removed` block that sets \
+                 {KEEP_OBJECT}"
             )),
             Revision::CheckImport(Some(Handover::Recipe(recipe))) => {
                 help.then(format!("To hand the object over instead, see {recipe}"))
@@ -191,7 +192,8 @@ impl Revision {
                 };
                 let alternative = match alternative {
                     Some(Alternative::DataSource) => {
-                        ", or read the existing object with a data source"
+                        ", or read the existing object with a data source and drop the resources \
+                         that would configure it"
                     }
                     Some(Alternative::IgnoreComment | Alternative::WorkspaceName) | None => "",
                 };

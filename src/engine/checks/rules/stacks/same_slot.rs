@@ -49,6 +49,7 @@
 //! }
 //! ```
 
+use gantrycd_base::cache::Digest;
 use gantrycd_base::text::{capitalize, quote, with_article};
 use gantrycd_claims::Harm;
 use gantrycd_identity::naming::is_name_argument;
@@ -120,9 +121,14 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
                     None,
                 ))
         }
-        _ => finding
-            .with_essentials(["they overwrite each other's changes"])
-            .with_step(advise_release(snapshot, cause, conflict.consumer_rows())),
+        _ => {
+            let mut finding = finding
+                .with_essentials(["they overwrite each other's changes"])
+                .with_step(advise_release(snapshot, cause, conflict.consumer_rows()));
+            // Each side is told to give the object up, so a report must only show one of them.
+            finding.problem_id = Some(Digest::new((used.key, used.entries())));
+            finding
+        }
     })
 }
 
