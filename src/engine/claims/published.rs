@@ -155,6 +155,8 @@ impl StackFacts {
         let overlaps = self
             .shared_overlap_uses()
             .filter(|used| !used.is_new() && (used.stays() || used.role() != OverlapRole::List));
+        // The index derives a use's role from its rule, so an ignored list would look authoritative.
+        let overlaps = overlaps.filter(|used| used.role() == used.rule().role);
         let written = self.state.address.as_ref().and_then(IndexSubject::state);
         let written = written.map(|subject| RecordedUse {
             subject,

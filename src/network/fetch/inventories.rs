@@ -146,7 +146,10 @@ pub(super) fn record_absent_state(
     result: &mut StackResult,
 ) {
     let root = &context.snapshot.root;
-    if !context.force && store::may_have_state(root, &target.name) {
+    if !context.force
+        && store::may_have_state(root, &target.name)
+        && !is_cached_for_another_stack(context, &target.name)
+    {
         mark_outdated(context, &target.name, result);
         return result.add_note(Some(describe_kept_state(context, &target.name)));
     }
@@ -207,6 +210,25 @@ pub(super) fn mark_outdated(context: &FetchContext, name: &str, result: &mut Sta
 fn find_former_address<'a>(context: &'a FetchContext, name: &str) -> Option<&'a str> {
     let stack = context.snapshot.stack_id(name)?;
     context.snapshot.stacks.lazy(stack).former_address()
+}
+
+/// Whether a stack's cached state came from an address that another stack still uses and has cached,
+/// as it does after a pasted backend key has been corrected.
+fn is_cached_for_another_stack(context: &FetchContext, name: &str) -> bool {
+    let snapshot = &context.snapshot;
+    let copy =
+        (snapshot.stack_id(name)).and_then(|id| snapshot.stacks.lazy(id).foreign_state.as_ref());
+    let Some(former) = copy.and_then(|it| it.file.address.as_ref()) else {
+        return false;
+    };
+    let mut states = snapshot
+        .stacks
+        .iter_lazy()
+        .filter_map(|it| it.local_state());
+    states.any(|state| {
+        let address = state.file.address.as_ref();
+        !state.file.is_absent && address.is_some_and(|it| it.digest == former.digest)
+    })
 }
 
 fn describe_kept_state(context: &FetchContext, name: &str) -> String {

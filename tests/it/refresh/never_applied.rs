@@ -130,6 +130,24 @@ fn a_new_key_without_a_state_needs_force_and_one_with_a_state_does_not() {
 }
 
 #[test]
+fn correcting_a_pasted_key_drops_the_copy_of_the_other_state() {
+    let world = World::new(&["a", "b"]);
+    world.outside.write("workspaces", "* default\n");
+    set_key(&world, "shared");
+    (world.workspace).write("b/main.tf", world.workspace.read("a/main.tf"));
+    for name in ["a", "b"] {
+        world.state(name, &bucket(&arn("b"), 5));
+    }
+    assert_eq!(world.run(&["refresh", "--all"]).code, Some(0));
+
+    set_key(&world, "own");
+    world.outside.write("states/a.json", "");
+    let run = world.run(&["refresh", "a"]);
+    assert!(!run.err.contains("--force"), "{run:?}");
+    assert_eq!(world.run(&REQUIRE).code, Some(0));
+}
+
+#[test]
 fn the_copy_of_a_deleted_workspace_is_named_and_deleted_by_force() {
     for selection in ["--all-workspaces", "--workspace=dev"] {
         let world = World::new(&["a"]);

@@ -140,9 +140,7 @@ impl RemovalEdits {
         edit: Option<Edit>,
     ) -> Result<(), ForgetObstacle> {
         // Terraform rejects an `import` block whose target isn't declared.
-        let query_cache = &snapshot.stacks.lazy(stack.id).query_cache;
-        let ImportBlocks(imports) = query_cache.get_or_init(|| index_imports(stack));
-        let imports = imports.get(&address).into_iter().flatten();
+        let imports = find_import_blocks(snapshot, stack, &address).iter();
         let deletions = imports.map(|import| {
             delete_block(snapshot, import).ok_or_else(|| {
                 let path = snapshot.relative(&import.file.path);
@@ -209,6 +207,18 @@ fn enclosing_calls(address: &Address) -> impl Iterator<Item = ModulePath> {
 /// A stack's `import` blocks, indexed by each `removed` address that would cover their target: the
 /// resource and its enclosing module calls.
 struct ImportBlocks(HashMap<String, Vec<BlockRef>>);
+
+/// Returns the `import` blocks that target a whole resource or module call, even if they have
+/// already been applied.
+pub(crate) fn find_import_blocks<'a>(
+    snapshot: &'a Snapshot,
+    stack: &Stack,
+    address: &str,
+) -> &'a [BlockRef] {
+    let query_cache = &snapshot.stacks.lazy(stack.id).query_cache;
+    let ImportBlocks(imports) = query_cache.get_or_init(|| index_imports(stack));
+    imports.get(address).map_or(&[], Vec::as_slice)
+}
 
 fn index_imports(stack: &Stack) -> ImportBlocks {
     let mut imports: HashMap<String, Vec<BlockRef>> = HashMap::new();

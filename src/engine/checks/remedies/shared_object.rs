@@ -19,7 +19,7 @@ use gantrycd_inputs::project::{StackId, is_editable};
 
 use super::target::{are_workspaces, find_block, has_other_callers, is_one_of_instances};
 use crate::fixes::UnsoundState;
-use crate::fixes::forget_fix::can_forget;
+use crate::fixes::forget_fix::{can_forget, find_import_blocks};
 use crate::model::steps::{Handover, Investigate, Recipe, Revision, Step, TakeFix, Target};
 use crate::model::{Finding, Remedy};
 
@@ -51,9 +51,10 @@ pub(crate) fn advise_release(
 fn advise_handover(snapshot: &Snapshot, row: RowRef, keeper: StackId) -> Step {
     let target = || Target::for_row(snapshot, row);
     match find_handover(snapshot, row, keeper) {
-        Handover::RemovedBlock(_) => TakeFix::Release {
+        Handover::RemovedBlock { has_import, .. } => TakeFix::Release {
             target: target(),
             keeper,
+            has_import,
         }
         .into(),
         Handover::Recipe(recipe @ (Recipe::OtherRepository | Recipe::ForgetByHand)) => {
@@ -90,7 +91,11 @@ fn find_handover(snapshot: &Snapshot, row: RowRef, keeper: StackId) -> Handover 
     } else if is_one_of_instances(snapshot, row) {
         Recipe::OneInstance
     } else if has_own_block && can_forget(snapshot.stack(row)) {
-        return Handover::RemovedBlock(row.stack);
+        let address = snapshot.address(row).without_keys().to_string();
+        return Handover::RemovedBlock {
+            stack: row.stack,
+            has_import: !find_import_blocks(snapshot, snapshot.stack(row), &address).is_empty(),
+        };
     } else {
         Recipe::ForgetByHand
     })

@@ -63,6 +63,9 @@ pub struct UseDetails {
     pub is_alternative_key: bool,
     /// For a key that goes away, whether the object is just renamed instead of destroyed.
     pub is_renamed: bool,
+    /// Whether this is a list that `ignore_changes` covers. It removes nothing, but another list can
+    /// still remove its entries.
+    pub is_ignored_list: bool,
 }
 
 impl OverlapUse {
@@ -88,8 +91,12 @@ impl OverlapUse {
         self.rule.rule()
     }
 
+    /// Returns the role of the use's rule, except that an ignored list acts as a child.
     pub fn role(&self) -> OverlapRole {
-        self.rule().role
+        match &self.details {
+            Some(details) if details.is_ignored_list => OverlapRole::Child,
+            _ => self.rule().role,
+        }
     }
 
     pub fn entries(&self) -> &[ListEntry] {

@@ -143,12 +143,12 @@ impl<'a> RowReader<'a, '_> {
                 (false, _) if action == Action::Import => (action, &planned),
                 (false, _) => (Action::Create, &planned),
             };
+            let is_ignored_list = new.contains(&key) && self.leaves_list_alone(rule, action);
             let entries = match (rule.role, &list) {
-                (OverlapRole::List, Some(entries))
-                    if new.contains(&key) && !self.leaves_list_alone(rule, action) =>
-                {
-                    entries.clone()
+                (OverlapRole::List, Some(entries)) if is_ignored_list && entries.is_empty() => {
+                    continue;
                 }
+                (OverlapRole::List, Some(entries)) if new.contains(&key) => entries.clone(),
                 (OverlapRole::List, _) if action == Action::Destroy && rule.clears => Vec::new(),
                 (OverlapRole::List, _) => continue,
                 (OverlapRole::Child, _) => rule.entries(source).into_vec(),
@@ -173,6 +173,7 @@ impl<'a> RowReader<'a, '_> {
                 has_lookup: self.has_lookup.get(),
                 is_alternative_key: false,
                 is_renamed,
+                is_ignored_list,
             });
             uses.push(OverlapUse {
                 row: self.row.position,

@@ -207,8 +207,8 @@ impl Planner<'_> {
         }
     }
 
-    /// Lists the unique names of resources that have no identity but are certain to be created,
-    /// sorted by block.
+    /// Lists the unique names of resources that have no identity but are certain to be created or
+    /// imported, sorted by block.
     fn find_new_names(
         &self,
         finder: &mut OverlapFinder,
@@ -218,7 +218,7 @@ impl Planner<'_> {
         // These rows are all new, so use a position past the end of the state.
         let position = RowId::new(self.stack.record_count());
         for row in without_identity {
-            if row.change.action == Action::Create {
+            if matches!(row.change.action, Action::Create | Action::Import) {
                 let count = names.len();
                 finder.add_new_names(&OverlapRow::new(self.stack, position, row), &mut names);
                 if names.len() > count && !self.evaluations.is_certainly_created(&row.address) {

@@ -184,3 +184,44 @@ fn a_report_tells_only_one_stack_to_give_up_a_shared_setting() {
     );
     assert_eq!(repository.run("check").out.matches("help:").count(), 1);
 }
+
+const IMPORT: &str = "import {\n  to = aws_dynamodb_table.jobs\n  id = \"jobs\"\n}\n";
+const TABLE: &str = "resource \"aws_dynamodb_table\" \"jobs\" { name = \"jobs\" }\n";
+
+fn with_applied_table(code: &str) -> Repository {
+    let repository = Repository::new(&[("a", code)]);
+    let arn = "arn:aws:dynamodb:eu-west-1:111122223333:table/jobs";
+    let table = json!({ "arn": arn, "id": "jobs", "name": "jobs" });
+    repository.import_state("a", &[("aws_dynamodb_table.jobs", table)]);
+    repository
+}
+
+#[test]
+fn a_copied_import_warns_even_if_the_account_is_unknown() {
+    for (import, severity) in [(IMPORT, "warning"), ("", "information")] {
+        let repository = with_applied_table(TABLE);
+        repository.use_profile("a", "shop");
+        repository.commit();
+        repository.add_stack("copy", &format!("{TABLE}{import}"));
+        repository.use_profile("copy", "shop");
+        repository.import_state("copy", &[]);
+        let expected = format!("{severity} unknown-scope copy");
+        assert_eq!(repository.new_findings(), [expected]);
+
+        repository.edit("copy/setup.tf", "shop", "other");
+        assert_eq!(repository.new_findings(), NOTHING);
+    }
+}
+
+#[test]
+fn a_handover_mentions_the_old_import_block_of_the_owner() {
+    for import in [IMPORT, ""] {
+        let repository = with_applied_table(&format!("{TABLE}{import}"));
+        repository.add_stack("b", &format!("{TABLE}{IMPORT}"));
+        repository.import_state("b", &[]);
+        for text in repository.advice() {
+            assert!(text.contains("To hand the object over"), "{text}");
+            assert_eq!(text.contains("its `import` block"), !import.is_empty());
+        }
+    }
+}

@@ -150,8 +150,9 @@ impl Add {
                 additive,
                 target,
             } => format!(
-                "add `{list}` to the `ignore_changes` of {target}, and use `{additive}` from now \
-                 on. Don't delete that resource or empty `{list}`: that wipes it for all stacks"
+                "add `{list}` to the `ignore_changes` of {target}, and use `{additive}` for any \
+                 entry that isn't applied yet. Don't delete that resource or empty `{list}`: that \
+                 wipes it for all stacks"
             ),
             Self::IgnoreUnread(entries) => {
                 format!("add `ignore_changes = [{entries}]` to the resource's `lifecycle` block")

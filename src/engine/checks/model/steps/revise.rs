@@ -11,7 +11,7 @@ use gantrycd_identity::Address;
 use gantrycd_inputs::project::StackId;
 use serde::{Deserialize, Serialize};
 
-use super::take_fix::KEEP_OBJECT;
+use super::take_fix::describe_release;
 use super::{Investigate, Recipe, name_stacks};
 use crate::model::{Command, Phrase};
 
@@ -79,7 +79,10 @@ pub enum Alternative {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Handover {
     /// Replace the block in this stack with a `removed` block.
-    RemovedBlock(StackId),
+    RemovedBlock {
+        stack: StackId,
+        has_import: bool,
+    },
     Recipe(Recipe),
 }
 
@@ -137,11 +140,12 @@ impl Revise {
             Revision::Rename(_, Some(Alternative::IgnoreComment)) => {
                 help.then("If the duplicate is intended, add an ignore comment")
             }
-            Revision::CheckImport(Some(Handover::RemovedBlock(owner))) => help.then(format!(
-                "To hand the object over instead, copy its settings, and replace the block in \
-                 {owner} (and duplicated attachments) with a `removed` block that sets \
-                 {KEEP_OBJECT}"
-            )),
+            Revision::CheckImport(Some(Handover::RemovedBlock { stack, has_import })) => {
+                let release = describe_release(&format!("the block in {stack}"), *has_import);
+                help.then(format!(
+                    "To hand the object over instead, copy its settings, then {release}"
+                ))
+            }
             Revision::CheckImport(Some(Handover::Recipe(recipe))) => {
                 help.then(format!("To hand the object over instead, see {recipe}"))
             }
@@ -181,8 +185,9 @@ impl Revision {
                     name_stacks(consumers)
                 )
             }
-            Self::MatchImport => "check the import ID, and make the block match that object. If \
-                it already matches, add the argument to `ignore_changes`"
+            Self::MatchImport => "check the import ID. Delete the `import` block if the object \
+                belongs to another stack or workspace, or else make the resource match it. If it \
+                already matches, add the argument to `ignore_changes`"
                 .to_owned(),
             Self::CheckImport(_) => "correct or delete the `import` block".to_owned(),
             Self::Rename(arguments, alternative) => {

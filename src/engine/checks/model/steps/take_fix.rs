@@ -14,7 +14,7 @@ use super::Target;
 use crate::model::{Command, Phrase};
 
 /// The setting that stops Terraform's `removed` block from destroying the object.
-pub(super) const KEEP_OBJECT: &str = "`lifecycle { destroy = false }`";
+const KEEP_OBJECT: &str = "`lifecycle { destroy = false }`";
 
 /// Advice to add blocks that change a state. Only valid if the blocks work in this stack and don't
 /// affect any other instance or module caller.
@@ -40,7 +40,11 @@ pub enum TakeFix {
         other_stacks: Vec<StackId>,
     },
     /// Remove an object from `target`'s state without destroying it, leaving `keeper` to manage it.
-    Release { target: Target, keeper: StackId },
+    Release {
+        target: Target,
+        keeper: StackId,
+        has_import: bool,
+    },
     FinishMove {
         /// The base branch that must be merged into the checkout first.
         unmerged: Option<String>,
@@ -108,7 +112,11 @@ impl TakeFix {
                 repeat_in(other_stacks)
             )
             .into(),
-            Self::Release { target, keeper } => {
+            Self::Release {
+                target,
+                keeper,
+                has_import,
+            } => {
                 // Keep this short, or the "Quick Fix" link in VS Code's hover can't be reached
                 // without scrolling.
                 let (keeper, target) = if *keeper == target.stack {
@@ -116,11 +124,8 @@ impl TakeFix {
                 } else {
                     (keeper.to_string(), format!("the block in {}", target.stack))
                 };
-                format!(
-                    "merge settings into {keeper}, then replace {target} (and duplicated \
-                     attachments) with a `removed` block that sets {KEEP_OBJECT}"
-                )
-                .into()
+                let release = describe_release(&target, *has_import);
+                format!("merge settings into {keeper}, then {release}").into()
             }
             Self::FinishMove {
                 unmerged,
@@ -143,6 +148,19 @@ impl TakeFix {
             }
         }
     }
+}
+
+/// Describes how to give up an object. Terraform rejects an `import` block whose resource is gone.
+pub(super) fn describe_release(block: &str, has_import: bool) -> String {
+    let import = if has_import {
+        "its `import` block and "
+    } else {
+        ""
+    };
+    format!(
+        "replace {block} (and {import}duplicated attachments) with a `removed` block that sets \
+         {KEEP_OBJECT}"
+    )
 }
 
 fn repeat_in(other_stacks: &[StackId]) -> String {

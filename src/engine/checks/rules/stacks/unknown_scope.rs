@@ -8,6 +8,9 @@
 //! the notes for a pair of stacks into one problem. While you type a new block, the editor also shows
 //! the note when other values are unknown, such as the zone of a DNS record.
 //!
+//! It is a warning if your change adds an `import` block for the name, because such a block is often
+//! left over from a copied directory.
+//!
 //! # Example
 //!
 //! `live/prod` is applied, and `live/test` has no state:

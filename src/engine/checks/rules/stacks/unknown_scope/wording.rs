@@ -8,7 +8,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use gantrycd_analysis::Snapshot;
+use gantrycd_analysis::{Snapshot, is_import_added};
 use gantrycd_base::cache::Digest;
 use gantrycd_base::text::{quote, quote_briefly};
 use gantrycd_claims::{OtherScope, PossibleCollision, find_same_name};
@@ -23,7 +23,7 @@ use super::{CHECK, TypedBlock, identify_problem};
 use crate::evidence::outdated_copies::awaits_fetch;
 use crate::fixes::scope_fix::{NewScopes, add_scopes, format_key};
 use crate::model::steps::{Add, Investigate, Step};
-use crate::model::{Finding, Fix};
+use crate::model::{Finding, Fix, Severity};
 
 pub(super) struct ScopeWording<'a> {
     snapshot: &'a Snapshot,
@@ -102,6 +102,11 @@ impl<'a> ScopeWording<'a> {
                 format!("{subject} has the same name as one in {other}"),
             )
             .with_label(label);
+        if self.imports_known_object(address) {
+            finding = finding.with_severity(Severity::Warning).with_note(format!(
+                "the new `import` block would then take over the {noun}"
+            ));
+        }
         if addresses.len() > 1 {
             let rest = addresses.iter().filter(|it| **it != address);
             let rest = quote_briefly(addresses.len() - 1, rest);
@@ -118,6 +123,16 @@ impl<'a> ScopeWording<'a> {
         finding.is_tentative =
             own_stack.completeness.is_tentative() || other_stack.completeness.is_tentative();
         finding
+    }
+
+    /// Whether the change adds an `import` block for a name that the other stack has in a known
+    /// scope. An import needs an existing object, and this is the only one that we know of.
+    fn imports_known_object(&self, address: &Address) -> bool {
+        let stack = self.snapshot.stacks.lazy(self.collision.stack);
+        matches!(self.collision.other_scope, OtherScope::Known(_))
+            && self.snapshot.revision.is_some()
+            && (stack.force().imports.by_address.get(address))
+                .is_some_and(|import| is_import_added(self.snapshot, stack.id, address, import))
     }
 
     /// Advises fetching the state if that could reveal the scope, and setting `scopes` otherwise.

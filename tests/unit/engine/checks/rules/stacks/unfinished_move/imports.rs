@@ -236,7 +236,7 @@ fn a_real_plan_decides_whether_an_import_is_replaced() {
     let replace = ["delete", "create"];
     assert!(messages(&replace, &["snapshot_identifier"]).contains("ignore_changes = [snapshot"));
     assert!(
-        messages(&replace, &["engine", "snapshot_identifier"]).contains("make the block match")
+        messages(&replace, &["engine", "snapshot_identifier"]).contains("make the resource match")
     );
 }
 
