@@ -29,9 +29,11 @@ use std::iter::zip;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use gantrycd_analysis::{Analyzer, BaseRevisions, OlderSnapshot, Snapshot, SnapshotDiff};
-use gantrycd_claims::{ConflictSubject, Timing};
-use gantrycd_inputs::project::{FileVersions, WORKSPACE_FILE, Workspace};
+use gantrycd_analysis::{
+    Analyzer, BaseRevisions, OlderSnapshot, Snapshot, SnapshotDiff, StateContent,
+};
+use gantrycd_claims::{ConflictSubject, Harm, Timing};
+use gantrycd_inputs::project::{DEFAULT_WORKSPACE, FileVersions, WORKSPACE_FILE, Workspace};
 use gantrycd_inputs::settings::Settings;
 use gantrycd_plan::LazyStack;
 
@@ -233,6 +235,23 @@ fn is_old(older: &OlderSnapshot, snapshot: &Snapshot, finding: &Finding, is_know
     (is_known || finding.conflict.as_deref().is_some_and(was_shared))
         && !finding.stops_apply()
         && !is_harm_of_plan(snapshot, finding)
+        && !is_harm_of_new_workspace(older, snapshot, finding)
+}
+
+/// Whether an edited Terraform workspace destroys something with its first apply. Creating a
+/// workspace isn't a change in Git, so no earlier review has seen that.
+fn is_harm_of_new_workspace(older: &OlderSnapshot, snapshot: &Snapshot, finding: &Finding) -> bool {
+    let losses = finding
+        .conflict
+        .iter()
+        .filter(|it| it.harm == Some(Harm::Destroys));
+    let causes = losses.flat_map(|it| it.causes.iter());
+    let mut stacks = causes.filter_map(|it| snapshot.stacks.get_lazy(it.stack));
+    stacks.any(|stack| {
+        *stack.workspace != *DEFAULT_WORKSPACE
+            && older.revision.edits(stack.id)
+            && StateContent::new(stack) == StateContent::Empty
+    })
 }
 
 /// Whether the data loss or breaking change comes from a stack with a saved plan. This excludes

@@ -255,21 +255,11 @@ fn uses_address_without_backend_config(stack: &StackInput, address: &StateAddres
     stack.origin.is_backend_file() && !stack.has_siblings() && own.as_ref() == Some(address)
 }
 
-/// Whether we know all the Terraform workspaces that `stack` stands for, so that each is checked on
-/// its own. An undeclared `default` workspace stands for any that neither `gantrycd.hcl` nor a CI
-/// workflow lists, and migrating one of those proves nothing about the others.
+/// Whether `gantrycd.hcl` lists the other Terraform workspaces in a stack's directory, so that each
+/// is checked on its own. Otherwise, migrating one of them proves nothing about the rest.
 fn has_known_workspaces(snapshot: &Snapshot, stack: &StackInput) -> bool {
-    let is_migrated = |address: &StateAddress| {
-        let mut owners = snapshot.claims.states.owners(address).iter();
-        owners.any(|id| StateContent::new(snapshot.stacks.lazy(*id)).has_resources())
-    };
-    match stack.written_states() {
-        WrittenStates::Own => false,
-        WrittenStates::Selected(addresses) if addresses.iter().all(is_migrated) => true,
-        WrittenStates::Selected(_) | WrittenStates::AnyWorkspace => {
-            let mut others = snapshot.stacks.iter_lazy();
-            stack.has_siblings()
-                && others.any(|it| it.directory == stack.directory && it.is_declared)
-        }
-    }
+    let mut others = snapshot.stacks.iter_lazy();
+    !matches!(stack.written_states(), WrittenStates::Own)
+        && stack.has_siblings()
+        && others.any(|it| it.directory == stack.directory && it.is_declared)
 }

@@ -22,7 +22,7 @@ use crate::model::{Finding, Severity};
 #[derive(Clone)]
 pub struct FindingGroup<'a> {
     /// The most severe finding. Ties favor the worse effect, then the stack that causes the
-    /// conflict, then an edited location.
+    /// conflict, then an edited location or a new stack.
     pub main: &'a Finding,
     /// The group's remaining findings, at other blocks.
     pub others: Vec<&'a Finding>,
@@ -91,7 +91,9 @@ impl<'a> FindingGroup<'a> {
             }
         };
         group_by(findings, key, |finding| {
+            let revision = snapshot.revision.as_ref().zip(finding.stack());
             cause(finding).is_some_and(|it| it.is_edited)
+                || revision.is_some_and(|(revision, stack)| revision.is_new_stack(stack))
         })
     }
 

@@ -169,7 +169,8 @@ impl<'a> KeptObjects<'a> {
     }
 
     /// Adds the stack's other evident moves, so that one fix finishes an edit such as renaming
-    /// several blocks or switching from `count` to `for_each`. Stops at `MAX_BLOCKS`.
+    /// several blocks or switching from `count` to `for_each`. Adds none if that would exceed
+    /// `MAX_BLOCKS`.
     fn add_other_moves(&mut self, snapshot: &'a Snapshot, at: RowRef, new: &'a NewAddresses) {
         let stack = snapshot.stack(at);
         let evident = new
@@ -177,7 +178,8 @@ impl<'a> KeptObjects<'a> {
             .filter(|(_, address)| matches!(address, NewAddress::Evident(_)));
         // One block in a module covers all of its instances.
         let mut covered = BTreeSet::new();
-        for (&row, _) in evident.take(MAX_BLOCKS) {
+        let own_count = self.moves.len();
+        for (&row, _) in evident.take(MAX_BLOCKS + 1) {
             let block = stack.address(row).without_keys();
             if covered.contains(&block) {
                 continue;
@@ -186,7 +188,7 @@ impl<'a> KeptObjects<'a> {
             let rows = [&row].into_iter().chain(related);
             let moves: Vec<_> = rows.filter_map(|it| new.get(it)?.as_move()).collect();
             if self.block_count() + moves.len() > MAX_BLOCKS {
-                return;
+                return self.moves.truncate(own_count);
             }
             if PlacedMove::new(snapshot, stack, moves[0]).module.is_some() {
                 covered.insert(block);

@@ -24,13 +24,12 @@ use crate::model::{Command, Finding};
 
 /// How to copy a state. We avoid suggesting `init -migrate-state`, because in a fresh clone it
 /// succeeds without moving anything.
-const COPY_STEPS: [&str; 2] = [
-    "to copy the state, run `init -reconfigure` and `state pull` against the old backend. Run \
-     `init -reconfigure` against the new one, followed by `state push` only if `state list` shows \
-     no resources. Then run `gantrycd-ls refresh --all`",
-    "review the next plan, because it destroys any resource that is in the copied state but not \
-     in the configuration",
-];
+const COPY_STATE: &str = "to copy the state, run `init -reconfigure` and `state pull` against the \
+    old backend. Run `init -reconfigure` against the new one, followed by `state push` only if \
+    `state list` shows no resources";
+
+const REVIEW_COPY: &str = "review the next plan, because it destroys any resource that is in the \
+    copied state but not in the configuration";
 
 const RENAME_STEPS: [&str; 2] = [
     "a renamed workspace keeps its state. After the rename, run `gantrycd-ls refresh --all`",
@@ -66,7 +65,15 @@ impl StateCopy {
     }
 
     pub(crate) fn advise(self, finding: Finding) -> Finding {
-        finding.with_step(self.0).with_details(COPY_STEPS)
+        let last = match self.0 {
+            Backend::CopyWorkspaces { .. } => {
+                "Repeat this for each workspace, and then run `gantrycd-ls refresh --all \
+                 --all-workspaces`"
+            }
+            _ => "Then run `gantrycd-ls refresh --all`",
+        };
+        let details = [format!("{COPY_STATE}. {last}"), REVIEW_COPY.to_owned()];
+        finding.with_step(self.0).with_details(details)
     }
 
     /// Adds advice to rename the workspace in a service such as HCP Terraform. There is no need to

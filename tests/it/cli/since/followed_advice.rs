@@ -208,7 +208,10 @@ fn a_copied_import_warns_even_if_the_account_is_unknown() {
         let expected = format!("{severity} unknown-scope copy");
         assert_eq!(repository.new_findings(), [expected]);
 
-        repository.edit("copy/setup.tf", "shop", "other");
+        repository.write(
+            "gantrycd.hcl",
+            "stack \"copy\" { scopes = { aws = \"444455556666\" } }\n",
+        );
         assert_eq!(repository.new_findings(), NOTHING);
     }
 }
@@ -223,5 +226,41 @@ fn a_handover_mentions_the_old_import_block_of_the_owner() {
             assert!(text.contains("To hand the object over"), "{text}");
             assert_eq!(text.contains("its `import` block"), !import.is_empty());
         }
+    }
+}
+
+#[test]
+fn an_old_import_fails_for_an_edited_workspace_that_was_never_applied() {
+    let table = TABLE.replace("= \"jobs\"", "= \"jobs-${terraform.workspace}\"");
+    let code = table + &IMPORT.replace("\"jobs\"", "\"jobs-prod\"");
+    let repository = Repository::new(&[("a", &code), ("b", "")]);
+    let arn = "arn:aws:dynamodb:eu-west-1:111122223333:table/jobs-prod";
+    let row = json!({ "arn": arn, "id": "jobs-prod", "name": "jobs-prod" });
+    repository.import_state("a@prod", &[("aws_dynamodb_table.jobs", row)]);
+    repository.import_state("a@dev", &[]);
+    repository.write("b/main.tf", TOPIC);
+    assert_eq!(exit_code(&repository), Some(0));
+
+    append(&repository, "a/main.tf", "output \"x\" { value = 1 }\n");
+    let findings = repository.new_findings();
+    assert!(
+        findings.contains(&"error unfinished-move a@dev".to_owned()),
+        "{findings:?}"
+    );
+}
+
+#[test]
+fn a_copied_state_is_released_by_the_new_stack() {
+    for copy in ["0-copy", "z-copy"] {
+        let repository = with_applied_table(TABLE);
+        repository.add_stack(copy, TABLE);
+        let arn = "arn:aws:dynamodb:eu-west-1:111122223333:table/jobs";
+        let row = json!({ "arn": arn, "id": "jobs", "name": "jobs" });
+        repository.import_state(copy, &[("aws_dynamodb_table.jobs", row)]);
+        assert_says(
+            &repository.run("check --since=HEAD").out,
+            &format!("replace the block in stack `{copy}`"),
+            "replace the block in stack `a`",
+        );
     }
 }

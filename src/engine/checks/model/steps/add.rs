@@ -49,6 +49,9 @@ pub enum Add {
         noun: String,
         list: String,
         owner: StackId,
+        /// The argument to question first if the list is new, since a copied one may still name the
+        /// original's object.
+        key_argument: Option<String>,
     },
     IgnoreTags,
     /// Add an argument that manages a whole list to `ignore_changes`, and manage individual entries
@@ -140,10 +143,21 @@ impl Add {
             Self::OutputPart(owner) => format!(
                 "correct the expression, or add the missing part to the `output` block in {owner}"
             ),
-            Self::ListEntry { noun, list, owner } => format!(
-                "add the {noun} to `{list}` in {owner}. Keep both blocks, because deleting either \
-                 one removes the {noun}"
-            ),
+            Self::ListEntry {
+                noun,
+                list,
+                owner,
+                key_argument,
+            } => {
+                let check = key_argument
+                    .as_ref()
+                    .map(|it| format!("correct `{it}`, or if it's right, "));
+                format!(
+                    "{}add the {noun} to `{list}` in {owner}. Keep both blocks, because deleting \
+                     either one removes the {noun}",
+                    check.unwrap_or_default()
+                )
+            }
             Self::IgnoreTags => "add the key to the provider's `ignore_tags`".to_owned(),
             Self::IgnoreList {
                 list,

@@ -41,6 +41,8 @@ pub enum Revision {
     Revert,
     /// Revert an edit that renames an object to a name that is already taken.
     RevertName,
+    /// Revert an edit that replaces resources of this type with entries in a list.
+    RestoreAdditive(String),
     /// Revert an edit that forces replacement, and create the new object alongside the old one
     /// instead.
     AddBeside {
@@ -93,6 +95,7 @@ impl Revise {
             self.revision,
             Revision::Revert
                 | Revision::RevertName
+                | Revision::RestoreAdditive(_)
                 | Revision::AddBeside { .. }
                 | Revision::PinValue(_)
                 | Revision::MatchImport
@@ -165,6 +168,10 @@ impl Revision {
                 Recipe::ForgetByHand.locate().1
             ),
             Self::RevertName => "revert it, because the new name or target is taken".to_owned(),
+            Self::RestoreAdditive(resource_type) => format!(
+                "revert it and keep using `{resource_type}`, because deleting one removes its \
+                 entry even if the list has it too"
+            ),
             Self::AddBeside {
                 consumers,
                 has_data,
@@ -205,8 +212,8 @@ impl Revision {
                 format!("choose another value for {name}{alternative}")
             }
             Self::MergeInto(owner) => format!(
-                "merge its settings into the other resource in {owner}, and revert the edit that \
-                 added it"
+                "point it at the right object. If it's meant for this one, merge its settings into \
+                 the other resource in {owner}, and revert the edit that added it"
             ),
             Self::OtherRange => {
                 "give it a range that no other subnet in the network uses".to_owned()

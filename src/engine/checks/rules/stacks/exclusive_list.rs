@@ -60,7 +60,7 @@ use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{quote, with_article};
 use gantrycd_claims::{Conflict, RowRef};
 use gantrycd_identity::TagScheme;
-use gantrycd_identity::overlap::OverlapRelation;
+use gantrycd_identity::overlap::{OverlapRelation, OverlapRole};
 use gantrycd_plan::{Action, object_noun};
 
 use super::overlap::{self, OverlapWording};
@@ -118,6 +118,7 @@ fn removed_entry_finding(
             noun: noun.to_owned(),
             list: rule.list?.to_owned(),
             owner: list.stack,
+            key_argument: None,
         });
     Some(finding.with_conflict(snapshot, conflict, vec![child.into()]))
 }
@@ -157,6 +158,12 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
     let additive = used.rule.child_types().next();
     let help: Step = match additive.filter(|_| !used.rule().is_lock) {
         _ if is_tags => Add::IgnoreTags.into(),
+        // With `ignore_changes`, the list wouldn't restore the entry that the apply deletes.
+        Some(additive) if is_applied && destroys_own_entry(wording) => {
+            Target::for_row(wording.snapshot, wording.cause)
+                .revise(Revision::RestoreAdditive(additive.to_string()))
+                .into()
+        }
         Some(additive) if is_applied => Add::IgnoreList {
             list: list.to_owned(),
             additive: additive.to_string(),
@@ -170,6 +177,9 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
             noun: noun.to_owned(),
             list: list.to_owned(),
             owner: wording.cause.stack,
+            key_argument: (used.rule().naming_arguments().next())
+                .filter(|_| !is_applied)
+                .map(String::from),
         }
         .into(),
     };
@@ -192,4 +202,15 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
             .with_note(format!("the apply undoes {}", wording.row_names()))
             .with_step(help),
     )
+}
+
+/// Whether the list's own stack destroys a resource that manages one of its entries, as it does when
+/// an `aws_route` is rewritten as a `route` block.
+fn destroys_own_entry(wording: &OverlapWording) -> bool {
+    let mut uses = wording.snapshot.stack(wording.cause).overlap_uses.iter();
+    uses.any(|it| {
+        it.key == wording.used.key
+            && it.role() == OverlapRole::Child
+            && it.action == Action::Destroy
+    })
 }

@@ -19,7 +19,7 @@ use gantrycd_language::eval::Location;
 use gantrycd_language::syntax::string_literal;
 use gantrycd_plan::{LazyStack, object_noun};
 
-use super::{CHECK, TypedBlock, identify_problem};
+use super::{CHECK, TypedBlock, has_same_login, identify_problem};
 use crate::evidence::outdated_copies::awaits_fetch;
 use crate::fixes::scope_fix::{NewScopes, add_scopes, format_key};
 use crate::model::steps::{Add, Investigate, Step};
@@ -128,11 +128,19 @@ impl<'a> ScopeWording<'a> {
     /// Whether the change adds an `import` block for a name that the other stack has in a known
     /// scope. An import needs an existing object, and this is the only one that we know of.
     fn imports_known_object(&self, address: &Address) -> bool {
-        let stack = self.snapshot.stacks.lazy(self.collision.stack);
-        matches!(self.collision.other_scope, OtherScope::Known(_))
-            && self.snapshot.revision.is_some()
-            && (stack.force().imports.by_address.get(address))
-                .is_some_and(|import| is_import_added(self.snapshot, stack.id, address, import))
+        let &PossibleCollision {
+            stack,
+            key,
+            other,
+            other_scope,
+            ..
+        } = self.collision;
+        let snapshot = self.snapshot;
+        matches!(other_scope, OtherScope::Known(_))
+            && snapshot.revision.is_some()
+            && has_same_login(snapshot, (stack, key), (other, other_scope))
+            && (snapshot.stacks.plan(stack).imports.by_address.get(address))
+                .is_some_and(|import| is_import_added(snapshot, stack, address, import))
     }
 
     /// Advises fetching the state if that could reveal the scope, and setting `scopes` otherwise.
