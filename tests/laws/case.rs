@@ -100,7 +100,7 @@ impl Case {
 }
 
 /// Separates the `#- BEFORE PATH` sections from a case's files. If there are any, also returns the
-/// files with these sections in place of the edited ones. An empty section means a new file.
+/// files with these sections instead of the edited ones. An empty section means a new file.
 fn split_off_base(text: &str) -> (String, Option<String>) {
     let Some(start) = text.find("#- BEFORE ") else {
         return (text.to_owned(), None);
@@ -112,10 +112,11 @@ fn split_off_base(text: &str) -> (String, Option<String>) {
     };
     let mut base = BTreeMap::from_iter(files.split("#- ").skip(1).map(split));
     for (path, content) in edited.split("#- BEFORE ").skip(1).map(split) {
-        match content.is_empty() {
-            true => base.remove(&path),
-            false => base.insert(path, content),
-        };
+        if content.is_empty() {
+            base.remove(&path);
+        } else {
+            base.insert(path, content);
+        }
     }
     let base = base.iter().map(|(path, text)| format!("#- {path}\n{text}"));
     (files.to_owned(), Some(base.collect()))
