@@ -16,7 +16,7 @@
 //! two cases must be told apart, because forgetting a resource that was only renamed would make the
 //! apply fail or create a second object.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{count_noun, quote};
@@ -38,6 +38,9 @@ const MAX_RELATED_ROWS: usize = 1000;
 
 /// The maximum number of `moved` and `removed` blocks in one fix.
 const MAX_BLOCKS: usize = 100;
+
+/// If more resource instances than this have a new address, each fix only moves its own group.
+const MAX_OTHER_MOVES: usize = 50;
 
 /// Builds the fix that keeps a resource instance's object from being destroyed. Returns `None` if
 /// the fix can't be written, or if the apply would still destroy the object or something that
@@ -169,33 +172,18 @@ impl<'a> KeptObjects<'a> {
     }
 
     /// Adds the stack's other evident moves, so that one fix finishes an edit such as renaming
-    /// several blocks or switching from `count` to `for_each`. Adds none if that would exceed
-    /// `MAX_BLOCKS`.
+    /// several blocks or switching from `count` to `for_each`.
     fn add_other_moves(&mut self, snapshot: &'a Snapshot, at: RowRef, new: &'a NewAddresses) {
-        let stack = snapshot.stack(at);
+        if new.len() > MAX_OTHER_MOVES {
+            return;
+        }
+        let related = snapshot.stack(at).related_removals();
         let evident = new
             .iter()
             .filter(|(_, address)| matches!(address, NewAddress::Evident(_)));
-        // One block in a module covers all of its instances.
-        let mut covered = BTreeSet::new();
-        let own_count = self.moves.len();
-        for (&row, _) in evident.take(MAX_BLOCKS + 1) {
-            let block = stack.address(row).without_keys();
-            if covered.contains(&block) {
-                continue;
-            }
-            let related = stack.related_removals().group(row);
-            let rows = [&row].into_iter().chain(related);
-            let moves: Vec<_> = rows.filter_map(|it| new.get(it)?.as_move()).collect();
-            if self.block_count() + moves.len() > MAX_BLOCKS {
-                return self.moves.truncate(own_count);
-            }
-            if PlacedMove::new(snapshot, stack, moves[0]).module.is_some() {
-                covered.insert(block);
-            }
-            for moved in moves {
-                self.add_move(snapshot, at, moved);
-            }
+        let rows = evident.flat_map(|(row, _)| [row].into_iter().chain(related.group(*row)));
+        for moved in rows.filter_map(|row| new.get(row)?.as_move()) {
+            self.add_move(snapshot, at, moved);
         }
     }
 
