@@ -39,8 +39,13 @@ pub fn something_unrelated_changes_no_verdict(case: &CaseRun) -> Violations {
         Edit::new(case)
     })];
     for (view, part) in case.parts() {
-        let differences =
+        let mut differences =
             compare_with_additions(&part.gate, &part.edit, || view.write(case, whole));
+        // An unreadable stack's outputs are unknown, so editing one of its consumers also lists the
+        // missing modules that receive them.
+        if matches!(view, View::UnreadableFile) {
+            differences.retain(|it| !it.contains("Not checked (module not downloaded)"));
+        }
         trials.push(label(view, differences));
     }
     for view in View::WITH_UNKNOWN_VALUES {
