@@ -18,6 +18,28 @@ fn the_harm_and_the_other_stack_are_readable_without_a_hover() {
     }
 }
 
+#[test]
+#[ignore = "needs Neovim and tmux"]
+fn every_title_is_readable_in_80_columns() {
+    tools::require(&["tmux"]);
+    let other = "a-stack-with-a-name-that-is-so-long-that-the-title-needs-a-second-line";
+    for neovim in neovims() {
+        let (workspace, home) = (Example::empty(), Example::empty());
+        let bucket = "resource \"aws_s3_bucket\" \"photos\" {\n  bucket = \"acme-photos\"\n}\n";
+        let realm = "resource \"aws_vpc\" \"main\" {\n  tags   = { \
+                     \"gantrycd:resource-identity-realm\" = \"feature/login\" }\n}\n";
+        workspace.write("a/main.tf", format!("{bucket}{realm}"));
+        workspace.write(&format!("{other}/main.tf"), bucket);
+        let editor = start(&neovim, [&workspace, &home], "", "a/main.tf");
+        editor.set_columns(80);
+        editor.wait_for("The realm \"feature/login\" is malformed");
+        editor.wait_until("the long title is wrapped", |screen| {
+            let text: String = screen.split_whitespace().collect();
+            text.contains(&format!("Thisbucketisalsodeclaredinstack`{other}`"))
+        });
+    }
+}
+
 /// `options` is a command that runs before the plugin is loaded.
 fn start(neovim: &Path, [workspace, home]: [&Example; 2], options: &str, file: &str) -> Terminal {
     let setup = format!(

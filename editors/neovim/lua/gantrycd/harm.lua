@@ -1,12 +1,13 @@
--- Shows the harm of the next apply on a line of its own. At the end of a long line, it would be cut off.
+-- Shows the title of each gantrycd diagnostic on a line of its own, starting at the left margin.
+-- Neovim's virtual text and virtual lines start further right and don't wrap, so they cut it off.
 
 local M = {}
 
 local NAMESPACE = vim.api.nvim_create_namespace('gantrycd.harm')
 
---- By the severity of a diagnostic.
+--- The highlight group for each severity that gets a title. Hints don't.
 ---@type string[]
-local HIGHLIGHTS = { 'DiagnosticError', 'DiagnosticWarn', 'DiagnosticInfo', 'DiagnosticHint' }
+local HIGHLIGHTS = { 'DiagnosticError', 'DiagnosticWarn', 'DiagnosticInfo' }
 
 --- Whether Neovim itself prints all diagnostics on lines of their own.
 ---@return boolean
@@ -16,6 +17,41 @@ local function has_virtual_lines()
     return not option.current_line and not option.severity
   end
   return option == true
+end
+
+--- Returns how many columns of text fit in the narrowest window that shows a buffer.
+---@param buffer integer
+---@return integer
+local function find_width(buffer)
+  local width = vim.o.columns
+  for _, window in ipairs(vim.fn.win_findbuf(buffer)) do
+    local info = vim.fn.getwininfo(window)[1]
+    -- The sign column may only open after the first diagnostic is drawn.
+    width = math.min(width, info.width - info.textoff - 2)
+  end
+  return math.max(width, 20)
+end
+
+--- Breaks a title into lines of at most `width` columns. A word is only split if it is too long for
+--- a line of its own.
+---@param title string
+---@param width integer
+---@return string[]
+local function wrap(title, width)
+  local lines = { '■' }
+  for word in title:gmatch('%S+') do
+    if vim.fn.strdisplaywidth(lines[#lines] .. ' ' .. word) > width and #lines[#lines] > #'■' then
+      lines[#lines + 1] = ' '
+    end
+    local line = lines[#lines] .. ' ' .. word
+    while vim.fn.strchars(line) > width do
+      lines[#lines] = vim.fn.strcharpart(line, 0, width)
+      lines[#lines + 1] = ''
+      line = '  ' .. vim.fn.strcharpart(line, width)
+    end
+    lines[#lines] = line
+  end
+  return lines
 end
 
 ---@param buffer integer
@@ -28,33 +64,37 @@ local function draw(buffer)
     return
   end
   local last_line = vim.api.nvim_buf_line_count(buffer) - 1
+  local width = find_width(buffer)
   local worst_first = vim.diagnostic.get(buffer)
   table.sort(worst_first, function(a, b) return a.severity < b.severity end)
-  ---@type table<integer, boolean>
-  local has_headline = {}
+  ---@type table<integer, string[][][]>
+  local by_line = {}
   for _, diagnostic in ipairs(worst_first) do
-    ---@type string|false|nil
-    local headline = diagnostic.source == 'gantrycd' and vim.tbl_get(diagnostic, 'user_data', 'lsp', 'data', 'headline')
-    local line = math.min(diagnostic.lnum, last_line)
-    if headline and not has_headline[line] then
-      has_headline[line] = true
-      vim.api.nvim_buf_set_extmark(buffer, NAMESPACE, line, 0, {
-        virt_lines = { { { '■ ' .. headline, HIGHLIGHTS[diagnostic.severity] } } },
-        -- Neovim does not scroll to a line above the first one
-        virt_lines_above = line > 0,
-      })
+    local highlight = diagnostic.source == 'gantrycd' and HIGHLIGHTS[diagnostic.severity]
+    if highlight then
+      local line = math.min(diagnostic.lnum, last_line)
+      by_line[line] = by_line[line] or {}
+      for _, text in ipairs(wrap(diagnostic.message:match('[^\n]*'), width)) do
+        table.insert(by_line[line], { { text, highlight } })
+      end
     end
+  end
+  for line, titles in pairs(by_line) do
+    vim.api.nvim_buf_set_extmark(buffer, NAMESPACE, line, 0, {
+      virt_lines = titles,
+      -- Neovim doesn't scroll to a line above the first one.
+      virt_lines_above = line > 0,
+    })
   end
 end
 
---- Shows the harm in a buffer and keeps it up to date.
+--- Shows the titles in a buffer, and keeps them up to date.
 ---@param buffer integer
 function M.attach(buffer)
-  vim.api.nvim_create_autocmd('DiagnosticChanged', {
-    group = vim.api.nvim_create_augroup('gantrycd.harm.' .. buffer, {}),
-    buffer = buffer,
-    callback = function() draw(buffer) end,
-  })
+  local group = vim.api.nvim_create_augroup('gantrycd.harm.' .. buffer, {})
+  local function redraw() draw(buffer) end
+  vim.api.nvim_create_autocmd({ 'DiagnosticChanged', 'BufWinEnter' }, { group = group, buffer = buffer, callback = redraw })
+  vim.api.nvim_create_autocmd('WinResized', { group = group, callback = redraw })
   draw(buffer)
 end
 

@@ -6,7 +6,7 @@
 --   settings  = {}                 see docs/reference/settings.md
 --   autostart = true               start the server automatically
 --   code_lens = true               show code lenses
---   harm_lines = true              show the harm of the next apply on a line of its own
+--   harm_lines = true              show each finding's title on a line of its own
 --   save_edits = true              after a fix or a rename, saving one of its files saves the others
 
 local M = {}
