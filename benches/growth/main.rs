@@ -262,7 +262,10 @@ fn request_actions(program: &Path, root: &Path) -> io::Result<Cost> {
         let mut editor = start_editor(command, &root, capabilities, "duplicate-identity");
         for _ in 0..10 {
             let actions = editor.code_actions("a/main.tf", [0, 1, 0, 1], None);
-            assert_eq!(actions[0]["title"], "Read it here, manage it in stack `b`");
+            assert_eq!(
+                actions[0]["title"],
+                "Replace with a data source, and keep it in stack `b`"
+            );
         }
         while editor.read_message(Duration::from_millis(300)) {}
         editor.finish();

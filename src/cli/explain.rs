@@ -2,7 +2,7 @@
 //! text or JSON.
 //!
 //! Its one argument can be any of these, so `run` tries each interpretation in turn: a finding
-//! code, a variable or local value, a resource (by address, ID or source position), a stack, and
+//! code or recipe, a variable or local value, a resource (by address, ID or source position), a stack, and
 //! finally an ID that only the organization index knows. That index is the shared database to which
 //! repositories publish their resources.
 
@@ -13,7 +13,7 @@ use std::time::SystemTime;
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::nearest::nearest;
 use gantrycd_base::text::quote;
-use gantrycd_checks::{self as checks, Check};
+use gantrycd_checks::{self as checks, Check, Medium, list_page_names, standalone_page};
 use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_inputs::state::merge_objects;
@@ -40,7 +40,8 @@ use super::{OutputFormat, WorkspaceArgs};
 pub(super) struct ExplainArgs {
     /// What to explain: a resource (ADDRESS or STACK/ADDRESS; omit the instance key for all
     /// instances), an ARN, the ID in an identity tag, FILE:LINE[:COLUMN], STACK/local.NAME,
-    /// STACK/var.NAME, a stack or its directory, or a finding code
+    /// STACK/var.NAME, a stack or its directory, a finding code, or a recipe that a finding's help
+    /// names
     subject: String,
     #[command(flatten)]
     workspace: WorkspaceArgs,
@@ -55,11 +56,13 @@ pub(super) struct ExplainArgs {
 pub(super) fn run(arguments: &ExplainArgs) -> Result<ExitCode, String> {
     let subject = &arguments.subject;
     let stack = arguments.stack.as_deref();
-    // A finding code can be explained without loading a workspace.
-    if let Some(check) = Check::by_code(subject)
+    // A finding code or recipe can be explained without loading a workspace. A recipe gives way to
+    // a stack's directory with the same name.
+    if let Some(page) = standalone_page(subject, Medium::Report)
         && stack.is_none()
+        && (Check::by_code(subject).is_some() || !arguments.names_directory())
     {
-        super::print_as(arguments.syntax(), &arguments.render_check(check))?;
+        super::print_as(arguments.syntax(), &arguments.render_page(page))?;
         return Ok(ExitCode::SUCCESS);
     }
     let mut index = IndexLookup::start(false)?;
@@ -137,11 +140,11 @@ fn find_stacks<'a>(snapshot: &'a Snapshot, subject: &str, current: &Path) -> Vec
         .collect()
 }
 
-/// Builds a "did you mean" message if `subject` resembles a stack name or finding code.
+/// Builds a "did you mean" message if `subject` resembles the name of a stack, check or recipe.
 fn suggest_name(snapshot: &Snapshot, subject: &str) -> Option<String> {
     let stacks = snapshot.stacks.iter_lazy().map(|stack| &*stack.name);
-    let codes = checks::ALL.iter().map(|check| check.code);
-    let similar = nearest(subject, stacks.chain(codes))?.word;
+    let pages: Vec<_> = list_page_names().collect();
+    let similar = nearest(subject, stacks.chain(pages))?.word;
     Some(format!(
         "{} was not found; did you mean {}?",
         quote(subject),
@@ -206,14 +209,23 @@ impl ExplainArgs {
         Ok(Some(ExitCode::SUCCESS))
     }
 
-    fn render_check(&self, check: &Check) -> String {
-        let page = check.standalone_page();
+    fn names_directory(&self) -> bool {
+        let root = super::resolve(&self.workspace.path).map(|it| super::workspace_root(&it));
+        Path::new(&self.subject).is_dir() || root.is_ok_and(|it| it.join(&self.subject).is_dir())
+    }
+
+    fn render_page(&self, page: String) -> String {
         if !self.is_json() {
-            return page.to_owned();
+            return page;
         }
-        let severity = check.severity.as_str();
-        let check = json!({ "code": check.code, "severity": severity, "page": page });
-        self.document(json!({ "asked": "check", "check": check }))
+        self.document(match Check::by_code(&self.subject) {
+            Some(check) => {
+                let severity = check.severity.as_str();
+                let check = json!({ "code": check.code, "severity": severity, "page": page });
+                json!({ "asked": "check", "check": check })
+            }
+            None => json!({ "asked": "recipe", "recipe": { "name": self.subject, "page": page } }),
+        })
     }
 
     fn render_values(&self, report: &ValueReport) -> String {

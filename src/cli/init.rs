@@ -66,8 +66,11 @@ pub(super) fn run(arguments: &InitArgs) -> Result<ExitCode, String> {
     }
     let mut proposal = find_proposal(&before).map_err(|it| it.to_string())?;
     let (edit, after) = propose(&mut proposal, &before).map_err(|it| it.to_string())?;
-    let result = if edit.blocks.is_empty() {
+    proposal.ask_for_values(&after);
+    let result = if edit.blocks.is_empty() && proposal.questions.is_empty() {
         format!("Nothing to add to {WORKSPACE_FILE}.\n")
+    } else if edit.blocks.is_empty() {
+        format!("No other settings could be inferred, so {WORKSPACE_FILE} wasn't written.\n")
     } else {
         let blocks = count_noun(edit.blocks.len(), "block");
         write(&before, &edit, arguments.dry_run).map_err(|it| it.to_string())?;
@@ -81,7 +84,6 @@ pub(super) fn run(arguments: &InitArgs) -> Result<ExitCode, String> {
              to Terraform.\n"
         )
     };
-    proposal.ask_for_values(&after);
     let out = describe_proposal(&proposal, &edit) + &result + &describe_stacks(&after);
     super::print(&out)?;
     Ok(ExitCode::SUCCESS)

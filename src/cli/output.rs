@@ -75,18 +75,11 @@ pub(super) fn print(report: &CheckReport, options: &OutputOptions) -> Result<(),
     super::print_verbatim(&render(report, options)?)?;
     // These formats have no way to say what wasn't checked.
     if matches!(options.format, CheckFormat::Github | CheckFormat::Gitlab) {
-        let coverage = &report.summary.coverage;
         match report.summary.since {
-            Some(_) => super::print_gaps(
-                coverage,
-                report
-                    .unchecked
-                    .lines
-                    .iter()
-                    .chain(&report.gap_lines)
-                    .map(String::as_str),
-            ),
-            None => super::print_coverage(coverage),
+            Some(_) => summary::list_unchecked(report)
+                .iter()
+                .for_each(super::print_message),
+            None => super::print_coverage(&report.summary.coverage),
         }
     } else if options.is_quiet
         || !matches!(options.format, CheckFormat::Text | CheckFormat::Concise)

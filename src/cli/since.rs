@@ -55,6 +55,8 @@ pub(super) struct SinceSummary {
 
 /// The result of `check --since`.
 pub(super) struct SinceResult {
+    /// The summary's gaps that are about modules which aren't downloaded.
+    pub(crate) module_gaps: Vec<String>,
     /// The snapshot that the findings refer to. It may contain assumed state (derived from the base
     /// revision for stacks that have none), so never use it to tell which stacks have state.
     pub(super) snapshot: Snapshot,
@@ -240,8 +242,10 @@ impl ChangeSince {
         }
         let older = ProblemCounts::without_reported(&review.snapshot, old, &new);
         let mut gaps = self.git.gaps;
-        gaps.extend(review.gaps.into_iter().map(|gap| gap.message.to_string()));
+        gaps.extend(review.gaps.iter().map(|gap| gap.message.to_string()));
+        let module_gaps = review.gaps.iter().filter(|gap| gap.is_about_modules());
         loaded.review = Some(SinceResult {
+            module_gaps: module_gaps.map(|gap| gap.message.to_string()).collect(),
             snapshot: review.snapshot,
             summary: SinceSummary {
                 revision: self.name,

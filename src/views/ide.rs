@@ -36,7 +36,7 @@ pub(crate) use definition::Definition;
 pub use definition::definition;
 pub use hierarchy::{RelatedStack, owner_stacks, reader_stacks, stacks_at};
 pub use hints::{Hint, hints};
-pub use hover::{Hover, LinkBuilder, hover, value_hover};
+pub use hover::{Hover, LinkBuilder, StateHints, hover, hover_with_hints, value_hover};
 pub use lens::{join_lens_titles, lens, lens_spans};
 pub use links::links;
 pub use references::{consumers_at, references};

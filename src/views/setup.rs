@@ -44,7 +44,6 @@ use gantrycd_base::text::{count_noun, join_names, quote};
 use gantrycd_inputs::project::LikelyRole;
 use gantrycd_inputs::settings::Tool;
 use gap_remedies::find_missing_var_file;
-use remedy::GapRemedy;
 use repository::{Repository, StackDirectory};
 
 pub use coverage_report::CoverageReport;
@@ -55,7 +54,7 @@ pub use next_step::{
 };
 pub use outside_files::OutsideFile;
 pub use recommendation::Recommendation;
-pub(crate) use remedy::RefreshScope;
+pub(crate) use remedy::{GapRemedy, RefreshScope};
 pub use settings_edit::SettingsEdit;
 pub use unchecked_lines::UncheckedLines;
 

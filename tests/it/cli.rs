@@ -166,7 +166,7 @@ fn check_prints_findings_as_json() {
     assert_eq!(uploads["stack"], "live/account");
     assert_eq!(uploads["address"], "aws_s3_bucket.uploads");
     assert_eq!(uploads["related"][0]["path"], "live/legacy/main.tf");
-    let title = "Read it here, manage it in stack `live/legacy`";
+    let title = "Replace with a data source, and keep it in stack `live/legacy`";
     assert_eq!(uploads["fixes"][0]["title"], title);
     let fix = &uploads["fixes"][1];
     assert_eq!(fix["title"], "Ignore aws_s3_bucket.uploads with a comment");

@@ -80,5 +80,5 @@ fn is_silent(edit: &Edit, review: &Review) -> bool {
     let snapshot = edit.fixture.snapshot();
     let advisor = Advisor::new(&snapshot);
     let coverage = CoverageReport::for_review(&advisor, &review.snapshot, Some(&change));
-    coverage.lines_for_change(&change).is_empty()
+    coverage.lines_for_report(Some(&change)).is_empty()
 }

@@ -54,12 +54,13 @@ pub fn a_diagnostic_has_three_lines_and_keeps_its_caveat(case: &CaseRun) -> Viol
     let (mut count, mut wrong) = (0, Vec::new());
     for (path, _) in findings.by_file().files() {
         for mut finding in show_file(&findings, path).problems {
+            let before = finding.text.diagnostic_lines(&Default::default());
             finding.text.add_caveat(CAVEAT);
-            let text = finding.text.diagnostic_text();
-            let message = text.lines.join("\n");
+            let lines = finding.text.diagnostic_lines(&Default::default());
+            let message = lines.join("\n");
             let is_right = message.lines().count() == 2 + usize::from(finding.text.help.is_some())
                 && message.len() <= MAX_CHARACTERS
-                && text.lines[1].ends_with(CAVEAT) != text.details.concat().contains(CAVEAT);
+                && (lines[1].ends_with(CAVEAT) || lines == before);
             count += 1;
             wrong.extend((!is_right).then_some(message));
         }

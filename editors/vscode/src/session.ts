@@ -163,6 +163,17 @@ export class Session implements vscode.Disposable {
         traceOutputChannel: this.trace,
         revealOutputChannelOn: RevealOutputChannelOn.Never,
         middleware: {
+          window: {
+            // The only Markdown that the server opens is a recipe, which is easier to read rendered.
+            showDocument: async (params, token, next) => {
+              if (params.external !== true && params.uri.endsWith('.md')) {
+                await vscode.commands.executeCommand('markdown.showPreviewToSide', vscode.Uri.parse(params.uri));
+                return { success: true };
+              }
+              const result = await next(params, token);
+              return result instanceof Error ? { success: false } : result;
+            },
+          },
           workspace: {
             configuration: async (params: ConfigurationParams, token, next) => {
               const answers = await next(params, token);

@@ -19,7 +19,7 @@ use super::ProblemCounts;
 use super::report::CheckReport;
 use super::repository_paths::RepositoryPaths;
 use super::source_links::SourceLinks;
-use super::summary::{describe_outside_paths, summary_line};
+use super::summary::{describe_assumption, describe_outside_paths, summary_line};
 use super::touched::{self, MAX_UNFOLDED};
 use crate::plans::find_notes;
 
@@ -44,9 +44,10 @@ pub(super) fn render(report: &CheckReport, redaction: &Redaction) -> String {
     let mut problems: Vec<_> = report.problems.iter().collect();
     problems.sort_by_key(|problem| Reverse((problem.severity, problem.main().harm())));
     let touched = touched::list_unreported(report);
-    let summary = summary_line(report, ProblemCounts::from_problems(&report.problems));
+    let mut summary = summary_line(report, ProblemCounts::from_problems(&report.problems));
+    summary.extend(describe_assumption(report).map(|it| format!(" {it}")));
     // The summary includes the revision name, which is user input and must be escaped.
-    let summary = markdown::prose(summary.trim_end()) + "\n";
+    let summary = markdown::prose_with_names(&summary) + "\n";
     let start = format!(
         "## gantrycd-ls: {}\n\n{summary}",
         headline(report, touched.len())
@@ -235,7 +236,12 @@ impl SummaryPage<'_> {
             }
         }
         let others = group.and_then(FindingGroup::describe_others);
-        for note in problem.text.notes().chain(others) {
+        let notes = if self.report.has_details {
+            problem.text.notes().chain(others).collect()
+        } else {
+            problem.text.short_notes(others)
+        };
+        for note in notes {
             add_detail(&self.prose(&note), None);
         }
         if let Some(help) = &problem.text.help() {
@@ -246,13 +252,21 @@ impl SummaryPage<'_> {
 
     fn not_compared(&self) -> String {
         let snapshot = self.report.snapshot;
-        let gaps = self
+        let mut lines: Vec<_> = self
             .report
-            .unchecked
-            .lines
-            .iter()
-            .chain(&self.report.gap_lines);
-        let mut lines: Vec<_> = gaps.map(|line| self.prose(line)).collect();
+            .list_unchecked()
+            .map(|line| self.prose(line))
+            .collect();
+        if self.report.summary.since.is_none() && !self.report.has_details {
+            lines = Vec::from_iter(
+                self.report
+                    .summary
+                    .coverage
+                    .summary_lines()
+                    .iter()
+                    .map(|it| self.prose(it)),
+            );
+        }
         if self.report.summary.index.has_failed() {
             lines.push(
                 "Other repositories, because the organization index didn't respond.".to_owned(),

@@ -7,10 +7,14 @@
 
 use std::collections::HashSet;
 
-use gantrycd_analysis::{ChangeReach, Snapshot, TouchedObject};
+use gantrycd_analysis::{ChangeReach, EditObstacle, Snapshot, TouchedObject};
 use gantrycd_base::text::count_noun;
 use gantrycd_checks::{Finding, Fix, Problem, ReportProblems, Severity, list_fixes};
-use gantrycd_views::setup::{Advisor, CoverageReport, Recommendation, UncheckedLines};
+use gantrycd_identity::output_address;
+use gantrycd_plan::GapReason;
+use gantrycd_views::setup::{
+    Advisor, CoverageReport, Recommendation, UncheckedLines, is_lone_directory,
+};
 use serde::Serialize;
 
 use super::problem_counts::ProblemCounts;
@@ -29,16 +33,13 @@ pub(crate) struct CheckReport<'a> {
     pub(super) anchors: ReportProblems<'a>,
     /// With `--since`, describes the edits that weren't checked.
     pub(super) unchecked: UncheckedLines,
-    /// Human-readable descriptions of the gaps. With `--since`, only gaps that are relevant to the
-    /// change are included.
-    pub(super) gap_lines: Vec<String>,
+    /// Describes the gaps that may hide the effect of an apply, or all of them with `--details`.
+    gap_lines: Vec<String>,
     /// Whether a gap or an unchecked edit may be hiding a problem.
     pub(super) has_gaps: bool,
     /// Whether a gap, such as an unreadable file or a limit, may have kept some of the change's
     /// edits from being noticed.
     pub(super) hides_edits: bool,
-    /// Whether the report is about a change (`--since`) rather than the whole workspace.
-    is_review: bool,
     /// Whether to list everything instead of summarizing (`--details`).
     pub(super) has_details: bool,
     pub(super) touched: Vec<TouchedObject>,
@@ -59,25 +60,29 @@ impl<'a> CheckReport<'a> {
             drop_reported_edits(change, findings);
         }
         let coverage = CoverageReport::for_review(&advisor, snapshot, None);
-        let mut hides_edits = false;
-        let mut unchecked = UncheckedLines::default();
-        let (mut gap_lines, mut has_gaps) = match &change {
-            Some(change) if workspace.review.is_some() => {
-                let concerning = CoverageReport::for_review(&advisor, snapshot, Some(change));
-                unchecked = UncheckedLines::new(&advisor, snapshot, change, has_details);
-                let mut lines = concerning.lines_for_change(change);
-                hides_edits = !lines.is_empty();
-                if has_details {
-                    lines = concerning.messages().map(str::to_owned).collect();
-                }
-                (lines, !concerning.gaps.is_empty())
+        let reviewed = change.as_ref().filter(|_| workspace.review.is_some());
+        let concerning =
+            reviewed.map(|it| CoverageReport::for_review(&advisor, snapshot, Some(it)));
+        let concerning = concerning.as_ref().unwrap_or(&coverage);
+        let unchecked = reviewed.map_or_else(UncheckedLines::default, |change| {
+            UncheckedLines::new(&advisor, snapshot, change, has_details)
+        });
+        let since_gaps = workspace.review.iter().flat_map(|it| &it.summary.gaps);
+        let mut gap_lines: Vec<_> = since_gaps.clone().cloned().collect();
+        gap_lines.extend(concerning.lines_for_report(reviewed));
+        let hides_edits = reviewed.is_some() && !gap_lines.is_empty();
+        let has_gaps = !concerning.gaps.is_empty() || hides_edits || unchecked.edit_count > 0;
+        if has_details {
+            gap_lines.truncate(since_gaps.count());
+            gap_lines.extend(concerning.messages().map(str::to_owned));
+        } else if let Some((review, change)) = workspace.review.as_ref().zip(reviewed) {
+            // An edit to a missing module already says that it has to be downloaded.
+            let missing = EditObstacle::Gap(GapReason::ModuleNotInstalled);
+            if findings.iter().any(Finding::is_unchecked_module)
+                || change.unchecked.iter().any(|it| it.obstacle == missing)
+            {
+                gap_lines.retain(|line| !review.module_gaps.contains(line));
             }
-            _ => (coverage.summary_lines(), !coverage.gaps.is_empty()),
-        };
-        if let Some(review) = &workspace.review {
-            gap_lines.splice(..0, review.summary.gaps.iter().cloned());
-            hides_edits |= !review.summary.gaps.is_empty();
-            has_gaps |= hides_edits || unchecked.edit_count > 0;
         }
         let mut summary = CheckSummary::new(
             workspace,
@@ -100,21 +105,41 @@ impl<'a> CheckReport<'a> {
             has_gaps,
             hides_edits,
             has_details,
-            is_review: change.is_some() && workspace.review.is_some(),
             touched: change.map_or_else(Vec::new, |change| change.touched),
             summary,
         }
     }
 
-    /// Recommends the next setup step. Returns `None` when reviewing a change, because its author
-    /// isn't the one setting up the workspace.
-    pub(super) fn recommend(&self) -> Option<Recommendation> {
-        if self.is_review {
+    /// Lists what wasn't checked, starting with the most dangerous edit.
+    pub(super) fn list_unchecked(&self) -> impl Iterator<Item = &str> {
+        let edits = if self.has_details {
+            &self.unchecked.lines
+        } else {
+            &self.unchecked.summary
+        };
+        edits.iter().chain(&self.gap_lines).map(String::as_str)
+    }
+
+    /// Returns the one step that would do most to close the gaps, as an imperative clause.
+    pub(super) fn find_next_step(&self) -> Option<String> {
+        if self.summary.since.is_some() {
+            return self
+                .unchecked
+                .next_step
+                .clone()
+                .filter(|_| !self.has_details);
+        }
+        let coverage = &self.summary.coverage;
+        // In a lone directory, the summary already says to run `check` in its parent.
+        if !coverage.has_setup_gaps() || is_lone_directory(self.snapshot) {
             return None;
         }
-        self.summary
-            .coverage
-            .recommend(&Advisor::new(&self.workspace.snapshot))
+        let step = coverage.recommend(&Advisor::new(&self.workspace.snapshot));
+        Some(match step.and_then(Recommendation::into_clause) {
+            Some(step) if coverage.gaps.len() == 1 => step,
+            Some(step) => format!("{step}. To see what else is missing, run `gantrycd-ls status`"),
+            None => "run `gantrycd-ls status` to see what wasn't compared, and why".to_owned(),
+        })
     }
 
     /// Returns the fixes that may be printed for each finding, and the number of possible fixes
@@ -143,7 +168,12 @@ fn drop_reported_edits(change: &mut ChangeReach, findings: &[Finding]) {
     let failing = findings
         .iter()
         .filter(|it| it.severity >= Severity::Warning);
-    let reported: HashSet<_> = failing.map(|it| (it.stack(), it.address.clone())).collect();
+    let mut reported = HashSet::new();
+    for finding in failing {
+        reported.insert((finding.stack(), finding.address.clone()));
+        let output = finding.conflict.as_ref().and_then(|it| it.missing_output());
+        reported.extend(output.map(|it| (Some(it.owner), Some(output_address(&it.name)))));
+    }
     change
         .unchecked
         .retain(|it| !reported.contains(&(it.stack, Some(it.subject.clone()))));

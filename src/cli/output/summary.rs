@@ -1,8 +1,8 @@
 //! The closing lines of `check`'s human-readable output.
 //!
-//! The summary line counts the problems and says how many resources were compared. The lines around
-//! it explain what wasn't checked and why (the *gaps*), and recommend the next setup step, so that
-//! "0 errors" isn't mistaken for an all-clear.
+//! The summary line counts the problems. What wasn't checked is listed above it, so that "0 errors"
+//! isn't mistaken for an all-clear. At most two lines follow: one for the caveats that apply to the
+//! whole report, and one for the next step. `status` has the rest.
 
 use gantrycd_base::text::{count_noun, escape_control_characters};
 use gantrycd_views::setup::is_lone_directory;
@@ -10,49 +10,76 @@ use gantrycd_views::setup::is_lone_directory;
 use super::problem_counts::ProblemCounts;
 use super::report::CheckReport;
 
-/// Renders the unchecked edits, the summary line and the notes that follow it.
+/// Renders what wasn't checked, the summary line and the lines that follow it.
 pub(super) fn render(report: &CheckReport, problems: ProblemCounts) -> String {
-    let step = report.recommend().map(|step| step.to_string());
-    let lines = match step {
-        Some(_) => &report.summary.coverage.lines_above_step(),
-        None => &report.gap_lines,
-    };
-    // The recommendation may already include a gap's line, so don't print it twice.
-    let gaps = lines
+    let mut lines = list_unchecked(report);
+    lines.push(summary_line(report, problems));
+    let caveats = [
+        describe_assumption(report),
+        describe_missed_comparison(report).map(str::to_owned),
+        describe_outside_paths(report),
+    ];
+    lines.extend(
+        caveats
+            .into_iter()
+            .flatten()
+            .reduce(|text, next| text + " " + &next),
+    );
+    lines.extend(
+        report
+            .find_next_step()
+            .map(|step| format!("Next step: {step}.")),
+    );
+    lines
         .iter()
-        .filter(|line| step.as_ref().is_none_or(|step| !step.contains(*line)))
-        .map(|line| format!("  {}\n", escape_control_characters(line)));
-    let omitted = describe_outside_paths(report).map(|note| note + "\n");
-    let rest = gaps.chain(step.clone()).chain(omitted);
-    report
-        .unchecked
-        .lines
-        .iter()
-        .map(|line| format!("{}\n", escape_control_characters(line)))
-        .chain([summary_line(report, problems)])
-        .chain(describe_empty_comparison(report).map(|line| format!("{line}\n")))
-        .chain(describe_lone_directory(report).map(|line| format!("{line}\n")))
-        .chain(rest)
+        .map(|line| escape_control_characters(line) + "\n")
         .collect()
 }
 
-/// Warns against reading "0 errors" as an all-clear when no resource could be compared.
-fn describe_empty_comparison(report: &CheckReport) -> Option<&'static str> {
+/// Lists what wasn't checked under a heading. With `--details`, each line stands on its own.
+pub(super) fn list_unchecked(report: &CheckReport) -> Vec<String> {
+    let mut lines: Vec<_> = report.list_unchecked().map(str::to_owned).collect();
+    match &mut lines[..] {
+        _ if report.has_details => {}
+        [] => {}
+        [only] => only.insert_str(0, "Not checked: "),
+        all => {
+            all.iter_mut().for_each(|line| line.insert_str(0, "  "));
+            lines.insert(0, "Not checked:".to_owned());
+        }
+    }
+    lines
+}
+
+/// States the assumption that the problems would otherwise each repeat in a note.
+pub(super) fn describe_assumption(report: &CheckReport) -> Option<String> {
+    let revision = &report.summary.since.as_ref()?.revision;
+    let mut problems = report.problems.iter();
+    problems.any(|it| it.text.assumes_deployed_base()).then(|| {
+        format!("Where state is missing or outdated, this assumes that `{revision}` is deployed.")
+    })
+}
+
+/// Warns against reading "0 errors" as an all-clear when there was nothing to compare.
+fn describe_missed_comparison(report: &CheckReport) -> Option<&'static str> {
+    if is_lone_directory(report.snapshot) {
+        return Some(
+            "Only this directory was checked. To compare it with other stacks, run `gantrycd-ls \
+             check` in their parent directory.",
+        );
+    }
     let coverage = &report.summary.coverage;
-    // `--since` can still find conflicts, through outputs or by assuming that the base revision was
-    // applied.
+    // Conflicts can also be found through outputs, which the coverage doesn't count.
     let has_conflicts = report.findings.iter().any(|it| it.conflict.is_some());
-    (coverage.compared == 0 && coverage.total > 0 && !has_conflicts)
+    (report.summary.since.is_none()
+        && coverage.compared == 0
+        && coverage.total > 0
+        && !has_conflicts)
         .then_some("No resource could be compared, so duplicates between stacks may go unnoticed.")
 }
 
-fn describe_lone_directory(report: &CheckReport) -> Option<&'static str> {
-    is_lone_directory(report.snapshot).then_some(
-        "Only this directory was checked. To compare it with other stacks, run `gantrycd-ls check` \
-         in their parent directory.",
-    )
-}
-
+/// Builds the line with the counts. With `--since`, it describes the change instead of the
+/// workspace's coverage.
 pub(super) fn summary_line(report: &CheckReport, problems: ProblemCounts) -> String {
     let summary = &report.summary;
     let counts = [
@@ -61,15 +88,14 @@ pub(super) fn summary_line(report: &CheckReport, problems: ProblemCounts) -> Str
     ];
     let counts = counts.iter().filter(|(count, _)| *count > 0);
     let counts = counts.map(|(count, words)| format!(", {count} {words}"));
-    format!(
-        "{} in {}{}. Compared {}.{}{}\n",
-        problems,
-        count_noun(summary.stacks, "stack"),
-        String::from_iter(counts),
-        summary.coverage.share(),
-        describe_existing_problems(report).unwrap_or_default(),
-        describe_unchecked(report)
-    )
+    let rest = match &summary.since {
+        Some(_) => {
+            describe_existing_problems(report).unwrap_or_default() + &describe_unchecked(report)
+        }
+        None => format!(" Compared {}.", summary.coverage.share()),
+    };
+    let stacks = count_noun(summary.stacks, "stack");
+    format!("{problems} in {stacks}{}.{rest}", String::from_iter(counts))
 }
 
 /// Keeps the summary line from reading as an all-clear if part of a change wasn't checked.

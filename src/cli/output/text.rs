@@ -2,17 +2,17 @@
 //! source snippets, notes and help.
 //!
 //! A problem groups the findings that one edit causes, so it may point to several places, such as
-//! every block that manages the same bucket. `--details` also prints the individual findings. The
-//! output ends with the changed objects that other stacks use, and a summary.
+//! every block that manages the same bucket. `--details` prints every location, note and finding.
+//! The output ends with the changed objects that other stacks use, and a summary.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use annotate_snippets::{AnnotationKind, Element, Group, Level, Origin, Renderer, Snippet};
 use gantrycd_analysis::{Snapshot, TouchedObject};
 use gantrycd_base::text::{
-    Encoding, MAX_NAMES, count_noun, describe_stacks_up_to, escape_control_characters,
+    Encoding, MAX_NAMES, Span, count_noun, describe_stacks_up_to, escape_control_characters, quote,
 };
-use gantrycd_checks::{FindingGroup, Problem, Severity, locate_claim};
+use gantrycd_checks::{FindingGroup, MAX_RELATED, Place, Problem, Severity, locate_claim};
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
 use rayon::prelude::*;
@@ -22,8 +22,8 @@ use super::report::CheckReport;
 use super::touched::{self, MAX_UNFOLDED};
 use super::{OutputOptions, ProblemCounts, summary};
 
-/// The maximum number of locations to show for one object. The rest are only counted.
-const MAX_LOCATIONS: usize = 10;
+/// The maximum number of locations to show for one problem, unless `--details` is given.
+const MAX_LOCATIONS: usize = 3;
 
 type StacksByLocation = BTreeMap<Location, BTreeSet<StackId>>;
 
@@ -34,8 +34,7 @@ pub(super) fn render(report: &CheckReport, options: &OutputOptions) -> String {
     } else {
         Renderer::plain()
     };
-    let render_one =
-        |problem: &Problem| renderer.render(&snippet_groups(report.snapshot, problem)) + "\n\n";
+    let render_one = |problem: &Problem| renderer.render(&snippet_groups(report, problem)) + "\n\n";
     let rendered = report.problems.par_iter().map(|problem| {
         let mut text = render_one(problem);
         if report.has_details {
@@ -60,16 +59,9 @@ pub(super) fn render(report: &CheckReport, options: &OutputOptions) -> String {
         text
     });
     let touched = touched::list_unreported(report);
-    let has_more = report.problems.iter().any(Problem::is_summary) || touched.len() > MAX_UNFOLDED;
-    let hint = if has_more && !report.has_details {
-        "Add `--details` to see every finding and location.\n"
-    } else {
-        ""
-    };
     rendered.collect::<String>()
         + &render_touched(&touched, report.has_details)
         + &summary::render(report, ProblemCounts::from_problems(&report.problems))
-        + hint
 }
 
 fn render_touched(objects: &[&TouchedObject], has_details: bool) -> String {
@@ -89,7 +81,7 @@ fn render_touched(objects: &[&TouchedObject], has_details: bool) -> String {
         );
     }
     if objects.len() > count {
-        text += &format!("  and {} more\n", objects.len() - count);
+        text += &format!("  and {} more (see `--details`)\n", objects.len() - count);
     }
     text + "\n"
 }
@@ -99,55 +91,111 @@ pub(super) fn render_summary(report: &CheckReport) -> String {
     if report.findings.is_empty() {
         return String::new();
     }
-    summary::summary_line(report, ProblemCounts::from_problems(&report.problems))
+    summary::summary_line(report, ProblemCounts::from_problems(&report.problems)) + "\n"
 }
 
 /// Lays out one problem for the renderer: the title and primary snippet, a snippet for each other
 /// location, and finally the notes and help.
-fn snippet_groups<'a>(snapshot: &'a Snapshot, problem: &Problem) -> Vec<Group<'a>> {
+fn snippet_groups<'a>(report: &CheckReport<'a>, problem: &Problem) -> Vec<Group<'a>> {
+    let snapshot = report.snapshot;
     let level = match problem.severity {
         Severity::Error => Level::ERROR,
         Severity::Warning => Level::WARNING,
         Severity::Information => Level::INFO.with_name("information"),
         Severity::Hint => Level::HELP.with_name("hint"),
     };
-    // A summarized problem already names the affected resources in its notes.
     let sides = (!problem.is_summary()).then_some(&problem.parts[0]);
     let locations = sides
         .map(|sides| problem_locations(snapshot, problem, sides))
         .unwrap_or_default();
+    let stand_in = problem.find_stand_in(snapshot);
+    let show = |location: &Location, kind, label: Option<&str>| {
+        let place = Place::new(snapshot, &location.path);
+        let label = label.map(|text| match kind {
+            AnnotationKind::Primary => place.shorten(text),
+            _ => place.shorten_related(text),
+        });
+        let mut elements = match stand_in {
+            // Quoting the stand-in would blame code that has nothing to do with the problem.
+            Some((stand_in, directory)) if stand_in == location => {
+                let directory = Location::new(directory, Span::empty_at(0));
+                snippet(snapshot, &directory, kind, label.as_deref())
+            }
+            _ => snippet(snapshot, location, kind, label.as_deref()),
+        };
+        elements.extend(stacks_note(locations.get(location)));
+        elements
+    };
     let title = escape_control_characters(&problem.text.title);
     let title = level.clone().primary_title(title).id(problem.main().code);
     let label = problem.text.label.as_deref();
     let mut groups = Vec::new();
-    let mut last = Group::with_title(title)
-        .elements(snippet(
-            snapshot,
-            &problem.location,
-            AnnotationKind::Primary,
-            label,
-        ))
-        .elements(stacks_note(locations.get(&problem.location)));
-    for (location, label) in secondary_labels(problem, &locations) {
+    let mut last =
+        Group::with_title(title).elements(show(&problem.location, AnnotationKind::Primary, label));
+    let mut secondary = secondary_labels(problem, &locations);
+    let limit = match (report.has_details, sides) {
+        (false, _) => MAX_LOCATIONS - 1,
+        (true, Some(_)) => MAX_RELATED,
+        // The individual findings follow, with all their locations.
+        (true, None) => 0,
+    };
+    for (location, label) in secondary.by_ref().take(limit) {
         groups.push(last);
-        last = Group::with_level(level.clone())
-            .elements(snippet(snapshot, location, AnnotationKind::Context, label))
-            .elements(stacks_note(locations.get(location)));
+        last = Group::with_level(level.clone()).elements(show(
+            location,
+            AnnotationKind::Context,
+            label,
+        ));
     }
-    if locations.len() > MAX_LOCATIONS {
-        let omitted = format!("and {} more", locations.len() - MAX_LOCATIONS);
-        last = last.element(Level::NOTE.no_name().message(omitted));
-    }
-    let notes = problem.text.notes().map(|note| footer(Level::NOTE, &note));
-    let others = sides.and_then(FindingGroup::describe_others);
-    let help = problem.text.help().map(|help| footer(Level::HELP, &help));
+    let others = sides.and_then(|it| describe_cycles(it).or_else(|| it.describe_others()));
+    let notes = if report.has_details {
+        problem.text.notes().chain(others).collect()
+    } else {
+        problem.text.short_notes(others)
+    };
+    let omitted = describe_omitted(problem, secondary.count(), &notes);
+    let omitted = match (report.has_details, sides) {
+        (false, _) => omitted.map(|text| text + " (see `--details`)"),
+        (true, sides) => sides.and(omitted),
+    };
+    // "This stack" would be ambiguous below the code of several stacks.
+    let place = if groups.is_empty() {
+        Place::new(snapshot, &problem.location.path)
+    } else {
+        Place::default()
+    };
+    let notes = notes
+        .iter()
+        .map(|note| footer(Level::NOTE, &place.shorten(note)));
+    let help = problem
+        .text
+        .help()
+        .map(|help| footer(Level::HELP, &place.shorten(&help)));
     groups.push(
-        last.elements(sides.and_then(cycle_note))
+        last.elements(omitted.map(|text| footer(Level::NOTE.no_name(), &text)))
             .elements(notes)
-            .elements(others.map(|note| footer(Level::NOTE, &note)))
             .elements(help),
     );
     groups
+}
+
+/// Counts the locations that aren't shown. It also names the affected stacks if neither the title
+/// nor the `notes` do, because the help may refer to them as "these 4 stacks".
+fn describe_omitted(problem: &Problem, count: usize, notes: &[String]) -> Option<String> {
+    let conflicts = problem.findings().filter_map(|it| it.conflict.as_ref());
+    let stacks: BTreeSet<_> = conflicts.flat_map(|it| it.consumer_stacks()).collect();
+    let shown = problem.text.title.clone() + &notes.concat();
+    let mut text = format!("and {}", count_noun(count, "more location"));
+    if stacks
+        .iter()
+        .any(|stack| !shown.contains(&quote(stack.name())))
+    {
+        text += &format!(
+            "; this affects {}",
+            describe_stacks_up_to(MAX_NAMES, &stacks)
+        );
+    }
+    (count > 0).then_some(text)
 }
 
 /// Builds a footer such as a note or help line. Control characters are escaped here, because the
@@ -161,24 +209,23 @@ fn stacks_note<'a>(stacks: Option<&BTreeSet<StackId>>) -> Option<Element<'a>> {
     let stacks = stacks.filter(|stacks| stacks.len() > 1)?;
     let stacks = describe_stacks_up_to(MAX_NAMES, stacks);
     Some(footer(
-        Level::NOTE,
+        Level::NOTE.no_name(),
         &format!("this block is shared by {stacks}"),
     ))
 }
 
-/// Builds a note that lists the stacks involved in a group of dependency cycles, since the finding
+/// Lists the stacks involved in a group of dependency cycles, since the finding
 /// itself only shows one path between them.
-fn cycle_note<'a>(problem: &FindingGroup) -> Option<Element<'a>> {
+fn describe_cycles(problem: &FindingGroup) -> Option<String> {
     if problem.others.is_empty() {
         return None;
     }
     let stacks = problem.main.cycle.as_ref()?;
-    let note = format!(
+    Some(format!(
         "{} form dependency cycles between {}",
         count_noun(problem.others.len() + 1, "data source"),
         describe_stacks_up_to(MAX_NAMES, stacks.iter())
-    );
-    Some(footer(Level::NOTE, &note))
+    ))
 }
 
 /// Returns the locations to show after the primary one, with their labels: first the object's other
@@ -187,15 +234,10 @@ fn secondary_labels<'a>(
     problem: &'a Problem,
     locations: &'a StacksByLocation,
 ) -> impl Iterator<Item = (&'a Location, Option<&'a str>)> {
-    let related = if problem.is_summary() {
-        &[]
-    } else {
-        &problem.text.related[..]
-    };
+    let related = &problem.text.related;
     let blocks = locations
         .keys()
         .filter(|location| **location != problem.location)
-        .take(MAX_LOCATIONS - 1)
         .map(|location| {
             let label = related.iter().find(|related| related.location == *location);
             (location, label.map(|related| &*related.message))
@@ -264,7 +306,7 @@ fn snippet<'a>(
     match snapshot.source(&location.path) {
         // The block was deleted, so quoting its line would show unrelated code.
         Some(_) if location.span.is_empty() && snapshot.revision.is_some() => {
-            let label = label.map(|label| footer(Level::NOTE, label));
+            let label = label.map(|label| footer(Level::NOTE.no_name(), label));
             [Origin::path(path).line(line).into()]
                 .into_iter()
                 .chain(label)
@@ -282,14 +324,15 @@ fn snippet<'a>(
                 .chain(label)
                 .collect::<Vec<_>>()
                 .join(": ");
-            let note = (!note.is_empty()).then(|| footer(Level::NOTE, &note));
+            let note = (!note.is_empty()).then(|| footer(Level::NOTE.no_name(), &note));
             [origin.into()].into_iter().chain(note).collect()
         }
         Some(source) => {
             // The renderer is slow on long files, so pass it only the lines to show.
-            let excerpt = Excerpt::around(source.text(), location.span);
+            let span = source.first_line(location.span);
+            let excerpt = Excerpt::around(source.text(), span);
             let from = excerpt.span.range().start;
-            let span = location.span.range();
+            let span = span.range();
             let underline = kind.span(span.start - from..span.end - from);
             let snippet = Snippet::source(source.slice(excerpt.span))
                 .line_start(line)
@@ -304,7 +347,7 @@ fn snippet<'a>(
             vec![snippet.path(path).into()]
         }
         None => {
-            let label = label.map(|label| footer(Level::NOTE, label));
+            let label = label.map(|label| footer(Level::NOTE.no_name(), label));
             [Origin::path(path).into()]
                 .into_iter()
                 .chain(label)

@@ -62,7 +62,7 @@ pub use model::{AbandonedState, DeploymentDifference, TruncatedSearches};
 pub use revision::former_objects::{FormerAddress, FormerObject, ObjectChange, former_objects};
 pub use revision::retirements::list_retirements;
 pub use revision::touched::{ChangeReach, TouchedObject};
-pub use revision::unchecked_edits::{EditObstacle, UncheckedEdit};
+pub use revision::unchecked_edits::{EditEffect, EditObstacle, UncheckedEdit};
 pub use revision::{AbsorbedStack, OlderSnapshot, find_absorbed_stacks, list_assumed_defaults};
 pub use scopes::has_same_login;
 pub use snapshot::bases::{BaseRevision, BaseRevisions};

@@ -52,14 +52,16 @@ pub use model::{
     Phrase, Severity, Text,
 };
 pub use problems::{
-    DiagnosticText, EditorProblems, EditorReview, FileProblems, Problem, ReportProblems,
-    list_state_sources,
+    EditorProblems, EditorReview, FileProblems, Place, Problem, ReportProblems, list_state_sources,
 };
 pub use remedies::advise_on_stale_state;
 pub use remedies::moves::advise_on_absorbed_stack;
 pub use review::baseline::{Baseline, fingerprints, with_harm};
 pub use review::{ComparisonGap, Review, ReviewedFinding, Reviewer};
-pub use rules::{ALL, CHECK_CODES, describe_malformed_realm, find_cycles, is_cross_stack};
+pub use rules::{
+    ALL, CHECK_CODES, describe_malformed_realm, find_cycles, is_cross_stack, list_page_names,
+    standalone_page,
+};
 pub use run::{
     CheckRunner, FindingsByFile, FixLister, has_settings_errors, list_fixes, read_editor_settings,
     run,

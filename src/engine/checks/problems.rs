@@ -13,7 +13,6 @@
 //!          └► editor ─► file ─► marks ──┘
 //! ```
 
-mod diagnostic_text;
 mod editor;
 mod editor_review;
 mod effects;
@@ -22,12 +21,13 @@ mod joined;
 mod marks;
 mod problem;
 mod report;
+mod short_text;
 mod summary;
 mod wide_step;
 
-pub use diagnostic_text::DiagnosticText;
 pub use editor::{EditorProblems, list_state_sources};
 pub use editor_review::EditorReview;
 pub use file::FileProblems;
 pub use problem::Problem;
 pub use report::ReportProblems;
+pub use short_text::Place;

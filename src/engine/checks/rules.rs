@@ -16,6 +16,7 @@ mod standalone_pages;
 pub(crate) mod tags;
 
 pub use stacks::dependency_cycle::find_cycles;
+pub use standalone_pages::{list_page_names, standalone_page};
 
 pub use tags::malformed_realm::describe_malformed_realm;
 

@@ -1,5 +1,5 @@
-//! Writes each check's help page to the user's cache directory as a Markdown file, so that the code
-//! of a diagnostic, such as `duplicate-identity`, can link to a local explanation.
+//! Writes the help pages and recipes to the user's cache directory as Markdown files, so that the
+//! code of a diagnostic, such as `duplicate-identity`, can link to a local explanation.
 //!
 //! Other files that the editor is asked to open, such as the stack graph, are written the same way.
 
@@ -11,21 +11,21 @@ use std::sync::LazyLock;
 
 use etcetera::BaseStrategy as _;
 use gantrycd_base::files;
-use gantrycd_checks as checks;
+use gantrycd_checks::{Medium, list_page_names, standalone_page};
 use tower_lsp::ls_types::Uri;
 
 use crate::protocol::uri::uri_of;
 
-/// The URI of each help page, keyed by check code. The files are written on first access, and any
+/// The URI of each help page, keyed by its name. The files are written on first access, and any
 /// that can't be written are left out.
 static PAGES: LazyLock<HashMap<&str, Uri>> = LazyLock::new(|| {
     let Some(directory) = cache_directory() else {
         return HashMap::new();
     };
-    let pages = checks::ALL.iter().filter_map(|check| {
-        let name = format!("{}.md", check.code);
-        let path = write_file(&directory, &name, check.standalone_page()).ok()?;
-        Some((check.code, uri_of(&path)?))
+    let pages = list_page_names().filter_map(|name| {
+        let page = standalone_page(name, Medium::Editor)?;
+        let path = write_file(&directory, &format!("{name}.md"), &page).ok()?;
+        Some((name, uri_of(&path)?))
     });
     pages.collect()
 });
@@ -35,9 +35,9 @@ pub(crate) fn write() {
     LazyLock::force(&PAGES);
 }
 
-/// Returns the URI of a check's help page.
-pub(crate) fn uri(code: &str) -> Option<&'static Uri> {
-    PAGES.get(code)
+/// Returns the URI of the help page for a check or recipe.
+pub(crate) fn uri(name: &str) -> Option<&'static Uri> {
+    PAGES.get(name)
 }
 
 /// Returns the cache directory for this version of gantrycd-ls, or `None` if the user has no home

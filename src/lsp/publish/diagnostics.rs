@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use gantrycd_base::text::{Source, escape_control_characters};
-use gantrycd_checks::{Check, DiagnosticText, Severity};
+use gantrycd_checks::{Check, Place, Severity};
 use tower_lsp::ls_types as lsp;
 
 use crate::analysis::Analysis;
@@ -116,26 +116,14 @@ fn diagnostic(session: &Session, shown: &ShownProblem, source: Option<&Source>) 
         .then(|| help_pages::uri(problem.main().code))
         .flatten();
     let is_unnecessary = problem.is_unnecessary() && capabilities.unnecessary_tag;
-    let DiagnosticText {
-        mut lines,
-        mut details,
-    } = problem.text.diagnostic_text();
-    if !capabilities.related_information {
-        lines.append(&mut details);
-    }
+    let lines = problem
+        .text
+        .diagnostic_lines(&Place::new(snapshot, &problem.location.path));
     // Redact sensitive IDs here, because the transport's final redaction pass doesn't know about a
     // draft's stacks.
     let prepare =
         |line: String| escape_control_characters(&snapshot.stacks.redaction().apply(line));
-    let details = details.into_iter().filter_map(|detail| {
-        let uri = session.uri_of(&problem.location.path)?;
-        Some(lsp::DiagnosticRelatedInformation {
-            location: lsp::Location::new(uri, range.unwrap_or_default()),
-            message: prepare(detail),
-        })
-    });
     let lines = lines.into_iter().map(prepare);
-    let related = details.chain(related);
     lsp::Diagnostic {
         range: range.unwrap_or_default(),
         severity: Some(match problem.severity {

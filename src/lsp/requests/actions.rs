@@ -17,9 +17,9 @@ use serde_json::json;
 use tower_lsp::ls_types::{self as lsp, CodeActionKind, Uri};
 
 use super::state_hints::{
-    Fetchable, describe_states, fetch_commands, is_at_missing_module, list_fetchable,
+    Fetchable, fetch_commands, is_at_missing_module, list_fetchable, may_need_fetch,
 };
-use super::web_links::open_command;
+use super::web_links::{open_command, recipe_command};
 use super::workspace_edit::{can_apply, workspace_edit};
 use super::{OpenFile, Server};
 use crate::analysis::problems::ShownProblem;
@@ -105,8 +105,8 @@ fn named_spans(file: &OpenFile, diagnostics: &[lsp::Diagnostic]) -> Vec<Span> {
     ours.map(|diagnostic| file.span(diagnostic.range)).collect()
 }
 
-/// Lists the actions that run a command instead of editing files: opening a finding's other
-/// repository in the browser, fetching state or downloading modules.
+/// Lists the actions that run a command instead of editing files: opening a recipe or a finding's
+/// other repository, fetching state or downloading modules.
 fn command_actions(
     file: &OpenFile,
     shown: &[ShownProblem],
@@ -132,6 +132,12 @@ fn command_actions(
         let title = "Open the other stack in the browser".to_owned();
         commands.push((open_command(title, &url), Some(finding)));
     }
+    if file.session.capabilities().shows_documents
+        && let Some((finding, recipe)) =
+            findings.iter().find_map(|it| Some((it, it.text.recipe()?)))
+    {
+        commands.push((recipe_command(recipe), Some(finding)));
+    }
     let mut wanted = Vec::new();
     for finding in &findings {
         wanted.extend(
@@ -140,7 +146,7 @@ fn command_actions(
                 .map(|(kind, path)| (kind, path, Some(finding))),
         );
     }
-    if describe_states(file, span).is_some() {
+    if may_need_fetch(file, span) {
         wanted.push((Fetchable::States, &file.path, None));
     }
     if is_at_missing_module(file, span) {

@@ -1,8 +1,8 @@
 //! Handles `textDocument/hover`, which shows things like a resource's identity or a variable's
 //! value in each stack.
 //!
-//! The content comes from `ide::hover`. This module redacts sensitive IDs, appends a note about
-//! missing or stale state, and converts the Markdown to plain text for clients that need it. While
+//! The content comes from `ide::hover`. This module redacts sensitive IDs, supplies warnings
+//! about stale state, and converts the Markdown to plain text for clients that need it. While
 //! a slow analysis is running, [`early_hover`] can answer for plain values.
 
 use std::path::Path;
@@ -16,7 +16,7 @@ use gantrycd_views::ide;
 use gantrycd_views::report::markdown::to_plain_text;
 use tower_lsp::ls_types as lsp;
 
-use super::state_hints::{describe_states, needs_state_import};
+use super::state_hints::find_hints;
 use super::{OpenFile, Server};
 
 /// Computes a hover from a draft (a partially evaluated copy of the workspace), without waiting for
@@ -59,13 +59,16 @@ pub(super) fn to_markup(markdown: String, is_plain: bool) -> lsp::MarkupContent 
 }
 
 pub(crate) fn hover(file: &OpenFile, offset: u32) -> Option<lsp::Hover> {
-    hover_with(file, offset, ide::hover)
+    let hints = find_hints(file, Span::empty_at(offset as usize));
+    hover_with(file, offset, |snapshot, settings, path, offset, link| {
+        ide::hover_with_hints(snapshot, settings, path, offset, link, hints)
+    })
 }
 
 fn hover_with(
     file: &OpenFile,
     offset: u32,
-    find: impl Fn(&Snapshot, &Settings, &Path, u32, ide::LinkBuilder) -> Option<ide::Hover>,
+    find: impl FnOnce(&Snapshot, &Settings, &Path, u32, ide::LinkBuilder) -> Option<ide::Hover>,
 ) -> Option<lsp::Hover> {
     let link = |target: &Location| {
         let uri = file.link(target);
@@ -73,12 +76,7 @@ fn hover_with(
     };
     let settings = &file.view.editor_settings;
     let hover = find(file.snapshot, settings, &file.path, offset, &link)?;
-    let mut text = file.snapshot.stacks.redaction().apply(hover.markdown);
-    if !needs_state_import(file)
-        && let Some(states) = describe_states(file, Span::empty_at(offset as usize))
-    {
-        text += &format!("\n\n{states}");
-    }
+    let text = file.snapshot.stacks.redaction().apply(hover.markdown);
     let is_plain = file.session.capabilities().needs_plain_hovers;
     Some(lsp::Hover {
         contents: lsp::HoverContents::Markup(to_markup(text, is_plain)),

@@ -12,7 +12,7 @@ use std::time::{Duration, SystemTime};
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::files::file_name;
-use gantrycd_base::text::{Span, count_noun, describe_stacks, end_sentence, join_briefly, quote};
+use gantrycd_base::text::{Span, describe_stacks, join_briefly, quote};
 use gantrycd_checks::Help;
 use gantrycd_checks::{
     DOWNLOAD_ACTION, FETCH_ACTION, Finding, format_age, is_cross_stack, list_state_sources,
@@ -21,8 +21,7 @@ use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::terragrunt::UnitGap;
 use gantrycd_network::fetch::{is_config_newer, is_remote};
 use gantrycd_plan::{GapReason, LazyStack};
-use gantrycd_views::report::markdown::prose;
-use gantrycd_views::setup::{Advisor, NextStep};
+use gantrycd_views::ide::StateHints;
 use serde_json::json;
 use tower_lsp::ls_types::Command;
 
@@ -150,67 +149,42 @@ pub(super) fn fetch_commands(
     commands
 }
 
-/// Returns a Markdown note about missing or stale state, for the hover on a resource's header.
-/// Returns `None` if `span` is elsewhere, or if no state is missing and nothing suggests that it is
-/// stale.
-pub(crate) fn describe_states(file: &OpenFile, span: Span) -> Option<String> {
+/// Returns the file's stacks if `span` is on a resource's header.
+fn list_stacks_at_header(file: &OpenFile, span: Span) -> Option<BTreeSet<StackId>> {
     let snapshot = file.snapshot;
     let config = snapshot.file(snapshot.used_path(&file.path))?;
     let block = config.block_at(span.start)?;
-    if block.resource().is_none() || !block.header.touches(span.start) || file.view.is_partial {
-        return None;
-    }
-    let mut lines = Vec::new();
-    let stacks = snapshot.stacks.iter_lazy();
-    match stacks.filter(|stack| lacks_remote_state(stack)).count() {
-        0 => {}
-        count => lines.push(format!(
-            "Not compared with {} whose state hasn't been fetched",
-            count_noun(count, "stack")
-        )),
-    }
-    let own = snapshot.stacks_of(config);
-    lines.extend(describe_own_states(file, &own));
-    if lines.is_empty() {
-        return None;
-    }
-    lines.splice(..0, file.workspace.gaps.iter().cloned());
+    (block.resource().is_some() && block.header.touches(span.start) && !file.view.is_partial)
+        .then(|| snapshot.stacks_of(config))
+}
+
+/// Whether `span` is on a resource's header while some state is missing or its own may be stale.
+pub(super) fn may_need_fetch(file: &OpenFile, span: Span) -> bool {
+    list_stacks_at_header(file, span).is_some_and(|own| {
+        let mut stacks = file.snapshot.stacks.iter_lazy();
+        stacks.any(|it| lacks_remote_state(it)) || !describe_own_states(file, &own).is_empty()
+    })
+}
+
+/// Collects what the hover at `span` needs to know about fetching state.
+pub(super) fn find_hints(file: &OpenFile, span: Span) -> StateHints {
+    let Some(own) = list_stacks_at_header(file, span) else {
+        return StateHints::default();
+    };
+    let snapshot = file.snapshot;
     let is_outdated = list_outdated(snapshot).iter().any(|id| own.contains(id));
     let title = if is_outdated {
         REPLACE_TITLE
     } else {
         FETCH_ACTION
     };
-    if file
-        .server
-        .fetcher
-        .may_suggest_fetch(snapshot.top_directory_of(&file.path))
-    {
-        let last = lines.pop().map(end_sentence)?;
-        lines.push(format!("{last} Quick fix: \"{title}\""));
+    let fetcher = &file.server.fetcher;
+    StateHints {
+        warnings: describe_own_states(file, &own),
+        fetch_action: fetcher
+            .may_suggest_fetch(snapshot.top_directory_of(&file.path))
+            .then_some(title),
     }
-    Some(
-        lines
-            .iter()
-            .map(|line| prose(line))
-            .collect::<Vec<_>>()
-            .join("  \n"),
-    )
-}
-
-/// Whether the file's first stack has no state, and needs it imported because a fetch can't find
-/// it. The hover already names the right command in that case.
-pub(super) fn needs_state_import(file: &OpenFile) -> bool {
-    let snapshot = file.snapshot;
-    let node = snapshot
-        .file(&file.path)
-        .and_then(|it| snapshot.nodes_of_file(it).first());
-    node.map(|it| snapshot.stacks.lazy(it.stack))
-        .is_some_and(|stack| {
-            let step = Advisor::quick(snapshot, Default::default()).next_step(stack);
-            stack.state.is_none()
-                && matches!(step, Some(NextStep::Import | NextStep::ImportGenerated(_)))
-        })
 }
 
 /// Lists the reasons why the cached state of the file's stacks (`own`) may be missing an apply.

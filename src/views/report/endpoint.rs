@@ -7,7 +7,7 @@
 use gantrycd_analysis::Snapshot;
 use gantrycd_checks::scope_fix::format_key;
 use gantrycd_identity::{Address, EndpointSource, ProviderRules};
-use gantrycd_inputs::project::{StackId, WORKSPACE_FILE};
+use gantrycd_inputs::project::{ResourceId, StackId, WORKSPACE_FILE};
 use gantrycd_plan::predict::find_endpoint;
 use gantrycd_plan::{Endpoint, EndpointProof, ResourceEndpoint};
 use serde_json::{Value, json};
@@ -27,6 +27,31 @@ impl EndpointReport {
             source: ProviderRules::for_type(&address.resource_type).endpoint()?,
             found: find_endpoint(snapshot.stacks.plan(stack), address)?,
         })
+    }
+
+    /// Like [`Self::new`], for a block that may have no known instances.
+    pub(crate) fn for_block(snapshot: &Snapshot, stack: StackId, id: ResourceId) -> Option<Self> {
+        let input = snapshot.stacks.plan(stack);
+        let block = input.resource(id).base().block();
+        let (mode, resource_type, name) = block.resource()?;
+        let calls = input.tree.as_ref()?.call_path(id.module_node).into_iter();
+        let address = Address {
+            module: calls.map(|call| ((*call).into(), None)).collect(),
+            mode,
+            resource_type: resource_type.into(),
+            name: name.into(),
+            key: None,
+        };
+        Self::new(snapshot, stack, &address)
+    }
+
+    pub(crate) fn is_known(&self) -> bool {
+        matches!(self.found.endpoint, Endpoint::Known(..))
+    }
+
+    /// Returns the key in `scopes` that would name the endpoint.
+    pub(crate) fn missing_key(&self) -> Option<String> {
+        self.found.missing_scope.as_ref().map(format_key)
     }
 
     /// Describes the endpoint and where it came from, or why it is unknown.

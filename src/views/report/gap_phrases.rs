@@ -4,49 +4,7 @@
 //! stack has no state or a value is unknown. We call this a gap, and tell the user about it so that
 //! a lack of findings isn't mistaken for a clean result.
 
-use gantrycd_base::text::{join_names, join_with};
 use gantrycd_plan::GapReason;
-use gantrycd_plan::predict::MissingPart;
-
-use super::Markup;
-
-/// Explains why no identity could be predicted for a resource that isn't in the state.
-pub(crate) fn describe_missing_identity(missing: &MissingPart, markup: Markup) -> String {
-    let text = match missing {
-        MissingPart::Refused(reason) => &format!("no identity: {}", markup.reason(reason)),
-        MissingPart::Identity => "resources of this type have no identity",
-        MissingPart::RecordedId => "its ID is only known after an apply",
-        MissingPart::Tags => "its identity depends on tags whose values are unknown",
-        MissingPart::Provider => "its identity depends on a provider configuration that is unknown",
-        MissingPart::Endpoint => {
-            "its provider may use a custom endpoint, so its ID is only known after an apply"
-        }
-        MissingPart::Instance => "no identity: `count` or `for_each` yields no known instance",
-        MissingPart::Deployment => {
-            "it isn't compared, because its stack has no state and looks like an example, test or \
-             module"
-        }
-        MissingPart::ConfirmedDefault => {
-            "its identity depends on a variable default that your pipeline may override"
-        }
-        MissingPart::Arguments(values) if values.is_empty() => {
-            "it can't be compared by ID yet, because a value in its ID is generated at apply time, \
-             is sensitive, or couldn't be parsed or evaluated"
-        }
-        MissingPart::Arguments(values) => &format!(
-            "it can't be compared by ID yet, because that requires the value of {}",
-            join_names(values.iter().map(|it| markup.code(it)), ", ")
-        ),
-        MissingPart::Placement(nouns) => {
-            let verb = if nouns.len() == 1 { "is" } else { "are" };
-            &format!(
-                "it can't be compared by ID yet, because its {} {verb} unknown",
-                join_with("and", nouns)
-            )
-        }
-    };
-    text.to_owned()
-}
 
 /// Explains why a resource isn't compared, in a clause that can follow "because".
 pub(crate) fn describe_gap_reason(reason: GapReason) -> String {

@@ -92,6 +92,14 @@ impl ResourceReport<'_> {
         }
     }
 
+    /// Returns the identity that a resource will have if it isn't in any known state.
+    pub(crate) fn predicted(&self) -> Option<&Identity> {
+        match (self.recorded, self.planned) {
+            (IdentityStatus::NotInState, Some(IdentityStatus::Claims(identity))) => Some(identity),
+            _ => self.snapshot.row(self.row).tentative_claim(),
+        }
+    }
+
     /// Describes a certain or possible replacement, as in "the next apply replaces it, because
     /// `cidr_block` changes". Returns `None` if nothing suggests one.
     pub(crate) fn describe_replacement(&self, markup: Markup) -> Option<String> {

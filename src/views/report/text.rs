@@ -22,8 +22,8 @@ use gantrycd_language::eval::Location;
 use super::phrases::name_resource;
 use super::uses::{end_address, locate_end};
 use super::{
-    Explanation, IdentityStatus, Markup, QueryKind, Relation, ResourceMatches, RowRelation,
-    describe_gap_reason, group_by_phrase, row_name,
+    Explanation, IdentityStatus, Markup, MissingIdentity, Need, QueryKind, Relation,
+    ResourceMatches, RowRelation, describe_gap_reason, group_by_phrase, row_name,
 };
 
 /// The width of wrapped text, in characters.
@@ -167,9 +167,6 @@ impl ReportPrinter<'_> {
     fn write_resource(&mut self, explanation: &Explanation) {
         self.write_title(&self.resource_name(explanation));
         self.write_identity(explanation);
-        if let Some(trace) = &explanation.recorded_trace {
-            self.write_deciding_rule(explanation, trace);
-        }
         let mode = match explanation.address.mode {
             Mode::Managed => "a managed resource",
             Mode::Data => "a data source",
@@ -222,21 +219,46 @@ impl ReportPrinter<'_> {
             IdentityStatus::NoIdentity(reason) => {
                 return self.write_field("identity", &format!("none: {reason}"));
             }
-            _ => {
-                let text = match self.find_planned_no_identity_reason(explanation) {
-                    Some(reason) => format!("none: {reason}"),
-                    None if self.has_state(explanation) => {
-                        "none yet: it is not in the state".to_owned()
-                    }
-                    None => NO_STATE.to_owned(),
-                };
-                return self.write_field("identity", &text);
-            }
+            _ => match explanation.report.as_ref().and_then(|it| it.predicted()) {
+                Some(identity) => {
+                    let text = format!("{} (predicted)", identity);
+                    return self.write_field("identity", &text);
+                }
+                None => return self.write_missing_identity(explanation),
+            },
         };
         let id = escape_control_characters(&identity.id);
         self.write_line(&format!("  {label:<10} {id}"));
         let realm = identity.realm.as_ref().map_or("none", |it| it.as_str());
         self.write_field("realm", realm);
+    }
+
+    fn write_missing_identity(&mut self, explanation: &Explanation) {
+        if let Some(reason) = self.find_planned_no_identity_reason(explanation) {
+            return self.write_field("identity", &format!("none: {reason}"));
+        }
+        let address = &explanation.address;
+        let tree = self.snapshot.stacks.lazy(explanation.stack).tree.as_ref();
+        let missing = tree
+            .and_then(|it| it.find_resource(address))
+            .and_then(|(id, _)| {
+                MissingIdentity::find(self.snapshot, (explanation.stack, id), Some(address))
+            });
+        let text = match &missing {
+            Some(MissingIdentity {
+                incomplete_id: Some(id),
+                ..
+            }) => format!("{id} (incomplete)"),
+            Some(missing) if missing.need == Need::Impossible => "none".to_owned(),
+            _ if self.has_state(explanation) => "none yet: it is not in the state".to_owned(),
+            _ => "unknown".to_owned(),
+        };
+        self.write_field("identity", &text);
+        if let Some(missing) =
+            missing.filter(|it| !it.reason.is_empty() && explanation.gap.is_none())
+        {
+            self.write_field("", &missing.reason);
+        }
     }
 
     /// Whether state is available for the resource's stack. Without it, we can't tell whether the

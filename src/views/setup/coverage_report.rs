@@ -129,6 +129,10 @@ impl CoverageReport {
         Recommendation::find(advisor, &self.coverage)
     }
 
+    pub fn has_setup_gaps(&self) -> bool {
+        self.gaps.iter().any(|gap| gap.reason.is_setup_gap())
+    }
+
     pub fn gap(&self, reason: GapReason) -> Option<&GapReport> {
         self.gaps.iter().find(|gap| gap.reason == reason)
     }
@@ -201,15 +205,12 @@ impl CoverageReport {
         lines
     }
 
-    /// Lists the gaps that are worth showing on a pull request. Its author isn't responsible for
-    /// setting up the workspace, so routine setup gaps are only mentioned [where they affect an
-    /// edit](super::UncheckedLines).
-    pub fn lines_for_change(&self, change: &ChangeReach) -> Vec<String> {
+    /// Lists the gaps that are worth showing above the summary of `check`. Routine setup gaps are
+    /// left to `status`, or mentioned [where they affect an edit](super::UncheckedLines).
+    pub fn lines_for_report(&self, change: Option<&ChangeReach>) -> Vec<String> {
         let is_listed = |reason| {
-            change
-                .unchecked
-                .iter()
-                .any(|it| it.obstacle == EditObstacle::Gap(reason))
+            let mut edits = change.iter().flat_map(|it| &it.unchecked);
+            edits.any(|it| it.obstacle == EditObstacle::Gap(reason))
         };
         self.gaps
             .iter()
@@ -224,7 +225,11 @@ impl CoverageReport {
                 | GapReason::OldState
                 | GapReason::UnknownUses
                 | GapReason::UnknownReplacements
-                | GapReason::Limit => Some(gap.without_remedy.clone()),
+                | GapReason::Limit
+                    if change.is_some() =>
+                {
+                    Some(gap.without_remedy.clone())
+                }
                 reason if !reason.is_setup_gap() && !is_listed(reason) => Some(gap.message.clone()),
                 _ => None,
             })

@@ -10,7 +10,7 @@ use std::fmt;
 use std::mem::{Discriminant, discriminant};
 
 use gantrycd_analysis::{Coverage, Gap};
-use gantrycd_base::text::{count_noun, escape_control_characters};
+use gantrycd_base::text::escape_control_characters;
 use gantrycd_plan::GapReason;
 
 use super::coverage_report::describe_extent;
@@ -32,9 +32,6 @@ pub struct Recommendation {
 struct SetupStep {
     /// What to do, as an imperative clause.
     advice: String,
-    /// A description of the gap, for advice that makes no sense without it. It is printed instead
-    /// of `gain`.
-    reason: Option<String>,
     /// The kind of remedy that `advice` came from, so that the coverage report can avoid repeating
     /// it.
     remedy: Option<Discriminant<GapRemedy>>,
@@ -43,6 +40,8 @@ struct SetupStep {
     /// The estimated number of resources that this step adds to the comparison.
     gain: usize,
     needs_credentials: bool,
+    /// Whether the step is too long for the one line that `check` has for it.
+    needs_context: bool,
 }
 
 impl Recommendation {
@@ -107,6 +106,11 @@ impl Recommendation {
         })
     }
 
+    /// Returns the best step as a single clause, or `None` if it takes more room to explain.
+    pub fn into_clause(self) -> Option<String> {
+        (!self.best.needs_context).then_some(self.best.advice)
+    }
+
     fn only(best: SetupStep) -> Self {
         Self {
             best,
@@ -125,19 +129,13 @@ fn find_step(advisor: &Advisor, coverage: &Coverage, gap: &Gap) -> Option<SetupS
         GapRemedy::ImportIfDeployed => SetupStep::new(remedy, 0),
         // The gain is zero: neither adding a stack without state nor dropping a deleted one
         // compares more resources.
-        GapRemedy::AddStacks | GapRemedy::NameOrExclude(_) | GapRemedy::DeleteCopy => SetupStep {
-            // The remedy refers back to the gap's stacks or directories, but the summary may omit
-            // the line that describes them.
-            advice: format!("{}: {remedy}", describe_extent(gap)),
-            ..SetupStep::new(remedy, 0)
-        },
+        GapRemedy::AddStacks | GapRemedy::NameOrExclude(_) | GapRemedy::DeleteCopy => {
+            SetupStep::new(remedy, 0).about(gap)
+        }
         GapRemedy::SetEndpoint(_)
         | GapRemedy::SetEndpointInProvider
         | GapRemedy::CorrectSource
-        | GapRemedy::UpgradeState => SetupStep {
-            reason: Some(describe_extent(gap)),
-            ..SetupStep::new(remedy, resources)
-        },
+        | GapRemedy::UpgradeState => SetupStep::new(remedy, resources).about(gap),
         GapRemedy::SetScope(_) => match propose_scope_blocks(advisor.snapshot, gap) {
             Some((blocks, gain)) => SetupStep::pasting(PASTE_SCOPES, blocks, gain),
             // Pasting a block wouldn't help, for example because an existing block takes
@@ -190,10 +188,10 @@ impl SetupStep {
     fn pasting(advice: &str, blocks: Vec<String>, gain: usize) -> Self {
         Self {
             advice: advice.to_owned(),
-            reason: None,
             remedy: None,
             blocks,
             gain,
+            needs_context: true,
             needs_credentials: false,
         }
     }
@@ -201,23 +199,25 @@ impl SetupStep {
     fn new(remedy: &GapRemedy, gain: usize) -> Self {
         Self {
             advice: remedy.to_string(),
-            reason: None,
             remedy: Some(discriminant(remedy)),
             blocks: Vec::new(),
             gain,
+            needs_context: false,
             needs_credentials: false,
         }
     }
 
-    fn write(&self, out: &mut fmt::Formatter<'_>, start: &str) -> fmt::Result {
-        write!(out, "{start}: {}", escape_control_characters(&self.advice))?;
-        if let Some(reason) = &self.reason {
-            write!(out, ". Reason: {}", escape_control_characters(reason))?;
-        } else if self.gain > 0 {
-            let resources = count_noun(self.gain, "resource");
-            write!(out, " (adds about {resources} to the comparison)")?;
+    /// Describes the gap first, for advice that refers to its stacks or directories.
+    fn about(self, gap: &Gap) -> Self {
+        Self {
+            advice: format!("{}: {}", describe_extent(gap), self.advice),
+            needs_context: true,
+            ..self
         }
-        writeln!(out)?;
+    }
+
+    fn write(&self, out: &mut fmt::Formatter<'_>, start: &str) -> fmt::Result {
+        writeln!(out, "{start}: {}", escape_control_characters(&self.advice))?;
         for block in &self.blocks {
             writeln!(out, "  {}", escape_control_characters(block))?;
         }

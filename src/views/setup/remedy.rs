@@ -101,7 +101,7 @@ pub enum GapRemedy {
     DisableSparseCheckout,
     /// Contains entries such as `NAME = "VALUE"`.
     #[error(
-        "in gantrycd.hcl, set the environment variables that the units read, using one \
+        "add the environment variables that Terragrunt reads to gantrycd.hcl, using one \
          environment's values: `environment = {{ {0} }}`"
     )]
     SetEnvironment(String),
@@ -119,7 +119,7 @@ pub enum GapRemedy {
     CorrectUnit,
     #[error("run `gantrycd-ls init` to add `scopes` to gantrycd.hcl")]
     AddScopes,
-    #[error("declare the scope of each stack in gantrycd.hcl, as in `{0}`")]
+    #[error("declare each stack's account, project or subscription in gantrycd.hcl, as in `{0}`")]
     SetScope(ScopeExample),
     #[error(
         "declare the scope of each stack in gantrycd.hcl, as in `{0}`. A label works too, but \

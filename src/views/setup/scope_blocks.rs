@@ -95,7 +95,7 @@ pub(crate) fn list_group_fixes(snapshot: &Snapshot, id: StackId) -> Vec<Fix> {
             return None;
         }
         let labels = find_labels(&repository, environment.suffix, &stacks);
-        let value = environment.write_placeholder(key.as_str());
+        let value = environment.write_placeholder(snapshot, key.as_str());
         let scopes = labels
             .iter()
             .map(|label| (&**label, [(&key, &*value)].into()));
@@ -130,7 +130,7 @@ fn write_blocks(
         let keys = selected.filter_map(|stack| find_extent(stack));
         let keys: BTreeSet<_> = keys.flat_map(|extent| &extent.causes).collect();
         let entries = keys.into_iter().map(|key| {
-            let placeholder = environment.write_placeholder(key);
+            let placeholder = environment.write_placeholder(snapshot, key);
             format!(
                 "{} = \"{placeholder}\"",
                 format_key(&ScopeKey::new(key, None))
@@ -202,9 +202,15 @@ impl<'a> Environment<'a> {
     }
 
     /// Builds the placeholder for a scope, such as `ID_OF_STATES_PROD`. A provider alias often
-    /// points to a different account, so it gets a separate placeholder.
-    fn write_placeholder(&self, key: &str) -> String {
-        let mut parts: Vec<_> = self.store.into_iter().collect();
+    /// points to a different account, so it gets a separate placeholder. The state's bucket is only
+    /// named if the stacks use several, because the result reads like the ID of that bucket.
+    fn write_placeholder(&self, snapshot: &Snapshot, key: &str) -> String {
+        let mut stores = snapshot
+            .stacks
+            .iter_lazy()
+            .filter_map(|it| Environment::new(it).store);
+        let store = self.store.filter(|own| stores.any(|it| it != *own));
+        let mut parts: Vec<_> = store.into_iter().collect();
         parts.extend(self.words.iter().filter(|word| self.suffix != Some(word)));
         parts.extend(self.suffix);
         parts.extend(key.split_once('.').map(|(_, alias)| alias));

@@ -1,37 +1,46 @@
-//! Formats the "Not checked" lines of a report, which list the edits whose impact couldn't be
-//! determined. Without them, a report with no findings would look like proof that the change is
-//! safe.
+//! Lists the edits whose impact couldn't be determined. Without this list, a report with no
+//! findings would look like proof that the change is safe.
 //!
-//! Edits are grouped by cause, and each cause produces one line with its remedy, such as "Not
-//! checked (no state): `module.cdn` in stack `web`. Run `gantrycd-ls refresh --all`."
-//!
-//! Many causes are *gaps*: missing information, such as state or a variable's value, in either the
-//! edited stack or another one (`GapElsewhere`).
+//! The short form names the edits that may destroy something, as in "deletes `module.cdn` in `web`
+//! (no state)", and only counts the rest. The detailed form has a line for each kind of edit and
+//! cause, with its remedy.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use gantrycd_analysis::{ChangeReach, EditObstacle, Gap, Snapshot};
-use gantrycd_base::text::{capitalize, describe_stacks_up_to, join_first, quote, shell_word};
+use gantrycd_analysis::{ChangeReach, EditEffect, EditObstacle, Gap, Snapshot};
+use gantrycd_base::text::{
+    capitalize, count_noun, describe_stacks_up_to, join_briefly, join_first, join_with, quote,
+    shell_word,
+};
 use gantrycd_identity::Address;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::GapReason;
 
 use super::remedy::{Advice, GapRemedy};
 use super::{Advisor, OutsideFile};
+use crate::report::Markup;
 
 /// The maximum number of edits or stacks to name in a line, unless the full list is requested.
 const MAX_NAMES: usize = 3;
+
+/// The maximum number of edits that get a line of their own in the short form.
+const MAX_LINES: usize = 10;
 
 const UNUSED_FILE: &str = "no stack is known to use the file";
 
 #[derive(Default)]
 pub struct UncheckedLines {
+    /// The short form, which starts with the most dangerous edit.
+    pub summary: Vec<String>,
+    /// The remedy for the most dangerous edit, unless the change only has additions and updates.
+    pub next_step: Option<String>,
+    /// The detailed form, in which each line makes sense on its own.
     pub lines: Vec<String>,
     /// The number of unchecked blocks and files. A block shared by several stacks is counted once.
     pub edit_count: usize,
 }
 
-/// The edits that went unchecked for the same reason.
+/// The edits that have the same effect and went unchecked for the same reason.
 #[derive(Default)]
 struct Group {
     /// The edited blocks and files by name, each with the stacks it was edited in. The set is empty
@@ -60,25 +69,104 @@ impl UncheckedLines {
         change: &ChangeReach,
         names_all: bool,
     ) -> Self {
-        let groups = group_by_cause(review, change);
-        let subjects: BTreeSet<_> = groups.values().flat_map(|it| it.subjects.keys()).collect();
-        let edit_count = subjects.len();
-        let lines = groups.iter().map(|(cause, group)| {
+        let groups = group_edits(review, change);
+        let mut unchecked = Self::default();
+        let mut edits = Vec::<Edit>::new();
+        let mut positions = BTreeMap::new();
+        for ((effect, cause), group) in &groups {
             let (reason, remedy) = cause.explain(advisor, review, group);
-            format!(
-                "Not checked ({reason}): {}. {}.",
+            unchecked.lines.push(format!(
+                "Not checked ({reason}): {} {}. {}.",
+                name_effect(*effect).0,
                 group.name_edits(names_all),
                 capitalize(&remedy)
-            )
-        });
-        Self {
-            lines: lines.collect(),
-            edit_count,
+            ));
+            if is_dangerous(*effect) {
+                unchecked.next_step.get_or_insert(remedy);
+            }
+            for (subject, stacks) in &group.subjects {
+                // A block that several stacks share is one edit, listed under its worst effect.
+                let position = *positions.entry(subject).or_insert(edits.len());
+                match edits.get_mut(position) {
+                    Some(edit) => edit.stacks.extend(stacks),
+                    None => edits.push(Edit {
+                        effect: *effect,
+                        subject,
+                        stacks: stacks.clone(),
+                        reason: reason.clone(),
+                    }),
+                }
+            }
         }
+        unchecked.edit_count = edits.len();
+        unchecked.summary = summarize(&edits);
+        unchecked
     }
 }
 
-fn group_by_cause(review: &Snapshot, change: &ChangeReach) -> BTreeMap<Cause, Group> {
+struct Edit<'a> {
+    effect: EditEffect,
+    subject: &'a str,
+    stacks: BTreeSet<StackId>,
+    reason: String,
+}
+
+/// Gives each dangerous edit a line, and counts the rest. `edits` must be sorted by effect.
+fn summarize(edits: &[Edit]) -> Vec<String> {
+    let describe = |edit: &Edit, hint: &str| {
+        let (verb, _) = name_effect(edit.effect);
+        let place = locate_briefly(&edit.stacks);
+        format!(
+            "{verb} {}{place} ({}{hint})",
+            quote(edit.subject),
+            edit.reason
+        )
+    };
+    let dangerous = edits.partition_point(|it| is_dangerous(it.effect));
+    let (named, rest) = edits.split_at(dangerous.min(MAX_LINES));
+    let mut lines: Vec<_> = named.iter().map(|edit| describe(edit, "")).collect();
+    match rest {
+        [] => {}
+        [only] if named.is_empty() => lines.push(describe(only, "; see `--details`")),
+        _ => {
+            let by_effect = rest.chunk_by(|a, b| a.effect == b.effect);
+            let counts = by_effect.map(|it| count_noun(it.len(), name_effect(it[0].effect).1));
+            let stacks: BTreeSet<_> = rest.iter().flat_map(|it| &it.stacks).copied().collect();
+            let place = match stacks.len() {
+                _ if rest.iter().any(|it| it.stacks.is_empty()) => String::new(),
+                1 => locate_briefly(&stacks),
+                count => format!(" in {count} stacks"),
+            };
+            let lead = if named.is_empty() { "" } else { "plus " };
+            lines.push(format!(
+                "{lead}{}{place} (see `--details`)",
+                join_with("and", counts)
+            ));
+        }
+    }
+    lines
+}
+
+fn is_dangerous(effect: EditEffect) -> bool {
+    effect < EditEffect::Changes
+}
+
+/// Returns the verb for naming an edit, and the noun for counting it.
+fn name_effect(effect: EditEffect) -> (&'static str, &'static str) {
+    match effect {
+        EditEffect::Deletes => ("deletes", "deletion"),
+        EditEffect::Replaces => ("replaces", "replacement"),
+        EditEffect::Renames => ("renames", "rename"),
+        EditEffect::MayDelete => ("may delete", "possible deletion"),
+        EditEffect::MayReplace => ("may replace", "possible replacement"),
+        EditEffect::MayRelocate => ("changes", "backend or provider change"),
+        EditEffect::Imports => ("imports", "import"),
+        EditEffect::Changes => ("changes", "update"),
+        EditEffect::Adds => ("adds", "addition"),
+    }
+}
+
+fn group_edits(review: &Snapshot, change: &ChangeReach) -> BTreeMap<(EditEffect, Cause), Group> {
     let mut groups = BTreeMap::<_, Group>::new();
     for edit in &change.unchecked {
         let own = edit.stack.as_slice();
@@ -91,7 +179,7 @@ fn group_by_cause(review: &Snapshot, change: &ChangeReach) -> BTreeMap<Cause, Gr
             EditObstacle::ProviderTarget => (Cause::ProviderTarget, own),
             EditObstacle::NoCaller => (Cause::NoCaller, own),
         };
-        let group = groups.entry(cause).or_default();
+        let group = groups.entry((edit.effect, cause)).or_default();
         group
             .subjects
             .entry(name_block(&edit.subject))
@@ -106,7 +194,11 @@ fn group_by_cause(review: &Snapshot, change: &ChangeReach) -> BTreeMap<Cause, Gr
                 .as_ref()
                 .is_some_and(|it| it.edits_code_in(path))
         {
-            let group = groups.entry(Cause::File(kind)).or_default();
+            let effect = match kind {
+                OutsideFile::Backend => EditEffect::MayRelocate,
+                _ => EditEffect::Changes,
+            };
+            let group = groups.entry((effect, Cause::File(kind))).or_default();
             group
                 .subjects
                 .insert(review.relative(path).into(), BTreeSet::new());
@@ -181,6 +273,14 @@ fn locate(stacks: &BTreeSet<StackId>, shown: usize) -> String {
     format!(" in {}", describe_stacks_up_to(shown, stacks))
 }
 
+fn locate_briefly(stacks: &BTreeSet<StackId>) -> String {
+    if stacks.is_empty() {
+        return String::new();
+    }
+    let names = stacks.iter().map(|it| Markup::Plain.stack(it.name()));
+    format!(" in {}", join_briefly(stacks.len(), names))
+}
+
 impl Cause {
     /// Returns the reason and the remedy to print for the edits in `group`.
     fn explain(self, advisor: &Advisor, review: &Snapshot, group: &Group) -> (String, String) {
@@ -230,8 +330,8 @@ impl Cause {
             ),
             Self::NoCaller => (
                 "no stack calls this module",
-                "check the stacks that use it, or add a `stack` block to gantrycd.hcl if you \
-                 apply it"
+                "review the stacks that use the module. If you apply its directory, add a `stack` \
+                 block for it to gantrycd.hcl"
                     .to_owned(),
             ),
         };

@@ -445,7 +445,11 @@ fn a_second_report_plans_only_the_stacks_of_a_duplicate() {
     for (ignored, has_fix) in [("*.tf\n", false), ("", true)] {
         workspace.write(".gitignore", ignored);
         let report = String::from_utf8(workspace.check_json().stdout).unwrap();
-        assert_eq!(report.contains("Read it here"), has_fix, "{report}");
+        assert_eq!(
+            report.contains("Replace with a data source"),
+            has_fix,
+            "{report}"
+        );
     }
 }
 

@@ -710,7 +710,7 @@ fn the_explanation_shows_tags_and_where_they_come_from() {
         (
             "aws_s3_bucket.imported",
             &[
-                "  identity   none yet: it is not in the state",
+                "  identity   arn:aws:s3:::imported in realm blue (predicted)",
                 "  state      net/terraform.tfstate doesn't contain this resource",
                 "    after apply    arn:aws:s3:::imported in realm blue: an `import` block \
                  specifies its ID",
@@ -993,12 +993,11 @@ resource "oracle_x" "x" {}
         (
             "aws_sqs_queue.of_nobody",
             &[
-                "  identity   unknown, because the stack has no state",
+                "  identity   unknown",
                 "  state      this stack has no state",
                 not_known,
                 "                   from an unknown provider block",
-                "    after apply    unknown: its identity depends on a provider configuration that \
-                 is unknown",
+                "    after apply    unknown",
             ][..],
         ),
         (

@@ -283,13 +283,13 @@ provider "aws" {
             r#"tags = { "gantrycd:resource-identity" = "null" }"#,
             "opts this resource out",
         ),
-        ("a", "tags = var.unset", "tags whose values are unknown"),
-        ("a", "count = 0", "no known instance"),
-        ("a", "count = var.unset", "no known instance"),
+        ("a", "tags = var.unset", "tags are unknown"),
+        ("a", "count = 0", "turns this block or its module off"),
+        ("a", "count = var.unset", "`count` or `for_each` is unknown"),
         ("a", "provider = aws.local", "custom endpoint"),
-        ("tests/a", "", "an example, test or module"),
+        ("tests/a", "", "an example or a module"),
         ("tests/a", &realm("\"dev\""), "Configured realm: `dev`"),
-        ("examples/a", "", "no stack calls it"),
+        ("examples/a", "", "No known stack uses"),
     ] {
         let block =
             format!("$0resource \"aws_s3_bucket\" \"b\" {{\nbucket = var.name\n{argument}\n}}");
@@ -303,6 +303,12 @@ fn an_empty_comparison_is_stated_and_followed_by_one_step_without_credentials() 
     const EMPTY: &str = "No resource could be compared";
     let out = run(with_backends(ROLE_AND_USER).root(), &["check"]).out;
     let (_, advice) = out.split_once(EMPTY).expect(&out);
+    assert!(
+        advice.contains("`gantrycd-ls status`") && !advice.contains("refresh"),
+        "{out}"
+    );
+    let out = run(with_backends(ROLE_AND_USER).root(), &["status"]).err;
+    let (_, advice) = out.split_once("Next step").expect(&out);
     assert!(
         advice.contains("scopes =") && !advice.contains("refresh"),
         "{out}"
@@ -341,7 +347,7 @@ fn the_summary_does_not_blame_missing_state_for_a_tag() {
         ),
     ] {
         let text = format!("{BUCKET}resource \"aws_vpc\" \"v\" {{ tags = {{ {tag} }} }}\n");
-        let out = run(with_copies(&["a"], &text).root(), &["check"]).out;
+        let out = run(with_copies(&["a"], &text).root(), &["check", "--details"]).out;
         assert!(out.contains(expected), "{out}");
     }
 }
@@ -389,5 +395,69 @@ fn init_gives_no_two_directories_the_same_cloud_workspace() {
             "{proposal}"
         );
         assert_eq!(list_findings(&workspace, &[]), [""; 0]);
+    }
+}
+
+#[test]
+fn a_renamed_output_is_not_blamed_on_an_unrelated_block() {
+    let workspace = with_copies(
+        &["net"],
+        "resource \"terraform_data\" \"x\" {}\noutput \"new\" { value = 1 }\n",
+    );
+    let state = "net/terraform.tfstate";
+    workspace.write(state, state_json(state, "output.old=1"));
+    workspace.write(
+        "app/main.tf",
+        r#"data "terraform_remote_state" "net" {
+  backend = "local"
+  config  = { path = "../net/terraform.tfstate" }
+}
+output "x" { value = data.terraform_remote_state.net.outputs.old }
+"#,
+    );
+    let out = run(workspace.root(), &["check"]).out;
+    assert!(
+        out.contains("error[breaks-reader]") && out.contains("--> net\n"),
+        "{out}"
+    );
+    assert!(!out.contains("terraform_data"), "{out}");
+}
+
+#[test]
+fn an_account_wide_setting_is_not_said_to_have_the_same_name() {
+    let workspace =
+        with_backends("resource \"aws_iam_account_alias\" \"a\" { account_alias = \"dev\" }\n");
+    workspace.write(
+        "b/main.tf",
+        workspace.read("b/main.tf").replace("dev", "prod"),
+    );
+    let out = run(workspace.root(), &["check"]).out;
+    assert!(
+        out.contains("[unknown-scope]") && out.contains("account-wide"),
+        "{out}"
+    );
+    assert!(!out.contains("same name"), "{out}");
+}
+
+#[test]
+fn explain_opens_with_the_same_id_as_the_hover() {
+    for (block, address, id) in [
+        (BUCKET, "aws_s3_bucket.b", "arn:aws:s3:::photos"),
+        (
+            ROLE_AND_USER,
+            "aws_iam_role.ci",
+            "arn:aws:iam::<account>:role/ci",
+        ),
+        (
+            "resource \"azurerm_resource_group\" \"g\" { name = \"shop\" }\n",
+            "azurerm_resource_group.g",
+            "/subscriptions/<subscription>/resourceGroups/shop",
+        ),
+    ] {
+        let shown = hover(&format!("#- a/main.tf\n$0{block}#- b/main.tf\n{block}")).unwrap();
+        assert!(shown.lines().next().unwrap().contains(id), "{shown}");
+        let workspace = with_copies(&["a", "b"], block);
+        let out = run(workspace.root(), &["explain", &format!("a/{address}")]).out;
+        assert!(out.lines().nth(2).unwrap().contains(id), "{out}");
     }
 }

@@ -62,15 +62,10 @@ fn all_outputs_print_one_value() {
         `gantrycd-ls refresh --modules`";
     let states = "Stacks `a` and `b` have no state, so some resources may have been missed: run \
         `gantrycd-ls refresh --all`";
-    assert_eq!(
-        output(&["check"]).out,
-        format!(
-            "0 errors, 0 warnings, 0 notes in 2 stacks, 2 without a state. Compared 1 of 3 \
-             resources.\n  {}\n  {}\nNext step: run `gantrycd-ls refresh --modules` (adds about \
-             2 resources to the comparison)\n",
-            modules.split_once(':').unwrap().0,
-            states.split_once(':').unwrap().0
-        )
+    let details = output(&["check", "--details"]).out;
+    assert!(
+        details.starts_with(&format!("{modules}\n{states}\n0 errors")),
+        "{details}"
     );
     let expected = json!({ "compared": 1, "total": 3, "gaps": [
         { "reason": "module-not-installed", "resources": 2, "stacks": 2, "stack_names": ["a", "b"],
@@ -87,7 +82,7 @@ fn all_outputs_print_one_value() {
     }
     let sarif = json(&output(&["check", "--format", "sarif"]));
     assert_eq!(sarif["runs"][0]["properties"]["coverage"], expected);
-    for format in ["concise", "markdown", "junit", "github", "gitlab"] {
+    for format in ["markdown", "junit", "github", "gitlab"] {
         let done = output(&["check", "--format", format]);
         let text = done.out + &done.err;
         assert!(text.contains("Compared 1 of 3 resources"), "{text}");
@@ -121,8 +116,8 @@ fn no_problems_needs_everything_compared() {
         page.lines().next().unwrap().to_owned()
     };
     // One state does not end the advice for the others.
-    let text = run(workspace.root(), &["check"]).out;
-    let gap = "Stack `b` has no state, so some resources may have been missed\n";
+    let text = run(workspace.root(), &["check", "--details"]).out;
+    let gap = "Stack `b` has no state";
     assert!(text.contains(gap), "{text}");
 
     import_state(&workspace, "b", Some("module.x"), &["shop-uploads"]);
@@ -152,7 +147,7 @@ fn no_problems_needs_everything_compared() {
 }
 
 #[test]
-fn the_summary_has_three_reasons_and_always_the_missing_states() {
+fn the_summary_has_one_next_step_and_leaves_the_reasons_to_status() {
     let workspace = fresh_clone();
     let blocks = "resource \"okta_group\" \"h\" {\n  count = 5\n}\n\
         resource \"aws_sqs_queue\" \"q\" {\n  count = 4\n  name = \"q${count.index}\"\n}\n";
@@ -160,12 +155,7 @@ fn the_summary_has_three_reasons_and_always_the_missing_states() {
     let text = run(workspace.root(), &["check"]).out;
     let starts = [
         "0 errors",
-        "  5 resources have an unsupported provider",
-        "  4 resources are in an unknown account",
-        "  Stacks `a`, `b` and `c` have no state",
-        "  Run `gantrycd-ls status` to see what else wasn't checked",
-        "Next step: run `gantrycd-ls refresh --all` (adds about 4 resources to the comparison)",
-        "Another step (no credentials needed)",
+        "Next step: run `gantrycd-ls refresh --all`. To see what else is missing, run",
     ];
     assert_eq!(text.lines().count(), starts.len(), "{text}");
     assert!(
@@ -174,11 +164,15 @@ fn the_summary_has_three_reasons_and_always_the_missing_states() {
             .all(|(line, start)| line.starts_with(start)),
         "{text}"
     );
-    assert!(
-        run(workspace.root(), &["status"])
-            .err
-            .contains("not installed")
-    );
+    let status = run(workspace.root(), &["status"]).err;
+    for reason in [
+        "unsupported provider",
+        "unknown account",
+        "no state",
+        "not installed",
+    ] {
+        assert!(status.contains(reason), "{status}");
+    }
 }
 
 #[test]
@@ -286,7 +280,7 @@ fn an_unreadable_variable_file_is_no_unset_value() {
     );
     import_state(&workspace, "a", None, &[]);
     workspace.write("a/prod.tfvars", b"\xff\xfe#\0\n\0");
-    let checked = run(workspace.root(), &["check"]);
+    let checked = run(workspace.root(), &["check", "--details"]);
     assert_eq!(checked.code, Some(1));
     assert!(
         checked
@@ -318,7 +312,10 @@ fn unread_formats_are_named_and_no_stack_fails_the_gate() {
     let gap = "More resources may be in files that gantrycd-ls does not read (Terraform Stacks and \
                `input` blocks of Terramate)";
     assert!(run(workspace.root(), &["status"]).err.contains(gap));
-    let checked = run(workspace.root(), &["check", "--require-states"]);
+    let checked = run(
+        workspace.root(),
+        &["check", "--require-states", "--details"],
+    );
     assert!(
         checked.out.contains(gap) && checked.err.contains("found no stack"),
         "{checked:?}"

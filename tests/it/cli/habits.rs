@@ -42,11 +42,29 @@ fn bash_completes_commands_and_codes() {
 }
 
 #[test]
+fn a_recipe_is_explained_unless_a_stack_has_its_name() {
+    let workspace = Example::empty();
+    let explain = |name| json(&run(workspace.root(), &["explain", name, "--format=json"]));
+    for name in ["next-apply", "if-the-edit-may-be-applied"] {
+        let document = explain(name);
+        assert_eq!(document["asked"], "recipe");
+        let page = document["recipe"]["page"].as_str().unwrap();
+        assert!(page.contains("Reverting an edit is only safe"), "{page}");
+        assert_eq!(run(workspace.root(), &["explain", name]).out, page);
+    }
+    workspace.write(
+        "next-apply/main.tf",
+        "terraform {\n  backend \"local\" {}\n}\n",
+    );
+    assert_eq!(explain("next-apply")["asked"], "stack");
+}
+
+#[test]
 fn a_code_is_explained_without_a_workspace() {
     let directory = Example::empty();
     let page = include_str!("../../../docs/checks/same-slot.md").replace(
         "[change that, or suppress a finding](../checks.md#suppress-a-finding)",
-        "change that, or suppress a finding (manual: `docs/checks.md#suppress-a-finding`)",
+        "change that, or suppress a finding (in the manual)",
     );
     let explained = run(directory.root(), &["explain", "same-slot"]);
     assert_eq!((explained.code, &explained.out), (Some(0), &page));

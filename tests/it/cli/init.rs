@@ -85,11 +85,12 @@ fn other_commands_point_to_it_until_it_has_run() {
             .out
             .contains("duplicate-identity")
     );
+    let again = run(workspace.root(), &["init"]).out;
     assert!(
-        run(workspace.root(), &["init"])
-            .out
-            .contains("Nothing to add")
+        again.contains("Needs your input") && again.contains("wasn't written"),
+        "{again}"
     );
+    assert!(!again.contains("Nothing to add"), "{again}");
 }
 
 #[test]

@@ -43,7 +43,7 @@ fn text_has_one_report_for_an_object() {
  --> logs01/main.tf:1:1
   |
 1 | resource "aws_s3_bucket" "b" {}
-  | ---------------------------- `aws_s3_bucket.b` in stack `logs01` manages it too
+  | ---------------------------- `aws_s3_bucket.b` manages it too
   = note: the shared ID is `arn:aws:s3:::logs` (`aws_s3_bucket`, no realm)
   = note: they overwrite each other's changes
   = help: merge settings into stack `logs01`, then replace the block in stack `logs00` (and duplicated attachments) with a `removed` block that sets `lifecycle { destroy = false }`"#
@@ -55,19 +55,20 @@ fn text_has_one_report_for_an_object() {
 }
 
 #[test]
-fn text_shows_ten_locations_and_counts_the_others() {
+fn text_shows_three_locations_and_counts_the_others() {
     for (stacks, path, omitted) in [
-        (10, ".", None),
-        (27, ".", Some("and 17 more")),
-        (27, "logs26", Some("and 17 more")),
+        (3, ".", None),
+        (27, ".", Some("and 24 more locations")),
+        (27, "logs26", Some("and 24 more locations")),
     ] {
         let out = run(workspace(&[("logs", stacks)]).root(), &["check", path]).out;
         assert_eq!(out.matches("error[").count(), 1, "{out}");
-        assert_eq!(out.matches("--> ").count(), 10, "{out}");
+        assert_eq!(out.matches("--> ").count(), 3, "{out}");
         assert_eq!(
             out.lines()
                 .map(|it| it.trim_start_matches([' ', '=']))
-                .find(|it| it.starts_with("and ")),
+                .find(|it| it.starts_with("and "))
+                .and_then(|it| it.split([';', '(']).next().map(str::trim_end)),
             omitted
         );
     }
@@ -80,7 +81,7 @@ fn text_names_the_stacks_that_share_a_block() {
     example.write("logs00/terraform.tfstate.d/blue/terraform.tfstate", state);
     let out = run(example.root(), &["check"]).out;
     assert!(
-        out.contains("= note: this block is shared by stacks `logs00` and `logs00@blue`\n"),
+        out.contains("= this block is shared by stacks `logs00` and `logs00@blue`\n"),
         "{out}"
     );
 }

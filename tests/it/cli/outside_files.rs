@@ -82,7 +82,7 @@ fn run_in(disk: &Example, arguments: &[&str]) -> Run {
 
 /// Either all buckets are compared, or none is and the summary names the file with the call.
 fn assert_coverage(disk: &Example, count: usize, is_read: bool, reader: &str) {
-    let summary = run_in(disk, &["check"]).out;
+    let summary = run_in(disk, &["check", "--details"]).out;
     let compared = if is_read { count } else { 0 };
     let cause = format!("({reader} reads a file outside the repository)");
     assert!(

@@ -154,7 +154,7 @@ fn gitlab_gets_a_new_issue_for_new_harm_and_none_for_moved_text() {
 fn concise_has_one_line_for_each_finding_and_the_summary() {
     let checked = run_in_repository(&["check", "tests/example", "--format", "concise"]);
     let lines: Vec<_> = checked.out.lines().collect();
-    assert_eq!((checked.code, lines.len()), (Some(1), 10), "{checked:?}");
+    assert_eq!((checked.code, lines.len()), (Some(1), 8), "{checked:?}");
     assert_eq!(
         lines[3],
         r#"emulators/bob/providers.tf:22:45: error[malformed-realm]: The realm "localstack/bob" is malformed"#

@@ -35,7 +35,8 @@ fn with_bucket(workspace: Example) -> Example {
     workspace
 }
 
-/// The lines from "Next step" on, which all three commands must share.
+/// The lines from "Next step" on, which `init` and `status` must share. `check` prints the first
+/// step, or refers to `status` if it needs several lines.
 fn find_step(workspace: &Example) -> String {
     let [init, status, check] = ["init", "status", "check"].map(|command| {
         let done = run(workspace.root(), &[command]);
@@ -44,8 +45,17 @@ fn find_step(workspace: &Example) -> String {
             .map_or("", |at| &text[at..])
             .to_owned()
     });
-    assert_eq!([&init, &status], [&check; 2]);
-    check
+    assert_eq!(init, status);
+    assert_eq!(check.lines().count(), 1, "{check}");
+    let mut lines = status.lines();
+    let (first, second) = (lines.next().unwrap(), lines.next().unwrap_or_default());
+    let expected = if second.starts_with("  ") {
+        "Next step: run `gantrycd-ls status`"
+    } else {
+        first
+    };
+    assert!(check.starts_with(expected), "{check}");
+    status
 }
 
 /// Appends the blocks of the step as they are. Returns the compared resources and the errors.
@@ -68,10 +78,10 @@ fn the_states_come_first_and_a_step_without_credentials_follows() {
     let step = find_step(&workspace);
     assert_eq!(
         step,
-        "Next step: run `gantrycd-ls refresh --all` (adds about 4 resources to the comparison)\n\
+        "Next step: run `gantrycd-ls refresh --all`\n\
          Another step (no credentials needed): add this to gantrycd.hcl, filling in your account \
-         IDs (adds about 4 resources to the comparison)\n  stack \"dev/*\" { scopes = { aws = \
-         \"ID_OF_ST_DEV\" } }\n  stack \"prod/*\" { scopes = { aws = \"ID_OF_ST_PROD\" } }\n"
+         IDs\n  stack \"dev/*\" { scopes = { aws = \
+         \"ID_OF_DEV\" } }\n  stack \"prod/*\" { scopes = { aws = \"ID_OF_PROD\" } }\n"
     );
     assert_eq!(paste(&workspace, &step), [5, 0]);
     assert_eq!(
@@ -97,7 +107,7 @@ fn a_label_that_a_block_has_is_not_repeated() {
 }
 
 #[test]
-fn a_block_that_only_reveals_the_next_gap_promises_no_resources() {
+fn a_block_that_only_reveals_the_next_gap_leads_to_the_next_step() {
     let workspace = with_bucket(two_environments());
     for name in ["dev/api", "dev/web", "prod/api", "prod/web"] {
         let path = format!("{name}/main.tf");
@@ -109,8 +119,7 @@ fn a_block_that_only_reveals_the_next_gap_promises_no_resources() {
                   account IDs\n";
     assert!(step.contains(advice), "{step}");
     assert_eq!(paste(&workspace, &step), [1, 0]);
-    let advice = "set the `region` that you deploy to in the provider block \
-                  (adds about 4 resources";
+    let advice = "set the `region` that you deploy to in the provider block";
     assert!(find_step(&workspace).contains(advice));
 }
 
@@ -193,7 +202,7 @@ fn a_block_for_variables_keeps_the_files_of_its_environment() {
     let settings = "stack \"a\" { var_files = [\"*.tfvars\"] }\n";
     workspace.write("gantrycd.hcl", settings);
     let step = find_step(&workspace);
-    let advice_end = "like the one below (adds about 1 resource to the comparison)\n";
+    let advice_end = "like the one below\n";
     let (_, block) = step.split_once(advice_end).expect(&step);
     workspace.write("gantrycd.hcl", format!("{settings}{block}"));
     assert_eq!(paste(&workspace, ""), [1, 0]);
@@ -206,9 +215,7 @@ fn a_step_that_gains_nothing_comes_last_and_names_its_subject() {
     workspace.write("loose/main.tf", loose);
     let report = run(workspace.root(), &["check"]).out;
     assert!(
-        report.contains(
-            "Next step: run `gantrycd-ls refresh --all` (adds about 4 resources to the comparison)"
-        ),
+        report.contains("Next step: run `gantrycd-ls refresh --all`"),
         "{report}"
     );
 
@@ -216,7 +223,7 @@ fn a_step_that_gains_nothing_comes_last_and_names_its_subject() {
     workspace.write("a/main.tf", "terraform {\n  backend \"local\" {}\n}\n");
     workspace.write("a/terraform.tfstate", EMPTY_STATE);
     workspace.write("loose/main.tf", loose);
-    let report = run(workspace.root(), &["check"]).out;
+    let report = run(workspace.root(), &["status"]).err;
     let step = report.lines().find(|line| line.starts_with("Next step"));
     assert!(step.unwrap().contains(" (loose): "), "{report}");
 }
@@ -260,7 +267,7 @@ resource "aws_subnet" "s" {
         let path = format!("app/terraform.tfstate.d/{name}/terraform.tfstate");
         workspace.write(&path, EMPTY_STATE.replace("first", name));
     }
-    let report = run(workspace.root(), &["check"]).out;
+    let report = run(workspace.root(), &["status"]).err;
     for part in [
         "may override (var.range)",
         "variables = { range = \"VALUE\" }",
@@ -268,7 +275,7 @@ resource "aws_subnet" "s" {
         assert!(report.contains(part), "{report}");
     }
     workspace.write("gantrycd.hcl", "variables = { range = \"10.0.1.0/24\" }\n");
-    let report = run(workspace.root(), &["check"]).out;
+    let report = run(workspace.root(), &["check", "--details"]).out;
     assert!(
         report.contains("[same-slot]") && !report.contains("(var.range)"),
         "{report}"

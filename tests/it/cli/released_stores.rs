@@ -166,7 +166,10 @@ fn older_inventories_ask_for_a_refresh() {
             workspace.read(".gantrycd/state/b.json"),
         );
 
-        let checked = run(workspace.root(), &["check", "--require-states"]);
+        let checked = run(
+            workspace.root(),
+            &["check", "--require-states", "--details"],
+        );
         assert!(
             checked
                 .out

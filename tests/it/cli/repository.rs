@@ -43,9 +43,7 @@ fn without_states_check_says_that_it_compared_planned_identities() {
         run(workspace.root(), &["check"]).out,
         "0 errors, 0 warnings, 0 notes in 1 stack, 1 without a state. Compared 1 of 1 resource.\n\
          Only this directory was checked. To compare it with other stacks, \
-         run `gantrycd-ls check` in their parent directory.\n  \
-         The root stack has no state, so some resources may have been missed\n\
-         Next step: run `gantrycd-ls refresh --all`\n"
+         run `gantrycd-ls check` in their parent directory.\n"
     );
 }
 
@@ -74,14 +72,19 @@ fn check_ends_with_missing_states_and_encrypted_files() {
     workspace.write("a/terraform.tfvars", b"\0GITCRYPT\0\xff{");
     let checked = run(workspace.root(), &["check"]);
     assert_eq!((checked.code, &*checked.err), (Some(0), ""));
-    assert_eq!(
-        checked.out,
-        "0 errors, 0 warnings, 0 notes in 1 stack, 1 without a state. Compared 0 of 1 resource.\n\
-         No resource could be compared, so duplicates between stacks may go unnoticed.\n  At least \
-         1 resource needs state to be compared, and there is no state for 1 stack (`a`)\n  More \
-         resources may be in 2 encrypted files (a/secrets.tf and a/terraform.tfvars)\n\
-         Next step: run `git-crypt unlock`\n"
-    );
+    for part in [
+        "No resource could be compared",
+        "Next step: run `git-crypt unlock`",
+    ] {
+        assert!(checked.out.contains(part), "{checked:?}");
+    }
+    let status = run(workspace.root(), &["status"]).err;
+    for part in [
+        "no state for 1 stack (`a`)",
+        "(a/secrets.tf and a/terraform.tfvars)",
+    ] {
+        assert!(status.contains(part), "{status}");
+    }
     assert_eq!(run(workspace.root(), &["check", "--quiet"]).out, "");
 
     workspace.write("a/secrets.tf", "# GITCRYPT\n");

@@ -74,10 +74,10 @@ fn affected_lists_the_units_that_read_or_copy_a_file() {
 #[test]
 fn check_and_status_say_what_is_unknown() {
     let workspace = workspace();
-    let text = run(workspace.root(), &["check"]).out;
+    let text = run(workspace.root(), &["check", "--details"]).out;
     assert!(
-        text.contains("1 module that is not installed (stack `prod/vpc`)\n")
-            && text.contains("run `gantrycd-ls refresh --modules` (adds about 1 resource"),
+        text.contains("1 module that is not installed (stack `prod/vpc`)")
+            && text.contains("Next step: run `gantrycd-ls refresh --modules`"),
         "{text}"
     );
     assert!(

@@ -66,11 +66,9 @@ fn refreshed_states_are_used_immediately() {
     let mut editor = start(&world, &json!(null));
     editor.open("a/main.tf");
     let (before, _) = editor.hover("a/main.tf", 3, 12).unwrap();
-    assert_eq!(
-        before,
-        "It can't be compared by ID yet, because a value in its ID is generated at apply time, is \
-         sensitive, or couldn't be parsed or evaluated.  \nStack `a` has no state: run \
-         `gantrycd-ls init`"
+    assert!(
+        before.starts_with("Identity unknown") && before.contains("`gantrycd-ls init`"),
+        "{before}"
     );
 
     let result = refresh(&mut editor, json!({ "stacks": "all" }));
@@ -113,7 +111,7 @@ fn refreshed_states_are_used_immediately() {
         hover.contains("Also managed by [`aws_s3_bucket.b` in stack `b`]"),
         "{hover}"
     );
-    let recorded = "In the state of stack `a`, cached less than a minute ago";
+    let recorded = "cached less than a minute ago";
     assert!(hover.contains(recorded), "{hover}");
     for file in ["a/main.tf", "b/main.tf"] {
         let found = editor.diagnostics(file).to_string();

@@ -237,19 +237,12 @@ fn the_cause_of_a_diagnostic_has_the_reason_for_doubt() {
     let lines = Vec::from_iter(found["message"].as_str().unwrap().lines());
     let uncertainty = "couldn't determine whether stack `app` still needs it";
     assert!(
-        lines.len() == 4 && lines[1].ends_with(uncertainty),
+        lines.len() == 3 && lines[1].ends_with(uncertainty),
         "{lines:?}"
     );
+    let explained = crate::cli::run(example.root(), &["check"]).out;
     assert!(
-        lines[3].starts_with(&format!("note: {uncertainty}: ")),
-        "{lines:?}"
+        explained.contains(&format!("{uncertainty}: ")),
+        "{explained}"
     );
-
-    let diagnostics = json!({ "publishDiagnostics": { "relatedInformation": true } });
-    let mut editor = TestEditor::builder(example.root())
-        .capabilities(json!({ "textDocument": diagnostics }))
-        .start();
-    let [short] = expect_diagnostics(&mut editor, "net/main.tf");
-    assert_eq!(short["message"], lines[..3].join("\n"));
-    assert_eq!(short["relatedInformation"][0]["message"], lines[3]);
 }

@@ -168,7 +168,7 @@ fn the_note_names_the_unknown_parts_and_asks_only_for_an_open_scope() {
             PROVIDER,
             "aws_s3_bucket",
             "bucket = \"logs\"",
-            "stack `b` has no state or remote backend",
+            "this stack has no state or remote backend",
             false,
         ),
         (
@@ -187,7 +187,7 @@ fn the_note_names_the_unknown_parts_and_asks_only_for_an_open_scope() {
         );
         workspace.write("b/main.tf", format!("{provider}variable \"v\" {{}}\n"));
         let (mut editor, note) = type_block(&workspace, &block);
-        assert!(note.contains(&format!("; {uncertainty}")), "{note}");
+        assert!(note.contains(uncertainty), "{note}");
         let actions = json!(editor.code_actions("b/main.tf", [0, 3, 0, 3], None));
         assert_eq!(actions.to_string().contains("Declare"), asks, "{note}");
     }

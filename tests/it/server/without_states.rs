@@ -38,50 +38,78 @@ fn the_hover_has_the_known_part_the_missing_part_and_one_remedy() {
     let mut editor = TestEditor::start(clone.root());
     let variables = "variable \"open\" {}\nvariable \"env\" {\n  default = \"dev\"\n}\n\
                      variable \"secret\" {\n  default = \"hidden\"\n  sensitive = true\n}\n";
-    for (resource_type, argument, start) in [
+    const FETCH: Option<&str> = Some("Quick fix: \"Fetch state\"");
+    const VARIABLES: Option<&str> = Some("`var_files`");
+    for (resource_type, argument, heading, reason, step) in [
         (
             "aws_sqs_queue",
             "name = \"jobs\"",
-            "Queue `jobs` in eu-west-1. It can't be compared by ID yet, because its account is \
-             unknown.",
+            "Incomplete ID `arn:aws:sqs:eu-west-1:<account>:jobs`",
+            Some("account is unknown"),
+            FETCH,
         ),
         (
             "aws_iam_role",
             "name = \"${var.env}-ci\"",
-            "Role `dev-ci`, assuming variable defaults. ",
+            "Incomplete ID `arn:aws:iam::<account>:role/dev-ci`, assuming variable defaults",
+            Some("account is unknown"),
+            FETCH,
         ),
         (
             "aws_iam_role",
             "name = lower(join(\"-\", [var.open, \"CI\"]))",
-            "Role `*-ci`. It can't be compared by ID yet, because that requires the value of \
-             `var.open`",
+            "Role `*-ci` (`*` is an unknown part)",
+            Some("`var.open` is unknown"),
+            VARIABLES,
         ),
         (
             "aws_iam_role",
             "name = format(\"%s-ci\", var.secret)",
-            "It can't be compared by ID yet, because a value in its ID is generated",
+            "Identity unknown",
+            Some("comes from the state"),
+            FETCH,
+        ),
+        (
+            "aws_iam_account_alias",
+            "account_alias = \"acme\"",
+            "Setting `acme`",
+            Some("account is unknown"),
+            FETCH,
         ),
         (
             "fastly_service_vcl",
             "name = upper(\"cdn\")",
-            "Named `CDN`. Not checked for duplicates, because this type has no usable ID.",
+            "Named `CDN`",
+            Some("no identity rules for this provider"),
+            None,
         ),
         (
             "kubernetes_namespace",
             "metadata {\n name = \"web\"\n}",
-            "Named `web`.",
+            "Named `web`",
+            Some("cluster is unknown"),
+            Some("`scopes = "),
         ),
-        ("aws_vpc", "", "Its ID is only known after an apply."),
+        (
+            "aws_vpc",
+            "",
+            "Identity unknown",
+            Some("comes from the state"),
+            FETCH,
+        ),
         (
             "aws_s3_bucket",
             "bucket = \"files\"",
             "Predicted identity: `arn:aws:s3:::files`",
+            None,
+            None,
         ),
         (
             "google_project_iam_member",
             "project = \"shop-prod\"\nrole = \"r\"\nmember = \"m\"",
-            "Grant `m`. Compared with other stacks by its arguments, because this type has no \
-             usable ID.",
+            "Grant `m`",
+            Some("by its arguments"),
+            None,
         ),
     ] {
         editor.open_with(
@@ -89,19 +117,23 @@ fn the_hover_has_the_known_part_the_missing_part_and_one_remedy() {
             &format!("resource {resource_type:?} \"r\" {{\n{argument}\n}}\n{variables}"),
         );
         let (text, _) = editor.hover("live/b/main.tf", 0, 12).unwrap();
-        assert!(text.starts_with(start), "{text}");
-        assert_eq!(
-            text.lines().filter(|it| it.contains("state")).count(),
-            1,
+        let lines = Vec::from_iter(text.split("  \n"));
+        assert_eq!(lines[0], heading);
+        assert_eq!(lines.len(), 1 + usize::from(reason.is_some()), "{text}");
+        assert!(
+            reason
+                .into_iter()
+                .chain(step)
+                .all(|it| lines[1].contains(it)),
             "{text}"
         );
-        assert!(text.ends_with("Quick fix: \"Fetch state\""), "{text}");
+        let sentences = text.matches(". ").count();
+        assert_eq!(sentences, usize::from(step.is_some()), "{text}");
     }
     editor.open_with("live/a/setup.tf", "terraform {\n  backend \"s3\" {}\n}\n");
     let (text, _) = editor.hover("live/a/main.tf", 0, 12).unwrap();
     assert!(
-        text.contains("its account and region are unknown")
-            && text.ends_with("run `gantrycd-ls init`"),
+        text.contains("sqs:<region>:<account>:orders") && text.contains("`gantrycd-ls init`"),
         "{text}"
     );
 }
@@ -198,8 +230,8 @@ fn a_copy_of_a_slot_is_told_from_the_typed_side() {
     let mut editor = TestEditor::start(clone.root());
     editor.open_with("live/b/main.tf", &template);
     let shown = editor.all_problems().concat();
-    let expected = "live/b/main.tf:1 error same-slot: This launch template is also created by \
-                    stack `live/a`, so one apply fails\n";
+    let expected = "live/b/main.tf:1 error same-slot: This launch template is also declared in \
+                    stack `live/a`\n";
     assert!(shown.starts_with(expected), "{shown}");
 }
 
@@ -250,11 +282,7 @@ fn the_hover_of_a_module_names_the_missing_part_once() {
     let (text, _) = TestEditor::start(clone.root())
         .hover("m/main.tf", 0, 12)
         .unwrap();
-    assert_eq!(
-        text.matches("It can't be compared by ID yet").count(),
-        1,
-        "{text}"
-    );
+    assert_eq!(text.matches("account is unknown").count(), 1, "{text}");
 }
 
 #[test]

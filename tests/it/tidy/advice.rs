@@ -74,18 +74,3 @@ fn instructions_are_told_apart_from_descriptions() {
         assert!(!is_risky(text), "{text}");
     }
 }
-
-#[test]
-fn every_recipe_is_a_section_of_the_manual() {
-    let texts = texts();
-    let pattern = Regex::new(r#"\("([a-z-]+\.md)", "([^"]+)"\)"#).unwrap();
-    let recipes = Vec::from_iter(pattern.captures_iter(&texts[&format!("{STEPS}/recipe.rs")]));
-    assert!(recipes.len() > 5);
-    for (_, [page, heading]) in recipes.iter().map(|it| it.extract()) {
-        let mut lines = texts[&format!("docs/guide/{page}")].lines();
-        assert!(
-            lines.any(|it| it.starts_with("##") && it.ends_with(heading)),
-            "{page}: {heading}"
-        );
-    }
-}

@@ -34,10 +34,10 @@ fn diagnostics_hover_fixes_and_definitions_work() {
     editor.press(&["4", "G"]);
     editor.wait_for("This bucket is also managed by stack `live/account`");
     editor.press(&["Space", "k"]);
-    editor.wait_for("Read from arn in the state. No realm is set.");
+    editor.wait_for("Identity arn:aws:s3");
     editor.press(&["Escape"]);
     editor.wait_until("the hover disappears", |screen| {
-        !screen.contains("Read from arn")
+        !screen.contains("Identity arn:aws:s3")
     });
 
     let before = workspace.read(file);

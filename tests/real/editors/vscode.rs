@@ -446,6 +446,30 @@ fn one_save_writes_or_names_the_other_file_of_a_move() {
 
 #[test]
 #[ignore = "installs VS Code"]
+fn the_hover_of_a_duplicate_needs_no_scrolling_and_a_recipe_opens_rendered() {
+    run_script("duplicates", || {
+        let workspace = Example::copy();
+        for (name, stacks) in [
+            ("orders", &["api", "shop"][..]),
+            ("mails", &["api", "shop", "billing"]),
+        ] {
+            for stack in stacks {
+                let file = |file: &str| format!("{name}/{stack}/{file}");
+                let queue =
+                    format!("resource \"aws_sqs_queue\" \"{name}\" {{\n  name = \"{name}\"\n}}\n");
+                let arn = format!("arn:aws:sqs:eu-west-1:111122223333:{name}");
+                let row = format!("aws_sqs_queue.{name} arn={arn} .name={name}");
+                let state = file("terraform.tfstate");
+                workspace.write(&file("main.tf"), queue);
+                workspace.write(&state, gantrycd_support::fixture::state_json(&state, &row));
+            }
+        }
+        workspace
+    });
+}
+
+#[test]
+#[ignore = "installs VS Code"]
 fn another_extension_for_the_same_files_still_works() {
     let example = Example::copy();
     let other = EDITOR.extension().join("test/beside");

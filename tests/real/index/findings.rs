@@ -167,7 +167,10 @@ fn a_recorded_duplicate_is_information_and_new_harm_is_a_warning() {
         )]
     );
     let fix = &report["findings"][0]["fixes"][0]["title"];
-    assert_eq!(*fix, format!("Read it here, manage it in {ORDERS}"));
+    assert_eq!(
+        *fix,
+        format!("Replace with a data source, and keep it in {ORDERS}")
+    );
     let baseline = ["--write-baseline", ".git/baseline.json"];
     assert_eq!(
         web.run(&index.url("reader"), &[&["check"], &baseline[..]].concat())

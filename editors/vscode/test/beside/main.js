@@ -20,7 +20,8 @@ exports.activate = context => {
     diagnostics,
     vscode.workspace.onDidOpenTextDocument(check),
     languages.registerHoverProvider(LANGUAGE, {
-      provideHover: () => new vscode.Hover('hover of the other'),
+      // Like terraform-ls, this shows two paragraphs.
+      provideHover: () => new vscode.Hover('hover of the other\n\nResource Type'),
     }),
     languages.registerDefinitionProvider(LANGUAGE, {
       provideDefinition: document => new vscode.Location(document.uri, RANGE),

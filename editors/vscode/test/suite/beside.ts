@@ -36,7 +36,7 @@ export const beside: Test[] = [
       const at = new vscode.Position(3, 12);
       const hovers = await vscode.commands.executeCommand<vscode.Hover[]>('vscode.executeHoverProvider', uri, at);
       const texts = hovers.flatMap(it => it.contents.map(text => (text as vscode.MarkdownString).value.slice(0, 19)));
-      assert.deepEqual(texts.sort(), ['Identity `arn:aws:s', 'hover of the other']);
+      assert.deepEqual(texts.sort(), ['Identity `arn:aws:s', 'hover of the other\n']);
       const data = (await open('live/web/data.tf', 2, 8)).document.uri;
       const definitions = await vscode.commands.executeCommand<(vscode.Location | vscode.LocationLink)[]>(
         'vscode.executeDefinitionProvider',

@@ -20,7 +20,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use gantrycd_identity::{Address, output_address};
 use gantrycd_inputs::project::{LikelyRole, StackId, is_module_file};
 use gantrycd_plan::causes::{OutputEdit, StackEdits};
-use gantrycd_plan::{GapReason, LazyStack, Stack};
+use gantrycd_plan::{Action, GapReason, LazyStack, Stack};
 
 use super::changed_files::ChangedFiles;
 use crate::revision::touched::TouchedObject;
@@ -28,13 +28,45 @@ use crate::snapshot::Snapshot;
 
 pub(super) use other_stacks::OtherStacks;
 use other_stacks::is_state_unknown;
+use resources::find_effect;
 pub(super) use resources::find_gap;
 
 pub struct UncheckedEdit {
     /// What was edited: a block's address, the name of a variable or output, or a file's path.
     pub subject: String,
     pub stack: Option<StackId>,
+    pub effect: EditEffect,
     pub obstacle: EditObstacle,
+}
+
+/// What an edit does, from the most to the least dangerous.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum EditEffect {
+    Deletes,
+    Replaces,
+    Renames,
+    MayDelete,
+    MayReplace,
+    /// The stack may use a different state, or deploy to a different account, region or server.
+    MayRelocate,
+    Imports,
+    Changes,
+    Adds,
+}
+
+impl From<Action> for EditEffect {
+    fn from(action: Action) -> Self {
+        match action {
+            Action::Destroy => Self::Deletes,
+            Action::Replace => Self::Replaces,
+            Action::Rename => Self::Renames,
+            // `Keep` is an instance that is no longer declared, but that `prevent_destroy` retains.
+            Action::Unknown | Action::Keep => Self::MayDelete,
+            Action::Import => Self::Imports,
+            Action::Update | Action::Forget => Self::Changes,
+            Action::Create => Self::Adds,
+        }
+    }
 }
 
 /// Why an edit couldn't be checked.
@@ -86,44 +118,69 @@ impl EditAudit<'_> {
             imports,
         } = edits;
         let mut found = Vec::new();
-        let mut add = |subject: String, obstacle: Option<EditObstacle>| {
+        let mut add = |subject: String, effect: EditEffect, obstacle: Option<EditObstacle>| {
             let stack = Some(self.stack.id);
             found.extend(obstacle.map(|obstacle| UncheckedEdit {
                 subject,
                 stack,
+                effect,
                 obstacle,
             }));
         };
         for edit in resources {
-            add(edit.address.to_string(), self.audit_resource(edit));
+            add(
+                edit.address.to_string(),
+                find_effect(edit),
+                self.audit_resource(edit),
+            );
         }
         for edit in outputs {
-            add(output_address(&edit.name), self.audit_output(edit));
+            add(
+                output_address(&edit.name),
+                edit.action.into(),
+                self.audit_output(edit),
+            );
         }
-        for (call, gap) in unread_calls {
-            add(call.clone(), Some((*gap).into()));
+        for (call, &(action, gap)) in unread_calls {
+            add(call.clone(), action.into(), Some(gap.into()));
         }
         for key in providers {
+            let subject = format!("provider.{}", key.as_str());
             add(
-                format!("provider.{}", key.as_str()),
+                subject,
+                EditEffect::MayRelocate,
                 Some(EditObstacle::ProviderTarget),
             );
         }
         for target in imports {
-            add(target.clone(), self.audit_import(target));
+            add(
+                target.clone(),
+                EditEffect::Imports,
+                self.audit_import(target),
+            );
         }
         for name in self.list_unresolved_reads() {
+            let subject = format!("outputs.{name}");
             add(
-                format!("outputs.{name}"),
+                subject,
+                EditEffect::Changes,
                 Some(EditObstacle::UnknownStateAddress),
             );
         }
         for name in self.list_lost_values() {
-            add(name.into(), Some(GapReason::UnknownValue.into()));
+            add(
+                name.into(),
+                EditEffect::Changes,
+                Some(GapReason::UnknownValue.into()),
+            );
         }
         if let Some(gap) = self.find_unit_gap() {
             for path in self.current().used_paths(&self.files.paths) {
-                add(self.snapshot.relative(path).into(), Some(gap.into()));
+                add(
+                    self.snapshot.relative(path).into(),
+                    EditEffect::Changes,
+                    Some(gap.into()),
+                );
             }
         }
         found
@@ -244,6 +301,7 @@ pub(super) fn list_outside_blocks(snapshot: &Snapshot, files: &ChangedFiles) -> 
     let backends = backends.map(|id| UncheckedEdit {
         subject: "backend".to_owned(),
         stack: Some(*id),
+        effect: EditEffect::MayRelocate,
         obstacle: EditObstacle::UnknownStateAddress,
     });
     let unused = snapshot.unused_directories.iter();
@@ -265,6 +323,11 @@ pub(super) fn list_outside_blocks(snapshot: &Snapshot, files: &ChangedFiles) -> 
         Some(UncheckedEdit {
             subject,
             stack: None,
+            effect: if snapshot.file(path).is_some() {
+                EditEffect::Changes
+            } else {
+                EditEffect::Deletes
+            },
             obstacle,
         })
     });
@@ -289,6 +352,7 @@ fn list_unassigned_variables(snapshot: &Snapshot, files: &ChangedFiles) -> Vec<U
                 found.push(UncheckedEdit {
                     subject: cause.to_string(),
                     stack: Some(stack.id),
+                    effect: EditEffect::Changes,
                     obstacle: GapReason::UnknownValue.into(),
                 });
             }

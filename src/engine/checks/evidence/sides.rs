@@ -10,7 +10,7 @@ use std::path::Path;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::cache::Digest;
-use gantrycd_base::text::{MAX_NAMES, describe_stacks_up_to, join_names, quote};
+use gantrycd_base::text::{MAX_NAMES, count_noun, describe_stacks_up_to, join_names, quote};
 use gantrycd_claims::{ConflictSubject, Harm, ObjectKey};
 use gantrycd_inputs::project::StackId;
 
@@ -122,6 +122,10 @@ impl<'a> FindingGroup<'a> {
                 .collect();
             let names = join_names(addresses.iter().map(quote), ", ");
             return (!addresses.is_empty()).then(|| format!("the same applies to {names}"));
+        }
+        if self.main.is_unchecked_module() && !self.others.is_empty() {
+            let calls = count_noun(self.others.len(), "more module call");
+            return Some(format!("the same applies to {calls}"));
         }
         if self.main.problem_id.is_some() {
             let mut stacks: BTreeSet<_> = self.others.iter().filter_map(|it| it.stack()).collect();

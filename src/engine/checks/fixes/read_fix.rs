@@ -1,4 +1,4 @@
-//! Builds the "Read it here, manage it in STACK" quick fix. When two stacks manage the same object,
+//! Builds the "Replace with a data source" quick fix. When two stacks manage the same object,
 //! it resolves the duplicate by turning one of the resources into a data source.
 //!
 //! ```hcl
@@ -61,7 +61,12 @@ pub(crate) fn read_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
     let Some(edits) = owners.first().and_then(|_| resource.edits()) else {
         return Vec::new();
     };
-    let fix = |owner| Fix::new(format!("Read it here, manage it in {owner}"), edits.clone());
+    let fix = |owner| {
+        Fix::new(
+            format!("Replace with a data source, and keep it in {owner}"),
+            edits.clone(),
+        )
+    };
     owners.into_iter().take(MAX_OWNERS).map(fix).collect()
 }
 

@@ -39,7 +39,11 @@ pub(crate) fn realm_fix(snapshot: &Snapshot, literal: &Location, realm: &str) ->
     // Unlike other literals, the span of an empty string includes its quotes.
     let is_empty = file.source().slice(literal.span) == "\"\"";
     let new_text = if is_empty { &quoted } else { realm };
-    let in_literal = Fix::replacing(format!("Write {realm:?}"), literal.clone(), new_text);
+    let in_literal = Fix::replacing(
+        format!("Change the realm to {realm:?}"),
+        literal.clone(),
+        new_text,
+    );
     if is_realm_read(snapshot, literal) {
         return None;
     }
@@ -50,7 +54,7 @@ pub(crate) fn realm_fix(snapshot: &Snapshot, literal: &Location, realm: &str) ->
         .into_iter()
         .map(|value| Edit::new(value, &quoted));
     Some(Fix::new(
-        format!("Write {realm:?} in the tag"),
+        format!("Change the realm to {realm:?} in the tag"),
         edits.collect(),
     ))
 }
@@ -79,7 +83,7 @@ pub(crate) fn computed_realm_fix(
         }
         let title = text.split_whitespace().collect::<Vec<_>>().join(" ");
         return Some(Fix::replacing(
-            format!("Write {title}"),
+            format!("Change the realm to {title}"),
             expression.clone(),
             &text,
         ));

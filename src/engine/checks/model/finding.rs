@@ -187,7 +187,7 @@ impl Finding {
         self.is_tentative = true;
         self.with_severity(Severity::Information)
             .with_caveats([format!(
-                "{stack} has no state or remote backend, so it may never be deployed"
+                "{stack} has no state or remote backend, so it might not be deployed"
             )])
     }
 

@@ -23,6 +23,9 @@ pub struct FindingNote {
     pub(crate) visibility: NoteVisibility,
     /// Whether `rest` advises setting `scopes`, which fetching state would make unnecessary.
     pub(crate) advises_scopes: bool,
+    /// Whether the note says that the base revision is assumed to be deployed. A report says that
+    /// once for all its problems.
+    pub(crate) assumes_deployed_base: bool,
 }
 
 impl<Fact: Into<Phrase>> From<Fact> for FindingNote {
@@ -32,6 +35,7 @@ impl<Fact: Into<Phrase>> From<Fact> for FindingNote {
             rest: Phrase::default(),
             visibility: NoteVisibility::All,
             advises_scopes: false,
+            assumes_deployed_base: false,
         }
     }
 }
@@ -69,12 +73,15 @@ impl FindingNote {
 
     pub(crate) fn is_shown_in(&self, output: NoteVisibility) -> bool {
         match self.visibility {
-            NoteVisibility::All | NoteVisibility::Essential | NoteVisibility::Caveat => true,
-            NoteVisibility::Reports => output != NoteVisibility::Editors,
+            NoteVisibility::All
+            | NoteVisibility::Essential
+            | NoteVisibility::Caveat
+            | NoteVisibility::Instructions
+            | NoteVisibility::Reports => true,
             NoteVisibility::OnlyReports => output == NoteVisibility::Reports,
-            NoteVisibility::Editors
-            | NoteVisibility::Messages
-            | NoteVisibility::ProblemSummaries => output == self.visibility,
+            NoteVisibility::Messages | NoteVisibility::ProblemSummaries => {
+                output == self.visibility
+            }
         }
     }
 }
@@ -82,21 +89,22 @@ impl FindingNote {
 /// Controls which outputs show a note.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub(crate) enum NoteVisibility {
-    /// A consequence, shown everywhere. An editor's message includes the first one, and others if
-    /// they fit.
+    /// A consequence, shown everywhere. A short message always includes the first one, unless there
+    /// are `Essential` notes.
     All,
-    /// A consequence that an editor's message always includes, ahead of any `All` notes.
+    /// A consequence that a short message always includes, ahead of any `All` notes.
     Essential,
     /// A reason why the finding may be wrong. These notes are carried over into problem summaries.
     Caveat,
+    /// How to follow the help safely. A report never omits this note, and an editor leaves it to the
+    /// help page.
+    Instructions,
     /// A detail that editor diagnostics omit, because a related location, the hover or the help
     /// page covers it.
     Reports,
     /// Shown only in full reports. Covers the part of a `Messages` note that the related locations
     /// don't convey.
     OnlyReports,
-    /// Shown only in editors, as the short form of a detail.
-    Editors,
     /// Shown only in the single-line message. Used for facts that reports show as a related
     /// location, or that human readers don't need.
     Messages,
@@ -106,7 +114,10 @@ pub(crate) enum NoteVisibility {
 }
 
 pub(crate) fn describe_assumed_apply(revision: &str) -> FindingNote {
-    format!("this assumes that revision `{revision}` is deployed").into()
+    FindingNote {
+        assumes_deployed_base: true,
+        ..format!("this assumes that revision `{revision}` is deployed").into()
+    }
 }
 
 pub(crate) fn describe_assumed_scope(resource_type: &str) -> FindingNote {

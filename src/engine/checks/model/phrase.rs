@@ -12,6 +12,8 @@ use gantrycd_inputs::terragrunt::UnitGap;
 use gantrycd_plan::Uncertainty;
 use serde::{Deserialize, Serialize};
 
+use super::steps::Recipe;
+
 /// The title of the editor action that runs `refresh`.
 pub const FETCH_ACTION: &str = "Fetch state";
 
@@ -34,9 +36,12 @@ pub enum Command {
     Download(String),
     /// `finish-move`. Without a `since` revision, the command can't see the old configuration and
     /// may not detect the move.
-    FinishMove { since: Option<String> },
+    FinishMove {
+        since: Option<String>,
+    },
     /// Opens the help page for the check with this code.
     Manual(String),
+    Recipe(Recipe),
 }
 
 impl Command {
@@ -67,6 +72,13 @@ impl Command {
             }
             (Self::Manual(code), Medium::Editor) => format!("see the help page for `{code}`"),
             (Self::Manual(code), Medium::Report) => format!("see `gantrycd-ls explain {code}`"),
+            (Self::Recipe(recipe), Medium::Editor) => {
+                format!(
+                    "see the recipe \"{}\" among the quick fixes",
+                    recipe.title()
+                )
+            }
+            (Self::Recipe(recipe), Medium::Report) => format!("see {recipe}"),
             (Self::FinishMove { .. }, Medium::Editor) => TAKE_FIX.to_owned(),
             (Self::FinishMove { since }, Medium::Report) => match since {
                 Some(revision) => format!(
@@ -87,12 +99,34 @@ pub struct Phrase(Vec<Part>);
 enum Part {
     Words(String),
     Command(Command),
+    /// Words that are shorter in an editor, where a quick fix does the work.
+    ByMedium {
+        editor: String,
+        report: String,
+    },
 }
 
 impl Phrase {
     pub(crate) fn then(mut self, next: impl Into<Self>) -> Self {
         self.0.extend(next.into().0);
         self
+    }
+
+    pub(crate) fn by_medium(editor: String, report: String) -> Self {
+        Self(vec![Part::ByMedium { editor, report }])
+    }
+
+    pub(crate) fn recipe(&self) -> Option<Recipe> {
+        self.0.iter().find_map(|part| match part {
+            Part::Command(Command::Recipe(recipe)) => Some(*recipe),
+            _ => None,
+        })
+    }
+
+    pub(crate) fn has_download(&self) -> bool {
+        self.0
+            .iter()
+            .any(|part| matches!(part, Part::Command(Command::Download(_))))
     }
 
     pub fn has_fetch(&self) -> bool {
@@ -106,6 +140,8 @@ impl Phrase {
         for part in &self.0 {
             match part {
                 Part::Words(words) => text += words,
+                Part::ByMedium { editor, .. } if medium == Medium::Editor => text += editor,
+                Part::ByMedium { report, .. } => text += report,
                 Part::Command(command) => {
                     let mut clause = command.describe(medium);
                     if text.ends_with(". ") {
@@ -128,6 +164,12 @@ impl<Words: Into<String>> From<Words> for Phrase {
 impl From<Command> for Phrase {
     fn from(command: Command) -> Self {
         Self(vec![Part::Command(command)])
+    }
+}
+
+impl From<Recipe> for Phrase {
+    fn from(recipe: Recipe) -> Self {
+        Command::Recipe(recipe).into()
     }
 }
 

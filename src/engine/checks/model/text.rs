@@ -10,7 +10,7 @@ use gantrycd_base::text::{end_sentence, quote};
 use gantrycd_language::eval::Location;
 use serde::{Deserialize, Serialize};
 
-use super::steps::Step;
+use super::steps::{Recipe, Step};
 use super::{FindingNote, Help, Medium, NoteVisibility, Phrase};
 
 /// The parts of a diagnostic message. The title is capitalized, while labels, notes and help start
@@ -72,6 +72,11 @@ impl Text {
     /// Returns the step that the help suggests, or `None` if the help is missing or free-form.
     pub fn step(&self) -> Option<&Step> {
         self.help.as_ref()?.step()
+    }
+
+    /// Returns the recipe that the help refers to, if any.
+    pub fn recipe(&self) -> Option<Recipe> {
+        self.help.as_ref()?.to_phrase().recipe()
     }
 
     pub(crate) fn set_step(&mut self, step: impl Into<Step>) {

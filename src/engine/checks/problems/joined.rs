@@ -51,7 +51,8 @@ pub(super) fn join_texts(anchors: &[Anchor]) -> Text {
         .filter(|other| other.address() == first.address())
         .flat_map(|other| &other.finding.text.notes)
         .filter(|note| {
-            note.is_shown_in(NoteVisibility::Editors) && note.is_shown_in(NoteVisibility::Reports)
+            use NoteVisibility::{All, Caveat, Essential};
+            matches!(note.visibility, All | Essential | Caveat)
         })
         .filter(|note| !text.notes.contains(note))
         .collect();

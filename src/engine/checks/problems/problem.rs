@@ -5,6 +5,8 @@
 //! subnet. The user sees a single problem, on the edited line.
 
 use std::collections::BTreeSet;
+use std::path::Path;
+use std::sync::Arc;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{capitalize, describe_stacks};
@@ -16,7 +18,7 @@ use super::summary::{MessageKind, describe_problem, sort_worst_first};
 use crate::evidence::anchors::{Anchor, Role};
 use crate::evidence::sides::FindingGroup;
 use crate::fixes::allow_fix::acceptance_fix;
-use crate::model::{Finding, Fix, Severity, Text, codes};
+use crate::model::{Finding, Fix, RelatedLocation, Severity, Text, codes};
 use crate::run::moved_objects::is_resolved_by_move;
 
 /// The findings that share a cause or, failing that, the sides of one conflict.
@@ -142,6 +144,34 @@ impl<'a> Problem<'a> {
         {
             let prefix = capitalize(&format!("{}: ", row.stack));
             self.text.title.insert_str(0, &prefix);
+        }
+    }
+
+    /// Returns the main finding's location if it only stands in for a deleted block, like the
+    /// stack's `backend`, along with the directory that the block was deleted from.
+    pub fn find_stand_in(&self, snapshot: &Snapshot) -> Option<(&'a Location, &'a Arc<Path>)> {
+        let main = self.main();
+        let block = main.causes.deleted.as_ref()?;
+        let stack = snapshot.stacks.get_lazy(main.stack()?)?;
+        (stack.backend_location()? == main.location).then_some((&main.location, &block.directory))
+    }
+
+    /// Replaces a stand-in with the line where the block was deleted, if the base revision shows it.
+    pub(super) fn point_at_deletion(&mut self, snapshot: &Snapshot) {
+        if let Some((stand_in, _)) = self.find_stand_in(snapshot)
+            && let Some(line) = Anchor::own(self.main()).locate_deletion(snapshot)
+        {
+            for related in self
+                .text
+                .related
+                .iter_mut()
+                .filter(|it| it.location == *stand_in)
+            {
+                *related = RelatedLocation::new("the block was deleted here", line.clone());
+            }
+            if self.location == *stand_in {
+                self.location = line;
+            }
         }
     }
 

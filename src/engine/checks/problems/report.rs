@@ -76,6 +76,7 @@ impl<'a> ReportProblems<'a> {
         for (first, others) in group_by_key(&groups, key) {
             let mut problem = self.join([first].into_iter().chain(others).cloned().collect());
             problem.add_users_of_move(&users_of_moves);
+            problem.point_at_deletion(self.snapshot);
             problems.push(problem);
         }
         problems

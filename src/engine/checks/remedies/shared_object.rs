@@ -101,8 +101,7 @@ fn find_handover(snapshot: &Snapshot, row: RowRef, keeper: StackId) -> Handover 
     })
 }
 
-/// Offers the "Read it here" fix, which replaces the resource with a data source, on a duplicate's
-/// finding.
+/// Offers the "Replace with a data source" fix on a duplicate's finding.
 pub(crate) fn offer_to_read(mut finding: Finding) -> Finding {
     finding.remedy = Remedy::Read;
     finding

@@ -20,7 +20,7 @@ use gantrycd_base::text::quote;
 use gantrycd_inputs::project::{StackId, WrittenStates};
 
 use crate::model::steps::Backend;
-use crate::model::{Command, Finding};
+use crate::model::{Command, Finding, NoteVisibility};
 
 /// How to copy a state. We avoid suggesting `init -migrate-state`, because in a fresh clone it
 /// succeeds without moving anything.
@@ -28,13 +28,12 @@ const COPY_STATE: &str = "to copy the state, run `init -reconfigure` and `state 
     old backend. Run `init -reconfigure` against the new one, followed by `state push` only if \
     `state list` shows no resources";
 
-const REVIEW_COPY: &str = "review the next plan, because it destroys any resource that is in the \
+const REVIEW_COPY: &str = "Review the next plan, because it destroys any resource that is in the \
     copied state but not in the configuration";
 
-const RENAME_STEPS: [&str; 2] = [
-    "a renamed workspace keeps its state. After the rename, run `gantrycd-ls refresh --all`",
-    "if `init` has created an empty workspace with the new name, delete that one first",
-];
+const RENAME_STEPS: &str = "a renamed workspace keeps its state. If `init` has created an empty \
+    workspace with the new name, delete that one first. After the rename, run `gantrycd-ls refresh \
+    --all`";
 
 /// Proof that an abandoned state belongs at exactly one new address, which no other stack uses.
 pub(crate) struct StateCopy(Backend);
@@ -72,8 +71,10 @@ impl StateCopy {
             }
             _ => "Then run `gantrycd-ls refresh --all`",
         };
-        let details = [format!("{COPY_STATE}. {last}"), REVIEW_COPY.to_owned()];
-        finding.with_step(self.0).with_details(details)
+        let steps = format!("{COPY_STATE}. {last}. {REVIEW_COPY}");
+        finding
+            .with_step(self.0)
+            .with_notes_for(NoteVisibility::Instructions, [steps])
     }
 
     /// Adds advice to rename the workspace in a service such as HCP Terraform. There is no need to
@@ -82,7 +83,7 @@ impl StateCopy {
         let (old, new) = (old.to_owned(), new.to_owned());
         finding
             .with_step(Backend::RenameWorkspace { old, new })
-            .with_details(RENAME_STEPS)
+            .with_notes_for(NoteVisibility::Instructions, [RENAME_STEPS])
     }
 }
 

@@ -23,6 +23,11 @@ pub struct ComparisonGap {
 }
 
 impl ComparisonGap {
+    /// Whether the gap is that the base revision's modules aren't downloaded.
+    pub fn is_about_modules(&self) -> bool {
+        self.hides_edits && self.message.has_download()
+    }
+
     /// Lists the gaps in a comparison of `snapshot` with `older`. `filtered` holds the files that
     /// may have changed, but whose old contents can only be restored by running a Git filter.
     pub(super) fn list(

@@ -34,8 +34,9 @@ pub struct StackEdits {
     pub resources: Vec<ResourceEdit>,
     /// The outputs that change or are removed.
     pub outputs: Vec<OutputEdit>,
-    /// The added, edited and deleted module calls whose module wasn't read, keyed by address.
-    pub unread_calls: BTreeMap<String, GapReason>,
+    /// The added, edited and deleted module calls whose module wasn't read, keyed by address. The
+    /// action is `Unknown` if the call may lose instances.
+    pub unread_calls: BTreeMap<String, (Action, GapReason)>,
     /// The provider configurations that may deploy to a different account, region or server after
     /// the edit.
     pub providers: BTreeSet<ScopeKey>,
@@ -163,7 +164,9 @@ impl StackEdits {
         }
         edits.assess_new_resources(&version);
         let calls = version.list_unread_calls(|_, _| false).into_iter();
-        edits.unread_calls = calls.map(|(address, (gap, _))| (address, gap)).collect();
+        edits.unread_calls = calls
+            .map(|(address, (gap, _))| (address, (Action::Create, gap)))
+            .collect();
         edits.imports = version.digest_imports().into_keys().collect();
         edits
     }
@@ -387,7 +390,7 @@ impl Comparison<'_> {
         edits.collect()
     }
 
-    fn compare_unread_calls(&self) -> BTreeMap<String, GapReason> {
+    fn compare_unread_calls(&self) -> BTreeMap<String, (Action, GapReason)> {
         let new = self
             .after
             .list_unread_calls(|node, _| self.is_reached(node));
@@ -395,10 +398,16 @@ impl Comparison<'_> {
         let old = self.before.list_unread_calls(|_, address| {
             new.get(address).is_some_and(|(_, digest)| digest.is_some())
         });
+        let find_action = |address: &String| match (old.get(address), new.get(address)) {
+            (Some((_, Some([_, old]))), Some((_, Some([_, new])))) if old != new => Action::Unknown,
+            (None, _) if !self.before.has_call(address) => Action::Create,
+            (_, None) if !self.after.has_call(address) => Action::Destroy,
+            _ => Action::Update,
+        };
         old.iter()
             .chain(&new)
             .filter(|(address, _)| old.get(*address) != new.get(*address))
-            .map(|(address, (gap, _))| (address.clone(), *gap))
+            .map(|(address, (gap, _))| (address.clone(), (find_action(address), *gap)))
             .collect()
     }
 

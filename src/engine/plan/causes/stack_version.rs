@@ -15,7 +15,7 @@ use gantrycd_inputs::project::{InputVariables, NodeId, ResourceId, RowId};
 
 use super::argument_digests::{ArgumentDigests, Digester, InputEdits, combine, hash};
 use crate::evaluation::{
-    BlockInstance, Evaluation, Instance, InstanceId, Repetition, ResolvedProviderBlock,
+    BlockInstance, Evaluation, Instance, InstanceId, Moves, Repetition, ResolvedProviderBlock,
 };
 use crate::model::uncertainty::module_address;
 use crate::model::{Action, GapReason, ScopeKey, Stack, StackContext, Uncertainty};
@@ -149,11 +149,12 @@ impl<'a> StackVersion<'a> {
     }
 
     /// Lists the module calls whose module wasn't read, along with the reason. A call is only
-    /// digested if `is_reached` reports that the edit may affect it.
+    /// digested if `is_reached` reports that the edit may affect it. Its digests cover its arguments
+    /// and its instances, in that order.
     pub(super) fn list_unread_calls(
         &self,
         is_reached: impl Fn(NodeId, &str) -> bool,
-    ) -> BTreeMap<String, (GapReason, Option<u64>)> {
+    ) -> BTreeMap<String, (GapReason, Option<[u64; 2]>)> {
         let mut calls = BTreeMap::new();
         let evaluation = self.evaluation();
         for (id, node) in evaluation.tree.current_nodes() {
@@ -162,16 +163,31 @@ impl<'a> StackVersion<'a> {
                     let call = self.any_instance(id, block);
                     let address = module_address(evaluation.stack, id, Some(name)).to_string();
                     let digest = is_reached(id, &address).then(|| {
-                        hash((
-                            self.digester.digest_block(&call),
-                            self.digest_instances(&call),
-                        ))
+                        [
+                            hash(self.digester.digest_block(&call)),
+                            hash(self.digest_instances(&call)),
+                        ]
                     });
                     calls.insert(address, (uncertainty.gap(), digest));
                 }
             }
         }
         calls
+    }
+
+    /// Whether the module call at `address` is declared, or is moved to another address.
+    pub(super) fn has_call(&self, address: &str) -> bool {
+        let Evaluation { tree, stack, .. } = self.evaluation();
+        let mut calls = tree.current_nodes().flat_map(|(id, node)| {
+            let names = node.module.calls.names();
+            names.map(move |name| module_address(stack, id, Some(name)))
+        });
+        // Moves are resolved for resources, so ask about one that the module might contain.
+        let inside = Address::parse(&format!("{address}.any_type.any_name"));
+        calls.any(|it| it.to_string() == address)
+            || (Moves::new(tree, stack).moved_addresses(inside.iter(), &|_| false))
+                .iter()
+                .any(Option::is_some)
     }
 
     /// Digests the arguments that determine where each provider configuration deploys.

@@ -8,9 +8,10 @@ use std::cell::RefCell;
 use std::sync::Arc;
 
 use gantrycd_identity::naming::NAME_IN_METADATA;
-use gantrycd_identity::placeholder::UNKNOWN_PART;
+use gantrycd_identity::placeholder::placeholder;
 use gantrycd_identity::{
-    Address, IdSource, IdentityRegistry, Mode, NoIdentity, PlacementPart, ResourceType,
+    Address, IdSource, IdentityRegistry, Mode, NoIdentity, PlacementPart, ProviderRules,
+    ResourceType,
 };
 use gantrycd_inputs::project::ResourceId;
 use gantrycd_language::eval::TextPattern;
@@ -51,8 +52,10 @@ pub enum MissingPart {
     Provider,
     /// The provider may talk to an emulator, whose IDs can't be predicted.
     Endpoint,
-    /// `count` or `for_each` is unknown or yields no instance.
-    Instance,
+    /// `count` or `for_each` yields no instance.
+    NoInstance,
+    /// `count` or `for_each` is unknown.
+    UnknownInstances,
     /// The stack looks like an example or a test.
     Deployment,
     /// The ID depends on a variable default that a pipeline may override.
@@ -60,8 +63,13 @@ pub enum MissingPart {
     /// The ID depends on the listed unknown variables or arguments. If the list is empty, the name
     /// is unset or sensitive.
     Arguments(Vec<String>),
-    /// Part of the placement is unknown. Holds the nouns to use in messages, such as `account`.
-    Placement(Vec<&'static str>),
+    /// Part of the placement is unknown.
+    Placement {
+        /// The nouns to use in messages, such as `account`.
+        nouns: Vec<&'static str>,
+        /// The ID with each unknown part written like `<account>`. It is only meant for display.
+        incomplete_id: Option<String>,
+    },
 }
 
 /// Describes the instance `only`, or the block as a whole if that is `None`. Returns `None` if the
@@ -82,6 +90,9 @@ pub fn find_known_parts(
         let mut missing = planner.find_missing_part(id, &instances[0], missing_in_id);
         if let MissingPart::Arguments(values) = &mut missing {
             *values = list_unknown_values(evaluation, stack, id, only);
+        }
+        if let MissingPart::Placement { incomplete_id, .. } = &mut missing {
+            incomplete_id.take_if(|_| has_hidden_argument(evaluation, stack, id, only));
         }
         KnownParts {
             uses_default: names != list_names(evaluations.without_defaults, stack, id, only),
@@ -108,7 +119,7 @@ impl Planner<'_> {
         let Some(first @ (Instance::Known(address) | Instance::Any(address, _))) =
             instances.first()
         else {
-            return MissingPart::Instance;
+            return MissingPart::NoInstance;
         };
         let tags = config.planned_tags(None).ok();
         let by_tags = self.identity_from_tags(address, &config);
@@ -118,7 +129,7 @@ impl Planner<'_> {
             _ if !self.stack.completeness.predicts_identities() => MissingPart::Deployment,
             _ if has_unknown_id_tag => MissingPart::Tags,
             (None | Some(Err(_)), Some(missing)) => missing,
-            _ if matches!(first, Instance::Any(..)) => MissingPart::Instance,
+            _ if matches!(first, Instance::Any(..)) => MissingPart::UnknownInstances,
             _ if tags.is_none() => MissingPart::Tags,
             _ if self.evaluations.have_defaults() => MissingPart::ConfirmedDefault,
             _ => MissingPart::RecordedId,
@@ -203,6 +214,23 @@ fn list_unknown_values<'a>(
     }
 }
 
+/// Whether the ID contains a value that a hover hides, because it may be a secret.
+fn has_hidden_argument<'a>(
+    evaluation: &Evaluation<'a>,
+    stack: &'a Stack,
+    id: ResourceId,
+    only: Option<&Address>,
+) -> bool {
+    let evaluation = &evaluation.for_inspection();
+    let instance = &list_instances(evaluation, stack, id, only)[0];
+    let resource_type = instance.block.base().block().label().unwrap_or_default();
+    let mut arguments = ResourceType::find(resource_type).used_arguments();
+    arguments.any(|name| {
+        let pattern = evaluation.argument_pattern(instance, name);
+        pattern.is_some_and(|it| it.to_glob().contains('*'))
+    })
+}
+
 fn list_names<'a>(
     evaluation: &Evaluation<'a>,
     stack: &'a Stack,
@@ -241,17 +269,24 @@ fn find_placement(
     instance: &BlockInstance,
 ) -> Option<(Option<Arc<str>>, Option<MissingPart>)> {
     let resource_type = instance.block.base().block().label()?;
-    let provider = evaluation.placed_provider(instance)?;
+    let provider = evaluation.placed_provider(instance);
+    let source = match &provider {
+        Some(provider) => provider.source.clone(),
+        None => ProviderRules::for_type(resource_type)
+            .public_source()?
+            .into(),
+    };
     if matches!(
         IdSource::for_type(resource_type, Mode::Managed),
         IdSource::Attributes(_)
-    ) && !gets_identity(stack, resource_type, &provider.source)
+    ) && !gets_identity(stack, resource_type, &source)
     {
         return Some((None, Some(MissingPart::Identity)));
     }
     if !ResourceType::find(resource_type).has_predictable_id() {
         return Some((None, Some(MissingPart::RecordedId)));
     }
+    let provider = provider?;
     let behavior = provider.rules.behavior;
     let find = |part| match behavior
         .placement_argument(part)
@@ -260,44 +295,55 @@ fn find_placement(
         Some(own) if !own.is_null() => own.to_visible_text(),
         _ => evaluation.placement(&provider, part),
     };
+    let name_part = |part| match part {
+        PlacementPart::Account => Some(behavior.scope_noun()),
+        PlacementPart::Region => Some("region"),
+        PlacementPart::Zone => Some("zone"),
+        PlacementPart::Other(name) => Some(name),
+        // The provider tables have fallbacks for these.
+        PlacementPart::Partition | PlacementPart::Declared => None,
+    };
     let needed = RefCell::new(Vec::new());
     let id = behavior.predict_id(
         resource_type,
         &|name| evaluation.argument(instance, name),
         &|part| {
             needed.borrow_mut().push(part);
-            match part {
-                // Leave these unset if unknown, because the provider tables have fallbacks for
-                // them.
-                PlacementPart::Partition | PlacementPart::Declared => find(part),
-                _ => find(part).or(Some(UNKNOWN_PART.into())),
-            }
+            find(part).or_else(|| Some(placeholder(name_part(part)?).into()))
         },
     );
     let needed = needed.into_inner();
-    let mut nouns = Vec::new();
-    for (part, noun) in [
-        (PlacementPart::Account, behavior.scope_noun()),
-        (PlacementPart::Region, "region"),
-        (PlacementPart::Zone, "zone"),
-    ] {
-        if needed.contains(&part) && find(part).is_none() {
-            nouns.push(noun);
-        }
-    }
+    let parts = [
+        PlacementPart::Account,
+        PlacementPart::Region,
+        PlacementPart::Zone,
+    ];
+    let unknown = parts
+        .into_iter()
+        .filter(|it| needed.contains(it) && find(*it).is_none());
+    let nouns: Vec<_> = unknown.filter_map(name_part).collect();
     let region = if needed.contains(&PlacementPart::Region) {
         find(PlacementPart::Region)
     } else {
         None
     };
-    let missing = if provider.may_be_emulated {
-        Some(MissingPart::Endpoint)
-    } else if id.is_none() {
-        Some(MissingPart::Arguments(Vec::new()))
-    } else if evaluation.object(instance.clone()).predict_id().is_some() {
-        None
-    } else {
-        (!nouns.is_empty()).then_some(MissingPart::Placement(nouns))
+    let missing = match id {
+        _ if provider.may_be_emulated => Some(MissingPart::Endpoint),
+        None => Some(MissingPart::Arguments(Vec::new())),
+        _ if nouns.is_empty() || evaluation.object(instance.clone()).predict_id().is_some() => None,
+        Some(id) => {
+            let show =
+                |id: String, noun: &&str| id.replace(&placeholder(noun), &format!("<{noun}>"));
+            let incomplete_id = IdSource::for_type(resource_type, Mode::Managed)
+                .attributes()
+                .iter()
+                .find_map(|name| id.text(name))
+                .map(|id| nouns.iter().fold(id.to_string(), show));
+            Some(MissingPart::Placement {
+                nouns,
+                incomplete_id,
+            })
+        }
     };
     Some((region, missing))
 }

@@ -388,7 +388,7 @@ impl Stack {
 
     /// Returns a new resource's provider source address. If the configuration doesn't determine it,
     /// it is inferred from the resource type.
-    fn provider_source(&self, block: Option<ResourceId>, resource_type: &str) -> ArcStr {
+    pub fn provider_source(&self, block: Option<ResourceId>, resource_type: &str) -> ArcStr {
         let configured = block.and_then(|id| {
             let module = &self.tree.as_ref()?.nodes()[id.module_node].module;
             module.provider_source(&module.provider_of(self.resource(id))?.name)

@@ -8,13 +8,13 @@
 
 use std::collections::BTreeSet;
 
-use gantrycd_base::text::join_names;
+use gantrycd_base::text::MAX_NAMES;
 use gantrycd_checks::unreached_tag;
 use gantrycd_claims::RowRef;
 use gantrycd_inputs::config::{BlockHeader, ConfigFile};
 use gantrycd_plan::{ResourceConfig, Stack, takes_tags};
 
-use super::known_parts::MAX_CALLERS;
+use super::instances::MAX_CALLERS;
 use super::{HoverPrinter, code};
 
 impl HoverPrinter<'_> {
@@ -24,9 +24,9 @@ impl HoverPrinter<'_> {
         &self,
         file: &ConfigFile,
         block: &BlockHeader,
-    ) -> Option<String> {
+    ) -> Vec<String> {
         if block.is_opted_out {
-            return None;
+            return Vec::new();
         }
         let mut lines = BTreeSet::new();
         for node in self.snapshot.nodes_of_file(file).iter().take(MAX_CALLERS) {
@@ -38,7 +38,7 @@ impl HoverPrinter<'_> {
                 .filter(|it| Some(it.resource_id) == id);
             lines.extend(configs.filter_map(|config| self.describe_unshown_tag(stack, config)));
         }
-        (!lines.is_empty()).then(|| join_names(lines.into_iter(), "  \n"))
+        lines.into_iter().take(MAX_NAMES).collect()
     }
 
     fn describe_unshown_tag(&self, stack: &Stack, config: &ResourceConfig) -> Option<String> {
@@ -59,8 +59,7 @@ impl HoverPrinter<'_> {
         let resource_type = stack.resource(config.resource_id).base().block().label()?;
         let is_untaggable =
             takes_tags(stack, resource_type, config.provider.source.as_deref()?) == Some(false);
-        let no_effect =
-            format!("has no effect here, because this type doesn't take a map of {noun}s");
+        let no_effect = format!("has no effect here, because this type doesn't support {noun}s");
         if config.identity_tag().opts_out() == Some(true) {
             return is_untaggable.then(|| format!("The opt-out {no_effect}"));
         }

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use gantrycd_base::text::{Span, count_noun, join_names};
+use gantrycd_base::text::{MAX_NAMES, Span, count_noun, join_names};
 use gantrycd_claims::RowRef;
 use gantrycd_identity::Mode;
 use gantrycd_inputs::config::ConfigFile;
@@ -179,7 +179,12 @@ impl HoverPrinter<'_> {
         related.extend(used_by_rows(self.snapshot, &objects.rows));
         let lines = self.describe_related(&objects.rows, related);
         join_paragraphs([
-            (!known.is_empty()).then(|| self.list_rows(known)),
+            (!known.is_empty()).then(|| {
+                self.list_separately(
+                    &self.describe_rows(known),
+                    known.len().saturating_sub(MAX_NAMES),
+                )
+            }),
             (!lines.is_empty()).then(|| lines.join("  \n")),
         ])
     }

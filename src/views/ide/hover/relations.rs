@@ -5,18 +5,109 @@
 //! parent object. Each line says whether the relationship begins or ends with the next apply,
 //! except for overlaps, which explain the conflict instead.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 
-use gantrycd_base::text::{capitalize, join_with};
+use gantrycd_base::text::{MAX_NAMES, capitalize, join_first, join_with};
 use gantrycd_claims::{Confidence, RowRef, Timing, overlaps_with_keys_of};
 use gantrycd_identity::overlap::{OverlapEffect, OverlapRelation};
+use gantrycd_inputs::config::{BlockHeader, ConfigFile};
 use gantrycd_plan::Action;
 
-use super::HoverPrinter;
+use super::{HoverPrinter, stack_phrase};
 use crate::report::markdown::{code, prose};
-use crate::report::{RelatedRow, RowRelation, group_by_phrase};
+use crate::report::uses::{end_name, locate_end};
+use crate::report::{
+    IdentityStatus, RelatedRow, ResourceReport, RowRelation, group_by_phrase,
+    related_and_used_rows, related_rows, related_to_block, used_by_block,
+};
+
+/// The maximum number of related resources to name on one line. More are only counted.
+const MAX_LINKS: usize = 3;
 
 impl HoverPrinter<'_> {
+    /// Describes the resources in other stacks that are related to a block with these instances.
+    pub(super) fn describe_block_relations(
+        &self,
+        file: &ConfigFile,
+        block: &BlockHeader,
+        rows: &[RowRef],
+    ) -> Vec<String> {
+        let snapshot = self.snapshot;
+        if rows.is_empty() {
+            let mut related = related_to_block(snapshot, file, block);
+            related.extend(used_by_block(snapshot, file, block));
+            return self.describe_related(&[], related);
+        }
+        let rows = &rows[..rows.len().min(MAX_NAMES)];
+        let mut related = related_and_used_rows(snapshot, rows);
+        if has_several_in_one_stack(rows) {
+            related.retain(|it| it.relation != RowRelation::Claimant);
+        }
+        match rows {
+            [row] if related.is_empty() => self.describe_missing_owner(*row),
+            _ => self.describe_related(rows, related),
+        }
+    }
+
+    /// Names the other resources that manage one instance's object.
+    pub(super) fn describe_claimants(&self, row: RowRef) -> Vec<String> {
+        let mut others = related_rows(self.snapshot, &[row]);
+        others.retain(|it| it.relation == RowRelation::Claimant);
+        self.describe_related(&[row], others)
+    }
+
+    /// For a data source that reads an object no known stack manages, says so and lists objects
+    /// with the same ID in other realms.
+    fn describe_missing_owner(&self, row: RowRef) -> Vec<String> {
+        let report = ResourceReport::new(self.snapshot, row);
+        if !matches!(
+            report.planned.unwrap_or(report.recorded),
+            IdentityStatus::Reads(_)
+        ) {
+            return Vec::new();
+        }
+        let mut lines = vec!["No stack in this workspace is known to manage it".to_owned()];
+        for other in report.other_realms().iter().take(MAX_NAMES) {
+            let name = self.row_link(other.row);
+            let relation = prose(&other.describe());
+            lines.push(format!("Same ID in a different realm: {name} {relation}"));
+        }
+        lines
+    }
+
+    /// Formats related resources as links. Each stack is named once, after its last resource: `a,
+    /// b in stack x, c in stack y`. A long list only links to the first resource in each stack.
+    fn row_links(&self, rows: &[&RelatedRow]) -> String {
+        let link = |text: String, related: &RelatedRow| match related.end.row() {
+            Some(row) => self.markdown_link(text, self.snapshot.location(row)),
+            None => self.markdown_link(text, locate_end(&related.end, self.snapshot)),
+        };
+        if rows.len() > MAX_LINKS {
+            let by_stack = rows.chunk_by(|a, b| a.end.stack() == b.end.stack());
+            let stacks: Vec<_> = by_stack
+                .map(|it| link(stack_phrase(it[0].end.stack().name()), it[0]))
+                .collect();
+            return format!(
+                "{} resources in {}",
+                rows.len(),
+                join_first(MAX_NAMES, stacks.len(), stacks)
+            );
+        }
+        let links = rows.iter().enumerate().map(|(position, related)| {
+            let end = &related.end;
+            let mut name = code(end_name(end, self.snapshot));
+            if rows
+                .get(position + 1)
+                .is_none_or(|next| next.end.stack() != end.stack())
+            {
+                name += &format!(" in {}", stack_phrase(end.stack().name()));
+            }
+            let attributes = describe_attributes(related).map(|it| format!(" ({it})"));
+            link(name, related) + &attributes.unwrap_or_default()
+        });
+        Vec::from_iter(links).join(", ")
+    }
+
     /// Describes the resources related to the hovered instances `own`, grouped into lines by the
     /// kind of relationship.
     pub(super) fn describe_related(
@@ -39,12 +130,16 @@ impl HoverPrinter<'_> {
     fn describe_relation(&self, own: &[RowRef], rows: &[&RelatedRow]) -> String {
         let first = rows[0];
         let (phrase, links) = (first.phrase(), self.row_links(rows));
-        let is_tentative = |row: &RowRef| self.snapshot.row(*row).tentative_claim().is_some();
+        let lacks_state = |row: &RowRef| {
+            !self.snapshot.knows_all_rows(row.stack)
+                || self.snapshot.row(*row).tentative_claim().is_some()
+        };
         let sentence = match (first.shown_timing(), first.relation) {
             (Timing::Always, _) => format!("{phrase} {links}"),
             (Timing::UntilApply, _) => format!("{phrase} {links} until the next apply"),
-            (_, RowRelation::Claimant) if !own.is_empty() && own.iter().all(is_tentative) => {
-                format!("if this stack is deployed, the object will also be managed by {links}")
+            // Without state, we can't tell whether it has been applied, or ever will be.
+            (_, RowRelation::Claimant) if own.iter().any(lacks_state) => {
+                format!("also declared by {links}")
             }
             _ if first.confidence.is_possible() => format!("{phrase} {links} after the next apply"),
             (_, RowRelation::Claimant) => {
@@ -121,9 +216,16 @@ impl HoverPrinter<'_> {
     }
 }
 
+/// Whether any stack contains more than one of `rows`. In that case, duplicates are listed under
+/// each instance instead of once at the end.
+pub(super) fn has_several_in_one_stack(rows: &[RowRef]) -> bool {
+    let mut stacks = HashSet::new();
+    rows.iter().any(|row| !stacks.insert(row.stack))
+}
+
 /// Says which attributes link two resources, as in "through its `subnet_id`". Returns `None` unless
 /// one of the resources uses the other.
-pub(super) fn describe_attributes(related: &RelatedRow) -> Option<String> {
+fn describe_attributes(related: &RelatedRow) -> Option<String> {
     match &related.attributes[..] {
         [] => return None,
         [only] if related.confidence == Confidence::Named && only == "name" => {

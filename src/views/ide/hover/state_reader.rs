@@ -14,6 +14,7 @@ use gantrycd_inputs::project::ResourceId;
 use crate::report::markdown::prose;
 use crate::report::{MissingOwner, ReadStates, RowRelation, relations_elsewhere};
 
+use super::next_step::PROVIDE_VARIABLES;
 use super::{HoverPrinter, stack_list};
 
 /// The maximum number of uses of the enclosing module in which the block is reevaluated to explain
@@ -39,12 +40,21 @@ impl HoverPrinter<'_> {
             .filter(|_| !is_owned_elsewhere)
             .take(MAX_NAMES);
         let reasons = reasons.map(|(reason, stacks)| {
-            let stacks = stack_list(stacks);
+            let is_shared = stacks.len() < self.snapshot.stacks_of(file).len();
+            let start = if is_shared {
+                format!("In {}, the", stack_list(stacks))
+            } else {
+                "The".to_owned()
+            };
             format!(
-                "In {stacks}, this data source can't be linked to an upstream stack: {}.",
+                "{start} stack that this reads from is unknown, because {}.",
                 prose(&reason.message)
             )
         });
+        let mut reasons: Vec<_> = reasons.collect();
+        let lacks_variables = reasons.iter().any(|it| it.contains("`-var-file`"));
+        let step = lacks_variables.then(|| PROVIDE_VARIABLES.to_owned());
+        self.add_state_warnings(&mut reasons, step);
         let paragraphs: Vec<_> = owners.into_iter().chain(reasons).collect();
         (!paragraphs.is_empty()).then(|| paragraphs.join("\n\n"))
     }

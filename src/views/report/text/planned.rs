@@ -7,13 +7,9 @@
 
 use gantrycd_base::text::quote;
 use gantrycd_identity::{DefaultTagsSyntax, TagScheme};
-use gantrycd_plan::GapReason;
-use gantrycd_plan::predict::{MissingPart, find_known_parts};
 use gantrycd_plan::{Action, Change, IdentityAfter, PlanReason, ResolvedTagValue};
 
-use super::super::{
-    ConfiguredTag, ConfiguredTags, Explanation, IdentityStatus, Markup, describe_missing_identity,
-};
+use super::super::{ConfiguredTag, ConfiguredTags, Explanation, IdentityStatus, Markup};
 use super::{EFFECTIVE_MARK, ReportPrinter};
 
 impl ReportPrinter<'_> {
@@ -47,22 +43,7 @@ impl ReportPrinter<'_> {
             (None, None) => match self.find_planned_no_identity_reason(explanation) {
                 Some(reason) => format!("no identity: {reason} ({})", reason.name()),
                 None if self.has_state(explanation) => "unknown until it is created".to_owned(),
-                None if explanation.gap == Some(GapReason::UnknownScope) => {
-                    "unknown: its ID depends on the provider's account, project or subscription \
-                     (see `scopes`)"
-                        .to_owned()
-                }
-                None if explanation
-                    .gap
-                    .is_some_and(GapReason::needs_provider_argument) =>
-                {
-                    "unknown: its ID depends on an account or region that its provider block \
-                     doesn't specify"
-                        .to_owned()
-                }
-                None => self
-                    .explain_missing_identity(explanation)
-                    .unwrap_or_else(|| "unknown".to_owned()),
+                None => "unknown".to_owned(),
             },
         };
         self.write_inner_field("after apply", &text);
@@ -82,18 +63,6 @@ impl ReportPrinter<'_> {
             );
             self.write_inner_field("limit", &text);
         }
-    }
-
-    fn explain_missing_identity(&self, explanation: &Explanation) -> Option<String> {
-        let stack = self.snapshot.stacks.plan(explanation.stack);
-        let address = &explanation.address;
-        let (id, _) = stack.tree.as_ref()?.find_resource(address)?;
-        let missing = find_known_parts(stack, &self.snapshot.registry, id, Some(address))?.missing;
-        let reason = describe_missing_identity(&missing, Markup::Plain);
-        Some(match missing {
-            MissingPart::Refused(_) | MissingPart::Instance => reason,
-            _ => format!("unknown: {reason}"),
-        })
     }
 
     fn write_configured_tags(&mut self, configured: &ConfiguredTags, scheme: &TagScheme) {

@@ -43,15 +43,6 @@ impl ReportPrinter<'_> {
         }
     }
 
-    pub(super) fn write_deciding_rule(&mut self, explanation: &Explanation, trace: &Trace) {
-        if let Some(step) = trace.steps.last() {
-            let question = (step.rule.question)(explanation.scheme());
-            let answer = describe_answer(step.rule.answer_if_passed, step.result.as_ref());
-            let number = trace.steps.len();
-            self.write_field("decided by", &format!("rule {number}: {question} {answer}"));
-        }
-    }
-
     pub(super) fn write_recorded(&mut self, explanation: &Explanation, trace: &Trace) {
         self.write_heading(
             "  In the state: the identity rules in order, up to the first one that matches",

@@ -20,10 +20,7 @@ fn a_deleted_or_renamed_topic_breaks_its_reader() {
         assert_eq!(repository.new_findings(), BREAKS, "{content}");
         let text = repository.run("check --since=main").out;
         assert!(text.contains("a topic that stack `orders` reads"), "{text}");
-        assert!(
-            text.contains("assumes that revision `main` is deployed"),
-            "{text}"
-        );
+        assert!(text.contains("assumes that `main` is deployed"), "{text}");
     }
 }
 
@@ -314,15 +311,12 @@ fn a_deleted_stack_or_a_new_key_leaves_its_reader_without_a_state() {
     repository.add_stack("live/net", OUTPUT);
     let text = repository.run("check --since=main").out;
     assert!(text.contains("`live/net` is at its new address"), "{text}");
-    assert!(text.contains("point stack `web` to it"), "{text}");
+    assert!(text.contains("point this stack to it"), "{text}");
     repository.delete_directory("live");
     assert_eq!(repository.findings(""), NOTHING);
     assert_eq!(repository.new_findings(), ["warning missing-stack web"]);
     let text = repository.run("check --since=main").out;
-    assert!(
-        text.contains("assumes that revision `main` is deployed"),
-        "{text}"
-    );
+    assert!(text.contains("assumes that `main` is deployed"), "{text}");
 }
 
 #[test]

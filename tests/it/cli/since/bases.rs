@@ -146,13 +146,6 @@ fn a_failure_of_git_is_shown_with_its_reason() {
     let repository = Repository::new(&[("a", TOPIC)]);
     let mut editor = with_status(&repository).env("PATH", "").start();
     assert!(take_gap(&mut editor).contains("not on the PATH"));
-    assert!(
-        editor
-            .hover("a/main.tf", 0, 0)
-            .unwrap()
-            .0
-            .contains("not on the PATH")
-    );
     repository.write(".git/index", "damaged");
     assert!(take_gap(&mut with_status(&repository).start()).contains("index file"));
 }

@@ -64,7 +64,7 @@ fn a_generated_id_survives_an_update_and_a_move_but_no_replacement() {
     );
     let report = repository.run("check --since=HEAD").out;
     assert!(
-        report.contains("`moved`") && report.contains("assumes that revision `HEAD` is deployed"),
+        report.contains("`moved`") && report.contains("assumes that `HEAD` is deployed"),
         "{report}"
     );
     let moved = "moved {\n  from = aws_subnet.db\n  to   = aws_subnet.data\n}\n";

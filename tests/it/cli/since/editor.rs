@@ -150,8 +150,7 @@ fn a_warning_outlasts_a_commit_and_ends_with_its_merge() {
     );
     editor.open_with("events/main.tf", &text);
     assert_eq!(list_problems(&mut editor), harm);
-    let reservation = "this assumes that revision `origin/main` is deployed: no state is \
-                       available for";
+    let reservation = "this assumes that revision `origin/main` is deployed";
     assert!(editor.all_problems()[0].contains(reservation));
     let actions = editor.code_actions("events/main.tf", [4, 0, 4, 0], None);
     assert_eq!(actions.last().unwrap()["title"], "Fetch state");
@@ -197,10 +196,7 @@ fn no_advice_about_scopes_leads_away_from_the_fetch() {
         "{shown}"
     );
     let (hover, _) = editor.hover("events/main.tf", 0, 0).unwrap();
-    assert!(
-        hover.contains("Not compared with 2 stacks whose state hasn't been fetched"),
-        "{hover}"
-    );
+    assert!(hover.ends_with("Quick fix: \"Fetch state\""), "{hover}");
     assert!(!hover.contains("gantrycd-ls refresh"), "{hover}");
     let actions = editor.code_actions("events/main.tf", [0, 0, 0, 0], None);
     assert_eq!(actions[0]["command"]["command"], "gantrycd.refresh");
@@ -268,10 +264,10 @@ fn a_block_that_is_newer_than_the_stored_state_may_be_applied() {
         shown.contains(&format!("events/main.tf:3 {HARM}")),
         "{shown}"
     );
-    assert!(shown.contains(
-        "this assumes that revision `HEAD` is deployed: the cached state of stack \
-         `events` predates it"
-    ));
+    assert!(
+        shown.contains("this assumes that revision `HEAD` is deployed"),
+        "{shown}"
+    );
     // Only a stack whose code is newer than its state can have a further apply.
     let (hover, _) = editor.hover("events/main.tf", 0, 0).unwrap();
     assert!(!hover.contains("predates"), "{hover}");
@@ -292,7 +288,7 @@ fn a_block_that_is_newer_than_the_stored_state_may_be_applied() {
     editor.open_with("events/main.tf", TOPIC);
     let shown = editor.all_problems().concat();
     assert!(
-        shown.contains("the cached state of stack `events` is older than HEAD"),
+        shown.contains("the cached state of this stack is older than HEAD"),
         "{shown}"
     );
     assert!(!shown.contains("this assumes that"), "{shown}");

@@ -89,7 +89,7 @@ fn the_base_shows_which_block_of_a_duplicate_is_new() {
     assert!(
         repository
             .actions("b/main.tf")
-            .contains("manage it in stack `a`")
+            .contains("keep it in stack `a`")
     );
     assert_says(
         &repository.actions("a/main.tf"),

@@ -124,7 +124,10 @@ fn a_new_workspace_name_is_a_reminder_to_rename_the_workspace() {
         repository.write("a/setup.tf", setup.replace("acme", "other"));
         let moved = check();
         assert!(
-            moved.code == Some(1) && moved.out.contains("no state for stack `a`, copy the state"),
+            moved.code == Some(1)
+                && moved
+                    .out
+                    .contains("no state for this stack, copy the state"),
             "{}",
             moved.out
         );

@@ -221,11 +221,14 @@ fn only_the_gaps_that_can_hide_an_effect_are_printed() {
     repository.write("data/variables.tf", "variable \"name\" {}\n");
     assert_eq!(
         gap_lines(),
-        "Not checked (unknown value): `aws_sns_topic.sales` in stack `data`. \
-         To provide `var.name`, set `var_files` or `variables` in gantrycd.hcl, \
-         or check a plan with `--plan`."
+        "Not checked: may replace `aws_sns_topic.sales` in `data` (unknown value)"
     );
-    assert_eq!(repository.report("").lines().count(), 2);
+    let report = repository.report("");
+    assert_eq!(report.lines().count(), 3, "{report}");
+    assert!(
+        report.contains("Next step: to provide `var.name`, set `var_files`"),
+        "{report}"
+    );
     let details = repository.report("--details");
     for remedy in ["`gantrycd-ls refresh --all`", "`var_files`"] {
         assert!(details.contains(remedy), "{details}");
@@ -250,7 +253,7 @@ fn a_deleted_table_is_reported_without_a_state_and_without_a_user() {
     let report = repository.report("");
     assert!(
         report.contains("--> data/main.tf:9\n")
-            && report.contains("assumes that revision `HEAD` is deployed"),
+            && report.contains("assumes that `HEAD` is deployed"),
         "{report}"
     );
 }
@@ -402,4 +405,52 @@ fn sarif_and_gitlab_have_harm_at_the_edited_line() {
         assert_eq!(location["region"]["startLine"], line);
         assert_eq!(gitlab[0]["location"]["path"], "a/main.tf");
     }
+}
+
+#[test]
+fn a_moved_block_is_shown_where_it_was_and_not_at_the_backend() {
+    let bucket = "resource \"aws_s3_bucket\" \"b\" {\n  bucket = \"photos\"\n}\n";
+    let repository = Repository::new(&[("a", &format!("{bucket}{TOPIC}")), ("b", "")]);
+    repository.write("a/main.tf", TOPIC);
+    repository.write("b/main.tf", bucket);
+    assert_eq!(
+        repository.new_findings(),
+        ["warning unfinished-move a", "warning unfinished-move b"]
+    );
+    for options in ["", "--format=markdown", "--format=github"] {
+        let report = repository.report(options);
+        assert!(
+            report.contains("a/main.tf") && !report.contains("setup.tf"),
+            "{report}"
+        );
+    }
+}
+
+#[test]
+fn a_shared_assumption_is_stated_once_and_the_coverage_not_at_all() {
+    let other = |text: &str| text.replace("sales", "news");
+    let repository = Repository::new(&[
+        ("a", &(other(TOPIC) + TOPIC)),
+        ("b", &(other(READER) + READER)),
+    ]);
+    repository.write(
+        "a/main.tf",
+        (other(TOPIC) + TOPIC).replace("= \"", "= \"new-"),
+    );
+    let report = repository.report("");
+    assert_eq!(
+        report.matches("warning[breaks-reader]").count(),
+        2,
+        "{report}"
+    );
+    for report in [report, repository.report("--format=markdown")] {
+        assert_eq!(report.matches("is deployed").count(), 1, "{report}");
+        assert!(!report.contains("Compared"), "{report}");
+    }
+    let annotations = repository.report("--format=github");
+    assert_eq!(
+        annotations.matches("is deployed").count(),
+        2,
+        "{annotations}"
+    );
 }

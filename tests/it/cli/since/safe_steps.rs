@@ -50,7 +50,8 @@ fn only_the_new_caller_of_a_module_gets_another_name() {
     let repository = with_bucket_module(&["a"]);
     repository.add_stack("b", &call("a"));
     for text in repository.advice() {
-        assert_says(&text, "in stack `b` hasn't been applied yet", "data source");
+        assert_says(&text, "hasn't been applied yet", "data source");
+        assert!(!text.contains("in stack `a` hasn't"), "{text}");
         assert!(text.contains("Change only that instance"), "{text}");
     }
     repository.commit();

@@ -27,7 +27,7 @@ fn a_directory_with_other_inputs_is_another_deployment() {
         for text in replace_directory(code, code).advice() {
             assert_says(
                 &text,
-                "Only if it finds no state for stack `new`, copy the state",
+                "Only if it finds no state for this stack, copy the state",
                 "may be unsafe",
             );
         }
@@ -44,7 +44,7 @@ fn no_state_is_copied_to_another_account_or_login() {
     repository.use_profile("new", "prod");
     assert_says(
         &repository.advice().concat(),
-        "stack `new` uses different credentials",
+        "this stack uses different credentials",
         COPY,
     );
 }
@@ -54,7 +54,7 @@ fn no_state_is_copied_to_a_stack_that_would_destroy_a_part() {
     let repository = replace_directory(&format!("{TOPIC}{BUCKET}"), TOPIC);
     assert_says(
         &repository.advice().concat(),
-        "stack `new` doesn't declare `aws_s3_bucket.logs`",
+        "this stack doesn't declare `aws_s3_bucket.logs`",
         COPY,
     );
 }

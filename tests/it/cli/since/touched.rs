@@ -48,8 +48,8 @@ fn a_value_that_only_becomes_unknown_is_a_gap_and_no_edit() {
     assert_eq!(repository.touched(), NOTHING);
     assert!(
         repository
-            .report("")
-            .contains("(unknown value): `var.name`")
+            .report("--details")
+            .contains("(unknown value): changes `var.name`")
     );
 
     repository.edit("a/main.tf", "old", "new");

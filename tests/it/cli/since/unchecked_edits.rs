@@ -6,14 +6,72 @@ use super::*;
 pub(super) const CALL: &str = "module \"m\" {\n  source = \"acme/topic/aws\"\n  name = local.name\n}\nlocals \
                     { name = \"one\" }\n";
 
+/// Lists the unchecked edits as `(CAUSE): EFFECT NAMES`.
 pub(super) fn list_unchecked(repository: &Repository) -> Vec<String> {
-    let report = repository.run("check --since=HEAD").out;
-    report
-        .lines()
-        .take_while(|line| !line.contains(". Compared "))
-        .filter_map(|line| line.strip_prefix("Not checked "))
+    let report = json(&repository.run("check --since=HEAD --format=json"));
+    let lines = report["summary"]["since"]["unchecked"].as_array().unwrap();
+    lines
+        .iter()
+        .map(|line| line.as_str().unwrap().strip_prefix("Not checked ").unwrap())
         .map(|line| line.split_once(". ").expect("a remedy").0.to_owned())
         .collect()
+}
+
+#[test]
+fn deletions_and_replacements_are_named_first_and_the_rest_is_counted() {
+    let queue = |name: &str| {
+        format!("resource \"aws_sqs_queue\" \"{name}\" {{\n  name = \"{name}-${{var.open}}\"\n}}\n")
+    };
+    let call = |name: &str, rest: &str| {
+        format!("module \"{name}\" {{\n  source = \"acme/topic/aws\"\n  {rest}\n}}\n")
+    };
+    let variable = "variable \"open\" {}\n";
+    let before = [
+        queue("z"),
+        queue("y"),
+        call("gone", ""),
+        call("old", ""),
+        call("kept", "size = 1"),
+        call("counted", "count = 2"),
+    ];
+    let repository = Repository::new(&[("a", &(before.concat() + variable)), ("b", READER)]);
+    let moved = "moved {\n  from = module.old\n  to = module.new\n}\n".to_owned();
+    let renamed = queue("y").replace("y-${var.open}", "${var.other}") + "variable \"other\" {}\n";
+    let after = [
+        queue("a"),
+        renamed,
+        call("new", ""),
+        moved,
+        call("kept", "size = 2"),
+        call("counted", "count = 1"),
+    ];
+    repository.write("a/main.tf", after.concat() + variable);
+    let list = || {
+        let report = repository.run("check --since=HEAD").out;
+        let (_, list) = report.split_once("Not checked:\n").expect(&report);
+        let lines = list.lines().map_while(|line| line.strip_prefix("  "));
+        Vec::from_iter(lines.map(|line| line.split(" in `a`").next().unwrap().to_owned()))
+    };
+    let mut lines = list();
+    lines[..2].sort();
+    assert_eq!(
+        lines,
+        [
+            "deletes `aws_sqs_queue.z`",
+            "deletes `module.gone`",
+            "may delete `module.counted`",
+            "may replace `aws_sqs_queue.y`",
+            "plus 2 updates and 2 additions",
+        ]
+    );
+
+    repository.write(
+        "a/main.tf",
+        String::from_iter((0..13).map(|n| queue(&format!("q{n}")))) + variable,
+    );
+    repository.commit();
+    repository.write("a/main.tf", variable);
+    assert_eq!(list()[10..], ["plus 3 deletions"]);
 }
 
 #[test]
@@ -34,26 +92,26 @@ fn only_an_edit_with_a_gap_is_named() {
             "a/main.tf",
             "= \"sales\"",
             "= var.open",
-            "(unknown value): `aws_sns_topic.sales` in stack `a`",
+            "(unknown value): may replace `aws_sns_topic.sales` in stack `a`",
         ),
         (
             "a/main.tf",
             TOPIC,
             "",
             "(module not downloaded in stack `b`, which may use the same object): \
-             `aws_sns_topic.sales` in stack `a`",
+             deletes `aws_sns_topic.sales` in stack `a`",
         ),
         (
             "b/main.tf",
             "one",
             "two",
-            "(module not downloaded): `module.m` in stack `b`",
+            "(module not downloaded): changes `module.m` in stack `b`",
         ),
         (
             "b/main.tf",
             CALL,
             "",
-            "(module not downloaded): `module.m` in stack `b`",
+            "(module not downloaded): deletes `module.m` in stack `b`",
         ),
     ] {
         repository.edit(file, old, new);
@@ -75,7 +133,7 @@ fn importing_a_generated_id_is_named_until_the_other_stacks_have_state() {
     let vpc = r#"resource "aws_vpc" "main" { cidr_block = "10.0.0.0/16" }"#;
     assert_eq!(
         import(vpc, "aws_vpc.main", "vpc-0123456789abcdef0"),
-        "(some dependencies only show up in state): `aws_vpc.main` in stack `a`"
+        "(some dependencies only show up in state): imports `aws_vpc.main` in stack `a`"
     );
     repository.import_state("b", &[]);
     assert_eq!(list_unchecked(&repository).concat(), "");
@@ -139,7 +197,7 @@ fn unknown_instances_are_named() {
     repository.edit("a/main.tf", "shop-logs", "shop-audit");
     assert_eq!(
         list_unchecked(&repository),
-        ["(unknown value): `aws_s3_bucket.logs` in stack `a`"]
+        ["(unknown value): may replace `aws_s3_bucket.logs` in stack `a`"]
     );
 }
 
@@ -168,7 +226,7 @@ fn a_reader_with_an_unknown_owner_is_named() {
         repository.edit("a/main.tf", "arn", "id");
         assert_eq!(
             list_unchecked(&repository),
-            ["(unresolved backend or remote state): `output.arn` in stack `a`"]
+            ["(unresolved backend or remote state): deletes `output.arn` in stack `a`"]
         );
     }
 }
@@ -375,9 +433,7 @@ fn a_lone_variable_file_is_listed_and_marked_until_init_assigns_it() {
     let checked = repository.run("check --since=HEAD --fail-on=information");
     assert_eq!(checked.code, Some(0));
     assert!(
-        checked
-            .out
-            .contains("`a/envs/prod.tfvars`. Run `gantrycd-ls init`"),
+        checked.out.contains("changes `a/envs/prod.tfvars`"),
         "{checked:?}"
     );
     assert!(

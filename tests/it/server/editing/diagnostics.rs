@@ -87,8 +87,8 @@ fn diagnostics_link_to_the_help_page_of_their_check() {
     let files = std::fs::read_dir(cache.path(&pages)).unwrap();
     assert_eq!(
         files.count(),
-        gantrycd_checks::ALL.len(),
-        "one page for each check"
+        gantrycd_checks::list_page_names().count(),
+        "one page for each check and recipe"
     );
 }
 

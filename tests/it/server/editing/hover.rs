@@ -5,7 +5,7 @@ use gantrycd_support::test_editor::uri;
 use super::{MAIN, modern_capabilities, read_hover, start};
 
 #[test]
-fn hover_on_a_resource_shows_its_identity_its_state_and_its_readers() {
+fn hover_on_a_resource_shows_its_identity_and_its_readers() {
     let (example, mut editor) = start(modern_capabilities());
     let (text, at) = read_hover(&mut editor, "live/account/dns.tf", 6, 0);
     let reader = uri(&example.path("live/web/data.tf"));
@@ -15,11 +15,9 @@ fn hover_on_a_resource_shows_its_identity_its_state_and_its_readers() {
         text,
         format!(
             "Identity `{id}`  \n\
-             Read from `arn` in the state. No realm is set.  \n\
              Read by [`data.aws_acm_certificate.wildcard` in stack `live/web`]({reader}#L2)  \n\
              Used by [`aws_lb_listener.https` in stack `live/web`]({user}#L24) (through its \
-             `certificate_arn`)  \n\
-             In the state of stack `live/account`"
+             `certificate_arn`)"
         )
     );
     assert_eq!(at, "6:0-6:41");
@@ -30,9 +28,7 @@ fn hover_on_a_resource_shows_its_identity_its_state_and_its_readers() {
         text,
         format!(
             "Reads `{id}`  \n\
-             Read from `arn` in the state. No realm is set.  \n\
-             Owned by [`aws_acm_certificate.wildcard` in stack `live/account`]({owner}#L7)  \n\
-             In the state of stack `live/web`"
+             Owned by [`aws_acm_certificate.wildcard` in stack `live/account`]({owner}#L7)"
         )
     );
     assert_eq!(at, "1:0-1:37");
@@ -49,19 +45,16 @@ fn hover_explains_why_a_realm_does_not_reach_a_resource() {
         text,
         format!(
             "Identity `arn:aws:kms:eu-west-1:000000000000:alias/app`  \n\
-             Read from `arn` in the state. No realm is set.  \n\
              The [realm `localstack-alice` from `default_tags`]({realm}#L22) doesn't apply to \
              this resource type  \n\
-             Also managed by [`aws_kms_alias.app` in stack `emulators/bob`]({other}#L6)  \n\
-             In the state of stack `emulators/alice`"
+             Also managed by [`aws_kms_alias.app` in stack `emulators/bob`]({other}#L6)"
         )
     );
     assert_eq!(at, "5:0-5:30");
 
     // the next resource supports tags
     let (text, _) = read_hover(&mut editor, MAIN, 10, 12);
-    let from =
-        format!("Its realm is `localstack-alice`, set in [`default_tags`]({realm}#L22).  \n");
+    let from = format!("in realm `localstack-alice`, set in [`default_tags`]({realm}#L22)");
     assert!(text.contains(&from), "{text}");
     editor.finish();
 }

@@ -175,6 +175,42 @@ fn check_page(path: &str, cache: &Example) {
 }
 
 #[test]
+fn a_quick_fix_opens_the_recipe_that_the_help_names() {
+    let mut capabilities = modern_capabilities();
+    capabilities["window"] = json!({ "showDocument": { "support": true } });
+    let (example, cache, mut editor) = start_with_cache(capabilities);
+    let file = "live/web/security.tf";
+    editor.open_with(
+        file,
+        &example
+            .read(file)
+            .replacen("description = \"", "description = \"new ", 1),
+    );
+    let actions = editor.code_actions(file, [0, 0, 9, 0], None);
+    let mut commands = actions.iter().map(|it| &it["command"]);
+    let open = commands
+        .find(|it| it["command"] == "gantrycd.openLink")
+        .unwrap();
+    editor
+        .execute("gantrycd.openLink", open["arguments"].clone())
+        .unwrap();
+    let request = editor.answer_question("window/showDocument", json!({ "success": true }));
+    let page = format!(
+        "gantrycd-ls/{}/if-the-edit-may-be-applied.md",
+        env!("CARGO_PKG_VERSION")
+    );
+    assert_eq!(request["uri"], uri(&cache.path(&page)));
+    assert!(
+        cache
+            .read(&page)
+            .starts_with("# If the edit may be applied")
+    );
+    let unknown = editor.execute("gantrycd.openLink", json!([{ "recipe": "../other" }]));
+    assert_eq!(unknown.unwrap_err()["code"], INVALID);
+    editor.finish();
+}
+
+#[test]
 fn the_client_opens_the_graph_page() {
     let mut capabilities = modern_capabilities();
     capabilities["window"] = json!({ "showDocument": { "support": true } });

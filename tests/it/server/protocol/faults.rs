@@ -169,7 +169,7 @@ fn a_request_for_actions_names_the_diagnostics_of_its_line() {
     let report = editor.request("textDocument/diagnostic", document);
     let mut context = json!({ "diagnostics": report["items"] });
     let actions = editor.code_actions_with("main.tf", [1, 0, 1, 0], context.clone());
-    assert_eq!(actions[0]["title"], r#"Write "a-b""#);
+    assert_eq!(actions[0]["title"], r#"Change the realm to "a-b""#);
     let resolved = editor.request("codeAction/resolve", actions[0].clone());
     assert!(resolved["edit"].is_object(), "{resolved}");
 

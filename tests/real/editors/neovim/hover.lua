@@ -14,9 +14,7 @@ editor.run(function()
   editor.go(6, 12)
   expect_parts(editor.hover(client), {
     'arn:aws:acm:eu-west-1:111122223333:certificate/06298432-e806-4b29-a222-3bcc23aa9504',
-    'No realm is set',
     'Read by [`data.aws_acm_certificate.wildcard` in stack `live/web`]',
-    'stack `live/account`',
   })
   editor.go(8, 24)
   editor.equal(editor.hover(client), nil, 'the hover on an ordinary text')

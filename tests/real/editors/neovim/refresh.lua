@@ -9,9 +9,7 @@ editor.run(function()
   editor.equal(editor.questions, {}, 'the questions, which would wait for a key')
   editor.go(8, 12)
   local hover = editor.hover(client)
-  local advice = "It can't be compared by ID yet, because a value in its ID is generated at apply time,"
-    .. " is sensitive, or couldn't be parsed or evaluated."
-    .. '\n\nNot compared with 2 stacks whose state hasn\'t been fetched. Quick fix: "Fetch state"'
+  local advice = 'Identity unknown  \nIts ID comes from the state, which hasn\'t been fetched. Quick fix: "Fetch state"'
   editor.equal(hover, advice, 'the hover before')
 
   local answer
@@ -33,7 +31,7 @@ editor.run(function()
   for _, part in ipairs({
     'Identity `arn:aws:s3:::shared`',
     'Also managed by [`aws_s3_bucket.b` in stack `remote/b`]',
-    'In the state of stack `remote/a`, cached less than a minute ago',
+    'cached less than a minute ago',
   }) do
     if not hover:find(part, 1, true) then
       error(('missing: %s\nin: %s'):format(part, hover))

@@ -116,7 +116,10 @@ fn each_type_is_forgotten_and_read_as_data() {
     let workspace = apply_twice(&aws, tool, &files);
 
     assert_eq!(
-        apply_fixes(&workspace, "Read it here, manage it in stack `a`"),
+        apply_fixes(
+            &workspace,
+            "Replace with a data source, and keep it in stack `a`"
+        ),
         table.len()
     );
 

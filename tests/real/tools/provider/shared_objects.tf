@@ -1,4 +1,4 @@
-# One resource of each type that the fix "Read it here" supports.
+# One resource of each type that the fix "Replace with a data source" supports.
 
 provider "aws" {
   region = "eu-west-1"

@@ -92,9 +92,7 @@ provider "google" {{
     check(&text);
     let hover = hover(&text).unwrap();
     assert!(
-        hover.contains(
-            "Read from `id` in the state. Its realm is `blue`, set in [`default_labels`]"
-        ),
+        hover.contains("in realm `blue`, set in [`default_labels`]"),
         "{hover}"
     );
 }
@@ -204,13 +202,19 @@ fn topic_with_label(entry: &str) -> String {
 #[test]
 fn fixes_write_labels() {
     let fixed = topic_with_label(r#""gantrycd_resource-identity-realm" = "live-a""#);
-    for entry in [
-        r#""$0gantrycd:resource-identity-realm" = "live-a""#,
-        r#""gantrycd_resource-identity-realm" = "$0Live.A""#,
+    for (entry, title) in [
+        (
+            r#""$0gantrycd:resource-identity-realm" = "live-a""#,
+            "Write",
+        ),
+        (
+            r#""gantrycd_resource-identity-realm" = "$0Live.A""#,
+            "Change the realm",
+        ),
     ] {
         check_action(
             &format!("#- main.tf\n{}", topic_with_label(entry)),
-            "Write",
+            title,
             &fixed,
         );
     }

@@ -92,12 +92,8 @@ fn hover_shows_the_age_of_the_state() {
         let text = format!("#- gantrycd.hcl\n{WEEK}\n{}", stack("a", ago));
         let text = text.replace("resource \"aws", "$0resource \"aws");
         let hover = hover(&text).unwrap();
-        hover.lines().last().unwrap().to_owned()
+        hover.lines().next().unwrap().to_owned()
     };
-    let recorded = "In the state of stack `a`, cached";
-    assert_eq!(hover(3 * DAY + 60), format!("{recorded} 3 days ago"));
-    assert_eq!(
-        hover(8 * DAY + 60),
-        format!("{recorded} 8 days ago, older than 7 days")
-    );
+    assert!(hover(3 * DAY + 60).ends_with("cached 3 days ago)"));
+    assert!(hover(8 * DAY + 60).ends_with("cached 8 days ago, older than 7 days)"));
 }

@@ -64,7 +64,7 @@ fn called_network(range: &str, call: &str, directory: &str) -> String {
     )
 }
 
-/// Each diagnostic as `SEVERITY FILE <UNDERLINED>`, followed by the lines of its message and its details.
+/// Each diagnostic as `SEVERITY FILE <UNDERLINED>`, followed by the lines of its message.
 fn diagnostics(text: &str) -> Vec<Vec<String>> {
     let snapshot = Fixture::new(text).snapshot();
     let findings = CheckRunner::new(&snapshot, &Settings::default());
@@ -74,8 +74,8 @@ fn diagnostics(text: &str) -> Vec<Vec<String>> {
             let code = snapshot.source(path).unwrap().slice(finding.location.span);
             let severity = finding.severity.as_str();
             let place = format!("{severity} {} <{code}>", snapshot.relative(path));
-            let text = finding.text.diagnostic_text();
-            all.push([vec![place], text.lines, text.details].concat());
+            let lines = finding.text.diagnostic_lines(&Default::default());
+            all.push([vec![place], lines].concat());
         }
     }
     all
@@ -89,23 +89,24 @@ fn places(text: &str) -> Vec<String> {
 }
 
 #[test]
-fn the_new_range_of_a_vpc_is_one_diagnostic_that_names_all_stacks() {
+fn the_new_range_of_a_vpc_is_one_diagnostic_that_counts_the_stacks() {
     assert_eq!(places(&root_network(r#""10.0.0.0/16""#)), [""; 0]);
-    let expected = [
-        r#"warning net/main.tf <cidr_block = "10.9.0.0/16">"#,
-        "The next apply replaces a VPC that 4 stacks need",
-        "stack `net` replaces `aws_vpc.main`, because `cidr_block` changes; the apply fails \
-         halfway, because the VPC cannot be deleted while it is in use",
-        "help: if your edit hasn't been applied anywhere yet, revert it. Then add the new \
-         resource and its attachments beside the old one and switch these 4 stacks to it. \
-         Otherwise, see \"If the edit may be applied\" in the manual \
-         (`docs/guide/next-apply.md`)",
-        "note: this also replaces 2 subnets",
-        "note: stacks `a` and `b` each have a security group in the VPC",
-        "note: stack `c` has an instance in a subnet",
-        "note: stack `d` uses 1 of the 2 subnets",
-    ];
-    assert_eq!(diagnostics(&root_network(r#""10.9.0.0/16""#)), [expected]);
+    let [lines] = &diagnostics(&root_network(r#""10.9.0.0/16""#))[..] else {
+        panic!("expected one diagnostic");
+    };
+    let [place, title, reason, help] = &lines[..] else {
+        panic!("{lines:?}");
+    };
+    assert_eq!(place, r#"warning net/main.tf <cidr_block = "10.9.0.0/16">"#);
+    assert!(title.contains("a VPC that 4 stacks need"), "{title}");
+    assert!(
+        reason.contains("`cidr_block`") && reason.contains("fails halfway"),
+        "{reason}"
+    );
+    assert!(
+        help.contains(&gantrycd_checks::steps::Recipe::AppliedEdit.title()),
+        "{help}"
+    );
 }
 
 #[test]

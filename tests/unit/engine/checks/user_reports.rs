@@ -303,7 +303,7 @@ fn quick_fixes_of_a_duplicate() {
             "resource \"aws_s3_bucket\" \"x$0\" {}\n"
         )),
         [
-            "Read it here, manage it in stack `b`",
+            "Replace with a data source, and keep it in stack `b`",
             "Ignore aws_s3_bucket.x with a comment",
             "Opt out aws_s3_bucket.x with a tag"
         ]

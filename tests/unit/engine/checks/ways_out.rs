@@ -2,6 +2,7 @@
 //! works for that particular stack.
 
 use gantrycd_checks::Finding;
+use gantrycd_checks::steps::Recipe;
 use gantrycd_support::fixture::{Fixture, run_without_data_loss};
 
 const AWS: &str = "provider \"aws\" {\n  region = \"eu-west-1\"\n  \
@@ -42,11 +43,11 @@ fn the_help_for_a_shared_object_fits_its_key_and_its_version() {
         (stack("a", "", &row("x", "orders")), "use a `removed` block"),
         (
             stack("a", "", &by_key) + "#- a/.terraform-version\n1.6.0\n",
-            "Keep an object by hand",
+            Recipe::ForgetByHand.name(),
         ),
         (
             stack("a", &tables("for_each = {}\nname = each.key"), &by_key),
-            "Keep an object by hand",
+            Recipe::ForgetByHand.name(),
         ),
         (
             stack("a", &tables("count = 1\nname = \"stock\""), &by_position),
@@ -95,7 +96,7 @@ fn no_fix_comes_from_an_outdated_copy() {
     let bucket = |name: &str| format!("resource \"aws_s3_bucket\" \"b\" {{ bucket = {name:?} }}");
     for (blocks, fix) in [
         (String::new(), "Keep the object"),
-        (bucket("logs"), "Read it here"),
+        (bucket("logs"), "Replace with a data source"),
     ] {
         let [current, outdated] = [false, true].map(|it| describe(&blocks, it));
         assert!(current.contains(fix), "{current}");

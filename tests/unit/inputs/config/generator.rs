@@ -68,6 +68,6 @@ aws_s3_bucket.b arn=arn:aws:s3:::b
     let hover = hover(&generated.replace("\"b\"", "$0\"b\"")).unwrap();
     let only_directory = "Only this directory is being checked. To compare it with other stacks, \
                           open their parent folder in your editor.";
-    let end = format!("In the state of the root stack\n\n{only_directory}\n\nThis {advice}");
+    let end = format!("\n{only_directory}\n\nThis {advice}");
     assert!(hover.ends_with(&end), "{hover}");
 }

@@ -188,7 +188,7 @@ fn a_fix_edits_the_heredoc_and_adds_no_line() {
     let after = after.split("#- root.hcl\n").nth(1).unwrap();
     check_action(
         &before,
-        "Write \"team-a\" in both stacks that use it",
+        "Change the realm to \"team-a\" in both stacks that use it",
         after,
     );
     assert_eq!(actions(&before).len(), 1);

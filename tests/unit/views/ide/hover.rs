@@ -53,11 +53,9 @@ fn hover_at(at: &str) -> String {
 fn what_a_resource_is_and_who_reads_it() {
     assert_eq!(
         hover_at("resource \"aws_acm"),
-        "Identity `arn:aws:acm:eu-west-1:111122223333:certificate/1`  \n\
-         Read from `arn` in the state. Its realm is `live`, set in \
-         [`default_tags`](account/main.tf:3).  \n\
-         Read by [`data.aws_acm_certificate.c` in stack `web`](web/main.tf:1)  \n\
-         In the state of stack `account`"
+        "Identity `arn:aws:acm:eu-west-1:111122223333:certificate/1` in realm `live`, set in \
+         [`default_tags`](account/main.tf:3)  \n\
+         Read by [`data.aws_acm_certificate.c` in stack `web`](web/main.tf:1)"
     );
 }
 
@@ -66,10 +64,8 @@ fn why_a_realm_does_not_reach_it() {
     assert_eq!(
         hover_at("resource \"aws_kms_alias"),
         "Identity `arn:aws:kms:eu-west-1:111122223333:alias/k`  \n\
-         Read from `arn` in the state. No realm is set.  \n\
          The [realm `live` from `default_tags`](account/main.tf:3) doesn't apply to this resource \
-         type  \n\
-         In the state of stack `account`"
+         type"
     );
 }
 
@@ -77,10 +73,8 @@ fn why_a_realm_does_not_reach_it() {
 fn who_owns_what_a_data_source_reads() {
     assert_eq!(
         hover_at("data \"aws_acm"),
-        "Reads `arn:aws:acm:eu-west-1:111122223333:certificate/1`  \n\
-         Read from `arn` in the state. Its realm is `live`, set in its own tags.  \n\
-         Owned by [`aws_acm_certificate.c` in stack `account`](account/main.tf:6)  \n\
-         In the state of stack `web`"
+        "Reads `arn:aws:acm:eu-west-1:111122223333:certificate/1` in realm `live`  \n\
+         Owned by [`aws_acm_certificate.c` in stack `account`](account/main.tf:6)"
     );
     assert!(
         hover_at("data \"aws_iam_role")
@@ -92,10 +86,10 @@ fn who_owns_what_a_data_source_reads() {
 fn a_list_for_many_instances() {
     assert_eq!(
         hover_at("resource \"aws_s3_bucket\" \"b\" {\n  for_each"),
-        "- `aws_s3_bucket.b[\"x\"]`  \n  `arn:aws:s3:::x`  \n  identity after the next apply: \
+        "- `aws_s3_bucket.b[\"x\"]`: Identity `arn:aws:s3:::x`  \n  Identity after the next apply: \
          `arn:aws:s3:::x` in realm `live`  \n  Also managed by [`aws_s3_bucket.b` in stack \
          `web`](web/main.tf:3) until the next apply\n\
-         - `aws_s3_bucket.b[\"y\"]`  \n  `arn:aws:s3:::y`  \n  identity after the next apply: \
+         - `aws_s3_bucket.b[\"y\"]`: Identity `arn:aws:s3:::y`  \n  Identity after the next apply: \
          `arn:aws:s3:::y` in realm `live`"
     );
 }
@@ -104,18 +98,16 @@ fn a_list_for_many_instances() {
 fn the_reason_for_no_identity() {
     let published = hover_at("resource \"aws_iam_policy");
     assert!(
-        published.starts_with("Not checked for duplicates, because the ARN "),
+        published.starts_with("No identity  \nNot checked for duplicates, because the ARN "),
         "{published}"
     );
-    assert!(published.ends_with("  \nIn the state of stack `web`"));
     assert_eq!(
         hover_at("resource \"aws_sqs_queue\" \"new\""),
         "No identity: an ignore comment opts this resource out."
     );
     assert_eq!(
         hover_at("resource \"aws_sqs_queue\" \"newer\""),
-        "It can't be compared by ID yet, because a value in its ID is generated at apply time, \
-         is sensitive, or couldn't be parsed or evaluated.  \nNot in the state of stack `web` yet"
+        "Identity unknown  \nIts ID is only known after an apply."
     );
 }
 
@@ -171,26 +163,22 @@ fn what_a_data_source_will_read() {
     let data = "$0data \"aws_lb\" \"web\" {\n  arn = \"LB\"\n}";
     assert_eq!(
         hover_of_reader("", [OWNERS, data, ""]),
-        "After the next apply: reads `LB`  \n\
-         Will be owned by [`aws_lb.web` in stack `net`](net/main.tf:1) after the next apply  \n\
-         Stack `web` has no state: run `gantrycd-ls init`"
+        "Reads `LB`  \n\
+         Will be owned by [`aws_lb.web` in stack `net`](net/main.tf:1) after the next apply"
     );
     assert_eq!(
         hover_of_reader("realm=live", ["", data, ""]),
-        "After the next apply: reads `LB`  \n\
+        "Reads `LB`  \n\
          No stack in this workspace is known to manage it  \n\
-         Same ID in a different realm: `aws_lb.web` in stack `net` manages it in realm live  \n\
-         Stack `web` has no state: run `gantrycd-ls init`"
+         Same ID in a different realm: `aws_lb.web` in stack `net` manages it in realm live"
     );
     let edited = data.replace("LB", "LB-other");
     assert_eq!(
         hover_of_reader("", ["", &edited, "data.aws_lb.web arn=LB"]),
         "Reads `LB`  \n\
-         Read from `arn` in the state. No realm is set.  \n\
          After the next apply: reads `LB-other`  \n\
          Owned by `aws_lb.web` in stack `net` until the next apply  \n\
-         Will be owned by `aws_lb.other` in stack `net` after the next apply  \n\
-         In the state of stack `web`"
+         Will be owned by `aws_lb.other` in stack `net` after the next apply"
     );
 }
 
@@ -200,8 +188,8 @@ fn an_owner_in_another_realm_is_named() {
         let data = "$0data \"aws_lb\" \"web\" {}";
         let row = format!("data.aws_lb.web arn=LB {row}");
         let found = hover_of_reader(owner, ["", data, &row]);
-        let lines: Vec<_> = found.split("  \n").skip(2).collect();
-        lines[..lines.len() - 1].join("; ")
+        let lines: Vec<_> = found.split("  \n").skip(1).collect();
+        lines.join("; ")
     };
     assert_eq!(owner_lines("", ""), "Owned by `aws_lb.web` in stack `net`");
     let in_other_realm = |realm: &str| {
@@ -230,9 +218,8 @@ fn who_will_read_a_resource() {
     let data = "data \"aws_lb\" \"web\" {\n  arn = \"LB\"\n}";
     assert_eq!(
         hover_of_reader("", [&format!("$0{OWNERS}"), data, ""]),
-        "Identity `LB`  \nRead from `arn` in the state. No realm is set.  \n\
-         Will be read by [`data.aws_lb.web` in stack `web`](web/main.tf:1) after the next apply  \n\
-         In the state of stack `net`"
+        "Identity `LB`  \n\
+         Will be read by [`data.aws_lb.web` in stack `web`](web/main.tf:1) after the next apply"
     );
 }
 
@@ -245,9 +232,9 @@ fn the_list_has_the_next_apply_only_for_a_change_and_each_duplicate_at_its_key()
     );
     assert_eq!(
         gantrycd_support::fixture::hover(&text).unwrap(),
-        "- `aws_s3_bucket.b[0]`  \n  `arn:aws:s3:::x`  \n  Also managed by `aws_s3_bucket.b[0]` \
-         in stack `b`\n\
-         - `aws_s3_bucket.b[1]`  \n  `arn:aws:s3:::y`  \n  after the next apply: not in the \
+        "- `aws_s3_bucket.b[0]`: Identity `arn:aws:s3:::x`  \n  Also managed by \
+         `aws_s3_bucket.b[0]` in stack `b`\n\
+         - `aws_s3_bucket.b[1]`: Identity `arn:aws:s3:::y`  \n  The next apply removes it from the \
          state  \n  Also managed by `aws_s3_bucket.b[1]` in stack `b`"
     );
 }

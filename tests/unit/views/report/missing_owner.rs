@@ -70,8 +70,10 @@ data $0"terraform_remote_state" "net" {{
             backend("app")
         );
         let found = hover(&text).unwrap().replace('\\', "");
-        let lead = "In stack `app`, this data source can't be linked to an upstream stack";
-        assert!(found.ends_with(&format!("{lead}: {expected}.")), "{found}");
+        assert!(
+            found.contains(&format!("is unknown, because {expected}.")),
+            "{found}"
+        );
         assert_eq!(
             found.starts_with("Reads the state of"),
             arguments == "count = 2"

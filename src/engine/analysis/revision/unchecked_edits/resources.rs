@@ -15,7 +15,7 @@ use gantrycd_plan::causes::{CollisionRisk, ResourceEdit};
 use gantrycd_plan::predict::is_plain_name;
 use gantrycd_plan::{Action, GapReason, Stack};
 
-use super::{EditAudit, EditObstacle};
+use super::{EditAudit, EditEffect, EditObstacle};
 use crate::harm::uses::row_coverage;
 use crate::snapshot::Snapshot;
 
@@ -139,6 +139,21 @@ impl EditAudit<'_> {
             return None;
         }
         old.force().find_block_gap(block, &self.snapshot.registry)
+    }
+}
+
+/// Classifies an edit to a resource. An update to its name may replace the object even if
+/// the provider's tables don't say so.
+pub(super) fn find_effect(edit: &ResourceEdit) -> EditEffect {
+    let mut arguments = edit.arguments.iter();
+    match edit.action {
+        Action::Unknown if edit.block.is_some() && !edit.arguments.is_empty() => {
+            EditEffect::MayReplace
+        }
+        Action::Update if arguments.any(|it| is_plain_name(&edit.address.resource_type, it)) => {
+            EditEffect::MayReplace
+        }
+        action => action.into(),
     }
 }
 

@@ -67,10 +67,9 @@ impl Investigate {
         match self {
             Self::WhetherDeployed => Phrase::from(Command::fetch(["--all"]))
                 .then(", because these resources may exist already"),
-            Self::WhichStateOwns => Phrase::from(Command::fetch(["--all"])).then(format!(
-                " to find out which state has the object, and then see {}",
-                Recipe::ChooseOwner
-            )),
+            Self::WhichStateOwns => Phrase::from(Command::fetch(["--all"]))
+                .then(" to find out which state has the object, and then ")
+                .then(Recipe::ChooseOwner),
             // Suggest `--all`, because a change that made one state stale has often touched other
             // stacks too.
             Self::StaleState { stack, base } => {
@@ -101,27 +100,26 @@ impl Investigate {
                 "{target} isn't part of your change, so it may be deployed. "
             ))
             .then(Self::WhichStateOwns.describe()),
-            Self::SharedBlock(_, recipe @ Recipe::Workspaces) => format!(
+            Self::SharedBlock(_, recipe @ Recipe::Workspaces) => Phrase::from(
                 "each workspace needs its own name, usually built from `terraform.workspace`. \
-                 Renaming an object that has been applied destroys it, so first see {recipe}"
+                 Renaming an object that has been applied destroys it, so first ",
             )
-            .into(),
-            Self::SharedBlock(target, recipe) => format!(
+            .then(*recipe),
+            Self::SharedBlock(target, recipe) => Phrase::from(format!(
                 "{target} shares its block with other instances or stacks, so editing that block \
-                 affects them too. See {recipe}"
-            )
-            .into(),
+                 affects them too. "
+            ))
+            .then(*recipe),
             Self::MayBeApplied { stack, applied_in } => {
                 let evidence = match applied_in {
                     Some(other) => format!("{other} has already applied this edit"),
                     None => "this edit may already be applied elsewhere".to_owned(),
                 };
-                format!(
+                Phrase::from(format!(
                     "{evidence}, so reverting it can destroy objects too. Before you apply \
-                     {stack}, see {}",
-                    Recipe::AppliedEdit
-                )
-                .into()
+                     {stack}, "
+                ))
+                .then(Recipe::AppliedEdit)
             }
             Self::NotReady { stack, code } => {
                 format!("don't apply {stack} until its `{code}` finding is resolved or suppressed")
@@ -137,7 +135,7 @@ impl Investigate {
                 format!("agree with the owners of {stack} on which stack manages the object").into()
             }
             Self::Recipe(recipe) => {
-                format!("before you change either resource, see {recipe}").into()
+                Phrase::from("before you change either resource, ").then(*recipe)
             }
             Self::Refusal(Refusal(reason)) => reason.clone(),
         }

@@ -2,12 +2,14 @@
 //!
 //! Procedures that need judgment, such as running `terraform state rm`, are too risky for a
 //! one-line suggestion. They live in the manual instead, where they start with what to check first.
+//! The binary embeds them, so that `explain` can print them and an editor can open them.
 
 use std::fmt;
 
+use gantrycd_base::text::capitalize;
 use serde::{Deserialize, Serialize};
 
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Recipe {
     ChooseOwner,
     OneInstance,
@@ -21,25 +23,28 @@ pub enum Recipe {
 }
 
 impl Recipe {
-    /// Returns the file name in `docs/guide` and the section's heading.
-    pub(super) fn locate(self) -> (&'static str, &'static str) {
+    /// Returns the name to pass to `explain`, which is the anchor of the section's heading.
+    pub fn name(self) -> &'static str {
         match self {
-            Self::ChooseOwner => ("end-a-duplicate.md", "Choose the owner"),
-            Self::OneInstance => ("special-duplicates.md", "One instance of a block"),
-            Self::SharedModule => ("special-duplicates.md", "Inside a shared module"),
-            Self::Workspaces => ("special-duplicates.md", "Between workspaces"),
-            Self::NewInstance => ("special-duplicates.md", "Before the first apply"),
-            Self::ForgetByHand => ("next-apply.md", "Keep an object by hand"),
-            Self::AppliedEdit => ("next-apply.md", "If the edit may be applied"),
-            Self::MoveByHand => ("special-moves.md", "If the fix refuses"),
-            Self::OtherRepository => ("special-moves.md", "Move to another repository"),
+            Self::ChooseOwner => "choose-the-owner",
+            Self::OneInstance => "one-instance-of-a-block",
+            Self::SharedModule => "inside-a-shared-module",
+            Self::Workspaces => "between-workspaces",
+            Self::NewInstance => "before-the-first-apply",
+            Self::ForgetByHand => "keep-an-object-by-hand",
+            Self::AppliedEdit => "if-the-edit-may-be-applied",
+            Self::MoveByHand => "if-the-fix-refuses",
+            Self::OtherRepository => "move-to-another-repository",
         }
+    }
+
+    pub fn title(self) -> String {
+        capitalize(&self.name().replace('-', " "))
     }
 }
 
 impl fmt::Display for Recipe {
     fn fmt(&self, out: &mut fmt::Formatter) -> fmt::Result {
-        let (page, heading) = self.locate();
-        write!(out, "\"{heading}\" in the manual (`docs/guide/{page}`)")
+        write!(out, "`gantrycd-ls explain {}`", self.name())
     }
 }

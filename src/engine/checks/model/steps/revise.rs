@@ -122,11 +122,9 @@ impl Revise {
         let Self { target, revision } = self;
         let action = revision.describe(target);
         if !self.is_about_new_resource() {
-            return format!(
-                "if your edit hasn't been applied anywhere yet, {action}. Otherwise, see {}",
-                Recipe::AppliedEdit
-            )
-            .into();
+            let help =
+                format!("if your edit hasn't been applied anywhere yet, {action}. Otherwise, ");
+            return Phrase::from(help).then(Recipe::AppliedEdit);
         }
         let mut help = Phrase::from(format!("if {target} hasn't been applied yet, {action}. "));
         if target.is_shared {
@@ -150,12 +148,12 @@ impl Revise {
                 ))
             }
             Revision::CheckImport(Some(Handover::Recipe(recipe))) => {
-                help.then(format!("To hand the object over instead, see {recipe}"))
+                help.then("To hand the object over instead, ").then(*recipe)
             }
             _ => help
-                .then("If it has been applied, ")
+                .then("Otherwise, ")
                 .then(Command::fetch(["--all"]))
-                .then(" for advice"),
+                .then(" and check again"),
         }
     }
 }
@@ -163,10 +161,7 @@ impl Revise {
 impl Revision {
     fn describe(&self, target: &Target) -> String {
         match self {
-            Self::Revert => format!(
-                "revert it for {target}, or follow \"{}\"",
-                Recipe::ForgetByHand.locate().1
-            ),
+            Self::Revert => format!("revert it for {target}, or follow {}", Recipe::ForgetByHand),
             Self::RevertName => "revert it, because the new name or target is taken".to_owned(),
             Self::RestoreAdditive(resource_type) => format!(
                 "revert it and keep using `{resource_type}`, because deleting one removes its \

@@ -117,15 +117,23 @@ impl TakeFix {
                 keeper,
                 has_import,
             } => {
-                // Keep this short, or the "Quick Fix" link in VS Code's hover can't be reached
-                // without scrolling.
                 let (keeper, target) = if *keeper == target.stack {
                     ("the other resource".to_owned(), target.to_string())
                 } else {
                     (keeper.to_string(), format!("the block in {}", target.stack))
                 };
-                let release = describe_release(&target, *has_import);
-                format!("merge settings into {keeper}, then {release}").into()
+                // Keep the editor's version within two lines, or the "Quick Fix" link in VS Code's
+                // hover can't be reached without scrolling.
+                let import = if *has_import { ", its `import`" } else { "" };
+                Phrase::from(format!("merge settings into {keeper}, then ")).then(
+                    Phrase::by_medium(
+                        format!(
+                            "replace this block{import} and duplicated attachments with `removed` \
+                         blocks (`destroy = false`)"
+                        ),
+                        describe_release(&target, *has_import),
+                    ),
+                )
             }
             Self::FinishMove {
                 unmerged,

@@ -35,6 +35,7 @@
 use std::collections::BTreeMap;
 
 use gantrycd_analysis::{OlderSnapshot, Snapshot, list_edits, locate_edit};
+use gantrycd_base::cache::Digest;
 use gantrycd_inputs::config::MergedBlock;
 use gantrycd_inputs::project::{StackInput, is_editable};
 use gantrycd_inputs::terragrunt::Unit;
@@ -116,10 +117,12 @@ fn check_call(snapshot: &Snapshot, base: &str, old: &Call, new: &Call) -> Option
         }
         Caller::Unit(unit) => locate_unit_source(snapshot, unit, old.source, new.source),
     };
-    let finding = CHECK
+    let mut finding = CHECK
         .finding(location, "This module change isn't checked")
         .with_label(label)
         .with_help(Command::download(["--since", base]));
+    // One download resolves all of them, so a report shows them as one problem.
+    finding.problem_id = Some(Digest::new((CHECK.code, base)));
     Some(finding)
 }
 

@@ -5,7 +5,7 @@
 use crate::remedies::is_one_of_instances;
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{capitalize, quote};
-use gantrycd_claims::RowRef;
+use gantrycd_claims::{Conflict, Harm, RowRef};
 
 /// Refers to a resource's object as `this topic`, or as ``the topic `aws_sns_topic.all["news"]` ``
 /// if its block has several instances.
@@ -23,15 +23,32 @@ pub(super) fn name_object(snapshot: &Snapshot, row: RowRef, noun: &str) -> Strin
 /// settings match.
 pub(super) const FAILS_IF_DIFFERENT: &str = "if the settings differ, the apply fails instead";
 
-/// Builds the title for an object that isn't in any state yet, but that other stacks create too.
-pub(super) fn describe_double_creation(stacks: &str, object: &str, fails: bool) -> String {
+/// Builds the title for an object that isn't in any known state, but that other stacks create too.
+pub(super) fn describe_double_creation(
+    snapshot: &Snapshot,
+    conflict: &Conflict,
+    stacks: &str,
+    object: &str,
+) -> String {
     let object = capitalize(object);
-    let result = if fails {
-        "one apply fails"
-    } else {
-        "both will manage it"
-    };
-    format!("{object} is also created by {stacks}, so {result}")
+    match conflict.harm {
+        _ if doubt_failure(snapshot, conflict).is_some() => {
+            format!("{object} is also declared in {stacks}")
+        }
+        Some(Harm::Fails) => format!("{object} is also created by {stacks}, so one apply fails"),
+        _ => format!("{object} is also created by {stacks}, so both will manage it"),
+    }
+}
+
+/// Returns the note for a second creation that fails only if it hasn't happened yet, which a stack
+/// without state or a plan doesn't reveal.
+pub(super) fn doubt_failure(snapshot: &Snapshot, conflict: &Conflict) -> Option<&'static str> {
+    let mut stacks = conflict
+        .parties()
+        .filter_map(|it| snapshot.stacks.get_lazy(it.stack));
+    let is_known = stacks.all(|stack| stack.knows_all_rows() || stack.plan.is_some());
+    (conflict.harm == Some(Harm::Fails) && !is_known)
+        .then_some("unless both stacks have it in their state already, one apply fails")
 }
 
 /// Describes what the next apply does to a resource and why, as in

@@ -56,7 +56,9 @@ use gantrycd_identity::naming::is_name_argument;
 use gantrycd_identity::overlap::{OverlapEffect, OverlapRelation};
 use gantrycd_plan::Action;
 
-use super::harm_wording::{FAILS_IF_DIFFERENT, describe_double_creation, name_object};
+use super::harm_wording::{
+    FAILS_IF_DIFFERENT, describe_double_creation, doubt_failure, name_object,
+};
 use super::overlap::{self, OverlapWording};
 use crate::fixes::conflict_fixes;
 use crate::model::steps::{Revision, Target};
@@ -109,7 +111,10 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
         Action::Import => finding.with_step(advise_on_import(snapshot, cause, other)),
         Action::Create => {
             let arguments = used.rule().naming_arguments();
+            let doubt =
+                doubt_failure(snapshot, conflict).filter(|_| !wording.has_recorded_consumer());
             finding
+                .with_notes(doubt)
                 .with_notes(
                     (used.effect == OverlapEffect::AdoptsIfEqual).then_some(FAILS_IF_DIFFERENT),
                 )
@@ -174,7 +179,7 @@ fn title(wording: &OverlapWording, harm: Harm) -> String {
         }
         (Harm::TakesOver, true) => format!("The next apply takes over {object} from {stacks}"),
         (Harm::Fails | Harm::TakesOver, false) => {
-            describe_double_creation(&stacks, &object, harm == Harm::Fails)
+            describe_double_creation(wording.snapshot, wording.conflict, &stacks, &object)
         }
         _ => format!("{} is also managed by {stacks}", capitalize(&object)),
     }

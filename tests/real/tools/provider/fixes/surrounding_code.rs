@@ -47,7 +47,11 @@ fn the_plan_succeeds_and_replaces_nothing() {
     );
     workspace.write("b/main.tf", MAIN.replace("second", "third") + ADDED);
 
-    for (title, count) in [("Keep the object", 2), ("Write", 1), ("Delete the tags", 1)] {
+    for (title, count) in [
+        ("Keep the object", 2),
+        ("Change the realm", 1),
+        ("Delete the tags", 1),
+    ] {
         assert_eq!(apply_fixes(&workspace, title), count, "{title}");
     }
 

@@ -74,7 +74,7 @@ fn an_apply_that_fails_gets_the_ignore_comment_but_no_tag() {
     assert_eq!(
         offered,
         [
-            "Read it here, manage it in stack `b`",
+            "Replace with a data source, and keep it in stack `b`",
             "Ignore aws_s3_bucket.b with a comment"
         ]
     );

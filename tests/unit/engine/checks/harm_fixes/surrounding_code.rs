@@ -57,7 +57,7 @@ resource "aws_sqs_queue" "q" {
 "#;
     check_action(
         &format!("#- main.tf\n{main}"),
-        "Write",
+        "Change the realm",
         &main.replace("$0/", "-"),
     );
     for other in [
@@ -94,9 +94,12 @@ module "m" {
   realm  = var.team
 }
 "#;
-    assert_eq!(actions(text), [r#"Write "shop-web""#]);
+    assert_eq!(actions(text), [r#"Change the realm to "shop-web""#]);
     let text = text.to_owned() + "output \"team\" { value = var.team }\n";
-    assert_eq!(actions(&text), [r#"Write "shop-web" in the tag"#]);
+    assert_eq!(
+        actions(&text),
+        [r#"Change the realm to "shop-web" in the tag"#]
+    );
     let text = text + "module \"n\" {\nsource = \"../m\"\nrealm = \"other\"\n}\n";
     assert_eq!(actions(&text), [""; 0]);
 }
@@ -122,9 +125,13 @@ aws_cloudwatch_log_group.g arn=arn:aws:logs:eu-west-1:111122223333:log-group:sho
 
 #[test]
 fn a_tag_stays_if_other_code_selects_it() {
-    for (key, value) in [
-        ("gantrycd:resource-identity-realm", "shop$0/web"),
-        ("gantrycd:resource-identity-$0relm", "blue"),
+    for (key, value, title) in [
+        (
+            "gantrycd:resource-identity-realm",
+            "shop$0/web",
+            "Change the realm",
+        ),
+        ("gantrycd:resource-identity-$0relm", "blue", "Write"),
     ] {
         let main = format!(
             "#- main.tf\nlocals {{ tags = {{ a = 1, {key:?} = {value:?} }} }}\n\
@@ -138,7 +145,7 @@ fn a_tag_stays_if_other_code_selects_it() {
             let value = value.replace("KEY", &format!("{:?}", key.replace("$0", "")));
             let titles = actions(&format!("{main}output \"x\" {{ value = {value} }}\n"));
             assert_eq!(
-                titles.iter().any(|it| it.starts_with("Write")),
+                titles.iter().any(|it| it.starts_with(title)),
                 has_fix,
                 "{value}"
             );

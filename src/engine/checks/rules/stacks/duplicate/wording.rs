@@ -14,7 +14,6 @@ use gantrycd_base::text::{
     capitalize, describe_counted_stacks, join_briefly, quote, quote_briefly, with_article,
 };
 use gantrycd_claims::{Conflict, Duplicate, Harm, RowRef, Timing};
-use gantrycd_identity::placeholder::readable_id;
 use gantrycd_identity::{IdOrigin, ResourceType, Server, TagScheme};
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
@@ -28,7 +27,7 @@ use crate::remedies::kept_object::advise_on_loss;
 use crate::remedies::new_resource::advise_on_new_resource;
 use crate::remedies::shared_object::{advise_on_import, advise_release};
 use crate::rules::stacks::harm_wording::{
-    FAILS_IF_DIFFERENT, describe_change, describe_double_creation, name_object,
+    FAILS_IF_DIFFERENT, describe_change, describe_double_creation, doubt_failure, name_object,
 };
 
 /// Everything needed to word the finding for one resource instance in a duplicate.
@@ -204,7 +203,7 @@ impl DuplicateWording<'_> {
                         with_article(noun)
                     )
                 } else {
-                    describe_double_creation(&others, &object, fails)
+                    describe_double_creation(self.snapshot, self.conflict, &others, &object)
                 }
             }
         };
@@ -213,6 +212,10 @@ impl DuplicateWording<'_> {
             names_result && change.on_conflict == Some(OnConflict::AdoptsIfEqual);
         let mut finding = self
             .titled(title)
+            .with_notes(
+                doubt_failure(self.snapshot, self.conflict)
+                    .filter(|_| owner.is_none() && !is_renamed),
+            )
             .with_notes(needs_equal_settings.then_some(FAILS_IF_DIFFERENT));
         if is_renamed && cause == self.row {
             finding = finding.with_label(describe_change(self.snapshot, cause));
@@ -264,7 +267,7 @@ impl DuplicateWording<'_> {
                 ))
                 .with_step(self.advise_own_tags()),
             None => finding
-                .with_note(self.texts.consequence)
+                .with_detail(self.texts.consequence)
                 .with_step(self.advise()),
         }
     }
@@ -395,9 +398,6 @@ impl DuplicateWording<'_> {
     }
 
     fn titled(&self, title: String) -> Finding {
-        let has_other_cause = self.conflict.harm.is_some_and(Harm::is_loss)
-            || self.conflict.harm == Some(Harm::Overwrites) && self.realm_advice.is_some();
-        let id = (!has_other_cause).then(|| format!("ID: {}", readable_id(&self.group.key.id)));
         self.check
             .finding(self.location.clone(), title)
             .with_summary(&self.facts)
@@ -405,7 +405,6 @@ impl DuplicateWording<'_> {
                 NoteVisibility::OnlyReports,
                 [format!("the shared ID is {}", describe_object(self.group))],
             )
-            .with_notes_for(NoteVisibility::Editors, id)
     }
 
     fn noun(&self) -> &str {

@@ -10,8 +10,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_analysis::{Snapshot, is_import_added};
 use gantrycd_base::cache::Digest;
-use gantrycd_base::text::{quote, quote_briefly};
+use gantrycd_base::text::{capitalize, quote, quote_briefly};
 use gantrycd_claims::{OtherScope, PossibleCollision, find_same_name};
+use gantrycd_identity::overlap::{OverlapRole, OverlapType};
 use gantrycd_identity::placeholder::placeholder;
 use gantrycd_identity::{Address, ProviderBehavior, ProviderRules, ResourceType};
 use gantrycd_inputs::project::{StackId, is_editable};
@@ -96,12 +97,13 @@ impl<'a> ScopeWording<'a> {
                 "they conflict if both stacks use the same {scope}, which is unknown for {stack}"
             )
         };
-        let mut finding = CHECK
-            .finding(
-                location,
-                format!("{subject} has the same name as one in {other}"),
-            )
-            .with_label(label);
+        let is_setting = is_scope_wide(&address.resource_type);
+        let title = if is_setting {
+            capitalize(&format!("{other} also declares this {scope}-wide {noun}"))
+        } else {
+            format!("{subject} has the same name as one in {other}")
+        };
+        let mut finding = CHECK.finding(location, title).with_label(label);
         if self.imports_known_object(address) {
             finding = finding.with_severity(Severity::Warning).with_note(format!(
                 "the new `import` block would then take over the {noun}"
@@ -115,7 +117,12 @@ impl<'a> ScopeWording<'a> {
         let counterpart = find_same_name(&self.snapshot.claims, *stack, address, *other);
         let location = counterpart.and_then(|it| locate_in_stack(other_stack, it));
         if let Some(location) = location.or_else(|| other_stack.location()) {
-            finding = finding.with_related(format!("{other} uses the same name"), location);
+            let verb = if is_setting {
+                "declares it too"
+            } else {
+                "uses the same name"
+            };
+            finding = finding.with_related(format!("{other} {verb}"), location);
         }
         finding.parties.push((*stack).into());
         finding.address = Some(address.to_string());
@@ -252,6 +259,16 @@ impl<'a> ScopeWording<'a> {
         }
         label
     }
+}
+
+/// Whether an account or project has room for only one object of this type, whatever its name.
+fn is_scope_wide(resource_type: &str) -> bool {
+    let rules = OverlapType::find(resource_type)
+        .into_iter()
+        .flat_map(|it| &it.rules);
+    rules
+        .map(|id| id.rule())
+        .any(|it| it.role == OverlapRole::Slot && it.key.is_empty())
 }
 
 fn locate_resource(stack: &LazyStack, address: &Address) -> Option<Location> {

@@ -528,8 +528,7 @@ fn a_default_vpc_is_not_destroyed() {
 #[test]
 fn an_object_can_be_new_in_two_stacks() {
     let stack = bucket("bucket = 'new'") + BACKEND;
-    let title =
-        |other| format!("This bucket is also created by stack `{other}`, so one apply fails");
+    let title = |other| format!("This bucket is also declared in stack `{other}`");
     assert_eq!(
         consequences(&format!("{stack}#- b/main.tf\n{stack}"), ""),
         format!("error: {}\nerror: {}", title("b"), title("a"))

@@ -123,7 +123,7 @@ fn fix_writes_the_common_realm() {
     };
     check_action(
         &format!("{two}#- c/main.tf\n\u{feff}{}", own("live-$0e")),
-        "Write",
+        "Change the realm",
         &format!("\u{feff}{}", own("live-eu")),
     );
 }

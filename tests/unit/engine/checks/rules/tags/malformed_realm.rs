@@ -22,14 +22,14 @@ fn fix_writes_a_similar_realm() {
     ] {
         check_action(
             &format!("#- live/eu/main.tf\n\u{feff}{}", text(before)),
-            "Write",
+            "Change the realm",
             &format!("\u{feff}{}", text(after)),
         );
     }
     check_action(
         "#- main.tf.json\n{\"resource\": {\"aws_sqs_queue\": {\"q\": {\"tags\": \
          {\"gantrycd:resource-identity-realm\": \"a$0/b\"}}}}}\n",
-        "Write",
+        "Change the realm",
         "{\"resource\": {\"aws_sqs_queue\": {\"q\": {\"tags\": \
          {\"gantrycd:resource-identity-realm\": \"a-b\"}}}}}\n",
     );
@@ -47,7 +47,13 @@ resource "aws_sqs_queue" "q" {
 }
 "#,
     );
-    assert_eq!(offered, [r#"Write "local.bob""#, r#"Write "local-bob""#]);
+    assert_eq!(
+        offered,
+        [
+            r#"Change the realm to "local.bob""#,
+            r#"Change the realm to "local-bob""#
+        ]
+    );
 }
 
 #[test]

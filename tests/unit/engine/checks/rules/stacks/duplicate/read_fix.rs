@@ -1,4 +1,4 @@
-//! Tests the quick fix "Read it here, manage it in STACK".
+//! Tests the quick fix "Replace with a data source, and keep it in STACK".
 
 use gantrycd_support::fixture::{Fixture, actions, check_action, run_check};
 
@@ -9,7 +9,11 @@ fn the_data_source_keeps_an_object_that_a_remote_state_may_have() {
     let before = format!("$0{}#- a/backend.tf\n{BACKEND}", bucket("bucket = 'shop'"));
     let after = format!("data \"aws_s3_bucket\" \"b\" {{\n  bucket = \"shop\"\n}}\n\n{REMOVED}");
     for rows in ["", VPC] {
-        check_action(&workspace(&before, rows), "Read it here", &after);
+        check_action(
+            &workspace(&before, rows),
+            "Replace with a data source",
+            &after,
+        );
     }
 }
 
@@ -22,7 +26,7 @@ fn an_import_does_not_fail_and_the_fix_deletes_it() {
         removed {\n  from = aws_s3_bucket.b\n  lifecycle {\n    destroy = false\n  }\n}\n";
     check_action(
         &workspace(&main, VPC),
-        "Read it here, manage it in stack `owner`",
+        "Replace with a data source, and keep it in stack `owner`",
         after,
     );
 }
@@ -45,7 +49,7 @@ output "all" {
     );
     check_action(
         &workspace(&before, BUCKET),
-        "Read it here, manage it in stack `owner`",
+        "Replace with a data source, and keep it in stack `owner`",
         &after,
     );
 }
@@ -57,12 +61,18 @@ fn the_recorded_name_finds_an_object_whose_name_aws_may_have_chosen() {
         bucket("bucket        = var.name\n  bucket_prefix = var.prefix")
     );
     let after = format!("data \"aws_s3_bucket\" \"b\" {{\n  bucket = \"shop\"\n}}\n\n{REMOVED}");
-    check_action(&workspace(&before, BUCKET), "Read it here", &after);
+    check_action(
+        &workspace(&before, BUCKET),
+        "Replace with a data source",
+        &after,
+    );
 }
 
 fn offers_reading(main: &str, rows: &str) -> bool {
     let titles = actions(&workspace(main, rows));
-    titles.iter().any(|it| it.starts_with("Read it"))
+    titles
+        .iter()
+        .any(|it| it.starts_with("Replace with a data source"))
 }
 
 #[test]
@@ -95,7 +105,11 @@ fn the_data_source_refers_to_no_managed_resource() {
         resource("aws_vpc.v", "")
     );
     let after = format!("data \"aws_s3_bucket\" \"b\" {{\n  bucket = \"shop\"\n}}\n\n{REMOVED}");
-    check_action(&workspace(&before, BUCKET), "Read it here", &after);
+    check_action(
+        &workspace(&before, BUCKET),
+        "Replace with a data source",
+        &after,
+    );
 }
 
 #[test]
@@ -186,12 +200,21 @@ fn a_name_that_can_repeat_is_no_lookup() {
         "arn:aws:apigateway:eu-west-1::/restapis/a1",
     );
     let titles = actions(&api);
-    assert!(!titles.is_empty() && !titles.iter().any(|it| it.starts_with("Read it")));
+    assert!(
+        !titles.is_empty()
+            && !titles
+                .iter()
+                .any(|it| it.starts_with("Replace with a data source"))
+    );
 
     let arn = "arn:aws:iam::111122223333:policy/shop";
     let removed = REMOVED.replace("aws_s3_bucket", "aws_iam_policy");
     let after = format!("data \"aws_iam_policy\" \"b\" {{\n  arn = \"{arn}\"\n}}\n\n{removed}");
-    check_action(&shared("aws_iam_policy", arn), "Read it here", &after);
+    check_action(
+        &shared("aws_iam_policy", arn),
+        "Replace with a data source",
+        &after,
+    );
 }
 
 #[test]
@@ -243,7 +266,8 @@ fn an_identity_tag_gets_a_removed_block_only_if_the_arns_are_equal() {
             );
         }
         let titles = actions(&text).join("\n");
-        let forgets = titles.contains("Read it here") || titles.contains("Keep the object");
+        let forgets =
+            titles.contains("Replace with a data source") || titles.contains("Keep the object");
         assert_eq!(forgets, is_one_object, "{text}{titles}");
     }
 }

@@ -139,7 +139,9 @@ fn no_fix_reads_the_object_of_another_server() {
         let own = stack("a", ONE, &BUCKET.replace("resource", "reso$0urce"), ROW);
         let titles = actions(&(own + &stack("b", url, BUCKET, ROW)));
         assert_eq!(
-            titles.iter().any(|it| it.starts_with("Read it")),
+            titles
+                .iter()
+                .any(|it| it.starts_with("Replace with a data source")),
             is_offered,
             "{titles:?}"
         );
@@ -235,7 +237,9 @@ fn a_realm_is_advised_only_for_an_emulator_without_one() {
         for finding in duplicates {
             assert!(finding.message().contains(help), "{}", finding.message());
         }
-        let reads = actions(&text).iter().any(|it| it.starts_with("Read it"));
+        let reads = actions(&text)
+            .iter()
+            .any(|it| it.starts_with("Replace with a data source"));
         assert_eq!(reads, !may_differ, "{text}");
     }
 }

@@ -61,7 +61,10 @@ resource "aws_iam_role" "team" {
             + &stack("c", &[&output], &[&format!("output.teams={{\"{key}\":1}}")])
     };
     assert!(finish(&text("red")).contains(r#"to = aws_iam_role.team["red"]"#));
-    assert_refused(&text("blue"), "If the fix refuses");
+    assert_refused(
+        &text("blue"),
+        gantrycd_checks::steps::Recipe::MoveByHand.name(),
+    );
 }
 
 #[test]

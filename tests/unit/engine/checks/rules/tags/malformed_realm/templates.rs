@@ -37,7 +37,11 @@ fn the_fix_corrects_the_written_parts() {
             r#"join("-", ["a", var.who])"#,
         ),
     ] {
-        check_action(&stack(&file(&format!("$0{before}"))), "Write", &file(after));
+        check_action(
+            &stack(&file(&format!("$0{before}"))),
+            "Change the realm",
+            &file(after),
+        );
     }
 }
 

@@ -1,0 +1,72 @@
+// Checks that a duplicate's hover shows the identity and the Quick Fix link without scrolling, even
+// though another extension adds to it, and that a recipe and a help page open as rendered Markdown.
+
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import process from 'node:process';
+
+import { appears, EXTENSION, PACKAGE, runScenario, screenshot, showHover, waitUntil, withEditor, WORKSPACE } from './code.mjs';
+
+/** The extension that stands in for terraform-ls, unless the environment names a real one. */
+const BESIDE = process.env.GANTRYCD_BESIDE ?? path.join(EXTENSION, 'test/beside');
+
+async function open(page, file) {
+  await waitUntil(`${file} is open`, async () => {
+    await page.keyboard.press('Control+p');
+    await page.keyboard.type(file);
+    await appears(page.locator('.quick-input-list .monaco-list-row.focused', { hasText: path.dirname(file) }));
+    await page.keyboard.press('Enter');
+    return appears(page.locator('.breadcrumbs-control', { hasText: file.split('/')[0] }));
+  });
+}
+
+async function assertFullyVisible(page, queue) {
+  const type = page.locator('.view-line span span', { hasText: 'aws_sqs_queue' }).first();
+  await page.locator('.monaco-editor .squiggly-error').first().waitFor({ state: 'attached' });
+  const hover = await waitUntil('both extensions answer', async () => {
+    const box = await type.boundingBox();
+    // Point at the resource type, where terraform-ls has a hover too.
+    const target = { boundingBox: async () => box && { ...box, x: box.x + 100 } };
+    const shown = await showHover(page, target, `Identity arn:aws:sqs:eu-west-1:111122223333:${queue}`);
+    return (await shown.innerText()).includes('Resource Type') && shown;
+  });
+  const link = hover.getByText('Quick Fix...');
+  await link.waitFor({ state: 'attached' });
+  await screenshot(page, `duplicate-${queue}`);
+  const [frame, box] = [await hover.boundingBox(), await link.boundingBox()];
+  assert.ok(box.y + box.height <= frame.y + frame.height, `the link is cut off: ${await hover.innerText()}`);
+}
+
+async function waitForRendered(page, heading) {
+  await waitUntil(`the page "${heading}" is rendered`, async () => {
+    const counts = page.frames().map(frame => frame.locator('h1', { hasText: heading }).count().catch(() => 0));
+    return (await Promise.all(counts)).some(count => count > 0);
+  });
+}
+
+await runScenario(async () => {
+  const file = path.join(WORKSPACE, 'orders/api/main.tf');
+  await withEditor({ install: PACKAGE, beside: BESIDE, query: [['openFile', file]] }, async page => {
+    await assertFullyVisible(page, 'orders');
+    await page.keyboard.press('Escape');
+    await open(page, 'mails/api/main.tf');
+    await assertFullyVisible(page, 'mails');
+    await page.locator('.monaco-hover:visible a', { hasText: 'duplicate-identity' }).first().click();
+    await waitForRendered(page, 'duplicate-identity');
+
+    await open(page, 'live/web/security.tf');
+    await page.keyboard.press('Control+g');
+    await page.keyboard.type('3:19\n');
+    await page.keyboard.type('new');
+    const action = page.locator('.action-widget .monaco-list-row', { hasText: 'Open the recipe' });
+    await waitUntil('the recipe is offered', async () => {
+      await page.keyboard.press('Escape');
+      await page.keyboard.press('Control+.');
+      return appears(action.first());
+    });
+    await action.first().click({ force: true });
+    await action.first().click({ force: true, timeout: 1_000 }).catch(() => {});
+    await waitForRendered(page, 'If the edit may be applied');
+    await screenshot(page, 'recipe');
+  });
+});

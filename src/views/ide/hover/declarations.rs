@@ -1,0 +1,181 @@
+//! The hovers that explain how a declaration affects identities: a gantrycd tag outside a resource,
+//! a provider block's default tags, or an ignore comment.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use gantrycd_analysis::ModuleNodeRef;
+use gantrycd_base::text::count_noun;
+use gantrycd_checks::calls_downloaded_module;
+use gantrycd_identity::{DefaultTagsSyntax, TagScheme, opts_out};
+use gantrycd_inputs::config::{BlockRef, ConfigFile};
+use gantrycd_inputs::project::StackId;
+use gantrycd_language::eval::Location;
+use gantrycd_language::syntax::BlockId;
+use gantrycd_plan::{ProviderConfig, Tag};
+
+use super::{HoverPrinter, code, stack_list};
+
+/// The hover for an ignore comment that has no effect. The comment's diagnostic explains why.
+pub(super) const ORDINARY_COMMENT: &str =
+    "gantrycd treats this as an ordinary comment, so it has no effect.";
+
+const COMMENT_AT_CALL: &str = "gantrycd-ls doesn't report duplicates in this module, unless an \
+    apply destroys or renames the object. The module's resources keep their identities and \
+    dependencies, because gantrycd itself only reads this comment on a resource.";
+
+impl HoverPrinter<'_> {
+    pub(super) fn ignore_comment(
+        &self,
+        file: &Arc<ConfigFile>,
+        ignore: bool,
+        block: Option<BlockId>,
+    ) -> String {
+        if ignore
+            && block
+                .is_some_and(|id| calls_downloaded_module(self.snapshot, &BlockRef::new(file, id)))
+        {
+            return COMMENT_AT_CALL.to_owned();
+        }
+        let block = block.and_then(|it| file.find_block(it));
+        let resource = block.and_then(|block| Some((block.resource()?, block)));
+        let Some(((_, resource_type, name), block)) = resource else {
+            return ORDINARY_COMMENT.to_owned();
+        };
+        if !ignore {
+            return "`ignore=false` has no effect.".to_owned();
+        }
+        let rows = self.snapshot.rows_of(file, block.id).len();
+        let instances = match rows {
+            0 => "It has no instances in any known state.".to_owned(),
+            n => format!(
+                "This applies to {} in the state.",
+                count_noun(n, "instance")
+            ),
+        };
+        format!(
+            "This comment opts {} out of having an identity, so gantrycd ignores it when looking \
+             for duplicates and dependencies. {instances}",
+            code(format!("{resource_type}.{name}"))
+        )
+    }
+
+    /// Describes a gantrycd tag that is defined outside resource and provider blocks, such as in
+    /// `locals`, and counts the resources that use it.
+    pub(super) fn shared_tag(
+        &self,
+        stacks: &[StackId],
+        is_at_cursor: &dyn Fn(&Location) -> bool,
+    ) -> Option<String> {
+        let is_tag_at_cursor = |tag: &Tag| {
+            tag.key.as_ref().is_some_and(is_at_cursor) || tag.location().is_some_and(is_at_cursor)
+        };
+        let mut lines: Vec<String> = Vec::new();
+        let mut affected = BTreeSet::new();
+        for stack in stacks {
+            for config in &self.snapshot.stacks.plan(*stack).resource_configs {
+                for (section, placement) in [
+                    (&config.own_tags, TagPlacement::Resource),
+                    (
+                        &config.provider.default_tags,
+                        TagPlacement::ProviderDefaults,
+                    ),
+                ] {
+                    let realm = Some(&section.realm).filter(|it| is_tag_at_cursor(it));
+                    let identity = Some(&section.identity).filter(|it| is_tag_at_cursor(it));
+                    if realm.is_none() && identity.is_none() {
+                        continue;
+                    }
+                    affected.insert((stack, config.resource_id, config.row));
+                    let subject = "the resources that use it";
+                    let new = describe_tags(config.scheme, placement, identity, realm, subject);
+                    lines.extend(new);
+                }
+            }
+        }
+        lines.sort_unstable();
+        lines.dedup();
+        lines.push(format!(
+            "Used by {}",
+            count_noun(affected.len(), "resource")
+        ));
+        (!affected.is_empty()).then(|| lines.join("  \n"))
+    }
+
+    pub(super) fn provider(&self, provider: &ProviderConfig, nodes: &[ModuleNodeRef]) -> String {
+        let tags = &provider.default_tags;
+        let scheme = provider.scheme;
+        let subject = format!(
+            "every resource that uses this provider and supports {}s",
+            scheme.noun
+        );
+        let mut lines = describe_tags(
+            scheme,
+            TagPlacement::ProviderDefaults,
+            Some(&tags.identity),
+            Some(&tags.realm),
+            &subject,
+        );
+        if tags.realm.unknown_references().is_some() {
+            lines.push(format!(
+                "The value of `{}` is unknown",
+                scheme.defaults_name()
+            ));
+        } else if scheme.defaults == DefaultTagsSyntax::None {
+            lines.push(format!(
+                "This provider has no default {}s, so each resource sets its own realm",
+                scheme.noun
+            ));
+        } else if lines.is_empty() {
+            lines.push("This provider doesn't set a realm".to_owned());
+        }
+        let mut stacks: Vec<_> = nodes.iter().map(|it| it.stack).collect();
+        stacks.dedup();
+        if !stacks.is_empty() {
+            let names = stacks.iter().map(|stack| stack.name());
+            lines.push(format!("Used in {}", stack_list(names)));
+        }
+        lines.join("  \n")
+    }
+}
+
+/// Whether tags are set on a resource itself or inherited from its provider.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum TagPlacement {
+    Resource,
+    ProviderDefaults,
+}
+
+/// Describes the effect of an identity tag and a realm tag. `subject` is a phrase for the resources
+/// they apply to.
+fn describe_tags(
+    scheme: &'static TagScheme,
+    placement: TagPlacement,
+    identity: Option<&Tag>,
+    realm: Option<&Tag>,
+    subject: &str,
+) -> Vec<String> {
+    let mut lines = Vec::new();
+    match identity.and_then(Tag::text) {
+        Some(value) if opts_out(value) => {
+            lines.push(format!("Turns off the identity of {subject}"))
+        }
+        Some(value) if placement == TagPlacement::ProviderDefaults => lines.push(format!(
+            "The ID {} isn't allowed here, because `{}` would give every resource the same ID",
+            code(value),
+            scheme.defaults_name()
+        )),
+        Some(value) => lines.push(format!("Sets the ID {} for {subject}", code(value))),
+        None => {}
+    }
+    if let Some(value) = realm.and_then(Tag::text) {
+        lines.push(match scheme.parse_realm(value) {
+            Ok(_) => format!("Sets realm {} for {subject}", code(value)),
+            Err(_) => format!(
+                "Realm {} is malformed, which removes the identity of {subject}",
+                code(value)
+            ),
+        });
+    }
+    lines
+}

@@ -1,0 +1,123 @@
+//! The hover for a resource block. It always has the same shape: the identity or name, at most one
+//! reason with one next step, and then the related stacks.
+//!
+//! ```text
+//! Incomplete ID arn:aws:sqs:eu-west-1:<account>:orders
+//! Duplicates may go unnoticed, because the account is unknown. Quick fix: "Fetch state"
+//! ```
+//!
+//! A block has several instances if it uses `count` or `for_each`, or if several stacks call its
+//! module. They are only listed separately if they differ.
+
+use std::sync::Arc;
+
+use gantrycd_base::text::capitalize;
+use gantrycd_claims::RowRef;
+use gantrycd_identity::NoIdentity;
+use gantrycd_inputs::config::{BlockHeader, ConfigFile};
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::OutputSource;
+
+use super::names::join_paragraphs;
+use super::{HoverPrinter, code, prose, stack_list, stack_phrase};
+use crate::report::Need;
+
+/// What the hover says about one instance of a block, or about the whole block in one stack.
+pub(super) struct Instance {
+    pub(super) stack: StackId,
+    pub(super) row: Option<RowRef>,
+    /// The identity or name, followed by anything unusual about it, as Markdown.
+    pub(super) lines: Vec<String>,
+    /// Why the identity is missing, as a plain sentence, and what would supply it.
+    pub(super) reason: Option<(String, Need)>,
+}
+
+impl HoverPrinter<'_> {
+    /// Returns `None` if there is nothing to say, as for a data source that reads no object.
+    pub(super) fn resource(&self, file: &Arc<ConfigFile>, block: &BlockHeader) -> Option<String> {
+        let mut rows = self.snapshot.rows_of(file, block.id);
+        // If a new resource has an ignore comment, it is enough to say that it opts out.
+        rows.retain(|row| !block.is_opted_out || !self.snapshot.row(*row).has_only_keys());
+        if block.label().and_then(OutputSource::from_type).is_some() {
+            return self.state_reader(file, block, &rows);
+        }
+        // A long list is truncated, so put duplicates first to make sure that they are shown.
+        rows.sort_by_cached_key(|row| self.snapshot.duplicate_of(*row).is_none());
+        let (instances, omitted) = self.list_instances(file, block, &rows);
+        let identity = match &instances[..] {
+            _ if self.snapshot.nodes_of_file(file).is_empty() => self.outside_stacks(block),
+            [] if block.is_opted_out => {
+                vec![format!("No identity: {}.", NoIdentity::OptedOutByComment)]
+            }
+            _ => Vec::from_iter(self.describe_instances(&instances, omitted)),
+        };
+        let sections = [
+            identity,
+            self.describe_unshown_tags(file, block),
+            self.describe_reason(&instances),
+            self.describe_block_relations(file, block, &rows),
+        ];
+        let mut lines = sections.concat();
+        // A list needs a blank line after it, or the next line would continue its last item.
+        let list = lines
+            .first()
+            .is_some_and(|it| it.starts_with("- "))
+            .then(|| lines.remove(0));
+        join_paragraphs([list, (!lines.is_empty()).then(|| lines.join("  \n"))])
+    }
+
+    fn describe_instances(&self, instances: &[Instance], omitted: usize) -> Option<String> {
+        let first = instances.first()?;
+        // Equal identities are a duplicate, so each one is named.
+        let is_alike = |it: &Instance| it.lines == first.lines;
+        let has_identities = instances.len() > 1 && first.row.is_some() && first.reason.is_none();
+        if !has_identities && instances.iter().all(is_alike) {
+            return (!first.lines.is_empty()).then(|| first.lines.join("  \n"));
+        }
+        Some(self.list_separately(instances, omitted))
+    }
+
+    /// Formats instances as a bulleted list, because Neovim can't render a table.
+    pub(super) fn list_separately(&self, instances: &[Instance], omitted: usize) -> String {
+        let has_one_stack = instances.iter().all(|it| it.stack == instances[0].stack);
+        let items = instances
+            .iter()
+            .filter(|it| !it.lines.is_empty())
+            .map(|instance| {
+                let address = instance.row.map(|row| code(self.snapshot.address(row)));
+                let stack = stack_phrase(instance.stack.name());
+                let name = match address {
+                    Some(address) if has_one_stack => address,
+                    Some(address) => format!("{address} in {stack}"),
+                    None => capitalize(&stack),
+                };
+                format!("- {name}: {}", instance.lines.join("  \n  "))
+            });
+        let omitted = (omitted > 0).then(|| format!("- and {omitted} more"));
+        Vec::from_iter(items.chain(omitted)).join("\n")
+    }
+
+    /// Gives the first instance's reason for a missing identity, and any warning about stale state.
+    /// Only the last line has a next step.
+    fn describe_reason(&self, instances: &[Instance]) -> Vec<String> {
+        let mut lines = Vec::new();
+        let mut step = None;
+        if let Some((stack, reason @ (text, need))) = instances
+            .iter()
+            .find_map(|it| Some((it.stack, it.reason.as_ref()?)))
+        {
+            let same = instances
+                .iter()
+                .filter(|it| it.reason.as_ref() == Some(reason));
+            let mut stacks: Vec<_> = same.map(|it| it.stack.name()).collect();
+            stacks.dedup();
+            let mut identified = instances.iter().filter(|it| it.reason.is_none());
+            let is_partial = identified.any(|it| !stacks.contains(&it.stack.name()));
+            let place = is_partial.then(|| format!("In {}: ", stack_list(stacks)));
+            lines.push(format!("{}{}.", place.unwrap_or_default(), prose(text)));
+            step = self.find_step(stack, need);
+        }
+        self.add_state_warnings(&mut lines, step);
+        lines
+    }
+}

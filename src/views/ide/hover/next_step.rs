@@ -1,0 +1,114 @@
+//! Chooses the one next step that a resource's hover may suggest.
+
+use gantrycd_base::text::end_sentence;
+use gantrycd_identity::ProviderRules;
+use gantrycd_inputs::config::BlockHeader;
+use gantrycd_inputs::project::StackId;
+
+use super::{HoverPrinter, code, prose};
+use crate::report::Need;
+use crate::setup::{Advisor, GapRemedy, NextStep, environment_advice, is_lone_directory};
+
+const LONE_DIRECTORY: &str = "Only this directory is being checked. To compare it with other \
+                              stacks, open their parent folder in your editor.";
+
+pub(super) const PROVIDE_VARIABLES: &str =
+    "Provide the values with `var_files` or `variables` in `gantrycd.hcl`.";
+
+/// What only the language server knows about fetching a file's state.
+#[derive(Default)]
+pub struct StateHints {
+    /// The reasons why the cached state may be missing an apply.
+    pub warnings: Vec<String>,
+    /// The title of the quick fix that fetches state, if it is on offer.
+    pub fetch_action: Option<&'static str>,
+}
+
+impl HoverPrinter<'_> {
+    pub(super) fn find_step(&self, stack: StackId, need: &Need) -> Option<String> {
+        const WITH_VALUES: &str = "the state, which has the missing values";
+        match need {
+            Need::RecordedId => self.find_state_step(stack, "the state"),
+            Need::State => self.find_state_step(stack, WITH_VALUES),
+            Need::Scope => (self.find_state_step(stack, WITH_VALUES))
+                .or_else(|| Some("Set it with `scopes` in `gantrycd.hcl`.".to_owned())),
+            Need::Variables => Some(PROVIDE_VARIABLES.to_owned()),
+            Need::Endpoint(key) => {
+                let setting = code(format!("scopes = {{ {key} = \"NAME\" }}"));
+                Some(format!("Name it with {setting} in `gantrycd.hcl`."))
+            }
+            Need::Nothing | Need::Instances | Need::Impossible => None,
+        }
+    }
+
+    /// Says how to obtain a stack's state. Returns `None` if it has state or shows no sign of being
+    /// deployed.
+    fn find_state_step(&self, stack: StackId, state: &str) -> Option<String> {
+        let stack = self.snapshot.stacks.lazy(stack);
+        if stack.state.is_some() || !stack.completeness.is_deployed() {
+            return None;
+        }
+        let has_backend_files = stack
+            .backend
+            .as_ref()
+            .is_some_and(|it| it.accepts_backend_files());
+        let command = match Advisor::quick(self.snapshot, self.states.clone()).next_step(stack)? {
+            NextStep::Refresh | NextStep::RefreshWorkspaces
+                if self.hints.fetch_action.is_some() =>
+            {
+                return self.fetch_step();
+            }
+            // Searching for backend files is too slow for a hover, so just suggest `init`, which
+            // reports if it finds none.
+            NextStep::Import if has_backend_files => {
+                return Some(format!("Run `gantrycd-ls init` to locate {state}."));
+            }
+            step => step.command(stack),
+        };
+        Some(format!("Run {} to get {state}.", code(command)))
+    }
+
+    fn fetch_step(&self) -> Option<String> {
+        Some(format!("Quick fix: \"{}\"", self.hints.fetch_action?))
+    }
+
+    /// Appends the warnings about stale state to `lines`, and ends them with the most pressing step.
+    pub(super) fn add_state_warnings(&self, lines: &mut Vec<String>, step: Option<String>) {
+        let warnings = &self.hints.warnings;
+        lines.extend(warnings.iter().map(|it| prose(&end_sentence(it.clone()))));
+        let step = if warnings.is_empty() {
+            step
+        } else {
+            self.fetch_step()
+        };
+        if is_lone_directory(self.snapshot) {
+            lines.push(LONE_DIRECTORY.to_owned());
+        } else if let Some((last, step)) = lines.last_mut().zip(step) {
+            *last += &format!(" {step}");
+        }
+    }
+
+    /// Describes a block in a directory that no known stack uses.
+    pub(super) fn outside_stacks(&self, block: &BlockHeader) -> Vec<String> {
+        if !block
+            .label()
+            .is_some_and(|it| ProviderRules::for_type(it).has_identities())
+        {
+            return Vec::new();
+        }
+        let step = match environment_advice(self.snapshot.stacks.iter_lazy().map(|it| &**it)) {
+            Some(GapRemedy::SetEnvironment(entries)) => format!(
+                "If a Terragrunt unit does, add the environment variables that it reads to \
+                 `gantrycd.hcl`: {}",
+                code(format!("environment = {{ {entries} }}"))
+            ),
+            _ => {
+                "If you apply it directly, add a `stack` block for it to `gantrycd.hcl`.".to_owned()
+            }
+        };
+        vec![
+            "Identity unknown".to_owned(),
+            format!("No known stack uses this directory. {step}"),
+        ]
+    }
+}
