@@ -20,19 +20,19 @@ async function open(page, file) {
   });
 }
 
-async function assertFullyVisible(page, queue) {
-  const type = page.locator('.view-line span span', { hasText: 'aws_sqs_queue' }).first();
-  await page.locator('.monaco-editor .squiggly-error').first().waitFor({ state: 'attached' });
+async function assertFullyVisible(page, name) {
+  const type = page.locator('.view-line span span', { hasText: 'aws_s3_bucket' }).first();
+  await page.locator('.monaco-editor :is(.squiggly-error, .squiggly-info)').first().waitFor({ state: 'attached' });
   const hover = await waitUntil('both extensions answer', async () => {
     const box = await type.boundingBox();
     // Point at the resource type, where terraform-ls has a hover too.
     const target = { boundingBox: async () => box && { ...box, x: box.x + 100 } };
-    const shown = await showHover(page, target, `Identity arn:aws:sqs:eu-west-1:111122223333:${queue}`);
+    const shown = await showHover(page, target, `arn:aws:s3:::acme-${name}`);
     return (await shown.innerText()).includes('Resource Type') && shown;
   });
   const link = hover.getByText('Quick Fix...');
   await link.waitFor({ state: 'attached' });
-  await screenshot(page, `duplicate-${queue}`);
+  await screenshot(page, `duplicate-${name}`);
   const [frame, box] = [await hover.boundingBox(), await link.boundingBox()];
   assert.ok(box.y + box.height <= frame.y + frame.height, `the link is cut off: ${await hover.innerText()}`);
 }
@@ -45,12 +45,14 @@ async function waitForRendered(page, heading) {
 }
 
 await runScenario(async () => {
-  const file = path.join(WORKSPACE, 'orders/api/main.tf');
+  const file = path.join(WORKSPACE, 'applied/api/main.tf');
   await withEditor({ install: PACKAGE, beside: BESIDE, query: [['openFile', file]] }, async page => {
-    await assertFullyVisible(page, 'orders');
-    await page.keyboard.press('Escape');
-    await open(page, 'mails/api/main.tf');
-    await assertFullyVisible(page, 'mails');
+    await assertFullyVisible(page, 'applied');
+    for (const name of ['remote', 'scratch', 'shared']) {
+      await page.keyboard.press('Escape');
+      await open(page, `${name}/api/main.tf`);
+      await assertFullyVisible(page, name);
+    }
     await page.locator('.monaco-hover:visible a', { hasText: 'duplicate-identity' }).first().click();
     await waitForRendered(page, 'duplicate-identity');
 

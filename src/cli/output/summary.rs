@@ -39,13 +39,19 @@ pub(super) fn render(report: &CheckReport, problems: ProblemCounts) -> String {
 /// Lists what wasn't checked under a heading. With `--details`, each line stands on its own.
 pub(super) fn list_unchecked(report: &CheckReport) -> Vec<String> {
     let mut lines: Vec<_> = report.list_unchecked().map(str::to_owned).collect();
+    // A deletion may also have a finding about its own stack's data, so say what wasn't checked.
+    let heading = if report.unchecked.next_step.is_some() {
+        "Not checked for effects on other stacks:"
+    } else {
+        "Not checked:"
+    };
     match &mut lines[..] {
         _ if report.has_details => {}
         [] => {}
-        [only] => only.insert_str(0, "Not checked: "),
+        [only] => *only = format!("{heading} {only}"),
         all => {
             all.iter_mut().for_each(|line| line.insert_str(0, "  "));
-            lines.insert(0, "Not checked:".to_owned());
+            lines.insert(0, heading.to_owned());
         }
     }
     lines

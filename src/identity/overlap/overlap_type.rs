@@ -44,6 +44,16 @@ impl OverlapType {
             .then_some(known)
     }
 
+    /// Whether an account or project has room for only one object of this type, whatever its name.
+    pub fn is_scope_wide(resource_type: &str) -> bool {
+        let rules = Self::find(resource_type)
+            .into_iter()
+            .flat_map(|it| &it.rules);
+        rules
+            .map(|id| id.rule())
+            .any(|it| it.role == OverlapRole::Slot && it.key.is_empty())
+    }
+
     /// Returns the attributes that the state reader may keep for any type in a user-supplied
     /// provider file.
     pub fn stored_attributes_of_user_files() -> impl Iterator<Item = &'static str> {

@@ -110,6 +110,11 @@ impl TextPattern {
         self.0.contains(|character| character != GAP)
     }
 
+    /// Whether the known text has a `*`, which [`Self::to_glob`] would make look like a gap.
+    pub fn has_asterisk(&self) -> bool {
+        self.0.contains('*')
+    }
+
     /// Whether the gaps might be filled in to produce `text`. Conservatively returns true if either
     /// side contains non-ASCII characters.
     pub fn may_match(&self, text: &str) -> bool {

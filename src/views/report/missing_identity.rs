@@ -67,7 +67,7 @@ impl MissingIdentity {
             Some(reason) if !matches!(known.missing, MissingPart::NoInstance) => {
                 subject.explain_without_id(&reason.to_string())
             }
-            _ => subject.explain(&known.missing),
+            _ => subject.explain(&known),
         };
         let incomplete_id = match &known.missing {
             MissingPart::Placement { incomplete_id, .. } if known.names.len() <= 1 => {
@@ -109,7 +109,7 @@ struct Subject<'a> {
 }
 
 impl Subject<'_> {
-    /// Formats the names and region as Markdown, as in ``Queue `orders` in eu-west-1``. We only
+    /// Formats the names and region as Markdown, as in ``Queue: `orders` in eu-west-1``. We only
     /// know nouns such as "queue" for providers that have identity rules.
     fn describe_name(&self, known: &KnownParts, has_noun: bool) -> Option<String> {
         let noun = if has_noun {
@@ -120,7 +120,7 @@ impl Subject<'_> {
         let start = match self.mode {
             _ if known.names.is_empty() => return None,
             Mode::Managed if !has_noun => "Named".to_owned(),
-            Mode::Managed => capitalize(noun),
+            Mode::Managed => capitalize(noun) + ":",
             Mode::Data => format!("Reads the {noun}"),
         };
         let markup = Markup::Markdown;
@@ -130,7 +130,9 @@ impl Subject<'_> {
             .as_ref()
             .map(|it| format!(" in {}", markup.reason(it)));
         let mut names = join_briefly(known.names.len(), names);
-        if known.names.iter().any(|it| it.to_glob().contains('*')) {
+        if known.names.iter().any(|it| it.as_whole_text().is_none())
+            && known.names.iter().all(|it| !it.has_asterisk())
+        {
             names += " (`*` is an unknown part)";
         }
         Some(format!(
@@ -140,8 +142,8 @@ impl Subject<'_> {
         ))
     }
 
-    fn explain(&self, missing: &MissingPart) -> (String, Need) {
-        let (cause, need) = match missing {
+    fn explain(&self, known: &KnownParts) -> (String, Need) {
+        let (cause, need) = match &known.missing {
             MissingPart::Refused(reason) => {
                 return (
                     format!("It has no identity, because {reason}"),
@@ -201,6 +203,13 @@ impl Subject<'_> {
                 "its directory has no state and looks like an example or a module".into(),
                 Need::Nothing,
             ),
+            // The stack relies on defaults, but this resource may not.
+            MissingPart::ConfirmedDefault
+                if !known.uses_default
+                    && self.find_gap() != Some(GapReason::UnconfirmedDefault) =>
+            {
+                return self.explain_recorded_id();
+            }
             MissingPart::ConfirmedDefault => (
                 describe_gap_reason(GapReason::UnconfirmedDefault),
                 Need::Variables,
@@ -226,8 +235,7 @@ impl Subject<'_> {
         if self.mode == Mode::Data {
             return (String::new(), Need::Impossible);
         }
-        let gap = self.stack.find_block_gap(self.id, &self.snapshot.registry);
-        let (cause, need) = match gap {
+        let (cause, need) = match self.find_gap() {
             _ if !has_key(self.resource_type) => {
                 return (describe_comparison(false, cause), Need::Impossible);
             }
@@ -262,6 +270,19 @@ impl Subject<'_> {
             Some(gap) => (describe_gap_reason(gap), Need::State),
         };
         (self.state_effect(&cause), need)
+    }
+
+    fn find_gap(&self) -> Option<GapReason> {
+        match self
+            .stack
+            .find_block_gap(self.id, &self.snapshot.registry)?
+        {
+            // Such a setting has no name, so the state could only reveal its account.
+            GapReason::NoState if OverlapType::is_scope_wide(self.resource_type) => {
+                Some(GapReason::UnknownScope)
+            }
+            gap => Some(gap),
+        }
     }
 
     fn awaits_state(&self) -> bool {

@@ -365,9 +365,8 @@ fn describe_size(gap: &Gap) -> String {
         }
         GapReason::Limit => {
             return format!(
-                "Findings may be missing because the analysis of {} hit {}",
-                named_stacks(),
-                causes("limit")
+                "Findings may be missing, because gantrycd-ls stopped analyzing {} at a size limit",
+                named_stacks()
             );
         }
         GapReason::DeletedStack => {

@@ -12,7 +12,7 @@ use gantrycd_base::text::{
     capitalize, count_noun, describe_stacks_up_to, join_briefly, join_first, join_with, quote,
     shell_word,
 };
-use gantrycd_identity::Address;
+use gantrycd_identity::{Address, ProviderRules};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::GapReason;
 
@@ -26,7 +26,7 @@ const MAX_NAMES: usize = 3;
 /// The maximum number of edits that get a line of their own in the short form.
 const MAX_LINES: usize = 10;
 
-const UNUSED_FILE: &str = "no stack is known to use the file";
+const UNUSED_FILE: &str = "used by no known stack";
 
 #[derive(Default)]
 pub struct UncheckedLines {
@@ -73,6 +73,7 @@ impl UncheckedLines {
         let mut unchecked = Self::default();
         let mut edits = Vec::<Edit>::new();
         let mut positions = BTreeMap::new();
+        let mut seen = BTreeSet::new();
         for ((effect, cause), group) in &groups {
             let (reason, remedy) = cause.explain(advisor, review, group);
             unchecked.lines.push(format!(
@@ -85,14 +86,21 @@ impl UncheckedLines {
                 unchecked.next_step.get_or_insert(remedy);
             }
             for (subject, stacks) in &group.subjects {
-                // A block that several stacks share is one edit, listed under its worst effect.
-                let position = *positions.entry(subject).or_insert(edits.len());
+                // In each stack, a block is only listed under its worst effect.
+                let others = stacks
+                    .iter()
+                    .filter(|stack| seen.insert((subject, **stack)));
+                let others: BTreeSet<_> = others.copied().collect();
+                if others.is_empty() && !stacks.is_empty() {
+                    continue;
+                }
+                let position = *positions.entry((subject, effect)).or_insert(edits.len());
                 match edits.get_mut(position) {
-                    Some(edit) => edit.stacks.extend(stacks),
+                    Some(edit) => edit.stacks.extend(others),
                     None => edits.push(Edit {
                         effect: *effect,
                         subject,
-                        stacks: stacks.clone(),
+                        stacks: others,
                         reason: reason.clone(),
                     }),
                 }
@@ -128,23 +136,38 @@ fn summarize(edits: &[Edit]) -> Vec<String> {
     match rest {
         [] => {}
         [only] if named.is_empty() => lines.push(describe(only, "; see `--details`")),
-        _ => {
-            let by_effect = rest.chunk_by(|a, b| a.effect == b.effect);
-            let counts = by_effect.map(|it| count_noun(it.len(), name_effect(it[0].effect).1));
-            let stacks: BTreeSet<_> = rest.iter().flat_map(|it| &it.stacks).copied().collect();
-            let place = match stacks.len() {
-                _ if rest.iter().any(|it| it.stacks.is_empty()) => String::new(),
-                1 => locate_briefly(&stacks),
-                count => format!(" in {count} stacks"),
-            };
-            let lead = if named.is_empty() { "" } else { "plus " };
-            lines.push(format!(
-                "{lead}{}{place} (see `--details`)",
-                join_with("and", counts)
-            ));
+        _ if named.is_empty() => {
+            let reason = find_main_reason(rest);
+            lines.push(format!("{} ({reason}; see `--details`)", count_edits(rest)));
         }
+        _ => lines.push(format!("plus {} (see `--details`)", count_edits(rest))),
     }
     lines
+}
+
+/// Counts edits by effect, as in "2 updates and 1 addition in `web`".
+fn count_edits(edits: &[Edit]) -> String {
+    let (files, blocks): (Vec<_>, Vec<_>) = edits
+        .iter()
+        .partition(|it| it.stacks.is_empty() && !is_dangerous(it.effect));
+    let by_effect = blocks.chunk_by(|a, b| a.effect == b.effect);
+    let counts = by_effect.map(|it| count_noun(it.len(), name_effect(it[0].effect).1));
+    let stacks: BTreeSet<_> = blocks.iter().flat_map(|it| &it.stacks).copied().collect();
+    let has_one_place = files.is_empty() && stacks.len() == 1;
+    let place = has_one_place.then(|| locate_briefly(&stacks));
+    let files = (!files.is_empty()).then(|| count_noun(files.len(), "edited file"));
+    join_with("and", counts.chain(files)) + &place.unwrap_or_default()
+}
+
+fn find_main_reason(edits: &[Edit]) -> String {
+    let mut counts = BTreeMap::<_, usize>::new();
+    for edit in edits {
+        *counts.entry(&edit.reason).or_default() += 1;
+    }
+    let lead = if counts.len() > 1 { "mostly " } else { "" };
+    let main = counts.into_iter().max_by_key(|(_, count)| *count);
+    main.map(|(reason, _)| format!("{lead}{reason}"))
+        .unwrap_or_default()
 }
 
 fn is_dangerous(effect: EditEffect) -> bool {
@@ -249,6 +272,20 @@ impl Group {
         }
     }
 
+    /// Returns what the edited resources' provider calls a scope, such as "account", if they agree.
+    fn find_scope_noun(&self) -> Option<&'static str> {
+        let mut nouns = self.subjects.keys().map(|subject| {
+            let resource_type = Address::parse(subject)?.resource_type;
+            Some(
+                ProviderRules::for_type(&resource_type)
+                    .behavior
+                    .scope_noun(),
+            )
+        });
+        let first = nouns.next()?;
+        first.filter(|_| nouns.all(|it| it == first))
+    }
+
     /// Lists the group's edits, as in "`module.cdn` and `module.dns` in stack `web`".
     fn name_edits(&self, names_all: bool) -> String {
         let count = self.subjects.len();
@@ -300,6 +337,12 @@ impl Cause {
                     format!("run `gantrycd-ls refresh --modules --since {since}`"),
                 )
             }
+            Self::Gap(gap @ GapReason::UnknownScope) => {
+                let reason = group
+                    .find_scope_noun()
+                    .map(|noun| format!("unknown {noun}"));
+                return (reason.unwrap_or(name_gap(gap).to_owned()), advise(gap));
+            }
             Self::Gap(gap) => (name_gap(gap), advise(gap)),
             Self::GapElsewhere(gap) => {
                 let reason = format!(
@@ -329,7 +372,7 @@ impl Cause {
                 GapRemedy::Plan.to_string(),
             ),
             Self::NoCaller => (
-                "no stack calls this module",
+                "called by no known stack",
                 "review the stacks that use the module. If you apply its directory, add a `stack` \
                  block for it to gantrycd.hcl"
                     .to_owned(),

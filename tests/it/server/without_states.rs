@@ -58,7 +58,7 @@ fn the_hover_has_the_known_part_the_missing_part_and_one_remedy() {
         (
             "aws_iam_role",
             "name = lower(join(\"-\", [var.open, \"CI\"]))",
-            "Role `*-ci` (`*` is an unknown part)",
+            "Role: `*-ci` (`*` is an unknown part)",
             Some("`var.open` is unknown"),
             VARIABLES,
         ),
@@ -72,7 +72,7 @@ fn the_hover_has_the_known_part_the_missing_part_and_one_remedy() {
         (
             "aws_iam_account_alias",
             "account_alias = \"acme\"",
-            "Setting `acme`",
+            "Setting: `acme`",
             Some("account is unknown"),
             FETCH,
         ),
@@ -107,7 +107,7 @@ fn the_hover_has_the_known_part_the_missing_part_and_one_remedy() {
         (
             "google_project_iam_member",
             "project = \"shop-prod\"\nrole = \"r\"\nmember = \"m\"",
-            "Grant `m`",
+            "Grant: `m`",
             Some("by its arguments"),
             None,
         ),

@@ -449,19 +449,22 @@ fn one_save_writes_or_names_the_other_file_of_a_move() {
 fn the_hover_of_a_duplicate_needs_no_scrolling_and_a_recipe_opens_rendered() {
     run_script("duplicates", || {
         let workspace = Example::copy();
-        for (name, stacks) in [
-            ("orders", &["api", "shop"][..]),
-            ("mails", &["api", "shop", "billing"]),
-        ] {
-            for stack in stacks {
+        let bucket = |name| {
+            format!("resource \"aws_s3_bucket\" \"{name}\" {{\n  bucket = \"acme-{name}\"\n}}\n")
+        };
+        for (name, count) in [("applied", 2), ("shared", 3), ("remote", 3), ("scratch", 3)] {
+            for stack in ["api", "shop", "billing"].iter().take(count) {
                 let file = |file: &str| format!("{name}/{stack}/{file}");
-                let queue =
-                    format!("resource \"aws_sqs_queue\" \"{name}\" {{\n  name = \"{name}\"\n}}\n");
-                let arn = format!("arn:aws:sqs:eu-west-1:111122223333:{name}");
-                let row = format!("aws_sqs_queue.{name} arn={arn} .name={name}");
-                let state = file("terraform.tfstate");
-                workspace.write(&file("main.tf"), queue);
-                workspace.write(&state, gantrycd_support::fixture::state_json(&state, &row));
+                workspace.write(&file("main.tf"), bucket(name));
+                let row = format!(
+                    "aws_s3_bucket.{name} arn=arn:aws:s3:::acme-{name} .bucket=acme-{name}"
+                );
+                let (state, backend) = (file("terraform.tfstate"), file("backend.tf"));
+                match name {
+                    "scratch" => {}
+                    "remote" => workspace.write(&backend, format!("terraform {{\n  backend \"s3\" {{\n    bucket = \"states\"\n    key = \"{stack}\"\n  }}\n}}\n")),
+                    _ => workspace.write(&state, gantrycd_support::fixture::state_json(&state, &row)),
+                }
             }
         }
         workspace

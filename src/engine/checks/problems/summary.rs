@@ -17,6 +17,7 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 use gantrycd_base::text::{count_noun, describe_stacks, join_briefly};
 use gantrycd_claims::Harm;
 use gantrycd_identity::overlap::OverlapRelation;
+use gantrycd_identity::{Address, ResourceType};
 use gantrycd_inputs::config::ALLOW;
 use gantrycd_inputs::project::StackId;
 
@@ -189,7 +190,17 @@ fn describe_losses(losses: &[&(&Finding, &Impact)], harm: &Impact) -> Option<Str
         let names = stacks.iter().map(|it| it.name());
         objects += &format!(" in {}", describe_stacks(names));
     }
-    Some(format!("the contents of {objects} are lost"))
+    let mut addresses = losses
+        .iter()
+        .filter_map(|(it, _)| Address::parse(it.address.as_ref()?));
+    // Some objects, such as a public IP address, can't be restored even though they hold nothing.
+    Some(
+        if addresses.all(|it| ResourceType::find(&it.resource_type).holds_data) {
+            format!("the contents of {objects} are lost")
+        } else {
+            format!("recreating {objects} wouldn't undo the loss")
+        },
+    )
 }
 
 impl<'a> ProblemSummary<'a> {

@@ -26,6 +26,8 @@ use crate::report::Need;
 pub(super) struct Instance {
     pub(super) stack: StackId,
     pub(super) row: Option<RowRef>,
+    /// The module calls that lead to the block, if it has no row.
+    pub(super) calls: Vec<Box<str>>,
     /// The identity or name, followed by anything unusual about it, as Markdown.
     pub(super) lines: Vec<String>,
     /// Why the identity is missing, as a plain sentence, and what would supply it.
@@ -89,6 +91,17 @@ impl HoverPrinter<'_> {
                 let name = match address {
                     Some(address) if has_one_stack => address,
                     Some(address) => format!("{address} in {stack}"),
+                    None if instances
+                        .iter()
+                        .filter(|it| it.stack == instance.stack)
+                        .count()
+                        > 1 =>
+                    {
+                        format!(
+                            "{} in {stack}",
+                            code(format!("module.{}", instance.calls.join(".module.")))
+                        )
+                    }
                     None => capitalize(&stack),
                 };
                 format!("- {name}: {}", instance.lines.join("  \n  "))

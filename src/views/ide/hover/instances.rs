@@ -132,6 +132,7 @@ impl HoverPrinter<'_> {
         Instance {
             stack: at.stack,
             row: Some(at),
+            calls: Vec::new(),
             lines,
             reason,
         }
@@ -139,16 +140,21 @@ impl HoverPrinter<'_> {
 
     fn describe_unknown(&self, stack: StackId, id: ResourceId, row: Option<RowRef>) -> Instance {
         let address = row.map(|row| self.snapshot.address(row));
+        let planned = self.snapshot.stacks.plan(stack);
         let mut instance = Instance {
             stack,
             row,
+            calls: planned
+                .tree
+                .iter()
+                .flat_map(|it| it.call_path(id.module_node))
+                .collect(),
             lines: Vec::new(),
             reason: None,
         };
         let Some(missing) = MissingIdentity::find(self.snapshot, (stack, id), address) else {
             return instance;
         };
-        let planned = self.snapshot.stacks.plan(stack);
         let block = planned.resource(id).base().block();
         let resource_type = block.label().unwrap_or_default();
         let is_worth_explaining = !missing.reason.is_empty()

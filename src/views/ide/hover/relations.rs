@@ -82,16 +82,16 @@ impl HoverPrinter<'_> {
             Some(row) => self.markdown_link(text, self.snapshot.location(row)),
             None => self.markdown_link(text, locate_end(&related.end, self.snapshot)),
         };
+        let by_stack = rows.chunk_by(|a, b| a.end.stack() == b.end.stack());
+        let stacks = by_stack.map(|it| link(stack_phrase(it[0].end.stack().name()), it[0]));
+        let stacks: Vec<_> = stacks.collect();
+        let list_stacks = || join_first(MAX_NAMES, stacks.len(), &stacks);
+        // The duplicate's diagnostic names the blocks, and a second line would hide its quick fix.
+        if rows[0].relation == RowRelation::Claimant && stacks.len() > 1 {
+            return list_stacks();
+        }
         if rows.len() > MAX_LINKS {
-            let by_stack = rows.chunk_by(|a, b| a.end.stack() == b.end.stack());
-            let stacks: Vec<_> = by_stack
-                .map(|it| link(stack_phrase(it[0].end.stack().name()), it[0]))
-                .collect();
-            return format!(
-                "{} resources in {}",
-                rows.len(),
-                join_first(MAX_NAMES, stacks.len(), stacks)
-            );
+            return format!("{} resources in {}", rows.len(), list_stacks());
         }
         let links = rows.iter().enumerate().map(|(position, related)| {
             let end = &related.end;

@@ -47,7 +47,7 @@ fn a_cut_search_for_users_counts_while_an_object_is_removed() {
     assert!(cached.contains("the analysis of stack `a` hit"), "{cached}");
     let details = run(FEW_STEPS, "check --since=HEAD --details");
     assert!(
-        details.contains("stack `a` hit 1 limit (500 steps in one stack)"),
+        details.contains("stack `a` at a size limit (500 steps in one stack)"),
         "{details}"
     );
 

@@ -221,7 +221,7 @@ fn only_the_gaps_that_can_hide_an_effect_are_printed() {
     repository.write("data/variables.tf", "variable \"name\" {}\n");
     assert_eq!(
         gap_lines(),
-        "Not checked: may replace `aws_sns_topic.sales` in `data` (unknown value)"
+        "Not checked for effects on other stacks: may replace `aws_sns_topic.sales` in `data` (unknown value)"
     );
     let report = repository.report("");
     assert_eq!(report.lines().count(), 3, "{report}");

@@ -48,7 +48,7 @@ fn deletions_and_replacements_are_named_first_and_the_rest_is_counted() {
     repository.write("a/main.tf", after.concat() + variable);
     let list = || {
         let report = repository.run("check --since=HEAD").out;
-        let (_, list) = report.split_once("Not checked:\n").expect(&report);
+        let (_, list) = report.split_once("other stacks:\n").expect(&report);
         let lines = list.lines().map_while(|line| line.strip_prefix("  "));
         Vec::from_iter(lines.map(|line| line.split(" in `a`").next().unwrap().to_owned()))
     };
@@ -72,6 +72,26 @@ fn deletions_and_replacements_are_named_first_and_the_rest_is_counted() {
     repository.commit();
     repository.write("a/main.tf", variable);
     assert_eq!(list()[10..], ["plus 3 deletions"]);
+}
+
+#[test]
+fn a_stack_that_starts_to_call_a_module_is_not_said_to_replace_its_resources() {
+    let topic = |name: &str| {
+        TOPIC.replace("= \"sales\"", &format!("= var.{name}"))
+            + "variable \"x\" {}\nvariable \"y\" {}\n"
+    };
+    let call = "variable \"x\" {}\nvariable \"y\" {}\nmodule \"m\" {\n  source = \"../m\"\n  x = var.x\n  y = var.y\n}\n";
+    let repository = Repository::new(&[("a", call), ("b", "")]);
+    repository.write("m/main.tf", topic("x"));
+    repository.commit();
+    repository.write("m/main.tf", topic("y"));
+    repository.write("b/main.tf", call);
+    let report = repository.run("check --since=HEAD").out;
+    assert!(
+        report.contains("may replace `module.m.aws_sns_topic.sales` in `a` ("),
+        "{report}"
+    );
+    assert!(report.contains("plus 1 addition in `b`"), "{report}");
 }
 
 #[test]

@@ -15,6 +15,8 @@ use super::take_fix::describe_release;
 use super::{Investigate, Recipe, name_stacks};
 use crate::model::{Command, Phrase};
 
+const CHOOSE_VALUE: &str = "choose another value for";
+
 /// Advice to revise the edit to `target`. Only valid if the edit is the user's own and no state
 /// shows it as applied. Without a base revision to compare with, the block must have a single
 /// instance in a single stack.
@@ -126,7 +128,11 @@ impl Revise {
                 format!("if your edit hasn't been applied anywhere yet, {action}. Otherwise, ");
             return Phrase::from(help).then(Recipe::AppliedEdit);
         }
-        let mut help = Phrase::from(format!("if {target} hasn't been applied yet, {action}. "));
+        // A duplicate's hover only has two lines for its help.
+        let action = Phrase::by_medium(action.replacen(CHOOSE_VALUE, "change", 1), action);
+        let mut help = Phrase::from(format!("if {target} hasn't been applied yet, "))
+            .then(action)
+            .then(". ");
         if target.is_shared {
             help = help.then(match revision {
                 Revision::Rename(_, Some(Alternative::WorkspaceName)) => {
@@ -153,7 +159,7 @@ impl Revise {
             _ => help
                 .then("Otherwise, ")
                 .then(Command::fetch(["--all"]))
-                .then(" and check again"),
+                .then(Phrase::by_medium(String::new(), " and check again".into())),
         }
     }
 }
@@ -204,7 +210,7 @@ impl Revision {
                     }
                     Some(Alternative::IgnoreComment | Alternative::WorkspaceName) | None => "",
                 };
-                format!("choose another value for {name}{alternative}")
+                format!("{CHOOSE_VALUE} {name}{alternative}")
             }
             Self::MergeInto(owner) => format!(
                 "point it at the right object. If it's meant for this one, merge its settings into \

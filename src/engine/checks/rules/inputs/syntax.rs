@@ -56,7 +56,12 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
     let findings = errors.map(|(error, span)| {
         let mut finding = CHECK
             .finding(Location::new(path, span), capitalize(&error.to_string()))
-            .with_note("values that depend on this code are unknown");
+            .with_note(if matches!(error, SyntaxError::InvalidYaml(_)) {
+                "gantrycd-ls reads this file for the values that it passes to Terraform, and treats \
+                 them as unknown. If the file works for you, there is nothing to fix"
+            } else {
+                "values that depend on this code are unknown"
+            });
         if error.limit().is_some() || matches!(error, SyntaxError::InvalidYaml(_)) {
             // The file may be fine: Terraform allows deeper nesting than our parser, and GitHub
             // accepts some invalid YAML.

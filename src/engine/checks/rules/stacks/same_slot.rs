@@ -114,7 +114,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
             let doubt =
                 doubt_failure(snapshot, conflict).filter(|_| !wording.has_recorded_consumer());
             finding
-                .with_notes(doubt)
+                .with_details(doubt)
                 .with_notes(
                     (used.effect == OverlapEffect::AdoptsIfEqual).then_some(FAILS_IF_DIFFERENT),
                 )

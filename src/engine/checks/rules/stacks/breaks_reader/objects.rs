@@ -228,8 +228,10 @@ fn describe_use(snapshot: &Snapshot, consumer: &AffectedConsumer) -> String {
         Some(attribute) if consumer.confidence == Confidence::Proven => {
             format!("{name} refers to it by ID in `{attribute}`")
         }
-        Some(attribute) if consumer.is_from_read => format!("{name} refers to it in `{attribute}`"),
-        Some(attribute) => format!("{name} refers to it by name in `{attribute}`"),
+        Some(attribute) if consumer.confidence == Confidence::Named && !consumer.is_from_read => {
+            format!("{name} refers to it by name in `{attribute}`")
+        }
+        Some(attribute) => format!("{name} refers to it in `{attribute}`"),
         None => format!("{name} reads it"),
     }
 }

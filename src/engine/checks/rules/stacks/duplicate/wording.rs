@@ -130,12 +130,17 @@ impl DuplicateWording<'_> {
         } else {
             format!("as {addresses}")
         };
-        self.titled(format!(
-            "{} is also declared {others}",
-            capitalize(&self.object())
-        ))
-        .tentative_in(tentative.stack)
-        .with_step(self.advise_on_new(tentative, Some(Alternative::IgnoreComment)))
+        let mut finding = self
+            .titled(format!(
+                "{} is also declared {others}",
+                capitalize(&self.object())
+            ))
+            .tentative_in(tentative.stack);
+        // An editor's hover lists every other block, which leaves no room for the caveat.
+        if let Some(caveat) = finding.text.notes.last_mut().filter(|_| count > 1) {
+            caveat.visibility = NoteVisibility::Reports;
+        }
+        finding.with_step(self.advise_on_new(tentative, Some(Alternative::IgnoreComment)))
     }
 
     /// Builds the finding for resources that share an identity tag even though each has its own
@@ -212,7 +217,7 @@ impl DuplicateWording<'_> {
             names_result && change.on_conflict == Some(OnConflict::AdoptsIfEqual);
         let mut finding = self
             .titled(title)
-            .with_notes(
+            .with_details(
                 doubt_failure(self.snapshot, self.conflict)
                     .filter(|_| owner.is_none() && !is_renamed),
             )

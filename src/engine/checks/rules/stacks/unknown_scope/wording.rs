@@ -12,7 +12,7 @@ use gantrycd_analysis::{Snapshot, is_import_added};
 use gantrycd_base::cache::Digest;
 use gantrycd_base::text::{capitalize, quote, quote_briefly};
 use gantrycd_claims::{OtherScope, PossibleCollision, find_same_name};
-use gantrycd_identity::overlap::{OverlapRole, OverlapType};
+use gantrycd_identity::overlap::OverlapType;
 use gantrycd_identity::placeholder::placeholder;
 use gantrycd_identity::{Address, ProviderBehavior, ProviderRules, ResourceType};
 use gantrycd_inputs::project::{StackId, is_editable};
@@ -97,7 +97,7 @@ impl<'a> ScopeWording<'a> {
                 "they conflict if both stacks use the same {scope}, which is unknown for {stack}"
             )
         };
-        let is_setting = is_scope_wide(&address.resource_type);
+        let is_setting = OverlapType::is_scope_wide(&address.resource_type);
         let title = if is_setting {
             capitalize(&format!("{other} also declares this {scope}-wide {noun}"))
         } else {
@@ -259,16 +259,6 @@ impl<'a> ScopeWording<'a> {
         }
         label
     }
-}
-
-/// Whether an account or project has room for only one object of this type, whatever its name.
-fn is_scope_wide(resource_type: &str) -> bool {
-    let rules = OverlapType::find(resource_type)
-        .into_iter()
-        .flat_map(|it| &it.rules);
-    rules
-        .map(|id| id.rule())
-        .any(|it| it.role == OverlapRole::Slot && it.key.is_empty())
 }
 
 fn locate_resource(stack: &LazyStack, address: &Address) -> Option<Location> {
