@@ -13,7 +13,7 @@ use std::sync::Arc;
 
 use gantrycd_analysis::{Snapshot, configured_uses};
 use gantrycd_base::files::resolve_directories;
-use gantrycd_base::text::{describe_stack, escape_control_characters};
+use gantrycd_base::text::{capitalize, describe_stack, escape_control_characters};
 use gantrycd_claims::links_to_stack;
 use gantrycd_inputs::project::{StackId, StackInput};
 use gantrycd_inputs::settings::Settings;
@@ -166,7 +166,7 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
     }
     // These files may affect a stack that is missing from the list.
     for (path, kind) in unused {
-        let advice = kind.advice();
+        let advice = capitalize(&kind.advice("it"));
         super::print_message(format!(
             "warning: no stack is known to use {path}. {advice}"
         ));

@@ -28,10 +28,15 @@ async function assertFullyVisible(page, name) {
     // Point at the resource type, where terraform-ls has a hover too.
     const target = { boundingBox: async () => box && { ...box, x: box.x + 100 } };
     const shown = await showHover(page, target, `arn:aws:s3:::acme-${name}`);
-    return (await shown.innerText()).includes('Resource Type') && shown;
+    const hasFix = await shown.getByText('Quick Fix...').waitFor({ state: 'attached', timeout: 3_000 }).then(() => true, () => false);
+    if (hasFix && (await shown.innerText()).includes('Resource Type')) {
+      return shown;
+    }
+    // A hover that opened before every answer arrived isn't updated.
+    await page.keyboard.press('Escape');
+    return false;
   });
   const link = hover.getByText('Quick Fix...');
-  await link.waitFor({ state: 'attached' });
   await screenshot(page, `duplicate-${name}`);
   const [frame, box] = [await hover.boundingBox(), await link.boundingBox()];
   assert.ok(box.y + box.height <= frame.y + frame.height, `the link is cut off: ${await hover.innerText()}`);
@@ -48,7 +53,7 @@ await runScenario(async () => {
   const file = path.join(WORKSPACE, 'applied/api/main.tf');
   await withEditor({ install: PACKAGE, beside: BESIDE, query: [['openFile', file]] }, async page => {
     await assertFullyVisible(page, 'applied');
-    for (const name of ['remote', 'scratch', 'shared']) {
+    for (const name of ['remote', 'local', 'shared']) {
       await page.keyboard.press('Escape');
       await open(page, `${name}/api/main.tf`);
       await assertFullyVisible(page, name);
@@ -60,6 +65,7 @@ await runScenario(async () => {
     await page.keyboard.press('Control+g');
     await page.keyboard.type('3:19\n');
     await page.keyboard.type('new');
+    await page.locator('.monaco-editor .squiggly-warning').nth(1).waitFor({ state: 'attached' });
     const action = page.locator('.action-widget .monaco-list-row', { hasText: 'Open the recipe' });
     await waitUntil('the recipe is offered', async () => {
       await page.keyboard.press('Escape');

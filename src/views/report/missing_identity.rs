@@ -76,6 +76,7 @@ impl MissingIdentity {
             _ => None,
         };
         let heading = match (&incomplete_id, mode) {
+            _ if need == Need::Instances => None,
             (Some(id), Mode::Managed) => {
                 Some(format!("Incomplete ID {}", Markup::Markdown.code(id)))
             }
@@ -117,8 +118,10 @@ impl Subject<'_> {
         } else {
             "object"
         };
+        let mut globs = known.names.iter().map(|it| it.to_glob());
+        let has_known_part = globs.any(|it| it.contains(char::is_alphanumeric));
         let start = match self.mode {
-            _ if known.names.is_empty() => return None,
+            _ if !has_known_part => return None,
             Mode::Managed if !has_noun => "Named".to_owned(),
             Mode::Managed => capitalize(noun) + ":",
             Mode::Data => format!("Reads the {noun}"),
@@ -223,10 +226,11 @@ impl Subject<'_> {
             let reason = "Its ID comes from the state, which hasn't been fetched";
             return (reason.to_owned(), Need::RecordedId);
         }
-        (
-            "Its ID is only known after an apply".to_owned(),
-            Need::Nothing,
-        )
+        let reason = match self.mode {
+            Mode::Managed => "Its ID is only known after an apply",
+            Mode::Data => "Its ID is only known once Terraform reads it",
+        };
+        (reason.to_owned(), Need::Nothing)
     }
 
     /// Explains whether a resource that can't have an identity is compared by its arguments instead.
@@ -235,7 +239,9 @@ impl Subject<'_> {
         if self.mode == Mode::Data {
             return (String::new(), Need::Impossible);
         }
-        let (cause, need) = match self.find_gap() {
+        let registry = &self.snapshot.registry;
+        let is_compared = self.stack.compares_all_instances(self.id, registry);
+        let (cause, need) = match self.find_gap().filter(|_| !is_compared) {
             _ if !has_key(self.resource_type) => {
                 return (describe_comparison(false, cause), Need::Impossible);
             }

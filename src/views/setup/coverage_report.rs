@@ -15,12 +15,14 @@ use gantrycd_analysis::{
 };
 use gantrycd_base::text::{
     capitalize, count_noun, describe_counted_stacks, describe_stacks, join_briefly, join_first,
+    quote_briefly,
 };
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::GapReason;
 use serde::Serialize;
 
 use super::remedy::GapRemedy;
+use super::unchecked_lines::name_gap;
 use super::{Advisor, Recommendation, RefreshScope};
 use crate::report::Markup;
 
@@ -58,6 +60,8 @@ pub struct GapReport {
     pub(crate) message: String,
     #[serde(skip)]
     without_remedy: String,
+    #[serde(skip)]
+    causes: Vec<String>,
     #[serde(skip)]
     only_remedy: Option<Discriminant<GapRemedy>>,
 }
@@ -98,6 +102,7 @@ impl CoverageReport {
                 command: proposal.remedy().command(),
                 refresh: None,
                 message: format!("Some stacks weren't discovered: {}", proposal.remedy()),
+                causes: Vec::new(),
                 without_remedy: "Some stacks weren't discovered".to_owned(),
                 only_remedy: Some(discriminant(&proposal.remedy())),
             });
@@ -228,7 +233,10 @@ impl CoverageReport {
                 | GapReason::Limit
                     if change.is_some() =>
                 {
-                    Some(gap.without_remedy.clone())
+                    Some(gap.describe_blind_spot())
+                }
+                GapReason::DeletedStack if !is_listed(gap.reason) => {
+                    Some(gap.describe_blind_spot())
                 }
                 reason if !reason.is_setup_gap() && !is_listed(reason) => Some(gap.message.clone()),
                 _ => None,
@@ -238,6 +246,19 @@ impl CoverageReport {
 }
 
 impl GapReport {
+    /// Names what the gap hides, for the list of what wasn't checked in a change.
+    fn describe_blind_spot(&self) -> String {
+        let causes = quote_briefly(self.causes.len(), &self.causes);
+        let stacks = self.stack_names.iter().map(|it| Markup::Plain.stack(it));
+        let subject = match self.reason {
+            GapReason::DeletedStack => format!("deletes stack {causes}"),
+            _ if stacks.len() > 0 => format!("effects on {}", join_briefly(stacks.len(), stacks)),
+            _ if !causes.is_empty() => format!("the contents of {causes}"),
+            _ => "the rest of the repository".to_owned(),
+        };
+        format!("{subject} ({}; see `--details`)", name_gap(self.reason))
+    }
+
     fn new(advisor: &Advisor, gap: &Gap) -> Self {
         let stack_names: Vec<_> = gap.stacks.iter().map(|stack| stack.name()).collect();
         let mut message = describe_extent(gap);
@@ -256,6 +277,7 @@ impl GapReport {
             command: remedy.and_then(|remedy| remedy.command()),
             message,
             without_remedy,
+            causes: gap.main_causes.iter().map(ToString::to_string).collect(),
             only_remedy: advice
                 .as_ref()
                 .filter(|it| it.is_single())

@@ -78,21 +78,20 @@ impl OutsideFile {
         matches!(self, Self::Variables | Self::Backend)
     }
 
-    /// Returns the advice to show when no stack is known to use a file of this kind.
-    pub fn advice(self) -> String {
+    /// Returns the advice to show when no stack is known to use `file`, as an imperative clause.
+    pub fn advice(self, file: &str) -> String {
         let list = |option, key| {
-            format!("If you pass it with `{option}`, add it to `{key}` in {WORKSPACE_FILE}")
+            format!("if you pass {file} with `{option}`, add it to `{key}` in {WORKSPACE_FILE}")
         };
         match self {
             Self::Variables => list("-var-file", "var_files"),
             Self::Backend => list("-backend-config", "backend_files"),
-            Self::Terragrunt => {
-                "If Terragrunt reads it, use Terragrunt to find the affected units, or plan all \
-                 units"
-                    .to_owned()
-            }
+            Self::Terragrunt => format!(
+                "if Terragrunt reads {file}, use Terragrunt to find the affected units, or plan \
+                 all units"
+            ),
             Self::Generator(name) => format!(
-                "gantrycd-ls doesn't read {name} files, so use {name} to find the affected stacks"
+                "use {name} to find the affected stacks, because gantrycd-ls doesn't read its files"
             ),
         }
     }

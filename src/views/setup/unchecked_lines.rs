@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use gantrycd_analysis::{ChangeReach, EditEffect, EditObstacle, Gap, Snapshot};
 use gantrycd_base::text::{
     capitalize, count_noun, describe_stacks_up_to, join_briefly, join_first, join_with, quote,
-    shell_word,
+    quote_briefly, shell_word,
 };
 use gantrycd_identity::{Address, ProviderRules};
 use gantrycd_inputs::project::StackId;
@@ -26,7 +26,7 @@ const MAX_NAMES: usize = 3;
 /// The maximum number of edits that get a line of their own in the short form.
 const MAX_LINES: usize = 10;
 
-const UNUSED_FILE: &str = "used by no known stack";
+const UNUSED_FILE: &str = "not linked to a stack";
 
 #[derive(Default)]
 pub struct UncheckedLines {
@@ -46,6 +46,8 @@ struct Group {
     /// The edited blocks and files by name, each with the stacks it was edited in. The set is empty
     /// for a file.
     subjects: BTreeMap<String, BTreeSet<StackId>>,
+    /// The arguments that may change in each edited resource.
+    arguments: BTreeMap<String, BTreeSet<Box<str>>>,
     /// The stacks to which the remedy applies.
     stacks: BTreeSet<StackId>,
 }
@@ -101,6 +103,7 @@ impl UncheckedLines {
                         effect: *effect,
                         subject,
                         stacks: others,
+                        arguments: group.arguments.get(subject),
                         reason: reason.clone(),
                     }),
                 }
@@ -116,6 +119,7 @@ struct Edit<'a> {
     effect: EditEffect,
     subject: &'a str,
     stacks: BTreeSet<StackId>,
+    arguments: Option<&'a BTreeSet<Box<str>>>,
     reason: String,
 }
 
@@ -124,11 +128,15 @@ fn summarize(edits: &[Edit]) -> Vec<String> {
     let describe = |edit: &Edit, hint: &str| {
         let (verb, _) = name_effect(edit.effect);
         let place = locate_briefly(&edit.stacks);
-        format!(
-            "{verb} {}{place} ({}{hint})",
-            quote(edit.subject),
-            edit.reason
-        )
+        // The block itself may be untouched, so say what would replace it.
+        let arguments = edit.arguments.filter(|it| !it.is_empty());
+        let cause = match (edit.effect, arguments.map(|it| quote_briefly(it.len(), it))) {
+            (EditEffect::Replaces, Some(names)) => format!(", because of {names}"),
+            (EditEffect::MayReplace, Some(names)) => format!(", as {names} may change"),
+            _ => String::new(),
+        };
+        let subject = quote(edit.subject);
+        format!("{verb} {subject}{place}{cause} ({}{hint})", edit.reason)
     };
     let dangerous = edits.partition_point(|it| is_dangerous(it.effect));
     let (named, rest) = edits.split_at(dangerous.min(MAX_LINES));
@@ -150,8 +158,9 @@ fn count_edits(edits: &[Edit]) -> String {
     let (files, blocks): (Vec<_>, Vec<_>) = edits
         .iter()
         .partition(|it| it.stacks.is_empty() && !is_dangerous(it.effect));
-    let by_effect = blocks.chunk_by(|a, b| a.effect == b.effect);
-    let counts = by_effect.map(|it| count_noun(it.len(), name_effect(it[0].effect).1));
+    let noun = |edit: &Edit| name_effect(edit.effect).1;
+    let by_effect = blocks.chunk_by(|a, b| noun(a) == noun(b));
+    let counts = by_effect.map(|it| count_noun(it.len(), noun(it[0])));
     let stacks: BTreeSet<_> = blocks.iter().flat_map(|it| &it.stacks).copied().collect();
     let has_one_place = files.is_empty() && stacks.len() == 1;
     let place = has_one_place.then(|| locate_briefly(&stacks));
@@ -178,6 +187,7 @@ fn is_dangerous(effect: EditEffect) -> bool {
 fn name_effect(effect: EditEffect) -> (&'static str, &'static str) {
     match effect {
         EditEffect::Deletes => ("deletes", "deletion"),
+        EditEffect::DeletesInstances => ("deletes instances of", "deletion"),
         EditEffect::Replaces => ("replaces", "replacement"),
         EditEffect::Renames => ("renames", "rename"),
         EditEffect::MayDelete => ("may delete", "possible deletion"),
@@ -208,16 +218,20 @@ fn group_edits(review: &Snapshot, change: &ChangeReach) -> BTreeMap<(EditEffect,
             .entry(name_block(&edit.subject))
             .or_default()
             .extend(own);
+        let arguments = group
+            .arguments
+            .entry(name_block(&edit.subject))
+            .or_default();
+        arguments.extend(edit.arguments.iter().cloned());
         group.stacks.extend(stacks);
     }
     for path in &change.unassigned_files {
         if let Some(kind) = OutsideFile::recognize(review, path)
-            && review
-                .revision
-                .as_ref()
-                .is_some_and(|it| it.edits_code_in(path))
+            && let Some(revision) = &review.revision
+            && revision.edits_code_in(path)
         {
             let effect = match kind {
+                _ if revision.adds_file(path) => EditEffect::Adds,
                 OutsideFile::Backend => EditEffect::MayRelocate,
                 _ => EditEffect::Changes,
             };
@@ -326,7 +340,10 @@ impl Cause {
             Self::File(OutsideFile::Variables) if advisor.finds_variable_files() => {
                 (UNUSED_FILE, GapRemedy::AddVariableFiles.to_string())
             }
-            Self::File(kind) => (UNUSED_FILE, kind.advice()),
+            Self::File(kind) => {
+                let file = group.subjects.keys().next().map(quote);
+                (UNUSED_FILE, kind.advice(&file.unwrap_or_default()))
+            }
             // The base revision may use a different version of the module, which `--since`
             // downloads too.
             Self::Gap(gap @ GapReason::ModuleNotInstalled) => {
@@ -353,7 +370,7 @@ impl Cause {
                 return (reason, advise(gap));
             }
             Self::UsesInState => (
-                "some dependencies only show up in state",
+                "stacks without state may also use it",
                 advise(GapReason::NoState),
             ),
             Self::UnknownStateAddress => (
@@ -382,7 +399,7 @@ impl Cause {
     }
 }
 
-fn name_gap(reason: GapReason) -> &'static str {
+pub(super) fn name_gap(reason: GapReason) -> &'static str {
     match reason {
         GapReason::NoState | GapReason::DeletedStack => "no state",
         GapReason::OldState
@@ -392,13 +409,13 @@ fn name_gap(reason: GapReason) -> &'static str {
         GapReason::ModuleNotInstalled | GapReason::ModuleInDownload => "module not downloaded",
         GapReason::ModuleNotFound => "module not found",
         GapReason::UnitFiles(_) | GapReason::UnreadUnits => "Terragrunt unit not fully read",
-        GapReason::NoConfiguration | GapReason::EmptySubmodule | GapReason::SparseCheckout => {
-            "missing configuration"
+        GapReason::NoConfiguration => "missing configuration",
+        GapReason::EmptySubmodule => "empty submodule",
+        GapReason::SparseCheckout => "sparse checkout",
+        GapReason::EncryptedFile => "encrypted file",
+        GapReason::UnreadableFile | GapReason::UnreadableValues | GapReason::UnreadFormat => {
+            "invalid or unreadable file"
         }
-        GapReason::UnreadableFile
-        | GapReason::UnreadableValues
-        | GapReason::EncryptedFile
-        | GapReason::UnreadFormat => "unreadable file",
         GapReason::UnnamedStack | GapReason::StackOrModule => "not a known stack",
         GapReason::UnknownScope | GapReason::UnknownScopeWithoutKey => {
             "unknown account, project or subscription"
@@ -415,6 +432,6 @@ fn name_gap(reason: GapReason) -> &'static str {
         GapReason::UnsupportedProvider => "unsupported provider",
         GapReason::NoRule => "no rule for the resource type",
         GapReason::Limit => "analysis limit reached",
-        GapReason::MayReplace | GapReason::UnconfirmedImport => "may force replacement",
+        GapReason::MayReplace | GapReason::UnconfirmedImport => "only a plan can tell",
     }
 }

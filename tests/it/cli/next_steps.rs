@@ -144,10 +144,7 @@ resource "aws_vpc" "v" {}
         );
     }
     let affected = run(workspace.root(), &["affected", "stacks/dev.yaml"]);
-    assert!(
-        affected.err.contains("doesn't read Atmos files"),
-        "{affected:?}"
-    );
+    assert!(affected.err.contains("Use Atmos to find"), "{affected:?}");
 
     assert!(
         run(workspace.root(), &["status"])

@@ -11,6 +11,7 @@
 //! nothing. Comparing the source text does.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -156,6 +157,11 @@ impl ChangedFiles {
 }
 
 impl Revision {
+    /// Whether a changed file is missing from the base revision.
+    pub fn adds_file(&self, path: &Path) -> bool {
+        (self.overlay.read(path)).is_err_and(|it| it.kind() == ErrorKind::NotFound)
+    }
+
     /// Whether a changed HCL file differs from the base revision in more than comments and
     /// formatting. Also returns `true` if neither version can be read.
     pub fn edits_code_in(&self, path: &Path) -> bool {

@@ -24,14 +24,14 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use gantrycd_claims::{RowRef, User, links_to_blocks, output_readers};
 use gantrycd_identity::overlap::{
     OverlapEffect, OverlapKey, OverlapRole, OverlapRule, OverlapType,
 };
 use gantrycd_identity::{Address, ResourceType, TagScheme, output_address};
-use gantrycd_inputs::project::{RowId, StackId};
+use gantrycd_inputs::project::{RowId, StackId, is_module_file};
 use gantrycd_language::eval::Location;
 use gantrycd_plan::causes::{InputEdits, OlderStack, OutputEdit, ResourceEdit, StackEdits};
 use gantrycd_plan::uses::{find_search, searchable_objects};
@@ -43,7 +43,7 @@ use super::has_other_inputs;
 use super::unchecked_edits::{EditAudit, UncheckedEdit, list_outside_blocks};
 use crate::harm::origins::has_newly_unread_code;
 use crate::harm::uses::{configured_uses, users_of};
-use crate::revision::unchecked_edits::{OtherStacks, find_gap};
+use crate::revision::unchecked_edits::{OtherStacks, find_gap, may_matter_to_others};
 use crate::snapshot::Snapshot;
 
 /// Everything that a change may affect, including the edits that couldn't be checked.
@@ -58,6 +58,8 @@ pub struct ChangeReach {
     /// Whether the change may edit or remove an object or output. If not, it can't take anything
     /// away from another stack.
     changes_objects: bool,
+    /// Whether code that wasn't read could be affected by the change, or be part of it.
+    may_reach_unread_code: bool,
     /// The stacks that the change edits or that have a saved plan.
     stacks: BTreeSet<StackId>,
     /// The gaps (reasons for not checking a resource) that are new with this change, or that apply
@@ -100,7 +102,14 @@ impl ChangeReach {
             .par_iter()
             .map(|it| Self::for_stack(snapshot, it, &files, &others))
             .collect();
+        let is_read = |path: &Path| {
+            is_module_file(path)
+                && snapshot
+                    .file(path)
+                    .is_some_and(|it| it.syntax_errors().is_empty())
+        };
         let mut reach = Self {
+            may_reach_unread_code: !files.paths.iter().all(|path| is_read(path)),
             unchecked: list_outside_blocks(snapshot, &files),
             unassigned_files: files.list_unassigned(snapshot),
             changes_objects: revision.is_some_and(|it| it.deleted_stacks().next().is_some()),
@@ -110,6 +119,7 @@ impl ChangeReach {
             reach.touched.extend(part.touched);
             reach.unchecked.extend(part.unchecked);
             reach.changes_objects |= part.changes_objects;
+            reach.may_reach_unread_code |= part.may_reach_unread_code;
             reach.stacks.extend(part.stacks);
             reach.own_gaps.extend(part.own_gaps);
         }
@@ -170,6 +180,10 @@ impl ChangeReach {
         let unchecked = audit.list_unchecked(&edits);
         let has_unread_code = old.is_some() && gaps.keys().any(|reason| reason.hides_code());
         Self {
+            may_reach_unread_code: has_unread_code
+                || !edits.outputs.is_empty()
+                || !edits.imports.is_empty()
+                || edits.resources.iter().any(may_matter_to_others),
             changes_objects: has_unread_code
                 || !edits.outputs.is_empty()
                 || edits
@@ -188,11 +202,11 @@ impl ChangeReach {
     }
 
     /// Whether something that wasn't checked for the given reason could hide an effect of the
-    /// change. `stack` is `None` if the reason applies to the whole workspace, in which case even
-    /// the edit itself may be hidden.
+    /// change. `stack` is `None` if the reason applies to the whole workspace, as for an
+    /// empty submodule.
     pub(crate) fn is_hidden_by(&self, reason: GapReason, stack: Option<StackId>) -> bool {
         let Some(stack) = stack else {
-            return true;
+            return self.may_reach_unread_code || !self.unchecked.is_empty();
         };
         match reason {
             // We can't tell whether an edit forces replacement, which only matters in a changed

@@ -29,13 +29,15 @@ use crate::snapshot::Snapshot;
 pub(super) use other_stacks::OtherStacks;
 use other_stacks::is_state_unknown;
 use resources::find_effect;
-pub(super) use resources::find_gap;
+pub(super) use resources::{find_gap, may_matter_to_others};
 
 pub struct UncheckedEdit {
     /// What was edited: a block's address, the name of a variable or output, or a file's path.
     pub subject: String,
     pub stack: Option<StackId>,
     pub effect: EditEffect,
+    /// The arguments of a resource whose values may differ from the base revision's.
+    pub arguments: Vec<Box<str>>,
     pub obstacle: EditObstacle,
 }
 
@@ -43,12 +45,14 @@ pub struct UncheckedEdit {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum EditEffect {
     Deletes,
+    /// The resource block stays, but its `count` or `for_each` no longer includes some instances.
+    DeletesInstances,
     Replaces,
     Renames,
-    MayDelete,
-    MayReplace,
     /// The stack may use a different state, or deploy to a different account, region or server.
     MayRelocate,
+    MayDelete,
+    MayReplace,
     Imports,
     Changes,
     Adds,
@@ -117,23 +121,26 @@ impl EditAudit<'_> {
             providers,
             imports,
         } = edits;
-        let mut found = Vec::new();
+        let resources = resources.iter().filter_map(|edit| {
+            Some(UncheckedEdit {
+                obstacle: self.audit_resource(edit)?,
+                subject: edit.address.to_string(),
+                stack: Some(self.stack.id),
+                effect: find_effect(self.stack, edit),
+                arguments: edit.arguments.clone(),
+            })
+        });
+        let mut found: Vec<_> = resources.collect();
         let mut add = |subject: String, effect: EditEffect, obstacle: Option<EditObstacle>| {
             let stack = Some(self.stack.id);
             found.extend(obstacle.map(|obstacle| UncheckedEdit {
                 subject,
                 stack,
                 effect,
+                arguments: Vec::new(),
                 obstacle,
             }));
         };
-        for edit in resources {
-            add(
-                edit.address.to_string(),
-                find_effect(edit),
-                self.audit_resource(edit),
-            );
-        }
         for edit in outputs {
             add(
                 output_address(&edit.name),
@@ -302,6 +309,7 @@ pub(super) fn list_outside_blocks(snapshot: &Snapshot, files: &ChangedFiles) -> 
         subject: "backend".to_owned(),
         stack: Some(*id),
         effect: EditEffect::MayRelocate,
+        arguments: Vec::new(),
         obstacle: EditObstacle::UnknownStateAddress,
     });
     let unused = snapshot.unused_directories.iter();
@@ -328,6 +336,7 @@ pub(super) fn list_outside_blocks(snapshot: &Snapshot, files: &ChangedFiles) -> 
             } else {
                 EditEffect::Deletes
             },
+            arguments: Vec::new(),
             obstacle,
         })
     });
@@ -353,6 +362,7 @@ fn list_unassigned_variables(snapshot: &Snapshot, files: &ChangedFiles) -> Vec<U
                     subject: cause.to_string(),
                     stack: Some(stack.id),
                     effect: EditEffect::Changes,
+                    arguments: Vec::new(),
                     obstacle: GapReason::UnknownValue.into(),
                 });
             }

@@ -21,6 +21,8 @@ use crate::fixes::allow_fix::acceptance_fix;
 use crate::model::{Finding, Fix, RelatedLocation, Severity, Text, codes};
 use crate::run::moved_objects::is_resolved_by_move;
 
+const DELETED_HERE: &str = "the block was deleted here";
+
 /// The findings that share a cause or, failing that, the sides of one conflict.
 #[derive(Clone)]
 pub struct Problem<'a> {
@@ -167,10 +169,13 @@ impl<'a> Problem<'a> {
                 .iter_mut()
                 .filter(|it| it.location == *stand_in)
             {
-                *related = RelatedLocation::new("the block was deleted here", line.clone());
+                *related = RelatedLocation::new(DELETED_HERE, line.clone());
             }
             if self.location == *stand_in {
                 self.location = line;
+                self.text
+                    .label
+                    .get_or_insert_with(|| DELETED_HERE.to_owned());
             }
         }
     }

@@ -190,17 +190,18 @@ fn describe_losses(losses: &[&(&Finding, &Impact)], harm: &Impact) -> Option<Str
         let names = stacks.iter().map(|it| it.name());
         objects += &format!(" in {}", describe_stacks(names));
     }
-    let mut addresses = losses
-        .iter()
-        .filter_map(|(it, _)| Address::parse(it.address.as_ref()?));
-    // Some objects, such as a public IP address, can't be restored even though they hold nothing.
-    Some(
-        if addresses.all(|it| ResourceType::find(&it.resource_type).holds_data) {
-            format!("the contents of {objects} are lost")
-        } else {
-            format!("recreating {objects} wouldn't undo the loss")
-        },
-    )
+    Some(if hold_data(losses.iter().copied()) {
+        format!("the contents of {objects} are lost")
+    } else {
+        format!("recreating {objects} wouldn't undo the loss")
+    })
+}
+
+/// Whether all the lost objects have contents. Others, such as a public IP address, can't be
+/// restored even though they hold nothing.
+fn hold_data<'a>(losses: impl Iterator<Item = &'a (&'a Finding, &'a Impact)>) -> bool {
+    let mut addresses = losses.filter_map(|(it, _)| Address::parse(it.address.as_ref()?));
+    addresses.all(|it| ResourceType::find(&it.resource_type).holds_data)
 }
 
 impl<'a> ProblemSummary<'a> {
@@ -304,7 +305,10 @@ impl<'a> ProblemSummary<'a> {
             None if objects.len() == 1 => {
                 return format!("{actor} {verb} {things}, and data is lost");
             }
-            None => return format!("{actor} {verb} {things}, and their contents are lost"),
+            None if hold_data(self.parts.iter()) => {
+                return format!("{actor} {verb} {things}, and their contents are lost");
+            }
+            None => return format!("{actor} {verb} {things}, which can't be undone"),
             Some(Effect::ComesFirst) => {
                 if let Some((held, _)) = self.parts.iter().find(|(it, _)| it.is_held_back()) {
                     return held.text.title.clone();

@@ -166,7 +166,10 @@ fn limit_to_assumed_states(snapshot: &Snapshot, finding: &mut Finding) -> bool {
         finding.text.label = None;
         finding.text.notes.clear();
         // Clear the causes, so that no summary presents the destruction as a fact.
-        finding.causes = Causes::default();
+        finding.causes = Causes {
+            deleted: finding.causes.deleted.take(),
+            ..Causes::default()
+        };
         finding.remedy = Remedy::default();
         finding.text.add_caveat(
             "this change only destroys the object if the resource that gives it up is the one \

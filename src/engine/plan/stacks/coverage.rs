@@ -364,6 +364,13 @@ impl Stack {
         of_new_instances.or_else(|| rows.find_map(|row| self.row_coverage(row, registry).gap()))
     }
 
+    /// Whether every instance of a block is compared, if only by its arguments.
+    pub fn compares_all_instances(&self, block: ResourceId, registry: &IdentityRegistry) -> bool {
+        let mut rows = self.rows_of_resource(block);
+        (self.find_unidentified(block)).is_none_or(|it| self.count_without_row(it) == 0)
+            && rows.all(|row| self.row_coverage(row, registry).gap().is_none())
+    }
+
     /// Whether a resource type manages anything outside the state, which `null_resource`, for
     /// example, doesn't.
     pub fn has_objects(&self, resource_type: &str, registry: &IdentityRegistry) -> bool {

@@ -104,7 +104,13 @@ impl HoverPrinter<'_> {
                     }
                     None => capitalize(&stack),
                 };
-                format!("- {name}: {}", instance.lines.join("  \n  "))
+                // A name is already introduced by a colon, as in "Queue: `orders`".
+                let separator = if instance.row.is_some() {
+                    ": "
+                } else {
+                    "  \n  "
+                };
+                format!("- {name}{separator}{}", instance.lines.join("  \n  "))
             });
         let omitted = (omitted > 0).then(|| format!("- and {omitted} more"));
         Vec::from_iter(items.chain(omitted)).join("\n")

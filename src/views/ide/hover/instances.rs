@@ -160,7 +160,8 @@ impl HoverPrinter<'_> {
         let is_worth_explaining = !missing.reason.is_empty()
             && planned.has_objects(resource_type, &self.snapshot.registry);
         let fallback = match missing.need {
-            Need::Impossible | Need::Instances | Need::Endpoint(_) => "No identity",
+            Need::Instances => "No instances",
+            Need::Impossible | Need::Endpoint(_) => "No identity",
             _ => "Identity unknown",
         };
         instance.lines.extend(

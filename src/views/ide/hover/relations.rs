@@ -75,8 +75,7 @@ impl HoverPrinter<'_> {
         lines
     }
 
-    /// Formats related resources as links. Each stack is named once, after its last resource: `a,
-    /// b in stack x, c in stack y`. A long list only links to the first resource in each stack.
+    /// Formats related resources as links. A long list only links to the first one in each stack.
     fn row_links(&self, rows: &[&RelatedRow]) -> String {
         let link = |text: String, related: &RelatedRow| match related.end.row() {
             Some(row) => self.markdown_link(text, self.snapshot.location(row)),
@@ -93,15 +92,13 @@ impl HoverPrinter<'_> {
         if rows.len() > MAX_LINKS {
             return format!("{} resources in {}", rows.len(), list_stacks());
         }
-        let links = rows.iter().enumerate().map(|(position, related)| {
+        let links = rows.iter().map(|related| {
             let end = &related.end;
-            let mut name = code(end_name(end, self.snapshot));
-            if rows
-                .get(position + 1)
-                .is_none_or(|next| next.end.stack() != end.stack())
-            {
-                name += &format!(" in {}", stack_phrase(end.stack().name()));
-            }
+            let name = format!(
+                "{} in {}",
+                code(end_name(end, self.snapshot)),
+                stack_phrase(end.stack().name())
+            );
             let attributes = describe_attributes(related).map(|it| format!(" ({it})"));
             link(name, related) + &attributes.unwrap_or_default()
         });

@@ -82,7 +82,7 @@ fn the_base_shows_which_block_of_a_duplicate_is_new() {
     for text in repository.advice() {
         assert_says(
             &text,
-            "in stack `b` hasn't been applied yet, choose another value for `bucket`",
+            "in stack `b` hasn't been applied yet",
             "is also created by",
         );
     }

@@ -164,7 +164,7 @@ fn the_help_of_a_problem_covers_each_missing_move() {
         "for_each = toset([\"shop-a\", \"shop-b\"])",
     );
     for text in repository.advice() {
-        assert_says(&text, "do the same for 1 related resource", "`removed`");
+        assert_says(&text, "do the same for every other resource", "`removed`");
     }
 }
 

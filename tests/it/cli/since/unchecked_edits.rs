@@ -75,6 +75,41 @@ fn deletions_and_replacements_are_named_first_and_the_rest_is_counted() {
 }
 
 #[test]
+fn removing_a_key_is_not_described_as_deleting_the_whole_resource() {
+    let queues = |names: &str| {
+        format!(
+            r#"
+variable "open" {{}}
+resource "aws_sqs_queue" "jobs" {{
+  for_each = toset([{names}])
+  name     = "${{each.key}}-${{var.open}}"
+}}
+"#
+        )
+    };
+    let repository = Repository::new(&[("a", &queues(r#""x", "y""#)), ("b", READER)]);
+    repository.write("a/main.tf", queues(r#""x""#));
+    let listed = list_unchecked(&repository).concat();
+    assert_says(&listed, "deletes instances of `aws_sqs_queue.jobs`", "adds");
+
+    repository.write("a/main.tf", "variable \"open\" {}\n");
+    let listed = list_unchecked(&repository).concat();
+    assert_says(&listed, "deletes `aws_sqs_queue.jobs`", "instances");
+}
+
+#[test]
+fn an_unassigned_backend_file_only_gets_its_own_line_if_it_existed_before() {
+    let repository = Repository::new(&[("a", TOPIC), ("b", READER)]);
+    let report = || repository.run("check --since=HEAD").out;
+    repository.write("a/env/backend.tfvars", "key = \"one\"\n");
+    assert_says(&report(), "adds `a/env/backend.tfvars`", "Next step");
+
+    repository.commit();
+    repository.write("a/env/backend.tfvars", "key = \"two\"\n");
+    assert_says(&report(), "Next step", "adds");
+}
+
+#[test]
 fn a_stack_that_starts_to_call_a_module_is_not_said_to_replace_its_resources() {
     let topic = |name: &str| {
         TOPIC.replace("= \"sales\"", &format!("= var.{name}"))
@@ -88,7 +123,7 @@ fn a_stack_that_starts_to_call_a_module_is_not_said_to_replace_its_resources() {
     repository.write("b/main.tf", call);
     let report = repository.run("check --since=HEAD").out;
     assert!(
-        report.contains("may replace `module.m.aws_sns_topic.sales` in `a` ("),
+        report.contains("may replace `module.m.aws_sns_topic.sales` in `a`, as `name`"),
         "{report}"
     );
     assert!(report.contains("plus 1 addition in `b`"), "{report}");
@@ -153,7 +188,7 @@ fn importing_a_generated_id_is_named_until_the_other_stacks_have_state() {
     let vpc = r#"resource "aws_vpc" "main" { cidr_block = "10.0.0.0/16" }"#;
     assert_eq!(
         import(vpc, "aws_vpc.main", "vpc-0123456789abcdef0"),
-        "(some dependencies only show up in state): imports `aws_vpc.main` in stack `a`"
+        "(stacks without state may also use it): imports `aws_vpc.main` in stack `a`"
     );
     repository.import_state("b", &[]);
     assert_eq!(list_unchecked(&repository).concat(), "");

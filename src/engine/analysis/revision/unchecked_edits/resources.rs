@@ -144,9 +144,14 @@ impl EditAudit<'_> {
 
 /// Classifies an edit to a resource. An update to its name may replace the object even if
 /// the provider's tables don't say so.
-pub(super) fn find_effect(edit: &ResourceEdit) -> EditEffect {
+pub(super) fn find_effect(stack: &Stack, edit: &ResourceEdit) -> EditEffect {
+    let is_declared = || {
+        let tree = stack.tree.as_deref();
+        tree.is_some_and(|it| it.find_resource(&edit.address).is_some())
+    };
     let mut arguments = edit.arguments.iter();
     match edit.action {
+        Action::Destroy if is_declared() => EditEffect::DeletesInstances,
         Action::Unknown if edit.block.is_some() && !edit.arguments.is_empty() => {
             EditEffect::MayReplace
         }
@@ -155,6 +160,17 @@ pub(super) fn find_effect(edit: &ResourceEdit) -> EditEffect {
         }
         action => action.into(),
     }
+}
+
+/// Whether an edit is more than an in-place update of arguments that no other stack can rely on.
+pub(crate) fn may_matter_to_others(edit: &ResourceEdit) -> bool {
+    let resource_type = &edit.address.resource_type;
+    edit.action != Action::Update
+        || edit.arguments.iter().any(|it| {
+            identifies(resource_type, it)
+                || is_passed_on(resource_type, it)
+                || is_searchable(resource_type, it)
+        })
 }
 
 /// Whether an argument is part of a name, ID or key that another stack could use too.

@@ -33,7 +33,7 @@ pub enum MoveRefusal {
          one stack, or see {BY_HAND}"
     )]
     Ambiguous(StackId),
-    #[error("the import IDs come from the state of {0}")]
+    #[error("the move needs `import` blocks, and the import IDs come from the state of {0}")]
     NoState(StackId),
     #[error("the block comes from {0}, but the object isn't in that stack's cached state")]
     OtherOrigin(StackId),

@@ -6,7 +6,7 @@
 
 use std::fmt;
 
-use gantrycd_base::text::{count_noun, describe_stacks, quote, quote_briefly};
+use gantrycd_base::text::{describe_stacks, quote, quote_briefly};
 use gantrycd_inputs::project::StackId;
 use serde::{Deserialize, Serialize};
 
@@ -88,10 +88,7 @@ impl TakeFix {
                     quote(to)
                 );
                 if *related > 0 {
-                    help += &format!(
-                        ", do the same for {}",
-                        count_noun(*related, "related resource")
-                    );
+                    help += ", do the same for every other resource that was renamed with it";
                 }
                 Phrase::from(help)
                     .then(", and confirm it with a plan")

@@ -57,8 +57,8 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
         let mut finding = CHECK
             .finding(Location::new(path, span), capitalize(&error.to_string()))
             .with_note(if matches!(error, SyntaxError::InvalidYaml(_)) {
-                "gantrycd-ls reads this file for the values that it passes to Terraform, and treats \
-                 them as unknown. If the file works for you, there is nothing to fix"
+                "gantrycd-ls reads this file for the values that it passes to Terraform, and \
+                 treats them as unknown. If the file works for you, there is nothing to fix"
             } else {
                 "values that depend on this code are unknown"
             });

@@ -73,7 +73,7 @@ fn finding(snapshot: &Snapshot, by_reader: &[Vec<EarlyRead>], cycles: &StackCycl
     let title = cycles.title(first.conflict, &format!("adds {}", first.subject));
     let mut finding = CHECK
         .finding(first.location.clone(), title)
-        .with_label(format!("until then, {names} cannot read it"));
+        .with_label(format!("{names} cannot read it before that apply"));
     finding.text.related = limit_related(further.iter(), |read| {
         let message = format!("{owner} also adds {}", read.subject);
         RelatedLocation::new(message, read.location.clone())

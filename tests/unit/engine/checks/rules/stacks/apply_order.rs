@@ -214,7 +214,7 @@ fn readers_that_share_a_module_get_one_finding() {
     let text = format!(
         "{}{}{}#- m/main.tf\n{REMOTE}\
          output 'y' {{ value = data.terraform_remote_state.a.outputs.new }}\n\
-         {:59}^^^ information apply-order: until then, stacks `b` and `c` cannot read it\n",
+         {:59}^^^ information apply-order: stacks `b` and `c` cannot read it before that apply\n",
         stack("a", "output 'new' { value = 1 }", ""),
         stack("b", "module 'm' { source = '../m' }", ""),
         stack("c", "module 'm' { source = '../m' }", ""),
