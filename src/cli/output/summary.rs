@@ -132,7 +132,12 @@ fn describe_existing_problems(report: &CheckReport) -> Option<String> {
         .map(|(count, noun)| count_noun(*count, noun))
         .collect();
     let revision = escape_control_characters(&since.revision);
-    (!counts.is_empty()).then(|| format!(" Already in {revision}: {}.", counts.join(", ")))
+    (!counts.is_empty()).then(|| {
+        format!(
+            " Already in {revision}, so not shown: {}.",
+            counts.join(", ")
+        )
+    })
 }
 
 pub(super) fn describe_outside_paths(report: &CheckReport) -> Option<String> {

@@ -75,12 +75,15 @@ impl MissingIdentity {
             }
             _ => None,
         };
+        let has_no_id = unsupported.is_none() && need == Need::Impossible;
         let heading = match (&incomplete_id, mode) {
             _ if need == Need::Instances => None,
             (Some(id), Mode::Managed) => {
                 Some(format!("Incomplete ID {}", Markup::Markdown.code(id)))
             }
             (Some(id), Mode::Data) => Some(format!("Reads {}", Markup::Markdown.code(id))),
+            // Part of a name says nothing about a grant, and looks like a wildcard in one.
+            (None, Mode::Managed) if has_no_id && has_unknown_part(&known) => None,
             (None, _) => subject.describe_name(&known, unsupported.is_none()),
         };
         // Most providers have no rules, so don't add a hover that has nothing else to say.
@@ -133,9 +136,7 @@ impl Subject<'_> {
             .as_ref()
             .map(|it| format!(" in {}", markup.reason(it)));
         let mut names = join_briefly(known.names.len(), names);
-        if known.names.iter().any(|it| it.as_whole_text().is_none())
-            && known.names.iter().all(|it| !it.has_asterisk())
-        {
+        if has_unknown_part(known) && known.names.iter().all(|it| !it.has_asterisk()) {
             names += " (`*` is an unknown part)";
         }
         Some(format!(
@@ -332,4 +333,8 @@ pub(crate) fn describe_comparison(is_compared: bool, cause: &str) -> String {
     } else {
         format!("Not checked for duplicates, because {cause}")
     }
+}
+
+fn has_unknown_part(known: &KnownParts) -> bool {
+    known.names.iter().any(|it| it.as_whole_text().is_none())
 }

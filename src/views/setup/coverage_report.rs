@@ -63,6 +63,8 @@ pub struct GapReport {
     #[serde(skip)]
     causes: Vec<String>,
     #[serde(skip)]
+    stack_ids: Vec<StackId>,
+    #[serde(skip)]
     only_remedy: Option<Discriminant<GapRemedy>>,
 }
 
@@ -103,6 +105,7 @@ impl CoverageReport {
                 refresh: None,
                 message: format!("Some stacks weren't discovered: {}", proposal.remedy()),
                 causes: Vec::new(),
+                stack_ids: Vec::new(),
                 without_remedy: "Some stacks weren't discovered".to_owned(),
                 only_remedy: Some(discriminant(&proposal.remedy())),
             });
@@ -221,16 +224,21 @@ impl CoverageReport {
             .iter()
             .filter_map(|gap| match gap.reason {
                 // These gaps can hide the edit itself or an entire downstream stack.
-                GapReason::UnreadUnits
-                | GapReason::UnreadableFile
+                GapReason::UnreadableFile
                 | GapReason::UnreadableValues
                 | GapReason::EncryptedFile
                 | GapReason::EmptySubmodule
+                | GapReason::Limit
+                    if change.is_some() =>
+                {
+                    let is_obscured = change.is_some_and(|it| it.is_obscured_by(&gap.stack_ids));
+                    is_obscured.then(|| gap.describe_blind_spot())
+                }
+                GapReason::UnreadUnits
                 | GapReason::SparseCheckout
                 | GapReason::OldState
                 | GapReason::UnknownUses
                 | GapReason::UnknownReplacements
-                | GapReason::Limit
                     if change.is_some() =>
                 {
                     Some(gap.describe_blind_spot())
@@ -253,6 +261,7 @@ impl GapReport {
         let subject = match self.reason {
             GapReason::DeletedStack => format!("deletes stack {causes}"),
             _ if stacks.len() > 0 => format!("effects on {}", join_briefly(stacks.len(), stacks)),
+            GapReason::EmptySubmodule => format!("effects on any stacks in {causes}"),
             _ if !causes.is_empty() => format!("the contents of {causes}"),
             _ => "the rest of the repository".to_owned(),
         };
@@ -277,6 +286,7 @@ impl GapReport {
             command: remedy.and_then(|remedy| remedy.command()),
             message,
             without_remedy,
+            stack_ids: gap.stacks.clone(),
             causes: gap.main_causes.iter().map(ToString::to_string).collect(),
             only_remedy: advice
                 .as_ref()

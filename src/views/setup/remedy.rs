@@ -121,10 +121,7 @@ pub enum GapRemedy {
     AddScopes,
     #[error("declare each stack's account, project or subscription in gantrycd.hcl, as in `{0}`")]
     SetScope(ScopeExample),
-    #[error(
-        "declare the scope of each stack in gantrycd.hcl, as in `{0}`. A label works too, but \
-         only within this repository"
-    )]
+    #[error("name each stack's cluster or server in gantrycd.hcl, as in `{0}`")]
     SetEndpoint(ScopeExample),
     #[error("set `allowed_account_ids`, `project` or `subscription_id` in the provider block")]
     SetScopeInProvider,

@@ -46,7 +46,7 @@ struct Group {
     /// The edited blocks and files by name, each with the stacks it was edited in. The set is empty
     /// for a file.
     subjects: BTreeMap<String, BTreeSet<StackId>>,
-    /// The arguments that may change in each edited resource.
+    /// The edited arguments that may force each resource's replacement.
     arguments: BTreeMap<String, BTreeSet<Box<str>>>,
     /// The stacks to which the remedy applies.
     stacks: BTreeSet<StackId>,
@@ -104,7 +104,9 @@ impl UncheckedLines {
                         subject,
                         stacks: others,
                         arguments: group.arguments.get(subject),
-                        reason: reason.clone(),
+                        reason: cause
+                            .explain_briefly(*effect)
+                            .unwrap_or_else(|| reason.clone()),
                     }),
                 }
             }
@@ -129,12 +131,10 @@ fn summarize(edits: &[Edit]) -> Vec<String> {
         let (verb, _) = name_effect(edit.effect);
         let place = locate_briefly(&edit.stacks);
         // The block itself may be untouched, so say what would replace it.
-        let arguments = edit.arguments.filter(|it| !it.is_empty());
-        let cause = match (edit.effect, arguments.map(|it| quote_briefly(it.len(), it))) {
-            (EditEffect::Replaces, Some(names)) => format!(", because of {names}"),
-            (EditEffect::MayReplace, Some(names)) => format!(", as {names} may change"),
-            _ => String::new(),
-        };
+        let is_replacement = matches!(edit.effect, EditEffect::Replaces | EditEffect::MayReplace);
+        let arguments = edit.arguments.filter(|it| is_replacement && !it.is_empty());
+        let names = arguments.map(|it| quote_briefly(it.len(), it));
+        let cause = String::from_iter(names.map(|it| format!(", because of {it}")));
         let subject = quote(edit.subject);
         format!("{verb} {subject}{place}{cause} ({}{hint})", edit.reason)
     };
@@ -171,12 +171,14 @@ fn count_edits(edits: &[Edit]) -> String {
 fn find_main_reason(edits: &[Edit]) -> String {
     let mut counts = BTreeMap::<_, usize>::new();
     for edit in edits {
-        *counts.entry(&edit.reason).or_default() += 1;
+        *counts.entry(edit.reason.as_str()).or_default() += 1;
     }
-    let lead = if counts.len() > 1 { "mostly " } else { "" };
     let main = counts.into_iter().max_by_key(|(_, count)| *count);
-    main.map(|(reason, _)| format!("{lead}{reason}"))
-        .unwrap_or_default()
+    match main.unwrap_or_default() {
+        (reason, count) if count == edits.len() => reason.to_owned(),
+        (reason, count) if 2 * count > edits.len() => format!("mostly {reason}"),
+        (reason, _) => format!("partly {reason}"),
+    }
 }
 
 fn is_dangerous(effect: EditEffect) -> bool {
@@ -278,6 +280,9 @@ impl Group {
                     join_first(MAX_NAMES, variables.len(), names)
                 )
             }
+            Some(remedy @ GapRemedy::ListWorkspaces) => {
+                format!("to resolve the unknown values, {remedy}")
+            }
             Some(remedy) => remedy.to_string(),
             // The resource that needed the scope only exists in the base revision. Its state
             // reveals the scope too, so advise fetching that.
@@ -333,6 +338,18 @@ fn locate_briefly(stacks: &BTreeSet<StackId>) -> String {
 }
 
 impl Cause {
+    /// Returns the reason to print in the short form, if it differs from the detailed one.
+    fn explain_briefly(self, effect: EditEffect) -> Option<String> {
+        match self {
+            Self::GapElsewhere(gap) => Some(format!("{} in another stack", name_gap(gap))),
+            // Otherwise, it would seem that the edited argument is the unknown one.
+            Self::Gap(GapReason::UnknownValue) if is_dangerous(effect) => {
+                Some("the resource has unknown values".to_owned())
+            }
+            _ => None,
+        }
+    }
+
     /// Returns the reason and the remedy to print for the edits in `group`.
     fn explain(self, advisor: &Advisor, review: &Snapshot, group: &Group) -> (String, String) {
         let advise = |reason| group.advise(advisor, reason);
@@ -389,7 +406,7 @@ impl Cause {
                 GapRemedy::Plan.to_string(),
             ),
             Self::NoCaller => (
-                "called by no known stack",
+                "no known stack uses the module",
                 "review the stacks that use the module. If you apply its directory, add a `stack` \
                  block for it to gantrycd.hcl"
                     .to_owned(),

@@ -31,7 +31,7 @@ use gantrycd_identity::overlap::{
     OverlapEffect, OverlapKey, OverlapRole, OverlapRule, OverlapType,
 };
 use gantrycd_identity::{Address, ResourceType, TagScheme, output_address};
-use gantrycd_inputs::project::{RowId, StackId, is_module_file};
+use gantrycd_inputs::project::{RowId, StackId};
 use gantrycd_language::eval::Location;
 use gantrycd_plan::causes::{InputEdits, OlderStack, OutputEdit, ResourceEdit, StackEdits};
 use gantrycd_plan::uses::{find_search, searchable_objects};
@@ -43,7 +43,7 @@ use super::has_other_inputs;
 use super::unchecked_edits::{EditAudit, UncheckedEdit, list_outside_blocks};
 use crate::harm::origins::has_newly_unread_code;
 use crate::harm::uses::{configured_uses, users_of};
-use crate::revision::unchecked_edits::{OtherStacks, find_gap, may_matter_to_others};
+use crate::revision::unchecked_edits::{OtherStacks, find_gap};
 use crate::snapshot::Snapshot;
 
 /// Everything that a change may affect, including the edits that couldn't be checked.
@@ -58,8 +58,10 @@ pub struct ChangeReach {
     /// Whether the change may edit or remove an object or output. If not, it can't take anything
     /// away from another stack.
     changes_objects: bool,
-    /// Whether code that wasn't read could be affected by the change, or be part of it.
-    may_reach_unread_code: bool,
+    /// Whether an edit counts as checked although it could affect code that wasn't read.
+    relies_on_read_code: bool,
+    /// Whether the change includes a file that couldn't be read.
+    edits_unread_file: bool,
     /// The stacks that the change edits or that have a saved plan.
     stacks: BTreeSet<StackId>,
     /// The gaps (reasons for not checking a resource) that are new with this change, or that apply
@@ -102,24 +104,20 @@ impl ChangeReach {
             .par_iter()
             .map(|it| Self::for_stack(snapshot, it, &files, &others))
             .collect();
-        let is_read = |path: &Path| {
-            is_module_file(path)
-                && snapshot
-                    .file(path)
-                    .is_some_and(|it| it.syntax_errors().is_empty())
-        };
+        let deletes_stacks = revision.is_some_and(|it| it.deleted_stacks().next().is_some());
         let mut reach = Self {
-            may_reach_unread_code: !files.paths.iter().all(|path| is_read(path)),
+            edits_unread_file: files.paths.iter().any(|path| is_unread(snapshot, path)),
+            relies_on_read_code: deletes_stacks,
             unchecked: list_outside_blocks(snapshot, &files),
             unassigned_files: files.list_unassigned(snapshot),
-            changes_objects: revision.is_some_and(|it| it.deleted_stacks().next().is_some()),
+            changes_objects: deletes_stacks,
             ..Self::default()
         };
         for part in parts {
             reach.touched.extend(part.touched);
             reach.unchecked.extend(part.unchecked);
             reach.changes_objects |= part.changes_objects;
-            reach.may_reach_unread_code |= part.may_reach_unread_code;
+            reach.relies_on_read_code |= part.relies_on_read_code;
             reach.stacks.extend(part.stacks);
             reach.own_gaps.extend(part.own_gaps);
         }
@@ -180,10 +178,8 @@ impl ChangeReach {
         let unchecked = audit.list_unchecked(&edits);
         let has_unread_code = old.is_some() && gaps.keys().any(|reason| reason.hides_code());
         Self {
-            may_reach_unread_code: has_unread_code
-                || !edits.outputs.is_empty()
-                || !edits.imports.is_empty()
-                || edits.resources.iter().any(may_matter_to_others),
+            relies_on_read_code: audit.passes_relevant_edit(&edits, &unchecked),
+            edits_unread_file: false,
             changes_objects: has_unread_code
                 || !edits.outputs.is_empty()
                 || edits
@@ -201,12 +197,20 @@ impl ChangeReach {
         }
     }
 
+    /// Whether code that wasn't read, in `stacks` or outside any stack, could hide more than the
+    /// list of unchecked edits already admits.
+    pub fn is_obscured_by(&self, stacks: &[StackId]) -> bool {
+        self.edits_unread_file
+            || self.relies_on_read_code
+            || stacks.iter().any(|it| self.stacks.contains(it))
+    }
+
     /// Whether something that wasn't checked for the given reason could hide an effect of the
-    /// change. `stack` is `None` if the reason applies to the whole workspace, as for an
-    /// empty submodule.
+    /// change. `stack` is `None` if the reason applies to the whole workspace, in which case even
+    /// the edit itself may be hidden.
     pub(crate) fn is_hidden_by(&self, reason: GapReason, stack: Option<StackId>) -> bool {
         let Some(stack) = stack else {
-            return self.may_reach_unread_code || !self.unchecked.is_empty();
+            return true;
         };
         match reason {
             // We can't tell whether an edit forces replacement, which only matters in a changed
@@ -233,6 +237,13 @@ impl ChangeReach {
             _ => self.own_gaps.contains(&(stack, reason)),
         }
     }
+}
+
+fn is_unread(snapshot: &Snapshot, path: &Path) -> bool {
+    let missing = &snapshot.missing_content;
+    let unread = snapshot.unread_paths.keys().chain(&missing.encrypted_files);
+    let submodules = missing.empty_submodules.iter().map(PathBuf::as_path);
+    (unread.map(|it| &**it).chain(submodules)).any(|it| path.starts_with(it))
 }
 
 /// Finds the other stacks that use one stack's objects and outputs.

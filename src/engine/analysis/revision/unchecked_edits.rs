@@ -28,15 +28,15 @@ use crate::snapshot::Snapshot;
 
 pub(super) use other_stacks::OtherStacks;
 use other_stacks::is_state_unknown;
-use resources::find_effect;
-pub(super) use resources::{find_gap, may_matter_to_others};
+pub(super) use resources::find_gap;
+use resources::{find_effect, list_replacement_causes};
 
 pub struct UncheckedEdit {
     /// What was edited: a block's address, the name of a variable or output, or a file's path.
     pub subject: String,
     pub stack: Option<StackId>,
     pub effect: EditEffect,
-    /// The arguments of a resource whose values may differ from the base revision's.
+    /// The edited arguments that may force a resource's replacement.
     pub arguments: Vec<Box<str>>,
     pub obstacle: EditObstacle,
 }
@@ -127,7 +127,7 @@ impl EditAudit<'_> {
                 subject: edit.address.to_string(),
                 stack: Some(self.stack.id),
                 effect: find_effect(self.stack, edit),
-                arguments: edit.arguments.clone(),
+                arguments: list_replacement_causes(edit),
             })
         });
         let mut found: Vec<_> = resources.collect();
@@ -183,14 +183,34 @@ impl EditAudit<'_> {
         }
         if let Some(gap) = self.find_unit_gap() {
             for path in self.current().used_paths(&self.files.paths) {
+                let revision = self.snapshot.revision.as_ref();
+                let effect = if revision.is_some_and(|it| it.adds_file(path)) {
+                    EditEffect::Adds
+                } else {
+                    EditEffect::Changes
+                };
                 add(
                     self.snapshot.relative(path).into(),
-                    EditEffect::Changes,
+                    effect,
                     Some(gap.into()),
                 );
             }
         }
         found
+    }
+
+    /// Whether an edit that could matter to another stack is missing from `unchecked`.
+    pub(super) fn passes_relevant_edit(
+        &self,
+        edits: &StackEdits,
+        unchecked: &[UncheckedEdit],
+    ) -> bool {
+        let listed: BTreeSet<_> = unchecked.iter().map(|it| &*it.subject).collect();
+        let resources = edits.resources.iter().filter(|it| self.may_matter(it));
+        (resources.map(|it| it.address.to_string()))
+            .chain(edits.outputs.iter().map(|it| output_address(&it.name)))
+            .chain(edits.imports.iter().cloned())
+            .any(|subject| !listed.contains(&*subject))
     }
 
     fn current(&self) -> &LazyStack {

@@ -67,6 +67,7 @@ impl<'a> MoveAdvisor<'a> {
             {
                 finding.with_step(advise_on_loss(self.snapshot, self.found.old_row(object)))
             }
+            Some(refusal @ MoveRefusal::NoState(_)) => finding.with_step(refusal.to_step()),
             Some(refusal) => finding.with_note(NO_FIX).with_step(refusal.to_step()),
         }
     }

@@ -23,6 +23,7 @@ use gantrycd_identity::{Address, ResourceType};
 use super::stack_edits::ResourceEdit;
 use super::stack_version::StackVersion;
 use crate::evaluation::{BlockInstance, Evaluation};
+use crate::model::Action;
 use crate::predict::is_plain_name;
 
 /// How a new resource could collide with another stack's object.
@@ -94,30 +95,38 @@ impl CollisionRisk {
     }
 }
 
-/// Whether an edit may force replacement even though the plan doesn't predict one.
-pub(super) fn may_replace(
+/// Lists the edited arguments that may force replacement, whether or not the plan predicts one.
+pub(super) fn list_replacing_arguments(
     edit: &ResourceEdit,
     versions: Versions<(&StackVersion, &BlockInstance)>,
-) -> bool {
+) -> Vec<Box<str>> {
     let stack = versions.new.0.plan;
     let is_edited = |name: &str| edit.arguments.iter().any(|it| **it == *name);
-    let known = ResourceType::find(&edit.address.resource_type);
-    if is_edited("replace_triggered_by") || known.may_replace.iter().any(|it| is_edited(it)) {
-        return true;
-    }
     let agrees_with_state = edit.row.is_some_and(|row| {
         let extras = &stack.rows[row].extras;
         stack.record(row).is_some()
             && extras.uncertainty.is_none()
             && extras.replacement_uncertainty.is_none()
     });
-    if !agrees_with_state && ["count", "for_each", "provider"].into_iter().any(is_edited) {
-        return true;
+    // An edit to one of these makes every argument that depends on it look edited too.
+    let selectors = ["count", "for_each", "provider"].into_iter();
+    let selectors: Vec<_> = selectors
+        .filter(|it| is_edited(it))
+        .map(Box::from)
+        .collect();
+    if edit.action == Action::Update && !agrees_with_state && !selectors.is_empty() {
+        return selectors;
     }
-    stack
+    let known = ResourceType::find(&edit.address.resource_type);
+    let triggers = known
+        .may_replace
+        .iter()
+        .copied()
+        .chain(["replace_triggered_by"]);
+    let compared = stack
         .list_compared_arguments(&edit.address)
         .filter(|it| !it.has(ArgumentTrait::Updates) && is_edited(split_path(it.path).0))
-        .any(|argument| {
+        .filter(|argument| {
             let Versions { old, new } = versions
                 .map(|(version, block)| version.digester.digest_argument(block, argument.path));
             // Our comparison with the state tolerates differences in spelling, such as letter case,
@@ -129,6 +138,12 @@ pub(super) fn may_replace(
             // An argument with an ignored part isn't compared with the state at all.
             let is_compared =
                 agrees_with_state && !versions.new.1.block.may_ignore_part_of(argument.path);
-            old != new && (is_respelled || !is_compared)
+            old != new && (is_respelled || !is_compared || edit.action == Action::Replace)
         })
+        .map(|argument| split_path(argument.path).0);
+    let names: BTreeSet<_> = triggers
+        .filter(|it| is_edited(it))
+        .chain(compared)
+        .collect();
+    names.into_iter().map(Box::from).collect()
 }

@@ -22,7 +22,7 @@ use gantrycd_inputs::state::saved_plan::{ResourceAction, SavedPlan};
 use gantrycd_language::eval::Value;
 
 use super::argument_digests::{ArgumentDigests, InputEdits};
-use super::edit_effects::{CollisionRisk, may_replace};
+use super::edit_effects::{CollisionRisk, list_replacing_arguments};
 use super::edit_reach::find_reached_nodes;
 use super::stack_version::{Declared, StackVersion, index_rows};
 use crate::evaluation::Moves;
@@ -57,6 +57,8 @@ pub struct ResourceEdit {
     pub arguments: Vec<Box<str>>,
     /// The edited arguments whose new value is at least partly unknown.
     pub unknown_arguments: Vec<Box<str>>,
+    /// The edited arguments that may force replacement.
+    pub replacing_arguments: Vec<Box<str>>,
     /// How a new resource could collide with another stack's object. It's `None` for other edits.
     pub collision_risk: CollisionRisk,
 }
@@ -83,6 +85,7 @@ impl ResourceEdit {
             action,
             arguments: Vec::new(),
             unknown_arguments: Vec::new(),
+            replacing_arguments: Vec::new(),
             collision_risk: CollisionRisk::None,
         }
     }
@@ -355,15 +358,12 @@ impl Comparison<'_> {
                 .argument_or_blocks(&new, it)
                 .is_wholly_known()
         });
-        if edit.action == Action::Update
-            && may_replace(
-                edit,
-                Versions {
-                    old: (before, &old),
-                    new: (after, &new),
-                },
-            )
-        {
+        let versions = Versions {
+            old: (before, &old),
+            new: (after, &new),
+        };
+        edit.replacing_arguments = list_replacing_arguments(edit, versions);
+        if edit.action == Action::Update && !edit.replacing_arguments.is_empty() {
             edit.action = Action::Unknown;
         }
     }

@@ -5,6 +5,7 @@
 //! `jobs-` and that its ARN depends on the unknown `var.env`.
 
 use std::cell::RefCell;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use gantrycd_identity::naming::NAME_IN_METADATA;
@@ -189,9 +190,10 @@ fn list_unknown_values<'a>(
     // Use a fresh evaluation, so that it has only read the variables behind these arguments.
     let evaluation = &evaluation.for_inspection();
     let instance = &list_instances(evaluation, stack, id, only)[0];
+    let mut seen = BTreeSet::new();
     let arguments = list_key_arguments(instance.block)
         .into_iter()
-        .filter(|name| !evaluation.argument_at(instance, name).is_known())
+        .filter(|name| seen.insert(*name) && !evaluation.argument_at(instance, name).is_known())
         .map(String::from)
         .collect();
     let variables: Vec<_> = evaluation

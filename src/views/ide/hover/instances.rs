@@ -25,6 +25,9 @@ use crate::report::{
 /// The maximum number of uses of a module in which a block is evaluated for a hover.
 pub(super) const MAX_CALLERS: usize = 5;
 
+/// The maximum number of uses to search for one that doesn't turn the block off.
+const MAX_SEARCHED_CALLERS: usize = 100;
+
 impl HoverPrinter<'_> {
     /// Describes the first of `rows`, and the block as a whole in the stacks that have no row for
     /// it. Also returns how many were left out.
@@ -41,10 +44,24 @@ impl HoverPrinter<'_> {
         }
         let nodes = self.snapshot.nodes_of_file(file).iter();
         let mut without_row = nodes.filter(|node| rows.iter().all(|row| row.stack != node.stack));
-        for node in without_row.by_ref().take(MAX_CALLERS) {
-            if let Some(id) = self.snapshot.resource_id(*node, file, block) {
-                instances.push(self.describe_unknown(node.stack, id, None));
+        // A use of the module that turns the block off is only worth mentioning if all of them do.
+        let mut turned_off = None;
+        let limit = instances.len() + MAX_CALLERS;
+        for node in without_row.by_ref().take(MAX_SEARCHED_CALLERS) {
+            let id = self.snapshot.resource_id(*node, file, block);
+            match id.map(|id| self.describe_unknown(node.stack, id, None)) {
+                Some(it) if matches!(it.reason, Some((_, Need::Instances))) => {
+                    turned_off = Some(it);
+                }
+                described => instances.extend(described),
             }
+            if instances.len() == limit {
+                break;
+            }
+        }
+        let unvisited = without_row.count();
+        if instances.is_empty() && unvisited == 0 {
+            instances.extend(turned_off);
         }
         if let ([first, ..], []) = (&mut instances[..], rows)
             && let Some(problem) = describe_malformed_realm(self.snapshot, file, block.id)
@@ -53,12 +70,7 @@ impl HoverPrinter<'_> {
             first.reason = Some((problem, Need::Impossible));
             instances.truncate(1);
         }
-        // A stack that turns the block off is only worth mentioning if all of them do.
-        let is_off = |it: &Instance| matches!(it.reason, Some((_, Need::Instances)));
-        if !instances.iter().all(is_off) {
-            instances.retain(|it| !is_off(it));
-        }
-        (instances, omitted + without_row.count())
+        (instances, omitted + unvisited)
     }
 
     pub(super) fn describe_rows(&self, rows: &[RowRef]) -> Vec<Instance> {

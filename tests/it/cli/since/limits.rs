@@ -44,10 +44,7 @@ fn a_cut_search_for_users_counts_while_an_object_is_removed() {
     repository.write("b/main.tf", "");
     let cached = run(FEW_STEPS, "check --since=HEAD");
     assert!(cached.contains("information[analysis-limit]"), "{cached}");
-    assert!(
-        cached.contains("effects on `a` (analysis limit"),
-        "{cached}"
-    );
+    assert!(cached.contains("1 edit not checked"), "{cached}");
     let details = run(FEW_STEPS, "check --since=HEAD --details");
     assert!(
         details.contains("stack `a` at a size limit (500 steps in one stack)"),

@@ -25,7 +25,7 @@ fn older_findings_are_counted_and_not_shown() {
     let checked = repository.run("check --since=main");
     assert_eq!(checked.code, Some(0), "{checked:?}");
     assert!(
-        checked.out.contains("Already in main: 1 error, 3 warnings"),
+        checked.out.contains("so not shown: 1 error, 3 warnings"),
         "{checked:?}"
     );
     let report = json(&repository.run("check --since=main --format=json"));

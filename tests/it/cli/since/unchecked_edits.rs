@@ -110,6 +110,25 @@ fn an_unassigned_backend_file_only_gets_its_own_line_if_it_existed_before() {
 }
 
 #[test]
+fn a_replacement_only_names_the_arguments_that_force_it() {
+    let subnet = |number: u8| {
+        format!(
+            r#"
+resource "aws_subnet" "main" {{
+  vpc_id     = "vpc-1"
+  cidr_block = "10.0.{number}.0/24"
+  tags       = {{ Size = {number} }}
+}}
+"#
+        )
+    };
+    let repository = Repository::new(&[("a", &subnet(1)), ("b", READER)]);
+    repository.write("a/main.tf", subnet(2));
+    let report = repository.run("check --since=HEAD").out;
+    assert_says(&report, "because of `cidr_block` (", "`tags`");
+}
+
+#[test]
 fn a_stack_that_starts_to_call_a_module_is_not_said_to_replace_its_resources() {
     let topic = |name: &str| {
         TOPIC.replace("= \"sales\"", &format!("= var.{name}"))
@@ -123,7 +142,7 @@ fn a_stack_that_starts_to_call_a_module_is_not_said_to_replace_its_resources() {
     repository.write("b/main.tf", call);
     let report = repository.run("check --since=HEAD").out;
     assert!(
-        report.contains("may replace `module.m.aws_sns_topic.sales` in `a`, as `name`"),
+        report.contains("may replace `module.m.aws_sns_topic.sales` in `a`, because of `name`"),
         "{report}"
     );
     assert!(report.contains("plus 1 addition in `b`"), "{report}");

@@ -58,6 +58,23 @@ impl EditAudit<'_> {
         }
     }
 
+    /// Whether an edit changes, imports or removes anything that another stack could rely on.
+    pub(super) fn may_matter(&self, edit: &ResourceEdit) -> bool {
+        let resource_type = &edit.address.resource_type;
+        let is_visible = |name: &str| {
+            identifies(resource_type, name)
+                || is_passed_on(resource_type, name)
+                || is_searchable(resource_type, name)
+        };
+        let has_objects = (self.stack).has_objects(resource_type, &self.snapshot.registry);
+        has_objects
+            && match edit.action {
+                Action::Update => edit.arguments.iter().any(|it| is_visible(it)),
+                Action::Create => false,
+                _ => true,
+            }
+    }
+
     /// Checks whether a new or imported resource could affect other stacks that we know too little
     /// about, even though its own identity is known.
     fn audit_against_others(&self, edit: &ResourceEdit) -> Option<EditObstacle> {
@@ -142,35 +159,31 @@ impl EditAudit<'_> {
     }
 }
 
-/// Classifies an edit to a resource. An update to its name may replace the object even if
-/// the provider's tables don't say so.
+/// Classifies an edit to a resource.
 pub(super) fn find_effect(stack: &Stack, edit: &ResourceEdit) -> EditEffect {
     let is_declared = || {
         let tree = stack.tree.as_deref();
         tree.is_some_and(|it| it.find_resource(&edit.address).is_some())
     };
-    let mut arguments = edit.arguments.iter();
     match edit.action {
         Action::Destroy if is_declared() => EditEffect::DeletesInstances,
         Action::Unknown if edit.block.is_some() && !edit.arguments.is_empty() => {
             EditEffect::MayReplace
         }
-        Action::Update if arguments.any(|it| is_plain_name(&edit.address.resource_type, it)) => {
-            EditEffect::MayReplace
-        }
+        Action::Update if !list_replacement_causes(edit).is_empty() => EditEffect::MayReplace,
         action => action.into(),
     }
 }
 
-/// Whether an edit is more than an in-place update of arguments that no other stack can rely on.
-pub(crate) fn may_matter_to_others(edit: &ResourceEdit) -> bool {
-    let resource_type = &edit.address.resource_type;
-    edit.action != Action::Update
-        || edit.arguments.iter().any(|it| {
-            identifies(resource_type, it)
-                || is_passed_on(resource_type, it)
-                || is_searchable(resource_type, it)
-        })
+/// Lists the edited arguments that may force replacement. An update to an object's name may do so
+/// even if the provider's tables don't say so.
+pub(super) fn list_replacement_causes(edit: &ResourceEdit) -> Vec<Box<str>> {
+    if edit.action != Action::Update {
+        return edit.replacing_arguments.clone();
+    }
+    let mut names = edit.arguments.clone();
+    names.retain(|it| is_plain_name(&edit.address.resource_type, it));
+    names
 }
 
 /// Whether an argument is part of a name, ID or key that another stack could use too.

@@ -322,6 +322,8 @@ impl Claim {
             Action::Import => "imports",
             _ if group.is_tentative => "declares",
             _ if group.recorded.rows.contains(&self.row) => "manages",
+            // Without state, we can't tell whether it has been applied.
+            _ if snapshot.stack(self.row).state.is_none() => "declares",
             _ => "will manage",
         };
         let block = if self.location.as_ref() == Some(finding) {
