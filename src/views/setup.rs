@@ -231,7 +231,7 @@ impl Proposal {
     /// Returns the remedy that tells the user to run `init`.
     fn remedy(&self) -> GapRemedy {
         let directories = count_noun(self.completed_count(), "directory");
-        GapRemedy::AddBackendOptions(self.missing_options().0, directories)
+        GapRemedy::AddBackendOptions(directories)
     }
 
     /// Explains in two sentences what is missing and that `init` can add it.

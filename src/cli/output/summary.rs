@@ -39,9 +39,11 @@ pub(super) fn render(report: &CheckReport, problems: ProblemCounts) -> String {
 /// Lists what wasn't checked under a heading. With `--details`, each line stands on its own.
 pub(super) fn list_unchecked(report: &CheckReport) -> Vec<String> {
     let mut lines: Vec<_> = report.list_unchecked().map(str::to_owned).collect();
-    // A deletion may also have a finding about its own stack's data, so say what wasn't checked.
+    // An edit may also appear above, for instance because it loses its own stack's data.
     let heading = if report.unchecked.next_step.is_some() {
         "Not checked for effects on other stacks:"
+    } else if !report.touched.is_empty() {
+        "Not fully checked:"
     } else {
         "Not checked:"
     };

@@ -316,15 +316,12 @@ fn snippet<'a>(
             let origin = Origin::path(path)
                 .line(line)
                 .char_column(start.character as usize + 1);
-            let variable =
-                find_variable_name(snapshot, location).map(|name| format!("in `{name}`"));
-            let note = variable
-                .as_deref()
-                .into_iter()
-                .chain(label)
-                .collect::<Vec<_>>()
-                .join(": ");
-            let note = (!note.is_empty()).then(|| footer(Level::NOTE.no_name(), &note));
+            let note = match (find_variable_name(snapshot, location), label) {
+                (Some(name), Some(label)) => Some(format!("in `{name}`: {label}")),
+                (Some(name), None) => Some(format!("caused by the value of `{name}`")),
+                (None, label) => label.map(str::to_owned),
+            };
+            let note = note.map(|note| footer(Level::NOTE.no_name(), &note));
             [origin.into()].into_iter().chain(note).collect()
         }
         Some(source) => {

@@ -75,15 +75,12 @@ impl MissingIdentity {
             }
             _ => None,
         };
-        let has_no_id = unsupported.is_none() && need == Need::Impossible;
         let heading = match (&incomplete_id, mode) {
             _ if need == Need::Instances => None,
             (Some(id), Mode::Managed) => {
                 Some(format!("Incomplete ID {}", Markup::Markdown.code(id)))
             }
             (Some(id), Mode::Data) => Some(format!("Reads {}", Markup::Markdown.code(id))),
-            // Part of a name says nothing about a grant, and looks like a wildcard in one.
-            (None, Mode::Managed) if has_no_id && has_unknown_part(&known) => None,
             (None, _) => subject.describe_name(&known, unsupported.is_none()),
         };
         // Most providers have no rules, so don't add a hover that has nothing else to say.
@@ -122,7 +119,9 @@ impl Subject<'_> {
             "object"
         };
         let mut globs = known.names.iter().map(|it| it.to_glob());
-        let has_known_part = globs.any(|it| it.contains(char::is_alphanumeric));
+        // `serviceAccount:*` would only name a kind of principal, and look like a wildcard.
+        let has_known_part =
+            globs.any(|it| it.contains(char::is_alphanumeric) && !it.ends_with(":*"));
         let start = match self.mode {
             _ if !has_known_part => return None,
             Mode::Managed if !has_noun => "Named".to_owned(),
@@ -136,7 +135,9 @@ impl Subject<'_> {
             .as_ref()
             .map(|it| format!(" in {}", markup.reason(it)));
         let mut names = join_briefly(known.names.len(), names);
-        if has_unknown_part(known) && known.names.iter().all(|it| !it.has_asterisk()) {
+        if known.names.iter().any(|it| it.as_whole_text().is_none())
+            && known.names.iter().all(|it| !it.has_asterisk())
+        {
             names += " (`*` is an unknown part)";
         }
         Some(format!(
@@ -333,8 +334,4 @@ pub(crate) fn describe_comparison(is_compared: bool, cause: &str) -> String {
     } else {
         format!("Not checked for duplicates, because {cause}")
     }
-}
-
-fn has_unknown_part(known: &KnownParts) -> bool {
-    known.names.iter().any(|it| it.as_whole_text().is_none())
 }

@@ -243,9 +243,6 @@ impl CoverageReport {
                 {
                     Some(gap.describe_blind_spot())
                 }
-                GapReason::DeletedStack if !is_listed(gap.reason) => {
-                    Some(gap.describe_blind_spot())
-                }
                 reason if !reason.is_setup_gap() && !is_listed(reason) => Some(gap.message.clone()),
                 _ => None,
             })
@@ -259,7 +256,9 @@ impl GapReport {
         let causes = quote_briefly(self.causes.len(), &self.causes);
         let stacks = self.stack_names.iter().map(|it| Markup::Plain.stack(it));
         let subject = match self.reason {
-            GapReason::DeletedStack => format!("deletes stack {causes}"),
+            GapReason::UnreadableFile | GapReason::EncryptedFile if !causes.is_empty() => {
+                format!("the contents of {causes}")
+            }
             _ if stacks.len() > 0 => format!("effects on {}", join_briefly(stacks.len(), stacks)),
             GapReason::EmptySubmodule => format!("effects on any stacks in {causes}"),
             _ if !causes.is_empty() => format!("the contents of {causes}"),

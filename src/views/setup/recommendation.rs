@@ -108,7 +108,14 @@ impl Recommendation {
 
     /// Returns the best step as a single clause, or `None` if it takes more room to explain.
     pub fn into_clause(self) -> Option<String> {
-        (!self.best.needs_context).then_some(self.best.advice)
+        // The summary above it only mentions missing state, so say what this step is for.
+        let is_download = self.best.remedy == Some(discriminant(&GapRemedy::RefreshModules));
+        let purpose = if is_download {
+            " to download the missing modules"
+        } else {
+            ""
+        };
+        (!self.best.needs_context).then(|| self.best.advice + purpose)
     }
 
     fn only(best: SetupStep) -> Self {

@@ -33,10 +33,9 @@ pub enum GapRemedy {
     RefreshChanged,
     #[error("run `gantrycd-ls refresh --modules`")]
     RefreshModules,
-    /// Contains the kind of options to add, such as "backend files", and a count such as "3
-    /// directories".
-    #[error("run `gantrycd-ls init` to add the {0} for {1}")]
-    AddBackendOptions(&'static str, String),
+    /// Contains a count such as "3 directories".
+    #[error("run `gantrycd-ls init` to find out where the state of {0} is stored")]
+    AddBackendOptions(String),
     #[error("copy each stack's `-backend-config` options into gantrycd.hcl: {0}")]
     DescribeBackend(BackendExample),
     #[error(
@@ -56,7 +55,7 @@ pub enum GapRemedy {
          its cached state with `gantrycd-ls refresh --force STACK`"
     )]
     DeleteCopy,
-    #[error("check a plan with `--plan`")]
+    #[error("check a saved plan with `--plan STACK=FILE`")]
     Plan,
     #[error(
         "review how the output is used, set the variables for both stacks, or check a plan with \
@@ -67,7 +66,10 @@ pub enum GapRemedy {
     SetArgument,
     #[error("if the name isn't a secret, wrap it in `nonsensitive()` and apply that stack")]
     RevealName,
-    #[error("check out the older revision and fetch the stack's state with `gantrycd-ls refresh`")]
+    #[error(
+        "check out the older revision and fetch the deleted stack's state with `gantrycd-ls \
+         refresh`"
+    )]
     FetchOlderState,
     /// Contains `terraform` or `tofu`. The command may have to run twice, because it can look for
     /// the path before it has downloaded the module that contains it.

@@ -145,7 +145,7 @@ fn summarize(edits: &[Edit]) -> Vec<String> {
         [] => {}
         [only] if named.is_empty() => lines.push(describe(only, "; see `--details`")),
         _ if named.is_empty() => {
-            let reason = find_main_reason(rest);
+            let reason = list_reasons(rest);
             lines.push(format!("{} ({reason}; see `--details`)", count_edits(rest)));
         }
         _ => lines.push(format!("plus {} (see `--details`)", count_edits(rest))),
@@ -168,16 +168,12 @@ fn count_edits(edits: &[Edit]) -> String {
     join_with("and", counts.chain(files)) + &place.unwrap_or_default()
 }
 
-fn find_main_reason(edits: &[Edit]) -> String {
-    let mut counts = BTreeMap::<_, usize>::new();
-    for edit in edits {
-        *counts.entry(edit.reason.as_str()).or_default() += 1;
-    }
-    let main = counts.into_iter().max_by_key(|(_, count)| *count);
-    match main.unwrap_or_default() {
-        (reason, count) if count == edits.len() => reason.to_owned(),
-        (reason, count) if 2 * count > edits.len() => format!("mostly {reason}"),
-        (reason, _) => format!("partly {reason}"),
+fn list_reasons(edits: &[Edit]) -> String {
+    let reasons: BTreeSet<_> = edits.iter().map(|it| it.reason.as_str()).collect();
+    match Vec::from_iter(reasons)[..] {
+        [only] => only.to_owned(),
+        [first, second] => format!("{first}, or {second}"),
+        _ => "several reasons".to_owned(),
     }
 }
 
@@ -188,6 +184,7 @@ fn is_dangerous(effect: EditEffect) -> bool {
 /// Returns the verb for naming an edit, and the noun for counting it.
 fn name_effect(effect: EditEffect) -> (&'static str, &'static str) {
     match effect {
+        EditEffect::DeletesStack => ("deletes stack", "deletion"),
         EditEffect::Deletes => ("deletes", "deletion"),
         EditEffect::DeletesInstances => ("deletes instances of", "deletion"),
         EditEffect::Replaces => ("replaces", "replacement"),
@@ -341,7 +338,9 @@ impl Cause {
     /// Returns the reason to print in the short form, if it differs from the detailed one.
     fn explain_briefly(self, effect: EditEffect) -> Option<String> {
         match self {
-            Self::GapElsewhere(gap) => Some(format!("{} in another stack", name_gap(gap))),
+            Self::GapElsewhere(gap) => {
+                Some(format!("another stack may use it too: {}", name_gap(gap)))
+            }
             // Otherwise, it would seem that the edited argument is the unknown one.
             Self::Gap(GapReason::UnknownValue) if is_dangerous(effect) => {
                 Some("the resource has unknown values".to_owned())
@@ -407,8 +406,8 @@ impl Cause {
             ),
             Self::NoCaller => (
                 "no known stack uses the module",
-                "review the stacks that use the module. If you apply its directory, add a `stack` \
-                 block for it to gantrycd.hcl"
+                "if the directory is a stack, add a `stack` block for it to gantrycd.hcl. If other \
+                 repositories use it as a module, review those"
                     .to_owned(),
             ),
         };

@@ -602,7 +602,10 @@ fn all_formats_have_the_same_messages() {
                         .skip(1)
                         // Related locations show both blocks, so these formats have only their id.
                         .map(|it| match it.split_once(" manages the same object as ") {
-                            Some((_, other)) => other.split_once(": ").unwrap().1,
+                            Some((_, other)) => {
+                                let object = other.split_once(": ").unwrap().1;
+                                object.split_once(" (").unwrap().0
+                            }
                             _ => it,
                         })
                     {

@@ -44,7 +44,7 @@ fn text_has_one_report_for_an_object() {
   |
 1 | resource "aws_s3_bucket" "b" {}
   | ---------------------------- `aws_s3_bucket.b` manages it too
-  = note: the shared ID is `arn:aws:s3:::logs` (`aws_s3_bucket`, no realm)
+  = note: the shared ID is `arn:aws:s3:::logs`
   = note: they overwrite each other's changes
   = help: merge settings into stack `logs01`, then replace the block in stack `logs00` (and duplicated attachments) with a `removed` block that sets `lifecycle { destroy = false }`"#
     );

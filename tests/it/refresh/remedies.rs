@@ -189,7 +189,7 @@ fn get_states(user: &mut User) {
     user.open(&format!(
         "#- a/main.tf\n{partial}#- a/backend.hcl\nbucket = \"states\"\n"
     ));
-    user.follow("to add the backend files", |user, message| {
+    user.follow("to find out where the state", |user, message| {
         user.shell(find_code(message, "gantrycd-ls init"));
         user.run_command("gantrycd-ls refresh --all");
     });

@@ -29,6 +29,8 @@ pub(super) struct ChangedFiles {
     /// The changed files, except for lock files and loaded files in which only comments or
     /// formatting changed.
     pub(super) paths: BTreeSet<PathBuf>,
+    /// The deleted files that declared resources or module calls.
+    pub(super) deleted_with_resources: BTreeSet<PathBuf>,
     /// For each loaded file that isn't part of a module, the names whose definition was added,
     /// removed or edited.
     edited_names: BTreeMap<Arc<Path>, BTreeSet<Box<str>>>,
@@ -37,6 +39,7 @@ pub(super) struct ChangedFiles {
 impl ChangedFiles {
     pub(super) fn new(snapshot: &Snapshot) -> Self {
         let mut paths = BTreeSet::new();
+        let mut deleted_with_resources = BTreeSet::new();
         let mut edited_names = BTreeMap::new();
         for (path, files) in snapshot
             .revision
@@ -50,6 +53,9 @@ impl ChangedFiles {
                 continue;
             }
             paths.insert(path.to_path_buf());
+            if files.new.is_none() && files.old.is_none_or(declares_resources) {
+                deleted_with_resources.insert(path.to_path_buf());
+            }
             if is_loaded && !is_module_file(path) {
                 let [old, new] =
                     [files.old, files.new].map(|it| it.map(list_definitions).unwrap_or_default());
@@ -60,6 +66,7 @@ impl ChangedFiles {
         }
         Self {
             paths,
+            deleted_with_resources,
             edited_names,
         }
     }
@@ -171,6 +178,11 @@ impl Revision {
         });
         old.is_none() && new.is_none() || !has_same_code(old.as_ref(), new.as_ref())
     }
+}
+
+fn declares_resources(file: &ConfigFile) -> bool {
+    let mut blocks = file.blocks();
+    blocks.any(|it| matches!(it.keyword, "resource" | "module"))
 }
 
 fn has_same_code(old: Option<&ConfigFile>, new: Option<&ConfigFile>) -> bool {

@@ -44,6 +44,7 @@ pub struct UncheckedEdit {
 /// What an edit does, from the most to the least dangerous.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum EditEffect {
+    DeletesStack,
     Deletes,
     /// The resource block stays, but its `count` or `for_each` no longer includes some instances.
     DeletesInstances,
@@ -318,13 +319,19 @@ impl EditAudit<'_> {
     }
 }
 
-/// Lists the unchecked edits that don't show up in any stack's blocks: edits to incomplete
-/// backends, to modules that no stack uses, and to shared variable files.
+/// Lists the unchecked edits that don't show up in any stack's blocks: deleted stacks, and edits to
+/// incomplete backends, to modules that no stack uses, and to shared variable files.
 pub(super) fn list_outside_blocks(snapshot: &Snapshot, files: &ChangedFiles) -> Vec<UncheckedEdit> {
-    let backends = snapshot
-        .revision
-        .iter()
-        .flat_map(|it| &it.unresolved_backends);
+    let revision = snapshot.revision.iter();
+    let deleted = revision.clone().flat_map(|it| &it.deleted_without_ids);
+    let deleted = deleted.map(|id| UncheckedEdit {
+        subject: id.name().to_owned(),
+        stack: None,
+        effect: EditEffect::DeletesStack,
+        arguments: Vec::new(),
+        obstacle: GapReason::DeletedStack.into(),
+    });
+    let backends = revision.flat_map(|it| &it.unresolved_backends);
     let backends = backends.map(|id| UncheckedEdit {
         subject: "backend".to_owned(),
         stack: Some(*id),
@@ -351,17 +358,21 @@ pub(super) fn list_outside_blocks(snapshot: &Snapshot, files: &ChangedFiles) -> 
         Some(UncheckedEdit {
             subject,
             stack: None,
-            effect: if snapshot.file(path).is_some() {
-                EditEffect::Changes
-            } else {
+            effect: if files.deleted_with_resources.contains(path) {
                 EditEffect::Deletes
+            } else {
+                EditEffect::Changes
             },
             arguments: Vec::new(),
             obstacle,
         })
     });
     let variables = list_unassigned_variables(snapshot, files);
-    backends.chain(directories).chain(variables).collect()
+    deleted
+        .chain(backends)
+        .chain(directories)
+        .chain(variables)
+        .collect()
 }
 
 /// Lists the variables edited in shared variable files, once for each stack that lacks a value for

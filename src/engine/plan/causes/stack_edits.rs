@@ -399,7 +399,9 @@ impl Comparison<'_> {
             new.get(address).is_some_and(|(_, digest)| digest.is_some())
         });
         let find_action = |address: &String| match (old.get(address), new.get(address)) {
-            (Some((_, Some([_, old]))), Some((_, Some([_, new])))) if old != new => Action::Unknown,
+            (Some((_, Some(old))), Some((_, Some(new)))) if old.may_lose_instances(new) => {
+                Action::Unknown
+            }
             (None, _) if !self.before.has_call(address) => Action::Create,
             (_, None) if !self.after.has_call(address) => Action::Destroy,
             _ => Action::Update,

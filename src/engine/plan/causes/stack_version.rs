@@ -5,7 +5,7 @@
 //! Wherever their digests differ, something was edited, even if only indirectly through a variable
 //! or a local.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;
 
 use arcstr::ArcStr;
@@ -15,7 +15,8 @@ use gantrycd_inputs::project::{InputVariables, NodeId, ResourceId, RowId};
 
 use super::argument_digests::{ArgumentDigests, Digester, InputEdits, combine, hash};
 use crate::evaluation::{
-    BlockInstance, Evaluation, Instance, InstanceId, Moves, Repetition, ResolvedProviderBlock,
+    BlockInstance, BlockInstances, Evaluation, Instance, InstanceId, Moves, Repetition,
+    ResolvedProviderBlock,
 };
 use crate::model::uncertainty::module_address;
 use crate::model::{Action, GapReason, ScopeKey, Stack, StackContext, Uncertainty};
@@ -149,12 +150,11 @@ impl<'a> StackVersion<'a> {
     }
 
     /// Lists the module calls whose module wasn't read, along with the reason. A call is only
-    /// digested if `is_reached` reports that the edit may affect it. Its digests cover its arguments
-    /// and its instances, in that order.
+    /// digested if `is_reached` reports that the edit may affect it.
     pub(super) fn list_unread_calls(
         &self,
         is_reached: impl Fn(NodeId, &str) -> bool,
-    ) -> BTreeMap<String, (GapReason, Option<[u64; 2]>)> {
+    ) -> BTreeMap<String, (GapReason, Option<CallDigest>)> {
         let mut calls = BTreeMap::new();
         let evaluation = self.evaluation();
         for (id, node) in evaluation.tree.current_nodes() {
@@ -162,17 +162,28 @@ impl<'a> StackVersion<'a> {
                 if let Some(uncertainty) = Uncertainty::for_call(evaluation.stack, id, name) {
                     let call = self.any_instance(id, block);
                     let address = module_address(evaluation.stack, id, Some(name)).to_string();
-                    let digest = is_reached(id, &address).then(|| {
-                        [
-                            hash(self.digester.digest_block(&call)),
-                            hash(self.digest_instances(&call)),
-                        ]
+                    let digest = is_reached(id, &address).then(|| CallDigest {
+                        arguments: hash(self.digester.digest_block(&call)),
+                        repetition: self.digest_instances(&call),
+                        instances: self.list_call_instances(id, block),
                     });
                     calls.insert(address, (uncertainty.gap(), digest));
                 }
             }
         }
         calls
+    }
+
+    fn list_call_instances(&self, node: NodeId, call: &MergedBlock) -> Option<BTreeSet<u64>> {
+        let evaluation = self.evaluation();
+        let mut instances = BTreeSet::new();
+        for (module, path) in evaluation.module_instances(node)? {
+            let BlockInstances::Known(known) = evaluation.block_instances(module, call) else {
+                return None;
+            };
+            instances.extend(known.all.iter().map(|it| hash((&path, it.key()))));
+        }
+        Some(instances)
     }
 
     /// Whether the module call at `address` is declared, or is moved to another address.
@@ -285,4 +296,23 @@ pub(super) fn index_rows(stack: &Stack) -> BTreeMap<&Address, RowId> {
     rows.rev()
         .map(|(id, row)| (row.planned_address(), id))
         .collect()
+}
+
+/// Summarizes a call to a module that wasn't read, so that edits to the call can be detected.
+#[derive(PartialEq, Eq)]
+pub(super) struct CallDigest {
+    arguments: u64,
+    repetition: Option<u64>,
+    /// A hash of each instance's address, if all of them are known.
+    instances: Option<BTreeSet<u64>>,
+}
+
+impl CallDigest {
+    /// Whether an instance of this call may be missing from its `newer` version.
+    pub(super) fn may_lose_instances(&self, newer: &Self) -> bool {
+        match (&self.instances, &newer.instances) {
+            (Some(old), Some(new)) => !old.is_subset(new),
+            _ => self.repetition != newer.repetition,
+        }
+    }
 }

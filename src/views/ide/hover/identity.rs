@@ -18,6 +18,7 @@ use gantrycd_inputs::config::{BlockHeader, ConfigFile};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::OutputSource;
 
+use super::instances::UNKNOWN;
 use super::names::join_paragraphs;
 use super::{HoverPrinter, code, prose, stack_list, stack_phrase};
 use crate::report::Need;
@@ -82,36 +83,40 @@ impl HoverPrinter<'_> {
     /// Formats instances as a bulleted list, because Neovim can't render a table.
     pub(super) fn list_separately(&self, instances: &[Instance], omitted: usize) -> String {
         let has_one_stack = instances.iter().all(|it| it.stack == instances[0].stack);
-        let items = instances
-            .iter()
-            .filter(|it| !it.lines.is_empty())
-            .map(|instance| {
-                let address = instance.row.map(|row| code(self.snapshot.address(row)));
-                let stack = stack_phrase(instance.stack.name());
-                let name = match address {
-                    Some(address) if has_one_stack => address,
-                    Some(address) => format!("{address} in {stack}"),
-                    None if instances
-                        .iter()
-                        .filter(|it| it.stack == instance.stack)
-                        .count()
-                        > 1 =>
-                    {
-                        format!(
-                            "{} in {stack}",
-                            code(format!("module.{}", instance.calls.join(".module.")))
-                        )
-                    }
-                    None => capitalize(&stack),
-                };
-                // A name is already introduced by a colon, as in "Queue: `orders`".
-                let separator = if instance.row.is_some() {
-                    ": "
-                } else {
-                    "  \n  "
-                };
-                format!("- {name}{separator}{}", instance.lines.join("  \n  "))
-            });
+        // Next to instances that say more, those that are entirely unknown are only counted.
+        let mut shown = Vec::from_iter(instances.iter().filter(|it| !it.lines.is_empty()));
+        let total = shown.len() + omitted;
+        if shown.iter().any(|it| it.lines != [UNKNOWN]) {
+            shown.retain(|it| it.lines != [UNKNOWN]);
+        }
+        let omitted = total - shown.len();
+        let items = shown.into_iter().map(|instance| {
+            let address = instance.row.map(|row| code(self.snapshot.address(row)));
+            let stack = stack_phrase(instance.stack.name());
+            let name = match address {
+                Some(address) if has_one_stack => address,
+                Some(address) => format!("{address} in {stack}"),
+                None if instances
+                    .iter()
+                    .filter(|it| it.stack == instance.stack)
+                    .count()
+                    > 1 =>
+                {
+                    format!(
+                        "{} in {stack}",
+                        code(format!("module.{}", instance.calls.join(".module.")))
+                    )
+                }
+                None => capitalize(&stack),
+            };
+            // A name is already introduced by a colon, as in "Queue: `orders`".
+            let separator = if instance.row.is_some() {
+                ": "
+            } else {
+                "  \n  "
+            };
+            format!("- {name}{separator}{}", instance.lines.join("  \n  "))
+        });
         let omitted = (omitted > 0).then(|| format!("- and {omitted} more"));
         Vec::from_iter(items.chain(omitted)).join("\n")
     }
@@ -132,7 +137,7 @@ impl HoverPrinter<'_> {
             stacks.dedup();
             let mut identified = instances.iter().filter(|it| it.reason.is_none());
             let is_partial = identified.any(|it| !stacks.contains(&it.stack.name()));
-            let place = is_partial.then(|| format!("In {}: ", stack_list(stacks)));
+            let place = is_partial.then(|| format!("At least in {}: ", stack_list(stacks)));
             lines.push(format!("{}{}.", place.unwrap_or_default(), prose(text)));
             step = self.find_step(stack, need);
         }

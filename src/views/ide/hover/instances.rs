@@ -28,6 +28,9 @@ pub(super) const MAX_CALLERS: usize = 5;
 /// The maximum number of uses to search for one that doesn't turn the block off.
 const MAX_SEARCHED_CALLERS: usize = 100;
 
+/// The heading of an instance about whose identity and name we know nothing.
+pub(super) const UNKNOWN: &str = "Identity unknown";
+
 impl HoverPrinter<'_> {
     /// Describes the first of `rows`, and the block as a whole in the stacks that have no row for
     /// it. Also returns how many were left out.
@@ -110,7 +113,7 @@ impl HoverPrinter<'_> {
             ) => capitalize(&planned.describe(Markup::Markdown)),
             (_, IdentityStatus::NotInState, _) => match self.snapshot.row(at).resource_id {
                 Some(id) => return self.describe_unknown(at.stack, id, Some(at)),
-                None => "Identity unknown".to_owned(),
+                None => UNKNOWN.to_owned(),
             },
             _ if record.is_some_and(|it| it.row.provider.is_empty()) => {
                 "No identity: its entry in the state has no `provider` field".to_owned()
@@ -174,7 +177,7 @@ impl HoverPrinter<'_> {
         let fallback = match missing.need {
             Need::Instances => "No instances",
             Need::Impossible | Need::Endpoint(_) => "No identity",
-            _ => "Identity unknown",
+            _ => UNKNOWN,
         };
         instance.lines.extend(
             missing

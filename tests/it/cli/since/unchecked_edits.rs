@@ -33,6 +33,7 @@ fn deletions_and_replacements_are_named_first_and_the_rest_is_counted() {
         call("old", ""),
         call("kept", "size = 1"),
         call("counted", "count = 2"),
+        call("grown", "count = 2"),
     ];
     let repository = Repository::new(&[("a", &(before.concat() + variable)), ("b", READER)]);
     let moved = "moved {\n  from = module.old\n  to = module.new\n}\n".to_owned();
@@ -44,6 +45,7 @@ fn deletions_and_replacements_are_named_first_and_the_rest_is_counted() {
         moved,
         call("kept", "size = 2"),
         call("counted", "count = 1"),
+        call("grown", "count = 3"),
     ];
     repository.write("a/main.tf", after.concat() + variable);
     let list = || {
@@ -61,7 +63,7 @@ fn deletions_and_replacements_are_named_first_and_the_rest_is_counted() {
             "deletes `module.gone`",
             "may delete `module.counted`",
             "may replace `aws_sqs_queue.y`",
-            "plus 2 updates and 2 additions",
+            "plus 3 updates and 2 additions",
         ]
     );
 

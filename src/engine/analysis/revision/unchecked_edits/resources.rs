@@ -7,6 +7,7 @@
 
 use gantrycd_claims::RowRef;
 use gantrycd_identity::overlap::{OverlapRole, OverlapType};
+use gantrycd_identity::replacement::ReplacementTable;
 use gantrycd_identity::search::SearchType;
 use gantrycd_identity::template::split_path;
 use gantrycd_identity::{ResourceType, TagScheme};
@@ -175,14 +176,15 @@ pub(super) fn find_effect(stack: &Stack, edit: &ResourceEdit) -> EditEffect {
     }
 }
 
-/// Lists the edited arguments that may force replacement. An update to an object's name may do so
-/// even if the provider's tables don't say so.
+/// Lists the edited arguments that may force replacement. Without a table for the provider, we
+/// assume that a new name may do so.
 pub(super) fn list_replacement_causes(edit: &ResourceEdit) -> Vec<Box<str>> {
-    if edit.action != Action::Update {
+    let resource_type = &edit.address.resource_type;
+    if edit.action != Action::Update || ReplacementTable::for_type(resource_type).is_some() {
         return edit.replacing_arguments.clone();
     }
     let mut names = edit.arguments.clone();
-    names.retain(|it| is_plain_name(&edit.address.resource_type, it));
+    names.retain(|it| is_plain_name(resource_type, it));
     names
 }
 

@@ -14,13 +14,14 @@ use gantrycd_base::text::{
     capitalize, describe_counted_stacks, join_briefly, quote, quote_briefly, with_article,
 };
 use gantrycd_claims::{Conflict, Duplicate, Harm, RowRef, Timing};
+use gantrycd_identity::placeholder::readable_id;
 use gantrycd_identity::{IdOrigin, ResourceType, Server, TagScheme};
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
 use gantrycd_plan::{Action, ChangeEvidence, OnConflict, PlanReason, ResolvedRow, object_noun};
 
 use super::realm_advice::RealmAdvice;
-use super::{DuplicateTexts, describe_object, have_one_identity, is_tentative};
+use super::{DuplicateTexts, have_one_identity, is_tentative};
 use crate::model::steps::{Add, Alternative, Investigate, Recipe, Step};
 use crate::model::{Check, Finding, NoteVisibility, Severity};
 use crate::remedies::kept_object::advise_on_loss;
@@ -403,12 +404,18 @@ impl DuplicateWording<'_> {
     }
 
     fn titled(&self, title: String) -> Finding {
+        let key = &self.group.key;
+        let id = quote(readable_id(&key.id));
+        let realm = (key.realm.as_ref()).map(|it| format!(" in realm {}", quote(it)));
         self.check
             .finding(self.location.clone(), title)
             .with_summary(&self.facts)
             .with_notes_for(
                 NoteVisibility::OnlyReports,
-                [format!("the shared ID is {}", describe_object(self.group))],
+                [format!(
+                    "the shared ID is {id}{}",
+                    realm.unwrap_or_default()
+                )],
             )
     }
 
