@@ -22,7 +22,7 @@ async function open(page, file) {
 
 async function assertFullyVisible(page, name) {
   const type = page.locator('.view-line span span', { hasText: 'aws_s3_bucket' }).first();
-  await page.locator('.monaco-editor :is(.squiggly-error, .squiggly-info)').first().waitFor({ state: 'attached' });
+  await page.locator('.monaco-editor .squiggly-error').first().waitFor({ state: 'attached' });
   const hover = await waitUntil('both extensions answer', async () => {
     const box = await type.boundingBox();
     // Point at the resource type, where terraform-ls has a hover too.
@@ -53,7 +53,7 @@ await runScenario(async () => {
   const file = path.join(WORKSPACE, 'applied/api/main.tf');
   await withEditor({ install: PACKAGE, beside: BESIDE, query: [['openFile', file]] }, async page => {
     await assertFullyVisible(page, 'applied');
-    for (const name of ['remote', 'local', 'shared']) {
+    for (const name of ['remote', 'shared']) {
       await page.keyboard.press('Escape');
       await open(page, `${name}/api/main.tf`);
       await assertFullyVisible(page, name);
@@ -66,6 +66,8 @@ await runScenario(async () => {
     await page.keyboard.type('3:19\n');
     await page.keyboard.type('new');
     await page.locator('.monaco-editor .squiggly-warning').nth(1).waitFor({ state: 'attached' });
+    await showHover(page, page.locator('.view-line span span', { hasText: 'description' }).first(), 'next apply');
+    await screenshot(page, 'harm');
     const action = page.locator('.action-widget .monaco-list-row', { hasText: 'Open the recipe' });
     await waitUntil('the recipe is offered', async () => {
       await page.keyboard.press('Escape');

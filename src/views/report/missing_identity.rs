@@ -330,7 +330,7 @@ pub(crate) fn is_compared_role(role: OverlapRole) -> bool {
 /// Says whether a resource without an identity is still compared. `cause` says why it has none.
 pub(crate) fn describe_comparison(is_compared: bool, cause: &str) -> String {
     if is_compared {
-        "Compared with other stacks by its arguments instead of an ID".to_owned()
+        "This type is compared with other stacks by its arguments instead of an ID".to_owned()
     } else {
         format!("Not checked for duplicates, because {cause}")
     }

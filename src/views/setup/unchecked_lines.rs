@@ -144,6 +144,10 @@ fn summarize(edits: &[Edit]) -> Vec<String> {
     match rest {
         [] => {}
         [only] if named.is_empty() => lines.push(describe(only, "; see `--details`")),
+        // Counting them would take as much room, and leave it unclear which reason is whose.
+        [first, second] if named.is_empty() && first.reason != second.reason => {
+            lines.extend([first, second].map(|edit| describe(edit, "")));
+        }
         _ if named.is_empty() => {
             let reason = list_reasons(rest);
             lines.push(format!("{} ({reason}; see `--details`)", count_edits(rest)));
@@ -302,6 +306,12 @@ impl Group {
         first.filter(|_| nouns.all(|it| it == first))
     }
 
+    fn list_providers(&self) -> BTreeSet<String> {
+        let addresses = self.subjects.keys().filter_map(|it| Address::parse(it));
+        let names = addresses.filter_map(|it| Some(it.resource_type.split_once('_')?.0.into()));
+        names.collect()
+    }
+
     /// Lists the group's edits, as in "`module.cdn` and `module.dns` in stack `web`".
     fn name_edits(&self, names_all: bool) -> String {
         let count = self.subjects.len();
@@ -375,6 +385,12 @@ impl Cause {
                     .find_scope_noun()
                     .map(|noun| format!("unknown {noun}"));
                 return (reason.unwrap_or(name_gap(gap).to_owned()), advise(gap));
+            }
+            Self::Gap(gap @ GapReason::UnsupportedProvider) => {
+                let names = group.list_providers();
+                let names = quote_briefly(names.len(), &names);
+                let reason = format!("{} {names}", name_gap(gap));
+                return (reason.trim_end().to_owned(), advise(gap));
             }
             Self::Gap(gap) => (name_gap(gap), advise(gap)),
             Self::GapElsewhere(gap) => {

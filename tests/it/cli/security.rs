@@ -199,12 +199,12 @@ fn a_link_cannot_redirect_a_stored_state() {
 fn a_report_quotes_no_line_of_a_variable_file_or_a_data_file() {
     let json = r#"{"realm": "a/b!", "word": "Winter2024"}"#;
     for (file, text, realm, expected) in [
-        ("ci.auto.tfvars.json", json, "var.realm", "value of `realm`"),
+        ("ci.auto.tfvars.json", json, "var.realm", "in `realm`"),
         (
             "terragrunt.hcl",
             "inputs = { realm = \"a/b!\", word = \"Winter2024\" }\n",
             "var.realm",
-            "value of `inputs`",
+            "in `inputs`",
         ),
         (
             "terraform.tfvars",
@@ -222,7 +222,7 @@ fn a_report_quotes_no_line_of_a_variable_file_or_a_data_file() {
             "passed.conf",
             "realm = \"a/b!\" # Winter2024\n",
             "var.realm",
-            "value of `realm`",
+            "in `realm`",
         ),
         (
             "ci.yaml",

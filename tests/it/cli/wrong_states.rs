@@ -354,7 +354,7 @@ fn the_copy_of_a_deleted_stack_is_named_and_can_be_deleted() {
     let command = "`gantrycd-ls refresh --force b`";
     stacks.expect("check", 1, "the directory of stack `b` no longer exists");
     for (asked, code) in [
-        ("check", 1),
+        ("check --details", 1),
         ("status", 0),
         ("refresh --all", 0),
         ("refresh b", 2),

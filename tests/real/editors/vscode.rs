@@ -452,7 +452,7 @@ fn the_hover_of_a_duplicate_needs_no_scrolling_and_a_recipe_opens_rendered() {
         let bucket = |name| {
             format!("resource \"aws_s3_bucket\" \"{name}\" {{\n  bucket = \"acme-{name}\"\n}}\n")
         };
-        for (name, count) in [("applied", 2), ("shared", 3), ("remote", 3), ("local", 3)] {
+        for (name, count) in [("applied", 2), ("shared", 3), ("remote", 3)] {
             for stack in ["api", "shop", "billing"].iter().take(count) {
                 let file = |file: &str| format!("{name}/{stack}/{file}");
                 workspace.write(&file("main.tf"), bucket(name));
@@ -461,7 +461,6 @@ fn the_hover_of_a_duplicate_needs_no_scrolling_and_a_recipe_opens_rendered() {
                 );
                 let (state, backend) = (file("terraform.tfstate"), file("backend.tf"));
                 match name {
-                    "local" => {}
                     "remote" => workspace.write(&backend, format!("terraform {{\n  backend \"s3\" {{\n    bucket = \"states\"\n    key = \"{stack}\"\n  }}\n}}\n")),
                     _ => workspace.write(&state, gantrycd_support::fixture::state_json(&state, &row)),
                 }

@@ -16,6 +16,7 @@ mod other_stacks;
 mod resources;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 
 use gantrycd_identity::{Address, output_address};
 use gantrycd_inputs::project::{LikelyRole, StackId, is_module_file};
@@ -184,12 +185,7 @@ impl EditAudit<'_> {
         }
         if let Some(gap) = self.find_unit_gap() {
             for path in self.current().used_paths(&self.files.paths) {
-                let revision = self.snapshot.revision.as_ref();
-                let effect = if revision.is_some_and(|it| it.adds_file(path)) {
-                    EditEffect::Adds
-                } else {
-                    EditEffect::Changes
-                };
+                let effect = find_file_effect(self.snapshot, path);
                 add(
                     self.snapshot.relative(path).into(),
                     effect,
@@ -319,6 +315,13 @@ impl EditAudit<'_> {
     }
 }
 
+fn find_file_effect(snapshot: &Snapshot, path: &Path) -> EditEffect {
+    match &snapshot.revision {
+        Some(revision) if revision.adds_file(path) => EditEffect::Adds,
+        _ => EditEffect::Changes,
+    }
+}
+
 /// Lists the unchecked edits that don't show up in any stack's blocks: deleted stacks, and edits to
 /// incomplete backends, to modules that no stack uses, and to shared variable files.
 pub(super) fn list_outside_blocks(snapshot: &Snapshot, files: &ChangedFiles) -> Vec<UncheckedEdit> {
@@ -361,7 +364,7 @@ pub(super) fn list_outside_blocks(snapshot: &Snapshot, files: &ChangedFiles) -> 
             effect: if files.deleted_with_resources.contains(path) {
                 EditEffect::Deletes
             } else {
-                EditEffect::Changes
+                find_file_effect(snapshot, path)
             },
             arguments: Vec::new(),
             obstacle,

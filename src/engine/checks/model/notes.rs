@@ -76,7 +76,6 @@ impl FindingNote {
             NoteVisibility::All
             | NoteVisibility::Essential
             | NoteVisibility::Caveat
-            | NoteVisibility::Instructions
             | NoteVisibility::Reports => true,
             NoteVisibility::OnlyReports => output == NoteVisibility::Reports,
             NoteVisibility::Messages | NoteVisibility::ProblemSummaries => {
@@ -96,9 +95,6 @@ pub(crate) enum NoteVisibility {
     Essential,
     /// A reason why the finding may be wrong. These notes are carried over into problem summaries.
     Caveat,
-    /// How to follow the help safely. A report never omits this note, and an editor leaves it to the
-    /// help page.
-    Instructions,
     /// A detail that editor diagnostics omit, because a related location, the hover or the help
     /// page covers it.
     Reports,

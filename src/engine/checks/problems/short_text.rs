@@ -60,8 +60,7 @@ impl Text {
         [self.title.clone()].into_iter().chain(rest).collect()
     }
 
-    /// Picks the notes for a report: the consequences, then the caveats, then the details. Instructions
-    /// always get a note of their own. The
+    /// Picks the notes for a report: the consequences, then the caveats, then the details. The
     /// assumption that the base revision is deployed is left to the report's summary.
     pub fn short_notes(&self, detail: Option<String>) -> Vec<String> {
         let (mut worst, others) = self.split_consequences(Medium::Report);
@@ -83,12 +82,7 @@ impl Text {
                 NoteVisibility::Reports | NoteVisibility::OnlyReports
             )
         });
-        let mut lines = vec![worst, caveats];
-        let mut notes = self.notes.iter();
-        if let Some(steps) = notes.find(|it| it.visibility == NoteVisibility::Instructions) {
-            lines = vec![lines.concat(), vec![steps.whole().to_string()]];
-        }
-        lines
+        [worst, caveats]
             .into_iter()
             .filter(|parts| !parts.is_empty())
             .map(|parts| parts.join(SEPARATOR))

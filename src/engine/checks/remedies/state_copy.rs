@@ -74,7 +74,7 @@ impl StateCopy {
         let steps = format!("{COPY_STATE}. {last}. {REVIEW_COPY}");
         finding
             .with_step(self.0)
-            .with_notes_for(NoteVisibility::Instructions, [steps])
+            .with_notes_for(NoteVisibility::Messages, [steps])
     }
 
     /// Adds advice to rename the workspace in a service such as HCP Terraform. There is no need to
@@ -83,7 +83,7 @@ impl StateCopy {
         let (old, new) = (old.to_owned(), new.to_owned());
         finding
             .with_step(Backend::RenameWorkspace { old, new })
-            .with_notes_for(NoteVisibility::Instructions, [RENAME_STEPS])
+            .with_notes_for(NoteVisibility::Reports, [RENAME_STEPS])
     }
 }
 

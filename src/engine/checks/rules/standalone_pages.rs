@@ -26,7 +26,8 @@ const GUIDES: &[(&str, &str)] = guides![
     "replace-a-shared-object",
     "retire-an-output",
     "special-duplicates",
-    "special-moves"
+    "special-moves",
+    "states"
 ];
 
 /// The sections that a finding's help or another recipe refers to, by guide.
@@ -48,6 +49,7 @@ const SECTIONS: &[(&str, &[&str])] = &[
         "special-moves",
         &["If the fix refuses", "Move to another repository"],
     ),
+    ("states", &["Move a state"]),
 ];
 
 /// The Markdown source of every page, by the name that `explain` accepts.

@@ -66,9 +66,10 @@ impl LazyStack {
     /// Whether an expression may evaluate differently if the files in `overlay` replace those on
     /// disk.
     pub fn reads_from(&self, overlay: &Overlay) -> bool {
-        // Most changes only touch module files, in which case no stack has to be searched for file
-        // reads.
-        let mut data_files = overlay.paths().filter(|path| !is_module_file(path));
+        // Most changes only touch module files and lock files, in which case no stack has to be
+        // searched for file reads.
+        let mut data_files = (overlay.paths())
+            .filter(|path| !is_module_file(path) && !path.ends_with(".terraform.lock.hcl"));
         self.read_log.stamps().keys().any(|it| overlay.affects(it))
             || data_files.any(self.read_test())
     }

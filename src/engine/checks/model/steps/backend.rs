@@ -9,6 +9,7 @@ use gantrycd_base::text::shell_word;
 use gantrycd_inputs::project::{StackId, WORKSPACE_FILE};
 use serde::{Deserialize, Serialize};
 
+use super::Recipe;
 use crate::model::{Command, Phrase, codes};
 
 const RESTORE_OR: &str = "restore the old address in the backend. To use the new one instead, ";
@@ -104,14 +105,15 @@ impl Backend {
                         " first. Only if it finds no state for {relocated_stack}, "
                     ));
                 }
-                help.then("copy the state with `state pull` and `state push`")
+                help.then("copy the state: ").then(Recipe::MoveState)
             }
             Self::CopyWorkspaces { check } => {
-                Phrase::from(RESTORE_OR).then(check.clone()).then(format!(
-                    " first. Copy the state of each workspace that it doesn't find with `state \
-                     pull` and `state push`, and list them all under `workspaces` in \
-                     {WORKSPACE_FILE}"
-                ))
+                let steps = format!(
+                    " first, and list all workspaces under `workspaces` in {WORKSPACE_FILE}. To \
+                     copy the state of each one that it doesn't find, "
+                );
+                let help = Phrase::from(RESTORE_OR).then(check.clone());
+                help.then(steps).then(Recipe::MoveState)
             }
             Self::RenameWorkspace { old, new } => format!(
                 "rename the workspace `{old}` to `{new}` before the next `init`, or restore the \

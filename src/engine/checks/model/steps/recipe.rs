@@ -20,6 +20,7 @@ pub enum Recipe {
     AppliedEdit,
     MoveByHand,
     OtherRepository,
+    MoveState,
 }
 
 impl Recipe {
@@ -35,6 +36,7 @@ impl Recipe {
             Self::AppliedEdit => "if-the-edit-may-be-applied",
             Self::MoveByHand => "if-the-fix-refuses",
             Self::OtherRepository => "move-to-another-repository",
+            Self::MoveState => "move-a-state",
         }
     }
 

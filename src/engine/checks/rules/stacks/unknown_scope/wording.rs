@@ -98,8 +98,13 @@ impl<'a> ScopeWording<'a> {
             )
         };
         let is_setting = OverlapType::is_scope_wide(&address.resource_type);
-        let title = if is_setting {
+        let title = if is_setting && is_at_resource {
             capitalize(&format!("{other} also declares this {scope}-wide {noun}"))
+        } else if is_setting {
+            let address = quote(address);
+            capitalize(&format!(
+                "{other} also declares the {scope}-wide {noun} {address}"
+            ))
         } else {
             format!("{subject} has the same name as one in {other}")
         };
@@ -112,7 +117,7 @@ impl<'a> ScopeWording<'a> {
         if addresses.len() > 1 {
             let rest = addresses.iter().filter(|it| **it != address);
             let rest = quote_briefly(addresses.len() - 1, rest);
-            finding = finding.with_detail(format!("the same applies to {rest}"));
+            finding = finding.with_detail(format!("{rest} may conflict too"));
         }
         let counterpart = find_same_name(&self.snapshot.claims, *stack, address, *other);
         let location = counterpart.and_then(|it| locate_in_stack(other_stack, it));
