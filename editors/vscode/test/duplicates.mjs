@@ -60,13 +60,18 @@ await runScenario(async () => {
     }
     await page.locator('.monaco-hover:visible a', { hasText: 'duplicate-identity' }).first().click();
     await waitForRendered(page, 'duplicate-identity');
+  });
 
-    await open(page, 'live/web/security.tf');
-    await page.keyboard.press('Control+g');
-    await page.keyboard.type('3:19\n');
-    await page.keyboard.type('new');
-    await page.locator('.monaco-editor .squiggly-warning').nth(1).waitFor({ state: 'attached' });
-    await showHover(page, page.locator('.view-line span span', { hasText: 'description' }).first(), 'next apply');
+  const security = path.join(WORKSPACE, 'live/web/security.tf');
+  await withEditor({ install: PACKAGE, query: [['openFile', security]] }, async page => {
+    const description = page.locator('.view-line span span', { hasText: 'description' }).first();
+    await page.locator('.statusbar-item', { hasText: 'duplicates' }).waitFor();
+    await description.click();
+    await page.keyboard.press('Home');
+    await page.keyboard.press('Shift+End');
+    await page.keyboard.insertText('description = "Web servers"');
+    await page.locator('.monaco-editor .squiggly-warning').first().waitFor({ state: 'attached' });
+    await showHover(page, description, 'next apply');
     await screenshot(page, 'harm');
     const action = page.locator('.action-widget .monaco-list-row', { hasText: 'Open the recipe' });
     await waitUntil('the recipe is offered', async () => {

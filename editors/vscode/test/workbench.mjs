@@ -110,7 +110,7 @@ await runScenario(async () => {
 
     // -- an explanation
     await runCommand(page, 'gantrycd: Explain Resource at Cursor');
-    await lines.filter({ hasText: 'decided by rule 2: Does an ignore comment' }).first().waitFor();
+    await lines.filter({ hasText: 'none: an ignore comment opts this resource out' }).first().waitFor();
     await screenshot(page, 'explain');
 
     // -- the walkthrough

@@ -135,6 +135,7 @@ impl<'a> CheckReport<'a> {
             return None;
         }
         let step = coverage.recommend(&Advisor::new(&self.workspace.snapshot));
+        let step = step.filter(|_| !coverage.has_only_unsupported_providers());
         Some(match step.and_then(Recommendation::into_clause) {
             Some(step) if coverage.gaps.len() == 1 => step,
             Some(step) => format!("{step}. To see what else is missing, run `gantrycd-ls status`"),

@@ -77,6 +77,9 @@ fn describe_missed_comparison(report: &CheckReport) -> Option<&'static str> {
         );
     }
     let coverage = &report.summary.coverage;
+    if report.summary.since.is_none() && coverage.has_only_unsupported_providers() {
+        return Some("No resource could be compared, because their providers aren't supported.");
+    }
     // Conflicts can also be found through outputs, which the coverage doesn't count.
     let has_conflicts = report.findings.iter().any(|it| it.conflict.is_some());
     (report.summary.since.is_none()

@@ -56,7 +56,7 @@ pub(crate) fn code_actions(
     let is_fetch_first = actions
         .iter()
         .filter_map(|(_, it)| it.finding)
-        .any(|finding| finding.text.step() == Some(&Investigate::WhetherDeployed.into()));
+        .any(|finding| finding.text.step() == Some(&Investigate::WhichScope.into()));
     let to_action = |(kind, action): (CodeActionKind, OfferedFix)| {
         let (edit, data) = if file.session.capabilities().resolves_edits {
             let data = CodeActionData {

@@ -159,9 +159,16 @@ impl Subject<'_> {
                 return self.explain_without_id("gantrycd has no identity rule for this type");
             }
             MissingPart::NoInstance => {
-                let reason = "With the known variable values, `count` or `for_each` turns this \
-                              block or its module off";
-                return (reason.to_owned(), Need::Instances);
+                let values = if self.stack.has_unverifiable_defaults() {
+                    "the variables' defaults"
+                } else {
+                    "the known variable values"
+                };
+                let reason = format!(
+                    "With {values}, `count` or `for_each` turns this block or its \
+                     module off"
+                );
+                return (reason, Need::Instances);
             }
             MissingPart::RecordedId => return self.explain_recorded_id(),
             MissingPart::Endpoint => ("its provider may use a custom endpoint".into(), Need::State),
@@ -330,7 +337,7 @@ pub(crate) fn is_compared_role(role: OverlapRole) -> bool {
 /// Says whether a resource without an identity is still compared. `cause` says why it has none.
 pub(crate) fn describe_comparison(is_compared: bool, cause: &str) -> String {
     if is_compared {
-        "This type is compared with other stacks by its arguments instead of an ID".to_owned()
+        "Checked for duplicates by its arguments, because this type has no ID to compare".to_owned()
     } else {
         format!("Not checked for duplicates, because {cause}")
     }

@@ -137,6 +137,11 @@ impl CoverageReport {
         Recommendation::find(advisor, &self.coverage)
     }
 
+    pub fn has_only_unsupported_providers(&self) -> bool {
+        let gap = self.gap(GapReason::UnsupportedProvider);
+        gap.is_some_and(|it| it.resources == self.total)
+    }
+
     pub fn has_setup_gaps(&self) -> bool {
         self.gaps.iter().any(|gap| gap.reason.is_setup_gap())
     }

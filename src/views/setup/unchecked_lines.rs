@@ -26,6 +26,8 @@ const MAX_NAMES: usize = 3;
 /// The maximum number of edits that get a line of their own in the short form.
 const MAX_LINES: usize = 10;
 
+const HINT: &str = "; see `--details`";
+
 const UNUSED_FILE: &str = "not linked to a stack";
 
 #[derive(Default)]
@@ -133,8 +135,7 @@ fn summarize(edits: &[Edit]) -> Vec<String> {
         // The block itself may be untouched, so say what would replace it.
         let is_replacement = matches!(edit.effect, EditEffect::Replaces | EditEffect::MayReplace);
         let arguments = edit.arguments.filter(|it| is_replacement && !it.is_empty());
-        let names = arguments.map(|it| quote_briefly(it.len(), it));
-        let cause = String::from_iter(names.map(|it| format!(", because of {it}")));
+        let cause = arguments.map(describe_replacement).unwrap_or_default();
         let subject = quote(edit.subject);
         format!("{verb} {subject}{place}{cause} ({}{hint})", edit.reason)
     };
@@ -143,18 +144,28 @@ fn summarize(edits: &[Edit]) -> Vec<String> {
     let mut lines: Vec<_> = named.iter().map(|edit| describe(edit, "")).collect();
     match rest {
         [] => {}
-        [only] if named.is_empty() => lines.push(describe(only, "; see `--details`")),
+        [only] if named.is_empty() => lines.push(describe(only, HINT)),
         // Counting them would take as much room, and leave it unclear which reason is whose.
         [first, second] if named.is_empty() && first.reason != second.reason => {
-            lines.extend([first, second].map(|edit| describe(edit, "")));
+            lines.extend([describe(first, ""), describe(second, HINT)]);
         }
         _ if named.is_empty() => {
             let reason = list_reasons(rest);
-            lines.push(format!("{} ({reason}; see `--details`)", count_edits(rest)));
+            lines.push(format!("{} ({reason}{HINT})", count_edits(rest)));
         }
         _ => lines.push(format!("plus {} (see `--details`)", count_edits(rest))),
     }
     lines
+}
+
+fn describe_replacement(arguments: &BTreeSet<Box<str>>) -> String {
+    if arguments.contains("for_each") {
+        ", if its `for_each` keys change".to_owned()
+    } else if arguments.contains("count") {
+        ", if its `count` changes".to_owned()
+    } else {
+        format!(", because of {}", quote_briefly(arguments.len(), arguments))
+    }
 }
 
 /// Counts edits by effect, as in "2 updates and 1 addition in `web`".
@@ -459,7 +470,7 @@ pub(super) fn name_gap(reason: GapReason) -> &'static str {
         | GapReason::UnknownRead
         | GapReason::UnknownId
         | GapReason::HiddenParent => "unknown value",
-        GapReason::UnconfirmedDefault => "a default may be overridden",
+        GapReason::UnconfirmedDefault => "variable values not provided",
         GapReason::InvalidTag => "invalid gantrycd tag",
         GapReason::UnsupportedProvider => "unsupported provider",
         GapReason::NoRule => "no rule for the resource type",

@@ -306,3 +306,28 @@ fn a_typed_copy_with_an_unknown_variable_is_marked() {
         );
     }
 }
+
+#[test]
+fn the_hover_finds_the_one_call_of_a_module_that_turns_a_block_on() {
+    let clone = fresh_clone();
+    let module = r#"resource "aws_vpc" "main" {
+  count = var.on ? 1 : 0
+}
+variable "on" {}
+"#;
+    clone.write("modules/network/main.tf", module);
+    let calls = |enabled: usize| {
+        let call = |n: usize| {
+            let on = n == enabled;
+            format!("module \"m{n}\" {{\n  source = \"../../modules/network\"\n  on = {on}\n}}\n")
+        };
+        String::from_iter((0..9).map(call))
+    };
+    for (enabled, has_instances) in [(8, true), (9, false)] {
+        clone.write("live/a/main.tf", calls(enabled));
+        let mut editor = TestEditor::start(clone.root());
+        editor.open_with("modules/network/main.tf", module);
+        let (text, _) = editor.hover("modules/network/main.tf", 0, 12).unwrap();
+        assert_eq!(!text.contains("No instances"), has_instances, "{text}");
+    }
+}

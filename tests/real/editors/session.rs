@@ -82,7 +82,7 @@ fn edit_and_undo_a_range(model: &Example) -> Vec<Value> {
     model.write(file, &saved);
     let warning = format!(
         "{file}:0 The next apply fails to replace a subnet that stack `c` uses\n\
-         stack `a` replaces `aws_subnet.jobs`, because `cidr_block` changes"
+         this stack replaces `aws_subnet.jobs`, because `cidr_block` changes"
     );
     assert!(
         edited.iter().any(|it| it.starts_with(&warning)),

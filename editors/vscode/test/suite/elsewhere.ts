@@ -33,7 +33,6 @@ async function deleteTopic(stack: string): Promise<void> {
     found.message,
     /^The next apply destroys a topic that stack `live\/orders in github.com\/acme\/orders` reads \(/,
   );
-  assert.ok(found.relatedInformation?.some(it => it.message.includes(link)));
   const actions = await codeActions(document.uri, found.range, 'quickfix');
   const command = actions.find(it => it.title === 'Open the other stack in the browser')?.command;
   assert.deepEqual([command?.command, command?.arguments], ['gantrycd.openLink', [{ url: link }]]);

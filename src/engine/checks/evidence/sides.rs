@@ -130,6 +130,7 @@ impl<'a> FindingGroup<'a> {
         if self.main.problem_id.is_some() {
             let mut stacks: BTreeSet<_> = self.others.iter().filter_map(|it| it.stack()).collect();
             stacks.remove(&self.main.stack()?);
+            stacks.retain(|it| !self.main.text.title.contains(&quote(it.name())));
             let names = describe_stacks_up_to(MAX_NAMES, &stacks);
             return (!stacks.is_empty()).then(|| format!("the same problem occurs in {names}"));
         }

@@ -15,6 +15,8 @@ const LONE_DIRECTORY: &str = "Only this directory is being checked. To compare i
 pub(super) const PROVIDE_VARIABLES: &str =
     "Provide the values with `var_files` or `variables` in `gantrycd.hcl`.";
 
+const PROVIDE_OVERRIDES: &str = "If you override them, set `var_files` in `gantrycd.hcl`.";
+
 /// What only the language server knows about fetching a file's state.
 #[derive(Default)]
 pub struct StateHints {
@@ -37,7 +39,9 @@ impl HoverPrinter<'_> {
                 let setting = code(format!("scopes = {{ {key} = \"NAME\" }}"));
                 Some(format!("Name it with {setting} in `gantrycd.hcl`."))
             }
-            Need::Nothing | Need::Instances | Need::Impossible => None,
+            Need::Instances => (self.snapshot.stacks.lazy(stack).has_unverifiable_defaults())
+                .then(|| PROVIDE_OVERRIDES.to_owned()),
+            Need::Nothing | Need::Impossible => None,
         }
     }
 

@@ -104,7 +104,7 @@ fn a_new_backend_key_warns_until_every_workspace_is_migrated() {
         repository.import_state(&format!("a@{workspace}"), &[("aws_sns_topic.sales", topic)]);
     };
     for text in repository.advice() {
-        assert_says(&text, "Copy the state of each workspace", "Only if");
+        assert_says(&text, "copy the state of each one", "Only if");
     }
 
     migrate("dev");
@@ -141,7 +141,7 @@ fn every_workspace_is_copied_even_if_default_has_resources() {
     repository.import_state("a", &[("aws_sns_topic.sales", topic)]);
     repository.edit("a/setup.tf", "= \"a\"", "= \"live/a\"");
     for text in repository.advice() {
-        assert_says(&text, "Copy the state of each workspace", "Only if");
+        assert_says(&text, "copy the state of each one", "Only if");
     }
 }
 

@@ -380,7 +380,7 @@ fn equal_names_without_an_account_are_one_problem() {
         let [text, details] = ["check", "check --details"].map(|it| repository.run(it).out);
         assert_eq!(text.matches(code).count(), problems, "{text}");
         assert_eq!(
-            text.contains("the same problem occurs in stacks `b` and `c`"),
+            text.contains("the same problem occurs in stack `c`"),
             findings == 3,
             "{text}"
         );

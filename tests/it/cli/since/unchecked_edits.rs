@@ -131,6 +131,57 @@ resource "aws_subnet" "main" {{
 }
 
 #[test]
+fn a_lock_file_is_not_mistaken_for_a_file_that_a_resource_reads() {
+    let image = r#"
+variable "directory" {}
+resource "docker_image" "app" {
+  triggers = { hash = filesha1("${var.directory}/main.go") }
+}
+"#;
+    let repository = Repository::new(&[("a", image), ("b", READER)]);
+    repository.write("a/.terraform.lock.hcl", "# upgraded\n");
+    assert_eq!(list_unchecked(&repository), [""; 0]);
+
+    repository.write("a/main.go", "package main\n");
+    assert_says(
+        &list_unchecked(&repository).concat(),
+        "`docker_image.app`",
+        "deletes",
+    );
+}
+
+#[test]
+fn a_deleted_stack_is_listed_first_and_counted() {
+    let vpc = "resource \"aws_vpc\" \"main\" {}\n";
+    let repository = Repository::new(&[("a", vpc), ("b", READER), ("c", vpc)]);
+    repository.write("a/main.tf", "");
+    std::fs::remove_dir_all(repository.path("c")).unwrap();
+    let report = repository.run("check --since=HEAD").out;
+    assert!(
+        report.contains("other stacks:\n  deletes stack `c`"),
+        "{report}"
+    );
+    assert!(report.contains("2 edits not checked"), "{report}");
+}
+
+#[test]
+fn an_unreadable_file_in_another_stack_is_not_mentioned_for_a_harmless_edit() {
+    let logs = |days: u8| {
+        format!(
+            "resource \"aws_cloudwatch_log_group\" \"app\" {{\n  retention_in_days = {days}\n}}\n"
+        )
+    };
+    let repository = Repository::new(&[("a", &logs(7)), ("b", "resource {")]);
+    repository.write("a/main.tf", logs(14));
+    let report = |options| repository.run(&format!("check --since=HEAD{options}")).out;
+    assert_says(&report(""), "0 errors", "ot checked");
+    assert_says(&report(" --details"), "b/main.tf", "edit not checked");
+
+    repository.write("b/main.tf", "resource { x");
+    assert!(report("").contains("ot checked"), "{}", report(""));
+}
+
+#[test]
 fn a_stack_that_starts_to_call_a_module_is_not_said_to_replace_its_resources() {
     let topic = |name: &str| {
         TOPIC.replace("= \"sales\"", &format!("= var.{name}"))

@@ -6,7 +6,7 @@ editor.run(function()
   editor.type('Oresource "aws_iam_user" "ci" { name = "deploy" }<Esc>')
   editor.becomes(editor.diagnostics, { 'b/main.tf 0:0-0:28 information unknown-scope' }, 'the note')
   editor.go(0, 12)
-  assert(editor.hover(client):find('^User `deploy`'), editor.hover(client))
+  assert(editor.hover(client):find('<account>:user/deploy', 1, true), editor.hover(client))
 
   vim.lsp.buf.code_action({ apply = true, filter = function(it) return it.title:find('the same account') end })
   local errors = { 'a/user.tf 0:0-0:28 error duplicate-identity', 'b/main.tf 0:0-0:28 error duplicate-identity' }

@@ -12,8 +12,8 @@ use crate::model::{Command, Phrase, codes};
 
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Investigate {
-    /// Fetch state to see whether the resources already exist.
-    WhetherDeployed,
+    /// Fetch state to see which account, project or subscription a stack uses.
+    WhichScope,
     /// Fetch state to see which stack has a shared object in its state.
     WhichStateOwns,
     /// Fetch state, because the cached copy predates the base revision and doesn't match it.
@@ -65,8 +65,8 @@ impl Refusal {
 impl Investigate {
     pub(super) fn describe(&self) -> Phrase {
         match self {
-            Self::WhetherDeployed => Phrase::from(Command::fetch(["--all"]))
-                .then(", because these resources may exist already"),
+            Self::WhichScope => Phrase::from(Command::fetch(["--all"]))
+                .then(" to find out from the state where each stack deploys"),
             Self::WhichStateOwns => Phrase::from(Command::fetch(["--all"]))
                 .then(" to find out which state has the object, and then ")
                 .then(Recipe::ChooseOwner),

@@ -161,7 +161,7 @@ impl<'a> ScopeWording<'a> {
         if self.behavior.endpoint_source().is_none()
             && awaits_fetch(self.snapshot.stacks.lazy(self.collision.stack))
         {
-            return Investigate::WhetherDeployed.into();
+            return Investigate::WhichScope.into();
         }
         self.advise_setting(has_fix).into()
     }
