@@ -177,6 +177,14 @@ export async function showHover(page, element, text) {
   return hover;
 }
 
+/** Waits until a Markdown preview shows a page with this heading. */
+export async function waitForRendered(page, heading) {
+  await waitUntil(`the page "${heading}" is rendered`, async () => {
+    const counts = page.frames().map(frame => frame.locator('h1', { hasText: heading }).count().catch(() => 0));
+    return (await Promise.all(counts)).some(count => count > 0);
+  });
+}
+
 /** Whether an element appears within three seconds. */
 export async function appears(element) {
   return element.waitFor({ timeout: 3_000 }).then(() => true, () => false);

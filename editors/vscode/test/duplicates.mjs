@@ -1,11 +1,11 @@
 // Checks that a duplicate's hover shows the identity and the Quick Fix link without scrolling, even
-// though another extension adds to it, and that a recipe and a help page open as rendered Markdown.
+// though another extension adds to it, and that its help page opens as rendered Markdown.
 
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import process from 'node:process';
 
-import { appears, EXTENSION, PACKAGE, runScenario, screenshot, showHover, waitUntil, withEditor, WORKSPACE } from './code.mjs';
+import { appears, EXTENSION, PACKAGE, runScenario, screenshot, showHover, waitForRendered, waitUntil, withEditor, WORKSPACE } from './code.mjs';
 
 /** The extension that stands in for terraform-ls, unless the environment names a real one. */
 const BESIDE = process.env.GANTRYCD_BESIDE ?? path.join(EXTENSION, 'test/beside');
@@ -42,13 +42,6 @@ async function assertFullyVisible(page, name) {
   assert.ok(box.y + box.height <= frame.y + frame.height, `the link is cut off: ${await hover.innerText()}`);
 }
 
-async function waitForRendered(page, heading) {
-  await waitUntil(`the page "${heading}" is rendered`, async () => {
-    const counts = page.frames().map(frame => frame.locator('h1', { hasText: heading }).count().catch(() => 0));
-    return (await Promise.all(counts)).some(count => count > 0);
-  });
-}
-
 await runScenario(async () => {
   const file = path.join(WORKSPACE, 'applied/api/main.tf');
   await withEditor({ install: PACKAGE, beside: BESIDE, query: [['openFile', file]] }, async page => {
@@ -60,28 +53,5 @@ await runScenario(async () => {
     }
     await page.locator('.monaco-hover:visible a', { hasText: 'duplicate-identity' }).first().click();
     await waitForRendered(page, 'duplicate-identity');
-  });
-
-  const security = path.join(WORKSPACE, 'live/web/security.tf');
-  await withEditor({ install: PACKAGE, query: [['openFile', security]] }, async page => {
-    const description = page.locator('.view-line span span', { hasText: 'description' }).first();
-    await page.locator('.statusbar-item', { hasText: 'duplicates' }).waitFor();
-    await description.click();
-    await page.keyboard.press('Home');
-    await page.keyboard.press('Shift+End');
-    await page.keyboard.insertText('description = "Web servers"');
-    await page.locator('.monaco-editor .squiggly-warning').first().waitFor({ state: 'attached' });
-    await showHover(page, description, 'next apply');
-    await screenshot(page, 'harm');
-    const action = page.locator('.action-widget .monaco-list-row', { hasText: 'Open the recipe' });
-    await waitUntil('the recipe is offered', async () => {
-      await page.keyboard.press('Escape');
-      await page.keyboard.press('Control+.');
-      return appears(action.first());
-    });
-    await action.first().click({ force: true });
-    await action.first().click({ force: true, timeout: 1_000 }).catch(() => {});
-    await waitForRendered(page, 'If the edit may be applied');
-    await screenshot(page, 'recipe');
   });
 });

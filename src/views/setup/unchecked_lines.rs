@@ -161,6 +161,8 @@ fn summarize(edits: &[Edit]) -> Vec<String> {
 fn describe_replacement(arguments: &BTreeSet<Box<str>>) -> String {
     if arguments.contains("for_each") {
         ", if its `for_each` keys change".to_owned()
+    } else if arguments.contains("ignore_changes") {
+        ", because `ignore_changes` covers less".to_owned()
     } else if arguments.contains("count") {
         ", if its `count` changes".to_owned()
     } else {
@@ -187,7 +189,7 @@ fn list_reasons(edits: &[Edit]) -> String {
     let reasons: BTreeSet<_> = edits.iter().map(|it| it.reason.as_str()).collect();
     match Vec::from_iter(reasons)[..] {
         [only] => only.to_owned(),
-        [first, second] => format!("{first}, or {second}"),
+        [first, second] => format!("{first}; {second}"),
         _ => "several reasons".to_owned(),
     }
 }
@@ -359,9 +361,14 @@ impl Cause {
     /// Returns the reason to print in the short form, if it differs from the detailed one.
     fn explain_briefly(self, effect: EditEffect) -> Option<String> {
         match self {
+            Self::GapElsewhere(gap) if effect == EditEffect::Adds => Some(format!(
+                "possible conflict with another stack: {}",
+                name_gap(gap)
+            )),
             Self::GapElsewhere(gap) => {
                 Some(format!("another stack may use it too: {}", name_gap(gap)))
             }
+            Self::Gap(GapReason::NoRule) => Some("unsupported resource type".to_owned()),
             // Otherwise, it would seem that the edited argument is the unknown one.
             Self::Gap(GapReason::UnknownValue) if is_dangerous(effect) => {
                 Some("the resource has unknown values".to_owned())

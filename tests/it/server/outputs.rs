@@ -235,7 +235,7 @@ fn the_cause_of_a_diagnostic_has_the_reason_for_doubt() {
     let mut editor = TestEditor::start(example.root());
     let [found] = expect_diagnostics(&mut editor, "net/main.tf");
     let lines = Vec::from_iter(found["message"].as_str().unwrap().lines());
-    let uncertainty = "couldn't determine whether stack `app` still needs it";
+    let uncertainty = "this assumes that stack `app` still needs it";
     assert!(
         lines.len() == 3 && lines[1].ends_with(uncertainty),
         "{lines:?}"

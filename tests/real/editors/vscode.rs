@@ -446,7 +446,7 @@ fn one_save_writes_or_names_the_other_file_of_a_move() {
 
 #[test]
 #[ignore = "installs VS Code"]
-fn the_hover_of_a_duplicate_needs_no_scrolling_and_a_recipe_opens_rendered() {
+fn the_hover_of_a_duplicate_needs_no_scrolling() {
     run_script("duplicates", || {
         let workspace = Example::copy();
         let bucket = |name| {
@@ -468,6 +468,12 @@ fn the_hover_of_a_duplicate_needs_no_scrolling_and_a_recipe_opens_rendered() {
         }
         workspace
     });
+}
+
+#[test]
+#[ignore = "installs VS Code"]
+fn a_quick_fix_opens_a_recipe_rendered() {
+    run_script("recipe", Example::copy);
 }
 
 #[test]

@@ -309,14 +309,14 @@ fn describe_uncertainty(
         // Other resources in the stack may be affected for certain, so name the uncertain one.
         HarmUncertainty::Use(uncertainty @ Uncertainty::UnknownName(address)) => explain(
             format!(
-                "couldn't determine whether {} in {stack} still refers to it",
+                "this assumes that {} in {stack} still refers to it",
                 quote(address)
             ),
             uncertainty,
             stack,
         ),
         HarmUncertainty::Use(uncertainty) => explain(
-            format!("couldn't determine whether {stack} still needs it"),
+            format!("this assumes that {stack} still needs it"),
             uncertainty,
             stack,
         ),

@@ -140,7 +140,14 @@ pub(super) fn list_replacing_arguments(
                 agrees_with_state && !versions.new.1.block.may_ignore_part_of(argument.path);
             old != new && (is_respelled || !is_compared || edit.action == Action::Replace)
         })
-        .map(|argument| split_path(argument.path).0);
+        .map(|argument| {
+            let is_ignored = versions.map(|(_, it)| it.block.may_ignore_path(argument.path));
+            if is_ignored.old && !is_ignored.new {
+                "ignore_changes"
+            } else {
+                split_path(argument.path).0
+            }
+        });
     let names: BTreeSet<_> = triggers
         .filter(|it| is_edited(it))
         .chain(compared)

@@ -119,7 +119,7 @@ fn find_answer(workspace: &Example) -> String {
             .trim_start_matches("output.");
         outputs.push(match finding["severity"].as_str().unwrap() {
             "error" => name.to_owned(),
-            "warning" if finding.to_string().contains("couldn't determine whether") => {
+            "warning" if finding.to_string().contains("still needs it") => {
                 format!("{name}?")
             }
             _ => panic!("{finding}"),

@@ -277,8 +277,7 @@ fn object_findings(snapshot: &Snapshot) -> Vec<Finding> {
             .with_caveats(snapshot.base_of(owner).map(describe_assumed_apply))
             .with_caveats(assumption)
             .with_caveats(uncertainty.map(|it| {
-                FindingNote::from(format!("couldn't determine whether {user} still needs it"))
-                    .because(it)
+                FindingNote::from(format!("this assumes that {user} still needs it")).because(it)
             }))
             .with_step(Add::Update(vec![user], ConsumerUpdate::Dependency(owner)));
         finding.parties.push(user.into());

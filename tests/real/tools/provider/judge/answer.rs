@@ -18,13 +18,14 @@ const USE_GAPS: [&str; 2] = ["unknown-read", "unknown-id"];
 const OBJECT_GAPS: [&str; 2] = ["unknown-value", "may-replace"];
 
 /// The words with which a warning names its doubt.
-const DOUBTS: [&str; 6] = [
+const DOUBTS: [&str; 7] = [
     " is unknown",
     " are unknown",
     "an unknown ",
     "from unknown values",
     "not fully known",
-    "couldn't determine whether",
+    " still needs it",
+    " still refers to it",
 ];
 
 /// The answer of `affected --order`.

@@ -111,7 +111,7 @@ fn a_reader_counts_until_its_block_asks_for_another_object() {
         ),
         (
             "#- b/secret.tf\n\0GITCRYPT\0".to_owned(),
-            Warning("couldn't determine whether stack `b` still needs it"),
+            Warning("this assumes that stack `b` still needs it"),
         ),
     ] {
         assert_harm(&topic_stacks("", "data.aws_sns_topic.t", &b), expected);
@@ -404,8 +404,7 @@ fn an_overlap_with_an_unread_block_is_a_warning() {
     let attachment = format!("aws_iam_role_policy_attachment.x .role=r .policy_arn={policy}");
     let slot = "aws_s3_bucket_policy.x .bucket=logs";
     let list = "resource 'aws_route53_zone' 'z' {\nvpc { vpc_id = 'vpc-1' }\n}";
-    let unread =
-        Warning("couldn't determine whether stack `b` still needs it: `module.m` is not installed");
+    let unread = Warning("this assumes that stack `b` still needs it: `module.m` is not installed");
     for (a, a_row, b_row, expected) in [
         (
             "",
