@@ -27,8 +27,12 @@ await runScenario(async () => {
       await page.keyboard.press('Control+.');
       return appears(action.first());
     });
-    await action.first().click({ force: true });
-    await action.first().click({ force: true, timeout: 1_000 }).catch(() => {});
+    const focused = page.locator('.action-widget .monaco-list-row.focused');
+    await waitUntil('the recipe is selected', async () => {
+      await page.keyboard.press('ArrowDown');
+      return (await focused.innerText()).includes('Open the recipe');
+    });
+    await page.keyboard.press('Enter');
     await waitForRendered(page, 'If the edit may be applied');
     await screenshot(page, 'recipe');
   });
