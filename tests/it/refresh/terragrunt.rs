@@ -169,9 +169,7 @@ fn a_downloaded_module_counts_until_its_version_changes() {
     assert_eq!(codes(&check()), [""; 0]);
     let text = run_binary(units.gantrycd_ls("").arg("check")).out;
     assert!(
-        text.contains(
-            "run `gantrycd-ls refresh --modules` (adds about 1 resource to the comparison)"
-        ),
+        text.contains("run `gantrycd-ls refresh --modules`"),
         "{text}"
     );
 }

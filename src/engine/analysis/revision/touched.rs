@@ -58,8 +58,9 @@ pub struct ChangeReach {
     /// Whether the change may edit or remove an object or output. If not, it can't take anything
     /// away from another stack.
     changes_objects: bool,
-    /// Whether an edit counts as checked although it could affect code that wasn't read.
-    relies_on_read_code: bool,
+    /// Whether an edit that could matter to another stack was checked. The result may then be
+    /// wrong if some code couldn't be read.
+    has_checked_edit: bool,
     /// Whether the change includes a file that couldn't be read.
     edits_unread_file: bool,
     /// The stacks that the change edits or that have a saved plan.
@@ -107,7 +108,7 @@ impl ChangeReach {
         let deletes_stacks = revision.is_some_and(|it| it.deleted_stacks().next().is_some());
         let mut reach = Self {
             edits_unread_file: files.paths.iter().any(|path| is_unread(snapshot, path)),
-            relies_on_read_code: deletes_stacks,
+            has_checked_edit: deletes_stacks,
             unchecked: list_outside_blocks(snapshot, &files),
             unassigned_files: files.list_unassigned(snapshot),
             changes_objects: deletes_stacks,
@@ -117,7 +118,7 @@ impl ChangeReach {
             reach.touched.extend(part.touched);
             reach.unchecked.extend(part.unchecked);
             reach.changes_objects |= part.changes_objects;
-            reach.relies_on_read_code |= part.relies_on_read_code;
+            reach.has_checked_edit |= part.has_checked_edit;
             reach.stacks.extend(part.stacks);
             reach.own_gaps.extend(part.own_gaps);
         }
@@ -178,7 +179,7 @@ impl ChangeReach {
         let unchecked = audit.list_unchecked(&edits);
         let has_unread_code = old.is_some() && gaps.keys().any(|reason| reason.hides_code());
         Self {
-            relies_on_read_code: audit.passes_relevant_edit(&edits, &unchecked),
+            has_checked_edit: audit.has_checked_edit(&edits, &unchecked),
             edits_unread_file: false,
             changes_objects: has_unread_code
                 || !edits.outputs.is_empty()
@@ -201,7 +202,7 @@ impl ChangeReach {
     /// list of unchecked edits already admits.
     pub fn is_obscured_by(&self, stacks: &[StackId]) -> bool {
         self.edits_unread_file
-            || self.relies_on_read_code
+            || self.has_checked_edit
             || stacks.iter().any(|it| self.stacks.contains(it))
     }
 

@@ -197,11 +197,7 @@ impl EditAudit<'_> {
     }
 
     /// Whether an edit that could matter to another stack is missing from `unchecked`.
-    pub(super) fn passes_relevant_edit(
-        &self,
-        edits: &StackEdits,
-        unchecked: &[UncheckedEdit],
-    ) -> bool {
+    pub(super) fn has_checked_edit(&self, edits: &StackEdits, unchecked: &[UncheckedEdit]) -> bool {
         let listed: BTreeSet<_> = unchecked.iter().map(|it| &*it.subject).collect();
         let resources = edits.resources.iter().filter(|it| self.may_matter(it));
         (resources.map(|it| it.address.to_string()))

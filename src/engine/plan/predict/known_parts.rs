@@ -274,9 +274,7 @@ fn find_placement(
     let provider = evaluation.placed_provider(instance);
     let source = match &provider {
         Some(provider) => provider.source.clone(),
-        None => ProviderRules::for_type(resource_type)
-            .public_source()?
-            .into(),
+        None => ProviderRules::for_type(resource_type).public_source()?,
     };
     if matches!(
         IdSource::for_type(resource_type, Mode::Managed),

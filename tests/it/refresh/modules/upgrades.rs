@@ -99,9 +99,9 @@ fn the_action_downloads_both_versions_and_no_state() {
     git::run(shop.workspace.root(), "remote remove origin");
     let status = shop.run("status");
     assert!(
-        status.err.ends_with(
-            "run `gantrycd-ls refresh --modules` (adds about 2 resources to the comparison)\n"
-        ),
+        status
+            .err
+            .ends_with("run `gantrycd-ls refresh --modules`\n"),
         "{status:?}"
     );
 
