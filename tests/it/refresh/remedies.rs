@@ -426,7 +426,7 @@ fn give_values(user: &mut User) {
 
     user.open_stack(&BUCKET.replace("\"logs\"", "uuid()"));
     user.import("a", &logs_state());
-    user.follow("(stack `a`): check a plan", |user, _| {
+    user.follow("(stack `a`): check a saved plan", |user, _| {
         let values = json!({ "arn": "arn:aws:s3:::logs", "bucket": "logs" });
         let resource = json!({
             "address": "aws_s3_bucket.b", "mode": "managed", "type": "aws_s3_bucket", "name": "b",

@@ -50,7 +50,7 @@ fn answers_outlive_the_database_and_the_session() {
     assert_eq!(orders.run(&publisher, &["publish"]).code, 0);
     events.write_blocks("live/sales", "output \"arn\" { value = 1 }\n");
     let is_outdated =
-        |it: &[Value]| message(it).contains("Its last response is less than a minute old");
+        |it: &[Value]| message(it).contains("its last response is less than a minute old");
 
     let mut first = IndexEditor::start(&events, &reader, SALES);
     assert!(!is_outdated(&first.expect_diagnostics()));

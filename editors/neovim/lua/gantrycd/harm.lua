@@ -93,7 +93,8 @@ end
 function M.attach(buffer)
   local group = vim.api.nvim_create_augroup('gantrycd.harm.' .. buffer, {})
   local function redraw() draw(buffer) end
-  vim.api.nvim_create_autocmd({ 'DiagnosticChanged', 'BufWinEnter' }, { group = group, buffer = buffer, callback = redraw })
+  local events = { 'DiagnosticChanged', 'BufWinEnter' }
+  vim.api.nvim_create_autocmd(events, { group = group, buffer = buffer, callback = redraw })
   vim.api.nvim_create_autocmd('WinResized', { group = group, callback = redraw })
   draw(buffer)
 end

@@ -245,11 +245,11 @@ impl Finding {
         });
         let notes = self.elsewhere.iter().take(MAX_NOTES);
         let sources: Vec<_> = notes.map(|row| describe_source(row)).collect();
-        let outdated = snapshot.index_outdated_by();
-        self.with_caveats(sources).with_caveats(outdated.map(|age| {
-            FindingNote::from("the organization index isn't responding")
-                .followed_by(format!("Its last response is {age} old"))
-        }))
+        let outdated = snapshot.index_outdated_by().map(|age| {
+            format!("the organization index isn't responding, and its last response is {age} old")
+        });
+        // An editor only shows the first caveat.
+        self.with_caveats(outdated).with_caveats(sources)
     }
 }
 
