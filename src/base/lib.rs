@@ -15,12 +15,16 @@
 //! | `text` | Source text, spans, positions, and helpers for wording messages |
 //! | `files` | File I/O, to be used instead of `std::fs` |
 //! | `cache` | Results kept between runs, each keyed by a digest of its inputs |
+//! | `programs` | Finds and starts other programs, such as `git` |
+//! | `https` | The settings that our HTTP clients share |
 
 pub mod cache;
 pub mod files;
+pub mod https;
 pub mod lazy_list;
 pub mod limits;
 pub mod pool;
+pub mod programs;
 pub mod text;
 pub mod versions;
 pub mod work;

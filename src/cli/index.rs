@@ -15,12 +15,12 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::Subcommand;
+use gantrycd_base::programs::INDEX_VARIABLE;
 use gantrycd_base::text::describe_stack;
 use gantrycd_network::elsewhere::normalize_repository_name;
 use gantrycd_network::fetch::start_runtime;
 use gantrycd_network::organization_index::{
-    IndexConnection, IndexError, IndexServer, SCHEMA_VERSION, SERVER_VARIABLE, ServerUrlError,
-    setup_script,
+    IndexConnection, IndexError, IndexServer, SCHEMA_VERSION, ServerUrlError, setup_script,
 };
 
 use super::OutputFormat;
@@ -101,13 +101,13 @@ fn forget(server: &IndexServer, repository: &str, stack: Option<&str>) -> Result
 /// Reads the index server's URL from the environment. Returns `None` if no index is configured.
 fn find_server() -> Result<Option<IndexServer>, String> {
     IndexServer::from_environment()
-        .map_err(|error: ServerUrlError| format!("{SERVER_VARIABLE} is not valid: {error}"))
+        .map_err(|error: ServerUrlError| format!("{INDEX_VARIABLE} is not valid: {error}"))
 }
 
 fn require_server() -> Result<IndexServer, String> {
     let server = find_server()?.map(IndexServer::into_required);
     server.ok_or_else(|| {
-        format!("no index is configured. Set {SERVER_VARIABLE} to postgres://USER@HOST/DATABASE")
+        format!("no index is configured. Set {INDEX_VARIABLE} to postgres://USER@HOST/DATABASE")
     })
 }
 

@@ -11,7 +11,6 @@ pub(crate) mod backend_copy;
 mod command;
 mod deleted_workspaces;
 mod direct;
-pub(crate) mod https;
 mod import;
 mod init;
 mod inventories;
@@ -35,7 +34,6 @@ mod unit_backend;
 mod unresponsive_servers;
 mod workspaces;
 
-pub(crate) use command::REPOSITORY_VARIABLES;
 pub use direct::{Logins, Obstacle};
 pub use import::import_state;
 pub use packages::{
@@ -54,5 +52,3 @@ pub use targets::{
 };
 /// Cancels a fetch, which also kills the programs that it started.
 pub use tokio_util::sync::CancellationToken as CancelToken;
-use tool::find_program;
-pub(crate) use tool::{helper_command, program_output};

@@ -15,7 +15,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use crate::fetch::{REPOSITORY_VARIABLES, helper_command};
+use gantrycd_base::programs::{REPOSITORY_VARIABLES, helper_command};
 
 pub use base::Base;
 pub use change::{GitChange, GitError};

@@ -29,5 +29,4 @@ pub(crate) use lookup::PublishedVersion;
 pub use publish::{Commit, PublishOutcome, PublishSource, RowToPublish, StackToPublish};
 pub use removal::PrunableStack;
 pub use schema::{SCHEMA_VERSION, setup_script};
-pub(crate) use server::SECRET_VARIABLES;
-pub use server::{IndexServer, SERVER_VARIABLE, ServerUrlError, hide_server_urls};
+pub use server::{IndexServer, ServerUrlError, hide_server_urls};

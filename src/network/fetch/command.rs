@@ -12,14 +12,13 @@ use std::process::{ExitStatus, Stdio};
 use std::sync::Arc;
 use std::time::Duration;
 
+use gantrycd_base::programs::{REPOSITORY_VARIABLES, SECRET_VARIABLES};
 use parking_lot::Mutex;
 use process_wrap::tokio::{ChildWrapper, CommandWrap};
 use tokio::io::{AsyncRead, AsyncReadExt as _};
 use tokio::process::Command;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep_until, timeout};
-
-use crate::organization_index::SECRET_VARIABLES;
 
 use super::CancelToken;
 use super::pull::FailureKind;
@@ -87,15 +86,6 @@ impl ToolCommand {
         }
     }
 }
-
-/// Environment variables that Git sets for its hooks. If inherited, they would make every `git`
-/// command operate on the hook's repository.
-pub(crate) const REPOSITORY_VARIABLES: [&str; 4] = [
-    "GIT_COMMON_DIR",
-    "GIT_DIR",
-    "GIT_INDEX_FILE",
-    "GIT_WORK_TREE",
-];
 
 /// The number of bytes to keep from each end of standard error.
 const STDERR_LIMIT: usize = 16 * 1024;

@@ -6,6 +6,7 @@
 
 use std::io::Read;
 
+use gantrycd_base::programs::find_program;
 use gantrycd_inputs::project::WorkspaceScheme;
 use gantrycd_inputs::state::{self, ReadError, State};
 use memchr::memmem;
@@ -15,7 +16,6 @@ use tokio::time::Instant;
 use super::command::{StdoutReader, ToolCommand};
 use super::pull::{FailureKind, FetchContext, FetchFailure, FetchOutcome, run_program};
 use super::targets::FetchTarget;
-use super::tool::find_program;
 use super::workspaces::{list_if_supported, may_read_default};
 
 /// The oldest supported Terragrunt version. Older ones create missing state buckets without asking.

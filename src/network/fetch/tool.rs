@@ -1,18 +1,14 @@
-//! Chooses whether to run `tofu` or `terraform` for a stack, and locates these and other programs.
+//! Chooses whether to run `tofu` or `terraform` for a stack.
 //!
 //! The `tool` setting takes precedence, followed by a version file such as `.terraform-version`,
-//! the lock file, and finally the order of `PATH`. Relative `PATH` entries are ignored, so that a
-//! repository can't get us to run its own files.
+//! the lock file, and finally the order of `PATH`.
 
-use std::env::consts::EXE_SUFFIX;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
 
+use gantrycd_base::programs::{find_program_in, search_directories};
 use gantrycd_inputs::project::{lock_file_tool, version_file_tool};
 use gantrycd_inputs::settings::Tool;
-
-use crate::organization_index::SECRET_VARIABLES;
 
 pub(super) struct InstalledTools {
     /// The Terraform and OpenTofu executables found, in `PATH` order.
@@ -76,42 +72,6 @@ impl InstalledTools {
     }
 }
 
-/// Returns the absolute path of a program on the `PATH`.
-pub(super) fn find_program(name: &str) -> Option<PathBuf> {
-    let path = std::env::var_os("PATH")?;
-    search_directories(&path).find_map(|directory| find_program_in(&directory, name))
-}
-
-/// Builds a command for a program on the `PATH`, with no standard input and without the
-/// organization index's credentials in its environment. Returns `None` if the program isn't
-/// installed.
-pub(crate) fn helper_command(directory: &Path, program: &str) -> Option<Command> {
-    let mut command = Command::new(find_program(program)?);
-    command.current_dir(directory).stdin(Stdio::null());
-    for name in SECRET_VARIABLES {
-        command.env_remove(name);
-    }
-    Some(command)
-}
-
-/// Runs a program such as `gh` and returns its trimmed output, or `None` if it fails or prints
-/// nothing.
-pub(crate) fn program_output(
-    directory: &Path,
-    program: &str,
-    arguments: &[&str],
-) -> Option<String> {
-    let mut command = helper_command(directory, program)?;
-    let output = command.args(arguments).output().ok()?;
-    let text = str::from_utf8(&output.stdout).ok()?.trim();
-    (output.status.success() && !text.is_empty()).then(|| text.to_owned())
-}
-
-/// Returns the absolute directories in a `PATH`. Relative ones would resolve into the workspace.
-fn search_directories(path: &OsStr) -> impl Iterator<Item = PathBuf> {
-    std::env::split_paths(path).filter(|directory| directory.is_absolute())
-}
-
 /// Finds a tool's executable in a directory. The `setup-terraform` and `setup-opentofu` GitHub
 /// actions rename it to `NAME-bin` and install a wrapper under the original name. We bypass the
 /// wrapper, because it would copy the state into the step's outputs.
@@ -121,26 +81,6 @@ fn find_tool_in(directory: &Path, tool: Tool) -> Option<PathBuf> {
     // The wrapper has no extension, even on Windows.
     let wrapped = wrapped.filter(|_| directory.join(name).is_file());
     wrapped.or_else(|| find_program_in(directory, name))
-}
-
-fn find_program_in(directory: &Path, name: &str) -> Option<PathBuf> {
-    // The Azure CLI is a batch file on Windows.
-    let is_batch_file = cfg!(windows) && name == "az";
-    let suffix = if is_batch_file { ".cmd" } else { EXE_SUFFIX };
-    let program = directory.join(format!("{name}{suffix}"));
-    is_program(&program).then_some(program)
-}
-
-#[cfg(unix)]
-fn is_program(path: &Path) -> bool {
-    use std::os::unix::fs::PermissionsExt as _;
-    let metadata = path.metadata();
-    metadata.is_ok_and(|file| file.is_file() && file.permissions().mode() & 0o111 != 0)
-}
-
-#[cfg(not(unix))]
-fn is_program(path: &Path) -> bool {
-    path.is_file()
 }
 
 #[cfg(all(test, unix))]

@@ -11,6 +11,7 @@ use std::net::IpAddr;
 use std::sync::LazyLock;
 use std::time::Duration;
 
+use gantrycd_base::programs::{INDEX_PASSWORD_VARIABLE, INDEX_VARIABLE};
 use gantrycd_inputs::published::IndexKey;
 use percent_encoding::percent_decode_str;
 use regex::Regex;
@@ -18,13 +19,6 @@ use tokio_postgres::config::ChannelBinding;
 
 use super::password_file::find_password;
 use super::tls::{RootSource, TlsMode};
-
-/// The environment variable that holds the index's URL.
-pub const SERVER_VARIABLE: &str = "GANTRYCD_LS_INDEX";
-const PASSWORD_VARIABLE: &str = "GANTRYCD_LS_INDEX_PASSWORD";
-
-/// Environment variables that may contain the password, so child processes must not inherit them.
-pub(crate) const SECRET_VARIABLES: [&str; 2] = [SERVER_VARIABLE, PASSWORD_VARIABLE];
 
 /// The default time limit for connecting, including TLS and authentication, when the caller can
 /// continue without the index.
@@ -76,9 +70,9 @@ pub enum ServerUrlError {
 }
 
 impl IndexServer {
-    /// Reads the server from [`SERVER_VARIABLE`]. Returns `None` if no index is configured.
+    /// Reads the server from [`INDEX_VARIABLE`]. Returns `None` if no index is configured.
     pub fn from_environment() -> Result<Option<Self>, ServerUrlError> {
-        let url = std::env::var_os(SERVER_VARIABLE).unwrap_or_default();
+        let url = std::env::var_os(INDEX_VARIABLE).unwrap_or_default();
         let server = Self::parse(url.to_str().ok_or(ServerUrlError::Part("encoding"))?)?;
         Ok(server.map(|server| Self {
             is_from_environment: true,
@@ -133,12 +127,16 @@ impl IndexServer {
 
     /// Returns the passwords to try, in order.
     ///
-    /// A password in the URL, or else in [`PASSWORD_VARIABLE`], is used on its own. Failing that,
+    /// A password in the URL, or else in [`INDEX_PASSWORD_VARIABLE`], is used on its own. Failing that,
     /// `psql`'s password file is tried and then, if the URL came from the environment,
     /// `PGPASSWORD`. That variable comes last because it may be meant for Terraform's `pg` backend.
     pub(super) fn passwords(&self) -> Vec<String> {
         let from_variable = |name| std::env::var(name).ok().filter(|it| !it.is_empty());
-        if let Some(given) = self.password.clone().or(from_variable(PASSWORD_VARIABLE)) {
+        if let Some(given) = self
+            .password
+            .clone()
+            .or(from_variable(INDEX_PASSWORD_VARIABLE))
+        {
             return vec![given];
         }
         let is_socket = self.host.starts_with('/');

@@ -21,6 +21,8 @@ const LAYERS: &[&str] = &[
     "base/text",
     "base/files",
     "base/cache",
+    "base/programs",
+    "base/https",
     "language/syntax",
     "language/eval",
     "identity",
@@ -382,7 +384,7 @@ fn only_the_command_line_sends_requests_to_github() {
         "network/github_sync/api",
         "cli/github",
         "network/fetch/direct",
-        "network/fetch/https",
+        "base/https",
     ];
     for file in files {
         assert!(allowed.iter().any(|it| file.is_in(it)), "{}", file.module);

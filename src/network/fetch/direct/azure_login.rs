@@ -6,11 +6,12 @@
 //! Arguments that could leak the user's credentials or files, such as `metadata_host`, are only
 //! accepted if the user's environment sets the same value.
 
+use gantrycd_base::programs::find_program;
 use serde_json::{Value as Json, json};
 
 use crate::fetch::command::ToolCommand;
 use crate::fetch::pull::{FailureKind, FetchFailure};
-use crate::fetch::{find_program, tool_errors};
+use crate::fetch::tool_errors;
 
 use super::arguments::{BackendArguments, missing_argument, unsupported_argument};
 use super::client::{ServiceClient, ServiceRequest, escape};

@@ -13,6 +13,7 @@ use std::path::Path;
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
+use gantrycd_base::https::{client_config, is_confidential};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
@@ -24,7 +25,6 @@ use ureq::tls::{PemItem, RootCerts, parse_pem};
 use ureq::{Agent, Body};
 
 use crate::fetch::command::{StdoutReader, ToolCall, ToolCommand, ToolExit, run_tool};
-use crate::fetch::https::{client_config, is_confidential};
 use crate::fetch::pull::FailureKind;
 use crate::fetch::{CancelToken, start_runtime};
 

@@ -6,11 +6,10 @@
 
 use std::net::IpAddr;
 
+use gantrycd_base::https::is_loopback;
 use ipnet::IpNet;
 use ureq::http::Uri;
 use ureq::{Proxy, ProxyProtocol};
-
-use crate::fetch::https::is_loopback;
 
 use super::arguments::variable;
 use super::{DirectError, DirectResult};

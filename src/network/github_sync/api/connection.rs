@@ -5,13 +5,13 @@
 //! order. The API URL comes from `GITHUB_API_URL` or the remote's host, and the token from an
 //! environment variable or `gh auth token`.
 
-use gantrycd_base::files::RemoteUrl;
 use std::path::Path;
 
+use gantrycd_base::files::RemoteUrl;
+use gantrycd_base::https::is_confidential;
+use gantrycd_base::programs::program_output;
 use ureq::http::Uri;
 
-use crate::fetch::https::is_confidential;
-use crate::fetch::program_output;
 use crate::git::Git;
 
 /// The repository, API URL and token used for all requests. It deliberately doesn't implement

@@ -10,13 +10,13 @@ use std::sync::{Arc, OnceLock};
 use std::thread::sleep;
 use std::time::{Duration, SystemTime};
 
+use gantrycd_base::https::{client_config, is_loopback};
 use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use ureq::Agent;
 use ureq::http::{Method, Request, StatusCode, Uri};
 
-use crate::fetch::https::{client_config, is_loopback};
 use crate::github_sync::service::{ApiError, ApiResult, HIDDEN_TOKEN};
 
 use super::connection::GithubConnection;

@@ -9,6 +9,7 @@ use std::path::Path;
 
 use futures::future::BoxFuture;
 use gantrycd_base::cache::Digest;
+use gantrycd_base::programs::find_program;
 use reqsign_aws_v4::{
     AssumeRoleCredentialProvider, AssumeRoleWithWebIdentityCredentialProvider,
     SSOCredentialProvider,
@@ -21,7 +22,6 @@ use crate::fetch::direct::client::ServiceRequest;
 use crate::fetch::direct::logins::{Login, parse_time};
 use crate::fetch::direct::{DirectError, DirectResult, ServiceClient};
 use crate::fetch::pull::FailureKind;
-use crate::fetch::tool::find_program;
 
 use super::endpoints::{AwsEndpoints, StsServer};
 use super::library::{LoginTransport, sign, signer};

@@ -13,7 +13,7 @@ use ureq::{Agent, Proxy};
 /// Returns the configuration for a client that doesn't follow redirects or treat HTTP statuses as
 /// errors. Don't pass a proxy for loopback requests, which may be unencrypted and so readable by
 /// the proxy.
-pub(crate) fn client_config(
+pub fn client_config(
     timeout: Duration,
     proxy: Option<Proxy>,
     roots: RootCerts,
@@ -33,14 +33,14 @@ pub(crate) fn client_config(
         .user_agent(concat!("gantrycd-ls/", env!("CARGO_PKG_VERSION")))
 }
 
-pub(crate) fn is_loopback(address: &Uri) -> bool {
+pub fn is_loopback(address: &Uri) -> bool {
     let host = address.host().unwrap_or_default().trim_matches(['[', ']']);
     host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback())
 }
 
 /// Whether requests to this URL are safe from eavesdropping, because it uses HTTPS or stays on
 /// loopback.
-pub(crate) fn is_confidential(address: &Uri) -> bool {
+pub fn is_confidential(address: &Uri) -> bool {
     match address.scheme_str() {
         Some("https") => true,
         Some("http") => is_loopback(address),
