@@ -18,10 +18,10 @@ use gantrycd_base::text::{
 use gantrycd_checks::{
     DirectoryMove, Edit, UnsoundState, advise_on_stale_state, describe_old_state, finish_together,
 };
+use gantrycd_inputs::git::Base;
 use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_language::eval::Location;
-use gantrycd_network::git::Base;
 use gantrycd_views::setup::{Advisor, CoverageReport};
 use similar::{ChangeTag, TextDiff};
 

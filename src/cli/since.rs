@@ -13,10 +13,10 @@ use std::thread::{self, JoinHandle};
 use gantrycd_analysis::{BaseRevision, BaseRevisions, Branch, OlderSnapshot, Snapshot};
 use gantrycd_base::pool::RefusedThread;
 use gantrycd_checks::{CheckRunner, Finding, Reviewer};
+use gantrycd_inputs::git::{GitChange, GitError};
 use gantrycd_inputs::github::paths::find_repository_root;
 use gantrycd_inputs::project::{FileVersions, Workspace, relative};
 use gantrycd_inputs::settings::Settings;
-use gantrycd_network::git::{GitChange, GitError};
 use serde::Serialize;
 
 use super::LoadedWorkspace;

@@ -17,8 +17,10 @@
 //! | `github` | `.github/settings.hcl` and workflows |
 //! | `terragrunt` | Terragrunt units, without running Terragrunt |
 //! | `project` | The whole workspace, using all of the above |
+//! | `git` | An older revision of the workspace, by running read-only `git` commands |
 
 pub mod config;
+pub mod git;
 pub mod github;
 pub mod packages;
 pub mod project;

@@ -22,9 +22,9 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use dashmap::DashMap;
+use gantrycd_inputs::git::Base;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_network::elsewhere::IndexFacts;
-use gantrycd_network::git::Base;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::Instant;

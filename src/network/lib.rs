@@ -1,4 +1,4 @@
-//! Communicates with the outside world: state backends, module sources, Git, GitHub and the
+//! Communicates with the outside world: state backends, module sources, GitHub and the
 //! organization index (an optional database for comparing stacks across repositories).
 //!
 //! The analysis itself stays offline. The CLI and the language server call this crate, and its
@@ -10,13 +10,11 @@
 //! |---|---|
 //! | `organization_index` | The PostgreSQL client for the index |
 //! | `fetch` | Downloads and caches state and modules |
-//! | `git` | Runs read-only, offline `git` commands, for example to read an older revision |
 //! | `github_sync` | Syncs GitHub environments and variables with a settings file |
 //! | `elsewhere` | Converts between a snapshot and index records about other repositories |
 
 pub mod elsewhere;
 pub mod fetch;
-pub mod git;
 pub mod github_sync;
 pub mod organization_index;
 

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use gantrycd_analysis::{BaseRevision, BaseRevisions};
 use gantrycd_base::cache::Digest;
 use gantrycd_base::files;
-use gantrycd_network::git::Base;
+use gantrycd_inputs::git::Base;
 
 use crate::session::BaseResult;
 

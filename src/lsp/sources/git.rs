@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use gantrycd_network::git::Base;
+use gantrycd_inputs::git::Base;
 
 use crate::analysis::Analysis;
 use crate::runtime::settle::Hold;

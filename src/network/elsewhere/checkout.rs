@@ -13,10 +13,10 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::files::RemoteUrl;
+use gantrycd_inputs::git::Git;
 use gantrycd_inputs::github::paths::find_repository_root;
 use gantrycd_inputs::project::{StackDefinition, normalize, relative};
 
-use crate::git::Git;
 use crate::organization_index::Commit;
 
 /// A workspace together with the Git repository that contains it.

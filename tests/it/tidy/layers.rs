@@ -34,6 +34,7 @@ const LAYERS: &[&str] = &[
     "inputs/github",
     "inputs/terragrunt",
     "inputs/project",
+    "inputs/git",
     "engine/plan",
     "engine/claims",
     "engine/analysis",
@@ -44,7 +45,6 @@ const LAYERS: &[&str] = &[
     "views/graph",
     "network/organization_index",
     "network/fetch",
-    "network/git",
     "network/github_sync",
     "network/elsewhere",
     "lsp/runtime",
@@ -397,7 +397,7 @@ fn only_one_module_starts_git() {
     let mut files = source_files();
     files.retain(|file| file.product_code().contains("\"git\""));
     let modules = Vec::from_iter(files.iter().map(|file| &file.module));
-    assert_eq!(modules, ["network/git"]);
+    assert_eq!(modules, ["inputs/git"]);
 }
 
 #[test]

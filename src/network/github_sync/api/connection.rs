@@ -10,9 +10,8 @@ use std::path::Path;
 use gantrycd_base::files::RemoteUrl;
 use gantrycd_base::https::is_confidential;
 use gantrycd_base::programs::program_output;
+use gantrycd_inputs::git::Git;
 use ureq::http::Uri;
-
-use crate::git::Git;
 
 /// The repository, API URL and token used for all requests. It deliberately doesn't implement
 /// `Debug`, so that the token can't be printed by accident.

@@ -9,7 +9,8 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use gantrycd_base::files::{self, FileStamp};
-use gantrycd_inputs::github::paths::find_repository_root;
+
+use crate::github::paths::find_repository_root;
 
 use super::branches::{Candidates, shorten};
 use super::{Git, GitChange, GitError};

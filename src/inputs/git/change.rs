@@ -14,7 +14,8 @@ use std::{fs, io};
 use gantrycd_base::files::{self, FileVersion, normalize};
 use gantrycd_base::pool::RefusedThread;
 use gantrycd_base::text::with_unix_line_ends;
-use gantrycd_inputs::project::FileVersions;
+
+use crate::project::FileVersions;
 
 use super::blobs::{Blob, DiffEntry, parse_diff};
 use super::filters::{FilteredFile, is_readable};

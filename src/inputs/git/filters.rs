@@ -10,7 +10,8 @@ use std::time::{Duration, SystemTime};
 
 use gantrycd_base::files::{FileVersion, normalize};
 use gantrycd_base::text::Source;
-use gantrycd_inputs::config::ConfigFile;
+
+use crate::config::ConfigFile;
 
 use super::{Git, GitFailure};
 

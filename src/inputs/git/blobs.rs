@@ -13,7 +13,8 @@ use gantrycd_base::files::{FileVersion, normalize};
 use gantrycd_base::limits::Limit;
 use gantrycd_base::pool::RefusedThread;
 use gantrycd_base::versions::Versions;
-use gantrycd_inputs::project::is_module_file;
+
+use crate::project::is_module_file;
 
 use super::{Git, GitError};
 

@@ -146,7 +146,7 @@ impl Git {
 
     /// Returns each remote's name and URL as configured. `insteadOf` rules aren't applied, so that
     /// the URLs are the same on every machine.
-    pub(crate) fn written_remotes(&self) -> Vec<(String, String)> {
+    pub fn written_remotes(&self) -> Vec<(String, String)> {
         let lines = self.read_text(&["config", "--get-regexp", r"^remote\..*\.url$"]);
         let read_remote = |line: &str| {
             let (name, url) = line.strip_prefix("remote.")?.split_once(".url ")?;
@@ -157,7 +157,7 @@ impl Git {
     }
 
     /// Returns the URL that this machine uses for `origin`, after applying `insteadOf` rules.
-    pub(crate) fn resolved_origin(&self) -> Option<String> {
+    pub fn resolved_origin(&self) -> Option<String> {
         self.read_line(&["remote", "get-url", "origin"]).ok()
     }
 }
