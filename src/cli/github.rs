@@ -11,10 +11,10 @@ mod output;
 use std::io::{self, IsTerminal};
 use std::process::ExitCode;
 
+use gantrycd_github_sync::api::GithubClient;
+use gantrycd_github_sync::kinds::{KindId, Prune};
+use gantrycd_github_sync::plan::{self, SettingsPlan};
 use gantrycd_inputs::github::file::{SettingsFile, SettingsFormat};
-use gantrycd_network::github_sync::api::GithubClient;
-use gantrycd_network::github_sync::kinds::{KindId, Prune};
-use gantrycd_network::github_sync::plan::{self, SettingsPlan};
 use gantrycd_views::report::OutputSyntax;
 
 use super::messages::{print_error, print_rendered};

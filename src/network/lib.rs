@@ -10,12 +10,10 @@
 //! |---|---|
 //! | `organization_index` | The PostgreSQL client for the index |
 //! | `fetch` | Downloads and caches state and modules |
-//! | `github_sync` | Syncs GitHub environments and variables with a settings file |
 //! | `elsewhere` | Converts between a snapshot and index records about other repositories |
 
 pub mod elsewhere;
 pub mod fetch;
-pub mod github_sync;
 pub mod organization_index;
 
 /// Internal items exposed only for `tests/unit`.

@@ -8,11 +8,11 @@ use std::cmp::Ordering;
 
 use annotate_snippets::{Annotation, AnnotationKind, Group, Level, Renderer, Snippet};
 use gantrycd_base::text::{Span, count_noun, escape_control_characters};
+use gantrycd_github_sync::change::{ChangeAction, SettingChange};
+use gantrycd_github_sync::kinds::KindId;
+use gantrycd_github_sync::plan::{FailedChange, SettingsPlan};
 use gantrycd_inputs::github::file::{FieldDiff, SettingsFile, SettingsFormat, rejection_message};
 use gantrycd_inputs::settings::SettingsProblem;
-use gantrycd_network::github_sync::change::{ChangeAction, SettingChange};
-use gantrycd_network::github_sync::kinds::KindId;
-use gantrycd_network::github_sync::plan::{FailedChange, SettingsPlan};
 use gantrycd_views::report::json::{FORMAT_VERSION, range_json};
 use serde_json::{Value, json};
 

@@ -127,8 +127,8 @@ impl IndexServer {
 
     /// Returns the passwords to try, in order.
     ///
-    /// A password in the URL, or else in [`INDEX_PASSWORD_VARIABLE`], is used on its own. Failing that,
-    /// `psql`'s password file is tried and then, if the URL came from the environment,
+    /// A password in the URL, or else in [`INDEX_PASSWORD_VARIABLE`], is used on its own. Failing
+    /// that, `psql`'s password file is tried and then, if the URL came from the environment,
     /// `PGPASSWORD`. That variable comes last because it may be meant for Terraform's `pg` backend.
     pub(super) fn passwords(&self) -> Vec<String> {
         let from_variable = |name| std::env::var(name).ok().filter(|it| !it.is_empty());

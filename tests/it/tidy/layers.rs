@@ -45,7 +45,7 @@ const LAYERS: &[&str] = &[
     "views/graph",
     "network/organization_index",
     "network/fetch",
-    "network/github_sync",
+    "features/github_sync",
     "network/elsewhere",
     "lsp/runtime",
     "lsp/protocol",
@@ -381,7 +381,7 @@ fn only_the_command_line_sends_requests_to_github() {
     assert!(!files.is_empty());
     // `fetch` has a client of its own, for states
     let allowed = [
-        "network/github_sync/api",
+        "features/github_sync/api",
         "cli/github",
         "network/fetch/direct",
         "base/https",

@@ -13,7 +13,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use ureq::http::Method;
 
-use crate::github_sync::service::{ApiError, ApiResult, SettingsApi};
+use crate::service::{ApiError, ApiResult, SettingsApi};
 
 use super::http::Freshness::{self, Cached, Fresh};
 use super::http::READ_DELAY;

@@ -12,8 +12,8 @@ use gantrycd_inputs::github::names::{environment_key, is_same_environment};
 use gantrycd_inputs::github::scope::SettingScope;
 use hcl::Value;
 
-use crate::github_sync::change::{ChangeAction, SettingChange};
-use crate::github_sync::service::{ApiResult, SettingsApi, read_each};
+use crate::change::{ChangeAction, SettingChange};
+use crate::service::{ApiResult, SettingsApi, read_each};
 
 use super::variables::export_scope;
 use super::{KindId, Prune, SettingKind};

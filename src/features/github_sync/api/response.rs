@@ -9,7 +9,7 @@ use serde::Deserialize;
 use serde_json::Value;
 use ureq::http::{HeaderMap, StatusCode};
 
-use crate::github_sync::service::{ApiError, ApiResult};
+use crate::service::{ApiError, ApiResult};
 
 /// The value of `X-Accepted-GitHub-Permissions` for an endpoint that any token can access.
 const NO_PERMISSION_NEEDED: &str = "allows_permissionless_access";

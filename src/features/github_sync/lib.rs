@@ -1,5 +1,5 @@
 //! Implements the `github` commands, which make a repository's environments and Actions variables
-//! match its settings file, with a plan and an apply as in Terraform. Only `cli` uses this module.
+//! match its settings file, with a plan and an apply as in Terraform. Only `cli` uses this crate.
 //!
 //! [`plan`] compares the file with GitHub for each of the [`kinds`] of settings. Both access GitHub
 //! through the trait in [`service`], which [`api`] implements over HTTP.
@@ -8,4 +8,4 @@ pub mod api;
 pub mod change;
 pub mod kinds;
 pub mod plan;
-pub(crate) mod service;
+mod service;

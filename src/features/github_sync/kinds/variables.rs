@@ -13,8 +13,8 @@ use gantrycd_inputs::github::names::stored_variable_name;
 use gantrycd_inputs::github::scope::SettingScope;
 use hcl::Value;
 
-use crate::github_sync::change::{ChangeAction, SettingChange};
-use crate::github_sync::service::{ApiError, ApiResult, HIDDEN_TOKEN, SettingsApi, read_each};
+use crate::change::{ChangeAction, SettingChange};
+use crate::service::{ApiError, ApiResult, HIDDEN_TOKEN, SettingsApi, read_each};
 
 use super::{KindId, Prune, SettingKind};
 
@@ -136,7 +136,7 @@ mod tests {
     use gantrycd_inputs::github::file::{SettingPath, SettingsSection, Variable};
 
     use super::*;
-    use crate::github_sync::kinds::deletions_last;
+    use crate::kinds::deletions_last;
 
     fn pairs(list: &str) -> impl Iterator<Item = (String, String)> {
         let pairs = list.split(',').filter_map(|pair| pair.split_once('='));

@@ -17,7 +17,7 @@ use serde_json::Value;
 use ureq::Agent;
 use ureq::http::{Method, Request, StatusCode, Uri};
 
-use crate::github_sync::service::{ApiError, ApiResult, HIDDEN_TOKEN};
+use crate::service::{ApiError, ApiResult, HIDDEN_TOKEN};
 
 use super::connection::GithubConnection;
 use super::response::{ApiResponse, parse};

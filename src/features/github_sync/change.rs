@@ -4,10 +4,9 @@
 use std::fmt;
 
 use gantrycd_base::text::escape_control_characters;
-use serde::Serialize;
-
 use gantrycd_inputs::github::file::{FieldDiff, SettingPath};
 use gantrycd_inputs::github::scope::SettingScope;
+use serde::Serialize;
 
 use super::kinds::KindId;
 
