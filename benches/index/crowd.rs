@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use gantrycd_network::organization_index::IndexQuery;
+use gantrycd_organization_index::client::IndexQuery;
 use gantrycd_support::index_client::{IndexClient, queue_key, stack_with_queues};
 use gantrycd_support::random::Random;
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use gantrycd_inputs::published::IndexKey;
-use gantrycd_network::organization_index::IndexQuery;
+use gantrycd_organization_index::client::IndexQuery;
 use gantrycd_support::index_client::{IndexClient, queue_key};
 use gantrycd_support::postgres::psql;
 use gantrycd_support::postgres_proxy::PostgresProxy;

@@ -17,11 +17,11 @@ use std::time::Duration;
 use clap::Subcommand;
 use gantrycd_base::programs::INDEX_VARIABLE;
 use gantrycd_base::text::describe_stack;
-use gantrycd_network::elsewhere::normalize_repository_name;
 use gantrycd_network::fetch::start_runtime;
-use gantrycd_network::organization_index::{
+use gantrycd_organization_index::client::{
     IndexConnection, IndexError, IndexServer, SCHEMA_VERSION, ServerUrlError, setup_script,
 };
+use gantrycd_organization_index::elsewhere::normalize_repository_name;
 
 use super::OutputFormat;
 

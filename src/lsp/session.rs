@@ -24,7 +24,7 @@ use std::sync::{Arc, OnceLock};
 use dashmap::DashMap;
 use gantrycd_inputs::git::Base;
 use gantrycd_inputs::settings::Settings;
-use gantrycd_network::elsewhere::IndexFacts;
+use gantrycd_organization_index::elsewhere::IndexFacts;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::Instant;

@@ -8,13 +8,9 @@
 //!
 //! | Module | Purpose |
 //! |---|---|
-//! | `organization_index` | The PostgreSQL client for the index |
 //! | `fetch` | Downloads and caches state and modules |
-//! | `elsewhere` | Converts between a snapshot and index records about other repositories |
 
-pub mod elsewhere;
 pub mod fetch;
-pub mod organization_index;
 
 /// Internal items exposed only for `tests/unit`.
 #[doc(hidden)]

@@ -55,7 +55,7 @@ use gantrycd_inputs::project::{GivenPlan, Workspace};
 use gantrycd_inputs::settings::Settings;
 use gantrycd_inputs::state::saved_plan::read_plan;
 use gantrycd_language::eval::Location;
-use gantrycd_network::elsewhere::IndexFacts;
+use gantrycd_organization_index::elsewhere::IndexFacts;
 use gantrycd_plan::is_needed_argument;
 use gantrycd_views::ide;
 use serde_json::{Map, Value, json};

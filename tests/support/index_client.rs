@@ -4,7 +4,7 @@
 use std::time::{Duration, UNIX_EPOCH};
 
 use gantrycd_inputs::published::{IndexKey, PublishedObject, RowDetails};
-use gantrycd_network::organization_index::{
+use gantrycd_organization_index::client::{
     Commit, IndexConnection, IndexServer, PublishSource, RowToPublish, StackToPublish,
 };
 use tokio::runtime::{Builder, Runtime};

@@ -10,7 +10,7 @@ use std::time::SystemTime;
 use gantrycd_base::text::{count_noun, escape_control_characters};
 use gantrycd_checks::format_age;
 use gantrycd_inputs::published::IndexRow;
-use gantrycd_network::organization_index::{IndexServer, ListedStack};
+use gantrycd_organization_index::client::{IndexServer, ListedStack};
 use gantrycd_views::report::json::FORMAT_VERSION;
 use serde_json::{Value, json};
 

@@ -12,10 +12,10 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use futures::future::try_join_all;
 use gantrycd_analysis::Snapshot;
 use gantrycd_inputs::project::StackInput;
-use gantrycd_network::elsewhere::{IndexFacts, IndexQuestion, IndexedCheckout};
-use gantrycd_network::organization_index::{
+use gantrycd_organization_index::client::{
     IndexAnswers, IndexConnection, IndexError, IndexQuery, IndexServer,
 };
+use gantrycd_organization_index::elsewhere::{IndexFacts, IndexQuestion, IndexedCheckout};
 use serde::Serialize;
 use tokio::runtime::Runtime;
 use tokio::task::JoinHandle;

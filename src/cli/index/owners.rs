@@ -12,7 +12,7 @@ use gantrycd_claims::{IdRole, IndexSubject, ScopedId};
 use gantrycd_identity::{find_ids, normalize_azure_id};
 use gantrycd_inputs::published::{IndexKey, IndexRow, IndexUsage};
 use gantrycd_inputs::state::merge_objects;
-use gantrycd_network::organization_index::IndexQuery;
+use gantrycd_organization_index::client::IndexQuery;
 use gantrycd_plan::known_resource_types;
 use gantrycd_views::report::{RelationElsewhere, RowRelation};
 use serde_json::{Value, json};

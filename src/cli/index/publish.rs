@@ -15,12 +15,12 @@ use gantrycd_inputs::project::{StackId, normalize};
 use gantrycd_inputs::published::IndexKey;
 use gantrycd_inputs::settings::compile_glob;
 use gantrycd_inputs::state::InventoryFact;
-use gantrycd_network::elsewhere::{
+use gantrycd_organization_index::client::{
+    IndexConnection, IndexError, PrunableStack, PublishOutcome, PublishSource, StackToPublish,
+};
+use gantrycd_organization_index::elsewhere::{
     IndexedCheckout, KeptReaders, PruneRule, ReaderUncertainties, UnpublishedReason,
     hide_sensitive_names, is_leftover, stack_to_publish,
-};
-use gantrycd_network::organization_index::{
-    IndexConnection, IndexError, PrunableStack, PublishOutcome, PublishSource, StackToPublish,
 };
 use gantrycd_plan::Stack;
 use rayon::prelude::*;

@@ -11,8 +11,8 @@ use std::fmt;
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{describe_stack, escape_control_characters};
 use gantrycd_base::text::{describe_stacks, shell_word};
-use gantrycd_network::elsewhere::{IndexedCheckout, OwnStackKeys};
-use gantrycd_network::organization_index::{IndexConnection, IndexError};
+use gantrycd_organization_index::client::{IndexConnection, IndexError};
+use gantrycd_organization_index::elsewhere::{IndexedCheckout, OwnStackKeys};
 
 /// A stack whose local or cached state has a lower serial than the version in the index.
 pub(crate) struct OutdatedState {

@@ -10,7 +10,7 @@ use gantrycd_base::files::{GitDirectory, relative};
 use gantrycd_inputs::github::paths::find_repository_root;
 use gantrycd_inputs::project::is_editable;
 use gantrycd_inputs::published::links;
-use gantrycd_network::elsewhere::normalize_repository_name;
+use gantrycd_organization_index::elsewhere::normalize_repository_name;
 
 pub(super) struct SourceLinks<'a> {
     snapshot: &'a Snapshot,

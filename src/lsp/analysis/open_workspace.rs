@@ -16,7 +16,7 @@ use gantrycd_checks::{CheckRunner, Medium};
 use gantrycd_inputs::project::{Workspace, is_editable, is_same_arc, normalize};
 use gantrycd_inputs::settings::Settings;
 use gantrycd_inputs::state::LostRows;
-use gantrycd_network::elsewhere::IndexFacts;
+use gantrycd_organization_index::elsewhere::IndexFacts;
 use tower_lsp::ls_types::MessageType;
 
 use super::bases::{Bases, describe_failure};

@@ -14,7 +14,7 @@ use std::time::Instant;
 
 use gantrycd_base::files::canonical_path;
 use gantrycd_base::work::Work;
-use gantrycd_network::organization_index::hide_server_urls;
+use gantrycd_organization_index::client::hide_server_urls;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;

@@ -10,7 +10,7 @@ use std::sync::atomic::Ordering;
 
 use gantrycd_checks::read_editor_settings;
 use gantrycd_inputs::settings::Settings;
-use gantrycd_network::organization_index::{IndexServer, ServerUrlError};
+use gantrycd_organization_index::client::{IndexServer, ServerUrlError};
 use serde_json::Value;
 use tower_lsp::ls_types::{ConfigurationItem, MessageType};
 

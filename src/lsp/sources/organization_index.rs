@@ -16,8 +16,8 @@ use std::time::{Duration, SystemTime};
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_inputs::project::StackId;
-use gantrycd_network::elsewhere::IndexFacts;
-use gantrycd_network::organization_index::IndexServer;
+use gantrycd_organization_index::client::IndexServer;
+use gantrycd_organization_index::elsewhere::IndexFacts;
 use parking_lot::Mutex;
 use tokio::sync::{oneshot, watch};
 use tower_lsp::ls_types::MessageType;

@@ -5,7 +5,7 @@ use std::process::Stdio;
 use std::sync::Barrier;
 use std::thread;
 
-use gantrycd_network::organization_index::{IndexQuery, StackToPublish};
+use gantrycd_organization_index::client::{IndexQuery, StackToPublish};
 use gantrycd_support::index_client::{IndexClient, queue_key, stack_with_queues};
 use gantrycd_support::organization::{Index, topic_attributes};
 use gantrycd_support::postgres_proxy::PostgresProxy;

@@ -6,7 +6,7 @@
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use gantrycd_network::organization_index::{
+use gantrycd_organization_index::client::{
     IndexAnswers, IndexConnection, IndexError, IndexQuery, IndexServer,
 };
 use serde::{Deserialize, Serialize};

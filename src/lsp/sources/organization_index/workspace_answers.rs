@@ -14,8 +14,8 @@ use std::time::SystemTime;
 use gantrycd_analysis::{MAX_ACTIVE_STACKS, Snapshot};
 use gantrycd_checks::format_age;
 use gantrycd_inputs::project::StackId;
-use gantrycd_network::elsewhere::{IndexFacts, IndexQuestion, IndexedCheckout};
-use gantrycd_network::organization_index::{AnswerFile, IndexAnswers, IndexQuery, IndexServer};
+use gantrycd_organization_index::client::{AnswerFile, IndexAnswers, IndexQuery, IndexServer};
+use gantrycd_organization_index::elsewhere::{IndexFacts, IndexQuestion, IndexedCheckout};
 
 use crate::analysis::run_blocking;
 

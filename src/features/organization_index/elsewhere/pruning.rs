@@ -16,7 +16,7 @@ use gantrycd_inputs::project::{
 use gantrycd_inputs::state::StateFormat;
 use serde::Deserialize;
 
-use crate::organization_index::PrunableStack;
+use crate::client::PrunableStack;
 
 use super::IndexedCheckout;
 use super::publication::is_excluded;

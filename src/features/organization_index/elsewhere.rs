@@ -4,7 +4,7 @@
 //! When publishing, this module builds each stack's index rows, which record the objects and
 //! outputs that it manages or uses. When checking, it works out which keys to look up and turns the
 //! answers into input for the analysis. Nothing here uses the network: the database client is in
-//! `organization_index`.
+//! `client`.
 
 mod checkout;
 mod kept_readers;

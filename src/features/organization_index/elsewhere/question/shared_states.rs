@@ -11,7 +11,7 @@ use gantrycd_claims::{IndexSubject, OtherUse};
 use gantrycd_inputs::project::StateAddress;
 use gantrycd_inputs::published::{IndexKey, IndexStack, IndexUsage};
 
-use crate::organization_index::IndexAnswers;
+use crate::client::IndexAnswers;
 
 use super::IndexQuestion;
 

@@ -14,9 +14,8 @@ use std::time::{Duration, SystemTime};
 
 use etcetera::BaseStrategy as _;
 use gantrycd_base::files;
-use serde::{Deserialize, Serialize};
-
 use gantrycd_inputs::published::{IndexKey, IndexRow};
+use serde::{Deserialize, Serialize};
 
 use super::IndexServer;
 

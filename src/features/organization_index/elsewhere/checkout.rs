@@ -17,7 +17,7 @@ use gantrycd_inputs::git::Git;
 use gantrycd_inputs::github::paths::find_repository_root;
 use gantrycd_inputs::project::{StackDefinition, normalize, relative};
 
-use crate::organization_index::Commit;
+use crate::client::Commit;
 
 /// A workspace together with the Git repository that contains it.
 #[derive(Clone)]

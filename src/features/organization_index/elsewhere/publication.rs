@@ -19,7 +19,7 @@ use gantrycd_language::eval::Location;
 use gantrycd_plan::Stack;
 use gantrycd_plan::uses::{FutureUse, future_use};
 
-use crate::organization_index::{PublishSource, RowToPublish, StackToPublish};
+use crate::client::{PublishSource, RowToPublish, StackToPublish};
 
 use super::{IndexedCheckout, is_comparable};
 

@@ -11,7 +11,7 @@ use gantrycd_inputs::published::{IndexUsage, STATE_TYPE};
 use tokio_postgres::types::{ToSql, Type};
 use uuid::Uuid;
 
-use crate::organization_index::{IndexConnection, IndexError};
+use crate::client::{IndexConnection, IndexError};
 
 use super::RowToPublish;
 

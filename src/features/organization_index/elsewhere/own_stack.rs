@@ -13,7 +13,7 @@ use gantrycd_claims::IndexSubject;
 use gantrycd_inputs::published::{IndexKey, IndexRow};
 use gantrycd_plan::LazyStack;
 
-use crate::organization_index::{IndexAnswers, PublishedVersion};
+use crate::client::{IndexAnswers, PublishedVersion};
 
 use super::IndexedCheckout;
 

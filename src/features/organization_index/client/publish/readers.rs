@@ -8,7 +8,7 @@ use gantrycd_inputs::published::{IndexKey, IndexUsage, PublishedObject, RowDetai
 use tokio_postgres::Row;
 use tokio_postgres::types::Type;
 
-use crate::organization_index::{IndexConnection, IndexError};
+use crate::client::{IndexConnection, IndexError};
 
 use super::{PublishSource, RowToPublish, StackToPublish};
 

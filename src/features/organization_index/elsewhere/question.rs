@@ -25,7 +25,7 @@ use gantrycd_inputs::settings::label_directory;
 use gantrycd_plan::LazyStack;
 use rayon::prelude::*;
 
-use crate::organization_index::{IndexAnswers, IndexQuery};
+use crate::client::{IndexAnswers, IndexQuery};
 
 use super::own_stack::{OwnStackKeys, StatelessStack};
 use super::{IndexedCheckout, is_comparable};

@@ -18,7 +18,7 @@ use gantrycd_inputs::published::{IndexKey, IndexUsage};
 use gantrycd_plan::{Stack, Uncertainty};
 use regex::Regex;
 
-use crate::organization_index::{RowToPublish, StackToPublish};
+use crate::client::{RowToPublish, StackToPublish};
 
 use super::publication::sort_rows;
 
