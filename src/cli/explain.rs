@@ -14,10 +14,10 @@ use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::nearest::nearest;
 use gantrycd_base::text::quote;
 use gantrycd_checks::{self as checks, Check, Medium, list_page_names, standalone_page};
+use gantrycd_fetch::stack_states_json;
 use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_inputs::state::merge_objects;
-use gantrycd_network::fetch::stack_states_json;
 use gantrycd_plan::Stack;
 use gantrycd_views::report::json::{FORMAT_VERSION, format_json};
 use gantrycd_views::report::{

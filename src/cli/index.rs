@@ -17,7 +17,7 @@ use std::time::Duration;
 use clap::Subcommand;
 use gantrycd_base::programs::INDEX_VARIABLE;
 use gantrycd_base::text::describe_stack;
-use gantrycd_network::fetch::start_runtime;
+use gantrycd_fetch::start_runtime;
 use gantrycd_organization_index::client::{
     IndexConnection, IndexError, IndexServer, SCHEMA_VERSION, ServerUrlError, setup_script,
 };

@@ -16,13 +16,13 @@ use gantrycd_analysis::Snapshot;
 use gantrycd_base::files::canonical_path;
 use gantrycd_base::pool::run_in_pool;
 use gantrycd_base::text::{count_noun, escape_control_characters};
+use gantrycd_fetch::{
+    CancelToken, FetchOutcome, FetchProgress, FetchRun, Logins, StackFilter, TargetSelection,
+    WorkspaceFilter, select_targets, start_runtime,
+};
 use gantrycd_identity::IdentityRegistry;
 use gantrycd_inputs::project::Workspace;
 use gantrycd_inputs::settings::Settings;
-use gantrycd_network::fetch::{
-    self, CancelToken, FetchOutcome, FetchProgress, FetchRun, Logins, StackFilter, TargetSelection,
-    WorkspaceFilter, start_runtime,
-};
 use gantrycd_views::setup::{Advisor, NextStep, Proposal};
 use indicatif::ProgressBar;
 
@@ -209,7 +209,7 @@ fn refresh_states(arguments: &RefreshArgs, snapshot: Snapshot) -> Result<Refresh
         [] => WorkspaceFilter::Known,
         names => WorkspaceFilter::Named(names.to_vec()),
     };
-    let targets = fetch::select_targets(
+    let targets = select_targets(
         &snapshot,
         &settings,
         &TargetSelection {
@@ -399,7 +399,7 @@ pub(super) fn import_state(arguments: &ImportStateArgs) -> Result<ExitCode, Stri
     if snapshot.stack_id(&arguments.stack).is_some() || arguments.stack.starts_with(".@") {
         names.insert(0, arguments.stack.as_str().into());
     }
-    let imported = fetch::import_state(&snapshot, &names, file, arguments.force);
+    let imported = gantrycd_fetch::import_state(&snapshot, &names, file, arguments.force);
     let (name, outcome) =
         imported.map_err(|failure| escape_control_characters(&failure.to_string()))?;
     if let Some(line) = result_line(&name, &outcome) {

@@ -3,7 +3,7 @@
 //!
 //! Start with `project::Workspace`, which holds everything that was read and reloads files as they
 //! change. `project::discover` finds the stacks in it, which the engine then plans and compares.
-//! Downloads happen in `gantrycd_network`, and this crate only reads their results.
+//! Downloads happen in `gantrycd_fetch`, and this crate only reads their results.
 //!
 //! Each module may only depend on those listed above it:
 //!

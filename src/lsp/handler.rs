@@ -7,7 +7,7 @@
 
 use std::sync::Arc;
 
-use gantrycd_network::fetch::CancelToken;
+use gantrycd_fetch::CancelToken;
 use tower_lsp::LanguageServer;
 use tower_lsp::jsonrpc::{Error, ErrorCode, Result};
 use tower_lsp::ls_types as lsp;

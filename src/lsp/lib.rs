@@ -37,7 +37,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use gantrycd_base::pool::start_pool;
-use gantrycd_network::fetch::start_runtime;
+use gantrycd_fetch::start_runtime;
 
 pub use protocol::codec::MessageReader;
 pub use protocol::log::LogOptions;

@@ -5,8 +5,8 @@ use std::fs;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_checks::{Check, CheckRunner, EditorProblems, Finding};
+use gantrycd_fetch::import_state;
 use gantrycd_inputs::settings::Settings;
-use gantrycd_network::fetch::import_state;
 use gantrycd_support::fixture::show_file;
 
 use super::case_run::CaseRun;

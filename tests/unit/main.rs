@@ -4,8 +4,8 @@
 //! File paths mirror those of the modules under test.
 
 mod engine;
+mod features;
 mod identity;
 mod inputs;
 mod language;
-mod network;
 mod views;

@@ -11,13 +11,13 @@ use std::path::{Path, PathBuf};
 use gantrycd_base::files;
 use gantrycd_base::files::canonical_path;
 use gantrycd_base::text::{Source, count_noun};
+use gantrycd_fetch::write_private;
 use gantrycd_github_sync::api::{GithubClient, GithubConnection};
 use gantrycd_inputs::config::ConfigFile;
 use gantrycd_inputs::github::cache::GithubCache;
 use gantrycd_inputs::github::file::{SettingsFile, TWO_SETTINGS_FILES, is_for_other_tool};
 use gantrycd_inputs::github::paths::{HCL_SETTINGS, YAML_SETTINGS, find_repository_root};
 use gantrycd_inputs::project::{WORKSPACE_FILE, find_root};
-use gantrycd_network::fetch::write_private;
 
 use crate::messages::{print_message, print_rendered};
 use crate::resolve;

@@ -6,11 +6,11 @@
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::describe_stack;
-use gantrycd_inputs::settings::Settings;
-use gantrycd_network::fetch::{
+use gantrycd_fetch::{
     CancelToken, PackageOutcome, PackageResult, PackageRun, StackFilter, find_package_requests,
     find_stacks,
 };
+use gantrycd_inputs::settings::Settings;
 use indicatif::ProgressBar;
 
 use crate::{print, print_message, progress};

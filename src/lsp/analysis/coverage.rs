@@ -9,8 +9,8 @@ use std::time::SystemTime;
 
 use gantrycd_analysis::{Coverage, Snapshot, count_coverage};
 use gantrycd_checks::DOWNLOAD_ACTION;
+use gantrycd_fetch::is_remote;
 use gantrycd_inputs::settings::Settings;
-use gantrycd_network::fetch::is_remote;
 use gantrycd_plan::{GapReason, LazyStack};
 use gantrycd_views::setup::{Advisor, CoverageReport};
 use serde::{Deserialize, Serialize};

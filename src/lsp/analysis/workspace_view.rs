@@ -12,7 +12,7 @@ use gantrycd_analysis::Snapshot;
 use gantrycd_checks::{
     CheckRunner, EditorProblems, EditorReview, FileProblems, FindingsByFile, is_cross_stack,
 };
-use gantrycd_network::fetch::is_remote;
+use gantrycd_fetch::is_remote;
 
 use super::bases::Bases;
 use super::coverage::CoverageStatus;

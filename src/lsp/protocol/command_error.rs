@@ -1,7 +1,7 @@
 //! Errors from the commands that an editor runs through `workspace/executeCommand`, such as
 //! `gantrycd.refresh`, which fetches Terraform state. The messages are shown to the user.
 
-use gantrycd_network::fetch::TargetError;
+use gantrycd_fetch::TargetError;
 use gantrycd_views::graph::SelectionError;
 use gantrycd_views::report::QueryError;
 

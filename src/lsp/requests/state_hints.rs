@@ -17,9 +17,9 @@ use gantrycd_checks::Help;
 use gantrycd_checks::{
     DOWNLOAD_ACTION, FETCH_ACTION, Finding, format_age, is_cross_stack, list_state_sources,
 };
+use gantrycd_fetch::{is_config_newer, is_remote};
 use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::terragrunt::UnitGap;
-use gantrycd_network::fetch::{is_config_newer, is_remote};
 use gantrycd_plan::{GapReason, LazyStack};
 use gantrycd_views::ide::StateHints;
 use serde_json::json;

@@ -2,7 +2,7 @@
 //! The matches from all open workspaces are merged by rank and limited to `MAX_SYMBOLS`.
 
 use gantrycd_base::text::escape_control_characters;
-use gantrycd_network::fetch::CancelToken;
+use gantrycd_fetch::CancelToken;
 use gantrycd_views::ide::{self, FoundSymbol, MAX_SYMBOLS};
 use tower_lsp::ls_types as lsp;
 

@@ -24,7 +24,7 @@ use std::sync::atomic::{AtomicI32, Ordering};
 use std::time::{Duration, SystemTime};
 
 use gantrycd_base::files::file_name;
-use gantrycd_network::fetch::{
+use gantrycd_fetch::{
     CancelToken, FailureKind, FetchOutcome, FetchProgress, FetchRun, FetchSummary, FetchTarget,
     Logins, PackageRun, stack_states_json,
 };

@@ -44,7 +44,7 @@ const LAYERS: &[&str] = &[
     "views/ide",
     "views/graph",
     "features/organization_index/client",
-    "network/fetch",
+    "features/fetch",
     "features/github_sync",
     "features/organization_index/elsewhere",
     "lsp/runtime",
@@ -383,7 +383,7 @@ fn only_the_command_line_sends_requests_to_github() {
     let allowed = [
         "features/github_sync/api",
         "cli/github",
-        "network/fetch/direct",
+        "features/fetch/direct",
         "base/https",
     ];
     for file in files {
@@ -481,7 +481,7 @@ fn only_remedies_and_their_fixes_change_a_state() {
             .iter()
             .any(|folder| is_in(&file.module, &format!("engine/checks/{folder}")))
 // It warns against the migration that the tool proposes.
-|| is_in(&file.module, "network/fetch/init");
+|| is_in(&file.module, "features/fetch/init");
         for line in file
             .text
             .lines()

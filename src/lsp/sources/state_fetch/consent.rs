@@ -36,7 +36,7 @@ pub(super) struct Consent {
     root: String,
     pub(super) answer: Option<Answer>,
     /// Digests of the backends that the user has fetched from. See
-    /// [`gantrycd_network::fetch::FetchTarget::digest_backend`].
+    /// [`gantrycd_fetch::FetchTarget::digest_backend`].
     pub(super) backends: BTreeSet<String>,
 }
 

@@ -10,10 +10,8 @@ use std::time::Duration;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::end_sentence;
+use gantrycd_fetch::{FailureKind, FetchFailure, FetchOutcome, FetchSummary, Obstacle, is_remote};
 use gantrycd_inputs::project::StackId;
-use gantrycd_network::fetch::{
-    FailureKind, FetchFailure, FetchOutcome, FetchSummary, Obstacle, is_remote,
-};
 use tokio::time::Instant;
 
 use super::wording::describe_outdated;

@@ -13,8 +13,8 @@ use std::time::Duration;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_checks::list_state_sources;
+use gantrycd_fetch::{PollRound, find_target, is_remote};
 use gantrycd_inputs::project::StackId;
-use gantrycd_network::fetch::{PollRound, find_target, is_remote};
 use tokio::time::Instant;
 
 use super::consent::Answer;

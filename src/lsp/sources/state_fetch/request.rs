@@ -8,13 +8,13 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_inputs::github::paths::find_repository_root;
-use gantrycd_inputs::project::{StackId, StackInput, normalize};
-use gantrycd_inputs::settings::StateSettings;
-use gantrycd_network::fetch::{
+use gantrycd_fetch::{
     FetchTarget, PackageRequest, StackFilter, TargetError, TargetSelection, WorkspaceFilter,
     find_package_requests, list_package_requests, select_targets,
 };
+use gantrycd_inputs::github::paths::find_repository_root;
+use gantrycd_inputs::project::{StackId, StackInput, normalize};
+use gantrycd_inputs::settings::StateSettings;
 use serde::Deserialize as _;
 use serde_json::Value;
 use tower_lsp::ls_types::Uri;

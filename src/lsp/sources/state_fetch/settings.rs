@@ -10,7 +10,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use gantrycd_network::fetch::{StackFilter, find_package_requests};
+use gantrycd_fetch::{StackFilter, find_package_requests};
 use tokio::time::Instant;
 
 use super::StateFetcher;

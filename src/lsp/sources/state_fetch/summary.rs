@@ -13,7 +13,7 @@ use std::sync::Arc;
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::files::file_name;
 use gantrycd_base::text::{end_sentence, join_briefly};
-use gantrycd_network::fetch::{FetchFailure, FetchSummary, PackageSummary};
+use gantrycd_fetch::{FetchFailure, FetchSummary, PackageSummary};
 use serde_json::{Value, json};
 
 use super::history::FetchHistory;

@@ -4,8 +4,8 @@
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{count_noun, describe_stacks};
+use gantrycd_fetch::{Obstacle, is_remote};
 use gantrycd_inputs::project::StackId;
-use gantrycd_network::fetch::{Obstacle, is_remote};
 use serde_json::{Value, json};
 
 use crate::protocol::uri::uri_of;

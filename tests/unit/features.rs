@@ -1,0 +1,3 @@
+//! Tests for the optional features that need the shared test helpers.
+
+mod fetch;
