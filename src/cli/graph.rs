@@ -9,9 +9,7 @@ use std::process::ExitCode;
 
 use clap::ValueEnum;
 use gantrycd_base::text::count_noun;
-use gantrycd_views::graph::{
-    DEFAULT_DEPTH, DEFAULT_LINKS, Graph, GraphFormat, Selection, SelectionError,
-};
+use gantrycd_graph::{DEFAULT_DEPTH, DEFAULT_LINKS, Graph, GraphFormat, Selection, SelectionError};
 
 use super::index::lookup::IndexLookup;
 

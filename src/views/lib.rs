@@ -1,18 +1,15 @@
-//! Presents the results of the analysis (a `Snapshot`) as explanations, setup advice, editor
-//! features and graphs. The CLI and the language server share this crate, which is independent of
-//! LSP types.
+//! Presents the results of the analysis (a `Snapshot`) as explanations, setup advice and editor
+//! features. The CLI and the language server share this crate, which is independent of LSP types.
 //!
 //! | Module | Purpose | Start at |
 //! |---|---|---|
 //! | `report` | Everything known about a resource or stack, for `explain` and hovers | `ResourceReport` |
 //! | `setup` | Settings for `init` to propose, and next steps to improve coverage | `Proposal` |
 //! | `ide` | Hover, completion, rename and other editor features | `hover` |
-//! | `graph` | The dependency graph of the stacks, in several formats | `Graph` |
 //!
-//! Each module may only depend on those listed above it, and `graph` doesn't use `ide`. Only
-//! `setup` is allowed to guess, because its results are suggestions for the user to review.
+//! Each module may only depend on those listed above it. Only `setup` is allowed to guess, because
+//! its results are suggestions for the user to review.
 
-pub mod graph;
 pub mod ide;
 pub mod report;
 pub mod setup;
@@ -20,9 +17,6 @@ pub mod setup;
 /// Internal items exposed only for `tests/unit`.
 #[doc(hidden)]
 pub mod internals {
-    pub use crate::graph::layout::groups::group_names;
-    pub use crate::graph::layout::ranks::{Arc, Ranks};
-    pub use crate::graph::layout::{BOX_HEIGHT, Layout, Point, layered};
     pub use crate::ide::action::merge_fixes;
     pub use crate::ide::definition::identity_has_name;
     pub use crate::ide::hints::{MAX_CHARACTERS, elide_middle};

@@ -24,7 +24,7 @@ mod related;
 mod stack_report;
 mod suggestions;
 mod text;
-pub(crate) mod uses;
+pub mod uses;
 mod values;
 
 pub use apply_order::ApplyOrder;
@@ -36,12 +36,13 @@ pub use explanation::Explanation;
 pub(crate) use explanation::{ConfiguredTag, ConfiguredTags};
 pub use explanation_json::explanation_json;
 pub(crate) use gap_phrases::describe_gap_reason;
-pub(crate) use harms::harmful_findings;
-pub use harms::summarize_harms;
+pub use harms::{harmful_findings, summarize_harms};
 pub(crate) use missing_identity::{MissingIdentity, Need, describe_comparison, is_compared_role};
-pub(crate) use missing_owner::MissingOwner;
-pub use phrases::{Markup, describe_dependency, describe_state, row_name, suggest_stacks_in};
-pub(crate) use phrases::{describe_gap, describe_state_age, name_in_stack, timing_prefix};
+pub use missing_owner::MissingOwner;
+pub use phrases::{
+    Markup, describe_dependency, describe_state, name_in_stack, row_name, suggest_stacks_in,
+};
+pub(crate) use phrases::{describe_gap, describe_state_age, timing_prefix};
 pub use pipeline_log::{OutputSyntax, escape_output};
 pub use query::{QueryError, QueryKind, ResourceMatches, find_resources};
 pub(crate) use query::{Relation, ResourceMatch};

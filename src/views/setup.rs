@@ -54,7 +54,8 @@ pub use next_step::{
 };
 pub use outside_files::OutsideFile;
 pub use recommendation::Recommendation;
-pub(crate) use remedy::{GapRemedy, RefreshScope};
+pub(crate) use remedy::GapRemedy;
+pub use remedy::RefreshScope;
 pub use settings_edit::SettingsEdit;
 pub use unchecked_lines::UncheckedLines;
 

@@ -7,10 +7,10 @@ use gantrycd_analysis::Snapshot;
 use gantrycd_checks as checks;
 use gantrycd_checks::Finding;
 use gantrycd_claims::ConflictSubject;
+use gantrycd_graph::{Graph, Selection};
 use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_plan::{Action, Stack};
-use gantrycd_views::graph::{Graph, Selection};
 use serde_json::Value;
 
 use super::case::{list_instances, read_state};

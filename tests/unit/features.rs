@@ -1,3 +1,4 @@
 //! Tests for the optional features that need the shared test helpers.
 
 mod fetch;
+mod graph;

@@ -1,6 +1,5 @@
-//! Tests for the `views` crate: the stack graph, editor features, reports and setup suggestions.
+//! Tests for the `views` crate: editor features, reports and setup suggestions.
 
-mod graph;
 mod ide;
 mod report;
 mod setup;

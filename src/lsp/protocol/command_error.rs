@@ -2,7 +2,7 @@
 //! `gantrycd.refresh`, which fetches Terraform state. The messages are shown to the user.
 
 use gantrycd_fetch::TargetError;
-use gantrycd_views::graph::SelectionError;
+use gantrycd_graph::SelectionError;
 use gantrycd_views::report::QueryError;
 
 /// Why an editor command failed.

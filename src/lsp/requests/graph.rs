@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::qualify_stack;
-use gantrycd_views::graph::{DEFAULT_DEPTH, DEFAULT_LINKS, Graph, GraphFormat, Selection};
+use gantrycd_graph::{DEFAULT_DEPTH, DEFAULT_LINKS, Graph, GraphFormat, Selection};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use tower_lsp::jsonrpc::{Error, ErrorCode};

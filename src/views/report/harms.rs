@@ -22,7 +22,7 @@ pub fn summarize_harms(harms: impl IntoIterator<Item = Harm>) -> Option<String> 
 }
 
 /// Selects the findings that are reported in the stack causing a harm, worst first.
-pub(crate) fn harmful_findings<'a>(all: impl Iterator<Item = &'a Finding>) -> Vec<&'a Finding> {
+pub fn harmful_findings<'a>(all: impl Iterator<Item = &'a Finding>) -> Vec<&'a Finding> {
     let mut findings: Vec<_> = all.filter(|it| it.caused_harm().is_some()).collect();
     findings.sort_by_key(|finding| std::cmp::Reverse(finding.harm()));
     findings

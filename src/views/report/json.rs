@@ -105,7 +105,7 @@ pub fn state_json(snapshot: &Snapshot, state: &StackState) -> Value {
 
 /// Like [`state_json`], but adds `modified`, the file's modification time in seconds since the Unix
 /// epoch.
-pub(crate) fn timed_state_json(snapshot: &Snapshot, state: &StackState) -> Value {
+pub fn timed_state_json(snapshot: &Snapshot, state: &StackState) -> Value {
     let modified = state.modified;
     let since_epoch = modified.and_then(|time| time.duration_since(UNIX_EPOCH).ok());
     let time = json!({ "modified": since_epoch.map(|it| it.as_secs()) });

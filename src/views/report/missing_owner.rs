@@ -21,7 +21,7 @@ use super::describe_gap;
 /// Why no stack was found for an instance of a `terraform_remote_state` or `tfe_outputs` block, or
 /// for a Terragrunt dependency.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) struct MissingOwner {
+pub struct MissingOwner {
     /// The kind of reason, as it appears in JSON output.
     code: &'static str,
     /// The explanation, as one or more clauses without a final period.
@@ -33,7 +33,7 @@ impl MissingOwner {
     /// instance has an owner, or if there are no instances.
     ///
     /// If `address` matches a specific instance, only that instance is considered.
-    pub(crate) fn find(
+    pub fn find(
         snapshot: &Snapshot,
         stack: &Stack,
         block: ResourceId,
@@ -81,7 +81,7 @@ impl MissingOwner {
 
     /// Lists a Terragrunt unit's dependencies that don't resolve to a stack, each with its location
     /// and reason.
-    pub(crate) fn find_in_unit<'a>(
+    pub fn find_in_unit<'a>(
         snapshot: &'a Snapshot,
         unit: &'a Unit,
     ) -> impl Iterator<Item = (&'a Location, Self)> {
@@ -101,7 +101,7 @@ impl MissingOwner {
         reasons.map(|(location, code, message)| (location, Self { code, message }))
     }
 
-    pub(crate) fn to_json(&self) -> Value {
+    pub fn to_json(&self) -> Value {
         json!({ "code": self.code, "message": self.message })
     }
 

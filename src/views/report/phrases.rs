@@ -163,7 +163,7 @@ pub fn describe_dependency(snapshot: &Snapshot, dependency: &StackDependency) ->
 
 /// Names a resource instance without its stack. Returns `the state` for a whole stack, and
 /// `a resource` if the address is hidden.
-pub(crate) fn name_in_stack(snapshot: &Snapshot, row: RowOrStack) -> String {
+pub fn name_in_stack(snapshot: &Snapshot, row: RowOrStack) -> String {
     match row.row() {
         Some(row) => (snapshot.address_text(row)).unwrap_or_else(|| "a resource".to_owned()),
         None => "the state".to_owned(),

@@ -29,7 +29,7 @@ pub(crate) fn end_name(end: &LinkEnd, snapshot: &Snapshot) -> String {
 
 /// Returns the location to show for one end of a link: its block's header, or its state file if it
 /// has no block.
-pub(crate) fn locate_end(end: &LinkEnd, snapshot: &Snapshot) -> Option<Location> {
+pub fn locate_end(end: &LinkEnd, snapshot: &Snapshot) -> Option<Location> {
     match end.block.as_ref().and_then(|block| block.location.clone()) {
         Some(location) => Some(snapshot.written_location(location)),
         None => snapshot.target_location(end.party),
@@ -41,7 +41,7 @@ pub(super) fn end_json(end: &LinkEnd, snapshot: &Snapshot) -> Value {
 }
 
 /// Describes a link as `USER uses OWNER in ATTRIBUTE`, without naming the stacks.
-pub(crate) fn describe_link(link: &Link, snapshot: &Snapshot) -> String {
+pub fn describe_link(link: &Link, snapshot: &Snapshot) -> String {
     format!(
         "{} {}",
         end_name(&link.user, snapshot),
@@ -71,7 +71,7 @@ pub(super) fn link_json(link: &Link, snapshot: &Snapshot) -> Value {
 
 /// Returns the same fields as [`dependency_object_json`](super::json::dependency_object_json), plus
 /// `attribute` and the link's confidence as `grade`. The identity fields are null.
-pub(crate) fn link_object_json(link: &Link, snapshot: &Snapshot) -> Value {
+pub fn link_object_json(link: &Link, snapshot: &Snapshot) -> Value {
     let owner = match link.owner.row() {
         _ if link.owner.stack().is_elsewhere() => None,
         Some(row) => Some(snapshot.address(row).clone()),

@@ -50,14 +50,14 @@ pub struct GapReport {
     pub(crate) reason: GapReason,
     pub(crate) resources: usize,
     pub(crate) stacks: usize,
-    pub(crate) stack_names: Vec<&'static str>,
+    pub stack_names: Vec<&'static str>,
     /// The command that closes the gap, if there is one.
     pub command: Option<String>,
     /// What to refresh, if the command is a `refresh` that an editor can run.
     #[serde(skip)]
-    pub(crate) refresh: Option<RefreshScope>,
+    pub refresh: Option<RefreshScope>,
     /// The gap's size, cause and remedy, as a sentence without a final period.
-    pub(crate) message: String,
+    pub message: String,
     #[serde(skip)]
     without_remedy: String,
     #[serde(skip)]

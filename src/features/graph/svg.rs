@@ -12,9 +12,8 @@ use std::fmt::Write;
 use gantrycd_base::text::{count_noun, escape_control_characters};
 use gantrycd_checks::Finding;
 use gantrycd_plan::GapReason;
-
-use crate::report::summarize_harms;
-use crate::report::{OutputSyntax, escape_output};
+use gantrycd_views::report::summarize_harms;
+use gantrycd_views::report::{OutputSyntax, escape_output};
 
 use super::layout::{LETTER_WIDTH, Layout, Point, Route, StackCaption};
 use super::{DuplicateLine, Graph, GraphDependency};

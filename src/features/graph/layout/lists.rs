@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 
 use gantrycd_base::text::count_noun;
 
-use crate::graph::Graph;
+use crate::Graph;
 
 use super::groups::{GroupMember, NameGroups, common_directory, group_names};
 use super::ranks::Ranks;

@@ -8,17 +8,17 @@
 use gantrycd_checks::Finding;
 use gantrycd_claims::{Duplicate, LinkEnd, RowOrStack, is_broken};
 use gantrycd_inputs::state::merge_objects;
+use gantrycd_views::report::MissingOwner;
+use gantrycd_views::report::json::{
+    FORMAT_VERSION, dependency_object_json, location_json, timed_state_json,
+};
+use gantrycd_views::report::uses::{link_object_json, locate_end};
 use serde_json::{Value, json};
 
 use super::neighbors::node_id;
 use super::overlaps::overlap_json;
 use super::unowned_readers::UnownedReader;
 use super::{DuplicateLine, Graph, GraphDependency, timing_name};
-use crate::report::MissingOwner;
-use crate::report::json::{
-    FORMAT_VERSION, dependency_object_json, location_json, timed_state_json,
-};
-use crate::report::uses::{link_object_json, locate_end};
 
 /// Builds the JSON that the HTML page and the JSON format have in common. Each `cycle` field is an
 /// index into `cycles`, and a line's `duplicates` and `overlaps` are indices into the top-level

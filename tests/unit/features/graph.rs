@@ -3,8 +3,8 @@
 
 mod layout;
 
+use gantrycd_graph::{DEFAULT_LINKS, Graph, GraphFormat, Selection, SelectionError};
 use gantrycd_support::fixture::Fixture;
-use gantrycd_views::graph::{DEFAULT_LINKS, Graph, GraphFormat, Selection, SelectionError};
 
 fn arn(name: &str) -> String {
     format!("arn=arn:aws:sqs:eu-west-1:111122223333:{name}")

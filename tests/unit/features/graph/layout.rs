@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use gantrycd_graph::internals::{Arc, BOX_HEIGHT, Layout, Point, Ranks, group_names, layered};
+use gantrycd_graph::{Graph, Selection};
 use gantrycd_support::fixture::Fixture;
-use gantrycd_views::graph::{Graph, Selection};
-use gantrycd_views::internals::{Arc, BOX_HEIGHT, Layout, Point, Ranks, group_names, layered};
 
 use super::{stack, stack_with_bucket};
 

@@ -13,7 +13,7 @@ use petgraph::stable_graph::StableDiGraph;
 use petgraph::unionfind::UnionFind;
 use petgraph::visit::EdgeRef as _;
 
-use crate::graph::Graph;
+use crate::Graph;
 
 /// The column assignment for one group of connected stacks.
 pub struct Ranks {

@@ -9,11 +9,10 @@
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
+use gantrycd_views::report::{OutputSyntax, escape_output};
+use gantrycd_views::setup::RefreshScope;
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
-
-use crate::report::{OutputSyntax, escape_output};
-use crate::setup::RefreshScope;
 
 use super::Graph;
 use super::json::graph_json;

@@ -8,9 +8,8 @@
 use gantrycd_inputs::project::{ResourceId, StackId};
 use gantrycd_language::eval::Location;
 use gantrycd_plan::Stack;
+use gantrycd_views::report::MissingOwner;
 use rayon::prelude::*;
-
-use crate::report::MissingOwner;
 
 use super::Graph;
 

@@ -12,7 +12,7 @@
 
 mod dot;
 mod json;
-pub(crate) mod layout;
+mod layout;
 mod mermaid;
 mod neighbors;
 mod overlaps;
@@ -31,10 +31,10 @@ use gantrycd_checks::{self as checks, CheckRunner, Finding};
 use gantrycd_claims::{ClaimIndex, Conflict, Duplicate, Link, StackDependency, Timing, all_links};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::Stack;
+use gantrycd_views::report;
+use gantrycd_views::setup::{Advisor, CoverageReport};
 use serde::{Deserialize, Serialize};
 
-use crate::report;
-use crate::setup::{Advisor, CoverageReport};
 use unowned_readers::UnownedReader;
 
 pub use page::DEFAULT_LINKS;
@@ -458,4 +458,12 @@ fn node(snapshot: &Snapshot, at: StackId) -> GraphNode {
         claims: stack.map_or(0, |stack| stack.outline.recorded_claims),
         cycle: None,
     }
+}
+
+/// Internal items exposed only for `tests/unit`.
+#[doc(hidden)]
+pub mod internals {
+    pub use crate::layout::groups::group_names;
+    pub use crate::layout::ranks::{Arc, Ranks};
+    pub use crate::layout::{BOX_HEIGHT, Layout, Point, layered};
 }

@@ -7,9 +7,8 @@
 use std::fmt::Write;
 
 use gantrycd_base::text::escape_control_characters;
-
-use crate::report::uses::describe_link;
-use crate::report::{OutputSyntax, escape_output};
+use gantrycd_views::report::uses::describe_link;
+use gantrycd_views::report::{OutputSyntax, escape_output};
 
 use super::{Graph, timing_name};
 
