@@ -1,5 +1,4 @@
-//! Editor features such as hover, completion, go to definition and rename, independent of LSP
-//! types.
+//! Editor features such as hover, completion and go to definition, independent of LSP types.
 //!
 //! Most entry points take a `Snapshot` (the analyzed configuration and state of every stack), a
 //! file and a byte offset, and return plain data. The `lsp` crate converts requests and results to
@@ -22,7 +21,6 @@ mod output_readers;
 mod pasted_ids;
 mod references;
 mod remote_output;
-mod rename;
 mod scope_settings;
 mod settings;
 pub(crate) mod symbols;
@@ -34,12 +32,14 @@ pub use action::{OfferedFix, actions, fix_all, select_anchors};
 pub use completion::{Completion, CompletionKind, completes_from_other_stacks, completion};
 pub(crate) use definition::Definition;
 pub use definition::definition;
+pub use file_syntax::{ArgumentKind, read_body};
 pub use hierarchy::{RelatedStack, owner_stacks, reader_stacks, stacks_at};
 pub use hints::{Hint, hints};
 pub use hover::{Hover, LinkBuilder, StateHints, hover, hover_with_hints, value_hover};
 pub use lens::{join_lens_titles, lens, lens_spans};
 pub use links::links;
+pub use namespace::{Namespace, list_declarations};
 pub use references::{consumers_at, references};
-pub use rename::{Rename, RenameRefusal, prepare_rename, rename};
+pub use remote_output::reads_at;
 pub use symbols::{FoundSymbol, MAX_SYMBOLS, SymbolKind, SymbolMatch, symbols};
 pub use target::NavigationTarget;

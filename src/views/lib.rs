@@ -5,7 +5,7 @@
 //! |---|---|---|
 //! | `report` | Everything known about a resource or stack, for `explain` and hovers | `ResourceReport` |
 //! | `setup` | Settings for `init` to propose, and next steps to improve coverage | `Proposal` |
-//! | `ide` | Hover, completion, rename and other editor features | `hover` |
+//! | `ide` | Hover, completion and other editor features | `hover` |
 //!
 //! Each module may only depend on those listed above it. Only `setup` is allowed to guess, because
 //! its results are suggestions for the user to review.

@@ -29,8 +29,7 @@ mod values;
 
 pub use apply_order::ApplyOrder;
 pub(crate) use block_objects::{BlockObjects, list_state_readers};
-pub(crate) use elsewhere::block_relations_elsewhere;
-pub use elsewhere::{RelationElsewhere, relations_elsewhere};
+pub use elsewhere::{RelationElsewhere, block_relations_elsewhere, relations_elsewhere};
 pub(crate) use endpoint::EndpointReport;
 pub use explanation::Explanation;
 pub(crate) use explanation::{ConfiguredTag, ConfiguredTags};

@@ -2,3 +2,4 @@
 
 mod fetch;
 mod graph;
+mod rename;

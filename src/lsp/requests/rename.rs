@@ -10,7 +10,6 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use gantrycd_views::ide;
 use tower_lsp::jsonrpc::{Error, ErrorCode, Result};
 use tower_lsp::ls_types as lsp;
 
@@ -35,7 +34,8 @@ pub(crate) async fn prepare(
     at: lsp::TextDocumentPositionParams,
 ) -> Result<Option<lsp::PrepareRenameResponse>> {
     respond(server, at, |file, offset| {
-        let span = ide::prepare_rename(file.snapshot, &file.path, offset).map_err(refusal)?;
+        let span =
+            gantrycd_rename::prepare_rename(file.snapshot, &file.path, offset).map_err(refusal)?;
         Ok(span.map(|span| lsp::PrepareRenameResponse::Range(file.range(span))))
     })
     .await
@@ -49,7 +49,8 @@ pub(crate) async fn rename(
         let at = params.text_document_position.clone();
         let name = params.new_name.clone();
         respond(server.clone(), at, move |file, offset| {
-            let rename = ide::rename(file.snapshot, &file.path, offset, &name).map_err(refusal)?;
+            let rename = gantrycd_rename::rename(file.snapshot, &file.path, offset, &name)
+                .map_err(refusal)?;
             for edit in rename.iter().flat_map(|rename| &rename.edits) {
                 check_current(file.view, &edit.location.path)?;
             }

@@ -15,7 +15,7 @@ use gantrycd_language::syntax::{Body, Expression, ExpressionKind, SyntaxPath, pa
 
 /// How Terraform interprets an argument's expression.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum ArgumentKind {
+pub enum ArgumentKind {
     Value,
     /// References whose values aren't used, as in `depends_on`.
     References,
@@ -56,7 +56,7 @@ impl ArgumentKind {
 
     /// Classifies the expression at the end of `path`. An index key is an ordinary value in any
     /// argument.
-    pub(super) fn at(path: &SyntaxPath) -> Self {
+    pub fn at(path: &SyntaxPath) -> Self {
         let is_key = path.steps().any(|(parent, child)| {
             matches!(&parent.kind, ExpressionKind::Index(_, key) if std::ptr::eq(&**key, child))
         });
@@ -68,7 +68,7 @@ impl ArgumentKind {
 }
 
 /// Parses the whole file into a normalized body.
-pub(super) fn read_body(file: &ConfigFile) -> Body {
+pub fn read_body(file: &ConfigFile) -> Body {
     let mut body = if terragrunt::may_be_terragrunt_file(file_name(&file.path)) {
         terragrunt::parse_body(file)
     } else {

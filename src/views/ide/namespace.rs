@@ -12,7 +12,7 @@ use gantrycd_language::syntax::{Body, Name};
 /// A scope within a module in which names must be unique. Each resource type has its own, and
 /// `Call` is for `module` blocks.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) enum Namespace {
+pub enum Namespace {
     Resource(CompactString),
     Data(CompactString),
     Ephemeral(CompactString),
@@ -26,9 +26,7 @@ impl Namespace {
     /// Finds the declared name that a reference or address starts with, given its dot-separated
     /// parts. For example, `data.aws_vpc.main.id` yields `Data("aws_vpc")` and `main`. Returns
     /// `None` for built-ins such as `each.key`.
-    pub(crate) fn split_reference<'a>(
-        names: &[(&'a str, Span)],
-    ) -> Option<(Self, (&'a str, Span))> {
+    pub fn split_reference<'a>(names: &[(&'a str, Span)]) -> Option<(Self, (&'a str, Span))> {
         Some(match *names {
             [("var", _), name, ..] => (Self::Variable, name),
             [("local", _), name, ..] => (Self::Local, name),
@@ -49,7 +47,7 @@ impl Namespace {
 
     /// Returns the parts of a reference that precede the declared name. The `output.NAME` form only
     /// occurs in tests.
-    pub(crate) fn prefix(&self) -> Vec<&str> {
+    pub fn prefix(&self) -> Vec<&str> {
         match self {
             Self::Resource(kind) => vec![kind],
             Self::Data(kind) => vec!["data", kind],
@@ -61,19 +59,19 @@ impl Namespace {
         }
     }
 
-    pub(crate) fn reference(&self, name: &str) -> String {
+    pub fn reference(&self, name: &str) -> String {
         format!("{}.{name}", self.prefix().join("."))
     }
 }
 
 /// A name that a block declares or overrides.
-pub(super) struct DeclaredName<'a> {
+pub struct DeclaredName<'a> {
     pub namespace: Namespace,
     pub name: &'a Name,
 }
 
 /// Lists the names declared in a file, including data sources nested in `check` blocks.
-pub(super) fn list_declarations(file: &Body) -> Vec<DeclaredName<'_>> {
+pub fn list_declarations(file: &Body) -> Vec<DeclaredName<'_>> {
     let mut found = Vec::new();
     for block in &file.blocks {
         let mut add = |namespace, name| found.push(DeclaredName { namespace, name });

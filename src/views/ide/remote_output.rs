@@ -35,11 +35,7 @@ pub(super) fn output_definition(
 
 /// Returns the output reads made by the innermost reference at byte `offset`, across all stacks
 /// that use the file.
-pub(super) fn reads_at<'a>(
-    snapshot: &'a Snapshot,
-    file: &ConfigFile,
-    offset: u32,
-) -> Vec<&'a OutputRead> {
+pub fn reads_at<'a>(snapshot: &'a Snapshot, file: &ConfigFile, offset: u32) -> Vec<&'a OutputRead> {
     let stacks = snapshot.stacks_of(file);
     let mut reads: Vec<_> = stacks
         .into_iter()

@@ -39,7 +39,7 @@ pub fn relations_elsewhere(snapshot: &Snapshot, own: &[RowRef]) -> Vec<RelationE
 
 /// Lists the resources in other repositories that read an `output` block or, for any other block,
 /// are related to [its objects](BlockObjects).
-pub(crate) fn block_relations_elsewhere(
+pub fn block_relations_elsewhere(
     snapshot: &Snapshot,
     file: &ConfigFile,
     block: &BlockHeader,

@@ -1,5 +1,4 @@
-//! Tests for editor features such as hover, completion and rename, called directly rather than
-//! through LSP.
+//! Tests for editor features such as hover and completion, called directly rather than through LSP.
 
 mod action;
 mod call_tests;
@@ -15,7 +14,6 @@ mod link_tests;
 mod links;
 mod references;
 mod remote_output;
-mod rename;
 mod scope_settings;
 mod settings;
 mod symbols;

@@ -13,8 +13,7 @@ use gantrycd_base::text::Span;
 use gantrycd_checks::Edit;
 use gantrycd_inputs::config::{BlockRef, ConfigFile, is_override};
 use gantrycd_language::eval::Location;
-
-use crate::ide::namespace::Namespace;
+use gantrycd_views::ide::Namespace;
 
 use super::Renamer;
 use super::addresses::{AddressStep, WrittenMove};

@@ -12,8 +12,7 @@ use gantrycd_base::files::file_name;
 use gantrycd_base::text::quote;
 use gantrycd_inputs::project::{StackId, is_editable, is_module_file, real_path, source_patterns};
 use gantrycd_plan::LazyStack;
-
-use crate::ide::namespace::{Namespace, list_declarations};
+use gantrycd_views::ide::{Namespace, list_declarations};
 
 use super::Renamer;
 use super::code_index::{Code, LocalCall, check_syntax, has_word, parent};

@@ -11,9 +11,7 @@ use compact_str::CompactString;
 use gantrycd_base::text::Span;
 use gantrycd_language::eval::Location;
 use gantrycd_language::syntax::{Expression, ExpressionKind, NestedBlock};
-
-use crate::ide::file_syntax::ArgumentKind;
-use crate::ide::namespace::Namespace;
+use gantrycd_views::ide::{ArgumentKind, Namespace};
 
 use super::Renamer;
 use super::code_index::{Code, CodeIndex, has_word};

@@ -6,8 +6,7 @@
 
 use gantrycd_base::text::join_names;
 use gantrycd_inputs::github::paths::is_workflow;
-
-use crate::ide::namespace::Namespace;
+use gantrycd_views::ide::Namespace;
 
 use super::Renamer;
 use super::code_index::{find_word, has_word};

@@ -13,8 +13,7 @@ use gantrycd_checks::Edit;
 use gantrycd_inputs::config::{ConfigFile, is_test_file};
 use gantrycd_inputs::project::{is_editable, is_module_file};
 use gantrycd_language::eval::Location;
-
-use crate::ide::namespace::{Namespace, list_declarations};
+use gantrycd_views::ide::{Namespace, list_declarations};
 
 use super::Renamer;
 use super::code_index::{Code, parent};

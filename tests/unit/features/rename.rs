@@ -8,9 +8,8 @@ mod moves;
 mod other_users;
 mod stacks;
 
+use gantrycd_rename::{Rename, RenameRefusal, prepare_rename, rename};
 use gantrycd_support::fixture::{Fixture, apply_edits};
-use gantrycd_views::ide::{Rename, rename};
-use gantrycd_views::ide::{RenameRefusal, prepare_rename};
 use regex::Regex;
 
 fn run(fixture: &Fixture, new: &str) -> Result<Option<Rename>, RenameRefusal> {

@@ -35,8 +35,7 @@ use gantrycd_base::text::Span;
 use gantrycd_checks::Edit;
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
-
-use super::namespace::Namespace;
+use gantrycd_views::ide::Namespace;
 
 use code_index::CodeIndex;
 use cursor::{RenamedSymbol, SymbolHome};

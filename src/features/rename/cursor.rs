@@ -14,10 +14,7 @@ use gantrycd_inputs::config::{ConfigFile, is_variables_file};
 use gantrycd_inputs::project::{StackId, StateAddress, is_module_file};
 use gantrycd_language::eval::Location;
 use gantrycd_language::syntax::{Expression, ExpressionKind, SyntaxPath};
-
-use crate::ide::file_syntax::ArgumentKind;
-use crate::ide::namespace::{Namespace, list_declarations};
-use crate::ide::remote_output::reads_at;
+use gantrycd_views::ide::{ArgumentKind, Namespace, list_declarations, reads_at};
 
 use super::RESERVED_VARIABLES;
 use super::code_index::{Code, CodeIndex};

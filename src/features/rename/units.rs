@@ -12,8 +12,7 @@ use gantrycd_inputs::config::ConfigFile;
 use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::terragrunt::{Unit, UnitGap, is_entry_file};
 use gantrycd_language::syntax::ExpressionKind;
-
-use crate::ide::namespace::{Namespace, list_declarations};
+use gantrycd_views::ide::{Namespace, list_declarations};
 
 use super::Renamer;
 use super::code_index::{Code, CodeIndex, check_syntax, find_word, has_word, parent};

@@ -17,9 +17,8 @@ use gantrycd_base::text::Span;
 use gantrycd_inputs::config::MergedBlock;
 use gantrycd_language::eval::Location;
 use gantrycd_language::syntax::{Call, Expression, ExpressionKind, Splat, SyntaxPath};
+use gantrycd_views::ide::ArgumentKind;
 use rustc_hash::FxHashSet;
-
-use crate::ide::file_syntax::ArgumentKind;
 
 use super::code_index::Code;
 

@@ -15,9 +15,8 @@ use gantrycd_inputs::config::MergedBlock;
 use gantrycd_inputs::project::{StackId, StateAddress};
 use gantrycd_language::eval::Location;
 use gantrycd_plan::{OutputSource, PossibleState};
-
-use crate::ide::namespace::Namespace;
-use crate::report::block_relations_elsewhere;
+use gantrycd_views::ide::Namespace;
+use gantrycd_views::report::block_relations_elsewhere;
 
 use super::Renamer;
 use super::code_index::has_word;

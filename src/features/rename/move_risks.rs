@@ -13,8 +13,7 @@ use gantrycd_inputs::config::{ConfigFile, MergedBlock};
 use gantrycd_inputs::project::{ModuleTree, NodeId, is_editable};
 use gantrycd_language::eval::Location;
 use gantrycd_language::syntax::{Expression, ExpressionKind};
-
-use crate::ide::namespace::Namespace;
+use gantrycd_views::ide::Namespace;
 
 use super::Renamer;
 use super::refusal::{Obstacle, Outcome};

@@ -8,8 +8,7 @@ use std::path::Path;
 
 use gantrycd_language::syntax::{Expression, SyntaxPath};
 use gantrycd_plan::OutputSource;
-
-use crate::ide::namespace::Namespace;
+use gantrycd_views::ide::Namespace;
 
 use super::Renamer;
 use super::code_index::{Code, check_syntax, has_word};

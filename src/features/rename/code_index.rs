@@ -18,9 +18,8 @@ use gantrycd_inputs::project::{NodeId, is_module_file, real_path, source_directo
 use gantrycd_language::eval::Location;
 use gantrycd_language::syntax::{Body, NestedBlock};
 use gantrycd_plan::LazyStack;
+use gantrycd_views::ide::read_body;
 use rustc_hash::{FxHashMap, FxHashSet};
-
-use crate::ide::file_syntax::read_body;
 
 use super::refusal::{Obstacle, Outcome};
 
