@@ -9,7 +9,8 @@
 //! - `inputs` reads configuration, state and settings.
 //! - The four crates in `engine` predict each stack's next apply, compare the stacks and report
 //!   findings.
-//! - `views` presents the results, and `network` talks to the outside world.
+//! - `views` presents the results.
+//! - The crates in `features` are optional extras, such as downloading state and drawing graphs.
 //!
 //! See `docs/architecture.md` for a tour.
 

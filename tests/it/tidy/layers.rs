@@ -42,11 +42,12 @@ const LAYERS: &[&str] = &[
     "views/report",
     "views/setup",
     "views/ide",
-    "features/graph",
-    "features/organization_index/client",
     "features/fetch",
     "features/github_sync",
+    "features/graph",
+    "features/organization_index/client",
     "features/organization_index/elsewhere",
+    "features/rename",
     "lsp/runtime",
     "lsp/protocol",
     "lsp/session",
@@ -62,14 +63,18 @@ const LAYERS: &[&str] = &[
 const SEPARATE: &[(&str, &str)] = &[
     ("inputs/state", "language"),
     ("inputs/published", "language"),
+    ("features/fetch", "views/ide"),
     ("features/graph", "views/ide"),
-    ("network", "views/ide"),
-    ("network", "features/graph"),
     ("features/organization_index/client", "language"),
     ("features/organization_index/client", "engine"),
-    ("features/organization_index/client", "views"),
     ("cli", "lsp"),
 ];
+
+/// These folders start programs or send requests, which the analysis must never do.
+const OUTSIDE_WORLD: &[&str] = &["base/programs", "base/https", "inputs/git"];
+
+/// The folders that contain several crates.
+const CRATE_GROUPS: &[&str] = &["engine", "features"];
 
 /// The folders of `engine/plan`. Each may use those before it, so their imports have no circle.
 const PLAN_FOLDERS: &[&str] = &[
@@ -148,6 +153,7 @@ impl SourceFile {
             Regex::new(r"\b(crate|super|gantrycd_\w+)(::\w+)*(::\{[^;]*)?").unwrap()
         });
         let code = self.product_code();
+        let crate_depth = 1 + usize::from(CRATE_GROUPS.iter().any(|it| self.is_in(it)));
         let mut items = Vec::new();
         for found in PATH.find_iter(&code) {
             let mut path: Vec<_> = self.module.split('/').collect();
@@ -156,7 +162,7 @@ impl SourceFile {
                 for name in part.split([':', '{', ',', '}']).map(str::trim) {
                     match name {
                         "" => {}
-                        "crate" => path.truncate(if self.is_in("engine") { 2 } else { 1 }),
+                        "crate" => path.truncate(crate_depth),
                         name if name.starts_with("gantrycd_") => path = crate_folder(name),
                         "super" => _ = path.pop(),
                         name => path.push(name.split(' ').next().unwrap()),
@@ -196,11 +202,12 @@ impl SourceFile {
 /// `["engine", "plan"]` for `gantrycd_plan`.
 fn crate_folder(name: &str) -> Vec<&str> {
     let name = name.trim_start_matches("gantrycd_");
-    if LAYERS.contains(&&*format!("engine/{name}")) {
-        vec!["engine", name]
-    } else {
-        vec![name]
-    }
+    let has_crate = |group: &&str| {
+        let folder = format!("{group}/{name}");
+        LAYERS.iter().any(|layer| is_in(layer, &folder))
+    };
+    let group = CRATE_GROUPS.iter().copied().find(has_crate);
+    group.into_iter().chain([name]).collect()
 }
 
 fn is_in(path: &str, folder: &str) -> bool {
@@ -325,6 +332,7 @@ fn each_form_of_a_forbidden_use_is_found() {
     }
     assert_eq!(forbidden("use gantrycd_language::eval;"), ["language/eval"]);
     assert_eq!(forbidden("use gantrycd_plan::Stack;"), ["engine/plan"]);
+    assert_eq!(forbidden("use gantrycd_graph::Graph;"), ["features/graph"]);
     for text in [
         "use gantrycd_base::{files, text};",
         "use super::config::Module;",
@@ -391,6 +399,22 @@ fn only_the_command_line_sends_requests_to_github() {
     }
 }
 
+#[test]
+fn the_analysis_starts_no_program_and_sends_no_request() {
+    let is_outside = |path: &str| OUTSIDE_WORLD.iter().any(|folder| is_in(path, folder));
+    let mut files = source_files();
+    files.retain(|file| file.used_items().iter().any(|item| is_outside(item)));
+    assert!(!files.is_empty());
+    for file in files {
+        let is_above_views = rank(&file.module) > rank("views/ide");
+        assert!(
+            is_above_views || is_outside(&file.module),
+            "{}",
+            file.module
+        );
+    }
+}
+
 /// Any other call would lack the guards of `Git::command`.
 #[test]
 fn only_one_module_starts_git() {
@@ -442,12 +466,43 @@ fn each_file_and_folder_of_tests_is_part_of_a_program() {
     }
 }
 
+fn read_cargo_metadata() -> Json {
+    let mut cargo = Command::new(env!("CARGO"));
+    cargo.args(["metadata", "--no-deps", "--frozen", "--format-version=1"]);
+    tools::run(cargo.current_dir(repository())).parse().unwrap()
+}
+
+#[test]
+fn only_the_cli_and_the_server_depend_on_a_feature() {
+    let is_below = |path: &Json, folder: &str| {
+        let path = Path::new(path.as_str().unwrap_or_default());
+        path.starts_with(repository().join(folder))
+    };
+    let is_feature = |dependency: &Json| {
+        // Tests may call a feature directly.
+        dependency["kind"] != "dev" && is_below(&dependency["path"], "src/features")
+    };
+    let metadata = read_cargo_metadata();
+    let packages = metadata["packages"].as_array().unwrap().iter();
+    let mut users: Vec<_> = packages
+        .filter(|it| !is_below(&it["manifest_path"], "tests"))
+        .filter(|it| {
+            it["dependencies"]
+                .as_array()
+                .unwrap()
+                .iter()
+                .any(is_feature)
+        })
+        .map(|it| it["name"].as_str().unwrap())
+        .collect();
+    users.sort_unstable();
+    assert_eq!(users, ["gantrycd-cli", "gantrycd-lsp"]);
+}
+
 /// `cargo test` would skip the tests of any other crate without a word.
 #[test]
 fn each_crate_is_a_default_member() {
-    let mut cargo = Command::new(env!("CARGO"));
-    cargo.args(["metadata", "--no-deps", "--frozen", "--format-version=1"]);
-    let metadata: Json = tools::run(cargo.current_dir(repository())).parse().unwrap();
+    let metadata = read_cargo_metadata();
     let count = |key: &str| metadata[key].as_array().unwrap().len();
     assert_eq!(
         count("workspace_default_members"),
@@ -457,11 +512,18 @@ fn each_crate_is_a_default_member() {
 
 /// These crates have `test = false`, so that they compile only once.
 #[test]
-fn the_tests_of_the_engine_and_the_views_are_in_tests_unit() {
+fn crates_without_a_test_binary_keep_their_tests_in_tests_unit() {
     for file in source_files() {
-        if ["identity", "inputs", "engine", "views"]
-            .iter()
-            .any(|it| file.is_in(it))
+        if [
+            "identity",
+            "inputs",
+            "engine",
+            "views",
+            "features/graph",
+            "features/rename",
+        ]
+        .iter()
+        .any(|it| file.is_in(it))
         {
             assert!(
                 !file.text.contains("#[test]"),
@@ -477,11 +539,11 @@ fn only_remedies_and_their_fixes_change_a_state() {
     let commands = regex::Regex::new(r"-reconfigure|-migrate-state|state (push|rm|mv)|lifecycle \{ destroy = false|= Remedy::[A-Z]\w+[(; ]").unwrap();
     let mut count = 0;
     for file in source_files() {
-        let may_change = ["remedies", "fixes", "model/steps", "model/fix"]
+        let is_remedy = ["remedies", "fixes", "model/steps", "model/fix"]
             .iter()
-            .any(|folder| is_in(&file.module, &format!("engine/checks/{folder}")))
-// It warns against the migration that the tool proposes.
-|| is_in(&file.module, "features/fetch/init");
+            .any(|folder| file.is_in(&format!("engine/checks/{folder}")));
+        // `init` warns against the migration that Terraform proposes.
+        let may_change = is_remedy || file.is_in("features/fetch/init");
         for line in file
             .text
             .lines()
