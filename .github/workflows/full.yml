@@ -1,4 +1,5 @@
-# Runs the full test suite, with one job per area. The release workflow also calls this one.
+# Runs the full test suite, with one job per area. The release workflow also calls this one, so it
+# restores no cache that another run could have tampered with.
 name: Full tests
 
 on:
@@ -24,12 +25,15 @@ jobs:
       options: --shm-size=1g
     timeout-minutes: 180
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
           node-version: 22
+          package-manager-cache: false
       # .ci/install-programs uses micromamba to install OpenTofu, Terraform and the AWS provider
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
         with:
           init-shell: none
       - run: rustup component add clippy

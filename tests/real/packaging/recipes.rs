@@ -62,6 +62,27 @@ fn actionlint_accepts_all_workflows() {
     assert_eq!(tools::run(actionlint.current_dir(project.root())), "");
 }
 
+#[test]
+#[ignore = "needs zizmor"]
+fn zizmor_finds_no_weakness_in_our_workflows_or_the_action() {
+    programs::require(&["zizmor"]);
+    let mut zizmor = Command::new(programs::directory("zizmor").join("bin/zizmor"));
+    zizmor.args(["--offline", "--format=json", ".github", "action.yml"]);
+    let findings = tools::run(zizmor.current_dir(in_repository("")));
+    assert_eq!(findings.trim(), "[]");
+}
+
+/// The advisories are left to the audit workflow, because they change without a commit.
+#[test]
+#[ignore = "needs cargo-deny"]
+fn every_dependency_has_an_allowed_license_and_source() {
+    programs::require(&["cargo-deny"]);
+    let mut deny = Command::new(programs::directory("cargo-deny").join("bin/cargo-deny"));
+    deny.args(["--locked", "check", "bans", "licenses", "sources"]);
+    let summary = tools::run(deny.current_dir(in_repository("")));
+    assert_eq!(summary.trim(), "bans ok, licenses ok, sources ok");
+}
+
 /// `live/reader` reads an output of `live/web`. Their states are on a server.
 pub struct Repository {
     pub files: Example,
