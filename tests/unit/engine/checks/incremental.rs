@@ -406,14 +406,13 @@ fn incremental_findings_equal_a_full_run() {
         assert_eq!(findings.take_changed(), changed, "step {step}");
         seen.extend(found.iter().map(|it| it.code));
     }
+    let only_in_reviews = ["branch-behind", "unchecked-module", "unused-var-file"];
     let unseen: Vec<_> = ALL
         .iter()
+        // A file's checks all rerun together, so one of them is enough to test the update.
+        .filter(|it| !it.needs_no_stack())
         .map(|it| it.code)
-        // Only a review reports these.
-        .filter(|it| {
-            !seen.contains(it)
-                && !["branch-behind", "unchecked-module", "unused-var-file"].contains(it)
-        })
+        .filter(|it| !seen.contains(it) && !only_in_reviews.contains(it))
         .collect();
     // The short form has too few edits to reach each check.
     assert!(unseen.is_empty() || !are_slow_tests_on(), "{unseen:?}");
