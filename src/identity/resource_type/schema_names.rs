@@ -39,8 +39,9 @@ pub fn schema_names(provider: &str) -> Vec<(String, Vec<String>)> {
                     .map(|id| (format!("data.{name}"), vec![id.to_owned()])),
             );
         }
-        let in_id = row
-            .used_arguments()
+        // The arguments in a generated form came from the real provider, so they need no record.
+        let in_id = (row.used_arguments())
+            .filter(|it| !row.has_generated_form || row.adopts_with == Some(it))
             .filter(|it| (provider, *it) != ("aws", "region"));
         let changed = row.renames.iter().chain(&row.uncompared).copied();
         let references = row.keys.references();

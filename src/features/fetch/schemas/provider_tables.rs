@@ -259,7 +259,11 @@ fn the_tables_name_only_attributes_of_the_real_schemas() {
             let path = in_repository(&format!("{RECORDS}/{provider}.txt"));
             fs::write(path, header + &schema.confirm(&named).print()).unwrap();
         }
-        let recorded = BlockAttributes::parse(&read(provider).unwrap_or_default());
+        let mut recorded = BlockAttributes::parse(&read(provider).unwrap_or_default());
+        // `tags.json` lists every resource type in the schema, so only attributes need a record.
+        for (name, _) in entries(&read_tags(provider)["resources"]) {
+            recorded.add(name, []);
+        }
         missing.extend(&named.facts() - &recorded.facts());
     }
     let unexpected = (&missing - &unconfirmed)
