@@ -84,7 +84,8 @@ impl State {
     /// Whether the state has never held anything, like the one that `init` writes to the `gcs` and
     /// `azurerm` backends. A destroyed stack's state is empty too, but has a higher serial.
     pub fn is_unused(&self) -> bool {
-        !self.has_content() && self.rows.is_empty() && self.serial.is_some_and(|it| it <= 1)
+        // `has_content` comes last because it unpacks the rows.
+        self.rows.is_empty() && self.serial.is_some_and(|it| it <= 1) && !self.has_content()
     }
 }
 

@@ -73,6 +73,11 @@ fn a_pull_request_plans_only_the_stacks_that_it_concerns() {
         );
         let (name, most) = match request {
             PullRequest::OwnerArgument | PullRequest::ReaderArgument | PullRequest::NewOutput => {
+                let unpacked = count(&cached, "resources unpacked");
+                assert!(
+                    2 * unpacked < count(&cached, "resources"),
+                    "{request:?}: {unpacked}"
+                );
                 ("plans", 4)
             }
             PullRequest::Deletion => ("plans", 4 + 2 * CONSUMER_COUNT),
