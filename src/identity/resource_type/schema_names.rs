@@ -66,6 +66,7 @@ pub fn schema_names(provider: &str) -> Vec<(String, Vec<String>)> {
         own.extend(imported.map(String::from));
         if (row.short_id.is_some() || row.carries_id || row.holds_data || row.is_key)
             && own.is_empty()
+            && !row.has_generated_form
         {
             own.push("id".to_owned());
         }
