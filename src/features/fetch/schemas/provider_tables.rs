@@ -123,7 +123,7 @@ impl RealSchema {
     /// Rewrites the provider's `tags.json`. If the table came from a newer provider version, prints
     /// the differences instead, so that newer types aren't lost.
     fn update_tags(&self, provider: &str) {
-        let old = read_tags(provider);
+        let old = read_table(provider, "tags");
         let rows = self.tag_rows(provider);
         let old_version = text(&old["version"]);
         if parse_version(&self.version) < parse_version(old_version) {
@@ -160,7 +160,7 @@ impl RealSchema {
                 .join(",\n");
             table += &format!(",\n\"data_sources_with_tags\":[\n{names}\n]");
         }
-        fs::write(tags_path(provider), table + "}\n").unwrap();
+        fs::write(table_path(provider, "tags"), table + "}\n").unwrap();
         println!("{provider}/tags.json is written for {}", self.version);
     }
 }
@@ -197,7 +197,7 @@ fn named_attributes(provider: &str) -> BlockAttributes {
     for (block, names) in schema_names(provider) {
         named.add(&block, names.iter().map(String::as_str));
     }
-    for name in texts(&read_tags(provider)["data_sources_with_tags"]) {
+    for name in texts(&read_table(provider, "tags")["data_sources_with_tags"]) {
         named.add(&format!("data.{name}"), ["arn", "tags"]);
     }
     named
@@ -207,13 +207,13 @@ fn in_repository(path: &str) -> PathBuf {
     Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../../..")).join(path)
 }
 
-fn tags_path(provider: &str) -> PathBuf {
-    in_repository(&format!("src/identity/{provider}/tags.json"))
+fn table_path(provider: &str, table: &str) -> PathBuf {
+    in_repository(&format!("src/identity/{provider}/{table}.json"))
 }
 
-/// Reads a provider's `tags.json`, or returns null if it doesn't have one.
-fn read_tags(provider: &str) -> Json {
-    let path = Some(tags_path(provider)).filter(|path| path.exists());
+/// Reads a table such as `tags.json`, or returns null if the provider doesn't have it.
+fn read_table(provider: &str, table: &str) -> Json {
+    let path = Some(table_path(provider, table)).filter(|path| path.exists());
     path.map_or(Json::Null, |path| read_json(&path))
 }
 
@@ -260,9 +260,12 @@ fn the_tables_name_only_attributes_of_the_real_schemas() {
             fs::write(path, header + &schema.confirm(&named).print()).unwrap();
         }
         let mut recorded = BlockAttributes::parse(&read(provider).unwrap_or_default());
-        // `tags.json` lists every resource type in the schema, so only attributes need a record.
-        for (name, _) in entries(&read_tags(provider)["resources"]) {
-            recorded.add(name, []);
+        // These tables list the resource types of two real provider versions, so only attributes
+        // need a record.
+        for (table, key) in [("tags", "resources"), ("replaces", "types")] {
+            for (name, _) in entries(&read_table(provider, table)[key]) {
+                recorded.add(name, []);
+            }
         }
         missing.extend(&named.facts() - &recorded.facts());
     }
