@@ -70,13 +70,14 @@ pub(super) fn assert_same_problems(repository: &Repository, revision: &str) {
         .iter()
         .flat_map(|it| it["findings"].as_array().unwrap());
     let codes = BTreeSet::from_iter(findings.map(|it| it["code"].as_str().unwrap()));
+    let unchecked = reports[1]["summary"]["since"]["unchecked"].to_string();
     for diagnostic in &shown {
         let code = diagnostic.split([' ', ':']).nth(3).unwrap();
         let file = diagnostic.split(':').next().unwrap();
-        let is_listed = code == "unused-var-file" && report.err.contains(&format!("`{file}`"));
+        let is_listed = code == "unused-var-file" && unchecked.contains(&format!("`{file}`"));
         assert!(
             codes.contains(code) || is_listed || diagnostic.contains(" hint "),
-            "{diagnostic}"
+            "{diagnostic}\n{unchecked}"
         );
     }
     assert_same_before_the_save(repository, settings, &shown);

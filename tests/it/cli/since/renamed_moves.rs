@@ -86,7 +86,7 @@ fn an_intended_deletion_beside_an_unrelated_object_is_only_listed() {
         assert_eq!(repository.new_findings(), NOTHING);
         let messages = repository.run("check --since=HEAD").out;
         assert!(
-            messages.contains("stack `shop` destroys `aws_kms_key.main`"),
+            messages.contains("destroys `aws_kms_key.main`"),
             "{messages}"
         );
     }

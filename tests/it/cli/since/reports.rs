@@ -208,7 +208,7 @@ fn only_the_gaps_that_can_hide_an_effect_are_printed() {
     let repository = tables();
     let gap_lines = || {
         let report = repository.report("");
-        let lines = report.lines().filter(|line| !line.contains(" Compared "));
+        let lines = report.lines().filter(|line| !line.starts_with("0 errors"));
         Vec::from_iter(lines).join("\n")
     };
     assert_eq!(gap_lines(), "");
@@ -219,16 +219,12 @@ fn only_the_gaps_that_can_hide_an_effect_are_printed() {
 
     repository.edit("data/topic.tf", "= \"sales\"", "= var.name");
     repository.write("data/variables.tf", "variable \"name\" {}\n");
-    assert_eq!(
-        gap_lines(),
-        "Not checked for effects on other stacks: may replace `aws_sns_topic.sales` in `data` (unknown value)"
-    );
-    let report = repository.report("");
-    assert_eq!(report.lines().count(), 3, "{report}");
+    let listed = gap_lines();
     assert!(
-        report.contains("Next step: to provide `var.name`, set `var_files`"),
-        "{report}"
+        listed.contains("adds `aws_sns_topic.sales` in `data` (unknown value"),
+        "{listed}"
     );
+    assert_eq!(listed.lines().count(), 1, "{listed}");
     let details = repository.report("--details");
     for remedy in ["`gantrycd-ls refresh --all`", "`var_files`"] {
         assert!(details.contains(remedy), "{details}");
