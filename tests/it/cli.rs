@@ -61,6 +61,7 @@ use std::process::{Command, Output, Stdio};
 
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::TestEditor;
+use indoc::indoc;
 use serde_json::{Value, json};
 
 /// The result of a run.
@@ -368,28 +369,39 @@ fn gantrycd_hcl_sets_severities() {
         severities.dedup();
         (checked.code, severities.join(", "))
     };
-    let (code, text) = check(
-        "checks {\n  duplicate-identity = \"hint\"\n  malformed-realm = \"information\"\n  \
-         declaration-does-not-reach = \"off\"\n}\n",
-    );
+    let (code, text) = check(indoc! {r#"
+        checks {
+          duplicate-identity = "hint"
+          malformed-realm = "information"
+          declaration-does-not-reach = "off"
+        }
+    "#});
     let expected = "hint duplicate-identity, information malformed-realm, hint duplicate-identity";
     assert_eq!((code, text.as_str()), (Some(0), expected));
-    let (code, text) = check(
-        "checks {\n  duplicate-identity = { exclude = [\"live/**\", \"emulators/**\"] }\n  \
-         malformed-realm = \"off\"\n}\n",
-    );
+    let (code, text) = check(indoc! {r#"
+        checks {
+          duplicate-identity = { exclude = ["live/**", "emulators/**"] }
+          malformed-realm = "off"
+        }
+    "#});
     let expected = "information declaration-does-not-reach";
     assert_eq!((code, text.as_str()), (Some(0), expected));
-    let (code, text) = check(
-        "checks {\n  duplicate-identity = \"off\"\n  malformed-realm = \"off\"\n  \
-         declaration-does-not-reach = \"warning\"\n}\n",
-    );
+    let (code, text) = check(indoc! {r#"
+        checks {
+          duplicate-identity = "off"
+          malformed-realm = "off"
+          declaration-does-not-reach = "warning"
+        }
+    "#});
     let expected = "warning declaration-does-not-reach";
     assert_eq!((code, text.as_str()), (Some(1), expected));
-    let (code, text) = check(
-        "checks {\n  duplicate-identity = \"off\"\n  malformed-realm = \"off\"\n  \
-         declaration-reaches = \"off\"\n}\n",
-    );
+    let (code, text) = check(indoc! {r#"
+        checks {
+          duplicate-identity = "off"
+          malformed-realm = "off"
+          declaration-reaches = "off"
+        }
+    "#});
     let expected = "information declaration-does-not-reach, error workspace-file";
     assert_eq!((code, text.as_str()), (Some(1), expected));
 }
@@ -504,7 +516,7 @@ fn a_truncated_state_affects_only_its_own_stack() {
 #[test]
 fn a_truncated_state_without_configuration_is_reported() {
     let example = Example::empty();
-    example.write("a/terraform.tfstate", "{ \"version\": 4,");
+    example.write("a/terraform.tfstate", r#"{ "version": 4,"#);
     let checked = run(example.root(), &["check", "a"]);
     assert_eq!((checked.code, checked.err.as_str()), (Some(1), ""));
     assert!(

@@ -39,6 +39,7 @@ use std::process::{Command, Output, Stdio};
 use gantrycd_support::example::Example;
 use gantrycd_support::states::{self, SECRET};
 use gantrycd_support::tools::wait_until;
+use indoc::indoc;
 use serde_json::Value;
 
 /// A workspace with a fake `tofu`, and a user's cache.
@@ -113,7 +114,12 @@ impl World {
     }
 
     fn stack(&self, stack: &str) {
-        let text = "terraform {\n  backend \"s3\" {}\n}\nresource \"aws_s3_bucket\" \"b\" {}\n";
+        let text = indoc! {r#"
+            terraform {
+              backend "s3" {}
+            }
+            resource "aws_s3_bucket" "b" {}
+        "#};
         self.workspace.write(&format!("{stack}/main.tf"), text);
     }
 

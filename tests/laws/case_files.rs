@@ -4,6 +4,7 @@
 use gantrycd_analysis::Snapshot;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::{Fixture, assert_findings};
+use indoc::indoc;
 use libtest_mimic::Trial;
 
 use super::case::{CASES, Case};
@@ -67,17 +68,37 @@ fn find_failures(case: &Case) -> Vec<String> {
 }
 
 pub fn a_case_fails_unless_it_lists_exactly_its_gaps() {
-    let stack = "A stack without its module.\n#- a/main.tf\n\
-                 module \"m\" {\n  source = \"acme/queue/aws\"\n}\n\
-                 #- a/terraform.tfstate\noutput.name\n";
+    let stack = indoc! {r#"
+        A stack without its module.
+        #- a/main.tf
+        module "m" {
+          source = "acme/queue/aws"
+        }
+        #- a/terraform.tfstate
+        output.name
+    "#};
     for (gaps, is_right) in [
         ("", true),
         ("#- GAPS\nmodule-not-installed a\n", true),
         ("#- GAPS\n", false),
         ("#- GAPS\nmodule-not-installed b\n", false),
         ("#- GAPS\nmodule-not-installed a: another cause\n", false),
-        ("#- GAPS\nmodule-not-installed a\nno-state a\n", false),
-        ("#- a/more.tf\nlocals {}\n^^^^^^ syntax\n", false),
+        (
+            indoc! {"
+                #- GAPS
+                module-not-installed a
+                no-state a
+            "},
+            false,
+        ),
+        (
+            indoc! {"
+                #- a/more.tf
+                locals {}
+                ^^^^^^ syntax
+            "},
+            false,
+        ),
     ] {
         let failures = find_failures(&Case::parse("case", &format!("{stack}{gaps}")));
         assert_eq!(failures.len(), if is_right { 0 } else { 2 }, "{gaps}");

@@ -39,7 +39,7 @@ pub fn advice_is_safe_if_more_is_deployed(case: &CaseRun) -> Violations {
         for fix in list_fixes(case, &part) {
             let lost = list_lost_objects(&part.snapshot, &fix);
             let describe =
-                |(stack, id)| format!("{view:?}: \"{}\" loses {id} in {stack}", fix.title);
+                |(stack, id)| format!(r#"{view:?}: "{}" loses {id} in {stack}"#, fix.title);
             trials.push(lost.into_iter().map(describe).collect());
         }
     }

@@ -12,6 +12,7 @@ use gantrycd_inputs::project::Workspace;
 use gantrycd_inputs::settings::WorkspaceExtent;
 use gantrycd_support::fixture::Fixture;
 use gantrycd_support::review::review_for_editor;
+use indoc::indoc;
 
 use super::case_run::CaseRun;
 use super::edit::ReviewedEdit;
@@ -21,19 +22,20 @@ use super::law::{Violations, join};
 pub const VIEWS: [&str; 3] = ["with states", "without states", "without set-up"];
 
 /// It has what changes the discovery of stacks, but shares no object with any case.
-const OTHER_REPOSITORY: &str = r#"
-#- gantrycd.hcl
-scopes = { aws = "unrelated" }
-#- plain/main.tf
-terraform {
-  backend "s3" {
-    bucket = "unrelated"
-    key    = "plain"
-  }
-}
-#- unit/terragrunt.hcl
-#- unit/main.tf
-"#;
+const OTHER_REPOSITORY: &str = indoc! {r#"
+
+    #- gantrycd.hcl
+    scopes = { aws = "unrelated" }
+    #- plain/main.tf
+    terraform {
+      backend "s3" {
+        bucket = "unrelated"
+        key    = "plain"
+      }
+    }
+    #- unit/terragrunt.hcl
+    #- unit/main.tf
+"#};
 
 /// Tries each view of the edit.
 fn check_edits(case: &CaseRun, check: impl Fn(&ReviewedEdit) -> Violations) -> Violations {

@@ -17,6 +17,7 @@ use gantrycd_identity::Address;
 use gantrycd_inputs::config::BlockRef;
 use gantrycd_language::eval::Location;
 use gantrycd_plan::{Action, Stack};
+use indoc::formatdoc;
 
 use crate::case_run::CaseRun;
 use crate::edit::{Edit, ReviewedEdit};
@@ -89,7 +90,13 @@ fn follow_help(snapshot: &Snapshot, problem: &Problem) -> Option<Trial> {
         Step::TakeFix(TakeFix::Move {
             place, from, to, ..
         }) => {
-            let block = format!("\nmoved {{\n  from = {from}\n  to   = {to}\n}}\n");
+            let block = formatdoc! {"
+
+                moved {{
+                  from = {from}
+                  to   = {to}
+                }}
+            "};
             kept_blocks.extend(list_moved_blocks(&block));
             let directory = match place {
                 MovePlace::Stack(id) => snapshot.stacks.lazy(*id).module()?.directory.to_path_buf(),
@@ -136,7 +143,11 @@ fn ignore_changes(snapshot: &Snapshot, finding: &Finding) -> Option<Trial> {
     let block = block_of(snapshot, cause)?;
     let text = block.file.source().slice(block.block().span);
     let (header, body) = text.strip_suffix('}')?.split_once('{')?;
-    let ignoring = format!("{header}{{\n{body}\nlifecycle {{ ignore_changes = all }}\n}}");
+    let ignoring = formatdoc! {"
+        {header}{{
+        {body}
+        lifecycle {{ ignore_changes = all }}
+        }}"};
     (!text.contains("lifecycle")).then(|| Trial {
         advice: format!("ignore changes to {}", snapshot.address(cause)),
         edits: vec![replace(block, &ignoring)],

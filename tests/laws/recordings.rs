@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::{env, fs};
 
+use indoc::indoc;
 use serde_json::Value;
 
 use super::case::{Case, elements, in_repository, list_files, read_json};
@@ -92,8 +93,11 @@ fn read_generated_change(recording: &Value) -> Case {
             .replace("123456789012", "111122223333")
     };
     let [base, mut files] = ["before", "after"].map(|version| {
-        let mut files =
-            "#- gantrycd.hcl\nstack \"*\" { scopes = { aws = \"111122223333\" } }\n".to_owned();
+        let mut files = indoc! {r#"
+            #- gantrycd.hcl
+            stack "*" { scopes = { aws = "111122223333" } }
+        "#}
+        .to_owned();
         for (path, text) in recording["case"][version].as_object().unwrap() {
             if !path.contains("hidden") {
                 files += &format!("#- {path}\n{}\n", text.as_str().unwrap().trim_end());

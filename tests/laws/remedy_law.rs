@@ -31,7 +31,7 @@ pub fn the_advice_of_a_view_is_safe_in_the_whole_case(case: &CaseRun) -> Violati
             trials.push(
                 harms
                     .iter()
-                    .map(|harm| format!("{view:?}: \"{advice}\" {harm}"))
+                    .map(|harm| format!(r#"{view:?}: "{advice}" {harm}"#))
                     .collect(),
             );
         };

@@ -7,6 +7,7 @@ use gantrycd_identity::mention::{NameForm, ReferringType};
 use gantrycd_identity::naming::is_name_argument;
 use gantrycd_identity::{PlacementPart, ProviderRules, ResourceType, StateRow};
 use gantrycd_plan::{Action, Stack};
+use indoc::formatdoc;
 use serde_json::{Value, json};
 
 use super::case::{append, list_instances, list_plain_stacks, read_state};
@@ -95,9 +96,11 @@ fn write_block(
         .recorded_placement(row, PlacementPart::Region)
         .unwrap_or("eu-west-1");
     let mut settings = match provider {
-        "aws" => format!("region = \"{region}\"\nallowed_account_ids = [\"{account}\"]"),
-        "google" => format!("project = \"{account}\""),
-        _ => format!("subscription_id = \"{account}\""),
+        "aws" => formatdoc! {r#"
+            region = "{region}"
+            allowed_account_ids = ["{account}"]"#},
+        "google" => format!(r#"project = "{account}""#),
+        _ => format!(r#"subscription_id = "{account}""#),
     };
     if difference != Difference::Parent {
         settings = settings.replace(old, new);
@@ -111,10 +114,15 @@ fn write_block(
             text.replace(old, new)
         };
     }
-    Some(format!(
-        "provider \"{provider}\" {{\nalias = \"{label}\"\n{settings}\n}}\nresource \
-         \"{resource_type}\" \"{label}\" {{\nprovider = {provider}.{label}\n{arguments}}}\n"
-    ))
+    Some(formatdoc! {r#"
+        provider "{provider}" {{
+        alias = "{label}"
+        {settings}
+        }}
+        resource "{resource_type}" "{label}" {{
+        provider = {provider}.{label}
+        {arguments}}}
+    "#})
 }
 
 /// Each managed row with its action, its resource and its attributes in the state file.

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_support::fixture::Fixture;
+use indoc::formatdoc;
 
 use super::case::{append, list_plain_stacks};
 use super::case_run::CaseRun;
@@ -20,9 +21,11 @@ fn with_copies(case: &CaseRun, folder: &str, has_backend: bool) -> Snapshot {
         // In a repository with backends, only a provider block makes a directory a stack.
         let mut text = "provider \"null\" {}\n".to_owned();
         if has_backend {
-            text += &format!(
-                "terraform {{\n  backend \"http\" {{ address = \"http://copy/{number}\" }}\n}}\n"
-            );
+            text += &formatdoc! {r#"
+                terraform {{
+                  backend "http" {{ address = "http://copy/{number}" }}
+                }}
+            "#};
         }
         for file in &stack.module().unwrap().files {
             for block in file.blocks() {

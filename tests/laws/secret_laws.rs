@@ -177,7 +177,7 @@ pub fn no_type_depends_on_a_sensitive_text_map_or_document() {
         let Some((provider, _)) = resource_type.split_once('_') else {
             continue;
         };
-        let provider = format!("provider[\"registry.terraform.io/hashicorp/{provider}\"]");
+        let provider = format!(r#"provider["registry.terraform.io/hashicorp/{provider}"]"#);
         let arn = format!("arn:aws:ssm:eu-west-1:111122223333:{resource_type}");
         resources.extend(["managed", "data"].map(|mode| {
             json!({

@@ -9,6 +9,7 @@ use gantrycd_base::text::Span;
 use gantrycd_inputs::config::ConfigFile;
 use gantrycd_language::syntax::{Attribute, Body};
 use gantrycd_support::fixture::Fixture;
+use indoc::{formatdoc, indoc};
 use regex::Regex;
 use serde_json::json;
 
@@ -108,8 +109,12 @@ pub fn unrelated_code_resources_and_variable_files_change_no_verdict(case: &Case
     let fixture = Fixture::noisy(&case.files);
     let snapshot = fixture.snapshot();
     for stack in list_plain_stacks(&snapshot) {
-        let blocks = "variable \"unrelated\" {}\nresource \"terraform_data\" \"added\" {\n  input \
-                      = var.unrelated\n}\n";
+        let blocks = indoc! {r#"
+            variable "unrelated" {}
+            resource "terraform_data" "added" {
+              input = var.unrelated
+            }
+        "#};
         fs::write(stack.directory.join("zz_added.tf"), blocks).unwrap();
         fs::write(
             stack.directory.join("unrelated.auto.tfvars"),
@@ -124,7 +129,10 @@ pub fn unrelated_code_resources_and_variable_files_change_no_verdict(case: &Case
 pub fn a_value_in_a_local_changes_no_verdict(case: &CaseRun) -> Violations {
     move_values(case, |MovedValue { name, text, .. }| {
         [
-            format!("locals {{\n{name} = {text}\n}}"),
+            formatdoc! {"
+                locals {{
+                {name} = {text}
+                }}"},
             format!("local.{name}"),
         ]
     })
@@ -143,11 +151,18 @@ pub fn a_value_that_a_module_passes_on_changes_no_verdict(case: &CaseRun) -> Vio
             if !module.exists() {
                 append(
                     &module,
-                    "variable \"given\" {}\noutput \"passed\" { value = var.given }\n",
+                    indoc! {r#"
+                        variable "given" {}
+                        output "passed" { value = var.given }
+                    "#},
                 );
             }
             [
-                format!("module \"{name}\" {{\nsource = \"./passing\"\ngiven = {text}\n}}"),
+                formatdoc! {r#"
+                    module "{name}" {{
+                    source = "./passing"
+                    given = {text}
+                    }}"#},
                 format!("module.{name}.passed"),
             ]
         },
@@ -170,7 +185,13 @@ pub fn an_unknown_value_beside_a_value_changes_no_verdict(case: &CaseRun) -> Vio
                 _ => text.to_owned(),
             };
             [
-                format!("locals {{\n{name} = {{\nbuilt = timestamp()\nknown = {text}\n}}\n}}"),
+                formatdoc! {"
+                    locals {{
+                    {name} = {{
+                    built = timestamp()
+                    known = {text}
+                    }}
+                    }}"},
                 format!("local.{name}.known"),
             ]
         },
@@ -221,7 +242,10 @@ fn wrap_resources(file: &ConfigFile, code: &str) -> Vec<[String; 2]> {
         );
         edits.push((
             block.span,
-            format!("module \"{module}\" {{\nsource = \"./{module}\"\n{inputs}}}"),
+            formatdoc! {r#"
+                module "{module}" {{
+                source = "./{module}"
+                {inputs}}}"#},
         ));
         wrapped.push([resource_type, name].map(str::to_owned));
     }

@@ -8,6 +8,7 @@ use gantrycd_analysis::Snapshot;
 use gantrycd_base::files::FileVersion;
 use gantrycd_base::text::Source;
 use gantrycd_inputs::config::ConfigFile;
+use indoc::formatdoc;
 
 use crate::case::{append, list_files};
 use crate::edit::Edit;
@@ -72,9 +73,21 @@ impl Toggle {
         let with = |argument: &str| {
             let (header, body) = text.split_once('{').unwrap();
             let body = body.strip_suffix('}').unwrap();
-            format!("{header}{{\n{argument}\n{body}\n}}\n")
+            formatdoc! {"
+                {header}{{
+                {argument}
+                {body}
+                }}
+            "}
         };
-        let moved = |to: String| format!("moved {{\n  from = {address}\n  to = {to}\n}}\n");
+        let moved = |to: String| {
+            formatdoc! {"
+                moved {{
+                  from = {address}
+                  to = {to}
+                }}
+            "}
+        };
         let mut variable = "variable \"create\" { default = false }\n".to_owned();
         let code = match self {
             Self::Count => with(COUNT),
@@ -84,11 +97,15 @@ impl Toggle {
             }
             Self::ForEach => {
                 variable = "variable \"create\" { default = {} }\n".to_owned();
-                with("for_each = var.create") + &moved(format!("{address}[\"main\"]"))
+                with("for_each = var.create") + &moved(format!(r#"{address}["main"]"#))
             }
             Self::OptionalModule => {
-                variable +=
-                    &format!("module \"optional\" {{\n  source = \"./optional\"\n  {COUNT}\n}}\n");
+                variable += &formatdoc! {r#"
+                    module "optional" {{
+                      source = "./optional"
+                      {COUNT}
+                    }}
+                "#};
                 let inner = with("")
                     .replace("\"./", "\".././")
                     .replace("\"../", "\"../../");
@@ -117,7 +134,7 @@ fn list_deleted_blocks(path: &Path, old: &[u8]) -> Vec<DeletedBlock> {
             "module" => format!("module.{}", labels.first()?),
             _ => return None,
         };
-        let header = format!("{} \"{}\"", block.keyword, labels.join("\" \""));
+        let header = format!(r#"{} "{}""#, block.keyword, labels.join("\" \""));
         let is_repeated = ["count", "for_each"]
             .iter()
             .any(|name| file.body(block.id).attribute(name).is_some());

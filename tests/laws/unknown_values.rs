@@ -41,7 +41,7 @@ pub fn with_unassigned_var_file(mut edit: Edit, whole: &Snapshot) -> Option<Edit
 
 /// Turns the edit into that of a condition on a variable without a value.
 pub fn with_unknown_condition(mut edit: Edit, whole: &Snapshot) -> Option<Edit> {
-    const CONDITION: &str = "var.pipeline_stage == \"prod\"";
+    const CONDITION: &str = r#"var.pipeline_stage == "prod""#;
     let file = find_edited_file(&edit, whole)?;
     let old = file
         .replace_literals(|before, after| format!("{CONDITION} ? {before} : {after}"))

@@ -15,6 +15,7 @@ use gantrycd_inputs::state::{self, InventoryWriter, State};
 use gantrycd_language::syntax::{Body, ExpressionKind};
 use gantrycd_plan::LazyStack;
 use gantrycd_support::review::list_new;
+use indoc::formatdoc;
 
 use crate::case::list_files;
 use crate::case_run::CaseRun;
@@ -114,7 +115,11 @@ fn compare_with_additions(
 /// sorts before those of all cloud providers.
 fn add_harmless_edits(edit: &mut Edit) {
     let block = |path: &str| {
-        format!("resource \"archive_file\" \"unrelated\" {{\n  output_path = \"{path}\"\n}}\n")
+        formatdoc! {r#"
+            resource "archive_file" "unrelated" {{
+              output_path = "{path}"
+            }}
+        "#}
     };
     let snapshot = edit.fixture.snapshot();
     let modules = snapshot.stacks.iter_lazy().filter_map(|it| it.module());
@@ -186,7 +191,7 @@ fn list_other_parts(body: &Body) -> String {
     });
     let entries: BTreeSet<_> = blocks
         .map(|name| format!("{name}[0].unrelated, "))
-        .chain(maps.map(|it| format!("{}[\"Unrelated\"], ", it.name.text)))
+        .chain(maps.map(|it| format!(r#"{}["Unrelated"], "#, it.name.text)))
         .collect();
     entries.into_iter().collect()
 }

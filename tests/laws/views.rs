@@ -7,6 +7,7 @@ use std::sync::LazyLock;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::files::FileVersion;
+use indoc::formatdoc;
 use regex::{Captures, Regex};
 
 use crate::case::{Case, append, list_files};
@@ -151,7 +152,7 @@ fn without_states_of(edit: Edit, whole: &ReviewedEdit, side: Side) -> Option<Edi
 
 /// Each text keeps its length, so that a fix also fits the whole case.
 fn with_profiles(case: &Case) -> Option<Edit> {
-    if !case.files.contains("provider \"aws\"") || case.files.contains("scopes") {
+    if !case.files.contains(r#"provider "aws""#) || case.files.contains("scopes") {
         return None;
     }
     let mut edit = Edit::write(case, |_, fixture, snapshot| {
@@ -165,7 +166,7 @@ fn with_profiles(case: &Case) -> Option<Edit> {
     let to_profile = |found: &Captures| {
         format!(
             "{:1$}",
-            format!("profile = \"p{}\"", &found[1]),
+            format!(r#"profile = "p{}""#, &found[1]),
             found[0].len()
         )
     };
@@ -264,10 +265,12 @@ fn with_second_caller(edit: Edit) -> Option<Edit> {
         .filter_map(|path| path.parent()?.strip_prefix(&root).ok())
         .collect();
     for (number, directory) in directories.iter().enumerate() {
-        let call = format!(
-            "module \"m{number}\" {{\n  source = \"../{}\"\n  count = 2\n}}\n",
-            directory.display()
-        );
+        let call = formatdoc! {r#"
+            module "m{number}" {{
+              source = "../{}"
+              count = 2
+            }}
+        "#, directory.display()};
         append(&root.join("second-caller/main.tf"), &call);
     }
     append(

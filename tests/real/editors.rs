@@ -28,6 +28,7 @@ use std::time::{Duration, Instant};
 
 use gantrycd_support::organization::DATABASE_TIMEOUTS;
 use gantrycd_support::{example::Example, states::StateServer, tools};
+use indoc::{formatdoc, indoc};
 
 /// Longer than any scenario takes, on the slowest machine.
 const TIMEOUT: Duration = Duration::from_secs(600);
@@ -59,11 +60,21 @@ fn with_reader_and_user() -> Example {
     let (example, id) = (with_output_reader(), "subnet-0123456789abcdef0");
     example.write(
         "live/account/subnets.tf",
-        "resource \"aws_subnet\" \"old\" {\n}\n\nresource \"aws_subnet\" \"new\" {\n}\n",
+        indoc! {r#"
+            resource "aws_subnet" "old" {
+            }
+
+            resource "aws_subnet" "new" {
+            }
+        "#},
     );
     example.write(
         "live/web/interface.tf",
-        format!("resource \"aws_network_interface\" \"old\" {{\n  subnet_id = \"{id}\"\n}}\n"),
+        formatdoc! {r#"
+            resource "aws_network_interface" "old" {{
+              subnet_id = "{id}"
+            }}
+        "#},
     );
     for (stack, resource_type, attribute) in [
         ("account", "aws_subnet", "id"),
@@ -76,7 +87,7 @@ fn with_reader_and_user() -> Example {
             .unwrap()
             .push(serde_json::json!({
                 "mode": "managed", "type": resource_type, "name": "old",
-                "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+                "provider": r#"provider["registry.terraform.io/hashicorp/aws"]"#,
                 "instances": [{ "attributes": { attribute: id } }],
             }));
         example.write(&file, state.to_string());
@@ -152,7 +163,11 @@ fn with_stack_to_split() -> Example {
 /// Two folders that declare the same bucket, and nothing else.
 fn scratch_folder() -> Example {
     let workspace = Example::empty();
-    let bucket = "resource \"aws_s3_bucket\" \"photos\" {\n  bucket = \"acme-photos\"\n}\n";
+    let bucket = indoc! {r#"
+        resource "aws_s3_bucket" "photos" {
+          bucket = "acme-photos"
+        }
+    "#};
     workspace.write("a/main.tf", bucket);
     workspace.write("b/main.tf", bucket);
     workspace

@@ -5,6 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use gantrycd_base::files::canonical_path;
+use indoc::indoc;
 use tempfile::TempDir;
 
 use super::paths;
@@ -36,7 +37,12 @@ impl Example {
         workspace.write("gantrycd.hcl", "");
         workspace.write(
             "a/main.tf",
-            "terraform {\n  backend \"s3\" {}\n}\nresource \"aws_vpc\" \"v\" {}\n",
+            indoc! {r#"
+                terraform {
+                  backend "s3" {}
+                }
+                resource "aws_vpc" "v" {}
+            "#},
         );
         workspace.write("a/prod.tfbackend", "key = \"prod\"\n");
         workspace
@@ -51,12 +57,13 @@ impl Example {
         );
         example.write(
             "live/web/remote.tf",
-            r#"locals { shop = data.terraform_remote_state.account.outputs.shop }
-data "terraform_remote_state" "account" {
-  backend = "local"
-  config  = { path = "../account/terraform.tfstate" }
-}
-"#,
+            indoc! {r#"
+                locals { shop = data.terraform_remote_state.account.outputs.shop }
+                data "terraform_remote_state" "account" {
+                  backend = "local"
+                  config  = { path = "../account/terraform.tfstate" }
+                }
+            "#},
         );
         example
     }

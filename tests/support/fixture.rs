@@ -58,22 +58,24 @@ use gantrycd_language::eval::Location;
 use gantrycd_organization_index::elsewhere::IndexFacts;
 use gantrycd_plan::is_needed_argument;
 use gantrycd_views::ide;
+use indoc::indoc;
 use serde_json::{Map, Value, json};
 
 use formatter::terraform_fmt;
 use noise::Noise;
 
 /// Two stacks that use the module `m`.
-pub const TWO_STACKS: &str = r#"
-#- a/main.tf
-module "m" {
-  source = "../m"
-}
-#- b/main.tf
-module "m" {
-  source = "../m"
-}
-"#;
+pub const TWO_STACKS: &str = indoc! {r#"
+
+    #- a/main.tf
+    module "m" {
+      source = "../m"
+    }
+    #- b/main.tf
+    module "m" {
+      source = "../m"
+    }
+"#};
 
 /// The end of the name of a file that is saved in UTF-16.
 pub const UTF16_SUFFIX: &str = " (UTF-16)";
@@ -421,7 +423,7 @@ pub fn state_json(path: &str, rows: &str) -> String {
                 "mode": address.mode.as_str(),
                 "type": &*address.resource_type,
                 "name": &*address.name,
-                "provider": format!("provider[\"{provider}\"]{alias}"),
+                "provider": format!(r#"provider["{provider}"]{alias}"#),
                 "instances": [instance],
             })
         })

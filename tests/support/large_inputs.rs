@@ -1,6 +1,8 @@
 //! Generates stacks that approach or exceed each analysis limit, for tests and for the `growth`
 //! benchmark.
 
+use indoc::{formatdoc, indoc};
+
 /// Paths and their texts.
 pub type Files = Vec<(String, String)>;
 
@@ -40,7 +42,7 @@ fn state(bucket: &str) -> String {
         "version": 4, "serial": 1, "lineage": bucket,
         "resources": [{
             "mode": "managed", "type": "aws_s3_bucket", "name": "b",
-            "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+            "provider": r#"provider["registry.terraform.io/hashicorp/aws"]"#,
             "instances": [{
                 "attributes": { "arn": format!("arn:aws:s3:::{bucket}"), "tags": {}, "tags_all": {} },
             }],
@@ -50,10 +52,12 @@ fn state(bucket: &str) -> String {
 }
 
 fn bucket(name: &str, arguments: &str, realm: &str) -> String {
-    format!(
-        "resource \"aws_s3_bucket\" \"{name}\" {{\n  {arguments}\n  \
-         tags = {{ \"gantrycd:resource-identity-realm\" = {realm} }}\n}}\n"
-    )
+    formatdoc! {r#"
+        resource "aws_s3_bucket" "{name}" {{
+          {arguments}
+          tags = {{ "gantrycd:resource-identity-realm" = {realm} }}
+        }}
+    "#}
 }
 
 /// The stack with a realm, more blocks and more files.
@@ -64,7 +68,7 @@ fn stack(realm: &str, blocks: &str, mut files: Files) -> Files {
 
 /// The realm `a/b`, which is known only if the value is. No check of literals can see it.
 fn needing(value: &str) -> String {
-    format!("base64decode(length({value}) >= 0 ? \"YS9i\" : \"eHh4\")")
+    format!(r#"base64decode(length({value}) >= 0 ? "YS9i" : "eHh4")"#)
 }
 
 fn with_text(bytes: usize, realm: &str, blocks: &str) -> Files {
@@ -73,8 +77,8 @@ fn with_text(bytes: usize, realm: &str, blocks: &str) -> Files {
 }
 
 fn data_file(function: &str, more: &str) -> Files {
-    let text = format!("{{\"r\": \"a/b\", \"more\": {more}}}");
-    let realm = format!("{function}(file(\"data\")).r");
+    let text = format!(r#"{{"r": "a/b", "more": {more}}}"#);
+    let realm = format!(r#"{function}(file("data")).r"#);
     stack(&realm, "", vec![file("c/data", text)])
 }
 
@@ -89,7 +93,7 @@ fn brackets(levels: usize) -> String {
 
 fn fileset(count: usize) -> Files {
     let files = (0..count).map(|it| file(format!("c/files/{it}.txt"), ""));
-    let realm = needing("fileset(path.module, \"files/*.txt\")");
+    let realm = needing(r#"fileset(path.module, "files/*.txt")"#);
     stack(&realm, "", files.collect())
 }
 
@@ -99,10 +103,11 @@ fn chain(length: usize, link: &str, last: &str, realm: &str) -> Files {
         let value = link.replace("NEXT", &format!("local.l{}", it + 1));
         format!("  l{it} = {value}\n")
     };
-    let locals = format!(
-        "locals {{\n{}  l{length} = {last}\n}}\n",
-        repeat(length, local)
-    );
+    let locals = formatdoc! {"
+        locals {{
+        {}  l{length} = {last}
+        }}
+    ", repeat(length, local)};
     stack(realm, &locals, Vec::new())
 }
 
@@ -110,7 +115,12 @@ fn chain(length: usize, link: &str, last: &str, realm: &str) -> Files {
 fn modules(levels: usize, calls: usize, arguments: &str) -> Files {
     let call = |level: usize| {
         repeat(calls, |it| {
-            format!("module \"m{it}\" {{\n  source = \"../m{level}\"\n  {arguments}\n}}\n")
+            formatdoc! {r#"
+                module "m{it}" {{
+                  source = "../m{level}"
+                  {arguments}
+                }}
+            "#}
         })
     };
     let mut files: Files = (1..levels)
@@ -153,28 +163,32 @@ pub const LARGE_INPUTS: &[LargeInput] = &[
     }),
     within("fileset of 1,100 files", || fileset(1100)),
     within("chain of 70 locals", || {
-        chain(70, "lower(trimspace(\"${NEXT}\"))", "\"a/b\"", "local.l0")
+        chain(70, r#"lower(trimspace("${NEXT}"))"#, "\"a/b\"", "local.l0")
     }),
     within("sets of 2,000 names", || {
         let names =
-            "locals { names = [for it in setproduct(range(50), range(40)) : join(\"-\", it)] }";
+            r#"locals { names = [for it in setproduct(range(50), range(40)) : join("-", it)] }"#;
         let realm = needing("setsubtract(distinct(local.names), local.names)");
         stack(&realm, names, Vec::new())
     }),
     within("40 resources that double", || {
         let link = |it| {
             let next = format!("aws_vpc.v{}.name", it + 1);
-            format!("resource \"aws_vpc\" \"v{it}\" {{\n  name = coalesce({next}, {next})\n}}\n")
+            formatdoc! {r#"
+                resource "aws_vpc" "v{it}" {{
+                  name = coalesce({next}, {next})
+                }}
+            "#}
         };
-        let last = "resource \"aws_vpc\" \"v40\" {\n  name = \"a/b\"\n}\n";
+        let last = indoc! {r#"
+            resource "aws_vpc" "v40" {
+              name = "a/b"
+            }
+        "#};
         stack("aws_vpc.v0.name", &(repeat(40, link) + last), Vec::new())
     }),
     within("fileexists of a large file", || {
-        with_text(
-            9 << 20,
-            &needing("fileexists(\"text\") ? \"a\" : \"bb\""),
-            "",
-        )
+        with_text(9 << 20, &needing(r#"fileexists("text") ? "a" : "bb""#), "")
     }),
     beyond("2 levels of count = 1000", INSTANCES, || {
         modules(2, 1, "count = 1000")
@@ -229,7 +243,10 @@ pub const LARGE_INPUTS: &[LargeInput] = &[
         || data_file("jsondecode", &brackets(200)),
     ),
     beyond("JSON of 300,000 objects", ELEMENTS, || {
-        data_file("jsondecode", &format!("[{}1]", "{\"\":1},".repeat(300_000)))
+        data_file(
+            "jsondecode",
+            &format!("[{}1]", r#"{"":1},"#.repeat(300_000)),
+        )
     }),
     beyond("YAML aliases that double", ELEMENTS, || {
         let lists = repeat(40, |it| format!(", &a{} [*a{it}, *a{it}]", it + 1));
@@ -243,10 +260,12 @@ pub const LARGE_INPUTS: &[LargeInput] = &[
     }),
     beyond("5,000 defaults of 5,000 texts", ELEMENTS, || {
         let (texts, objects) = ("1,".repeat(5000), "{},".repeat(5000));
-        let variable = format!(
-            "variable \"v\" {{\n  type = list(object({{ a = optional(list(string), [{texts}]) \
-             }}))\n  default = [{objects}]\n}}\n"
-        );
+        let variable = formatdoc! {r#"
+            variable "v" {{
+              type = list(object({{ a = optional(list(string), [{texts}]) }}))
+              default = [{objects}]
+            }}
+        "#};
         stack("var.v[0].a[0]", &variable, Vec::new())
     }),
     beyond("setproduct of 10^9", ELEMENTS, || {
@@ -257,7 +276,7 @@ pub const LARGE_INPUTS: &[LargeInput] = &[
         )
     }),
     beyond("split of 4 MiB", ELEMENTS, || {
-        with_text(4 << 20, &needing("split(\"\", local.text)"), "")
+        with_text(4 << 20, &needing(r#"split("", local.text)"#), "")
     }),
     beyond("templates that double", TEXT, || {
         chain(40, "\"${NEXT}${NEXT}\"", "\"x\"", "local.l0")
@@ -270,12 +289,12 @@ pub const LARGE_INPUTS: &[LargeInput] = &[
         )
     }),
     beyond("replace by a long text", TEXT, || {
-        with_text(64 << 10, "replace(local.text, \"x\", local.text)", "")
+        with_text(64 << 10, r#"replace(local.text, "x", local.text)"#, "")
     }),
     beyond("formatlist of 512 MB", STEPS, || {
         with_text(
             512 << 10,
-            &needing("formatlist(\"${local.text}%d\", range(1000))"),
+            &needing(r#"formatlist("${local.text}%d", range(1000))"#),
             "",
         )
     }),
@@ -292,7 +311,7 @@ pub const LARGE_INPUTS: &[LargeInput] = &[
         "1,000 searches in 4 MiB",
         "2,000,000 steps in one stack",
         || {
-            let realm = "startswith(local.text, \"x\") ? \"fine\" : \"other\"";
+            let realm = r#"startswith(local.text, "x") ? "fine" : "other""#;
             with_text(4 << 20, "\"fine\"", &bucket("many", "count = 1000", realm))
         },
     ),
@@ -300,9 +319,20 @@ pub const LARGE_INPUTS: &[LargeInput] = &[
         "1,000 modules with a long list",
         "500,000 elements in all values of one stack",
         || {
-            let call = "module \"m\" {\n  source = \"../m\"\n  count = 1000\n}\n";
-            let locals = "locals {\n  a = range(100)\n  b = [local.a, local.a, local.a, \
-                          local.a]\n  c = local.b\n  d = local.c\n}\n";
+            let call = indoc! {r#"
+                module "m" {
+                  source = "../m"
+                  count = 1000
+                }
+            "#};
+            let locals = indoc! {"
+                locals {
+                  a = range(100)
+                  b = [local.a, local.a, local.a, local.a]
+                  c = local.b
+                  d = local.c
+                }
+            "};
             let module = bucket("b", "", "\"r${length(local.d[1])}\"") + locals;
             stack("\"fine\"", call, vec![file("m/main.tf", module)])
         },
@@ -311,10 +341,15 @@ pub const LARGE_INPUTS: &[LargeInput] = &[
         "loops around an output",
         "10,000 loop elements in a block that reads outputs",
         || {
-            let blocks = "data \"terraform_remote_state\" \"a\" {\n  backend = \"local\"\n  \
-            config = { path = \"../elsewhere.tfstate\" }\n}\n\
-            output \"o\" {\n  value = [for i in range(1000) : [for j in range(1000) : \
-            data.terraform_remote_state.a.outputs.x]]\n}\n";
+            let blocks = indoc! {r#"
+                data "terraform_remote_state" "a" {
+                  backend = "local"
+                  config = { path = "../elsewhere.tfstate" }
+                }
+                output "o" {
+                  value = [for i in range(1000) : [for j in range(1000) : data.terraform_remote_state.a.outputs.x]]
+                }
+            "#};
             stack("\"fine\"", blocks, Vec::new())
         },
     ),
@@ -327,7 +362,7 @@ pub const SLOW_INPUTS: &[LargeInput] = &[
         "1,000 loops of 100,000 calls",
         "2,000,000 steps in one stack",
         || {
-            let list = "[for i in range(1000) : [for j in range(100) : lower(\"${i}-${j}\")]]";
+            let list = r#"[for i in range(1000) : [for j in range(100) : lower("${i}-${j}")]]"#;
             let realm = format!("\"r${{length({list})}}\"");
             stack(
                 "\"fine\"",
@@ -340,7 +375,11 @@ pub const SLOW_INPUTS: &[LargeInput] = &[
         "1,000 decodings of 1.1 MB",
         "2,000,000 steps in one stack",
         || {
-            let many = bucket("many", "count = 1000", "yamldecode(file(\"data\"))[0].name");
+            let many = bucket(
+                "many",
+                "count = 1000",
+                r#"yamldecode(file("data"))[0].name"#,
+            );
             stack("\"fine\"", &many, vec![file("c/data", records(19_000))])
         },
     ),

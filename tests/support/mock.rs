@@ -7,6 +7,8 @@ use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::thread;
 
+use indoc::formatdoc;
+
 use parking_lot::Mutex;
 
 use super::paths;
@@ -74,23 +76,22 @@ impl StateBucket {
 
     pub fn backend(&self, key: &str) -> String {
         let host = &self.0.host;
-        format!(
-            r#"terraform {{
-  backend "s3" {{
-    bucket = "states"
-    key = "{key}"
-    region = "eu-west-1"
-    endpoints = {{ s3 = "http://{host}" }}
-    access_key = "dummy"
-    secret_key = "dummy"
-    use_path_style = true
-    skip_credentials_validation = true
-    skip_metadata_api_check = true
-    skip_requesting_account_id = true
-  }}
-}}
-"#
-        )
+        formatdoc! {r#"
+            terraform {{
+              backend "s3" {{
+                bucket = "states"
+                key = "{key}"
+                region = "eu-west-1"
+                endpoints = {{ s3 = "http://{host}" }}
+                access_key = "dummy"
+                secret_key = "dummy"
+                use_path_style = true
+                skip_credentials_validation = true
+                skip_metadata_api_check = true
+                skip_requesting_account_id = true
+              }}
+            }}
+        "#}
     }
 }
 
@@ -172,7 +173,7 @@ pub fn state(name: &str, serial: u64) -> String {
         "outputs": { "key": { "value": crate::states::SECRET, "type": "string", "sensitive": true } },
         "resources": [{
             "mode": "managed", "type": "terraform_data", "name": "d",
-            "provider": "provider[\"terraform.io/builtin/terraform\"]",
+            "provider": r#"provider["terraform.io/builtin/terraform"]"#,
             "instances": [{ "schema_version": 0, "attributes": { "id": name } }],
         }],
     });

@@ -6,6 +6,7 @@ use std::process::Command;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, LazyLock};
 
+use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
 
 use super::example::Example;
@@ -187,9 +188,13 @@ impl Repository {
         let blocks = [
             &topic("data", "sales"),
             &topic("data", "alerts"),
-            "data \"terraform_remote_state\" \"sales\" {\n  backend = \"s3\"\n  \
-             config  = { bucket = \"states\", key = \"live/sales\", region = \"eu-west-1\" }\n}\n\
-             output \"topic\" { value = data.terraform_remote_state.sales.outputs.arn }\n",
+            indoc! {r#"
+                data "terraform_remote_state" "sales" {
+                  backend = "s3"
+                  config  = { bucket = "states", key = "live/sales", region = "eu-west-1" }
+                }
+                output "topic" { value = data.terraform_remote_state.sales.outputs.arn }
+            "#},
         ];
         let rows = [
             ("data.aws_sns_topic.sales", topic_attributes("sales")),
@@ -278,14 +283,18 @@ fn resource(address: &str, attributes: &Value) -> Value {
         "mode": data.map_or("managed", |_| "data"),
         "type": resource_type,
         "name": name,
-        "provider": format!("provider[\"registry.terraform.io/hashicorp/{provider}\"]"),
+        "provider": format!(r#"provider["registry.terraform.io/hashicorp/{provider}"]"#),
         "instances": [{ "attributes": attributes }],
     })
 }
 
 /// A `resource` or `data` block of three lines.
 pub fn topic(keyword: &str, name: &str) -> String {
-    format!("{keyword} \"aws_sns_topic\" \"{name}\" {{\n  name = \"{name}\"\n}}\n")
+    formatdoc! {r#"
+        {keyword} "aws_sns_topic" "{name}" {{
+          name = "{name}"
+        }}
+    "#}
 }
 
 pub fn topic_arn(name: &str) -> String {

@@ -1,11 +1,21 @@
 //! Creates sibling Git repositories whose stacks have remote state that hasn't been fetched.
 
+use indoc::indoc;
+
 use super::example::Example;
 use super::git;
 use super::stack::ACCOUNT;
 
-pub const TOPIC: &str = "resource \"aws_sns_topic\" \"events\" {\n  name = \"events\"\n}\n";
-pub const READER: &str = "data \"aws_sns_topic\" \"events\" {\n  name = \"events\"\n}\n";
+pub const TOPIC: &str = indoc! {r#"
+    resource "aws_sns_topic" "events" {
+      name = "events"
+    }
+"#};
+pub const READER: &str = indoc! {r#"
+    data "aws_sns_topic" "events" {
+      name = "events"
+    }
+"#};
 
 /// `shop` reads a topic of `platform`.
 pub fn two_repositories() -> Example {

@@ -4,6 +4,7 @@
 //! workspace.stack("live/a").s3_backend("a").aws_account(ACCOUNT).blocks(TOPIC).write();
 //! ```
 
+use indoc::formatdoc;
 use serde_json::{Value, json};
 
 use crate::example::Example;
@@ -41,24 +42,32 @@ impl StackBuilder<'_> {
     /// Each argument is one line, such as `key = "a"`.
     pub fn backend(self, kind: &str, arguments: &[&str]) -> Self {
         let body = arguments.join("\n    ");
-        self.blocks(&format!(
-            "terraform {{\n  backend {kind:?} {{\n    {body}\n  }}\n}}\n"
-        ))
+        self.blocks(&formatdoc! {"
+            terraform {{
+              backend {kind:?} {{
+                {body}
+              }}
+            }}
+        "})
     }
 
     pub fn s3_backend(self, key: &str) -> Self {
-        self.backend("s3", &["bucket = \"states\"", &format!("key = {key:?}")])
+        self.backend("s3", &[r#"bucket = "states""#, &format!("key = {key:?}")])
     }
 
     pub fn aws_provider(self, arguments: &[&str]) -> Self {
         let body = arguments.join("\n  ");
-        self.blocks(&format!("provider \"aws\" {{\n  {body}\n}}\n"))
+        self.blocks(&formatdoc! {r#"
+            provider "aws" {{
+              {body}
+            }}
+        "#})
     }
 
     /// Adds a provider whose account and region are known without a state.
     pub fn aws_account(self, account: &str) -> Self {
         let allowed = format!("allowed_account_ids = [{account:?}]");
-        self.aws_provider(&["region = \"eu-west-1\"", &allowed])
+        self.aws_provider(&[r#"region = "eu-west-1""#, &allowed])
     }
 
     /// Puts the blocks so far into `setup.tf`.
@@ -101,7 +110,7 @@ pub fn aws_resource(address: &str, attributes: Value) -> Value {
     let (resource_type, name) = rest.split_once('.').unwrap();
     json!({
         "mode": mode, "type": resource_type, "name": name,
-        "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+        "provider": r#"provider["registry.terraform.io/hashicorp/aws"]"#,
         "instances": [{ "attributes": attributes }],
     })
 }

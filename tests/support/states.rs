@@ -6,6 +6,7 @@ use std::net::{TcpListener, TcpStream};
 use std::sync::{Arc, Mutex};
 use std::thread;
 
+use indoc::formatdoc;
 use serde_json::{Value, json};
 
 /// A secret that must not appear in any output.
@@ -19,7 +20,7 @@ pub fn bucket(arn: &str, serial: u64) -> Value {
         "resources": [
             {
                 "mode": "managed", "type": "aws_s3_bucket", "name": "b",
-                "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+                "provider": r#"provider["registry.terraform.io/hashicorp/aws"]"#,
                 "instances": [{
                     "schema_version": 0,
                     "attributes": {
@@ -34,7 +35,7 @@ pub fn bucket(arn: &str, serial: u64) -> Value {
             },
             {
                 "mode": "managed", "type": "aws_sqs_queue", "name": "q",
-                "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+                "provider": r#"provider["registry.terraform.io/hashicorp/aws"]"#,
                 "instances": [{
                     "schema_version": 0,
                     "attributes": {
@@ -93,13 +94,16 @@ impl StateServer {
     /// The `backend` block of a stack. Its credentials are in the environment.
     pub fn backend(&self, name: &str) -> String {
         let port = self.port;
-        format!(
-            "terraform {{\n  backend \"http\" {{\n    \
-             address        = \"http://127.0.0.1:{port}/{name}\"\n    \
-             lock_address   = \"http://127.0.0.1:{port}/{name}\"\n    \
-             unlock_address = \"http://127.0.0.1:{port}/{name}\"\n    \
-             retry_max      = 0\n  }}\n}}\n"
-        )
+        formatdoc! {r#"
+            terraform {{
+              backend "http" {{
+                address        = "http://127.0.0.1:{port}/{name}"
+                lock_address   = "http://127.0.0.1:{port}/{name}"
+                unlock_address = "http://127.0.0.1:{port}/{name}"
+                retry_max      = 0
+              }}
+            }}
+        "#}
     }
 
     /// Environment variables with valid credentials.

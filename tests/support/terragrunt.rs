@@ -6,6 +6,8 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
+use indoc::indoc;
+
 use super::example::Example;
 use super::paths;
 use super::programs::{self, Tool};
@@ -13,55 +15,60 @@ use super::states::StateServer;
 use super::tools;
 
 /// The hook and `run_cmd` print around the state. `ADDRESS` is that of the server.
-const ROOT: &str = r#"locals {
-  noise = run_cmd("echo", "{\"version\": 4, \"team\": \"shop\"}")
-}
-terraform {
-  after_hook "noise" {
-    commands = ["state"]
-    execute  = ["printf", "{ done"]
-  }
-}
-remote_state {
-  backend  = "http"
-  generate = { path = "backend.tf", if_exists = "overwrite_terragrunt" }
-  config = {
-    address   = "ADDRESS${get_env("STAGE")}-${basename(get_terragrunt_dir())}"
-    retry_max = 0
-  }
-}
-"#;
+const ROOT: &str = indoc! {r#"
+    locals {
+      noise = run_cmd("echo", "{\"version\": 4, \"team\": \"shop\"}")
+    }
+    terraform {
+      after_hook "noise" {
+        commands = ["state"]
+        execute  = ["printf", "{ done"]
+      }
+    }
+    remote_state {
+      backend  = "http"
+      generate = { path = "backend.tf", if_exists = "overwrite_terragrunt" }
+      config = {
+        address   = "ADDRESS${get_env("STAGE")}-${basename(get_terragrunt_dir())}"
+        retry_max = 0
+      }
+    }
+"#};
 
-const NETWORK_MODULE: &str = r#"resource "terraform_data" "network" {}
-output "vpc_id" { value = "vpc-1" }
-output "subnet_id" { value = "subnet-1" }
-"#;
+const NETWORK_MODULE: &str = indoc! {r#"
+    resource "terraform_data" "network" {}
+    output "vpc_id" { value = "vpc-1" }
+    output "subnet_id" { value = "subnet-1" }
+"#};
 
-const APP_MODULE: &str = r#"variable "vpc_id" { type = string }
-resource "terraform_data" "app" { input = var.vpc_id }
-"#;
+const APP_MODULE: &str = indoc! {r#"
+    variable "vpc_id" { type = string }
+    resource "terraform_data" "app" { input = var.vpc_id }
+"#};
 
-const NETWORK_UNIT: &str = r#"include "root" {
-  path = find_in_parent_folders("root.hcl")
-}
-terraform {
-  source = "../../modules/network"
-}
-"#;
+const NETWORK_UNIT: &str = indoc! {r#"
+    include "root" {
+      path = find_in_parent_folders("root.hcl")
+    }
+    terraform {
+      source = "../../modules/network"
+    }
+"#};
 
-const APP_UNIT: &str = r#"include "root" {
-  path = find_in_parent_folders("root.hcl")
-}
-terraform {
-  source = "../../modules/app"
-}
-dependency "network" {
-  config_path = "../network"
-}
-inputs = {
-  vpc_id = dependency.network.outputs.vpc_id
-}
-"#;
+const APP_UNIT: &str = indoc! {r#"
+    include "root" {
+      path = find_in_parent_folders("root.hcl")
+    }
+    terraform {
+      source = "../../modules/app"
+    }
+    dependency "network" {
+      config_path = "../network"
+    }
+    inputs = {
+      vpc_id = dependency.network.outputs.vpc_id
+    }
+"#};
 
 /// A fresh clone in which `live/app` reads an output of `live/network`.
 pub struct AppliedUnits {

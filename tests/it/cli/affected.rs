@@ -1,41 +1,45 @@
 //! Tests for the `affected` command, which lists the stacks that changed files may affect.
 
 use gantrycd_support::example::Example;
+use indoc::indoc;
 
 use super::run;
 
-const API: &str = r#"
-terraform {
-  backend "s3" {}
-}
-module "queue" {
-  source   = "../modules/queue"
-  for_each = toset(["orders"])
-  name     = each.key
-}
-module "deleted" {
-  source = "../modules/deleted"
-}
-"#;
+const API: &str = indoc! {r#"
 
-const QUEUE: &str = r#"
-variable "name" {}
-resource "aws_sqs_queue" "q" {
-  policy = templatefile("${path.module}/${var.name}.json", {})
-}
-"#;
+    terraform {
+      backend "s3" {}
+    }
+    module "queue" {
+      source   = "../modules/queue"
+      for_each = toset(["orders"])
+      name     = each.key
+    }
+    module "deleted" {
+      source = "../modules/deleted"
+    }
+"#};
 
-const WEB: &str = r#"
-provider "aws" {}
-variable "unknown" {}
-resource "aws_s3_object" "o" {
-  for_each = fileset("../site", "**/*.html")
-  nested {
-    hash = filemd5("../scripts/${var.unknown}.sh")
-    text = file(format("%s/../texts/%s.txt", path.module, var.unknown))
-  }
-}
-"#;
+const QUEUE: &str = indoc! {r#"
+
+    variable "name" {}
+    resource "aws_sqs_queue" "q" {
+      policy = templatefile("${path.module}/${var.name}.json", {})
+    }
+"#};
+
+const WEB: &str = indoc! {r#"
+
+    provider "aws" {}
+    variable "unknown" {}
+    resource "aws_s3_object" "o" {
+      for_each = fileset("../site", "**/*.html")
+      nested {
+        hash = filemd5("../scripts/${var.unknown}.sh")
+        text = file(format("%s/../texts/%s.txt", path.module, var.unknown))
+      }
+    }
+"#};
 
 #[test]
 fn a_stack_is_listed_for_its_configuration_and_for_the_files_that_it_reads() {
@@ -43,7 +47,11 @@ fn a_stack_is_listed_for_its_configuration_and_for_the_files_that_it_reads() {
     for (path, text) in [
         (
             "gantrycd.hcl",
-            "stack \"api\" {\n  var_files = [\"*.tfvars\"]\n}\n",
+            indoc! {r#"
+                stack "api" {
+                  var_files = ["*.tfvars"]
+                }
+            "#},
         ),
         ("api/main.tf", API),
         ("api/dev.tfbackend", ""),
@@ -88,7 +96,11 @@ fn a_source_with_backslashes_and_a_marked_glob_count() {
     workspace.write("api/main.tf", API.replace("../modules/", r"..\\modules\\"));
     workspace.write("modules/queue/main.tf", QUEUE);
     workspace.write("unit/main.tf", "");
-    let unit = "locals {\n  files = mark_glob_as_read(\"../data/*.yaml\")\n}\n";
+    let unit = indoc! {r#"
+        locals {
+          files = mark_glob_as_read("../data/*.yaml")
+        }
+    "#};
     workspace.write("unit/terragrunt.hcl", unit);
     for (file, expected) in [
         ("modules/queue/orders.json", "api\n"),

@@ -7,6 +7,7 @@ use std::process::Output;
 use std::time::{Duration, SystemTime};
 
 use gantrycd_support::tools::wait_until_cacheable;
+use indoc::{formatdoc, indoc};
 
 use super::binary;
 
@@ -97,13 +98,12 @@ fn an_hour_ago() -> SystemTime {
 }
 
 fn state(vpc: &str) -> String {
-    format!(
-        r#"{{"version": 4, "serial": 1, "lineage": "l", "resources": [{{"mode": "managed",
-        "type": "aws_vpc", "name": "v",
-        "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]", "instances": [{{
-        "attributes": {{"arn": "arn:aws:ec2:eu-west-1:111122223333:vpc/{vpc}",
-        "password": "not-a-real-secret"}}}}]}}]}}"#
-    )
+    formatdoc! {r#"
+        {{"version": 4, "serial": 1, "lineage": "l", "resources": [{{"mode": "managed",
+                "type": "aws_vpc", "name": "v",
+                "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]", "instances": [{{
+                "attributes": {{"arn": "arn:aws:ec2:eu-west-1:111122223333:vpc/{vpc}",
+                "password": "not-a-real-secret"}}}}]}}]}}"#}
 }
 
 #[cfg(unix)]
@@ -137,7 +137,12 @@ fn a_new_checkout_uses_the_cache_for_states_with_the_same_content() {
     let check_out_and_check = |vpcs: [&str; 2]| {
         _ = fs::remove_dir_all(workspace.path(""));
         for (stack, vpc) in ["a", "b"].into_iter().zip(vpcs) {
-            let code = "terraform {\n  backend \"s3\" {}\n}\nresource \"aws_vpc\" \"v\" {}\n";
+            let code = indoc! {r#"
+                terraform {
+                  backend "s3" {}
+                }
+                resource "aws_vpc" "v" {}
+            "#};
             workspace.write(&format!("{stack}/main.tf"), code);
             workspace.write(
                 "../pulled.json",
@@ -194,10 +199,18 @@ fn a_stack_that_reads_files_is_planned_only_after_their_edit() {
     workspace.write("b/terraform.tfstate", &state("vpc-2"));
     workspace.write(
         "b/bucket.tf",
-        "locals {\n  all = yamldecode(file(trimspace(file(\"choice.txt\"))))\n}\n\
-         resource \"aws_s3_bucket\" \"b\" {\n  bucket = \"files\"\n  \
-         tags = { \"gantrycd:resource-identity-realm\" = local.all.realm }\n}\n\
-         resource \"aws_sqs_queue\" \"q\" {\n  policy = file(\"policy.json\")\n}\n",
+        indoc! {r#"
+            locals {
+              all = yamldecode(file(trimspace(file("choice.txt"))))
+            }
+            resource "aws_s3_bucket" "b" {
+              bucket = "files"
+              tags = { "gantrycd:resource-identity-realm" = local.all.realm }
+            }
+            resource "aws_sqs_queue" "q" {
+              policy = file("policy.json")
+            }
+        "#},
     );
     workspace.write("b/policy.json", "{}");
     workspace.write("b/second.yaml", "realm: good\n");
@@ -226,10 +239,12 @@ fn a_destroyed_id_is_found_in_the_current_arguments_of_a_cached_stack() {
     workspace.write("a/main.tf", "terraform {}\n");
     workspace.write(
         "b/subnet.tf",
-        &format!(
-            "variable \"at\" {{}}\nresource \"aws_subnet\" \"s\" {{\n  \
-             vpc_id = [\"{DESTROYED}\", \"vpc-0fedcba9876543210\"][var.at]\n}}\n"
-        ),
+        &formatdoc! {r#"
+            variable "at" {{}}
+            resource "aws_subnet" "s" {{
+              vpc_id = ["{DESTROYED}", "vpc-0fedcba9876543210"][var.at]
+            }}
+        "#},
     );
     for (position, is_used) in [(1, false), (0, true)] {
         workspace.write("b/terraform.tfvars", &format!("at = {position}\n"));
@@ -246,20 +261,31 @@ fn a_destroyed_id_is_found_in_the_current_arguments_of_a_cached_stack() {
 #[test]
 fn no_value_and_no_key_of_an_output_is_stored() {
     let workspace = Workspace::new();
-    let outputs = r#"{"outputs": {
-        "team": {"value": {"alice-key": {"token": "token-value", "pin": 987654321}}},
-        "secret": {"value": {"bob-key": "secret-value"}, "sensitive": true}},"#;
+    let outputs = indoc! {r#"
+        {"outputs": {
+                "team": {"value": {"alice-key": {"token": "token-value", "pin": 987654321}}},
+                "secret": {"value": {"bob-key": "secret-value"}, "sensitive": true}},"#};
     workspace.write(
         "a/terraform.tfstate",
         &state("vpc-2").replacen('{', outputs, 1),
     );
-    let owner = "output \"team\" {\n  value = { alice-key = {}, carol-key = \"new-value\" }\n}\n";
+    let owner = indoc! {r#"
+        output "team" {
+          value = { alice-key = {}, carol-key = "new-value" }
+        }
+    "#};
     workspace.write("a/outputs.tf", owner);
     workspace.write(
         "b/read.tf",
-        "data \"terraform_remote_state\" \"a\" {\n  backend = \"local\"\n  \
-         config = { path = \"../a/terraform.tfstate\" }\n}\n\
-         locals {\n  token = data.terraform_remote_state.a.outputs.team[\"alice-key\"].token\n}\n",
+        indoc! {r#"
+            data "terraform_remote_state" "a" {
+              backend = "local"
+              config = { path = "../a/terraform.tfstate" }
+            }
+            locals {
+              token = data.terraform_remote_state.a.outputs.team["alice-key"].token
+            }
+        "#},
     );
     wait_until_cacheable();
     let report = workspace.run(&[]);
@@ -355,10 +381,11 @@ fn the_cache_is_private_and_omits_a_state_that_is_too_new() {
 }
 
 fn table_state() -> String {
-    r#"{"version": 4, "serial": 1, "lineage": "t", "resources": [{"mode": "managed",
-    "type": "aws_dynamodb_table", "name": "t",
-    "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]", "instances": [{"attributes":
-    {"arn": "arn:aws:dynamodb:eu-west-1:111122223333:table/t", "name": "t", "hash_key": "id"}}]}]}"#
+    indoc! {r#"
+        {"version": 4, "serial": 1, "lineage": "t", "resources": [{"mode": "managed",
+            "type": "aws_dynamodb_table", "name": "t",
+            "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]", "instances": [{"attributes":
+            {"arn": "arn:aws:dynamodb:eu-west-1:111122223333:table/t", "name": "t", "hash_key": "id"}}]}]}"#}
         .to_owned()
 }
 
@@ -366,8 +393,13 @@ fn table_state() -> String {
 #[test]
 fn a_stack_that_loses_data_is_planned_only_after_its_edit() {
     let workspace = Workspace::new();
-    let code = "variable \"key\" {}\nresource \"aws_dynamodb_table\" \"t\" {\n  name = \"t\"\n  \
-                hash_key = var.key\n}\n";
+    let code = indoc! {r#"
+        variable "key" {}
+        resource "aws_dynamodb_table" "t" {
+          name = "t"
+          hash_key = var.key
+        }
+    "#};
     workspace.write("b/main.tf", code);
     workspace.write("b/terraform.tfvars", "key = \"other\"\n");
     workspace.write("b/terraform.tfstate", &table_state());
@@ -409,8 +441,12 @@ fn the_cached_advice_for_lost_data_follows_the_files_that_git_ignores() {
 #[test]
 fn a_stack_that_lists_a_directory_is_planned_only_after_a_new_file() {
     let workspace = Workspace::new();
-    let bucket = "resource \"aws_s3_bucket\" \"b\" {\n  for_each = fileset(\"names\", \"**\")\n  \
-                  bucket = basename(each.key)\n}\n";
+    let bucket = indoc! {r#"
+        resource "aws_s3_bucket" "b" {
+          for_each = fileset("names", "**")
+          bucket = basename(each.key)
+        }
+    "#};
     workspace.write("b/terraform.tfstate", &state("vpc-2"));
     workspace.write("a/bucket.tf", bucket);
     workspace.write(
@@ -431,8 +467,14 @@ fn a_stack_that_lists_a_directory_is_planned_only_after_a_new_file() {
 #[test]
 fn a_second_report_plans_only_the_stacks_of_a_duplicate() {
     let workspace = Workspace::new();
-    let code = "resource \"aws_vpc\" \"v\" {\n  tags = { \"gantrycd:resource-identity-realm\" = \
-                local.realm }\n}\nlocals {\n  realm = \"a/b\"\n}\n";
+    let code = indoc! {r#"
+        resource "aws_vpc" "v" {
+          tags = { "gantrycd:resource-identity-realm" = local.realm }
+        }
+        locals {
+          realm = "a/b"
+        }
+    "#};
     workspace.write("c/main.tf", code);
     wait_until_cacheable();
     let first = workspace.check_json();
@@ -465,10 +507,12 @@ fn a_new_resource_is_compared_with_a_lost_one_only_after_an_edit() {
     );
     wait_until_cacheable();
     for (label, name, is_move) in [("new", "other", false), ("t", "t", true)] {
-        let table = format!(
-            "resource \"aws_dynamodb_table\" {label:?} {{\n  name = {name:?}\n  hash_key = \"id\"\n\
-             }}\n"
-        );
+        let table = formatdoc! {r#"
+            resource "aws_dynamodb_table" {label:?} {{
+              name = {name:?}
+              hash_key = "id"
+            }}
+        "#};
         workspace.write("c/main.tf", &table);
         let report = String::from_utf8(workspace.check_json().stdout).unwrap();
         assert_eq!(report.contains("unfinished-move"), is_move, "{report}");

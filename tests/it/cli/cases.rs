@@ -5,6 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use indoc::formatdoc;
 use serde_json::{Value, json};
 
 fn workspaces() -> Vec<PathBuf> {
@@ -177,14 +178,18 @@ fn export_contains_only_recorded_resources() {
     let arn = "arn:aws:sqs:eu-west-1:111122223333:q";
     let state = json!({ "version": 4, "serial": 1, "lineage": "l", "resources": [{
         "mode": "managed", "type": "aws_sqs_queue", "name": "q",
-        "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+        "provider": r#"provider["registry.terraform.io/hashicorp/aws"]"#,
         "instances": [{ "attributes": { "arn": arn } }],
     }] });
     write("owner/terraform.tfstate", &state.to_string());
-    let data = format!(
-        "terraform {{\n  backend \"s3\" {{}}\n}}\ndata \"aws_sqs_queue\" \"q\" {{\n  arn = \
-         \"{arn}\"\n}}\n"
-    );
+    let data = formatdoc! {r#"
+        terraform {{
+          backend "s3" {{}}
+        }}
+        data "aws_sqs_queue" "q" {{
+          arn = "{arn}"
+        }}
+    "#};
     write("reader/main.tf", &data);
     let export: Value = serde_json::from_slice(&export(directory.path())).unwrap();
     assert_eq!(export["dependencies"], json!([]));

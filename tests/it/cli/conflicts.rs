@@ -7,12 +7,21 @@ mod pictures;
 mod uncertainties;
 
 use gantrycd_support::example::Example;
+use indoc::indoc;
 use serde_json::Value;
 
 use crate::cli::{json, run};
 
-const PROVIDER: &str = "provider \"aws\" {\n  region = \"eu-west-1\"\n}\n";
-const READER: &str = "data \"aws_sns_topic\" \"t\" {\n  name = \"pages\"\n}\n";
+const PROVIDER: &str = indoc! {r#"
+    provider "aws" {
+      region = "eu-west-1"
+    }
+"#};
+const READER: &str = indoc! {r#"
+    data "aws_sns_topic" "t" {
+      name = "pages"
+    }
+"#};
 
 fn workspace() -> Example {
     let workspace = Example::empty();
@@ -27,7 +36,7 @@ fn resource(address: &str, attributes: Value) -> Value {
         "mode": if parts.contains(&"data") { "data" } else { "managed" },
         "type": parts[parts.len() - 2],
         "name": parts[parts.len() - 1],
-        "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+        "provider": r#"provider["registry.terraform.io/hashicorp/aws"]"#,
         "instances": [{ "schema_version": 0, "attributes": attributes }],
     });
     if parts[0] == "module" {

@@ -1,6 +1,8 @@
 //! Tests that `check` reports the stacks and resources it couldn't compare, and that it can require
 //! usable state.
 
+use indoc::indoc;
+
 use crate::cli::released::workspace;
 use crate::cli::{json, run};
 
@@ -46,7 +48,14 @@ fn required_states_must_exist_be_readable_and_be_recent() {
     let mut inventory: serde_json::Value = workspace.read(account).parse().unwrap();
     inventory["cached_at"] = 1.into();
     workspace.write(account, inventory.to_string());
-    workspace.write("gantrycd.hcl", "states {\n  max_age_days = 7\n}\n");
+    workspace.write(
+        "gantrycd.hcl",
+        indoc! {"
+            states {
+              max_age_days = 7
+            }
+        "},
+    );
     let done = run(workspace.root(), &REQUIRE);
     assert_eq!(done.code, Some(2));
     assert!(done.out.contains("[bare-null]"), "{done:?}");

@@ -9,6 +9,7 @@ use gantrycd_identity::{Address, IdentityRegistry, InstanceKey, Mode};
 use gantrycd_inputs::project::Workspace;
 use gantrycd_plan::IdentityAfter;
 use gantrycd_support::example::Example;
+use indoc::indoc;
 use serde_json::{Value, json};
 
 use super::Run;
@@ -393,20 +394,21 @@ fn decisions() -> Example {
     );
     example.write(
         "a/main.tf",
-        r#"provider "aws" {
-  default_tags {
-    tags = { "gantrycd:resource-identity-realm" = "blue" }
-  }
-}
+        indoc! {r#"
+            provider "aws" {
+              default_tags {
+                tags = { "gantrycd:resource-identity-realm" = "blue" }
+              }
+            }
 
-# team a
-# gantrycd:resource-identity: ignore=true
-resource "aws_iam_role" "by_comment" {}
+            # team a
+            # gantrycd:resource-identity: ignore=true
+            resource "aws_iam_role" "by_comment" {}
 
-resource "aws_kms_alias" "untaggable" {}
+            resource "aws_kms_alias" "untaggable" {}
 
-data "aws_iam_role" "read" {}
-"#,
+            data "aws_iam_role" "read" {}
+        "#},
     );
     example
 }
@@ -464,8 +466,8 @@ fn the_text_gives_the_reason() {
             &[
                 "  identity   r/1",
                 "  realm      blue",
-                "         tags       gantrycd:resource-identity = \"r/1\"   <- takes effect",
-                "         tags_all   gantrycd:resource-identity-realm = \"blue\"   <- takes effect",
+                r#"         tags       gantrycd:resource-identity = "r/1"   <- takes effect"#,
+                r#"         tags_all   gantrycd:resource-identity-realm = "blue"   <- takes effect"#,
                 "       => it is identified by the ID in its tag, in realm blue",
                 "       not reached: terraform-identity, foreign-arn, other-catalog, \
                  arn-attribute, queue-url,",
@@ -559,57 +561,58 @@ fn plans() -> Example {
     );
     example.write(
         "net/main.tf",
-        r#"variable "team" {}
+        indoc! {r#"
+            variable "team" {}
 
-locals {
-  tags = { "gantrycd:resource-identity" = "net/main" }
-}
+            locals {
+              tags = { "gantrycd:resource-identity" = "net/main" }
+            }
 
-resource "aws_vpc" "main" {
-  tags = local.tags
-}
+            resource "aws_vpc" "main" {
+              tags = local.tags
+            }
 
-resource "aws_vpc" "new" {}
+            resource "aws_vpc" "new" {}
 
-moved {
-  from = aws_vpc.old
-  to   = aws_vpc.new
-}
+            moved {
+              from = aws_vpc.old
+              to   = aws_vpc.new
+            }
 
-removed {
-  from = aws_vpc.gone
-  lifecycle {
-    destroy = false
-  }
-}
+            removed {
+              from = aws_vpc.gone
+              lifecycle {
+                destroy = false
+              }
+            }
 
-resource "aws_vpc" "each" {
-  for_each = toset(["a"])
-  tags     = { "gantrycd:resource-identity-realm" = each.key }
-}
+            resource "aws_vpc" "each" {
+              for_each = toset(["a"])
+              tags     = { "gantrycd:resource-identity-realm" = each.key }
+            }
 
-resource "aws_vpc" "unknown" {
-  tags = { "gantrycd:resource-identity-realm" = var.team, Name = aws_vpc.new.id }
-}
+            resource "aws_vpc" "unknown" {
+              tags = { "gantrycd:resource-identity-realm" = var.team, Name = aws_vpc.new.id }
+            }
 
-resource "aws_vpc" "frozen" {
-  tags = { "gantrycd:resource-identity-realm" = "ice" }
-  lifecycle {
-    ignore_changes = [tags]
-  }
-}
+            resource "aws_vpc" "frozen" {
+              tags = { "gantrycd:resource-identity-realm" = "ice" }
+              lifecycle {
+                ignore_changes = [tags]
+              }
+            }
 
-resource "aws_s3_bucket" "imported" {
-  tags = { "gantrycd:resource-identity-realm" = "blue" }
-}
+            resource "aws_s3_bucket" "imported" {
+              tags = { "gantrycd:resource-identity-realm" = "blue" }
+            }
 
-import {
-  to = aws_s3_bucket.imported
-  id = "arn:aws:s3:::imported"
-}
+            import {
+              to = aws_s3_bucket.imported
+              id = "arn:aws:s3:::imported"
+            }
 
-resource "aws_ecs_service" "never_applied" {}
-"#,
+            resource "aws_ecs_service" "never_applied" {}
+        "#},
     );
     example.write(
         "old/terraform.tfstate",
@@ -680,7 +683,7 @@ fn the_explanation_shows_tags_and_where_they_come_from() {
         (
             "aws_vpc.main",
             &[
-                "    tags           gantrycd:resource-identity = \"net/main\"   <- takes effect",
+                r#"    tags           gantrycd:resource-identity = "net/main"   <- takes effect"#,
                 "                   written at net/main.tf:4:44",
                 "                   through local.tags at net/main.tf:8:10",
                 "    default_tags   no gantrycd tag (there is no provider block)",
@@ -741,13 +744,27 @@ fn shared() -> Example {
     example.write("gantrycd.hcl", "");
     example.write(
         "m/main.tf",
-        "variable \"realm\" {}\n\nresource \"aws_s3_bucket\" \"b\" {\n  tags = { \
-         \"gantrycd:resource-identity-realm\" = var.realm }\n}\n",
+        indoc! {r#"
+            variable "realm" {}
+
+            resource "aws_s3_bucket" "b" {
+              tags = { "gantrycd:resource-identity-realm" = var.realm }
+            }
+        "#},
     );
     example.write(
         "a/main.tf",
-        "module \"m\" {\n  source   = \"../m\"\n  for_each = toset([\"x\", \"y\"])\n  realm    = \
-         each.key\n}\n\nresource \"aws_sqs_queue\" \"q\" {\n  count = 12\n}\n",
+        indoc! {r#"
+            module "m" {
+              source   = "../m"
+              for_each = toset(["x", "y"])
+              realm    = each.key
+            }
+
+            resource "aws_sqs_queue" "q" {
+              count = 12
+            }
+        "#},
     );
     let bucket =
         |name: &str| json!({ "arn": format!("arn:aws:s3:::{name}"), "tags": {}, "tags_all": {} });
@@ -765,7 +782,14 @@ fn shared() -> Example {
     example.write("a/terraform.tfstate", state(&rows));
     example.write(
         "b/main.tf",
-        "provider \"aws\" {}\n\nmodule \"m\" {\n  source = \"../m\"\n  realm  = \"z\"\n}\n",
+        indoc! {r#"
+            provider "aws" {}
+
+            module "m" {
+              source = "../m"
+              realm  = "z"
+            }
+        "#},
     );
     example.write(
         "b/terraform.tfstate",
@@ -773,7 +797,14 @@ fn shared() -> Example {
     );
     example.write(
         "c/main.tf",
-        "provider \"aws\" {}\n\nmodule \"m\" {\n  source = \"../m\"\n  realm  = \"c\"\n}\n",
+        indoc! {r#"
+            provider "aws" {}
+
+            module "m" {
+              source = "../m"
+              realm  = "c"
+            }
+        "#},
     );
     example
 }
@@ -961,32 +992,33 @@ fn resources_without_a_state_are_explained_from_configuration() {
     let example = Example::empty();
     example.write(
         "a/main.tf",
-        r#"terraform {
-  backend "s3" {}
-}
+        indoc! {r#"
+            terraform {
+              backend "s3" {}
+            }
 
-variable "tags" {}
+            variable "tags" {}
 
-provider "aws" {
-  alias = "x"
-  default_tags {
-    tags = var.tags
-  }
-}
+            provider "aws" {
+              alias = "x"
+              default_tags {
+                tags = var.tags
+              }
+            }
 
-resource "aws_sqs_queue" "of_nobody" {
-  provider = aws.nowhere
-}
+            resource "aws_sqs_queue" "of_nobody" {
+              provider = aws.nowhere
+            }
 
-resource "aws_sqs_queue" "x" {
-  provider = aws.x
-}
+            resource "aws_sqs_queue" "x" {
+              provider = aws.x
+            }
 
-# gantrycd:resource-identity: ignore=true
-resource "aws_sqs_queue" "ignored" {}
+            # gantrycd:resource-identity: ignore=true
+            resource "aws_sqs_queue" "ignored" {}
 
-resource "oracle_x" "x" {}
-"#,
+            resource "oracle_x" "x" {}
+        "#},
     );
     let not_known = "    default_tags   unknown, so it may include gantrycd tags";
     for (address, lines) in [
@@ -1006,7 +1038,7 @@ resource "oracle_x" "x" {}
                 not_known,
                 "                   var.tags has no default and isn't set in a `.tfvars` file or \
                  `gantrycd.hcl`",
-                "                   from provider \"aws\" at a/main.tf:7:1",
+                r#"                   from provider "aws" at a/main.tf:7:1"#,
             ],
         ),
         (
@@ -1025,7 +1057,7 @@ resource "oracle_x" "x" {}
 #[test]
 fn an_unreadable_state_is_reported() {
     let example = shared();
-    example.write("b/terraform.tfstate", "{ \"version\": 4,");
+    example.write("b/terraform.tfstate", r#"{ "version": 4,"#);
     let output = run(example.root(), &["b/module.m.aws_s3_bucket.b"]);
     let problem = "the file is truncated, so its JSON is incomplete";
     assert_eq!(output.code, Some(0));

@@ -3,13 +3,22 @@
 
 use gantrycd_support::example::Example;
 use gantrycd_support::organization::Repository;
+use indoc::indoc;
 use serde_json::Value;
 
 use super::{Run, json, run};
 
-const TABLE: &str = "resource \"aws_dynamodb_table\" \"orders\" {\n  name = \"orders\"\n}\n";
-const PROVIDER: &str = "provider \"aws\" {\n  region              = \"eu-west-1\"\n  \
-                        allowed_account_ids = [\"111122223333\"]\n}\n";
+const TABLE: &str = indoc! {r#"
+    resource "aws_dynamodb_table" "orders" {
+      name = "orders"
+    }
+"#};
+const PROVIDER: &str = indoc! {r#"
+    provider "aws" {
+      region              = "eu-west-1"
+      allowed_account_ids = ["111122223333"]
+    }
+"#};
 
 /// The table has moved from `shop` to `orders`. Both have a stored state. `shop` has `backend.tf` and
 /// `main.tf`.
@@ -108,7 +117,14 @@ fn an_old_copy_gets_a_warning() {
     let warning = "warning: the state of stack `shop` is older than 7 days";
     for is_old in [false, true] {
         let repository = paste();
-        repository.write("gantrycd.hcl", "states {\n  max_age_days = 7\n}\n");
+        repository.write(
+            "gantrycd.hcl",
+            indoc! {"
+                states {
+                  max_age_days = 7
+                }
+            "},
+        );
         if is_old {
             edit_inventory(&repository, "shop", &json!({ "cached_at": 1_700_000_000 }));
         }

@@ -2,29 +2,32 @@
 
 use gantrycd_support::example::Example;
 use gantrycd_support::fixture::{hover, state_json};
+use indoc::{formatdoc, indoc};
 
 use super::{json, run};
 
 const BUCKET: &str = "resource \"aws_s3_bucket\" \"b\" { bucket = \"photos\" }\n";
-const ROLE_AND_USER: &str = r#"resource "aws_iam_role" "ci" { name = "ci" }
-resource "aws_iam_user" "ci" { name = "ci" }
-"#;
+const ROLE_AND_USER: &str = indoc! {r#"
+    resource "aws_iam_role" "ci" { name = "ci" }
+    resource "aws_iam_user" "ci" { name = "ci" }
+"#};
 const IGNORE: &str = "# gantrycd:resource-identity: ignore=true\n";
 const REALM: &str = "\"gantrycd:resource-identity-realm\"";
 
 /// What version 0.6.0 wrote for `with_backends(ROLE_AND_USER)`.
-const OLD_BASELINE: &str = r#"{
-  "version": 2,
-  "fingerprints": [
-    "a78e7c3a33120156aba992d1f85cc4ac:1",
-    "f134c3a839687ce821c464111c88258e:1"
-  ],
-  "harm": {},
-  "conflicts": {
-    "causes": {},
-    "victims": {}
-  }
-}"#;
+const OLD_BASELINE: &str = indoc! {r#"
+    {
+      "version": 2,
+      "fingerprints": [
+        "a78e7c3a33120156aba992d1f85cc4ac:1",
+        "f134c3a839687ce821c464111c88258e:1"
+      ],
+      "harm": {},
+      "conflicts": {
+        "causes": {},
+        "victims": {}
+      }
+    }"#};
 
 fn with_copies(directories: &[&str], text: &str) -> Example {
     let workspace = Example::empty();
@@ -35,10 +38,14 @@ fn with_copies(directories: &[&str], text: &str) -> Example {
 }
 
 fn write_backend(workspace: &Example, stack: &str, comment: &str) {
-    let backend = format!("backend \"http\" {{ address = \"http://states/{stack}\" }}");
+    let backend = format!(r#"backend "http" {{ address = "http://states/{stack}" }}"#);
     workspace.write(
         &format!("{stack}/backend.tf"),
-        format!("terraform {{\n{comment}  {backend}\n}}\n"),
+        formatdoc! {"
+            terraform {{
+            {comment}  {backend}
+            }}
+        "},
     );
 }
 
@@ -76,7 +83,12 @@ fn no_setting_makes_a_duplicate_in_a_scratch_folder_fail() {
     let workspace = with_copies(&["a", "b"], &format!("{BUCKET}{ROLE_AND_USER}"));
     workspace.write(
         "gantrycd.hcl",
-        "checks {\n  duplicate-identity = \"error\"\n  unknown-scope = \"error\"\n}\n",
+        indoc! {r#"
+            checks {
+              duplicate-identity = "error"
+              unknown-scope = "error"
+            }
+        "#},
     );
     let checked = run(workspace.root(), &["check"]);
     assert_eq!(checked.code, Some(0), "{checked:?}");
@@ -214,7 +226,7 @@ fn a_malformed_realm_in_the_state_is_reported_until_the_code_corrects_it() {
         ("var.unset", "feature/login", Some("error")),
         ("\"pr-${var.unset}\"", "pr-feature/login", Some("error")),
         (
-            "replace(var.unset, \"/\", \"-\")",
+            r#"replace(var.unset, "/", "-")"#,
             "feature/login",
             Some("information"),
         ),
@@ -222,14 +234,13 @@ fn a_malformed_realm_in_the_state_is_reported_until_the_code_corrects_it() {
         ("\"feature-login\"", "feature/login", None),
         ("var.unset", "feature-login", None),
     ] {
-        let text = format!(
-            r#"provider "aws" {{
-  default_tags {{ tags = {{ {REALM} = {value} }} }}
-}}
-variable "unset" {{}}
-variable "with_default" {{ default = "dev" }}
-{BUCKET}"#
-        );
+        let text = formatdoc! {r#"
+            provider "aws" {{
+              default_tags {{ tags = {{ {REALM} = {value} }} }}
+            }}
+            variable "unset" {{}}
+            variable "with_default" {{ default = "dev" }}
+            {BUCKET}"#};
         let workspace = with_copies(&["a"], &text);
         write_bucket_state(&workspace, "a", &format!("all-realm={recorded}"));
         let expected = severity.map(|it| format!("{it} malformed-realm a/main.tf:2"));
@@ -246,7 +257,7 @@ fn a_realm_takes_effect_with_a_handwritten_state() {
     let workspace = with_copies(&["a", "b"], BUCKET);
     let state = json!({ "version": 4, "resources": [{
         "mode": "managed", "type": "aws_s3_bucket", "name": "b",
-        "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+        "provider": r#"provider["registry.terraform.io/hashicorp/aws"]"#,
         "instances": [{ "attributes": { "arn": "arn:aws:s3:::photos" } }],
     }] });
     workspace.write("a/terraform.tfstate", state.to_string());
@@ -255,19 +266,24 @@ fn a_realm_takes_effect_with_a_handwritten_state() {
     let arguments = format!("bucket = \"photos\"\ntags = {{ {REALM} = \"dev\" }}");
     workspace.write(
         "a/main.tf",
-        format!("resource \"aws_s3_bucket\" \"b\" {{\n{arguments}\n}}\n"),
+        formatdoc! {r#"
+            resource "aws_s3_bucket" "b" {{
+            {arguments}
+            }}
+        "#},
     );
     assert_eq!(run(workspace.root(), &["check"]).code, Some(0));
 }
 
 #[test]
 fn the_hover_gives_the_identity_or_the_real_reason_why_there_is_none() {
-    const CONTEXT: &str = r#"variable "unset" {}
-variable "name" { default = "photos" }
-provider "aws" {
-  alias = "local"
-  endpoints { s3 = "http://localhost:4566" }
-}"#;
+    const CONTEXT: &str = indoc! {r#"
+        variable "unset" {}
+        variable "name" { default = "photos" }
+        provider "aws" {
+          alias = "local"
+          endpoints { s3 = "http://localhost:4566" }
+        }"#};
     let realm = |value| format!("tags = {{ {REALM} = {value} }}");
     for (directory, argument, expected) in [
         ("a", "", "`arn:aws:s3:::photos`"),
@@ -276,7 +292,7 @@ provider "aws" {
             &realm("\"dev\""),
             "`arn:aws:s3:::photos` in realm `dev`",
         ),
-        ("a", &realm("sensitive(\"dev\")"), "the realm is sensitive"),
+        ("a", &realm(r#"sensitive("dev")"#), "the realm is sensitive"),
         ("a", &realm("var.unset"), "its realm tag is unknown"),
         (
             "a",
@@ -293,7 +309,12 @@ provider "aws" {
     ] {
         let block =
             format!("$0resource \"aws_s3_bucket\" \"b\" {{\nbucket = var.name\n{argument}\n}}");
-        let text = hover(&format!("#- {directory}/main.tf\n{CONTEXT}\n{block}\n")).unwrap();
+        let text = hover(&formatdoc! {"
+            #- {directory}/main.tf
+            {CONTEXT}
+            {block}
+        "})
+        .unwrap();
         assert!(text.contains(expected), "{argument}: {text}");
     }
 }
@@ -338,7 +359,7 @@ fn require_states_gives_each_stack_its_own_remedy() {
 fn the_summary_does_not_blame_missing_state_for_a_tag() {
     for (tag, expected) in [
         (
-            &*format!("{REALM} = \"a b\""),
+            &*format!(r#"{REALM} = "a b""#),
             "1 resource has an invalid gantrycd tag",
         ),
         (
@@ -371,17 +392,26 @@ fn the_hover_names_a_provider_that_is_missing_from_the_state() {
     let state = json!({ "version": 4, "resources": [{
         "mode": "managed", "type": "aws_s3_bucket", "name": "b", "instances": [{ "attributes": {} }],
     }] });
-    let text = hover(&format!(
-        "#- main.tf\n$0{BUCKET}#- terraform.tfstate\n{state}\n"
-    ))
+    let text = hover(&formatdoc! {"
+        #- main.tf
+        $0{BUCKET}#- terraform.tfstate
+        {state}
+    "})
     .unwrap();
     assert!(text.contains("no `provider` field"), "{text}");
 }
 
 #[test]
 fn init_gives_no_two_directories_the_same_cloud_workspace() {
-    let code = "terraform {\n  cloud {\n    organization = \"acme\"\n    workspaces { tags = \
-                [\"shop\"] }\n  }\n}\nvariable \"size\" {}\n";
+    let code = indoc! {r#"
+        terraform {
+          cloud {
+            organization = "acme"
+            workspaces { tags = ["shop"] }
+          }
+        }
+        variable "size" {}
+    "#};
     for directories in [&["a"][..], &["a", "b"]] {
         let workspace = with_copies(directories, code);
         for directory in directories {
@@ -402,18 +432,22 @@ fn init_gives_no_two_directories_the_same_cloud_workspace() {
 fn a_renamed_output_is_not_blamed_on_an_unrelated_block() {
     let workspace = with_copies(
         &["net"],
-        "resource \"terraform_data\" \"x\" {}\noutput \"new\" { value = 1 }\n",
+        indoc! {r#"
+            resource "terraform_data" "x" {}
+            output "new" { value = 1 }
+        "#},
     );
     let state = "net/terraform.tfstate";
     workspace.write(state, state_json(state, "output.old=1"));
     workspace.write(
         "app/main.tf",
-        r#"data "terraform_remote_state" "net" {
-  backend = "local"
-  config  = { path = "../net/terraform.tfstate" }
-}
-output "x" { value = data.terraform_remote_state.net.outputs.old }
-"#,
+        indoc! {r#"
+            data "terraform_remote_state" "net" {
+              backend = "local"
+              config  = { path = "../net/terraform.tfstate" }
+            }
+            output "x" { value = data.terraform_remote_state.net.outputs.old }
+        "#},
     );
     let out = run(workspace.root(), &["check"]).out;
     assert!(
@@ -454,7 +488,11 @@ fn explain_opens_with_the_same_id_as_the_hover() {
             "/subscriptions/<subscription>/resourceGroups/shop",
         ),
     ] {
-        let shown = hover(&format!("#- a/main.tf\n$0{block}#- b/main.tf\n{block}")).unwrap();
+        let shown = hover(&formatdoc! {"
+            #- a/main.tf
+            $0{block}#- b/main.tf
+            {block}"})
+        .unwrap();
         assert!(shown.lines().next().unwrap().contains(id), "{shown}");
         let workspace = with_copies(&["a", "b"], block);
         let out = run(workspace.root(), &["explain", &format!("a/{address}")]).out;

@@ -3,6 +3,7 @@
 use std::fs;
 
 use gantrycd_support::example::Example;
+use indoc::{formatdoc, indoc};
 
 use super::{Run, json, run};
 
@@ -208,7 +209,14 @@ fn installed_modules_are_never_changed() {
     let manifest = r#"{"Modules":[{"Key":"m","Source":"x","Dir":".terraform/modules/m"}]}"#;
     example.write(".terraform/modules/modules.json", manifest);
     example.write(".terraform/modules/m/main.tf", format!("{NEAR_MISS}{VPC}"));
-    example.write("main.tf", "module \"m\" {\n  source = \"x\"\n}\n");
+    example.write(
+        "main.tf",
+        indoc! {r#"
+            module "m" {
+              source = "x"
+            }
+        "#},
+    );
     #[cfg(unix)]
     std::os::unix::fs::symlink(".terraform/modules/m/main.tf", example.path("linked.tf")).unwrap();
     let before = read_files(&example);
@@ -223,15 +231,29 @@ fn installed_modules_are_never_changed() {
 #[test]
 fn gantrycd_hcl_is_fixed_first_and_its_settings_apply() {
     let example = Example::empty();
-    let tags =
-        "resource \"aws_vpc\" \"v\" {\n  tags = { \"gantrycd:resource-identity\" = null }\n}\n";
+    let tags = indoc! {r#"
+        resource "aws_vpc" "v" {
+          tags = { "gantrycd:resource-identity" = null }
+        }
+    "#};
     example.write("main.tf", tags);
-    example.write("gantrycd.hcl", "checks {\n  bare-null = \"of\"\n}\n");
+    example.write(
+        "gantrycd.hcl",
+        indoc! {r#"
+            checks {
+              bare-null = "of"
+            }
+        "#},
+    );
     let done = fix(&example, &[]);
     assert_eq!(done.code, Some(0), "{done:?}");
     assert_eq!(
         example.read("gantrycd.hcl"),
-        "checks {\n  bare-null = \"off\"\n}\n"
+        indoc! {r#"
+            checks {
+              bare-null = "off"
+            }
+        "#}
     );
     assert_eq!(example.read("main.tf"), tags);
 }
@@ -241,21 +263,27 @@ fn all_kinds_of_safe_fixes_are_applied() {
     let example = Example::empty();
     example.write(
         "main.tf",
-        format!(
-            "{NEAR_MISS}{VPC}resource \"aws_vpc\" \"w\" {{\n  tags = {{ \
-             \"gantrycd:resource-identity\" = null }}\n}}\nresource \"aws_vpc\" \"x\" {{\n  tags = \
-             {{ \"gantrycd:resource-identity-relam\" = \"r\" }}\n}}\n"
-        ),
+        formatdoc! {r#"
+            {NEAR_MISS}{VPC}resource "aws_vpc" "w" {{
+              tags = {{ "gantrycd:resource-identity" = null }}
+            }}
+            resource "aws_vpc" "x" {{
+              tags = {{ "gantrycd:resource-identity-relam" = "r" }}
+            }}
+        "#},
     );
     let done = fix(&example, &[]);
     assert_eq!(done.code, Some(0), "{done:?}");
     assert_eq!(
         example.read("main.tf"),
-        format!(
-            "{WELL_FORMED}{VPC}resource \"aws_vpc\" \"w\" {{\n  tags = {{ \
-             \"gantrycd:resource-identity\" = \"null\" }}\n}}\nresource \"aws_vpc\" \"x\" {{\n  \
-             tags = {{ \"gantrycd:resource-identity-realm\" = \"r\" }}\n}}\n"
-        )
+        formatdoc! {r#"
+            {WELL_FORMED}{VPC}resource "aws_vpc" "w" {{
+              tags = {{ "gantrycd:resource-identity" = "null" }}
+            }}
+            resource "aws_vpc" "x" {{
+              tags = {{ "gantrycd:resource-identity-realm" = "r" }}
+            }}
+        "#}
     );
 }
 

@@ -1,6 +1,7 @@
 //! Tests for the command-line options of `check`.
 
 use gantrycd_support::example::Example;
+use indoc::{formatdoc, indoc};
 
 use super::{Run, format_finding, json, run, run_in_repository};
 
@@ -98,7 +99,14 @@ fn format_findings(done: &Run) -> Vec<String> {
 fn stacks_without_a_state_are_counted() {
     let example = Example::empty();
     example.write("gantrycd.hcl", "");
-    example.write("a/main.tf", "terraform {\n  backend \"s3\" {}\n}\n");
+    example.write(
+        "a/main.tf",
+        indoc! {r#"
+            terraform {
+              backend "s3" {}
+            }
+        "#},
+    );
     example.write("b/main.tf", "resource \"aws_vpc\" \"b\" {}\n");
     example.write("b/terraform.tfstate", r#"{"version": 4, "resources": []}"#);
     let format_finding = |done: Run| done.out.lines().next().unwrap().to_owned();
@@ -131,8 +139,13 @@ fn stacks_without_a_state_are_counted() {
 fn an_external_state_without_a_file_is_reported() {
     let example = Example::empty();
     example.write("shop/a/main.tf", "");
-    let external =
-        |path: &str| format!("states {{\n  external \"b\" {{ path = \"{path}\" }}\n}}\n");
+    let external = |path: &str| {
+        formatdoc! {r#"
+            states {{
+              external "b" {{ path = "{path}" }}
+            }}
+        "#}
+    };
     example.write("b/a.tfstate", r#"{"version": 4, "resources": []}"#);
     for (path, text) in [
         ("../b/*.tfstate", ""),
@@ -285,7 +298,13 @@ fn a_finding_in_a_file_with_several_links_is_reported_once() {
     let example = Example::empty();
     example.write(
         "provider.tf",
-        "provider \"aws\" {\n  endpoints {\n    s3 = \"http://localhost:4566\"\n  }\n}\n",
+        indoc! {r#"
+            provider "aws" {
+              endpoints {
+                s3 = "http://localhost:4566"
+              }
+            }
+        "#},
     );
     for stack in ["a", "b"] {
         example.write(

@@ -6,6 +6,7 @@ use std::process::{Command, Stdio};
 
 use gantrycd_support::example::Example;
 use gantrycd_support::programs;
+use indoc::indoc;
 use serde_json::{Value, json};
 
 use super::{binary, json as document, run, run_in_repository};
@@ -34,7 +35,7 @@ fn tricky() -> Example {
         );
         example.write(&format!("infra/{stack}/terraform.tfstate"), queue());
     }
-    example.write("infra/broken/terraform.tfstate", "{ \"version\": 4,");
+    example.write("infra/broken/terraform.tfstate", r#"{ "version": 4,"#);
     example
 }
 
@@ -42,7 +43,7 @@ fn queue() -> String {
     let arn = "arn:aws:sqs:eu-west-1:111122223333:q";
     json!({ "version": 4, "serial": 1, "lineage": "l", "resources": [{
         "mode": "managed", "type": "aws_sqs_queue", "name": "é",
-        "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+        "provider": r#"provider["registry.terraform.io/hashicorp/aws"]"#,
         "instances": [{ "attributes": { "arn": arn, "tags": {}, "tags_all": {} } }],
     }]})
     .to_string()
@@ -119,8 +120,14 @@ fn sarif_follows_its_schema() {
 #[test]
 fn an_id_is_no_link_and_no_placeholder_in_sarif() {
     let example = Example::empty();
-    let resource = "terraform {\n  backend \"s3\" {}\n}\nresource \"aws_sqs_queue\" \"q\" {\n  \
-                    tags = { \"gantrycd:resource-identity\" = \"[x](https://e.example){0}\" }\n}\n";
+    let resource = indoc! {r#"
+        terraform {
+          backend "s3" {}
+        }
+        resource "aws_sqs_queue" "q" {
+          tags = { "gantrycd:resource-identity" = "[x](https://e.example){0}" }
+        }
+    "#};
     for stack in ["a", "b"] {
         let backend = format!("\"s3\" {{\n    bucket = \"b\"\n    key = \"{stack}\"\n  }}");
         let text = resource
@@ -263,7 +270,7 @@ fn sarif_regions_equal_the_ranges_of_json() {
         })
         .collect();
     let covered: Vec<_> = covered.iter().map(|(a, b)| (&**a, &**b)).collect();
-    let header = "resource \"aws_sqs_queue\" \"é\"";
+    let header = r#"resource "aws_sqs_queue" "é""#;
     assert_eq!(
         covered,
         [

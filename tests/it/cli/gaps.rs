@@ -3,19 +3,28 @@
 
 use gantrycd_support::example::Example;
 use gantrycd_support::git;
+use indoc::indoc;
 use serde_json::Value;
 
 use crate::cli::{json, run};
 
-const MODULE: &str =
-    "module \"x\" {\n  source = \"acme/bucket/aws\"\n  bucket = \"shop-uploads\"\n}\n";
-const BUCKET: &str = "resource \"aws_s3_bucket\" \"y\" {\n  bucket = \"shop-logs\"\n}\n";
+const MODULE: &str = indoc! {r#"
+    module "x" {
+      source = "acme/bucket/aws"
+      bucket = "shop-uploads"
+    }
+"#};
+const BUCKET: &str = indoc! {r#"
+    resource "aws_s3_bucket" "y" {
+      bucket = "shop-logs"
+    }
+"#};
 
 fn write_s3_stack(workspace: &Example, name: &str, blocks: &str) {
     let key = format!("key = {name:?}");
     workspace
         .stack(name)
-        .backend("s3", &["bucket = \"st\"", &key, "region = \"eu-west-1\""])
+        .backend("s3", &[r#"bucket = "st""#, &key, r#"region = "eu-west-1""#])
         .blocks(blocks)
         .write();
 }
@@ -25,7 +34,7 @@ fn import_state(workspace: &Example, stack: &str, module: Option<&str>, buckets:
     let resources = buckets.iter().map(|name| {
         json!({
             "module": module, "mode": "managed", "type": "aws_s3_bucket", "name": "y",
-            "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+            "provider": r#"provider["registry.terraform.io/hashicorp/aws"]"#,
             "instances": [{ "attributes": { "arn": format!("arn:aws:s3:::{name}") } }],
         })
     });
@@ -149,8 +158,15 @@ fn no_problems_needs_everything_compared() {
 #[test]
 fn the_summary_has_one_next_step_and_leaves_the_reasons_to_status() {
     let workspace = fresh_clone();
-    let blocks = "resource \"okta_group\" \"h\" {\n  count = 5\n}\n\
-        resource \"aws_sqs_queue\" \"q\" {\n  count = 4\n  name = \"q${count.index}\"\n}\n";
+    let blocks = indoc! {r#"
+        resource "okta_group" "h" {
+          count = 5
+        }
+        resource "aws_sqs_queue" "q" {
+          count = 4
+          name = "q${count.index}"
+        }
+    "#};
     write_s3_stack(&workspace, "c", blocks);
     let text = run(workspace.root(), &["check"]).out;
     let starts = [
@@ -178,8 +194,12 @@ fn the_summary_has_one_next_step_and_leaves_the_reasons_to_status() {
 #[test]
 fn the_graph_counts_readers_without_an_owner() {
     let workspace = Example::empty();
-    let reader = "data \"terraform_remote_state\" \"r\" {\n  backend = \"s3\"\n  \
-        config = { bucket = \"st\", key = \"other\" }\n}\n";
+    let reader = indoc! {r#"
+        data "terraform_remote_state" "r" {
+          backend = "s3"
+          config = { bucket = "st", key = "other" }
+        }
+    "#};
     write_s3_stack(&workspace, "a", reader);
     let page = run(workspace.root(), &["graph", "--format", "html"]).out;
     assert!(page.contains("1 stack (1 without state), 0 dependencies (plus 1 unresolved)"));
@@ -221,7 +241,10 @@ fn directories_without_a_backend_are_a_gap_until_init_names_them() {
     workspace.write("gantrycd.hcl", "");
     write_s3_stack(&workspace, "bootstrap", BUCKET);
     import_state(&workspace, "bootstrap", None, &["shop-logs"]);
-    let bucket = "variable \"name\" {}\nresource \"aws_s3_bucket\" \"b\" { bucket = var.name }\n";
+    let bucket = indoc! {r#"
+        variable "name" {}
+        resource "aws_s3_bucket" "b" { bucket = var.name }
+    "#};
     for directory in ["stacks/a", "stacks/b", "modules/unused"] {
         workspace.write(&format!("{directory}/main.tf"), bucket);
     }
@@ -257,7 +280,7 @@ fn directories_without_a_backend_are_a_gap_until_init_names_them() {
 
     run(workspace.root(), &["init"]);
     let settings = workspace.read("gantrycd.hcl");
-    assert!(settings.contains("stack \"stacks/*\" {}"), "{settings}");
+    assert!(settings.contains(r#"stack "stacks/*" {}"#), "{settings}");
     assert!(!reasons(&workspace).contains(&"possible-stack".to_owned()));
     assert!(
         run(workspace.root(), &["init"])
@@ -276,7 +299,10 @@ fn an_unreadable_variable_file_is_no_unset_value() {
     write_s3_stack(
         &workspace,
         "a",
-        "variable \"name\" {}\nresource \"aws_s3_bucket\" \"b\" { bucket = var.name }\n",
+        indoc! {r#"
+            variable "name" {}
+            resource "aws_s3_bucket" "b" { bucket = var.name }
+        "#},
     );
     import_state(&workspace, "a", None, &[]);
     workspace.write("a/prod.tfvars", b"\xff\xfe#\0\n\0");

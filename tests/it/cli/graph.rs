@@ -18,7 +18,7 @@ fn stack_names(document: &Value) -> Vec<&str> {
 fn the_graph_has_several_formats() {
     let begins = [
         ("html", "<!DOCTYPE html>\n"),
-        ("svg", "<svg xmlns=\"http://www.w3.org/2000/svg\" "),
+        ("svg", r#"<svg xmlns="http://www.w3.org/2000/svg" "#),
         ("dot", "digraph stacks {\n"),
         ("mermaid", "flowchart RL\n"),
         ("json", "{\n  \"coverage\": "),

@@ -3,6 +3,7 @@
 
 use gantrycd_support::example::Example;
 use gantrycd_support::growth::{GrowingShape, MAPS, Usage, WITH_SHARED_FILE, list_shapes};
+use indoc::formatdoc;
 use serde_json::Value;
 
 use super::{json, run};
@@ -123,15 +124,17 @@ fn copied_stack(count: usize, more: impl Fn(&str) -> String) -> Example {
     for stack in ["a", "b"] {
         let resource = json!({
             "mode": "managed", "type": "aws_s3_bucket", "name": "b",
-            "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+            "provider": r#"provider["registry.terraform.io/hashicorp/aws"]"#,
             "instances": keys.iter().map(instance).collect::<Value>(),
         });
         let state = json!({ "version": 4, "serial": 1, "lineage": stack, "resources": [resource] });
         example.write(&format!("{stack}/terraform.tfstate"), state.to_string());
-        let mut text = format!(
-            "resource \"aws_s3_bucket\" \"b\" {{\n  for_each = toset({keys:?})\n  bucket = \
-             each.key\n}}\n"
-        );
+        let mut text = formatdoc! {r#"
+            resource "aws_s3_bucket" "b" {{
+              for_each = toset({keys:?})
+              bucket = each.key
+            }}
+        "#};
         if stack == "a" {
             text.extend(keys.iter().map(|key| more(key)));
         }
@@ -143,8 +146,14 @@ fn copied_stack(count: usize, more: impl Fn(&str) -> String) -> Example {
 #[test]
 #[ignore = "slow"]
 fn the_fixes_of_one_block_do_not_grow_with_each_finding() {
-    let import =
-        |key: &str| format!("import {{\n  to = aws_s3_bucket.b[{key:?}]\n  id = {key:?}\n}}\n");
+    let import = |key: &str| {
+        formatdoc! {"
+            import {{
+              to = aws_s3_bucket.b[{key:?}]
+              id = {key:?}
+            }}
+        "}
+    };
     for more in [&import as &dyn Fn(&str) -> String, &|_: &str| String::new()] {
         for format in ["json", "sarif"] {
             let [small, large] = [100, 400].map(|count| {
@@ -213,11 +222,12 @@ fn each_stack_of_a_long_cycle_has_a_finding() {
         let example = Example::empty();
         example.write("gantrycd.hcl", "");
         for number in 0..count {
-            let block = format!(
-                "data \"terraform_remote_state\" \"next\" {{\n  backend = \"local\"\n  \
-                 config = {{ path = \"../s{}/terraform.tfstate\" }}\n}}\n",
-                (number + 1) % count
-            );
+            let block = formatdoc! {r#"
+                data "terraform_remote_state" "next" {{
+                  backend = "local"
+                  config = {{ path = "../s{}/terraform.tfstate" }}
+                }}
+            "#, (number + 1) % count};
             example.write(&format!("s{number}/main.tf"), block);
             let state = json!({ "version": 4, "serial": 1, "lineage": number.to_string(), "resources": [] });
             example.write(&format!("s{number}/terraform.tfstate"), state.to_string());

@@ -5,6 +5,7 @@ use std::process::Command;
 
 use gantrycd_support::example::Example;
 use gantrycd_support::tools;
+use indoc::{formatdoc, indoc};
 
 use crate::cli::{json, run, run_in_repository};
 
@@ -15,13 +16,12 @@ fn bash_completes_commands_and_codes() {
     let directory = Example::empty();
     directory.write("completions.bash", script);
     let complete = |words: &str| {
-        let script = format!(
-            r#"source completions.bash
-            COMP_WORDS=(gantrycd-ls {words}) COMP_CWORD=$((${{#COMP_WORDS[@]}} - 1))
-            read -r _ _ function _ < <(complete -p gantrycd-ls | sed 's/ -o [a-z]*//g')
-            "$function" gantrycd-ls "${{COMP_WORDS[COMP_CWORD]}}" "${{COMP_WORDS[COMP_CWORD - 1]}}"
-            echo "${{COMPREPLY[*]}}""#
-        );
+        let script = formatdoc! {r#"
+            source completions.bash
+                        COMP_WORDS=(gantrycd-ls {words}) COMP_CWORD=$((${{#COMP_WORDS[@]}} - 1))
+                        read -r _ _ function _ < <(complete -p gantrycd-ls | sed 's/ -o [a-z]*//g')
+                        "$function" gantrycd-ls "${{COMP_WORDS[COMP_CWORD]}}" "${{COMP_WORDS[COMP_CWORD - 1]}}"
+                        echo "${{COMPREPLY[*]}}""#};
         tools::run(
             Command::new("bash")
                 .args(["-c", &script])
@@ -54,7 +54,11 @@ fn a_recipe_is_explained_unless_a_stack_has_its_name() {
     }
     workspace.write(
         "next-apply/main.tf",
-        "terraform {\n  backend \"local\" {}\n}\n",
+        indoc! {r#"
+            terraform {
+              backend "local" {}
+            }
+        "#},
     );
     assert_eq!(explain("next-apply")["asked"], "stack");
 }
@@ -193,7 +197,14 @@ fn affected_prints_a_matrix_and_the_files_that_it_cannot_assign() {
 fn a_directory_in_place_of_an_environment_gets_the_names_of_its_stacks() {
     let workspace = Example::with_backend_file();
     workspace.write("a/dev.tfbackend", "key = \"dev\"\n");
-    workspace.write("b/main.tf", "terraform {\n  backend \"s3\" {}\n}\n");
+    workspace.write(
+        "b/main.tf",
+        indoc! {r#"
+            terraform {
+              backend "s3" {}
+            }
+        "#},
+    );
     workspace.write(
         "a/plan.txt",
         include_str!("../../data/cases/plans/no-changes/plan.json"),

@@ -2,12 +2,13 @@
 //! with baselines and `allow` comments.
 
 use gantrycd_support::example::Example;
+use indoc::formatdoc;
 use serde_json::Value;
 
 use crate::cli::released::workspace;
 use crate::cli::{json, run};
 
-const BUCKET: &str = "resource \"aws_s3_bucket\" ";
+const BUCKET: &str = r#"resource "aws_s3_bucket" "#;
 const WRITE_BASELINE: [&str; 3] = ["check", "--write-baseline", "new.json"];
 
 fn replace(workspace: &Example, file: &str, old: &str, new: &str) {
@@ -106,10 +107,13 @@ fn only_the_second_fingerprint_changes_with_the_harm() {
 fn without_outputs(name: &str) -> Example {
     let workspace = Example::with_remote_state();
     workspace.remove("live/account/outputs.tf");
-    let heredoc = format!(
-        "locals {{\n  text = <<-EOT\n    \
-         ${{data.terraform_remote_state.account.outputs.{name}}}\n  EOT\n}}\n"
-    );
+    let heredoc = formatdoc! {"
+        locals {{
+          text = <<-EOT
+            ${{data.terraform_remote_state.account.outputs.{name}}}
+          EOT
+        }}
+    "};
     workspace.write(
         "live/web/remote.tf",
         workspace.read("live/web/remote.tf") + &heredoc,

@@ -2,21 +2,27 @@
 //! namespace, and for parent objects whose name is marked as sensitive in the state.
 
 use gantrycd_support::example::Example;
+use indoc::indoc;
 use serde_json::{Value, json};
 
 use crate::cli::{self, run};
 
 const ARN: &str = "arn:aws:eks:eu-west-1:111122223333:cluster/main";
 const HOST: &str = "https://0A1B.gr7.eu-west-1.eks.amazonaws.com";
-const AWS: &str =
-    "provider \"aws\" {\nregion = \"eu-west-1\"\nallowed_account_ids = [\"111122223333\"]\n}\n";
-const FROM_OUTPUT: &str = r#"
-data "terraform_remote_state" "a" {
-  backend = "local"
-  config  = { path = "../a/terraform.tfstate" }
-}
-provider "kubernetes" { host = data.terraform_remote_state.a.outputs.OUTPUT }
-"#;
+const AWS: &str = indoc! {r#"
+    provider "aws" {
+    region = "eu-west-1"
+    allowed_account_ids = ["111122223333"]
+    }
+"#};
+const FROM_OUTPUT: &str = indoc! {r#"
+
+    data "terraform_remote_state" "a" {
+      backend = "local"
+      config  = { path = "../a/terraform.tfstate" }
+    }
+    provider "kubernetes" { host = data.terraform_remote_state.a.outputs.OUTPUT }
+"#};
 
 fn resource(address: &str, instance: Value) -> Value {
     let (mode, address) = match address.strip_prefix("data.") {
@@ -27,7 +33,7 @@ fn resource(address: &str, instance: Value) -> Value {
     let (provider, _) = resource_type.split_once('_').unwrap();
     json!({
         "mode": mode, "type": resource_type, "name": name, "instances": [instance],
-        "provider": format!("provider[\"registry.terraform.io/hashicorp/{provider}\"]"),
+        "provider": format!(r#"provider["registry.terraform.io/hashicorp/{provider}"]"#),
     })
 }
 
@@ -65,7 +71,11 @@ fn workspace(provider: &str) -> Example {
         cluster_row("data.aws_eks_cluster.main"),
     ];
     write_state(&workspace, "b", &rows, json!({}));
-    let block = "resource \"kubernetes_namespace\" \"shop\" {\nmetadata { name = \"shop\" }\n}\n";
+    let block = indoc! {r#"
+        resource "kubernetes_namespace" "shop" {
+        metadata { name = "shop" }
+        }
+    "#};
     workspace.write("b/main.tf", format!("{AWS}{provider}\n{block}"));
     workspace
 }
@@ -83,8 +93,9 @@ fn cluster(label: &str, name: &str) -> String {
 
 #[test]
 fn each_proof_of_an_endpoint_puts_the_objects_into_the_cluster() {
-    let from_data = "data \"aws_eks_cluster\" \"main\" { name = \"main\" }\n\
-                     provider \"kubernetes\" { host = data.aws_eks_cluster.main.endpoint }";
+    let from_data = indoc! {r#"
+        data "aws_eks_cluster" "main" { name = "main" }
+        provider "kubernetes" { host = data.aws_eks_cluster.main.endpoint }"#};
     for (provider, expected) in [
         (&*FROM_OUTPUT.replace("OUTPUT", "host"), true),
         (&FROM_OUTPUT.replace("OUTPUT", "secret"), true),
@@ -98,7 +109,7 @@ fn each_proof_of_an_endpoint_puts_the_objects_into_the_cluster() {
             "{provider}"
         );
     }
-    let declared = workspace("provider \"kubernetes\" {}");
+    let declared = workspace(r#"provider "kubernetes" {}"#);
     assert!(!destroys_namespace(&declared, ""));
     let settings = format!("stack \"b\" {{ scopes = {{ kubernetes = \"{ARN}\" }} }}\n");
     declared.write("gantrycd.hcl", settings);
@@ -108,7 +119,12 @@ fn each_proof_of_an_endpoint_puts_the_objects_into_the_cluster() {
 #[test]
 fn a_cluster_with_a_new_name_or_address_loses_its_objects() {
     let workspace = workspace(&FROM_OUTPUT.replace("OUTPUT", "host"));
-    let moved = "moved {\nfrom = aws_eks_cluster.main\nto = aws_eks_cluster.new\n}\n";
+    let moved = indoc! {"
+        moved {
+        from = aws_eks_cluster.main
+        to = aws_eks_cluster.new
+        }
+    "};
     for (blocks, expected) in [
         (cluster("main", "main"), false),
         (cluster("main", "next"), true),
@@ -143,7 +159,7 @@ fn a_stored_state_links_the_output_without_the_address() {
     );
     assert!(destroys_namespace(
         &workspace,
-        "resource \"aws_vpc\" \"v\" {}"
+        r#"resource "aws_vpc" "v" {}"#
     ));
 }
 
@@ -167,7 +183,7 @@ fn a_sensitive_name_of_a_removed_parent_is_a_gap() {
     workspace.write("b/main.tf", format!("{AWS}{block}"));
     let gap = "whose parent's name is marked sensitive in the state (`aws_iam_role_policy.p` in \
         stack `b`)";
-    for (blocks, expected) in [("", true), ("resource \"aws_iam_role\" \"ci\" {}", false)] {
+    for (blocks, expected) in [("", true), (r#"resource "aws_iam_role" "ci" {}"#, false)] {
         workspace.write("a/main.tf", format!("{AWS}{blocks}"));
         let checked = run(workspace.root(), &["check"]);
         let text = checked.out + &checked.err;

@@ -2,35 +2,38 @@
 
 use gantrycd_support::example::Example;
 use gantrycd_support::terraform::write_files;
+use indoc::indoc;
 
 use super::{json, run};
 
-const FILES: &str = r#"
-#- net/main.tf
-terraform {
-  backend "s3" {}
-}
-variable "name" {}
-variable "token" {}
-resource "aws_s3_bucket" "b" { bucket = var.name }
-#- net/env/dev/backend.tfvars
-bucket     = "states"
-key        = "dev"
-secret_key = "not-a-real-secret"
-#- net/env/dev/values.tfvars
-name = "files"
-#- net/env/prod/backend.tfvars
-bucket = "states"
-key    = "prod"
-#- net/env/prod/values.tfvars
-name = "files"
-"#;
+const FILES: &str = indoc! {r#"
 
-const BLOCK: &str = r#"stack "net" {
-  backend_files = ["env/*/backend.tfvars"]
-  var_files     = ["env/*/values.tfvars"]
-}
-"#;
+    #- net/main.tf
+    terraform {
+      backend "s3" {}
+    }
+    variable "name" {}
+    variable "token" {}
+    resource "aws_s3_bucket" "b" { bucket = var.name }
+    #- net/env/dev/backend.tfvars
+    bucket     = "states"
+    key        = "dev"
+    secret_key = "not-a-real-secret"
+    #- net/env/dev/values.tfvars
+    name = "files"
+    #- net/env/prod/backend.tfvars
+    bucket = "states"
+    key    = "prod"
+    #- net/env/prod/values.tfvars
+    name = "files"
+"#};
+
+const BLOCK: &str = indoc! {r#"
+    stack "net" {
+      backend_files = ["env/*/backend.tfvars"]
+      var_files     = ["env/*/values.tfvars"]
+    }
+"#};
 
 fn workspace() -> Example {
     let workspace = Example::empty();
@@ -158,8 +161,13 @@ fn its_settings_pass_check_when_directories_share_only_some_environments() {
         {
             workspace.write(
                 &format!("live/{name}/main.tf"),
-                "terraform {\n  backend \"gcs\" {}\n}\nvariable \"name\" {}\n\
-                 resource \"google_storage_bucket\" \"b\" { name = var.name }\n",
+                indoc! {r#"
+                    terraform {
+                      backend "gcs" {}
+                    }
+                    variable "name" {}
+                    resource "google_storage_bucket" "b" { name = var.name }
+                "#},
             );
             for (environment, file) in [("dev", "dev"), (second, "production")] {
                 workspace.write(

@@ -7,11 +7,16 @@ mod own_files;
 mod states;
 
 use gantrycd_support::example::Example;
+use indoc::indoc;
 use serde_json::Value;
 
 use crate::cli::{json, run};
 
-const BUCKET: &str = "resource \"aws_s3_bucket\" \"b\" {\n  bucket = \"files-one\"\n}\n";
+const BUCKET: &str = indoc! {r#"
+    resource "aws_s3_bucket" "b" {
+      bucket = "files-one"
+    }
+"#};
 const PROVIDER: &str = "registry.terraform.io/hashicorp/aws";
 const DUPLICATE: [&str; 2] = ["duplicate-identity"; 2];
 
@@ -25,7 +30,7 @@ pub(crate) fn state(lineage: &str) -> String {
         "version": 4, "serial": 1, "lineage": lineage,
         "resources": [{
             "mode": "managed", "type": "aws_s3_bucket", "name": "b",
-            "provider": format!("provider[\"{PROVIDER}\"]"),
+            "provider": format!(r#"provider["{PROVIDER}"]"#),
             "instances": [{ "attributes": attributes() }],
         }],
     });

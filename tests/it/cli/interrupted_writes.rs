@@ -11,6 +11,7 @@ use std::process::Command;
 
 use gantrycd_support::example::Example;
 use gantrycd_support::tools;
+use indoc::indoc;
 
 use crate::cli::inputs::{state, two_stacks};
 use crate::cli::{binary, run};
@@ -115,8 +116,11 @@ fn a_stored_state_is_replaced_completely_or_not_at_all() {
 #[ignore = "needs strace"]
 fn source_files_are_fixed_completely_or_not_at_all() {
     let workspace = two_stacks();
-    let text =
-        "resource \"aws_vpc\" \"v\" {\n  tags = { \"gantrycd:resource-identity\" = null }\n}\n";
+    let text = indoc! {r#"
+        resource "aws_vpc" "v" {
+          tags = { "gantrycd:resource-identity" = null }
+        }
+    "#};
     workspace.write("a/vpc.tf", text);
     workspace.write("b/vpc.tf", text);
     assert_loses_nothing(&workspace, &["check", "--fix", "--quiet"]);

@@ -2,6 +2,7 @@
 
 use gantrycd_support::example::Example;
 use gantrycd_support::large_inputs::{LARGE_INPUTS, LargeInput, repeat};
+use indoc::{formatdoc, indoc};
 use serde_json::Value;
 
 use super::{json, run};
@@ -99,14 +100,18 @@ fn explain_names_the_limit() {
 fn an_instance_beyond_a_limit_is_not_destroyed() {
     let destroys = |count: &str| {
         let example = named("file of 9 MiB");
-        let block = format!("resource \"aws_s3_bucket\" \"b\" {{\n  count = {count}\n}}\n");
+        let block = formatdoc! {r#"
+            resource "aws_s3_bucket" "b" {{
+              count = {count}
+            }}
+        "#};
         example.write("b/main.tf", block);
         findings(&example).iter().any(|it| it["harm"] == "destroys")
     };
-    assert!(destroys("try(file(\"main.tf\") + 1, 0)"));
+    assert!(destroys(r#"try(file("main.tf") + 1, 0)"#));
     for count in [
         "1e12",
-        "try(length(file(\"../c/text\")), 0)",
+        r#"try(length(file("../c/text")), 0)"#,
         "can(setproduct(range(1000), range(1000))) ? 1 : 0",
         "length(try(setproduct(range(1000), range(1000)), []))",
         "length([for it in setproduct(range(1000), range(1000)) : it if it[0] + it[1] == 0])",
@@ -118,9 +123,12 @@ fn an_instance_beyond_a_limit_is_not_destroyed() {
 #[test]
 fn a_cycle_is_no_limit() {
     let example = named("fileset of 1,100 files");
-    let block = "resource \"aws_s3_bucket\" \"b\" {\n  bucket = \
-                 \"${aws_s3_bucket.b.bucket}${aws_s3_bucket.b.bucket}\"\n  tags = { \
-                 \"gantrycd:resource-identity-realm\" = aws_s3_bucket.b.bucket }\n}\n";
+    let block = indoc! {r#"
+        resource "aws_s3_bucket" "b" {
+          bucket = "${aws_s3_bucket.b.bucket}${aws_s3_bucket.b.bucket}"
+          tags = { "gantrycd:resource-identity-realm" = aws_s3_bucket.b.bucket }
+        }
+    "#};
     example.write("c/main.tf", block);
     assert_eq!(messages(&findings(&example), "analysis-limit"), [""; 0]);
 }
@@ -131,12 +139,21 @@ fn a_cycle_is_no_limit() {
 fn instances_that_select_their_part_of_a_large_value_stay_within_the_limits() {
     let example = named("chain of 70 locals");
     let entries = repeat(4000, |it| format!("k{it} = \"r\"\n"));
-    let blocks = format!(
-        "locals {{\n  all = {{\n{entries}last = \"a/b\"\n}}\n}}\nresource \"aws_vpc\" \"v\" {{\n  \
-         for_each = local.all\n  name = lookup(local.all, each.key, \"\")\n}}\nresource \
-         \"aws_subnet\" \"s\" {{\n  for_each = local.all\n  tags = {{ \
-         \"gantrycd:resource-identity-realm\" = aws_vpc.v[each.key].name }}\n}}\n"
-    );
+    let blocks = formatdoc! {r#"
+        locals {{
+          all = {{
+        {entries}last = "a/b"
+        }}
+        }}
+        resource "aws_vpc" "v" {{
+          for_each = local.all
+          name = lookup(local.all, each.key, "")
+        }}
+        resource "aws_subnet" "s" {{
+          for_each = local.all
+          tags = {{ "gantrycd:resource-identity-realm" = aws_vpc.v[each.key].name }}
+        }}
+    "#};
     example.write("c/main.tf", blocks);
     let findings = findings(&example);
     assert_eq!(messages(&findings, "analysis-limit"), [""; 0]);
@@ -148,10 +165,17 @@ fn too_deep_files_name_the_limit() {
     for levels in [200, 5000] {
         let nested = "[".repeat(levels) + &"]".repeat(levels);
         for (path, text) in [
-            ("deep/main.tf", format!("locals {{\n  a = {nested}\n}}\n")),
+            (
+                "deep/main.tf",
+                formatdoc! {"
+                    locals {{
+                      a = {nested}
+                    }}
+                "},
+            ),
             (
                 "deep/main.tf.json",
-                format!("{{\"locals\": {{\"a\": {nested}}}}}"),
+                format!(r#"{{"locals": {{"a": {nested}}}}}"#),
             ),
             (".github/settings.yml", format!("environments: {nested}\n")),
             (".github/workflows/apply.yml", format!("jobs: {nested}\n")),

@@ -2,6 +2,7 @@
 //! available.
 
 use gantrycd_support::example::Example;
+use indoc::indoc;
 use serde_json::Value;
 
 use crate::cli::{json, run};
@@ -12,7 +13,7 @@ fn write_unfetched(workspace: &Example, name: &str, account: &str, blocks: &str)
     workspace
         .stack(name)
         .s3_backend(name)
-        .aws_provider(&["region = \"eu-west-1\"", &accounts])
+        .aws_provider(&[r#"region = "eu-west-1""#, &accounts])
         .blocks(&format!("{blocks}\n"))
         .write();
 }
@@ -33,12 +34,7 @@ fn with_parameter(reader_account: &str, name: &str) -> Example {
         reader_account,
         &format!("variable \"env\" {{}}\ndata {block}"),
     );
-    write_unfetched(
-        &workspace,
-        "c",
-        "",
-        "resource \"aws_sqs_queue\" \"jobs\" {}",
-    );
+    write_unfetched(&workspace, "c", "", r#"resource "aws_sqs_queue" "jobs" {}"#);
     workspace
 }
 
@@ -118,11 +114,19 @@ fn links_in_both_directions_are_no_cycle() {
     let workspace = with_parameter("\"111122223333\"", "/shop/db");
     workspace.write(
         "b/more.tf",
-        "resource \"aws_ssm_parameter\" \"url\" {\n  name = \"/shop/url\"\n}\n",
+        indoc! {r#"
+            resource "aws_ssm_parameter" "url" {
+              name = "/shop/url"
+            }
+        "#},
     );
     workspace.write(
         "z/more.tf",
-        "data \"aws_ssm_parameter\" \"url\" {\n  name = \"/shop/url\"\n}\n",
+        indoc! {r#"
+            data "aws_ssm_parameter" "url" {
+              name = "/shop/url"
+            }
+        "#},
     );
     assert_eq!(list_links(&workspace), ["b z named", "z b named"]);
     assert_eq!(run(workspace.root(), &["check"]).code, Some(0));

@@ -3,6 +3,7 @@
 
 use gantrycd_support::example::Example;
 use gantrycd_support::states::bucket;
+use indoc::{formatdoc, indoc};
 use serde_json::Value;
 
 use super::{json, run};
@@ -34,19 +35,20 @@ fn text_has_one_report_for_an_object() {
     let (report, summary) = out.split_once("\n\n").unwrap();
     assert_eq!(
         report,
-        r#"error[duplicate-identity]: This bucket is also managed by stack `logs01`
- --> logs00/main.tf:1:1
-  |
-1 | resource "aws_s3_bucket" "b" {}
-  | ^^^^^^^^^^^^^^^^^^^^^^^^^^^^
-  |
- --> logs01/main.tf:1:1
-  |
-1 | resource "aws_s3_bucket" "b" {}
-  | ---------------------------- `aws_s3_bucket.b` manages it too
-  = note: the shared ID is `arn:aws:s3:::logs`
-  = note: they overwrite each other's changes
-  = help: merge settings into stack `logs01`, then replace the block in stack `logs00` (and duplicated attachments) with a `removed` block that sets `lifecycle { destroy = false }`"#
+        indoc! {r#"
+            error[duplicate-identity]: This bucket is also managed by stack `logs01`
+             --> logs00/main.tf:1:1
+              |
+            1 | resource "aws_s3_bucket" "b" {}
+              | ^^^^^^^^^^^^^^^^^^^^^^^^^^^^
+              |
+             --> logs01/main.tf:1:1
+              |
+            1 | resource "aws_s3_bucket" "b" {}
+              | ---------------------------- `aws_s3_bucket.b` manages it too
+              = note: the shared ID is `arn:aws:s3:::logs`
+              = note: they overwrite each other's changes
+              = help: merge settings into stack `logs01`, then replace the block in stack `logs00` (and duplicated attachments) with a `removed` block that sets `lifecycle { destroy = false }`"#}
     );
     assert!(
         summary.starts_with("1 error, 0 warnings, 0 notes in 2 stacks"),
@@ -178,10 +180,13 @@ fn a_report_tries_a_limited_number_of_fixes_in_one_file() {
     );
     let blocks =
         String::from_iter((0..40).map(|n| format!("resource \"aws_s3_bucket\" \"b{n}\" {{}}\n")));
-    let fixture = gantrycd_support::fixture::Fixture::new(&format!(
-        "#- a/main.tf\nprovider \"aws\" {{}}\n#- a/terraform.tfstate\n{rows}\
-         #- b/main.tf\n{blocks}#- b/terraform.tfstate\n{rows}"
-    ));
+    let fixture = gantrycd_support::fixture::Fixture::new(&formatdoc! {r#"
+        #- a/main.tf
+        provider "aws" {{}}
+        #- a/terraform.tfstate
+        {rows}#- b/main.tf
+        {blocks}#- b/terraform.tfstate
+        {rows}"#});
     let snapshot = fixture.snapshot();
     let findings = gantrycd_checks::run(&snapshot, &Default::default());
     assert_eq!(

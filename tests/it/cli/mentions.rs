@@ -6,6 +6,7 @@ use std::path::Path;
 
 use gantrycd_support::example::Example;
 use gantrycd_support::tools::wait_until_cacheable;
+use indoc::indoc;
 use serde_json::Value;
 
 use crate::cli::{binary, json, run};
@@ -27,7 +28,7 @@ fn state() -> String {
     let marks = json!([[{"type": "get_attr", "value": "kms_key_arn"}]]);
     let function = json!({
         "mode": "managed", "type": "aws_lambda_function", "name": "web",
-        "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+        "provider": r#"provider["registry.terraform.io/hashicorp/aws"]"#,
         "instances": [{"attributes": attributes, "sensitive_attributes": marks}],
     });
     let outputs = json!({"key": {"value": KEY}, "url": {"value": "https://not-a-real-secret"}});
@@ -39,7 +40,12 @@ fn workspace_with_inventory() -> Example {
     let workspace = Example::empty();
     workspace.write(
         "web/main.tf",
-        "terraform {\n  backend \"s3\" {}\n}\nresource \"aws_lambda_function\" \"web\" {}\n",
+        indoc! {r#"
+            terraform {
+              backend "s3" {}
+            }
+            resource "aws_lambda_function" "web" {}
+        "#},
     );
     workspace.write("saved", state());
     let done = run(workspace.root(), &["import-state", "web", "saved"]);
@@ -254,7 +260,7 @@ fn state_with_password(password: &str) -> String {
                 };
                 json!({
                     "mode": "managed", "type": resource_type, "name": format!("r{number}"),
-                    "provider": format!("provider[\"{provider}\"]"),
+                    "provider": format!(r#"provider["{provider}"]"#),
                     "instances": [{"attributes": attributes, "sensitive_attributes": marks}],
                 })
             });
@@ -267,7 +273,14 @@ fn state_with_password(password: &str) -> String {
 fn an_inventory_does_not_depend_on_a_password() {
     let store = |password| {
         let workspace = Example::empty();
-        workspace.write("web/main.tf", "terraform {\n  backend \"s3\" {}\n}\n");
+        workspace.write(
+            "web/main.tf",
+            indoc! {r#"
+                terraform {
+                  backend "s3" {}
+                }
+            "#},
+        );
         workspace.write("saved", state_with_password(password));
         let done = run(workspace.root(), &["import-state", "web", "saved"]);
         assert_eq!(done.code, Some(0), "{done:?}");

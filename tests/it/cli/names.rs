@@ -11,6 +11,7 @@ use gantrycd_support::example::Example;
 use gantrycd_support::names::{AWKWARD_NAMES, assert_names_stay_text, assert_no_commands};
 use gantrycd_support::test_editor::{FileEvents, TestEditor, range};
 use gantrycd_support::tools::full_or;
+use indoc::{formatdoc, indoc};
 use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use pulldown_cmark::{Event, Options, Parser, Tag};
 use serde_json::{Value, json};
@@ -18,60 +19,63 @@ use serde_json::{Value, json};
 use crate::cli::{binary, run, take_warning};
 
 /// `NAME` stands for a string with the name, `STATE` for the path of the owner's state.
-const OWNER: &str = r#"
-terraform {
-  backend "local" {}
-}
-provider "aws" {
-  default_tags { tags = { "gantrycd:resource-identity-realm" = "live" } }
-}
-provider "aws" {
-  alias = "malformed"
-  default_tags { tags = { "gantrycd:resource-identity" = NAME, "gantrycd:resource-identity-realm" = NAME } }
-}
-locals { tags = { "gantrycd:resource-identity" = NAME } }
-resource "aws_sqs_queue" "kept" { tags = local.tags }
-resource "aws_sqs_queue" "many" {
-  for_each = toset([NAME, "b"])
-  tags     = { "gantrycd:resource-identity" = each.key, "gantrycd:resource-identity-realm" = NAME }
-}
-resource "aws_route" "untaggable" { tags = { "gantrycd:resource-identity" = NAME } }
-# gantrycd:resource-identity: ignore=NAME
-resource "aws_vpc" "new" { provider = aws.malformed }
-# gantrycd:resource-identity: ignore=true
-resource "aws_vpc" NAME {}
-output "described" {
-  value       = 1
-  description = NAME
-}
-"#;
+const OWNER: &str = indoc! {r#"
 
-const READER: &str = r#"
-terraform {
-  backend "s3" {}
-}
-data "terraform_remote_state" "owner" {
-  backend = "local"
-  config  = { path = STATE }
-}
-locals {
-  deleted   = data.terraform_remote_state.owner.outputs[NAME]
-  described = data.terraform_remote_state.owner.outputs.described
-}
-resource "aws_sqs_queue" "kept" {
-  tags = { "gantrycd:resource-identity" = NAME, "gantrycd:resource-identity-realm" = "live" }
-}
-resource "aws_sqs_queue" "gone" {
-  tags = { "gantrycd:resource-identity" = NAME, "gantrycd:resource-identity-realm" = "old" }
-}
-"#;
+    terraform {
+      backend "local" {}
+    }
+    provider "aws" {
+      default_tags { tags = { "gantrycd:resource-identity-realm" = "live" } }
+    }
+    provider "aws" {
+      alias = "malformed"
+      default_tags { tags = { "gantrycd:resource-identity" = NAME, "gantrycd:resource-identity-realm" = NAME } }
+    }
+    locals { tags = { "gantrycd:resource-identity" = NAME } }
+    resource "aws_sqs_queue" "kept" { tags = local.tags }
+    resource "aws_sqs_queue" "many" {
+      for_each = toset([NAME, "b"])
+      tags     = { "gantrycd:resource-identity" = each.key, "gantrycd:resource-identity-realm" = NAME }
+    }
+    resource "aws_route" "untaggable" { tags = { "gantrycd:resource-identity" = NAME } }
+    # gantrycd:resource-identity: ignore=NAME
+    resource "aws_vpc" "new" { provider = aws.malformed }
+    # gantrycd:resource-identity: ignore=true
+    resource "aws_vpc" NAME {}
+    output "described" {
+      value       = 1
+      description = NAME
+    }
+"#};
 
-const WORKFLOW: &str = r#"
-jobs:
-  deploy:
-    environment: NAME
-    env: { TF_VAR_realm: "${{ vars.REALM }}" }
-"#;
+const READER: &str = indoc! {r#"
+
+    terraform {
+      backend "s3" {}
+    }
+    data "terraform_remote_state" "owner" {
+      backend = "local"
+      config  = { path = STATE }
+    }
+    locals {
+      deleted   = data.terraform_remote_state.owner.outputs[NAME]
+      described = data.terraform_remote_state.owner.outputs.described
+    }
+    resource "aws_sqs_queue" "kept" {
+      tags = { "gantrycd:resource-identity" = NAME, "gantrycd:resource-identity-realm" = "live" }
+    }
+    resource "aws_sqs_queue" "gone" {
+      tags = { "gantrycd:resource-identity" = NAME, "gantrycd:resource-identity-realm" = "old" }
+    }
+"#};
+
+const WORKFLOW: &str = indoc! {r#"
+
+    jobs:
+      deploy:
+        environment: NAME
+        env: { TF_VAR_realm: "${{ vars.REALM }}" }
+"#};
 
 /// The owner has no block for `gone`, so its next apply destroys an object of the reader.
 fn state(name: &str) -> String {
@@ -79,7 +83,7 @@ fn state(name: &str) -> String {
         let tags = json!({ "gantrycd:resource-identity": name, "gantrycd:resource-identity-realm": realm });
         json!({
             "mode": "managed", "type": "aws_sqs_queue", "name": label,
-            "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+            "provider": r#"provider["registry.terraform.io/hashicorp/aws"]"#,
             "instances": [{ "index_key": key, "attributes": { "tags": tags, "tags_all": tags } }],
         })
     };
@@ -122,10 +126,15 @@ fn workspace() -> (Example, Vec<String>) {
     }
     let names = Vec::from_iter(AWKWARD_NAMES.iter().map(|name| string_literal(name)));
     let (name, names) = (&names[1], names.join(", "));
-    let globs = format!("[{name}, \"a`[Z](e.example)\"]");
+    let globs = format!(r#"[{name}, "a`[Z](e.example)"]"#);
     write(
         "gantrycd.hcl".into(),
-        format!("checks {{\n  bare-null = {{ exclude = {globs} }}\n}}\nexclude = [[{names}]]\n"),
+        formatdoc! {"
+            checks {{
+              bare-null = {{ exclude = {globs} }}
+            }}
+            exclude = [[{names}]]
+        "},
     );
     write(
         ".github/settings.hcl".into(),

@@ -3,6 +3,7 @@
 
 use gantrycd_support::example::Example;
 use gantrycd_support::terraform::write_files;
+use indoc::{formatdoc, indoc};
 
 use super::{json, run};
 
@@ -13,45 +14,50 @@ fn workspace(files: &str) -> Example {
 }
 
 fn backend(key: &str) -> String {
-    format!(
-        "terraform {{\n  backend \"s3\" {{\n    bucket = \"b\"\n    key = \"{key}\"\n  }}\n}}\n"
-    )
+    formatdoc! {r#"
+        terraform {{
+          backend "s3" {{
+            bucket = "b"
+            key = "{key}"
+          }}
+        }}
+    "#}
 }
 
 fn reader(name: &str, key: &str) -> String {
-    format!(
-        "data \"terraform_remote_state\" \"{name}\" {{\n  backend = \"s3\"\n  \
-         config = {{ bucket = \"b\", key = \"{key}\" }}\n}}\n"
-    )
+    formatdoc! {r#"
+        data "terraform_remote_state" "{name}" {{
+          backend = "s3"
+          config = {{ bucket = "b", key = "{key}" }}
+        }}
+    "#}
 }
 
 #[test]
 fn status_names_the_next_command_of_each_stack() {
-    let workspace = workspace(&format!(
-        r#"
-#- complete/main.tf
-{0}
-#- done/terraform.tfstate
-{{"version": 4, "resources": []}}
-#- envs/main.tf
-{0}locals {{ name = terraform.workspace }}
-#- it's local/main.tf
-provider "aws" {{}}
-resource "aws_vpc" "v" {{}}
-#- partial/main.tf
-terraform {{
-  backend "s3" {{ key = var.key }}
-}}
-#- tagged/main.tf
-terraform {{
-  cloud {{
-    organization = "o"
-    workspaces {{ tags = ["t"] }}
-  }}
-}}
-"#,
-        backend("k")
-    ));
+    let workspace = workspace(&formatdoc! {r#"
+
+        #- complete/main.tf
+        {0}
+        #- done/terraform.tfstate
+        {{"version": 4, "resources": []}}
+        #- envs/main.tf
+        {0}locals {{ name = terraform.workspace }}
+        #- it's local/main.tf
+        provider "aws" {{}}
+        resource "aws_vpc" "v" {{}}
+        #- partial/main.tf
+        terraform {{
+          backend "s3" {{ key = var.key }}
+        }}
+        #- tagged/main.tf
+        terraform {{
+          cloud {{
+            organization = "o"
+            workspaces {{ tags = ["t"] }}
+          }}
+        }}
+    "#, backend("k")});
     let status = run(workspace.root(), &["status"]).out;
     assert!(status.contains("--all-workspaces`\n  same for 1 more stack:\n    tagged\n"));
     let steps = status
@@ -109,7 +115,11 @@ fn the_address_of_a_state_has_no_credentials() {
         let value = value.replace("SECRET", "not-a-real-secret");
         workspace.write(
             "main.tf",
-            format!("terraform {{\n  backend \"{kind}\" {{ {name} = \"{value}\" }}\n}}\n"),
+            formatdoc! {r#"
+                terraform {{
+                  backend "{kind}" {{ {name} = "{value}" }}
+                }}
+            "#},
         );
         let status = json(&run(workspace.root(), &["status", "--format", "json"]));
         assert_eq!(status["stacks"][0]["backend"]["address"].as_str(), expected);
@@ -118,16 +128,15 @@ fn the_address_of_a_state_has_no_credentials() {
 
 #[test]
 fn the_advice_for_a_generator_leads_to_a_state() {
-    let workspace = workspace(
-        r#"
-#- atmos.yaml
-#- stacks/dev.yaml
-#- components/vpc/main.tf
-resource "aws_vpc" "v" {}
-#- pulled.txt
-{"version": 4, "serial": 1, "lineage": "l", "resources": []}
-"#,
-    );
+    let workspace = workspace(indoc! {r#"
+
+        #- atmos.yaml
+        #- stacks/dev.yaml
+        #- components/vpc/main.tf
+        resource "aws_vpc" "v" {}
+        #- pulled.txt
+        {"version": 4, "serial": 1, "lineage": "l", "resources": []}
+    "#});
     for command in [
         &["check"][..],
         &["status"],
@@ -168,20 +177,18 @@ resource "aws_vpc" "v" {}
 
 #[test]
 fn affected_names_each_file_that_it_cannot_place() {
-    let workspace = workspace(&format!(
-        r#"
-#- app/main.tf
-{}variable "kind" {{}}
-module "m" {{ source = "../modules/${{var.kind}}" }}
-#- app/prod.conf
-key = "x"
-#- env/prod.tfvars
-size = 2
-#- modules/queue/main.tf
-resource "aws_sqs_queue" "q" {{}}
-"#,
-        backend("app")
-    ));
+    let workspace = workspace(&formatdoc! {r#"
+
+        #- app/main.tf
+        {}variable "kind" {{}}
+        module "m" {{ source = "../modules/${{var.kind}}" }}
+        #- app/prod.conf
+        key = "x"
+        #- env/prod.tfvars
+        size = 2
+        #- modules/queue/main.tf
+        resource "aws_sqs_queue" "q" {{}}
+    "#, backend("app")});
     for (file, stacks, advice) in [
         ("env/prod.tfvars", "", "`var_files`"),
         ("env/deleted.tfvars.json", "", "`var_files`"),

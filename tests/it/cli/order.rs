@@ -2,24 +2,26 @@
 //! Markdown summary.
 
 use gantrycd_support::example::Example;
+use indoc::indoc;
 use serde_json::Value;
 
 use super::{Run, json, run};
 
 const AWS: &str = "registry.terraform.io/hashicorp/aws";
 const TITLE: &str = "Apply stack `web` first: it still uses this zone";
-const READER: &str = r#"
-data "terraform_remote_state" "dns" {
-  backend = "local"
-  config  = { path = "../dns/terraform.tfstate" }
-}
-"#;
+const READER: &str = indoc! {r#"
+
+    data "terraform_remote_state" "dns" {
+      backend = "local"
+      config  = { path = "../dns/terraform.tfstate" }
+    }
+"#};
 
 fn state(name: &str, resource: Option<(&str, Value)>) -> String {
     let resources = resource.map(|(resource_type, attributes)| {
         json!({
             "mode": "managed", "type": resource_type, "name": "x",
-            "provider": format!("provider[\"{AWS}\"]"), "instances": [{ "attributes": attributes }],
+            "provider": format!(r#"provider["{AWS}"]"#), "instances": [{ "attributes": attributes }],
         })
     });
     let resources = Vec::from_iter(resources);

@@ -4,6 +4,7 @@ use std::os::unix::fs::symlink;
 
 use gantrycd_support::example::Example;
 use gantrycd_support::terraform::write_files;
+use indoc::{formatdoc, indoc};
 
 use super::{Run, json, run};
 
@@ -32,8 +33,8 @@ const TERRAGRUNT_FUNCTIONS: [&str; 2] = [
 const DATA: [(&str, &str); 4] = [
     ("name", "planted"),
     ("planted", ""),
-    ("values.tfvars", "name = \"planted\""),
-    ("values.hcl", "locals { name = \"planted\" }"),
+    ("values.tfvars", r#"name = "planted""#),
+    ("values.hcl", r#"locals { name = "planted" }"#),
 ];
 
 /// Each directory from the view of a stack, and whether its files are read.
@@ -64,9 +65,11 @@ fn disk() -> Example {
 
 fn buckets(names: &[String]) -> String {
     let blocks = names.iter().enumerate().map(|(index, name)| {
-        format!(
-            "resource \"aws_s3_bucket\" \"b{index}\" {{\n  bucket = \"${{{name}}}-{index}\"\n}}\n"
-        )
+        formatdoc! {r#"
+            resource "aws_s3_bucket" "b{index}" {{
+              bucket = "${{{name}}}-{index}"
+            }}
+        "#}
     });
     "provider \"aws\" { region = \"eu-west-1\" }\n".to_owned() + &String::from_iter(blocks)
 }
@@ -111,7 +114,12 @@ fn functions_of_terragrunt_read_only_the_repository() {
         let inputs = format!("inputs = {{ names = [{}] }}\n", names.join(", "));
         disk.write("repository/infra/a/terragrunt.hcl", inputs);
         let uses = Vec::from_iter((0..names.len()).map(|it| format!("var.names[{it}]")));
-        let module = buckets(&uses) + "variable \"names\" {\n  type = list(string)\n}\n";
+        let module = buckets(&uses)
+            + indoc! {r#"
+                variable "names" {
+                  type = list(string)
+                }
+            "#};
         disk.write("repository/infra/a/main.tf", module);
         assert_coverage(&disk, names.len(), is_read, "a/terragrunt.hcl");
     }
@@ -124,7 +132,7 @@ fn fileset_follows_no_link_out_of_the_repository() {
         let link = disk.path(&format!("repository/infra/a/{name}/link"));
         disk.write(&format!("repository/infra/a/{name}/other"), "");
         symlink(format!("../../{name}-link"), link).unwrap();
-        let call = format!("basename(one(fileset({name:?}, \"**/pl*\")))");
+        let call = format!(r#"basename(one(fileset({name:?}, "**/pl*")))"#);
         disk.write("repository/infra/a/main.tf", buckets(&[call]));
         assert_coverage(&disk, 1, is_read, "a/main.tf");
     }
@@ -133,12 +141,13 @@ fn fileset_follows_no_link_out_of_the_repository() {
 #[test]
 fn a_downloaded_module_reads_only_the_repository() {
     let disk = disk();
-    let files = r#"
-#- main.tf
-module "m" { source = "git::https://git.invalid/m.git?ref=v1" }
-#- .terraform/modules/modules.json
-{"Modules": [{"Key": "m", "Source": "git::https://git.invalid/m.git?ref=v1", "Dir": ".terraform/modules/m"}]}
-"#;
+    let files = indoc! {r#"
+
+        #- main.tf
+        module "m" { source = "git::https://git.invalid/m.git?ref=v1" }
+        #- .terraform/modules/modules.json
+        {"Modules": [{"Key": "m", "Source": "git::https://git.invalid/m.git?ref=v1", "Dir": ".terraform/modules/m"}]}
+    "#};
     write_files(&disk.path("repository/infra/a"), files);
     let module = "repository/infra/a/.terraform/modules/m";
     disk.write(&format!("{module}/own"), "planted");

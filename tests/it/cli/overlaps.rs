@@ -3,6 +3,7 @@
 //! `graph`.
 
 use gantrycd_support::example::Example;
+use indoc::indoc;
 use serde_json::Value;
 
 use crate::cli::{json, run};
@@ -36,7 +37,14 @@ fn workspace() -> Example {
         "live/a/main.tf",
         "resource \"google_project_iam_member\" \"x\" {}\n",
     );
-    example.write("live/b/main.tf", "terraform {\n  backend \"gcs\" {}\n}\n");
+    example.write(
+        "live/b/main.tf",
+        indoc! {r#"
+            terraform {
+              backend "gcs" {}
+            }
+        "#},
+    );
     let member = resource(
         "google_project_iam_member",
         &grant(&format!("user:{ADDRESS}")),
@@ -104,7 +112,11 @@ fn workspace_with_inventories() -> Example {
     std::fs::remove_file(example.path("live/a/terraform.tfstate")).unwrap();
     example.write(
         "live/a/backend.tf",
-        "terraform {\n  backend \"gcs\" {}\n}\n",
+        indoc! {r#"
+            terraform {
+              backend "gcs" {}
+            }
+        "#},
     );
     for stack in ["live/a", "live/b"] {
         let imported = run(example.root(), &["import-state", stack, "state.json"]);
@@ -131,7 +143,7 @@ fn an_inventory_has_only_the_hash_of_a_person() {
             "{inventory}"
         );
         let inventory = inventory.replace("\"checksum\"", "\"unused\"");
-        std::fs::write(path, inventory.replace(",\"overlaps\"", "")).unwrap();
+        std::fs::write(path, inventory.replace(r#","overlaps""#, "")).unwrap();
     }
     assert!(
         harms(&example, &[]).is_empty(),

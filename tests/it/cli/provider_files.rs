@@ -2,6 +2,7 @@
 //! apply to the whole process, so each test runs the binary.
 
 use gantrycd_support::example::Example;
+use indoc::indoc;
 
 use super::incidents::read_incident;
 use super::run;
@@ -24,7 +25,13 @@ fn output(workspace: &Example, arguments: &str) -> String {
 fn import_state(workspace: &Example) {
     workspace.write(
         "live/shop/backend.tf",
-        "terraform {\n  backend \"http\" {\n    address = \"https://states.example/shop\"\n  }\n}\n",
+        indoc! {r#"
+            terraform {
+              backend "http" {
+                address = "https://states.example/shop"
+              }
+            }
+        "#},
     );
     output(workspace, &format!("import-state live/shop {STATE}"));
     workspace.remove(STATE);
@@ -37,13 +44,13 @@ fn a_rule_neither_prints_nor_stores_a_value_of_a_state() {
         &workspace,
         STATE,
         "\"enabled\":true",
-        "\"token\":\"planted\"",
+        r#""token":"planted""#,
     );
     workspace.write(
         "live/web/terraform.tfstate",
         workspace.read(STATE).replace("32583117", "0"),
     );
-    edit(&workspace, RULES, "[\"name\"]", "[\"token\"]");
+    edit(&workspace, RULES, r#"["name"]"#, r#"["token"]"#);
     import_state(&workspace);
     assert!(output(&workspace, "check").contains("[same-slot]"));
     assert!(!workspace.read(INVENTORY).contains("planted"));
@@ -66,8 +73,8 @@ fn a_stored_state_without_an_attribute_gives_no_key() {
     edit(
         &workspace,
         RULES,
-        "[\"name\"]",
-        "[\"name\", \"enabled, =false\"]",
+        r#"["name"]"#,
+        r#"["name", "enabled, =false"]"#,
     );
     assert!(!output(&workspace, "check").contains("[same-slot]"));
     let status = output(&workspace, "status");
@@ -90,7 +97,7 @@ fn a_missing_or_unreadable_file_is_a_finding() {
     workspace.write(RULES, b"\0GITCRYPT\0");
     expect_failure("The provider file `rules/flags.json` cannot be read");
     workspace.remove(RULES);
-    expect_failure("There is no provider file \"rules/*.json\"");
+    expect_failure(r#"There is no provider file "rules/*.json""#);
     assert!(output(&workspace, "status").contains("no provider file matches"));
 }
 
@@ -100,7 +107,7 @@ fn the_escapes_of_a_note_are_decoded_but_stay_text() {
     let note = r#""note": "Ask \"caf\u00e9\" \u001b[2J\n::error::x", "role""#;
     workspace.write(RULES, workspace.read(RULES).replacen("\"role\"", note, 1));
     let text = output(&workspace, "check");
-    assert!(text.contains("Ask \"café\""), "{text}");
+    assert!(text.contains(r#"Ask "café""#), "{text}");
     assert!(!text.contains('\u{1b}'), "{text}");
     assert!(
         !text.lines().any(|it| it.trim().starts_with("::")),

@@ -53,7 +53,7 @@ fn states_of_opentofu_with_and_without_terraform_identities() {
 
 fn state(resource_type: &str, instance: &Value) -> String {
     let (provider, _) = resource_type.split_once('_').unwrap();
-    let provider = format!("provider[\"registry.opentofu.org/hashicorp/{provider}\"]");
+    let provider = format!(r#"provider["registry.opentofu.org/hashicorp/{provider}"]"#);
     let resource = json!({
         "mode": "managed", "type": resource_type, "name": "x", "provider": provider,
         "instances": [instance],

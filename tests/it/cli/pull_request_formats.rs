@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use gantrycd_support::example::Example;
 use gantrycd_support::git;
+use indoc::{formatdoc, indoc};
 use serde_json::Value;
 
 use crate::cli::incidents::incidents;
@@ -23,7 +24,14 @@ fn destroy_bucket(workspace: &Example) {
 fn markdown_starts_with_the_harm_and_ends_with_what_was_not_compared() {
     let workspace = workspace();
     destroy_bucket(&workspace);
-    workspace.write("new/main.tf", "terraform {\n  backend \"s3\" {}\n}\n");
+    workspace.write(
+        "new/main.tf",
+        indoc! {r#"
+            terraform {
+              backend "s3" {}
+            }
+        "#},
+    );
     let markdown = check(&workspace, "markdown");
     assert!(
         markdown.starts_with("## gantrycd-ls: the next apply breaks or conflicts with 1 stack\n"),
@@ -83,11 +91,11 @@ fn long_markdown_fits_into_a_comment_and_keeps_the_harm() {
     let workspace = workspace();
     destroy_bucket(&workspace);
     let block = |number| {
-        format!(
-            "resource \"aws_vpc\" \"v{number}\" {{\n  \
-             tags = {{ \"gantrycd:resource-identity-realm\" = \"{}\" }}\n}}\n",
-            "##[é".repeat(if number == 0 { 30_000 } else { 20 })
-        )
+        formatdoc! {r#"
+            resource "aws_vpc" "v{number}" {{
+              tags = {{ "gantrycd:resource-identity-realm" = "{}" }}
+            }}
+        "#, "##[é".repeat(if number == 0 { 30_000 } else { 20 })}
     };
     let blocks = String::from_iter((0..400).map(block));
     workspace.write("a/main.tf", format!("provider \"aws\" {{}}\n{blocks}"));

@@ -2,6 +2,7 @@
 //! lets more resources be compared.
 
 use gantrycd_support::example::Example;
+use indoc::{formatdoc, indoc};
 
 use crate::cli::{json, run};
 
@@ -12,7 +13,7 @@ fn write_queue(workspace: &Example, name: &str, queue: &str) {
     let key = format!("key = {name:?}");
     workspace
         .stack(name)
-        .backend("s3", &["bucket = \"st\"", &key, "region = \"eu-west-1\""])
+        .backend("s3", &[r#"bucket = "st""#, &key, r#"region = "eu-west-1""#])
         .blocks("provider \"aws\" { region = \"eu-west-1\" }\n")
         .blocks(&queue)
         .write();
@@ -78,10 +79,12 @@ fn the_states_come_first_and_a_step_without_credentials_follows() {
     let step = find_step(&workspace);
     assert_eq!(
         step,
-        "Next step: run `gantrycd-ls refresh --all`\n\
-         Another step (no credentials needed): add this to gantrycd.hcl, filling in your account \
-         IDs\n  stack \"dev/*\" { scopes = { aws = \
-         \"ID_OF_DEV\" } }\n  stack \"prod/*\" { scopes = { aws = \"ID_OF_PROD\" } }\n"
+        indoc! {r#"
+            Next step: run `gantrycd-ls refresh --all`
+            Another step (no credentials needed): add this to gantrycd.hcl, filling in your account IDs
+              stack "dev/*" { scopes = { aws = "ID_OF_DEV" } }
+              stack "prod/*" { scopes = { aws = "ID_OF_PROD" } }
+        "#}
     );
     assert_eq!(paste(&workspace, &step), [5, 0]);
     assert_eq!(
@@ -112,7 +115,7 @@ fn a_block_that_only_reveals_the_next_gap_leads_to_the_next_step() {
     for name in ["dev/api", "dev/web", "prod/api", "prod/web"] {
         let path = format!("{name}/main.tf");
         let text = std::fs::read_to_string(workspace.path(&path)).unwrap();
-        workspace.write(&path, text.replace("{ region = \"eu-west-1\" }", "{}"));
+        workspace.write(&path, text.replace(r#"{ region = "eu-west-1" }"#, "{}"));
     }
     let step = find_step(&workspace);
     let advice = "Another step (no credentials needed): add this to gantrycd.hcl, filling in your \
@@ -128,10 +131,13 @@ fn a_gap_names_its_largest_cause_first() {
     let workspace = Example::empty();
     for (name, count) in [("a", 1), ("z", 3)] {
         write_queue(&workspace, name, &format!("${{var.{name}}}"));
-        let more = format!(
-            "variable \"{name}\" {{}}\nresource \"aws_s3_bucket\" \"b\" {{\n  count = {count}\n  \
-             bucket = \"${{var.{name}}}-${{count.index}}\"\n}}\n"
-        );
+        let more = formatdoc! {r#"
+            variable "{name}" {{}}
+            resource "aws_s3_bucket" "b" {{
+              count = {count}
+              bucket = "${{var.{name}}}-${{count.index}}"
+            }}
+        "#};
         workspace.write(&format!("{name}/more.tf"), more);
     }
     let status = run(workspace.root(), &["status"]).err;
@@ -149,7 +155,11 @@ fn find_backend_advice(workspace: &Example) -> String {
 fn new_backend_arguments_reach_no_stack_that_has_its_address() {
     let workspace = Example::empty();
     for name in ["live/a", "live/b"] {
-        let backend = "terraform {\n  backend \"s3\" { bucket = \"st\" }\n}\n";
+        let backend = indoc! {r#"
+            terraform {
+              backend "s3" { bucket = "st" }
+            }
+        "#};
         workspace.write(&format!("{name}/main.tf"), backend);
     }
     let settings = "stack \"live/*\" { backend_environments = [\"dev\", \"prod\"] }\n";
@@ -175,12 +185,22 @@ fn units_are_asked_for_their_environment_but_for_no_secret() {
     let workspace = Example::empty();
     workspace.write(
         "a/terragrunt.hcl",
-        "remote_state {\n  backend = \"s3\"\n  config = { bucket = get_env(\"ENV\"), key = \"a\" \
-         }\n}\ninputs = { token = get_env(\"API_TOKEN\") }\n",
+        indoc! {r#"
+            remote_state {
+              backend = "s3"
+              config = { bucket = get_env("ENV"), key = "a" }
+            }
+            inputs = { token = get_env("API_TOKEN") }
+        "#},
     );
     workspace.write(
         "a/main.tf",
-        "terraform {\n  backend \"s3\" {}\n}\nresource \"aws_vpc\" \"v\" {}\n",
+        indoc! {r#"
+            terraform {
+              backend "s3" {}
+            }
+            resource "aws_vpc" "v" {}
+        "#},
     );
     let step = find_step(&workspace);
     assert!(
@@ -194,8 +214,14 @@ fn a_block_for_variables_keeps_the_files_of_its_environment() {
     let workspace = Example::empty();
     workspace.write(
         "a/main.tf",
-        "terraform {\n  backend \"s3\" {}\n}\nvariable \"env\" {}\nvariable \"team\" {}\n\
-         resource \"aws_s3_bucket\" \"b\" { bucket = \"${var.team}-${var.env}\" }\n",
+        indoc! {r#"
+            terraform {
+              backend "s3" {}
+            }
+            variable "env" {}
+            variable "team" {}
+            resource "aws_s3_bucket" "b" { bucket = "${var.team}-${var.env}" }
+        "#},
     );
     workspace.write("a/dev.tfbackend", "bucket = \"st\"\nkey = \"a\"\n");
     workspace.write("a/dev.tfvars", "env = \"dev\"\n");
@@ -220,7 +246,14 @@ fn a_step_that_gains_nothing_comes_last_and_names_its_subject() {
     );
 
     let workspace = Example::empty();
-    workspace.write("a/main.tf", "terraform {\n  backend \"local\" {}\n}\n");
+    workspace.write(
+        "a/main.tf",
+        indoc! {r#"
+            terraform {
+              backend "local" {}
+            }
+        "#},
+    );
     workspace.write("a/terraform.tfstate", EMPTY_STATE);
     workspace.write("loose/main.tf", loose);
     let report = run(workspace.root(), &["status"]).err;
@@ -233,7 +266,14 @@ fn status_prints_equal_advice_once() {
     let workspace = two_environments();
     let summary = run(workspace.root(), &["status"]).err;
     assert_eq!(summary.matches("refresh --all").count(), 1, "{summary}");
-    workspace.write("partial/main.tf", "terraform {\n  backend \"s3\" {}\n}\n");
+    workspace.write(
+        "partial/main.tf",
+        indoc! {r#"
+            terraform {
+              backend "s3" {}
+            }
+        "#},
+    );
     let status = run(workspace.root(), &["status"]).out;
     let start = "dev/api: no state; nothing has been fetched from its backend yet: \
                  run `gantrycd-ls refresh dev/api`\n  \
@@ -252,16 +292,17 @@ fn the_gap_of_a_key_names_its_variable() {
     let workspace = Example::empty();
     workspace.write(
         "app/main.tf",
-        r#"provider "aws" {
-  region              = "eu-west-1"
-  allowed_account_ids = ["111122223333"]
-}
-variable "range" { default = "10.0.1.0/24" }
-resource "aws_subnet" "s" {
-  vpc_id     = "vpc-0a0a0a0a"
-  cidr_block = var.range
-}
-"#,
+        indoc! {r#"
+            provider "aws" {
+              region              = "eu-west-1"
+              allowed_account_ids = ["111122223333"]
+            }
+            variable "range" { default = "10.0.1.0/24" }
+            resource "aws_subnet" "s" {
+              vpc_id     = "vpc-0a0a0a0a"
+              cidr_block = var.range
+            }
+        "#},
     );
     for name in ["green", "red"] {
         let path = format!("app/terraform.tfstate.d/{name}/terraform.tfstate");
@@ -270,7 +311,7 @@ resource "aws_subnet" "s" {
     let report = run(workspace.root(), &["status"]).err;
     for part in [
         "may override (var.range)",
-        "variables = { range = \"VALUE\" }",
+        r#"variables = { range = "VALUE" }"#,
     ] {
         assert!(report.contains(part), "{report}");
     }

@@ -7,10 +7,14 @@ use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
 use std::process::{Command, Output, Stdio};
 
 use gantrycd_support::example::Example;
+use indoc::indoc;
 use serde_json::json;
 
-const MALFORMED: &str = "resource \"aws_vpc\" \"v\" {\n  tags = { \
-                         \"gantrycd:resource-identity-realm\" = \"a/b\" }\n}\n";
+const MALFORMED: &str = indoc! {r#"
+    resource "aws_vpc" "v" {
+      tags = { "gantrycd:resource-identity-realm" = "a/b" }
+    }
+"#};
 
 /// The binary with at most `count` threads. The limit does not hold for root, so root takes a user
 /// without other processes. Any other user has too many already.

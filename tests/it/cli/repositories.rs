@@ -7,6 +7,7 @@ use gantrycd_support::example::Example;
 use gantrycd_support::git;
 use gantrycd_support::repositories::*;
 use gantrycd_support::states::bucket;
+use indoc::indoc;
 use serde_json::Value;
 
 use super::{json, run};
@@ -78,15 +79,22 @@ fn settings_count_only_in_their_own_repository() {
     let parent = two_repositories();
     let named = format!(
         "variable \"name\" {{}}\n{}",
-        TOPIC.replace("= \"events\"", "= var.name")
+        TOPIC.replace(r#"= "events""#, "= var.name")
     );
     for name in ["platform", "shop"] {
         add_stack(&parent, &format!("{name}/named"), name, &named);
         add_stack(&parent, &format!("{name}/old"), &format!("old-{name}"), "");
     }
     assert_eq!(findings(&parent, "check"), NOTHING);
-    let settings = "exclude = [\"old\"]\nchecks {\n  duplicate-identity = \"hint\"\n}\n\
-                    stack \"named\" {\n  variables = { name = \"events\" }\n}\n";
+    let settings = indoc! {r#"
+        exclude = ["old"]
+        checks {
+          duplicate-identity = "hint"
+        }
+        stack "named" {
+          variables = { name = "events" }
+        }
+    "#};
     parent.write("shop/gantrycd.hcl", settings);
     let all = [
         "platform/events",
@@ -113,23 +121,29 @@ fn settings_count_only_in_their_own_repository() {
 #[test]
 fn a_key_of_the_root_counts_unless_the_nested_file_sets_it() {
     let parent = two_repositories();
-    let setup = "terraform {\n  backend \"s3\" {}\n}\nprovider \"aws\" { region = \"eu-west-1\" }\n\
-                 variable \"name\" {}\n";
+    let setup = indoc! {r#"
+        terraform {
+          backend "s3" {}
+        }
+        provider "aws" { region = "eu-west-1" }
+        variable "name" {}
+    "#};
     parent.write("shop/orders/setup.tf", setup);
     parent.write(
         "shop/orders/main.tf",
-        TOPIC.replace("= \"events\"", "= var.name"),
+        TOPIC.replace(r#"= "events""#, "= var.name"),
     );
     parent.write("shop/orders/env/prod.hcl", "key = \"orders\"\n");
-    let root = r#"checks { duplicate-identity = "warning" }
-scopes = { aws = "111122223333" }
-stack "shop/orders" {
-  backend_files  = ["env/*.hcl"]
-  backend_config = { bucket = "states" }
-  var_files      = []
-  variables      = { name = "events" }
-}
-"#;
+    let root = indoc! {r#"
+        checks { duplicate-identity = "warning" }
+        scopes = { aws = "111122223333" }
+        stack "shop/orders" {
+          backend_files  = ["env/*.hcl"]
+          backend_config = { bucket = "states" }
+          var_files      = []
+          variables      = { name = "events" }
+        }
+    "#};
     parent.write("gantrycd.hcl", root);
     for (nested, severities) in [
         ("", "warning warning"),
@@ -220,7 +234,14 @@ fn the_edits_of_a_clone_inside_of_a_repository_count() {
 #[test]
 fn one_repository_turns_off_no_provider_for_another() {
     let parent = two_repositories();
-    parent.write("shop/gantrycd.hcl", "identity {\n  aws = \"off\"\n}\n");
+    parent.write(
+        "shop/gantrycd.hcl",
+        indoc! {r#"
+            identity {
+              aws = "off"
+            }
+        "#},
+    );
     add_stack(&parent, "platform/second", "second", TOPIC);
     let checked = run(parent.root(), &["check"]);
     assert!(
@@ -235,7 +256,7 @@ fn a_folder_of_variable_files_inside_of_a_stack_reaches_no_other() {
         let parent = two_repositories();
         let named = format!(
             "variable \"name\" {{ default = \"events\" }}\n{}",
-            TOPIC.replace("= \"events\"", "= var.name")
+            TOPIC.replace(r#"= "events""#, "= var.name")
         );
         add_stack(&parent, "platform/named", "named", &named);
         parent.write(&format!("platform/{folder}/dev.tfvars"), "name = \"dev\"\n");

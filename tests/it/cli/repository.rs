@@ -2,6 +2,7 @@
 //! couldn't check.
 
 use gantrycd_support::example::Example;
+use indoc::{formatdoc, indoc};
 
 use super::run;
 
@@ -33,7 +34,14 @@ fn without_states_check_says_that_it_compared_planned_identities() {
     let workspace = Example::empty();
     workspace.write(
         "backend.tf",
-        "terraform {\n  backend \"s3\" {\n    bucket = \"b\"\n    key = \"a\"\n  }\n}\n",
+        indoc! {r#"
+            terraform {
+              backend "s3" {
+                bucket = "b"
+                key = "a"
+              }
+            }
+        "#},
     );
     workspace.write(
         "main.tf",
@@ -101,7 +109,11 @@ fn a_path_in_the_settings_that_matches_no_file_gets_a_warning() {
     let workspace = Example::empty();
     workspace.write("a/main.tf", RESOURCE);
     workspace.write("a/prod.tfvars", "");
-    let settings = "stack \"a\" {\n  var_files = [\"prod.tfvars\", \"prd.tfvars\"]\n}\n";
+    let settings = indoc! {r#"
+        stack "a" {
+          var_files = ["prod.tfvars", "prd.tfvars"]
+        }
+    "#};
     workspace.write("gantrycd.hcl", settings);
     let warning = "warning: gantrycd.hcl: no stack has a file that matches \"prd.tfvars\"\n";
     assert_eq!(run(workspace.root(), &["check"]).err, warning);
@@ -115,7 +127,11 @@ fn a_passed_file_that_is_a_broken_link_fails_the_check() {
         workspace.write("a/main.tf", RESOURCE);
         workspace.write(
             "gantrycd.hcl",
-            format!("stack \"a\" {{\n  {setting} = [\"prod.tfvars\"]\n}}\n"),
+            formatdoc! {r#"
+                stack "a" {{
+                  {setting} = ["prod.tfvars"]
+                }}
+            "#},
         );
         std::os::unix::fs::symlink("../secrets/prod.tfvars", workspace.path("a/prod.tfvars"))
             .unwrap();
@@ -135,11 +151,12 @@ fn a_passed_file_that_is_a_broken_link_fails_the_check() {
 #[test]
 fn var_files_decide_a_value_unless_a_workflow_overrides_it() {
     let workspace = Example::empty();
-    let main = r#"variable "realm" { default = "default!" }
-resource "aws_vpc" "v" {
-  tags = { "gantrycd:resource-identity-realm" = var.realm }
-}
-"#;
+    let main = indoc! {r#"
+        variable "realm" { default = "default!" }
+        resource "aws_vpc" "v" {
+          tags = { "gantrycd:resource-identity-realm" = var.realm }
+        }
+    "#};
     workspace.write("a/main.tf", main);
     workspace.write("a/prod.tfvars", "realm = \"prod!\"\n");
     let reported_realms = || {
@@ -151,7 +168,11 @@ resource "aws_vpc" "v" {
     for (files, realm) in [("[]", "default!"), (r#"["prod.tfvars"]"#, "prod!")] {
         workspace.write(
             "gantrycd.hcl",
-            format!("stack \"a\" {{\n  var_files = {files}\n}}\n"),
+            formatdoc! {r#"
+                stack "a" {{
+                  var_files = {files}
+                }}
+            "#},
         );
         assert_eq!(reported_realms(), realm);
     }

@@ -2,6 +2,7 @@
 //! Terraform 0.11 syntax, and module libraries.
 
 use gantrycd_support::example::Example;
+use indoc::{formatdoc, indoc};
 
 use crate::cli::{json, run};
 
@@ -9,8 +10,17 @@ use crate::cli::{json, run};
 fn a_shared_state_is_one_report_and_a_finding_in_each_stack() {
     let workspace = Example::empty();
     for name in ["a", "b"] {
-        let backend = "backend \"s3\" {\nbucket = \"states\"\nkey = \"k\"\n}";
-        let text = format!("terraform {{\n{backend}\n}}\nresource \"aws_vpc\" \"{name}\" {{}}\n");
+        let backend = indoc! {r#"
+            backend "s3" {
+            bucket = "states"
+            key = "k"
+            }"#};
+        let text = formatdoc! {r#"
+            terraform {{
+            {backend}
+            }}
+            resource "aws_vpc" "{name}" {{}}
+        "#};
         workspace.write(&format!("{name}/main.tf"), text);
     }
     let text = run(workspace.root(), &["check"]).out;
@@ -26,7 +36,14 @@ fn a_shared_state_is_one_report_and_a_finding_in_each_stack() {
 #[test]
 fn the_syntax_of_terraform_0_11_fails_only_a_later_version() {
     let workspace = Example::empty();
-    workspace.write("main.tf", "resource \"aws_vpc\" \"v\" {\n  a.b = 1\n}\n");
+    workspace.write(
+        "main.tf",
+        indoc! {r#"
+            resource "aws_vpc" "v" {
+              a.b = 1
+            }
+        "#},
+    );
     for (version, code) in [("0.11.14", 0), ("0.12.31", 1)] {
         workspace.write(".terraform-version", version);
         let checked = run(workspace.root(), &["check"]);

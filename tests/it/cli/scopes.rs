@@ -2,6 +2,7 @@
 //! `init` proposes, the `--scope` option, and how an unknown scope is reported.
 
 use gantrycd_support::example::Example;
+use indoc::{formatdoc, indoc};
 
 use super::{Run, json, run};
 
@@ -20,7 +21,7 @@ fn write_state(workspace: &Example, name: &str, account: &str) {
     let arn = format!("arn:aws:iam::{account}:policy/uploads");
     let resource = json!({
         "mode": "managed", "type": "aws_iam_policy", "name": "p",
-        "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+        "provider": r#"provider["registry.terraform.io/hashicorp/aws"]"#,
         "instances": [{ "attributes": { "arn": arn } }],
     });
     let state = json!({ "version": 4, "serial": 1, "lineage": name, "resources": [resource] });
@@ -66,7 +67,11 @@ fn a_copy_is_a_note_until_init_has_named_its_account() {
     assert_eq!(gap.unwrap()["command"], "gantrycd-ls init");
 
     assert_eq!(run(workspace.root(), &["init"]).code, Some(0));
-    let expected = "stack \"b\" {\n  scopes = { aws = \"111122223333\" }\n}\n";
+    let expected = indoc! {r#"
+        stack "b" {
+          scopes = { aws = "111122223333" }
+        }
+    "#};
     assert_eq!(workspace.read("gantrycd.hcl"), expected);
     assert_eq!(codes(&check(&workspace, &[])), "duplicate-identity");
     assert!(
@@ -80,29 +85,45 @@ fn a_copy_is_a_note_until_init_has_named_its_account() {
 fn init_takes_profiles_and_roles_and_asks_for_the_rest() {
     let workspace = copied_stack();
     for name in ["team/one", "team/two"] {
-        write_policy(&workspace, name, "profile = \"team\"");
+        write_policy(&workspace, name, r#"profile = "team""#);
     }
     for name in ["deployed", "matrix", "prod"] {
         write_policy(&workspace, name, "");
     }
-    write_policy(&workspace, "c", "profile = \"c\"");
+    write_policy(&workspace, "c", r#"profile = "c""#);
     write_state(&workspace, "c", "999999999999");
     write_state(&workspace, "b", "888888888888");
     for (name, account) in [("deployed", "444455556666"), ("matrix", "${{ matrix.id }}")] {
-        let workflow = format!(
-            "on: push\njobs:\n  apply:\n    steps:\n      \
-             - uses: aws-actions/configure-aws-credentials@v4\n        \
-             with:\n          role-to-assume: arn:aws:iam::{account}:role/ci\n      \
-             - run: terraform -chdir={name} apply\n"
-        );
+        let workflow = formatdoc! {"
+            on: push
+            jobs:
+              apply:
+                steps:
+                  - uses: aws-actions/configure-aws-credentials@v4
+                    with:
+                      role-to-assume: arn:aws:iam::{account}:role/ci
+                  - run: terraform -chdir={name} apply
+        "};
         workspace.write(&format!(".github/workflows/{name}.yml"), workflow);
     }
-    let old = "stack \"**\" {\n  tool = \"tofu\"\n}\n";
+    let old = indoc! {r#"
+        stack "**" {
+          tool = "tofu"
+        }
+    "#};
     workspace.write("gantrycd.hcl", old);
 
     let out = run(workspace.root(), &["init"]).out;
-    let added = "\nstack \"deployed\" {\n  scopes = { aws = \"444455556666\" }\n}\n\n\
-                 stack \"team/*\" {\n  scopes = { aws = \"team\" }\n}\n";
+    let added = indoc! {r#"
+
+        stack "deployed" {
+          scopes = { aws = "444455556666" }
+        }
+
+        stack "team/*" {
+          scopes = { aws = "team" }
+        }
+    "#};
     assert_eq!(workspace.read("gantrycd.hcl"), [old, added].concat());
     assert!(out.contains("Needs your input: matrix and prod\n"), "{out}");
 }
@@ -110,12 +131,16 @@ fn init_takes_profiles_and_roles_and_asks_for_the_rest() {
 #[test]
 fn init_takes_no_profile_that_a_script_may_switch() {
     let workspace = Example::empty();
-    write_policy(&workspace, "usual", "profile = \"default\"");
-    write_policy(&workspace, "shared", "profile = \"deploy\"");
+    write_policy(&workspace, "usual", r#"profile = "default""#);
+    write_policy(&workspace, "shared", r#"profile = "deploy""#);
     for name in ["dev", "prod"] {
         workspace.write(&format!("shared/{name}.hcl"), format!("key = \"{name}\"\n"));
     }
-    let settings = "stack \"shared\" {\n  backend_files = [\"*.hcl\"]\n}\n";
+    let settings = indoc! {r#"
+        stack "shared" {
+          backend_files = ["*.hcl"]
+        }
+    "#};
     workspace.write("gantrycd.hcl", settings);
     let out = run(workspace.root(), &["init"]).out;
     assert_eq!(workspace.read("gantrycd.hcl"), settings);
@@ -150,7 +175,7 @@ fn the_job_that_plans_can_name_its_account() {
     assert_eq!(codes(&with_scope("aws=111122223333")), "duplicate-identity");
     assert_eq!(codes(&with_scope("aws=444455556666")), "");
 
-    write_policy(&workspace, "b", "allowed_account_ids = [\"111122223333\"]");
+    write_policy(&workspace, "b", r#"allowed_account_ids = ["111122223333"]"#);
     let contradicted = with_scope("aws=444455556666");
     assert_eq!(codes(&contradicted), "duplicate-identity");
     assert!(
@@ -173,7 +198,10 @@ fn export_has_no_label() {
     let before = export();
     workspace.write(
         "gantrycd.hcl",
-        "scopes = { aws = \"x\" }\nstack \"a\" { scopes = { aws = null } }\n",
+        indoc! {r#"
+            scopes = { aws = "x" }
+            stack "a" { scopes = { aws = null } }
+        "#},
     );
     assert_eq!(codes(&check(&workspace, &[])), "duplicate-identity");
     assert_eq!(export(), before);
@@ -188,7 +216,11 @@ fn shared_backend_files_do_not_prove_two_environments() {
             format!("bucket = \"{name}\"\n"),
         );
     }
-    let backend = "terraform {\nbackend \"s3\" { key = \"scanner\" }\n}\n";
+    let backend = indoc! {r#"
+        terraform {
+        backend "s3" { key = "scanner" }
+        }
+    "#};
     let provider = "provider \"aws\" { region = \"eu-west-1\" }\n";
     workspace.write(
         "services/scanner/main.tf",
@@ -222,18 +254,23 @@ fn shared_backend_files_do_not_prove_two_environments() {
         }
     };
     write_keys(
-        &backend.replace("key = \"scanner\"", ""),
+        &backend.replace(r#"key = "scanner""#, ""),
         "key = \"scanner\"\n",
     );
     assert_eq!(codes_with(""), "duplicate-identity");
     write_keys(backend, "");
 
     for name in ["blog", "shop"] {
-        let workflow = format!(
-            "on: push\njobs:\n  apply:\n    steps:\n      - working-directory: \
-             services/scanner\n        run: |\n          terraform init \
-             -backend-config=../../backends/{name}.s3.tfbackend\n          terraform apply\n"
-        );
+        let workflow = formatdoc! {"
+            on: push
+            jobs:
+              apply:
+                steps:
+                  - working-directory: services/scanner
+                    run: |
+                      terraform init -backend-config=../../backends/{name}.s3.tfbackend
+                      terraform apply
+        "};
         assert_eq!(codes_with(""), "");
         workspace.write(&format!(".github/workflows/{name}.yml"), workflow);
     }
@@ -242,8 +279,10 @@ fn shared_backend_files_do_not_prove_two_environments() {
 
 #[test]
 fn no_message_shows_the_stand_in_of_a_label() {
-    let topic = "resource \"aws_sns_topic\" \"t\" { name = \"sales\" }\n\
-                 resource \"aws_sns_topic_policy\" \"t\" { arn = aws_sns_topic.t.arn }\n";
+    let topic = indoc! {r#"
+        resource "aws_sns_topic" "t" { name = "sales" }
+        resource "aws_sns_topic_policy" "t" { arn = aws_sns_topic.t.arn }
+    "#};
     let workspace = Example::empty();
     for name in ["a", "b"] {
         write_policy(&workspace, name, "");

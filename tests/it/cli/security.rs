@@ -7,6 +7,7 @@ use std::process::Command;
 
 use gantrycd_support::example::Example;
 use gantrycd_support::tools;
+use indoc::{formatdoc, indoc};
 
 use crate::cli::inputs::{state, two_stacks};
 use crate::cli::{binary, run};
@@ -33,12 +34,13 @@ fn calls_that_do_not_read(trace: &str) -> Vec<&str> {
 
 #[test]
 fn only_the_calls_of_a_trace_count() {
-    let trace = r#"7     execve("gantrycd-ls", ["gantrycd-ls"], 0x7ffd /* 9 vars */) = 0
-8     openat(AT_FDCWD, "a/main.tf", O_RDONLY|O_CLOEXEC <unfinished ...>
-9     unlink("a/main.tf" <unfinished ...>
-8     <... openat resumed>)             = -1 ENOENT (No such file or directory)
-10    ???( <unfinished ...>
-10    +++ exited with 0 +++"#;
+    let trace = indoc! {r#"
+        7     execve("gantrycd-ls", ["gantrycd-ls"], 0x7ffd /* 9 vars */) = 0
+        8     openat(AT_FDCWD, "a/main.tf", O_RDONLY|O_CLOEXEC <unfinished ...>
+        9     unlink("a/main.tf" <unfinished ...>
+        8     <... openat resumed>)             = -1 ENOENT (No such file or directory)
+        10    ???( <unfinished ...>
+        10    +++ exited with 0 +++"#};
     let unlink = r#"9     unlink("a/main.tf" <unfinished ...>"#;
     assert_eq!(calls_that_do_not_read(trace), [unlink]);
 }
@@ -50,15 +52,16 @@ fn reading_commands_start_no_program_open_no_connection_and_change_no_file() {
     let (workspace, scratch) = (two_stacks(), Example::empty());
     workspace.write(
         "b/remote.tf",
-        r#"terraform {
-  backend "http" { address = "http://state.invalid/b" }
-}
-module "m" { source = "git::https://git.invalid/m.git" }
-data "external" "e" { program = ["./program"] }
-resource "terraform_data" "d" {
-  provisioner "local-exec" { command = "./program" }
-}
-"#,
+        indoc! {r#"
+            terraform {
+              backend "http" { address = "http://state.invalid/b" }
+            }
+            module "m" { source = "git::https://git.invalid/m.git" }
+            data "external" "e" { program = ["./program"] }
+            resource "terraform_data" "d" {
+              provisioner "local-exec" { command = "./program" }
+            }
+        "#},
     );
     workspace.write(
         "b/terragrunt.hcl",
@@ -95,8 +98,11 @@ fn a_finding_can_quote_a_linked_file_but_not_the_environment() {
     symlink("/proc/self/environ", workspace.path("b/environment")).unwrap();
     workspace.write(
         "b/vpc.tf",
-        "resource \"aws_vpc\" \"v\" {\n  tags = { \"gantrycd:resource-identity-realm\" = \
-         file(\"environment\") }\n}\n",
+        indoc! {r#"
+            resource "aws_vpc" "v" {
+              tags = { "gantrycd:resource-identity-realm" = file("environment") }
+            }
+        "#},
     );
     let mut check = binary(workspace.root(), &["check"]);
     let done = check
@@ -139,13 +145,28 @@ fn a_syntax_error_does_not_quote_a_file_of_values() {
         ("a/prod.tfbackend", "password = \"not-a-real-secret\n"),
         (
             "c/terragrunt.hcl",
-            "inputs = {\n  password = \"not-a-real-secret\n}\n",
+            indoc! {r#"
+                inputs = {
+                  password = "not-a-real-secret
+                }
+            "#},
         ),
     ] {
         let workspace = two_stacks();
         workspace.write(file, text);
-        workspace.write("a/backend.tf", "terraform {\n  backend \"http\" {}\n}\n");
-        let settings = "stack \"a\" {\n  backend_files = [\"prod.tfbackend\"]\n}\n";
+        workspace.write(
+            "a/backend.tf",
+            indoc! {r#"
+                terraform {
+                  backend "http" {}
+                }
+            "#},
+        );
+        let settings = indoc! {r#"
+            stack "a" {
+              backend_files = ["prod.tfbackend"]
+            }
+        "#};
         workspace.write("gantrycd.hcl", settings);
         // `run` fails if the output has the secret.
         let output = run(workspace.root(), &["check"]).out;
@@ -159,9 +180,9 @@ fn an_error_does_not_quote_a_state() {
     for text in [
         "not-a-real-secret",
         "{not-a-real-secret",
-        "{\"version\": \"not-a-real-secret\"}",
-        "{\"version\": 4, \"resources\": \"not-a-real-secret\"}",
-        "{\"version\": 4} not-a-real-secret",
+        r#"{"version": "not-a-real-secret"}"#,
+        r#"{"version": 4, "resources": "not-a-real-secret"}"#,
+        r#"{"version": 4} not-a-real-secret"#,
     ] {
         workspace.write("b/terraform.tfstate", text);
         for (arguments, code) in [
@@ -227,7 +248,7 @@ fn a_report_quotes_no_line_of_a_variable_file_or_a_data_file() {
         (
             "ci.yaml",
             json,
-            "yamldecode(file(\"ci.yaml\")).realm",
+            r#"yamldecode(file("ci.yaml")).realm"#,
             "[malformed-realm]",
         ),
     ] {
@@ -238,11 +259,16 @@ fn a_report_quotes_no_line_of_a_variable_file_or_a_data_file() {
         );
         workspace.write("a/passed.conf", "");
         workspace.write(&format!("a/{file}"), text);
-        let code = format!(
-            "terraform {{\n  backend \"s3\" {{}}\n}}\nvariable \"realm\" {{}}\nvariable \"word\" \
-             {{}}\nresource \"aws_vpc\" \"v\" {{\n  tags = {{ \"gantrycd:resource-identity-realm\" \
-             = {realm} }}\n}}\n"
-        );
+        let code = formatdoc! {r#"
+            terraform {{
+              backend "s3" {{}}
+            }}
+            variable "realm" {{}}
+            variable "word" {{}}
+            resource "aws_vpc" "v" {{
+              tags = {{ "gantrycd:resource-identity-realm" = {realm} }}
+            }}
+        "#};
         workspace.write("a/main.tf", code);
         let report = run(workspace.root(), &["check", "--details"]).out;
         assert!(report.contains(&format!("a/{file}:1:")), "{report}");

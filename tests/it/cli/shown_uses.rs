@@ -2,6 +2,7 @@
 //! Such uses don't contribute to cycles, apply order or the export.
 
 use gantrycd_support::example::Example;
+use indoc::indoc;
 use serde_json::Value;
 
 use super::{json, run};
@@ -11,8 +12,12 @@ const SUBNET: &str = "subnet-0123456789abcdef0";
 /// `web` uses a subnet of `net` through a sensitive value, and `net` reads the state of `web`.
 fn workspace() -> Example {
     let workspace = Example::empty();
-    let reader = "data \"terraform_remote_state\" \"web\" {\n  backend = \"local\"\n  \
-                  config = { path = \"../web/terraform.tfstate\" }\n}\n";
+    let reader = indoc! {r#"
+        data "terraform_remote_state" "web" {
+          backend = "local"
+          config = { path = "../web/terraform.tfstate" }
+        }
+    "#};
     let sensitive = json!([[{ "type": "get_attr", "value": "subnet_id" }]]);
     let user = json!({ "attributes": { "subnet_id": SUBNET }, "sensitive_attributes": sensitive });
     for (name, resource_type, instance, more) in [
@@ -26,7 +31,7 @@ fn workspace() -> Example {
     ] {
         let resource = json!({
             "mode": "managed", "type": resource_type, "name": "x", "instances": [instance],
-            "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+            "provider": r#"provider["registry.terraform.io/hashicorp/aws"]"#,
         });
         let state = json!({ "version": 4, "serial": 1, "lineage": name, "resources": [resource] });
         workspace.write(&format!("{name}/terraform.tfstate"), state.to_string());
@@ -93,10 +98,10 @@ fn explain_shows_both_sides_of_a_use() {
 fn each_format_of_the_graph_has_the_use_outside_of_any_cycle() {
     let workspace = workspace();
     for (format, expected) in [
-        ("dot", "\"web\" -> \"net\" [label=\"1 use\""),
+        ("dot", r#""web" -> "net" [label="1 use""#),
         ("mermaid", "n1 --o|1 use| n0"),
         ("svg", "<title>web depends on net: uses 1 object</title>"),
-        ("html", "\"attribute\":\"subnet_id\""),
+        ("html", r#""attribute":"subnet_id""#),
     ] {
         let text = print(&workspace, &format!("graph --format {format}"));
         assert!(text.contains(expected), "{text}");

@@ -52,13 +52,26 @@ use std::ops::Deref;
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::TestEditor;
 use gantrycd_support::tools::{self, is_sampled};
+use indoc::{formatdoc, indoc};
 use serde_json::Value;
 
 use super::{Run, json, run, take_warning};
 
-const TOPIC: &str = "resource \"aws_sns_topic\" \"sales\" {\n  name = \"sales\"\n}\n";
-const READER: &str = "data \"aws_sns_topic\" \"sales\" {\n  name = \"sales\"\n}\n";
-const BUCKET: &str = "resource \"aws_s3_bucket\" \"logs\" {\n  bucket = \"shop-logs\"\n}\n";
+const TOPIC: &str = indoc! {r#"
+    resource "aws_sns_topic" "sales" {
+      name = "sales"
+    }
+"#};
+const READER: &str = indoc! {r#"
+    data "aws_sns_topic" "sales" {
+      name = "sales"
+    }
+"#};
+const BUCKET: &str = indoc! {r#"
+    resource "aws_s3_bucket" "logs" {
+      bucket = "shop-logs"
+    }
+"#};
 const TOPIC_ARN: &str = "arn:aws:sns:eu-west-1:111122223333:sales";
 const NOTHING: [&str; 0] = [];
 
@@ -94,20 +107,19 @@ impl Repository {
     }
 
     fn add_stack(&self, name: &str, content: &str) {
-        let setup = format!(
-            r#"terraform {{
-  backend "s3" {{
-    bucket = "states"
-    key    = "{name}"
-    region = "eu-west-1"
-  }}
-}}
-provider "aws" {{
-  region              = "eu-west-1"
-  allowed_account_ids = ["111122223333"]
-}}
-"#
-        );
+        let setup = formatdoc! {r#"
+            terraform {{
+              backend "s3" {{
+                bucket = "states"
+                key    = "{name}"
+                region = "eu-west-1"
+              }}
+            }}
+            provider "aws" {{
+              region              = "eu-west-1"
+              allowed_account_ids = ["111122223333"]
+            }}
+        "#};
         self.write(&format!("{name}/setup.tf"), setup);
         self.write(&format!("{name}/main.tf"), content);
     }
@@ -155,7 +167,7 @@ provider "aws" {{
                 "mode": if parts.len() == 3 { "data" } else { "managed" },
                 "type": parts[1], "name": parts[0], "instances": [instance],
                 "module": address.strip_prefix("module.m.").map(|_| "module.m"),
-                "provider": format!("provider[\"registry.terraform.io/{provider}\"]"),
+                "provider": format!(r#"provider["registry.terraform.io/{provider}"]"#),
             })
         });
         let resources = Vec::from_iter(resources);
@@ -213,8 +225,8 @@ provider "aws" {{
     fn use_profile(&self, stack: &str, profile: &str) {
         self.edit(
             &format!("{stack}/setup.tf"),
-            "allowed_account_ids = [\"111122223333\"]",
-            &format!("profile = \"{profile}\""),
+            r#"allowed_account_ids = ["111122223333"]"#,
+            &format!(r#"profile = "{profile}""#),
         );
     }
 
@@ -225,16 +237,15 @@ provider "aws" {{
 }
 
 fn remote_state(key: &str) -> String {
-    format!(
-        r#"data "terraform_remote_state" "other" {{
-  backend = "s3"
-  config  = {{ bucket = "states", key = "{key}", region = "eu-west-1" }}
-}}
-output "id" {{
-  value = data.terraform_remote_state.other.outputs.id
-}}
-"#
-    )
+    formatdoc! {r#"
+        data "terraform_remote_state" "other" {{
+          backend = "s3"
+          config  = {{ bucket = "states", key = "{key}", region = "eu-west-1" }}
+        }}
+        output "id" {{
+          value = data.terraform_remote_state.other.outputs.id
+        }}
+    "#}
 }
 
 #[test]
@@ -242,7 +253,7 @@ fn affected_takes_the_files_from_git_and_lists_deleted_stacks() {
     let stacks = [("a", TOPIC), ("b", BUCKET), ("c", READER), ("d", "")];
     let repository = Repository::new(&stacks);
     assert_eq!(repository.run("affected --since=HEAD").out, "");
-    repository.edit("a/main.tf", "= \"sales\"", "= \"orders\"");
+    repository.edit("a/main.tf", r#"= "sales""#, r#"= "orders""#);
     repository.delete_directory("b");
     repository.rename("c", "moved/c");
     repository.add_stack("new", "");

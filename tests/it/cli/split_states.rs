@@ -11,6 +11,7 @@ use std::fs;
 use std::path::Path;
 
 use gantrycd_support::example::Example;
+use indoc::formatdoc;
 use rayon::prelude::*;
 use serde_json::Value;
 
@@ -188,7 +189,11 @@ fn is_named(reference: &Reference) -> bool {
         .unwrap_or("111122223333");
     workspace.write(
         "gantrycd.hcl",
-        format!("stack \"*\" {{\n  scopes = {{ aws = \"{account}\" }}\n}}\n"),
+        formatdoc! {r#"
+            stack "*" {{
+              scopes = {{ aws = "{account}" }}
+            }}
+        "#},
     );
     workspace.write("owner/main.tf", "locals {}\n");
     workspace.write("owner/terraform.tfstate", owner.to_state("owner"));

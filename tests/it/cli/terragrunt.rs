@@ -1,35 +1,60 @@
 //! Tests for running the commands in a workspace with Terragrunt units.
 
 use gantrycd_support::example::Example;
+use indoc::{formatdoc, indoc};
 
 use crate::cli::{json, run};
 
 fn workspace() -> Example {
     let workspace = Example::empty();
-    let include = "include {\n  path = find_in_parent_folders(\"root.hcl\")\n}\n";
+    let include = indoc! {r#"
+        include {
+          path = find_in_parent_folders("root.hcl")
+        }
+    "#};
     let unit = |source: &str, rest: &str| {
-        format!("{include}terraform {{\n  source = \"{source}\"\n}}\n{rest}")
+        formatdoc! {r#"
+            {include}terraform {{
+              source = "{source}"
+            }}
+            {rest}"#}
     };
-    let stack =
-        "stack \"s\" {\n  source = \"git::https://git.example.com/s.git\"\n  path = \"s\"\n}\n";
+    let stack = indoc! {r#"
+        stack "s" {
+          source = "git::https://git.example.com/s.git"
+          path = "s"
+        }
+    "#};
     for (path, text) in [
         ("gantrycd.hcl", ""),
         (
             "root.hcl",
-            "locals {\n  env = read_terragrunt_config(find_in_parent_folders(\"env.hcl\"))\n}\n",
+            indoc! {r#"
+                locals {
+                  env = read_terragrunt_config(find_in_parent_folders("env.hcl"))
+                }
+            "#},
         ),
         ("dev/env.hcl", ""),
         ("prod/env.hcl", ""),
         (
             "modules/q/main.tf",
-            "locals {\n  policy = file(\"policy.json\")\n}\n",
+            indoc! {r#"
+                locals {
+                  policy = file("policy.json")
+                }
+            "#},
         ),
         ("dev/q/terragrunt.hcl", &unit("../../modules/q", "")),
         (
             "prod/q/terragrunt.hcl",
             &unit(
                 "../../modules/q",
-                "dependencies {\n  paths = [\"../vpc\"]\n}\n",
+                indoc! {r#"
+                    dependencies {
+                      paths = ["../vpc"]
+                    }
+                "#},
             ),
         ),
         (
@@ -134,9 +159,13 @@ fn a_wrong_plan_of_a_unit_gets_the_commands_of_terragrunt() {
 #[test]
 fn the_environment_variables_that_would_complete_a_unit_are_named() {
     let workspace = workspace();
-    let unit = "terraform {\n  source = \"../../modules/${get_env(\"MODULE\")}\"\n}\n";
+    let unit = indoc! {r#"
+        terraform {
+          source = "../../modules/${get_env("MODULE")}"
+        }
+    "#};
     workspace.write("dev/q/terragrunt.hcl", unit);
-    let advice = "`environment = { MODULE = \"VALUE\" }`";
+    let advice = r#"`environment = { MODULE = "VALUE" }`"#;
     assert!(run(workspace.root(), &["status"]).err.contains(advice));
     workspace.write("gantrycd.hcl", "environment = { MODULE = \"q\" }\n");
     assert!(!run(workspace.root(), &["status"]).err.contains(advice));
@@ -145,16 +174,17 @@ fn the_environment_variables_that_would_complete_a_unit_are_named() {
 #[test]
 fn a_dependency_without_an_owner_says_why() {
     let workspace = workspace();
-    let text = r#"terraform { source = "../../modules/q" }
-dependency "found" { config_path = "../vpc" }
-dependency "absent" { config_path = "../db" }
-dependency "unknown" { config_path = get_env("PATH_OF_DB") }
-dependency "off" {
-  config_path = get_env("PATH_OF_DB")
-  enabled     = false
-}
-dependencies { paths = ["../vpc", run_cmd("pwd")] }
-"#;
+    let text = indoc! {r#"
+        terraform { source = "../../modules/q" }
+        dependency "found" { config_path = "../vpc" }
+        dependency "absent" { config_path = "../db" }
+        dependency "unknown" { config_path = get_env("PATH_OF_DB") }
+        dependency "off" {
+          config_path = get_env("PATH_OF_DB")
+          enabled     = false
+        }
+        dependencies { paths = ["../vpc", run_cmd("pwd")] }
+    "#};
     workspace.write("prod/q/terragrunt.hcl", text);
     let graph = json(&run(workspace.root(), &["graph", "--format", "json"]));
     let readers = graph["readers_without_owner"].as_array().unwrap();
@@ -178,7 +208,12 @@ dependencies { paths = ["../vpc", run_cmd("pwd")] }
 
 #[test]
 fn a_file_that_does_not_parse_fails_the_check_of_the_units_that_need_it() {
-    let nested = "stack \"s\" {\n  source = \"../catalog\"\n  path = \"s\"\n}\n";
+    let nested = indoc! {r#"
+        stack "s" {
+          source = "../catalog"
+          path = "s"
+        }
+    "#};
     for (file, failing, passing) in [
         ("root.hcl", "dev/q", "more"),
         ("prod/env.hcl", "prod/q", "dev/q"),

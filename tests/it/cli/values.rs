@@ -2,28 +2,30 @@
 
 use gantrycd_support::example::Example;
 use gantrycd_support::terraform::write_files;
+use indoc::indoc;
 
 use super::{json, run};
 
-const FILES: &str = r#"
-#- m/main.tf
-variable "stage" {}
-locals { name = "shop-${var.stage}" }
-#- live/a/main.tf
-terraform {
-  backend "local" {}
-}
-variable "env" {}
-module "m" {
-  source = "../../m"
-  stage  = var.env
-}
-#- live/a/terraform.tfvars
-env = "prod"
-#- live/unit/terragrunt.hcl
-terraform { source = "../../m" }
-locals { team = upper("web") }
-"#;
+const FILES: &str = indoc! {r#"
+
+    #- m/main.tf
+    variable "stage" {}
+    locals { name = "shop-${var.stage}" }
+    #- live/a/main.tf
+    terraform {
+      backend "local" {}
+    }
+    variable "env" {}
+    module "m" {
+      source = "../../m"
+      stage  = var.env
+    }
+    #- live/a/terraform.tfvars
+    env = "prod"
+    #- live/unit/terragrunt.hcl
+    terraform { source = "../../m" }
+    locals { team = upper("web") }
+"#};
 
 #[test]
 fn explain_prints_a_value_and_its_source() {

@@ -2,6 +2,7 @@
 //! evidence about that stack.
 
 use gantrycd_support::example::Example;
+use indoc::{formatdoc, indoc};
 use serde_json::Value;
 
 use crate::cli::{Run, binary, json, run};
@@ -12,9 +13,14 @@ const READER: &str = "data \"aws_sns_topic\" \"t\" { name = \"pages\" }\n";
 const REQUIRE: &str = "check --require-states";
 
 fn backend(key: &str) -> String {
-    format!(
-        "terraform {{\n  backend \"s3\" {{\n    bucket = \"b\"\n    key = \"{key}\"\n  }}\n}}\n"
-    )
+    formatdoc! {r#"
+        terraform {{
+          backend "s3" {{
+            bucket = "b"
+            key = "{key}"
+          }}
+        }}
+    "#}
 }
 
 /// A resource as `show -json` prints it.
@@ -203,7 +209,7 @@ fn a_stored_state_does_not_hide_a_changed_key() {
     // Other arguments, an unknown key and a missing block do not prove another address.
     for text in [
         backend("b").replace("bucket", "encrypt = true\nbucket"),
-        backend("b").replace("key = \"b\"", ""),
+        backend("b").replace(r#"key = "b""#, ""),
         String::new(),
     ] {
         stacks.0.write("b/main.tf", text + READER + QUEUE);
@@ -211,7 +217,12 @@ fn a_stored_state_does_not_hide_a_changed_key() {
     }
     for text in [
         backend("b").replace("bucket", "endpoint = \"https://other.test\"\nbucket"),
-        "terraform {\n  backend \"local\" {}\n}\n".to_owned(),
+        indoc! {r#"
+            terraform {
+              backend "local" {}
+            }
+        "#}
+        .to_owned(),
     ] {
         stacks.0.write("b/main.tf", text + READER + QUEUE);
         stacks.expect(REQUIRE, 2, "the backend of stack `b` has changed");
@@ -235,14 +246,20 @@ fn the_digest_of_an_address_is_stable_and_an_inventory_needs_none() {
 fn the_query_of_an_address_is_stored_nowhere() {
     let (stacks, cache) = (TwoStacks::new(), Example::empty());
     let configure = |query: &str| {
-        let address = format!("address = \"https://h.test/a?{query}\"");
-        let text = format!("terraform {{\n  backend \"http\" {{ {address} }}\n}}\n{TOPIC}");
+        let address = format!(r#"address = "https://h.test/a?{query}""#);
+        let text = formatdoc! {r#"
+            terraform {{
+              backend "http" {{ {address} }}
+            }}
+            {TOPIC}"#};
         stacks.0.write("a/main.tf", text);
-        let reader = format!(
-            "data \"terraform_remote_state\" \"a\" {{\n  backend = \"http\"\n  config = {{ \
-             {address} }}\n}}\noutput \"o\" {{ value = \
-             data.terraform_remote_state.a.outputs.missing }}\n"
-        );
+        let reader = formatdoc! {r#"
+            data "terraform_remote_state" "a" {{
+              backend = "http"
+              config = {{ {address} }}
+            }}
+            output "o" {{ value = data.terraform_remote_state.a.outputs.missing }}
+        "#};
         stacks.0.write("b/reader.tf", reader);
     };
     configure("env=1&private_token=hidden-heron");
@@ -337,7 +354,11 @@ fn a_left_over_file_is_no_current_state() {
 #[test]
 fn an_external_path_must_match_a_file() {
     let stacks = TwoStacks::new();
-    let settings = "states {\n  external \"x\" { path = \"other/*.txt\" }\n}\n";
+    let settings = indoc! {r#"
+        states {
+          external "x" { path = "other/*.txt" }
+        }
+    "#};
     stacks.0.write("gantrycd.hcl", settings);
     stacks.expect("check", 0, "doesn't match any files");
     stacks.expect(REQUIRE, 2, "doesn't match any files");
@@ -383,9 +404,14 @@ fn the_older_state_of_a_former_owner_gets_the_advice_to_refresh() {
 #[test]
 fn a_local_state_has_no_age() {
     let stacks = TwoStacks::new();
-    stacks
-        .0
-        .write("gantrycd.hcl", "states {\n  max_age_days = 7\n}\n");
+    stacks.0.write(
+        "gantrycd.hcl",
+        indoc! {"
+            states {
+              max_age_days = 7
+            }
+        "},
+    );
     stacks.0.write("boot/main.tf", "");
     let path = "boot/terraform.tfstate";
     stacks

@@ -1,6 +1,7 @@
 //! Tests for `github plan` and `github apply` when the API is working normally.
 
 use gantrycd_support::{terminal::Terminal, tools};
+use indoc::indoc;
 use serde_json::{Value, json};
 
 use crate::github::*;
@@ -8,15 +9,16 @@ use crate::github::*;
 #[test]
 fn the_documented_example_has_the_documented_plan() {
     let apply = Sandbox::documented().converge("");
-    let applied = "
-  ~ environment production
-  + environment staging
-  - environment old
-  ~ variable AWS_REGION
-  + variable REALM in environment staging
+    let applied = indoc! {"
 
-5 changes applied.
-";
+          ~ environment production
+          + environment staging
+          - environment old
+          ~ variable AWS_REGION
+          + variable REALM in environment staging
+
+        5 changes applied.
+    "};
     assert_eq!(
         apply.out,
         documented_block("console\n$ gantrycd-ls github plan") + applied
@@ -133,12 +135,13 @@ fn pruning_is_scoped() {
 
 #[test]
 fn environments_come_first_and_deletions_last() {
-    let file = "
-environments:
-  - { name: z/1, variables: [{ name: N, value: 1 }] }
-  - { name: 'CAFÉ ', deployment_branch_policy: { branches: [], tags: [v] }, variables: [] }
-variables: [{ name: Z, value: 1 }, { name: c, value: 2 }]
-";
+    let file = indoc! {"
+
+        environments:
+          - { name: z/1, variables: [{ name: N, value: 1 }] }
+          - { name: 'CAFÉ ', deployment_branch_policy: { branches: [], tags: [v] }, variables: [] }
+        variables: [{ name: Z, value: 1 }, { name: c, value: 2 }]
+    "};
     let sandbox = Sandbox::new(YAML, file);
     sandbox.repository().variables = variables("B=1 C=1");
     sandbox.repository().environment("a");

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use indoc::indoc;
+
 use crate::github::*;
 
 fn with_production(path: &'static str, settings: &str) -> Sandbox {
@@ -14,11 +16,12 @@ fn with_production(path: &'static str, settings: &str) -> Sandbox {
 
 #[test]
 fn export_is_split_by_section() {
-    let hcl = r#"environments = [
-  { name = "production", wait_timer = 15, variables = [{ name = "REALM", value = "live" }] },
-]
-variables = [{ name = "AWS_REGION", value = "eu-west-1" }]
-"#;
+    let hcl = indoc! {r#"
+        environments = [
+          { name = "production", wait_timer = 15, variables = [{ name = "REALM", value = "live" }] },
+        ]
+        variables = [{ name = "AWS_REGION", value = "eu-west-1" }]
+    "#};
     let yaml = "\
 environments:
   - name: production
@@ -76,51 +79,54 @@ fn check_write(path: &'static str, diff: &str) {
 fn write_keeps_comments_order_and_spelling_in_hcl() {
     check_write(
         HCL,
-        r#"
- variables = [
-~  { name = "OLD", value = 1.10 }, # unused
-+  { name = "AWS_REGION", value = "eu-west-1" },
- ]
- # Deployments
- environments {
-   prune = true
-   items = [
-     {
-       name      = "Production"
--      reviewers = [{ user = "ada" }, { user = "bob" }] // four eyes
--      variables = [{ value = "old", name = "realm" }]
-+      reviewers = [] // four eyes
-+      variables = [{ value = "live", name = "realm" }]
-+      wait_timer = 15
-     },
-~    {
-~      name = "old"
-~    }
-   ]
- }
-"#,
+        indoc! {r#"
+
+             variables = [
+            ~  { name = "OLD", value = 1.10 }, # unused
+            +  { name = "AWS_REGION", value = "eu-west-1" },
+             ]
+             # Deployments
+             environments {
+               prune = true
+               items = [
+                 {
+                   name      = "Production"
+            -      reviewers = [{ user = "ada" }, { user = "bob" }] // four eyes
+            -      variables = [{ value = "old", name = "realm" }]
+            +      reviewers = [] // four eyes
+            +      variables = [{ value = "live", name = "realm" }]
+            +      wait_timer = 15
+                 },
+            ~    {
+            ~      name = "old"
+            ~    }
+               ]
+             }
+        "#},
     );
     check_write(
         HCL,
-        r#"
--environments = [] # none
-+environments = [
-+  { name = "production", wait_timer = 15, variables = [{ name = "REALM", value = "live" }] },
-+] # none
-+variables = [{ name = "AWS_REGION", value = "eu-west-1" }]
-"#,
+        indoc! {r#"
+
+            -environments = [] # none
+            +environments = [
+            +  { name = "production", wait_timer = 15, variables = [{ name = "REALM", value = "live" }] },
+            +] # none
+            +variables = [{ name = "AWS_REGION", value = "eu-west-1" }]
+        "#},
     );
     check_write(
         HCL,
-        r#"
--environments = [{ name = "production", variables = [{ name = "REALM", value = <<END
--old
--END
-+environments = [{ name = "production", variables = [{ name = "REALM", value = "live"
--}] }]
-+}], wait_timer = 15 }]
- variables = [{ name = "AWS_REGION", value = "eu-${"west"}-1" }]
-"#,
+        indoc! {r#"
+
+            -environments = [{ name = "production", variables = [{ name = "REALM", value = <<END
+            -old
+            -END
+            +environments = [{ name = "production", variables = [{ name = "REALM", value = "live"
+            -}] }]
+            +}], wait_timer = 15 }]
+             variables = [{ name = "AWS_REGION", value = "eu-${"west"}-1" }]
+        "#},
     );
 }
 
@@ -128,48 +134,50 @@ fn write_keeps_comments_order_and_spelling_in_hcl() {
 fn write_keeps_comments_order_and_spelling_in_yaml() {
     check_write(
         YAML,
-        "
- variables:
-~- { name: OLD, value: 1.10 } # unused
-+- { name: AWS_REGION, value: eu-west-1 }
- # Déployments
- environments:
-   items:
-~    - name: old
-~      wait_timer: 1
-     - name: Production
--      reviewers:
--        - user: ada
--      deployment_branch_policy:
--        branches: [main] # careful
-+      reviewers: []
-+      deployment_branch_policy: null # careful
-       variables:
-         - name: realm
--          value: |
--            old
-+          value: live
-+      wait_timer: 15
- labels: [bug]
-",
+        indoc! {"
+
+             variables:
+            ~- { name: OLD, value: 1.10 } # unused
+            +- { name: AWS_REGION, value: eu-west-1 }
+             # Déployments
+             environments:
+               items:
+            ~    - name: old
+            ~      wait_timer: 1
+                 - name: Production
+            -      reviewers:
+            -        - user: ada
+            -      deployment_branch_policy:
+            -        branches: [main] # careful
+            +      reviewers: []
+            +      deployment_branch_policy: null # careful
+                   variables:
+                     - name: realm
+            -          value: |
+            -            old
+            +          value: live
+            +      wait_timer: 15
+             labels: [bug]
+        "},
     );
     check_write(
         YAML,
-        "
- environments:
-   - name: production
-     can_admins_bypass: &bypass # why
-       # more
--      false
-+      true
-     deployment_branch_policy: ~
-+    wait_timer: 15
-+    variables:
-+      - { name: REALM, value: live }
-+variables:
-+  - { name: AWS_REGION, value: eu-west-1 }
- # the end
-",
+        indoc! {"
+
+             environments:
+               - name: production
+                 can_admins_bypass: &bypass # why
+                   # more
+            -      false
+            +      true
+                 deployment_branch_policy: ~
+            +    wait_timer: 15
+            +    variables:
+            +      - { name: REALM, value: live }
+            +variables:
+            +  - { name: AWS_REGION, value: eu-west-1 }
+             # the end
+        "},
     );
 }
 

@@ -409,9 +409,9 @@ fn page(request: &Request, key: &str, items: Vec<Value>) -> Answer {
     let number = parameter("page=").unwrap_or(1);
     let shown = items.chunks(size).nth(number - 1).unwrap_or_default();
     let url = canonical_url(request, path) + &format!("?per_page={size}");
-    let mut links = format!("<{url}&page=1>; rel=\"first\"");
+    let mut links = format!(r#"<{url}&page=1>; rel="first""#);
     if number * size < items.len() {
-        links += &format!(", <{url}&page={}>; rel=\"next\"", number + 1);
+        links += &format!(r#", <{url}&page={}>; rel="next""#, number + 1);
     }
     Ok(Response::new(200, json!({ "total_count": items.len(), key: shown })).with("link", &links))
 }

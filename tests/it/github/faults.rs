@@ -201,7 +201,7 @@ fn the_token_reaches_no_other_host() {
         (0, redirect(307), 2, "a different host"),
         (
             0,
-            page.with("link", &format!("<{}/2>; rel=\"next\"", other.url)),
+            page.with("link", &format!(r#"<{}/2>; rel="next""#, other.url)),
             2,
             "a different host",
         ),

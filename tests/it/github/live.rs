@@ -3,18 +3,21 @@
 
 use std::time::Duration;
 
+use indoc::indoc;
+
 use crate::github::*;
 
-const CREATED: &str = r#"environments:
-  - name: "live test/1"
-    wait_timer: 1
-    can_admins_bypass: false
-    deployment_branch_policy: { branches: [main], tags: ["v*"] }
+const CREATED: &str = indoc! {r#"
+    environments:
+      - name: "live test/1"
+        wait_timer: 1
+        can_admins_bypass: false
+        deployment_branch_policy: { branches: [main], tags: ["v*"] }
+        variables:
+          - { name: REALM, value: main }
     variables:
-      - { name: REALM, value: main }
-variables:
-  - { name: TEMPLATE, value: "${{ main }}" }
-"#;
+      - { name: TEMPLATE, value: "${{ main }}" }
+"#};
 
 #[test]
 #[ignore = "manual: changes the repository in GANTRYCD_LIVE_REPOSITORY"]

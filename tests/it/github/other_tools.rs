@@ -1,16 +1,19 @@
 //! Tests for repositories whose `.github/settings.yml` was written for another tool, such as
 //! Probot.
 
+use indoc::indoc;
+
 use crate::github::*;
 
-const PROBOT: &str = "
-environments:
-  - name: live
-    reviewers: [{ id: 7, type: Team }]
-    deployment_branch_policy: { custom_branches: [main] }
-  - name: test
-    deployment_branch_policy: { protected_branches: true }
-";
+const PROBOT: &str = indoc! {"
+
+    environments:
+      - name: live
+        reviewers: [{ id: 7, type: Team }]
+        deployment_branch_policy: { custom_branches: [main] }
+      - name: test
+        deployment_branch_policy: { protected_branches: true }
+"};
 
 fn run_check(sandbox: &Sandbox) -> Run {
     sandbox.checkout.write("a/main.tf", "");
@@ -56,7 +59,7 @@ fn mistakes_beside_the_sections_of_other_tools_are_found() {
 
 #[test]
 fn our_file_can_stand_beside_that_of_another_tool() {
-    let sandbox = Sandbox::new(HCL, "variables = [{ name = \"A\", value = 1 }]");
+    let sandbox = Sandbox::new(HCL, r#"variables = [{ name = "A", value = 1 }]"#);
     for settings in [PROBOT, "labels: []\n---\n"] {
         sandbox.checkout.write(YAML, settings);
         assert_eq!(run_check(&sandbox).code, 0);

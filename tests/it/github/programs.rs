@@ -7,6 +7,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::{env, fs};
 
 use gantrycd_support::tools;
+use indoc::formatdoc;
 
 use crate::github::*;
 
@@ -19,7 +20,7 @@ fn write_programs(directory: &Example, server: &str) {
         ("gh", "exit 1".to_owned()),
     ] {
         let path = format!("bin/{name}");
-        let record = format!("echo {name} \"$@\" >> {}", calls.display());
+        let record = format!(r#"echo {name} "$@" >> {}"#, calls.display());
         directory.write(&path, format!("#!/bin/sh\n{record}\n{answer}\n"));
         fs::set_permissions(directory.path(&path), fs::Permissions::from_mode(0o755)).unwrap();
     }
@@ -44,10 +45,11 @@ fn only_git_ssh_and_gh_run_and_an_alias_is_resolved() {
         plan_with_path(&sandbox, outside.path("bin")).assert_fails(2, error);
         assert_eq!(
             outside.read("calls"),
-            format!(
-                "git -c core.fsmonitor=false remote get-url origin\nssh -G github-work\n\
-                 gh auth token --hostname {server}\n"
-            )
+            formatdoc! {"
+                git -c core.fsmonitor=false remote get-url origin
+                ssh -G github-work
+                gh auth token --hostname {server}
+            "}
         );
     }
 }

@@ -1,5 +1,7 @@
 //! Tests for GitHub settings files that are saved with Windows encodings and line endings.
 
+use indoc::indoc;
+
 use crate::github::*;
 
 fn utf16(text: &str) -> Vec<u8> {
@@ -34,23 +36,24 @@ fn a_file_in_another_encoding_is_refused() {
 
 #[test]
 fn values_do_not_depend_on_the_line_ends_of_the_checkout() {
-    let hcl = r#"variables = [
-  {
-    name  = "HEREDOC"
-    value = <<-EOT
-      a
-      b
-    EOT
-  },
-  {
-    name = "ESCAPED"
-    value = join("\r\n", [
-      "a",
-      "b",
-    ])
-  },
-]
-"#;
+    let hcl = indoc! {r#"
+        variables = [
+          {
+            name  = "HEREDOC"
+            value = <<-EOT
+              a
+              b
+            EOT
+          },
+          {
+            name = "ESCAPED"
+            value = join("\r\n", [
+              "a",
+              "b",
+            ])
+          },
+        ]
+    "#};
     let yaml = "variables:\n  - name: BLOCK\n    value: |\n      a\n      b\n";
     for (path, text) in [(HCL, hcl), (YAML, yaml)] {
         let sandbox = Sandbox::new(path, text);

@@ -4,6 +4,7 @@
 use gantrycd_support::example::Example;
 use gantrycd_support::mock::{StateBucket, isolated_command, state};
 use gantrycd_support::programs::{Tool, with_each_tool};
+use indoc::indoc;
 use serde_json::Value;
 
 use crate::refresh::run_binary;
@@ -12,15 +13,16 @@ use crate::refresh::run_binary;
 const OPTIONS: &str = "-backend-config=bucket=replaced -backend-config=../common.hcl \
                        -backend-config=key=${{ matrix.env }}/${{ matrix.dir }}.tfstate";
 
-const WORKFLOW: &str = "
-jobs:
-  apply:
-    strategy: { matrix: { dir: [app, net], env: [dev, prod] } }
-    defaults: { run: { working-directory: 'live/${{ matrix.dir }}' } }
-    steps:
-      - run: terraform init OPTIONS -backend-config=token=hunter2
-      - run: terraform apply
-";
+const WORKFLOW: &str = indoc! {"
+
+    jobs:
+      apply:
+        strategy: { matrix: { dir: [app, net], env: [dev, prod] } }
+        defaults: { run: { working-directory: 'live/${{ matrix.dir }}' } }
+        steps:
+          - run: terraform init OPTIONS -backend-config=token=hunter2
+          - run: terraform apply
+"};
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
@@ -33,7 +35,7 @@ fn compare_with_pipeline(tool: Tool) {
     let bucket = StateBucket::start(keys.map(|key| (key, state(key, 1))).into());
     let [pipeline, clone] = [Example::empty(), Example::empty()];
     for world in [&pipeline, &clone] {
-        let backend = bucket.backend("block").replace("bucket = \"states\"", "");
+        let backend = bucket.backend("block").replace(r#"bucket = "states""#, "");
         world.write("live/app/main.tf", &backend);
         world.write("live/net/main.tf", &backend);
         world.write("live/common.hcl", "bucket = \"states\"\nkey = \"file\"\n");

@@ -5,6 +5,7 @@ use gantrycd_support::example::Example;
 use gantrycd_support::mock::{StateBucket, isolated_command, state};
 use gantrycd_support::programs::{Tool, with_each_tool};
 use gantrycd_support::states::StateServer;
+use indoc::{formatdoc, indoc};
 
 use crate::refresh::real::push;
 use crate::refresh::{World, run_binary};
@@ -28,7 +29,13 @@ fn start_server(tool: Tool) -> StateServer {
 }
 
 fn http_backend(arguments: &str) -> String {
-    format!("terraform {{\n  backend \"http\" {{\n    {arguments}\n  }}\n}}\n")
+    formatdoc! {r#"
+        terraform {{
+          backend "http" {{
+            {arguments}
+          }}
+        }}
+    "#}
 }
 
 fn refresh(
@@ -85,15 +92,21 @@ fn gitlab_managed_state_is_never_cached_for_another_stack() {
         // Nor is it if `a` is the only stack left without an address of its own.
         std::fs::remove_dir_all(clone.path(".gantrycd")).unwrap();
         let address = server.address("b");
-        let settings =
-            format!("stack \"b\" {{\n  backend_config = {{ address = {address:?} }}\n}}\n");
+        let settings = formatdoc! {r#"
+            stack "b" {{
+              backend_config = {{ address = {address:?} }}
+            }}
+        "#};
         clone.write("gantrycd.hcl", settings);
         refresh(tool, &clone, "--all", &variables);
         assert!(has_own_state(&clone, "b") && !clone.path(".gantrycd/state/a.json").exists());
 
         let address = server.address("{directory:-1}");
-        let settings =
-            format!("stack \"*\" {{\n  backend_config = {{ address = {address:?} }}\n}}\n");
+        let settings = formatdoc! {r#"
+            stack "*" {{
+              backend_config = {{ address = {address:?} }}
+            }}
+        "#};
         clone.write("gantrycd.hcl", settings);
         refresh(tool, &clone, "--all", &variables);
         assert!(has_own_state(&clone, "a") && has_own_state(&clone, "b"));
@@ -107,7 +120,11 @@ fn an_address_variable_is_only_refused_if_several_stacks_rely_on_it() {
         ("pg", "PG_SCHEMA_NAME", "schema_name"),
     ] {
         let world = World::new(&["a", "b"]);
-        let backend = format!("terraform {{\n  backend \"{kind}\" {{}}\n}}\n");
+        let backend = formatdoc! {r#"
+            terraform {{
+              backend "{kind}" {{}}
+            }}
+        "#};
         world.workspace.write("a/main.tf", &backend);
         world.workspace.write("b/main.tf", &backend);
         let count_refusals = |value: &str| {
@@ -129,10 +146,14 @@ fn an_address_variable_is_only_refused_if_several_stacks_rely_on_it() {
 fn a_backend_with_known_locals_and_variables_is_fetched() {
     let tool = Tool::OpenTofu;
     let (clone, server) = (Example::empty(), start_server(tool));
-    let local = format!("locals {{\n  server = {:?}\n}}\n", server.address(""));
+    let local = formatdoc! {"
+        locals {{
+          server = {:?}
+        }}
+    ", server.address("")};
     clone.write(
         "a/main.tf",
-        http_backend("address = \"${local.server}a\"") + &local,
+        http_backend(r#"address = "${local.server}a""#) + &local,
     );
     clone.write(
         "b/main.tf",
@@ -144,7 +165,11 @@ fn a_backend_with_known_locals_and_variables_is_fetched() {
     );
     clone.write(
         "gantrycd.hcl",
-        "stack \"b\" {\n  var_files = [\"prod.tfvars\"]\n}\n",
+        indoc! {r#"
+            stack "b" {
+              var_files = ["prod.tfvars"]
+            }
+        "#},
     );
     let expected = ["a", "b"].map(|name| format!("{name}: {FETCHED}"));
     assert_eq!(refresh(tool, &clone, "--all", &[]), expected);
@@ -164,9 +189,9 @@ fn a_backend_with_known_locals_and_variables_is_fetched() {
 fn a_variable_that_only_init_received_has_advice_that_works() {
     let tool = Tool::OpenTofu;
     let server = start_server(tool);
-    let backend = http_backend(&format!("address = \"{}\"", server.address("${var.name}")));
+    let backend = http_backend(&format!(r#"address = "{}""#, server.address("${var.name}")));
     let variables = [("TF_CLI_ARGS_init", "-var=name=a")];
-    for default in ["", "default = \"b\""] {
+    for default in ["", r#"default = "b""#] {
         let clone = Example::empty();
         clone.write(
             "a/main.tf",
@@ -193,7 +218,7 @@ fn an_old_init_only_blocks_a_refresh_if_it_may_lead_to_another_state() {
     let bucket = StateBucket::start(["a", "b"].map(|key| (key, state(key, 1))).into());
     let backend = bucket
         .backend("a")
-        .replace("key = \"a\"", "key = \"a\"\nmax_retries = 1");
+        .replace(r#"key = "a""#, "key = \"a\"\nmax_retries = 1");
     let clone = Example::empty();
     clone.write("a/main.tf", &backend);
     init(tool, &clone, "a", &[("AWS_EC2_METADATA_DISABLED", "true")]);
@@ -203,12 +228,15 @@ fn an_old_init_only_blocks_a_refresh_if_it_may_lead_to_another_state() {
         for (old, new, is_fetched) in [
             (
                 "max_retries",
-                "use_lockfile = true\nencrypt = true\nmax_retries",
+                indoc! {"
+                    use_lockfile = true
+                    encrypt = true
+                    max_retries"},
                 true,
             ),
             ("max_retries = 1", "max_retries = 2", true),
             ("max_retries = 1", "", true),
-            ("key = \"a\"", "key = \"b\"", false),
+            (r#"key = "a""#, r#"key = "b""#, false),
         ] {
             clone.write("a/main.tf", backend.replace(old, new));
             let message = refresh(tool, &clone, "a", variables).concat();

@@ -3,6 +3,7 @@
 use gantrycd_support::example::Example;
 use gantrycd_support::mock::{ReadOnlyServer, init, isolated_command, state};
 use gantrycd_support::programs::{Tool, with_each_tool};
+use indoc::formatdoc;
 use serde_json::{Value, json};
 
 use crate::refresh::{Run, run_binary};
@@ -56,10 +57,14 @@ impl Service {
         let (world, server) = (Example::empty(), ReadOnlyServer::start(read_api));
         let host = &server.host;
         // replaces the discovery, which needs TLS
-        let settings = format!(
-            "host \"{host}\" {{\n  services = {{\n    \"tfe.v2\" = \"http://{host}/api/\"\n    \
-             \"tfe.v2.1\" = \"http://{host}/api/\"\n  }}\n}}\n"
-        );
+        let settings = formatdoc! {r#"
+            host "{host}" {{
+              services = {{
+                "tfe.v2" = "http://{host}/api/"
+                "tfe.v2.1" = "http://{host}/api/"
+              }}
+            }}
+        "#};
         world.write("tool.tfrc", settings);
         world.write("gantrycd.hcl", "");
         Self {
@@ -76,11 +81,16 @@ impl Service {
     }
 
     fn add_stack(&self, stack: &str, block: &str, workspaces: &str, selected: &str) {
-        let text = format!(
-            "terraform {{\n  {block} {{\n    hostname = \"{}\"\n    organization = \"acme\"\n    \
-             token = \"dummy\"\n    {workspaces}\n  }}\n}}\n",
-            self.server.host
-        );
+        let text = formatdoc! {r#"
+            terraform {{
+              {block} {{
+                hostname = "{}"
+                organization = "acme"
+                token = "dummy"
+                {workspaces}
+              }}
+            }}
+        "#, self.server.host};
         self.world.write(&format!("{stack}/main.tf"), text);
         init(self.tool, &self.world, stack, selected);
     }
@@ -98,10 +108,15 @@ impl Service {
 fn tags_and_prefixes_stand_for_the_listed_workspaces() {
     with_each_tool(|tool| {
         let service = Service::start(tool);
-        let remote = "backend \"remote\"";
-        service.add_stack("one", "cloud", "workspaces { tags = [\"one\"] }", "solo");
-        service.add_stack("two", "cloud", "workspaces { tags = [\"two\"] }", "app-dev");
-        service.add_stack("prefix", remote, "workspaces { prefix = \"app-\" }", "dev");
+        let remote = r#"backend "remote""#;
+        service.add_stack("one", "cloud", r#"workspaces { tags = ["one"] }"#, "solo");
+        service.add_stack(
+            "two",
+            "cloud",
+            r#"workspaces { tags = ["two"] }"#,
+            "app-dev",
+        );
+        service.add_stack("prefix", remote, r#"workspaces { prefix = "app-" }"#, "dev");
         let check = || {
             run_binary(&mut isolated_command(
                 tool,
@@ -159,9 +174,9 @@ fn a_name_stands_for_the_stack_itself() {
     with_each_tool(|tool| {
         let service = Service::start(tool);
         service.require_tool();
-        let named = "workspaces { name = \"solo\" }";
+        let named = r#"workspaces { name = "solo" }"#;
         service.add_stack("cloud", "cloud", named, "solo");
-        service.add_stack("remote", "backend \"remote\"", named, "default");
+        service.add_stack("remote", r#"backend "remote""#, named, "default");
         for arguments in ["--all", "--all --all-workspaces"] {
             assert_eq!(
                 service.refresh(arguments, Some("other")).stack_messages(),

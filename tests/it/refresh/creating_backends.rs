@@ -7,6 +7,7 @@
 use gantrycd_support::example::Example;
 use gantrycd_support::mock::{ReadOnlyServer, init, isolated_command, state};
 use gantrycd_support::programs::{Tool, with_each_tool};
+use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
 
 use crate::refresh::{World, run_binary};
@@ -38,10 +39,10 @@ fn start_bucket() -> ReadOnlyServer {
 
 fn add_gcs_stack(world: &Example, bucket: &ReadOnlyServer, stack: &str, prefix: &str) {
     let endpoint = format!(
-        "storage_custom_endpoint = \"http://{}/storage/v1/\"",
+        r#"storage_custom_endpoint = "http://{}/storage/v1/""#,
         bucket.host
     );
-    let arguments = ["bucket = \"bk\"", prefix, &endpoint];
+    let arguments = [r#"bucket = "bk""#, prefix, &endpoint];
     world.stack(stack).backend("gcs", &arguments).write();
     world.write("gantrycd.hcl", "");
     world.write("tool.tfrc", "");
@@ -59,7 +60,7 @@ fn gcs_gets_no_state_in_the_default_workspace() {
 fn refresh_initialized(tool: Tool) {
     let (world, bucket) = (Example::empty(), start_bucket());
     for (stack, workspace) in [("net", "prod"), ("both", "prod"), ("plain", "default")] {
-        add_gcs_stack(&world, &bucket, stack, &format!("prefix = \"{stack}\""));
+        add_gcs_stack(&world, &bucket, stack, &format!(r#"prefix = "{stack}""#));
         init(tool, &world, stack, workspace);
     }
     let refresh = |arguments: &str| {
@@ -112,9 +113,9 @@ fn init_creates_no_state_for_a_named_workspace_or_without_a_prefix() {
 
 fn refresh_fresh_clone(tool: Tool) {
     let (world, bucket) = (Example::empty(), start_bucket());
-    add_gcs_stack(&world, &bucket, "net", "prefix = \"net\"");
-    add_gcs_stack(&world, &bucket, "both", "prefix = \"both\"");
-    add_gcs_stack(&world, &bucket, "plain", "prefix = \"plain\"");
+    add_gcs_stack(&world, &bucket, "net", r#"prefix = "net""#);
+    add_gcs_stack(&world, &bucket, "both", r#"prefix = "both""#);
+    add_gcs_stack(&world, &bucket, "plain", r#"prefix = "plain""#);
     add_gcs_stack(&world, &bucket, "partial", "");
     let arguments = "refresh --init net@prod plain@prd partial both";
     let run = run_binary(&mut isolated_command(tool, &world, arguments));
@@ -142,7 +143,11 @@ fn only_backends_that_create_a_state_are_listed_first() {
         ("consul", "state pull"),
     ] {
         let world = World::new(&["a"]);
-        let backend = format!("terraform {{\n  backend \"{kind}\" {{}}\n}}\n");
+        let backend = formatdoc! {r#"
+            terraform {{
+              backend "{kind}" {{}}
+            }}
+        "#};
         world.workspace.write("a/main.tf", backend);
         // such an import can come from any workspace
         let shown = r#"{"format_version":"1.0","values":{"root_module":{}}}"#;
@@ -161,7 +166,11 @@ fn only_backends_that_create_a_state_are_listed_first() {
 #[test]
 fn an_empty_default_state_does_not_hide_other_workspaces() {
     let world = World::new(&["a"]);
-    let backend = "terraform {\n  backend \"gcs\" {}\n}\n";
+    let backend = indoc! {r#"
+        terraform {
+          backend "gcs" {}
+        }
+    "#};
     world.workspace.write("a/main.tf", backend);
     let empty = json!({ "version": 4, "serial": 1, "lineage": "l", "resources": [] });
     world.state("a", &empty);

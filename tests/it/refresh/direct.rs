@@ -24,6 +24,7 @@ use std::process::{Command, Stdio};
 use gantrycd_support::example::Example;
 use gantrycd_support::programs::Tool;
 use gateway::Gateway;
+use indoc::formatdoc;
 
 use crate::refresh::{Run, run_binary};
 
@@ -47,7 +48,11 @@ impl<'a> FreshClone<'a> {
 
     /// `block` is a `backend` or `cloud` block. A semicolon stands for a line break.
     fn add_stack(&self, stack: &str, block: &str) {
-        let text = format!("terraform {{\n{}\n}}\n", block.replace(';', "\n"));
+        let text = formatdoc! {"
+            terraform {{
+            {}
+            }}
+        ", block.replace(';', "\n")};
         self.files.write(&format!("{stack}/main.tf"), text);
     }
 
@@ -99,10 +104,12 @@ impl<'a> FreshClone<'a> {
     /// Lets a real tool write a state with this number of resources.
     fn apply(&self, tool: Tool, name: &str, count: usize, variables: &[(&str, &str)]) {
         let (stack, workspace) = name.split_once('@').unwrap_or((name, "default"));
-        let resources = format!(
-            "resource \"terraform_data\" \"d\" {{\n  count = {count}\n  input = \"{}\"\n}}\n",
-            crate::refresh::SECRET
-        );
+        let resources = formatdoc! {r#"
+            resource "terraform_data" "d" {{
+              count = {count}
+              input = "{}"
+            }}
+        "#, crate::refresh::SECRET};
         self.files.write(&format!("{stack}/data.tf"), resources);
         let variables = [variables, &[("TF_WORKSPACE", workspace)]].concat();
         for arguments in ["init -input=false", "apply -auto-approve"] {

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use gantrycd_support::states::bucket;
 use gantrycd_support::test_editor::{FileEvents, Hold, TestEditor};
+use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
 
 use crate::refresh::World;
@@ -142,7 +143,11 @@ fn refreshed_states_are_used_immediately() {
 #[test]
 fn a_cancelled_refresh_stops_all_its_processes() {
     let world = World::new(&["a", "b", "c"]);
-    let settings = "states {\n  timeout_seconds = 3600\n}\n";
+    let settings = indoc! {"
+        states {
+          timeout_seconds = 3600
+        }
+    "};
     world.workspace.write("gantrycd.hcl", settings);
     for stack in ["a", "b", "c"] {
         world.set_behaviour(stack, "fork-and-hang");
@@ -214,7 +219,11 @@ fn an_untrusted_workspace_runs_no_tools() {
 fn states_are_refreshed_on_save_only_if_the_user_enables_it() {
     let world = World::new(&["a", "b"]);
     // a repository cannot enable it
-    let file = "states {\n  refresh_on_save = true\n}\n";
+    let file = indoc! {"
+        states {
+          refresh_on_save = true
+        }
+    "};
     world.workspace.write("gantrycd.hcl", file);
     let mut editor = start(&world, &json!(null));
     let found = editor.diagnostics("gantrycd.hcl");
@@ -294,7 +303,14 @@ fn a_stack_without_a_state_is_recorded_and_its_workspaces_are_named() {
 fn a_state_counts_again_when_the_edit_of_its_key_is_undone() {
     let world = World::new(&["a"]);
     let text = |key: &str| {
-        format!("terraform {{\n  backend \"gcs\" {{\nbucket = \"b\"\nprefix = \"{key}\"\n}}\n}}\n")
+        formatdoc! {r#"
+            terraform {{
+              backend "gcs" {{
+            bucket = "b"
+            prefix = "{key}"
+            }}
+            }}
+        "#}
     };
     world.workspace.write("a/main.tf", text("a"));
     let state = world.outside.path("states/a.json");

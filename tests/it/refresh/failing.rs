@@ -7,6 +7,7 @@ use std::os::unix::ffi::OsStrExt as _;
 use std::os::unix::fs::{PermissionsExt as _, symlink};
 
 use gantrycd_support::states::bucket;
+use indoc::indoc;
 
 use crate::refresh::{World, arn};
 
@@ -67,7 +68,11 @@ fn each_error_has_its_message_and_affects_one_stack() {
     let mut ending = names.clone();
     ending.retain(|name| !hanging.contains(name));
     let second = world.run(&[&["refresh"], &ending[..]].concat());
-    let settings = "states {\n  timeout_seconds = 1\n}\n";
+    let settings = indoc! {"
+        states {
+          timeout_seconds = 1
+        }
+    "};
     world.workspace.write("gantrycd.hcl", settings);
     let third = world.run(&[&["refresh"], &hanging[..]].concat());
     assert_eq!((second.code, third.code), (Some(1), Some(1)));
@@ -267,7 +272,12 @@ fn stacks_can_be_selected_by_name_glob_and_change() {
     let world = World::new(&["live/a", "live/b", "test/a"]);
     world.workspace.write(
         "local/main.tf",
-        "terraform {\n  backend \"local\" {}\n}\nresource \"aws_vpc\" \"v\" {}\n",
+        indoc! {r#"
+            terraform {
+              backend "local" {}
+            }
+            resource "aws_vpc" "v" {}
+        "#},
     );
     world.state("local", &bucket(&arn("local"), 1));
     let names = |arguments: &[&str]| {
@@ -313,7 +323,11 @@ fn stacks_can_be_selected_by_name_glob_and_change() {
         unknown.err,
         "error: there is no stack named `live/c` in this workspace: did you mean `live/a`?\n"
     );
-    let set = "states {\n  all_workspaces = true\n}\n";
+    let set = indoc! {"
+        states {
+          all_workspaces = true
+        }
+    "};
     world.workspace.write("gantrycd.hcl", set);
     assert_eq!(names(&["live/b"]), ["live/b", "live/b@dev"]);
 }

@@ -4,6 +4,7 @@
 use gantrycd_support::example::Example;
 use gantrycd_support::programs::{Tool, with_each_tool};
 use gantrycd_support::states::{StateServer, bucket};
+use indoc::{formatdoc, indoc};
 use serde_json::json;
 
 use crate::refresh::real::{push, run};
@@ -21,9 +22,20 @@ fn refresh_fresh_clone(tool: Tool) {
         pipeline.write(&format!("{name}/main.tf"), server.backend(name));
         push(tool, &pipeline, name, &bucket(&arn(name), 1));
     }
-    let module = "module \"m\" {\n  source = \"example.invalid/a/b/c\"\n}\n";
+    let module = indoc! {r#"
+        module "m" {
+          source = "example.invalid/a/b/c"
+        }
+    "#};
     clone.write("web/main.tf", server.backend("web") + module);
-    clone.write("api/main.tf", "terraform {\n  backend \"http\" {}\n}\n");
+    clone.write(
+        "api/main.tf",
+        indoc! {r#"
+            terraform {
+              backend "http" {}
+            }
+        "#},
+    );
     for name in ["dev", "prod"] {
         let backend = server.backend(name);
         let arguments: Vec<_> = backend.lines().filter(|it| it.contains('=')).collect();
@@ -59,21 +71,22 @@ fn a_passphrase_from_a_variable_needs_no_init() {
     let tool = Tool::OpenTofu;
     tool.require();
     let (clone, server) = (Example::empty(), StateServer::start());
-    let encryption = r#"
-variable "p" { sensitive = true }
-variable "unrelated" {}
-terraform {
-  encryption {
-    key_provider "pbkdf2" "k" {
-      passphrase = var.p
-      iterations = 200000
-    }
-    method "aes_gcm" "m" { keys = key_provider.pbkdf2.k }
-    state { method = method.aes_gcm.m }
-  }
-}
-resource "terraform_data" "d" {}
-"#;
+    let encryption = indoc! {r#"
+
+        variable "p" { sensitive = true }
+        variable "unrelated" {}
+        terraform {
+          encryption {
+            key_provider "pbkdf2" "k" {
+              passphrase = var.p
+              iterations = 200000
+            }
+            method "aes_gcm" "m" { keys = key_provider.pbkdf2.k }
+            state { method = method.aes_gcm.m }
+          }
+        }
+        resource "terraform_data" "d" {}
+    "#};
     clone.write("a/main.tf", server.backend("a") + encryption);
     let passphrase = [("TF_VAR_p", crate::refresh::SECRET)];
     let variables = [&StateServer::credentials()[..], &passphrase].concat();
@@ -93,10 +106,15 @@ resource "terraform_data" "d" {}
 /// The stack `a` with this backend and its `key`.
 fn world_with_backend(kind: &str, key: &str) -> World {
     let world = World::new(&["a"]);
-    let text = format!(
-        "terraform {{\n  backend \"{kind}\" {{\n    bucket = \"b\"\n    prefix = \"p\"\n    key = \
-         {key}\n  }}\n}}\n"
-    );
+    let text = formatdoc! {r#"
+        terraform {{
+          backend "{kind}" {{
+            bucket = "b"
+            prefix = "p"
+            key = {key}
+          }}
+        }}
+    "#};
     world.workspace.write("a/main.tf", text);
     world
 }

@@ -4,6 +4,7 @@ use std::io::Write as _;
 use std::process::Stdio;
 
 use gantrycd_support::states::{SECRET, bucket};
+use indoc::indoc;
 use serde_json::json;
 
 use crate::refresh::{Run, World, arn};
@@ -119,9 +120,9 @@ fn an_invalid_state_is_refused_and_the_cached_one_stays() {
             "the file is truncated, so its JSON is incomplete",
         ),
         ("no state", "invalid JSON: a state file must start with `{`"),
-        ("{\"a\": b}", "invalid JSON: "),
+        (r#"{"a": b}"#, "invalid JSON: "),
         ("{}", "not a state"),
-        ("{\"version\": 3}", "state format 3 is too old"),
+        (r#"{"version": 3}"#, "state format 3 is too old"),
         (&inventory, "not a state"),
         (
             &bucket(&arn("a"), 2).to_string(),
@@ -151,9 +152,15 @@ fn an_invalid_state_is_refused_and_the_cached_one_stays() {
 #[test]
 fn a_cached_state_gives_the_same_findings_as_the_original() {
     let world = World::new(&["a", "b"]);
-    let queue = "resource \"aws_sqs_queue\" \"q\" {\n  tags = {\n    \
-                 \"gantrycd:resource-identity\" = \"shared\"\n  }\n}\n\
-                 # gantrycd:resource-identity: ignore=true\nresource \"aws_vpc\" \"v\" {}\n";
+    let queue = indoc! {r#"
+        resource "aws_sqs_queue" "q" {
+          tags = {
+            "gantrycd:resource-identity" = "shared"
+          }
+        }
+        # gantrycd:resource-identity: ignore=true
+        resource "aws_vpc" "v" {}
+    "#};
     let states = ["a", "b"].map(|stack| {
         world.workspace.write(&format!("{stack}/main.tf"), queue);
         let attributes = json!({
@@ -164,7 +171,7 @@ fn a_cached_state_gives_the_same_findings_as_the_original() {
         let resource = |kind: &str, name: &str, attributes: &serde_json::Value| {
             json!({
                 "mode": "managed", "type": kind, "name": name,
-                "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+                "provider": r#"provider["registry.terraform.io/hashicorp/aws"]"#,
                 "instances": [{ "attributes": attributes, "sensitive_attributes": [] }],
             })
         };
@@ -209,8 +216,12 @@ fn a_cached_state_gives_the_same_findings_as_the_original() {
 #[test]
 fn a_renamed_stack_is_no_duplicate_of_its_old_name() {
     let world = World::new(&[]);
-    let main = "terraform {\n  backend \"s3\" {}\n}\nresource \"aws_s3_bucket\" \"b\" { bucket = \
-                \"shop\" }\n";
+    let main = indoc! {r#"
+        terraform {
+          backend "s3" {}
+        }
+        resource "aws_s3_bucket" "b" { bucket = "shop" }
+    "#};
     world.workspace.write("old/main.tf", main);
     let state = bucket("arn:aws:s3:::shop", 1).to_string();
     assert_eq!(import_from_a_pipe(&world, "old", &state).code, Some(0));

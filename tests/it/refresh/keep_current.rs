@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use gantrycd_support::mock::{ReadOnlyServer, StateBucket, state};
 use gantrycd_support::test_editor::{FileEvents, TestEditor};
+use indoc::indoc;
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 
@@ -183,12 +184,18 @@ fn a_new_address_a_new_login_and_a_backend_for_the_tool_wait_for_the_user() {
     let (workspace, backend) = (&day.world.workspace, day.bucket.backend("b"));
     workspace.write(
         "b/main.tf",
-        backend.replace("access_key = \"dummy\"", "access_key = \"other\""),
+        backend.replace(r#"access_key = "dummy""#, r#"access_key = "other""#),
     );
     workspace.write("c/main.tf", backend.replace("\"states\"", "\"stranger\""));
     workspace.write(
         "d/main.tf",
-        "terraform {\n  backend \"consul\" {\n    path = \"d\"\n  }\n}\n",
+        indoc! {r#"
+            terraform {
+              backend "consul" {
+                path = "d"
+              }
+            }
+        "#},
     );
     let mut editor = day.start();
     for stack in ["a", "b", "c", "d"] {

@@ -5,6 +5,7 @@ use std::io::{BufRead as _, BufReader, Read as _};
 use std::process::{Command, Stdio};
 
 use gantrycd_support::tools::wait_until;
+use indoc::formatdoc;
 
 use crate::refresh::World;
 
@@ -17,8 +18,12 @@ fn world(parallelism: usize) -> World {
         world.set_behaviour(name, "slow");
     }
     world.outside.write("parallelism", parallelism.to_string());
-    let settings =
-        format!("states {{\n  parallelism = {parallelism}\n  timeout_seconds = 3600\n}}\n");
+    let settings = formatdoc! {"
+        states {{
+          parallelism = {parallelism}
+          timeout_seconds = 3600
+        }}
+    "};
     world.workspace.write("gantrycd.hcl", settings);
     world
 }

@@ -20,13 +20,16 @@ use gantrycd_support::programs::Tool;
 use gantrycd_support::states::SECRET;
 use gantrycd_support::tools;
 use host::PackageHost;
+use indoc::{formatdoc, indoc};
 use serde_json::Value;
 
 use crate::refresh::{Run, run_binary};
 
 /// A module whose bucket has the name of an input.
-const BUCKET: &str =
-    "variable \"name\" {}\nresource \"aws_s3_bucket\" \"b\" { bucket = var.name }\n";
+const BUCKET: &str = indoc! {r#"
+    variable "name" {}
+    resource "aws_s3_bucket" "b" { bucket = var.name }
+"#};
 
 /// A workspace, and the repositories and archives of its modules.
 struct Shop {
@@ -43,11 +46,14 @@ impl Shop {
         workspace.write("gantrycd.hcl", "");
         outside.write("tool.tfrc", server.tool_settings());
         let repositories = outside.path("git").display().to_string();
-        let git = format!(
-            "[user]\nname = test\nemail = test@example.test\n[url \"file://{repositories}/\"]\n\
-             insteadOf = https://github.com/acme/\ninsteadOf = \
-             https://me:{SECRET}@github.com/acme/\n"
-        );
+        let git = formatdoc! {r#"
+            [user]
+            name = test
+            email = test@example.test
+            [url "file://{repositories}/"]
+            insteadOf = https://github.com/acme/
+            insteadOf = https://me:{SECRET}@github.com/acme/
+        "#};
         outside.write(".gitconfig", git);
         for directory in ["served", "tmp"] {
             fs::create_dir(outside.path(directory)).unwrap();
@@ -126,10 +132,12 @@ impl Shop {
     /// Writes a stack with the call `m`. Its backend has no state.
     fn stack(&self, name: &str, source: &str, arguments: &str) {
         let (host, call) = (&self.server.host, call(source, arguments));
-        let text = format!(
-            "{call}terraform {{\n  backend \"http\" {{ address = \"http://{host}/{name}\" }}\n}}\n\
-             provider \"aws\" {{ region = \"eu-west-1\" }}\n"
-        );
+        let text = formatdoc! {r#"
+            {call}terraform {{
+              backend "http" {{ address = "http://{host}/{name}" }}
+            }}
+            provider "aws" {{ region = "eu-west-1" }}
+        "#};
         self.workspace.write(&format!("{name}/main.tf"), text);
     }
 
@@ -175,7 +183,12 @@ impl Shop {
 }
 
 fn call(source: &str, arguments: &str) -> String {
-    format!("module \"m\" {{\n  source = \"{source}\"\n  {arguments}\n}}\n")
+    formatdoc! {r#"
+        module "m" {{
+          source = "{source}"
+          {arguments}
+        }}
+    "#}
 }
 
 /// A state with buckets, each with the address of its module and its name.
@@ -185,7 +198,7 @@ fn state(buckets: &[(&str, &str)]) -> String {
             serde_json::json!({ "arn": format!("arn:aws:s3:::{name}"), "bucket": name });
         serde_json::json!({
             "module": module, "mode": "managed", "type": "aws_s3_bucket", "name": "b",
-            "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+            "provider": r#"provider["registry.terraform.io/hashicorp/aws"]"#,
             "instances": [{ "schema_version": 0, "attributes": attributes }],
         })
     });

@@ -4,6 +4,7 @@ use gantrycd_support::example::Example;
 use gantrycd_support::mock::{StateBucket, isolated_command, state};
 use gantrycd_support::programs::with_each_tool;
 use gantrycd_support::states::bucket;
+use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
 
 use crate::refresh::{World, arn, run_binary};
@@ -43,8 +44,19 @@ fn an_empty_default_workspace_does_not_hide_the_others() {
 }
 
 fn set_key(world: &World, key: &str) {
-    let backend = format!("backend \"s3\" {{\nbucket = \"b\"\nkey = \"{key}\"\n}}");
-    (world.workspace).write("a/main.tf", format!("terraform {{\n{backend}\n}}\n"));
+    let backend = formatdoc! {r#"
+        backend "s3" {{
+        bucket = "b"
+        key = "{key}"
+        }}"#};
+    (world.workspace).write(
+        "a/main.tf",
+        formatdoc! {"
+            terraform {{
+            {backend}
+            }}
+        "},
+    );
 }
 
 /// The stack `a` after a `refresh` that found no state.
@@ -75,7 +87,14 @@ fn the_record_of_a_missing_state_ages_like_a_state() {
     record["cached_at"] = json!(1);
     record["checksum"].take();
     std::fs::write(world.inventory("a"), record.to_string()).unwrap();
-    (world.workspace).write("gantrycd.hcl", "states {\n  max_age_days = 7\n}\n");
+    (world.workspace).write(
+        "gantrycd.hcl",
+        indoc! {"
+            states {
+              max_age_days = 7
+            }
+        "},
+    );
     assert!(world.run(&REQUIRE).err.contains("older than 7 days"));
     world.run(&["refresh", "--all"]);
     assert_eq!(world.run(&REQUIRE).code, Some(0));

@@ -7,6 +7,7 @@ use gantrycd_support::example::Example;
 use gantrycd_support::postgres::Postgres;
 use gantrycd_support::programs::{Tool, with_each_tool};
 use gantrycd_support::states::{SECRET, bucket};
+use indoc::formatdoc;
 
 use crate::refresh::{run_binary, search_secrets};
 
@@ -34,7 +35,13 @@ fn refresh_pg_backend(tool: Tool) {
     let world = Example::empty();
     world.write("gantrycd.hcl", "");
     let backend = |stack: &str| {
-        format!("terraform {{\n  backend \"pg\" {{\n    schema_name = \"{stack}\"\n  }}\n}}\n")
+        formatdoc! {r#"
+            terraform {{
+              backend "pg" {{
+                schema_name = "{stack}"
+              }}
+            }}
+        "#}
     };
     let address = login(SECRET);
     let environment = [("PG_CONN_STR", &*address)];

@@ -6,6 +6,7 @@ use std::fs;
 use gantrycd_support::example::Example;
 use gantrycd_support::mock::{ReadOnlyServer, StateBucket, isolated_command, state};
 use gantrycd_support::programs::Tool;
+use indoc::indoc;
 
 use crate::refresh::{World, run_binary};
 
@@ -15,16 +16,17 @@ use crate::refresh::{World, run_binary};
 fn the_tool_runs_a_program_that_the_configuration_names() {
     Tool::OpenTofu.require();
     let (world, server) = (Example::empty(), ReadOnlyServer::start(|_, _, _| None));
-    let configuration = r#"
-terraform {
-  backend "http" { address = "http://HOST/a" }
-  encryption {
-    key_provider "external" "k" { command = ["/bin/sh", "-c", ": > ran"] }
-    method "aes_gcm" "m" { keys = key_provider.external.k }
-    state { method = method.aes_gcm.m }
-  }
-}
-"#;
+    let configuration = indoc! {r#"
+
+        terraform {
+          backend "http" { address = "http://HOST/a" }
+          encryption {
+            key_provider "external" "k" { command = ["/bin/sh", "-c", ": > ran"] }
+            method "aes_gcm" "m" { keys = key_provider.external.k }
+            state { method = method.aes_gcm.m }
+          }
+        }
+    "#};
     world.write("a/main.tf", configuration.replace("HOST", &server.host));
     world.write("tool.tfrc", "");
     for (arguments, runs_program) in [("check", false), ("status", false), ("refresh a", true)] {
@@ -49,10 +51,10 @@ fn the_tool_uses_the_server_and_the_profile_that_the_repository_names() {
     let process = format!("credential_process = /bin/sh '{}'", login.display());
     fs::write(&config, format!("[profile p]\n{process}\n")).unwrap();
     let refresh = |arguments: &str, variables: &[(&str, &str)]| {
-        let backend = bucket.backend("a").replace("access_key = \"dummy\"", "");
+        let backend = bucket.backend("a").replace(r#"access_key = "dummy""#, "");
         world.write(
             "a/main.tf",
-            backend.replace("secret_key = \"dummy\"", arguments),
+            backend.replace(r#"secret_key = "dummy""#, arguments),
         );
         let mut command = isolated_command(Tool::OpenTofu, &world, "refresh a");
         let run = run_binary(command.envs(variables.iter().copied()));

@@ -6,10 +6,15 @@ use std::path::Path;
 use gantrycd_support::example::Example;
 use gantrycd_support::programs::{Tool, with_each_tool};
 use gantrycd_support::states::{SECRET, StateServer, bucket};
+use indoc::{formatdoc, indoc};
 
 use crate::refresh::{Run, run_binary, search_secrets};
 
-const DATA: &str = "resource \"terraform_data\" \"d\" {\n  input = 1\n}\n";
+const DATA: &str = indoc! {r#"
+    resource "terraform_data" "d" {
+      input = 1
+    }
+"#};
 const BUCKET: &str = "resource \"aws_s3_bucket\" \"b\" {}\n";
 
 /// Runs the binary in a workspace, with credentials for the server.
@@ -51,11 +56,21 @@ fn a_local_backend_with_a_path_and_several_workspaces() {
 fn refresh_local_backend(tool: Tool) {
     let world = Example::empty();
     world.write("gantrycd.hcl", "");
-    let backend = "terraform {\n  backend \"local\" {\n    path = \"../deep/x.state\"\n  }\n}\n";
+    let backend = indoc! {r#"
+        terraform {
+          backend "local" {
+            path = "../deep/x.state"
+          }
+        }
+    "#};
     world.write("named/main.tf", format!("{backend}{DATA}"));
     world.write(
         "spaces/main.tf",
-        format!("terraform {{\n  backend \"local\" {{}}\n}}\n{DATA}"),
+        formatdoc! {r#"
+            terraform {{
+              backend "local" {{}}
+            }}
+            {DATA}"#},
     );
     for stack in ["named", "spaces"] {
         let apply = ["apply", "-auto-approve", "-input=false"];
@@ -71,7 +86,11 @@ fn refresh_local_backend(tool: Tool) {
             &["apply", "-auto-approve", "-input=false"],
         );
     }
-    let uninitialised = format!("terraform {{\n  backend \"local\" {{}}\n}}\n{BUCKET}");
+    let uninitialised = formatdoc! {r#"
+        terraform {{
+          backend "local" {{}}
+        }}
+        {BUCKET}"#};
     world.write("new/main.tf", uninitialised);
 
     // `prod` is selected, but refresh always uses the default workspace

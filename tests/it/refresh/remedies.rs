@@ -9,16 +9,24 @@ use gantrycd_support::mock::StateBucket;
 use gantrycd_support::programs::Tool;
 use gantrycd_support::terraform::write_files;
 use gantrycd_support::{states, tools};
+use indoc::{formatdoc, indoc};
 use regex::Regex;
 use serde_json::{Value, json};
 
 const REGION: &str = "provider \"aws\" { region = \"eu-west-1\" }\n";
-const ACCOUNT: &str =
-    "provider \"aws\" {\nregion = \"eu-west-1\"\nallowed_account_ids = [\"111122223333\"]\n}\n";
+const ACCOUNT: &str = indoc! {r#"
+    provider "aws" {
+    region = "eu-west-1"
+    allowed_account_ids = ["111122223333"]
+    }
+"#};
 const QUEUE: &str = "resource \"aws_sqs_queue\" \"q\" { name = \"jobs\" }\n";
 const BUCKET: &str = "resource \"aws_s3_bucket\" \"b\" { bucket = \"logs\" }\n";
-const NAMESPACE: &str =
-    "resource \"kubernetes_namespace\" \"n\" {\nmetadata { name = \"shop\" }\n}\n";
+const NAMESPACE: &str = indoc! {r#"
+    resource "kubernetes_namespace" "n" {
+    metadata { name = "shop" }
+    }
+"#};
 
 /// A user who reads the summary.
 struct User {
@@ -51,10 +59,10 @@ impl User {
 
     /// Starts again with the stack `a`, whose state is not fetched.
     fn open_stack(&mut self, blocks: &str) {
-        self.open(&format!(
-            "#- a/backend.tf\n{}#- a/main.tf\n{blocks}",
-            self.bucket.backend("a")
-        ));
+        self.open(&formatdoc! {"
+            #- a/backend.tf
+            {}#- a/main.tf
+            {blocks}", self.bucket.backend("a")});
     }
 
     fn write(&self, files: &str) {
@@ -180,15 +188,19 @@ fn get_states(user: &mut User) {
     user.run_command("gantrycd-ls refresh --all --all-workspaces");
 
     let queue = QUEUE.replace("\"jobs\"", "var.names[terraform.workspace]");
-    user.open_stack(&format!(
-        "{ACCOUNT}{queue}variable \"names\" {{}}\n#- a/prod.tfvars\nnames = {{ prod = \"jobs\" }}\n"
-    ));
+    user.open_stack(&formatdoc! {r#"
+        {ACCOUNT}{queue}variable "names" {{}}
+        #- a/prod.tfvars
+        names = {{ prod = "jobs" }}
+    "#});
     user.run_command("gantrycd-ls init");
 
-    let partial = user.bucket.backend("a").replace("bucket = \"states\"", "");
-    user.open(&format!(
-        "#- a/main.tf\n{partial}#- a/backend.hcl\nbucket = \"states\"\n"
-    ));
+    let partial = user.bucket.backend("a").replace(r#"bucket = "states""#, "");
+    user.open(&formatdoc! {r#"
+        #- a/main.tf
+        {partial}#- a/backend.hcl
+        bucket = "states"
+    "#});
     user.follow("to find out where the state", |user, message| {
         user.shell(find_code(message, "gantrycd-ls init"));
         user.run_command("gantrycd-ls refresh --all");
@@ -196,7 +208,7 @@ fn get_states(user: &mut User) {
 
     user.open(&format!("#- a/main.tf\n{partial}"));
     user.follow("each stack's `-backend-config` options", |user, message| {
-        let block = find_code(message, "stack \"a\"");
+        let block = find_code(message, r#"stack "a""#);
         user.files
             .write("gantrycd.hcl", block.replace("BUCKET", "states"));
         user.run_command("gantrycd-ls refresh --all");
@@ -210,7 +222,10 @@ fn get_states(user: &mut User) {
         user.import("a", &states::bucket("arn:aws:s3:::logs", 2))
     });
 
-    user.open(&format!("#- atmos.yaml\n#- a/main.tf\n{BUCKET}"));
+    user.open(&formatdoc! {"
+        #- atmos.yaml
+        #- a/main.tf
+        {BUCKET}"});
     user.follow("Atmos", |user, _| user.import("a@dev", &logs_state()));
     user.write("#- gantrycd.hcl\nstack \"a@prod\" {}\n");
     user.follow("Atmos", |user, _| user.import("a@prod", &logs_state()));
@@ -222,7 +237,7 @@ fn get_states(user: &mut User) {
     });
 
     user.open(&format!("#- a/main.tf\n{REGION}{QUEUE}{network}"));
-    user.paste("stack \"a\"");
+    user.paste(r#"stack "a""#);
     user.follow("): import each stack's state", |user, _| {
         user.import("a", &logs_state())
     });
@@ -243,17 +258,23 @@ fn get_states(user: &mut User) {
         "for 1 stack, run `gantrycd-ls refresh --all`; for 1 stack, ",
         |user, _| {
             user.run_command("gantrycd-ls refresh --all");
-            user.paste("stack \"b\"");
+            user.paste(r#"stack "b""#);
         },
     );
 }
 
 fn get_files(user: &mut User) {
-    let url = user.publish("lib", &format!("#- main.tf\n#- bucket/main.tf\n{BUCKET}"));
-    user.open_stack(&format!(
-        "module \"lib\" {{ source = \"git::{url}\" }}\n\
-         module \"logs\" {{ source = \"./.terraform/modules/lib/bucket\" }}\n"
-    ));
+    let url = user.publish(
+        "lib",
+        &formatdoc! {"
+            #- main.tf
+            #- bucket/main.tf
+            {BUCKET}"},
+    );
+    user.open_stack(&formatdoc! {r#"
+        module "lib" {{ source = "git::{url}" }}
+        module "logs" {{ source = "./.terraform/modules/lib/bucket" }}
+    "#});
     user.run_command("gantrycd-ls refresh --modules");
     user.follow("`terraform get` in each stack's directory", |user, _| {
         user.shell("cd a; terraform get || terraform get");
@@ -278,12 +299,13 @@ fn get_files(user: &mut User) {
 
     user.open_stack(&format!("{BUCKET}#- b/main.tf\n{QUEUE}"));
     user.run_command("gantrycd-ls init");
-    user.open_stack(&format!(
-        "{BUCKET}#- b/main.tf\nvariable \"name\" {{}}\n{QUEUE}"
-    ));
+    user.open_stack(&formatdoc! {r#"
+        {BUCKET}#- b/main.tf
+        variable "name" {{}}
+        {QUEUE}"#});
     user.follow("if you apply one", |user, message| {
         user.files
-            .write("gantrycd.hcl", find_code(message, "stack \"b\""));
+            .write("gantrycd.hcl", find_code(message, r#"stack "b""#));
     });
 
     // The command replaces the file by its plain text.
@@ -302,9 +324,10 @@ fn get_files(user: &mut User) {
 
 fn complete_units(user: &mut User) {
     let open = |user: &mut User, unit: &str| {
-        user.open(&format!(
-            "#- m/main.tf\n{BUCKET}#- a/terragrunt.hcl\n{unit}"
-        ));
+        user.open(&formatdoc! {"
+            #- m/main.tf
+            {BUCKET}#- a/terragrunt.hcl
+            {unit}"});
     };
     open(user, "terraform { source = \"../${get_env(\"KIND\")}\" }\n");
     user.edit(
@@ -312,10 +335,19 @@ fn complete_units(user: &mut User) {
         "#- gantrycd.hcl\nenvironment = { KIND = \"m\" }\n",
     );
 
-    let hook = "before_hook \"lint\" {\ncommands = [\"apply\"]\nexecute = [\"./lint.sh\"]\n}";
+    let hook = indoc! {r#"
+        before_hook "lint" {
+        commands = ["apply"]
+        execute = ["./lint.sh"]
+        }"#};
     open(
         user,
-        &format!("terraform {{\nsource = \"../m\"\n{hook}\n}}\n"),
+        &formatdoc! {r#"
+            terraform {{
+            source = "../m"
+            {hook}
+            }}
+        "#},
     );
     user.paste("harmless_hooks");
 
@@ -326,14 +358,21 @@ fn complete_units(user: &mut User) {
     );
     user.edit(
         "TG_DOWNLOAD_DIR",
-        "#- gantrycd.hcl\nenvironment = { TG_DOWNLOAD_DIR = \"copies\" }\n",
+        indoc! {r#"
+            #- gantrycd.hcl
+            environment = { TG_DOWNLOAD_DIR = "copies" }
+        "#},
     );
 
     let unit = |rule| {
-        format!(
-            "terraform {{ source = \"../m\" }}\ngenerate \"main\" {{\npath = \"main.tf\"\n\
-             if_exists = \"{rule}\"\ncontents = \"\"\n}}\n"
-        )
+        formatdoc! {r#"
+            terraform {{ source = "../m" }}
+            generate "main" {{
+            path = "main.tf"
+            if_exists = "{rule}"
+            contents = ""
+            }}
+        "#}
     };
     open(user, &unit("error"));
     user.edit(
@@ -344,7 +383,7 @@ fn complete_units(user: &mut User) {
 
 fn name_scopes(user: &mut User) {
     user.open_stack(&format!("{REGION}{QUEUE}"));
-    user.paste("stack \"a\"");
+    user.paste(r#"stack "a""#);
 
     // One block reaches all Terraform workspaces of a directory.
     user.open_stack(&format!("{REGION}{QUEUE}"));
@@ -354,12 +393,15 @@ fn name_scopes(user: &mut User) {
             &json!({ "version": 4, "serial": 1, "lineage": stack, "resources": [] }),
         );
     }
-    user.paste("stack \"{a,a@*}\"");
+    user.paste(r#"stack "{a,a@*}""#);
     assert_eq!(user.gaps(), [Value::Null; 0]);
 
-    user.open_stack(&format!(
-        "provider \"aws\" {{\nregion = \"eu-west-1\"\nprofile = \"shop\"\n}}\n{QUEUE}"
-    ));
+    user.open_stack(&formatdoc! {r#"
+        provider "aws" {{
+        region = "eu-west-1"
+        profile = "shop"
+        }}
+        {QUEUE}"#});
     user.run_command("gantrycd-ls init");
 
     user.open_stack(QUEUE);
@@ -367,19 +409,29 @@ fn name_scopes(user: &mut User) {
     user.edit("the `region`", &format!("#- a/provider.tf\n{REGION}"));
 
     let google = |zone| {
-        format!("#- a/provider.tf\nprovider \"google\" {{\nproject = \"shop-prod\"\n{zone}\n}}\n")
+        formatdoc! {r#"
+            #- a/provider.tf
+            provider "google" {{
+            project = "shop-prod"
+            {zone}
+            }}
+        "#}
     };
-    user.open_stack(&format!(
-        "resource \"google_compute_instance\" \"i\" {{ name = \"web\" }}\n{}",
-        google("")
-    ));
-    user.edit("the `zone`", &google("zone = \"europe-west1-b\""));
+    user.open_stack(&formatdoc! {r#"
+        resource "google_compute_instance" "i" {{ name = "web" }}
+        {}"#, google("")});
+    user.edit("the `zone`", &google(r#"zone = "europe-west1-b""#));
 
     let call = "module \"m\" { source = \"../m\" }\n";
     user.open_stack(&format!("{call}#- m/main.tf\n{REGION}{QUEUE}"));
-    user.paste("stack \"a\"");
+    user.paste(r#"stack "a""#);
 
-    let login = "provider \"aws\" {\nregion = \"eu-west-1\"\nprofile = \"other\"\n}\n";
+    let login = indoc! {r#"
+        provider "aws" {
+        region = "eu-west-1"
+        profile = "other"
+        }
+    "#};
     user.open_stack(&format!("{call}#- m/main.tf\n{login}{QUEUE}"));
     user.edit(
         "`allowed_account_ids`",
@@ -387,15 +439,19 @@ fn name_scopes(user: &mut User) {
     );
 
     user.open_stack(NAMESPACE);
-    user.paste("stack \"a\"");
+    user.paste(r#"stack "a""#);
 
-    user.open_stack(&format!(
-        "{call}#- m/main.tf\nprovider \"kubernetes\" {{ config_path = \"c\" }}\n{NAMESPACE}"
-    ));
+    user.open_stack(&formatdoc! {r#"
+        {call}#- m/main.tf
+        provider "kubernetes" {{ config_path = "c" }}
+        {NAMESPACE}"#});
     let provider = "provider \"kubernetes\" { host = \"https://k8s.example.com\" }\n";
     user.edit(
         "in the root module",
-        &format!("#- a/provider.tf\n{provider}#- m/main.tf\n{NAMESPACE}"),
+        &formatdoc! {"
+            #- a/provider.tf
+            {provider}#- m/main.tf
+            {NAMESPACE}"},
     );
 }
 
@@ -405,23 +461,35 @@ fn give_values(user: &mut User) {
     user.open_stack(&format!("variable \"v\" {{}}\n{provider}{QUEUE}"));
     user.edit("unknown values (var.v): set", settings);
 
-    user.open_stack(&format!(
-        "variable \"v\" {{}}\n{provider}{QUEUE}#- a/common.tfvars\nv = \"eu-west-1\"\n"
-    ));
+    user.open_stack(&formatdoc! {r#"
+        variable "v" {{}}
+        {provider}{QUEUE}#- a/common.tfvars
+        v = "eu-west-1"
+    "#});
     user.files.remove("gantrycd.hcl");
     user.run_command("gantrycd-ls init");
 
-    user.write("#- gantrycd.hcl\nstack \"a\" { var_files = [\"*.tfvars\"] }\n");
+    user.write(indoc! {r#"
+        #- gantrycd.hcl
+        stack "a" { var_files = ["*.tfvars"] }
+    "#});
     user.edit(
         "create a/default.tfvars",
-        "#- gantrycd.hcl\nstack \"a\" { var_files = [\"common.tfvars\"] }\n",
+        indoc! {r#"
+            #- gantrycd.hcl
+            stack "a" { var_files = ["common.tfvars"] }
+        "#},
     );
 
     // HCP Terraform usually sets variables, so no default counts.
-    user.open(&format!(
-        "#- a/main.tf\nterraform {{\ncloud {{}}\n}}\nvariable \"v\" {{ default = \"eu-west-1\" }}\n\
-         variable \"other\" {{ default = 1 }}\n{provider}{QUEUE}"
-    ));
+    user.open(&formatdoc! {r#"
+        #- a/main.tf
+        terraform {{
+        cloud {{}}
+        }}
+        variable "v" {{ default = "eu-west-1" }}
+        variable "other" {{ default = 1 }}
+        {provider}{QUEUE}"#});
     user.edit("may override (var.v): set", settings);
 
     user.open_stack(&BUCKET.replace("\"logs\"", "uuid()"));
@@ -481,11 +549,13 @@ fn give_values(user: &mut User) {
     let mut state = empty("a");
     state["outputs"] = json!({ "ids": { "value": { "old": 1, "kept": 1 } } });
     let host = &user.bucket.0.host;
-    let reader = format!(
-        "data \"terraform_remote_state\" \"a\" {{\nbackend = \"s3\"\nconfig = {{ bucket = \
-         \"states\", key = \"a\", endpoints = {{ s3 = \"http://{host}\" }} }}\n}}\noutput \"id\" \
-         {{ value = data.terraform_remote_state.a.outputs.ids[var.v] }}\n"
-    );
+    let reader = formatdoc! {r#"
+        data "terraform_remote_state" "a" {{
+        backend = "s3"
+        config = {{ bucket = "states", key = "a", endpoints = {{ s3 = "http://{host}" }} }}
+        }}
+        output "id" {{ value = data.terraform_remote_state.a.outputs.ids[var.v] }}
+    "#};
     open_user(
         user,
         "output \"ids\" { value = { kept = 1 } }\n",

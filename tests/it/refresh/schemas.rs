@@ -2,11 +2,16 @@
 //! types that support tags.
 
 use gantrycd_support::states::bucket;
+use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
 
 use crate::refresh::World;
 
-const LOCK: &str = "provider \"registry.opentofu.org/hashicorp/aws\" {\n  version = \"9.9.9\"\n}\n";
+const LOCK: &str = indoc! {r#"
+    provider "registry.opentofu.org/hashicorp/aws" {
+      version = "9.9.9"
+    }
+"#};
 
 /// The output of `terraform providers schema -json` for three types.
 fn schemas() -> Value {
@@ -29,12 +34,19 @@ fn schemas() -> Value {
 }
 
 fn stack(resource_type: &str) -> String {
-    format!(
-        "terraform {{\n  backend \"s3\" {{}}\n  required_providers {{\n    aws = {{\n      \
-         source = \"registry.opentofu.org/hashicorp/aws\"\n    }}\n  }}\n}}\n\
-         resource \"{resource_type}\" \"x\" {{\n  \
-         tags = {{ \"gantrycd:resource-identity\" = \"null\" }}\n}}\n"
-    )
+    formatdoc! {r#"
+        terraform {{
+          backend "s3" {{}}
+          required_providers {{
+            aws = {{
+              source = "registry.opentofu.org/hashicorp/aws"
+            }}
+          }}
+        }}
+        resource "{resource_type}" "x" {{
+          tags = {{ "gantrycd:resource-identity" = "null" }}
+        }}
+    "#}
 }
 
 #[test]
@@ -106,7 +118,7 @@ fn the_schema_of_an_installed_provider_overrides_the_bundled_table() {
         .write("aws_iam_role/.terraform.lock.hcl", lock);
     world
         .outside
-        .write("schemas.json", "{\"provider_schemas\": ");
+        .write("schemas.json", r#"{"provider_schemas": "#);
     let broken = world.run(&["refresh", "aws_iam_role"]);
     assert_eq!(broken.code, Some(0));
     let note = "note: aws_iam_role: its provider schemas couldn't be read: ";

@@ -83,7 +83,7 @@ fn a_copy_is_outdated_if_the_newer_state_cannot_be_written() {
     newer["outputs"]["x".repeat(4096)] = json!({ "value": 1, "type": "number" });
     world.state("a", &newer);
     // As on a full disk, a write beyond the first block of a file fails.
-    let script = "trap '' XFSZ; ulimit -f 1; exec \"$0\" refresh a";
+    let script = r#"trap '' XFSZ; ulimit -f 1; exec "$0" refresh a"#;
     let mut shell = std::process::Command::new("sh");
     shell
         .args(["-c", script, env!("CARGO_BIN_EXE_gantrycd-ls")])

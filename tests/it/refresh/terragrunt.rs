@@ -7,6 +7,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use gantrycd_support::states::bucket;
 use gantrycd_support::terragrunt::AppliedUnits;
 use gantrycd_support::{git, tools};
+use indoc::{formatdoc, indoc};
 use serde_json::Value;
 
 use crate::refresh::{Run, World, run_binary};
@@ -85,7 +86,7 @@ fn a_fresh_clone_gets_its_states_and_terragrunt_confirms_the_harm() {
     let reader = units.terragrunt("live/app").arg("plan").output().unwrap();
     assert!(
         String::from_utf8_lossy(&reader.stderr)
-            .contains("does not have an attribute named \"vpc_id\"")
+            .contains(r#"does not have an attribute named "vpc_id""#)
     );
 }
 
@@ -106,14 +107,14 @@ fn a_mock_counts_exactly_when_terragrunt_uses_it() {
     let units = AppliedUnits::refreshed();
     let (path, mock) = (
         "live/app/terragrunt.hcl",
-        "mock_outputs = { other = \"m\" }",
+        r#"mock_outputs = { other = "m" }"#,
     );
     let original = units
         .workspace
         .read(path)
         .replace("outputs.vpc_id", "outputs.other");
-    let merged = "mock_outputs_merge_strategy_with_state = \"shallow\"";
-    let only_plan = "mock_outputs_allowed_terraform_commands = [\"plan\"]";
+    let merged = r#"mock_outputs_merge_strategy_with_state = "shallow""#;
+    let only_plan = r#"mock_outputs_allowed_terraform_commands = ["plan"]"#;
     for (arguments, is_broken) in [
         (vec![mock], true),
         (vec![mock, merged], false),
@@ -177,17 +178,21 @@ fn a_downloaded_module_counts_until_its_version_changes() {
 /// A workspace with the unit `a`. The fake prints its version, or runs a script.
 fn with_fake(version: &str, script: &str) -> World {
     let world = World::new(&[]);
-    let unit =
-        "terraform { source = \"tfr:///shop/bucket/aws\" }\nremote_state { backend = \"s3\" }\n";
+    let unit = indoc! {r#"
+        terraform { source = "tfr:///shop/bucket/aws" }
+        remote_state { backend = "s3" }
+    "#};
     world.workspace.write("a/terragrunt.hcl", unit);
     world.state("a", &bucket("arn:aws:s3:::a", 1));
     let state = world.outside.path("states/a.json");
     let script = script.replace("STATE", state.to_str().unwrap());
-    let fake = format!(
-        "#!/bin/sh\n[ \"$1\" = --version ] && exec echo 'terragrunt version {version}'\n[ \"$1\" = \
-         run ] && exec echo '* default'\n[ \"$1 $2 $TG_NON_INTERACTIVE $TG_BACKEND_BOOTSTRAP\" = \
-         'state pull true false' ] || exit 9\n{script}\n"
-    );
+    let fake = formatdoc! {r#"
+        #!/bin/sh
+        [ "$1" = --version ] && exec echo 'terragrunt version {version}'
+        [ "$1" = run ] && exec echo '* default'
+        [ "$1 $2 $TG_NON_INTERACTIVE $TG_BACKEND_BOOTSTRAP" = 'state pull true false' ] || exit 9
+        {script}
+    "#};
     world.outside.write("bin/terragrunt", fake);
     fs::set_permissions(
         world.outside.path("bin/terragrunt"),
@@ -221,10 +226,10 @@ fn an_old_terragrunt_is_refused() {
 fn only_one_whole_state_in_the_output_counts() {
     for (script, expected) in [
         (
-            "printf '{\"version\": 1}'; cat STATE; echo '}'",
+            r#"printf '{"version": 1}'; cat STATE; echo '}'"#,
             "1 of 1 stack refreshed",
         ),
-        ("echo '{\"version\": 1}'", "1 without state yet"),
+        (r#"echo '{"version": 1}'"#, "1 without state yet"),
         ("head -c 400 STATE", "1 unreadable"),
         ("cat STATE; sed s/of/from/ STATE", "1 unreadable"),
         ("echo 'ERROR run terragrunt init' >&2; exit 1", "1 other"),

@@ -2,6 +2,7 @@
 
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::{TestEditor, range};
+use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
 
 const FILE: &str = "live/orders/queues.tf";
@@ -33,8 +34,11 @@ fn item_labels(complete: &Value) -> Vec<&str> {
 }
 
 /// A queue that merges `local.common` into its tags.
-const MERGED: &str =
-    "resource \"aws_sqs_queue\" \"q\" {\n  tags = merge(local.common, { Name = \"q\" })\n}\n";
+const MERGED: &str = indoc! {r#"
+    resource "aws_sqs_queue" "q" {
+      tags = merge(local.common, { Name = "q" })
+    }
+"#};
 
 #[test]
 fn tag_keys_are_snippets_if_the_editor_supports_them() {
@@ -55,11 +59,15 @@ fn tag_keys_are_snippets_if_the_editor_supports_them() {
     assert_eq!(first["insertTextFormat"], 2);
     assert_eq!(first["filterText"], REALM);
     let edit = &first["textEdit"];
-    assert_eq!(edit["newText"], format!("\"{REALM}\" = \"$1\""));
+    assert_eq!(edit["newText"], format!(r#""{REALM}" = "$1""#));
     assert_eq!(edit["insert"], range([4, 24, 4, 27]));
     assert_eq!(edit["replace"], range([4, 24, 4, 29]));
     // a key inside of quotes is completed without a snippet
-    let text = format!("{MERGED}locals {{\n  common = {{ \"|\" }}\n}}\n");
+    let text = formatdoc! {r#"
+        {MERGED}locals {{
+          common = {{ "|" }}
+        }}
+    "#};
     let found = complete(&mut editor, &text);
     assert_eq!(found["isIncomplete"], true);
     assert_eq!(found["items"][0]["insertTextFormat"], json!(null));
@@ -70,7 +78,13 @@ fn tag_keys_are_snippets_if_the_editor_supports_them() {
 fn tag_keys_are_plain_text_in_other_editors() {
     let example = Example::copy();
     let mut editor = TestEditor::start(example.root());
-    let text = format!("{MERGED}locals {{\n  common = {{\n    gan|\n  }}\n}}\n");
+    let text = formatdoc! {"
+        {MERGED}locals {{
+          common = {{
+            gan|
+          }}
+        }}
+    "};
     let found = complete(&mut editor, &text);
     let first = &found["items"][0];
     assert_eq!(first["insertTextFormat"], json!(null));
@@ -83,7 +97,13 @@ fn realms_are_completed_with_the_number_of_stacks_that_use_them() {
     let example = Example::copy();
     let mut editor = TestEditor::start(example.root());
     let realm = |value: &str| {
-        format!("{MERGED}locals {{\n  common = {{\n    \"{REALM}\" = {value}\n  }}\n}}\n")
+        formatdoc! {r#"
+            {MERGED}locals {{
+              common = {{
+                "{REALM}" = {value}
+              }}
+            }}
+        "#}
     };
     let found = complete(&mut editor, &realm("\"loc|"));
     assert_eq!(item_labels(&found), ["localstack-alice"]);
@@ -114,11 +134,33 @@ fn the_ignore_comment_is_completed_only_above_resources() {
     );
     assert_eq!(found["items"][0]["textEdit"]["range"], range([0, 2, 0, 5]));
     for text in [
-        "# gantrycd:|\n\nresource \"aws_sqs_queue\" \"q\" {}\n",
-        "resource \"aws_sqs_queue\" \"q\" {\n  name = \"|\"\n}\n",
-        "resource \"aws_sqs_queue\" \"q\" {\n  name-|\n}\n",
-        "resource \"aws_kms_alias\" \"q\" {\n  tags = { gan| }\n}\n",
-        "resource \"aws_sqs_queue\" \"q\" {\n  tags = {\n    Na|\n  }\n}\n",
+        indoc! {r#"
+            # gantrycd:|
+
+            resource "aws_sqs_queue" "q" {}
+        "#},
+        indoc! {r#"
+            resource "aws_sqs_queue" "q" {
+              name = "|"
+            }
+        "#},
+        indoc! {r#"
+            resource "aws_sqs_queue" "q" {
+              name-|
+            }
+        "#},
+        indoc! {r#"
+            resource "aws_kms_alias" "q" {
+              tags = { gan| }
+            }
+        "#},
+        indoc! {r#"
+            resource "aws_sqs_queue" "q" {
+              tags = {
+                Na|
+              }
+            }
+        "#},
         "locals {\n  common = { \"gan|\n}\n",
     ] {
         assert_eq!(complete(&mut editor, text), json!(null), "{text}");

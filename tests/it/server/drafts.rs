@@ -5,17 +5,19 @@ use std::time::Duration;
 
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::{FileEvents, Hold, TestEditor};
+use indoc::{formatdoc, indoc};
 use serde_json::Value;
 
 const MODULE: &str = "m/main.tf";
 const STACK: &str = "s0/main.tf";
-const QUEUE: &str = r#"resource "aws_sqs_queue" "q" {
-  tags = {}
-}
-locals {
-  name = "old"
-}
-"#;
+const QUEUE: &str = indoc! {r#"
+    resource "aws_sqs_queue" "q" {
+      tags = {}
+    }
+    locals {
+      name = "old"
+    }
+"#};
 const START_OF_KEY: ([u32; 4], &str) = ([1, 10, 1, 10], "\"gantrycd:\"");
 const TAGS: [&str; 2] = [
     "gantrycd:resource-identity-realm",
@@ -26,8 +28,14 @@ fn workspace(stacks: usize) -> Example {
     let example = Example::empty();
     example.write(MODULE, QUEUE);
     for stack in 0..stacks {
-        let root =
-            "terraform {\n  backend \"local\" {}\n}\nmodule \"m\" {\n  source = \"../m\"\n}\n";
+        let root = indoc! {r#"
+            terraform {
+              backend "local" {}
+            }
+            module "m" {
+              source = "../m"
+            }
+        "#};
         example.write(&format!("s{stack}/main.tf"), format!("{QUEUE}{root}"));
     }
     example
@@ -53,7 +61,7 @@ fn labels(list: Value) -> Vec<Value> {
 }
 
 fn with_realm(realm: &str) -> String {
-    QUEUE.replace("{}", &format!("{{ \"{}\" = \"{realm}\" }}", TAGS[0]))
+    QUEUE.replace("{}", &format!(r#"{{ "{}" = "{realm}" }}"#, TAGS[0]))
 }
 
 #[test]
@@ -104,7 +112,13 @@ fn the_first_start_delays_no_completion() {
 #[test]
 fn a_value_follows_the_disk_and_a_closed_document() {
     let (example, other) = (workspace(16), "m/other.tf");
-    let text = |value| format!("locals {{\n  other = \"{value}\"\n}}\n");
+    let text = |value| {
+        formatdoc! {r#"
+            locals {{
+              other = "{value}"
+            }}
+        "#}
+    };
     example.write(other, text("first"));
     let mut editor = start_and_hold_edits(&example);
     editor.edit(MODULE, &[([4, 9, 4, 14], "local.other")]);
@@ -128,7 +142,12 @@ fn the_realm_from_before_the_key_is_not_offered() {
     example.write(MODULE, with_id("li"));
     example.write(
         "other/main.tf",
-        with_id("live") + "terraform {\n  backend \"local\" {}\n}\n",
+        with_id("live")
+            + indoc! {r#"
+                terraform {
+                  backend "local" {}
+                }
+            "#},
     );
     let mut editor = start_and_hold_edits(&example);
     editor.edit(MODULE, &[([1, 51, 1, 51], "v")]);
@@ -138,10 +157,11 @@ fn the_realm_from_before_the_key_is_not_offered() {
 #[test]
 fn one_stack_checks_the_edit_and_other_findings_move() {
     let example = workspace(16);
-    let shared = format!(
-        "resource \"aws_sqs_queue\" \"shared\" {{\n  tags = {{ \"{}\" = \"one\" }}\n}}\n",
-        TAGS[1]
-    );
+    let shared = formatdoc! {r#"
+        resource "aws_sqs_queue" "shared" {{
+          tags = {{ "{}" = "one" }}
+        }}
+    "#, TAGS[1]};
     example.write(MODULE, format!("{QUEUE}{shared}"));
     let mut editor = start_and_hold_edits(&example);
     assert_eq!(editor.problems(MODULE), ["7 hint duplicate-identity"]);

@@ -2,11 +2,19 @@
 
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::TestEditor;
+use indoc::indoc;
 
 #[test]
 fn the_server_recommends_init_if_it_finds_backend_files() {
     let workspace = Example::empty();
-    workspace.write("net/main.tf", "terraform {\n  backend \"s3\" {}\n}\n");
+    workspace.write(
+        "net/main.tf",
+        indoc! {r#"
+            terraform {
+              backend "s3" {}
+            }
+        "#},
+    );
     workspace.write("net/prod.conf", "bucket = \"b\"\nkey = \"k\"\n");
     let mut editor = TestEditor::start(workspace.root());
     let [message] = editor.take_notices().try_into().unwrap();

@@ -3,6 +3,7 @@
 
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::{FileEvents, Hold, TestEditor};
+use indoc::formatdoc;
 
 const OPENED: &str = "s0/main.tf";
 
@@ -10,11 +11,14 @@ const OPENED: &str = "s0/main.tf";
 fn every_stack_gets_its_findings() {
     let example = Example::empty();
     let tags = |id: &str, realm: &str| {
-        format!(
-            "terraform {{\n  backend \"local\" {{}}\n}}\nresource \"aws_sqs_queue\" \"q\" {{\n  \
-             tags = {{ \"gantrycd:resource-identity\" = \"{id}\", \
-             \"gantrycd:resource-identity-realm\" = \"{realm}\" }}\n}}\n"
-        )
+        formatdoc! {r#"
+            terraform {{
+              backend "local" {{}}
+            }}
+            resource "aws_sqs_queue" "q" {{
+              tags = {{ "gantrycd:resource-identity" = "{id}", "gantrycd:resource-identity-realm" = "{realm}" }}
+            }}
+        "#}
     };
     example.write(OPENED, tags("own", "a b"));
     for stack in [1, 2] {

@@ -3,6 +3,7 @@
 
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::{Hold, TestEditor, format_range, range, uri};
+use indoc::formatdoc;
 use serde_json::{Value, json};
 
 /// The number of files with diagnostics in the example.
@@ -127,7 +128,7 @@ fn references_are_readers_users_and_duplicates() {
 fn definitions_follow_unsaved_changes_in_both_stacks() {
     let (example, mut editor) = start(modern_capabilities(), json!(null));
     let text = example.read(OWNER).replace('\n', "\r\n");
-    let header = "resource \"aws_acm_certificate\"";
+    let header = r#"resource "aws_acm_certificate""#;
     let moved = text.replace(header, &format!("/* 🌍é */ {header}"));
     editor.open_with(OWNER, &format!("\u{feff}# é\r\n{moved}"));
     editor.open(DATA);
@@ -161,7 +162,12 @@ fn definitions_follow_unsaved_changes_in_both_stacks() {
 #[test]
 fn an_arn_in_a_file_links_to_the_resource() {
     let (example, mut editor) = start(json!({}), json!(null));
-    let text = format!("# é {CERTIFICATE}.\nlocals {{\n  a = \"{CERTIFICATE}/x\"\n}}\n");
+    let text = formatdoc! {r#"
+        # é {CERTIFICATE}.
+        locals {{
+          a = "{CERTIFICATE}/x"
+        }}
+    "#};
     editor.open_with("live/web/notes.tf", &text);
     let links = editor.request(
         "textDocument/documentLink",

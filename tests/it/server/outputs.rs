@@ -3,6 +3,7 @@
 
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::{TestEditor, range, uri};
+use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
 
 use crate::cli;
@@ -10,24 +11,35 @@ use crate::cli;
 const OUTPUTS: &str = "net/outputs.tf";
 const READER: &str = "app/main.tf";
 
-const SOURCE: &str = r#"
-terraform {
-  backend "local" {}
-}
-data "terraform_remote_state" "net" {
-  backend = "local"
-  config  = { path = "../net/terraform.tfstate" }
-}
-locals { net = data.terraform_remote_state.net.outputs }
-"#;
+const SOURCE: &str = indoc! {r#"
+
+    terraform {
+      backend "local" {}
+    }
+    data "terraform_remote_state" "net" {
+      backend = "local"
+      config  = { path = "../net/terraform.tfstate" }
+    }
+    locals { net = data.terraform_remote_state.net.outputs }
+"#};
 
 /// `app` needs the output `vpc` of `net`, and `web` reads it with a fallback.
 fn workspace() -> Example {
     let example = Example::empty();
-    example.write("net/main.tf", "terraform {\n  backend \"local\" {}\n}\n");
+    example.write(
+        "net/main.tf",
+        indoc! {r#"
+            terraform {
+              backend "local" {}
+            }
+        "#},
+    );
     example.write(
         OUTPUTS,
-        "output \"unread\" { description = \"Spare.\" }\noutput \"vpc\" { value = 1 }\n",
+        indoc! {r#"
+            output "unread" { description = "Spare." }
+            output "vpc" { value = 1 }
+        "#},
     );
     example.write("app/source.tf", SOURCE);
     example.write(READER, "locals { a = local.net.vpc }\n");
@@ -71,8 +83,8 @@ fn the_outputs_of_the_owner_are_completed() {
         ("data.terraform_remote_state.net.outputs.|", true),
         ("local.alias.|", true),
         ("local.net.v|p", true),
-        ("local.net[\"|\"]", true),
-        ("lookup(local.net, \"|\", 1)", true),
+        (r#"local.net["|"]"#, true),
+        (r#"lookup(local.net, "|", 1)"#, true),
         ("\"a-${local.net.|}\"", true),
         ("[for net in [local.net] : net.|]", true),
         ("upper(local.net.|", true),
@@ -81,10 +93,12 @@ fn the_outputs_of_the_owner_are_completed() {
         ("local.|", false),
         ("1 # local.net.|", false),
     ] {
-        let text = format!(
-            "locals {{\n  a = {}\n  alias = local.net\n}}\n",
-            value.replace('|', "")
-        );
+        let text = formatdoc! {"
+            locals {{
+              a = {}
+              alias = local.net
+            }}
+        ", value.replace('|', "")};
         editor.open_with(READER, &text);
         let found = editor.complete(READER, 1, 6 + value.find('|').unwrap() as u32);
         editor.close(READER);
@@ -157,10 +171,10 @@ fn units_with_one_module(output: &str) -> Example {
             "terraform { source = \"../../net\" }\n",
         );
         example.write(&format!("{stage}/app/main.tf"), "variable \"a\" {}\n");
-        let reader = format!(
-            "dependency \"net\" {{ config_path = \"../net\" }}\n\
-             inputs = {{ a = dependency.net.outputs.{output} }}\n"
-        );
+        let reader = formatdoc! {r#"
+            dependency "net" {{ config_path = "../net" }}
+            inputs = {{ a = dependency.net.outputs.{output} }}
+        "#};
         example.write(&format!("{stage}/app/terragrunt.hcl"), reader);
     }
     example
@@ -210,7 +224,13 @@ fn a_file_has_one_diagnostic_for_each_missing_output() {
     let example = workspace();
     example.write(
         READER,
-        "locals {\na = local.net.unred\nb = local.net.unred\nc = local.net.zone\n}\n",
+        indoc! {"
+            locals {
+            a = local.net.unred
+            b = local.net.unred
+            c = local.net.zone
+            }
+        "},
     );
     let diagnostics = json!({ "publishDiagnostics": { "relatedInformation": true } });
     let mut editor = TestEditor::builder(example.root())
@@ -230,7 +250,10 @@ fn the_cause_of_a_diagnostic_has_the_reason_for_doubt() {
     example.write("net/terraform.tfstate", state.to_string());
     example.write(
         READER,
-        "variable \"on\" {}\nlocals { a = var.on ? local.net.old : 1 }\n",
+        indoc! {r#"
+            variable "on" {}
+            locals { a = var.on ? local.net.old : 1 }
+        "#},
     );
     let mut editor = TestEditor::start(example.root());
     let [found] = expect_diagnostics(&mut editor, "net/main.tf");

@@ -2,6 +2,7 @@
 
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::{TestEditor, range, uri};
+use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
 
 const LEGACY: &str = "live/legacy/main.tf";
@@ -95,7 +96,7 @@ fn edits_and_changed_files_update_the_status() {
     assert_eq!(after["duplicates"], 1);
     assert_ne!(after["tree"], before["tree"]);
 
-    example.write("live/web/terraform.tfstate", "{ \"version\": 4,");
+    example.write("live/web/terraform.tfstate", r#"{ "version": 4,"#);
     let after = editor.status();
     assert_eq!(after["unreadable"], 1);
     assert_eq!(
@@ -125,8 +126,14 @@ fn the_status_and_the_tree_name_the_harm_first() {
          (`aws_s3_bucket.customer_uploads` was deleted)"
     );
 
-    let forget = "removed {\n  from = aws_s3_bucket.customer_uploads\n  lifecycle {\n    destroy = \
-                  false\n  }\n}\n";
+    let forget = indoc! {"
+        removed {
+          from = aws_s3_bucket.customer_uploads
+          lifecycle {
+            destroy = false
+          }
+        }
+    "};
     editor.edit(LEGACY, &[([3, 0, 3, 0], forget)]);
     assert_eq!(editor.status().get("harm"), None);
     assert_eq!(request_tree(&mut editor, None)[0]["kind"], "duplicates");
@@ -222,16 +229,11 @@ fn a_window_has_one_tree() {
 #[test]
 fn an_invalid_tree_node_is_refused() {
     let (_example, mut editor) = start(json!({}));
-    for node in [
-        "",
-        "live/web",
-        "{}",
-        "{\"root\":\"/\",\"node\":{\"stack\":1}}",
-    ] {
+    for node in ["", "live/web", "{}", r#"{"root":"/","node":{"stack":1}}"#] {
         let answer = editor.try_request("gantrycd/tree", json!({ "node": node }));
         assert_eq!(answer.unwrap_err()["code"], -32602, "{node}");
     }
-    let elsewhere = json!("{\"root\":\"/nowhere\",\"node\":\"duplicates\"}");
+    let elsewhere = json!(r#"{"root":"/nowhere","node":"duplicates"}"#);
     assert_eq!(
         request_tree(&mut editor, Some(&elsewhere)),
         [json!(null); 0]
@@ -314,7 +316,13 @@ fn a_gap_in_the_tree_has_the_fetch_that_closes_it() {
         let example = Example::empty();
         example.write(
             "a/main.tf",
-            format!("terraform {{\nbackend \"s3\" {{\n{arguments}\n}}\n}}\n"),
+            formatdoc! {r#"
+                terraform {{
+                backend "s3" {{
+                {arguments}
+                }}
+                }}
+            "#},
         );
         let mut editor = TestEditor::builder(example.root())
             .capabilities(status_capabilities())

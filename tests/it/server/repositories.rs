@@ -8,6 +8,7 @@ use gantrycd_support::example::Example;
 use gantrycd_support::git;
 use gantrycd_support::repositories::*;
 use gantrycd_support::test_editor::{FileEvents, TestEditor, uri};
+use indoc::indoc;
 use serde_json::json;
 
 const NOTHING: [&str; 0] = [];
@@ -119,7 +120,7 @@ fn a_window_lets_no_stack_read_outside_of_its_repository() {
         parent.write(&format!("shop/orders/{path}"), "events");
         parent.write(
             "shop/orders/main.tf",
-            TOPIC.replace("= \"events\"", &format!("= file({path:?})")),
+            TOPIC.replace(r#"= "events""#, &format!("= file({path:?})")),
         );
         assert_eq!(
             list_problems(&mut start(&parent, &["platform", "shop"])).len(),
@@ -171,8 +172,15 @@ fn the_target_of_a_link_shows_the_harm_of_its_edit() {
     for directory in ["shared", "reader"] {
         let (parent, file) = (two_repositories(), format!("platform/{directory}/names.tf"));
         add_stack(&parent, "platform/reader", "reader", READER);
-        parent.write(OWNER, TOPIC.replace("= \"events\"", "= local.name"));
-        parent.write(&file, "locals {\n  name = \"events\"\n}\n");
+        parent.write(OWNER, TOPIC.replace(r#"= "events""#, "= local.name"));
+        parent.write(
+            &file,
+            indoc! {r#"
+                locals {
+                  name = "events"
+                }
+            "#},
+        );
         symlink(
             format!("../{directory}/names.tf"),
             parent.path("platform/events/names.tf"),

@@ -4,6 +4,7 @@
 use gantrycd_support::example::Example;
 use gantrycd_support::git;
 use gantrycd_support::test_editor::TestEditor;
+use indoc::{formatdoc, indoc};
 use serde_json::json;
 
 use crate::cli;
@@ -12,10 +13,12 @@ use crate::cli;
 fn the_fix_creates_the_settings_and_the_server_follows_them() {
     let workspace = Example::empty();
     for name in ["a", "b"] {
-        let text = format!(
-            "terraform {{\n  backend \"gcs\" {{ bucket = \"{name}\" }}\n}}\n\
-             resource \"aws_iam_policy\" \"p\" {{ name = \"uploads\" }}\n"
-        );
+        let text = formatdoc! {r#"
+            terraform {{
+              backend "gcs" {{ bucket = "{name}" }}
+            }}
+            resource "aws_iam_policy" "p" {{ name = "uploads" }}
+        "#};
         workspace.write(&format!("{name}/main.tf"), text);
     }
     let resolves = json!({ "dataSupport": true, "resolveSupport": { "properties": ["edit"] } });
@@ -101,7 +104,12 @@ fn one_answer_decides_a_copy_between_stacks_without_a_backend() {
 #[test]
 fn a_typed_name_is_marked_unless_something_tells_the_objects_apart() {
     let block = |kind: &str, rest: &str| {
-        format!("resource \"aws_{kind}\" \"x\" {{\n  name = \"shop\"\n  {rest}\n}}\n")
+        formatdoc! {r#"
+            resource "aws_{kind}" "x" {{
+              name = "shop"
+              {rest}
+            }}
+        "#}
     };
     let group = |vpc: &str| block("security_group", &format!("vpc_id = {vpc}"));
     let queue = |rest: &str| block("sqs_queue", rest);
@@ -113,19 +121,21 @@ fn a_typed_name_is_marked_unless_something_tells_the_objects_apart() {
         (group("\"vpc-1\""), group("\"vpc-2\""), false),
         (queue(""), queue("delay_seconds = 1"), true),
         (queue(""), QUEUE.to_owned(), false),
-        (queue(""), queue("region = \"us-east-1\""), false),
+        (queue(""), queue(r#"region = "us-east-1""#), false),
         (queue(""), queue("count = 0"), false),
         (
             queue(""),
-            queue("tags = { \"gantrycd:resource-identity-realm\" = \"b\" }"),
+            queue(r#"tags = { "gantrycd:resource-identity-realm" = "b" }"#),
             false,
         ),
         (queue(""), ignored, false),
         (queue(""), block("sns_topic", ""), false),
         (block("route53_zone", ""), block("route53_zone", ""), false),
     ] {
-        let rest =
-            format!("{PROVIDER}resource \"aws_vpc\" \"v\" {{}}\ndata \"aws_vpc\" \"d\" {{}}\n");
+        let rest = formatdoc! {r#"
+            {PROVIDER}resource "aws_vpc" "v" {{}}
+            data "aws_vpc" "d" {{}}
+        "#};
         let workspace = Example::empty();
         workspace.write("a/main.tf", owner + &rest);
         workspace.write("b/main.tf", rest);
@@ -146,14 +156,14 @@ fn the_note_names_the_unknown_parts_and_asks_only_for_an_open_scope() {
         (
             "provider \"aws\" { profile = \"p\" }\n",
             "aws_sqs_queue",
-            "name = \"x\"",
+            r#"name = "x""#,
             "the account and the region are unknown",
             true,
         ),
         (
             account,
             "aws_sqs_queue",
-            "name = \"x\"",
+            r#"name = "x""#,
             "the region is unknown",
             false,
         ),
@@ -167,7 +177,7 @@ fn the_note_names_the_unknown_parts_and_asks_only_for_an_open_scope() {
         (
             PROVIDER,
             "aws_s3_bucket",
-            "bucket = \"logs\"",
+            r#"bucket = "logs""#,
             "this stack has no state or remote backend",
             false,
         ),
@@ -179,7 +189,11 @@ fn the_note_names_the_unknown_parts_and_asks_only_for_an_open_scope() {
             false,
         ),
     ] {
-        let block = format!("resource {kind:?} \"x\" {{\n{arguments}\n}}\n");
+        let block = formatdoc! {r#"
+            resource {kind:?} "x" {{
+            {arguments}
+            }}
+        "#};
         let workspace = Example::empty();
         workspace.write(
             "a/main.tf",
@@ -221,7 +235,11 @@ fn the_note_names_the_likeliest_stack_and_yields_to_an_error() {
 
 #[test]
 fn a_slot_with_a_hidden_name_is_not_called_the_only_one() {
-    let user = "resource \"aws_iam_user\" \"u\" {\n  name = \"ci\"\n}\n";
+    let user = indoc! {r#"
+        resource "aws_iam_user" "u" {
+          name = "ci"
+        }
+    "#};
     let workspace = Example::empty();
     workspace.write(
         "gantrycd.hcl",
@@ -241,7 +259,11 @@ fn a_globally_unique_name_conflicts_in_any_scope() {
     const UNIQUE: &str = "must be globally unique";
     for (provider, kind, arguments, wanted, unwanted) in [
         (
-            "provider \"azurerm\" {\n  features {}\n}\n",
+            indoc! {r#"
+                provider "azurerm" {
+                  features {}
+                }
+            "#},
             "azurerm_storage_account",
             "name = \"shopfiles\"\nresource_group_name = \"shop\"",
             UNIQUE,
@@ -250,12 +272,16 @@ fn a_globally_unique_name_conflicts_in_any_scope() {
         (
             PROVIDER,
             "aws_iam_role",
-            "name = \"shopfiles\"",
+            r#"name = "shopfiles""#,
             "if both stacks use the same account",
             UNIQUE,
         ),
     ] {
-        let block = format!("resource {kind:?} \"x\" {{\n{arguments}\n}}\n");
+        let block = formatdoc! {r#"
+            resource {kind:?} "x" {{
+            {arguments}
+            }}
+        "#};
         let workspace = Example::empty();
         workspace.write("a/main.tf", format!("{block}{provider}"));
         workspace.write("b/main.tf", provider);

@@ -6,38 +6,40 @@
 
 use gantrycd_support::test_editor::{FileEvents, TestEditor};
 use gantrycd_support::{example::Example, random::Random, terraform::write_files};
+use indoc::{formatdoc, indoc};
 use regex::Regex;
 use serde_json::{Value, json};
 
-const FILES: &str = r#"
-#- m/main.tf
-variable "hidden" { sensitive = true }
-variable "passed" { type = any }
-#- a/inputs.tf
-terraform {
-  backend "local" {}
-}
-variable "marked" { sensitive = true }
-variable "DB_PASS" {}
-#- a/terraform.tfvars
-marked  = "SECRET"
-DB_PASS = "SECRET"
-#- data/app.yaml
-db: { host: visible, password: SECRET }
-#- data/app.json
-{"host": "visible", "env": [{"name": "API_TOKEN", "value": "SECRET"}]}
-#- data/pod.yaml
-automountServiceAccountToken: false
-host: visible
-#- data/id.pem
------BEGIN PRIVATE KEY-----SECRET
-#- data/password.txt
-SECRET
-#- data/wrap.tpl
-<${text}>
-#- data/read.tpl
-${upper(yamldecode(file("../data/app.yaml")).db.password)}!
-"#;
+const FILES: &str = indoc! {r#"
+
+    #- m/main.tf
+    variable "hidden" { sensitive = true }
+    variable "passed" { type = any }
+    #- a/inputs.tf
+    terraform {
+      backend "local" {}
+    }
+    variable "marked" { sensitive = true }
+    variable "DB_PASS" {}
+    #- a/terraform.tfvars
+    marked  = "SECRET"
+    DB_PASS = "SECRET"
+    #- data/app.yaml
+    db: { host: visible, password: SECRET }
+    #- data/app.json
+    {"host": "visible", "env": [{"name": "API_TOKEN", "value": "SECRET"}]}
+    #- data/pod.yaml
+    automountServiceAccountToken: false
+    host: visible
+    #- data/id.pem
+    -----BEGIN PRIVATE KEY-----SECRET
+    #- data/password.txt
+    SECRET
+    #- data/wrap.tpl
+    <${text}>
+    #- data/read.tpl
+    ${upper(yamldecode(file("../data/app.yaml")).db.password)}!
+"#};
 
 /// Texts with a secret that Terraform does not mark.
 const SOURCES: [&str; 15] = [
@@ -107,32 +109,30 @@ fn generate_files(random: &mut Random) -> String {
         &["var.marked", "var.DB_PASS", "nonsensitive(var.DB_PASS)"],
     );
     let in_unit = generate_arguments(random, &["local.plain"]);
-    let mut files = format!(
-        r#"{FILES}#- unit/terragrunt.hcl
-terraform {{ source = "../m" }}
-locals {{
-plain = "of-unit-SECRET"
-{in_unit}}}
-inputs = {{ hidden = local.plain, passed = {{ a = upper(local.plain), b = upper(local.v0), c = 1 }} }}
-#- a/main.tf
-locals {{
-yaml = upper(yamldecode(file("../data/app.yaml")).db.host)
-json = upper(jsondecode(file("../data/app.json")).host)
-urls = upper("https://visible:443/a@b arn:aws:secretsmanager:::secret:db secret_name=db")
-pod = upper(file("../data/pod.yaml"))
-switches = upper(jsonencode([{{ use_token = "yes" }}, {{ name = "USE_TOKEN", value = "no" }}, "visible"]))
-{in_module}}}
-"#
-    );
+    let mut files = formatdoc! {r#"
+        {FILES}#- unit/terragrunt.hcl
+        terraform {{ source = "../m" }}
+        locals {{
+        plain = "of-unit-SECRET"
+        {in_unit}}}
+        inputs = {{ hidden = local.plain, passed = {{ a = upper(local.plain), b = upper(local.v0), c = 1 }} }}
+        #- a/main.tf
+        locals {{
+        yaml = upper(yamldecode(file("../data/app.yaml")).db.host)
+        json = upper(jsondecode(file("../data/app.json")).host)
+        urls = upper("https://visible:443/a@b arn:aws:secretsmanager:::secret:db secret_name=db")
+        pod = upper(file("../data/pod.yaml"))
+        switches = upper(jsonencode([{{ use_token = "yes" }}, {{ name = "USE_TOKEN", value = "no" }}, "visible"]))
+        {in_module}}}
+    "#};
     for number in 0..12 {
         let name = transform(random, "var.marked", number % 3);
-        files += &format!(
-            r#"resource "aws_s3_bucket" "b{number}" {{
-  bucket = {name}
-  tags   = {{ "gantrycd:resource-identity-realm" = "a/${{{name}}}" }}
-}}
-"#
-        );
+        files += &formatdoc! {r#"
+            resource "aws_s3_bucket" "b{number}" {{
+              bucket = {name}
+              tags   = {{ "gantrycd:resource-identity-realm" = "a/${{{name}}}" }}
+            }}
+        "#};
     }
     files
 }

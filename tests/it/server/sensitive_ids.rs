@@ -5,13 +5,19 @@ use std::process::Command;
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::{TestEditor, range, server, uri};
 use gantrycd_support::tools;
+use indoc::indoc;
 use serde_json::{Value, json};
 
 const SECRET: &str = "hidden-heron";
 
 /// Gives a stack a stored state with one topic. That state marks one attribute.
 fn add_stack(workspace: &Example, stack: &str, name: &str, marked: &str) {
-    let text = "resource \"aws_sns_topic\" \"t\" {\n  name = var.name\n}\nvariable \"name\" {}\n";
+    let text = indoc! {r#"
+        resource "aws_sns_topic" "t" {
+          name = var.name
+        }
+        variable "name" {}
+    "#};
     workspace
         .stack(stack)
         .blocks(text)
@@ -20,7 +26,7 @@ fn add_stack(workspace: &Example, stack: &str, name: &str, marked: &str) {
     let arn = format!("arn:aws:sns:eu-west-1:111122223333:{name}");
     let state = json!({ "version": 4, "serial": 1, "lineage": stack, "resources": [{
         "mode": "managed", "type": "aws_sns_topic", "name": "t",
-        "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+        "provider": r#"provider["registry.terraform.io/hashicorp/aws"]"#,
         "instances": [{
             "attributes": { "arn": arn, "id": arn, "name": name },
             "identity": { "arn": arn },

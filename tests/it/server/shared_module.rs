@@ -3,10 +3,14 @@
 
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::{Hold, TestEditor};
+use indoc::indoc;
 
 const MODULE: &str = "m/main.tf";
-const TEXT: &str = "resource \"aws_sqs_queue\" \"q\" {\n  \
-    tags = { \"gantrycd:resource-identity-realm\" = \"ab\" }\n}\n";
+const TEXT: &str = indoc! {r#"
+    resource "aws_sqs_queue" "q" {
+      tags = { "gantrycd:resource-identity-realm" = "ab" }
+    }
+"#};
 const SPACE_IN_REALM: ([u32; 4], &str) = ([1, 50, 1, 50], " pasted ");
 const UNDO: ([u32; 4], &str) = ([1, 50, 1, 58], "");
 const ALL_STACKS: &str = "20 resources in 20 stacks";
@@ -17,7 +21,14 @@ fn workspace() -> Example {
     for stack in 0..20 {
         example.write(
             &format!("s{stack}/main.tf"),
-            "terraform {\n  backend \"local\" {}\n}\nmodule \"m\" {\n  source = \"../m\"\n}\n",
+            indoc! {r#"
+                terraform {
+                  backend "local" {}
+                }
+                module "m" {
+                  source = "../m"
+                }
+            "#},
         );
     }
     example

@@ -5,20 +5,22 @@ use std::time::Duration;
 use gantrycd_support::example::Example;
 use gantrycd_support::repositories::{TOPIC, add_stack};
 use gantrycd_support::test_editor::{Hold, TestEditor};
+use indoc::indoc;
 
 const FILE: &str = "a/main.tf";
 const OTHER: &str = "b/main.tf";
 const MALFORMED: &str = "3 error malformed-realm";
 const DUPLICATE: &str = "1 error duplicate-identity";
-const CODE: &str = r#"resource "aws_sqs_queue" "first" {
-  name = "first"
-  tags = { "gantrycd:resource-identity-realm" = "dev" }
-}
-resource "aws_sqs_queue" "second" {
-  name = "second"
-  tags = { "gantrycd:resource-identity-realm" = "test" }
-}
-"#;
+const CODE: &str = indoc! {r#"
+    resource "aws_sqs_queue" "first" {
+      name = "first"
+      tags = { "gantrycd:resource-identity-realm" = "dev" }
+    }
+    resource "aws_sqs_queue" "second" {
+      name = "second"
+      tags = { "gantrycd:resource-identity-realm" = "test" }
+    }
+"#};
 
 fn start() -> (Example, TestEditor) {
     let workspace = Example::empty();
@@ -115,7 +117,7 @@ fn a_paste_and_a_save_do_not_wait() {
 fn a_syntax_error_does_not_wait() {
     let (_workspace, mut editor) = start();
 
-    type_after(&mut editor, "= \"first\"", ")");
+    type_after(&mut editor, r#"= "first""#, ")");
     assert!(editor.problems(FILE).contains(&"2 hint syntax".to_owned()));
 }
 

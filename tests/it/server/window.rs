@@ -9,6 +9,7 @@ use gantrycd_support::example::Example;
 use gantrycd_support::git;
 use gantrycd_support::repositories::*;
 use gantrycd_support::test_editor::{EditorBuilder, FileEvents, Hold, TestEditor, server, uri};
+use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
 
 const OWNER: &str = "platform/events/main.tf";
@@ -35,7 +36,7 @@ fn apply(parent: &Example, stack: &str, addresses: &[&str]) {
             "mode": if address.starts_with("data.") { "data" } else { "managed" },
             "type": "aws_sns_topic",
             "name": name,
-            "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+            "provider": r#"provider["registry.terraform.io/hashicorp/aws"]"#,
             "instances": [{ "attributes": attributes }],
         })
     });
@@ -119,12 +120,25 @@ fn a_hover_and_a_command_know_the_other_repository() {
 #[test]
 fn a_rename_reaches_the_reader_in_another_repository() {
     let parent = two_repositories();
-    parent.write(OWNER, "output \"topic\" {\n  value = 1\n}\n");
+    parent.write(
+        OWNER,
+        indoc! {r#"
+            output "topic" {
+              value = 1
+            }
+        "#},
+    );
     parent.write(
         USER,
-        "data \"terraform_remote_state\" \"s\" {\n  backend = \"s3\"\n  config = { bucket = \
-         \"states\", key = \"events\" }\n}\noutput \"o\" {\n  value = \
-         data.terraform_remote_state.s.outputs.topic\n}\n",
+        indoc! {r#"
+            data "terraform_remote_state" "s" {
+              backend = "s3"
+              config = { bucket = "states", key = "events" }
+            }
+            output "o" {
+              value = data.terraform_remote_state.s.outputs.topic
+            }
+        "#},
     );
     let params = json!({
         "textDocument": { "uri": uri(&parent.path(OWNER)) },
@@ -299,7 +313,11 @@ fn an_installed_module_arrives_in_a_client_that_watches_nothing() {
         &parent,
         "platform/copy",
         "copy",
-        &format!("module \"m\" {{\n  source = {source:?}\n}}\n"),
+        &formatdoc! {r#"
+            module "m" {{
+              source = {source:?}
+            }}
+        "#},
     );
     parent.write("platform/copy/.terraform/modules/m/main.tf", TOPIC);
     let mut editor = TestEditor::builder(parent.root())
@@ -337,7 +355,7 @@ fn a_client_without_our_plugin_gets_a_message_in_place_of_the_question() {
         editor.advance(Duration::from_millis(500));
         assert_eq!(
             editor.take_notices(),
-            ["information: gantrycd needs state: use quick fix \"Fetch state\" on a resource"]
+            [r#"information: gantrycd needs state: use quick fix "Fetch state" on a resource"#]
         );
         assert!(
             editor

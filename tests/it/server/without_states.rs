@@ -4,9 +4,14 @@
 use gantrycd_support::example::Example;
 use gantrycd_support::git;
 use gantrycd_support::test_editor::TestEditor;
+use indoc::{formatdoc, indoc};
 use serde_json::json;
 
-const QUEUE: &str = "resource \"aws_sqs_queue\" \"q\" {\n  name = \"orders\"\n}\n";
+const QUEUE: &str = indoc! {r#"
+    resource "aws_sqs_queue" "q" {
+      name = "orders"
+    }
+"#};
 
 /// Three stacks have their states in one bucket. Only the first has the queue.
 fn fresh_clone() -> Example {
@@ -17,12 +22,20 @@ fn fresh_clone() -> Example {
         ("live/c", "one"),
         ("other", "two"),
     ] {
-        let setup = format!(
-            "terraform {{\n  backend \"s3\" {{\n    bucket = {bucket:?}\n    key = {stack:?}\n  \
-             }}\n}}\nprovider \"aws\" {{\n  region = \"eu-west-1\"\n}}\nresource \"aws_sns_topic\" \
-             \"t\" {{\n  name = {:?}\n}}\n",
-            stack.replace('/', "-")
-        );
+        let setup = formatdoc! {r#"
+            terraform {{
+              backend "s3" {{
+                bucket = {bucket:?}
+                key = {stack:?}
+              }}
+            }}
+            provider "aws" {{
+              region = "eu-west-1"
+            }}
+            resource "aws_sns_topic" "t" {{
+              name = {:?}
+            }}
+        "#, stack.replace('/', "-")};
         clone.write(&format!("{stack}/setup.tf"), setup);
         clone.write(&format!("{stack}/main.tf"), "");
     }
@@ -36,56 +49,67 @@ fn fresh_clone() -> Example {
 fn the_hover_has_the_known_part_the_missing_part_and_one_remedy() {
     let clone = fresh_clone();
     let mut editor = TestEditor::start(clone.root());
-    let variables = "variable \"open\" {}\nvariable \"env\" {\n  default = \"dev\"\n}\n\
-                     variable \"secret\" {\n  default = \"hidden\"\n  sensitive = true\n}\n";
-    const FETCH: Option<&str> = Some("Quick fix: \"Fetch state\"");
+    let variables = indoc! {r#"
+        variable "open" {}
+        variable "env" {
+          default = "dev"
+        }
+        variable "secret" {
+          default = "hidden"
+          sensitive = true
+        }
+    "#};
+    const FETCH: Option<&str> = Some(r#"Quick fix: "Fetch state""#);
     const VARIABLES: Option<&str> = Some("`var_files`");
     for (resource_type, argument, heading, reason, step) in [
         (
             "aws_sqs_queue",
-            "name = \"jobs\"",
+            r#"name = "jobs""#,
             "Incomplete ID `arn:aws:sqs:eu-west-1:<account>:jobs`",
             Some("account is unknown"),
             FETCH,
         ),
         (
             "aws_iam_role",
-            "name = \"${var.env}-ci\"",
+            r#"name = "${var.env}-ci""#,
             "Incomplete ID `arn:aws:iam::<account>:role/dev-ci`, assuming variable defaults",
             Some("account is unknown"),
             FETCH,
         ),
         (
             "aws_iam_role",
-            "name = lower(join(\"-\", [var.open, \"CI\"]))",
+            r#"name = lower(join("-", [var.open, "CI"]))"#,
             "Role: `*-ci` (`*` is an unknown part)",
             Some("`var.open` is unknown"),
             VARIABLES,
         ),
         (
             "aws_iam_role",
-            "name = format(\"%s-ci\", var.secret)",
+            r#"name = format("%s-ci", var.secret)"#,
             "Identity unknown",
             Some("comes from the state"),
             FETCH,
         ),
         (
             "aws_iam_account_alias",
-            "account_alias = \"acme\"",
+            r#"account_alias = "acme""#,
             "Setting: `acme`",
             Some("account is unknown"),
             FETCH,
         ),
         (
             "fastly_service_vcl",
-            "name = upper(\"cdn\")",
+            r#"name = upper("cdn")"#,
             "Named `CDN`",
             Some("no identity rules for this provider"),
             None,
         ),
         (
             "kubernetes_namespace",
-            "metadata {\n name = \"web\"\n}",
+            indoc! {r#"
+                metadata {
+                 name = "web"
+                }"#},
             "Named `web`",
             Some("cluster is unknown"),
             Some("`scopes = "),
@@ -99,14 +123,17 @@ fn the_hover_has_the_known_part_the_missing_part_and_one_remedy() {
         ),
         (
             "aws_s3_bucket",
-            "bucket = \"files\"",
+            r#"bucket = "files""#,
             "Predicted identity: `arn:aws:s3:::files`",
             None,
             None,
         ),
         (
             "google_project_iam_member",
-            "project = \"shop-prod\"\nrole = \"r\"\nmember = \"m\"",
+            indoc! {r#"
+                project = "shop-prod"
+                role = "r"
+                member = "m""#},
             "Grant: `m`",
             Some("by its arguments"),
             None,
@@ -114,7 +141,11 @@ fn the_hover_has_the_known_part_the_missing_part_and_one_remedy() {
     ] {
         editor.open_with(
             "live/b/main.tf",
-            &format!("resource {resource_type:?} \"r\" {{\n{argument}\n}}\n{variables}"),
+            &formatdoc! {r#"
+                resource {resource_type:?} "r" {{
+                {argument}
+                }}
+                {variables}"#},
         );
         let (text, _) = editor.hover("live/b/main.tf", 0, 12).unwrap();
         let lines = Vec::from_iter(text.split("  \n"));
@@ -130,7 +161,14 @@ fn the_hover_has_the_known_part_the_missing_part_and_one_remedy() {
         let sentences = text.matches(". ").count();
         assert_eq!(sentences, usize::from(step.is_some()), "{text}");
     }
-    editor.open_with("live/a/setup.tf", "terraform {\n  backend \"s3\" {}\n}\n");
+    editor.open_with(
+        "live/a/setup.tf",
+        indoc! {r#"
+            terraform {
+              backend "s3" {}
+            }
+        "#},
+    );
     let (text, _) = editor.hover("live/a/main.tf", 0, 12).unwrap();
     assert!(
         text.contains("sqs:<region>:<account>:orders") && text.contains("`gantrycd-ls init`"),
@@ -189,11 +227,16 @@ fn a_copy_in_a_module_is_marked_there_but_its_environments_are_no_copies() {
     let clone = fresh_clone();
     clone.write("shared/main.tf", "");
     for name in ["dev", "prod"] {
-        let text = format!(
-            "terraform {{\n  backend \"gcs\" {{ bucket = {name:?} }}\n}}\n\
-             provider \"aws\" {{\n  region = \"eu-west-1\"\n  profile = {name:?}\n}}\n\
-             module \"m\" {{ source = \"../shared\" }}\n"
-        );
+        let text = formatdoc! {r#"
+            terraform {{
+              backend "gcs" {{ bucket = {name:?} }}
+            }}
+            provider "aws" {{
+              region = "eu-west-1"
+              profile = {name:?}
+            }}
+            module "m" {{ source = "../shared" }}
+        "#};
         clone.write(&format!("{name}/main.tf"), text);
     }
     git::commit_all(clone.root());
@@ -245,8 +288,14 @@ fn the_hover_shows_no_secret_and_no_document() {
     );
     clone.write(
         "live/b/main.tf",
-        "variable \"customer\" {}\nvariable \"cdn_token\" {}\nmodule \"m\" {\n  source = \
-         \"../../m\"\n  customer = var.customer\n}\n",
+        indoc! {r#"
+            variable "customer" {}
+            variable "cdn_token" {}
+            module "m" {
+              source = "../../m"
+              customer = var.customer
+            }
+        "#},
     );
     clone.write(
         "live/b/terraform.tfvars",
@@ -255,8 +304,12 @@ fn the_hover_shows_no_secret_and_no_document() {
     clone.write("live/b/queue.tf", queue("jobs-${var.cdn_token}"));
     clone.write(
         "live/b/policy.tf",
-        "resource \"aws_s3_bucket_policy\" \"p\" {\n  bucket = \"shop\"\n  policy = jsonencode({ \
-         Referer = var.customer })\n}\n",
+        indoc! {r#"
+            resource "aws_s3_bucket_policy" "p" {
+              bucket = "shop"
+              policy = jsonencode({ Referer = var.customer })
+            }
+        "#},
     );
     let mut editor = TestEditor::start(clone.root());
     for (file, has_name) in [
@@ -277,7 +330,14 @@ fn the_hover_of_a_module_names_the_missing_part_once() {
     let clone = fresh_clone();
     clone.write("m/main.tf", QUEUE);
     for file in ["live/b/main.tf", "live/c/main.tf"] {
-        clone.write(file, "module \"m\" {\n  source = \"../../m\"\n}\n");
+        clone.write(
+            file,
+            indoc! {r#"
+                module "m" {
+                  source = "../../m"
+                }
+            "#},
+        );
     }
     let (text, _) = TestEditor::start(clone.root())
         .hover("m/main.tf", 0, 12)
@@ -310,16 +370,22 @@ fn a_typed_copy_with_an_unknown_variable_is_marked() {
 #[test]
 fn the_hover_finds_the_one_call_of_a_module_that_turns_a_block_on() {
     let clone = fresh_clone();
-    let module = r#"resource "aws_vpc" "main" {
-  count = var.on ? 1 : 0
-}
-variable "on" {}
-"#;
+    let module = indoc! {r#"
+        resource "aws_vpc" "main" {
+          count = var.on ? 1 : 0
+        }
+        variable "on" {}
+    "#};
     clone.write("modules/network/main.tf", module);
     let calls = |enabled: usize| {
         let call = |n: usize| {
             let on = n == enabled;
-            format!("module \"m{n}\" {{\n  source = \"../../modules/network\"\n  on = {on}\n}}\n")
+            formatdoc! {r#"
+                module "m{n}" {{
+                  source = "../../modules/network"
+                  on = {on}
+                }}
+            "#}
         };
         String::from_iter((0..9).map(call))
     };

@@ -2,17 +2,30 @@
 
 use std::fs;
 
+use indoc::indoc;
+
 use crate::soak::disk::Disk;
 use crate::soak::edits::SNIPPETS;
 use crate::soak::script::{Script, is_state};
 
 const SETTINGS: [&str; 6] = [
-    "checks {\n  duplicate-identity = \"off\"\n}\n",
-    "checks {\n  duplicate-identity = { severity = \"warning\", exclude = [\"live/media/**\"] }\n\
-     }\n",
+    indoc! {r#"
+        checks {
+          duplicate-identity = "off"
+        }
+    "#},
+    indoc! {r#"
+        checks {
+          duplicate-identity = { severity = "warning", exclude = ["live/media/**"] }
+        }
+    "#},
     "checks {\n  no-such-check = \"hint\"\n",
     "variables = { realm = \"c d\" }\n",
-    "stack \"live/billing/service-000\" {\n  variables = { realm = \"é f\" }\n}\n",
+    indoc! {r#"
+        stack "live/billing/service-000" {
+          variables = { realm = "é f" }
+        }
+    "#},
     "",
 ];
 

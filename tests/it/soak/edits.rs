@@ -1,5 +1,7 @@
 //! Implements the soak test's steps that edit open documents.
 
+use indoc::indoc;
+
 use crate::soak::script::Script;
 
 /// Texts to insert, most of them at a place where they have a meaning.
@@ -12,12 +14,38 @@ pub const SNIPPETS: [&str; 18] = [
     "    \"gantrycd:resource-identity-realm\" = \"eu west\"\n",
     "    \"gantrycd:resource-identity-realm\" = \"eu-west\"\n",
     "    \"gantrycd:resource-identiti\" = \"é😀\"\n",
-    "resource \"aws_sqs_queue\" \"new\" {\n  name = \"new\"\n}\n",
-    "moved {\n  from = aws_iam_role.exported\n  to   = aws_iam_role.moved\n}\n",
-    "removed {\n  from = aws_iam_role.exported\n}\n",
-    "import {\n  to = aws_iam_role.exported\n  id = \"exported\"\n}\n",
-    "variable \"realm\" {\n  default = \"a b\"\n}\n",
-    "backend \"local\" {\n  path = \"other.tfstate\"\n}\n",
+    indoc! {r#"
+        resource "aws_sqs_queue" "new" {
+          name = "new"
+        }
+    "#},
+    indoc! {"
+        moved {
+          from = aws_iam_role.exported
+          to   = aws_iam_role.moved
+        }
+    "},
+    indoc! {"
+        removed {
+          from = aws_iam_role.exported
+        }
+    "},
+    indoc! {r#"
+        import {
+          to = aws_iam_role.exported
+          id = "exported"
+        }
+    "#},
+    indoc! {r#"
+        variable "realm" {
+          default = "a b"
+        }
+    "#},
+    indoc! {r#"
+        backend "local" {
+          path = "other.tfstate"
+        }
+    "#},
     "\r\n",
     "}\n",
     "<<EOT\n",

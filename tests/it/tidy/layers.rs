@@ -9,6 +9,7 @@ use std::process::Command;
 use std::sync::LazyLock;
 
 use gantrycd_support::tools;
+use indoc::indoc;
 use regex::Regex;
 use serde_json::Value as Json;
 
@@ -324,7 +325,11 @@ fn each_form_of_a_forbidden_use_is_found() {
         "use crate::config::Module;",
         "fn read() { crate::config::read(a, b) }",
         "use crate::config as modules;",
-        "use crate::{\n    state::{json, rows},\n    config::{self as modules},\n};",
+        indoc! {"
+            use crate::{
+                state::{json, rows},
+                config::{self as modules},
+            };"},
         "use super::super::config::Module;",
         "#[cfg(test)]\nmod tests;\n\nuse crate::config::Module;",
     ] {
@@ -337,7 +342,11 @@ fn each_form_of_a_forbidden_use_is_found() {
         "use gantrycd_base::{files, text};",
         "use super::config::Module;",
         "/// See [`crate::config`].",
-        "#[cfg(test)]\nmod tests {\n    use crate::config;\n}",
+        indoc! {"
+            #[cfg(test)]
+            mod tests {
+                use crate::config;
+            }"},
     ] {
         assert!(forbidden(text).is_empty(), "{text}");
     }

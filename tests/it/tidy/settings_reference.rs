@@ -13,6 +13,7 @@ use gantrycd_inputs::settings::keys::{
     SettingsKey, SettingsKeys, SettingsSource, SettingsValue, SettingsWord,
 };
 use gantrycd_support::example::Example;
+use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
 
 fn file_keys() -> SettingsKeys {
@@ -23,24 +24,25 @@ fn editor_keys() -> SettingsKeys {
     SettingsKeys::new(SettingsSource::Editor, CHECK_CODES)
 }
 
-const FILE_EXAMPLE: &str = r#"checks {
-  untaggable-type    = "off" # off | hint | information | warning | error
-  duplicate-identity = { severity = "error", exclude = ["sandbox/**"] }
-}
+const FILE_EXAMPLE: &str = indoc! {r#"
+    checks {
+      untaggable-type    = "off" # off | hint | information | warning | error
+      duplicate-identity = { severity = "error", exclude = ["sandbox/**"] }
+    }
 
-states {
-  tool         = "tofu"
-  max_age_days = 7
-  external "billing" { path = "../billing/.gantrycd/state/**/*.json" }
-}
+    states {
+      tool         = "tofu"
+      max_age_days = 7
+      external "billing" { path = "../billing/.gantrycd/state/**/*.json" }
+    }
 
-variables = { region = "eu-west-1" }
+    variables = { region = "eu-west-1" }
 
-stack "live/account" {
-  tool      = "tofu"
-  variables = { developer = "alice" }
-}
-"#;
+    stack "live/account" {
+      tool      = "tofu"
+      variables = { developer = "alice" }
+    }
+"#};
 
 fn editor_example() -> Value {
     json!({
@@ -115,7 +117,7 @@ fn the_extension_says_what_can_be_set() {
         .expect("package.json contributes a configuration");
     let (_, after) = rest.split_once("\n    }").expect("the configuration ends");
     let configuration = written(&configuration()).replace('\n', "\n    ");
-    let new = format!("{before}    \"configuration\": {configuration}{after}");
+    let new = format!(r#"{before}    "configuration": {configuration}{after}"#);
     if std::env::var_os("GANTRYCD_REGENERATE").is_some() {
         std::fs::write(&path, &new).unwrap();
     }
@@ -131,7 +133,7 @@ fn written(json: &Value) -> String {
     while let Some((before, from)) = rest.split_once("\"anyOf\": ") {
         let mut values = serde_json::Deserializer::from_str(from).into_iter::<Value>();
         let alternatives = values.next().unwrap().unwrap();
-        lines += &format!("{before}\"anyOf\": {alternatives}");
+        lines += &format!(r#"{before}"anyOf": {alternatives}"#);
         rest = &from[values.byte_offset()..];
     }
     lines + rest
@@ -247,23 +249,36 @@ fn page() -> String {
     let (in_file, only_in_editor) = (in_file.concat(), only_in_editor.concat());
     let editor = editor_example();
     let members = editor.as_object().unwrap().iter();
-    let members = members.map(|(name, value)| format!("  \"gantrycd.{name}\": {value}"));
+    let members = members.map(|(name, value)| format!(r#"  "gantrycd.{name}": {value}"#));
     let editor = Vec::from_iter(members).join(",\n");
-    format!(
-        "# Settings\n\n<!-- Made by `GANTRYCD_REGENERATE=1 cargo test --test it \
-         settings_reference`. -->\n\nThe optional file `gantrycd.hcl` at [the \
-         root](../guide/repository.md#the-root) configures the editor and the command line. Below \
-         the root, only that of a nested repository is read.\n\n```hcl\n{FILE_EXAMPLE}```\n\n\
-         Values must be constant. A mistake is reported and ignored, and so is a block with a \
-         syntax error. The rest of the file still counts.\n\n{head}{in_file}\n## In an editor\n\n\
-         An editor can also set `checks`, `variables` and `states`, except for `states.external`. \
-         Its settings win over the file, key by key, except over those of a `stack` block. In the \
-         `settings.json` of VS Code:\n\n```json\n{{\n{editor}\n}}\n```\n\nThe plugin for Neovim \
-         takes them without `gantrycd.`, as `settings` in `vim.g.gantrycd`. Without the plugin, \
-         use `settings = {{ gantrycd = {{ … }} }}` in `vim.lsp.config`.\n\nOnly an editor can set \
-         these keys, so that a repository cannot make the server run programs:\n\n\
-         {head}{only_in_editor}",
-    )
+    formatdoc! {"
+        # Settings
+
+        <!-- Made by `GANTRYCD_REGENERATE=1 cargo test --test it settings_reference`. -->
+
+        The optional file `gantrycd.hcl` at [the root](../guide/repository.md#the-root) configures the editor and the command line. Below the root, only that of a nested repository is read.
+
+        ```hcl
+        {FILE_EXAMPLE}```
+
+        Values must be constant. A mistake is reported and ignored, and so is a block with a syntax error. The rest of the file still counts.
+
+        {head}{in_file}
+        ## In an editor
+
+        An editor can also set `checks`, `variables` and `states`, except for `states.external`. Its settings win over the file, key by key, except over those of a `stack` block. In the `settings.json` of VS Code:
+
+        ```json
+        {{
+        {editor}
+        }}
+        ```
+
+        The plugin for Neovim takes them without `gantrycd.`, as `settings` in `vim.g.gantrycd`. Without the plugin, use `settings = {{ gantrycd = {{ … }} }}` in `vim.lsp.config`.
+
+        Only an editor can set these keys, so that a repository cannot make the server run programs:
+
+        {head}{only_in_editor}"}
 }
 
 /// One row with an anchor for each setting, and for each setting within it.
@@ -274,7 +289,7 @@ fn setting_rows(keys: SettingsKeys, prefix: &str) -> Vec<String> {
     let mut rows = Vec::new();
     for key in distinct {
         let (label, takes) = match &key.value {
-            SettingsValue::Block(Some(_), _) => (" \"NAME\"", "a block".to_owned()),
+            SettingsValue::Block(Some(_), _) => (r#" "NAME""#, "a block".to_owned()),
             SettingsValue::Block(None, _) => ("", "a block".to_owned()),
             SettingsValue::Bool(default) => ("", format!("{}; default: {default}", key.value)),
             value if key.is_required => ("", format!("{value}; required")),

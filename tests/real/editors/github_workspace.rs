@@ -2,14 +2,16 @@
 //! file to a stack.
 
 use gantrycd_support::example::Example;
+use indoc::indoc;
 
-const HCL: &str = r#"environments {
-  prune = true
-  items = [
-    { name = "production", variables = [{ name  = "REALM", value = "live/eu" }] },
-  ]
-}
-"#;
+const HCL: &str = indoc! {r#"
+    environments {
+      prune = true
+      items = [
+        { name = "production", variables = [{ name  = "REALM", value = "live/eu" }] },
+      ]
+    }
+"#};
 
 const YAML: &str = "environments:
   prune: true
@@ -19,27 +21,30 @@ const YAML: &str = "environments:
         - { name: REALM, value: live/eu }
 ";
 
-const WORKFLOW: &str = r#"jobs:
-  deploy:
-    environment: production
-    env: { TF_VAR_realm: "${{ vars.REALM }}" }
-    steps:
-      - run: tofu -chdir=web apply
-  other:
-    environment: typo
-"#;
+const WORKFLOW: &str = indoc! {r#"
+    jobs:
+      deploy:
+        environment: production
+        env: { TF_VAR_realm: "${{ vars.REALM }}" }
+        steps:
+          - run: tofu -chdir=web apply
+      other:
+        environment: typo
+"#};
 
-const STACK: &str = r#"variable "realm" {}
-provider "aws" {
-  default_tags {
-    tags = { "gantrycd:resource-identity-realm" = var.realm }
-  }
-}
-resource "aws_vpc" "main" {}
-"#;
+const STACK: &str = indoc! {r#"
+    variable "realm" {}
+    provider "aws" {
+      default_tags {
+        tags = { "gantrycd:resource-identity-realm" = var.realm }
+      }
+    }
+    resource "aws_vpc" "main" {}
+"#};
 
-const CACHE: &str = r#"{"version": 1, "repository": "acme/infra", "scopes": [
-  {"environment": "production", "read_at": 0, "variables": {"REALM": "old"}}]}"#;
+const CACHE: &str = indoc! {r#"
+    {"version": 1, "repository": "acme/infra", "scopes": [
+      {"environment": "production", "read_at": 0, "variables": {"REALM": "old"}}]}"#};
 
 /// `extension` is that of the settings file.
 pub fn create(extension: &str) -> Example {

@@ -6,6 +6,7 @@ use std::process::Command;
 
 use gantrycd_support::example::Example;
 use gantrycd_support::tools;
+use indoc::indoc;
 use serde_json::{Value, json};
 
 use crate::editors::script;
@@ -42,7 +43,7 @@ fn row(mode: &str, address: &str, arn: &str, realm: Option<&str>) -> Value {
         "mode": mode,
         "type": resource_type,
         "name": name,
-        "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+        "provider": r#"provider["registry.terraform.io/hashicorp/aws"]"#,
         "instances": [{ "attributes": attributes }],
     })
 }
@@ -63,7 +64,7 @@ fn add_objects(
     ] {
         for (address, arn) in list {
             let (resource_type, label) = address.split_once('.').unwrap();
-            configuration += &format!("{keyword} \"{resource_type}\" \"{label}\" {{");
+            configuration += &format!(r#"{keyword} "{resource_type}" "{label}" {{"#);
             if realm.is_some() {
                 configuration += "\n  tags = { \"gantrycd:resource-identity-realm\" = \"live\" }\n";
             }
@@ -110,7 +111,14 @@ fn workspace() -> Example {
     add_objects(&workspace, "loss/b", &[("aws_s3_bucket.x", DATA)], &[]);
     workspace.write("loss/a/main.tf", "provider \"aws\" {}\n");
     add_objects(&workspace, "Alone", &[], &[]);
-    let backend = "terraform {\nbackend \"s3\" {\nbucket = \"states\"\nkey = \"a\"\n}\n}\n";
+    let backend = indoc! {r#"
+        terraform {
+        backend "s3" {
+        bucket = "states"
+        key = "a"
+        }
+        }
+    "#};
     workspace.write("unfetched/main.tf", backend);
     let odd = "odd \"<img src=x onerror=alert(1)>&amp; {{script}}";
     add_objects(&workspace, odd, &[], &[]);

@@ -41,7 +41,7 @@ fn diagnostics_hover_fixes_and_definitions_work() {
     });
 
     let before = workspace.read(file);
-    let header = "resource \"aws_s3_bucket\" \"customer_uploads\" {";
+    let header = r#"resource "aws_s3_bucket" "customer_uploads" {"#;
     let comment = "# gantrycd:resource-identity: ignore=true";
     editor.press(&["Space", "a"]);
     editor.wait_for("Ignore aws_s3_bucket.customer_uploads with a comment");
@@ -56,7 +56,7 @@ fn diagnostics_hover_fixes_and_definitions_work() {
     assert_eq!(workspace.read(file), after);
 
     editor.press(&[":o live/web/data.tf", "Enter"]);
-    editor.wait_for("data \"aws_acm_certificate\" \"wildcard\"");
+    editor.wait_for(r#"data "aws_acm_certificate" "wildcard""#);
     editor.press(&["2", "G", "g", "d"]);
     editor.wait_for("live/account/dns.tf");
     editor.press(&[":qa", "Enter"]);

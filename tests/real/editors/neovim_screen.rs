@@ -4,6 +4,7 @@
 use std::path::Path;
 
 use gantrycd_support::{example::Example, terminal::Terminal, tools};
+use indoc::indoc;
 
 use crate::editors::neovim::{neovims, newest_neovim};
 use crate::editors::working_day::{FIRST_FILE, Screen, WorkingDay};
@@ -25,14 +26,21 @@ fn every_title_is_readable_in_80_columns() {
     let other = "a-stack-with-a-name-that-is-so-long-that-the-title-needs-a-second-line";
     for neovim in neovims() {
         let (workspace, home) = (Example::empty(), Example::empty());
-        let bucket = "resource \"aws_s3_bucket\" \"photos\" {\n  bucket = \"acme-photos\"\n}\n";
-        let realm = "resource \"aws_vpc\" \"main\" {\n  tags   = { \
-                     \"gantrycd:resource-identity-realm\" = \"feature/login\" }\n}\n";
+        let bucket = indoc! {r#"
+            resource "aws_s3_bucket" "photos" {
+              bucket = "acme-photos"
+            }
+        "#};
+        let realm = indoc! {r#"
+            resource "aws_vpc" "main" {
+              tags   = { "gantrycd:resource-identity-realm" = "feature/login" }
+            }
+        "#};
         workspace.write("a/main.tf", format!("{bucket}{realm}"));
         workspace.write(&format!("{other}/main.tf"), bucket);
         let editor = start(&neovim, [&workspace, &home], "", "a/main.tf");
         editor.set_columns(80);
-        editor.wait_for("The realm \"feature/login\" is malformed");
+        editor.wait_for(r#"The realm "feature/login" is malformed"#);
         editor.wait_until("the long title is wrapped", |screen| {
             let text: String = screen.split_whitespace().collect();
             text.contains(&format!("Thisbucketisalsodeclaredinstack`{other}`"))
@@ -207,7 +215,7 @@ fn the_screen_is_right_all_day() {
     let day = WorkingDay::new();
     let (home, variables) = (Example::empty(), day.variables());
     let options = format!(
-        "let g:gantrycd = {{ 'cmd_env': {variables} }} | let &statusline = \"{STATUS_LINE}\""
+        r#"let g:gantrycd = {{ 'cmd_env': {variables} }} | let &statusline = "{STATUS_LINE}""#
     );
     day.play(&mut start(&neovim, [&day.own, &home], &options, FIRST_FILE));
 }

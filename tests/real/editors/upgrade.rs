@@ -4,6 +4,7 @@
 use gantrycd_support::example::Example;
 use gantrycd_support::git;
 use gantrycd_support::programs::Tool;
+use indoc::formatdoc;
 
 pub(super) struct Upgrade {
     pub(super) workspace: Example,
@@ -21,7 +22,10 @@ impl Upgrade {
         for (tag, name) in [("v1", "orders"), ("v2", "orders"), ("v3", "sales")] {
             module.write(
                 "main.tf",
-                format!("# {tag}\nresource \"aws_sns_topic\" \"t\" {{ name = \"{name}\" }}\n"),
+                formatdoc! {r#"
+                    # {tag}
+                    resource "aws_sns_topic" "t" {{ name = "{name}" }}
+                "#},
             );
             git::commit_all(module.root());
             git::run(module.root(), &format!("tag {tag}"));
@@ -30,17 +34,26 @@ impl Upgrade {
         let source = format!("git::file://{}?ref=v1", module.root().display());
         workspace.write(
             "orders/main.tf",
-            format!("module \"topic\" {{\n  source = \"{source}\"\n}}\n"),
+            formatdoc! {r#"
+                module "topic" {{
+                  source = "{source}"
+                }}
+            "#},
         );
         workspace.write(
             "billing/main.tf",
             "data \"aws_sns_topic\" \"t\" { name = \"orders\" }\n",
         );
         for stack in ["orders", "billing"] {
-            let setup = format!(
-                "terraform {{\n  backend \"s3\" {{\n    bucket = \"states\"\n    key = \
-                 \"{stack}\"\n  }}\n}}\nprovider \"aws\" {{ region = \"eu-west-1\" }}\n"
-            );
+            let setup = formatdoc! {r#"
+                terraform {{
+                  backend "s3" {{
+                    bucket = "states"
+                    key = "{stack}"
+                  }}
+                }}
+                provider "aws" {{ region = "eu-west-1" }}
+            "#};
             workspace.write(&format!("{stack}/setup.tf"), setup);
         }
         git::run(workspace.root(), "init");

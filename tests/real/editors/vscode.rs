@@ -17,6 +17,7 @@ use gantrycd_support::organization::{DATABASE_TIMEOUTS, Index, Repository};
 use gantrycd_support::repositories::with_second_checkouts;
 use gantrycd_support::terragrunt::AppliedUnits;
 use gantrycd_support::tools;
+use indoc::formatdoc;
 use serde_json::{Value, json};
 
 use crate::editors::applied::with_applied_stacks;
@@ -450,7 +451,11 @@ fn the_hover_of_a_duplicate_needs_no_scrolling() {
     run_script("duplicates", || {
         let workspace = Example::copy();
         let bucket = |name| {
-            format!("resource \"aws_s3_bucket\" \"{name}\" {{\n  bucket = \"acme-{name}\"\n}}\n")
+            formatdoc! {r#"
+                resource "aws_s3_bucket" "{name}" {{
+                  bucket = "acme-{name}"
+                }}
+            "#}
         };
         for (name, count) in [("applied", 2), ("shared", 3), ("remote", 3)] {
             for stack in ["api", "shop", "billing"].iter().take(count) {
@@ -461,8 +466,20 @@ fn the_hover_of_a_duplicate_needs_no_scrolling() {
                 );
                 let (state, backend) = (file("terraform.tfstate"), file("backend.tf"));
                 match name {
-                    "remote" => workspace.write(&backend, format!("terraform {{\n  backend \"s3\" {{\n    bucket = \"states\"\n    key = \"{stack}\"\n  }}\n}}\n")),
-                    _ => workspace.write(&state, gantrycd_support::fixture::state_json(&state, &row)),
+                    "remote" => workspace.write(
+                        &backend,
+                        formatdoc! {r#"
+                            terraform {{
+                              backend "s3" {{
+                                bucket = "states"
+                                key = "{stack}"
+                              }}
+                            }}
+                        "#},
+                    ),
+                    _ => {
+                        workspace.write(&state, gantrycd_support::fixture::state_json(&state, &row))
+                    }
                 }
             }
         }

@@ -12,6 +12,7 @@ use gantrycd_support::example::Example;
 use gantrycd_support::git;
 use gantrycd_support::programs::Tool;
 use gantrycd_support::tools::wait_until;
+use indoc::{formatdoc, indoc};
 use parking_lot::Mutex;
 
 use crate::tools::provider::cloud::{self, Cloud};
@@ -55,24 +56,29 @@ const HARM: &str = "live/billing` reads";
 pub(super) const FIRST_FILE: &str = "live/alerts/events.tf";
 
 fn topic(keyword: &str, name: &str) -> String {
-    format!("{keyword} \"aws_sns_topic\" \"{name}\" {{\n  name = \"{name}\"\n}}\n\n# The end.\n")
+    formatdoc! {r#"
+        {keyword} "aws_sns_topic" "{name}" {{
+          name = "{name}"
+        }}
+
+        # The end.
+    "#}
 }
 
 fn setup(bucket: &str, stack: &str) -> String {
-    format!(
-        r#"terraform {{
-  backend "s3" {{
-    bucket         = "{bucket}"
-    key            = "{stack}"
-    region         = "eu-west-1"
-    use_path_style = true
-  }}
-}}
-provider "aws" {{
-  region = "eu-west-1"
-}}
-"#
-    )
+    formatdoc! {r#"
+        terraform {{
+          backend "s3" {{
+            bucket         = "{bucket}"
+            key            = "{stack}"
+            region         = "eu-west-1"
+            use_path_style = true
+          }}
+        }}
+        provider "aws" {{
+          region = "eu-west-1"
+        }}
+    "#}
 }
 
 fn push(clone: &Example) {
@@ -93,7 +99,11 @@ fn download_other_repository() -> Example {
     downloads.write("other/unit/terragrunt.hcl", "");
     downloads.write(
         "other/unit/main.tf",
-        "terraform {\n  backend \"http\" {}\n}\n",
+        indoc! {r#"
+            terraform {
+              backend "http" {}
+            }
+        "#},
     );
     downloads.write(
         "bin/terragrunt",
@@ -232,8 +242,14 @@ impl WorkingDay {
     fn end_the_duplicate_in_a_terminal(&self, screen: &mut impl Screen) {
         let billing = self.own.path("live/billing");
         self.cloud.run(&billing, &["init"]);
-        let removed = "removed {\n  from = aws_sns_topic.oncall\n  lifecycle {\n    destroy = \
-                       false\n  }\n}\n";
+        let removed = indoc! {"
+            removed {
+              from = aws_sns_topic.oncall
+              lifecycle {
+                destroy = false
+              }
+            }
+        "};
         self.own.write("live/billing/paging.tf", removed);
         self.cloud.apply(&billing);
         // With the old state, the next apply would now destroy the topic.

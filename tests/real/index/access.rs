@@ -4,6 +4,7 @@
 use gantrycd_support::example::Example;
 use gantrycd_support::organization::{FIRST_COMMIT, Index, Repository, topic};
 use gantrycd_support::postgres::psql;
+use indoc::indoc;
 use serde_json::json;
 
 use crate::index::editor::IndexEditor;
@@ -102,11 +103,23 @@ fn a_hidden_repository_shows_only_its_contact() {
     );
     vault.write(
         "gantrycd.hcl",
-        "index {\n  hidden  = true\n  contact = \"keys-team\"\n}\n",
+        indoc! {r#"
+            index {
+              hidden  = true
+              contact = "keys-team"
+            }
+        "#},
     );
     index.publish(&vault, &[]);
     // An old branch lacks the setting.
-    vault.write("gantrycd.hcl", "index {\n  contact = \"keys-team\"\n}\n");
+    vault.write(
+        "gantrycd.hcl",
+        indoc! {r#"
+            index {
+              contact = "keys-team"
+            }
+        "#},
+    );
     index.publish(&vault, &[]);
 
     let report = index.check(&events, &[]);
@@ -166,7 +179,14 @@ fn a_hidden_repository_shows_only_its_contact() {
 #[ignore = "needs PostgreSQL"]
 fn a_hidden_reader_is_protected_too() {
     let (index, events, orders) = Index::with_two_repositories();
-    orders.write("gantrycd.hcl", "index {\n  hidden = true\n}\n");
+    orders.write(
+        "gantrycd.hcl",
+        indoc! {"
+            index {
+              hidden = true
+            }
+        "},
+    );
     orders.commit(FIRST_COMMIT);
     index.publish(&orders, &[]);
     events.write_blocks("live/sales", &topic("data", "other"));

@@ -8,6 +8,7 @@ use gantrycd_support::organization::{
     FIRST_COMMIT, Index, Repository, topic_arn, topic_attributes,
 };
 use gantrycd_support::random::Random;
+use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
 
 use crate::index::with_topic;
@@ -56,8 +57,12 @@ fn an_auditor_lists_stacks_and_duplicates() {
     let web = with_topic("web", "sales");
     web.write(
         "gantrycd.hcl",
-        "index {\n  hidden = true\n  links = \
-         \"https://git.example/{relative}?at={commit}#{line}\"\n}\n",
+        indoc! {r#"
+            index {
+              hidden = true
+              links = "https://git.example/{relative}?at={commit}#{line}"
+            }
+        "#},
     );
     index.publish(&web, &["--instance", "blue"]);
     index.sql("update stack set published_at = now() - interval '3 days'");
@@ -69,21 +74,29 @@ fn an_auditor_lists_stacks_and_duplicates() {
     let status = audit("status");
     assert_eq!(
         status.split_once(": ").unwrap().1,
-        "version 2, 4 stacks in 3 repositories\n\ngithub.com/acme/events\n  live/alerts  published \
-         3 days ago\n  live/sales   published 3 days ago\n\ngithub.com/acme/orders\n  live/orders  \
-         published 3 days ago\n\ngithub.com/acme/web (hidden)\n  live/web (blue)  published 3 days \
-         ago\n"
+        indoc! {"
+            version 2, 4 stacks in 3 repositories
+
+            github.com/acme/events
+              live/alerts  published 3 days ago
+              live/sales   published 3 days ago
+
+            github.com/acme/orders
+              live/orders  published 3 days ago
+
+            github.com/acme/web (hidden)
+              live/web (blue)  published 3 days ago
+        "}
     );
-    let expected = format!(
-        "{} (aws_sns_topic, no realm)\n  \
-         `aws_sns_topic.sales` in stack `live/sales in github.com/acme/events` \
-         (published 3 days ago) {}\n  \
-         `aws_sns_topic.sales` in stack `live/web (blue) in github.com/acme/web` \
-         (published 3 days ago) https://git.example/live/web/main.tf?at={}#7\n\n1 duplicate\n",
-        topic_arn("sales"),
-        events.link("events", "live/sales/main.tf", 7),
-        web.git(&["rev-parse", "HEAD"])
-    );
+    let expected = formatdoc! {"
+        {} (aws_sns_topic, no realm)
+          `aws_sns_topic.sales` in stack `live/sales in github.com/acme/events` (published 3 days ago) {}
+          `aws_sns_topic.sales` in stack `live/web (blue) in github.com/acme/web` (published 3 days ago) https://git.example/live/web/main.tf?at={}#7
+
+        1 duplicate
+    ", topic_arn("sales"),
+    events.link("events", "live/sales/main.tf", 7),
+    web.git(&["rev-parse", "HEAD"])};
     assert_eq!(audit("duplicates"), expected);
 }
 
@@ -116,7 +129,11 @@ fn the_duplicates_of_generated_repositories_are_those_of_export() {
         all.write_state(&format!("{name}/stack"), &name, 1, &Vec::from_iter(rows));
         all.write(
             &format!("{name}/gantrycd.hcl"),
-            format!("index {{\n  repository = \"{name}\"\n}}\n"),
+            formatdoc! {r#"
+                index {{
+                  repository = "{name}"
+                }}
+            "#},
         );
         index.publish(&all, &["-C", &name]);
     }
@@ -200,7 +217,12 @@ fn the_graph_has_the_direct_neighbours_with_and_without_states() {
         let hidden = with_topic(name, "alerts");
         hidden.write(
             "gantrycd.hcl",
-            "index {\n  hidden = true\n  contact = \"keys\"\n}\n",
+            indoc! {r#"
+                index {
+                  hidden = true
+                  contact = "keys"
+                }
+            "#},
         );
         index.publish(&hidden, &[]);
     }

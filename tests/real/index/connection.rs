@@ -10,6 +10,7 @@ use gantrycd_support::organization::{Index, Outcome, set_up};
 use gantrycd_support::postgres::{Postgres, free_port};
 use gantrycd_support::server::Server;
 use gantrycd_support::tools;
+use indoc::{formatdoc, indoc};
 use serde_json::json;
 
 use crate::index::editor::IndexEditor;
@@ -18,12 +19,12 @@ use crate::index::{titles, with_topic};
 const PASSWORD: &str = "not-a-real-password";
 
 /// Creates a root certificate `root.pem`, and a certificate for `localhost` in the data directory.
-const CERTIFICATES: &str = "
-key='-newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes'
-openssl req -x509 $key -subj /CN=root -keyout root.key -out root.pem
-openssl req -x509 $key -subj /CN=localhost -keyout data/server.key -out data/server.crt \
-  -CA root.pem -CAkey root.key -addext subjectAltName=DNS:localhost -addext basicConstraints=CA:false
-";
+const CERTIFICATES: &str = indoc! {"
+
+    key='-newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes'
+    openssl req -x509 $key -subj /CN=root -keyout root.key -out root.pem
+    openssl req -x509 $key -subj /CN=localhost -keyout data/server.key -out data/server.crt -CA root.pem -CAkey root.key -addext subjectAltName=DNS:localhost -addext basicConstraints=CA:false
+"};
 
 #[test]
 #[ignore = "needs PostgreSQL and OpenSSL"]
@@ -177,7 +178,11 @@ fn a_repository_cannot_choose_the_server() {
     let url = format!("postgres://reader@{}/a", listener.local_addr().unwrap());
     web.write(
         "gantrycd.hcl",
-        format!("index {{\n  server = \"{url}\"\n}}\n"),
+        formatdoc! {r#"
+            index {{
+              server = "{url}"
+            }}
+        "#},
     );
     let report = web.run("", &["check", "--format", "json"]).json();
     assert_eq!(report["findings"][0]["code"], "workspace-file");
@@ -252,12 +257,19 @@ fn a_pooler_in_transaction_mode_works() {
     tools::require(&["pgbouncer"]);
     let index = Index::new();
     let (postgres, port) = (&index.postgres, free_port());
-    let settings = format!(
-        "[databases]\n* = host=127.0.0.1 port={}\n[pgbouncer]\nlisten_addr = 127.0.0.1\n\
-         listen_port = {port}\nunix_socket_dir =\nauth_type = trust\nauth_file = users.txt\n\
-         pool_mode = transaction\nserver_reset_query = discard all\nserver_reset_query_always = 1\n",
-        postgres.port
-    );
+    let settings = formatdoc! {"
+        [databases]
+        * = host=127.0.0.1 port={}
+        [pgbouncer]
+        listen_addr = 127.0.0.1
+        listen_port = {port}
+        unix_socket_dir =
+        auth_type = trust
+        auth_file = users.txt
+        pool_mode = transaction
+        server_reset_query = discard all
+        server_reset_query_always = 1
+    ", postgres.port};
     fs::write(postgres.path("pgbouncer.ini"), settings).unwrap();
     fs::write(
         postgres.path("users.txt"),

@@ -2,6 +2,7 @@
 //! plan.
 
 use gantrycd_support::organization::{Index, Repository, topic, topic_attributes};
+use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
 
 use crate::index::{NO_FINDINGS, titles, with_topic};
@@ -65,10 +66,16 @@ fn removing_a_topic_breaks_its_reader_in_another_repository() {
     assert_eq!(titles(&index.check(&events, &["live/alerts"])), NO_FINDINGS);
     assert_eq!(events.run("", &["check"]).code, 0);
 
-    let renamed = topic("resource", "sales").replace("= \"sales\"", "= \"sold\"");
+    let renamed = topic("resource", "sales").replace(r#"= "sales""#, r#"= "sold""#);
     assert_eq!(titles(&check(&renamed)), expected);
-    let forgotten =
-        "removed {\n  from = aws_sns_topic.sales\n  lifecycle {\n    destroy = false\n  }\n}\n";
+    let forgotten = indoc! {"
+        removed {
+          from = aws_sns_topic.sales
+          lifecycle {
+            destroy = false
+          }
+        }
+    "};
     assert_eq!(titles(&check(forgotten)), NO_FINDINGS);
     let created_again = topic("resource", "sales").replace("\" \"sales\"", "\" \"new\"");
     assert_eq!(titles(&check(&created_again)), NO_FINDINGS);
@@ -247,7 +254,11 @@ fn findings_within_the_workspace_do_not_depend_on_the_index() {
 fn a_reader_finds_a_successor_by_a_name_that_the_id_lacks() {
     let index = Index::new();
     let group = |keyword: &str, label: &str, name: &str| {
-        format!("{keyword} \"aws_security_group\" \"{label}\" {{\n  name = \"{name}\"\n}}\n")
+        formatdoc! {r#"
+            {keyword} "aws_security_group" "{label}" {{
+              name = "{name}"
+            }}
+        "#}
     };
     let arn = "arn:aws:ec2:eu-west-1:111122223333:security-group/sg-1";
     let attributes = json!({ "arn": arn, "name": "not-in-the-id" });
@@ -286,7 +297,11 @@ fn a_reader_finds_a_successor_by_a_name_that_the_id_lacks() {
 fn slots_and_parents_are_compared() {
     let index = Index::new();
     let notification = |bucket: &str| {
-        format!("resource \"aws_s3_bucket_notification\" \"n\" {{\n  bucket = \"{bucket}\"\n}}\n")
+        formatdoc! {r#"
+            resource "aws_s3_bucket_notification" "n" {{
+              bucket = "{bucket}"
+            }}
+        "#}
     };
     let zone = "resource \"aws_route53_zone\" \"shop\" {}\n";
     let zone_row = (
@@ -351,10 +366,13 @@ fn slots_and_parents_are_compared() {
 fn a_list_and_its_child_both_get_a_finding() {
     let index = Index::new();
     let grant = |kind: &str, argument: &str| {
-        format!(
-            "resource \"google_project_iam_{kind}\" \"sql\" {{\n  project = \"shop\"\n  role = \
-             \"roles/sql\"\n  {argument}\n}}\n"
-        )
+        formatdoc! {r#"
+            resource "google_project_iam_{kind}" "sql" {{
+              project = "shop"
+              role = "roles/sql"
+              {argument}
+            }}
+        "#}
     };
     let binding = |members: &str| grant("binding", &format!("members = [{members}]"));
     let member = |name: &str| grant("member", &format!("member = {name}"));
@@ -422,7 +440,11 @@ fn a_finding_says_how_old_the_published_state_is() {
     for (days, is_old) in [(7, true), (10, false)] {
         web.write(
             "gantrycd.hcl",
-            format!("states {{\n  max_age_days = {days}\n}}\n"),
+            formatdoc! {"
+                states {{
+                  max_age_days = {days}
+                }}
+            "},
         );
         let report = index.check(&web, &[]);
         let message = report["findings"][0]["message"].as_str().unwrap();

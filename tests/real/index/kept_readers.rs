@@ -3,6 +3,7 @@
 
 use gantrycd_support::example::Example;
 use gantrycd_support::organization::{FIRST_COMMIT, Index, Repository, topic, topic_attributes};
+use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
 
 use crate::index::{readers_of_sales, rename};
@@ -10,11 +11,13 @@ use crate::index::{readers_of_sales, rename};
 const MODULES: &str = "live/web/.terraform/modules/modules.json";
 
 fn output_reader(key: &str, reference: &str) -> String {
-    format!(
-        "data \"terraform_remote_state\" \"sales\" {{\n  backend = \"s3\"\n  \
-         config  = {{ bucket = \"states\", key = {key}, region = \"eu-west-1\" }}\n}}\n\
-         output \"topic\" {{ value = data.terraform_remote_state.sales.{reference} }}\n"
-    )
+    formatdoc! {r#"
+        data "terraform_remote_state" "sales" {{
+          backend = "s3"
+          config  = {{ bucket = "states", key = {key}, region = "eu-west-1" }}
+        }}
+        output "topic" {{ value = data.terraform_remote_state.sales.{reference} }}
+    "#}
 }
 
 /// Reads the topic and the output of `live/sales`.
@@ -89,7 +92,11 @@ impl Organization {
 #[ignore = "needs PostgreSQL"]
 fn the_readers_in_a_module_that_is_not_installed_stay() {
     let source = "git::https://git.acme.example/shop.git";
-    let call = format!("module \"shop\" {{\n  source = \"{source}\"\n}}\n");
+    let call = formatdoc! {r#"
+        module "shop" {{
+          source = "{source}"
+        }}
+    "#};
     let organization = Organization::new(&call);
     let (index, web) = (&organization.index, &organization.web);
     let install = |blocks: &str| {
@@ -127,7 +134,11 @@ fn the_readers_in_a_module_that_is_not_installed_stay() {
 fn the_readers_of_a_unit_that_is_not_downloaded_stay() {
     let organization = Organization::new("");
     let write_unit = |web: &Repository, source: &str| {
-        let unit = format!("terraform {{\n  source = \"{source}\"\n}}\n");
+        let unit = formatdoc! {r#"
+            terraform {{
+              source = "{source}"
+            }}
+        "#};
         web.write("live/web/terragrunt.hcl", unit);
     };
     organization.web.write("modules/shop/readers.tf", readers());
@@ -157,7 +168,11 @@ fn the_readers_in_a_file_with_a_syntax_error_stay() {
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn the_readers_that_depend_on_an_unknown_variable_stay() {
-    let object = "data \"aws_sns_topic\" \"sales\" {\n  name = var.name\n}\n";
+    let object = indoc! {r#"
+        data "aws_sns_topic" "sales" {
+          name = var.name
+        }
+    "#};
     for (key, reference) in [
         ("\"live/${var.name}\"", "outputs.arn"),
         ("\"live/sales\"", "outputs[var.output]"),

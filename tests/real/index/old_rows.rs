@@ -5,11 +5,16 @@ use std::fs;
 
 use gantrycd_support::example::Example;
 use gantrycd_support::organization::{FIRST_COMMIT, Index, Repository, topic, topic_attributes};
+use indoc::indoc;
 use serde_json::{Value, json};
 
 use crate::index::{readers_of_sales, rename, store_state, titles, with_topic};
 
-const PARTIAL_BACKEND: &str = "terraform {\n  backend \"s3\" {}\n}\n";
+const PARTIAL_BACKEND: &str = indoc! {r#"
+    terraform {
+      backend "s3" {}
+    }
+"#};
 
 fn stack_names(index: &Index) -> String {
     index.sql(
@@ -194,7 +199,14 @@ fn set_age(web: &Repository, seconds: u64) {
 fn a_publication_is_as_old_as_its_state() {
     let index = Index::new();
     let web = with_topic("web", "a");
-    web.write("gantrycd.hcl", "states {\n  max_age_days = 7\n}\n");
+    web.write(
+        "gantrycd.hcl",
+        indoc! {"
+            states {
+              max_age_days = 7
+            }
+        "},
+    );
     web.commit(FIRST_COMMIT);
     store_state(&web, "live/web", "live/web");
     let clone = web.fresh_clone();

@@ -2,6 +2,7 @@
 //! the check when it can't.
 
 use gantrycd_support::organization::{FIRST_COMMIT, Index, Outcome, Repository, topic_attributes};
+use indoc::indoc;
 
 use crate::index::{rename, store_state, titles, with_topic};
 
@@ -92,7 +93,14 @@ fn rows_from_another_address_prove_nothing() {
 #[ignore = "needs PostgreSQL"]
 fn an_inventory_that_is_older_than_the_index_is_not_current() {
     let index = Index::new();
-    for backend in [None, Some("terraform {\n  backend \"s3\" {}\n}\n")] {
+    for backend in [
+        None,
+        Some(indoc! {r#"
+            terraform {
+              backend "s3" {}
+            }
+        "#}),
+    ] {
         let name = backend.map_or("web", |_| "partial");
         let (web, stack) = (
             Repository::with_stack(name, "", &[]),

@@ -5,6 +5,7 @@ use std::time::{Duration, SystemTime};
 
 use gantrycd_support::example::Example;
 use gantrycd_support::organization::{FIRST_COMMIT, Index, Repository, topic, topic_attributes};
+use indoc::indoc;
 use serde_json::json;
 
 use crate::index::with_topic;
@@ -137,7 +138,14 @@ fn arguments_select_stacks_and_decide_the_exit_code() {
         );
         outcome.stderr
     };
-    events.write("gantrycd.hcl", "index {\n  hiden = true\n}\n");
+    events.write(
+        "gantrycd.hcl",
+        indoc! {"
+            index {
+              hiden = true
+            }
+        "},
+    );
     assert!(error().contains("gantrycd.hcl has errors"));
     events.remove("gantrycd.hcl");
     index.sql("update version set version = 3, oldest_writer = 3");
@@ -246,7 +254,12 @@ fn pruning_removes_only_what_is_certainly_gone() {
     fs::remove_dir_all(old.path("a/gone")).unwrap();
     old.write(
         "a/gantrycd.hcl",
-        "exclude = [\"nested\"]\nindex {\n  exclude = [\"excluded\"]\n}\n",
+        indoc! {r#"
+            exclude = ["nested"]
+            index {
+              exclude = ["excluded"]
+            }
+        "#},
     );
     old.git(&["config", "core.sparseCheckout", "true"]);
     let sparse = old.run(&index.url("publisher"), &["publish", "-C", "a", "--prune"]);

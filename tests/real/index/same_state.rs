@@ -3,13 +3,18 @@
 
 use gantrycd_support::example::Example;
 use gantrycd_support::organization::{FIRST_COMMIT, Index, Repository, topic, topic_attributes};
+use indoc::indoc;
 use serde_json::json;
 
 use crate::index::{NO_FINDINGS, rename, titles, with_topic};
 
 /// With a provider, the ids of new resources are known without a state.
-const PROVIDER: &str =
-    "provider \"aws\" {\n  region = \"eu-west-1\"\n  allowed_account_ids = [\"111122223333\"]\n}\n";
+const PROVIDER: &str = indoc! {r#"
+    provider "aws" {
+      region = "eu-west-1"
+      allowed_account_ids = ["111122223333"]
+    }
+"#};
 
 #[test]
 #[ignore = "needs PostgreSQL"]
@@ -52,7 +57,11 @@ fn a_partial_backend_without_a_state_may_be_the_published_stack() {
     let index = Index::new();
     let web = with_topic("web", "sales");
     let blocks = [
-        "terraform {\n  backend \"s3\" {}\n}\n",
+        indoc! {r#"
+            terraform {
+              backend "s3" {}
+            }
+        "#},
         PROVIDER,
         &topic("resource", "sales"),
     ];

@@ -3,6 +3,7 @@
 
 use gantrycd_support::example::Example;
 use gantrycd_support::organization::{FIRST_COMMIT, Index, Repository, topic_attributes};
+use indoc::formatdoc;
 use serde_json::{Value, json};
 
 use crate::index::editor::IndexEditor;
@@ -12,10 +13,14 @@ const SECRET: &str = "hidden-heron";
 
 /// Starts in line 7.
 fn secret_topic(keyword: &str) -> String {
-    format!(
-        "{keyword} \"aws_sns_topic\" \"t\" {{\n  name = var.name\n}}\n\
-         variable \"name\" {{\n  sensitive = true\n}}\n"
-    )
+    formatdoc! {r#"
+        {keyword} "aws_sns_topic" "t" {{
+          name = var.name
+        }}
+        variable "name" {{
+          sensitive = true
+        }}
+    "#}
 }
 
 /// Writes a stack whose state marks one attribute of the topic.

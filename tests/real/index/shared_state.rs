@@ -3,6 +3,7 @@
 use std::fs;
 
 use gantrycd_support::organization::{Index, Repository, topic, topic_attributes};
+use indoc::indoc;
 
 use crate::index::{NO_FINDINGS, rename, titles, with_topic};
 
@@ -67,8 +68,14 @@ fn a_copy_destroys_the_resources_of_the_original() {
 fn a_copy_that_only_adds_resources_is_information() {
     let index = Index::new();
     let (_, copy) = original_and_copy(&index);
-    let bucket = "resource \"aws_s3_bucket\" \"b\" {\n  bucket = \"b\"\n}\nprovider \"aws\" {\n  \
-                  region = \"eu-west-1\"\n}\n";
+    let bucket = indoc! {r#"
+        resource "aws_s3_bucket" "b" {
+          bucket = "b"
+        }
+        provider "aws" {
+          region = "eu-west-1"
+        }
+    "#};
     copy.write_blocks("live/web", &(topic("resource", "sales") + bucket));
     assert_eq!(
         titles(&index.check(&copy, &[])),
@@ -133,10 +140,15 @@ fn a_stack_that_has_moved_is_no_copy_once_its_old_name_is_gone() {
 fn the_settings_can_give_the_address() {
     let index = Index::new();
     let (_, copy) = original_and_copy(&index);
-    let backend = "terraform {\n  backend \"s3\" {}\n}\n".to_owned();
+    let backend = indoc! {r#"
+        terraform {
+          backend "s3" {}
+        }
+    "#}
+    .to_owned();
     copy.write("live/web/main.tf", backend + &topic("resource", "search"));
     for (key, expected) in [("{directory}", &[DESTROYS][..]), ("copy/{directory}", &[])] {
-        let arguments = format!("{{ bucket = \"states\", key = \"{key}\" }}");
+        let arguments = format!(r#"{{ bucket = "states", key = "{key}" }}"#);
         let settings = format!("stack \"live/*\" {{ backend_config = {arguments} }}\n");
         copy.write("gantrycd.hcl", settings);
         assert_eq!(titles(&index.check(&copy, &[])), expected);

@@ -1,12 +1,16 @@
 //! Tests for stacks that use the ID of an object managed in another repository.
 
 use gantrycd_support::organization::{FIRST_COMMIT, Index, Repository};
+use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
 
 use crate::index::{NO_FINDINGS, store_state, titles};
 
 const SUBNET: &str = "subnet-0123456789abcdef0";
-const NETWORK: &str = "resource \"aws_subnet\" \"a\" {}\nresource \"aws_nat_gateway\" \"a\" {}\n";
+const NETWORK: &str = indoc! {r#"
+    resource "aws_subnet" "a" {}
+    resource "aws_nat_gateway" "a" {}
+"#};
 const EMPTY: &str = "output \"a\" { value = 1 }\n";
 const WEB: &str = "stack `live/web in github.com/acme/web`";
 
@@ -31,10 +35,11 @@ fn function_row(account: &str, subnet: &str) -> (&'static str, Value) {
 }
 
 fn function_block(subnet: &str, more: &str) -> String {
-    format!(
-        "resource \"aws_lambda_function\" \"web\" {{\n  vpc_config {{ subnet_ids = [\"{subnet}\"] \
-         }}\n{more}}}\n"
-    )
+    formatdoc! {r#"
+        resource "aws_lambda_function" "web" {{
+          vpc_config {{ subnet_ids = ["{subnet}"] }}
+        {more}}}
+    "#}
 }
 
 fn web(subnet: &str, more: &str) -> Repository {
@@ -105,10 +110,12 @@ fn a_grant_of_another_repository_is_bound_to_the_old_principal() {
     let index = Index::new();
     let address = "api@shop-4821.iam.gserviceaccount.com";
     let account = |label| {
-        format!(
-            "resource \"google_service_account\" \"{label}\" {{\n  project = \"shop-4821\"\n  \
-             account_id = \"api\"\n}}\n"
-        )
+        formatdoc! {r#"
+            resource "google_service_account" "{label}" {{
+              project = "shop-4821"
+              account_id = "api"
+            }}
+        "#}
     };
     let id = format!("projects/shop-4821/serviceAccounts/{address}");
     let rows = [(
@@ -220,7 +227,14 @@ fn only_hashes_of_mentions_are_published() {
         1,
         &[function, caller, ("output.subnet", json!(SUBNET))],
     );
-    web.write("gantrycd.hcl", "index {\n  hidden = true\n}\n");
+    web.write(
+        "gantrycd.hcl",
+        indoc! {"
+            index {
+              hidden = true
+            }
+        "},
+    );
     index.publish(&web, &[]);
     let stored =
         index.sql("table resource_index; table resource_lookup; table resource_use; table stack");

@@ -5,6 +5,7 @@ use std::process::Command;
 
 use gantrycd_support::example::Example;
 use gantrycd_support::tools;
+use indoc::indoc;
 use serde_json::{Value, json};
 
 use crate::packaging::release::{archive_name, release, serve};
@@ -52,7 +53,7 @@ fn a_known_duplicate_passes_and_its_replacement_fails_the_job() {
         job.summary()
             .contains("the next apply breaks or conflicts with 1 stack")
     );
-    assert!(workspace.read("a.sarif").contains("\"harm\": \"destroys\""));
+    assert!(workspace.read("a.sarif").contains(r#""harm": "destroys""#));
     assert_eq!(job.expand("${{ outputs.exit-code }}"), "1");
     let file = job.expand("${{ outputs.summary-file }}");
     assert_eq!(fs::read_to_string(file).unwrap(), job.summary());
@@ -98,7 +99,14 @@ fn inputs_stay_text() {
 fn an_incomplete_check_fails_the_job_whatever_the_severity() {
     // the backend lacks its address
     let workspace = Example::empty();
-    workspace.write("a/main.tf", "terraform {\n  backend \"http\" {}\n}\n");
+    workspace.write(
+        "a/main.tf",
+        indoc! {r#"
+            terraform {
+              backend "http" {}
+            }
+        "#},
+    );
     for (input, value, message) in [
         ("require-states", "true", "The check is incomplete"),
         ("baseline", "missing.json", "The check is incomplete"),

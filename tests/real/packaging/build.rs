@@ -8,6 +8,7 @@ use std::process::Command;
 
 use gantrycd_support::example::Example;
 use gantrycd_support::tools;
+use indoc::indoc;
 use serde_json::{Value, json};
 
 use crate::packaging::release::{VERSION, archive_name, serve};
@@ -15,16 +16,17 @@ use crate::packaging::runner::Job;
 use crate::packaging::{in_repository, read};
 
 /// Records its call, and installs a script that starts the binary of the tests.
-const CARGO: &str = r#"#!/bin/sh
-set -e
-echo "$*" >> "$CALLS"
-test -f Cargo.lock -a -f src/main.rs -a -f docs/checks/syntax.md
-test -z "$BUILD_FAILS"
-for root; do :; done
-mkdir -p "$root/bin"
-printf '#!/bin/sh\nexec "%s" "$@"\n' "$BINARY" > "$root/bin/gantrycd-ls"
-chmod +x "$root/bin/gantrycd-ls"
-"#;
+const CARGO: &str = indoc! {r#"
+    #!/bin/sh
+    set -e
+    echo "$*" >> "$CALLS"
+    test -f Cargo.lock -a -f src/main.rs -a -f docs/checks/syntax.md
+    test -z "$BUILD_FAILS"
+    for root; do :; done
+    mkdir -p "$root/bin"
+    printf '#!/bin/sh\nexec "%s" "$@"\n' "$BINARY" > "$root/bin/gantrycd-ls"
+    chmod +x "$root/bin/gantrycd-ls"
+"#};
 
 /// A workspace with errors, a copy of the action, and the things that outlast a job.
 struct Project {

@@ -4,6 +4,7 @@ use std::fs;
 
 use gantrycd_support::example::Example;
 use gantrycd_support::mock::{StateBucket, state};
+use indoc::indoc;
 use serde_json::{Value, json};
 
 use crate::packaging::recipes::{FIRST_WORKFLOW, Repository, STATE_WORKFLOW, recipe};
@@ -44,7 +45,14 @@ fn a_restored_copy_counts_only_if_its_backend_confirms_it() {
     run("push", true, json!({ "require-states": "true" }), 2);
     assert!(!workspace.path(".gantrycd/state").exists());
 
-    workspace.write("b/main.tf", "terraform {\n  backend \"http\" {}\n}\n");
+    workspace.write(
+        "b/main.tf",
+        indoc! {r#"
+            terraform {
+              backend "http" {}
+            }
+        "#},
+    );
     workspace.remove("c/main.tf");
     let log = run("pull_request", true, refresh(), 2);
     assert!(
@@ -68,7 +76,10 @@ fn repository_with_old_findings() -> Repository {
     let names = Vec::from_iter((0..OTHER_STACKS).map(|number| format!("other{number}")));
     let states = names.iter().map(|name| (name.as_str(), state(name, 1)));
     let bucket = StateBucket::start(states.collect());
-    let block = "# gantrycd.resource-identity: ignore=true\nresource \"terraform_data\" \"d\" {}\n";
+    let block = indoc! {r#"
+        # gantrycd.resource-identity: ignore=true
+        resource "terraform_data" "d" {}
+    "#};
     for name in &names {
         let path = format!("live/{name}/main.tf");
         repository.files.write(&path, bucket.backend(name) + block);

@@ -40,7 +40,7 @@ fn unpack_extension(out: &Example, platform: &str) -> PathBuf {
     let script = format!("unzip -q gantrycd-{platform}-{VERSION}.vsix -d {platform}");
     tools::run(&mut shell(out, &script));
     let manifest = out.read(&format!("{platform}/extension.vsixmanifest"));
-    let attribute = format!("TargetPlatform=\"{platform}\"");
+    let attribute = format!(r#"TargetPlatform="{platform}""#);
     assert!(manifest.contains(&attribute), "{manifest}");
     out.path(&format!("{platform}/extension/server/gantrycd-ls"))
 }

@@ -7,6 +7,7 @@ use gantrycd_support::example::Example;
 use gantrycd_support::mock::{StateBucket, state};
 use gantrycd_support::programs::{self, Tool};
 use gantrycd_support::{git, manual, tools};
+use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
 
 use crate::packaging::release::serve;
@@ -103,24 +104,31 @@ impl Repository {
             states.write(name, state.to_string());
             files.write(
                 &format!("live/{name}/backend.tf"),
-                format!(
-                    "terraform {{\n  backend \"http\" {{\n    address = \"{url}/{name}\"\n  }}\n\
-                     }}\n"
-                ),
+                formatdoc! {r#"
+                    terraform {{
+                      backend "http" {{
+                        address = "{url}/{name}"
+                      }}
+                    }}
+                "#},
             );
         }
         files.write(
             "live/web/main.tf",
-            "variable \"keep\" { type = bool }\noutput \"queue\" { value = var.keep ? \"orders\" : \
-             null }\n",
+            indoc! {r#"
+                variable "keep" { type = bool }
+                output "queue" { value = var.keep ? "orders" : null }
+            "#},
         );
         files.write(
             "live/reader/main.tf",
-            format!(
-                "data \"terraform_remote_state\" \"web\" {{\n  backend = \"http\"\n  \
-                 config = {{ address = \"{url}/web\" }}\n}}\n\
-                 output \"queue\" {{ value = data.terraform_remote_state.web.outputs.queue }}\n"
-            ),
+            formatdoc! {r#"
+                data "terraform_remote_state" "web" {{
+                  backend = "http"
+                  config = {{ address = "{url}/web" }}
+                }}
+                output "queue" {{ value = data.terraform_remote_state.web.outputs.queue }}
+            "#},
         );
         let commit = "git -c user.name=a -c user.email=a commit -qm a --allow-empty";
         let script = format!(
@@ -307,7 +315,11 @@ fn the_workflow_with_plans_plans_and_checks_the_affected_environment() {
     files.write("my values/prod.tfvars", "keep = true\n");
     files.write(
         "gantrycd.hcl",
-        "stack \"live/web\" {\n  var_files = [\"../../my values/*.tfvars\"]\n}\n",
+        indoc! {r#"
+            stack "live/web" {
+              var_files = ["../../my values/*.tfvars"]
+            }
+        "#},
     );
     let commit = json!({ "run": "git init -q && git add -A && git -c user.name=a -c user.email=a commit -qm a" });
     let mut job = Job::new(&files);
@@ -444,7 +456,7 @@ fn atlantis_steps(stage: &Value, directory: &str, workspace: &str) -> Value {
         let script = match step.as_str() {
             Some("init") => "tofu init -input=false",
             Some("plan") => "tofu plan -input=false -out=$WORKSPACE.tfplan",
-            Some("show") => "tofu show -json $WORKSPACE.tfplan > \"$SHOWFILE\"",
+            Some("show") => r#"tofu show -json $WORKSPACE.tfplan > "$SHOWFILE""#,
             // the server of the states refuses writes
             Some("apply") => "echo reached the apply",
             _ => text(&step["run"]),
@@ -490,9 +502,13 @@ fn unapplied_output() -> Example {
     );
     files.write(
         "live/reader/main.tf",
-        "data \"terraform_remote_state\" \"web\" {\n  backend = \"local\"\n  \
-         config = { path = \"../web/terraform.tfstate\" }\n}\n\
-         output \"queue\" { value = data.terraform_remote_state.web.outputs.queue }\n",
+        indoc! {r#"
+            data "terraform_remote_state" "web" {
+              backend = "local"
+              config = { path = "../web/terraform.tfstate" }
+            }
+            output "queue" { value = data.terraform_remote_state.web.outputs.queue }
+        "#},
     );
     files
 }

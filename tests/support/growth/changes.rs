@@ -1,5 +1,6 @@
 //! Generates workspaces in which one edit affects many stacks or objects.
 
+use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
 
 use super::large_inputs::{Files, file, repeat};
@@ -10,26 +11,30 @@ use super::shapes::{
 };
 
 const JSON: &[Usage] = &[Usage::Json];
-const BACKEND: &str = "terraform {\n  backend \"local\" {}\n}\n";
+const BACKEND: &str = indoc! {r#"
+    terraform {
+      backend "local" {}
+    }
+"#};
 
 pub const CHANGES: &[GrowingShape] = &[
     shape(
         "one reader of a renamed key",
         JSON,
         ("breaks-reader", |n| n),
-        |n| with_one_reader(n, "{ renamed = \"x\", b = \"y\" }"),
+        |n| with_one_reader(n, r#"{ renamed = "x", b = "y" }"#),
     ),
     shape(
         "one reader beside a dropped key",
         JSON,
         ("breaks-reader", |_| 0),
-        |n| with_one_reader(n, "{ a = \"x\" }"),
+        |n| with_one_reader(n, r#"{ a = "x" }"#),
     ),
     shape(
         "one reader of an edited module",
         &[Usage::Since],
         ("breaks-reader", |_| 0),
-        |n| with_one_reader(n, "{ a = \"x\", b = \"EDITED\" }"),
+        |n| with_one_reader(n, r#"{ a = "x", b = "EDITED" }"#),
     ),
     shape(
         "a split into many stacks",
@@ -39,7 +44,11 @@ pub const CHANGES: &[GrowingShape] = &[
             // Each pair of stacks is compared, and a split has far fewer stacks than a repository.
             let n = n / 10;
             let block = |it| {
-                format!("resource \"aws_s3_bucket\" \"b{it}\" {{\n  bucket = \"files-{it}\"\n}}\n")
+                formatdoc! {r#"
+                    resource "aws_s3_bucket" "b{it}" {{
+                      bucket = "files-{it}"
+                    }}
+                "#}
             };
             let mut files = stacks(n, |it| (block(it), state(Vec::new())));
             files.extend(stack("a", (BACKEND.into(), state(buckets("b", n)))));
@@ -83,13 +92,18 @@ pub const CHANGES: &[GrowingShape] = &[
         ("missing-output", |n| n),
         |n| {
             let declared = repeat(n, |it| {
-                format!("output \"other_{it}\" {{\n  value = 1\n}}\n")
+                formatdoc! {r#"
+                    output "other_{it}" {{
+                      value = 1
+                    }}
+                "#}
             });
             let reads = repeat(n, |it| {
-                format!(
-                    "output \"o{it}\" {{\n  value = \
-                     data.terraform_remote_state.a.outputs.absent_{it}\n}}\n"
-                )
+                formatdoc! {r#"
+                    output "o{it}" {{
+                      value = data.terraform_remote_state.a.outputs.absent_{it}
+                    }}
+                "#}
             });
             two_stacks([
                 (declared, state(Vec::new())),
@@ -105,7 +119,11 @@ pub const CHANGES: &[GrowingShape] = &[
             // A stack with more removals gets no fix.
             let n = n / 10;
             let blocks = repeat(n, |it| {
-                format!("resource \"aws_s3_bucket\" \"b{it}\" {{\n  bucket = \"files-{it}\"\n}}\n")
+                formatdoc! {r#"
+                    resource "aws_s3_bucket" "b{it}" {{
+                      bucket = "files-{it}"
+                    }}
+                "#}
             });
             let mut reads = buckets("b", n);
             reads
@@ -119,12 +137,13 @@ pub const CHANGES: &[GrowingShape] = &[
     ),
     shape("new subnets of one VPC", JSON, ("same-slot", |_| 0), |n| {
         let subnet = |it: usize| {
-            format!(
-                "resource \"aws_subnet\" \"s{it}\" {{\n  vpc_id = \"vpc-0123456789abcdef0\"\n  \
-         cidr_block = \"10.{}.{}.0/24\"\n}}\n",
-                it / 256,
-                it % 256
-            )
+            formatdoc! {r#"
+                resource "aws_subnet" "s{it}" {{
+                  vpc_id = "vpc-0123456789abcdef0"
+                  cidr_block = "10.{}.{}.0/24"
+                }}
+            "#, it / 256,
+            it % 256}
         };
         Vec::from_iter((0..n / 5).map(|stack| {
             remote_stack(
@@ -138,8 +157,15 @@ pub const CHANGES: &[GrowingShape] = &[
         JSON,
         ("shared-state", |_| 0),
         |n| {
-            let text = "terraform {\n  backend \"s3\" {\n    bucket = \"states\"\n    key = \
-                        \"one\"\n  }\n}\nresource \"aws_vpc\" \"v\" {}\n";
+            let text = indoc! {r#"
+                terraform {
+                  backend "s3" {
+                    bucket = "states"
+                    key = "one"
+                  }
+                }
+                resource "aws_vpc" "v" {}
+            "#};
             Vec::from_iter((0..n).map(|it| file(format!("s{it}/main.tf"), text)))
         },
     ),
@@ -155,35 +181,58 @@ pub fn with_one_reader(count: usize, value: &str) -> Files {
         "value": { "a": "x", "b": "y" },
         "type": ["object", { "a": "string", "b": "string" }],
     } });
-    let owner = "module \"m\" {\n  source = \"../m\"\n}\noutput \"x\" {\n  value = module.m.x\n}\n";
+    let owner = indoc! {r#"
+        module "m" {
+          source = "../m"
+        }
+        output "x" {
+          value = module.m.x
+        }
+    "#};
     let mut files = stacks(count, |_| {
         (owner.to_owned(), with_outputs(recorded.clone()))
     });
     let reads = repeat(count, |it| {
         let name = format!("s{it}");
         remote_state(&name, &name)
-            + &format!(
-                "output \"{name}\" {{\n  value = data.terraform_remote_state.{name}.outputs.x.a\n\
-                 }}\n"
-            )
+            + &formatdoc! {r#"
+                output "{name}" {{
+                  value = data.terraform_remote_state.{name}.outputs.x.a
+                }}
+            "#}
     });
     files.extend(stack("hub", (reads, state(Vec::new()))));
     files.push(file(
         "m/main.tf",
-        format!("output \"x\" {{\n  value = {value}\n}}\n"),
+        formatdoc! {r#"
+            output "x" {{
+              value = {value}
+            }}
+        "#},
     ));
     files
 }
 
 fn with_one_state_for_all_units(count: usize) -> Files {
-    let root = "remote_state {\n  backend = \"s3\"\n  \
-                config  = { bucket = \"states\", key = \"one\", region = \"eu-west-1\" }\n}\n";
+    let root = indoc! {r#"
+        remote_state {
+          backend = "s3"
+          config  = { bucket = "states", key = "one", region = "eu-west-1" }
+        }
+    "#};
     let mut files = vec![file("root.hcl", root)];
     for number in 0..count {
-        let unit = "include \"root\" {\n  path = find_in_parent_folders(\"root.hcl\")\n}\n";
-        let module = format!(
-            "terraform {{\n  backend \"s3\" {{}}\n}}\nresource \"aws_vpc\" \"v{number}\" {{}}\n"
-        );
+        let unit = indoc! {r#"
+            include "root" {
+              path = find_in_parent_folders("root.hcl")
+            }
+        "#};
+        let module = formatdoc! {r#"
+            terraform {{
+              backend "s3" {{}}
+            }}
+            resource "aws_vpc" "v{number}" {{}}
+        "#};
         files.push(file(format!("s{number}/terragrunt.hcl"), unit));
         files.push(file(format!("s{number}/main.tf"), module));
     }
@@ -209,8 +258,12 @@ fn with_one_name_in_many_accounts(count: usize) -> Files {
             row["type"] = json!(resource_type);
             row
         });
-        let blocks = "resource \"aws_iam_role\" \"r\" {\n  name = \"renamed\"\n}\n\
-                      resource \"aws_iam_instance_profile\" \"r\" {}\n";
+        let blocks = indoc! {r#"
+            resource "aws_iam_role" "r" {
+              name = "renamed"
+            }
+            resource "aws_iam_instance_profile" "r" {}
+        "#};
         (blocks.to_owned(), state(rows.into()))
     })
 }

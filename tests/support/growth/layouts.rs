@@ -1,5 +1,6 @@
 //! Generates workspaces in which all stacks share one folder, file, output or object.
 
+use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
 
 use super::large_inputs::{Files, file, repeat};
@@ -9,8 +10,12 @@ pub const ENVIRONMENTS: [&str; 3] = ["dev", "prod", "stage"];
 
 const REPORTS: &[Usage] = &[Usage::Json, Usage::Sarif];
 const DUPLICATE: &str = "duplicate-identity";
-const PROVIDER: &str =
-    "provider \"aws\" {\n  region = \"eu-west-1\"\n  allowed_account_ids = [\"111122223333\"]\n}\n";
+const PROVIDER: &str = indoc! {r#"
+    provider "aws" {
+      region = "eu-west-1"
+      allowed_account_ids = ["111122223333"]
+    }
+"#};
 
 pub const LAYOUTS: &[GrowingShape] = &[
     shape(
@@ -79,7 +84,10 @@ fn applied(resource_type: &str, attributes: Value) -> (String, String) {
     let mut recorded = resource("a", vec![json!({ "attributes": attributes })]);
     recorded["type"] = resource_type.into();
     (
-        format!("{PROVIDER}resource \"{resource_type}\" \"a\" {{\n{arguments}}}\n"),
+        formatdoc! {r#"
+            {PROVIDER}resource "{resource_type}" "a" {{
+            {arguments}}}
+        "#},
         state(vec![recorded]),
     )
 }
@@ -90,11 +98,21 @@ fn notification() -> (String, String) {
 
 /// `name` is an expression.
 fn bucket(name: &str) -> String {
-    format!("{PROVIDER}resource \"aws_s3_bucket\" \"b\" {{\n  bucket = {name}\n}}\n")
+    formatdoc! {r#"
+        {PROVIDER}resource "aws_s3_bucket" "b" {{
+          bucket = {name}
+        }}
+    "#}
 }
 
 fn module_with_name() -> String {
-    bucket("var.name") + "variable \"name\" {}\nterraform {\n  backend \"s3\" {}\n}\n"
+    bucket("var.name")
+        + indoc! {r#"
+            variable "name" {}
+            terraform {
+              backend "s3" {}
+            }
+        "#}
 }
 
 fn with_backend_files(count: usize) -> Files {
@@ -106,8 +124,11 @@ fn with_backend_files(count: usize) -> Files {
         ));
         for environment in ENVIRONMENTS {
             let path = format!("config/{environment}/s{number}");
-            let backend =
-                format!("bucket = \"states\"\nkey = \"{path}\"\nregion = \"eu-west-1\"\n");
+            let backend = formatdoc! {r#"
+                bucket = "states"
+                key = "{path}"
+                region = "eu-west-1"
+            "#};
             files.push(file(format!("{path}.backend.hcl"), backend));
             files.push(file(
                 format!("{path}.tfvars"),
@@ -129,17 +150,24 @@ fn yaml_file(count: usize) -> (String, String) {
 }
 
 fn units_with_yaml(count: usize) -> Files {
-    let root = r#"locals {
-  all = yamldecode(file("${get_parent_terragrunt_dir()}/stacks.yaml"))
-}
-remote_state {
-  backend = "s3"
-  config  = { bucket = "states", key = path_relative_to_include(), region = "eu-west-1" }
-}
-inputs = { name = local.all[basename(get_terragrunt_dir())].name }
-"#;
-    let unit = "include \"root\" {\n  path = find_in_parent_folders(\"root.hcl\")\n}\nterraform \
-                {\n  source = \"../module\"\n}\n";
+    let root = indoc! {r#"
+        locals {
+          all = yamldecode(file("${get_parent_terragrunt_dir()}/stacks.yaml"))
+        }
+        remote_state {
+          backend = "s3"
+          config  = { bucket = "states", key = path_relative_to_include(), region = "eu-west-1" }
+        }
+        inputs = { name = local.all[basename(get_terragrunt_dir())].name }
+    "#};
+    let unit = indoc! {r#"
+        include "root" {
+          path = find_in_parent_folders("root.hcl")
+        }
+        terraform {
+          source = "../module"
+        }
+    "#};
     let units = (0..count).map(|it| file(format!("s{it}/terragrunt.hcl"), unit));
     units
         .chain([
@@ -151,7 +179,11 @@ inputs = { name = local.all[basename(get_terragrunt_dir())].name }
 }
 
 fn stacks_with_yaml(count: usize) -> Files {
-    let locals = "locals {\n  all = yamldecode(file(\"../stacks.yaml\"))\n}\n";
+    let locals = indoc! {r#"
+        locals {
+          all = yamldecode(file("../stacks.yaml"))
+        }
+    "#};
     let mut files = stacks(count, |it| {
         (
             bucket(&format!("local.all.s{it}.name")) + locals,
@@ -167,15 +199,20 @@ fn with_renamed_output(count: usize) -> Files {
         let outputs = json!({ name: { "value": "x", "type": "string" } });
         json!({ "version": 4, "serial": 1, "lineage": "LINEAGE", "outputs": outputs, "resources": [] }).to_string()
     };
-    let reader = r#"data "terraform_remote_state" "network" {
-  backend = "local"
-  config  = { path = "../network/terraform.tfstate" }
-}
-output "vpc" {
-  value = data.terraform_remote_state.network.outputs.vpc_id
-}
-"#;
-    let owner = "output \"main_vpc_id\" {\n  value = \"x\"\n}\n";
+    let reader = indoc! {r#"
+        data "terraform_remote_state" "network" {
+          backend = "local"
+          config  = { path = "../network/terraform.tfstate" }
+        }
+        output "vpc" {
+          value = data.terraform_remote_state.network.outputs.vpc_id
+        }
+    "#};
+    let owner = indoc! {r#"
+        output "main_vpc_id" {
+          value = "x"
+        }
+    "#};
     let mut files = stacks(count, |_| (reader.to_owned(), with_output("vpc")));
     files.extend(stack("network", (owner.to_owned(), with_output("vpc_id"))));
     files

@@ -1,6 +1,8 @@
 //! Generates workspaces with one large map. The number of evaluation steps must grow at most
 //! linearly with its entries.
 
+use indoc::{formatdoc, indoc};
+
 use super::changes::with_one_reader;
 use super::large_inputs::{Files, file, repeat};
 use super::shapes::{GrowingShape, Usage, shape};
@@ -47,14 +49,22 @@ pub const MAPS: &[GrowingShape] = &[
         SINCE,
         HARM,
         |n| {
-            let call = "module \"e\" {\n  source = \"../e\"\n  for_each = var.rules\n  key = \
-                        each.key\n  rules = var.rules\n}\n";
-            let inputs = "variable \"key\" {}\nvariable \"rules\" { type = map(object({ group = \
-                          string, cidr = string })) }\n";
+            let call = indoc! {r#"
+                module "e" {
+                  source = "../e"
+                  for_each = var.rules
+                  key = each.key
+                  rules = var.rules
+                }
+            "#};
+            let inputs = indoc! {r#"
+                variable "key" {}
+                variable "rules" { type = map(object({ group = string, cidr = string })) }
+            "#};
             let mut files = with_rules(n, call);
             files.push(file(
                 "e/main.tf",
-                inputs.to_owned() + &rule("toset([\"a\"])", "var.rules[var.key]"),
+                inputs.to_owned() + &rule(r#"toset(["a"])"#, "var.rules[var.key]"),
             ));
             files
         },
@@ -63,11 +73,11 @@ pub const MAPS: &[GrowingShape] = &[
         let all = "locals { all = { prod = { rules = var.rules } } }\n".to_owned();
         with_rules(
             n,
-            &(all + &rule("var.rules", "local.all[\"prod\"].rules[each.key]")),
+            &(all + &rule("var.rules", r#"local.all["prod"].rules[each.key]"#)),
         )
     }),
     shape("lookups with an unknown key", SINCE, HARM, |n| {
-        let block = rule("toset([\"a\"])", "lookup(var.rules, var.unset)");
+        let block = rule(r#"toset(["a"])"#, "lookup(var.rules, var.unset)");
         with_rules(
             n,
             &repeat(n / 10, |it| block.replace("\"r\"", &format!("\"r{it}\""))),
@@ -78,14 +88,18 @@ pub const MAPS: &[GrowingShape] = &[
         &[Usage::Json],
         ("breaks-reader", |n| n),
         |n| {
-            let mut files = with_one_reader(n, "{ renamed = \"x\", b = \"y\" }");
+            let mut files = with_one_reader(n, r#"{ renamed = "x", b = "y" }"#);
             let names = Vec::from_iter((0..n).map(|it| format!("s{it}")));
-            let hub = format!(
-                "data \"terraform_remote_state\" \"s\" {{\n  for_each = toset({names:?})\n  \
-                 backend = \"local\"\n  config = {{ path = \"../${{each.key}}/terraform.tfstate\" \
-                 }}\n}}\noutput \"all\" {{\n  value = [for s in data.terraform_remote_state.s : \
-                 s.outputs.x.a]\n}}\n"
-            );
+            let hub = formatdoc! {r#"
+                data "terraform_remote_state" "s" {{
+                  for_each = toset({names:?})
+                  backend = "local"
+                  config = {{ path = "../${{each.key}}/terraform.tfstate" }}
+                }}
+                output "all" {{
+                  value = [for s in data.terraform_remote_state.s : s.outputs.x.a]
+                }}
+            "#};
             files.push(file("hub/main.tf", hub));
             files
         },
@@ -93,18 +107,28 @@ pub const MAPS: &[GrowingShape] = &[
 ];
 
 fn rule(instances: &str, entry: &str) -> String {
-    format!(
-        "resource \"aws_security_group_rule\" \"r\" {{\n  for_each = {instances}\n  \
-         security_group_id = {entry}.group\n  cidr_blocks = [{entry}.cidr]\n}}\n"
-    )
+    formatdoc! {r#"
+        resource "aws_security_group_rule" "r" {{
+          for_each = {instances}
+          security_group_id = {entry}.group
+          cidr_blocks = [{entry}.cidr]
+        }}
+    "#}
 }
 
 pub fn remote_stack(name: &str, blocks: &str) -> (String, String) {
-    let start = format!(
-        "terraform {{\n  backend \"s3\" {{\n    bucket = \"states\"\n    key = {name:?}\n  }}\n}}\n\
-         provider \"aws\" {{\n  region = \"eu-west-1\"\n  allowed_account_ids = \
-         [\"111122223333\"]\n}}\n"
-    );
+    let start = formatdoc! {r#"
+        terraform {{
+          backend "s3" {{
+            bucket = "states"
+            key = {name:?}
+          }}
+        }}
+        provider "aws" {{
+          region = "eu-west-1"
+          allowed_account_ids = ["111122223333"]
+        }}
+    "#};
     file(format!("{name}/main.tf"), start + blocks)
 }
 
@@ -113,11 +137,23 @@ fn with_rules(count: usize, users: &str) -> Files {
     let entries = repeat(count, |it| {
         format!("r{it} = {{ group = data.aws_vpc.v.id, cidr = data.aws_vpc.v.cidr_block }}\n")
     });
-    let caller = format!(
-        "# EDITED\nvariable \"unset\" {{}}\ndata \"aws_vpc\" \"v\" {{}}\nlocals {{\n  rules = {{\n\
-         {entries}}}\n}}\nmodule \"m\" {{\n  source = \"../m\"\n  rules = local.rules\n  unset = \
-         var.unset\n}}\nmodule \"z\" {{\n  source = \"../z\"\n}}\n"
-    );
+    let caller = formatdoc! {r#"
+        # EDITED
+        variable "unset" {{}}
+        data "aws_vpc" "v" {{}}
+        locals {{
+          rules = {{
+        {entries}}}
+        }}
+        module "m" {{
+          source = "../m"
+          rules = local.rules
+          unset = var.unset
+        }}
+        module "z" {{
+          source = "../z"
+        }}
+    "#};
     vec![
         remote_stack("a", &caller),
         remote_stack(
@@ -126,7 +162,10 @@ fn with_rules(count: usize, users: &str) -> Files {
         ),
         file(
             "m/main.tf",
-            format!("variable \"rules\" {{}}\nvariable \"unset\" {{}}\n{users}"),
+            formatdoc! {r#"
+                variable "rules" {{}}
+                variable "unset" {{}}
+                {users}"#},
         ),
         file(
             "z/main.tf",

@@ -5,6 +5,7 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
+use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
 
 use super::large_inputs::{Files, file, repeat};
@@ -147,7 +148,11 @@ pub const SHAPES: &[GrowingShape] = &[
         (DUPLICATE, |n| 2 * n),
         |n| {
             let outputs = repeat(n, |it| {
-                format!("output \"o{it}\" {{\n  value = aws_s3_bucket.b{it}.arn\n}}\n")
+                formatdoc! {r#"
+                    output "o{it}" {{
+                      value = aws_s3_bucket.b{it}.arn
+                    }}
+                "#}
             });
             beside_owner(n, blocks("b", n) + &outputs, buckets("b", n))
         },
@@ -189,7 +194,7 @@ pub const SHAPES: &[GrowingShape] = &[
         (DUPLICATE, |n| 2 * n),
         |n| {
             let moved = repeat(n, |it| {
-                moved(&format!("old{it}"), &format!("b[\"files-{it}\"]"))
+                moved(&format!("old{it}"), &format!(r#"b["files-{it}"]"#))
             });
             beside_owner(n, for_each_block(n) + &moved, buckets("old", n))
         },
@@ -208,23 +213,32 @@ pub const SHAPES: &[GrowingShape] = &[
         JSON,
         (DUPLICATE, |n| 2 * n),
         |n| {
-            let imports = repeat(n, |it| import(&format!("b[\"files-{it}\"]"), it));
+            let imports = repeat(n, |it| import(&format!(r#"b["files-{it}"]"#), it));
             beside_owner(n, for_each_block(n) + &imports, Vec::new())
         },
     ),
     shape("removed blocks", JSON, (DUPLICATE, |n| 2 * n), |n| {
         let removed = repeat(n, |it| {
-            format!(
-                "removed {{\n  from = aws_s3_bucket.b{it}\n  lifecycle {{\n    destroy = true\n  \
-                 }}\n}}\n"
-            )
+            formatdoc! {"
+                removed {{
+                  from = aws_s3_bucket.b{it}
+                  lifecycle {{
+                    destroy = true
+                  }}
+                }}
+            "}
         });
         beside_owner(n, removed, buckets("b", n))
     }),
     shape("deleted blocks", JSON, (DUPLICATE, |n| 2 * n), |n| {
         beside_owner(
             n,
-            "terraform {\n  backend \"local\" {}\n}\n".into(),
+            indoc! {r#"
+                terraform {
+                  backend "local" {}
+                }
+            "#}
+            .into(),
             buckets("b", n),
         )
     }),
@@ -317,8 +331,14 @@ pub const SHAPES: &[GrowingShape] = &[
         JSON,
         ("shared-state", |n| n),
         |n| {
-            let backend = "terraform {\n  backend \"s3\" {\n    bucket = \"states\"\n    key = \
-                           \"one\"\n  }\n}\n";
+            let backend = indoc! {r#"
+                terraform {
+                  backend "s3" {
+                    bucket = "states"
+                    key = "one"
+                  }
+                }
+            "#};
             let own = |it| format!("{backend}resource \"aws_vpc\" \"v{it}\" {{}}\n");
             (0..n)
                 .map(|it| file(format!("s{it}/main.tf"), own(it)))
@@ -330,12 +350,20 @@ pub const SHAPES: &[GrowingShape] = &[
         JSON,
         ("breaks-reader", |_| 1),
         |n| {
-            let data = "data \"aws_s3_bucket\" \"b0\" {\n  bucket = \"files-0\"\n}\n";
+            let data = indoc! {r#"
+                data "aws_s3_bucket" "b0" {
+                  bucket = "files-0"
+                }
+            "#};
             let read = state(buckets("b", 1)).replace("\"managed\"", "\"data\"");
             let mut files = stacks(n, |_| (data.to_owned(), read.clone()));
             files.push(file(
                 "a/main.tf",
-                "terraform {\n  backend \"local\" {}\n}\n",
+                indoc! {r#"
+                    terraform {
+                      backend "local" {}
+                    }
+                "#},
             ));
             files.push(file("a/terraform.tfstate", state(buckets("b", 1))));
             files
@@ -347,7 +375,12 @@ pub const SHAPES: &[GrowingShape] = &[
         ("breaks-reader", |_| 1),
         |n| {
             let mut files = stacks(n, bucket_user);
-            let backend = "terraform {\n  backend \"local\" {}\n}\n".into();
+            let backend = indoc! {r#"
+                terraform {
+                  backend "local" {}
+                }
+            "#}
+            .into();
             files.extend(stack("a", (backend, state(buckets("b", 1)))));
             files
         },
@@ -360,7 +393,12 @@ pub const SHAPES: &[GrowingShape] = &[
             let pair = |number: usize| {
                 let rename = |text: String| text.replace("files-0", &format!("files-{number}"));
                 let (block, uses) = bucket_user(number);
-                let backend = "terraform {\n  backend \"local\" {}\n}\n".into();
+                let backend = indoc! {r#"
+                    terraform {
+                      backend "local" {}
+                    }
+                "#}
+                .into();
                 let owner = (backend, rename(state(buckets("b", 1))));
                 [
                     stack(&format!("a{number}"), owner),
@@ -378,7 +416,12 @@ pub const SHAPES: &[GrowingShape] = &[
             let read = state(buckets("b", n)).replace("\"managed\"", "\"data\"");
             two_stacks([
                 (
-                    "terraform {\n  backend \"local\" {}\n}\n".into(),
+                    indoc! {r#"
+                        terraform {
+                          backend "local" {}
+                        }
+                    "#}
+                    .into(),
                     state(buckets("b", n)),
                 ),
                 (blocks("b", n).replace("resource", "data"), read),
@@ -393,14 +436,25 @@ pub const SHAPES: &[GrowingShape] = &[
             let mut files = stacks(n, |_| {
                 (remote_state("a", "a") + &output_reads(1), state(Vec::new()))
             });
-            files.push(file("a/main.tf", "output \"other\" {\n  value = 1\n}\n"));
+            files.push(file(
+                "a/main.tf",
+                indoc! {r#"
+                    output "other" {
+                      value = 1
+                    }
+                "#},
+            ));
             files.push(file("a/terraform.tfstate", state(Vec::new())));
             files
         },
     ),
     shape("missing outputs", JSON, ("missing-output", |n| n), |n| {
         let others = repeat(10, |it| {
-            format!("output \"other{it}\" {{\n  value = 1\n}}\n")
+            formatdoc! {r#"
+                output "other{it}" {{
+                  value = 1
+                }}
+            "#}
         });
         two_stacks([
             (others, state(Vec::new())),
@@ -414,7 +468,15 @@ pub const SHAPES: &[GrowingShape] = &[
         let recorded =
             state(Vec::new()).replace("\"outputs\":{}", &format!("\"outputs\":{outputs}"));
         two_stacks([
-            ("terraform {\n  backend \"local\" {}\n}\n".into(), recorded),
+            (
+                indoc! {r#"
+                    terraform {
+                      backend "local" {}
+                    }
+                "#}
+                .into(),
+                recorded,
+            ),
             (remote_state("a", "a") + &output_reads(n), state(Vec::new())),
         ])
     }),
@@ -422,48 +484,72 @@ pub const SHAPES: &[GrowingShape] = &[
 
 fn blocks(name: &str, count: usize) -> String {
     repeat(count, |it| {
-        format!("resource \"aws_s3_bucket\" \"{name}{it}\" {{\n  bucket = \"files-{it}\"\n}}\n")
+        formatdoc! {r#"
+            resource "aws_s3_bucket" "{name}{it}" {{
+              bucket = "files-{it}"
+            }}
+        "#}
     })
 }
 
 pub fn for_each_block(count: usize) -> String {
     let keys = repeat(count, |it| format!("    \"files-{it}\",\n"));
-    format!(
-        "resource \"aws_s3_bucket\" \"b\" {{\n  for_each = toset([\n{keys}  ])\n  bucket = \
-         each.key\n}}\n"
-    )
+    formatdoc! {r#"
+        resource "aws_s3_bucket" "b" {{
+          for_each = toset([
+        {keys}  ])
+          bucket = each.key
+        }}
+    "#}
 }
 
 fn moved(from: &str, to: &str) -> String {
-    format!("moved {{\n  from = aws_s3_bucket.{from}\n  to = aws_s3_bucket.{to}\n}}\n")
+    formatdoc! {"
+        moved {{
+          from = aws_s3_bucket.{from}
+          to = aws_s3_bucket.{to}
+        }}
+    "}
 }
 
 fn import(to: &str, number: usize) -> String {
-    format!("import {{\n  to = aws_s3_bucket.{to}\n  id = \"files-{number}\"\n}}\n")
+    formatdoc! {r#"
+        import {{
+          to = aws_s3_bucket.{to}
+          id = "files-{number}"
+        }}
+    "#}
 }
 
 pub fn remote_state(name: &str, stack: &str) -> String {
-    format!(
-        "data \"terraform_remote_state\" \"{name}\" {{\n  backend = \"local\"\n  \
-         config = {{ path = \"../{stack}/terraform.tfstate\" }}\n}}\n"
-    )
+    formatdoc! {r#"
+        data "terraform_remote_state" "{name}" {{
+          backend = "local"
+          config = {{ path = "../{stack}/terraform.tfstate" }}
+        }}
+    "#}
 }
 
 fn output_reads(count: usize) -> String {
     repeat(count, |it| {
-        format!(
-            "output \"read{it}\" {{\n  value = data.terraform_remote_state.a.outputs.o{it}\n}}\n"
-        )
+        formatdoc! {r#"
+            output "read{it}" {{
+              value = data.terraform_remote_state.a.outputs.o{it}
+            }}
+        "#}
     })
 }
 
 /// A stack whose function has the ARN of the first bucket.
 fn bucket_user(number: usize) -> (String, String) {
     let bucket = "arn:aws:s3:::files-0";
-    let block = format!(
-        "resource \"aws_lambda_function\" \"f\" {{\n  environment {{\n    \
-         variables = {{ BUCKET = \"{bucket}\" }}\n  }}\n}}\n"
-    );
+    let block = formatdoc! {r#"
+        resource "aws_lambda_function" "f" {{
+          environment {{
+            variables = {{ BUCKET = "{bucket}" }}
+          }}
+        }}
+    "#};
     let attributes = json!({
         "arn": format!("arn:aws:lambda:eu-west-1:111122223333:function:f{number}"),
         "environment": [{ "variables": { "BUCKET": bucket } }],
@@ -482,7 +568,7 @@ fn instance(number: usize) -> Value {
 pub fn resource(name: &str, instances: Vec<Value>) -> Value {
     json!({
         "mode": "managed", "type": "aws_s3_bucket", "name": name, "instances": instances,
-        "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+        "provider": r#"provider["registry.terraform.io/hashicorp/aws"]"#,
     })
 }
 

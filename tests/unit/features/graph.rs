@@ -5,6 +5,7 @@ mod layout;
 
 use gantrycd_graph::{DEFAULT_LINKS, Graph, GraphFormat, Selection, SelectionError};
 use gantrycd_support::fixture::Fixture;
+use indoc::{formatdoc, indoc};
 
 fn arn(name: &str) -> String {
     format!("arn=arn:aws:sqs:eu-west-1:111122223333:{name}")
@@ -12,7 +13,10 @@ fn arn(name: &str) -> String {
 
 /// A stack with a queue of the same name that reads the queues of other stacks.
 pub(super) fn stack(name: &str, realm: &str, reads: &[&str]) -> String {
-    let mut configuration = format!("#- {name}/main.tf\nresource \"aws_sqs_queue\" \"q\" {{}}\n");
+    let mut configuration = formatdoc! {r#"
+        #- {name}/main.tf
+        resource "aws_sqs_queue" "q" {{}}
+    "#};
     let realm = match realm {
         "" => String::new(),
         realm => format!(" realm={realm}"),
@@ -28,10 +32,12 @@ pub(super) fn stack(name: &str, realm: &str, reads: &[&str]) -> String {
 
 /// A stack with a bucket. Several stacks can have the same bucket.
 pub(super) fn stack_with_bucket(name: &str, bucket: &str) -> String {
-    format!(
-        "#- {name}/main.tf\nresource \"aws_s3_bucket\" \"x\" {{}}\n\
-         #- {name}/terraform.tfstate\naws_s3_bucket.x arn=arn:aws:s3:::{bucket}\n"
-    )
+    formatdoc! {r#"
+        #- {name}/main.tf
+        resource "aws_s3_bucket" "x" {{}}
+        #- {name}/terraform.tfstate
+        aws_s3_bucket.x arn=arn:aws:s3:::{bucket}
+    "#}
 }
 
 /// `a` ← `b` ← `c` ← `d`, `x` ⇄ `y`, and `z` by itself.
@@ -160,7 +166,7 @@ fn lines_about_objects_of_one_realm() {
     let nowhere = describe_selection(&text, &Selection::new(&[], 1, Some("two")).unwrap());
     assert_eq!(
         nowhere.unwrap_err().to_string(),
-        "no resource is in realm \"two\""
+        r#"no resource is in realm "two""#
     );
     let alone = stack("e", "one", &[]);
     let of_alone = describe_selection(&alone, &Selection::new(&[], 1, Some("one")).unwrap());
@@ -190,8 +196,12 @@ fn duplicates_are_lines_of_their_own() {
         describe_selection(&text, &all).unwrap()
     );
     // a duplicate within one stack is no line
-    let one = "#- a/terraform.tfstate\naws_s3_bucket.x arn=arn:aws:s3:::logs\n\
-               aws_s3_bucket.y arn=arn:aws:s3:::logs\n#- a/main.tf\n";
+    let one = indoc! {"
+        #- a/terraform.tfstate
+        aws_s3_bucket.x arn=arn:aws:s3:::logs
+        aws_s3_bucket.y arn=arn:aws:s3:::logs
+        #- a/main.tf
+    "};
     assert_eq!(describe_selection(one, &all).unwrap(), "a: ");
     // larger groups only have lines from the first stack
     let many: Vec<_> = ('a'..='g')
@@ -205,12 +215,16 @@ fn duplicates_are_lines_of_their_own() {
 #[test]
 fn duplicates_have_a_timing() {
     let realm = "\n  tags = { \"gantrycd:resource-identity-realm\" = \"mine\" }\n";
-    let text = format!(
-        "#- a/main.tf\nresource \"aws_s3_bucket\" \"x\" {{{realm}}}\n\
-         #- a/terraform.tfstate\naws_s3_bucket.x arn=arn:aws:s3:::logs\n\
-         #- b/main.tf\nresource \"aws_s3_bucket\" \"y\" {{}}\n\
-         #- b/terraform.tfstate\naws_s3_bucket.y arn=arn:aws:s3:::logs\n"
-    );
+    let text = formatdoc! {r#"
+        #- a/main.tf
+        resource "aws_s3_bucket" "x" {{{realm}}}
+        #- a/terraform.tfstate
+        aws_s3_bucket.x arn=arn:aws:s3:::logs
+        #- b/main.tf
+        resource "aws_s3_bucket" "y" {{}}
+        #- b/terraform.tfstate
+        aws_s3_bucket.y arn=arn:aws:s3:::logs
+    "#};
     let document = render(&text, GraphFormat::Json);
     let document: serde_json::Value = serde_json::from_str(&document).unwrap();
     let duplicate = &document["duplicates"][0];
@@ -223,18 +237,24 @@ fn duplicates_have_a_timing() {
 #[test]
 fn planned_dependencies_are_marked() {
     let arn = "arn:aws:s3:::logs";
-    let text = format!(
-        "#- a/main.tf\nresource \"aws_s3_bucket\" \"x\" {{}}\n\
-         #- a/terraform.tfstate\naws_s3_bucket.x arn={arn}\n\
-         #- b/main.tf\ndata \"aws_s3_bucket\" \"y\" {{\n  arn = \"{arn}\"\n}}\n\
-         #- b/terraform.tfstate\naws_vpc.v\n"
-    );
+    let text = formatdoc! {r#"
+        #- a/main.tf
+        resource "aws_s3_bucket" "x" {{}}
+        #- a/terraform.tfstate
+        aws_s3_bucket.x arn={arn}
+        #- b/main.tf
+        data "aws_s3_bucket" "y" {{
+          arn = "{arn}"
+        }}
+        #- b/terraform.tfstate
+        aws_vpc.v
+    "#};
     let document = render(&text, GraphFormat::Json);
     let document: serde_json::Value = serde_json::from_str(&document).unwrap();
     let object = &document["dependencies"][0]["objects"][0];
     assert_eq!(object["when"], "after-apply");
     assert_eq!(object["cloud_identity_id"], arn);
-    assert!(render(&text, GraphFormat::Svg).contains("class=\"reads after-apply\""));
+    assert!(render(&text, GraphFormat::Svg).contains(r#"class="reads after-apply""#));
     assert!(render(&text, GraphFormat::Dot).contains("style=dotted"));
 }
 
@@ -242,14 +262,20 @@ fn planned_dependencies_are_marked() {
 fn a_cycle_needs_dependencies_of_the_same_time() {
     let reads = "data \"aws_s3_bucket\" \"b\" {}\n";
     let cycles = |reads: &str| {
-        let text = format!(
-            "#- a/main.tf\nresource \"aws_s3_bucket\" \"a\" {{}}\n{reads}\
-             #- a/terraform.tfstate\naws_s3_bucket.a arn=arn:aws:s3:::a\n\
-             data.aws_s3_bucket.b arn=arn:aws:s3:::b\n\
-             #- b/main.tf\nresource \"aws_s3_bucket\" \"b\" {{}}\n\
-             data \"aws_s3_bucket\" \"a\" {{\n  arn = \"arn:aws:s3:::a\"\n}}\n\
-             #- b/terraform.tfstate\naws_s3_bucket.b arn=arn:aws:s3:::b\n"
-        );
+        let text = formatdoc! {r#"
+            #- a/main.tf
+            resource "aws_s3_bucket" "a" {{}}
+            {reads}#- a/terraform.tfstate
+            aws_s3_bucket.a arn=arn:aws:s3:::a
+            data.aws_s3_bucket.b arn=arn:aws:s3:::b
+            #- b/main.tf
+            resource "aws_s3_bucket" "b" {{}}
+            data "aws_s3_bucket" "a" {{
+              arn = "arn:aws:s3:::a"
+            }}
+            #- b/terraform.tfstate
+            aws_s3_bucket.b arn=arn:aws:s3:::b
+        "#};
         let document = render(&text, GraphFormat::Json);
         let document: serde_json::Value = serde_json::from_str(&document).unwrap();
         assert_eq!(document["dependencies"].as_array().unwrap().len(), 2);
@@ -325,22 +351,23 @@ fn dot_output() {
     let text = text + &stack_with_bucket("x", "logs") + &stack_with_bucket("y", "logs");
     assert_eq!(
         render(&text, GraphFormat::Dot),
-        r##"digraph stacks {
-  rankdir=RL
-  node [shape=box, style=rounded, fontname="sans-serif"]
-  edge [fontname="sans-serif", fontsize=10]
-  "live/a" [label="live/a\n1 known object"]
-  "live/b" [label="live/b\n1 known object"]
-  "x" [label="x\n1 known object"]
-  "y" [label="y\n1 known object"]
-  "live/b" -> "live/a" [label="1", edgetooltip="arn:aws:sqs:eu-west-1:111122223333:live/a in realm one"]
-  "x" -> "y" [label="1 duplicate", edgetooltip="arn:aws:s3:::logs, now", dir=none, style=dashed, color="#be123c", fontcolor="#be123c", constraint=false]
-}
-"##
+        indoc! {r##"
+            digraph stacks {
+              rankdir=RL
+              node [shape=box, style=rounded, fontname="sans-serif"]
+              edge [fontname="sans-serif", fontsize=10]
+              "live/a" [label="live/a\n1 known object"]
+              "live/b" [label="live/b\n1 known object"]
+              "x" [label="x\n1 known object"]
+              "y" [label="y\n1 known object"]
+              "live/b" -> "live/a" [label="1", edgetooltip="arn:aws:sqs:eu-west-1:111122223333:live/a in realm one"]
+              "x" -> "y" [label="1 duplicate", edgetooltip="arn:aws:s3:::logs, now", dir=none, style=dashed, color="#be123c", fontcolor="#be123c", constraint=false]
+            }
+        "##}
     );
     let odd = render(&odd_workspace(), GraphFormat::Dot);
     let name = r##""a\"b\\c<d>&amp;e`f#g;'h<∕script><!--""##;
-    assert!(odd.contains(&format!("  {name} -> \"b\" [")), "{odd}");
+    assert!(odd.contains(&format!(r#"  {name} -> "b" ["#)), "{odd}");
     let id = r#"edgetooltip="</script><!--\"&amp;, until-applied""#;
     assert!(odd.contains(id), "{odd}");
 }
@@ -350,18 +377,33 @@ fn mermaid_output() {
     let text = chain() + &stack_with_bucket("m", "logs") + &stack_with_bucket("n", "logs");
     assert_eq!(
         render(&text, GraphFormat::Mermaid),
-        "flowchart RL\n  n0[\"a<br>1 known object\"]\n  n1[\"b<br>1 known object\"]\n  n2[\"c<br>1 \
-         known object\"]\n  n3[\"d<br>1 known object\"]\n  n4[\"m<br>1 known object\"]\n  \
-         n5[\"n<br>1 known object\"]\n  n6[\"x<br>1 known object\"]:::cycle\n  n7[\"y<br>1 known \
-         object\"]:::cycle\n  n8[\"z<br>1 known object\"]\n  n1 -->|1| n0\n  n2 -->|1| n1\n  n3 \
-         -->|1| n0\n  n3 -->|1| n2\n  n6 -->|1| n7\n  n7 -->|1| n6\n  n4 -.-|1 duplicate| n5\n  \
-         classDef cycle stroke:#c2410c,stroke-width:3px\n  linkStyle 4,5 \
-         stroke:#c2410c,stroke-width:3px\n  linkStyle 6 stroke:#be123c\n"
+        indoc! {r#"
+            flowchart RL
+              n0["a<br>1 known object"]
+              n1["b<br>1 known object"]
+              n2["c<br>1 known object"]
+              n3["d<br>1 known object"]
+              n4["m<br>1 known object"]
+              n5["n<br>1 known object"]
+              n6["x<br>1 known object"]:::cycle
+              n7["y<br>1 known object"]:::cycle
+              n8["z<br>1 known object"]
+              n1 -->|1| n0
+              n2 -->|1| n1
+              n3 -->|1| n0
+              n3 -->|1| n2
+              n6 -->|1| n7
+              n7 -->|1| n6
+              n4 -.-|1 duplicate| n5
+              classDef cycle stroke:#c2410c,stroke-width:3px
+              linkStyle 4,5 stroke:#c2410c,stroke-width:3px
+              linkStyle 6 stroke:#be123c
+        "#}
     );
     let odd = render(&odd_workspace(), GraphFormat::Mermaid);
     let name = "a#34;b#92;c#60;d#62;#38;e#96;f#35;g#59;#39;h#60;∕script#62;#60;#33;--";
     assert!(
-        odd.contains(&format!("[\"{name}<br>1 known object\"]")),
+        odd.contains(&format!(r#"["{name}<br>1 known object"]"#)),
         "{odd}"
     );
 }
@@ -375,9 +417,9 @@ fn svg_output_has_every_stack_and_line() {
     let picture = render(&text, GraphFormat::Svg);
     let count = |what: &str| picture.matches(what).count();
     assert_eq!(count("<g class=\"stack"), 11);
-    assert_eq!(count("<g class=\"stack cycle\""), 2);
+    assert_eq!(count(r#"<g class="stack cycle""#), 2);
     assert_eq!(count("<path class=\"reads"), 6);
-    assert_eq!(count("<path class=\"reads cycle\""), 2);
+    assert_eq!(count(r#"<path class="reads cycle""#), 2);
     assert_eq!(count("<path class=\"duplicate"), 2);
     let name = "a&quot;b\\c&lt;d&gt;&amp;e`f#g;'h&lt;∕script&gt;&lt;!--";
     assert!(
@@ -385,7 +427,7 @@ fn svg_output_has_every_stack_and_line() {
         "{picture}"
     );
     let summary =
-        "aria-label=\"11 stacks, 6 dependencies, 2 pairs of stacks with duplicates, 1 cycle\"";
+        r#"aria-label="11 stacks, 6 dependencies, 2 pairs of stacks with duplicates, 1 cycle""#;
     assert!(picture.contains(summary), "{picture}");
 }
 

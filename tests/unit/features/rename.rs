@@ -10,6 +10,7 @@ mod stacks;
 
 use gantrycd_rename::{Rename, RenameRefusal, prepare_rename, rename};
 use gantrycd_support::fixture::{Fixture, apply_edits};
+use indoc::formatdoc;
 use regex::Regex;
 
 fn run(fixture: &Fixture, new: &str) -> Result<Option<Rename>, RenameRefusal> {
@@ -68,9 +69,13 @@ fn the_new_name_must_be_valid() {
 #[test]
 fn preparing_gives_the_name_or_the_refusal() {
     let prepare = |code: &str| {
-        let fixture = Fixture::new(&format!(
-            "#- main.tf\nlocals {{\n  a = 1\n  b = {code}\n}}\n"
-        ));
+        let fixture = Fixture::new(&formatdoc! {"
+            #- main.tf
+            locals {{
+              a = 1
+              b = {code}
+            }}
+        "});
         let (path, offset) = fixture.cursor();
         let span = prepare_rename(&fixture.snapshot(), &path, offset);
         span.map(|it| it.map(|span| span.len()))

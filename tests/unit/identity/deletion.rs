@@ -1,10 +1,16 @@
 use gantrycd_plan::Action;
 use gantrycd_support::fixture::{Fixture, check};
+use indoc::formatdoc;
 
 /// The action on the first row after its block was deleted.
 #[track_caller]
 fn assert_removal(rows: &str, expected: Action) {
-    let text = format!("#- main.tf\nlocals {{}}\n#- terraform.tfstate\n{rows}\n");
+    let text = formatdoc! {"
+        #- main.tf
+        locals {{}}
+        #- terraform.tfstate
+        {rows}
+    "};
     let snapshot = Fixture::new(&text).snapshot();
     let stack = snapshot.stacks.plan_at(0);
     let mut rows_of_stack = stack.rows.unpack_all().iter_enumerated();
@@ -17,13 +23,14 @@ fn assert_removal(rows: &str, expected: Action) {
 #[test]
 fn several_stacks_may_ask_for_one_service_agent() {
     let stack = |name: &str, block: &str| {
-        format!(
-            "#- {name}/main.tf\n{block}\n#- {name}/terraform.tfstate\n\
-             google_project_service_identity.x \
-             .id=projects/shop-prod/services/pubsub.googleapis.com\n"
-        )
+        formatdoc! {"
+            #- {name}/main.tf
+            {block}
+            #- {name}/terraform.tfstate
+            google_project_service_identity.x .id=projects/shop-prod/services/pubsub.googleapis.com
+        "}
     };
-    let block = "resource \"google_project_service_identity\" \"x\" {}";
+    let block = r#"resource "google_project_service_identity" "x" {}"#;
     check(
         &[
             stack("a", block),

@@ -1,43 +1,43 @@
 use gantrycd_support::fixture::{Fixture, check_identities};
+use indoc::{formatdoc, indoc};
 
 #[test]
 fn an_import_in_another_universe_is_no_duplicate() {
-    let network = "resource \"google_compute_network\" \"n\" {}";
+    let network = r#"resource "google_compute_network" "n" {}"#;
     for (argument, is_duplicate) in [
         ("", true),
         ("universe_domain = null", true),
-        ("universe_domain = \"googleapis.com\"", true),
+        (r#"universe_domain = "googleapis.com""#, true),
         (
-            "compute_custom_endpoint = \"https://x.p.googleapis.com/v1/\"",
+            r#"compute_custom_endpoint = "https://x.p.googleapis.com/v1/""#,
             true,
         ),
-        ("universe_domain = \"apis.test\"", false),
+        (r#"universe_domain = "apis.test""#, false),
         ("universe_domain = var.domain", false),
-        ("compute_custom_endpoint = \"http://localhost:1/\"", false),
+        (r#"compute_custom_endpoint = "http://localhost:1/""#, false),
     ] {
         // without a block, `-generate-config-out` writes one
         for resource in [network, ""] {
-            let fixture = Fixture::new(&format!(
-                r#"
-#- a/main.tf
-terraform {{
-  backend "gcs" {{}}
-}}
-variable "domain" {{}}
-provider "google" {{
-  {argument}
-}}
-import {{
-  to = google_compute_network.n
-  id = "projects/acme-prod/global/networks/n"
-}}
-{resource}
-#- b/main.tf
-{network}
-#- b/terraform.tfstate
-google_compute_network.n .id=projects/acme-prod/global/networks/n
-"#
-            ));
+            let fixture = Fixture::new(&formatdoc! {r#"
+
+                #- a/main.tf
+                terraform {{
+                  backend "gcs" {{}}
+                }}
+                variable "domain" {{}}
+                provider "google" {{
+                  {argument}
+                }}
+                import {{
+                  to = google_compute_network.n
+                  id = "projects/acme-prod/global/networks/n"
+                }}
+                {resource}
+                #- b/main.tf
+                {network}
+                #- b/terraform.tfstate
+                google_compute_network.n .id=projects/acme-prod/global/networks/n
+            "#});
             let count = fixture.snapshot().duplicates().count();
             assert_eq!(count > 0, is_duplicate, "{argument} {resource}");
         }
@@ -46,59 +46,57 @@ google_compute_network.n .id=projects/acme-prod/global/networks/n
 
 #[test]
 fn ids() {
-    check_identities(
-        r#"
-google_pubsub_topic.x .id=projects/acme-prod/topics/Orders => projects/acme-prod/topics/Orders
-google_pubsub_topic.x .id=projects/42/topics/t             => projects/42/topics/t
-google_apigee_envgroup.x .id=organizations/acme-prod/e/g   => organizations/acme-prod/e/g
-google_logging_folder_sink.x .id=folders/7/sinks/s         => folders/7/sinks/s
-google_billing_budget.x .id=billingAccounts/01AB23-45CD67-89EF01/b => billingAccounts/01AB23-45CD67-89EF01/b
-google_billing_budget.x .id=billingAccounts/01ab23-45CD67-89EF01/b => unanchored-id by id
-google_billing_budget.x .id=billingAccounts/01AB23-45CD67/b => unanchored-id by id
-google_folder.x .id=folders/7                              => folders/7
-google_folder.x .id=folders/acme-prod                      => unanchored-id by id
-google_folder.x .id=projects/acme-prod                     => unanchored-id by id
-google_folder_iam_policy.x .id=folders/7                   => unanchored-id by id
-google_pubsub_topic.x .id=projects/short/topics/t          => unanchored-id by id
-google_pubsub_topic.x .id=projects/acme-prod-/topics/t     => unanchored-id by id
-google_pubsub_topic.x .id=projects/1acme-prod/topics/t     => unanchored-id by id
-google_pubsub_topic.x .id=projects/acme_prod/topics/t      => unanchored-id by id
-google_pubsub_topic.x .id=projects/042/topics/t            => unanchored-id by id
-google_pubsub_topic.x .id=projects/-/topics/t              => unanchored-id by id
-google_pubsub_topic.x .id=projects/acme-prod/zones/-/t/t   => unanchored-id by id
-google_pubsub_topic.x .id=projects/acme-prod/zones//t/t    => unanchored-id by id
-google_pubsub_topic.x .id=projects/acme-prod/topics/       => unanchored-id by id
-google_pubsub_topic.x .id=projects/acme-prod/topics/*      => unanchored-id by id
-google_pubsub_topic.x .id=projects/acme-prod/topics/"t"    => unanchored-id by id
-google_pubsub_topic.x .id=projects/acme-prod/topics/a␣b    => unanchored-id by id
-google_pubsub_topic.x .id=                                 => no-id by id
-google_storage_bucket.x .self_link=https://storage.googleapis.com/b/logs        => unanchored-id by id
-google_storage_bucket.x .self_link=https://www.googleapis.com/storage/v1/b/a/o  => unanchored-id by id
-google_storage_bucket.x .self_link=http://localhost:4443/storage/v1/b/logs      => other-universe by other-universe
-google_compute_disk.x .id=projects/42/d/d .self_link=https://notgoogleapis.com/ => other-universe by other-universe
-google_compute_disk.x .id=projects/42/d/d .self_link=projects/42/d/d            => projects/42/d/d
-google_pubsub_topic_iam_member.x .id=projects/42/t/t                    => foreign-id by foreign-id
-google_folder_iam_audit_config.x .id=folders/7/audit_config/a           => foreign-id by foreign-id
-google_compute_backend_bucket_signed_url_key.x .id=projects/42/b/b      => foreign-id by foreign-id
-google_kms_secret_ciphertext.x .id=projects/42/k/k                      => foreign-id by foreign-id
-google_project_default_service_accounts.x .id=projects/42/a             => foreign-id by foreign-id
-"#,
-    );
+    check_identities(indoc! {r#"
+
+        google_pubsub_topic.x .id=projects/acme-prod/topics/Orders => projects/acme-prod/topics/Orders
+        google_pubsub_topic.x .id=projects/42/topics/t             => projects/42/topics/t
+        google_apigee_envgroup.x .id=organizations/acme-prod/e/g   => organizations/acme-prod/e/g
+        google_logging_folder_sink.x .id=folders/7/sinks/s         => folders/7/sinks/s
+        google_billing_budget.x .id=billingAccounts/01AB23-45CD67-89EF01/b => billingAccounts/01AB23-45CD67-89EF01/b
+        google_billing_budget.x .id=billingAccounts/01ab23-45CD67-89EF01/b => unanchored-id by id
+        google_billing_budget.x .id=billingAccounts/01AB23-45CD67/b => unanchored-id by id
+        google_folder.x .id=folders/7                              => folders/7
+        google_folder.x .id=folders/acme-prod                      => unanchored-id by id
+        google_folder.x .id=projects/acme-prod                     => unanchored-id by id
+        google_folder_iam_policy.x .id=folders/7                   => unanchored-id by id
+        google_pubsub_topic.x .id=projects/short/topics/t          => unanchored-id by id
+        google_pubsub_topic.x .id=projects/acme-prod-/topics/t     => unanchored-id by id
+        google_pubsub_topic.x .id=projects/1acme-prod/topics/t     => unanchored-id by id
+        google_pubsub_topic.x .id=projects/acme_prod/topics/t      => unanchored-id by id
+        google_pubsub_topic.x .id=projects/042/topics/t            => unanchored-id by id
+        google_pubsub_topic.x .id=projects/-/topics/t              => unanchored-id by id
+        google_pubsub_topic.x .id=projects/acme-prod/zones/-/t/t   => unanchored-id by id
+        google_pubsub_topic.x .id=projects/acme-prod/zones//t/t    => unanchored-id by id
+        google_pubsub_topic.x .id=projects/acme-prod/topics/       => unanchored-id by id
+        google_pubsub_topic.x .id=projects/acme-prod/topics/*      => unanchored-id by id
+        google_pubsub_topic.x .id=projects/acme-prod/topics/"t"    => unanchored-id by id
+        google_pubsub_topic.x .id=projects/acme-prod/topics/a␣b    => unanchored-id by id
+        google_pubsub_topic.x .id=                                 => no-id by id
+        google_storage_bucket.x .self_link=https://storage.googleapis.com/b/logs        => unanchored-id by id
+        google_storage_bucket.x .self_link=https://www.googleapis.com/storage/v1/b/a/o  => unanchored-id by id
+        google_storage_bucket.x .self_link=http://localhost:4443/storage/v1/b/logs      => other-universe by other-universe
+        google_compute_disk.x .id=projects/42/d/d .self_link=https://notgoogleapis.com/ => other-universe by other-universe
+        google_compute_disk.x .id=projects/42/d/d .self_link=projects/42/d/d            => projects/42/d/d
+        google_pubsub_topic_iam_member.x .id=projects/42/t/t                    => foreign-id by foreign-id
+        google_folder_iam_audit_config.x .id=folders/7/audit_config/a           => foreign-id by foreign-id
+        google_compute_backend_bucket_signed_url_key.x .id=projects/42/b/b      => foreign-id by foreign-id
+        google_kms_secret_ciphertext.x .id=projects/42/k/k                      => foreign-id by foreign-id
+        google_project_default_service_accounts.x .id=projects/42/a             => foreign-id by foreign-id
+    "#});
 }
 
 #[test]
 fn labels() {
     let longest = "r".repeat(63);
-    check_identities(&format!(
-        "
-google_pubsub_topic.x id=t realm=own all-realm=default => t in realm own
-google_pubsub_topic.x id=t realm={longest}             => t in realm {longest}
-google_pubsub_topic.x id=t realm={longest}r            => malformed-realm by realm
-google_pubsub_topic.x id=t realm=a.b                   => malformed-realm by realm
-google_pubsub_topic.x all-id=null                      => opted-out-by-tag by opt-out-tag
-google_pubsub_topic.x all-id=t                         => identity-in-default-tags by default-tags-id
-google_container_cluster.x id=c                        => c
-google_bigquery_job.x id=j .self_link=http://localhost => j
-"
-    ));
+    check_identities(&formatdoc! {"
+
+        google_pubsub_topic.x id=t realm=own all-realm=default => t in realm own
+        google_pubsub_topic.x id=t realm={longest}             => t in realm {longest}
+        google_pubsub_topic.x id=t realm={longest}r            => malformed-realm by realm
+        google_pubsub_topic.x id=t realm=a.b                   => malformed-realm by realm
+        google_pubsub_topic.x all-id=null                      => opted-out-by-tag by opt-out-tag
+        google_pubsub_topic.x all-id=t                         => identity-in-default-tags by default-tags-id
+        google_container_cluster.x id=c                        => c
+        google_bigquery_job.x id=j .self_link=http://localhost => j
+    "});
 }

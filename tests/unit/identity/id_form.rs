@@ -8,6 +8,7 @@ use gantrycd_identity::{Arn, Mode, ResourceType};
 use gantrycd_language::eval::{Type, Value, ValueEntry};
 use gantrycd_plan::{Action, IdentityAfter};
 use gantrycd_support::fixture::{Fixture, check};
+use indoc::{formatdoc, indoc};
 
 use crate::identity::tables::types_with_generated_form;
 
@@ -37,10 +38,20 @@ fn new_ids(text: &str) -> Vec<String> {
 }
 
 fn stack(provider: &str, settings: &str, blocks: &str) -> String {
-    format!(
-        "#- a/main.tf\nterraform {{\nbackend \"gcs\" {{\nbucket = \"b\"\nprefix = \"a\"\n}}\n}}\n\
-         variable \"x\" {{}}\nprovider \"{provider}\" {{\n{settings}\n}}\n{blocks}\n"
-    )
+    formatdoc! {r#"
+        #- a/main.tf
+        terraform {{
+        backend "gcs" {{
+        bucket = "b"
+        prefix = "a"
+        }}
+        }}
+        variable "x" {{}}
+        provider "{provider}" {{
+        {settings}
+        }}
+        {blocks}
+    "#}
 }
 
 /// Checks lines `TYPE ARGUMENTS => ID`. The id is `-` if there is none.
@@ -49,7 +60,10 @@ fn check_ids(provider: &str, settings: &str, table: &str) {
     for line in table.trim().lines() {
         let (resource, expected) = line.split_once(" => ").unwrap();
         let (name, arguments) = resource.split_once(' ').unwrap();
-        let block = format!("resource \"{provider}_{name}\" \"x\" {{\n{arguments}\n}}");
+        let block = formatdoc! {r#"
+            resource "{provider}_{name}" "x" {{
+            {arguments}
+            }}"#};
         let expected = expand(expected);
         let normal = gantrycd_identity::normalize_azure_id(&expected);
         let expected = normal.as_deref().unwrap_or(&expected);
@@ -64,103 +78,108 @@ fn check_ids(provider: &str, settings: &str, table: &str) {
 
 #[test]
 fn google_ids_follow_from_the_arguments() {
-    let table = r#"
-storage_bucket name = "shop" => https://www.googleapis.com/storage/v1/b/shop
-storage_bucket name = "UPDATE_ME" => -
-storage_bucket name = var.x => -
-storage_bucket name = sensitive("shop") => -
-pubsub_topic name = "t" => projects/acme-prod/topics/t
-pubsub_topic name = "t"; project = "acme-test" => projects/acme-test/topics/t
-pubsub_topic name = "t"; project = "" => projects/acme-prod/topics/t
-pubsub_topic name = "t"; project = var.x => -
-pubsub_topic name = "t"; project = "123456789" => -
-pubsub_topic name = "projects/acme-test/topics/t" => -
-compute_subnetwork name = "s" => projects/acme-prod/regions/eu1/subnetworks/s
-compute_subnetwork name = "s"; region = "us1" => projects/acme-prod/regions/us1/subnetworks/s
-compute_subnetwork name = "s"; region = var.x => -
-compute_instance name = "i" => projects/acme-prod/zones/eu1-b/instances/i
-compute_instance_template name_prefix = "t" => -
-service_account account_id = "ci" => projects/acme-prod/serviceAccounts/ci@acme-prod.iam.gserviceaccount.com
-container_cluster name = "c" => -
-container_node_pool name = "p"; cluster = "c"; location = "us1" => projects/acme-prod/locations/us1/clusters/c/nodePools/p
-container_node_pool name = "p"; cluster = "projects/acme-test/locations/l/clusters/c" => projects/acme-test/locations/l/clusters/c/nodePools/p
-container_node_pool name = "p"; cluster = "projects/acme-test/zones/l/clusters/c"; location = "l" => -
-container_node_pool name = "p"; cluster = var.x; location = "us1" => -
-kms_crypto_key name = "k"; key_ring = "acme-prod/eu1/ring" => -
-"#;
+    let table = indoc! {r#"
+
+        storage_bucket name = "shop" => https://www.googleapis.com/storage/v1/b/shop
+        storage_bucket name = "UPDATE_ME" => -
+        storage_bucket name = var.x => -
+        storage_bucket name = sensitive("shop") => -
+        pubsub_topic name = "t" => projects/acme-prod/topics/t
+        pubsub_topic name = "t"; project = "acme-test" => projects/acme-test/topics/t
+        pubsub_topic name = "t"; project = "" => projects/acme-prod/topics/t
+        pubsub_topic name = "t"; project = var.x => -
+        pubsub_topic name = "t"; project = "123456789" => -
+        pubsub_topic name = "projects/acme-test/topics/t" => -
+        compute_subnetwork name = "s" => projects/acme-prod/regions/eu1/subnetworks/s
+        compute_subnetwork name = "s"; region = "us1" => projects/acme-prod/regions/us1/subnetworks/s
+        compute_subnetwork name = "s"; region = var.x => -
+        compute_instance name = "i" => projects/acme-prod/zones/eu1-b/instances/i
+        compute_instance_template name_prefix = "t" => -
+        service_account account_id = "ci" => projects/acme-prod/serviceAccounts/ci@acme-prod.iam.gserviceaccount.com
+        container_cluster name = "c" => -
+        container_node_pool name = "p"; cluster = "c"; location = "us1" => projects/acme-prod/locations/us1/clusters/c/nodePools/p
+        container_node_pool name = "p"; cluster = "projects/acme-test/locations/l/clusters/c" => projects/acme-test/locations/l/clusters/c/nodePools/p
+        container_node_pool name = "p"; cluster = "projects/acme-test/zones/l/clusters/c"; location = "l" => -
+        container_node_pool name = "p"; cluster = var.x; location = "us1" => -
+        kms_crypto_key name = "k"; key_ring = "acme-prod/eu1/ring" => -
+    "#};
     check_ids("google", GOOGLE, table);
 }
 
 #[test]
 fn a_missing_or_uncertain_placement_gives_no_id() {
-    let subnet = "compute_subnetwork name = \"s\" => -";
+    let subnet = r#"compute_subnetwork name = "s" => -"#;
     for settings in [
         "",
-        "project = \"acme-prod\"",
-        "region = \"eu1\"",
-        "project = var.x; region = \"eu1\"",
-        &format!("{GOOGLE}; compute_custom_endpoint = \"http://localhost:1/\""),
+        r#"project = "acme-prod""#,
+        r#"region = "eu1""#,
+        r#"project = var.x; region = "eu1""#,
+        &format!(r#"{GOOGLE}; compute_custom_endpoint = "http://localhost:1/""#),
         &format!("{GOOGLE}; universe_domain = var.x"),
     ] {
         check_ids("google", settings, subnet);
     }
-    let instance = "compute_instance name = \"i\" => -";
+    let instance = r#"compute_instance name = "i" => -"#;
     check_ids(
         "google",
-        "project = \"acme-prod\"; region = \"eu1\"",
+        r#"project = "acme-prod"; region = "eu1""#,
         instance,
     );
-    let zeros = "subscription_id = \"00000000-0000-0000-0000-000000000000\"";
+    let zeros = r#"subscription_id = "00000000-0000-0000-0000-000000000000""#;
     for settings in ["", "subscription_id = var.x", zeros] {
-        check_ids("azurerm", settings, "resource_group name = \"rg\" => -");
+        check_ids("azurerm", settings, r#"resource_group name = "rg" => -"#);
     }
 }
 
 #[test]
 fn azure_ids_follow_from_the_arguments() {
-    let table = r#"
-resource_group name = "Shop" => SUB/resourceGroups/shop
-subnet name = "s"; resource_group_name = "rg"; virtual_network_name = "n" => RG/Network/virtualNetworks/n/subnets/s
-subnet name = "s"; resource_group_name = var.x; virtual_network_name = "n" => -
-storage_container name = "c"; storage_account_id = "RG/Storage/storageAccounts/a" => RG/Storage/storageAccounts/a/blobServices/default/containers/c
-storage_container name = "c"; storage_account_id = "RG/KeyVault/vaults/a" => -
-storage_container name = "c"; storage_account_name = "a" => -
-private_dns_a_record name = "a"; resource_group_name = "rg"; zone_name = "z" => RG/Network/privateDnsZones/z/A/a
-private_dns_a_record name = "a"; private_dns_zone_id = "RG/Network/privateDnsZones/z" => RG/Network/privateDnsZones/z/A/a
-key_vault_access_policy key_vault_id = "RG/KeyVault/vaults/v"; object_id = "o" => RG/KeyVault/vaults/v/objectId/o
-key_vault_access_policy key_vault_id = "RG/KeyVault/vaults/v"; object_id = "o"; application_id = "a" => RG/KeyVault/vaults/v/objectId/o/applicationId/a
-key_vault_access_policy key_vault_id = "RG/KeyVault/vaults/v"; object_id = "o"; application_id = var.x => -
-monitor_diagnostic_setting name = "d"; target_resource_id = "RG/KeyVault/vaults/v" => RG/KeyVault/vaults/v|d
-management_lock name = "l"; scope = "SUB" => SUB/providers/Microsoft.Authorization/locks/l
-"#;
+    let table = indoc! {r#"
+
+        resource_group name = "Shop" => SUB/resourceGroups/shop
+        subnet name = "s"; resource_group_name = "rg"; virtual_network_name = "n" => RG/Network/virtualNetworks/n/subnets/s
+        subnet name = "s"; resource_group_name = var.x; virtual_network_name = "n" => -
+        storage_container name = "c"; storage_account_id = "RG/Storage/storageAccounts/a" => RG/Storage/storageAccounts/a/blobServices/default/containers/c
+        storage_container name = "c"; storage_account_id = "RG/KeyVault/vaults/a" => -
+        storage_container name = "c"; storage_account_name = "a" => -
+        private_dns_a_record name = "a"; resource_group_name = "rg"; zone_name = "z" => RG/Network/privateDnsZones/z/A/a
+        private_dns_a_record name = "a"; private_dns_zone_id = "RG/Network/privateDnsZones/z" => RG/Network/privateDnsZones/z/A/a
+        key_vault_access_policy key_vault_id = "RG/KeyVault/vaults/v"; object_id = "o" => RG/KeyVault/vaults/v/objectId/o
+        key_vault_access_policy key_vault_id = "RG/KeyVault/vaults/v"; object_id = "o"; application_id = "a" => RG/KeyVault/vaults/v/objectId/o/applicationId/a
+        key_vault_access_policy key_vault_id = "RG/KeyVault/vaults/v"; object_id = "o"; application_id = var.x => -
+        monitor_diagnostic_setting name = "d"; target_resource_id = "RG/KeyVault/vaults/v" => RG/KeyVault/vaults/v|d
+        management_lock name = "l"; scope = "SUB" => SUB/providers/Microsoft.Authorization/locks/l
+    "#};
     check_ids("azurerm", AZURE, table);
 }
 
 #[test]
 fn generated_forms_give_ids_with_and_without_a_written_row() {
-    let azure = r#"
-eventgrid_system_topic name = "t"; resource_group_name = "rg" => RG/EventGrid/systemTopics/t
-eventgrid_system_topic name = "t"; resource_group_name = var.x => -
-mssql_firewall_rule name = "r"; server_id = "RG/Sql/servers/s" => RG/Sql/servers/s/firewallRules/r
-mssql_firewall_rule name = "r"; server_id = "RG/KeyVault/vaults/s" => -
-"#;
+    let azure = indoc! {r#"
+
+        eventgrid_system_topic name = "t"; resource_group_name = "rg" => RG/EventGrid/systemTopics/t
+        eventgrid_system_topic name = "t"; resource_group_name = var.x => -
+        mssql_firewall_rule name = "r"; server_id = "RG/Sql/servers/s" => RG/Sql/servers/s/firewallRules/r
+        mssql_firewall_rule name = "r"; server_id = "RG/KeyVault/vaults/s" => -
+    "#};
     check_ids("azurerm", AZURE, azure);
-    let google = r#"
-compute_region_disk name = "d" => projects/acme-prod/regions/eu1/disks/d
-pubsub_schema name = "s" => projects/acme-prod/schemas/s
-monitoring_alert_policy display_name = "p" => -
-"#;
+    let google = indoc! {r#"
+
+        compute_region_disk name = "d" => projects/acme-prod/regions/eu1/disks/d
+        pubsub_schema name = "s" => projects/acme-prod/schemas/s
+        monitoring_alert_policy display_name = "p" => -
+    "#};
     check_ids("google", GOOGLE, google);
 }
 
 #[test]
 fn recorded_rows_give_the_subscription_if_they_agree() {
-    let blocks = r#"
-resource "azurerm_resource_group" "new" { name = "new" }
-resource "azurerm_resource_group" "a" { name = "a" }
-resource "azurerm_resource_group" "b" { name = "b" }
-#- a/terraform.tfstate
-azurerm_resource_group.a .id=SUB/resourceGroups/a"#;
+    let blocks = indoc! {r#"
+
+        resource "azurerm_resource_group" "new" { name = "new" }
+        resource "azurerm_resource_group" "a" { name = "a" }
+        resource "azurerm_resource_group" "b" { name = "b" }
+        #- a/terraform.tfstate
+        azurerm_resource_group.a .id=SUB/resourceGroups/a"#};
     let other = "/subscriptions/bbbbbbbb-2222-3333-4444-555555555555";
     for (subscription, count) in [("SUB", 1), (other, 0)] {
         let state =
@@ -173,16 +192,15 @@ azurerm_resource_group.a .id=SUB/resourceGroups/a"#;
 #[test]
 fn defaults_do_not_count_if_a_recorded_id_contradicts_them() {
     for (recorded, count) in [("dev", 1), ("prod", 0)] {
-        let text = format!(
-            r#"
-#- a/main.tf
-variable "env" {{ default = "dev" }}
-resource "google_pubsub_topic" "old" {{ name = var.env }}
-resource "google_storage_bucket" "new" {{ name = "shop-${{var.env}}" }}
-#- a/terraform.tfstate
-google_pubsub_topic.old .id=projects/acme-prod/topics/{recorded}
-"#
-        );
+        let text = formatdoc! {r#"
+
+            #- a/main.tf
+            variable "env" {{ default = "dev" }}
+            resource "google_pubsub_topic" "old" {{ name = var.env }}
+            resource "google_storage_bucket" "new" {{ name = "shop-${{var.env}}" }}
+            #- a/terraform.tfstate
+            google_pubsub_topic.old .id=projects/acme-prod/topics/{recorded}
+        "#};
         assert_eq!(new_ids(&text).len(), count, "{recorded}");
     }
 }
@@ -190,75 +208,74 @@ google_pubsub_topic.old .id=projects/acme-prod/topics/{recorded}
 #[test]
 fn a_confirmed_name_does_not_hide_that_the_region_contradicts_the_defaults() {
     for (recorded, count) in [("eu-west-1", 1), ("us-east-1", 0)] {
-        let text = format!(
-            r#"
-#- a/main.tf
-variable "region" {{ default = "eu-west-1" }}
-provider "aws" {{ region = var.region }}
-resource "aws_sns_topic" "old" {{ name = "sales" }}
-resource "aws_s3_bucket" "new" {{ bucket = "shop-${{var.region}}" }}
-#- a/terraform.tfstate
-aws_sns_topic.old arn=arn:aws:sns:{recorded}:111122223333:sales
-"#
-        );
+        let text = formatdoc! {r#"
+
+            #- a/main.tf
+            variable "region" {{ default = "eu-west-1" }}
+            provider "aws" {{ region = var.region }}
+            resource "aws_sns_topic" "old" {{ name = "sales" }}
+            resource "aws_s3_bucket" "new" {{ bucket = "shop-${{var.region}}" }}
+            #- a/terraform.tfstate
+            aws_sns_topic.old arn=arn:aws:sns:{recorded}:111122223333:sales
+        "#};
         assert_eq!(new_ids(&text).len(), count, "{recorded}");
     }
 }
 
 #[test]
 fn two_stacks_without_states_have_one_bucket() {
-    check(
-        r#"
-#- a/main.tf
-terraform {
-  backend "gcs" {
-    bucket = "states"
-    prefix = "a"
-  }
-}
-resource "google_storage_bucket" "assets" {
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ error duplicate-identity: fails
-  name = "shop-assets"
-}
-#- b/main.tf
-terraform {
-  backend "gcs" {
-    bucket = "states"
-    prefix = "b"
-  }
-}
-resource "google_storage_bucket" "assets" {
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ error duplicate-identity: fails
-  name = "shop-assets"
-}
-resource "google_storage_bucket" "logs" {
-  name = "shop-logs"
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- a/main.tf
+        terraform {
+          backend "gcs" {
+            bucket = "states"
+            prefix = "a"
+          }
+        }
+        resource "google_storage_bucket" "assets" {
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ error duplicate-identity: fails
+          name = "shop-assets"
+        }
+        #- b/main.tf
+        terraform {
+          backend "gcs" {
+            bucket = "states"
+            prefix = "b"
+          }
+        }
+        resource "google_storage_bucket" "assets" {
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ error duplicate-identity: fails
+          name = "shop-assets"
+        }
+        resource "google_storage_bucket" "logs" {
+          name = "shop-logs"
+        }
+    "#});
 }
 
 #[test]
 fn modules_for_each_and_references_lead_to_ids() {
-    let blocks = r#"
-provider "azurerm" {
-  alias           = "hub"
-  subscription_id = "GUID"
-}
-module "groups" {
-  source    = "../module"
-  for_each  = toset(["a", "b"])
-  providers = { azurerm = azurerm.hub }
-  name      = each.key
-}
-#- module/main.tf
-variable "name" {}
-resource "azurerm_resource_group" "g" { name = var.name }
-resource "azurerm_key_vault" "v" {
-  for_each            = toset(["v"])
-  name                = "${each.key}-${var.name}"
-  resource_group_name = azurerm_resource_group.g.name
-}"#;
+    let blocks = indoc! {r#"
+
+        provider "azurerm" {
+          alias           = "hub"
+          subscription_id = "GUID"
+        }
+        module "groups" {
+          source    = "../module"
+          for_each  = toset(["a", "b"])
+          providers = { azurerm = azurerm.hub }
+          name      = each.key
+        }
+        #- module/main.tf
+        variable "name" {}
+        resource "azurerm_resource_group" "g" { name = var.name }
+        resource "azurerm_key_vault" "v" {
+          for_each            = toset(["v"])
+          name                = "${each.key}-${var.name}"
+          resource_group_name = azurerm_resource_group.g.name
+        }"#};
     let mut ids = new_ids(&stack("azurerm", "", blocks));
     ids.sort();
     let expected = [
@@ -277,10 +294,13 @@ fn check_replacements(provider: &str, settings: &str, table: &str) {
         let (resource, expected) = line.split_once(" => ").unwrap();
         let (name, rest) = resource.split_once(' ').unwrap();
         let (id, arguments) = rest.split_once(' ').unwrap();
-        let blocks = format!(
-            "variable \"d\" {{ default = \"new\" }}\nresource \"{provider}_{name}\" \"x\" {{\n\
-             {arguments}\n}}\n#- a/terraform.tfstate\n{provider}_{name}.x .id={id} .self_link={id}"
-        );
+        let blocks = formatdoc! {r#"
+            variable "d" {{ default = "new" }}
+            resource "{provider}_{name}" "x" {{
+            {arguments}
+            }}
+            #- a/terraform.tfstate
+            {provider}_{name}.x .id={id} .self_link={id}"#};
         let snapshot = Fixture::new(&expand(&stack(provider, settings, &blocks))).snapshot();
         let action = snapshot.stacks.plan_at(0).rows[0].change.action;
         let expected = if expected == "replaces" {
@@ -294,33 +314,34 @@ fn check_replacements(provider: &str, settings: &str, table: &str) {
 
 #[test]
 fn a_new_name_replaces_an_object_of_google() {
-    let table = r#"
-pubsub_topic P/topics/t name = "new" => replaces
-pubsub_topic P/topics/t name = "${var.x}-new" => replaces
-pubsub_topic P/topics/t name = "t" => keeps
-pubsub_topic P/topics/t name = "P/topics/t" => keeps
-pubsub_topic P/topics/t name = "projects/${var.x}/topics/t" => keeps
-pubsub_topic P/topics/t name = var.x => keeps
-pubsub_topic P/topics/t name = var.d => keeps
-pubsub_topic P/topics/t name = sensitive("new") => keeps
-pubsub_topic P/topics/t name = "t"; project = "123456789" => keeps
-pubsub_topic P/topics/t name = "new"; lifecycle {; ignore_changes = [name]; } => keeps
-pubsub_topic P/topics/t name = "new"; lifecycle {; ignore_changes = all; } => keeps
-pubsub_topic t name = "new" => keeps
-storage_bucket https://www.googleapis.com/storage/v1/b/shop name = "new" => replaces
-storage_bucket https://www.googleapis.com/storage/v1/b/shop name = "shop"; location = "US" => keeps
-compute_instance_template P/global/instanceTemplates/t-123 name_prefix = "t-" => keeps
-compute_subnetwork P/regions/eu1/subnetworks/s name = "s"; region = "regions/eu1" => keeps
-service_account P/serviceAccounts/ci@acme-prod.iam.gserviceaccount.com account_id = "new" => replaces
-service_account P/serviceAccounts/ci@acme-prod.iam.gserviceaccount.com account_id = "ci" => keeps
-service_account P/serviceAccounts/1234567890 account_id = "ci" => keeps
-container_node_pool P/locations/l/clusters/c/nodePools/p name = "p"; cluster = "new" => replaces
-container_node_pool P/locations/l/clusters/c/nodePools/p name = "p"; cluster = "P/locations/l/clusters/c" => keeps
-kms_crypto_key P/locations/l/keyRings/r/cryptoKeys/k name = "new"; key_ring = var.x => replaces
-kms_crypto_key P/locations/l/keyRings/r/cryptoKeys/k name = "k"; key_ring = "acme-prod/l/r" => keeps
-dns_record_set P/managedZones/z/rrsets/a.test./A name = "b.test."; type = "A" => replaces
-dns_record_set P/managedZones/z/rrsets/a.test./A name = "a.test."; type = "CNAME" => keeps
-"#;
+    let table = indoc! {r#"
+
+        pubsub_topic P/topics/t name = "new" => replaces
+        pubsub_topic P/topics/t name = "${var.x}-new" => replaces
+        pubsub_topic P/topics/t name = "t" => keeps
+        pubsub_topic P/topics/t name = "P/topics/t" => keeps
+        pubsub_topic P/topics/t name = "projects/${var.x}/topics/t" => keeps
+        pubsub_topic P/topics/t name = var.x => keeps
+        pubsub_topic P/topics/t name = var.d => keeps
+        pubsub_topic P/topics/t name = sensitive("new") => keeps
+        pubsub_topic P/topics/t name = "t"; project = "123456789" => keeps
+        pubsub_topic P/topics/t name = "new"; lifecycle {; ignore_changes = [name]; } => keeps
+        pubsub_topic P/topics/t name = "new"; lifecycle {; ignore_changes = all; } => keeps
+        pubsub_topic t name = "new" => keeps
+        storage_bucket https://www.googleapis.com/storage/v1/b/shop name = "new" => replaces
+        storage_bucket https://www.googleapis.com/storage/v1/b/shop name = "shop"; location = "US" => keeps
+        compute_instance_template P/global/instanceTemplates/t-123 name_prefix = "t-" => keeps
+        compute_subnetwork P/regions/eu1/subnetworks/s name = "s"; region = "regions/eu1" => keeps
+        service_account P/serviceAccounts/ci@acme-prod.iam.gserviceaccount.com account_id = "new" => replaces
+        service_account P/serviceAccounts/ci@acme-prod.iam.gserviceaccount.com account_id = "ci" => keeps
+        service_account P/serviceAccounts/1234567890 account_id = "ci" => keeps
+        container_node_pool P/locations/l/clusters/c/nodePools/p name = "p"; cluster = "new" => replaces
+        container_node_pool P/locations/l/clusters/c/nodePools/p name = "p"; cluster = "P/locations/l/clusters/c" => keeps
+        kms_crypto_key P/locations/l/keyRings/r/cryptoKeys/k name = "new"; key_ring = var.x => replaces
+        kms_crypto_key P/locations/l/keyRings/r/cryptoKeys/k name = "k"; key_ring = "acme-prod/l/r" => keeps
+        dns_record_set P/managedZones/z/rrsets/a.test./A name = "b.test."; type = "A" => replaces
+        dns_record_set P/managedZones/z/rrsets/a.test./A name = "a.test."; type = "CNAME" => keeps
+    "#};
     check_replacements(
         "google",
         GOOGLE,
@@ -330,21 +351,22 @@ dns_record_set P/managedZones/z/rrsets/a.test./A name = "a.test."; type = "CNAME
 
 #[test]
 fn a_new_name_replaces_an_object_of_azure() {
-    let table = r#"
-resource_group SUB/resourceGroups/shop name = "new" => replaces
-resource_group SUB/resourceGroups/shop name = "Shop" => keeps
-resource_group SUB/resourcegroups/SHOP name = "sh${var.x}" => keeps
-resource_group SUB/resourceGroups/äpfel name = "Äpfel" => keeps
-resource_group SUB/resourceGroups/shop name = "shop"; tags = { a = "b" } => keeps
-key_vault RG/KeyVault/vaults/v name = "v"; resource_group_name = "new" => replaces
-key_vault RG/KeyVault/vaults/v name = "v"; resource_group_name = "RG" => keeps
-storage_container RG/Storage/storageAccounts/a/blobServices/default/containers/c name = "new" => replaces
-storage_container RG/Storage/storageAccounts/a/blobServices/default/containers/c name = "c"; storage_account_name = "a" => keeps
-storage_container https://a.blob.core.windows.net/c name = "c" => keeps
-monitor_diagnostic_setting RG/KeyVault/vaults/v|d name = "new" => replaces
-monitor_diagnostic_setting RG/KeyVault/vaults/v|d name = "d"; target_resource_id = "RG/KeyVault/vaults/v/" => keeps
-key_vault_access_policy RG/KeyVault/vaults/v/objectId/o/applicationId/a object_id = "o"; application_id = "a" => keeps
-"#;
+    let table = indoc! {r#"
+
+        resource_group SUB/resourceGroups/shop name = "new" => replaces
+        resource_group SUB/resourceGroups/shop name = "Shop" => keeps
+        resource_group SUB/resourcegroups/SHOP name = "sh${var.x}" => keeps
+        resource_group SUB/resourceGroups/äpfel name = "Äpfel" => keeps
+        resource_group SUB/resourceGroups/shop name = "shop"; tags = { a = "b" } => keeps
+        key_vault RG/KeyVault/vaults/v name = "v"; resource_group_name = "new" => replaces
+        key_vault RG/KeyVault/vaults/v name = "v"; resource_group_name = "RG" => keeps
+        storage_container RG/Storage/storageAccounts/a/blobServices/default/containers/c name = "new" => replaces
+        storage_container RG/Storage/storageAccounts/a/blobServices/default/containers/c name = "c"; storage_account_name = "a" => keeps
+        storage_container https://a.blob.core.windows.net/c name = "c" => keeps
+        monitor_diagnostic_setting RG/KeyVault/vaults/v|d name = "new" => replaces
+        monitor_diagnostic_setting RG/KeyVault/vaults/v|d name = "d"; target_resource_id = "RG/KeyVault/vaults/v/" => keeps
+        key_vault_access_policy RG/KeyVault/vaults/v/objectId/o/applicationId/a object_id = "o"; application_id = "a" => keeps
+    "#};
     check_replacements("azurerm", AZURE, table);
 }
 

@@ -93,7 +93,7 @@ fn a_text_without_the_form_of_an_id_is_not_hashed() {
         "https://example.test/keys/a/1",
         "/subscriptions/none/resourceGroups/a",
         "{\"Resource\": \"arn:aws:s3:::cut-off",
-        "[\"arn:aws:s3:::logs\"] and more",
+        r#"["arn:aws:s3:::logs"] and more"#,
     ] {
         assert_eq!(found(text), [], "{text}");
     }

@@ -1,13 +1,15 @@
 use gantrycd_identity::UserFile;
 use gantrycd_identity::internals::ProviderFile;
+use indoc::indoc;
 
-const VALID: &str = r#"{"provider": "flags", "sources": ["acme/flags"],
-"endpoint": {"kind": "flag-server", "argument": "url"},
-"scopes": {"server": ["@endpoint"]},
-"rules": [
-  {"type": "flags_switch", "role": "slot", "scope": "server", "key": ["name|lower"], "effect": "adopts"},
-  {"type": ["flags_switch"], "role": "reader", "scope": "server", "key": ["name|lower"], "effect": "fails"}
-]}"#;
+const VALID: &str = indoc! {r#"
+    {"provider": "flags", "sources": ["acme/flags"],
+    "endpoint": {"kind": "flag-server", "argument": "url"},
+    "scopes": {"server": ["@endpoint"]},
+    "rules": [
+      {"type": "flags_switch", "role": "slot", "scope": "server", "key": ["name|lower"], "effect": "adopts"},
+      {"type": ["flags_switch"], "role": "reader", "scope": "server", "key": ["name|lower"], "effect": "fails"}
+    ]}"#};
 
 /// The underlined text and the message for the last file.
 fn mistake(texts: &[&str]) -> Option<String> {
@@ -141,7 +143,7 @@ fn each_mistake_is_underlined() {
         ("|lower", "", "name: This attribute is stored as a hash"),
         ("name|lower", "a[0].b", "a[0].b: Invalid attribute path"),
         ("name|lower", "@id", "Only `@endpoint`"),
-        ("name|lower", "a\", \"b", "differ in length"),
+        ("name|lower", r#"a", "b"#, "differ in length"),
         (
             "\"server\",",
             "\"cluster\",",
@@ -149,7 +151,7 @@ fn each_mistake_is_underlined() {
         ),
         ("slot", "list", "The `list` field is required"),
         (
-            ", \"effect\": \"adopts\"",
+            r#", "effect": "adopts""#,
             "",
             "For this role, `effect` must be `fails`, `adopts`",
         ),

@@ -11,6 +11,7 @@ use gantrycd_checks::read_editor_settings;
 use gantrycd_inputs::internals::YEAR;
 use gantrycd_inputs::settings::{StackName, StateSettings, Tool, label_directory};
 use gantrycd_support::fixture::Fixture;
+use indoc::{formatdoc, indoc};
 use serde_json::json;
 
 pub(super) fn named(full: &str) -> StackName<'_> {
@@ -27,15 +28,28 @@ fn states(file: &str, editor: &serde_json::Value) -> StateSettings {
 
 #[test]
 fn the_tool_of_a_stack_wins_over_that_of_its_directory_and_of_all_stacks() {
-    let file = "states {\n  tool = \"terraform\"\n}\nstack \"a\" {\n  tool = \"tofu\"\n}\n\
-                stack \"a@dev\" {\n  tool = \"terraform\"\n}\n";
+    let file = indoc! {r#"
+        states {
+          tool = "terraform"
+        }
+        stack "a" {
+          tool = "tofu"
+        }
+        stack "a@dev" {
+          tool = "terraform"
+        }
+    "#};
     let tool = |stack| states(file, &json!({})).tool(named(stack));
     assert_eq!(tool("a"), Some(Tool::Tofu));
     assert_eq!(tool("a@prod"), Some(Tool::Tofu));
     assert_eq!(tool("a@dev"), Some(Tool::Terraform));
     assert_eq!(tool("b"), Some(Tool::Terraform));
     assert_eq!(states("", &json!({})).tool(named("a")), None);
-    let path = "stack \"a\" {\n  tool = \"./evil\"\n}\n";
+    let path = indoc! {r#"
+        stack "a" {
+          tool = "./evil"
+        }
+    "#};
     assert_eq!(states(path, &json!({})).tool(named("a")), None);
     let editor = json!({ "states": { "tool": "tofu" } });
     assert_eq!(states(file, &editor).tool(named("b")), Some(Tool::Tofu));
@@ -46,7 +60,13 @@ fn unset_keys_have_defaults_and_the_editor_wins_over_the_file() {
     let none = states("", &json!({}));
     assert_eq!((none.parallelism, none.timeout().as_secs()), (4, 120));
     assert!(!none.all_workspaces);
-    let file = "states {\n  parallelism = 8\n  timeout_seconds = 5\n  all_workspaces = true\n}\n";
+    let file = indoc! {"
+        states {
+          parallelism = 8
+          timeout_seconds = 5
+          all_workspaces = true
+        }
+    "};
     let set = states(file, &json!({}));
     assert_eq!((set.parallelism, set.timeout().as_secs()), (8, 5));
     assert!(set.all_workspaces);
@@ -59,7 +79,11 @@ fn unset_keys_have_defaults_and_the_editor_wins_over_the_file() {
 #[test]
 fn the_timeout_is_at_most_a_year() {
     for seconds in [i64::MAX as u64, YEAR.as_secs() + 1] {
-        let file = format!("states {{\n  timeout_seconds = {seconds}\n}}\n");
+        let file = formatdoc! {"
+            states {{
+              timeout_seconds = {seconds}
+            }}
+        "};
         let timeout = states(&file, &json!({})).timeout();
         assert_eq!(timeout, YEAR);
         assert!(std::time::Instant::now().checked_add(timeout).is_some());
@@ -68,7 +92,12 @@ fn the_timeout_is_at_most_a_year() {
 
 #[test]
 fn a_repository_cannot_turn_on_automatic_refresh() {
-    let file = "states {\n  refresh_on_save = true\n  refresh_interval_minutes = 1\n}\n";
+    let file = indoc! {"
+        states {
+          refresh_on_save = true
+          refresh_interval_minutes = 1
+        }
+    "};
     let set = states(file, &json!({}));
     assert!(!set.refresh_on_save && set.refresh_interval().is_none());
     let editor = json!({ "states": { "refresh_on_save": true, "refresh_interval_minutes": 2 } });

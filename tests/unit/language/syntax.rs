@@ -12,6 +12,7 @@ use gantrycd_base::text::Source;
 use gantrycd_language::syntax::{HclFile, SyntaxError};
 use gantrycd_support::paths;
 use gantrycd_support::process::thread_clock;
+use indoc::{formatdoc, indoc};
 
 fn file(text: &str) -> HclFile {
     HclFile::from_source(Source::new(text))
@@ -86,7 +87,7 @@ const TABLE: &[(&str, &str)] = &[
     ("(a\n+\nb\n? c\n: d)", "((? (+ a b) c d))"),
     ("a /* x */ + /* y\n */ b # z", "(+ a b)"),
     // references
-    ("a.b.c[0].d[\"e\"]", "a.b.c[0.0].d[\"e\"]"),
+    (r#"a.b.c[0].d["e"]"#, r#"a.b.c[0.0].d["e"]"#),
     ("a . b [ 0 ]", "a.b[0.0]"),
     ("a.0.b", "a[0.0].b"),
     ("a.1e3", "a[1000.0]"),
@@ -124,8 +125,15 @@ const TABLE: &[(&str, &str)] = &[
     ("{}", "{}"),
     ("{ a = 1, b : 2 }", "{a=1.0 b=2.0}"),
     (
-        "{\n a = 1 # x\n\n \"b\" = 2,\n (c) = 3\n 4 = 5, \"${d}\" = 6\n}",
-        "{a=1.0 \"b\"=2.0 (c)=3.0 4.0=5.0 \"${d}\"=6.0}",
+        indoc! {r#"
+            {
+             a = 1 # x
+
+             "b" = 2,
+             (c) = 3
+             4 = 5, "${d}" = 6
+            }"#},
+        r#"{a=1.0 "b"=2.0 (c)=3.0 4.0=5.0 "${d}"=6.0}"#,
     ),
     (
         "{ true = 1, null = 2, if = 3, in = 4 }",
@@ -170,20 +178,20 @@ const TABLE: &[(&str, &str)] = &[
         "\"${a} %{b} $ % $$ $$$ 100%\"",
     ),
     ("\"$$${a}\"", "\"$${a}\""),
-    ("\"a${b}c\"", "\"\"a\" ${b} \"c\"\""),
+    ("\"a${b}c\"", r#"""a" ${b} "c"""#),
     ("\"${a}\"", "\"${a}\""),
-    ("\"${ \"${ \"a\" }\" }\"", "\"${\"${\"a\"}\"}\""),
+    (r#""${ "${ "a" }" }""#, r#""${"${"a"}"}""#),
     ("\"${\n a\n +\n b\n}\"", "\"${(+ a b)}\""),
     ("\"${{ a = 1 }.a}\"", "\"${{a=1.0}.a}\""),
-    ("\"a ${~ b ~} c\"", "\"\"a\" ${b} \"c\"\""),
-    ("\"a ${~ b ~}\\n\\t c\"", "\"\"a\" ${b} \"c\"\""),
-    ("\"a\\n${~ b}\"", "\"\"a\" ${b}\""),
-    ("\"  ${~ b}\"", "\"\"\" ${b}\""),
-    ("\"  ${~ b ~}${~ c ~}  d\"", "\"${b} ${c} \"d\"\""),
-    ("\"%{ if a }b%{ endif }\"", "\"%{if a {\"b\"} {}}\""),
+    ("\"a ${~ b ~} c\"", r#"""a" ${b} "c"""#),
+    ("\"a ${~ b ~}\\n\\t c\"", r#"""a" ${b} "c"""#),
+    ("\"a\\n${~ b}\"", r#"""a" ${b}""#),
+    ("\"  ${~ b}\"", r#"""" ${b}""#),
+    ("\"  ${~ b ~}${~ c ~}  d\"", r#""${b} ${c} "d"""#),
+    ("\"%{ if a }b%{ endif }\"", r#""%{if a {"b"} {}}""#),
     (
         "\"%{ if a ~} b %{~ else ~} c %{~ endif }\"",
-        "\"%{if a {\"b\"} {\"c\"}}\"",
+        r#""%{if a {"b"} {"c"}}""#,
     ),
     (
         "\"%{ for a, b in c }${a}%{ endfor }\"",
@@ -191,14 +199,14 @@ const TABLE: &[(&str, &str)] = &[
     ),
     (
         "\"%{if a}%{if b}1%{else}2%{endif}%{for c in d}3%{endfor}%{endif}\"",
-        "\"%{if a {%{if b {\"1\"} {\"2\"}} %{for c in d {\"3\"}}} {}}\"",
+        r#""%{if a {%{if b {"1"} {"2"}} %{for c in d {"3"}}} {}}""#,
     ),
     // heredocs
     ("<<E\na\n b\nE", "\"a\\n b\\n\""),
     ("<<E\nE", "\"\""),
     (
         "<<E\n\\n $${a} %%{b} \"c\"\nE",
-        "\"\\\\n ${a} %{b} \\\"c\\\"\\n\"",
+        r#""\\n ${a} %{b} \"c\"\n""#,
     ),
     ("<<E\na\n  E  ", "\"a\\n\""),
     ("<<E\nE x\nEE\n$E\nE", "\"E x\\nEE\\n$E\\n\""),
@@ -207,23 +215,30 @@ const TABLE: &[(&str, &str)] = &[
     ("<<-E\n  a\n   b\n\n  c\n  E", "\"a\\n b\\n\\nc\\n\""),
     ("<<-E\n  a\n \n   b\nE", "\"a\\n \\n b\\n\""),
     ("<<-E\n\ta\n\t b\nE", "\"a\\n b\\n\""),
-    ("<<-E\n  ${a}\n   b\nE", "\"${a} \"\\n b\\n\"\""),
-    ("<<-E\n${a}\n   b\nE", "\"${a} \"\\n   b\\n\"\""),
+    ("<<-E\n  ${a}\n   b\nE", r#""${a} "\n b\n"""#),
+    ("<<-E\n${a}\n   b\nE", r#""${a} "\n   b\n"""#),
     (
         "<<-E\nView\n* ${x}\n    y\nE",
-        "\"\"View\\n* \" ${x} \"\\n    y\\n\"\"",
+        r#"""View\n* " ${x} "\n    y\n"""#,
     ),
     (
         "<<-E\n  %{ for a in b ~}\n  x ${a}\n  %{ endfor ~}\n  E",
-        "\"%{for a in b {\"  x \" ${a} \"\\n\"}}\"",
+        r#""%{for a in b {"  x " ${a} "\n"}}""#,
     ),
     (
         "<<E\n${f(<<F\n${b}\nF\n)}\nE",
-        "\"${f(\"${b} \"\\n\"\")} \"\\n\"\"",
+        r#""${f("${b} "\n"")} "\n"""#,
     ),
-    ("[<<E\na\nE\n, 1]", "[\"a\\n\" 1.0]"),
-    ("{ b = <<E\na\nE\n c = 1 }", "{b=\"a\\n\" c=1.0}"),
-    ("f(<<E\na\nE\n)", "f(\"a\\n\")"),
+    ("[<<E\na\nE\n, 1]", r#"["a\n" 1.0]"#),
+    (
+        indoc! {"
+            { b = <<E
+            a
+            E
+             c = 1 }"},
+        r#"{b="a\n" c=1.0}"#,
+    ),
+    ("f(<<E\na\nE\n)", r#"f("a\n")"#),
 ];
 
 #[test]
@@ -269,8 +284,18 @@ fn deeply_nested_text_does_not_overflow_the_stack() {
         let start = &text[..text.len().min(20)];
         for whole in [
             format!("a = {text}\nb = 1\n"),
-            format!("x {{\n  a = {text}\n  b = 1\n}}\n"),
-            format!("x {{\n  a = {}\n  b = 1\n}}\n", &text[..text.len() / 2]),
+            formatdoc! {"
+                x {{
+                  a = {text}
+                  b = 1
+                }}
+            "},
+            formatdoc! {"
+                x {{
+                  a = {}
+                  b = 1
+                }}
+            ", &text[..text.len() / 2]},
         ] {
             let before = thread_clock();
             let file = file(&whole);
@@ -281,7 +306,12 @@ fn deeply_nested_text_does_not_overflow_the_stack() {
             assert!(took.as_secs() < 5, "{start}: {took:?}");
             drop(bodies);
         }
-        let whole = format!("x {{\n  a = {text}\n  b = 1\n}}\n");
+        let whole = formatdoc! {"
+            x {{
+              a = {text}
+              b = 1
+            }}
+        "};
         let file = file(&whole);
         for (id, _) in file.blocks() {
             let body = file.parse_body(id);
@@ -354,7 +384,15 @@ fn a_syntax_error_affects_only_its_own_expression() {
             "a = {x={y=1.0 UNREADABLE=UNREADABLE} z=2.0}\nb = 1.0\n",
         ),
         ("a = (1\n b = 1\n", "a = (UNREADABLE)\nb = 1.0\n"),
-        ("a {\n  x = 1\n b = 1\n", "b = 1.0\na {\nx = 1.0\n}\n"),
+        (
+            "a {\n  x = 1\n b = 1\n",
+            indoc! {"
+                b = 1.0
+                a {
+                x = 1.0
+                }
+            "},
+        ),
         ("a \"x\" =\n b = 1\n", "b = 1.0\n"),
         ("] = 2\n b = 1\n", "b = 1.0\n"),
         ("a = <<X\n foo\n b = 1\n", "a = UNREADABLE\nb = 1.0\n"),

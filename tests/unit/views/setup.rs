@@ -8,6 +8,7 @@ use gantrycd_checks::Severity;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::Fixture;
 use gantrycd_views::setup::Proposal;
+use indoc::{formatdoc, indoc};
 
 /// Expands the short forms of a workspace: a line `PATH: A B=x` is a file with these arguments, and
 /// `DIRECTORY/ A var.B` is a root module with an `s3` backend and variables.
@@ -27,7 +28,13 @@ fn workspace(files: &str) -> String {
         text += &match path.strip_suffix(':') {
             Some(file) => format!("#- {file}\n{arguments}"),
             None => {
-                format!("#- {path}main.tf\nterraform {{\nbackend \"s3\" {{\n{arguments}}}\n}}\n")
+                formatdoc! {r#"
+                    #- {path}main.tf
+                    terraform {{
+                    backend "s3" {{
+                    {arguments}}}
+                    }}
+                "#}
             }
         };
         text.extend(
@@ -91,16 +98,27 @@ fn backend_files_are_recognised_by_their_content() {
         &["net { backend_files = [env/*/x.ini] var_files = [env/*/values.tfvars] }"],
     );
     check(
-        "net/
-         net/prod.json.example: bucket key
-         net/prod.tfvars: bucket key size
-         net/azure.hcl: storage_account_name container_name key
-         net/region.hcl: region
-         #- net/broken.hcl\nbucket = \"b\"\nkey = \"\n#- net/computed.hcl\nbucket = var.b\nkey = \"k\"\n",
+        indoc! {r#"
+            net/
+                     net/prod.json.example: bucket key
+                     net/prod.tfvars: bucket key size
+                     net/azure.hcl: storage_account_name container_name key
+                     net/region.hcl: region
+                     #- net/broken.hcl
+            bucket = "b"
+            key = "
+            #- net/computed.hcl
+            bucket = var.b
+            key = "k"
+        "#},
         &[&format!("net? {NO_FILE}")],
     );
     check(
-        "net/\n#- net/state.json\n{\"bucket\": \"b\", \"key\": \"k\"}\n",
+        indoc! {r#"
+            net/
+            #- net/state.json
+            {"bucket": "b", "key": "k"}
+        "#},
         &["net { backend_files = [state.json] }"],
     );
 }
@@ -143,8 +161,13 @@ fn shared_files_above_the_stack_count() {
         ],
     );
     check(
-        "live/net/\nlive/web/\nlive/state.hcl: bucket
-         live/net/dev.conf: key\nlive/net/prod.conf: key\nlive/web/prod.conf: key",
+        indoc! {"
+            live/net/
+            live/web/
+            live/state.hcl: bucket
+                     live/net/dev.conf: key
+            live/net/prod.conf: key
+            live/web/prod.conf: key"},
         &["live/* { backend_files = [../state.hcl, *.conf] }"],
     );
 }
@@ -171,9 +194,14 @@ fn a_shared_file_with_a_key_belongs_to_one_directory() {
 #[test]
 fn the_path_of_a_stack_can_name_its_environment() {
     check(
-        "dev/net/ key var.size\nprod/net/ key var.size\ntest/net/ key
-         config/dev.hcl: bucket\nconfig/prod.hcl: bucket
-         values/dev.tfvars: size\nvalues/prod.tfvars: size",
+        indoc! {"
+            dev/net/ key var.size
+            prod/net/ key var.size
+            test/net/ key
+                     config/dev.hcl: bucket
+            config/prod.hcl: bucket
+                     values/dev.tfvars: size
+            values/prod.tfvars: size"},
         &[
             "dev/net { backend_files = [../../config/dev.hcl] var_files = \
              [../../values/dev.tfvars] }",
@@ -188,16 +216,28 @@ fn the_path_of_a_stack_can_name_its_environment() {
 #[test]
 fn shared_files_of_other_stacks_stay_apart() {
     check(
-        "net/ key var.size\nweb/ key var.size\nconfig/dev.hcl: bucket\nconfig/prod.hcl: bucket
-         values/prod/net.tfvars: size\nvalues/prod/web.tfvars: size",
+        indoc! {"
+            net/ key var.size
+            web/ key var.size
+            config/dev.hcl: bucket
+            config/prod.hcl: bucket
+                     values/prod/net.tfvars: size
+            values/prod/web.tfvars: size"},
         &[
             "net { backend_files = [../config/*.hcl] var_files = [../values/*/net.tfvars] }",
             "web { backend_files = [../config/*.hcl] var_files = [../values/*/web.tfvars] }",
         ],
     );
     check(
-        "eu/net/\neu/one.hcl: bucket\neu/net/dev.conf: key\neu/net/prod.conf: key
-         us/net/\nus/two.hcl: bucket\nus/net/dev.conf: key\nus/net/prod.conf: key",
+        indoc! {"
+            eu/net/
+            eu/one.hcl: bucket
+            eu/net/dev.conf: key
+            eu/net/prod.conf: key
+                     us/net/
+            us/two.hcl: bucket
+            us/net/dev.conf: key
+            us/net/prod.conf: key"},
         &[
             "eu/net { backend_files = [../one.hcl, *.conf] }",
             "us/net { backend_files = [../two.hcl, *.conf] }",
@@ -232,8 +272,14 @@ fn unclear_files_become_questions() {
         "net/\nnet/a/eu/b.hcl: bucket key\nnet/b/us/b.hcl: bucket key",
         &["net? It's unclear which of these backend files belong together: a/eu/b.hcl, b/us/b.hcl"],
     );
-    let net = "net/ var.size\nnet/prod.tfbackend: bucket key\nnet/pre-prod.tfbackend: bucket key
-               net/prod.tfvars: size\nnet/pre-prod.tfvars: size\nnet/terraform.tfvars: size\n";
+    let net = indoc! {"
+        net/ var.size
+        net/prod.tfbackend: bucket key
+        net/pre-prod.tfbackend: bucket key
+                       net/prod.tfvars: size
+        net/pre-prod.tfvars: size
+        net/terraform.tfvars: size
+    "};
     check(
         &format!("{net}net/common.tfvars: size"),
         &["net { var_files = [common.tfvars, *.tfvars] }"],
@@ -285,7 +331,12 @@ fn few_labels_select_the_right_directories() {
 
 #[test]
 fn settings_and_comments_stay() {
-    let files = "live/a/\nlive/a/x.hcl: bucket key\nlive/b/ bucket key\n#- gantrycd.hcl\n";
+    let files = indoc! {"
+        live/a/
+        live/a/x.hcl: bucket key
+        live/b/ bucket key
+        #- gantrycd.hcl
+    "};
     let key = "  backend_files = [\"x.hcl\"]\n";
     let text = check(
         &format!("{files}# first\nstack \"live/a\" {{ tool = \"tofu\" }} # last\n"),
@@ -293,10 +344,18 @@ fn settings_and_comments_stay() {
     );
     assert_eq!(
         text,
-        format!("# first\nstack \"live/a\" {{\n  tool = \"tofu\"\n{key}}} # last\n")
+        formatdoc! {r#"
+            # first
+            stack "live/a" {{
+              tool = "tofu"
+            {key}}} # last
+        "#}
     );
 
-    let (old, body) = ("stack \"live/*\" {", "\n  # why\n  variables = { a = 1 }\n");
+    let (old, body) = (
+        r#"stack "live/*" {"#,
+        "\n  # why\n  variables = { a = 1 }\n",
+    );
     let text = check(
         &format!("{files}{old}{body}}}\n"),
         &["live/a { # why variables = { a = 1 } backend_files = [x.hcl] }"],
@@ -322,29 +381,36 @@ fn settings_and_comments_stay() {
 #[test]
 fn atlantis_names_files_workspaces_and_the_tool() {
     check(
-        "net/ var.size\nweb/ bucket key var.size\napi/ bucket key var.size
-         states/one.hcl: bucket key\nstates/two.hcl: bucket key
-         values/one.txt: size\nvalues/two.txt: size
-         web/env/blue.tfvars: size\nweb/env/green.tfvars: size\napi/large.tfvars: size
-#- atlantis.yaml
-version: 3
-projects:
-- { dir: net, name: one, workflow: named }
-- { dir: net, name: two, workflow: named }
-- { dir: web, workspace: blue }
-- { dir: web, workspace: green }
-- { dir: api, workflow: large, terraform_distribution: opentofu }
-workflows:
-  named:
-    plan:
-      steps:
-      - run: terraform init -backend-config ../states/${PROJECT_NAME}.hcl -backend-config=a=b
-      - plan:
-          extra_args: [-var-file, ../values/$PROJECT_NAME.txt]
-  large:
-    plan:
-      steps: [init, { plan: { extra_args: [--var-file=large.tfvars] } }]
-",
+        indoc! {"
+            net/ var.size
+            web/ bucket key var.size
+            api/ bucket key var.size
+                     states/one.hcl: bucket key
+            states/two.hcl: bucket key
+                     values/one.txt: size
+            values/two.txt: size
+                     web/env/blue.tfvars: size
+            web/env/green.tfvars: size
+            api/large.tfvars: size
+            #- atlantis.yaml
+            version: 3
+            projects:
+            - { dir: net, name: one, workflow: named }
+            - { dir: net, name: two, workflow: named }
+            - { dir: web, workspace: blue }
+            - { dir: web, workspace: green }
+            - { dir: api, workflow: large, terraform_distribution: opentofu }
+            workflows:
+              named:
+                plan:
+                  steps:
+                  - run: terraform init -backend-config ../states/${PROJECT_NAME}.hcl -backend-config=a=b
+                  - plan:
+                      extra_args: [-var-file, ../values/$PROJECT_NAME.txt]
+              large:
+                plan:
+                  steps: [init, { plan: { extra_args: [--var-file=large.tfvars] } }]
+        "},
         &[
             "web { workspaces = [blue, green] var_files = [env/*.tfvars] }",
             "net { backend_files = [../states/*.hcl] var_files = [../values/*.txt] }",
@@ -352,19 +418,25 @@ workflows:
         ],
     );
     check(
-        "api/ bucket key var.size\napi/large.tfvars: size
-#- atlantis.yaml
-defaults: &defaults { dir: other, workflow: large, terraform_distribution: opentofu }
-projects:
-- { dir: api, <<: *defaults }
-workflows:
-  base: &base { plan: { steps: [{ plan: { extra_args: [--var-file=large.tfvars] } }] } }
-  large: { <<: [*base] }
-",
+        indoc! {"
+            api/ bucket key var.size
+            api/large.tfvars: size
+            #- atlantis.yaml
+            defaults: &defaults { dir: other, workflow: large, terraform_distribution: opentofu }
+            projects:
+            - { dir: api, <<: *defaults }
+            workflows:
+              base: &base { plan: { steps: [{ plan: { extra_args: [--var-file=large.tfvars] } }] } }
+              large: { <<: [*base] }
+        "},
         &["api { tool = tofu var_files = [large.tfvars] }"],
     );
     check(
-        "net/ bucket key\n#- atlantis.yaml\nprojects: [\n",
+        indoc! {"
+            net/ bucket key
+            #- atlantis.yaml
+            projects: [
+        "},
         &["atlantis.yaml? The Atlantis projects couldn't be read: this is not valid YAML"],
     );
 }
@@ -372,21 +444,25 @@ workflows:
 #[test]
 fn a_workflow_pairs_files_with_other_names() {
     check(
-        "net/ var.size\nweb/ bucket key
-         states/dev.hcl: bucket key\nstates/prod.hcl: bucket key
-         net/small.tfvars: size\nnet/large.tfvars: size
-#- .github/workflows/apply.yml
-on: push
-jobs:
-  apply:
-    strategy:
-      matrix:
-        include: [{ env: dev, size: small }, { env: prod, size: large }]
-    defaults: { run: { working-directory: net } }
-    steps:
-    - run: terraform init -backend-config=../states/${{ matrix.env }}.hcl
-    - run: terraform apply -var-file=${{ matrix.size }}.tfvars
-",
+        indoc! {"
+            net/ var.size
+            web/ bucket key
+                     states/dev.hcl: bucket key
+            states/prod.hcl: bucket key
+                     net/small.tfvars: size
+            net/large.tfvars: size
+            #- .github/workflows/apply.yml
+            on: push
+            jobs:
+              apply:
+                strategy:
+                  matrix:
+                    include: [{ env: dev, size: small }, { env: prod, size: large }]
+                defaults: { run: { working-directory: net } }
+                steps:
+                - run: terraform init -backend-config=../states/${{ matrix.env }}.hcl
+                - run: terraform apply -var-file=${{ matrix.size }}.tfvars
+        "},
         &[
             "net { backend_files = [../states/*.hcl] }",
             "net@dev { var_files = [small.tfvars] }",
@@ -398,8 +474,10 @@ jobs:
 #[test]
 fn a_complete_backend_gets_variable_files_too() {
     check(
-        "live/account/ key\nlive/review/ bucket key var.bucket\nlive/tfvars/backends/live.tfvars: \
-         bucket",
+        indoc! {"
+            live/account/ key
+            live/review/ bucket key var.bucket
+            live/tfvars/backends/live.tfvars: bucket"},
         &[
             "live/review { var_files = [../tfvars/backends/live.tfvars] }",
             "live/account { backend_files = [../tfvars/backends/live.tfvars] }",
@@ -437,7 +515,10 @@ fn a_complete_backend_gets_variable_files_too() {
 
 #[test]
 fn new_keys_join_a_block_that_has_only_scopes() {
-    let settings = "#- gantrycd.hcl\nstack \"net\" { scopes = { aws = \"x\" } }\n";
+    let settings = indoc! {r#"
+        #- gantrycd.hcl
+        stack "net" { scopes = { aws = "x" } }
+    "#};
     let text = check(
         &format!("net/\nnet/state.conf: bucket key\n{settings}"),
         &["net { backend_files = [state.conf] }"],
@@ -451,8 +532,13 @@ fn new_keys_join_a_block_that_has_only_scopes() {
 #[test]
 fn an_unrelated_file_does_not_stop_a_clear_guess() {
     check(
-        "net/\nnet/dev.hcl: bucket key\nnet/prod.hcl: bucket key\n#- net/.terraform.lock.hcl\n#- \
-         net/.tflint.hcl\n",
+        indoc! {"
+            net/
+            net/dev.hcl: bucket key
+            net/prod.hcl: bucket key
+            #- net/.terraform.lock.hcl
+            #- net/.tflint.hcl
+        "},
         &["net { backend_files = [*.hcl] }"],
     );
     let files = "live/net/ var.size

@@ -10,21 +10,23 @@ use std::{fs, panic};
 use gantrycd_support::example::Example;
 use gantrycd_support::programs::Tool;
 use gantrycd_support::{packed, terraform};
+use indoc::indoc;
 use serde_json::Value as Json;
 
 use self::processes::{RunningServer, package_directory};
 use crate::tools::servers::scenario::{self, Recording, Scenario, Verdict, elements, with_port};
 
-const CHART: &str = "#- chart/Chart.yaml
-{apiVersion: v2, name: demo, version: 0.1.0}
-#- chart/templates/settings.yaml
-apiVersion: v1
-kind: ConfigMap
-metadata:
-  name: {{ .Release.Name }}
-data:
-  team: {{ .Values.team | quote }}
-";
+const CHART: &str = indoc! {"
+    #- chart/Chart.yaml
+    {apiVersion: v2, name: demo, version: 0.1.0}
+    #- chart/templates/settings.yaml
+    apiVersion: v1
+    kind: ConfigMap
+    metadata:
+      name: {{ .Release.Name }}
+    data:
+      team: {{ .Values.team | quote }}
+"};
 
 /// Error messages, by the address of the resource.
 type ResourceErrors = BTreeMap<String, String>;

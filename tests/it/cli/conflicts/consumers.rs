@@ -1,6 +1,8 @@
 //! Tests that baselines and `allow` comments track each consumer affected by a conflict, so that
 //! suppressing one doesn't hide the others.
 
+use indoc::{formatdoc, indoc};
+
 use super::*;
 
 const NONE: [&str; 0] = [];
@@ -62,12 +64,24 @@ fn comments_allow_the_harm_only_if_each_victim_has_one() {
     assert_eq!(reported(&workspace, &[]), NONE);
 }
 
-const BACKEND: &str = "terraform {\n  backend \"s3\" {\n    bucket = \"states\"\n    key = \
-                       \"a\"\n    region = \"eu-west-1\"\n  }\n}\n";
+const BACKEND: &str = indoc! {r#"
+    terraform {
+      backend "s3" {
+        bucket = "states"
+        key = "a"
+        region = "eu-west-1"
+      }
+    }
+"#};
 
 fn topics(names: &[&str]) -> String {
-    let block =
-        |name| format!("resource \"aws_sns_topic\" \"{name}\" {{\n  name = \"{name}\"\n}}\n");
+    let block = |name| {
+        formatdoc! {r#"
+            resource "aws_sns_topic" "{name}" {{
+              name = "{name}"
+            }}
+        "#}
+    };
     BACKEND.to_owned() + &String::from_iter(names.iter().map(block))
 }
 
@@ -113,7 +127,11 @@ fn an_older_baseline_says_that_it_may_hide_victims() {
 /// Each stack has a notification for one bucket. Newer states record its Terraform identity.
 fn write_notifications(workspace: &Example, stacks: &[(&str, bool)]) {
     for (stack, has_identity) in stacks {
-        let code = "resource \"aws_s3_bucket_notification\" \"n\" {\n  bucket = \"logs\"\n}\n";
+        let code = indoc! {r#"
+            resource "aws_s3_bucket_notification" "n" {
+              bucket = "logs"
+            }
+        "#};
         let attributes = json!({ "id": "logs", "bucket": "logs", "region": "eu-west-1" });
         let mut row = resource("aws_s3_bucket_notification.n", attributes);
         if *has_identity {

@@ -1,15 +1,25 @@
 //! Tests that a path argument selects stacks, whose findings are reported even if the block is
 //! outside that path, for example in a shared module.
 
+use indoc::{formatdoc, indoc};
+
 use super::*;
 
-const MODULE: &str =
-    "variable \"name\" {}\nresource \"aws_sns_topic\" \"t\" {\n  name = var.name\n}\n";
+const MODULE: &str = indoc! {r#"
+    variable "name" {}
+    resource "aws_sns_topic" "t" {
+      name = var.name
+    }
+"#};
 const NONE: [&str; 0] = [];
 
 fn call_module(workspace: &Example, stack: &str, recorded: &str, planned: &str) {
-    let call =
-        format!("module \"m\" {{\n  source = \"../../modules/m\"\n  name = \"{planned}\"\n}}\n");
+    let call = formatdoc! {r#"
+        module "m" {{
+          source = "../../modules/m"
+          name = "{planned}"
+        }}
+    "#};
     let row = topic("module.m.aws_sns_topic.t", recorded);
     workspace.write("modules/m/main.tf", MODULE);
     write_with_state(workspace, stack, &call, &[row]);
@@ -51,8 +61,14 @@ fn a_unit_answers_for_its_harm_in_its_source() {
         &[topic("aws_sns_topic.t", "pages")],
     );
     workspace.remove("live/a/main.tf");
-    let unit =
-        "terraform {\n  source = \"../../modules/m\"\n}\ninputs = {\n  name = \"other\"\n}\n";
+    let unit = indoc! {r#"
+        terraform {
+          source = "../../modules/m"
+        }
+        inputs = {
+          name = "other"
+        }
+    "#};
     workspace.write("live/a/terragrunt.hcl", unit);
     write_reader(&workspace, "live/b");
     for path in ["live/a", "live/a/terragrunt.hcl"] {
@@ -93,7 +109,11 @@ fn each_stack_of_a_shared_block_answers_for_its_duplicate() {
     call_module(&workspace, "live/b", "pages", "pages");
     call_module(&workspace, "live/c", "own", "own");
     // Its block is in a module that is not installed.
-    let call = "module \"m\" {\n  source = \"acme/topic/aws\"\n}\n";
+    let call = indoc! {r#"
+        module "m" {
+          source = "acme/topic/aws"
+        }
+    "#};
     write_with_state(
         &workspace,
         "live/d",
@@ -114,10 +134,13 @@ fn each_stack_of_a_shared_block_answers_for_its_duplicate() {
 fn a_new_entry_answers_for_the_list_that_removes_it() {
     let workspace = workspace();
     let arn = "arn:aws:iam::111122223333:policy/read";
-    let list = format!(
-        "resource \"aws_iam_policy_attachment\" \"all\" {{\n  name = \"all\"\n  roles = [\"a\"]\n  \
-         policy_arn = \"{arn}\"\n}}\n"
-    );
+    let list = formatdoc! {r#"
+        resource "aws_iam_policy_attachment" "all" {{
+          name = "all"
+          roles = ["a"]
+          policy_arn = "{arn}"
+        }}
+    "#};
     let attributes = json!({ "id": "all", "name": "all", "policy_arn": arn, "roles": ["a"] });
     let row = resource("aws_iam_policy_attachment.all", attributes);
     write_with_state(
@@ -126,10 +149,12 @@ fn a_new_entry_answers_for_the_list_that_removes_it() {
         &list,
         &[row, topic("aws_sns_topic.t", "a")],
     );
-    let entry = format!(
-        "resource \"aws_iam_role_policy_attachment\" \"b\" {{\n  role = \"b\"\n  policy_arn = \
-         \"{arn}\"\n}}\n"
-    );
+    let entry = formatdoc! {r#"
+        resource "aws_iam_role_policy_attachment" "b" {{
+          role = "b"
+          policy_arn = "{arn}"
+        }}
+    "#};
     let mut rows = vec![topic("aws_sns_topic.t", "b")];
     write_with_state(&workspace, "b", &entry, &rows);
     assert_eq!(reported(&workspace, &["b"]), ["a exclusive-list"]);
@@ -144,13 +169,23 @@ fn a_new_entry_answers_for_the_list_that_removes_it() {
 #[test]
 fn other_findings_of_a_module_count_only_for_their_stacks() {
     let workspace = workspace();
-    let module = "variable \"realm\" {}\nresource \"aws_sns_topic\" \"t\" {\n  tags = {\n    \
-                  \"gantrycd:resource-identity\" = null\n    \"gantrycd:resource-identity-realm\" \
-                  = \"a${var.realm}\"\n  }\n}\n";
+    let module = indoc! {r#"
+        variable "realm" {}
+        resource "aws_sns_topic" "t" {
+          tags = {
+            "gantrycd:resource-identity" = null
+            "gantrycd:resource-identity-realm" = "a${var.realm}"
+          }
+        }
+    "#};
     workspace.write("modules/m/main.tf", module);
     for (stack, realm) in [("a", "b"), ("b", " b")] {
-        let call =
-            format!("module \"m\" {{\n  source = \"../modules/m\"\n  realm = \"{realm}\"\n}}\n");
+        let call = formatdoc! {r#"
+            module "m" {{
+              source = "../modules/m"
+              realm = "{realm}"
+            }}
+        "#};
         write_with_state(&workspace, stack, &call, &[]);
     }
     write_with_state(&workspace, "c", "", &[]);
@@ -188,7 +223,11 @@ fn fixes_stay_within_the_paths() {
 #[test]
 fn each_stack_answers_for_a_linked_file() {
     let workspace = workspace();
-    let block = "resource \"aws_sns_topic\" \"t\" {\n  name = \"pages\"\n}\n";
+    let block = indoc! {r#"
+        resource "aws_sns_topic" "t" {
+          name = "pages"
+        }
+    "#};
     workspace.write("shared/topic.tf", block);
     for stack in ["a", "b"] {
         write_with_state(&workspace, stack, "", &[topic("aws_sns_topic.t", "pages")]);

@@ -1,11 +1,23 @@
 //! Tests that the graph and the Markdown summary show the same breaking changes as the findings.
 
+use indoc::indoc;
+
 use super::*;
 use crate::cli::incidents::incidents;
 
-const TOPIC: &str = "resource \"aws_sns_topic\" \"t\" {\n  name = \"pages\"\n}\n";
-const FORGET: &str =
-    "removed {\n  from = aws_sns_topic.t\n  lifecycle {\n    destroy = false\n  }\n}\n";
+const TOPIC: &str = indoc! {r#"
+    resource "aws_sns_topic" "t" {
+      name = "pages"
+    }
+"#};
+const FORGET: &str = indoc! {"
+    removed {
+      from = aws_sns_topic.t
+      lifecycle {
+        destroy = false
+      }
+    }
+"};
 
 fn graph(workspace: &Example, format: &str) -> String {
     run(workspace.root(), &["graph", "--format", format]).out
@@ -46,7 +58,7 @@ fn only_an_apply_that_keeps_the_object_resolves_a_duplicate() {
         );
         let picture = graph(&workspace, "svg");
         assert!(picture.contains("aria-label=\"Next apply: 1 deletion. 2 stacks"));
-        assert!(!picture.contains("class=\"duplicate until-applied\""));
+        assert!(!picture.contains(r#"class="duplicate until-applied""#));
         for format in ["dot", "mermaid"] {
             assert!(graph(&workspace, format).contains("next apply: 1 deletion; 1 known object"));
         }

@@ -1,11 +1,21 @@
 //! Tests for breaking changes whose effect is uncertain. A consumer that can't be evaluated
 //! produces a warning, and one that has already been destroyed produces a note.
 
+use indoc::indoc;
+
 use super::*;
 
-const REMOTE_CALL: &str = "module \"m\" {\n  source = \"org/m/aws\"\n}\n";
-const STATE_READER: &str = "data \"terraform_remote_state\" \"a\" {\n  backend = \"local\"\n  \
-    config = { path = \"../a/terraform.tfstate\" }\n}\n";
+const REMOTE_CALL: &str = indoc! {r#"
+    module "m" {
+      source = "org/m/aws"
+    }
+"#};
+const STATE_READER: &str = indoc! {r#"
+    data "terraform_remote_state" "a" {
+      backend = "local"
+      config = { path = "../a/terraform.tfstate" }
+    }
+"#};
 
 /// The options for each way to check `a`.
 const RUNS: [&[&str]; 4] = [
@@ -87,7 +97,11 @@ fn a_reader_in_a_unit_that_is_not_downloaded_gives_a_warning() {
     let workspace = deleted_topic();
     write_reader(&workspace, "b");
     workspace.remove("b/main.tf");
-    let unit = "terraform {\n  source = \"git::https://git.example/m.git?ref=v1\"\n}\n";
+    let unit = indoc! {r#"
+        terraform {
+          source = "git::https://git.example/m.git?ref=v1"
+        }
+    "#};
     workspace.write("b/terragrunt.hcl", unit);
     assert_reported(
         &workspace,
@@ -99,7 +113,11 @@ fn a_reader_in_a_unit_that_is_not_downloaded_gives_a_warning() {
 #[test]
 fn a_read_of_an_output_in_broken_text_gives_a_warning() {
     let workspace = deleted_topic();
-    let broken = "locals {\n  a = data.terraform_remote_state.a.outputs.old +\n}\n";
+    let broken = indoc! {"
+        locals {
+          a = data.terraform_remote_state.a.outputs.old +
+        }
+    "};
     let own = topic("aws_sns_topic.own", "own");
     write_with_state(&workspace, "b", &[STATE_READER, broken].concat(), &[own]);
     assert_reported(&workspace, "warning", "`b/main.tf` has a syntax error");
@@ -125,7 +143,11 @@ fn a_teardown_in_the_right_order_passes() {
     let by_id = READER.replace("name = \"", "arn = \"arn:aws:sns:eu-west-1:111122223333:");
     let by_output = [
         STATE_READER,
-        "locals {\n  a = data.terraform_remote_state.a.outputs.old\n}\n",
+        indoc! {"
+            locals {
+              a = data.terraform_remote_state.a.outputs.old
+            }
+        "},
     ];
     for code in [by_id, by_output.concat()] {
         let workspace = deleted_topic();
@@ -186,7 +208,11 @@ fn the_text_has_one_report_for_each_missing_output() {
 fn a_comment_in_broken_text_decides_no_finding() {
     for comment in ["", "# provider required_providers"] {
         let workspace = workspace();
-        let code = "resource \"aws_sns_topic\" \"t\" {\n  name = \"other\"\n}\n";
+        let code = indoc! {r#"
+            resource "aws_sns_topic" "t" {
+              name = "other"
+            }
+        "#};
         write_with_state(&workspace, "a", code, &[topic("aws_sns_topic.t", "pages")]);
         workspace.write("a/broken.tf", format!("?? [\n  {comment}\n]\n"));
         write_reader(&workspace, "b");

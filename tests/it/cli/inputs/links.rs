@@ -6,6 +6,8 @@ use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, symlink};
 use std::os::unix::process::CommandExt as _;
 use std::process::Command;
 
+use indoc::formatdoc;
+
 use super::*;
 
 fn link(workspace: &Example, path: &str, target: impl AsRef<std::path::Path>) {
@@ -92,7 +94,11 @@ fn linked_inventories_and_external_states_are_read() {
     let path = outside.path("linked/*.tfstate");
     workspace.write(
         "gantrycd.hcl",
-        format!("states {{\n  external \"x\" {{ path = {path:?} }}\n}}\n"),
+        formatdoc! {r#"
+            states {{
+              external "x" {{ path = {path:?} }}
+            }}
+        "#},
     );
     assert_eq!(stack_names(&workspace), ["a", "b", "x:b"]);
 

@@ -1,17 +1,20 @@
 //! Tests for reading our own files, such as settings and baselines, when they are damaged or saved
 //! with Windows encodings and line endings.
 
+use indoc::indoc;
+
 use super::*;
 
-const MULTI_LINE_REALM: &str = r#"resource "aws_vpc" "v" {
-  tags = {
-    "gantrycd:resource-identity-realm" = join("/", [
-      "a",
-      "b",
-    ])
-  }
-}
-"#;
+const MULTI_LINE_REALM: &str = indoc! {r#"
+    resource "aws_vpc" "v" {
+      tags = {
+        "gantrycd:resource-identity-realm" = join("/", [
+          "a",
+          "b",
+        ])
+      }
+    }
+"#};
 
 #[test]
 fn settings_may_be_utf16() {

@@ -3,6 +3,8 @@
 
 use std::fs::File;
 
+use indoc::indoc;
+
 use super::*;
 use crate::cli::binary;
 
@@ -233,9 +235,20 @@ fn companion_files_of_macos_are_skipped() {
     let workspace = two_stacks();
     workspace.write(
         "gantrycd.hcl",
-        "states {\n  external \"x\" { path = \"c/*\" }\n}\n",
+        indoc! {r#"
+            states {
+              external "x" { path = "c/*" }
+            }
+        "#},
     );
-    workspace.write("b/backend.tf", "terraform {\n  backend \"s3\" {}\n}\n");
+    workspace.write(
+        "b/backend.tf",
+        indoc! {r#"
+            terraform {
+              backend "s3" {}
+            }
+        "#},
+    );
     workspace.write("b/prod.tfbackend", "key = \"prod\"\n");
     for file in [
         "b/._terraform.tfstate",

@@ -1,6 +1,7 @@
 //! Tests each kind of planned change, using small synthetic plans in the same format as real ones.
 
 use gantrycd_support::example::Example;
+use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
 
 use super::{assert_hidden, case, edit_plan, findings, harms, run_with_plan};
@@ -160,19 +161,31 @@ fn an_ignore_comment_counts_unless_the_plan_removes_the_object() {
 #[test]
 fn a_new_object_needs_the_account_and_the_realm_of_its_provider() {
     let allowed = "allowed_account_ids = [var.account]";
-    let realm = format!("{allowed}\ndefault_tags {{\ntags = {{ {REALM:?} = \"lab\" }}\n}}");
+    let realm = formatdoc! {r#"
+        {allowed}
+        default_tags {{
+        tags = {{ {REALM:?} = "lab" }}
+        }}"#};
     for (settings, account, expected, is_compared) in [
         (allowed, "111122223333", "fails", true),
         (allowed, "444455556666", "", true),
         (&realm, "111122223333", "", true),
         (
-            &format!("{allowed}\nendpoints {{\niam = \"https://iam.amazonaws.com\"\n}}"),
+            &formatdoc! {r#"
+                {allowed}
+                endpoints {{
+                iam = "https://iam.amazonaws.com"
+                }}"#},
             "111122223333",
             "fails",
             true,
         ),
         (
-            &format!("{allowed}\nendpoints {{\niam = \"https://iam.example.com\"\n}}"),
+            &formatdoc! {r#"
+                {allowed}
+                endpoints {{
+                iam = "https://iam.example.com"
+                }}"#},
             "111122223333",
             "",
             false,
@@ -182,7 +195,12 @@ fn a_new_object_needs_the_account_and_the_realm_of_its_provider() {
         let example = workspace(&user(), creation());
         example.write(
             "live/b/provider.tf",
-            format!("variable \"account\" {{}}\nprovider \"aws\" {{\n{settings}\n}}\n"),
+            formatdoc! {r#"
+                variable "account" {{}}
+                provider "aws" {{
+                {settings}
+                }}
+            "#},
         );
         example.write("live/b/terraform.tfvars", "account = \"111122223333\"\n");
         edit_plan(&example, |plan| {
@@ -196,7 +214,10 @@ fn a_new_object_needs_the_account_and_the_realm_of_its_provider() {
 /// The plan creates the user in `module.m`, with one of two provider configurations.
 fn creation_in_module(source: &str, provider_key: &str) -> Example {
     let example = workspace(&user(), creation());
-    let providers = "provider \"aws\" {}\nprovider \"aws\" { alias = \"other\" }\n";
+    let providers = indoc! {r#"
+        provider "aws" {}
+        provider "aws" { alias = "other" }
+    "#};
     example.write(
         "live/b/main.tf",
         format!("{providers}module \"m\" {{ source = {source:?} }}\n"),
@@ -343,8 +364,14 @@ fn a_reader_breaks_unless_it_finds_the_new_object() {
 #[test]
 fn a_copied_backend_key_fails_without_any_stored_state() {
     let example = workspace(&user(), json!({ "actions": ["delete"] }));
-    let backend =
-        "terraform {\n  backend \"gcs\" {\nbucket = \"shop-states\"\nprefix = \"a\"\n}\n}\n";
+    let backend = indoc! {r#"
+        terraform {
+          backend "gcs" {
+        bucket = "shop-states"
+        prefix = "a"
+        }
+        }
+    "#};
     example.write("live/a/backend.tf", backend);
     example.write(
         "live/b/main.tf",
@@ -365,17 +392,24 @@ fn the_plan_of_a_renamed_directory_meets_no_copy_of_its_own_state() {
         resource("aws_s3_bucket", &json!({ "arn": "arn:aws:s3:::logs" })),
     );
     let backend = |key: &str| {
-        format!("terraform {{\nbackend \"s3\" {{\nbucket = \"states\"\n{key}\n}}\n}}\n")
+        formatdoc! {r#"
+            terraform {{
+            backend "s3" {{
+            bucket = "states"
+            {key}
+            }}
+            }}
+        "#}
     };
     // Either the address or all objects must show that it is one state.
     for (key, stored, exit_code) in [
-        ("key = \"a\"", vec![&user, &bucket], 0),
+        (r#"key = "a""#, vec![&user, &bucket], 0),
         ("", vec![&user], 0),
-        ("key = \"b\"", vec![&user, &bucket], 1),
+        (r#"key = "b""#, vec![&user, &bucket], 1),
     ] {
         let example = workspace(&user, json!({ "actions": ["no-op"] }));
         example.remove("live/a/terraform.tfstate");
-        example.write("live/a/backend.tf", backend("key = \"a\""));
+        example.write("live/a/backend.tf", backend(r#"key = "a""#));
         example.write("live/a/download", state(&stored).to_string());
         let imported = run(
             example.root(),

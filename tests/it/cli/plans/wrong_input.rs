@@ -41,7 +41,7 @@ fn a_wrong_file_gets_its_cause_and_the_right_command() {
             "the plan failed",
         ),
         (
-            &plan.replace("[\"forget\"]", "\"not-a-real-secret\""),
+            &plan.replace(r#"["forget"]"#, "\"not-a-real-secret\""),
             "unexpected content at byte",
         ),
     ] {
@@ -61,8 +61,8 @@ fn only_a_new_minor_version_is_read() {
     let plan = example.read("plan.json");
     for (old, new, code) in [
         ("\"1.2\"", "\"2.0\"", 2),
-        ("[\"forget\"]", "[\"shred\"]", 2),
-        ("\"1.2\"", "\"1.9\",\"new\":[{}]", 0),
+        (r#"["forget"]"#, r#"["shred"]"#, 2),
+        ("\"1.2\"", r#""1.9","new":[{}]"#, 0),
     ] {
         example.write("plan.json", plan.replace(old, new));
         let checked = run_with_plan(&example, "check");

@@ -1,12 +1,18 @@
 //! Tests that an `allow` comment above the underlined line suppresses the problem, both in the
 //! editor and in `check --since`.
 
+use indoc::{formatdoc, indoc};
+
 use super::deployed::{NETWORK, SEARCH, WARNING};
 use super::early_apply::{topic, with_applied_reader};
 use super::*;
 
 const ALLOW: &str = "# gantrycd-ls: allow breaks-reader\n";
-const OUTPUT: &str = "output \"id\" {\n  value = \"x\"\n}\n";
+const OUTPUT: &str = indoc! {r#"
+    output "id" {
+      value = "x"
+    }
+"#};
 
 /// Types the comment above the first problem of a file.
 #[track_caller]
@@ -37,18 +43,24 @@ fn with_argument(argument: &str) -> String {
 }
 
 fn call(argument: &str) -> String {
-    format!("module \"m\" {{\n  source = \"../m\"\n  {argument}\n}}\n")
+    formatdoc! {r#"
+        module "m" {{
+          source = "../m"
+          {argument}
+        }}
+    "#}
 }
 
 #[test]
 fn the_comment_works_for_each_kind_of_edit() {
-    let keys = with_argument("for_each = toset([\"sales\"])").replace("= \"sales\"", "= each.key");
+    let keys =
+        with_argument(r#"for_each = toset(["sales"])"#).replace(r#"= "sales""#, "= each.key");
     let map = OUTPUT.replace("\"x\"", "{ x = 1 }");
     for (owner, reader, old, new) in [
         (&*with_argument("count = 1"), READER, "= 1", "= 0"),
         (&call("count = 1"), READER, "= 1", "= 0"),
         (&keys, READER, "[\"sales", "[\"orders"),
-        (NETWORK, SEARCH, "Tier = \"db\"", "Tier = \"data\""),
+        (NETWORK, SEARCH, r#"Tier = "db""#, r#"Tier = "data""#),
         (
             &map,
             &remote_state("a").replace("outputs.id", "outputs.id.x"),
@@ -88,17 +100,21 @@ fn the_comment_works_for_a_typed_copy_with_an_unknown_scope() {
 
 #[test]
 fn a_comment_and_a_baseline_outlast_the_apply_but_accept_no_other_edit() {
-    let named = |name: &str| TOPIC.replace("= \"sales\"", &format!("= {name}"));
+    let named = |name: &str| TOPIC.replace(r#"= "sales""#, &format!("= {name}"));
     let with_variable = named("var.n") + "variable \"n\" {}\n";
     for (owner, file, text) in [
         ("", "a/topic.tf", TOPIC),
         (
             &named("local.n"),
             "a/locals.tf",
-            "locals {\n  n = \"sales\"\n}\n",
+            indoc! {r#"
+                locals {
+                  n = "sales"
+                }
+            "#},
         ),
         (&with_variable, "a/terraform.tfvars", "n = \"sales\"\n"),
-        ("", "a/call.tf", &call("n = \"sales\"")),
+        ("", "a/call.tf", &call(r#"n = "sales""#)),
     ] {
         let repository = Repository::new(&[("a", owner), ("b", READER)]);
         let mut address = "aws_sns_topic.sales";
@@ -107,13 +123,20 @@ fn a_comment_and_a_baseline_outlast_the_apply_but_accept_no_other_edit() {
             address = "module.m.aws_sns_topic.sales";
         }
         repository.write(file, text);
-        repository.write("a/other.tf", "locals {\n  other = 1\n}\n");
+        repository.write(
+            "a/other.tf",
+            indoc! {"
+                locals {
+                  other = 1
+                }
+            "},
+        );
         repository.commit();
         let apply = |name| repository.import_state("a", &[(address, topic(name))]);
         apply("sales");
         repository.import_state("b", &[("data.aws_sns_topic.sales", topic("sales"))]);
         repository.run("check --write-baseline empty.json");
-        repository.edit(file, "= \"sales\"", "= \"orders\"");
+        repository.edit(file, r#"= "sales""#, r#"= "orders""#);
         repository.edit("a/other.tf", "  other = 1", &format!("{ALLOW}  other = 2"));
         repository.run("check --write-baseline known.json");
 
@@ -144,7 +167,9 @@ fn a_comment_at_each_reader_accepts_a_deleted_output() {
         ("c", &remote_state("a")),
     ]);
     repository.write("a/main.tf", "\n");
-    let comment = "# gantrycd-ls: allow breaks-reader, missing-output\noutput \"";
+    let comment = indoc! {r#"
+        # gantrycd-ls: allow breaks-reader, missing-output
+        output ""#};
     repository.edit("b/main.tf", "output \"", comment);
     assert_eq!(
         repository.new_findings(),

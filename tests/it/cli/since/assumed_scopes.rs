@@ -1,6 +1,8 @@
 //! Tests for stacks that are assumed to share an account because their provider blocks don't name
 //! one but authenticate in the same way.
 
+use indoc::{formatdoc, indoc};
+
 use super::*;
 
 const ASSUMPTION: &str = "assumes that these stacks use the same account";
@@ -19,24 +21,32 @@ fn with_profiles(stacks: &[(&str, &str, &str)]) -> Repository {
 /// Pairs of an owner and a consumer that breaks if the owner replaces `shop-x`.
 fn list_uses() -> Vec<[String; 2]> {
     let lookup = |kind: &str, body: &str| {
-        ["resource", "data"].map(|mode| format!("{mode} \"{kind}\" \"x\" {{\n  {body}\n}}\n"))
+        ["resource", "data"].map(|mode| {
+            formatdoc! {r#"
+                {mode} "{kind}" "x" {{
+                  {body}
+                }}
+            "#}
+        })
     };
-    let by_name = |kind| lookup(kind, "name = \"shop-x\"");
+    let by_name = |kind| lookup(kind, r#"name = "shop-x""#);
     let [role, _] = by_name("aws_iam_role");
     let [group, _] = by_name("aws_security_group");
-    let parameter = r#"resource "aws_ssm_parameter" "p" {
-  name  = "/shop/group"
-  type  = "String"
-  value = aws_security_group.x.id
-}
-"#;
-    let balancer = r#"data "aws_ssm_parameter" "p" { name = "/shop/group" }
-resource "aws_lb" "b" { security_groups = [data.aws_ssm_parameter.p.value] }
-"#;
+    let parameter = indoc! {r#"
+        resource "aws_ssm_parameter" "p" {
+          name  = "/shop/group"
+          type  = "String"
+          value = aws_security_group.x.id
+        }
+    "#};
+    let balancer = indoc! {r#"
+        data "aws_ssm_parameter" "p" { name = "/shop/group" }
+        resource "aws_lb" "b" { security_groups = [data.aws_ssm_parameter.p.value] }
+    "#};
     vec![
         by_name("aws_sns_topic"),
         by_name("aws_secretsmanager_secret"),
-        lookup("aws_vpc", "tags = { Name = \"shop-x\" }"),
+        lookup("aws_vpc", r#"tags = { Name = "shop-x" }"#),
         [
             role,
             "resource \"aws_iam_instance_profile\" \"p\" { role = \"shop-x\" }\n".to_owned(),
@@ -93,7 +103,12 @@ fn nothing_is_assumed_for_another_login_or_a_second_owner() {
 
 #[test]
 fn an_alias_that_all_environments_share_does_not_join_them() {
-    let alias = "provider \"aws\" {\n  alias   = \"dns\"\n  profile = \"dns\"\n}\n";
+    let alias = indoc! {r#"
+        provider "aws" {
+          alias   = "dns"
+          profile = "dns"
+        }
+    "#};
     let [owner, consumer] = &[TOPIC, READER].map(|code| format!("{alias}{code}"));
     let repository = with_profiles(&[
         ("prod/a", "prod", owner),
@@ -111,9 +126,10 @@ fn an_alias_that_all_environments_share_does_not_join_them() {
 
 #[test]
 fn an_assumed_account_proves_no_duplicate() {
-    let shared = r#"resource "aws_sqs_queue" "q" { name = "jobs" }
-resource "aws_iam_account_password_policy" "p" {}
-"#;
+    let shared = indoc! {r#"
+        resource "aws_sqs_queue" "q" { name = "jobs" }
+        resource "aws_iam_account_password_policy" "p" {}
+    "#};
     let repository = with_profiles(&[
         ("a", "prod", TOPIC),
         ("b", "prod", &format!("{READER}{shared}")),
@@ -184,8 +200,12 @@ fn naming_the_account_in_the_same_change_replaces_nothing() {
 
 #[test]
 fn the_state_of_the_consumer_keeps_the_warning_about_a_recreated_table() {
-    let table =
-        "resource \"aws_dynamodb_table\" \"t\" {\n  name = \"orders\"\n  hash_key = \"id\"\n}\n";
+    let table = indoc! {r#"
+        resource "aws_dynamodb_table" "t" {
+          name = "orders"
+          hash_key = "id"
+        }
+    "#};
     let lookup = "data \"aws_dynamodb_table\" \"t\" { name = \"orders\" }\n";
     let repository = with_profiles(&[("a", "prod", table), ("b", "prod", lookup)]);
     repository.edit("a/main.tf", "\"id\"", "\"key\"");
@@ -232,7 +252,12 @@ fn a_copy_in_another_environment_does_not_hide_an_applied_edit() {
 
 #[test]
 fn a_parameter_with_unmatched_readers_is_listed_as_not_checked() {
-    let owner = "resource \"aws_ssm_parameter\" \"p\" {\n  name = \"/db\"\n  value = \"old\"\n}\n";
+    let owner = indoc! {r#"
+        resource "aws_ssm_parameter" "p" {
+          name = "/db"
+          value = "old"
+        }
+    "#};
     let reader = "data \"aws_ssm_parameter\" \"p\" { name = \"/db\" }\n";
     for unknown in [&[][..], &["a"], &["b"]] {
         let repository = Repository::new(&[("a", owner), ("b", reader)]);
@@ -253,11 +278,12 @@ fn a_parameter_with_unmatched_readers_is_listed_as_not_checked() {
 #[test]
 fn a_resource_group_names_the_assumed_subscription() {
     let group = "resource \"azurerm_resource_group\" \"g\" { name = \"shop-shared\" }\n";
-    let identity = r#"resource "azurerm_user_assigned_identity" "i" {
-  name                = "api"
-  resource_group_name = "shop-shared"
-}
-"#;
+    let identity = indoc! {r#"
+        resource "azurerm_user_assigned_identity" "i" {
+          name                = "api"
+          resource_group_name = "shop-shared"
+        }
+    "#};
     let repository = Repository::new(&[("a", group), ("b", identity)]);
     repository.write("a/main.tf", "");
     assert_says(

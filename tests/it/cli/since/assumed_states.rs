@@ -1,10 +1,16 @@
 //! Tests for assumed state, where the configuration at the base revision substitutes for state that
 //! isn't available.
 
+use indoc::{formatdoc, indoc};
+
 use super::*;
 
 const BREAKS: [&str; 1] = ["warning breaks-reader events"];
-const OUTPUT: &str = "output \"id\" {\n  value = 1\n}\n";
+const OUTPUT: &str = indoc! {r#"
+    output "id" {
+      value = 1
+    }
+"#};
 
 fn with_reader(events: &str) -> Repository {
     Repository::new(&[("events", events), ("orders", READER), ("other", BUCKET)])
@@ -12,7 +18,7 @@ fn with_reader(events: &str) -> Repository {
 
 #[test]
 fn a_deleted_or_renamed_topic_breaks_its_reader() {
-    let renamed = TOPIC.replace("= \"sales\"", "= \"orders\"");
+    let renamed = TOPIC.replace(r#"= "sales""#, r#"= "orders""#);
     for content in ["", &renamed, &TOPIC.replace("{\n", "{\n  count = 0\n")] {
         let repository = with_reader(TOPIC);
         repository.write("events/main.tf", content);
@@ -34,7 +40,7 @@ fn an_ignore_comment_hides_no_removal_in_another_stack() {
         let repository = Repository::new(&[("a", &ignored), ("b", before)]);
         repository.write("b/main.tf", format!("{before}{OUTPUT}"));
         assert_eq!(repository.new_findings(), NOTHING);
-        for after in ["", &before.replace("= \"sales\"", "= \"orders\"")] {
+        for after in ["", &before.replace(r#"= "sales""#, r#"= "orders""#)] {
             repository.write("b/main.tf", after);
             assert_eq!(
                 repository.new_findings(),
@@ -48,14 +54,25 @@ fn an_ignore_comment_hides_no_removal_in_another_stack() {
 #[test]
 fn changes_that_keep_the_topic_are_quiet() {
     let other_address = TOPIC.replace("\"sales\" {", "\"new\" {");
-    let moved = "moved {\n  from = aws_sns_topic.sales\n  to = aws_sns_topic.new\n}\n";
-    let forgotten =
-        "removed {\n  from = aws_sns_topic.sales\n  lifecycle {\n    destroy = false\n  }\n}\n";
+    let moved = indoc! {"
+        moved {
+          from = aws_sns_topic.sales
+          to = aws_sns_topic.new
+        }
+    "};
+    let forgotten = indoc! {"
+        removed {
+          from = aws_sns_topic.sales
+          lifecycle {
+            destroy = false
+          }
+        }
+    "};
     let repository = with_reader(TOPIC);
     for content in [
         &(other_address.clone() + moved),
         forgotten,
-        &TOPIC.replace("= \"sales\"", "= data.external.name.result"),
+        &TOPIC.replace(r#"= "sales""#, "= data.external.name.result"),
     ] {
         repository.write("events/main.tf", content);
         assert_eq!(repository.new_findings(), NOTHING, "{content}");
@@ -87,13 +104,13 @@ fn a_reader_in_another_account_or_region_is_not_harmed() {
 
 #[test]
 fn without_a_scope_the_name_must_be_unique_and_the_login_equal() {
-    let account = "allowed_account_ids = [\"111122223333\"]";
+    let account = r#"allowed_account_ids = ["111122223333"]"#;
     for (logins, has_twin, is_found) in [
         (["", ""], false, true),
         ([account, ""], false, true),
         (["", account], false, true),
-        (["profile = \"a\"", "profile = \"a\""], true, true),
-        (["profile = \"a\"", "profile = \"b\""], false, false),
+        ([r#"profile = "a""#, r#"profile = "a""#], true, true),
+        ([r#"profile = "a""#, r#"profile = "b""#], false, false),
         (["", ""], true, false),
     ] {
         let twin = if has_twin { TOPIC } else { "" };
@@ -105,7 +122,7 @@ fn without_a_scope_the_name_must_be_unique_and_the_login_equal() {
             repository.edit(&format!("{stack}/setup.tf"), account, login);
         }
         repository.commit();
-        repository.edit("events/main.tf", "= \"sales\"", "= \"orders\"");
+        repository.edit("events/main.tf", r#"= "sales""#, r#"= "orders""#);
         let checked = repository.run("check --since=HEAD");
         assert_eq!(
             checked.code,
@@ -126,24 +143,34 @@ fn a_deleted_stack_leaves_the_readers_of_its_objects_without_an_owner() {
 }
 
 fn alarm(extra: &str, arn: &str) -> String {
-    format!(
-        "resource \"aws_cloudwatch_metric_alarm\" \"x\" {{\n{extra}\nalarm_actions = [\"{arn}\"]\n\
-         }}\n"
-    )
+    formatdoc! {r#"
+        resource "aws_cloudwatch_metric_alarm" "x" {{
+        {extra}
+        alarm_actions = ["{arn}"]
+        }}
+    "#}
 }
 
 /// Blocks that need the topic in different ways.
 fn list_users() -> [String; 6] {
-    let region = "variable \"region\" {\n  default = \"eu-west-1\"\n}\n";
+    let region = indoc! {r#"
+        variable "region" {
+          default = "eu-west-1"
+        }
+    "#};
     let count = "count = length(data.external.on.result)";
-    let subscription = "resource \"aws_sns_topic_subscription\" \"s\"";
+    let subscription = r#"resource "aws_sns_topic_subscription" "s""#;
     [
         READER.to_owned(),
         READER.replace("{\n", &format!("{{\n{count}\n")),
         alarm("", TOPIC_ARN),
         alarm(count, TOPIC_ARN),
         alarm("", &TOPIC_ARN.replace("eu-west-1", "${var.region}")) + region,
-        format!("{subscription} {{\ntopic_arn = \"{TOPIC_ARN}\"\n}}\n"),
+        formatdoc! {r#"
+            {subscription} {{
+            topic_arn = "{TOPIC_ARN}"
+            }}
+        "#},
     ]
 }
 
@@ -211,12 +238,21 @@ fn a_deleted_stack_with_unknown_ids_is_a_gap() {
 
 #[test]
 fn the_older_version_of_each_input_counts() {
-    let with_name = |name: &str| TOPIC.replace("= \"sales\"", &format!("= {name}"));
+    let with_name = |name: &str| TOPIC.replace(r#"= "sales""#, &format!("= {name}"));
     let variable = with_name("var.name") + "variable \"name\" {}\n";
-    let call = "module \"topic\" {\n  source = \"../modules/topic\"\n}\n".to_owned();
-    let from_file = with_name("yamldecode(file(\"${path.module}/names.yaml\")).topic");
-    let from_listing = with_name("one(fileset(\"${path.module}/topics\", \"*\"))");
-    let default = "variable \"name\" {\n  default = \"sales\"\n}\n";
+    let call = indoc! {r#"
+        module "topic" {
+          source = "../modules/topic"
+        }
+    "#}
+    .to_owned();
+    let from_file = with_name(r#"yamldecode(file("${path.module}/names.yaml")).topic"#);
+    let from_listing = with_name(r#"one(fileset("${path.module}/topics", "*"))"#);
+    let default = indoc! {r#"
+        variable "name" {
+          default = "sales"
+        }
+    "#};
     for (content, file, text) in [
         (&variable, "events/terraform.tfvars", "name = \"sales\"\n"),
         (&with_name("var.name"), "events/variables.tf", default),
@@ -252,7 +288,7 @@ fn a_link_has_the_older_text_of_its_target() {
 
 #[test]
 fn a_unit_has_the_older_version_of_its_files() {
-    let module = TOPIC.replace("= \"sales\"", "= var.name") + "variable \"name\" {}\n";
+    let module = TOPIC.replace(r#"= "sales""#, "= var.name") + "variable \"name\" {}\n";
     let repository = with_reader(&module);
     let unit = "inputs = yamldecode(file(\"names.yaml\"))\n";
     repository.write("events/terragrunt.hcl", unit);
@@ -264,11 +300,16 @@ fn a_unit_has_the_older_version_of_its_files() {
 
 #[test]
 fn other_kinds_of_harm_need_no_state_either() {
-    let policy = "resource \"aws_s3_bucket_policy\" \"p\" {\n  bucket = \"shop-logs\"\n}\n";
-    let alarm = format!(
-        "resource \"aws_cloudwatch_metric_alarm\" \"a\" {{\n  alarm_actions = [\"{TOPIC_ARN}\"]\n\
-         }}\n"
-    );
+    let policy = indoc! {r#"
+        resource "aws_s3_bucket_policy" "p" {
+          bucket = "shop-logs"
+        }
+    "#};
+    let alarm = formatdoc! {r#"
+        resource "aws_cloudwatch_metric_alarm" "a" {{
+          alarm_actions = ["{TOPIC_ARN}"]
+        }}
+    "#};
     for (owner, user, expected) in [
         (TOPIC, TOPIC, "warning duplicate-identity events"),
         (BUCKET, policy, "warning destroys-parent events"),
@@ -288,7 +329,7 @@ fn other_kinds_of_harm_need_no_state_either() {
 
 #[test]
 fn a_finding_that_needs_no_assumption_stays_an_error() {
-    let other = TOPIC.replace("= \"sales\"", "= \"orders\"");
+    let other = TOPIC.replace(r#"= "sales""#, r#"= "orders""#);
     let repository = Repository::new(&[("events", TOPIC), ("orders", READER), ("other", &other)]);
     repository.write("events/main.tf", other);
     let new = repository.new_findings();
@@ -305,7 +346,7 @@ fn a_deleted_stack_or_a_new_key_leaves_its_reader_without_a_state() {
     let repository = Repository::new(&[("net", OUTPUT), ("web", &remote_state("net"))]);
     repository.rename("net", "live/net");
     assert_eq!(repository.new_findings(), NOTHING);
-    repository.edit("live/net/setup.tf", "key    = \"net\"", "");
+    repository.edit("live/net/setup.tf", r#"key    = "net""#, "");
     assert_eq!(repository.new_findings(), NOTHING);
 
     repository.add_stack("live/net", OUTPUT);
@@ -372,7 +413,12 @@ fn a_real_state_wins() {
 
 #[test]
 fn a_topic_moves_between_stacks_with_one_label() {
-    let import = format!("import {{\n  to = aws_sns_topic.sales\n  id = \"{TOPIC_ARN}\"\n}}\n");
+    let import = formatdoc! {r#"
+        import {{
+          to = aws_sns_topic.sales
+          id = "{TOPIC_ARN}"
+        }}
+    "#};
     let repository = Repository::new(&[("a", TOPIC), ("b", ""), ("c", "")]);
     for stack in ["a", "b", "c"] {
         repository.edit(&format!("{stack}/setup.tf"), "allowed_account_ids", "#");
@@ -402,13 +448,24 @@ fn a_topic_moves_between_stacks_with_one_label() {
 
 #[test]
 fn a_deleted_namespace_was_in_the_cluster_of_its_alias() {
-    let providers = "provider \"kubernetes\" {\n  host = \"https://a.acme.example\"\n}\n\
-        provider \"kubernetes\" {\n  alias = \"dr\"\n  host = \"https://b.acme.example\"\n}\n";
+    let providers = indoc! {r#"
+        provider "kubernetes" {
+          host = "https://a.acme.example"
+        }
+        provider "kubernetes" {
+          alias = "dr"
+          host = "https://b.acme.example"
+        }
+    "#};
     let stack = |kind: &str, provider: &str, metadata: &str| {
-        format!(
-            "{providers}resource \"kubernetes_{kind}\" \"x\" {{\n  provider = {provider}\n  \
-             metadata {{\n{metadata}\n  }}\n}}\n"
-        )
+        formatdoc! {r#"
+            {providers}resource "kubernetes_{kind}" "x" {{
+              provider = {provider}
+              metadata {{
+            {metadata}
+              }}
+            }}
+        "#}
     };
     let secret = stack(
         "secret",
@@ -416,7 +473,7 @@ fn a_deleted_namespace_was_in_the_cluster_of_its_alias() {
         "name = \"db\"\nnamespace = \"shop\"",
     );
     for (provider, count) in [("kubernetes.dr", 1), ("kubernetes", 0)] {
-        let namespace = stack("namespace", provider, "name = \"shop\"");
+        let namespace = stack("namespace", provider, r#"name = "shop""#);
         let repository = Repository::new(&[("a", &namespace), ("b", &secret)]);
         repository.write("a/main.tf", providers);
         assert_eq!(repository.new_findings().len(), count, "{provider}");
@@ -443,7 +500,12 @@ fn the_repair_of_a_collision_passes() {
 
 #[test]
 fn an_object_that_a_stack_certainly_has_is_no_collision() {
-    let import = "import {\n  to = aws_s3_bucket.logs\n  id = \"shop-logs\"\n}\n";
+    let import = indoc! {r#"
+        import {
+          to = aws_s3_bucket.logs
+          id = "shop-logs"
+        }
+    "#};
     let reader = BUCKET.replace("resource", "data");
     for (b, c, emptied) in [
         (import, "", &["b"][..]),

@@ -2,10 +2,15 @@
 //! the meantime.
 
 use gantrycd_support::test_editor::{TestEditor, range};
+use indoc::{formatdoc, indoc};
 
 use super::*;
 
-const REPORTS: &str = "resource \"aws_s3_bucket\" \"reports\" {\n  bucket = \"shop-reports\"\n}\n";
+const REPORTS: &str = indoc! {r#"
+    resource "aws_s3_bucket" "reports" {
+      bucket = "shop-reports"
+    }
+"#};
 const SINCE: &str = "--since=origin/main";
 
 /// A branch of the first commit. `work` makes the second one.
@@ -241,15 +246,27 @@ fn a_block_that_both_sides_add_is_deployed_as_the_tip_has_it() {
     let repository = behind(&[("a", ""), ("b", "")], add);
     add(&repository);
     assert_eq!(repository.findings(SINCE), NOTHING);
-    repository.edit("a/main.tf", "= \"sales\"", "= \"orders\"");
+    repository.edit("a/main.tf", r#"= "sales""#, r#"= "orders""#);
     assert_eq!(repository.findings(SINCE), ["warning breaks-reader a"]);
 }
 
 #[test]
 fn an_edit_counts_although_the_tip_moves_its_block() {
-    let moved = |to| format!("moved {{\n  from = aws_sns_topic.sales\n  to = {to}\n}}\n");
+    let moved = |to| {
+        formatdoc! {"
+            moved {{
+              from = aws_sns_topic.sales
+              to = {to}
+            }}
+        "}
+    };
     let relabeled = TOPIC.replace("\"sales\" {", "\"main\" {") + &moved("aws_sns_topic.main");
-    let call = "module \"m\" {\n  source = \"./m\"\n}\n".to_owned()
+    let call = indoc! {r#"
+        module "m" {
+          source = "./m"
+        }
+    "#}
+    .to_owned()
         + &moved("module.m.aws_sns_topic.sales");
     for (text, address) in [
         (TOPIC, "aws_sns_topic.sales"),
@@ -271,7 +288,7 @@ fn an_edit_counts_although_the_tip_moves_its_block() {
         repository.import_state("b", &[("data.aws_sns_topic.sales", topic)]);
         repository.edit("a/main.tf", "\"sales\"\n", "\"sales\" # Harmless\n");
         assert_eq!(check(&repository, "--quiet").code, Some(0), "{address}");
-        repository.edit("a/main.tf", "= \"sales\"", "= \"orders\"");
+        repository.edit("a/main.tf", r#"= "sales""#, r#"= "orders""#);
         assert_says(
             &check(&repository, "--details").out,
             "error[breaks-reader]",
@@ -301,8 +318,13 @@ fn a_conflict_is_a_gap_and_no_harm() {
 
 #[test]
 fn an_upgrade_in_the_tip_hides_no_harm_in_the_installed_module() {
-    let call = "module \"m\" {\n  source = \"git::https://example.com/m.git?ref=v1\"\n\n  name = \
-                \"sales\"\n}\n";
+    let call = indoc! {r#"
+        module "m" {
+          source = "git::https://example.com/m.git?ref=v1"
+
+          name = "sales"
+        }
+    "#};
     let repository = behind(&[("a", call), ("b", READER)], |it| {
         it.edit("a/main.tf", "v1", "v2")
     });
@@ -311,7 +333,7 @@ fn an_upgrade_in_the_tip_hides_no_harm_in_the_installed_module() {
         "a/.terraform/modules/modules.json",
         json!({ "Modules": [entry] }).to_string(),
     );
-    let module = TOPIC.replace("= \"sales\"", "= var.name") + "variable \"name\" {}\n";
+    let module = TOPIC.replace(r#"= "sales""#, "= var.name") + "variable \"name\" {}\n";
     repository.write("a/.terraform/modules/m/main.tf", module);
     repository.edit("a/main.tf", "sales", "orders");
     assert_eq!(repository.findings(SINCE), ["warning breaks-reader a"]);

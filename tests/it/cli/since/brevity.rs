@@ -1,10 +1,15 @@
 //! Tests that reports and editor diagnostics don't repeat the same information.
 
 use gantrycd_support::test_editor::{Hold, TestEditor};
+use indoc::{formatdoc, indoc};
 
 use super::{READER, Repository, TOPIC, assert_says, editor, json, remote_state};
 
-const CALL: &str = "module \"m\" {\n  source = \"../modules/m\"\n}\n";
+const CALL: &str = indoc! {r#"
+    module "m" {
+      source = "../modules/m"
+    }
+"#};
 
 /// Two stacks get a bucket from one module, and a third reads both.
 fn shared_module() -> Repository {
@@ -15,7 +20,11 @@ fn shared_module() -> Repository {
     repository.write("modules/m/variables.tf", "variable \"name\" {}\n");
     repository.write(
         "modules/m/main.tf",
-        "resource \"aws_s3_bucket\" \"it\" {\n  bucket = \"shop-${var.name}\"\n}\n",
+        indoc! {r#"
+            resource "aws_s3_bucket" "it" {
+              bucket = "shop-${var.name}"
+            }
+        "#},
     );
     repository.commit();
     repository
@@ -79,7 +88,13 @@ fn a_finding_offers_no_fetch_right_after_one() {
 
 #[test]
 fn an_undo_uncovers_no_finding_about_the_undone_text() {
-    let bucket = |name| format!("resource \"aws_s3_bucket\" \"x\" {{\n  bucket = \"{name}\"\n}}\n");
+    let bucket = |name| {
+        formatdoc! {r#"
+            resource "aws_s3_bucket" "x" {{
+              bucket = "{name}"
+            }}
+        "#}
+    };
     let repository = Repository::new(&[
         ("a", &bucket("shop-uploads")),
         ("b", &bucket("shop-reports")),
@@ -105,7 +120,14 @@ fn imports_into_one_call_are_one_problem_if_one_remedy_helps() {
         "module.m.terraform_data.y",
         "terraform_data.z",
     ];
-    let imports = addresses.map(|to| format!("import {{\n  to = {to}\n  id = \"{to}\"\n}}\n"));
+    let imports = addresses.map(|to| {
+        formatdoc! {r#"
+            import {{
+              to = {to}
+              id = "{to}"
+            }}
+        "#}
+    });
     repository.write("a/imports.tf", imports.concat());
 
     let report = repository.run("check --since=HEAD").out;
@@ -137,7 +159,7 @@ fn a_copied_module_call_names_the_takeover_once_and_points_to_the_call() {
 #[test]
 fn a_renamed_module_call_lacks_a_moved_block() {
     let repository = shared_module();
-    repository.edit("a/main.tf", "module \"m\"", "module \"files\"");
+    repository.edit("a/main.tf", r#"module "m""#, r#"module "files""#);
     let mut editor = TestEditor::start(repository.root());
     let problems = editor::list_problems(&mut editor).join("\n");
     let title = "`module.m` has a new address but no `moved` block";
@@ -147,7 +169,7 @@ fn a_renamed_module_call_lacks_a_moved_block() {
 #[test]
 fn the_harm_of_one_replacement_can_be_accepted() {
     let repository = Repository::new(&[("a", TOPIC), ("b", READER)]);
-    repository.edit("a/main.tf", "= \"sales\"", "= \"news\"");
+    repository.edit("a/main.tf", r#"= "sales""#, r#"= "news""#);
     let mut editor = TestEditor::start(repository.root());
     assert_eq!(editor::list_problems(&mut editor).len(), 1);
     let actions = editor.code_actions("a/main.tf", [0, 0, 99, 0], None);
@@ -157,13 +179,14 @@ fn the_harm_of_one_replacement_can_be_accepted() {
 
 #[test]
 fn a_subnet_of_a_renamed_vpc_needs_the_move_of_that_vpc() {
-    let network = r#"resource "aws_vpc" "old" { cidr_block = "10.0.0.0/16" }
-resource "aws_subnet" "a" {
-  vpc_id     = aws_vpc.old.id
-  cidr_block = "10.0.1.0/24"
-}
-output "id" { value = aws_subnet.a.id }
-"#;
+    let network = indoc! {r#"
+        resource "aws_vpc" "old" { cidr_block = "10.0.0.0/16" }
+        resource "aws_subnet" "a" {
+          vpc_id     = aws_vpc.old.id
+          cidr_block = "10.0.1.0/24"
+        }
+        output "id" { value = aws_subnet.a.id }
+    "#};
     let user = remote_state("a")
         + "resource \"aws_instance\" \"i\" { subnet_id = \
            data.terraform_remote_state.other.outputs.id }\n";

@@ -1,18 +1,21 @@
 //! Tests for edits whose effect depends on the default value of `var.key`. They are only reported
 //! as breaking if the state of stack `a` confirms that the default was used.
 
+use indoc::indoc;
+
 use super::deployed::{SEARCH, user};
 use super::*;
 
-const OWNER: &str = r#"variable "key" { default = "sales" }
-resource "aws_sns_topic" "sales" { name = var.key }
-resource "aws_subnet" "db" {
-  for_each = toset([var.key])
-  tags     = { Tier = "db" }
-}
-resource "aws_api_gateway_rest_api" "public" { name = "${var.key}-public" }
-output "ids" { value = [for subnet in aws_subnet.db : subnet.id] }
-"#;
+const OWNER: &str = indoc! {r#"
+    variable "key" { default = "sales" }
+    resource "aws_sns_topic" "sales" { name = var.key }
+    resource "aws_subnet" "db" {
+      for_each = toset([var.key])
+      tags     = { Tier = "db" }
+    }
+    resource "aws_api_gateway_rest_api" "public" { name = "${var.key}-public" }
+    output "ids" { value = [for subnet in aws_subnet.db : subnet.id] }
+"#};
 
 fn subnet() -> Value {
     let (arn, tags) = (
@@ -35,7 +38,7 @@ fn assert_needs_confirmation(user: &str, row: (&str, Value), [old, new]: [&str; 
         let topic = json!({ "arn": TOPIC_ARN.replace("sales", name), "name": name });
         let rows = [
             ("aws_sns_topic.sales", topic),
-            ("aws_subnet.db[\"sales\"]", subnet()),
+            (r#"aws_subnet.db["sales"]"#, subnet()),
             ("aws_api_gateway_rest_api.public", api()),
             ("output.ids", json!([subnet()["id"]])),
         ];
@@ -50,7 +53,7 @@ fn a_new_tag() {
     assert_needs_confirmation(
         SEARCH,
         ("data.aws_subnet.db", subnet()),
-        ["= \"db\"", "= \"data\""],
+        [r#"= "db""#, r#"= "data""#],
     );
 }
 
@@ -78,19 +81,20 @@ fn a_new_shape_of_an_output() {
 
 #[test]
 fn init_proposes_unusual_environments_and_their_defaults_then_count() {
-    let topic = r#"
-variable "env" {}
-variable "product" { default = "shop" }
-resource "aws_sns_topic" "sales" { name = "${var.product}-${var.env}" }
-"#;
+    let topic = indoc! {r#"
+
+        variable "env" {}
+        variable "product" { default = "shop" }
+        resource "aws_sns_topic" "sales" { name = "${var.product}-${var.env}" }
+    "#};
     let repository = Repository::new(&[("a", topic), ("b", "")]);
     repository.edit("a/setup.tf", r#"bucket = "states""#, "");
     for name in ["t1", "t2", "prod"] {
-        repository.write(&format!("a/{name}.tfvars"), format!("env = \"{name}\""));
+        repository.write(&format!("a/{name}.tfvars"), format!(r#"env = "{name}""#));
     }
     repository.run("init");
     repository.commit();
-    repository.write("b/main.tf", TOPIC.replace("= \"sales\"", "= \"shop-t2\""));
+    repository.write("b/main.tf", TOPIC.replace(r#"= "sales""#, r#"= "shop-t2""#));
     let findings = repository.new_findings();
     assert!(
         findings.contains(&"error duplicate-identity a@t2".to_owned()),

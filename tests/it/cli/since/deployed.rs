@@ -2,32 +2,42 @@
 //! stack `a` owns an object and stack `b` depends on it.
 
 use gantrycd_support::test_editor::{TestEditor, server};
+use indoc::{formatdoc, indoc};
 
 use super::*;
 
 pub(super) const WARNING: [&str; 1] = ["warning breaks-reader a"];
 pub(super) const NOTE: [&str; 1] = ["information breaks-reader a"];
 
-pub(super) const NETWORK: &str = r#"resource "aws_vpc" "main" {
-  cidr_block = "10.1.0.0/16"
-  tags       = { Name = "shop" }
-}
-resource "aws_subnet" "db" {
-  vpc_id     = aws_vpc.main.id
-  cidr_block = "10.1.1.0/24"
-  tags       = { Tier = "db" }
-}
-output "id" { value = aws_subnet.db.id }
-"#;
+pub(super) const NETWORK: &str = indoc! {r#"
+    resource "aws_vpc" "main" {
+      cidr_block = "10.1.0.0/16"
+      tags       = { Name = "shop" }
+    }
+    resource "aws_subnet" "db" {
+      vpc_id     = aws_vpc.main.id
+      cidr_block = "10.1.1.0/24"
+      tags       = { Tier = "db" }
+    }
+    output "id" { value = aws_subnet.db.id }
+"#};
 
-pub(super) const SEARCH: &str = "data \"aws_subnet\" \"db\" {\n  tags = { Tier = \"db\" }\n}\n";
+pub(super) const SEARCH: &str = indoc! {r#"
+    data "aws_subnet" "db" {
+      tags = { Tier = "db" }
+    }
+"#};
 
 /// A stack with one resource. `OUTPUTS` in its argument stands for the outputs of `a`.
 pub(super) fn user(resource_type: &str, argument: &str) -> String {
     let state = remote_state("a");
     let (state, _) = state.split_once("output").unwrap();
     let argument = argument.replace("OUTPUTS", "data.terraform_remote_state.other.outputs");
-    format!("{state}resource \"{resource_type}\" \"x\" {{\n  {argument}\n}}\n")
+    formatdoc! {r#"
+        {state}resource "{resource_type}" "x" {{
+          {argument}
+        }}
+    "#}
 }
 
 /// Each row has an old text of `a`, the new one, and the findings.
@@ -67,7 +77,12 @@ fn a_generated_id_survives_an_update_and_a_move_but_no_replacement() {
         report.contains("`moved`") && report.contains("assumes that `HEAD` is deployed"),
         "{report}"
     );
-    let moved = "moved {\n  from = aws_subnet.db\n  to   = aws_subnet.data\n}\n";
+    let moved = indoc! {"
+        moved {
+          from = aws_subnet.db
+          to   = aws_subnet.data
+        }
+    "};
     repository.write("a/moved.tf", moved);
     assert_eq!(repository.new_findings(), NOTHING);
     assert_ne!(
@@ -83,11 +98,11 @@ fn an_unknown_older_value_proves_no_replacement() {
     assert_edits(&owner, &user, &[("var.range", "\"10.1.2.0/24\"", &NOTHING)]);
 
     let ignoring = "lifecycle { ignore_changes = [cidr_block] }\n  cidr_block = \"10.1.1.0/24\"";
-    let owner = NETWORK.replace("cidr_block = \"10.1.1.0/24\"", ignoring);
+    let owner = NETWORK.replace(r#"cidr_block = "10.1.1.0/24""#, ignoring);
     assert_edits(
         &owner,
         &user,
-        &[(ignoring, "cidr_block = \"10.1.2.0/24\"", &NOTHING)],
+        &[(ignoring, r#"cidr_block = "10.1.2.0/24""#, &NOTHING)],
     );
 
     // The VPC may exist already, although it has no assumed row.
@@ -119,7 +134,11 @@ fn an_object_behind_an_output_has_a_lens() {
 
 #[test]
 fn the_keys_of_an_output_are_compared() {
-    let owner = "output \"db\" {\n  value = { user = \"shop\", port = 1 }\n}\n";
+    let owner = indoc! {r#"
+        output "db" {
+          value = { user = "shop", port = 1 }
+        }
+    "#};
     assert_edits(
         owner,
         &user("aws_instance", "user_data = OUTPUTS.db.user"),
@@ -135,7 +154,11 @@ fn the_keys_of_an_output_are_compared() {
 
 #[test]
 fn a_search_loses_its_object_or_finds_a_second_one() {
-    let second = "resource \"aws_subnet\" \"two\" {\n  tags = { Tier = \"db\" }\n}\noutput";
+    let second = indoc! {r#"
+        resource "aws_subnet" "two" {
+          tags = { Tier = "db" }
+        }
+        output"#};
     assert_edits(
         NETWORK,
         &SEARCH.replace("aws_subnet", "aws_subnets"),
@@ -145,7 +168,7 @@ fn a_search_loses_its_object_or_finds_a_second_one() {
         NETWORK,
         SEARCH,
         &[
-            ("Tier =", "Team = \"shop\", Tier =", &NOTHING),
+            ("Tier =", r#"Team = "shop", Tier ="#, &NOTHING),
             ("output", second, &WARNING),
             ("Tier", "Layer", &WARNING),
         ],
@@ -163,7 +186,7 @@ fn a_search_loses_its_object_or_finds_a_second_one() {
 #[test]
 fn a_data_source_passes_the_old_id_on() {
     let by_output = SEARCH.replace(
-        "tags = { Tier = \"db\" }",
+        r#"tags = { Tier = "db" }"#,
         "id = data.terraform_remote_state.other.outputs.id",
     );
     for data_source in [SEARCH, &by_output] {
@@ -186,8 +209,12 @@ fn a_data_source_passes_the_old_id_on() {
 
 #[test]
 fn the_value_of_a_parameter_must_fit_its_reader() {
-    let owner = "resource \"aws_ssm_parameter\" \"db\" {\n  name = \"/db\"\n  value = jsonencode({ \
-                 host = \"x\", port = 1 })\n}\n";
+    let owner = indoc! {r#"
+        resource "aws_ssm_parameter" "db" {
+          name = "/db"
+          value = jsonencode({ host = "x", port = 1 })
+        }
+    "#};
     let reader = "data \"aws_ssm_parameter\" \"db\" { name = \"/db\" }\n";
     let user = user(
         "aws_instance",
@@ -202,7 +229,11 @@ fn the_value_of_a_parameter_must_fit_its_reader() {
 
 #[test]
 fn an_object_with_the_same_name_in_the_base_is_not_a_successor() {
-    let public = "resource \"aws_route53_zone\" \"public\" {\n  name = \"acme.example\"\n}\n";
+    let public = indoc! {r#"
+        resource "aws_route53_zone" "public" {
+          name = "acme.example"
+        }
+    "#};
     let private = public.replace("public\" {", "private\" {\n  vpc { vpc_id = \"vpc-1\" }");
     assert_edits(
         &format!("{public}{private}"),
@@ -213,10 +244,19 @@ fn an_object_with_the_same_name_in_the_base_is_not_a_successor() {
 
 #[test]
 fn an_uncertain_link_warns_unless_a_second_stack_could_own_it() {
-    let call = "module \"q\" {\n  source = \"acme/sqs/aws\"\n  name   = \"shop-orders\"\n}\n";
+    let call = indoc! {r#"
+        module "q" {
+          source = "acme/sqs/aws"
+          name   = "shop-orders"
+        }
+    "#};
     assert_edits(
         call,
-        "data \"aws_sqs_queue\" \"q\" {\n  name = \"shop-orders\"\n}\n",
+        indoc! {r#"
+            data "aws_sqs_queue" "q" {
+              name = "shop-orders"
+            }
+        "#},
         &[
             ("orders", "sales", &WARNING),
             (call, "", &WARNING),
@@ -273,12 +313,17 @@ fn a_key_press_plans_only_its_own_stack_on_any_branch() {
         ("own", "\n"),
         ("reader", &READER.replace("= \"sales", "= \"a")),
     ]);
-    let topic = TOPIC.replace("= \"sales\"", "= var.name") + "variable \"name\" {}\n";
+    let topic = TOPIC.replace(r#"= "sales""#, "= var.name") + "variable \"name\" {}\n";
     repository.write("m/main.tf", &topic);
     for stack in ["a", "b", "c", "d", "e", "f"] {
         repository.add_stack(
             stack,
-            &format!("module \"m\" {{\n  source = \"../m\"\n  name = \"{stack}\"\n}}\n"),
+            &formatdoc! {r#"
+                module "m" {{
+                  source = "../m"
+                  name = "{stack}"
+                }}
+            "#},
         );
     }
     repository.commit();
@@ -303,7 +348,7 @@ fn a_return_to_the_base_plans_no_unit() {
         "inputs = { name = \"sales\" }\n",
         "include { path = \"../root.hcl\" }\n",
     );
-    let topic = TOPIC.replace("= \"sales\"", "= var.name") + "variable \"name\" {}\n";
+    let topic = TOPIC.replace(r#"= "sales""#, "= var.name") + "variable \"name\" {}\n";
     repository.add_stack("a", &topic);
     repository.write("a/terragrunt.hcl", unit);
     repository.write("root.hcl", root);

@@ -1,6 +1,8 @@
 //! Tests that when state is available, a finding remains until the affected stack `b` is fixed,
 //! even if the owning stack `a` has already been applied.
 
+use indoc::indoc;
+
 use super::deployed::{NETWORK, NOTE, SEARCH, WARNING, user};
 use super::*;
 
@@ -20,7 +22,7 @@ pub(super) fn with_applied_reader(owner: &str) -> Repository {
 #[test]
 fn a_reader_keeps_its_warning_until_it_has_the_new_name() {
     let repository = with_applied_reader(TOPIC);
-    repository.edit("a/main.tf", "= \"sales\"", "= \"orders\"");
+    repository.edit("a/main.tf", r#"= "sales""#, r#"= "orders""#);
     assert_eq!(repository.new_findings(), ERROR);
     repository.import_state("a", &[("aws_sns_topic.sales", topic("orders"))]);
     assert_eq!(repository.new_findings(), WARNING);
@@ -31,14 +33,14 @@ fn a_reader_keeps_its_warning_until_it_has_the_new_name() {
              needs"
         ]
     );
-    repository.edit("b/main.tf", "= \"sales\"", "= \"orders\"");
+    repository.edit("b/main.tf", r#"= "sales""#, r#"= "orders""#);
     assert_eq!(repository.new_findings(), NOTHING);
 }
 
 #[test]
 fn the_new_state_confirms_a_default_in_the_old_name() {
     let owner =
-        TOPIC.replace("= \"sales\"", "= var.n") + "variable \"n\" { default = \"sales\" }\n";
+        TOPIC.replace(r#"= "sales""#, "= var.n") + "variable \"n\" { default = \"sales\" }\n";
     let repository = with_applied_reader(&owner);
     repository.edit("a/main.tf", "var.n", "\"new-${var.n}\"");
     for (name, expected) in [("new-sales", &WARNING[..]), ("new-other", &NOTHING)] {
@@ -59,10 +61,22 @@ fn the_old_name_is_known_although_only_its_written_part_differs() {
 
 #[test]
 fn the_reader_of_a_slot_keeps_its_warning() {
-    let provider = "provider \"vault\" {\n  address = \"https://vault.acme.example\"\n}\n";
-    let secret =
-        "resource \"vault_kv_secret_v2\" \"x\" {\n  mount = \"secret\"\n  name = \"apps/db\"\n}\n";
-    let reader = "data \"vault_generic_secret\" \"x\" {\n  path = \"secret/apps/db\"\n}\n";
+    let provider = indoc! {r#"
+        provider "vault" {
+          address = "https://vault.acme.example"
+        }
+    "#};
+    let secret = indoc! {r#"
+        resource "vault_kv_secret_v2" "x" {
+          mount = "secret"
+          name = "apps/db"
+        }
+    "#};
+    let reader = indoc! {r#"
+        data "vault_generic_secret" "x" {
+          path = "secret/apps/db"
+        }
+    "#};
     let repository = Repository::new(&[
         ("a", &[provider, secret].concat()),
         ("b", &[provider, reader].concat()),
@@ -80,7 +94,12 @@ fn a_forgotten_or_moved_object_still_exists() {
     repository.write("a/main.tf", "\n");
     repository.import_state("a", &[]);
     assert_eq!(repository.new_findings(), WARNING);
-    let removed = "removed {\n  from = aws_sns_topic.sales\n  lifecycle { destroy = false }\n}\n";
+    let removed = indoc! {"
+        removed {
+          from = aws_sns_topic.sales
+          lifecycle { destroy = false }
+        }
+    "};
     repository.write("a/main.tf", removed);
     assert_eq!(repository.new_findings(), NOTHING);
 
@@ -93,8 +112,8 @@ fn a_forgotten_or_moved_object_still_exists() {
 #[test]
 fn a_misspelled_new_name_gets_a_note() {
     let repository = with_applied_reader(TOPIC);
-    repository.edit("a/main.tf", "= \"sales\"", "= \"shop-sales\"");
-    repository.edit("b/main.tf", "= \"sales\"", "= \"shop_sales\"");
+    repository.edit("a/main.tf", r#"= "sales""#, r#"= "shop-sales""#);
+    repository.edit("b/main.tf", r#"= "sales""#, r#"= "shop_sales""#);
     assert_eq!(repository.new_findings(), NOTE);
     repository.edit("b/main.tf", "shop_", "shop-");
     assert_eq!(repository.new_findings(), ["information apply-order b"]);
@@ -122,12 +141,12 @@ fn a_search_keeps_its_warning_until_it_has_the_new_tag() {
     let repository = Repository::new(&[("a", NETWORK), ("b", SEARCH)]);
     let [old, new] = ["db", "data"].map(|tier| subnet("subnet-0a1b2c3d", "10.1.1.0/24", tier));
     repository.import_state("b", &[("data.aws_subnet.db", old.clone())]);
-    repository.edit("a/main.tf", "= \"db\"", "= \"data\"");
+    repository.edit("a/main.tf", r#"= "db""#, r#"= "data""#);
     for (state, with_new_tag) in [(old, &["information apply-order b"][..]), (new, &NOTHING)] {
         apply_network(&repository, state);
         repository.write("b/main.tf", SEARCH);
         assert_eq!(repository.new_findings(), WARNING);
-        repository.edit("b/main.tf", "= \"db\"", "= \"data\"");
+        repository.edit("b/main.tf", r#"= "db""#, r#"= "data""#);
         assert_eq!(repository.new_findings(), with_new_tag);
     }
 }
@@ -175,13 +194,13 @@ fn a_stored_state_follows_its_address_to_another_directory() {
     let repository = with_applied_reader(TOPIC);
     repository.rename("a", "store");
     assert_eq!(repository.new_findings(), NOTHING);
-    repository.edit("store/main.tf", "= \"sales\"", "= \"orders\"");
+    repository.edit("store/main.tf", r#"= "sales""#, r#"= "orders""#);
     assert_eq!(repository.new_findings(), ["error breaks-reader store"]);
 }
 
 #[test]
 fn an_edited_value_counts_beside_a_sample_file_if_the_old_one_fits_the_state() {
-    let owner = TOPIC.replace("= \"sales\"", "= var.n") + "variable \"n\" {}\n";
+    let owner = TOPIC.replace(r#"= "sales""#, "= var.n") + "variable \"n\" {}\n";
     let repository = with_applied_reader(&owner);
     repository.write("a/example.tfvars", "n = \"change-me\"\n");
     for (old, expected) in [("sales", &ERROR[..]), ("unused", &NOTHING)] {

@@ -1,20 +1,23 @@
 //! Tests for changes that delete an object and also edit its consumer. The warning only becomes a
 //! note if the consumer's argument now comes from a different source.
 
+use indoc::indoc;
+
 use super::*;
 
-const USER: &str = r#"data "aws_ssm_parameter" "topic" {
-  name = "/sales"
-}
-variable "unset" {}
-locals {
-  arn = data.aws_ssm_parameter.topic.value
-}
-resource "aws_cloudwatch_metric_alarm" "a" {
-  period        = 60
-  alarm_actions = [local.arn]
-}
-"#;
+const USER: &str = indoc! {r#"
+    data "aws_ssm_parameter" "topic" {
+      name = "/sales"
+    }
+    variable "unset" {}
+    locals {
+      arn = data.aws_ssm_parameter.topic.value
+    }
+    resource "aws_cloudwatch_metric_alarm" "a" {
+      period        = 60
+      alarm_actions = [local.arn]
+    }
+"#};
 
 #[test]
 fn only_another_source_of_the_argument_makes_the_warning_a_note() {

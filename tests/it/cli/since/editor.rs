@@ -6,6 +6,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::time::{Duration, SystemTime};
 
 use gantrycd_support::test_editor::{FileEvents, TestEditor};
+use indoc::{formatdoc, indoc};
 use regex::Regex;
 
 use super::*;
@@ -193,11 +194,11 @@ fn no_advice_about_scopes_leads_away_from_the_fetch() {
     let mut editor = TestEditor::start(repository.root());
     let shown = editor.all_problems().concat();
     assert!(
-        shown.contains("help: use the \"Fetch state\" quick fix") && !shown.contains("`scopes"),
+        shown.contains(r#"help: use the "Fetch state" quick fix"#) && !shown.contains("`scopes"),
         "{shown}"
     );
     let (hover, _) = editor.hover("events/main.tf", 0, 0).unwrap();
-    assert!(hover.ends_with("Quick fix: \"Fetch state\""), "{hover}");
+    assert!(hover.ends_with(r#"Quick fix: "Fetch state""#), "{hover}");
     assert!(!hover.contains("gantrycd-ls refresh"), "{hover}");
     let actions = editor.code_actions("events/main.tf", [0, 0, 0, 0], None);
     assert_eq!(actions[0]["command"]["command"], "gantrycd.refresh");
@@ -218,8 +219,8 @@ fn a_half_typed_block_is_no_deletion() {
     for (part, broken) in [
         ("\"sales\" {", "\"sales {"),
         ("\"sales\" {", "\"sales\""),
-        ("= \"sales\"", "= \"sal"),
-        ("= \"sales\"", "= "),
+        (r#"= "sales""#, "= \"sal"),
+        (r#"= "sales""#, "= "),
         ("\"shop-logs\"\n}", "\"shop-logs\""),
     ] {
         editor.open_with("events/main.tf", &whole.replace(part, broken));
@@ -297,9 +298,16 @@ fn a_block_that_is_newer_than_the_stored_state_may_be_applied() {
 
 #[test]
 fn a_data_source_with_the_name_gives_a_warning_in_an_unknown_account() {
-    let zone = "resource \"aws_route53_zone\" \"z\" {\n  name = \"shop.example.com\"\n}\n";
-    let mention =
-        "resource \"aws_acm_certificate\" \"c\" {\n  tags = { Zone = \"shop.example.com\" }\n}\n";
+    let zone = indoc! {r#"
+        resource "aws_route53_zone" "z" {
+          name = "shop.example.com"
+        }
+    "#};
+    let mention = indoc! {r#"
+        resource "aws_acm_certificate" "c" {
+          tags = { Zone = "shop.example.com" }
+        }
+    "#};
     for (user, is_warning) in [(&*zone.replace("resource", "data"), true), (mention, false)] {
         let repository = Repository::new(&[("dns", zone), ("web", user)]);
         for stack in ["dns", "web"] {
@@ -323,7 +331,11 @@ fn a_data_source_with_the_name_gives_a_warning_in_an_unknown_account() {
 
 #[test]
 fn a_deleted_output_has_one_warning() {
-    let output = "output \"id\" {\n  value = 1\n}\n";
+    let output = indoc! {r#"
+        output "id" {
+          value = 1
+        }
+    "#};
     let repository = Repository::new(&[("a", output), ("b", &remote_state("a"))]);
     let mut editor = TestEditor::start(repository.root());
     editor.open_with("a/main.tf", "\n");
@@ -338,8 +350,14 @@ fn a_deleted_output_has_one_warning() {
 
 #[test]
 fn a_deleted_removed_block_has_the_harm_at_its_former_line() {
-    let removed =
-        "removed {\n  from = aws_sns_topic.sales\n  lifecycle {\n    destroy = false\n  }\n}\n";
+    let removed = indoc! {"
+        removed {
+          from = aws_sns_topic.sales
+          lifecycle {
+            destroy = false
+          }
+        }
+    "};
     let repository = Repository::new(&[
         ("events", &format!("{BUCKET}{removed}# end\n")),
         ("orders", READER),
@@ -356,13 +374,24 @@ fn a_deleted_removed_block_has_the_harm_at_its_former_line() {
 
 #[test]
 fn the_edited_value_is_the_only_cause() {
-    let call = "module \"m\" {\n  source = \"../m\"\n  first  = \"sa\"\n  second = local.end\n}\n\
-                locals {\n  end = \"les\"\n}\n";
+    let call = indoc! {r#"
+        module "m" {
+          source = "../m"
+          first  = "sa"
+          second = local.end
+        }
+        locals {
+          end = "les"
+        }
+    "#};
     let repository = Repository::new(&[("events", call), ("orders", READER)]);
-    let topic = TOPIC.replace("= \"sales\"", "= \"${var.first}${var.second}\"");
+    let topic = TOPIC.replace(r#"= "sales""#, r#"= "${var.first}${var.second}""#);
     repository.write(
         "m/main.tf",
-        format!("{topic}variable \"first\" {{}}\nvariable \"second\" {{}}\n"),
+        formatdoc! {r#"
+            {topic}variable "first" {{}}
+            variable "second" {{}}
+        "#},
     );
     repository.commit();
     let row = json!({ "arn": TOPIC_ARN, "name": "sales" });
@@ -385,11 +414,20 @@ fn the_edited_value_is_the_only_cause() {
 
 #[test]
 fn a_variable_file_that_reshapes_an_output_has_the_finding() {
-    let output =
-        "variable \"zones\" {}\noutput \"id\" {\n  value = { for z, r in var.zones : z => r }\n}\n";
+    let output = indoc! {r#"
+        variable "zones" {}
+        output "id" {
+          value = { for z, r in var.zones : z => r }
+        }
+    "#};
     let reader = remote_state("a").replace("outputs.id", "outputs.id.west");
     let repository = Repository::new(&[("a", output), ("b", &reader)]);
-    let values = "zones = {\n  east = 1\n  west = 2\n}\n";
+    let values = indoc! {"
+        zones = {
+          east = 1
+          west = 2
+        }
+    "};
     repository.write("a/terraform.tfvars", values);
     repository.commit();
     let kind = json!(["object", { "east": "number", "west": "number" }]);
@@ -411,7 +449,7 @@ fn a_variable_file_that_reshapes_an_output_has_the_finding() {
 
 #[test]
 fn a_variable_file_of_another_stack_hides_no_replacement() {
-    let topic = TOPIC.replace("= \"sales\"", "= var.name") + "variable \"name\" {}\n";
+    let topic = TOPIC.replace(r#"= "sales""#, "= var.name") + "variable \"name\" {}\n";
     for (other, is_proven) in [("orders/prod.tfvars", true), ("values/prod.tfvars", false)] {
         let repository = Repository::new(&[("events", &topic), ("orders", READER)]);
         repository.write("events/terraform.tfvars", "name = \"sales\"\n");
@@ -487,10 +525,13 @@ fn git_starts_no_program_of_the_repository() {
     repository.git("update-index --refresh");
     let marker = repository.path(".git/started");
     let program = format!("touch {}; cat", marker.display());
-    let settings = format!(
-        "[filter \"own\"]\nclean = \"{program}\"\nrequired = true\n[core]\nfsmonitor = \
-         \"{program}\"\n"
-    );
+    let settings = formatdoc! {r#"
+        [filter "own"]
+        clean = "{program}"
+        required = true
+        [core]
+        fsmonitor = "{program}"
+    "#};
     repository.write(".git/config", repository.read(".git/config") + &settings);
     repository.write("events/main.tf", BUCKET);
     assert_eq!(

@@ -1,16 +1,24 @@
 //! Tests that common mistakes are reported, and that similar but harmless edits aren't.
 
+use indoc::{formatdoc, indoc};
+
 use super::*;
 
 #[test]
 fn a_forgotten_moved_block_warns_if_another_stack_may_access_the_table() {
     const ARN: &str = "arn:aws:dynamodb:eu-west-1:111122223333:table/orders";
-    let table = "resource \"aws_dynamodb_table\" \"orders\" {\n  name = \"orders\"\n}\n";
+    let table = indoc! {r#"
+        resource "aws_dynamodb_table" "orders" {
+          name = "orders"
+        }
+    "#};
     let document = json!({ "Statement": [{ "Effect": "Allow", "Action": "dynamodb:GetItem", "Resource": ARN }] });
-    let policy = format!(
-        "resource \"aws_iam_policy\" \"p\" {{\n  name = \"p\"\n  policy = jsonencode({document})\n\
-         }}\n"
-    );
+    let policy = formatdoc! {r#"
+        resource "aws_iam_policy" "p" {{
+          name = "p"
+          policy = jsonencode({document})
+        }}
+    "#};
     for has_state in [false, true] {
         let repository = Repository::new(&[("db", table), ("app", &policy)]);
         if has_state {
@@ -32,7 +40,12 @@ fn a_forgotten_moved_block_warns_if_another_stack_may_access_the_table() {
         );
         repository.write(
             "db/moved.tf",
-            "moved {\n  from = aws_dynamodb_table.orders\n  to = aws_dynamodb_table.main\n}\n",
+            indoc! {"
+                moved {
+                  from = aws_dynamodb_table.orders
+                  to = aws_dynamodb_table.main
+                }
+            "},
         );
         assert_eq!(repository.new_findings(), NOTHING);
     }
@@ -41,9 +54,9 @@ fn a_forgotten_moved_block_warns_if_another_stack_may_access_the_table() {
 #[test]
 fn a_copied_backend_file_warns_while_it_keeps_its_key() {
     for settings in ["", "stack \"a\" { var_files = [\"*.tfvars\"] }\n"] {
-        let topic = TOPIC.replace("= \"sales\"", "= var.env") + "variable \"env\" {}\n";
+        let topic = TOPIC.replace(r#"= "sales""#, "= var.env") + "variable \"env\" {}\n";
         let repository = Repository::new(&[("a", &topic)]);
-        repository.edit("a/setup.tf", "key    = \"a\"", "");
+        repository.edit("a/setup.tf", r#"key    = "a""#, "");
         repository.write("gantrycd.hcl", settings);
         repository.write("a/prod.tfbackend", "key = \"prod\"\n");
         repository.write("a/prod.tfvars", "env = \"prod\"\n");
@@ -89,14 +102,17 @@ fn deleting_a_possible_duplicate_names_the_other_stack() {
 #[test]
 fn a_pasted_name_is_marked_however_it_is_formatted() {
     let policy = |name| {
-        format!(
-            "variable \"env\" {{}}\nresource \"aws_iam_policy\" \"p\" {{\n  name = {name}\n}}\n"
-        )
+        formatdoc! {r#"
+            variable "env" {{}}
+            resource "aws_iam_policy" "p" {{
+              name = {name}
+            }}
+        "#}
     };
     let repository = Repository::new(&[("a", &policy("\"${var.env}-read\"")), ("b", "")]);
     for (name, count) in [
-        ("format(\"%s-read\", var.env)", 1),
-        ("format(\"%s-write\", var.env)", 0),
+        (r#"format("%s-read", var.env)"#, 1),
+        (r#"format("%s-write", var.env)"#, 0),
     ] {
         repository.write("b/main.tf", policy(name));
         let problems = TestEditor::start(repository.root()).problems("b/main.tf");

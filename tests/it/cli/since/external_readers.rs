@@ -1,6 +1,8 @@
 //! Tests for consumers that are only known through `states.external`. Without their configuration,
 //! we have to assume that they may need any output of a state they read.
 
+use indoc::formatdoc;
+
 use super::*;
 
 const OUTPUT: &str = "output \"id\" { value = 1 }\n";
@@ -13,7 +15,11 @@ fn add_reader(owner: &Repository, stack: &str, backend: &str, config: Value) -> 
     let path = reader.path(".gantrycd/state/**/*.json");
     owner.write(
         "gantrycd.hcl",
-        format!("states {{\n  external \"b\" {{ path = {path:?} }}\n}}\n"),
+        formatdoc! {r#"
+            states {{
+              external "b" {{ path = {path:?} }}
+            }}
+        "#},
     );
     owner.commit();
     reader

@@ -10,7 +10,7 @@ const VARIABLES: &str = "a/terraform.tfvars";
 const WARNING: &str = "Git stores `a/terraform.tfvars` through a filter";
 
 fn with_encoded_name() -> Repository {
-    let topic = TOPIC.replace("= \"sales\"", "= var.name");
+    let topic = TOPIC.replace(r#"= "sales""#, "= var.name");
     let repository = Repository::new(&[("a", &topic), ("b", READER)]);
     repository.git("config filter.encode.clean base64");
     repository.write(".gitattributes", "*.tfvars filter=encode\n");

@@ -1,29 +1,38 @@
 //! Tests that a check keeps failing until its advice has been followed completely, and passes
 //! afterwards.
 
+use indoc::{formatdoc, indoc};
+
 use super::behind::bucket;
 use super::*;
 
-const BUCKETS: &str = r#"resource "aws_s3_bucket" "all" {
-  count  = length(local.names)
-  bucket = "shop-${local.names[count.index]}"
-}
-locals {
-  names = ["carts", "orders", "stock"]
-}
-"#;
+const BUCKETS: &str = indoc! {r#"
+    resource "aws_s3_bucket" "all" {
+      count  = length(local.names)
+      bucket = "shop-${local.names[count.index]}"
+    }
+    locals {
+      names = ["carts", "orders", "stock"]
+    }
+"#};
 
-const WORKSPACE_TOPIC: &str = r#"resource "aws_sns_topic" "sales" {
-  name = "sales-${terraform.workspace}"
-}
-"#;
+const WORKSPACE_TOPIC: &str = indoc! {r#"
+    resource "aws_sns_topic" "sales" {
+      name = "sales-${terraform.workspace}"
+    }
+"#};
 
 fn append(repository: &Repository, file: &str, text: &str) {
     repository.write(file, repository.read(file) + text);
 }
 
 fn moved(from: &str, to: &str) -> String {
-    format!("moved {{\n  from = {from}\n  to   = {to}\n}}\n")
+    formatdoc! {"
+        moved {{
+          from = {from}
+          to   = {to}
+        }}
+    "}
 }
 
 fn with_counted_buckets() -> Repository {
@@ -55,7 +64,7 @@ fn a_shifted_count_index_fails_until_every_remaining_bucket_is_moved() {
     for (index, name) in [(1, "orders"), (2, "stock")] {
         assert_eq!(exit_code(&repository), Some(1), "{name}");
         let from = format!("aws_s3_bucket.all[{index}]");
-        let to = format!("aws_s3_bucket.all[\"{name}\"]");
+        let to = format!(r#"aws_s3_bucket.all["{name}"]"#);
         append(&repository, "a/main.tf", &moved(&from, &to));
     }
     assert_eq!(
@@ -67,7 +76,7 @@ fn a_shifted_count_index_fails_until_every_remaining_bucket_is_moved() {
 #[test]
 fn removing_the_last_element_of_a_count_list_is_only_a_note() {
     let repository = with_counted_buckets();
-    repository.edit("a/main.tf", ", \"stock\"", "");
+    repository.edit("a/main.tf", r#", "stock""#, "");
     assert_eq!(
         repository.findings("--since=HEAD"),
         ["information data-loss a"]
@@ -98,7 +107,7 @@ fn a_pasted_backend_key_hides_only_the_losses_that_it_causes() {
 #[test]
 fn a_new_backend_key_warns_until_every_workspace_is_migrated() {
     let repository = Repository::new(&[("a", WORKSPACE_TOPIC)]);
-    repository.edit("a/setup.tf", "= \"a\"", "= \"live/a\"");
+    repository.edit("a/setup.tf", r#"= "a""#, r#"= "live/a""#);
     let migrate = |workspace: &str| {
         let topic = json!({ "arn": format!("{TOPIC_ARN}-{workspace}") });
         repository.import_state(&format!("a@{workspace}"), &[("aws_sns_topic.sales", topic)]);
@@ -126,7 +135,7 @@ fn a_new_workspace_is_told_to_derive_its_name_from_the_workspace() {
     let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
     repository.import_state("a@prod", &[("aws_sns_topic.sales", topic)]);
     repository.commit();
-    repository.edit("gantrycd.hcl", "\"prod\"", "\"dev\", \"prod\"");
+    repository.edit("gantrycd.hcl", "\"prod\"", r#""dev", "prod""#);
     assert_says(
         &repository.run("check").out,
         "`terraform.workspace`",
@@ -139,7 +148,7 @@ fn every_workspace_is_copied_even_if_default_has_resources() {
     let repository = Repository::new(&[("a", WORKSPACE_TOPIC)]);
     let topic = json!({ "arn": format!("{TOPIC_ARN}-default") });
     repository.import_state("a", &[("aws_sns_topic.sales", topic)]);
-    repository.edit("a/setup.tf", "= \"a\"", "= \"live/a\"");
+    repository.edit("a/setup.tf", r#"= "a""#, r#"= "live/a""#);
     for text in repository.advice() {
         assert_says(&text, "copy the state of each one", "Only if");
     }
@@ -185,7 +194,12 @@ fn a_report_tells_only_one_stack_to_give_up_a_shared_setting() {
     assert_eq!(repository.run("check").out.matches("help:").count(), 1);
 }
 
-const IMPORT: &str = "import {\n  to = aws_dynamodb_table.jobs\n  id = \"jobs\"\n}\n";
+const IMPORT: &str = indoc! {r#"
+    import {
+      to = aws_dynamodb_table.jobs
+      id = "jobs"
+    }
+"#};
 const TABLE: &str = "resource \"aws_dynamodb_table\" \"jobs\" { name = \"jobs\" }\n";
 
 fn with_applied_table(code: &str) -> Repository {
@@ -231,7 +245,7 @@ fn a_handover_mentions_the_old_import_block_of_the_owner() {
 
 #[test]
 fn an_old_import_fails_for_an_edited_workspace_that_was_never_applied() {
-    let table = TABLE.replace("= \"jobs\"", "= \"jobs-${terraform.workspace}\"");
+    let table = TABLE.replace(r#"= "jobs""#, r#"= "jobs-${terraform.workspace}""#);
     let code = table + &IMPORT.replace("\"jobs\"", "\"jobs-prod\"");
     let repository = Repository::new(&[("a", &code), ("b", "")]);
     let arn = "arn:aws:dynamodb:eu-west-1:111122223333:table/jobs-prod";

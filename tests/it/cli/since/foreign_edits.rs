@@ -1,6 +1,8 @@
 //! Tests that changes which are already deployed, such as a colleague's, aren't attributed to the
 //! user's edit.
 
+use indoc::{formatdoc, indoc};
+
 use super::early_apply::topic;
 use super::one_list::{apply_bucket, move_bucket};
 use super::*;
@@ -106,11 +108,23 @@ fn the_base_shows_which_block_of_a_duplicate_is_new() {
 
 #[test]
 fn the_end_of_a_duplicate_is_no_move() {
-    let import = "import {\n  to = aws_s3_bucket.logs\n  id = \"shop-logs\"\n}\n";
+    let import = indoc! {r#"
+        import {
+          to = aws_s3_bucket.logs
+          id = "shop-logs"
+        }
+    "#};
     let repository = Repository::new(&[("a", BUCKET), ("b", &format!("{BUCKET}{import}"))]);
     repository.write(
         "b/main.tf",
-        "removed {\n  from = aws_s3_bucket.logs\n  lifecycle {\n    destroy = false\n  }\n}\n",
+        indoc! {"
+            removed {
+              from = aws_s3_bucket.logs
+              lifecycle {
+                destroy = false
+              }
+            }
+        "},
     );
     assert_eq!(
         repository.findings("--since=HEAD --only=unfinished-move"),
@@ -126,7 +140,11 @@ fn the_repair_of_a_failed_duplicate_in_one_stack_passes() {
         ("aws_sns_topic", true, 1),
     ] {
         let block = |label: &str, name: &str| {
-            format!("resource \"{resource_type}\" \"{label}\" {{\n  name = \"{name}\"\n}}\n")
+            formatdoc! {r#"
+                resource "{resource_type}" "{label}" {{
+                  name = "{name}"
+                }}
+            "#}
         };
         let repository = Repository::new(&[("a", &block("api", "api"))]);
         if !has_account {
@@ -175,7 +193,14 @@ fn an_old_submodule_is_updated_and_gets_no_fix() {
     modules.write("main.tf", TOPIC);
     modules.commit();
     let repository = Repository::new(&[
-        ("a", "module \"m\" {\n  source = \"../modules\"\n}\n"),
+        (
+            "a",
+            indoc! {r#"
+                module "m" {
+                  source = "../modules"
+                }
+            "#},
+        ),
         ("b", READER),
     ]);
     repository.git(&format!(

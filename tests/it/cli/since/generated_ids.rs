@@ -2,6 +2,8 @@
 //! renames the object, and stack `b` reads one of its attributes, such as a generated ID, through
 //! an output.
 
+use indoc::formatdoc;
+
 use super::*;
 
 const BROKEN: [&str; 1] = ["warning breaks-reader a"];
@@ -10,14 +12,17 @@ const API: &str = "aws_api_gateway_rest_api";
 
 /// `in_output` and `in_reader` select the attribute.
 fn rename(resource_type: &str, argument: &str, [in_output, in_reader]: [&str; 2]) -> Repository {
-    let owner = format!(
-        "resource \"{resource_type}\" \"x\" {{\n  {argument}\n}}\n\
-         output \"id\" {{ value = {resource_type}.x{in_output} }}\n"
-    );
-    let user = format!(
-        "resource \"aws_instance\" \"web\" {{\n  \
-         user_data = data.terraform_remote_state.other.outputs.id{in_reader}\n}}\n"
-    );
+    let owner = formatdoc! {r#"
+        resource "{resource_type}" "x" {{
+          {argument}
+        }}
+        output "id" {{ value = {resource_type}.x{in_output} }}
+    "#};
+    let user = formatdoc! {r#"
+        resource "aws_instance" "web" {{
+          user_data = data.terraform_remote_state.other.outputs.id{in_reader}
+        }}
+    "#};
     let repository = Repository::new(&[("a", &owner), ("b", &(remote_state("a") + &user))]);
     repository.edit("a/main.tf", "shop-old", "shop-new");
     repository

@@ -1,6 +1,8 @@
 //! Tests how `--since` uses Git: it has to handle incomplete clones and submodules, and must not
 //! write to the repository.
 
+use indoc::indoc;
+
 use super::*;
 
 pub(super) fn clone(origin: &Repository, options: &str) -> Repository {
@@ -94,7 +96,11 @@ fn a_submodule_has_its_older_commit() {
     let modules = Repository::new(&[]);
     modules.write("topic/main.tf", TOPIC);
     modules.commit();
-    let call = "module \"topic\" {\n  source = \"../modules/topic\"\n}\n";
+    let call = indoc! {r#"
+        module "topic" {
+          source = "../modules/topic"
+        }
+    "#};
     let repository = Repository::new(&[("events", call), ("orders", READER)]);
     let source = modules.root().display();
     repository.git(&format!(

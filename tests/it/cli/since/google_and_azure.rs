@@ -1,16 +1,19 @@
 //! Tests for dependencies and conflicts that are specific to Google Cloud and Azure, found without
 //! state.
 
+use indoc::{formatdoc, indoc};
+
 use super::*;
 
 const GOOGLE: &str = r#"provider "google" { project = "acme-prod" }"#;
 
-const AZURE: &str = r#"
-provider "azurerm" {
-  subscription_id = "0a1b2c3d-0000-4000-8000-0a1b2c3d4e5f"
-  features {}
-}
-"#;
+const AZURE: &str = indoc! {r#"
+
+    provider "azurerm" {
+      subscription_id = "0a1b2c3d-0000-4000-8000-0a1b2c3d4e5f"
+      features {}
+    }
+"#};
 
 const IDENTITIES: &str = "providers/Microsoft.ManagedIdentity/userAssignedIdentities";
 
@@ -26,17 +29,18 @@ fn with_provider(provider: &str, [a, b]: [&str; 2]) -> Repository {
 #[test]
 fn deleting_a_secret_that_cloud_run_names_warns() {
     let secret = r#"resource "google_secret_manager_secret" "db" { secret_id = "orders-db-url" }"#;
-    let service = r#"
-resource "google_cloud_run_v2_service" "api" {
-  name     = "api"
-  location = "us-central1"
-  template {
-    volumes {
-      secret { secret = "orders-db-url" }
-    }
-  }
-}
-"#;
+    let service = indoc! {r#"
+
+        resource "google_cloud_run_v2_service" "api" {
+          name     = "api"
+          location = "us-central1"
+          template {
+            volumes {
+              secret { secret = "orders-db-url" }
+            }
+          }
+        }
+    "#};
     for (name, expected) in [
         ("orders-db-url", &["warning breaks-reader a"][..]),
         ("billing-db-url", &[]),
@@ -49,21 +53,23 @@ resource "google_cloud_run_v2_service" "api" {
 
 #[test]
 fn a_grant_to_a_new_service_account_is_compared_with_a_binding() {
-    let binding = r#"
-resource "google_project_iam_binding" "sql" {
-  project = "acme-prod"
-  role    = "roles/cloudsql.client"
-  members = ["serviceAccount:LISTED@acme-prod.iam.gserviceaccount.com"]
-}
-"#;
-    let grant = r#"
-resource "google_service_account" "worker" { account_id = "worker" }
-resource "google_project_iam_member" "sql" {
-  project = "acme-prod"
-  role    = "roles/cloudsql.client"
-  member  = MEMBER
-}
-"#;
+    let binding = indoc! {r#"
+
+        resource "google_project_iam_binding" "sql" {
+          project = "acme-prod"
+          role    = "roles/cloudsql.client"
+          members = ["serviceAccount:LISTED@acme-prod.iam.gserviceaccount.com"]
+        }
+    "#};
+    let grant = indoc! {r#"
+
+        resource "google_service_account" "worker" { account_id = "worker" }
+        resource "google_project_iam_member" "sql" {
+          project = "acme-prod"
+          role    = "roles/cloudsql.client"
+          member  = MEMBER
+        }
+    "#};
     for member in [
         "google_service_account.worker.member",
         r#""serviceAccount:${google_service_account.worker.email}""#,
@@ -79,18 +85,20 @@ resource "google_project_iam_member" "sql" {
 
 #[test]
 fn renaming_one_of_two_equal_service_accounts_is_only_a_note() {
-    let accounts = r#"
-resource "google_service_account" "first" { account_id = "deployer" }
-resource "google_service_account" "second" { account_id = "deployer" }
-output "id" { value = google_service_account.second.email }
-"#;
-    let grant = r#"
-resource "google_project_iam_member" "deploy" {
-  project = "acme-prod"
-  role    = "roles/run.admin"
-  member  = "serviceAccount:${data.terraform_remote_state.other.outputs.id}"
-}
-"#;
+    let accounts = indoc! {r#"
+
+        resource "google_service_account" "first" { account_id = "deployer" }
+        resource "google_service_account" "second" { account_id = "deployer" }
+        output "id" { value = google_service_account.second.email }
+    "#};
+    let grant = indoc! {r#"
+
+        resource "google_project_iam_member" "deploy" {
+          project = "acme-prod"
+          role    = "roles/run.admin"
+          member  = "serviceAccount:${data.terraform_remote_state.other.outputs.id}"
+        }
+    "#};
     let consumer = remote_state("a") + grant;
     let repository = with_provider(r#"provider "google" {}"#, [accounts, &consumer]);
     let second = r#""second" { account_id = "#;
@@ -187,8 +195,12 @@ const SLOTS: &[(&str, &str, &str)] = &[
         "subnet_id = PARENT",
         "azurerm_subnet",
     ),
-    ("google_logging_folder_sink", "folder = \"folders/KEY\"", ""),
-    ("google_logging_organization_sink", "org_id = \"KEY\"", ""),
+    (
+        "google_logging_folder_sink",
+        r#"folder = "folders/KEY""#,
+        "",
+    ),
+    ("google_logging_organization_sink", r#"org_id = "KEY""#, ""),
 ];
 
 const COLLECTION: &str = r#"
@@ -202,14 +214,19 @@ fn fill_slots(key: &str) -> String {
     let mut code = String::new();
     for (resource_type, arguments, parent) in SLOTS {
         let arguments = arguments.replace("PARENT", &format!("data.{parent}.{resource_type}.id"));
-        code += &format!(
-            "resource \"{resource_type}\" \"this\" {{\n  name = \"shop\"\n  {arguments}\n}}\n"
-        );
+        code += &formatdoc! {r#"
+            resource "{resource_type}" "this" {{
+              name = "shop"
+              {arguments}
+            }}
+        "#};
         if !parent.is_empty() {
-            code += &format!(
-                "data \"{parent}\" \"{resource_type}\" {{\n  name = \"shopKEY\"\n  \
-                 resource_group_name = \"hub\"\n}}\n"
-            );
+            code += &formatdoc! {r#"
+                data "{parent}" "{resource_type}" {{
+                  name = "shopKEY"
+                  resource_group_name = "hub"
+                }}
+            "#};
         }
     }
     code.replace("KEY", key)
@@ -235,18 +252,20 @@ fn resources_under_the_same_parent_collide_and_others_do_not() {
 
 #[test]
 fn a_management_group_removes_a_subscription_that_it_does_not_list() {
-    let group = r#"
-resource "azurerm_management_group" "shop" {
-  name             = "shop"
-  subscription_ids = ["LISTED"]
-}
-"#;
-    let association = r#"
-resource "azurerm_management_group_subscription_association" "web" {
-  management_group_id = "/providers/Microsoft.Management/managementGroups/shop"
-  subscription_id     = "/subscriptions/0a1b2c3d-0000-4000-8000-000000000002"
-}
-"#;
+    let group = indoc! {r#"
+
+        resource "azurerm_management_group" "shop" {
+          name             = "shop"
+          subscription_ids = ["LISTED"]
+        }
+    "#};
+    let association = indoc! {r#"
+
+        resource "azurerm_management_group_subscription_association" "web" {
+          management_group_id = "/providers/Microsoft.Management/managementGroups/shop"
+          subscription_id     = "/subscriptions/0a1b2c3d-0000-4000-8000-000000000002"
+        }
+    "#};
     for (last, code) in [(1, 1), (2, 0)] {
         let listed = format!("0a1b2c3d-0000-4000-8000-00000000000{last}");
         let repository = with_provider(AZURE, [&group.replace("LISTED", &listed), ""]);
@@ -261,22 +280,22 @@ fn two_assignments_of_a_role_to_the_same_managed_identity_collide() {
     let scope = "/subscriptions/0a1b2c3d-0000-4000-8000-0a1b2c3d4e5f";
     let principal = |last: u8| format!("0a1b2c3d-0000-4000-8000-00000000000{last}");
     let assign = |principal: &str| {
-        format!(
-            r#"
-resource "azurerm_role_assignment" "reader" {{
-  scope                = "{scope}"
-  role_definition_name = "Reader"
-  principal_id         = {principal}
-}}
-"#
-        )
+        formatdoc! {r#"
+
+            resource "azurerm_role_assignment" "reader" {{
+              scope                = "{scope}"
+              role_definition_name = "Reader"
+              principal_id         = {principal}
+            }}
+        "#}
     };
-    let lookup = r#"
-data "azurerm_user_assigned_identity" "app" {
-  name                = "orders"
-  resource_group_name = "identities"
-}
-"#;
+    let lookup = indoc! {r#"
+
+        data "azurerm_user_assigned_identity" "app" {
+          name                = "orders"
+          resource_group_name = "identities"
+        }
+    "#};
     for (last, code) in [(1, 1), (2, 0)] {
         let repository = with_provider(AZURE, [&assign(&format!("{:?}", principal(1))), lookup]);
         let identity = json!({

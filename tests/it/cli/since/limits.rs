@@ -2,15 +2,24 @@
 
 use gantrycd_base::limits::TEST_LIMITS_ENV_VAR;
 use gantrycd_support::example::Example;
+use indoc::{formatdoc, indoc};
 
 use super::Repository;
 use crate::cli::binary;
 
-const ROLE: &str = "resource \"aws_iam_role\" \"ci\" {\n  name = \"ci-prod\"\n}\n";
+const ROLE: &str = indoc! {r#"
+    resource "aws_iam_role" "ci" {
+      name = "ci-prod"
+    }
+"#};
 
 /// The plan does not need `role`, so only the search for links evaluates it.
-const PROFILE: &str = "resource \"aws_iam_instance_profile\" \"p\" {\n  name = \"p\"\n  \
-                       role = [for it in range(900) : \"ci-prod\"][0]\n}\n";
+const PROFILE: &str = indoc! {r#"
+    resource "aws_iam_instance_profile" "p" {
+      name = "p"
+      role = [for it in range(900) : "ci-prod"][0]
+    }
+"#};
 
 const FEW_STEPS: &str = r#"{"StackSteps": 500}"#;
 
@@ -62,8 +71,13 @@ fn a_cut_search_for_users_counts_while_an_object_is_removed() {
 
 #[test]
 fn a_cut_search_for_moves_fails_if_data_may_move() {
-    let table =
-        |name| format!("resource \"aws_dynamodb_table\" \"t\" {{\n  name = \"{name}\"\n}}\n");
+    let table = |name| {
+        formatdoc! {r#"
+            resource "aws_dynamodb_table" "t" {{
+              name = "{name}"
+            }}
+        "#}
+    };
     let repository = Repository::new(&[("dev/app", &table("dev")), ("prod/app", &table("prod"))]);
     let cache = Example::empty();
     let run = |limits| run_with_limits(&repository, &cache, limits, "check --since=HEAD");

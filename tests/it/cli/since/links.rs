@@ -1,10 +1,16 @@
 //! Tests that without state, a matching string only links two stacks if no other evidence, such as
 //! the resource type or the parent object, contradicts the match.
 
+use indoc::formatdoc;
+
 use super::*;
 
 fn block(header: &str, body: &str) -> String {
-    format!("{header} \"x\" {{\n{}\n}}\n", body.replace("; ", "\n"))
+    formatdoc! {r#"
+        {header} "x" {{
+        {}
+        }}
+    "#, body.replace("; ", "\n")}
 }
 
 fn list_pairs(stacks: &[(&str, &str)]) -> Vec<String> {
@@ -29,20 +35,20 @@ fn assert_only_first_links(owner: &str, [linked, other]: [String; 2]) {
 
 #[test]
 fn the_type_must_fit() {
-    let name = "name = \"web-shop\"";
+    let name = r#"name = "web-shop""#;
     assert_only_first_links(
-        &block("resource \"aws_cloudwatch_log_group\"", name),
+        &block(r#"resource "aws_cloudwatch_log_group""#, name),
         [
-            "data \"aws_cloudwatch_log_group\"",
-            "data \"aws_ecr_repository\"",
+            r#"data "aws_cloudwatch_log_group""#,
+            r#"data "aws_ecr_repository""#,
         ]
         .map(|it| block(it, name)),
     );
     let [own, other] = [
-        "name = \"reloader\"",
-        "name = \"other\"; chart = \"reloader\"",
+        r#"name = "reloader""#,
+        r#"name = "other"; chart = "reloader""#,
     ]
-    .map(|it| block("resource \"helm_release\"", it));
+    .map(|it| block(r#"resource "helm_release""#, it));
     assert!(list_pairs(&[("a", &own), ("b", &other)]).is_empty());
 }
 
@@ -56,10 +62,10 @@ fn a_module_that_is_not_installed_owns_only_its_name() {
         &call,
         [
             block(
-                "data \"azurerm_api_management_api\"",
-                "name = \"orders-api\"",
+                r#"data "azurerm_api_management_api""#,
+                r#"name = "orders-api""#,
             ),
-            block("data \"azurerm_api_management\"", "name = \"shop-apim\""),
+            block(r#"data "azurerm_api_management""#, r#"name = "shop-apim""#),
         ],
     );
 }
@@ -83,23 +89,23 @@ fn an_unknown_name_needs_a_literal_text() {
 
 #[test]
 fn another_parent_has_another_object() {
-    let vault = block("data \"azurerm_key_vault\"", "name = \"PARENT\"");
+    let vault = block(r#"data "azurerm_key_vault""#, r#"name = "PARENT""#);
     for template in [
         block(
-            "MODE \"kubernetes_secret\"",
+            r#"MODE "kubernetes_secret""#,
             r#"metadata {; name = "audit-queue"; namespace = "PARENT"; }"#,
         ),
         block(
-            "MODE \"kubernetes_config_map_v1\"",
+            r#"MODE "kubernetes_config_map_v1""#,
             r#"metadata {; name = "audit-queue"; namespace = "PARENT"; }"#,
         ),
         block(
-            "MODE \"aws_s3_object\"",
+            r#"MODE "aws_s3_object""#,
             r#"key = "ca.pem"; bucket = "PARENT""#,
         ),
         vault
             + &block(
-                "MODE \"azurerm_key_vault_secret\"",
+                r#"MODE "azurerm_key_vault_secret""#,
                 r#"name = "login-url"; key_vault_id = data.azurerm_key_vault.x.id"#,
             ),
     ] {
@@ -116,7 +122,7 @@ fn of_several_guesses_only_a_nearer_one_links() {
     let [owner, user] = ["resource", "data"].map(|it| {
         block(
             &format!("variable \"env\" {{}}\n{it} \"aws_sqs_queue\""),
-            "name = \"jobs-${var.env}\"",
+            r#"name = "jobs-${var.env}""#,
         )
     });
     let stacks = [

@@ -1,6 +1,7 @@
 //! Tests for changes that move a whole stack to a different state address, such as a new backend
 //! key.
 
+use indoc::{formatdoc, indoc};
 use serde_json::json;
 
 use super::{BUCKET, NOTHING, Repository, TOPIC, TOPIC_ARN, remote_state};
@@ -9,17 +10,19 @@ const ABANDONED: [&str; 1] = ["warning abandoned-state a"];
 const KEY: &str = r#"key    = "a""#;
 const NEW_KEY: &str = r#"key = "live/a""#;
 
-const ROOT: &str = r#"remote_state {
-  backend  = "s3"
-  generate = { path = "backend.tf", if_exists = "overwrite" }
-  config   = { bucket = "states", key = path_relative_to_include(), region = "eu-west-1" }
-}
-"#;
+const ROOT: &str = indoc! {r#"
+    remote_state {
+      backend  = "s3"
+      generate = { path = "backend.tf", if_exists = "overwrite" }
+      config   = { bucket = "states", key = path_relative_to_include(), region = "eu-west-1" }
+    }
+"#};
 
-const UNIT: &str = r#"include "root" {
-  path = find_in_parent_folders("root.hcl")
-}
-"#;
+const UNIT: &str = indoc! {r#"
+    include "root" {
+      path = find_in_parent_folders("root.hcl")
+    }
+"#};
 
 impl Repository {
     fn import_topic(&self, stack: &str) {
@@ -95,11 +98,15 @@ fn an_empty_state_at_the_new_address_is_no_move() {
 
 #[test]
 fn a_new_workspace_name_is_a_reminder_to_rename_the_workspace() {
-    for block in ["cloud", "backend \"remote\""] {
-        let setup = format!(
-            "terraform {{\n  {block} {{\n    organization = \"acme\"\n    \
-             workspaces {{ name = \"old\" }}\n  }}\n}}\n"
-        );
+    for block in ["cloud", r#"backend "remote""#] {
+        let setup = formatdoc! {r#"
+            terraform {{
+              {block} {{
+                organization = "acme"
+                workspaces {{ name = "old" }}
+              }}
+            }}
+        "#};
         let repository = Repository::new(&[("a", TOPIC)]);
         repository.write("a/setup.tf", &setup);
         repository.commit();
@@ -243,8 +250,12 @@ fn changes_that_leave_no_resources_behind_are_quiet() {
             it.edit("a/setup.tf", KEY, NEW_KEY);
         },
         |it| {
-            let import =
-                format!("import {{\n  to = aws_sns_topic.sales\n  id = {TOPIC_ARN:?}\n}}\n");
+            let import = formatdoc! {"
+                import {{
+                  to = aws_sns_topic.sales
+                  id = {TOPIC_ARN:?}
+                }}
+            "};
             it.write("a/imports.tf", import);
             it.edit("a/setup.tf", KEY, NEW_KEY);
         },

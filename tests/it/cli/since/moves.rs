@@ -1,12 +1,15 @@
 //! Tests for moving a resource between stacks, where a single change cuts a block from `shop` and
 //! pastes it into `orders`.
 
+use indoc::indoc;
+
 use super::*;
 
-const TABLE: &str = r#"resource "aws_dynamodb_table" "orders" {
-  name = "orders"
-}
-"#;
+const TABLE: &str = indoc! {r#"
+    resource "aws_dynamodb_table" "orders" {
+      name = "orders"
+    }
+"#};
 const KEY: &str = "resource \"aws_kms_key\" \"main\" {}\n";
 
 fn paste(blocks: &str) -> Repository {
@@ -131,16 +134,30 @@ fn a_baseline_accepts_no_further_loss() {
 
 #[test]
 fn a_written_import_needs_only_a_removed_block() {
-    let repository = paste("resource \"helm_release\" \"web\" {\n  name = \"web\"\n}\n");
+    let repository = paste(indoc! {r#"
+        resource "helm_release" "web" {
+          name = "web"
+        }
+    "#});
     let help = "in stack `shop`, use a `removed` block with `lifecycle { destroy = false }`";
     assert!(!repository.run("check --since=HEAD").out.contains(help));
 
-    let import = "import {\n  to = helm_release.web\n  id = \"default/web\"\n}\n";
+    let import = indoc! {r#"
+        import {
+          to = helm_release.web
+          id = "default/web"
+        }
+    "#};
     repository.write("orders/import.tf", import);
     let text = repository.run("check --since=HEAD").out;
     assert!(text.contains(help), "{text}");
 
-    let removed = "removed {\n  from = helm_release.web\n  lifecycle { destroy = false }\n}\n";
+    let removed = indoc! {"
+        removed {
+          from = helm_release.web
+          lifecycle { destroy = false }
+        }
+    "};
     repository.write("shop/main.tf", removed);
     assert_eq!(repository.run("check --since=HEAD").code, Some(0));
 }

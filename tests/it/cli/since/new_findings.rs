@@ -1,18 +1,28 @@
 //! Tests that `check --since` reports the findings that a change introduces, but not those that
 //! already existed.
 
+use indoc::{formatdoc, indoc};
+
 use super::*;
 
-const BARE_NULL: &str = r#"resource "aws_sqs_queue" "jobs" {
-  tags = { "gantrycd:resource-identity" = null }
-}
-"#;
+const BARE_NULL: &str = indoc! {r#"
+    resource "aws_sqs_queue" "jobs" {
+      tags = { "gantrycd:resource-identity" = null }
+    }
+"#};
 
 /// Has a duplicate, a missing output, a wrong tag and a syntax error.
 fn with_old_findings() -> Repository {
     let repository = Repository::new(&[("a", BUCKET), ("b", BUCKET), ("c", &remote_state("a"))]);
     repository.write("b/queue.tf", BARE_NULL);
-    repository.add_stack("d", "locals {\n  a = = 1\n}\n");
+    repository.add_stack(
+        "d",
+        indoc! {"
+            locals {
+              a = = 1
+            }
+        "},
+    );
     repository.commit();
     assert!(repository.findings("").len() >= 4);
     repository
@@ -100,10 +110,18 @@ fn a_stack_that_was_applied_before_its_merge_is_new() {
 
 #[test]
 fn new_settings_make_no_finding_new_except_their_own() {
-    let bucket =
-        "variable \"name\" {}\nresource \"aws_s3_bucket\" \"b\" {\n  bucket = var.name\n}\n";
+    let bucket = indoc! {r#"
+        variable "name" {}
+        resource "aws_s3_bucket" "b" {
+          bucket = var.name
+        }
+    "#};
     let repository = Repository::new(&[("a", BUCKET), ("b", bucket)]);
-    let settings = "stack \"b\" {\n  variables = { name = \"shop-logs\" }\n}\n";
+    let settings = indoc! {r#"
+        stack "b" {
+          variables = { name = "shop-logs" }
+        }
+    "#};
     repository.write("gantrycd.hcl", settings);
     assert_ne!(repository.findings(""), NOTHING);
     assert_eq!(repository.new_findings(), NOTHING);
@@ -152,8 +170,12 @@ fn the_harm_of_a_plan_is_never_old() {
 
 #[test]
 fn another_unset_variable_may_have_the_same_id() {
-    let alarm = "variable \"topics\" {}\nresource \"aws_cloudwatch_metric_alarm\" \"a\" {\n  \
-                 alarm_actions = var.topics\n}\n";
+    let alarm = indoc! {r#"
+        variable "topics" {}
+        resource "aws_cloudwatch_metric_alarm" "a" {
+          alarm_actions = var.topics
+        }
+    "#};
     let repository = Repository::new(&[("events", TOPIC), ("web", alarm)]);
     repository.import_state(
         "events",
@@ -171,10 +193,23 @@ fn another_unset_variable_may_have_the_same_id() {
 
 #[test]
 fn an_edited_default_counts_if_the_state_agrees_with_the_old_one() {
-    let named = "variable \"name\" {\n  default = \"OLD\"\n}\n\
-                 resource \"aws_sns_topic\" \"sales\" {\n  name = var.name\n}\n";
-    let counted = "variable \"on\" {\n  default = OLD\n}\nresource \"aws_sns_topic\" \"sales\" \
-                   {\n  count = var.on ? 1 : 0\n  name = \"sales\"\n}\n";
+    let named = indoc! {r#"
+        variable "name" {
+          default = "OLD"
+        }
+        resource "aws_sns_topic" "sales" {
+          name = var.name
+        }
+    "#};
+    let counted = indoc! {r#"
+        variable "on" {
+          default = OLD
+        }
+        resource "aws_sns_topic" "sales" {
+          count = var.on ? 1 : 0
+          name = "sales"
+        }
+    "#};
     for (content, key, [old, new], is_predicted) in [
         (named, "", ["sales", "orders"], true),
         (named, "", ["overridden", "orders"], false),
@@ -201,11 +236,10 @@ fn an_edited_default_counts_if_the_state_agrees_with_the_old_one() {
 #[test]
 fn an_edited_name_counts_if_the_state_agrees_with_the_default_in_it() {
     for (default, is_predicted) in [("sales", true), ("overridden", false)] {
-        let owner = format!(
-            r#"variable "name" {{ default = "{default}" }}
-resource "aws_sns_topic" "sales" {{ name = var.name }}
-"#
-        );
+        let owner = formatdoc! {r#"
+            variable "name" {{ default = "{default}" }}
+            resource "aws_sns_topic" "sales" {{ name = var.name }}
+        "#};
         let repository = Repository::new(&[("events", &owner), ("orders", READER)]);
         let attributes = json!({ "arn": TOPIC_ARN, "name": "sales" });
         repository.import_state("events", &[("aws_sns_topic.sales", attributes.clone())]);
@@ -221,14 +255,13 @@ resource "aws_sns_topic" "sales" {{ name = var.name }}
 #[test]
 fn an_edited_count_needs_a_state_that_shows_the_default() {
     for (condition, is_predicted) in [(r#"== "dev""#, true), (r#"!= "test""#, false)] {
-        let owner = format!(
-            r#"variable "env" {{ default = "dev" }}
-resource "aws_sns_topic" "sales" {{
-  count = var.env {condition} ? 1 : 0
-  name  = "sales"
-}}
-"#
-        );
+        let owner = formatdoc! {r#"
+            variable "env" {{ default = "dev" }}
+            resource "aws_sns_topic" "sales" {{
+              count = var.env {condition} ? 1 : 0
+              name  = "sales"
+            }}
+        "#};
         let repository = Repository::new(&[("events", &owner), ("orders", READER)]);
         let attributes = json!({ "arn": TOPIC_ARN, "name": "sales" });
         repository.import_state("events", &[("aws_sns_topic.sales[0]", attributes.clone())]);
@@ -242,9 +275,18 @@ resource "aws_sns_topic" "sales" {{
 
 #[test]
 fn a_duplicate_stays_old_when_its_import_block_is_deleted() {
-    let account = "resource \"azurerm_cosmosdb_account\" \"a\" {\n  name = \"shop\"\n}\n";
-    let import =
-        "import {\n  to = azurerm_cosmosdb_account.a\n  id = var.id\n}\nvariable \"id\" {}\n";
+    let account = indoc! {r#"
+        resource "azurerm_cosmosdb_account" "a" {
+          name = "shop"
+        }
+    "#};
+    let import = indoc! {r#"
+        import {
+          to = azurerm_cosmosdb_account.a
+          id = var.id
+        }
+        variable "id" {}
+    "#};
     let repository = Repository::new(&[("a", account), ("b", &format!("{account}{import}"))]);
     repository.write("b/main.tf", account);
     assert_eq!(repository.findings("").len(), 2);
@@ -265,7 +307,12 @@ fn a_new_label_keeps_an_old_duplicate_in_a_stack_old() {
         repository.write("a/main.tf", topic("one") + &topic("second"));
         repository.write(
             "a/moved.tf",
-            "moved {\n  from = aws_sns_topic.two\n  to = aws_sns_topic.second\n}\n",
+            indoc! {"
+                moved {
+                  from = aws_sns_topic.two
+                  to = aws_sns_topic.second
+                }
+            "},
         );
         assert_eq!(repository.new_findings(), NOTHING, "{account}");
         repository.write("a/copy.tf", topic("third"));

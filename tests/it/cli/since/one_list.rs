@@ -2,12 +2,17 @@
 //! derive them from the same comparison with the base revision.
 
 use gantrycd_support::test_editor::Hold;
+use indoc::{formatdoc, indoc};
 
 use super::behind::{behind, bucket};
 use super::early_apply::{topic, with_applied_reader};
 use super::*;
 
-const BUCKET_READER: &str = "data \"aws_s3_bucket\" \"logs\" {\n  bucket = \"shop-logs\"\n}\n";
+const BUCKET_READER: &str = indoc! {r#"
+    data "aws_s3_bucket" "logs" {
+      bucket = "shop-logs"
+    }
+"#};
 
 pub(super) fn move_bucket(repository: &Repository) {
     repository.write("a/main.tf", "\n");
@@ -166,7 +171,7 @@ fn each_repository_of_a_window_names_its_own_base() {
     move_bucket(&own);
     assert!(show().contains("this assumes that revision `HEAD` is deployed"));
     apply_bucket(&own);
-    assert!(show().contains("help: to keep the object, use the \"Finish the move\" quick fix"));
+    assert!(show().contains(r#"help: to keep the object, use the "Finish the move" quick fix"#));
 }
 
 #[test]
@@ -205,7 +210,14 @@ fn an_outdated_review_keeps_its_problems_but_offers_no_fix() {
 
 #[test]
 fn applied_harm_hides_no_pending_loss_at_the_same_line() {
-    let call = |name| format!("module \"m\" {{\n  source = \"../m\"\n  n      = \"{name}\"\n}}\n");
+    let call = |name| {
+        formatdoc! {r#"
+            module "m" {{
+              source = "../m"
+              n      = "{name}"
+            }}
+        "#}
+    };
     let repository = Repository::new(&[
         ("a", &call("logs")),
         ("b", &call("mail")),

@@ -1,17 +1,21 @@
 //! Tests for moves between stacks that can only be recognized from the base revision's source,
 //! because the resource was renamed, its name has a new prefix, or its stack was deleted.
 
+use indoc::{formatdoc, indoc};
+
 use super::*;
 
-const KEY: &str = r#"resource "aws_kms_key" "main" {
-  description         = "orders"
-  enable_key_rotation = true
-}
-"#;
-const TABLE: &str = r#"resource "aws_dynamodb_table" "orders" {
-  name = "${local.prefix}-orders"
-}
-"#;
+const KEY: &str = indoc! {r#"
+    resource "aws_kms_key" "main" {
+      description         = "orders"
+      enable_key_rotation = true
+    }
+"#};
+const TABLE: &str = indoc! {r#"
+    resource "aws_dynamodb_table" "orders" {
+      name = "${local.prefix}-orders"
+    }
+"#};
 const KEY_ID: &str = "1234abcd-12ab-34cd-56ef-1234567890ab";
 const WARNINGS: [&str; 2] = [
     "warning unfinished-move orders",
@@ -33,7 +37,11 @@ fn table_row() -> (&'static str, Value) {
 fn paste(old: &str, new: &str) -> Repository {
     let repository = Repository::new(&[("shop", old), ("orders", TOPIC)]);
     for stack in ["shop", "orders"] {
-        let locals = format!("locals {{\n  prefix = \"{stack}\"\n}}\n");
+        let locals = formatdoc! {r#"
+            locals {{
+              prefix = "{stack}"
+            }}
+        "#};
         repository.write(&format!("{stack}/locals.tf"), locals);
     }
     repository.commit();
@@ -141,7 +149,12 @@ fn a_merge_without_a_state_names_the_missing_imports() {
     repository.delete_directory("shop");
     assert_eq!(repository.new_findings(), [WARNINGS[0]]);
     assert_eq!(repository.run("finish-move --since=HEAD").code, Some(1));
-    let import = format!("import {{\n  to = aws_kms_key.main\n  id = \"{KEY_ID}\"\n}}\n");
+    let import = formatdoc! {r#"
+        import {{
+          to = aws_kms_key.main
+          id = "{KEY_ID}"
+        }}
+    "#};
     repository.write("orders/imports.tf", import);
     assert_eq!(repository.new_findings(), NOTHING);
 }
@@ -171,15 +184,16 @@ fn a_merge_with_a_stored_state_gets_its_imports() {
 
 #[test]
 fn a_new_import_is_checked_without_a_state() {
-    let database = r#"resource "aws_rds_cluster" "main" {
-  cluster_identifier  = "shop"
-  snapshot_identifier = "last"
-}
-import {
-  to = aws_rds_cluster.main
-  id = "shop"
-}
-"#;
+    let database = indoc! {r#"
+        resource "aws_rds_cluster" "main" {
+          cluster_identifier  = "shop"
+          snapshot_identifier = "last"
+        }
+        import {
+          to = aws_rds_cluster.main
+          id = "shop"
+        }
+    "#};
     let repository = paste("", database);
     assert_eq!(repository.new_findings(), [WARNINGS[0]]);
     repository.commit();
@@ -187,16 +201,15 @@ import {
 }
 
 fn password(label: &str, parameter: &str) -> String {
-    format!(
-        r#"resource "random_password" "{label}" {{
-  length = 32
-}}
-resource "aws_ssm_parameter" "{label}" {{
-  name  = "{parameter}"
-  value = random_password.{label}.result
-}}
-"#
-    )
+    formatdoc! {r#"
+        resource "random_password" "{label}" {{
+          length = 32
+        }}
+        resource "aws_ssm_parameter" "{label}" {{
+          name  = "{parameter}"
+          value = random_password.{label}.result
+        }}
+    "#}
 }
 
 fn store_password(repository: &Repository) {
@@ -217,7 +230,11 @@ fn a_common_block_moves_only_with_its_user() {
     repository.write("module/main.tf", password("this", "shop"));
     repository.write(
         "orders/pasted.tf",
-        "module \"m\" {\n  source = \"../module\"\n}\n",
+        indoc! {r#"
+            module "m" {
+              source = "../module"
+            }
+        "#},
     );
     assert_eq!(repository.new_findings(), WARNINGS);
     let refused = repository.run("finish-move --since=HEAD");
@@ -239,7 +256,12 @@ fn another_description_outweighs_a_common_label() {
 #[test]
 fn a_new_import_meets_a_deleted_key_whose_id_is_unknown() {
     let key = KEY.replace("main", "new").replace("orders", "search");
-    let import = format!("import {{\n  to = aws_kms_key.new\n  id = \"{KEY_ID}\"\n}}\n");
+    let import = formatdoc! {r#"
+        import {{
+          to = aws_kms_key.new
+          id = "{KEY_ID}"
+        }}
+    "#};
     let repository = paste(KEY, &(key + &import));
     assert_eq!(repository.new_findings(), WARNINGS);
     let other_id = KEY_ID.replace("1234abcd", "ffffffff");
@@ -250,13 +272,18 @@ fn a_new_import_meets_a_deleted_key_whose_id_is_unknown() {
 #[test]
 fn a_call_with_a_new_label_moves_before_its_module_is_installed() {
     let call = |label: &str| {
-        format!("module \"{label}\" {{\n  source = \"acme/kms/aws\"\n  name = \"x\"\n}}\n")
+        formatdoc! {r#"
+            module "{label}" {{
+              source = "acme/kms/aws"
+              name = "x"
+            }}
+        "#}
     };
     let repository = paste(&call("old"), &call("new"));
     let (_, attributes) = key_row("", KEY_ID);
     let state = json!({ "version": 4, "serial": 1, "lineage": "shop", "resources": [{
         "module": "module.old", "mode": "managed", "type": "aws_kms_key", "name": "this",
-        "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+        "provider": r#"provider["registry.terraform.io/hashicorp/aws"]"#,
         "instances": [{ "attributes": attributes }],
     }] });
     repository.write("shop.json", state.to_string());
@@ -267,8 +294,8 @@ fn a_call_with_a_new_label_moves_before_its_module_is_installed() {
 #[test]
 fn a_description_shows_a_move_with_a_new_label_and_an_edit() {
     let tagged = KEY.replace(
-        "description         = \"orders\"",
-        "tags = merge({}, { Name = \"orders\" })",
+        r#"description         = "orders""#,
+        r#"tags = merge({}, { Name = "orders" })"#,
     );
     for old in [KEY, &tagged] {
         let repository = paste(old, &old.replace("main", "new").replace("true", "false"));
@@ -286,7 +313,12 @@ fn a_description_shows_a_move_with_a_new_label_and_an_edit() {
 #[test]
 fn another_name_or_account_is_no_merge() {
     let call = |name: &str| {
-        format!("module \"t\" {{\n  source = \"../modules/t\"\n  name = \"{name}\"\n}}\n")
+        formatdoc! {r#"
+            module "t" {{
+              source = "../modules/t"
+              name = "{name}"
+            }}
+        "#}
     };
     let repository = Repository::new(&[("shop", &call("scratch")), ("orders", TOPIC)]);
     let table = TABLE.replace("local.prefix", "var.name");
@@ -328,7 +360,11 @@ fn each_environment_has_its_own_merge() {
 
 #[test]
 fn a_common_label_with_another_name_is_no_move() {
-    let pool = "resource \"aws_cognito_user_pool\" \"this\" {\n  name = \"customers\"\n}\n";
+    let pool = indoc! {r#"
+        resource "aws_cognito_user_pool" "this" {
+          name = "customers"
+        }
+    "#};
     assert_eq!(paste(pool, pool).new_findings(), WARNINGS);
     let findings = paste(pool, &pool.replace("customers", "staff")).new_findings();
     assert!(

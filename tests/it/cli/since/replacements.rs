@@ -1,18 +1,24 @@
 //! Tests that cached state reveals when changing an argument other than the name forces
 //! replacement.
 
+use indoc::{formatdoc, indoc};
+
 use super::{NOTHING, Repository, Value, json};
 
-const SUBNET: &str = r#"variable "range" { default = "10.0.0.0/16" }
-resource "aws_subnet" "jobs" {
-  cidr_block = cidrsubnet(var.range, 8, 1)
-}
-resource "aws_instance" "vault" {
-  user_data = "export PASSWORD=hunter2"
-}
-"#;
-const INSTANCE: &str =
-    "resource \"aws_instance\" \"job\" {\n  subnet_id = \"subnet-0a0a0a0a\"\n}\n";
+const SUBNET: &str = indoc! {r#"
+    variable "range" { default = "10.0.0.0/16" }
+    resource "aws_subnet" "jobs" {
+      cidr_block = cidrsubnet(var.range, 8, 1)
+    }
+    resource "aws_instance" "vault" {
+      user_data = "export PASSWORD=hunter2"
+    }
+"#};
+const INSTANCE: &str = indoc! {r#"
+    resource "aws_instance" "job" {
+      subnet_id = "subnet-0a0a0a0a"
+    }
+"#};
 const WARNING: [&str; 1] = ["warning destroys-parent network"];
 
 fn applied_repository() -> Repository {
@@ -96,11 +102,19 @@ fn review_granted_object(
     let repository = Repository::new(&[
         (
             "a",
-            &format!("resource \"{resource_type}\" \"x\" {{\n{body}\n}}\n"),
+            &formatdoc! {r#"
+                resource "{resource_type}" "x" {{
+                {body}
+                }}
+            "#},
         ),
         (
             "b",
-            &format!("resource \"{grant}\" \"g\" {{\n  {argument} = {id}\n}}\n"),
+            &formatdoc! {r#"
+                resource "{grant}" "g" {{
+                  {argument} = {id}
+                }}
+            "#},
         ),
     ]);
     repository.import_state("b", &[(&format!("{grant}.g"), json!({ argument: id }))]);
@@ -118,32 +132,41 @@ fn an_edit_that_only_the_provider_can_judge_is_a_possible_replacement() {
     for (resource_type, body, state, edit) in [
         (
             "azurerm_resource_group",
-            "name = \"rg-shop\"",
+            r#"name = "rg-shop""#,
             json!({ "id": group, "name": "rg-shop" }),
             ["rg-shop", "RG-Shop"],
         ),
         (
             "google_bigquery_dataset",
-            "dataset_id = \"sales\"",
+            r#"dataset_id = "sales""#,
             json!({ "id": "projects/shop-prod/datasets/sales", "dataset_id": "sales" }),
             ["sales", "Sales"],
         ),
         (
             "google_secret_manager_secret",
-            "secret_id = \"db\"\nreplication {\nauto {}\n}",
+            indoc! {r#"
+                secret_id = "db"
+                replication {
+                auto {}
+                }"#},
             json!({ "id": "projects/shop-prod/secrets/db", "secret_id": "db" }),
             ["auto", "user_managed"],
         ),
         (
             "azurerm_cognitive_account",
-            "kind = \"OpenAI\"\nname = \"shop\"\nresource_group_name = \"rg-shop\"",
+            indoc! {r#"
+                kind = "OpenAI"
+                name = "shop"
+                resource_group_name = "rg-shop""#},
             json!({ "id": in_group("CognitiveServices/accounts"), "kind": "OpenAI" }),
             ["OpenAI", "AIServices"],
         ),
         (
             "azurerm_kubernetes_cluster",
-            "network_profile { network_plugin = \"kubenet\" }\nname = \"shop\"\n\
-             resource_group_name = \"rg-shop\"",
+            indoc! {r#"
+                network_profile { network_plugin = "kubenet" }
+                name = "shop"
+                resource_group_name = "rg-shop""#},
             json!({ "id": in_group("ContainerService/managedClusters"), "network_profile": [{ "network_plugin": "kubenet" }] }),
             ["kubenet", "azure"],
         ),

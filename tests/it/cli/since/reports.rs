@@ -1,51 +1,62 @@
 //! Tests that a `--since` report focuses on the change. It shows one problem per edit, the objects
 //! that the change touches, and only the limitations that are relevant to it.
 
+use indoc::{formatdoc, indoc};
 use pulldown_cmark::{Event, Parser, Tag};
 use serde_json::Value;
 
 use super::{READER, Repository, TOPIC, json, remote_state};
 
-const NETWORK: &str = r#"resource "aws_vpc" "main" {
-  cidr_block = "10.0.0.0/16"
-}
-resource "aws_subnet" "jobs" {
-  vpc_id     = aws_vpc.main.id
-  cidr_block = "10.0.1.0/24"
-}
-"#;
+const NETWORK: &str = indoc! {r#"
+    resource "aws_vpc" "main" {
+      cidr_block = "10.0.0.0/16"
+    }
+    resource "aws_subnet" "jobs" {
+      vpc_id     = aws_vpc.main.id
+      cidr_block = "10.0.1.0/24"
+    }
+"#};
 const USERS: [&str; 4] = ["billing", "data", "orders", "reports"];
 
-const TABLE: &str = r#"locals {
-  capacity = 5
-}
-resource "aws_dynamodb_table" "orders" {
-  name          = "orders"
-  read_capacity = local.capacity
-  tags          = { Team = "data" }
-}
-resource "aws_dynamodb_table" "private" {
-  name          = "private"
-  read_capacity = 7
-}
-data "aws_iam_policy_document" "read" {
-  statement {
-    actions = ["s3:GetObject"]
-  }
-}
-resource "aws_s3_bucket" "files" {
-  bucket = "shop-files"
-}
-resource "aws_s3_bucket_policy" "files" {
-  bucket = aws_s3_bucket.files.bucket
-  policy = data.aws_iam_policy_document.read.json
-}
-output "id" {
-  value = "first"
-}
-"#;
-const TABLE_READER: &str = "data \"aws_dynamodb_table\" \"orders\" {\n  name = \"orders\"\n}\n";
-const BUCKET_READER: &str = "data \"aws_s3_bucket\" \"files\" {\n  bucket = \"shop-files\"\n}\n";
+const TABLE: &str = indoc! {r#"
+    locals {
+      capacity = 5
+    }
+    resource "aws_dynamodb_table" "orders" {
+      name          = "orders"
+      read_capacity = local.capacity
+      tags          = { Team = "data" }
+    }
+    resource "aws_dynamodb_table" "private" {
+      name          = "private"
+      read_capacity = 7
+    }
+    data "aws_iam_policy_document" "read" {
+      statement {
+        actions = ["s3:GetObject"]
+      }
+    }
+    resource "aws_s3_bucket" "files" {
+      bucket = "shop-files"
+    }
+    resource "aws_s3_bucket_policy" "files" {
+      bucket = aws_s3_bucket.files.bucket
+      policy = data.aws_iam_policy_document.read.json
+    }
+    output "id" {
+      value = "first"
+    }
+"#};
+const TABLE_READER: &str = indoc! {r#"
+    data "aws_dynamodb_table" "orders" {
+      name = "orders"
+    }
+"#};
+const BUCKET_READER: &str = indoc! {r#"
+    data "aws_s3_bucket" "files" {
+      bucket = "shop-files"
+    }
+"#};
 
 fn network() -> Repository {
     let repository = Repository::new(&[("network", NETWORK)]);
@@ -59,8 +70,14 @@ fn network() -> Repository {
         &[("aws_vpc.main", vpc), ("aws_subnet.jobs", subnet)],
     );
     for (number, stack) in USERS.into_iter().enumerate() {
-        let code = "resource \"aws_security_group\" \"app\" {\n  vpc_id = \"vpc-0a0a0a0a\"\n}\n\
-                    resource \"aws_instance\" \"app\" {\n  subnet_id = \"subnet-0b0b0b0b\"\n}\n";
+        let code = indoc! {r#"
+            resource "aws_security_group" "app" {
+              vpc_id = "vpc-0a0a0a0a"
+            }
+            resource "aws_instance" "app" {
+              subnet_id = "subnet-0b0b0b0b"
+            }
+        "#};
         repository.add_stack(stack, code);
         let group = json!({ "arn": arn(&format!("security-group/sg-0c0c0c0{number}")), "vpc_id": "vpc-0a0a0a0a" });
         let instance = json!({ "arn": arn(&format!("instance/i-0d0d0d0{number}")), "subnet_id": "subnet-0b0b0b0b" });
@@ -187,7 +204,7 @@ fn a_changed_object_is_listed_with_its_users_and_fails_no_gate() {
         ),
         // A private object, tags, and another spelling of the same value.
         ("capacity = 7", "capacity = 8", &[]),
-        ("Team = \"data\"", "Team = \"sales\"", &[]),
+        (r#"Team = "data""#, r#"Team = "sales""#, &[]),
         ("= local.capacity", "= 5 # as before", &[]),
     ] {
         let repository = tables();
@@ -217,7 +234,7 @@ fn only_the_gaps_that_can_hide_an_effect_are_printed() {
     repository.edit("data/main.tf", "capacity = 7", "capacity = 8");
     assert_eq!(gap_lines(), "");
 
-    repository.edit("data/topic.tf", "= \"sales\"", "= var.name");
+    repository.edit("data/topic.tf", r#"= "sales""#, "= var.name");
     repository.write("data/variables.tf", "variable \"name\" {}\n");
     let listed = gap_lines();
     assert!(
@@ -239,8 +256,12 @@ fn only_the_gaps_that_can_hide_an_effect_are_printed() {
 #[test]
 fn a_deleted_table_is_reported_without_a_state_and_without_a_user() {
     let repository = tables();
-    let private = "resource \"aws_dynamodb_table\" \"private\" {\n  name          = \"private\"\n  \
-                   read_capacity = 7\n}\n";
+    let private = indoc! {r#"
+        resource "aws_dynamodb_table" "private" {
+          name          = "private"
+          read_capacity = 7
+        }
+    "#};
     repository.edit("data/main.tf", private, "");
     assert_eq!(
         repository.findings("--since=HEAD"),
@@ -257,22 +278,35 @@ fn a_deleted_table_is_reported_without_a_state_and_without_a_user() {
 #[test]
 #[ignore = "slow"]
 fn a_module_of_500_stacks_is_one_problem_and_names_stay_text() {
-    let module = "variable \"name\" {}\nresource \"aws_sns_topic\" \"events\" {\n  name = \
-                  \"${var.name}-events\"\n}\nresource \"aws_sqs_queue\" \"jobs\" {\n  \
-                  name          = \"${var.name}-jobs\"\n  delay_seconds = 1\n}\n";
+    let module = indoc! {r#"
+        variable "name" {}
+        resource "aws_sns_topic" "events" {
+          name = "${var.name}-events"
+        }
+        resource "aws_sqs_queue" "jobs" {
+          name          = "${var.name}-jobs"
+          delay_seconds = 1
+        }
+    "#};
     let repository = Repository::new(&[]);
     repository.write("modules/service/main.tf", module);
     let mut reads = String::new();
     for number in 0..500 {
-        let call = format!(
-            "module \"service\" {{\n  source = \"../modules/service\"\n  name   = \"s{number}\"\n\
-             }}\n"
-        );
+        let call = formatdoc! {r#"
+            module "service" {{
+              source = "../modules/service"
+              name   = "s{number}"
+            }}
+        "#};
         repository.add_stack(&format!("[x](y) <b>*{number}* @all #1"), &call);
-        reads += &format!(
-            "data \"aws_sns_topic\" \"s{number}\" {{\n  name = \"s{number}-events\"\n}}\n\
-             data \"aws_sqs_queue\" \"s{number}\" {{\n  name = \"s{number}-jobs\"\n}}\n"
-        );
+        reads += &formatdoc! {r#"
+            data "aws_sns_topic" "s{number}" {{
+              name = "s{number}-events"
+            }}
+            data "aws_sqs_queue" "s{number}" {{
+              name = "s{number}-jobs"
+            }}
+        "#};
     }
     repository.add_stack("![hub](z)", &reads);
     repository.commit();
@@ -323,17 +357,35 @@ fn a_module_of_500_stacks_is_one_problem_and_names_stay_text() {
 #[test]
 fn a_new_key_in_the_root_file_of_all_units_is_one_problem() {
     let repository = Repository::new(&[]);
-    let root = "remote_state {\n  backend = \"s3\"\n  config = {\n    bucket = \"states\"\n    \
-                key    = \"old/${path_relative_to_include()}\"\n    region = \"eu-west-1\"\n  }\n\
-                }\n";
+    let root = indoc! {r#"
+        remote_state {
+          backend = "s3"
+          config = {
+            bucket = "states"
+            key    = "old/${path_relative_to_include()}"
+            region = "eu-west-1"
+          }
+        }
+    "#};
     repository.write("root.hcl", root);
     repository.write(
         "modules/topic/main.tf",
-        "terraform {\n  backend \"s3\" {}\n}\nresource \"aws_sns_topic\" \"t\" {}\n",
+        indoc! {r#"
+            terraform {
+              backend "s3" {}
+            }
+            resource "aws_sns_topic" "t" {}
+        "#},
     );
     for unit in USERS {
-        let code = "include {\n  path = find_in_parent_folders(\"root.hcl\")\n}\n\
-                    terraform {\n  source = \"../modules/topic\"\n}\n";
+        let code = indoc! {r#"
+            include {
+              path = find_in_parent_folders("root.hcl")
+            }
+            terraform {
+              source = "../modules/topic"
+            }
+        "#};
         repository.write(&format!("{unit}/terragrunt.hcl"), code);
     }
     repository.commit();
@@ -389,7 +441,7 @@ fn equal_names_without_an_account_are_one_problem() {
 #[ignore = "slow"]
 fn sarif_and_gitlab_have_harm_at_the_edited_line() {
     for (edited, line) in [
-        (TOPIC.replace("= \"sales\"", "= \"orders\""), 2),
+        (TOPIC.replace(r#"= "sales""#, r#"= "orders""#), 2),
         ("\n".to_owned(), 1),
     ] {
         let repository = Repository::new(&[("a", TOPIC), ("b", READER)]);
@@ -405,7 +457,11 @@ fn sarif_and_gitlab_have_harm_at_the_edited_line() {
 
 #[test]
 fn a_moved_block_is_shown_where_it_was_and_not_at_the_backend() {
-    let bucket = "resource \"aws_s3_bucket\" \"b\" {\n  bucket = \"photos\"\n}\n";
+    let bucket = indoc! {r#"
+        resource "aws_s3_bucket" "b" {
+          bucket = "photos"
+        }
+    "#};
     let repository = Repository::new(&[("a", &format!("{bucket}{TOPIC}")), ("b", "")]);
     repository.write("a/main.tf", TOPIC);
     repository.write("b/main.tf", bucket);

@@ -1,40 +1,50 @@
 //! Tests for a single change that both deletes an object and stops using it in another stack, where
 //! the apply order matters.
 
+use indoc::{formatdoc, indoc};
+
 use super::*;
 
-const OUTPUT: &str = "output \"topic\" {\n  value = aws_sns_topic.sales.arn\n}\n";
-const KEPT: &str = "output \"id\" {\n  value = \"x\"\n}\n";
+const OUTPUT: &str = indoc! {r#"
+    output "topic" {
+      value = aws_sns_topic.sales.arn
+    }
+"#};
+const KEPT: &str = indoc! {r#"
+    output "id" {
+      value = "x"
+    }
+"#};
 const SCRIPT: &str = r#""publish ${data.terraform_remote_state.other.outputs.topic}""#;
-const TOPICS: &str = r#"variable "topics" {
-  default = ["sales"]
-}
-resource "aws_sns_topic" "all" {
-  for_each = toset(var.topics)
-  name     = each.key
-}
-output "topic" {
-  value = { for name, topic in aws_sns_topic.all : name => topic.arn }
-}
-"#;
+const TOPICS: &str = indoc! {r#"
+    variable "topics" {
+      default = ["sales"]
+    }
+    resource "aws_sns_topic" "all" {
+      for_each = toset(var.topics)
+      name     = each.key
+    }
+    output "topic" {
+      value = { for name, topic in aws_sns_topic.all : name => topic.arn }
+    }
+"#};
 
 /// It also reads the state of the owner, which would put the owner first.
 fn user(entry: &str) -> String {
     let state = remote_state("a");
-    format!(
-        r#"{state}variable "mode" {{}}
-variable "other" {{}}
-resource "aws_lambda_function" "f" {{
-  function_name = "f"
-  environment {{
-    variables = {{
-      MODE = var.mode
-      {entry}
-    }}
-  }}
-}}
-"#
-    )
+    formatdoc! {r#"
+        {state}variable "mode" {{}}
+        variable "other" {{}}
+        resource "aws_lambda_function" "f" {{
+          function_name = "f"
+          environment {{
+            variables = {{
+              MODE = var.mode
+              {entry}
+            }}
+          }}
+        }}
+    "#}
 }
 
 /// `recorded` is the value of the entry in the state. Without it, no stack has a state.
@@ -118,7 +128,7 @@ fn only_an_applied_reader_of_an_output_suffers_from_a_new_object() {
                 "a/main.tf",
                 [TOPIC, OUTPUT, KEPT]
                     .concat()
-                    .replace("= \"sales\"", "= \"orders\""),
+                    .replace(r#"= "sales""#, r#"= "orders""#),
             );
             repository.write("b/main.tf", user(&format!("SINK = {SCRIPT}")));
             assert_eq!(repository.new_findings(), expected, "{before} {recorded:?}");
@@ -136,7 +146,7 @@ fn the_user_goes_first_if_an_edited_default_removes_the_object() {
         repository.import_state(
             "a",
             &[
-                ("aws_sns_topic.all[\"sales\"]", topic),
+                (r#"aws_sns_topic.all["sales"]"#, topic),
                 ("output.topic", output),
             ],
         );
@@ -151,9 +161,14 @@ fn the_user_goes_first_if_an_edited_default_removes_the_object() {
 
 #[test]
 fn the_user_of_an_object_without_an_identity_goes_first() {
-    let record = "resource \"aws_route53_record\" \"r\" {\n  zone_id = \"Z0123456789\"\n  type = \
-                  \"A\"\n  name = \"api.shop.example\"\n}\n";
-    let reader = user("SINK = \"https://api.shop.example/v1\"");
+    let record = indoc! {r#"
+        resource "aws_route53_record" "r" {
+          zone_id = "Z0123456789"
+          type = "A"
+          name = "api.shop.example"
+        }
+    "#};
+    let reader = user(r#"SINK = "https://api.shop.example/v1""#);
     let repository = Repository::new(&[("a", &[record, KEPT].concat()), ("b", &reader)]);
     repository.write("a/main.tf", KEPT);
     repository.write("b/main.tf", user(""));
@@ -167,7 +182,7 @@ fn without_states_only_the_read_key_of_a_map_must_stay() {
         ("\"sales\",", &["warning breaks-reader a"; 2][..]),
         ("\"spare\",", &[]),
     ] {
-        let owner = TOPICS.replace("var.topics", "[\"sales\", \"spare\",]");
+        let owner = TOPICS.replace("var.topics", r#"["sales", "spare",]"#);
         let entry = format!("SINK = {}", SCRIPT.replace("topic", "topic.sales"));
         let repository = Repository::new(&[("a", &owner), ("b", &user(&entry))]);
         repository.edit("a/main.tf", gone, "");
@@ -183,7 +198,7 @@ fn the_editor_has_no_warning_for_a_use_that_the_change_may_end() {
              \"${{data.terraform_remote_state.other.outputs.topic[{key:?}]}}:${{var.other}}\"\n"
         )
     };
-    let owner = TOPICS.replace("var.topics", "[\"sales\", \"spare\"]") + KEPT;
+    let owner = TOPICS.replace("var.topics", r#"["sales", "spare"]"#) + KEPT;
     let repository = Repository::new(&[
         ("a", &owner),
         ("b", &user(&(entry("sales") + &entry("spare")))),
@@ -192,8 +207,8 @@ fn the_editor_has_no_warning_for_a_use_that_the_change_may_end() {
     repository.import_state(
         "a",
         &[
-            ("aws_sns_topic.all[\"sales\"]", json!({ "arn": TOPIC_ARN })),
-            ("aws_sns_topic.all[\"spare\"]", json!({ "arn": spare })),
+            (r#"aws_sns_topic.all["sales"]"#, json!({ "arn": TOPIC_ARN })),
+            (r#"aws_sns_topic.all["spare"]"#, json!({ "arn": spare })),
             (
                 "output.topic",
                 json!({ "sales": TOPIC_ARN, "spare": spare }),

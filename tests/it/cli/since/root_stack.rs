@@ -17,9 +17,9 @@ fn with_harm() -> Repository {
     .concat();
     let other = [READER, &stock(TOPIC), BUCKET, &remote_state(".")].concat();
     let repository = Repository::new(&[(".", &root), ("b", &other)]);
-    repository.edit("main.tf", "= \"sales\"", "= \"orders\"");
+    repository.edit("main.tf", r#"= "sales""#, r#"= "orders""#);
     repository.edit("main.tf", "\"id\"", "\"key\"");
-    repository.edit("b/main.tf", "= \"stock\"", "= \"store\"");
+    repository.edit("b/main.tf", r#"= "stock""#, r#"= "store""#);
     repository
 }
 

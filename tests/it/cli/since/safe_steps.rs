@@ -1,6 +1,8 @@
 //! Tests that advice, such as reverting an edit, is only offered while the conditions that make it
 //! safe still hold.
 
+use indoc::{formatdoc, indoc};
+
 use super::behind::bucket;
 use super::early_apply::{topic, with_applied_reader};
 use super::one_list::{apply_bucket, move_bucket};
@@ -15,7 +17,12 @@ fn backdate_state(repository: &Repository, stack: &str) {
 }
 
 fn call(name: &str) -> String {
-    format!("module \"m\" {{\n  source = \"../m\"\n  name = \"{name}\"\n}}\n")
+    formatdoc! {r#"
+        module "m" {{
+          source = "../m"
+          name = "{name}"
+        }}
+    "#}
 }
 
 fn with_bucket_module(callers: &[&str]) -> Repository {
@@ -65,7 +72,7 @@ fn only_the_new_caller_of_a_module_gets_another_name() {
 #[test]
 fn after_the_apply_only_the_consumer_changes() {
     let repository = with_applied_reader(TOPIC);
-    repository.edit("a/main.tf", "= \"sales\"", "= \"orders\"");
+    repository.edit("a/main.tf", r#"= "sales""#, r#"= "orders""#);
     repository.import_state("a", &[("aws_sns_topic.sales", topic("orders"))]);
     for text in repository.advice() {
         assert_says(&text, "update stack `b` in this change", "revert");
@@ -113,7 +120,12 @@ fn stale_state_only_earns_the_advice_to_fetch() {
 #[test]
 fn a_state_that_lacks_a_merged_move_is_stale() {
     let named = |name| BUCKET.replace("\"logs\"", name);
-    let moved = "moved {\n  from = aws_s3_bucket.logs\n  to = aws_s3_bucket.second\n}\n";
+    let moved = indoc! {"
+        moved {
+          from = aws_s3_bucket.logs
+          to = aws_s3_bucket.second
+        }
+    "};
     let repository = Repository::new(&[("a", &(named("\"second\"") + moved)), ("b", "")]);
     apply_bucket(&repository);
     backdate_state(&repository, "a");
@@ -150,18 +162,22 @@ fn a_second_new_key_is_not_an_old_finding() {
 
 #[test]
 fn the_help_of_a_problem_covers_each_missing_move() {
-    let counted = "resource \"aws_s3_bucket\" \"b\" {\n  count = 2\n  bucket = [\"shop-a\", \
-                   \"shop-b\"][count.index]\n}\n";
+    let counted = indoc! {r#"
+        resource "aws_s3_bucket" "b" {
+          count = 2
+          bucket = ["shop-a", "shop-b"][count.index]
+        }
+    "#};
     let repository = Repository::new(&[("a", counted)]);
     repository.edit(
         "a/main.tf",
-        "[\"shop-a\", \"shop-b\"][count.index]",
+        r#"["shop-a", "shop-b"][count.index]"#,
         "each.key",
     );
     repository.edit(
         "a/main.tf",
         "count = 2",
-        "for_each = toset([\"shop-a\", \"shop-b\"])",
+        r#"for_each = toset(["shop-a", "shop-b"])"#,
     );
     for text in repository.advice() {
         assert_says(&text, "do the same for every other resource", "`removed`");
@@ -198,7 +214,7 @@ fn a_pulled_rename_is_not_reverted() {
     backdate_state(&repository, "a");
     assert_says(
         &repository.advice()[1],
-        "help: use the \"Fetch state\" quick fix first",
+        r#"help: use the "Fetch state" quick fix first"#,
         "revert",
     );
     assert_says(&repository.actions("a/main.tf"), "Fetch state", "shop-logs");
@@ -236,9 +252,11 @@ fn a_stack_with_a_warning_is_not_applied_first() {
 
 #[test]
 fn a_baseline_accepts_a_destroyed_parent_after_the_apply() {
-    let subscription = format!(
-        "resource \"aws_sns_topic_subscription\" \"s\" {{\n  topic_arn = \"{TOPIC_ARN}\"\n}}\n"
-    );
+    let subscription = formatdoc! {r#"
+        resource "aws_sns_topic_subscription" "s" {{
+          topic_arn = "{TOPIC_ARN}"
+        }}
+    "#};
     let repository = Repository::new(&[("a", TOPIC), ("b", &subscription)]);
     repository.import_state("a", &[("aws_sns_topic.sales", topic("sales"))]);
     repository.import_state(
@@ -249,7 +267,7 @@ fn a_baseline_accepts_a_destroyed_parent_after_the_apply() {
         )],
     );
     repository.run("check --write-baseline=empty.json");
-    repository.edit("a/main.tf", "= \"sales\"", "= \"orders\"");
+    repository.edit("a/main.tf", r#"= "sales""#, r#"= "orders""#);
     assert_eq!(repository.new_findings(), ["error destroys-parent a"]);
     repository.run("check --write-baseline=known.json");
 

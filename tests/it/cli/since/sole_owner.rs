@@ -1,45 +1,52 @@
 //! Tests for the rule that an uncertain link is assumed when only one stack can own what the
 //! consumer refers to.
 
+use indoc::{formatdoc, indoc};
+
 use super::*;
 
-const QUEUE: &str = r#"
-variable "env" {}
-resource "aws_sqs_queue" "jobs" { name = "jobs-${var.env}" }
-"#;
+const QUEUE: &str = indoc! {r#"
 
-const QUEUE_LOOKUP: &str = r#"
-variable "env" {}
-data "aws_sqs_queue" "jobs" { name = "jobs-${var.env}" }
-"#;
+    variable "env" {}
+    resource "aws_sqs_queue" "jobs" { name = "jobs-${var.env}" }
+"#};
 
-const VPC_CALL: &str = r#"
-module "vpc" {
-  source = "terraform-aws-modules/vpc/aws"
-  name   = "shop-net"
-}
-"#;
+const QUEUE_LOOKUP: &str = indoc! {r#"
+
+    variable "env" {}
+    data "aws_sqs_queue" "jobs" { name = "jobs-${var.env}" }
+"#};
+
+const VPC_CALL: &str = indoc! {r#"
+
+    module "vpc" {
+      source = "terraform-aws-modules/vpc/aws"
+      name   = "shop-net"
+    }
+"#};
 
 const VPC_LOOKUP: &str = r#"data "aws_vpc" "main" { tags = { Name = "shop-net" } }"#;
 
 const OUTPUT: &str = r#"output "vpc_id" { value = "vpc" }"#;
 
-const HOOK: &str = r#"
-terraform {
-  before_hook "prepare" {
-    commands = ["apply"]
-    execute  = ["./prepare.sh"]
-  }
-}
-"#;
+const HOOK: &str = indoc! {r#"
 
-const UNKNOWN_FILE: &str = r#"
-generate "provider" {
-  path      = "provider.tf"
-  if_exists = "overwrite"
-  contents  = run_cmd("./provider.sh")
-}
-"#;
+    terraform {
+      before_hook "prepare" {
+        commands = ["apply"]
+        execute  = ["./prepare.sh"]
+      }
+    }
+"#};
+
+const UNKNOWN_FILE: &str = indoc! {r#"
+
+    generate "provider" {
+      path      = "provider.tf"
+      if_exists = "overwrite"
+      contents  = run_cmd("./provider.sh")
+    }
+"#};
 
 impl Repository {
     /// Asserts that `--since` reports exactly these findings, and that the editor agrees.
@@ -56,31 +63,31 @@ impl Repository {
 
 /// Returns a stack that reads `vpc_id` from the state with this key, in an unknown bucket.
 fn read_output(key: &str) -> String {
-    format!(
-        r#"
-variable "bucket" {{}}
-variable "env" {{}}
-data "terraform_remote_state" "net" {{
-  backend = "s3"
-  config  = {{ bucket = var.bucket, key = "{key}", region = "eu-west-1" }}
-}}
-output "id" {{ value = data.terraform_remote_state.net.outputs.vpc_id }}
-"#
-    )
+    formatdoc! {r#"
+
+        variable "bucket" {{}}
+        variable "env" {{}}
+        data "terraform_remote_state" "net" {{
+          backend = "s3"
+          config  = {{ bucket = var.bucket, key = "{key}", region = "eu-west-1" }}
+        }}
+        output "id" {{ value = data.terraform_remote_state.net.outputs.vpc_id }}
+    "#}
 }
 
 /// Returns two Terragrunt units, of which `app` reads an output and looks up a queue of `net`.
 fn with_units(unread_part: &str) -> Repository {
-    let repository = Repository::new(&[("net", OUTPUT), ("app", "variable \"id\" {}")]);
+    let repository = Repository::new(&[("net", OUTPUT), ("app", r#"variable "id" {}"#)]);
     repository.write("net/terragrunt.hcl", unread_part);
     repository.write("net/topic.tf", TOPIC);
     repository.write("app/topic.tf", READER);
     repository.write(
         "app/terragrunt.hcl",
-        r#"
-dependency "net" { config_path = "../net" }
-inputs = { id = dependency.net.outputs.vpc_id }
-"#,
+        indoc! {r#"
+
+            dependency "net" { config_path = "../net" }
+            inputs = { id = dependency.net.outputs.vpc_id }
+        "#},
     );
     repository.commit();
     repository
@@ -133,7 +140,7 @@ fn a_copy_whose_name_is_known_keeps_its_environment_out_of_the_warning() {
 
 #[test]
 fn an_edit_in_dev_never_warns_about_prod_however_its_copy_is_written() {
-    let from_variable = TOPIC.replace("= \"sales\"", "= var.name") + "variable \"name\" {}";
+    let from_variable = TOPIC.replace(r#"= "sales""#, "= var.name") + r#"variable "name" {}"#;
     let in_module = r#"module "topic" { source = "git::https://example.com/topic.git" }"#;
     for (stack, copy, profile, expected) in [
         ("prod/topics", &*from_variable, "ci", 0),
@@ -159,7 +166,7 @@ fn an_edit_in_dev_never_warns_about_prod_however_its_copy_is_written() {
             repository.use_profile(name, profile);
         }
         repository.commit();
-        repository.edit("dev/topics/main.tf", "= \"sales\"", "= \"orders\"");
+        repository.edit("dev/topics/main.tf", r#"= "sales""#, r#"= "orders""#);
         let report = repository.run("check --since=HEAD");
         assert_eq!(report.code, Some(expected), "{stack} {copy} {report:?}");
     }
@@ -195,7 +202,7 @@ fn environments_of_one_directory_are_paired_by_name() {
 fn a_name_without_distinctive_text_only_gets_a_note() {
     for prefix in ["${var.team}-", "default-"] {
         let [owner, consumer] = [QUEUE, QUEUE_LOOKUP]
-            .map(|code| code.replace("jobs-", prefix) + "variable \"team\" {}");
+            .map(|code| code.replace("jobs-", prefix) + r#"variable "team" {}"#);
         let repository = Repository::new(&[("queues", &owner), ("app", &consumer)]);
         repository.write("queues/main.tf", "");
         repository.assert_reports(&["information breaks-reader queues"]);
@@ -216,11 +223,12 @@ fn building_a_name_from_other_variables_is_listed_but_not_a_rename() {
 
 #[test]
 fn an_arn_in_another_account_is_never_assumed() {
-    let alarm = r#"
-resource "aws_cloudwatch_metric_alarm" "cpu" {
-  alarm_actions = ["arn:aws:sns:eu-west-1:444455556666:sales"]
-}
-"#;
+    let alarm = indoc! {r#"
+
+        resource "aws_cloudwatch_metric_alarm" "cpu" {
+          alarm_actions = ["arn:aws:sns:eu-west-1:444455556666:sales"]
+        }
+    "#};
     let repository = Repository::new(&[("a", TOPIC), ("b", alarm)]);
     repository.write("a/main.tf", "");
     assert_eq!(repository.run("check --since=HEAD").code, Some(0));
@@ -228,8 +236,13 @@ resource "aws_cloudwatch_metric_alarm" "cpu" {
 
 #[test]
 fn a_module_that_is_not_installed_warns_once_its_name_is_plainly_gone() {
-    let forget = "removed {\n  from = module.vpc\n  lifecycle { destroy = false }\n}\n";
-    let unknown = VPC_CALL.replace("\"shop-net\"", "var.name") + "variable \"name\" {}";
+    let forget = indoc! {"
+        removed {
+          from = module.vpc
+          lifecycle { destroy = false }
+        }
+    "};
+    let unknown = VPC_CALL.replace("\"shop-net\"", "var.name") + r#"variable "name" {}"#;
     for (edited, severity) in [
         ("", "warning"),
         (BUCKET, "warning"),
@@ -291,22 +304,24 @@ fn a_generic_key_only_gets_a_note() {
 
 #[test]
 fn an_unknown_key_is_matched_by_the_name_of_the_directory() {
-    let reader = r#"
-variable "env" {}
-data "tfe_outputs" "net" {
-  organization = "acme"
-  workspace    = "network-${var.env}"
-}
-output "id" { value = data.tfe_outputs.net.values.vpc_id }
-"#;
-    let backend = r#"
-terraform {
-  cloud {
-    organization = "acme"
-    workspaces { tags = ["aws"] }
-  }
-}
-"#;
+    let reader = indoc! {r#"
+
+        variable "env" {}
+        data "tfe_outputs" "net" {
+          organization = "acme"
+          workspace    = "network-${var.env}"
+        }
+        output "id" { value = data.tfe_outputs.net.values.vpc_id }
+    "#};
+    let backend = indoc! {r#"
+
+        terraform {
+          cloud {
+            organization = "acme"
+            workspaces { tags = ["aws"] }
+          }
+        }
+    "#};
     for (directory, expected) in [
         ("network", &["warning breaks-reader network"][..]),
         ("dns", &[]),
@@ -355,13 +370,12 @@ fn a_permission_is_a_use_only_if_the_object_holds_data() {
         (BUCKET, "arn:aws:s3:::shop-logs", "warning"),
         (TOPIC, TOPIC_ARN, "information"),
     ] {
-        let policy = format!(
-            r#"
-resource "aws_iam_policy" "access" {{
-  policy = jsonencode({{ Statement = [{{ Effect = "Allow", Action = "*", Resource = "{arn}" }}] }})
-}}
-"#
-        );
+        let policy = formatdoc! {r#"
+
+            resource "aws_iam_policy" "access" {{
+              policy = jsonencode({{ Statement = [{{ Effect = "Allow", Action = "*", Resource = "{arn}" }}] }})
+            }}
+        "#};
         let repository = Repository::new(&[("a", owner), ("b", &policy)]);
         repository.write("a/main.tf", "");
         repository.assert_reports(&[&format!("{severity} breaks-reader a")]);

@@ -1,6 +1,8 @@
 //! Tests that an edit to stack `a` that breaks stack `b` is reported regardless of which stacks
 //! have state available, and even after `a` has been applied.
 
+use indoc::{formatdoc, indoc};
+
 use super::*;
 
 type Rows = Vec<(&'static str, Value)>;
@@ -47,7 +49,11 @@ fn assert_with_any_states(repository: &Repository, states: &States, code: i32) {
 }
 
 fn block(header: &str, body: &str) -> String {
-    format!("{header} {{\n  {}\n}}\n", body.replace('\n', "\n  "))
+    formatdoc! {"
+        {header} {{
+          {}
+        }}
+    ", body.replace('\n', "\n  ")}
 }
 
 fn named(service: &str, prefix: &str, name: &str) -> Value {
@@ -56,8 +62,8 @@ fn named(service: &str, prefix: &str, name: &str) -> Value {
 
 fn table(prefix: &str) -> String {
     block(
-        "resource \"aws_dynamodb_table\" \"t\"",
-        &format!("name = \"${{{prefix}}}-orders\""),
+        r#"resource "aws_dynamodb_table" "t""#,
+        &format!(r#"name = "${{{prefix}}}-orders""#),
     )
 }
 
@@ -70,7 +76,7 @@ fn table_row() -> (&'static str, Value) {
 
 fn vpc(label: &str, tags: &str) -> String {
     block(
-        &format!("resource \"aws_vpc\" \"{label}\""),
+        &format!(r#"resource "aws_vpc" "{label}""#),
         &format!("tags = {tags}"),
     )
 }
@@ -88,8 +94,12 @@ fn vpc_states(applied: Rows) -> States {
     }
 }
 
-const TAGS: &str = "{ Name = \"shop\" }";
-const SEARCH: &str = "data \"aws_vpc\" \"m\" {\n  tags = { Name = \"shop\" }\n}\n";
+const TAGS: &str = r#"{ Name = "shop" }"#;
+const SEARCH: &str = indoc! {r#"
+    data "aws_vpc" "m" {
+      tags = { Name = "shop" }
+    }
+"#};
 
 fn with_unit(module: &str, consumer: &str, old: &str, new: &str) -> Repository {
     let repository = Repository::new(&[("a", module), ("b", consumer)]);
@@ -120,7 +130,7 @@ fn an_output_names_a_table() {
 #[test]
 fn an_output_gets_the_name_of_another_object() {
     let owner = format!("{TOPIC}{}", TOPIC.replace("sales", "shop"))
-        + &block("output \"id\"", "value = aws_sns_topic.shop.name");
+        + &block(r#"output "id""#, "value = aws_sns_topic.shop.name");
     let reader = remote_state("a") + &table("data.terraform_remote_state.other.outputs.id");
     let repository = Repository::new(&[("a", &owner), ("b", &reader)]);
     repository.edit("a/main.tf", ".shop.", ".sales.");
@@ -161,10 +171,10 @@ fn a_search_in_an_unknown_account_warns_for_the_same_profile() {
 #[test]
 fn a_parameter_names_a_table() {
     let owner = block(
-        "resource \"aws_ssm_parameter\" \"p\"",
+        r#"resource "aws_ssm_parameter" "p""#,
         "name = \"/prefix\"\nvalue = \"shop\"",
     );
-    let reader = block("data \"aws_ssm_parameter\" \"p\"", "name = \"/prefix\"")
+    let reader = block(r#"data "aws_ssm_parameter" "p""#, r#"name = "/prefix""#)
         + &table("data.aws_ssm_parameter.p.value");
     let repository = Repository::new(&[("a", &owner), ("b", &reader)]);
     repository.edit("a/main.tf", "shop", "store");
@@ -193,14 +203,17 @@ fn a_second_object_gets_the_searched_tag() {
 
 #[test]
 fn a_searched_tag_is_merged_with_a_default() {
-    let module = "variable \"own\" { type = map(string) }\nvariable \"tags\" { default = {} }\n"
-        .to_owned()
+    let module = indoc! {r#"
+        variable "own" { type = map(string) }
+        variable "tags" { default = {} }
+    "#}
+    .to_owned()
         + &vpc("m", "merge(var.own, var.tags)");
     let repository = with_unit(
         &module,
         SEARCH,
         &format!("own = {TAGS}"),
-        "own = { Name = \"x\" }",
+        r#"own = { Name = "x" }"#,
     );
     assert_exit_codes(
         &repository,
@@ -212,14 +225,14 @@ fn a_searched_tag_is_merged_with_a_default() {
 #[test]
 fn a_default_takes_the_place_of_an_input() {
     let module = "variable \"title\" { default = \"app\" }\n".to_owned()
-        + &TOPIC.replace("= \"sales\"", "= var.title");
+        + &TOPIC.replace(r#"= "sales""#, "= var.title");
     let topic = |address, name| vec![(address, named("sns", "", name))];
     let states = States {
         owner: topic("aws_sns_topic.sales", "sales"),
         applied: topic("aws_sns_topic.sales", "app"),
         consumer: topic("data.aws_sns_topic.sales", "sales"),
     };
-    let repository = with_unit(&module, READER, "title = \"sales\"", "");
+    let repository = with_unit(&module, READER, r#"title = "sales""#, "");
     assert_exit_codes(&repository, &states, 1);
 
     repository.git("checkout .");
@@ -231,8 +244,8 @@ fn a_default_takes_the_place_of_an_input() {
 fn a_secret_gets_another_name() {
     let secret = |keyword| {
         block(
-            &format!("{keyword} \"aws_secretsmanager_secret\" \"s\""),
-            "name = \"shop/key\"",
+            &format!(r#"{keyword} "aws_secretsmanager_secret" "s""#),
+            r#"name = "shop/key""#,
         )
     };
     let row = |address, name: &str| {
@@ -260,8 +273,8 @@ fn a_secret_gets_another_name() {
 fn an_input_turns_on_a_second_policy() {
     let policy = |count| {
         block(
-            "resource \"aws_s3_bucket_policy\" \"p\"",
-            &format!("{count}bucket = \"shop-logs\""),
+            r#"resource "aws_s3_bucket_policy" "p""#,
+            &format!(r#"{count}bucket = "shop-logs""#),
         )
     };
     let module = format!(
@@ -326,13 +339,13 @@ fn a_new_label_gets_a_note_and_the_moved_block() {
 
 #[test]
 fn equal_partial_backends_hide_no_duplicate() {
-    for arguments in ["encrypt = true", "bucket = \"states\"", "key = \"state\""] {
+    for arguments in ["encrypt = true", r#"bucket = "states""#, r#"key = "state""#] {
         let repository = Repository::new(&[("a", BUCKET), ("b", BUCKET)]);
         for file in ["a/setup.tf", "b/setup.tf"] {
             repository.write(
                 file,
-                block("terraform", &block("backend \"s3\"", arguments))
-                    + &block("provider \"aws\"", "region = \"eu-west-1\""),
+                block("terraform", &block(r#"backend "s3""#, arguments))
+                    + &block(r#"provider "aws""#, r#"region = "eu-west-1""#),
             );
         }
         assert_says(
@@ -371,12 +384,12 @@ fn an_ignored_copy_is_no_stack_in_any_index() {
 #[test]
 fn a_row_that_gives_up_only_its_key_harms_a_stack_without_a_state() {
     let membership = |role: &str| {
-        let provider = block("provider \"postgresql\"", "host = \"db.example.com\"");
+        let provider = block(r#"provider "postgresql""#, r#"host = "db.example.com""#);
         let body = format!("role = \"app\"\ngrant_role = \"{role}\"");
-        let source = "postgresql = { source = \"cyrilgdn/postgresql\" }";
+        let source = r#"postgresql = { source = "cyrilgdn/postgresql" }"#;
         block("terraform", &block("required_providers", source))
             + &provider
-            + &block("resource \"postgresql_grant_role\" \"x\"", &body)
+            + &block(r#"resource "postgresql_grant_role" "x""#, &body)
     };
     let old = membership("readers");
     let repository = Repository::new(&[("a", &old), ("b", &old)]);
@@ -394,13 +407,16 @@ fn a_row_that_gives_up_only_its_key_harms_a_stack_without_a_state() {
 }
 
 fn shared_parameter(value: &str) -> [String; 2] {
-    let name = "name = \"/shop/value\"";
+    let name = r#"name = "/shop/value""#;
     [
         block(
-            "resource \"aws_ssm_parameter\" \"p\"",
-            &format!("{name}\ntype = \"String\"\nvalue = \"{value}\""),
+            r#"resource "aws_ssm_parameter" "p""#,
+            &formatdoc! {r#"
+                {name}
+                type = "String"
+                value = "{value}""#},
         ),
-        block("data \"aws_ssm_parameter\" \"p\"", name),
+        block(r#"data "aws_ssm_parameter" "p""#, name),
     ]
 }
 
@@ -422,8 +438,10 @@ fn a_name_combines_a_changed_output_with_an_unchanged_parameter() {
 fn a_parameter_that_drops_an_instance_gets_a_note() {
     let [parameter, lookup] = shared_parameter("x,y");
     let topics = block(
-        "resource \"aws_sns_topic\" \"t\"",
-        "for_each = toset(split(\",\", data.aws_ssm_parameter.p.insecure_value))\nname = each.key",
+        r#"resource "aws_sns_topic" "t""#,
+        indoc! {r#"
+            for_each = toset(split(",", data.aws_ssm_parameter.p.insecure_value))
+            name = each.key"#},
     );
     let repository = Repository::new(&[("a", &parameter), ("b", &(lookup + &topics))]);
     repository.edit("a/main.tf", "x,y", "x");

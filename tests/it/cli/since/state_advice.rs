@@ -1,6 +1,8 @@
 //! Tests that we only advise copying a state or leaving it behind when there is evidence that doing
 //! so is safe.
 
+use indoc::{formatdoc, indoc};
+
 use super::behind::bucket;
 use super::*;
 
@@ -16,9 +18,18 @@ fn replace_directory(old: &str, new: &str) -> Repository {
 #[test]
 fn a_directory_with_other_inputs_is_another_deployment() {
     for code in [
-        "module \"db\" {\n  source     = \"shop/rds/aws\"\n  identifier = \"acme\"\n}\n",
-        "variable \"env\" {}\nresource \"aws_s3_bucket\" \"b\" {\n  bucket = \"acme-${var.env}\"\n\
-         }\n",
+        indoc! {r#"
+            module "db" {
+              source     = "shop/rds/aws"
+              identifier = "acme"
+            }
+        "#},
+        indoc! {r#"
+            variable "env" {}
+            resource "aws_s3_bucket" "b" {
+              bucket = "acme-${var.env}"
+            }
+        "#},
     ] {
         assert_eq!(
             replace_directory(code, &code.replace("acme", "globex")).new_findings(),
@@ -122,10 +133,11 @@ fn an_assumed_state_proves_no_apply_in_the_default_workspace() {
     for name in ["shop", "blog"] {
         repository.add_stack(
             name,
-            &format!(
-                "resource \"aws_sqs_queue\" \"{name}\" {{\n  name = \
-                 \"{name}-${{terraform.workspace}}\"\n}}\n"
-            ),
+            &formatdoc! {r#"
+                resource "aws_sqs_queue" "{name}" {{
+                  name = "{name}-${{terraform.workspace}}"
+                }}
+            "#},
         );
         repository.edit(
             &format!("{name}/setup.tf"),
@@ -142,8 +154,8 @@ fn an_assumed_state_proves_no_apply_in_the_default_workspace() {
 #[test]
 fn swapped_keys_are_restored() {
     let repository = Repository::new(&[("a", TOPIC), ("b", BUCKET)]);
-    repository.edit("a/setup.tf", "= \"a\"", "= \"b\"");
-    repository.edit("b/setup.tf", "= \"b\"", "= \"a\"");
+    repository.edit("a/setup.tf", r#"= "a""#, r#"= "b""#);
+    repository.edit("b/setup.tf", r#"= "b""#, r#"= "a""#);
     for text in repository.advice() {
         assert_says(&text, "restore the old state address", "the move");
     }
@@ -152,7 +164,7 @@ fn swapped_keys_are_restored() {
 #[test]
 fn a_stack_forgets_no_object_of_another_state() {
     let repository = Repository::new(&[("a", TOPIC)]);
-    repository.edit("a/setup.tf", "= \"a\"", "= \"other\"");
+    repository.edit("a/setup.tf", r#"= "a""#, r#"= "other""#);
     repository.import_state("a", &[("aws_s3_bucket.logs", behind::bucket("logs"))]);
     assert_says(
         &repository.run("check --since=HEAD --details").out,
@@ -163,7 +175,12 @@ fn a_stack_forgets_no_object_of_another_state() {
 
 #[test]
 fn an_old_state_is_not_the_origin_of_a_pasted_block() {
-    let forgotten = "removed {\n  from = aws_s3_bucket.logs\n  lifecycle { destroy = false }\n}\n";
+    let forgotten = indoc! {"
+        removed {
+          from = aws_s3_bucket.logs
+          lifecycle { destroy = false }
+        }
+    "};
     let repository = Repository::new(&[("a", forgotten), ("b", BUCKET), ("c", "")]);
     repository.import_state("a", &[("aws_s3_bucket.logs", behind::bucket("logs"))]);
     repository.import_state("b", &[]);

@@ -1,5 +1,7 @@
 //! Tests edits that switch an existing block off with a variable, when all state is available.
 
+use indoc::{formatdoc, indoc};
+
 use super::unchecked_edits::list_unchecked;
 use super::*;
 
@@ -70,8 +72,10 @@ fn a_new_variable_is_not_trusted_if_a_variable_file_may_set_it() {
 
 #[test]
 fn switching_off_a_block_with_an_unknown_count_is_listed() {
-    let repository =
-        with_applied_topic("variable \"create\" {}\nvariable \"env\" { default = \"dev\" }\n");
+    let repository = with_applied_topic(indoc! {r#"
+        variable "create" {}
+        variable "env" { default = "dev" }
+    "#});
     add_count(&repository);
     repository.commit();
     let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
@@ -79,7 +83,7 @@ fn switching_off_a_block_with_an_unknown_count_is_listed() {
     repository.edit(
         "a/main.tf",
         "var.create ?",
-        "var.create && var.env == \"prod\" ?",
+        r#"var.create && var.env == "prod" ?"#,
     );
     let lines = list_unchecked(&repository).concat();
     assert!(lines.contains("`aws_sns_topic.sales`"), "{lines}");
@@ -96,9 +100,18 @@ fn switching_to_another_block_with_the_same_name_is_a_note() {
 
 #[test]
 fn moving_a_block_into_a_module_that_is_off_is_never_silent() {
-    let moved =
-        "moved {\n  from = aws_sns_topic.sales\n  to = module.m[0].aws_sns_topic.sales\n}\n";
-    let call = format!("module \"m\" {{\n  source = \"./m\"\n  {COUNT}\n}}\n{moved}{OFF}");
+    let moved = indoc! {"
+        moved {
+          from = aws_sns_topic.sales
+          to = module.m[0].aws_sns_topic.sales
+        }
+    "};
+    let call = formatdoc! {r#"
+        module "m" {{
+          source = "./m"
+          {COUNT}
+        }}
+        {moved}{OFF}"#};
     for (older, expected) in [("", &["warning breaks-reader a"][..]), (OFF, &[])] {
         let repository = with_applied_topic(older);
         repository.write("a/m/main.tf", TOPIC);

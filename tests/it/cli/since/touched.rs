@@ -1,14 +1,23 @@
 //! Tests that a report's list of touched objects only includes those that were edited, and omits
 //! those already covered by a problem.
 
+use indoc::{formatdoc, indoc};
+
 use super::{NOTHING, READER, Repository, TOPIC, json};
 
 #[test]
 fn a_content_is_no_part_of_its_container() {
-    let provider =
-        "provider \"azurerm\" {\n  subscription_id = \"11111111-1111-1111-1111-111111111111\"\n}\n";
+    let provider = indoc! {r#"
+        provider "azurerm" {
+          subscription_id = "11111111-1111-1111-1111-111111111111"
+        }
+    "#};
     let block = |kind: &str, more: &str| {
-        format!("resource \"azurerm_{kind}\" \"x\" {{\n  name = \"shop\"\n{more}}}\n")
+        formatdoc! {r#"
+            resource "azurerm_{kind}" "x" {{
+              name = "shop"
+            {more}}}
+        "#}
     };
     let in_group = "  resource_group_name = \"shop\"\n";
     let owned = [
@@ -37,7 +46,7 @@ fn a_content_is_no_part_of_its_container() {
 
 #[test]
 fn a_value_that_only_becomes_unknown_is_a_gap_and_no_edit() {
-    let topic = TOPIC.replace("= \"sales\"", "= var.name\n  display_name = \"old\"")
+    let topic = TOPIC.replace(r#"= "sales""#, "= var.name\n  display_name = \"old\"")
         + "variable \"name\" {}\n";
     let repository = Repository::new(&[("a", &topic), ("b", READER)]);
     repository.write("a/terraform.tfvars", "name = \"sales\"\n");
@@ -64,14 +73,18 @@ fn a_value_that_only_becomes_unknown_is_a_gap_and_no_edit() {
 
 #[test]
 fn only_a_searched_tag_touches_its_reader() {
-    let vpc = "resource \"aws_vpc\" \"v\" {\n  tags = { Name = \"main\" }\n}\n";
+    let vpc = indoc! {r#"
+        resource "aws_vpc" "v" {
+          tags = { Name = "main" }
+        }
+    "#};
     let repository = Repository::new(&[("a", vpc), ("b", &vpc.replace("resource", "data"))]);
     let tags = json!({ "Name": "main" });
     let arn = "arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-0a0a0a0a";
     let row = json!({ "arn": arn, "id": "vpc-0a0a0a0a", "tags": tags, "tags_all": tags });
     repository.import_state("a", &[("aws_vpc.v", row.clone())]);
     repository.import_state("b", &[("data.aws_vpc.v", row)]);
-    repository.edit("a/main.tf", "{ Name", "{ Owner = \"me\", Name");
+    repository.edit("a/main.tf", "{ Name", r#"{ Owner = "me", Name"#);
     assert_eq!(repository.touched(), NOTHING);
 
     repository.edit("a/main.tf", "\"main\"", "timestamp()");
@@ -84,7 +97,11 @@ fn only_a_searched_tag_touches_its_reader() {
 #[test]
 fn the_object_of_a_note_about_the_order_is_not_repeated() {
     let vpc = "resource \"aws_vpc\" \"v\" {}\n";
-    let group = "resource \"aws_security_group\" \"g\" {\n  vpc_id = \"vpc-0a0a0a0a\"\n}\n";
+    let group = indoc! {r#"
+        resource "aws_security_group" "g" {
+          vpc_id = "vpc-0a0a0a0a"
+        }
+    "#};
     let repository = Repository::new(&[("a", vpc), ("b", group)]);
     let arn = |end: &str| format!("arn:aws:ec2:eu-west-1:111122223333:{end}");
     let vpc = json!({ "arn": arn("vpc/vpc-0a0a0a0a"), "id": "vpc-0a0a0a0a" });
@@ -101,12 +118,13 @@ fn the_object_of_a_note_about_the_order_is_not_repeated() {
 
 #[test]
 fn a_new_value_of_a_secret_touches_only_its_readers() {
-    let secret = r#"resource "aws_secretsmanager_secret" "db" { name = "shop-db" }
-resource "aws_secretsmanager_secret_version" "db" {
-  secret_id     = aws_secretsmanager_secret.db.id
-  secret_string = jsonencode({ endpoint = "x" })
-}
-"#;
+    let secret = indoc! {r#"
+        resource "aws_secretsmanager_secret" "db" { name = "shop-db" }
+        resource "aws_secretsmanager_secret_version" "db" {
+          secret_id     = aws_secretsmanager_secret.db.id
+          secret_string = jsonencode({ endpoint = "x" })
+        }
+    "#};
     let reader = r#"data "aws_secretsmanager_secret_version" "db" { secret_id = "shop-db" }"#;
     let other_reader = reader.replace("shop-db", "bank-db");
     let repository = Repository::new(&[("a", secret), ("b", reader), ("c", &other_reader)]);

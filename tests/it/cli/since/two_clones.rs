@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 
 use gantrycd_support::random::Random;
 use gantrycd_support::test_editor::{FileEvents, TestEditor};
+use indoc::formatdoc;
 use regex::Regex;
 
 use super::*;
@@ -25,7 +26,11 @@ fn parse(text: &str) -> Vec<Block> {
 
 fn render(blocks: &[Block]) -> String {
     let texts = blocks.iter().map(|(keyword, name)| {
-        format!("{keyword} \"aws_s3_bucket\" \"{name}\" {{\n  bucket = \"{name}\"\n}}\n")
+        formatdoc! {r#"
+            {keyword} "aws_s3_bucket" "{name}" {{
+              bucket = "{name}"
+            }}
+        "#}
     });
     Vec::from_iter(texts).join("\n")
 }

@@ -1,10 +1,17 @@
 //! Tests that a report lists the edits that couldn't be checked, but leaves out limitations of the
 //! setup that are unrelated to the change.
 
+use indoc::{formatdoc, indoc};
+
 use super::*;
 
-pub(super) const CALL: &str = "module \"m\" {\n  source = \"acme/topic/aws\"\n  name = local.name\n}\nlocals \
-                    { name = \"one\" }\n";
+pub(super) const CALL: &str = indoc! {r#"
+    module "m" {
+      source = "acme/topic/aws"
+      name = local.name
+    }
+    locals { name = "one" }
+"#};
 
 /// Lists the unchecked edits as `(CAUSE): EFFECT NAMES`.
 pub(super) fn list_unchecked(repository: &Repository) -> Vec<String> {
@@ -20,10 +27,19 @@ pub(super) fn list_unchecked(repository: &Repository) -> Vec<String> {
 #[test]
 fn deletions_and_replacements_are_named_first_and_the_rest_is_counted() {
     let queue = |name: &str| {
-        format!("resource \"aws_sqs_queue\" \"{name}\" {{\n  name = \"{name}-${{var.open}}\"\n}}\n")
+        formatdoc! {r#"
+            resource "aws_sqs_queue" "{name}" {{
+              name = "{name}-${{var.open}}"
+            }}
+        "#}
     };
     let call = |name: &str, rest: &str| {
-        format!("module \"{name}\" {{\n  source = \"acme/topic/aws\"\n  {rest}\n}}\n")
+        formatdoc! {r#"
+            module "{name}" {{
+              source = "acme/topic/aws"
+              {rest}
+            }}
+        "#}
     };
     let variable = "variable \"open\" {}\n";
     let before = [
@@ -36,7 +52,13 @@ fn deletions_and_replacements_are_named_first_and_the_rest_is_counted() {
         call("grown", "count = 2"),
     ];
     let repository = Repository::new(&[("a", &(before.concat() + variable)), ("b", READER)]);
-    let moved = "moved {\n  from = module.old\n  to = module.new\n}\n".to_owned();
+    let moved = indoc! {"
+        moved {
+          from = module.old
+          to = module.new
+        }
+    "}
+    .to_owned();
     let renamed = queue("y").replace("y-${var.open}", "${var.other}") + "variable \"other\" {}\n";
     let after = [
         queue("a"),
@@ -79,15 +101,14 @@ fn deletions_and_replacements_are_named_first_and_the_rest_is_counted() {
 #[test]
 fn removing_a_key_is_not_described_as_deleting_the_whole_resource() {
     let queues = |names: &str| {
-        format!(
-            r#"
-variable "open" {{}}
-resource "aws_sqs_queue" "jobs" {{
-  for_each = toset([{names}])
-  name     = "${{each.key}}-${{var.open}}"
-}}
-"#
-        )
+        formatdoc! {r#"
+
+            variable "open" {{}}
+            resource "aws_sqs_queue" "jobs" {{
+              for_each = toset([{names}])
+              name     = "${{each.key}}-${{var.open}}"
+            }}
+        "#}
     };
     let repository = Repository::new(&[("a", &queues(r#""x", "y""#)), ("b", READER)]);
     repository.write("a/main.tf", queues(r#""x""#));
@@ -114,15 +135,14 @@ fn an_unassigned_backend_file_only_gets_its_own_line_if_it_existed_before() {
 #[test]
 fn a_replacement_only_names_the_arguments_that_force_it() {
     let subnet = |number: u8| {
-        format!(
-            r#"
-resource "aws_subnet" "main" {{
-  vpc_id     = "vpc-1"
-  cidr_block = "10.0.{number}.0/24"
-  tags       = {{ Size = {number} }}
-}}
-"#
-        )
+        formatdoc! {r#"
+
+            resource "aws_subnet" "main" {{
+              vpc_id     = "vpc-1"
+              cidr_block = "10.0.{number}.0/24"
+              tags       = {{ Size = {number} }}
+            }}
+        "#}
     };
     let repository = Repository::new(&[("a", &subnet(1)), ("b", READER)]);
     repository.write("a/main.tf", subnet(2));
@@ -132,12 +152,13 @@ resource "aws_subnet" "main" {{
 
 #[test]
 fn a_lock_file_is_not_mistaken_for_a_file_that_a_resource_reads() {
-    let image = r#"
-variable "directory" {}
-resource "docker_image" "app" {
-  triggers = { hash = filesha1("${var.directory}/main.go") }
-}
-"#;
+    let image = indoc! {r#"
+
+        variable "directory" {}
+        resource "docker_image" "app" {
+          triggers = { hash = filesha1("${var.directory}/main.go") }
+        }
+    "#};
     let repository = Repository::new(&[("a", image), ("b", READER)]);
     repository.write("a/.terraform.lock.hcl", "# upgraded\n");
     assert_eq!(list_unchecked(&repository), [""; 0]);
@@ -167,9 +188,11 @@ fn a_deleted_stack_is_listed_first_and_counted() {
 #[test]
 fn an_unreadable_file_in_another_stack_is_not_mentioned_for_a_harmless_edit() {
     let logs = |days: u8| {
-        format!(
-            "resource \"aws_cloudwatch_log_group\" \"app\" {{\n  retention_in_days = {days}\n}}\n"
-        )
+        formatdoc! {r#"
+            resource "aws_cloudwatch_log_group" "app" {{
+              retention_in_days = {days}
+            }}
+        "#}
     };
     let repository = Repository::new(&[("a", &logs(7)), ("b", "resource {")]);
     repository.write("a/main.tf", logs(14));
@@ -184,10 +207,18 @@ fn an_unreadable_file_in_another_stack_is_not_mentioned_for_a_harmless_edit() {
 #[test]
 fn a_stack_that_starts_to_call_a_module_is_not_said_to_replace_its_resources() {
     let topic = |name: &str| {
-        TOPIC.replace("= \"sales\"", &format!("= var.{name}"))
+        TOPIC.replace(r#"= "sales""#, &format!("= var.{name}"))
             + "variable \"x\" {}\nvariable \"y\" {}\n"
     };
-    let call = "variable \"x\" {}\nvariable \"y\" {}\nmodule \"m\" {\n  source = \"../m\"\n  x = var.x\n  y = var.y\n}\n";
+    let call = indoc! {r#"
+        variable "x" {}
+        variable "y" {}
+        module "m" {
+          source = "../m"
+          x = var.x
+          y = var.y
+        }
+    "#};
     let repository = Repository::new(&[("a", call), ("b", "")]);
     repository.write("m/main.tf", topic("x"));
     repository.commit();
@@ -217,7 +248,7 @@ fn only_an_edit_with_a_gap_is_named() {
         ("b/main.tf", "locals", "# A comment\nlocals", ""),
         (
             "a/main.tf",
-            "= \"sales\"",
+            r#"= "sales""#,
             "= var.open",
             "(unknown value): may replace `aws_sns_topic.sales` in stack `a`",
         ),
@@ -253,7 +284,13 @@ fn importing_a_generated_id_is_named_until_the_other_stacks_have_state() {
     let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
     repository.import_state("a", &[("aws_sns_topic.sales", topic)]);
     let import = |block: &str, address: &str, id: &str| {
-        let text = format!("{block}\nimport {{\n  to = {address}\n  id = {id:?}\n}}\n");
+        let text = formatdoc! {"
+            {block}
+            import {{
+              to = {address}
+              id = {id:?}
+            }}
+        "};
         repository.write("a/imports.tf", text);
         list_unchecked(&repository).concat()
     };
@@ -268,7 +305,12 @@ fn importing_a_generated_id_is_named_until_the_other_stacks_have_state() {
 
 #[test]
 fn an_import_is_listed_if_a_missing_module_may_manage_the_object() {
-    let import = "import {\n  to = aws_s3_bucket.logs\n  id = \"shop-logs\"\n}\n";
+    let import = indoc! {r#"
+        import {
+          to = aws_s3_bucket.logs
+          id = "shop-logs"
+        }
+    "#};
     for (other, added, is_listed) in [
         (CALL, format!("{BUCKET}{import}"), true),
         (CALL, BUCKET.to_owned(), false),
@@ -288,9 +330,17 @@ fn an_import_is_listed_if_a_missing_module_may_manage_the_object() {
 
 #[test]
 fn adding_or_deleting_a_default_provider_block_is_listed_if_it_selects_something() {
-    let with_profile = "provider \"aws\" {\n  profile = \"prod\"\n}\n";
+    let with_profile = indoc! {r#"
+        provider "aws" {
+          profile = "prod"
+        }
+    "#};
     let with_alias = with_profile.replace("  profile", "  alias = \"other\"\n  profile");
-    let with_retries = "provider \"aws\" {\n  max_retries = 3\n}\n";
+    let with_retries = indoc! {r#"
+        provider "aws" {
+          max_retries = 3
+        }
+    "#};
     for (provider, code, is_listed) in [
         (with_profile, TOPIC, true),
         (with_profile, CALL, true),
@@ -319,7 +369,7 @@ fn unknown_instances_are_named() {
     let repository = Repository::new(&[("a", &bucket)]);
     repository.import_state(
         "a",
-        &[("aws_s3_bucket.logs[\"shop-logs\"]", behind::bucket("logs"))],
+        &[(r#"aws_s3_bucket.logs["shop-logs"]"#, behind::bucket("logs"))],
     );
     repository.edit("a/main.tf", "shop-logs", "shop-audit");
     assert_eq!(
@@ -331,10 +381,10 @@ fn unknown_instances_are_named() {
 #[test]
 fn a_reader_with_an_unknown_owner_is_named() {
     for (body, read) in [
-        ("config_path = get_env(\"OWNER\")", "s"),
+        (r#"config_path = get_env("OWNER")"#, "s"),
         (
             "expansion { for_each = toset([\"a\"]) }\n  config_path = \"../${each.key}\"",
-            "s[\"a\"]",
+            r#"s["a"]"#,
         ),
     ] {
         let repository = Repository::new(&[
@@ -344,10 +394,12 @@ fn a_reader_with_an_unknown_owner_is_named() {
         repository.write("a/terragrunt.hcl", "");
         repository.write(
             "b/terragrunt.hcl",
-            format!(
-                "dependency \"s\" {{\n  {body}\n}}\ninputs = {{ arn = \
-                 dependency.{read}.outputs.arn }}\n"
-            ),
+            formatdoc! {r#"
+                dependency "s" {{
+                  {body}
+                }}
+                inputs = {{ arn = dependency.{read}.outputs.arn }}
+            "#},
         );
         repository.commit();
         repository.edit("a/main.tf", "arn", "id");
@@ -388,7 +440,14 @@ fn another_region_of_the_provider_is_named_only_by_its_own_change() {
 #[test]
 fn a_removed_block_may_destroy_its_object_if_the_tool_is_unknown() {
     let repository = with_applied_reader();
-    repository.write("a/main.tf", "removed {\n  from = aws_sns_topic.sales\n}\n");
+    repository.write(
+        "a/main.tf",
+        indoc! {"
+            removed {
+              from = aws_sns_topic.sales
+            }
+        "},
+    );
     let report = repository.run("check --since=HEAD").out;
     assert!(
         report.contains("stack `a` may destroy `aws_sns_topic.sales`"),
@@ -414,47 +473,52 @@ fn assert_listed(repository: &Repository, file: &str, edits: &[(&str, &str, Opti
 
 #[test]
 fn each_edit_behind_an_unknown_name_is_listed_but_none_beside_it() {
-    let code = r#"variable "env" {}
-variable "other" {}
-locals {
-  sites = { prod = { name = "shop", days = 30 } }
-  loop  = local.loop.next
-}
-resource "aws_s3_bucket" "b" {
-  count         = contains(["dev", "prod"], var.env) ? 1 : 0
-  bucket        = "${local.sites[var.env].name}-${upper(var.other)}${local.loop}"
-  force_destroy = local.sites[var.env].days > 7
-}
-module "m" {
-  source   = "./m"
-  for_each = toset([for it in var.other : it if it != "test"])
-}
-"#;
+    let code = indoc! {r#"
+        variable "env" {}
+        variable "other" {}
+        locals {
+          sites = { prod = { name = "shop", days = 30 } }
+          loop  = local.loop.next
+        }
+        resource "aws_s3_bucket" "b" {
+          count         = contains(["dev", "prod"], var.env) ? 1 : 0
+          bucket        = "${local.sites[var.env].name}-${upper(var.other)}${local.loop}"
+          force_destroy = local.sites[var.env].days > 7
+        }
+        module "m" {
+          source   = "./m"
+          for_each = toset([for it in var.other : it if it != "test"])
+        }
+    "#};
     let repository = Repository::new(&[("a", code)]);
     repository.write("a/m/main.tf", TOPIC);
     repository.commit();
     let bucket = Some("aws_s3_bucket.b");
-    let moved = "moved {\n  from = aws_s3_bucket.b\n  to = aws_s3_bucket.c\n}\nresource \
-                 \"aws_s3_bucket\" \"c\"";
+    let moved = indoc! {r#"
+        moved {
+          from = aws_s3_bucket.b
+          to = aws_s3_bucket.c
+        }
+        resource "aws_s3_bucket" "c""#};
     let edits = [
-        ("\"dev\", \"prod\"", "\"dev\"", bucket),
+        (r#""dev", "prod""#, "\"dev\"", bucket),
         ("\"shop\"", "\"store\"", bucket),
         ("[var.env].name", "[var.other].name", bucket),
         ("upper(", "lower(", bucket),
         ("upper(var.other)", "upper(var.env)", bucket),
         ("\"b\"", "\"c\"", bucket),
         (
-            "!= \"test\"",
-            "== \"test\"",
+            r#"!= "test""#,
+            r#"== "test""#,
             Some("module.m.aws_sns_topic.sales"),
         ),
         ("days = 30", "days = 1", None),
         (
-            "\"dev\", \"prod\"",
+            r#""dev", "prod""#,
             "\n\"dev\", # a comment\n\"prod\",\n",
             None,
         ),
-        ("resource \"aws_s3_bucket\" \"b\"", moved, None),
+        (r#"resource "aws_s3_bucket" "b""#, moved, None),
     ];
     assert_listed(&repository, "a/main.tf", &edits);
 }
@@ -463,26 +527,42 @@ module "m" {
 fn a_new_resource_is_listed_only_if_it_can_collide() {
     let repository = Repository::new(&[(
         "a",
-        "data \"aws_route53_zone\" \"z\" { name = \"shop.example\" }\n# new\n",
+        indoc! {r#"
+            data "aws_route53_zone" "z" { name = "shop.example" }
+            # new
+        "#},
     )]);
     repository.use_profile("a", "shop");
     repository.commit();
-    let record = "resource \"aws_route53_record\" \"r\" {\n  zone_id = \
-                  data.aws_route53_zone.z.zone_id\n  name = \"api\"\n  type = \"A\"\n}";
-    let network = "resource \"aws_vpc\" \"v\" {}\nresource \"aws_security_group\" \"g\" {\n  name \
-                   = \"web\"\n  vpc_id = aws_vpc.v.id\n}";
-    let import = "variable \"id\" {}\nresource \"aws_vpc\" \"v\" {}\nimport {\n  to = aws_vpc.v\n  \
-                  id = var.id\n}";
+    let record = indoc! {r#"
+        resource "aws_route53_record" "r" {
+          zone_id = data.aws_route53_zone.z.zone_id
+          name = "api"
+          type = "A"
+        }"#};
+    let network = indoc! {r#"
+        resource "aws_vpc" "v" {}
+        resource "aws_security_group" "g" {
+          name = "web"
+          vpc_id = aws_vpc.v.id
+        }"#};
+    let import = indoc! {r#"
+        variable "id" {}
+        resource "aws_vpc" "v" {}
+        import {
+          to = aws_vpc.v
+          id = var.id
+        }"#};
     let edits = [
         ("# new", record, Some("aws_route53_record.r")),
         (
             "# new",
-            "resource \"aws_novelty\" \"n\" {}",
+            r#"resource "aws_novelty" "n" {}"#,
             Some("aws_novelty.n"),
         ),
         ("# new", import, Some("aws_vpc.v")),
         ("# new", network, None),
-        ("# new", "resource \"null_resource\" \"n\" {}", None),
+        ("# new", r#"resource "null_resource" "n" {}"#, None),
     ];
     assert_listed(&repository, "a/main.tf", &edits);
     let edits = [
@@ -494,15 +574,19 @@ fn a_new_resource_is_listed_only_if_it_can_collide() {
 
 #[test]
 fn an_incomplete_backend_hides_neither_its_edit_nor_that_of_an_output() {
-    let reader = r#"data "terraform_remote_state" "net" {
-  backend = "s3"
-  config  = { bucket = "states", key = "network", region = "eu-west-1" }
-}
-output "copy" { value = data.terraform_remote_state.net.outputs.vpc }
-"#;
-    let outputs = "output \"vpc\" { value = 1 }\noutput \"spare\" { value = 2 }\n";
+    let reader = indoc! {r#"
+        data "terraform_remote_state" "net" {
+          backend = "s3"
+          config  = { bucket = "states", key = "network", region = "eu-west-1" }
+        }
+        output "copy" { value = data.terraform_remote_state.net.outputs.vpc }
+    "#};
+    let outputs = indoc! {r#"
+        output "vpc" { value = 1 }
+        output "spare" { value = 2 }
+    "#};
     let repository = Repository::new(&[("net", outputs), ("app", reader)]);
-    repository.edit("net/setup.tf", "key    = \"net\"", "");
+    repository.edit("net/setup.tf", r#"key    = "net""#, "");
     repository.write("backends/prod.tfbackend", "key = \"network\"\n");
     repository.commit();
     assert_listed(
@@ -533,11 +617,22 @@ output "copy" { value = data.terraform_remote_state.net.outputs.vpc }
 
 #[test]
 fn an_unknown_input_of_a_unit_is_listed_only_if_it_is_edited() {
-    let code = "variable \"name\" {}\nvariable \"title\" {}\nresource \"aws_sns_topic\" \"t\" {\n  \
-                name = var.name\n  display_name = var.title\n}\n";
+    let code = indoc! {r#"
+        variable "name" {}
+        variable "title" {}
+        resource "aws_sns_topic" "t" {
+          name = var.name
+          display_name = var.title
+        }
+    "#};
     let repository = Repository::new(&[("a", code)]);
-    let unit = "locals { prefix = run_cmd(\"whoami\") }\ninputs = {\n  name = local.prefix\n  \
-                title = \"Sales\"\n}\n";
+    let unit = indoc! {r#"
+        locals { prefix = run_cmd("whoami") }
+        inputs = {
+          name = local.prefix
+          title = "Sales"
+        }
+    "#};
     repository.write("a/terragrunt.hcl", unit);
     repository.commit();
     let edits = [
@@ -550,7 +645,7 @@ fn an_unknown_input_of_a_unit_is_listed_only_if_it_is_edited() {
 #[test]
 fn a_lone_variable_file_is_listed_and_marked_until_init_assigns_it() {
     const FILE: &str = "a/envs/prod.tfvars";
-    let topic = TOPIC.replace("= \"sales\"", "= var.name") + "variable \"name\" {}\n";
+    let topic = TOPIC.replace(r#"= "sales""#, "= var.name") + "variable \"name\" {}\n";
     let repository = Repository::new(&[("a", &topic), ("b", READER)]);
     repository.write(FILE, "name = \"sales\"\n");
     repository.commit();
@@ -589,7 +684,7 @@ fn a_lone_variable_file_is_listed_and_marked_until_init_assigns_it() {
 
 #[test]
 fn a_shared_variable_file_is_listed_for_a_stack_that_may_also_get_it() {
-    let topic = TOPIC.replace("= \"sales\"", "= var.name") + "variable \"name\" {}\n";
+    let topic = TOPIC.replace(r#"= "sales""#, "= var.name") + "variable \"name\" {}\n";
     let repository = Repository::new(&[("a", &topic), ("b", "variable \"name\" {}\n")]);
     for (file, subject) in [("b/prod.tfvars", None), ("prod.tfvars", Some("var.name"))] {
         repository.write(file, "name = \"sales\"\nsize = 1\n");
@@ -616,7 +711,7 @@ fn init_guesses_neither_among_environments_nor_from_a_sample() {
 
 #[test]
 fn a_new_name_is_listed_if_an_unknown_one_in_another_stack_could_match() {
-    let other = TOPIC.replace("= \"sales\"", "= \"s${var.rest}\"") + "variable \"rest\" {}\n";
+    let other = TOPIC.replace(r#"= "sales""#, r#"= "s${var.rest}""#) + "variable \"rest\" {}\n";
     let repository = Repository::new(&[("a", "# new\n"), ("b", &other)]);
     let orders = TOPIC.replace("sales", "orders");
     assert_listed(
@@ -637,7 +732,7 @@ fn a_block_that_a_default_turns_off_is_listed_if_a_file_may_turn_it_on() {
     let edits = |listed| {
         [
             (&*topic, "", listed),
-            ("= \"sales\"", "= \"orders\"", listed),
+            (r#"= "sales""#, r#"= "orders""#, listed),
         ]
     };
     assert_listed(&repository, "a/main.tf", &edits(None));
@@ -652,18 +747,24 @@ fn a_block_that_a_default_turns_off_is_listed_if_a_file_may_turn_it_on() {
 
 #[test]
 fn a_deletion_hides_no_other_edit_of_its_stack() {
-    let code = r#"resource "aws_ecs_cluster" "c" { name = "c" }
-resource "aws_sqs_queue" "q" {
-  for_each = toset(["one", "two"])
-  name     = each.key
-  lifecycle { prevent_destroy = true }
-}
-"#;
+    let code = indoc! {r#"
+        resource "aws_ecs_cluster" "c" { name = "c" }
+        resource "aws_sqs_queue" "q" {
+          for_each = toset(["one", "two"])
+          name     = each.key
+          lifecycle { prevent_destroy = true }
+        }
+    "#};
     let repository = Repository::new(&[("a", &format!("{code}{TOPIC}"))]);
     repository.use_profile("a", "shop");
     repository.commit();
-    let import = "import {\n  to = aws_ecs_cluster.c\n  id = \"c\"\n}\n";
-    repository.write("a/main.tf", code.replace(", \"two\"", "") + import);
+    let import = indoc! {r#"
+        import {
+          to = aws_ecs_cluster.c
+          id = "c"
+        }
+    "#};
+    repository.write("a/main.tf", code.replace(r#", "two""#, "") + import);
     let lines = list_unchecked(&repository).concat();
     for block in [
         "aws_ecs_cluster.c",

@@ -1,6 +1,8 @@
 //! Tests that a risky edit gets the same verdict beside something unrelated: an `ignore_changes`
 //! entry for another part of a block, a harmless edit, or the empty state of a new stack.
 
+use indoc::{formatdoc, indoc};
+
 use super::unchecked_edits::{CALL, list_unchecked};
 use super::*;
 
@@ -12,14 +14,23 @@ fn ignoring(entry: &str) -> String {
 
 /// Stack `eks` runs a cluster in the subnet of stack `net`, and ignores `entry`.
 fn with_cluster(entry: &str) -> Repository {
-    let subnet = "resource \"aws_subnet\" \"a\" {\n  cidr_block = \"10.0.1.0/24\"\n}\noutput \"id\" \
-                  {\n  value = aws_subnet.a.id\n}\n";
-    let cluster = format!(
-        "{}resource \"aws_eks_cluster\" \"main\" {{\n  name = \"main\"\n  vpc_config {{\n    \
-         subnet_ids = [data.terraform_remote_state.other.outputs.id]\n  }}\n{}}}\n",
-        remote_state("net").split("output \"").next().unwrap(),
-        ignoring(entry)
-    );
+    let subnet = indoc! {r#"
+        resource "aws_subnet" "a" {
+          cidr_block = "10.0.1.0/24"
+        }
+        output "id" {
+          value = aws_subnet.a.id
+        }
+    "#};
+    let cluster = formatdoc! {r#"
+        {}resource "aws_eks_cluster" "main" {{
+          name = "main"
+          vpc_config {{
+            subnet_ids = [data.terraform_remote_state.other.outputs.id]
+          }}
+        {}}}
+    "#, remote_state("net").split("output \"").next().unwrap(),
+    ignoring(entry)};
     Repository::new(&[("net", subnet), ("eks", &cluster)])
 }
 
@@ -59,13 +70,22 @@ fn only_ignoring_the_part_with_the_subnet_weakens_its_use() {
 
 #[test]
 fn an_edit_beside_an_ignored_part_is_listed_but_an_ignored_edit_is_not() {
-    let namespace = "resource \"kubernetes_namespace\" \"n\" {\n  metadata {\n    name = \"shop\"\n    \
-                     labels = { team = \"red\" }\n  }\n";
+    let namespace = indoc! {r#"
+        resource "kubernetes_namespace" "n" {
+          metadata {
+            name = "shop"
+            labels = { team = "red" }
+          }
+    "#};
     let vpc = "resource \"aws_vpc\" \"v\" {\n  tags = { Name = \"shop\", Owner = \"red\" }\n";
-    let search = "data \"aws_vpc\" \"v\" {\n  tags = { Name = \"shop\" }\n}\n";
+    let search = indoc! {r#"
+        data "aws_vpc" "v" {
+          tags = { Name = "shop" }
+        }
+    "#};
     for (block, entry) in [
         (namespace, "metadata[0].labels"),
-        (vpc, "tags[\"Owner\"]"),
+        (vpc, r#"tags["Owner"]"#),
         (vpc, "tags.Owner"),
     ] {
         let review = |entry: &str, old: &str| {
@@ -84,20 +104,24 @@ fn an_edit_beside_an_ignored_part_is_listed_but_an_ignored_edit_is_not() {
 fn ignoring_one_tag_only_protects_that_tag_from_removal() {
     const VPC_ID: &str = "vpc-0123456789abcdef0";
     let arn = format!("arn:aws:ec2:eu-west-1:111122223333:vpc/{VPC_ID}");
-    let tag = format!(
-        "resource \"aws_ec2_tag\" \"t\" {{\n  resource_id = \"{VPC_ID}\"\n  key = \"Cluster\"\n  \
-         value = \"main\"\n}}\n"
-    );
+    let tag = formatdoc! {r#"
+        resource "aws_ec2_tag" "t" {{
+          resource_id = "{VPC_ID}"
+          key = "Cluster"
+          value = "main"
+        }}
+    "#};
     for (entry, conflicts) in [
         ("", true),
-        ("tags[\"Owner\"]", true),
-        ("tags[\"Cluster\"]", false),
+        (r#"tags["Owner"]"#, true),
+        (r#"tags["Cluster"]"#, false),
         ("tags", false),
     ] {
-        let vpc = format!(
-            "resource \"aws_vpc\" \"v\" {{\n  tags = {{ Name = \"shop\" }}\n{}}}\n",
-            ignoring(entry)
-        );
+        let vpc = formatdoc! {r#"
+            resource "aws_vpc" "v" {{
+              tags = {{ Name = "shop" }}
+            {}}}
+        "#, ignoring(entry)};
         let repository = Repository::new(&[("a", &vpc), ("b", "locals {}\n")]);
         let tags = json!({ "Name": "shop" });
         let recorded = json!({ "id": VPC_ID, "arn": arn, "tags": tags, "tags_all": tags });
@@ -110,17 +134,18 @@ fn ignoring_one_tag_only_protects_that_tag_from_removal() {
 
 #[test]
 fn a_harmless_edit_that_sorts_first_hides_no_unchecked_edit() {
-    let code = r#"variable "key" {}
-variable "new_key" {}
-resource "aws_cloudwatch_log_group" "app" {
-  name              = "app"
-  retention_in_days = 7
-}
-resource "aws_db_instance" "orders" {
-  identifier = "orders"
-  kms_key_id = var.key
-}
-"#;
+    let code = indoc! {r#"
+        variable "key" {}
+        variable "new_key" {}
+        resource "aws_cloudwatch_log_group" "app" {
+          name              = "app"
+          retention_in_days = 7
+        }
+        resource "aws_db_instance" "orders" {
+          identifier = "orders"
+          kms_key_id = var.key
+        }
+    "#};
     let repository = Repository::new(&[("a", code)]);
     let arn =
         |service: &str, name: &str| format!("arn:aws:{service}:eu-west-1:111122223333:{name}");
@@ -143,7 +168,12 @@ fn a_new_stack_with_an_empty_state_is_part_of_the_change() {
     let repository = Repository::new(&[("a", TOPIC)]);
     let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
     repository.import_state("a", &[("aws_sns_topic.sales", topic)]);
-    let queue = "variable \"n\" {}\nresource \"aws_sqs_queue\" \"q\" {\n  name = var.n\n}\n";
+    let queue = indoc! {r#"
+        variable "n" {}
+        resource "aws_sqs_queue" "q" {
+          name = var.n
+        }
+    "#};
     repository.add_stack("b", &format!("{queue}{CALL}{TOPIC}{}", remote_state("a")));
     repository.import_state("b", &[]);
     let lines = list_unchecked(&repository).concat();
@@ -171,7 +201,7 @@ fn a_new_stack_is_part_of_the_change_if_it_takes_the_name_of_a_moved_one() {
 #[test]
 fn a_new_variable_file_hides_no_edit_to_the_same_variable() {
     const SOPS: &str = r#"{"data": "ENC[]", "sops": {"mac": "ENC[]"}}"#;
-    let topic = TOPIC.replace("= \"sales\"", "= var.name") + "variable \"name\" {}\n";
+    let topic = TOPIC.replace(r#"= "sales""#, "= var.name") + "variable \"name\" {}\n";
     let review_beside = |text: &str| {
         let repository = Repository::new(&[("a", &topic), ("b", READER)]);
         repository.write("a/terraform.tfvars", "name = \"sales\"\n");

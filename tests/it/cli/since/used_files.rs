@@ -1,6 +1,8 @@
 //! Tests that a breaking change fails the check no matter which file causes it, including files
 //! that are generated or ignored by Git.
 
+use indoc::{formatdoc, indoc};
+
 use super::*;
 
 const BROKEN: [&str; 1] = ["error breaks-reader a"];
@@ -9,7 +11,10 @@ const NAME_FROM_MODULE: &str = "module.m.name";
 
 /// `b` reads the topic of `a`, whose name is an expression. Both are applied.
 fn with_name(name: &str, rest: &str, files: &[(&str, &str)]) -> Repository {
-    let owner = format!("resource \"aws_sns_topic\" \"sales\" {{ name = {name} }}\n{rest}\n");
+    let owner = formatdoc! {r#"
+        resource "aws_sns_topic" "sales" {{ name = {name} }}
+        {rest}
+    "#};
     let repository = Repository::new(&[("a", &owner), ("b", READER), ("c", BUCKET)]);
     for (path, text) in files {
         repository.write(path, text);
@@ -173,7 +178,11 @@ fn the_order_follows_a_chain_through_an_unchanged_stack() {
 
 #[test]
 fn the_dependents_include_the_user_of_a_deleted_block() {
-    let user = "resource \"aws_s3_object\" \"a\" {\n  bucket = \"shop-logs\"\n}\n";
+    let user = indoc! {r#"
+        resource "aws_s3_object" "a" {
+          bucket = "shop-logs"
+        }
+    "#};
     let repository = Repository::new(&[("a", BUCKET), ("b", user), ("c", TOPIC)]);
     let arguments = ["affected", "--since", "HEAD", "--dependents"];
     repository.write("a/main.tf", "");

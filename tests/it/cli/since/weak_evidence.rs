@@ -1,5 +1,7 @@
 //! Tests that assumptions and files that couldn't be read aren't treated as proof of a problem.
 
+use indoc::{formatdoc, indoc};
+
 use super::*;
 
 #[test]
@@ -20,9 +22,14 @@ fn the_editor_does_not_warn_across_two_profiles() {
 
 #[test]
 fn a_unit_is_deleted_only_if_its_stack_file_is_read() {
-    let unit = "unit \"files\" {\n  source = \"../units/store\"\n  path   = \"files\"\n}\n";
+    let unit = indoc! {r#"
+        unit "files" {
+          source = "../units/store"
+          path   = "files"
+        }
+    "#};
     let repository = Repository::new(&[("units/store", TOPIC), ("b", READER)]);
-    repository.edit("units/store/main.tf", "= \"sales\"", "= var.name");
+    repository.edit("units/store/main.tf", r#"= "sales""#, "= var.name");
     repository.write("units/store/variables.tf", "variable \"name\" {}\n");
     repository.write(
         "units/store/terragrunt.hcl",
@@ -34,9 +41,13 @@ fn a_unit_is_deleted_only_if_its_stack_file_is_read() {
     repository.commit();
     for unread in [
         format!("{unit}uni\n"),
-        format!("{unit}unit \"more\" {{\n  expansion {{ for_each = toset([\"x\"]) }}\n}}\n"),
+        formatdoc! {r#"
+            {unit}unit "more" {{
+              expansion {{ for_each = toset(["x"]) }}
+            }}
+        "#},
         "include \"more\" { path = \"../shared/units.hcl\" }\n".to_owned(),
-        unit.replace("= \"files\"", "= get_env(\"P\", \"files\")"),
+        unit.replace(r#"= "files""#, r#"= get_env("P", "files")"#),
     ] {
         repository.write("live/terragrunt.stack.hcl", unread);
         let report = repository.run("check --since=HEAD --exclude=syntax");
@@ -53,10 +64,12 @@ fn a_unit_is_deleted_only_if_its_stack_file_is_read() {
 #[test]
 fn the_known_part_of_a_name_refutes_a_move() {
     let parameter = |name: &str| {
-        format!(
-            "variable \"env\" {{}}\nresource \"aws_ssm_parameter\" \"token\" {{\n  name = \
-             \"{name}\"\n}}\n"
-        )
+        formatdoc! {r#"
+            variable "env" {{}}
+            resource "aws_ssm_parameter" "token" {{
+              name = "{name}"
+            }}
+        "#}
     };
     for (name, count) in [("/new/${var.env}/token", 0), ("/${var.env}/token", 1)] {
         let repository = Repository::new(&[(
@@ -71,14 +84,21 @@ fn the_known_part_of_a_name_refutes_a_move() {
 
 #[test]
 fn a_certificate_needs_no_address_record() {
-    let record = "resource \"aws_route53_record\" \"api\" {\n  name = \"api.shop.example\"\n  type \
-                  = \"A\"\n}\n";
+    let record = indoc! {r#"
+        resource "aws_route53_record" "api" {
+          name = "api.shop.example"
+          type = "A"
+        }
+    "#};
     for (user, argument, count) in [
         ("aws_acm_certificate", "domain_name", 0),
         ("aws_route53_health_check", "fqdn", 1),
     ] {
-        let user =
-            format!("resource \"{user}\" \"api\" {{\n  {argument} = \"api.shop.example\"\n}}\n");
+        let user = formatdoc! {r#"
+            resource "{user}" "api" {{
+              {argument} = "api.shop.example"
+            }}
+        "#};
         let repository = Repository::new(&[("a", record), ("b", &user)]);
         repository.write("a/main.tf", "\n");
         assert_eq!(repository.new_findings().len(), count, "{user}");
@@ -90,12 +110,20 @@ fn a_syntax_error_fails_only_if_a_stack_reads_it() {
     let repository = Repository::new(&[("a", TOPIC)]);
     repository.write(
         "templates/new/main.tf",
-        "module \"m\" {\n  source = {{ source }}\n}\n",
+        indoc! {r#"
+            module "m" {
+              source = {{ source }}
+            }
+        "#},
     );
     assert_eq!(repository.new_findings(), ["information syntax"]);
     repository.write(
         "a/call.tf",
-        "module \"m\" {\n  source = \"../templates/new\"\n}\n",
+        indoc! {r#"
+            module "m" {
+              source = "../templates/new"
+            }
+        "#},
     );
     assert_eq!(repository.new_findings(), ["warning syntax"]);
 }

@@ -1,6 +1,8 @@
 //! Tests that comparing with a base revision does no unnecessary work, using the counters from
 //! `check --stats`.
 
+use indoc::{formatdoc, indoc};
+
 use super::behind::behind;
 use super::*;
 
@@ -29,12 +31,23 @@ fn an_ignored_variable_file_costs_at_most_one_plan_for_each_unit() {
             );
             repository.write(
                 &format!("{name}/terragrunt.hcl"),
-                "include \"root\" {\n  path = find_in_parent_folders(\"root.hcl\")\n}\n",
+                indoc! {r#"
+                    include "root" {
+                      path = find_in_parent_folders("root.hcl")
+                    }
+                "#},
             );
         }
         repository.commit();
         for file in ["u8/locals.tf", "u9/locals.tf"] {
-            repository.write(file, "locals {\n  a = 1\n}\n");
+            repository.write(
+                file,
+                indoc! {"
+                    locals {
+                      a = 1
+                    }
+                "},
+            );
         }
         repository
     };
@@ -50,15 +63,16 @@ fn an_ignored_variable_file_costs_at_most_one_plan_for_each_unit() {
 
 #[test]
 fn only_a_stack_with_its_state_searches_the_sources_of_unknown_arguments() {
-    let code = r#"variable "unset" {}
-locals {
-  topics = { a = "arn:aws:sns:eu-west-1:111122223333:sales" }
-}
-resource "aws_cloudwatch_metric_alarm" "a" {
-  alarm_name    = "a"
-  alarm_actions = [SOURCES]
-}
-"#;
+    let code = indoc! {r#"
+        variable "unset" {}
+        locals {
+          topics = { a = "arn:aws:sns:eu-west-1:111122223333:sales" }
+        }
+        resource "aws_cloudwatch_metric_alarm" "a" {
+          alarm_name    = "a"
+          alarm_actions = [SOURCES]
+        }
+    "#};
     let code = code.replace("SOURCES", &["local.topics[var.unset]"; 100].join(", "));
     let repository = Repository::new(&[("a", &code)]);
     let without_state = count(&repository, "evaluation steps");
@@ -73,12 +87,19 @@ resource "aws_cloudwatch_metric_alarm" "a" {
 #[test]
 fn a_save_on_a_branch_that_is_behind_plans_no_stack() {
     let repository = behind(&[("a", TOPIC), ("b", READER), ("c", "")], |origin| {
-        origin.write("a/locals.tf", "locals {\n  a = 1\n}\n");
+        origin.write(
+            "a/locals.tf",
+            indoc! {"
+                locals {
+                  a = 1
+                }
+            "},
+        );
         origin.write("c/main.tf", BUCKET);
     });
     let mut editor = TestEditor::start(repository.root());
-    let mut old = "= \"sales\"";
-    for new in ["= \"orders\"", "= \"returns\"", "= \"invoices\""] {
+    let mut old = r#"= "sales""#;
+    for new in [r#"= "orders""#, r#"= "returns""#, r#"= "invoices""#] {
         editor.replace("a/main.tf", old, new);
         old = new;
         let plans = editor.count_work("plans");
@@ -95,10 +116,15 @@ fn deleting_a_record_plans_no_other_stack_of_its_zone_again() {
     let further_plans = |stacks: u64| {
         let repository = Repository::new(&[]);
         for stack in 0..stacks {
-            let arguments = format!(
-                "zone_id = \"Z0123456789\"\nname = \"s{stack}.shop.example\"\ntype = \"A\""
-            );
-            let record = format!("resource \"aws_route53_record\" \"r\" {{\n{arguments}\n}}\n");
+            let arguments = formatdoc! {r#"
+                zone_id = "Z0123456789"
+                name = "s{stack}.shop.example"
+                type = "A""#};
+            let record = formatdoc! {r#"
+                resource "aws_route53_record" "r" {{
+                {arguments}
+                }}
+            "#};
             repository.add_stack(&format!("s{stack}"), &record);
         }
         repository.commit();
@@ -110,20 +136,22 @@ fn deleting_a_record_plans_no_other_stack_of_its_zone_again() {
 
 #[test]
 fn a_consumer_is_planned_for_each_changed_output_but_not_for_each_loss() {
-    let owner = r#"locals { prefix = "old" }
-output "domain" { value = "${local.prefix}.example.com" }
-output "prefix" { value = local.prefix }
-"#;
-    let consumer = r#"data "terraform_remote_state" "a" {
-  backend = "s3"
-  config  = { bucket = "states", key = "a", region = "eu-west-1" }
-}
-resource "aws_dynamodb_table" "t" {
-  count = TABLES
-  name  = "${data.terraform_remote_state.a.outputs.prefix}-${count.index}"
-  tags  = { Domain = data.terraform_remote_state.a.outputs.domain }
-}
-"#;
+    let owner = indoc! {r#"
+        locals { prefix = "old" }
+        output "domain" { value = "${local.prefix}.example.com" }
+        output "prefix" { value = local.prefix }
+    "#};
+    let consumer = indoc! {r#"
+        data "terraform_remote_state" "a" {
+          backend = "s3"
+          config  = { bucket = "states", key = "a", region = "eu-west-1" }
+        }
+        resource "aws_dynamodb_table" "t" {
+          count = TABLES
+          name  = "${data.terraform_remote_state.a.outputs.prefix}-${count.index}"
+          tags  = { Domain = data.terraform_remote_state.a.outputs.domain }
+        }
+    "#};
     let plans = |tables: &str| {
         let repository =
             Repository::new(&[("a", owner), ("b", &consumer.replace("TABLES", tables))]);
@@ -141,20 +169,22 @@ resource "aws_dynamodb_table" "t" {
 
 #[test]
 fn a_consumer_is_planned_for_each_parameter_but_not_for_each_loss() {
-    let owner = r#"resource "aws_ssm_parameter" "p" {
-  for_each = toset(["domain", "prefix"])
-  name     = "/shop/${each.key}"
-  type     = "String"
-  value    = "old"
-}
-"#;
-    let consumer = r#"data "aws_ssm_parameter" "domain" { name = "/shop/domain" }
-data "aws_ssm_parameter" "prefix" { name = "/shop/prefix" }
-resource "aws_dynamodb_table" "t" {
-  count = TABLES
-  name  = "${data.aws_ssm_parameter.prefix.insecure_value}-${count.index}"
-}
-"#;
+    let owner = indoc! {r#"
+        resource "aws_ssm_parameter" "p" {
+          for_each = toset(["domain", "prefix"])
+          name     = "/shop/${each.key}"
+          type     = "String"
+          value    = "old"
+        }
+    "#};
+    let consumer = indoc! {r#"
+        data "aws_ssm_parameter" "domain" { name = "/shop/domain" }
+        data "aws_ssm_parameter" "prefix" { name = "/shop/prefix" }
+        resource "aws_dynamodb_table" "t" {
+          count = TABLES
+          name  = "${data.aws_ssm_parameter.prefix.insecure_value}-${count.index}"
+        }
+    "#};
     let plans = |tables: &str| {
         let repository =
             Repository::new(&[("a", owner), ("b", &consumer.replace("TABLES", tables))]);

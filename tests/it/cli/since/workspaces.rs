@@ -1,12 +1,19 @@
 //! Tests for Terraform workspaces that are only known because `gantrycd.hcl` declares them.
 
+use indoc::indoc;
+
 use super::*;
 
-const OWNER: &str = r#"variable "name" {}
-resource "aws_sns_topic" "t" { name = "${terraform.workspace}-${var.name}" }
-"#;
-const LIST: &str =
-    "stack \"a\" {\nworkspaces = [\"dev\", \"prod\"]\nvar_files = [\"*.tfvars\"]\n}\n";
+const OWNER: &str = indoc! {r#"
+    variable "name" {}
+    resource "aws_sns_topic" "t" { name = "${terraform.workspace}-${var.name}" }
+"#};
+const LIST: &str = indoc! {r#"
+    stack "a" {
+    workspaces = ["dev", "prod"]
+    var_files = ["*.tfvars"]
+    }
+"#};
 const LABEL: &str = "stack \"a@prod\" { var_files = [\"*.tfvars\"] }\n";
 
 /// `b` manages or reads the topic of `a@prod`.

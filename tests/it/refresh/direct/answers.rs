@@ -162,7 +162,7 @@ fn a_declared_or_imported_workspace_stays_although_the_list_lacks_it() {
     for_each_backend(|clone, network| {
         clone.files.write(
             "gantrycd.hcl",
-            "stack \"b\" { workspaces = [\"prod\", \"pr-7\"] }",
+            r#"stack "b" { workspaces = ["prod", "pr-7"] }"#,
         );
         clone.files.write("received", state("other", 1));
         run_binary(&mut clone.binary("import-state b@other received", &[]));

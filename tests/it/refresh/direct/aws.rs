@@ -61,11 +61,11 @@ pub fn start(keys: &[&str]) -> (Gateway, Arc<Mutex<Bucket>>) {
 }
 
 pub fn arguments(key: &str) -> String {
-    format!("bucket = \"states\";key = \"{key}\";region = \"eu-west-1\"")
+    format!(r#"bucket = "states";key = "{key}";region = "eu-west-1""#)
 }
 
 pub fn backend(key: &str, more: &str) -> String {
-    format!("backend \"s3\" {{;{};{more};}}", arguments(key))
+    format!(r#"backend "s3" {{;{};{more};}}"#, arguments(key))
 }
 
 pub fn error(status: &str, code: &str) -> Vec<u8> {

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use gantrycd_support::programs::with_each_tool;
+use indoc::indoc;
 use serde_json::json;
 use sha1::{Digest as _, Sha1};
 
@@ -11,54 +12,55 @@ use super::FreshClone;
 use super::aws::{self, SERVERS, backend, identity};
 use super::gateway::{Gateway, authority_file};
 
-const CONFIG: &str = "
-[default]
-s3 =
-  max_concurrent_requests = 2
-# The other file wins.
-[profile named]
-aws_access_key_id = config
-aws_secret_access_key = dummy
-[profile process]
-credential_process = /bin/cat \"$HOME/my keys.json\"
-[profile old-sso]
-sso_start_url = https://start.cloud.test
-sso_region = eu-west-1
-sso_account_id = 1
-sso_role_name = old
-[profile sso]
-sso_session = corp
-sso_account_id = 2
-sso_role_name = new
-[sso-session corp]
-sso_start_url = https://start.cloud.test
-sso_region = eu-west-1
-[profile web]
-web_identity_token_file = ~/token
-role_arn = ROLE/web
-role_session_name = s1
-[profile chain]
-source_profile = web
-role_arn = ROLE/chain
-role_session_name = s2
-external_id = id
-[profile own]
-source_profile = own
-role_arn = ROLE/self
-role_session_name = s1
-[profile over-own]
-source_profile = own
-role_arn = ROLE/over
-role_session_name = s2
-[profile machine]
-credential_source = Environment
-[profile cycle]
-source_profile = cycle2
-[profile cycle2]
-source_profile = cycle
-[profile comment]
-role_arn = ROLE/a # b
-";
+const CONFIG: &str = indoc! {r#"
+
+    [default]
+    s3 =
+      max_concurrent_requests = 2
+    # The other file wins.
+    [profile named]
+    aws_access_key_id = config
+    aws_secret_access_key = dummy
+    [profile process]
+    credential_process = /bin/cat "$HOME/my keys.json"
+    [profile old-sso]
+    sso_start_url = https://start.cloud.test
+    sso_region = eu-west-1
+    sso_account_id = 1
+    sso_role_name = old
+    [profile sso]
+    sso_session = corp
+    sso_account_id = 2
+    sso_role_name = new
+    [sso-session corp]
+    sso_start_url = https://start.cloud.test
+    sso_region = eu-west-1
+    [profile web]
+    web_identity_token_file = ~/token
+    role_arn = ROLE/web
+    role_session_name = s1
+    [profile chain]
+    source_profile = web
+    role_arn = ROLE/chain
+    role_session_name = s2
+    external_id = id
+    [profile own]
+    source_profile = own
+    role_arn = ROLE/self
+    role_session_name = s1
+    [profile over-own]
+    source_profile = own
+    role_arn = ROLE/over
+    role_session_name = s2
+    [profile machine]
+    credential_source = Environment
+    [profile cycle]
+    source_profile = cycle2
+    [profile cycle2]
+    source_profile = cycle
+    [profile comment]
+    role_arn = ROLE/a # b
+"#};
 
 const KEYS: &str = "AWS_ACCESS_KEY_ID=environment AWS_SECRET_ACCESS_KEY=dummy AWS_SESSION_TOKEN=+t";
 

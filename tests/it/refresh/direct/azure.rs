@@ -4,6 +4,7 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 
 use gantrycd_support::mock::state;
+use indoc::indoc;
 use serde_json::json;
 
 use super::FreshClone;
@@ -28,11 +29,12 @@ const PRINCIPAL: [(&str, &str); 4] = [
 ];
 
 /// A fake of the Azure CLI. Its token is the scope.
-const CLI: &str = r#"#!/bin/sh
-echo "$*" >> "$HOME/calls"
-[ -e "$HOME/logged-out" ] && { echo "ERROR: Please run 'az login' to setup account." >&2; exit 1; }
-echo "{\"accessToken\": \"${4#--scope=}\", \"subscription\": \"sub\"}"
-"#;
+const CLI: &str = indoc! {r#"
+    #!/bin/sh
+    echo "$*" >> "$HOME/calls"
+    [ -e "$HOME/logged-out" ] && { echo "ERROR: Please run 'az login' to setup account." >&2; exit 1; }
+    echo "{\"accessToken\": \"${4#--scope=}\", \"subscription\": \"sub\"}"
+"#};
 
 /// The answer to a request for the addresses of the cloud.
 pub fn describe_cloud() -> Vec<u8> {
@@ -155,7 +157,7 @@ fn the_azure_cli_is_asked_once_for_all_stacks() {
     add_stack(
         &clone,
         "c",
-        "use_azuread_auth = true;tenant_id = \"tenant\"",
+        r#"use_azuread_auth = true;tenant_id = "tenant""#,
     );
     let run = clone.refresh("--all", &[CLOUD]);
     assert_eq!(run.out, "3 of 3 stacks refreshed\n", "{run:?}");
@@ -200,15 +202,15 @@ fn a_repository_cannot_redirect_direct_reading_for_azure() {
     };
     for (arguments, reason) in [
         (
-            "metadata_host = \"other.cloud.test\"",
+            r#"metadata_host = "other.cloud.test""#,
             "its `metadata_host` comes from the repository, not from your environment",
         ),
         (
-            "oidc_request_url = \"https://other.cloud.test/\"",
+            r#"oidc_request_url = "https://other.cloud.test/""#,
             "its `oidc_request_url` comes from the repository, not from your environment",
         ),
         (
-            "oidc_token_file_path = \"~/job\"",
+            r#"oidc_token_file_path = "~/job""#,
             "its `oidc_token_file_path` comes from the repository, not from your environment",
         ),
         (
@@ -216,11 +218,11 @@ fn a_repository_cannot_redirect_direct_reading_for_azure() {
             "`use_msi` is only supported through Terraform or OpenTofu",
         ),
         (
-            "client_certificate_path = \"a\"",
+            r#"client_certificate_path = "a""#,
             "`client_certificate_path` is only supported through Terraform or OpenTofu",
         ),
         (
-            "use_oidc = false;subscription_id = \"@a\"",
+            r#"use_oidc = false;subscription_id = "@a""#,
             "`subscription_id` is not valid",
         ),
     ] {

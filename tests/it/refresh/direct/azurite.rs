@@ -9,6 +9,7 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use gantrycd_support::programs::{self, Tool, with_each_tool};
 use gantrycd_support::server::Server;
+use indoc::indoc;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use ring::hmac;
 
@@ -21,15 +22,16 @@ const KEY: &str = "ZHVtbXk=";
 
 const WITH_KEY: &[(&str, &str)] = &[CLOUD, ("ARM_ACCESS_KEY", KEY)];
 
-const ENCRYPTION: &str = r#"
-encryption {
-  key_provider "pbkdf2" "k" {
-    passphrase = "a dummy passphrase for a test"
-    iterations = 200000
-  }
-  method "aes_gcm" "m" { keys = key_provider.pbkdf2.k }
-  state { method = method.aes_gcm.m }
-}"#;
+const ENCRYPTION: &str = indoc! {r#"
+
+    encryption {
+      key_provider "pbkdf2" "k" {
+        passphrase = "a dummy passphrase for a test"
+        iterations = 200000
+      }
+      method "aes_gcm" "m" { keys = key_provider.pbkdf2.k }
+      state { method = method.aes_gcm.m }
+    }"#};
 
 fn start_azurite() -> Server {
     let program = programs::directory("azurite").join("node_modules/.bin/azurite-blob");

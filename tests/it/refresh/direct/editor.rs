@@ -5,30 +5,36 @@ use std::os::unix::fs::{PermissionsExt as _, symlink};
 
 use gantrycd_support::mock::state;
 use gantrycd_support::test_editor::{FileEvents, TestEditor};
+use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
 
 use super::FreshClone;
 use super::aws::backend;
 use crate::refresh::editor_steps::{FIRST_ROUND, choose, take_message};
 
-pub const HTTP: &str = "backend \"http\" {;address = \"https://http.cloud.test/state\";}";
+pub const HTTP: &str = r#"backend "http" {;address = "https://http.cloud.test/state";}"#;
 
 /// It logs its calls, and runs the file `hook` of the home directory.
-const TOOL: &str = r#"#!/bin/sh
-case $1 in -chdir=*) shift ;; esac
-echo "$1" >> "$HOME/calls"
-[ -e "$HOME/hook" ] && . "$HOME/hook"
-case $1 in
-  workspace) echo '* default' ;;
-  state) /bin/cat "$HOME/state" ;;
-esac
-"#;
+const TOOL: &str = indoc! {r#"
+    #!/bin/sh
+    case $1 in -chdir=*) shift ;; esac
+    echo "$1" >> "$HOME/calls"
+    [ -e "$HOME/hook" ] && . "$HOME/hook"
+    case $1 in
+      workspace) echo '* default' ;;
+      state) /bin/cat "$HOME/state" ;;
+    esac
+"#};
 
 impl FreshClone<'_> {
     /// The key of its state is its name, and `topic.tf` has a block for the hover.
     pub(super) fn add_s3_stack(&self, stack: &str, arguments: &str) {
         self.add_stack(stack, &backend(stack, arguments));
-        let topic = format!("resource \"aws_sns_topic\" \"t\" {{\n  name = \"{stack}\"\n}}\n");
+        let topic = formatdoc! {r#"
+            resource "aws_sns_topic" "t" {{
+              name = "{stack}"
+            }}
+        "#};
         self.files.write(&format!("{stack}/topic.tf"), topic);
     }
 

@@ -10,6 +10,7 @@ use std::fs;
 use std::sync::Arc;
 
 use gantrycd_support::random::Random;
+use indoc::indoc;
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 
@@ -31,7 +32,11 @@ const REFRESH: &str = "--all --all-workspaces";
 
 const COPIES: [&str; 2] = [".gantrycd/state/a.json", ".gantrycd/state/b@prod.json"];
 
-const READER: &str = "data \"aws_kinesis_stream\" \"s\" {\n  name = \"jobs\"\n}\n";
+const READER: &str = indoc! {r#"
+    data "aws_kinesis_stream" "s" {
+      name = "jobs"
+    }
+"#};
 
 #[derive(Clone, Copy, PartialEq, Debug)]
 enum Fault {
@@ -179,7 +184,7 @@ impl Services {
         let arn = "arn:aws:kinesis:eu-west-1:111122223333:stream/jobs";
         let stream = json!({
             "mode": mode, "type": "aws_kinesis_stream", "name": "s",
-            "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+            "provider": r#"provider["registry.terraform.io/hashicorp/aws"]"#,
             "instances": [{ "attributes": { "arn": arn, "id": arn, "name": "jobs" } }],
         });
         let resources = Vec::from_iter((mode == "managed" || self.serial > 1).then_some(stream));
@@ -288,17 +293,17 @@ fn inject_faults(backends: [String; 2]) {
 
 /// The backends of `a` and `b`.
 pub(super) fn list_backends(kind: &str) -> [String; 2] {
-    let container = "storage_account_name = \"account\";container_name = \"states\"";
-    let location = "hostname = \"app.cloud.test\";organization = \"acme\"";
+    let container = r#"storage_account_name = "account";container_name = "states""#;
+    let location = r#"hostname = "app.cloud.test";organization = "acme""#;
     ["a", "b"].map(|name| {
         let arguments = match (kind, name) {
             ("s3", _) => aws::arguments(name),
-            ("gcs", _) => format!("bucket = \"bk\";prefix = \"{name}\""),
-            ("azurerm", _) => format!("{container};key = \"{name}\""),
-            (_, "a") => format!("{location};workspaces {{;name = \"a\";}}"),
-            _ => format!("{location};workspaces {{;prefix = \"b-\";}}"),
+            ("gcs", _) => format!(r#"bucket = "bk";prefix = "{name}""#),
+            ("azurerm", _) => format!(r#"{container};key = "{name}""#),
+            (_, "a") => format!(r#"{location};workspaces {{;name = "a";}}"#),
+            _ => format!(r#"{location};workspaces {{;prefix = "b-";}}"#),
         };
-        format!("backend \"{kind}\" {{;{arguments};}}")
+        format!(r#"backend "{kind}" {{;{arguments};}}"#)
     })
 }
 

@@ -9,6 +9,7 @@ use gantrycd_support::example::Example;
 use gantrycd_support::mock::state;
 use gantrycd_support::programs::Tool;
 use gantrycd_support::tools;
+use indoc::indoc;
 use serde_json::{Value, json};
 
 use super::gateway::{Gateway, Request, respond};
@@ -74,12 +75,12 @@ fn answer(request: &Request) -> Vec<u8> {
 }
 
 fn backend(arguments: &str) -> String {
-    format!("backend \"gcs\" {{;bucket = \"bk\";{arguments};}}")
+    format!(r#"backend "gcs" {{;bucket = "bk";{arguments};}}"#)
 }
 
 fn clone_with_stack<'a>(gateway: &'a Gateway, arguments: &str) -> FreshClone<'a> {
     let clone = FreshClone::new(gateway);
-    clone.add_stack("a", &backend(&format!("prefix = \"a\";{arguments}")));
+    clone.add_stack("a", &backend(&format!(r#"prefix = "a";{arguments}"#)));
     clone
 }
 
@@ -103,7 +104,7 @@ fn gcs_is_read_without_a_write_and_other_workspaces_are_named() {
     let gateway = Gateway::start(answer);
     let clone = FreshClone::new(&gateway);
     for (stack, prefix) in [("both", "/x/../both//"), ("net", "net"), ("new", "new")] {
-        clone.add_stack(stack, &backend(&format!("prefix = \"{prefix}\"")));
+        clone.add_stack(stack, &backend(&format!(r#"prefix = "{prefix}""#)));
     }
     let advice = "fetch them with `--workspace NAME` or `--all-workspaces`";
     let first = clone.refresh("--all", LOGGED_IN);
@@ -156,9 +157,9 @@ fn the_location_comes_from_backend_files_or_from_the_last_init() {
         clone.files.write(&path, record.to_string());
     };
     for (stack, arguments) in [
-        ("edited", "prefix = \"a\""),
+        ("edited", r#"prefix = "a""#),
         ("files", ""),
-        ("future", "prefix = \"a\";future = 1"),
+        ("future", r#"prefix = "a";future = 1"#),
         ("partial", ""),
         ("passed", ""),
         ("root", ""),
@@ -198,21 +199,26 @@ fn the_location_comes_from_backend_files_or_from_the_last_init() {
 fn a_unit_is_read_without_terragrunt() {
     let gateway = Gateway::start(answer);
     let clone = FreshClone::new(&gateway);
-    let root = r#"
-remote_state {
-  backend = "gcs"
-  config = {
-    project  = get_env("PROJECT")
-    location = "eu"
-    bucket   = "bk"
-    prefix   = path_relative_to_include()
-  }
-}
-"#;
-    let unit = "include {\n  path = find_in_parent_folders(\"root.hcl\")\n}\n";
+    let root = indoc! {r#"
+
+        remote_state {
+          backend = "gcs"
+          config = {
+            project  = get_env("PROJECT")
+            location = "eu"
+            bucket   = "bk"
+            prefix   = path_relative_to_include()
+          }
+        }
+    "#};
+    let unit = indoc! {r#"
+        include {
+          path = find_in_parent_folders("root.hcl")
+        }
+    "#};
     clone.files.write("root.hcl", root);
     clone.files.write("a/terragrunt.hcl", unit);
-    clone.add_stack("a", "backend \"gcs\" {}");
+    clone.add_stack("a", r#"backend "gcs" {}"#);
     assert_eq!(clone.message(LOGGED_IN), FETCHED);
 }
 
@@ -301,8 +307,8 @@ fn openssl_accepts_the_signature_of_a_service_account() {
 #[test]
 fn a_repository_cannot_redirect_direct_reading_for_google_cloud() {
     let gateway = Gateway::start(answer);
-    let endpoint = format!("storage_custom_endpoint = \"{}\"", ENDPOINT.1);
-    let own_token = format!("{endpoint};access_token = \"reader\"");
+    let endpoint = format!(r#"storage_custom_endpoint = "{}""#, ENDPOINT.1);
+    let own_token = format!(r#"{endpoint};access_token = "reader""#);
     let token = ("GOOGLE_OAUTH_ACCESS_TOKEN", "reader");
     let untrusted =
         "the host storage.cloud.test comes from the repository, not from your environment";
@@ -310,12 +316,12 @@ fn a_repository_cannot_redirect_direct_reading_for_google_cloud() {
         (&*endpoint, token, untrusted),
         (&own_token, ("GOOGLE_ENCRYPTION_KEY", "a2V5"), untrusted),
         (
-            "credentials = \"user.json\"",
+            r#"credentials = "user.json""#,
             ENDPOINT,
             "the host login.cloud.test in `credentials`",
         ),
         (
-            "credentials = \"external.json\"",
+            r#"credentials = "external.json""#,
             ENDPOINT,
             "the external account in `credentials`",
         ),
@@ -338,7 +344,7 @@ fn a_repository_cannot_redirect_direct_reading_for_google_cloud() {
 #[test]
 fn a_customer_supplied_key_goes_with_the_download() {
     let gateway = Gateway::start(answer);
-    let clone = clone_with_stack(&gateway, "encryption_key = \"key\"");
+    let clone = clone_with_stack(&gateway, r#"encryption_key = "key""#);
     clone.files.write("a/key", "YWJj\n");
     assert_eq!(clone.message(LOGGED_IN), FETCHED);
     let download = gateway.take_requests().pop().unwrap();
@@ -371,7 +377,7 @@ fn misbehave(request: &Request) -> Vec<u8> {
 }
 
 fn add_failing_stack(clone: &FreshClone, name: &str) {
-    let block = format!("backend \"gcs\" {{;bucket = \"{name}\";prefix = \"a\";}}");
+    let block = format!(r#"backend "gcs" {{;bucket = "{name}";prefix = "a";}}"#);
     clone.add_stack(name, &block);
 }
 
@@ -423,7 +429,11 @@ fn a_silent_service_ends_at_the_time_limit_or_at_an_interrupt() {
         Some(130)
     );
 
-    let settings = "states {\n  timeout_seconds = 1\n}\n";
+    let settings = indoc! {"
+        states {
+          timeout_seconds = 1
+        }
+    "};
     clone.files.write("gantrycd.hcl", settings);
     let message = "silent: its backend or credential provider didn't respond within 1 s";
     assert_eq!(clone.message(LOGGED_IN), message);
@@ -502,8 +512,14 @@ fn the_proxy_the_universe_and_the_token_of_a_unit_count_as_for_the_tool() {
     gateway.take_requests();
     let universe = "GOOGLE_BACKEND_UNIVERSE_DOMAIN";
     assert!(refresh(&[(universe, "cloud.test")]).contains(universe));
-    let unit = "terraform {\nextra_arguments \"login\" {\ncommands = [\"apply\"]\n\
-                env_vars = { GOOGLE_OAUTH_ACCESS_TOKEN = \"unit\" }\n}\n}\n";
+    let unit = indoc! {r#"
+        terraform {
+        extra_arguments "login" {
+        commands = ["apply"]
+        env_vars = { GOOGLE_OAUTH_ACCESS_TOKEN = "unit" }
+        }
+        }
+    "#};
     clone.files.write("a/terragrunt.hcl", unit);
     assert!(refresh(&[]).contains("Terragrunt sets `GOOGLE_OAUTH_ACCESS_TOKEN`"));
     assert!(gateway.take_requests().is_empty());

@@ -46,7 +46,7 @@ fn states_that_the_tools_wrote_to_cloud_storage_are_read_without_a_write() {
             ("net", "live"),
             ("new", "live/new"),
         ] {
-            let block = format!("backend \"gcs\" {{;bucket = \"bk\";prefix = \"{prefix}\";}}");
+            let block = format!(r#"backend "gcs" {{;bucket = "bk";prefix = "{prefix}";}}"#);
             clone.add_stack(stack, &block);
         }
         for (name, count) in [("both", 1), ("both@dev", 2), ("net@prod", 3)] {

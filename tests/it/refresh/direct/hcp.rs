@@ -3,6 +3,7 @@
 
 use gantrycd_support::mock::state;
 use gantrycd_support::programs::with_each_tool;
+use indoc::formatdoc;
 use serde_json::{Value, json};
 
 use super::gateway::{Gateway, Request, respond};
@@ -97,21 +98,21 @@ fn answer(request: &Request) -> Vec<u8> {
 }
 
 fn add_stack(clone: &FreshClone, stack: &str, block: &str, workspaces: &str) {
-    let location = format!("hostname = \"{HOST}\";organization = \"acme\"");
+    let location = format!(r#"hostname = "{HOST}";organization = "acme""#);
     clone.add_stack(
         stack,
         &format!("{block} {{;{location};workspaces {{;{workspaces};}};}}"),
     );
 }
 
-const REMOTE: &str = "backend \"remote\"";
+const REMOTE: &str = r#"backend "remote""#;
 
 /// The stack, its block, and the arguments of `workspaces`.
 const SELECTIONS: [(&str, &str, &str); 4] = [
-    ("prefix", REMOTE, "prefix = \"app-\""),
-    ("project", "cloud", "tags = [\"team\"];project = \"live\""),
-    ("tags", "cloud", "tags = [\"team\"]"),
-    ("values", "cloud", "tags = { team = \"data\" }"),
+    ("prefix", REMOTE, r#"prefix = "app-""#),
+    ("project", "cloud", r#"tags = ["team"];project = "live""#),
+    ("tags", "cloud", r#"tags = ["team"]"#),
+    ("values", "cloud", r#"tags = { team = "data" }"#),
 ];
 
 #[test]
@@ -127,9 +128,9 @@ fn hcp_terraform_is_read_without_a_write() {
         (REMOTE, "gone"),
         (REMOTE, "hidden"),
     ] {
-        add_stack(&clone, name, block, &format!("name = \"{name}\""));
+        add_stack(&clone, name, block, &format!(r#"name = "{name}""#));
     }
-    add_stack(&clone, "none", "cloud", "tags = [\"other\"]");
+    add_stack(&clone, "none", "cloud", r#"tags = ["other"]"#);
     clone.add_stack("variable", "cloud {}");
     let variables = [
         TOKEN,
@@ -192,7 +193,7 @@ fn the_token_of_hcp_terraform_reaches_no_other_host() {
     let gateway = Gateway::start(answer);
     let clone = FreshClone::new(&gateway);
     for name in ["solo", "signed", "plain"] {
-        add_stack(&clone, name, "cloud", &format!("name = \"{name}\""));
+        add_stack(&clone, name, "cloud", &format!(r#"name = "{name}""#));
     }
     for host in ["other", "relay"] {
         let text = clone.files.read("solo/main.tf").replace("my-app", host);
@@ -227,12 +228,14 @@ fn the_token_of_hcp_terraform_reaches_no_other_host() {
 fn the_token_comes_from_the_settings_of_the_tools() {
     let gateway = Gateway::start(answer);
     let clone = FreshClone::new(&gateway);
-    add_stack(&clone, "a", "cloud", "name = \"solo\"");
+    add_stack(&clone, "a", "cloud", r#"name = "solo""#);
     let block = |token: &str| {
-        format!(
-            "credentials \"other.test\" {{ token = \"x\" }}\ncredentials \"{HOST}\" {{\n  token = \
-             \"{token}\"\n}}\n"
-        )
+        formatdoc! {r#"
+            credentials "other.test" {{ token = "x" }}
+            credentials "{HOST}" {{
+              token = "{token}"
+            }}
+        "#}
     };
     let from_login = json!({ "credentials": { HOST: { "token": TOKEN.1 } } }).to_string();
     let settings = clone.home.path("settings").display().to_string();
@@ -273,7 +276,7 @@ fn an_unchanged_state_version_is_not_downloaded() {
     let gateway = Gateway::start(answer);
     let clone = FreshClone::new(&gateway);
     for (name, is_downloaded) in [("solo", true), ("solo", false), ("signed", true)] {
-        add_stack(&clone, "a", "cloud", &format!("name = \"{name}\""));
+        add_stack(&clone, "a", "cloud", &format!(r#"name = "{name}""#));
         assert_eq!(clone.refresh("a", &[TOKEN]).code, Some(0));
         let requests = gateway.take_requests();
         assert_eq!(

@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use gantrycd_support::mock::state;
 use gantrycd_support::test_editor::{Hold, TestEditor};
 use gantrycd_support::tools::wait_until;
+use indoc::indoc;
 use serde_json::json;
 use sha1::{Digest as _, Sha1};
 
@@ -103,8 +104,15 @@ fn only_a_refusal_of_sso_asks_for_a_login() {
         clone.add_s3_stack("a", "");
         clone.home.write(
             ".aws/config",
-            "[default]\nsso_session = corp\nsso_account_id = 2\nsso_role_name = r\n[sso-session \
-             corp]\nsso_start_url = https://start.cloud.test\nsso_region = eu-west-1\n",
+            indoc! {"
+                [default]
+                sso_session = corp
+                sso_account_id = 2
+                sso_role_name = r
+                [sso-session corp]
+                sso_start_url = https://start.cloud.test
+                sso_region = eu-west-1
+            "},
         );
         let name: String = Sha1::digest("corp")
             .iter()

@@ -5,6 +5,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::time::Duration;
 
 use gantrycd_support::programs::Tool;
+use indoc::indoc;
 use serde_json::json;
 
 use super::FreshClone;
@@ -162,7 +163,11 @@ fn an_address_from_the_environment_must_be_in_the_files_too() {
     assert_eq!(with_both(dev, prod), "a: no state yet");
     assert!(with_both(prod, dev).contains("the location is s3:states/prod/a"));
 
-    let arguments = "stack \"a\" {\n  backend_config = { key = \"prod/a\" }\n}\n";
+    let arguments = indoc! {r#"
+        stack "a" {
+          backend_config = { key = "prod/a" }
+        }
+    "#};
     for (settings, moving) in [
         ("variables = { env = \"prod\" }\n", variable),
         (arguments, option),
@@ -186,9 +191,14 @@ fn only_one_stack_of_a_silent_server_waits_for_the_tool() {
     for number in 0..9 {
         clone.add_stack(&format!("s{number}"), &backend(&format!("s{number}"), ""));
     }
-    let own_login = "access_key = \"other\";secret_key = \"dummy\"";
+    let own_login = r#"access_key = "other";secret_key = "dummy""#;
     clone.add_stack("other", &backend("other", own_login));
-    let settings = "states {\n  timeout_seconds = 1\n  parallelism = 1\n}\n";
+    let settings = indoc! {"
+        states {
+          timeout_seconds = 1
+          parallelism = 1
+        }
+    "};
     clone.files.write("gantrycd.hcl", settings);
     clone
         .home

@@ -5,6 +5,7 @@ use std::fs;
 
 use gantrycd_support::git;
 use gantrycd_support::test_editor::TestEditor;
+use indoc::indoc;
 use regex::Regex;
 use serde_json::json;
 use sha1::{Digest as _, Sha1};
@@ -62,7 +63,7 @@ fn a_login_is_kept_until_it_expires() {
     let clone = FreshClone::new(&gateway);
     clone.install_fake_tool();
     use_process(&clone, "2099-01-01T00:00:00Z");
-    clone.add_s3_stack("a", "role_arn = \"arn:aws:iam::111122223333:role/r\"");
+    clone.add_s3_stack("a", r#"role_arn = "arn:aws:iam::111122223333:role/r""#);
     let mut editor = start(&clone, &SERVERS);
     assert_eq!(
         keep_current(&mut editor),
@@ -108,11 +109,11 @@ fn the_first_fetch_names_a_stack_that_no_round_can_follow() {
             "only Terraform or OpenTofu can read its backend",
         ),
         (
-            backend("a", "endpoints = { s3 = \"https://own.cloud.test\" }"),
+            backend("a", r#"endpoints = { s3 = "https://own.cloud.test" }"#),
             "comes from the repository, not from your environment",
         ),
         (
-            backend("a", "profile = \"default\""),
+            backend("a", r#"profile = "default""#),
             "only Terraform or OpenTofu can choose",
         ),
     ] {
@@ -150,8 +151,15 @@ fn one_run_of_the_tool_renews_an_expired_token_of_sso() {
         .for_each(|stack| clone.add_s3_stack(stack, ""));
     clone.home.write(
         ".aws/config",
-        "[default]\nsso_session = corp\nsso_account_id = 2\nsso_role_name = r\n\
-         [sso-session corp]\nsso_start_url = https://start.cloud.test\nsso_region = eu-west-1\n",
+        indoc! {"
+            [default]
+            sso_session = corp
+            sso_account_id = 2
+            sso_role_name = r
+            [sso-session corp]
+            sso_start_url = https://start.cloud.test
+            sso_region = eu-west-1
+        "},
     );
     let name = String::from_iter(Sha1::digest("corp").iter().map(|it| format!("{it:02x}")));
     let file = format!(".aws/sso/cache/{name}.json");
@@ -191,7 +199,7 @@ fn a_failed_login_or_read_names_its_cause_and_changes_no_stored_state() {
     bucket.lock().serials.insert("env:/test/a".into(), 1);
     clone.files.write(
         "gantrycd.hcl",
-        "stack \"a\" { workspaces = [\"default\", \"prod\", \"test\"] }",
+        r#"stack "a" { workspaces = ["default", "prod", "test"] }"#,
     );
     let read_all = || ["a", "a@prod", "a@test"].map(|stack| clone.stored("", stack));
     let before = read_all();
@@ -332,7 +340,7 @@ fn the_stacks_of_open_modules_take_turns_and_open_settings_add_none() {
     for name in &names {
         clone.files.write(
             &format!("{name}/call.tf"),
-            "module \"m\" { source = \"../m\" }",
+            r#"module "m" { source = "../m" }"#,
         );
     }
     clone.files.write("m/main.tf", "");
@@ -388,7 +396,10 @@ fn an_unchanged_state_is_not_planned_after_a_round_or_a_restart() {
     let clone = FreshClone::new(&gateway);
     for stack in stacks {
         clone.add_stack(stack, &backend(stack, ""));
-        let blocks = "module \"m\" { source = \"../m\" }\nresource \"terraform_data\" \"d\" {}\n";
+        let blocks = indoc! {r#"
+            module "m" { source = "../m" }
+            resource "terraform_data" "d" {}
+        "#};
         clone.files.write(&format!("{stack}/call.tf"), blocks);
     }
     clone.files.write(MODULE, "");

@@ -3,6 +3,7 @@
 
 use gantrycd_support::mock::state;
 use gantrycd_support::programs::{self, Tool};
+use indoc::indoc;
 use serde_json::Value;
 
 use super::FreshClone;
@@ -17,7 +18,7 @@ const INVENTORY: &str = ".gantrycd/state/a.json";
 fn many_stacks_share_one_login_and_one_list() {
     let (gateway, bucket) = aws::start(&["env:/dev/live/0", "env:/dev/x/live/1"]);
     let clone = FreshClone::new(&gateway);
-    let role = "assume_role = { role_arn = \"arn:aws:iam::111122223333:role/r\" }";
+    let role = r#"assume_role = { role_arn = "arn:aws:iam::111122223333:role/r" }"#;
     for key in (0..25).map(|number| format!("live/{number}")) {
         clone.add_stack(&key, &backend(&key, role));
         bucket.lock().serials.insert(key, 1);
@@ -72,12 +73,22 @@ fn only_a_whole_copy_with_the_same_inputs_is_current_again() {
     assert!(is_kept() && date() != "1000000000");
     assert_eq!(files.read(INVENTORY).replace(&date(), "1000000000"), old);
 
-    let comment = "# gantrycd:resource-identity: ignore=true\nresource \"aws_vpc\" \"v\" {}\n";
+    let comment = indoc! {r#"
+        # gantrycd:resource-identity: ignore=true
+        resource "aws_vpc" "v" {}
+    "#};
     for (path, text) in [
         (INVENTORY, &old[..old.len() - 9]),
         (INVENTORY, &old.replace("\"mentions\",", "")),
         ("a/vpc.tf", comment),
-        ("gantrycd.hcl", "identity {\n  google = \"off\"\n}\n"),
+        (
+            "gantrycd.hcl",
+            indoc! {r#"
+                identity {
+                  google = "off"
+                }
+            "#},
+        ),
         // Both objects have the same ETag.
         (
             "a/main.tf",
@@ -210,21 +221,23 @@ fn declared_workspaces_are_fetched_with_default() {
     assert_eq!(clone.require_states().code, Some(2));
 }
 
-const MOCKS: &str = r#"dependency "new" {;config_path = "../new";mock_outputs = { id = "m" }
-mock_outputs_allowed_terraform_commands = ["init", "plan"];};inputs = { id = dependency.new.outputs.id }"#;
+const MOCKS: &str = indoc! {r#"
+    dependency "new" {;config_path = "../new";mock_outputs = { id = "m" }
+    mock_outputs_allowed_terraform_commands = ["init", "plan"];};inputs = { id = dependency.new.outputs.id }"#};
 
 const EXCLUDE: &str = r#"exclude {;if = true;actions = ["all_except_output"];no_run = true;}"#;
 
-const OWN_KEY: &str = r#"terraform {;extra_arguments "login" {;commands = ["init", "state"]
-env_vars = { AWS_ACCESS_KEY_ID = "unit" };};}"#;
+const OWN_KEY: &str = indoc! {r#"
+    terraform {;extra_arguments "login" {;commands = ["init", "state"]
+    env_vars = { AWS_ACCESS_KEY_ID = "unit" };};}"#};
 
 fn add_unit(clone: &FreshClone, name: &str, more: &str) {
     let config = aws::arguments(name) + ";skip_bucket_versioning = true";
-    let unit = format!("remote_state {{;backend = \"s3\";config = {{;{config};}};}};{more};");
+    let unit = format!(r#"remote_state {{;backend = "s3";config = {{;{config};}};}};{more};"#);
     clone
         .files
         .write(&format!("{name}/terragrunt.hcl"), unit.replace(';', "\n"));
-    clone.add_stack(name, "backend \"s3\" {}");
+    clone.add_stack(name, r#"backend "s3" {}"#);
 }
 
 #[test]
@@ -253,7 +266,7 @@ fn a_unit_needs_terragrunt_only_for_a_login_of_its_own() {
         .write("gantrycd.hcl", "environment = { AWS_PROFILE = \"unit\" }\n");
     assert!(refresh(&[]).err.contains("Terragrunt sets `AWS_PROFILE`"));
     clone.files.write("gantrycd.hcl", "");
-    add_unit(&clone, "a", "iam_role = \"r\"");
+    add_unit(&clone, "a", r#"iam_role = "r""#);
     assert!(refresh(&[]).err.contains("Terragrunt sets `iam_role`"));
     assert!(gateway.take_requests().is_empty());
 

@@ -20,7 +20,7 @@ fn shop_with_reader(revision: &str, name: &str) -> Shop {
     let shop = Shop::with_opentofu();
     shop.publish("m", "v1", &[("main.tf", BUCKET), ("empty/.gitkeep", "")]);
     let source = format!("github.com/acme/m?ref={revision}");
-    shop.stack("a", &source, &format!("name = \"{name}\""));
+    shop.stack("a", &source, &format!(r#"name = "{name}""#));
     shop.reader();
     import_state(&shop, 1);
     shop

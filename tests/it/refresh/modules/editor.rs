@@ -12,7 +12,7 @@ fn start(file_events: FileEvents) -> (Shop, TestEditor) {
     let shop = Shop::with_opentofu();
     shop.publish("m", "v1", &[("main.tf", BUCKET)]);
     for name in ["a", "b"] {
-        shop.stack(name, "github.com/acme/m?ref=v1", "name = \"logs\"");
+        shop.stack(name, "github.com/acme/m?ref=v1", r#"name = "logs""#);
     }
     let mut editor = TestEditor::builder(shop.workspace.root())
         .command(shop.gantrycd_ls())

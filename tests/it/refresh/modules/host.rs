@@ -37,7 +37,7 @@ impl PackageHost {
     /// The settings that make this the default registry of both tools.
     pub fn tool_settings(&self) -> String {
         let services = format!(
-            "services = {{ \"modules.v1\" = \"http://{}/v1/\" }}",
+            r#"services = {{ "modules.v1" = "http://{}/v1/" }}"#,
             self.host
         );
         ["registry.opentofu.org", "registry.terraform.io"]

@@ -29,7 +29,7 @@ fn no_login_of_a_source_is_stored_or_printed() {
             format!("file://{}", shop.outside.path("local").display()),
         ];
         for (name, source) in ["a", "b", "c", "d", "e"].into_iter().zip(sources) {
-            shop.stack(name, &source, &format!("name = \"{name}\""));
+            shop.stack(name, &source, &format!(r#"name = "{name}""#));
         }
         let run = shop.run("refresh --modules");
         assert_eq!(
@@ -64,7 +64,7 @@ fn no_link_and_no_path_of_a_package_leaves_the_store() {
     let directories = ["", "alias", "broken", "outside", "../../../a"];
     for (name, directory) in ["a", "b", "c", "d", "e"].into_iter().zip(directories) {
         let source = format!("github.com/acme/m//{directory}?ref=v1");
-        shop.stack(name, &source, "name = \"x\"");
+        shop.stack(name, &source, r#"name = "x""#);
     }
     let run = shop.run("refresh --modules");
     assert!(run.err.contains("has no directory `../../../a`"), "{run:?}");

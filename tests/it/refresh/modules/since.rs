@@ -1,10 +1,14 @@
 //! Tests that `--since` finds breaking changes that involve remote modules, even when no state is
 //! available.
 
+use indoc::indoc;
+
 use super::Shop;
 
-pub(super) const TOPIC: &str =
-    "variable \"name\" {}\nresource \"aws_sns_topic\" \"t\" { name = var.name }\n";
+pub(super) const TOPIC: &str = indoc! {r#"
+    variable "name" {}
+    resource "aws_sns_topic" "t" { name = var.name }
+"#};
 
 /// A fresh clone in which `billing` reads the topic of `orders`.
 pub(super) fn clone() -> Shop {
@@ -14,17 +18,21 @@ pub(super) fn clone() -> Shop {
     shop.stack(
         "orders",
         "github.com/acme/topic?ref=v1",
-        "name = \"orders\"",
+        r#"name = "orders""#,
     );
     shop.stack(
         "billing",
         "github.com/acme/topic?ref=v1",
-        "name = \"invoices\"",
+        r#"name = "invoices""#,
     );
     for file in ["orders/main.tf", "billing/main.tf"] {
-        let account = "{\n  allowed_account_ids = [\"111122223333\"]\n  region = \"eu-west-1\"\n}";
+        let account = indoc! {r#"
+            {
+              allowed_account_ids = ["111122223333"]
+              region = "eu-west-1"
+            }"#};
         let text = shop.workspace.read(file);
-        (shop.workspace).write(file, text.replace("{ region = \"eu-west-1\" }", account));
+        (shop.workspace).write(file, text.replace(r#"{ region = "eu-west-1" }"#, account));
     }
     let reader = "data \"aws_sns_topic\" \"orders\" { name = \"orders\" }\n";
     shop.workspace.write("billing/reader.tf", reader);
@@ -56,7 +64,7 @@ fn a_new_user_learns_which_stack_reads_a_renamed_topic() {
     let shop = clone();
     shop.refresh("1 module package downloaded");
     assert_breaks_billing(&shop, false);
-    edit_owner(&shop, "name = \"orders\"", "name = \"sales\"");
+    edit_owner(&shop, r#"name = "orders""#, r#"name = "sales""#);
     assert_breaks_billing(&shop, true);
 }
 
@@ -69,7 +77,7 @@ fn an_upgrade_is_compared_with_the_older_version_of_the_module() {
         text[text.find("terraform {").unwrap()..].to_owned()
     });
     shop.publish("topic", "v2", &[("README.md", "harmless")]);
-    let renamed = TOPIC.replace("= var.name", "= \"${var.name}-events\"");
+    let renamed = TOPIC.replace("= var.name", r#"= "${var.name}-events""#);
     shop.publish("topic", "v3", &[("main.tf", &renamed)]);
     edit_owner(&shop, "v1", "v2");
     shop.refresh("1 module package downloaded");

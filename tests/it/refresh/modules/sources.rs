@@ -1,6 +1,7 @@
 //! Tests for the different kinds of module sources, and for failed downloads.
 
 use gantrycd_support::programs::with_each_tool;
+use indoc::indoc;
 
 use super::{BUCKET, Shop, call};
 
@@ -11,11 +12,11 @@ const NOT_INSTALLED: &str = "module-not-installed";
 fn each_package_is_downloaded_once_and_compared() {
     with_each_tool(|tool| {
         let shop = Shop::new(tool);
-        let (name, passed) = ("name = \"logs\"", "name = var.name");
+        let (name, passed) = (r#"name = "logs""#, "name = var.name");
         let wrapper = |source, more: &str| {
             "variable \"name\" {}\n".to_owned() + &call(source, &format!("{passed}\n  {more}"))
         };
-        let to_registry = wrapper("acme/bucket/aws", "version = \"1.0.0\"");
+        let to_registry = wrapper("acme/bucket/aws", r#"version = "1.0.0""#);
         let to_sibling = wrapper("../inner", "");
         let files = [
             ("main.tf", BUCKET),
@@ -67,7 +68,7 @@ fn a_failed_download_is_a_reason_and_the_others_continue() {
         let script = "head -c 300000 /dev/urandom > cut/z; \
                       tar cz -C cut top z | head -c 100000 > served/cut.tgz";
         shop.shell(shop.outside.root(), script);
-        shop.stack("a", "github.com/acme/good?ref=v1", "name = \"a\"");
+        shop.stack("a", "github.com/acme/good?ref=v1", r#"name = "a""#);
         shop.stack("b", "github.com/acme/good?ref=v9", "");
         shop.stack("c", &format!("{cut}//top"), "");
         shop.stack("d", "github.com/acme/good//gone?ref=v1", "");
@@ -92,8 +93,11 @@ fn a_failed_download_is_a_reason_and_the_others_continue() {
 #[ignore = "needs OpenTofu"]
 fn a_stored_module_has_the_path_and_the_files_of_an_installed_one() {
     let shop = Shop::with_opentofu();
-    let module = "resource \"aws_s3_bucket\" \"b\" {\n  bucket = \
-                  \"${file(\"${path.module}/../name\")}-${basename(dirname(path.module))}\"\n}\n";
+    let module = indoc! {r#"
+        resource "aws_s3_bucket" "b" {
+          bucket = "${file("${path.module}/../name")}-${basename(dirname(path.module))}"
+        }
+    "#};
     shop.publish("m", "v1", &[("sub/main.tf", module), ("name", "logs")]);
     shop.stack("a", "github.com/acme/m//sub?ref=v1", "");
     shop.refresh("1 module package downloaded");

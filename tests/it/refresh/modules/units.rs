@@ -1,14 +1,25 @@
 //! Tests for downloading the remote module sources of Terragrunt units.
 
+use indoc::formatdoc;
+
 use super::{BUCKET, Shop, call, state};
 
 pub(super) fn write_unit(shop: &Shop, name: &str, source: &str) {
-    let text = format!(
-        "terraform {{\n  source = \"{source}\"\n}}\ninputs = {{ name = \"logs\" }}\nremote_state \
-         {{\n  backend = \"s3\"\n  config = {{ bucket = \"states\", key = \"{name}\" }}\n}}\n\
-         generate \"provider\" {{\n  path = \"provider.tf\"\n  if_exists = \"overwrite\"\n  \
-         contents = \"provider \\\"aws\\\" {{ region = \\\"eu-west-1\\\" }}\"\n}}\n"
-    );
+    let text = formatdoc! {r#"
+        terraform {{
+          source = "{source}"
+        }}
+        inputs = {{ name = "logs" }}
+        remote_state {{
+          backend = "s3"
+          config = {{ bucket = "states", key = "{name}" }}
+        }}
+        generate "provider" {{
+          path = "provider.tf"
+          if_exists = "overwrite"
+          contents = "provider \"aws\" {{ region = \"eu-west-1\" }}"
+        }}
+    "#};
     shop.workspace
         .write(&format!("{name}/terragrunt.hcl"), text);
 }

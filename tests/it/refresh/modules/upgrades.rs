@@ -4,6 +4,7 @@
 use gantrycd_support::git;
 use gantrycd_support::programs::Tool;
 use gantrycd_support::test_editor::{FileEvents, TestEditor};
+use indoc::indoc;
 use serde_json::{Value, json};
 
 use super::since::{TOPIC, clone, edit_owner};
@@ -50,14 +51,21 @@ fn find_download(editor: &mut TestEditor, file: &str) -> Option<Value> {
 fn only_an_edited_version_gets_one_note_at_its_line() {
     let shop = Shop::new(Tool::OpenTofu);
     let files = &shop.workspace;
-    shop.stack("orders", "github.com/acme/m?ref=v1", "name = \"a\"");
-    files.write("shared/main.tf", call("acme/m/aws", "version = \"1.0.0\""));
-    files.write("versions.hcl", "locals {\n  tag = \"v1\"\n}\n");
+    shop.stack("orders", "github.com/acme/m?ref=v1", r#"name = "a""#);
+    files.write("shared/main.tf", call("acme/m/aws", r#"version = "1.0.0""#));
+    files.write(
+        "versions.hcl",
+        indoc! {r#"
+            locals {
+              tag = "v1"
+            }
+        "#},
+    );
     write_unit(&shop, "unit", "github.com/acme/m?ref=v1");
     for name in ["a", "b"] {
         shop.stack(name, "../shared", "");
         let source =
-            "github.com/acme/m?ref=${read_terragrunt_config(\"../versions.hcl\").locals.tag}";
+            r#"github.com/acme/m?ref=${read_terragrunt_config("../versions.hcl").locals.tag}"#;
         write_unit(&shop, &format!("unit-{name}"), source);
     }
     git::run(files.root(), "init");
@@ -146,9 +154,16 @@ fn a_round_downloads_no_module() {
 fn a_failed_login_does_not_prevent_the_download() {
     let shop = clone();
     // Without a login and without `init`, this fails before any request.
-    let backend = "terraform {\n  backend \"azurerm\" {\n    storage_account_name = \
-                   \"account\"\n    container_name = \"states\"\n    key = \"a\"\n    \
-                   use_azuread_auth = true\n  }\n}\n";
+    let backend = indoc! {r#"
+        terraform {
+          backend "azurerm" {
+            storage_account_name = "account"
+            container_name = "states"
+            key = "a"
+            use_azuread_auth = true
+          }
+        }
+    "#};
     shop.workspace.write("locked/main.tf", backend);
     let run = shop.run("refresh --all --modules");
     assert!(

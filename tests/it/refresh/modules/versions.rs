@@ -10,13 +10,13 @@ use super::{BUCKET, Shop, call, state};
 fn a_copy_of_a_branch_predicts_no_deletion_if_the_state_is_newer() {
     let shop = Shop::with_opentofu();
     shop.publish("m", "v1", &[("main.tf", BUCKET)]);
-    shop.stack("a", "github.com/acme/m?ref=main", "name = \"logs\"");
-    shop.stack("b", "github.com/acme/m?ref=main", "name = \"other\"");
+    shop.stack("a", "github.com/acme/m?ref=main", r#"name = "logs""#);
+    shop.stack("b", "github.com/acme/m?ref=main", r#"name = "other""#);
     shop.reader();
     shop.refresh("1 module package downloaded");
 
     // The branch gains a bucket, and the stack is applied.
-    let extra = call("./extra", "name = \"extra\"");
+    let extra = call("./extra", r#"name = "extra""#);
     shop.publish(
         "m",
         "v2",
@@ -28,7 +28,7 @@ fn a_copy_of_a_branch_predicts_no_deletion_if_the_state_is_newer() {
     assert_eq!(shop.stacks_with_gap("module-not-installed"), ["a"]);
 
     // A tag cannot have changed.
-    shop.stack("a", "github.com/acme/m?ref=v1", "name = \"logs\"");
+    shop.stack("a", "github.com/acme/m?ref=v1", r#"name = "logs""#);
     shop.refresh("2 module packages downloaded");
     shop.workspace.write("a/terraform.tfstate", state(&buckets));
     let mut findings = shop.findings();
@@ -39,7 +39,7 @@ fn a_copy_of_a_branch_predicts_no_deletion_if_the_state_is_newer() {
     );
     assert_eq!(findings, ["a/main.tf breaks-reader"]);
 
-    shop.stack("a", "github.com/acme/m?ref=main", "name = \"logs\"");
+    shop.stack("a", "github.com/acme/m?ref=main", r#"name = "logs""#);
     shop.outside.remove("git/m.git/extra.tf");
     shop.publish("m", "v3", &[]);
     shop.refresh("1 module package downloaded");

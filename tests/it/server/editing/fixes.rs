@@ -2,6 +2,7 @@
 
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::{TestEditor, range, uri};
+use indoc::indoc;
 use serde_json::{Value, json};
 
 use super::{
@@ -272,11 +273,12 @@ fn a_fix_is_refused_after_its_finding_disappeared() {
 fn workspace_with_misspelled_key() -> Example {
     let example = Example::copy();
     let file = example.read("live/legacy/main.tf");
-    let queue = r#"
-resource "aws_sqs_queue" "jobs" {
-  tags = { "gantrycd:resource-identity-relam" = "jobs" }
-}
-"#;
+    let queue = indoc! {r#"
+
+        resource "aws_sqs_queue" "jobs" {
+          tags = { "gantrycd:resource-identity-relam" = "jobs" }
+        }
+    "#};
     example.write("live/legacy/main.tf", file + queue);
     example
 }
@@ -351,15 +353,23 @@ fn installed_modules_get_no_fixes() {
     let example = Example::empty();
     example.write(
         "main.tf",
-        "module \"logs\" {\n  source = \"example/logs/aws\"\n}\n",
+        indoc! {r#"
+            module "logs" {
+              source = "example/logs/aws"
+            }
+        "#},
     );
-    let modules = r#"{"Modules": [
-        {"Key": "", "Source": "", "Dir": "."},
-        {"Key": "logs", "Source": "registry.terraform.io/example/logs/aws", "Dir": ".terraform/modules/logs"}
-    ]}"#;
+    let modules = indoc! {r#"
+        {"Modules": [
+                {"Key": "", "Source": "", "Dir": "."},
+                {"Key": "logs", "Source": "registry.terraform.io/example/logs/aws", "Dir": ".terraform/modules/logs"}
+            ]}"#};
     example.write(".terraform/modules/modules.json", modules);
-    let block = "resource \"aws_sqs_queue\" \"q\" {\n  tags = { \
-                 \"gantrycd:resource-identity-relam\" = \"x\" }\n}\n";
+    let block = indoc! {r#"
+        resource "aws_sqs_queue" "q" {
+          tags = { "gantrycd:resource-identity-relam" = "x" }
+        }
+    "#};
     example.write(INSTALLED, block);
     let queue = r#""module": "module.logs", "type": "aws_sqs_queue", "name": "q""#;
     let arn = r#""arn": "arn:aws:sqs:eu-west-1:111122223333:q""#;

@@ -2,6 +2,7 @@
 
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::{FileEvents, TestEditor, range, uri};
+use indoc::indoc;
 use serde_json::json;
 
 use super::{
@@ -40,15 +41,21 @@ fn expect_duplicates(editor: &mut TestEditor, files: &[&str], severity: &str) {
 #[test]
 fn gantrycd_hcl_has_diagnostics_hover_and_fixes() {
     let (example, mut editor) = start(modern_capabilities());
-    let text = "checks {\n  duplicate-identty = \"off\"\n  syntax = \"hint\"\n}\n";
+    let text = indoc! {r#"
+        checks {
+          duplicate-identty = "off"
+          syntax = "hint"
+        }
+    "#};
     editor.open_with(SETTINGS, text);
     let pushed = editor.diagnostics(SETTINGS);
     assert_eq!(pushed.to_string(), "  error workspace-file 1:2-1:19\n");
     assert_eq!(
         pushed.list[0]["message"],
-        "Unknown check `duplicate-identty`\n\
-         it is ignored\n\
-         help: did you mean `duplicate-identity`?"
+        indoc! {"
+            Unknown check `duplicate-identty`
+            it is ignored
+            help: did you mean `duplicate-identity`?"}
     );
     let actions = editor.code_actions(SETTINGS, [1, 5, 1, 5], Some(&["quickfix"]));
     assert_eq!(
@@ -83,7 +90,15 @@ fn gantrycd_hcl_has_completion() {
     // positions are UTF-16 units, after characters that need more bytes than units
     capabilities["general"] = json!({});
     let (_example, mut editor) = start(capabilities);
-    editor.open_with(SETTINGS, "checks {\n  /* é😀 */ syntax = \"h\"\n  du\n}\n");
+    editor.open_with(
+        SETTINGS,
+        indoc! {r#"
+            checks {
+              /* é😀 */ syntax = "h"
+              du
+            }
+        "#},
+    );
 
     let list = editor.complete(SETTINGS, 1, 23);
     assert_eq!(list["isIncomplete"], false);
@@ -101,7 +116,7 @@ fn gantrycd_hcl_has_completion() {
     assert_eq!(duplicate.unwrap()["textEdit"], edit);
     assert!(items.iter().all(|it| it["label"] != "syntax"), "it is set");
 
-    editor.edit(SETTINGS, &[([0, 0, 4, 0], "stack \"\"")]);
+    editor.edit(SETTINGS, &[([0, 0, 4, 0], r#"stack """#)]);
     let list = editor.complete(SETTINGS, 0, 7);
     let items = list["items"].as_array().unwrap();
     let labels: Vec<_> = items
@@ -118,11 +133,18 @@ fn gantrycd_hcl_has_completion() {
 #[test]
 fn unsaved_changes_of_gantrycd_hcl_apply_immediately() {
     let (_example, mut editor) = start(modern_capabilities());
-    editor.open_with(SETTINGS, "checks {\n  duplicate-identity = \"hint\"\n}\n");
+    editor.open_with(
+        SETTINGS,
+        indoc! {r#"
+            checks {
+              duplicate-identity = "hint"
+            }
+        "#},
+    );
     expect_duplicates(&mut editor, &DUPLICATES, "hint");
     editor.edit(SETTINGS, &[([1, 24, 1, 28], "off")]);
     expect_duplicates(&mut editor, &DUPLICATES, "off");
-    let exclude = "{ exclude = [\"live/legacy/**\"] }";
+    let exclude = r#"{ exclude = ["live/legacy/**"] }"#;
     editor.edit(SETTINGS, &[([1, 23, 1, 28], exclude)]);
     editor.expect_diagnostics(&example_without(&["live/legacy/main.tf"]));
     editor.close(SETTINGS);
@@ -134,7 +156,11 @@ fn unsaved_changes_of_gantrycd_hcl_apply_immediately() {
 fn saved_changes_of_gantrycd_hcl_apply() {
     for file_events in FileEvents::BOTH_WATCHERS {
         let (example, mut editor) = start_watching(file_events);
-        let text = "checks {\n  duplicate-identity = \"hint\"\n}\n";
+        let text = indoc! {r#"
+            checks {
+              duplicate-identity = "hint"
+            }
+        "#};
         example.replace(SETTINGS, text);
         editor.report_files(&[SETTINGS]);
         editor.expect_diagnostics(&example_with_severity("hint"));
@@ -172,8 +198,11 @@ fn changed_editor_settings_apply() {
     expect_duplicates(&mut editor, &DUPLICATES, "error");
 
     // each editor setting overrides that of the workspace file
-    let file =
-        "checks {\n  duplicate-identity = { severity = \"hint\", exclude = [\"live/**\"] }\n}\n";
+    let file = indoc! {r#"
+        checks {
+          duplicate-identity = { severity = "hint", exclude = ["live/**"] }
+        }
+    "#};
     editor.open_with(SETTINGS, file);
     expect_duplicates(&mut editor, &DUPLICATES[..2], "hint");
     expect_duplicates(&mut editor, &DUPLICATES[2..], "off");
@@ -212,7 +241,7 @@ fn invalid_editor_settings_are_reported_once_and_the_others_apply() {
     assert_eq!(editor.take_notices(), [notice]);
     editor.configure(json!({ "gantrycd": "off" }));
     expect_duplicates(&mut editor, &DUPLICATES, "error");
-    let notice = "warning: gantrycd settings: The settings must be an object, not `\"off\"`.";
+    let notice = r#"warning: gantrycd settings: The settings must be an object, not `"off"`."#;
     assert_eq!(editor.take_notices(), [notice]);
     editor.finish();
 
@@ -273,9 +302,15 @@ fn the_server_requests_settings_if_the_client_supports_it() {
 #[test]
 fn variables_can_be_set_in_editor_settings() {
     let example = Example::empty();
-    let realm = "variable \"realm\" {}\nprovider \"aws\" {\n  default_tags {\n    tags = { \
-                 \"gantrycd:resource-identity-realm\" = var.realm }\n  }\n}\nresource \
-                 \"aws_sqs_queue\" \"q\" {}\n";
+    let realm = indoc! {r#"
+        variable "realm" {}
+        provider "aws" {
+          default_tags {
+            tags = { "gantrycd:resource-identity-realm" = var.realm }
+          }
+        }
+        resource "aws_sqs_queue" "q" {}
+    "#};
     example.write("main.tf", realm);
     let mut editor = modern_editor(&example).start();
     assert!(editor.hover("main.tf", 1, 0).is_some());

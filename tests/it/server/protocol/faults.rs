@@ -7,6 +7,7 @@ use std::thread;
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::{EditorBuilder, TestEditor, server};
 use gantrycd_support::tools;
+use indoc::formatdoc;
 use serde_json::json;
 
 use super::{
@@ -163,7 +164,11 @@ fn a_request_for_actions_names_the_diagnostics_of_its_line() {
         .capabilities(capabilities)
         .start();
     let line = r#"  tags = { "gantrycd:resource-identity-realm" = "a/b" }"#;
-    let text = format!("resource \"aws_vpc\" \"v\" {{\n{line}\n}}\n");
+    let text = formatdoc! {r#"
+        resource "aws_vpc" "v" {{
+        {line}
+        }}
+    "#};
     editor.open_with("main.tf", &text);
     let document = editor.document_params("main.tf");
     let report = editor.request("textDocument/diagnostic", document);
@@ -239,7 +244,11 @@ fn deeply_nested_text_is_analyzed() {
     ] {
         for close in ["", close] {
             let nested = [open.repeat(deep), close.repeat(deep)].concat();
-            let text = format!("{TEXT}resource \"a\" \"b\" {{\n  x = {nested}\n}}\n");
+            let text = formatdoc! {r#"
+                {TEXT}resource "a" "b" {{
+                  x = {nested}
+                }}
+            "#};
             editor.open_with("main.tf", &text);
             assert_eq!(editor.diagnostics("main.tf").version, Some(1));
             let pushed = editor.diagnostics("main.tf").to_string();
@@ -257,7 +266,12 @@ fn a_text_of_50_megabytes_is_analysed() {
     // realistic large files contain data in a string
     let line = format!("    {}\n", "0123456789abcdef".repeat(1 << 12));
     let data = line.repeat(50_000_000 / line.len());
-    let large = format!("{TEXT}locals {{\n  data = <<EOT\n{data}EOT\n}}\n");
+    let large = formatdoc! {"
+        {TEXT}locals {{
+          data = <<EOT
+        {data}EOT
+        }}
+    "};
     let example = workspace_with_finding("large.tf");
     example.write("large.tf", &large);
     let mut editor = modern_editor(&example).start();

@@ -3,6 +3,7 @@
 use gantrycd_support::example::Example;
 use gantrycd_support::terraform::write_files;
 use gantrycd_support::test_editor::{FileEvents, TestEditor};
+use indoc::indoc;
 use serde_json::{Value, json};
 
 use super::{DIAGNOSTIC, open_main};
@@ -70,7 +71,14 @@ fn list_reported_files(editor: &mut TestEditor) -> Vec<String> {
 #[test]
 fn a_rename_edits_no_outdated_document() {
     let example = Example::empty();
-    example.write("a.tf", "locals {\n  old = 1\n}\n");
+    example.write(
+        "a.tf",
+        indoc! {"
+            locals {
+              old = 1
+            }
+        "},
+    );
     example.write("b.tf", "locals { b = local.old }\n");
     let mut editor = TestEditor::builder(example.root())
         .file_events(FileEvents::Manual)

@@ -77,7 +77,7 @@ fn documents_that_are_no_files_are_ignored() {
     for stranger in [
         "untitled:Untitled-1",
         "untitled:a [b]",
-        "git:/a/main.tf?{\"ref\":\"HEAD\"}",
+        r#"git:/a/main.tf?{"ref":"HEAD"}"#,
         "vscode-notebook-cell:/a.ipynb#1",
         "file:///c%3A/a/main.tf",
         "file:///C:/a/main.tf",

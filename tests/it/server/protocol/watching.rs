@@ -6,6 +6,7 @@ use std::process::Command;
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::{FileEvents, TestEditor, server};
 use gantrycd_support::tools;
+use indoc::{formatdoc, indoc};
 use serde_json::json;
 
 use super::{CODE, DIAGNOSTIC, TEXT, modern_editor, workspace_with_finding};
@@ -173,7 +174,7 @@ fn state(bucket: &str) -> String {
     } });
     let resource = json!({
         "mode": "managed", "type": "aws_s3_bucket", "name": "x",
-        "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+        "provider": r#"provider["registry.terraform.io/hashicorp/aws"]"#,
         "instances": [instance],
     });
     json!({ "version": 4, "serial": 1, "lineage": "l", "resources": [resource] }).to_string()
@@ -194,8 +195,13 @@ fn a_state_outside_of_the_workspace_is_watched() {
         let example = Example::empty();
         let elsewhere = Example::empty();
         let path = elsewhere.path("a.state").to_str().unwrap().to_owned();
-        let backend =
-            format!("terraform {{\n  backend \"local\" {{\n    path = \"{path}\"\n  }}\n}}\n");
+        let backend = formatdoc! {r#"
+            terraform {{
+              backend "local" {{
+                path = "{path}"
+              }}
+            }}
+        "#};
         example.write("a/main.tf", format!("{BUCKET}{backend}"));
         example.write("b/main.tf", BUCKET);
         elsewhere.write("a.state", state("one"));
@@ -239,7 +245,11 @@ fn an_invalid_state_is_reported_until_it_is_valid_again() {
 #[test]
 fn a_decoded_yaml_file_has_diagnostics_until_it_is_corrected() {
     let example = Example::empty();
-    let queue = "resource \"aws_sqs_queue\" \"q\" {\n  tags = yamldecode(file(\"tags.yaml\"))\n}\n";
+    let queue = indoc! {r#"
+        resource "aws_sqs_queue" "q" {
+          tags = yamldecode(file("tags.yaml"))
+        }
+    "#};
     example.write("main.tf", queue);
     example.write("tags.yaml", "\ngantrycd:resource-identity-realm: a/b\n");
     let mut editor = start(&example, FileEvents::Manual);
@@ -299,19 +309,22 @@ fn each_file_that_the_analysis_reads_is_watched() {
             let example = Example::empty();
             example.write(
                 "repo/gantrycd.hcl",
-                "stack \"a\" {\n  var_files = [\"n.vars\"]\n}\n",
+                indoc! {r#"
+                    stack "a" {
+                      var_files = ["n.vars"]
+                    }
+                "#},
             );
             example.write("repo/a/n.vars", "");
             // A function reads above the workspace only within its git repository.
             example.write(".git/HEAD", "ref: refs/heads/main\n");
-            let configuration = format!(
-                r#"provider "aws" {{}}
-variable "realm" {{}}
-resource "aws_sqs_queue" "q" {{
-  tags = {{ "gantrycd:resource-identity-realm" = "x-${{{value}}}" }}
-}}
-"#
-            );
+            let configuration = formatdoc! {r#"
+                provider "aws" {{}}
+                variable "realm" {{}}
+                resource "aws_sqs_queue" "q" {{
+                  tags = {{ "gantrycd:resource-identity-realm" = "x-${{{value}}}" }}
+                }}
+            "#};
             example.write("repo/a/main.tf", configuration);
             example.write(file, content.replace("REALM", "first/realm"));
             let mut editor = TestEditor::builder(&example.path("repo"))

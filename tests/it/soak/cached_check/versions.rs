@@ -1,6 +1,7 @@
 //! Defines the files of the cache soak test and their versions. When applied in order, every
 //! version must change the output of `check`.
 
+use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
 
 pub enum Version {
@@ -13,52 +14,107 @@ pub const FIXED_FILES: &[(&str, &str)] = &[
     (".git/HEAD", ""),
     (
         "shared/one.tf",
-        "resource \"aws_s3_bucket\" \"linked\" {\n  bucket = \"logs\"\n}\n",
+        indoc! {r#"
+            resource "aws_s3_bucket" "linked" {
+              bucket = "logs"
+            }
+        "#},
     ),
     (
         "shared/two.tf",
-        "resource \"aws_s3_bucket\" \"linked\" {\n  bucket = \"other\"\n}\n",
+        indoc! {r#"
+            resource "aws_s3_bucket" "linked" {
+              bucket = "other"
+            }
+        "#},
     ),
     (
         "linked/backend.tf",
-        "terraform {\n  backend \"local\" {}\n}\n",
+        indoc! {r#"
+            terraform {
+              backend "local" {}
+            }
+        "#},
     ),
     (
         "reads-file/main.tf",
-        "terraform {\n  backend \"local\" {}\n}\nresource \"aws_s3_bucket\" \"b\" {\n  \
-         bucket = trimspace(file(\"name.txt\"))\n}\n",
+        indoc! {r#"
+            terraform {
+              backend "local" {}
+            }
+            resource "aws_s3_bucket" "b" {
+              bucket = trimspace(file("name.txt"))
+            }
+        "#},
     ),
     (
         "variables/main.tf",
-        "terraform {\n  backend \"local\" {}\n}\nvariable \"name\" {}\nvariable \"realm\" {}\n\
-         resource \"aws_s3_bucket\" \"b\" {\n  bucket = var.name\n}\nresource \"aws_vpc\" \"v\" \
-         {\n  tags = { \"gantrycd:resource-identity-realm\" = var.realm }\n}\n",
+        indoc! {r#"
+            terraform {
+              backend "local" {}
+            }
+            variable "name" {}
+            variable "realm" {}
+            resource "aws_s3_bucket" "b" {
+              bucket = var.name
+            }
+            resource "aws_vpc" "v" {
+              tags = { "gantrycd:resource-identity-realm" = var.realm }
+            }
+        "#},
     ),
     (
         "units/one/terragrunt.hcl",
-        "include \"root\" {\n  path = find_in_parent_folders(\"root.hcl\")\n}\n",
+        indoc! {r#"
+            include "root" {
+              path = find_in_parent_folders("root.hcl")
+            }
+        "#},
     ),
     (
         "units/one/main.tf",
-        "variable \"name\" {}\nresource \"aws_s3_bucket\" \"b\" {\n  bucket = var.name\n}\n",
+        indoc! {r#"
+            variable "name" {}
+            resource "aws_s3_bucket" "b" {
+              bucket = var.name
+            }
+        "#},
     ),
     (
         "reader/main.tf",
-        "data \"terraform_remote_state\" \"a\" {\n  backend = \"local\"\n  \
-         config = { path = \"../a/terraform.tfstate\" }\n}\n\
-         output \"x\" {\n  value = data.terraform_remote_state.a.outputs.url\n}\n\
-         terraform {\n  backend \"local\" {}\n}\n",
+        indoc! {r#"
+            data "terraform_remote_state" "a" {
+              backend = "local"
+              config = { path = "../a/terraform.tfstate" }
+            }
+            output "x" {
+              value = data.terraform_remote_state.a.outputs.url
+            }
+            terraform {
+              backend "local" {}
+            }
+        "#},
     ),
     (
         "follower/main.tf",
-        "data \"terraform_remote_state\" \"o\" {\n  backend = \"local\"\n  \
-         config = { path = \"../owner/terraform.tfstate\" }\n}\n\
-         resource \"aws_s3_bucket_notification\" \"n\" {\n  \
-         bucket = data.terraform_remote_state.o.outputs.buckets.main\n}\n",
+        indoc! {r#"
+            data "terraform_remote_state" "o" {
+              backend = "local"
+              config = { path = "../owner/terraform.tfstate" }
+            }
+            resource "aws_s3_bucket_notification" "n" {
+              bucket = data.terraform_remote_state.o.outputs.buckets.main
+            }
+        "#},
     ),
     (
         "remote/main.tf",
-        "terraform {\n  backend \"s3\" {}\n}\nresource \"aws_s3_bucket\" \"b\" {}\n",
+        indoc! {r#"
+            terraform {
+              backend "s3" {}
+            }
+            resource "aws_s3_bucket" "b" {}
+        "#},
     ),
 ];
 
@@ -73,17 +129,48 @@ pub const EMPTY_STACKS: &[&str] = &[
     "variables",
 ];
 
-const BUCKET: &str = "resource \"aws_s3_bucket\" \"logs\" {\n  bucket = \"logs\"\n}\n";
-const POLICY: &str = "resource \"aws_s3_bucket_policy\" \"logs\" {\n  bucket = \"logs\"\n}\n";
-const CALL: &str = "module \"m\" {\n  source = \"../module\"\n}\n";
-const OUTPUT: &str = "output \"url\" {\n  value = 1\n}\n";
-const BACKEND: &str = "terraform {\n  backend \"local\" {}\n}\n";
-const IN_MODULE: &str = "resource \"aws_sqs_queue\" \"q\" {\n  name = \"jobs\"\n}\n";
+const BUCKET: &str = indoc! {r#"
+    resource "aws_s3_bucket" "logs" {
+      bucket = "logs"
+    }
+"#};
+const POLICY: &str = indoc! {r#"
+    resource "aws_s3_bucket_policy" "logs" {
+      bucket = "logs"
+    }
+"#};
+const CALL: &str = indoc! {r#"
+    module "m" {
+      source = "../module"
+    }
+"#};
+const OUTPUT: &str = indoc! {r#"
+    output "url" {
+      value = 1
+    }
+"#};
+const BACKEND: &str = indoc! {r#"
+    terraform {
+      backend "local" {}
+    }
+"#};
+const IN_MODULE: &str = indoc! {r#"
+    resource "aws_sqs_queue" "q" {
+      name = "jobs"
+    }
+"#};
 /// Declares the realm `twowords`, which the fix for the module's malformed realm suggests.
-const SIMILAR_REALM: &str = "resource \"aws_s3_bucket\" \"b\" {\n  bucket = \"realm\"\n  \
-    tags = { \"gantrycd:resource-identity-realm\" = \"twowords\" }\n}\n";
-const NOTIFICATION: &str =
-    "resource \"aws_s3_bucket_notification\" \"n\" {\n  bucket = \"logs\"\n}\n";
+const SIMILAR_REALM: &str = indoc! {r#"
+    resource "aws_s3_bucket" "b" {
+      bucket = "realm"
+      tags = { "gantrycd:resource-identity-realm" = "twowords" }
+    }
+"#};
+const NOTIFICATION: &str = indoc! {r#"
+    resource "aws_s3_bucket_notification" "n" {
+      bucket = "logs"
+    }
+"#};
 
 /// Each file with its versions.
 pub fn changing_files() -> Vec<(&'static str, Vec<Version>)> {
@@ -115,10 +202,22 @@ pub fn changing_files() -> Vec<(&'static str, Vec<Version>)> {
                     BUCKET,
                     POLICY,
                     CALL,
-                    "output \"x\" {\n  value = aws_s3_bucket.logs.arn\n}\n",
+                    indoc! {r#"
+                        output "x" {
+                          value = aws_s3_bucket.logs.arn
+                        }
+                    "#},
                 ]),
                 text(&[BUCKET, POLICY, CALL, NOTIFICATION]),
-                text(&[BUCKET, CALL, "locals {\n  a =\n}\n"]),
+                text(&[
+                    BUCKET,
+                    CALL,
+                    indoc! {"
+                        locals {
+                          a =
+                        }
+                    "},
+                ]),
             ],
         ),
         // The versions have one size.
@@ -176,9 +275,13 @@ pub fn changing_files() -> Vec<(&'static str, Vec<Version>)> {
         ),
         (
             "owner/main.tf",
-            ["main = \"owned\"", "main = \"other\"", "first = \"owned\""]
-                .map(owner)
-                .into(),
+            [
+                r#"main = "owned""#,
+                r#"main = "other""#,
+                r#"first = "owned""#,
+            ]
+            .map(owner)
+            .into(),
         ),
         (
             "b/.terraform-version",
@@ -203,7 +306,11 @@ pub fn changing_files() -> Vec<(&'static str, Vec<Version>)> {
             "gantrycd.hcl",
             vec![
                 text(&[]),
-                text(&["checks {\n  malformed-realm = \"off\"\n}\n"]),
+                text(&[indoc! {r#"
+                    checks {
+                      malformed-realm = "off"
+                    }
+                "#}]),
             ],
         ),
     ]
@@ -227,10 +334,13 @@ fn owner_state(output: &str) -> Version {
 }
 
 fn owner(entry: &str) -> Version {
-    Version::Text(format!(
-        "resource \"aws_s3_bucket\" \"b\" {{}}\nresource \"aws_s3_bucket_notification\" \"n\" \
-         {{}}\noutput \"buckets\" {{\n  value = {{ {entry} }}\n}}\n"
-    ))
+    Version::Text(formatdoc! {r#"
+        resource "aws_s3_bucket" "b" {{}}
+        resource "aws_s3_bucket_notification" "n" {{}}
+        output "buckets" {{
+          value = {{ {entry} }}
+        }}
+    "#})
 }
 
 fn text(parts: &[&str]) -> Version {
@@ -242,25 +352,35 @@ fn bucket_arn(name: &str) -> String {
 }
 
 fn realm(value: &str) -> String {
-    format!(
-        "resource \"aws_vpc\" \"v\" {{\n  tags = {{ \"gantrycd:resource-identity-realm\" = {value} \
-         }}\n}}\n"
-    )
+    formatdoc! {r#"
+        resource "aws_vpc" "v" {{
+          tags = {{ "gantrycd:resource-identity-realm" = {value} }}
+        }}
+    "#}
 }
 
 fn inputs(name: &str) -> Version {
     Version::Text(format!(
         "inputs = {{ name = \"{name}\" }}\n{}",
-        "remote_state {\n  backend = \"local\"\n  config = { path = \
-         \"${get_terragrunt_dir()}/terraform.tfstate\" }\n}\n"
+        indoc! {r#"
+            remote_state {
+              backend = "local"
+              config = { path = "${get_terragrunt_dir()}/terraform.tfstate" }
+            }
+        "#}
     ))
 }
 
 fn workflow(realm: &str) -> Version {
-    Version::Text(format!(
-        "on: push\njobs:\n  apply:\n    env: {{ TF_VAR_realm: \"{realm}\" }}\n    steps:\n      \
-         - run: tofu apply -auto-approve\n        working-directory: variables\n"
-    ))
+    Version::Text(formatdoc! {r#"
+        on: push
+        jobs:
+          apply:
+            env: {{ TF_VAR_realm: "{realm}" }}
+            steps:
+              - run: tofu apply -auto-approve
+                working-directory: variables
+    "#})
 }
 
 fn inventory(bucket: &str) -> Version {
@@ -279,7 +399,7 @@ fn row(address: &str, mut attributes: Value) -> Value {
     }
     json!({
         "mode": "managed", "type": resource_type, "name": name,
-        "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+        "provider": r#"provider["registry.terraform.io/hashicorp/aws"]"#,
         "instances": [{ "attributes": attributes }],
     })
 }

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use gantrycd_support::example::Example;
 use gantrycd_support::programs::{Tool, with_each_tool};
 use gantrycd_support::terraform;
+use indoc::{formatdoc, indoc};
 use serde_json::Value as Json;
 
 use crate::tools::provider::cloud::Cloud;
@@ -98,8 +99,8 @@ fn each_type_is_forgotten_and_read_as_data() {
     let mut files = format!("#- main.tf\n{SHARED_OBJECTS}#- references.tf\n");
     for (name, row) in &table {
         let instance = match &**name {
-            "aws_security_group" => "[\"api\"]",
-            "aws_sqs_queue" => "[\"jobs\"]",
+            "aws_security_group" => r#"["api"]"#,
+            "aws_sqs_queue" => r#"["jobs"]"#,
             "aws_subnet" => "[*]",
             _ => "",
         };
@@ -110,7 +111,11 @@ fn each_type_is_forgotten_and_read_as_data() {
         let references: Vec<_> = attributes
             .map(|it| format!("{name}.this{instance}.{it}"))
             .collect();
-        files += &format!("locals {{\n  {name} = [{}]\n}}\n", references.join(", "));
+        files += &formatdoc! {"
+            locals {{
+              {name} = [{}]
+            }}
+        ", references.join(", ")};
     }
     let aws = Cloud::start(tool);
     let workspace = apply_twice(&aws, tool, &files);
@@ -158,41 +163,43 @@ fn destroyed_objects_are_forgotten_or_moved_instead() {
 }
 
 fn keep_destroyed_objects(tool: Tool) {
-    let before = r#"#- main.tf
-resource "aws_sns_topic" "deleted" {}
-resource "aws_sns_topic" "counted" {}
-resource "aws_sns_topic" "removed" {}
-resource "aws_sns_topic" "moved" {}
-resource "aws_cloudwatch_log_group" "old_label" { name = "/app" }
-resource "aws_s3_bucket" "with_setting" { bucket = "shop" }
-resource "aws_s3_bucket_public_access_block" "setting" { bucket = aws_s3_bucket.with_setting.id }
-module "deleted" {
-  source   = "./m"
-  for_each = toset(["k"])
-}
-module "emptied" {
-  source = "./m"
-}
-#- m/main.tf
-resource "aws_sns_topic" "q" {}
-"#;
-    let after = r#"#- main.tf
-resource "aws_sns_topic" "counted" {
-  count = 0
-}
-resource "aws_cloudwatch_log_group" "new_label" { name = "/app" }
-removed {
-  from = aws_sns_topic.removed
-}
-moved {
-  from = aws_sns_topic.moved
-  to   = aws_sns_topic.target
-}
-module "emptied" {
-  source = "./m"
-}
-#- m/main.tf
-"#;
+    let before = indoc! {r#"
+        #- main.tf
+        resource "aws_sns_topic" "deleted" {}
+        resource "aws_sns_topic" "counted" {}
+        resource "aws_sns_topic" "removed" {}
+        resource "aws_sns_topic" "moved" {}
+        resource "aws_cloudwatch_log_group" "old_label" { name = "/app" }
+        resource "aws_s3_bucket" "with_setting" { bucket = "shop" }
+        resource "aws_s3_bucket_public_access_block" "setting" { bucket = aws_s3_bucket.with_setting.id }
+        module "deleted" {
+          source   = "./m"
+          for_each = toset(["k"])
+        }
+        module "emptied" {
+          source = "./m"
+        }
+        #- m/main.tf
+        resource "aws_sns_topic" "q" {}
+    "#};
+    let after = indoc! {r#"
+        #- main.tf
+        resource "aws_sns_topic" "counted" {
+          count = 0
+        }
+        resource "aws_cloudwatch_log_group" "new_label" { name = "/app" }
+        removed {
+          from = aws_sns_topic.removed
+        }
+        moved {
+          from = aws_sns_topic.moved
+          to   = aws_sns_topic.target
+        }
+        module "emptied" {
+          source = "./m"
+        }
+        #- m/main.tf
+    "#};
     let aws = Cloud::start(tool);
     let workspace = apply_twice(&aws, tool, before);
     terraform::write_files(&workspace.path("b"), after);

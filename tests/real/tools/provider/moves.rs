@@ -10,6 +10,7 @@ use gantrycd_support::example::Example;
 use gantrycd_support::organization::{FIRST_COMMIT, Outcome, Repository};
 use gantrycd_support::programs::Tool;
 use gantrycd_support::{terraform, test_editor};
+use indoc::indoc;
 
 use crate::tools::provider::cloud::Cloud;
 use crate::tools::provider::step::Step;
@@ -19,20 +20,21 @@ const STACKS: [&str; 3] = ["legacy", "platform", "app"];
 pub const FEW_TYPES: &str = include_str!("moves/few_types.tf");
 
 /// Stands for the application, so it is outside of the workspace.
-const CONTENTS: &str = r#"provider "aws" {
-  s3_use_path_style = true
-}
-resource "aws_dynamodb_table_item" "order" {
-  table_name = "orders"
-  hash_key   = "order"
-  item       = jsonencode({ order = { S = "1001" } })
-}
-resource "aws_s3_object" "invoice" {
-  bucket  = "acme-invoices"
-  key     = "1001.txt"
-  content = "paid"
-}
-"#;
+const CONTENTS: &str = indoc! {r#"
+    provider "aws" {
+      s3_use_path_style = true
+    }
+    resource "aws_dynamodb_table_item" "order" {
+      table_name = "orders"
+      hash_key   = "order"
+      item       = jsonencode({ order = { S = "1001" } })
+    }
+    resource "aws_s3_object" "invoice" {
+      bucket  = "acme-invoices"
+      key     = "1001.txt"
+      content = "paid"
+    }
+"#};
 
 #[test]
 #[ignore = "needs OpenTofu, the AWS provider and moto"]

@@ -9,6 +9,7 @@ use std::process::Command;
 use gantrycd_support::example::Example;
 use gantrycd_support::tools::{self, wait_until_cacheable};
 use gantrycd_support::{law_cases, test_editor};
+use indoc::{formatdoc, indoc};
 use serde_json::{Value as Json, json};
 
 use super::scenario::{RECORDED, Recording, Scenario, elements, with_port};
@@ -66,7 +67,11 @@ fn no_planted_text_is_stored() {
         let stack = format!("{}/b", scenario.id());
         let state = format!("{stack}/terraform.tfstate");
         assert!(workspace.files.read(&state).contains(PLANTED), "{state}");
-        let backend = "terraform {\n  backend \"http\" {}\n}\n";
+        let backend = indoc! {r#"
+            terraform {
+              backend "http" {}
+            }
+        "#};
         workspace
             .files
             .write(&format!("{stack}/backend.tf"), backend);
@@ -164,9 +169,11 @@ impl ReplayWorkspace {
         for (scenario, recording) in &*RECORDED {
             let (id, kind) = (scenario.id(), scenario.kind);
             for (name, number) in ["a", "b"].into_iter().zip(numbers(recording)) {
-                settings += &format!(
-                    "stack \"{id}/{name}\" {{\n  scopes = {{ {kind} = \"{id}-{number}\" }}\n}}\n"
-                );
+                settings += &formatdoc! {r#"
+                    stack "{id}/{name}" {{
+                      scopes = {{ {kind} = "{id}-{number}" }}
+                    }}
+                "#};
             }
         }
         self.files.write("gantrycd.hcl", settings);

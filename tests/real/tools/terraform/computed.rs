@@ -6,55 +6,57 @@ use std::path::Path;
 
 use gantrycd_support::programs::Tool;
 use gantrycd_support::terraform::{recorded_by, write_files};
+use indoc::indoc;
 use serde_json::Value as Json;
 
 use crate::tools::terraform::analyse;
 
 /// `CONST` stands for the argument that only Terraform needs.
-const SOURCES: &str = r#"
-#- app/main.tf
-variable "given" {
-  default = "queue"
-  CONST
-}
-variable "unset" {
-  default = "queue"
-  CONST
-}
-locals {
-  modules = "../modules"
-  names   = { first = "topic" }
-}
-module "local" { source = "${local.modules}/queue" }
-module "function" { source = join("/", [local.modules, local.names.first]) }
-module "path_root" { source = "${path.root}/../modules/queue" }
-module "path_module" { source = "${path.module}/../modules/topic" }
-module "path_cwd" { source = "${path.cwd}/../modules/queue" }
-module "abspath" { source = abspath("../modules/topic") }
-module "given" { source = "../modules/${var.given}" }
-module "unset" { source = "../modules/${var.unset}" }
-module "passed" {
-  source = "../modules/outer"
-  kind   = var.given
-}
-module "not_passed" { source = "../modules/outer" }
-provider "terraform" {}
-#- app/terraform.tfvars
-given = "topic"
-#- gantrycd.hcl
-stack "app" {}
-#- modules/outer/outer.tf
-variable "kind" {
-  default = "queue"
-  CONST
-}
-module "inner" { source = "../${var.kind}" }
-module "from_root" { source = "${abspath(path.root)}/../modules/queue" }
-#- modules/queue/queue.tf
-resource "terraform_data" "queue" {}
-#- modules/topic/topic.tf
-resource "terraform_data" "topic" {}
-"#;
+const SOURCES: &str = indoc! {r#"
+
+    #- app/main.tf
+    variable "given" {
+      default = "queue"
+      CONST
+    }
+    variable "unset" {
+      default = "queue"
+      CONST
+    }
+    locals {
+      modules = "../modules"
+      names   = { first = "topic" }
+    }
+    module "local" { source = "${local.modules}/queue" }
+    module "function" { source = join("/", [local.modules, local.names.first]) }
+    module "path_root" { source = "${path.root}/../modules/queue" }
+    module "path_module" { source = "${path.module}/../modules/topic" }
+    module "path_cwd" { source = "${path.cwd}/../modules/queue" }
+    module "abspath" { source = abspath("../modules/topic") }
+    module "given" { source = "../modules/${var.given}" }
+    module "unset" { source = "../modules/${var.unset}" }
+    module "passed" {
+      source = "../modules/outer"
+      kind   = var.given
+    }
+    module "not_passed" { source = "../modules/outer" }
+    provider "terraform" {}
+    #- app/terraform.tfvars
+    given = "topic"
+    #- gantrycd.hcl
+    stack "app" {}
+    #- modules/outer/outer.tf
+    variable "kind" {
+      default = "queue"
+      CONST
+    }
+    module "inner" { source = "../${var.kind}" }
+    module "from_root" { source = "${abspath(path.root)}/../modules/queue" }
+    #- modules/queue/queue.tf
+    resource "terraform_data" "queue" {}
+    #- modules/topic/topic.tf
+    resource "terraform_data" "topic" {}
+"#};
 
 /// The name of the only file of a module. `init` copies some modules, so their paths say nothing.
 fn file_name(directory: &Path) -> String {
@@ -103,15 +105,16 @@ fn computed_sources_name_the_modules_that_init_installs() {
 fn a_local_can_name_the_file_of_a_state() {
     Tool::OpenTofu.require();
     let root = tempfile::tempdir().unwrap();
-    let files = r#"
-#- net/backend.tf
-terraform {
-  backend "local" { path = local.path }
-}
-#- net/main.tf
-locals { path = "${path.module}/../states/net.state" }
-resource "terraform_data" "d" {}
-"#;
+    let files = indoc! {r#"
+
+        #- net/backend.tf
+        terraform {
+          backend "local" { path = local.path }
+        }
+        #- net/main.tf
+        locals { path = "${path.module}/../states/net.state" }
+        resource "terraform_data" "d" {}
+    "#};
     write_files(root.path(), files);
     for command in [&["init"][..], &["apply", "-auto-approve"]] {
         Tool::OpenTofu.run(&root.path().join("net"), command, &[]);

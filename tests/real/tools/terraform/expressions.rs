@@ -21,6 +21,7 @@ use gantrycd_language::eval::value::{Marks, Value};
 use gantrycd_language::syntax::{Expression, HclFile, parse_expression};
 use gantrycd_support::programs::Tool;
 use gantrycd_support::terraform;
+use indoc::{formatdoc, indoc};
 
 /// `main.tf` as a scope.
 struct Module {
@@ -155,7 +156,13 @@ fn directory() -> &'static Path {
 /// The module, with an expression that hcl-rs cannot parse. Another test parses all files with hcl-rs.
 fn module() -> String {
     let text = std::fs::read_to_string(directory().join("main.tf.txt")).unwrap();
-    text + "\nlocals {\n  heredoc_empty = <<EOT\nEOT\n}\n"
+    text + indoc! {"
+
+        locals {
+          heredoc_empty = <<EOT
+        EOT
+        }
+    "}
 }
 
 fn written() -> Vec<String> {
@@ -181,7 +188,7 @@ fn known_values_equal_those_of_terraform() {
     assert!(expressions.len() > 600);
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
     // A missing file is unknown on purpose: it may be created before Terraform runs.
-    missing.retain(|expression| !expression.contains("(\"nosuch\")"));
+    missing.retain(|expression| !expression.contains(r#"("nosuch")"#));
     let share = missing.len() as f64 / known as f64;
     assert!(share < 0.033, "{share} are unknown: {missing:#?}");
 }
@@ -234,8 +241,8 @@ fn known_values_do_not_depend_on_unknown_variables() {
     const VALUES: [&str; 8] = [
         "\"text\"",
         "{}",
-        "{ a = \"x\", zz = \"y\" }",
-        "[\"a\"]",
+        r#"{ a = "x", zz = "y" }"#,
+        r#"["a"]"#,
         "7",
         "null",
         "{ a = { b = 1 } }",
@@ -243,9 +250,12 @@ fn known_values_do_not_depend_on_unknown_variables() {
     ];
     let answers = terraform::recorded("unknown_variable", || {
         VALUES.map(|value| {
-            let variable = format!("variable \"unset\" {{\ndefault = {value}\n}}");
+            let variable = formatdoc! {r#"
+                variable "unset" {{
+                default = {value}
+                }}"#};
             console::evaluate(
-                &main.replace("variable \"unset\" {}", &variable),
+                &main.replace(r#"variable "unset" {}"#, &variable),
                 &expressions,
             )
         })
@@ -276,14 +286,17 @@ fn an_unknown_value_in_a_branch_that_is_not_taken_hides_only_the_type() {
         "\"1\"",
         "7",
         "true",
-        "toset([\"b\"])",
-        "tolist([\"b\"])",
+        r#"toset(["b"])"#,
+        r#"tolist(["b"])"#,
         "[]",
-        "{ a = \"x\" }",
+        r#"{ a = "x" }"#,
     ];
     let answers = terraform::recorded("untaken_branches", || {
         values.map(|value| {
-            let main = format!("{main}locals {{\nunset = {value}\n}}");
+            let main = formatdoc! {"
+                {main}locals {{
+                unset = {value}
+                }}"};
             let with_local = expressions
                 .iter()
                 .map(|it| it.replace("var.unset", "local.unset"));

@@ -8,39 +8,47 @@ use std::process::Command;
 
 use gantrycd_support::example::Example;
 use gantrycd_support::terraform::{read_recorded, write_files};
+use indoc::{formatdoc, indoc};
 use serde_json::{Value as Json, json};
 
 pub const RECORDING: &str = "indirect_reads";
-const BACKEND: &str = "terraform {\n  backend \"local\" {}\n}";
+const BACKEND: &str = indoc! {r#"
+    terraform {
+      backend "local" {}
+    }"#};
 
-const UNIT: &str = r#"remote_state {
-  backend = "local"
-  config  = { path = "${get_terragrunt_dir()}/terraform.tfstate" }
-}"#;
+const UNIT: &str = indoc! {r#"
+    remote_state {
+      backend = "local"
+      config  = { path = "${get_terragrunt_dir()}/terraform.tfstate" }
+    }"#};
 
-const OWNER: &str = r#"
-resource "terraform_data" "db" { input = local.db }
-output "other" { value = "o" }
-output "db" { value = local.db }
-output "stored" { value = terraform_data.db.output }
-output "secret" {
-  value     = local.db
-  sensitive = true
-}
-"#;
+const OWNER: &str = indoc! {r#"
 
-pub const BEFORE: &str = r#"
-output "vpc" { value = "v" }
-output "zone" { value = "z" }
-output "nulled" { value = "n" }
-locals { db = { vpc = "v", host = "h" } }
-"#;
+    resource "terraform_data" "db" { input = local.db }
+    output "other" { value = "o" }
+    output "db" { value = local.db }
+    output "stored" { value = terraform_data.db.output }
+    output "secret" {
+      value     = local.db
+      sensitive = true
+    }
+"#};
 
-pub const AFTER: &str = r#"
-output "new" { value = "v" }
-output "nulled" { value = null }
-locals { db = { host = "h" } }
-"#;
+pub const BEFORE: &str = indoc! {r#"
+
+    output "vpc" { value = "v" }
+    output "zone" { value = "z" }
+    output "nulled" { value = "n" }
+    locals { db = { vpc = "v", host = "h" } }
+"#};
+
+pub const AFTER: &str = indoc! {r#"
+
+    output "new" { value = "v" }
+    output "nulled" { value = null }
+    locals { db = { host = "h" } }
+"#};
 
 pub struct Reader {
     pub name: String,
@@ -72,25 +80,25 @@ impl Reader {
     pub fn write(&self, workspace: &Example) {
         let (arguments, code) = self.code.split_once(" | ").unwrap_or(("", self.code));
         let text = if self.is_unit() {
-            format!(
-                r#"#- main.tf
-{BACKEND}
-variable "vpc" {{}}
-#- terragrunt.hcl
-{UNIT}
-dependency "a" {{; config_path = "../a"; {arguments}; }}
-{code}
-"#
-            )
+            formatdoc! {r#"
+                #- main.tf
+                {BACKEND}
+                variable "vpc" {{}}
+                #- terragrunt.hcl
+                {UNIT}
+                dependency "a" {{; config_path = "../a"; {arguments}; }}
+                {code}
+            "#}
             .replace("ALL", "dependency.a.outputs")
             .replace("KEY", r#"get_env("TF_VAR_key")"#)
         } else {
-            format!(r#"#- main.tf
-{BACKEND}
-variable "key" {{}}
-data "terraform_remote_state" "a" {{; backend = "local"; config = {{ path = "../a/terraform.tfstate" }}; {arguments}; }}
-{code}
-"#).replace("ALL", "data.terraform_remote_state.a.outputs").replace("KEY", "var.key")
+            formatdoc! {r#"
+                #- main.tf
+                {BACKEND}
+                variable "key" {{}}
+                data "terraform_remote_state" "a" {{; backend = "local"; config = {{ path = "../a/terraform.tfstate" }}; {arguments}; }}
+                {code}
+            "#}.replace("ALL", "data.terraform_remote_state.a.outputs").replace("KEY", "var.key")
         };
         write_files(&workspace.path(&self.name), &text.replace("; ", "\n"));
     }

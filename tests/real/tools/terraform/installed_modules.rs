@@ -95,7 +95,7 @@ fn write_calls(root: &Path) {
         fs::write(root.join(&directory).join("main.tf"), "").unwrap();
         let version = match *version {
             "" => String::new(),
-            version => format!("version = \"{version}\""),
+            version => format!(r#"version = "{version}""#),
         };
         _ = writeln!(
             main,

@@ -9,6 +9,7 @@ use std::process::Command;
 use Verdict::{Breaks, BreaksByPlan, Passes, Unproven};
 use gantrycd_support::programs::{Tool, with_each_tool};
 use gantrycd_support::terraform::write_files;
+use indoc::{formatdoc, indoc};
 use serde_json::Value as Json;
 
 #[derive(Clone, Copy, PartialEq)]
@@ -130,24 +131,39 @@ fn write_owner(root: &Path, version: usize) {
 
 /// Each case has its own file, and reads its output through a local.
 fn write_reader(root: &Path) {
-    let mut text = "#- app/main.tf\nterraform {\nbackend 'local' {}\n}\n\
-        data 'terraform_remote_state' 'net' {\nbackend = 'local'\n\
-        config = { path = '../net/terraform.tfstate' }\n}\n"
-        .to_owned();
+    let mut text = indoc! {"
+        #- app/main.tf
+        terraform {
+        backend 'local' {}
+        }
+        data 'terraform_remote_state' 'net' {
+        backend = 'local'
+        config = { path = '../net/terraform.tfstate' }
+        }
+    "}
+    .to_owned();
     for (case, (_, reader, _)) in CASES.iter().enumerate() {
         let name = name(case);
         let reader = reader.replace("OUT", &format!("local.{name}"));
-        text += &format!(
-            "#- app/{name}.tf\nlocals {{ {name} = data.terraform_remote_state.net.outputs.{name} \
-             }}\n"
-        );
+        text += &formatdoc! {"
+            #- app/{name}.tf
+            locals {{ {name} = data.terraform_remote_state.net.outputs.{name} }}
+        "};
         text += &match reader.split_once(" <- ") {
-            Some((ty, input)) => format!(
-                "module '{name}' {{\nsource = './{name}'\nx = {input}\n}}\n\
-                 #- app/{name}/main.tf\nvariable 'x' {{ type = {ty} }}\n"
-            ),
+            Some((ty, input)) => formatdoc! {"
+                module '{name}' {{
+                source = './{name}'
+                x = {input}
+                }}
+                #- app/{name}/main.tf
+                variable 'x' {{ type = {ty} }}
+            "},
             None if reader.starts_with("count") || reader.starts_with("for_each") => {
-                format!("resource 'terraform_data' '{name}' {{\n{reader}\n}}\n")
+                formatdoc! {"
+                    resource 'terraform_data' '{name}' {{
+                    {reader}
+                    }}
+                "}
             }
             None => format!("output '{name}' {{ value = {reader} }}\n"),
         };

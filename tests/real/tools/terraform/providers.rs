@@ -11,6 +11,7 @@ use std::path::Path;
 use gantrycd_inputs::project::{ModuleTree, NodeId, ProviderLookup};
 use gantrycd_plan::Stack;
 use gantrycd_support::terraform;
+use indoc::formatdoc;
 use serde_json::Value as Json;
 
 use crate::tools::terraform::analyse;
@@ -77,16 +78,21 @@ impl Module {
         } else {
             String::new()
         };
-        let mut text = format!(
-            "terraform {{\n  required_providers {{\n    {provider} = {{\n      \
-             source = \"{SOURCE}\"\n{aliases}    }}\n  }}\n}}\n"
-        );
+        let mut text = formatdoc! {r#"
+            terraform {{
+              required_providers {{
+                {provider} = {{
+                  source = "{SOURCE}"
+            {aliases}    }}
+              }}
+            }}
+        "#};
         for alias in self.blocks {
             let alias = match *alias {
                 "" => String::new(),
                 alias => format!("\n  alias = \"{alias}\"\n"),
             };
-            _ = writeln!(text, "provider \"{provider}\" {{{alias}}}");
+            _ = writeln!(text, r#"provider "{provider}" {{{alias}}}"#);
         }
         for (at, it) in self.configurations().iter().enumerate() {
             _ = writeln!(
@@ -164,7 +170,7 @@ fn recorded_providers(root: &Path) -> BTreeMap<String, String> {
     let resources = state["resources"].as_array().unwrap().iter();
     let providers = resources.map(|it| {
         let address = format!("{}.{}", text(&it["module"]), text(&it["name"]));
-        let provider = format!("provider[\"{SOURCE}\"]");
+        let provider = format!(r#"provider["{SOURCE}"]"#);
         (address, text(&it["provider"]).replace(&provider, "default"))
     });
     providers.collect()

@@ -15,6 +15,7 @@ use gantrycd_plan::Action;
 use gantrycd_support::programs::Tool;
 use gantrycd_support::simulated_aws::SimulatedAws;
 use gantrycd_support::terraform;
+use indoc::formatdoc;
 use rayon::prelude::*;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
@@ -110,7 +111,13 @@ fn run_batch(tool: Tool, first_seed: usize) -> Vec<Run> {
     let aws = SimulatedAws::start(tool, &configuration::TYPES);
     let directory = tempfile::tempdir().unwrap();
     let root = directory.path();
-    let call = |at| format!("module \"c{at}\" {{\n  source = \"./c{at}\"\n}}\n");
+    let call = |at| {
+        formatdoc! {r#"
+            module "c{at}" {{
+              source = "./c{at}"
+            }}
+        "#}
+    };
     fs::write(
         root.join("main.tf"),
         (0..BATCH).map(call).collect::<String>(),
@@ -207,7 +214,12 @@ fn compare(tool: Tool, runs: &[Run], has_destroy: bool) -> (usize, usize) {
     for (seed, run) in runs.iter().enumerate() {
         let directory = tempfile::tempdir().unwrap();
         let files = configuration::generate(seed, true, has_destroy);
-        let files = format!("{files}#- gantrycd.hcl\nstates {{\n  tool = {program:?}\n}}\n");
+        let files = formatdoc! {"
+            {files}#- gantrycd.hcl
+            states {{
+              tool = {program:?}
+            }}
+        "};
         let after = analyse_stack(directory.path(), &files, &run.after);
         let applied = after.stacks.plan_at(0);
         let identities: HashMap<_, _> = (applied.records().zip(applied.rows.unpack_all()))

@@ -7,18 +7,20 @@ use gantrycd_checks::{self as checks, Severity};
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::programs::{Tool, with_each_tool};
 use gantrycd_support::terraform::write_files;
+use indoc::indoc;
 use serde_json::Value as Json;
 
 use crate::tools::terraform::analyse;
 
-const ORIGINAL: &str = r#"
-#- audit/main.tf
-terraform {
-  backend "local" { path = "../shared.tfstate" }
-}
-resource "terraform_data" "audit" { count = 2 }
-resource "terraform_data" "common" {}
-"#;
+const ORIGINAL: &str = indoc! {r#"
+
+    #- audit/main.tf
+    terraform {
+      backend "local" { path = "../shared.tfstate" }
+    }
+    resource "terraform_data" "audit" { count = 2 }
+    resource "terraform_data" "common" {}
+"#};
 
 /// The numbers of resources that the tool deletes in the directory `logs`, and that the check names.
 fn count_destroyed(tool: Tool, root: &Path) -> [usize; 2] {

@@ -16,6 +16,7 @@ use gantrycd_inputs::settings::Settings;
 use gantrycd_support::example::Example;
 use gantrycd_support::terraform::{read_recorded, write_files};
 use gantrycd_support::{programs, terragrunt};
+use indoc::formatdoc;
 
 const CASES: &str = include_str!("unit_readers.txt");
 pub const RECORDING: &str = "unit_readers";
@@ -98,16 +99,22 @@ fn a_warning_means_that_a_real_apply_fails() {
 #[ignore = "needs Terragrunt and OpenTofu"]
 fn a_unit_that_terragrunt_applies_is_checked() {
     programs::require(&["terragrunt", "opentofu"]);
-    let exclude = |action| format!("exclude {{\nif = true\nactions = [\"{action}\"]\n}}");
+    let exclude = |action| {
+        formatdoc! {r#"
+            exclude {{
+            if = true
+            actions = ["{action}"]
+            }}"#}
+    };
     let units = [
         (exclude("destroy"), true),
         (exclude("plan"), true),
         (exclude("apply"), false),
         (exclude("all"), false),
         (exclude("all_except_output"), false),
-        ("inputs = { n = try(values.n, \"jobs\") }".to_owned(), true),
+        (r#"inputs = { n = try(values.n, "jobs") }"#.to_owned(), true),
         (
-            "inputs = { n = can(values.n) ? values.n : \"jobs\" }".to_owned(),
+            r#"inputs = { n = can(values.n) ? values.n : "jobs" }"#.to_owned(),
             true,
         ),
     ];
@@ -115,23 +122,33 @@ fn a_unit_that_terragrunt_applies_is_checked() {
     for (number, (unit, _)) in units.iter().enumerate() {
         let variable = "variable \"n\" { default = \"jobs\" }\n";
         let backend = format!(
-            "backend \"local\" {{ path = {:?} }}",
+            r#"backend "local" {{ path = {:?} }}"#,
             real.path(&format!("{number}.tfstate"))
         );
         real.write(&format!("u{number}/terragrunt.hcl"), unit);
         real.write(
             &format!("u{number}/main.tf"),
-            format!("{variable}terraform {{\n{backend}\n}}\noutput \"n\" {{ value = var.n }}\n"),
+            formatdoc! {r#"
+                {variable}terraform {{
+                {backend}
+                }}
+                output "n" {{ value = var.n }}
+            "#},
         );
     }
     let output = terragrunt(&real, "", "run --all apply", "");
     assert!(output.status.success(), "{output:?}");
     let bucket = |name: &str, value: &str| {
-        format!(
-            "terraform {{\nbackend \"s3\" {{\nbucket = \"states\"\nkey = \"{name}\"\n}}\n}}\n\
-             variable \"n\" {{ default = \"jobs\" }}\n\
-             resource \"aws_s3_bucket\" \"b\" {{ bucket = {value} }}\n"
-        )
+        formatdoc! {r#"
+            terraform {{
+            backend "s3" {{
+            bucket = "states"
+            key = "{name}"
+            }}
+            }}
+            variable "n" {{ default = "jobs" }}
+            resource "aws_s3_bucket" "b" {{ bucket = {value} }}
+        "#}
     };
     checked.write("old/main.tf", bucket("old", "\"jobs\""));
     checked.write("new/main.tf", bucket("new", "var.n"));

@@ -9,18 +9,20 @@ use gantrycd_plan::Action;
 use gantrycd_support::example::Example;
 use gantrycd_support::terragrunt::search_path;
 use gantrycd_support::{programs, tools};
+use indoc::{formatdoc, indoc};
 
 use crate::tools::terraform::analyse;
 
-const MODULE: &str = r#"terraform {
-  backend "local" {}
-}
-variable "on" { type = bool }
-resource "terraform_data" "q" { count = var.on ? 1 : 0 }
-"#;
+const MODULE: &str = indoc! {r#"
+    terraform {
+      backend "local" {}
+    }
+    variable "on" { type = bool }
+    resource "terraform_data" "q" { count = var.on ? 1 : 0 }
+"#};
 
 const OFF: &str = "inputs = { on = false }\n";
-const LOCAL_SOURCE: &str = "source = \"../module\"";
+const LOCAL_SOURCE: &str = r#"source = "../module""#;
 
 /// The unit `a`, whose state has the resource. Its `download_dir` is in the workspace.
 struct AppliedUnit(Example);
@@ -43,11 +45,16 @@ impl AppliedUnit {
 
     /// `settings` are the content of the `terraform` block.
     fn write(&self, settings: &str, rest: &str) {
-        let text = format!(
-            "terraform {{\n{settings}\n}}\ndownload_dir = \
-             \"${{get_terragrunt_dir()}}/../downloads\"\nremote_state {{\nbackend = \"local\"\n\
-             config = {{ path = \"${{get_terragrunt_dir()}}/a.tfstate\" }}\n}}\n{rest}"
-        );
+        let text = formatdoc! {r#"
+            terraform {{
+            {settings}
+            }}
+            download_dir = "${{get_terragrunt_dir()}}/../downloads"
+            remote_state {{
+            backend = "local"
+            config = {{ path = "${{get_terragrunt_dir()}}/a.tfstate" }}
+            }}
+            {rest}"#};
         self.0.write("a/terragrunt.hcl", text);
     }
 
@@ -102,7 +109,10 @@ fn no_destruction_is_predicted_if_something_overrides_the_input() {
     assert!(unit.plans_a_destruction(&[]));
     assert_eq!(unit.predicted_action(), Action::Destroy);
 
-    let feature = "feature \"q\" { default = false }\ninputs = { on = feature.q.value }\n";
+    let feature = indoc! {r#"
+        feature "q" { default = false }
+        inputs = { on = feature.q.value }
+    "#};
     for (rest, name, value, expected) in [
         (OFF, "TF_VAR_on", "true", Action::Keep),
         (OFF, "TF_CLI_ARGS_plan", "-var on=true", Action::Unknown),
@@ -130,7 +140,11 @@ fn no_destruction_is_predicted_if_something_overrides_the_input() {
         r#"["aws", "s3", "cp", "s3://c/a.auto.tfvars", "."]"#,
         r#"["tofu", "state", "rm", "terraform_data.q"]"#,
     ] {
-        let hook = format!("before_hook \"h\" {{\ncommands = [\"plan\"]\nexecute = {command}\n}}");
+        let hook = formatdoc! {r#"
+            before_hook "h" {{
+            commands = ["plan"]
+            execute = {command}
+            }}"#};
         unit.write(&format!("{LOCAL_SOURCE}\n{hook}"), OFF);
         assert_eq!(unit.predicted_action(), Action::Unknown, "{command}");
         assert!(!unit.plans_a_destruction(&[]), "{command}");
@@ -152,7 +166,7 @@ fn a_remote_module_is_read_from_the_download_directory() {
     }
     let module = unit.0.path("module");
     unit.write(
-        &format!("source = \"git::file://{}?ref=main\"", module.display()),
+        &format!(r#"source = "git::file://{}?ref=main""#, module.display()),
         OFF,
     );
     unit.0.write("gantrycd.hcl", "exclude = [\"module\"]\n");

@@ -8,6 +8,7 @@ use gantrycd_support::organization::Outcome;
 use gantrycd_support::programs::{self, Tool, with_each_tool};
 use gantrycd_support::terraform::write_files;
 use gantrycd_support::{test_editor, tools};
+use indoc::{formatdoc, indoc};
 use serde_json::Value;
 
 /// Stacks with local states, which need no provider.
@@ -74,7 +75,11 @@ fn run(workspace: &Example, arguments: &[&str]) -> Outcome {
 }
 
 fn for_keys(keys: &[&str]) -> String {
-    format!("resource \"terraform_data\" \"all\" {{\n  for_each = toset({keys:?})\n}}\n")
+    formatdoc! {r#"
+        resource "terraform_data" "all" {{
+          for_each = toset({keys:?})
+        }}
+    "#}
 }
 
 #[test]
@@ -83,7 +88,10 @@ fn keys_with_one_spelling_get_different_labels() {
     with_each_tool(|tool| {
         let keys = ["a.b", "日本", "a-b", "東京", "stays"];
         let other = "resource \"terraform_data\" \"moved_all_a_b\" {}\n";
-        let files = format!("#- a/main.tf\n{}#- a/other.tf\n{other}", for_keys(&keys));
+        let files = formatdoc! {"
+            #- a/main.tf
+            {}#- a/other.tf
+            {other}", for_keys(&keys)};
         let stacks = Stacks::apply(tool, &files);
         for (stack, keys) in ["b", "c", "a"].into_iter().zip(keys.chunks(2)) {
             stacks
@@ -105,7 +113,12 @@ fn a_short_removed_block_is_completed() {
         stacks.workspace.write(&file, version);
         for removed in [
             "removed { from = terraform_data.x }\n",
-            "removed {\n  from = terraform_data.x\n  lifecycle {}\n}\n",
+            indoc! {"
+                removed {
+                  from = terraform_data.x
+                  lifecycle {}
+                }
+            "},
         ] {
             stacks.workspace.write("a/main.tf", removed);
             stacks.workspace.write("b/main.tf", block);
@@ -117,14 +130,24 @@ fn a_short_removed_block_is_completed() {
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
 fn the_old_stack_must_keep_its_provider_alias() {
-    let provider = "provider \"terraform\" {\n  alias = \"us\"\n}\n";
-    let both =
-        format!("{provider}resource \"terraform_data\" \"x\" {{\n  provider = terraform.us\n}}\n");
+    let provider = indoc! {r#"
+        provider "terraform" {
+          alias = "us"
+        }
+    "#};
+    let both = formatdoc! {r#"
+        {provider}resource "terraform_data" "x" {{
+          provider = terraform.us
+        }}
+    "#};
     with_each_tool(|tool| {
         let stacks = Stacks::apply(tool, &format!("#- a/main.tf\n{both}"));
         write_files(
             stacks.workspace.root(),
-            &format!("#- a/main.tf\n#- b/main.tf\n{both}"),
+            &formatdoc! {"
+                #- a/main.tf
+                #- b/main.tf
+                {both}"},
         );
         let plan = Outcome::new(tool.command(&stacks.workspace.path("a")).arg("plan"));
         assert!(plan.stderr.contains("Provider configuration not present"));
@@ -151,13 +174,29 @@ fn the_old_stack_must_keep_its_provider_alias() {
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
 fn a_call_with_its_own_provider_leaves_by_a_command() {
-    let call = "module \"m\" {\n  source = \"../m\"\n}\n";
-    let module = "provider \"terraform\" {}\nresource \"terraform_data\" \"x\" {}\n";
+    let call = indoc! {r#"
+        module "m" {
+          source = "../m"
+        }
+    "#};
+    let module = indoc! {r#"
+        provider "terraform" {}
+        resource "terraform_data" "x" {}
+    "#};
     with_each_tool(|tool| {
-        let stacks = Stacks::apply(tool, &format!("#- a/main.tf\n{call}#- m/main.tf\n{module}"));
+        let stacks = Stacks::apply(
+            tool,
+            &formatdoc! {"
+                #- a/main.tf
+                {call}#- m/main.tf
+                {module}"},
+        );
         write_files(
             stacks.workspace.root(),
-            &format!("#- a/main.tf\n#- b/main.tf\n{call}"),
+            &formatdoc! {"
+                #- a/main.tf
+                #- b/main.tf
+                {call}"},
         );
         stacks.assert_refuses("needs the `provider` block in `module.m`");
         for arguments in [
@@ -172,29 +211,30 @@ fn a_call_with_its_own_provider_leaves_by_a_command() {
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
 fn formatted_files_stay_formatted_after_safe_fixes() {
-    const MAIN: &str = r#"resource "aws_s3_bucket" "one" {
-  tags = {
-    Name                         = "é"  # the name
-    "gantrycd:resource-identity" = null // opted out
-  }
-}
+    const MAIN: &str = indoc! {r#"
+        resource "aws_s3_bucket" "one" {
+          tags = {
+            Name                         = "é"  # the name
+            "gantrycd:resource-identity" = null // opted out
+          }
+        }
 
-resource "aws_s3_bucket" "two" {
-  tags = {
-    Name                               = "two" # the name
-    "gantrycd:resource-identity-relam" = "dev" # the realm
-    "gantrycd.resource-identity"       = "x"   # the id
-  }
-}
+        resource "aws_s3_bucket" "two" {
+          tags = {
+            Name                               = "two" # the name
+            "gantrycd:resource-identity-relam" = "dev" # the realm
+            "gantrycd.resource-identity"       = "x"   # the id
+          }
+        }
 
-resource "aws_s3_bucket" "three" {
-  tags = {
-    Name                               = "three" # the name
-    Team                               = "shop"  # the owner
-    "gantrycd:resource-identity-realm" = null
-  }
-}
-"#;
+        resource "aws_s3_bucket" "three" {
+          tags = {
+            Name                               = "three" # the name
+            Team                               = "shop"  # the owner
+            "gantrycd:resource-identity-realm" = null
+          }
+        }
+    "#};
     with_each_tool(|tool| {
         let workspace = Example::empty();
         workspace.write("main.tf", ["provider \"aws\" {}\n\n", MAIN].concat());
@@ -215,18 +255,19 @@ fn formatted_settings_stay_formatted_after_init() {
     let workspace = Example::empty();
     write_files(
         workspace.root(),
-        r#"#- gantrycd.hcl
-stack "net" {
-  tool = "tofu" # the team's choice
-}
-#- net/main.tf
-terraform {
-  backend "s3" {}
-}
-#- net/env/dev.tfbackend
-bucket = "states"
-key    = "dev"
-"#,
+        indoc! {r#"
+            #- gantrycd.hcl
+            stack "net" {
+              tool = "tofu" # the team's choice
+            }
+            #- net/main.tf
+            terraform {
+              backend "s3" {}
+            }
+            #- net/env/dev.tfbackend
+            bucket = "states"
+            key    = "dev"
+        "#},
     );
     let done = run(&workspace, &["init"]);
     assert!(

@@ -5,20 +5,22 @@ use gantrycd_checks::{CheckRunner, Severity};
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::{Fixture, show_file};
 use gantrycd_views::ide;
+use indoc::{formatdoc, indoc};
 
-const MODULES: &str = r#"
-#- m/main.tf
-variable "name" {}
-resource "aws_sns_topic" "t" {
-  name = var.name
-}
-#- outer/main.tf
-variable "name" {}
-module "inner" {
-  source = "../m"
-  name   = var.name
-}
-"#;
+const MODULES: &str = indoc! {r#"
+
+    #- m/main.tf
+    variable "name" {}
+    resource "aws_sns_topic" "t" {
+      name = var.name
+    }
+    #- outer/main.tf
+    variable "name" {}
+    module "inner" {
+      source = "../m"
+      name   = var.name
+    }
+"#};
 
 const LOCAL: &str = "../m";
 const REMOTE: &str = "acme/topic/aws";
@@ -28,16 +30,15 @@ const BOTH: [&str; 2] = [
 ];
 
 fn caller(stack: &str, source: &str, name: &str) -> String {
-    format!(
-        r#"#- {stack}/main.tf
-module "m" {{
-  source = "{source}"
-  name   = "{name}"
-}}
-#- {stack}/terraform.tfstate
-module.m.aws_sns_topic.t arn=arn:aws:sns:eu-west-1:111122223333:{name} .name={name}
-"#
-    )
+    formatdoc! {r#"
+        #- {stack}/main.tf
+        module "m" {{
+          source = "{source}"
+          name   = "{name}"
+        }}
+        #- {stack}/terraform.tfstate
+        module.m.aws_sns_topic.t arn=arn:aws:sns:eu-west-1:111122223333:{name} .name={name}
+    "#}
 }
 
 fn two_callers(source: &str) -> String {

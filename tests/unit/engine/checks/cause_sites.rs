@@ -7,46 +7,48 @@ use gantrycd_checks::{CheckRunner, Severity};
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::{Fixture, show_file};
 use gantrycd_views::ide;
+use indoc::{formatdoc, indoc};
 
 /// `c` reads a bucket of the module.
-const SHARED: &str = r#"
-#- m/main.tf
-variable "name" {}
-variable "size" { default = 1 }
-provider "aws" { region = "eu-west-1" }
-resource "aws_s3_bucket" "files" {
-  count  = var.size
-  bucket = "${var.name}-files"
-}
-resource "aws_s3_bucket" "logs" { bucket = "${var.name}-logs" }
-#- c/main.tf
-data "aws_s3_bucket" "files" { bucket = "shop-files" }
-#- c/terraform.tfstate
-data.aws_s3_bucket.files arn=arn:aws:s3:::shop-files .bucket=shop-files
-"#;
+const SHARED: &str = indoc! {r#"
 
-const STATE: &str = "#- a/terraform.tfstate
-module.m.aws_s3_bucket.files[0] arn=arn:aws:s3:::shop-files .bucket=shop-files
-module.m.aws_s3_bucket.logs arn=arn:aws:s3:::shop-logs .bucket=shop-logs
-";
+    #- m/main.tf
+    variable "name" {}
+    variable "size" { default = 1 }
+    provider "aws" { region = "eu-west-1" }
+    resource "aws_s3_bucket" "files" {
+      count  = var.size
+      bucket = "${var.name}-files"
+    }
+    resource "aws_s3_bucket" "logs" { bucket = "${var.name}-logs" }
+    #- c/main.tf
+    data "aws_s3_bucket" "files" { bucket = "shop-files" }
+    #- c/terraform.tfstate
+    data.aws_s3_bucket.files arn=arn:aws:s3:::shop-files .bucket=shop-files
+"#};
+
+const STATE: &str = indoc! {"
+    #- a/terraform.tfstate
+    module.m.aws_s3_bucket.files[0] arn=arn:aws:s3:::shop-files .bucket=shop-files
+    module.m.aws_s3_bucket.logs arn=arn:aws:s3:::shop-logs .bucket=shop-logs
+"};
 
 const SHOP: &str = r#"name = "shop""#;
 const MARKET: &str = r#"name = "market""#;
 const DESTROYS: &str = "The next apply destroys a bucket that stack `c` reads";
 
 fn call(stack: &str, arguments: &str) -> String {
-    format!(
-        r#"#- {stack}/main.tf
-terraform {{
-  backend "gcs" {{ bucket = "{stack}" }}
-}}
-variable "prefix" {{ default = "" }}
-module "m" {{
-  source = "../m"
-  {arguments}
-}}
-"#
-    )
+    formatdoc! {r#"
+        #- {stack}/main.tf
+        terraform {{
+          backend "gcs" {{ bucket = "{stack}" }}
+        }}
+        variable "prefix" {{ default = "" }}
+        module "m" {{
+          source = "../m"
+          {arguments}
+        }}
+    "#}
 }
 
 fn applied(arguments: &str) -> String {
@@ -116,10 +118,11 @@ fn a_block_that_may_have_switched_its_variable_keeps_the_finding() {
 
 #[test]
 fn two_new_calls_name_each_other() {
-    let slot = r#"
-#- m/main.tf
-resource "aws_s3_bucket_notification" "n" { bucket = "x" }
-"#;
+    let slot = indoc! {r#"
+
+        #- m/main.tf
+        resource "aws_s3_bucket_notification" "n" { bucket = "x" }
+    "#};
     let names = |line: &str, stack| {
         line.contains(&format!("also created by stack `{stack}`"))
             || line.ends_with(&format!("that stack `{stack}` also creates"))
@@ -213,16 +216,15 @@ const SELECTIONS: [&str; 6] = [
 /// The stack `a` as a unit of the module.
 fn unit(code: &str) -> String {
     let rows = STATE.replace("module.m.", "");
-    format!(
-        r#"{SHARED}{rows}#- a/terragrunt.hcl
-terraform {{ source = "../m" }}
-remote_state {{
-  backend = "local"
-  config  = {{ path = "${{get_terragrunt_dir()}}/terraform.tfstate" }}
-}}
-{code}
-"#
-    )
+    formatdoc! {r#"
+        {SHARED}{rows}#- a/terragrunt.hcl
+        terraform {{ source = "../m" }}
+        remote_state {{
+          backend = "local"
+          config  = {{ path = "${{get_terragrunt_dir()}}/terraform.tfstate" }}
+        }}
+        {code}
+    "#}
 }
 
 /// Gives the module another expression in place of `var.name`, and further blocks.
@@ -316,7 +318,11 @@ fn the_call_stands_for_a_deleted_argument() {
 
 #[test]
 fn a_variable_file_that_excludes_an_instance_is_the_cause() {
-    let declarations = "#- a/more.tf\nvariable \"on\" {}\nvariable \"keys\" {}\n";
+    let declarations = indoc! {r#"
+        #- a/more.tf
+        variable "on" {}
+        variable "keys" {}
+    "#};
     for (repetition, values, expected) in [
         (
             "for_each = toset(var.keys)",
@@ -344,7 +350,7 @@ fn a_variable_file_that_excludes_an_instance_is_the_cause() {
             "false",
         ),
         (
-            "count = var.on == \"live\" ? 1 : 0",
+            r#"count = var.on == "live" ? 1 : 0"#,
             "on = \"test\"\nkeys = []",
             "test",
         ),
@@ -364,17 +370,20 @@ fn a_variable_file_that_excludes_an_instance_is_the_cause() {
         };
         let of_call = applied(&format!("{name}\n{repetition}"))
             .replace("module.m.", &format!("module.m{key}."));
-        let of_resource = applied(&format!("{SHOP}\non = var.on\nkeys = var.keys"))
-            .replace("count  = var.size", repetition)
-            .replace(
-                "${var.name}-files",
-                if key == "[0]" {
-                    "shop-files"
-                } else {
-                    "${each.key}-files"
-                },
-            )
-            .replace("files[0]", &format!("files{key}"))
+        let of_resource = applied(&formatdoc! {"
+            {SHOP}
+            on = var.on
+            keys = var.keys"})
+        .replace("count  = var.size", repetition)
+        .replace(
+            "${var.name}-files",
+            if key == "[0]" {
+                "shop-files"
+            } else {
+                "${each.key}-files"
+            },
+        )
+        .replace("files[0]", &format!("files{key}"))
             + &declarations.replace("a/more", "m/more");
         for text in [of_call, of_resource] {
             let text = text + &files;
@@ -391,12 +400,13 @@ fn a_variable_file_that_excludes_an_instance_is_the_cause() {
 fn a_new_key_in_a_variable_file_is_the_cause() {
     let copy = call("b", "name = each.key\nfor_each = toset(var.keys)")
         .replace(r#""gcs" { bucket = "b" }"#, r#""local" {}"#);
-    let files = r#"variable "keys" {}
-#- b/terraform.tfvars
-keys = ["web", "shop"]
-#- b/terraform.tfstate
-module.m["web"].aws_s3_bucket.files[0] arn=arn:aws:s3:::web-files .bucket=web-files
-"#;
+    let files = indoc! {r#"
+        variable "keys" {}
+        #- b/terraform.tfvars
+        keys = ["web", "shop"]
+        #- b/terraform.tfstate
+        module.m["web"].aws_s3_bucket.files[0] arn=arn:aws:s3:::web-files .bucket=web-files
+    "#};
     let title = "The next apply creates 2 buckets that stack `a` already has";
     assert_eq!(
         problems(&[&applied(SHOP), &copy, files].concat()),
@@ -406,8 +416,18 @@ module.m["web"].aws_s3_bucket.files[0] arn=arn:aws:s3:::web-files .bucket=web-fi
 
 #[test]
 fn a_call_whose_module_lacks_the_block_has_the_finding_and_its_fix() {
-    let call = "#- a/call.tf\nmodule \"m\" { source = \"../n\" }\n#- n/main.tf\nlocals {}\n";
-    let backend = "#- a/backend.tf\nterraform {\n  backend \"local\" {}\n}\n";
+    let call = indoc! {r#"
+        #- a/call.tf
+        module "m" { source = "../n" }
+        #- n/main.tf
+        locals {}
+    "#};
+    let backend = indoc! {r#"
+        #- a/backend.tf
+        terraform {
+          backend "local" {}
+        }
+    "#};
     let fixture = Fixture::new(&[SHARED, STATE, call, backend].concat());
     let snapshot = fixture.snapshot();
     let findings = CheckRunner::new(&snapshot, &Settings::default());

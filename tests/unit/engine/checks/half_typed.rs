@@ -3,27 +3,30 @@
 use gantrycd_checks as checks;
 use gantrycd_checks::Severity;
 use gantrycd_support::fixture::Fixture;
+use indoc::{formatdoc, indoc};
 
-const READER: &str = r#"
-#- b/main.tf
-data "aws_sns_topic" "t" {
-  name = "orders"
-}
-#- b/terraform.tfstate
-data.aws_sns_topic.t arn=arn:aws:sns:eu-west-1:111122223333:orders .name=orders
-"#;
+const READER: &str = indoc! {r#"
+
+    #- b/main.tf
+    data "aws_sns_topic" "t" {
+      name = "orders"
+    }
+    #- b/terraform.tfstate
+    data.aws_sns_topic.t arn=arn:aws:sns:eu-west-1:111122223333:orders .name=orders
+"#};
 
 const ROW: &str = "aws_sns_topic.t arn=arn:aws:sns:eu-west-1:111122223333:orders .name=orders";
 
-const MODULE: &str = r#"
-#- m/main.tf
-variable "name" {
-  default = "other"
-}
-resource "aws_sns_topic" "t" {
-  name = var.name
-}
-"#;
+const MODULE: &str = indoc! {r#"
+
+    #- m/main.tf
+    variable "name" {
+      default = "other"
+    }
+    resource "aws_sns_topic" "t" {
+      name = var.name
+    }
+"#};
 
 const HALF_TYPED: [&str; 8] = [
     "d",
@@ -45,31 +48,55 @@ fn has_harm(stack: &str) -> bool {
 }
 
 fn in_resource(lines: &str) -> String {
-    format!(
-        "#- a/main.tf\nresource \"aws_sns_topic\" \"t\" {{\n  {lines}\n}}\n\nlocals {{}}\n\
-         #- a/terraform.tfstate\n{ROW}\n"
-    )
+    formatdoc! {r#"
+        #- a/main.tf
+        resource "aws_sns_topic" "t" {{
+          {lines}
+        }}
+
+        locals {{}}
+        #- a/terraform.tfstate
+        {ROW}
+    "#}
 }
 
 fn in_call(lines: &str) -> String {
-    format!(
-        "{MODULE}#- a/main.tf\nmodule \"m\" {{\n  source = \"../m\"\n  {lines}\n}}\n\
-         #- a/terraform.tfstate\nmodule.m.{ROW}\n"
-    )
+    formatdoc! {r#"
+        {MODULE}#- a/main.tf
+        module "m" {{
+          source = "../m"
+          {lines}
+        }}
+        #- a/terraform.tfstate
+        module.m.{ROW}
+    "#}
 }
 
 fn in_locals(lines: &str) -> String {
-    in_resource(&format!("name = local.name\n}}\nlocals {{\n  {lines}"))
+    in_resource(&formatdoc! {"
+        name = local.name
+        }}
+        locals {{
+          {lines}"})
 }
 
 fn in_inputs(lines: &str) -> String {
-    format!(
-        "{MODULE}#- a/terragrunt.hcl\nterraform {{\n  source = \"../m\"\n}}\n\
-         inputs = {{\n  {lines}\n}}\nremote_state {{\n  backend = \"local\"\n  \
-         generate = {{ path = \"b.tf\", if_exists = \"overwrite\" }}\n  \
-         config = {{ path = \"${{get_terragrunt_dir()}}/terraform.tfstate\" }}\n}}\n\
-         #- a/terraform.tfstate\n{ROW}\n"
-    )
+    formatdoc! {r#"
+        {MODULE}#- a/terragrunt.hcl
+        terraform {{
+          source = "../m"
+        }}
+        inputs = {{
+          {lines}
+        }}
+        remote_state {{
+          backend = "local"
+          generate = {{ path = "b.tf", if_exists = "overwrite" }}
+          config = {{ path = "${{get_terragrunt_dir()}}/terraform.tfstate" }}
+        }}
+        #- a/terraform.tfstate
+        {ROW}
+    "#}
 }
 
 const FORMS: [fn(&str) -> String; 4] = [in_resource, in_call, in_locals, in_inputs];
@@ -137,16 +164,37 @@ fn a_half_typed_count_removes_no_instance() {
 #[test]
 fn a_deleted_block_stays_deleted_unless_broken_text_may_have_it() {
     for (text, is_harm) in [
-        ("locals {\n  a = \"b\n}", true),
+        (
+            indoc! {r#"
+                locals {
+                  a = "b
+                }"#},
+            true,
+        ),
         ("resource \"aws_vpc\" \"v\" {\n  tags = {\n}", true),
         ("resource \"aws_sns_topic\" \"t {\n}", false),
         (
-            "locals {\n  a = \"b resource\n  resource \"aws_sns_topic\" \"t\" {}\n}",
+            indoc! {r#"
+                locals {
+                  a = "b resource
+                  resource "aws_sns_topic" "t" {}
+                }"#},
             false,
         ),
-        ("moved {\n  from = \"\n}", false),
+        (
+            indoc! {r#"
+                moved {
+                  from = "
+                }"#},
+            false,
+        ),
     ] {
-        let stack = format!("#- a/main.tf\n{text}\n#- a/terraform.tfstate\n{ROW}\n");
+        let stack = formatdoc! {"
+            #- a/main.tf
+            {text}
+            #- a/terraform.tfstate
+            {ROW}
+        "};
         assert_eq!(has_harm(&stack), is_harm, "{stack}");
     }
 }

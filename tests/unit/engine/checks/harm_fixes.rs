@@ -9,17 +9,28 @@ use gantrycd_checks as checks;
 use gantrycd_checks::{Finding, Fix};
 use gantrycd_claims::Harm;
 use gantrycd_support::fixture::{Fixture, apply_edits};
+use indoc::{formatdoc, indoc};
 
 const ACCOUNT: &str = "eu-west-1:111122223333";
 const BUCKET: &str = "aws_s3_bucket.b arn=arn:aws:s3:::shop-files";
 
 /// The stack `b`, which also manages [`BUCKET`].
-const SHARES_BUCKET: &str = "#- b/main.tf\nresource 'aws_s3_bucket' 'b' {}\n\
-                             #- b/terraform.tfstate\naws_s3_bucket.b arn=arn:aws:s3:::shop-files\n";
+const SHARES_BUCKET: &str = indoc! {"
+    #- b/main.tf
+    resource 'aws_s3_bucket' 'b' {}
+    #- b/terraform.tfstate
+    aws_s3_bucket.b arn=arn:aws:s3:::shop-files
+"};
 
 /// The stack `a` with its rows, and further files. `'` stands for `"`.
 fn workspace(main: &str, rows: &str, others: &str) -> String {
-    let text = format!("#- a/terraform.tfstate\n{rows}\n#- a/main.tf\n{main}\n{others}\n");
+    let text = formatdoc! {"
+        #- a/terraform.tfstate
+        {rows}
+        #- a/main.tf
+        {main}
+        {others}
+    "};
     text.replace('\'', "\"").replace("ACCOUNT", ACCOUNT)
 }
 
@@ -57,10 +68,17 @@ fn fix_harm(text: &str) -> Option<String> {
 
 #[test]
 fn the_readers_of_a_deleted_output_get_no_unrelated_output() {
-    let reader = "#- b/main.tf\nterraform {\nbackend 'local' {}\n}\n\
-                  data 'terraform_remote_state' 'a' {\nbackend = 'local'\n\
-                  config = { path = '../a/terraform.tfstate' }\n}\n\
-                  output 'x' { value = data.terraform_remote_state.a.outputs.files_id }\n";
+    let reader = indoc! {"
+        #- b/main.tf
+        terraform {
+        backend 'local' {}
+        }
+        data 'terraform_remote_state' 'a' {
+        backend = 'local'
+        config = { path = '../a/terraform.tfstate' }
+        }
+        output 'x' { value = data.terraform_remote_state.a.outputs.files_id }
+    "};
     let (bucket, text) = ("arn:aws:s3:::shop-files", "text");
     for (recorded, name, value, has_fix) in [
         (bucket, "shop", "aws_s3_bucket.b.arn", true),
@@ -74,10 +92,9 @@ fn the_readers_of_a_deleted_output_get_no_unrelated_output() {
         (text, "shop_id", "'other'", false),
         (text, "files_region", "'other'", false),
     ] {
-        let main = format!(
-            "resource 'aws_s3_bucket' 'b' {{ bucket = 'shop-files' }}\noutput '{name}' {{ value = \
-             {value} }}"
-        );
+        let main = formatdoc! {"
+            resource 'aws_s3_bucket' 'b' {{ bucket = 'shop-files' }}
+            output '{name}' {{ value = {value} }}"};
         let text = workspace(
             &main,
             &format!("output.files_id='{recorded}'\n{BUCKET}"),

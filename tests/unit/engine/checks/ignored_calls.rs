@@ -2,6 +2,7 @@
 
 use gantrycd_checks as checks;
 use gantrycd_support::fixture::{Fixture, actions, check_action, hover};
+use indoc::formatdoc;
 
 const COMMENT: &str = "# gantrycd:resource-identity: ignore=true\n";
 const SOURCE: &str = "git::https://example.com/m.git?ref=v1";
@@ -9,27 +10,30 @@ const ALIAS: &str =
     "aws_kms_alias.app arn=arn:aws:kms:eu-west-1:111122223333:alias/app .name=alias/app untaggable";
 
 fn call(comment: &str, arguments: &str) -> String {
-    format!("{comment}module \"m\" {{\n  source = \"{SOURCE}\"\n{arguments}}}\n")
+    formatdoc! {r#"
+        {comment}module "m" {{
+          source = "{SOURCE}"
+        {arguments}}}
+    "#}
 }
 
 /// A stack whose module is installed under this key.
 fn stack(name: &str, main: &str, key: &str, rows: &str) -> String {
-    format!(
-        r#"
-#- {name}/main.tf
-{main}#- {name}/.terraform/modules/modules.json
-{{"Modules":[{{"Key":"{key}","Source":"{SOURCE}","Dir":".terraform/modules/m"}}]}}
-#- {name}/.terraform/modules/m/main.tf
-variable "name" {{
-  default = "alias/app"
-}}
-resource "aws_kms_alias" "app" {{
-  name = var.name
-}}
-#- {name}/terraform.tfstate
-{rows}
-"#
-    )
+    formatdoc! {r#"
+
+        #- {name}/main.tf
+        {main}#- {name}/.terraform/modules/modules.json
+        {{"Modules":[{{"Key":"{key}","Source":"{SOURCE}","Dir":".terraform/modules/m"}}]}}
+        #- {name}/.terraform/modules/m/main.tf
+        variable "name" {{
+          default = "alias/app"
+        }}
+        resource "aws_kms_alias" "app" {{
+          name = var.name
+        }}
+        #- {name}/terraform.tfstate
+        {rows}
+    "#}
 }
 
 fn plain(name: &str, comment: &str) -> String {
@@ -42,32 +46,40 @@ fn repeated(name: &str, comment: &str) -> String {
 }
 
 fn nested(name: &str, comment: &str) -> String {
-    let main = format!("module \"w\" {{\n  source = \"./w\"\n}}\n#- {name}/w/main.tf\n");
+    let main = formatdoc! {r#"
+        module "w" {{
+          source = "./w"
+        }}
+        #- {name}/w/main.tf
+    "#};
     let rows = format!("module.w.module.m.{ALIAS}");
     stack(name, &(main + &call(comment, "")), "w.m", &rows)
 }
 
 fn not_installed(name: &str, comment: &str) -> String {
     let main = call(comment, "");
-    format!("#- {name}/main.tf\n{main}#- {name}/terraform.tfstate\nmodule.m.{ALIAS}\n")
+    formatdoc! {"
+        #- {name}/main.tf
+        {main}#- {name}/terraform.tfstate
+        module.m.{ALIAS}
+    "}
 }
 
 fn unit(name: &str, comment: &str) -> String {
-    format!(
-        r#"
-#- {name}/terragrunt.hcl
-{comment}terraform {{
-  source = "{SOURCE}"
-}}
-remote_state {{
-  backend  = "local"
-  generate = {{ path = "b.tf", if_exists = "overwrite" }}
-  config   = {{ path = "${{get_terragrunt_dir()}}/terraform.tfstate" }}
-}}
-#- {name}/terraform.tfstate
-{ALIAS}
-"#
-    )
+    formatdoc! {r#"
+
+        #- {name}/terragrunt.hcl
+        {comment}terraform {{
+          source = "{SOURCE}"
+        }}
+        remote_state {{
+          backend  = "local"
+          generate = {{ path = "b.tf", if_exists = "overwrite" }}
+          config   = {{ path = "${{get_terragrunt_dir()}}/terraform.tfstate" }}
+        }}
+        #- {name}/terraform.tfstate
+        {ALIAS}
+    "#}
 }
 
 fn codes(text: &str) -> Vec<&'static str> {
@@ -122,7 +134,7 @@ fn the_fix_writes_the_comment_above_the_call() {
 
 #[test]
 fn a_comment_at_an_own_module_or_at_another_call_hides_nothing() {
-    let outer = nested("a", "").replace("module \"w\"", &format!("{COMMENT}module \"w\""));
+    let outer = nested("a", "").replace(r#"module "w""#, &format!(r#"{COMMENT}module "w""#));
     assert_eq!(
         codes(&(outer + &plain("b", ""))),
         ["duplicate-identity", "misplaced-ignore"]

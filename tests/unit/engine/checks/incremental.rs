@@ -11,124 +11,126 @@ use gantrycd_inputs::project::Workspace;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::Fixture;
 use gantrycd_support::tools::{are_slow_tests_on, full_or};
+use indoc::indoc;
 use serde_json::json;
 
 /// Eight stacks. Three share a module, two a state, and three depend on each other in a cycle. One
 /// more is in another repository.
-const STACKS: &str = r#"
-#- gantrycd.hcl
-#- .github/settings.hcl
-variables = 1
-#- new-key/main.tf
-terraform {
-  backend "s3" {
-    bucket = "shop-states"
-    key    = "live/jobs"
-  }
-}
-#- .gantrycd/state/new-key.json
-{"version": 1, "name": "new-key",
- "backend": {"address": "s3:shop-states/jobs", "digest": "d245bb001c5502fc71882563e6b15505"},
- "resources": [{"address": "aws_sqs_queue.jobs", "provider": "aws", "attributes": {}}]}
-#- a/main.tf
-module "m" {
-  source = "../m"
-}
-resource "aws_sqs_queue" "q" {}
-data "aws_vpc" "v" {}
-#- a/terraform.tfstate
-output.id
-module.m.aws_s3_bucket.b arn=arn:aws:s3:::one
-aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
-aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/a
-data.aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/b
-aws_subnet.s arn=arn:aws:ec2:eu-west-1:111122223333:subnet/subnet-0123456789abcdef0 tag:Tier=app
-#- b/main.tf
-module "m" {
-  source = "../m"
-}
-resource "aws_sqs_queue" "q" {}
-data "aws_vpc" "v" {}
-#- b/terraform.tfstate
-module.m.aws_s3_bucket.b arn=arn:aws:s3:::one
-aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:r
-aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/b
-data.aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/c
-#- c/main.tf
-data "aws_vpc" "v" {}
-resource "aws_vpc" "v" {}
-resource "aws_subnet" "s" {}
-resource "aws_s3_bucket_policy" "s" {}
-resource "google_folder_iam_member" "g" {}
-#- c/terraform.tfstate
-aws_subnet.s .vpc_id=a
-aws_s3_bucket_policy.s .bucket=one
-google_folder_iam_member.g .folder=1 .role=r .member=m
-aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/c
-data.aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/a
-aws_iam_policy.one arn=arn:aws:iam::111122223333:policy/p
-aws_iam_policy.two arn=arn:aws:iam::111122223333:policy/p
-#- d/main.tf
-terraform {
-  backend "s3" {}
-}
-module "m" {
-  source = "../m"
-}
-#- e/main.tf
-resource "aws_sqs_queue" "q" {}
-resource "aws_autoscaling_group" "g" {}
-#- e/terraform.tfstate
-aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:000000000000:q all-realm=dev
-aws_autoscaling_group.g arn=arn:aws:autoscaling:eu-west-1:000000000000:g untaggable
-#- f/terraform.tfstate
-aws_sqs_queue.f arn=arn:aws:sqs:eu-west-1:111122223333:q realm=devs
-#- search/main.tf
-data "aws_subnets" "s" { tags = { Tier = "app" } }
-data "aws_subnet" "s" { id = "subnet-0123456789abcdef0" }
-#- search/terraform.tfstate
-data.aws_subnets.s .ids[]=subnet-0123456789abcdef0 tag:Tier=app
-#- unit/main.tf
-resource "aws_vpc" "v" {}
-#- unit/terragrunt.hcl
-dependencies { paths = ["../gone"] }
-#- z/main.tf
-terraform {
-  backend "local" { path = "../b/terraform.tfstate" }
-}
-resource "aws_sqs_queue" "z" {
-  name = data.terraform_remote_state.a.outputs.id
-}
-data "terraform_remote_state" "a" {
-  backend = "local"
-  config  = { path = "../a/terraform.tfstate" }
-}
-#- github.com/acme/payments/p/main.tf
-data "aws_sqs_queue" "r" {
-  name = "r"
-}
-resource "google_folder_iam_binding" "g" {
-  folder  = "1"
-  role    = "r"
-  members = []
-}
-resource "aws_vpc" "v" {}
-resource "aws_s3_bucket_policy" "p" {}
-resource "aws_subnet" "s" {}
-#- github.com/acme/payments/p/terraform.tfstate
-aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/b
-aws_s3_bucket_policy.p .bucket=one
-aws_subnet.s .vpc_id=a
-google_folder_iam_binding.g .folder=1 .role=r
-data.aws_sqs_queue.r arn=arn:aws:sqs:eu-west-1:111122223333:r
-#- m/main.tf
-resource "aws_s3_bucket" "b" {
-  tags = local.tags
-}
-locals {
-  tags = {}
-}
-"#;
+const STACKS: &str = indoc! {r#"
+
+    #- gantrycd.hcl
+    #- .github/settings.hcl
+    variables = 1
+    #- new-key/main.tf
+    terraform {
+      backend "s3" {
+        bucket = "shop-states"
+        key    = "live/jobs"
+      }
+    }
+    #- .gantrycd/state/new-key.json
+    {"version": 1, "name": "new-key",
+     "backend": {"address": "s3:shop-states/jobs", "digest": "d245bb001c5502fc71882563e6b15505"},
+     "resources": [{"address": "aws_sqs_queue.jobs", "provider": "aws", "attributes": {}}]}
+    #- a/main.tf
+    module "m" {
+      source = "../m"
+    }
+    resource "aws_sqs_queue" "q" {}
+    data "aws_vpc" "v" {}
+    #- a/terraform.tfstate
+    output.id
+    module.m.aws_s3_bucket.b arn=arn:aws:s3:::one
+    aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
+    aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/a
+    data.aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/b
+    aws_subnet.s arn=arn:aws:ec2:eu-west-1:111122223333:subnet/subnet-0123456789abcdef0 tag:Tier=app
+    #- b/main.tf
+    module "m" {
+      source = "../m"
+    }
+    resource "aws_sqs_queue" "q" {}
+    data "aws_vpc" "v" {}
+    #- b/terraform.tfstate
+    module.m.aws_s3_bucket.b arn=arn:aws:s3:::one
+    aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:r
+    aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/b
+    data.aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/c
+    #- c/main.tf
+    data "aws_vpc" "v" {}
+    resource "aws_vpc" "v" {}
+    resource "aws_subnet" "s" {}
+    resource "aws_s3_bucket_policy" "s" {}
+    resource "google_folder_iam_member" "g" {}
+    #- c/terraform.tfstate
+    aws_subnet.s .vpc_id=a
+    aws_s3_bucket_policy.s .bucket=one
+    google_folder_iam_member.g .folder=1 .role=r .member=m
+    aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/c
+    data.aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/a
+    aws_iam_policy.one arn=arn:aws:iam::111122223333:policy/p
+    aws_iam_policy.two arn=arn:aws:iam::111122223333:policy/p
+    #- d/main.tf
+    terraform {
+      backend "s3" {}
+    }
+    module "m" {
+      source = "../m"
+    }
+    #- e/main.tf
+    resource "aws_sqs_queue" "q" {}
+    resource "aws_autoscaling_group" "g" {}
+    #- e/terraform.tfstate
+    aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:000000000000:q all-realm=dev
+    aws_autoscaling_group.g arn=arn:aws:autoscaling:eu-west-1:000000000000:g untaggable
+    #- f/terraform.tfstate
+    aws_sqs_queue.f arn=arn:aws:sqs:eu-west-1:111122223333:q realm=devs
+    #- search/main.tf
+    data "aws_subnets" "s" { tags = { Tier = "app" } }
+    data "aws_subnet" "s" { id = "subnet-0123456789abcdef0" }
+    #- search/terraform.tfstate
+    data.aws_subnets.s .ids[]=subnet-0123456789abcdef0 tag:Tier=app
+    #- unit/main.tf
+    resource "aws_vpc" "v" {}
+    #- unit/terragrunt.hcl
+    dependencies { paths = ["../gone"] }
+    #- z/main.tf
+    terraform {
+      backend "local" { path = "../b/terraform.tfstate" }
+    }
+    resource "aws_sqs_queue" "z" {
+      name = data.terraform_remote_state.a.outputs.id
+    }
+    data "terraform_remote_state" "a" {
+      backend = "local"
+      config  = { path = "../a/terraform.tfstate" }
+    }
+    #- github.com/acme/payments/p/main.tf
+    data "aws_sqs_queue" "r" {
+      name = "r"
+    }
+    resource "google_folder_iam_binding" "g" {
+      folder  = "1"
+      role    = "r"
+      members = []
+    }
+    resource "aws_vpc" "v" {}
+    resource "aws_s3_bucket_policy" "p" {}
+    resource "aws_subnet" "s" {}
+    #- github.com/acme/payments/p/terraform.tfstate
+    aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/b
+    aws_s3_bucket_policy.p .bucket=one
+    aws_subnet.s .vpc_id=a
+    google_folder_iam_binding.g .folder=1 .role=r
+    data.aws_sqs_queue.r arn=arn:aws:sqs:eu-west-1:111122223333:r
+    #- m/main.tf
+    resource "aws_s3_bucket" "b" {
+      tags = local.tags
+    }
+    locals {
+      tags = {}
+    }
+"#};
 
 /// Blocks that are written into files. Each causes a finding, alone or together with another.
 const BLOCKS: &[&str] = &[
@@ -138,64 +140,197 @@ const BLOCKS: &[&str] = &[
     "# gantrycd:resource-identity: ignore=true",
     "# gantrycd:resource-identity: ignore=yes\n# gantrycd-ls: allow duplicate-identity, bare-null, \
      typo",
-    "# gantrycd:resource-identity: ignore=true\nresource \"aws_vpc\" \"v\" {}",
-    "# gantrycd:resource-identity: ignore=true\nresource \"aws_iam_policy_attachment\" \"p\" {}",
-    "locals {\n  tags = { \"gantrycd:resource-identity-realm\" = \"not a realm\" }\n}",
-    "locals {\n  tags = { \"gantrycd:resource-identity-realm\" = null }\n}",
-    "resource \"aws_s3_bucket\" \"b\" {\n  tags = local.tags\n}",
-    "resource \"aws_sqs_queue\" \"q\" {\n  tags = {\n    \"gantrycd:resource-identity-realm\" = \
-     \"devs\"\n  }\n}",
-    "resource \"aws_sqs_queue\" \"q\" {\n  tags = { \"gantrycd:realm\" = \"x\" }\n}",
-    "resource \"aws_sqs_queue\" \"q\" {\n  tags = { \"gantrycd:resource-identity\" = null }\n}",
-    "resource \"aws_sqs_queue\" \"q\" {\n  tags = { \"gantrycd:resource-identity\" = var.secret }\n\
-     }\nvariable \"secret\" {\n  sensitive = true\n  default = \"x\"\n}",
-    "resource \"aws_sqs_queue\" \"q\" {\n  count = 2\n  tags = { \"gantrycd:resource-identity\" = \
-     \"n\" }\n}\nresource \"aws_vpc\" \"many\" {\n  count = 1e6\n}",
-    "resource \"aws_autoscaling_group\" \"g\" {\n  tags = { \"gantrycd:resource-identity\" = \"n\" \
-     }\n}",
-    "provider \"aws\" {\n  default_tags {\n    tags = { \"gantrycd:resource-identity-realm\" = \
-     \"dev\" }\n  }\n}\nresource \"aws_autoscaling_group\" \"g\" {}",
-    "provider \"aws\" {\n  default_tags {\n    tags = { \"gantrycd:resource-identity-realm\" = \
-     \"d/v\" }\n  }\n}",
-    "provider \"aws\" {\n  default_tags {\n    tags = { \"gantrycd:resource-identity\" = \"x\" \
-     }\n  }\n}",
-    "provider \"aws\" {\n  endpoints {\n    sqs = \"http://localhost:4566\"\n  }\n}",
-    "provider \"aws\" {\n  default_tags {\n    tags = { \"gantrycd:resource-identity-realm\" = \
-     \"dev\" }\n  }\n  ignore_tags {\n    key_prefixes = [\"gantrycd:\"]\n  }\n}",
-    "terraform {\n  required_providers {\n    aws = { source = \"acme/aws\" }\n  }\n}",
-    "module \"m\" {\n  source = \"../m\"\n}",
+    indoc! {r#"
+        # gantrycd:resource-identity: ignore=true
+        resource "aws_vpc" "v" {}"#},
+    indoc! {r#"
+        # gantrycd:resource-identity: ignore=true
+        resource "aws_iam_policy_attachment" "p" {}"#},
+    indoc! {r#"
+        locals {
+          tags = { "gantrycd:resource-identity-realm" = "not a realm" }
+        }"#},
+    indoc! {r#"
+        locals {
+          tags = { "gantrycd:resource-identity-realm" = null }
+        }"#},
+    indoc! {r#"
+        resource "aws_s3_bucket" "b" {
+          tags = local.tags
+        }"#},
+    indoc! {r#"
+        resource "aws_sqs_queue" "q" {
+          tags = {
+            "gantrycd:resource-identity-realm" = "devs"
+          }
+        }"#},
+    indoc! {r#"
+        resource "aws_sqs_queue" "q" {
+          tags = { "gantrycd:realm" = "x" }
+        }"#},
+    indoc! {r#"
+        resource "aws_sqs_queue" "q" {
+          tags = { "gantrycd:resource-identity" = null }
+        }"#},
+    indoc! {r#"
+        resource "aws_sqs_queue" "q" {
+          tags = { "gantrycd:resource-identity" = var.secret }
+        }
+        variable "secret" {
+          sensitive = true
+          default = "x"
+        }"#},
+    indoc! {r#"
+        resource "aws_sqs_queue" "q" {
+          count = 2
+          tags = { "gantrycd:resource-identity" = "n" }
+        }
+        resource "aws_vpc" "many" {
+          count = 1e6
+        }"#},
+    indoc! {r#"
+        resource "aws_autoscaling_group" "g" {
+          tags = { "gantrycd:resource-identity" = "n" }
+        }"#},
+    indoc! {r#"
+        provider "aws" {
+          default_tags {
+            tags = { "gantrycd:resource-identity-realm" = "dev" }
+          }
+        }
+        resource "aws_autoscaling_group" "g" {}"#},
+    indoc! {r#"
+        provider "aws" {
+          default_tags {
+            tags = { "gantrycd:resource-identity-realm" = "d/v" }
+          }
+        }"#},
+    indoc! {r#"
+        provider "aws" {
+          default_tags {
+            tags = { "gantrycd:resource-identity" = "x" }
+          }
+        }"#},
+    indoc! {r#"
+        provider "aws" {
+          endpoints {
+            sqs = "http://localhost:4566"
+          }
+        }"#},
+    indoc! {r#"
+        provider "aws" {
+          default_tags {
+            tags = { "gantrycd:resource-identity-realm" = "dev" }
+          }
+          ignore_tags {
+            key_prefixes = ["gantrycd:"]
+          }
+        }"#},
+    indoc! {r#"
+        terraform {
+          required_providers {
+            aws = { source = "acme/aws" }
+          }
+        }"#},
+    indoc! {r#"
+        module "m" {
+          source = "../m"
+        }"#},
     // new names, and objects that are destroyed or forgotten
-    "resource \"aws_s3_bucket\" \"new\" {\n  bucket = \"one\"\n}",
-    "resource \"aws_s3_bucket\" \"b\" {\n  bucket = \"two\"\n}",
-    "resource \"aws_iam_policy\" \"new\" {\n  name = \"p\"\n}",
-    "import {\n  to = aws_iam_policy.new\n  id = \"arn:aws:iam::111122223333:policy/p\"\n}",
-    "removed {\n  from = aws_sqs_queue.q\n  lifecycle {\n    destroy = false\n  }\n}",
+    indoc! {r#"
+        resource "aws_s3_bucket" "new" {
+          bucket = "one"
+        }"#},
+    indoc! {r#"
+        resource "aws_s3_bucket" "b" {
+          bucket = "two"
+        }"#},
+    indoc! {r#"
+        resource "aws_iam_policy" "new" {
+          name = "p"
+        }"#},
+    indoc! {r#"
+        import {
+          to = aws_iam_policy.new
+          id = "arn:aws:iam::111122223333:policy/p"
+        }"#},
+    indoc! {"
+        removed {
+          from = aws_sqs_queue.q
+          lifecycle {
+            destroy = false
+          }
+        }"},
     // slots, lists and parents
-    "resource \"aws_s3_bucket_policy\" \"p\" {\n  bucket = \"one\"\n}",
-    "resource \"aws_s3_bucket_policy\" \"q\" {\n  bucket = aws_s3_bucket.b.id\n}",
-    "resource \"google_folder_iam_binding\" \"g\" {\n  folder = \"1\"\n  role = \"r\"\n  members = \
-     []\n}",
+    indoc! {r#"
+        resource "aws_s3_bucket_policy" "p" {
+          bucket = "one"
+        }"#},
+    indoc! {r#"
+        resource "aws_s3_bucket_policy" "q" {
+          bucket = aws_s3_bucket.b.id
+        }"#},
+    indoc! {r#"
+        resource "google_folder_iam_binding" "g" {
+          folder = "1"
+          role = "r"
+          members = []
+        }"#},
     // an output and its reader
-    "output \"id\" {\n  value = 1\n}",
-    "data \"terraform_remote_state\" \"a\" {\n  backend = \"local\"\n  config = { path = \
-     \"../a/terraform.tfstate\" }\n}\nlocals {\n  id = data.terraform_remote_state.a.outputs.id\n}",
+    indoc! {r#"
+        output "id" {
+          value = 1
+        }"#},
+    indoc! {r#"
+        data "terraform_remote_state" "a" {
+          backend = "local"
+          config = { path = "../a/terraform.tfstate" }
+        }
+        locals {
+          id = data.terraform_remote_state.a.outputs.id
+        }"#},
     // data sources in the state and new ones
-    "data \"aws_vpc\" \"v\" {\n  arn = \"arn:aws:ec2:eu-west-1:111122223333:vpc/a\"\n}",
-    "data \"aws_vpc\" \"v\" {\n  arn = \"arn:aws:ec2:eu-west-1:111122223333:vpc/c\"\n}",
-    "data \"aws_vpc\" \"w\" {\n  arn = \"arn:aws:ec2:eu-west-1:111122223333:vpc/a\"\n}",
-    "data \"aws_vpc\" \"w\" {\n  arn = \"arn:aws:ec2:eu-west-1:111122223333:vpc/b\"\n}",
-    "data \"aws_vpc\" \"x\" {\n  count = 2\n  arn   = \
-     \"arn:aws:ec2:eu-west-1:111122223333:vpc/c\"\n}",
-    "resource \"aws_vpc\" \"v\" {\n  tags = { \"gantrycd:resource-identity-realm\" = \"dev\" }\n}\n\
-     data \"aws_vpc\" \"v\" {}",
+    indoc! {r#"
+        data "aws_vpc" "v" {
+          arn = "arn:aws:ec2:eu-west-1:111122223333:vpc/a"
+        }"#},
+    indoc! {r#"
+        data "aws_vpc" "v" {
+          arn = "arn:aws:ec2:eu-west-1:111122223333:vpc/c"
+        }"#},
+    indoc! {r#"
+        data "aws_vpc" "w" {
+          arn = "arn:aws:ec2:eu-west-1:111122223333:vpc/a"
+        }"#},
+    indoc! {r#"
+        data "aws_vpc" "w" {
+          arn = "arn:aws:ec2:eu-west-1:111122223333:vpc/b"
+        }"#},
+    indoc! {r#"
+        data "aws_vpc" "x" {
+          count = 2
+          arn   = "arn:aws:ec2:eu-west-1:111122223333:vpc/c"
+        }"#},
+    indoc! {r#"
+        resource "aws_vpc" "v" {
+          tags = { "gantrycd:resource-identity-realm" = "dev" }
+        }
+        data "aws_vpc" "v" {}"#},
 ];
 
 const SETTINGS: &[&str] = &[
     "",
-    "checks {\n  duplicate-identity = \"hint\"\n}",
-    "checks {\n  malformed-realm = \"off\"\n  lonely-realm = { exclude = [\"a/**\"] }\n}",
+    indoc! {r#"
+        checks {
+          duplicate-identity = "hint"
+        }"#},
+    indoc! {r#"
+        checks {
+          malformed-realm = "off"
+          lonely-realm = { exclude = ["a/**"] }
+        }"#},
     "chekcs {}",
-    "variables = { secret = \"y\" }",
+    r#"variables = { secret = "y" }"#,
 ];
 
 const STATES: &[&str] = &[

@@ -6,11 +6,15 @@ use gantrycd_checks::{CheckRunner, Finding, list_fixes, run};
 use gantrycd_inputs::project::Workspace;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::Fixture;
+use indoc::{formatdoc, indoc};
 
 const COUNT: usize = 70;
 
-const NOTIFICATION: &str =
-    "resource \"aws_s3_bucket_notification\" \"n\" {\n  bucket = \"uploads\"\n}\n";
+const NOTIFICATION: &str = indoc! {r#"
+    resource "aws_s3_bucket_notification" "n" {
+      bucket = "uploads"
+    }
+"#};
 const RECORDED: &str = "aws_s3_bucket_notification.n .bucket=uploads\n";
 
 /// The files of the stacks `s00`, `s01`, …, in which `NAME` stands for the stack.
@@ -19,9 +23,10 @@ fn stacks(files: &str) -> String {
 }
 
 fn notifications() -> String {
-    stacks(&format!(
-        "#- NAME/main.tf\n{NOTIFICATION}#- NAME/terraform.tfstate\n{RECORDED}"
-    ))
+    stacks(&formatdoc! {"
+        #- NAME/main.tf
+        {NOTIFICATION}#- NAME/terraform.tfstate
+        {RECORDED}"})
 }
 
 fn findings(snapshot: &Snapshot) -> Vec<Finding> {
@@ -102,10 +107,13 @@ fn each_stack_in_one_slot_names_all_others() {
 
 #[test]
 fn a_module_that_fills_one_slot_in_many_stacks_has_one_finding() {
-    let callers = stacks(&format!(
-        "#- NAME/main.tf\nmodule \"m\" {{\n  source = \"../m\"\n}}\n#- NAME/terraform.tfstate\n\
-         module.m.{RECORDED}"
-    ));
+    let callers = stacks(&formatdoc! {r#"
+        #- NAME/main.tf
+        module "m" {{
+          source = "../m"
+        }}
+        #- NAME/terraform.tfstate
+        module.m.{RECORDED}"#});
     let fixture = Fixture::new(&format!("{callers}#- m/main.tf\n{NOTIFICATION}"));
 
     let parties = Vec::from_iter(
@@ -119,7 +127,7 @@ fn a_module_that_fills_one_slot_in_many_stacks_has_one_finding() {
 #[test]
 fn a_finding_of_many_stacks_moves_with_the_text_until_the_pause() {
     let mut typing = Typing::new(&notifications());
-    let header = vec!["resource \"aws_s3_bucket_notification\" \"n\"".to_owned()];
+    let header = vec![r#"resource "aws_s3_bucket_notification" "n""#.to_owned()];
 
     assert_eq!(
         typing.edit("s03/main.tf", &format!("# ä\n{NOTIFICATION}")),
@@ -131,27 +139,27 @@ fn a_finding_of_many_stacks_moves_with_the_text_until_the_pause() {
 
 #[test]
 fn the_fix_for_all_readers_is_listed_at_the_owner_and_the_first_reader() {
-    let readers = stacks(
-        r#"#- NAME/main.tf
-terraform {
-  backend "local" {}
-}
-data "terraform_remote_state" "net" {
-  backend = "local"
-  config  = { path = "../net/terraform.tfstate" }
-}
-output "vpc" {
-  value = data.terraform_remote_state.net.outputs.vpc_id
-}
-"#,
-    );
-    let owner = r#"#- net/main.tf
-output "main_vpc_id" {
-  value = "x"
-}
-#- net/terraform.tfstate
-{"version": 4, "serial": 1, "lineage": "n", "outputs": {"vpc_id": {"value": "x", "type": "string"}}, "resources": []}
-"#;
+    let readers = stacks(indoc! {r#"
+        #- NAME/main.tf
+        terraform {
+          backend "local" {}
+        }
+        data "terraform_remote_state" "net" {
+          backend = "local"
+          config  = { path = "../net/terraform.tfstate" }
+        }
+        output "vpc" {
+          value = data.terraform_remote_state.net.outputs.vpc_id
+        }
+    "#});
+    let owner = indoc! {r#"
+        #- net/main.tf
+        output "main_vpc_id" {
+          value = "x"
+        }
+        #- net/terraform.tfstate
+        {"version": 4, "serial": 1, "lineage": "n", "outputs": {"vpc_id": {"value": "x", "type": "string"}}, "resources": []}
+    "#};
     let fixture = Fixture::new(&(readers + owner));
     let snapshot = fixture.snapshot();
     let found = findings(&snapshot);
@@ -167,13 +175,14 @@ output "main_vpc_id" {
     assert_eq!(found[COUNT].fixes(&snapshot)[0].edits.len(), COUNT);
 }
 
-const REALM_FROM: &str = r#"terraform {
-  backend "local" {}
-}
-resource "aws_sqs_queue" "q" {
-  tags = { "gantrycd:resource-identity-realm" = VALUE }
-}
-"#;
+const REALM_FROM: &str = indoc! {r#"
+    terraform {
+      backend "local" {}
+    }
+    resource "aws_sqs_queue" "q" {
+      tags = { "gantrycd:resource-identity-realm" = VALUE }
+    }
+"#};
 
 #[test]
 fn a_large_data_file_has_its_own_locations_and_its_current_text() {
@@ -182,14 +191,14 @@ fn a_large_data_file_has_its_own_locations_and_its_current_text() {
     let reader = |file: &str| {
         REALM_FROM.replace(
             "VALUE",
-            &format!("yamldecode(file(\"../{file}\")).NAME.realm"),
+            &format!(r#"yamldecode(file("../{file}")).NAME.realm"#),
         )
     };
-    let readers = stacks(&format!(
-        "#- NAME/main.tf\n{}#- NAME-copy/main.tf\n{}",
-        reader("a.yaml"),
-        reader("b.yaml")
-    ));
+    let readers = stacks(&formatdoc! {"
+        #- NAME/main.tf
+        {}#- NAME-copy/main.tf
+        {}", reader("a.yaml"),
+    reader("b.yaml")});
     let fixture = Fixture::new(&format!("{readers}#- a.yaml\n{table}#- b.yaml\n{table}"));
     let paths = || {
         Vec::from_iter(
@@ -206,26 +215,30 @@ fn a_large_data_file_has_its_own_locations_and_its_current_text() {
 
 #[test]
 fn an_edited_variable_file_reaches_each_stack_that_may_get_it() {
-    let stack = r#"terraform {
-  backend "s3" {
-    bucket = "states"
-    key    = "NAME"
-  }
-}
-variable "name" {
-  default = "files"
-}
-resource "aws_s3_bucket" "b" {
-  bucket = var.name
-}
-provider "aws" {
-  region = "eu-west-1"
-}
-"#;
+    let stack = indoc! {r#"
+        terraform {
+          backend "s3" {
+            bucket = "states"
+            key    = "NAME"
+          }
+        }
+        variable "name" {
+          default = "files"
+        }
+        resource "aws_s3_bucket" "b" {
+          bucket = var.name
+        }
+        provider "aws" {
+          region = "eu-west-1"
+        }
+    "#};
     let [a, b] = ["a", "b"].map(|name| stack.replace("NAME", name));
-    let mut typing = Typing::new(&format!(
-        "#- a/main.tf\n{a}#- a/terraform.tfvars\n#- b/main.tf\n{b}#- values/prod.tfvars\n"
-    ));
+    let mut typing = Typing::new(&formatdoc! {"
+        #- a/main.tf
+        {a}#- a/terraform.tfvars
+        #- b/main.tf
+        {b}#- values/prod.tfvars
+    "});
 
     for (file, text, duplicates) in [
         ("a/terraform.tfvars", "name = \"own\"\n", 0),
@@ -246,11 +259,12 @@ fn unpacked_rows(snapshot: &Snapshot) -> Vec<(&str, usize)> {
 
 #[test]
 fn only_rows_that_meet_another_stack_or_are_edited_stay_unpacked() {
-    const CODE: &str = r#"
-resource "aws_sqs_queue" "own" { count = 19 }
-resource "aws_sqs_queue" "shared" {}
-module "m" { source = "../m" }
-"#;
+    const CODE: &str = indoc! {r#"
+
+        resource "aws_sqs_queue" "own" { count = 19 }
+        resource "aws_sqs_queue" "shared" {}
+        module "m" { source = "../m" }
+    "#};
     const ARN: &str = "arn=arn:aws:sqs:eu-west-1:111122223333:NAME";
     let own = (0..19).map(|index| format!("aws_sqs_queue.own[{index}] {ARN}-{index}\n"));
     let rows = String::from_iter(own) + &format!("aws_sqs_queue.shared {ARN}-shared\n");
@@ -279,14 +293,22 @@ const TOPIC: &str = "arn:aws:sns:eu-west-1:111122223333:";
 
 /// Each stack destroys a topic.
 fn lost_topics() -> String {
-    stacks(&format!(
-        "#- NAME/main.tf\nlocals {{}}\n#- NAME/terraform.tfstate\naws_sns_topic.t arn={TOPIC}NAME\n"
-    ))
+    stacks(&formatdoc! {"
+        #- NAME/main.tf
+        locals {{}}
+        #- NAME/terraform.tfstate
+        aws_sns_topic.t arn={TOPIC}NAME
+    "})
 }
 
 #[test]
 fn one_of_many_lost_ids_is_found_in_an_edited_argument() {
-    let user = "#- user/main.tf\nlocals {}\n#- user/terraform.tfstate\naws_x.old untaggable\n";
+    let user = indoc! {"
+        #- user/main.tf
+        locals {}
+        #- user/terraform.tfstate
+        aws_x.old untaggable
+    "};
     let mut typing = Typing::new(&(lost_topics() + user));
     for (name, count) in [("s4", 0), ("s42", 1), ("s43", 1), ("s431", 0)] {
         let text = format!(r#"resource "aws_x" "n" {{ topic_arn = "{TOPIC}{name}" }}"#);
@@ -299,20 +321,18 @@ fn an_alias_among_many_losses_is_found_in_an_edited_reader() {
     const KMS: &str = "arn:aws:kms:eu-west-1:111122223333";
     const READER: &str = r#"data "aws_kms_key" "k" { key_id = "alias/app" }"#;
     let key = format!("arn={KMS}:key/1234abcd-12ab-34cd-56ef-1234567890ab");
-    let mut typing = Typing::new(&format!(
-        r#"{}
-#- owner/main.tf
-resource "aws_kms_key" "k" {{}}
-#- owner/terraform.tfstate
-aws_kms_key.k {key}
-aws_kms_alias.a arn={KMS}:alias/app .name=alias/app
-#- reader/main.tf
-{READER}
-#- reader/terraform.tfstate
-data.aws_kms_key.k {key} .key_id=alias/app
-"#,
-        lost_topics()
-    ));
+    let mut typing = Typing::new(&formatdoc! {r#"
+        {}
+        #- owner/main.tf
+        resource "aws_kms_key" "k" {{}}
+        #- owner/terraform.tfstate
+        aws_kms_key.k {key}
+        aws_kms_alias.a arn={KMS}:alias/app .name=alias/app
+        #- reader/main.tf
+        {READER}
+        #- reader/terraform.tfstate
+        data.aws_kms_key.k {key} .key_id=alias/app
+    "#, lost_topics()});
     for (text, count) in [("locals {}", 0), (READER, 1)] {
         assert_eq!(typing.edit("reader/main.tf", text).1, count, "{text}");
     }
@@ -320,8 +340,12 @@ data.aws_kms_key.k {key} .key_id=alias/app
 
 #[test]
 fn a_toolchain_that_a_temporary_copy_has_read_is_watched() {
-    let fixture =
-        Fixture::new("#- a/main.tf\nlocals {}\n#- a/terraform.tfstate\naws_x.x untaggable\n");
+    let fixture = Fixture::new(indoc! {"
+        #- a/main.tf
+        locals {}
+        #- a/terraform.tfstate
+        aws_x.x untaggable
+    "});
     let snapshot = fixture.snapshot();
     assert_eq!(snapshot.stacks.plan_at(0).temporary().tool(), None);
     std::fs::write(fixture.path("a/.terraform-version"), "1.5.0").unwrap();

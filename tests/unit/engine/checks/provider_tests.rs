@@ -8,6 +8,7 @@ use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::{
     Fixture, actions, check, check_action, check_no_action, completions, hover,
 };
+use indoc::{formatdoc, indoc};
 
 const SUBSCRIPTION: &str = "/subscriptions/11111111-2222-3333-4444-555555555555";
 const TOPIC: &str = "google_pubsub_topic.t .id=projects/acme-prod/topics/t";
@@ -17,78 +18,78 @@ const POLICY: &str =
 
 #[test]
 fn mistakes_in_labels() {
-    check(
-        r#"
-#- main.tf
-provider "google-beta" {
-  default_labels = {
-    gantrycd_resource-identity = "all"
-                                  ^^^ identity-in-default-tags: in `default_labels` applies to every resource: an ID must be unique, so resources that inherit it aren't checked for duplicates. Help: set the ID in the `labels` of a single resource instead.
-  }
-}
-resource "google_pubsub_topic" "a" {
-  labels = {
-    gantrycd_resource-identity       = null
-                                       ^^^^ bare-null: Terraform ignores this label: `gantrycd_resource-identity` is null.
-    gantrycd_resource-identity-realm = "a.b"
-                                        ^^^ malformed-realm: a label value cannot contain `.`. Note: the apply would fail. Help: give the label a value that contains only `a-z`, `0-9`, `_` and `-`.
-  }
-}
-resource "google_container_cluster" "b" {
-  resource_labels = {
-    "gantrycd:resource-identity"     = "b"
-    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: Unknown gantrycd label "gantrycd:resource-identity": the apply would fail, because a key cannot contain `:`. Help: did you mean `gantrycd_resource-identity`?
-    gantrycd_resource-identity-realm = sensitive("b")
-                                       ^^^^^^^^^^^^^^ sensitive-declaration: a sensitive realm
-  }
-}
-resource "google_monitoring_notification_channel" "c" {
-  labels = { gantrycd_resource-identity = "null" }
-             ^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: has no labels that gantrycd can read
-}
-resource "google_pubsub_topic" "d" {
-  labels = { gantrycd_resource-identity = "d" }
-             ^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags: remove the label from `ignore_changes`.
-  lifecycle {
-    ignore_changes = [labels]
-  }
-}
-resource "google_pubsub_topic" "none" {
-  count  = 0
-  labels = { gantrycd_resource-identity-realm = "Blue" }
-                                                 ^^^^ malformed-realm: cannot contain `B`
-}
-#- terraform.tfstate
-google_pubsub_topic.d .id=projects/acme-prod/topics/d
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf
+        provider "google-beta" {
+          default_labels = {
+            gantrycd_resource-identity = "all"
+                                          ^^^ identity-in-default-tags: in `default_labels` applies to every resource: an ID must be unique, so resources that inherit it aren't checked for duplicates. Help: set the ID in the `labels` of a single resource instead.
+          }
+        }
+        resource "google_pubsub_topic" "a" {
+          labels = {
+            gantrycd_resource-identity       = null
+                                               ^^^^ bare-null: Terraform ignores this label: `gantrycd_resource-identity` is null.
+            gantrycd_resource-identity-realm = "a.b"
+                                                ^^^ malformed-realm: a label value cannot contain `.`. Note: the apply would fail. Help: give the label a value that contains only `a-z`, `0-9`, `_` and `-`.
+          }
+        }
+        resource "google_container_cluster" "b" {
+          resource_labels = {
+            "gantrycd:resource-identity"     = "b"
+            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: Unknown gantrycd label "gantrycd:resource-identity": the apply would fail, because a key cannot contain `:`. Help: did you mean `gantrycd_resource-identity`?
+            gantrycd_resource-identity-realm = sensitive("b")
+                                               ^^^^^^^^^^^^^^ sensitive-declaration: a sensitive realm
+          }
+        }
+        resource "google_monitoring_notification_channel" "c" {
+          labels = { gantrycd_resource-identity = "null" }
+                     ^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: has no labels that gantrycd can read
+        }
+        resource "google_pubsub_topic" "d" {
+          labels = { gantrycd_resource-identity = "d" }
+                     ^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags: remove the label from `ignore_changes`.
+          lifecycle {
+            ignore_changes = [labels]
+          }
+        }
+        resource "google_pubsub_topic" "none" {
+          count  = 0
+          labels = { gantrycd_resource-identity-realm = "Blue" }
+                                                         ^^^^ malformed-realm: cannot contain `B`
+        }
+        #- terraform.tfstate
+        google_pubsub_topic.d .id=projects/acme-prod/topics/d
+    "#});
 }
 
 #[test]
 fn default_labels() {
-    let provider = "provider \"google\" {\n  default_labels = { gantrycd_resource-identity-realm = \
-                    \"blue\" }\n}";
-    let text = format!(
-        r#"
-#- a/main.tf
-{provider}
-resource "google_pubsub_topic" $0"t" {{}}
-resource "google_compute_network" "n" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: The realm `blue` in `default_labels` doesn't apply to `google_compute_network.n`: `google_compute_network` doesn't support labels
-#- a/terraform.tfstate
-{TOPIC} all-realm=blue
-google_compute_network.n .id=projects/acme-prod/global/networks/n untaggable
-#- b/main.tf
-{provider}
-#- c/main.tf
-provider "google" {{
-  default_labels = {{
-    gantrycd_resource-identity-realm = "bleu"
-                                        ^^^^ lonely-realm
-  }}
-}}
-"#
-    );
+    let provider = indoc! {r#"
+        provider "google" {
+          default_labels = { gantrycd_resource-identity-realm = "blue" }
+        }"#};
+    let text = formatdoc! {r#"
+
+        #- a/main.tf
+        {provider}
+        resource "google_pubsub_topic" $0"t" {{}}
+        resource "google_compute_network" "n" {{}}
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: The realm `blue` in `default_labels` doesn't apply to `google_compute_network.n`: `google_compute_network` doesn't support labels
+        #- a/terraform.tfstate
+        {TOPIC} all-realm=blue
+        google_compute_network.n .id=projects/acme-prod/global/networks/n untaggable
+        #- b/main.tf
+        {provider}
+        #- c/main.tf
+        provider "google" {{
+          default_labels = {{
+            gantrycd_resource-identity-realm = "bleu"
+                                                ^^^^ lonely-realm
+          }}
+        }}
+    "#};
     check(&text);
     let hover = hover(&text).unwrap();
     assert!(
@@ -104,28 +105,27 @@ fn labels_after_the_next_apply() {
         ("labels", "old", &["ignored-tags"][..]),
         ("effective_labels", "old", &["ignored-tags"]),
         (
-            "effective_labels[\"gantrycd_resource-identity-realm\"]",
+            r#"effective_labels["gantrycd_resource-identity-realm"]"#,
             "old",
             &["ignored-tags"],
         ),
         ("terraform_labels", "new", &[]),
     ] {
-        let text = format!(
-            r#"
-#- main.tf
-provider "google" {{
-  default_labels = {{ gantrycd_resource-identity = "" }}
-}}
-resource "google_pubsub_topic" "t" {{
-  labels = {{ gantrycd_resource-identity-realm = "new" }}
-  lifecycle {{
-    ignore_changes = [{ignored}]
-  }}
-}}
-#- terraform.tfstate
-{TOPIC} realm=old
-"#
-        );
+        let text = formatdoc! {r#"
+
+            #- main.tf
+            provider "google" {{
+              default_labels = {{ gantrycd_resource-identity = "" }}
+            }}
+            resource "google_pubsub_topic" "t" {{
+              labels = {{ gantrycd_resource-identity-realm = "new" }}
+              lifecycle {{
+                ignore_changes = [{ignored}]
+              }}
+            }}
+            #- terraform.tfstate
+            {TOPIC} realm=old
+        "#};
         let snapshot = Fixture::new(&text).snapshot();
         let planned = snapshot.stacks.plan_at(0).rows[0].planned_claim().unwrap();
         assert_eq!(planned.realm.as_ref().unwrap().as_str(), realm, "{ignored}");
@@ -140,55 +140,53 @@ resource "google_pubsub_topic" "t" {{
 
 #[test]
 fn mistakes_in_tags_of_azure() {
-    check(
-        r#"
-#- main.tf
-resource "azurerm_resource_group" "a" {
-  tags = {
-    "GantryCD:Resource-Identity"     = "a"
-    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: Help: did you mean `gantrycd:resource-identity`?
-    gantrycd_resource-identity-realm = "a"
-    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: Help: did you mean `gantrycd:resource-identity-realm`?
-  }
-}
-resource "azurerm_subnet" "b" {
-  tags = { "gantrycd:resource-identity" = "null" }
-           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: doesn't support tags
-}
-resource "azurerm_resource_group" "c" {
-  tags = { "gantrycd:resource-identity-realm" = "Blue.1" }
-           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags
-  lifecycle {
-    ignore_changes = [tags]
-  }
-}
-resource "azurerm_resource_group" "d" {
-  tags = { "gantrycd:resource-identity-realm" = "a/b" }
-                                                 ^^^ malformed-realm
-}
-#- terraform.tfstate
-azurerm_resource_group.c
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf
+        resource "azurerm_resource_group" "a" {
+          tags = {
+            "GantryCD:Resource-Identity"     = "a"
+            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: Help: did you mean `gantrycd:resource-identity`?
+            gantrycd_resource-identity-realm = "a"
+            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: Help: did you mean `gantrycd:resource-identity-realm`?
+          }
+        }
+        resource "azurerm_subnet" "b" {
+          tags = { "gantrycd:resource-identity" = "null" }
+                   ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: doesn't support tags
+        }
+        resource "azurerm_resource_group" "c" {
+          tags = { "gantrycd:resource-identity-realm" = "Blue.1" }
+                   ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags
+          lifecycle {
+            ignore_changes = [tags]
+          }
+        }
+        resource "azurerm_resource_group" "d" {
+          tags = { "gantrycd:resource-identity-realm" = "a/b" }
+                                                         ^^^ malformed-realm
+        }
+        #- terraform.tfstate
+        azurerm_resource_group.c
+    "#});
 }
 
 #[test]
 fn an_entry_for_two_providers_needs_the_spelling_of_one() {
     let text = |key: &str| {
-        format!(
-            r#"
-#- main.tf
-locals {{
-  shared = {{ "$0{key}" = "blue" }}
-}}
-resource "aws_sqs_queue" "q" {{
-  tags = local.shared
-}}
-resource "google_pubsub_topic" "t" {{
-  labels = local.shared
-}}
-"#
-        )
+        formatdoc! {r#"
+
+            #- main.tf
+            locals {{
+              shared = {{ "$0{key}" = "blue" }}
+            }}
+            resource "aws_sqs_queue" "q" {{
+              tags = local.shared
+            }}
+            resource "google_pubsub_topic" "t" {{
+              labels = local.shared
+            }}
+        "#}
     };
     check(&text("gantrycd_resource-identity-realm"));
     check_no_action(&text("gantrycd_resource-identity-relam"));
@@ -196,7 +194,13 @@ resource "google_pubsub_topic" "t" {{
 }
 
 fn topic_with_label(entry: &str) -> String {
-    format!("resource \"google_pubsub_topic\" \"t\" {{\n  labels = {{\n    {entry}\n  }}\n}}\n")
+    formatdoc! {r#"
+        resource "google_pubsub_topic" "t" {{
+          labels = {{
+            {entry}
+          }}
+        }}
+    "#}
 }
 
 #[test]
@@ -219,21 +223,31 @@ fn fixes_write_labels() {
         );
     }
     let provider = "provider \"google\" {\n  pubsub_custom_endpoint = \"http://localhost:8085/v1/";
-    let duplicate = format!(
-        "#- Live.A/main.tf\nresource $0\"google_pubsub_topic\" \"t\" {{}}\n#- \
-         Live.A/terraform.tfstate\n{TOPIC}\n#- Live.A/provider.tf\n{provider}\"\n}}\n#- \
-         b/terraform.tfstate\n{TOPIC} provider=registry.opentofu.org/hashicorp/google-beta\n"
-    );
+    let duplicate = formatdoc! {r#"
+        #- Live.A/main.tf
+        resource $0"google_pubsub_topic" "t" {{}}
+        #- Live.A/terraform.tfstate
+        {TOPIC}
+        #- Live.A/provider.tf
+        {provider}"
+        }}
+        #- b/terraform.tfstate
+        {TOPIC} provider=registry.opentofu.org/hashicorp/google-beta
+    "#};
     check_action(&duplicate, "Set the realm", &fixed);
     assert!(actions(&duplicate).contains(&"Opt out google_pubsub_topic.t with a label".to_owned()));
 
     check_action(
         &format!("#- alice/main.tf\n{provider}$0\"\n}}\n"),
         "Set the realm",
-        &format!(
-            "{provider}\"\n\n  default_labels = {{\n    \"gantrycd_resource-identity-realm\" = \
-             \"alice\"\n  }}\n}}\n"
-        ),
+        &formatdoc! {r#"
+            {provider}"
+
+              default_labels = {{
+                "gantrycd_resource-identity-realm" = "alice"
+              }}
+            }}
+        "#},
     );
 }
 
@@ -241,9 +255,12 @@ fn fixes_write_labels() {
 fn completion_has_the_spelling_and_the_realms_of_the_provider() {
     let names = |block: &str| -> Vec<_> {
         let state = "aws_vpc.a id=a realm=blue\naws_vpc.b id=b realm=Green";
-        let found = completions(&format!(
-            "#- a/main.tf\n{block}\n#- b/terraform.tfstate\n{state}\n"
-        ));
+        let found = completions(&formatdoc! {"
+            #- a/main.tf
+            {block}
+            #- b/terraform.tfstate
+            {state}
+        "});
         found.into_iter().map(|(name, _)| name).collect()
     };
     let labels = [
@@ -252,22 +269,32 @@ fn completion_has_the_spelling_and_the_realms_of_the_provider() {
     ];
     assert_eq!(names(&topic_with_label("gan$0")), labels);
     assert_eq!(
-        names("provider \"google\" {\n  default_labels = { $0 }\n}"),
+        names(indoc! {r#"
+            provider "google" {
+              default_labels = { $0 }
+            }"#}),
         labels
     );
     assert_eq!(
-        names("resource \"azurerm_resource_group\" \"g\" {\n  tags = { $0 }\n}"),
+        names(indoc! {r#"
+            resource "azurerm_resource_group" "g" {
+              tags = { $0 }
+            }"#}),
         labels.map(|it| it.replace('_', ":"))
     );
     assert_eq!(
         names(&topic_with_label(
-            "gantrycd_resource-identity-realm = \"$0\""
+            r#"gantrycd_resource-identity-realm = "$0""#
         )),
         ["blue"]
     );
     assert!(names(&topic_with_label("\"gantrycd:$0\"")).is_empty());
     assert!(
-        names("resource \"google_cloud_identity_group\" \"g\" {\n  labels = { $0 }\n}").is_empty()
+        names(indoc! {r#"
+            resource "google_cloud_identity_group" "g" {
+              labels = { $0 }
+            }"#})
+        .is_empty()
     );
 }
 
@@ -297,10 +324,15 @@ fn imports_claim_only_complete_ids() {
         ),
     ] {
         let (address, _) = row.split_once(' ').unwrap();
-        let text = format!(
-            "#- a/main.tf\nimport {{\n  to = {address}\n  {argument}\n}}\n#- b/terraform.tfstate\n\
-             {row}\n"
-        );
+        let text = formatdoc! {"
+            #- a/main.tf
+            import {{
+              to = {address}
+              {argument}
+            }}
+            #- b/terraform.tfstate
+            {row}
+        "};
         assert_eq!(
             Fixture::new(&text).snapshot().duplicate_count(),
             duplicates,
@@ -332,11 +364,14 @@ fn messages_after_edits<const N: usize>(
 
 #[test]
 fn the_workspace_file_turns_a_provider_off() {
-    let text = format!(
-        "#- gantrycd.hcl\n#- a/main.tf\n{}#- a/terraform.tfstate\n{TOPIC} id=t\n#- \
-         b/terraform.tfstate\n{TOPIC} id=t\n",
-        topic_with_label("gantrycd_resource-identity = \"t\"")
-    );
+    let text = formatdoc! {"
+        #- gantrycd.hcl
+        #- a/main.tf
+        {}#- a/terraform.tfstate
+        {TOPIC} id=t
+        #- b/terraform.tfstate
+        {TOPIC} id=t
+    ", topic_with_label(r#"gantrycd_resource-identity = "t""#)};
     let [off, other, wrong_value, wrong_key] = messages_after_edits(
         &text,
         "gantrycd.hcl",
@@ -361,10 +396,15 @@ fn the_workspace_file_turns_a_provider_off() {
 #[test]
 fn the_finding_of_an_object_lists_the_settings_of_the_same_stacks() {
     let rows = [BUCKET, POLICY, &POLICY.replace("policy", "versioning")].join("\n");
-    let text = format!(
-        "#- a/terraform.tfstate\n{rows}\n#- b/terraform.tfstate\n{rows}\n#- c/main.tf\n#- \
-         c/terraform.tfstate\n{POLICY}\n"
-    );
+    let text = formatdoc! {"
+        #- a/terraform.tfstate
+        {rows}
+        #- b/terraform.tfstate
+        {rows}
+        #- c/main.tf
+        #- c/terraform.tfstate
+        {POLICY}
+    "};
     let policy = "resource \"aws_s3_bucket_policy\" \"p\" {}\n";
     let ignored = format!("# gantrycd:resource-identity: ignore=true\n{policy}");
     let [two_stacks, three_stacks] = messages_after_edits(&text, "c/main.tf", [&ignored, policy]);
@@ -380,27 +420,29 @@ fn the_finding_of_an_object_lists_the_settings_of_the_same_stacks() {
 
 #[test]
 fn a_setting_that_the_next_apply_destroys_has_its_own_finding() {
-    check(&format!(
-        r#"
-#- a/main.tf
-resource "aws_s3_bucket" "b" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: they overwrite
-resource "aws_s3_bucket_policy" "p" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ error duplicate-identity
-#- a/terraform.tfstate
-{BUCKET}
-{POLICY} tainted
-#- b/terraform.tfstate
-{BUCKET}
-{POLICY}
-"#
-    ));
+    check(&formatdoc! {r#"
+
+        #- a/main.tf
+        resource "aws_s3_bucket" "b" {{}}
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: they overwrite
+        resource "aws_s3_bucket_policy" "p" {{}}
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ error duplicate-identity
+        #- a/terraform.tfstate
+        {BUCKET}
+        {POLICY} tainted
+        #- b/terraform.tfstate
+        {BUCKET}
+        {POLICY}
+    "#});
 }
 
 #[test]
 fn an_ignore_comment_is_needed_before_the_terraform_identity_is_recorded() {
-    check(
-        "#- main.tf\n# gantrycd:resource-identity: ignore=true\nresource \"aws_route\" \"r\" {}\n\
-         #- terraform.tfstate\naws_route.r untaggable\n",
-    );
+    check(indoc! {r#"
+        #- main.tf
+        # gantrycd:resource-identity: ignore=true
+        resource "aws_route" "r" {}
+        #- terraform.tfstate
+        aws_route.r untaggable
+    "#});
 }

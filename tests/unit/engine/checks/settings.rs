@@ -2,27 +2,27 @@ use gantrycd_base::text::Source;
 use gantrycd_checks::{CHECK_CODES, Severity};
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::{Fixture, check, check_with};
+use indoc::{formatdoc, indoc};
 use serde_json::json;
 
 /// Two stacks that manage one bucket, with these settings.
 fn duplicate(settings: &str, marks: [&str; 2]) -> String {
     let [a, b] = marks;
-    format!(
-        r#"
-#- gantrycd.hcl
-{settings}
-#- live/a/main.tf
-resource "aws_s3_bucket" "b" {{}}
-{a}
-#- live/a/terraform.tfstate
-aws_s3_bucket.b arn=arn:aws:s3:::x
-#- sandbox/deep/b/main.tf
-resource "aws_s3_bucket" "b" {{}}
-{b}
-#- sandbox/deep/b/terraform.tfstate
-aws_s3_bucket.b arn=arn:aws:s3:::x
-"#
-    )
+    formatdoc! {r#"
+
+        #- gantrycd.hcl
+        {settings}
+        #- live/a/main.tf
+        resource "aws_s3_bucket" "b" {{}}
+        {a}
+        #- live/a/terraform.tfstate
+        aws_s3_bucket.b arn=arn:aws:s3:::x
+        #- sandbox/deep/b/main.tf
+        resource "aws_s3_bucket" "b" {{}}
+        {b}
+        #- sandbox/deep/b/terraform.tfstate
+        aws_s3_bucket.b arn=arn:aws:s3:::x
+    "#}
 }
 
 const ERROR: &str = "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ error duplicate-identity";
@@ -32,18 +32,26 @@ const HINT: &str = "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ hint duplicate-identity";
 #[test]
 fn a_half_typed_code_changes_no_check() {
     let read = |checks: &str| {
-        let fixture = Fixture::new(&format!("#- gantrycd.hcl\nchecks {{\n  {checks}\n}}\n"));
+        let fixture = Fixture::new(&formatdoc! {"
+            #- gantrycd.hcl
+            checks {{
+              {checks}
+            }}
+        "});
         fixture.snapshot().settings().clone()
     };
     let is_same = |checks| read("").has_same_checks(&read(checks), CHECK_CODES);
-    assert!(is_same("bare-nul = \"off\""));
-    assert!(!is_same("bare-null = \"off\""));
+    assert!(is_same(r#"bare-nul = "off""#));
+    assert!(!is_same(r#"bare-null = "off""#));
 }
 
 #[test]
 fn a_severity_replaces_the_default() {
     let check_set = |value: &str, mark: &str| {
-        let settings = format!("checks {{\n  duplicate-identity = {value}\n}}");
+        let settings = formatdoc! {"
+            checks {{
+              duplicate-identity = {value}
+            }}"};
         check(&duplicate(&settings, [mark, mark]));
     };
     check(&duplicate("", [ERROR, ERROR]));
@@ -52,22 +60,25 @@ fn a_severity_replaces_the_default() {
     check_set("\"warning\"", WARNING);
     check_set("\"error\"", ERROR);
     check_set("\"off\"", "");
-    check_set("{ severity = \"off\" }", "");
-    check_set("{ \"severity\" = \"warning\", exclude = [] }", WARNING);
+    check_set(r#"{ severity = "off" }"#, "");
+    check_set(r#"{ "severity" = "warning", exclude = [] }"#, WARNING);
     check_set("null", ERROR);
 }
 
 #[test]
 fn excluded_files_have_no_findings_but_take_part_in_duplicates() {
     let check_exclude = |globs: &str, marks: [&str; 2]| {
-        let settings = format!("checks {{\n  duplicate-identity = {{ exclude = [{globs}] }}\n}}");
+        let settings = formatdoc! {"
+            checks {{
+              duplicate-identity = {{ exclude = [{globs}] }}
+            }}"};
         check(&duplicate(&settings, marks));
     };
     check_exclude("\"sandbox/**\"", [ERROR, ""]);
     check_exclude("\"**/b/*.tf\"", [ERROR, ""]);
     check_exclude("\"**/main.tf\"", ["", ""]);
     check_exclude("\"sandbox/deep/b/main.tf\"", [ERROR, ""]);
-    check_exclude("\"nowhere/**\", \"{live,test}/**\"", ["", ERROR]);
+    check_exclude(r#""nowhere/**", "{live,test}/**""#, ["", ERROR]);
     // `*` stays within one directory, and a glob for a directory does not match its files
     check_exclude("\"sandbox/*\"", [ERROR, ERROR]);
     check_exclude("\"sandbox\"", [ERROR, ERROR]);
@@ -78,20 +89,21 @@ fn excluded_files_have_no_findings_but_take_part_in_duplicates() {
 #[test]
 fn settings_beside_a_mistake_apply() {
     check(&duplicate(
-        r#"nothing {}
-^^^^^^^ workspace-file
-checks {
-  everything         = "off"
-  ^^^^^^^^^^ workspace-file
-  duplicate-identity = { severity = "hint", exclude = ["[", "sandbox/**"], level = 1 }
-                                                        ^ workspace-file
-                                                                           ^^^^^ workspace-file
-}
-checks {
-  duplicate-identity = "off"
-  syntax             = )
-                       ^ workspace-file: A value is missing here. Note: this block is ignored.
-}"#,
+        indoc! {r#"
+            nothing {}
+            ^^^^^^^ workspace-file
+            checks {
+              everything         = "off"
+              ^^^^^^^^^^ workspace-file
+              duplicate-identity = { severity = "hint", exclude = ["[", "sandbox/**"], level = 1 }
+                                                                    ^ workspace-file
+                                                                                       ^^^^^ workspace-file
+            }
+            checks {
+              duplicate-identity = "off"
+              syntax             = )
+                                   ^ workspace-file: A value is missing here. Note: this block is ignored.
+            }"#},
         [HINT, ""],
     ));
 }
@@ -99,27 +111,29 @@ checks {
 #[test]
 fn the_last_of_two_values_applies() {
     check(&duplicate(
-        r#"checks {
-  duplicate-identity = { severity = "hint", exclude = ["sandbox/**"] }
-}
-checks {
-^^^^^^ workspace-file: `checks` appears twice in this file. Note: if both blocks set the same key, the last one wins.
-  duplicate-identity = "warning"
-}
-checks {
-  duplicate-identity = "off"
-  duplicate-identity = "hint"
-  ^^^^^^^^^^^^^^^^^^ workspace-file: This argument is already set. Note: this block is ignored.
-}"#,
+        indoc! {r#"
+            checks {
+              duplicate-identity = { severity = "hint", exclude = ["sandbox/**"] }
+            }
+            checks {
+            ^^^^^^ workspace-file: `checks` appears twice in this file. Note: if both blocks set the same key, the last one wins.
+              duplicate-identity = "warning"
+            }
+            checks {
+              duplicate-identity = "off"
+              duplicate-identity = "hint"
+              ^^^^^^^^^^^^^^^^^^ workspace-file: This argument is already set. Note: this block is ignored.
+            }"#},
         [WARNING, ""],
     ));
 }
 
 #[test]
 fn the_editor_wins_key_by_key() {
-    let file = r#"checks {
-  duplicate-identity = { severity = "hint", exclude = ["sandbox/**"] }
-}"#;
+    let file = indoc! {r#"
+        checks {
+          duplicate-identity = { severity = "hint", exclude = ["sandbox/**"] }
+        }"#};
     let over = |of_check, marks| {
         let editor = json!({ "checks": { "duplicate-identity": of_check } });
         check_with(&editor, &duplicate(file, marks));
@@ -147,10 +161,13 @@ fn findings_that_the_next_apply_resolves_do_not_get_more_severe() {
             "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ {shown} duplicate-identity: the next apply resolves the \
              duplicate"
         );
-        let settings = format!("checks {{\n  duplicate-identity = \"{severity}\"\n}}");
+        let settings = formatdoc! {r#"
+            checks {{
+              duplicate-identity = "{severity}"
+            }}"#};
         let text = duplicate(&settings, [&mark, &mark]);
         let (before, after) = text.split_once("{}").unwrap();
-        let tags = "{ tags = { \"gantrycd:resource-identity\" = \"other\" } }";
+        let tags = r#"{ tags = { "gantrycd:resource-identity" = "other" } }"#;
         [before, tags, after].concat()
     };
     check(&text("error", "information"));
@@ -161,7 +178,14 @@ fn findings_that_the_next_apply_resolves_do_not_get_more_severe() {
 #[test]
 fn syntax_errors_are_hints_in_editors_by_default() {
     let severities = |settings: &str| {
-        let text = format!("#- gantrycd.hcl\n{settings}\n#- main.tf\nlocals {{\n  x = )\n}}\n");
+        let text = formatdoc! {"
+            #- gantrycd.hcl
+            {settings}
+            #- main.tf
+            locals {{
+              x = )
+            }}
+        "};
         let fixture = Fixture::new(&text);
         let snapshot = fixture.snapshot();
         let findings = gantrycd_checks::run(&snapshot, &Settings::default());
@@ -174,7 +198,10 @@ fn syntax_errors_are_hints_in_editors_by_default() {
     };
     assert_eq!(severities(""), (Severity::Warning, Severity::Hint));
     for severity in [Severity::Hint, Severity::Warning, Severity::Error] {
-        let settings = format!("checks {{\n  syntax = \"{}\"\n}}", severity.as_str());
+        let settings = formatdoc! {r#"
+            checks {{
+              syntax = "{}"
+            }}"#, severity.as_str()};
         assert_eq!(severities(&settings), (severity, severity));
     }
 }
@@ -191,7 +218,11 @@ fn unsaved_text_of_the_settings_file_applies() {
     };
     assert_eq!(severities(&mut workspace), [Severity::Error; 2]);
     let path = fixture.path("gantrycd.hcl");
-    let text = "checks {\n  duplicate-identity = \"hint\"\n}\n";
+    let text = indoc! {r#"
+        checks {
+          duplicate-identity = "hint"
+        }
+    "#};
     assert!(workspace.open_document(&path, Source::new(text)));
     assert_eq!(severities(&mut workspace), [Severity::Hint; 2]);
     workspace.close_document(&path);
@@ -212,21 +243,33 @@ fn an_editor_can_set_variables() {
                     format!("^^^^^^^^^^^^^^ malformed-realm: The realm evaluates to \"{realm}\"\n")
                 }
             };
-            format!(
-                "variable \"who\" {{}}\n{mark}resource \"aws_sqs_queue\" \"q\" {{\n  tags = {{ \
-                 \"gantrycd:resource-identity-realm\" = var.who }}\n}}\n"
-            )
+            formatdoc! {r#"
+                variable "who" {{}}
+                {mark}resource "aws_sqs_queue" "q" {{
+                  tags = {{ "gantrycd:resource-identity-realm" = var.who }}
+                }}
+            "#}
         };
         let (a, b) = (stack(a), stack(b));
-        format!("#- gantrycd.hcl\n{settings}\n#- a/main.tf\n{a}\n#- b/main.tf\n{b}\n")
+        formatdoc! {"
+            #- gantrycd.hcl
+            {settings}
+            #- a/main.tf
+            {a}
+            #- b/main.tf
+            {b}
+        "}
     };
     check_with(&json!({}), &text("", "", ""));
     check_with(&editor, &text("", "c/d", "c/d"));
     // they override the file's variables for all stacks, but not those for one stack
     check_with(
         &editor,
-        &text("variables = { who = \"fine\" }", "c/d", "c/d"),
+        &text(r#"variables = { who = "fine" }"#, "c/d", "c/d"),
     );
-    let own = "stack \"a\" {\n  variables = { who = \"fine\" }\n}";
+    let own = indoc! {r#"
+        stack "a" {
+          variables = { who = "fine" }
+        }"#};
     check_with(&editor, &text(own, "", "c/d"));
 }

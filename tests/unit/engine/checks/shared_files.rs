@@ -8,14 +8,24 @@ use gantrycd_inputs::project::Workspace;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::Fixture;
 use gantrycd_views::ide;
+use indoc::indoc;
 
 #[test]
 fn a_shared_file_has_the_findings_and_fixes_of_its_links() {
-    let fixture = Fixture::new("#- shared/provider.tf\n#- a/main.tf\nresource \"a\" \"b\" {}\n");
+    let fixture = Fixture::new(indoc! {r#"
+        #- shared/provider.tf
+        #- a/main.tf
+        resource "a" "b" {}
+    "#});
     let (shared, link) = (fixture.path("shared/provider.tf"), fixture.path("a/p.tf"));
     std::os::unix::fs::symlink(&shared, &link).unwrap();
-    let text = "provider \"aws\" {\n  default_tags {\n    \
-                tags = { \"gantrycd:resource-identity\" = null }\n  }\n}\n";
+    let text = indoc! {r#"
+        provider "aws" {
+          default_tags {
+            tags = { "gantrycd:resource-identity" = null }
+          }
+        }
+    "#};
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let settings = Settings::default();
     let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &settings);

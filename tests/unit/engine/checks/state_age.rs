@@ -1,6 +1,7 @@
 use gantrycd_checks::{read_editor_settings, run};
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::{Fixture, hover};
+use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
 
 const DAY: u64 = 24 * 60 * 60;
@@ -16,10 +17,12 @@ fn stack(name: &str, age_seconds: u64) -> String {
             "attributes": { "arn": "arn:aws:s3:::x", "tags": {}, "tags_all": {} },
         }],
     });
-    format!(
-        "#- .gantrycd/state/{name}.json\n{inventory}\n\
-         #- {name}/main.tf\nresource \"aws_s3_bucket\" \"b\" {{}}\n"
-    )
+    formatdoc! {r#"
+        #- .gantrycd/state/{name}.json
+        {inventory}
+        #- {name}/main.tf
+        resource "aws_s3_bucket" "b" {{}}
+    "#}
 }
 
 /// The sentence about old states in the findings of two stacks with the same bucket.
@@ -39,7 +42,10 @@ fn age_note(ago: [u64; 2], settings: &str, editor: &Value) -> String {
     notes[0].to_owned()
 }
 
-const WEEK: &str = "states {\n  max_age_days = 7\n}";
+const WEEK: &str = indoc! {"
+    states {
+      max_age_days = 7
+    }"};
 
 #[test]
 fn finding_names_old_states() {
@@ -54,7 +60,10 @@ fn finding_names_old_states() {
         "the cached state of stacks `a` and `b` is up to 9 days old"
     );
     assert_eq!(age_note([9 * DAY, 8 * DAY], "", &none), "");
-    let month = "states {\n  max_age_days = 30\n}";
+    let month = indoc! {"
+        states {
+          max_age_days = 30
+        }"};
     assert_eq!(age_note([9 * DAY, 8 * DAY], month, &none), "");
 }
 
@@ -89,7 +98,10 @@ fn configuration_findings_have_no_state_age() {
 #[test]
 fn hover_shows_the_age_of_the_state() {
     let hover = |ago| {
-        let text = format!("#- gantrycd.hcl\n{WEEK}\n{}", stack("a", ago));
+        let text = formatdoc! {"
+            #- gantrycd.hcl
+            {WEEK}
+            {}", stack("a", ago)};
         let text = text.replace("resource \"aws", "$0resource \"aws");
         let hover = hover(&text).unwrap();
         hover.lines().next().unwrap().to_owned()

@@ -4,43 +4,52 @@ use gantrycd_checks as checks;
 use gantrycd_checks::{CheckRunner, Severity};
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::{Fixture, show_file};
+use indoc::{formatdoc, indoc};
 
 const ARN: &str = "arn:aws:ec2:eu-west-1:111122223333";
-const BACKEND: &str = "terraform {\n  backend \"local\" {}\n}\n";
+const BACKEND: &str = indoc! {r#"
+    terraform {
+      backend "local" {}
+    }
+"#};
 
 /// `RANGE` stands for the expression of its range.
-const NETWORK: &str = r#"resource "aws_vpc" "main" {
-  cidr_block = RANGE
-}
-resource "aws_subnet" "own" {
-  vpc_id     = aws_vpc.main.id
-  cidr_block = cidrsubnet(aws_vpc.main.cidr_block, 8, 1)
-}
-resource "aws_subnet" "fixed" {
-  vpc_id     = aws_vpc.main.id
-  cidr_block = "10.0.2.0/24"
-}
-"#;
+const NETWORK: &str = indoc! {r#"
+    resource "aws_vpc" "main" {
+      cidr_block = RANGE
+    }
+    resource "aws_subnet" "own" {
+      vpc_id     = aws_vpc.main.id
+      cidr_block = cidrsubnet(aws_vpc.main.cidr_block, 8, 1)
+    }
+    resource "aws_subnet" "fixed" {
+      vpc_id     = aws_vpc.main.id
+      cidr_block = "10.0.2.0/24"
+    }
+"#};
 
 /// Four stacks need the VPC of `net`, whose resources have addresses that start with `module`.
 fn users_and_state(module: &str) -> String {
-    let mut text = format!(
-        "#- net/terraform.tfstate
-{module}aws_vpc.main arn={ARN}:vpc/vpc-0a0a0a0a .id=vpc-0a0a0a0a .cidr_block=10.0.0.0/16
-{module}aws_subnet.own arn={ARN}:subnet/subnet-01010101 .id=subnet-01010101 .vpc_id=vpc-0a0a0a0a .cidr_block=10.0.1.0/24
-{module}aws_subnet.fixed arn={ARN}:subnet/subnet-02020202 .id=subnet-02020202 .vpc_id=vpc-0a0a0a0a .cidr_block=10.0.2.0/24
-"
-    );
+    let mut text = formatdoc! {"
+        #- net/terraform.tfstate
+        {module}aws_vpc.main arn={ARN}:vpc/vpc-0a0a0a0a .id=vpc-0a0a0a0a .cidr_block=10.0.0.0/16
+        {module}aws_subnet.own arn={ARN}:subnet/subnet-01010101 .id=subnet-01010101 .vpc_id=vpc-0a0a0a0a .cidr_block=10.0.1.0/24
+        {module}aws_subnet.fixed arn={ARN}:subnet/subnet-02020202 .id=subnet-02020202 .vpc_id=vpc-0a0a0a0a .cidr_block=10.0.2.0/24
+    "};
     for (stack, resource_type, argument, id) in [
         ("a", "aws_security_group", "vpc_id", "vpc-0a0a0a0a"),
         ("b", "aws_security_group", "vpc_id", "vpc-0a0a0a0a"),
         ("c", "aws_instance", "subnet_id", "subnet-01010101"),
         ("d", "aws_x", "target", "subnet-02020202"),
     ] {
-        text += &format!(
-            "#- {stack}/main.tf\nresource \"{resource_type}\" \"x\" {{\n  {argument} = \"{id}\"\n\
-             }}\n#- {stack}/terraform.tfstate\n{resource_type}.x .{argument}={id}\n"
-        );
+        text += &formatdoc! {r#"
+            #- {stack}/main.tf
+            resource "{resource_type}" "x" {{
+              {argument} = "{id}"
+            }}
+            #- {stack}/terraform.tfstate
+            {resource_type}.x .{argument}={id}
+        "#};
     }
     text
 }
@@ -55,13 +64,17 @@ fn root_network(range: &str) -> String {
 
 /// The call passes `range` to a module in `directory`.
 fn called_network(range: &str, call: &str, directory: &str) -> String {
-    format!(
-        "#- net/main.tf\nmodule \"vpc\" {{\n  {call}\n  range = {range}\n}}\n#- \
-         {directory}/main.tf\nvariable \"range\" {{}}\nvariable \"is_pooled\" {{ default = false \
-         }}\n{}{}",
-        NETWORK.replace("RANGE", "var.is_pooled ? null : var.range"),
-        users_and_state("module.vpc.")
-    )
+    formatdoc! {r#"
+        #- net/main.tf
+        module "vpc" {{
+          {call}
+          range = {range}
+        }}
+        #- {directory}/main.tf
+        variable "range" {{}}
+        variable "is_pooled" {{ default = false }}
+        {}{}"#, NETWORK.replace("RANGE", "var.is_pooled ? null : var.range"),
+    users_and_state("module.vpc.")}
 }
 
 /// Each diagnostic as `SEVERITY FILE <UNDERLINED>`, followed by the lines of its message.
@@ -152,9 +165,10 @@ fn the_summary_is_at_the_value_that_reaches_the_vpc() {
         r#""10.9.0.0/16""#,
         r#"source = "acme/vpc/aws""#,
         "net/.terraform/modules/vpc",
-    ) + r#"#- net/.terraform/modules/modules.json
-{"Modules": [{"Key": "vpc", "Source": "registry.terraform.io/acme/vpc/aws", "Version": "1.0.0", "Dir": ".terraform/modules/vpc"}]}
-"#;
+    ) + indoc! {r#"
+        #- net/.terraform/modules/modules.json
+        {"Modules": [{"Key": "vpc", "Source": "registry.terraform.io/acme/vpc/aws", "Version": "1.0.0", "Dir": ".terraform/modules/vpc"}]}
+    "#};
     assert_eq!(places(&installed), ["warning net/main.tf <10.9.0.0/16>"]);
 }
 
@@ -176,10 +190,10 @@ fn one_comment_at_the_cause_accepts_all_its_findings_and_no_others() {
     let called = called_network(r#""10.9.0.0/16""#, r#"source = "../vpc""#, "vpc");
     for (text, line, expected) in [
         (&root, "  cidr_block = \"10.9", 0),
-        (&root, "resource \"aws_vpc\"", 0),
-        (&root, "resource \"aws_subnet\" \"fixed\"", 2),
+        (&root, r#"resource "aws_vpc""#, 0),
+        (&root, r#"resource "aws_subnet" "fixed""#, 2),
         (&called, "  range = ", 0),
-        (&called, "module \"vpc\"", 0),
+        (&called, r#"module "vpc""#, 0),
         (&called, "  source = ", 3),
     ] {
         assert_eq!(count(text), 3);
@@ -193,7 +207,11 @@ fn one_comment_at_the_cause_accepts_all_its_findings_and_no_others() {
 
 /// `a` has the topics `one` and `two` with a prefix. `b` reads the first, and `c` the second.
 fn topics(code: &str, module: &str) -> String {
-    let mut text = format!("#- a/main.tf\n{BACKEND}{code}\n#- a/terraform.tfstate\n");
+    let mut text = formatdoc! {"
+        #- a/main.tf
+        {BACKEND}{code}
+        #- a/terraform.tfstate
+    "};
     let row = |name| {
         format!(
             "aws_sns_topic.{name} arn=arn:aws:sns:eu-west-1:111122223333:shop-{name} \
@@ -202,11 +220,11 @@ fn topics(code: &str, module: &str) -> String {
     };
     text += &format!("{module}{}{module}{}", row("one"), row("two"));
     for (stack, name) in [("b", "one"), ("c", "two")] {
-        text += &format!(
-            "#- {stack}/main.tf\ndata \"aws_sns_topic\" \"{name}\" {{ name = \"shop-{name}\" }}\n\
-             #- {stack}/terraform.tfstate\ndata.{}",
-            row(name)
-        );
+        text += &formatdoc! {r#"
+            #- {stack}/main.tf
+            data "aws_sns_topic" "{name}" {{ name = "shop-{name}" }}
+            #- {stack}/terraform.tfstate
+            data.{}"#, row(name)};
     }
     text
 }
@@ -217,7 +235,7 @@ fn a_local_that_renames_several_objects_is_their_cause() {
         format!("resource \"aws_sns_topic\" \"{name}\" {{ name = \"${{local.prefix}}-{name}\" }}\n")
     });
     let found = diagnostics(&topics(
-        &(blocks.concat() + "locals { prefix = \"market\" }"),
+        &(blocks.concat() + r#"locals { prefix = "market" }"#),
         "",
     ));
     assert_eq!(found.len(), 1, "{found:#?}");
@@ -230,7 +248,12 @@ fn a_local_that_renames_several_objects_is_their_cause() {
     );
 
     // The blocks may have switched to another local.
-    let code = blocks.concat() + "locals {\n  prefix = \"market\"\n  old = \"shop\"\n}";
+    let code = blocks.concat()
+        + indoc! {r#"
+            locals {
+              prefix = "market"
+              old = "shop"
+            }"#};
     assert_eq!(places(&topics(&code, "")).len(), 3);
 }
 
@@ -251,31 +274,30 @@ fn a_deleted_call_is_one_cause_and_two_deleted_blocks_are_two() {
 
 /// The output `arns` of `a` has a bucket for each element of `buckets`, and `b` reads that of `tickets`.
 fn buckets(values: &str, output: &str) -> String {
-    format!(
-        r#"#- a/main.tf
-{BACKEND}variable "buckets" {{}}
-resource "aws_s3_bucket" "all" {{
-  for_each = toset(var.buckets)
-  bucket   = each.key
-}}
-#- a/outputs.tf
-output "arns" {{ value = {output} }}
-#- a/terraform.tfvars
-buckets = {values}
-#- a/terraform.tfstate
-aws_s3_bucket.all["photos"] arn=arn:aws:s3:::photos .bucket=photos
-aws_s3_bucket.all["tickets"] arn=arn:aws:s3:::tickets .bucket=tickets
-output.arns={{"photos":"x","tickets":"y"}}
-#- b/main.tf
-data "terraform_remote_state" "a" {{
-  backend = "local"
-  config  = {{ path = "../a/terraform.tfstate" }}
-}}
-output "arn" {{ value = data.terraform_remote_state.a.outputs.arns["tickets"] }}
-#- b/terraform.tfstate
-output.arn
-"#
-    )
+    formatdoc! {r#"
+        #- a/main.tf
+        {BACKEND}variable "buckets" {{}}
+        resource "aws_s3_bucket" "all" {{
+          for_each = toset(var.buckets)
+          bucket   = each.key
+        }}
+        #- a/outputs.tf
+        output "arns" {{ value = {output} }}
+        #- a/terraform.tfvars
+        buckets = {values}
+        #- a/terraform.tfstate
+        aws_s3_bucket.all["photos"] arn=arn:aws:s3:::photos .bucket=photos
+        aws_s3_bucket.all["tickets"] arn=arn:aws:s3:::tickets .bucket=tickets
+        output.arns={{"photos":"x","tickets":"y"}}
+        #- b/main.tf
+        data "terraform_remote_state" "a" {{
+          backend = "local"
+          config  = {{ path = "../a/terraform.tfstate" }}
+        }}
+        output "arn" {{ value = data.terraform_remote_state.a.outputs.arns["tickets"] }}
+        #- b/terraform.tfstate
+        output.arn
+    "#}
 }
 
 #[test]
@@ -302,15 +324,21 @@ fn an_output_that_loses_a_key_is_reported_at_the_edited_value() {
 #[test]
 fn the_loss_of_own_data_needs_no_other_stack_and_can_be_raised() {
     let table = |code: &str, row: &str| {
-        format!(
-            "#- a/main.tf\n{BACKEND}{code}\n#- a/terraform.tfstate\naws_dynamodb_table.t \
-             arn=arn:aws:dynamodb:eu-west-1:111122223333:table/t .name=t .hash_key=id {row}\n"
-        )
+        formatdoc! {"
+            #- a/main.tf
+            {BACKEND}{code}
+            #- a/terraform.tfstate
+            aws_dynamodb_table.t arn=arn:aws:dynamodb:eu-west-1:111122223333:table/t .name=t .hash_key=id {row}
+        "}
     };
     let block = |more: &str| {
-        format!("resource \"aws_dynamodb_table\" \"t\" {{\n  name = \"t\"\n  {more}\n}}")
+        formatdoc! {r#"
+            resource "aws_dynamodb_table" "t" {{
+              name = "t"
+              {more}
+            }}"#}
     };
-    let edited = table(&block("hash_key = \"key\""), "");
+    let edited = table(&block(r#"hash_key = "key""#), "");
     let found = diagnostics(&edited);
     assert_eq!(
         found[0][..2],
@@ -326,9 +354,13 @@ fn the_loss_of_own_data_needs_no_other_stack_and_can_be_raised() {
         (Severity::Error, true)
     );
 
-    let forget = "removed {\n  from = aws_dynamodb_table.t\n  lifecycle { destroy = false }\n}";
+    let forget = indoc! {"
+        removed {
+          from = aws_dynamodb_table.t
+          lifecycle { destroy = false }
+        }"};
     for (code, row) in [
-        (block("hash_key = \"id\""), ""),
+        (block(r#"hash_key = "id""#), ""),
         (block("hash_key = var.unknown"), ""),
         (
             block("hash_key = \"key\"\n  lifecycle { prevent_destroy = true }"),

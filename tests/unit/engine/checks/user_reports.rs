@@ -1,13 +1,17 @@
 //! Tests for problems that users reported for similar tools, one fixture for each.
 
 use gantrycd_support::fixture::{actions, check, check_action, check_without_data_loss};
+use indoc::{formatdoc, indoc};
 
 /// Two stacks that manage one bucket. `block` is the configuration of the first.
 fn duplicate_buckets(block: &str) -> String {
-    format!(
-        "#- a/main.tf\n{block}#- a/terraform.tfstate\naws_s3_bucket.x arn=arn:aws:s3:::x\n#- \
-         b/terraform.tfstate\naws_s3_bucket.x arn=arn:aws:s3:::x\n"
-    )
+    formatdoc! {"
+        #- a/main.tf
+        {block}#- a/terraform.tfstate
+        aws_s3_bucket.x arn=arn:aws:s3:::x
+        #- b/terraform.tfstate
+        aws_s3_bucket.x arn=arn:aws:s3:::x
+    "}
 }
 
 const IGNORE: &str = "gantrycd:resource-identity: ignore=true";
@@ -33,7 +37,11 @@ fn comments_of_other_tools_stand_above_or_below_or_on_the_line() {
             )));
         }
         check(&duplicate_buckets(
-            &format!("{other} {IGNORE}\nresource \"aws_s3_bucket\" \"x\" {{}}\n").replace(
+            &formatdoc! {r#"
+                {other} {IGNORE}
+                resource "aws_s3_bucket" "x" {{}}
+            "#}
+            .replace(
                 "*/ gantrycd:resource-identity: ignore=true",
                 &format!("{IGNORE} */"),
             ),
@@ -45,17 +53,35 @@ fn comments_of_other_tools_stand_above_or_below_or_on_the_line() {
 fn ignore_comment_at_header_in_body_and_after_prose() {
     for block in [
         format!("resource \"aws_s3_bucket\" \"x\" {{ # {IGNORE}\n}}\n"),
-        format!("resource \"aws_s3_bucket\" \"x\" {{ /* x */ // {IGNORE}\n  bucket = \"x\"\n}}\n"),
-        format!("resource \"aws_s3_bucket\" \"x\" {{\n  bucket = \"x\"\n  # {IGNORE}\n}}\n"),
-        format!("resource \"aws_s3_bucket\" \"x\" {{\n  bucket = \"x\" # {IGNORE}\n}}\n"),
+        formatdoc! {r#"
+            resource "aws_s3_bucket" "x" {{ /* x */ // {IGNORE}
+              bucket = "x"
+            }}
+        "#},
+        formatdoc! {r#"
+            resource "aws_s3_bucket" "x" {{
+              bucket = "x"
+              # {IGNORE}
+            }}
+        "#},
+        formatdoc! {r#"
+            resource "aws_s3_bucket" "x" {{
+              bucket = "x" # {IGNORE}
+            }}
+        "#},
         format!("resource \"aws_s3_bucket\" \"x\" {{}} # {IGNORE}\n"),
         format!("resource \"aws_s3_bucket\" \"x\" {{ bucket = \"x\" }} # {IGNORE}\n"),
-        format!(
-            "# shared with team b, so {IGNORE}, see the handbook\nresource \"aws_s3_bucket\" \"x\" \
-             {{}}\n"
-        ),
+        formatdoc! {r#"
+            # shared with team b, so {IGNORE}, see the handbook
+            resource "aws_s3_bucket" "x" {{}}
+        "#},
         // blocks without a blank line between them
-        format!("locals {{}}\n# {IGNORE}\nresource \"aws_s3_bucket\" \"x\" {{}}\nlocals {{}}\n"),
+        formatdoc! {r#"
+            locals {{}}
+            # {IGNORE}
+            resource "aws_s3_bucket" "x" {{}}
+            locals {{}}
+        "#},
     ] {
         check(&duplicate_buckets(&block));
     }
@@ -63,7 +89,7 @@ fn ignore_comment_at_header_in_body_and_after_prose() {
 
 #[test]
 fn ignore_text_outside_of_valid_comments() {
-    let header = "resource \"aws_s3_bucket\" \"x\" {";
+    let header = r#"resource "aws_s3_bucket" "x" {"#;
     let mark = format!("{} duplicate-identity", "^".repeat(header.len() - 2));
     for (before, body, mark_below) in [
         ("", format!("  bucket = \"# {IGNORE}\"\n"), ""),
@@ -84,32 +110,34 @@ fn ignore_text_outside_of_valid_comments() {
         )));
     }
     // The comment belongs to the block on the line before.
-    check(&duplicate_buckets(&format!(
-        "resource \"aws_vpc\" \"v\" {{\n}} # {IGNORE}\n    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ \
-         misplaced-ignore\n{header}}}\n{mark}\n"
-    )));
+    check(&duplicate_buckets(&formatdoc! {r#"
+        resource "aws_vpc" "v" {{
+        }} # {IGNORE}
+            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore
+        {header}}}
+        {mark}
+    "#}));
 }
 
 #[test]
 fn comment_above_a_module_with_for_each_has_no_effect() {
-    check(
-        r#"
-#- a/main.tf
-# gantrycd:resource-identity: ignore=true
-  ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: on a module call, it only works for downloaded modules
-module "m" {
-  for_each = toset(["a", "b"])
-  source   = "../m"
-}
-#- a/terraform.tfstate
-module.m["a"].aws_s3_bucket.x arn=arn:aws:s3:::x
-#- m/main.tf
-resource "aws_s3_bucket" "x" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity
-#- b/terraform.tfstate
-aws_s3_bucket.x arn=arn:aws:s3:::x
-"#,
-    );
+    check(indoc! {r#"
+
+        #- a/main.tf
+        # gantrycd:resource-identity: ignore=true
+          ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: on a module call, it only works for downloaded modules
+        module "m" {
+          for_each = toset(["a", "b"])
+          source   = "../m"
+        }
+        #- a/terraform.tfstate
+        module.m["a"].aws_s3_bucket.x arn=arn:aws:s3:::x
+        #- m/main.tf
+        resource "aws_s3_bucket" "x" {}
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity
+        #- b/terraform.tfstate
+        aws_s3_bucket.x arn=arn:aws:s3:::x
+    "#});
 }
 
 #[test]
@@ -127,173 +155,168 @@ fn fix_adds_its_comment_before_those_of_other_tools() {
 
 #[test]
 fn a_realm_in_tags_and_the_same_in_default_tags() {
-    check(
-        r#"
-#- main.tf
-provider "aws" {
-  default_tags {
-    tags = { "gantrycd:resource-identity-realm" = "é" }
-                                                   ^ malformed-realm
-  }
-}
-resource "aws_sqs_queue" "same" {
-  tags = { "gantrycd:resource-identity-realm" = "é" }
-                                                 ^ malformed-realm
-}
-#- b/main.tf
-provider "aws" {
-  default_tags {
-    tags = { "gantrycd:resource-identity-realm" = "live" }
-  }
-}
-resource "aws_sqs_queue" "same" {
-  tags = { "gantrycd:resource-identity-realm" = "live" }
-}
-#- b/terraform.tfstate
-aws_sqs_queue.same arn=arn:aws:sqs:eu-west-1:111122223333:q realm=live
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf
+        provider "aws" {
+          default_tags {
+            tags = { "gantrycd:resource-identity-realm" = "é" }
+                                                           ^ malformed-realm
+          }
+        }
+        resource "aws_sqs_queue" "same" {
+          tags = { "gantrycd:resource-identity-realm" = "é" }
+                                                         ^ malformed-realm
+        }
+        #- b/main.tf
+        provider "aws" {
+          default_tags {
+            tags = { "gantrycd:resource-identity-realm" = "live" }
+          }
+        }
+        resource "aws_sqs_queue" "same" {
+          tags = { "gantrycd:resource-identity-realm" = "live" }
+        }
+        #- b/terraform.tfstate
+        aws_sqs_queue.same arn=arn:aws:sqs:eu-west-1:111122223333:q realm=live
+    "#});
 }
 
 #[test]
 fn tag_blocks_of_autoscaling_groups() {
-    check(
-        r#"
-#- main.tf
-locals {
-  tags = { "gantrycd:resource-identity-realm" = "live" }
-}
-resource "aws_autoscaling_group" "static" {
-  tag {
-    key                 = "gantrycd:resource-identity"
-                           ^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: defines tags as blocks
-    value               = "null"
-    propagate_at_launch = true
-  }
-}
-resource "aws_autoscaling_group" "dynamic" {
-  dynamic "tag" {
-    for_each = { "gantrycd:resource-identity-realm" = "live", Name = "é" }
-                 ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type
-    content {
-      key   = tag.key
-      value = tag.value
-    }
-  }
-}
-resource "aws_autoscaling_group" "unknown" {
-  dynamic "tag" {
-    for_each = var.tags
-    content {
-      key   = tag.key
-      value = tag.value
-    }
-  }
-}
-# gantrycd:resource-identity: ignore=true
-resource "aws_autoscaling_group" "ignored" {
-  tag {
-    key   = "gantrycd:resource-identity"
-    value = "null"
-  }
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf
+        locals {
+          tags = { "gantrycd:resource-identity-realm" = "live" }
+        }
+        resource "aws_autoscaling_group" "static" {
+          tag {
+            key                 = "gantrycd:resource-identity"
+                                   ^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: defines tags as blocks
+            value               = "null"
+            propagate_at_launch = true
+          }
+        }
+        resource "aws_autoscaling_group" "dynamic" {
+          dynamic "tag" {
+            for_each = { "gantrycd:resource-identity-realm" = "live", Name = "é" }
+                         ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type
+            content {
+              key   = tag.key
+              value = tag.value
+            }
+          }
+        }
+        resource "aws_autoscaling_group" "unknown" {
+          dynamic "tag" {
+            for_each = var.tags
+            content {
+              key   = tag.key
+              value = tag.value
+            }
+          }
+        }
+        # gantrycd:resource-identity: ignore=true
+        resource "aws_autoscaling_group" "ignored" {
+          tag {
+            key   = "gantrycd:resource-identity"
+            value = "null"
+          }
+        }
+    "#});
 }
 
 #[test]
 fn null_maps_and_null_values() {
-    check(
-        r#"
-#- main.tf
-variable "tags" {
-  type    = map(string)
-  default = null
-}
-variable "realm" {
-  default = null
-}
-provider "aws" {
-  default_tags {
-    tags = null
-  }
-}
-resource "aws_sqs_queue" "null_map" {
-  tags = null
-}
-resource "aws_sqs_queue" "null_variable" {
-  tags = var.tags
-}
-resource "aws_sqs_queue" "null_in_merge" {
-  tags = merge(var.tags, null, { "gantrycd:resource-identity-realm" = "a/b" })
-                                                                       ^^^ malformed-realm
-}
-resource "aws_sqs_queue" "null_value" {
-  tags = { "gantrycd:resource-identity-realm" = var.realm, Name = null }
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf
+        variable "tags" {
+          type    = map(string)
+          default = null
+        }
+        variable "realm" {
+          default = null
+        }
+        provider "aws" {
+          default_tags {
+            tags = null
+          }
+        }
+        resource "aws_sqs_queue" "null_map" {
+          tags = null
+        }
+        resource "aws_sqs_queue" "null_variable" {
+          tags = var.tags
+        }
+        resource "aws_sqs_queue" "null_in_merge" {
+          tags = merge(var.tags, null, { "gantrycd:resource-identity-realm" = "a/b" })
+                                                                               ^^^ malformed-realm
+        }
+        resource "aws_sqs_queue" "null_value" {
+          tags = { "gantrycd:resource-identity-realm" = var.realm, Name = null }
+        }
+    "#});
 }
 
 #[test]
 fn provider_aliases_and_inherited_providers() {
-    check(
-        r#"
-#- main.tf
-provider "aws" {
-  default_tags {
-    tags = { "gantrycd:resource-identity-realm" = "one" }
-  }
-}
-provider "aws" {
-  alias = "two"
-  default_tags {
-    tags = { "gantrycd:resource-identity-realm" = "t/wo" }
-                                                   ^^^^ malformed-realm
-  }
-}
-module "inherits" {
-  source = "./m"
-}
-module "is_given" {
-  source    = "./m"
-  providers = { aws = aws.two }
-}
-#- terraform.tfstate
-module.inherits.aws_kms_alias.a arn=arn:aws:kms:eu-west-1:111122223333:alias/a untaggable
-module.is_given.aws_kms_alias.a arn=arn:aws:kms:eu-west-1:111122223333:alias/b untaggable
-#- m/main.tf
-resource "aws_kms_alias" "a" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: The realm `one` in `default_tags` doesn't apply to `module.inherits.aws_kms_alias.a`
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf
+        provider "aws" {
+          default_tags {
+            tags = { "gantrycd:resource-identity-realm" = "one" }
+          }
+        }
+        provider "aws" {
+          alias = "two"
+          default_tags {
+            tags = { "gantrycd:resource-identity-realm" = "t/wo" }
+                                                           ^^^^ malformed-realm
+          }
+        }
+        module "inherits" {
+          source = "./m"
+        }
+        module "is_given" {
+          source    = "./m"
+          providers = { aws = aws.two }
+        }
+        #- terraform.tfstate
+        module.inherits.aws_kms_alias.a arn=arn:aws:kms:eu-west-1:111122223333:alias/a untaggable
+        module.is_given.aws_kms_alias.a arn=arn:aws:kms:eu-west-1:111122223333:alias/b untaggable
+        #- m/main.tf
+        resource "aws_kms_alias" "a" {}
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: The realm `one` in `default_tags` doesn't apply to `module.inherits.aws_kms_alias.a`
+    "#});
 }
 
 #[test]
 fn one_unknown_value_beside_known_ones() {
-    check(
-        r#"
-#- main.tf
-data "aws_caller_identity" "me" {}
-variable "team" {}
-resource "aws_sqs_queue" "q" {
-  tags = {
-    Team                               = var.team
-    Account                            = data.aws_caller_identity.me.account_id
-    Version                            = file("nowhere")
-    "gantrycd:resource-identity-realm" = "a/b"
-                                          ^^^ malformed-realm
-  }
-}
-resource "aws_sqs_queue" "a_key_that_may_opt_out" {
-  tags = {
-    (var.team)                         = "null"
-    "gantrycd:resource-identity-realm" = "a/b"
-                                          ^^^ malformed-realm: gantrycd rejects this value as a realm.
-  }
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf
+        data "aws_caller_identity" "me" {}
+        variable "team" {}
+        resource "aws_sqs_queue" "q" {
+          tags = {
+            Team                               = var.team
+            Account                            = data.aws_caller_identity.me.account_id
+            Version                            = file("nowhere")
+            "gantrycd:resource-identity-realm" = "a/b"
+                                                  ^^^ malformed-realm
+          }
+        }
+        resource "aws_sqs_queue" "a_key_that_may_opt_out" {
+          tags = {
+            (var.team)                         = "null"
+            "gantrycd:resource-identity-realm" = "a/b"
+                                                  ^^^ malformed-realm: gantrycd rejects this value as a realm.
+          }
+        }
+    "#});
 }
 
 #[test]

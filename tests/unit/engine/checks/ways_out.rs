@@ -4,9 +4,14 @@
 use gantrycd_checks::Finding;
 use gantrycd_checks::steps::Recipe;
 use gantrycd_support::fixture::{Fixture, run_without_data_loss};
+use indoc::{formatdoc, indoc};
 
-const AWS: &str = "provider \"aws\" {\n  region = \"eu-west-1\"\n  \
-                   allowed_account_ids = [\"111122223333\"]\n}\n";
+const AWS: &str = indoc! {r#"
+    provider "aws" {
+      region = "eu-west-1"
+      allowed_account_ids = ["111122223333"]
+    }
+"#};
 const ORDERS: &str = r#"resource "aws_dynamodb_table" "orders" { name = "orders" }"#;
 
 fn row(address: &str, name: &str) -> String {
@@ -17,11 +22,20 @@ fn row(address: &str, name: &str) -> String {
 }
 
 fn stack(name: &str, blocks: &str, rows: &str) -> String {
-    format!("#- {name}/main.tf\n{AWS}{blocks}\n#- {name}/terraform.tfstate\noutput.x\n{rows}")
+    formatdoc! {"
+        #- {name}/main.tf
+        {AWS}{blocks}
+        #- {name}/terraform.tfstate
+        output.x
+        {rows}"}
 }
 
 fn tables(arguments: &str) -> String {
-    format!("resource \"aws_dynamodb_table\" \"all\" {{\n{arguments}\n}}\n")
+    formatdoc! {r#"
+        resource "aws_dynamodb_table" "all" {{
+        {arguments}
+        }}
+    "#}
 }
 
 /// The message and the titles of the fixes of the first finding.
@@ -37,7 +51,7 @@ fn describe(text: &str) -> String {
 #[test]
 fn the_help_for_a_shared_object_fits_its_key_and_its_version() {
     let keeper = stack("b", ORDERS, &row("orders", "orders"));
-    let by_key = row("all[\"orders\"]", "orders");
+    let by_key = row(r#"all["orders"]"#, "orders");
     let by_position = row("all[0]", "orders") + &row("all[1]", "stock");
     for (old, help) in [
         (stack("a", "", &row("x", "orders")), "use a `removed` block"),
@@ -70,8 +84,11 @@ fn a_position_of_count_moves_after_a_change_to_for_each() {
     );
     assert!(!shifted.contains("Finish the move"), "{shifted}");
 
-    let moved =
-        "moved {\nfrom = aws_dynamodb_table.all[1]\nto = aws_dynamodb_table.all[\"stock\"]\n}";
+    let moved = indoc! {r#"
+        moved {
+        from = aws_dynamodb_table.all[1]
+        to = aws_dynamodb_table.all["stock"]
+        }"#};
     let keyed = describe(&(tables("for_each = toset([\"stock\"])\nname = each.key") + moved));
     assert!(keyed.contains("Finish the move of 1 resource"), "{keyed}");
 }
@@ -87,13 +104,16 @@ fn no_fix_comes_from_an_outdated_copy() {
                 "attributes": { "arn": "arn:aws:s3:::logs", "tags": {}, "tags_all": {} },
             }],
         });
-        let keeper = "resource \"aws_s3_bucket\" \"b\" { bucket = \"logs\" }";
+        let keeper = r#"resource "aws_s3_bucket" "b" { bucket = "logs" }"#;
         let keeper = stack("b", keeper, "aws_s3_bucket.b arn=arn:aws:s3:::logs\n");
-        describe(&format!(
-            "#- a/main.tf\n{AWS}{blocks}\n#- .gantrycd/state/a.json\n{copy}\n{keeper}"
-        ))
+        describe(&formatdoc! {"
+            #- a/main.tf
+            {AWS}{blocks}
+            #- .gantrycd/state/a.json
+            {copy}
+            {keeper}"})
     };
-    let bucket = |name: &str| format!("resource \"aws_s3_bucket\" \"b\" {{ bucket = {name:?} }}");
+    let bucket = |name: &str| format!(r#"resource "aws_s3_bucket" "b" {{ bucket = {name:?} }}"#);
     for (blocks, fix) in [
         (String::new(), "Keep the object"),
         (bucket("logs"), "Replace with a data source"),

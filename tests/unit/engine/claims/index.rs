@@ -3,22 +3,24 @@ use gantrycd_base::text::Source;
 use gantrycd_claims::{ClaimIndex, Harm, broken_readers, readers_of, update_index};
 use gantrycd_inputs::project::StackId;
 use gantrycd_support::fixture::Fixture;
+use indoc::indoc;
 
 /// `b` destroys a bucket that `c` manages and `d` reads.
-const WORKSPACE: &str = r#"
-#- b/main.tf
-terraform {
-  backend "s3" { secret_key = "hunter2" }
-}
-#- b/terraform.tfstate
-aws_s3_bucket.x arn=arn:aws:s3:::logs
-#- c/terraform.tfstate
-aws_s3_bucket.x arn=arn:aws:s3:::logs
-#- d/main.tf
-data "aws_s3_bucket" "x" { bucket = "logs" }
-#- d/terraform.tfstate
-data.aws_s3_bucket.x arn=arn:aws:s3:::logs
-"#;
+const WORKSPACE: &str = indoc! {r#"
+
+    #- b/main.tf
+    terraform {
+      backend "s3" { secret_key = "hunter2" }
+    }
+    #- b/terraform.tfstate
+    aws_s3_bucket.x arn=arn:aws:s3:::logs
+    #- c/terraform.tfstate
+    aws_s3_bucket.x arn=arn:aws:s3:::logs
+    #- d/main.tf
+    data "aws_s3_bucket" "x" { bucket = "logs" }
+    #- d/terraform.tfstate
+    data.aws_s3_bucket.x arn=arn:aws:s3:::logs
+"#};
 
 #[test]
 fn stored_facts_give_the_same_harm_without_their_stacks() {
@@ -56,7 +58,11 @@ fn a_new_stack_and_a_comment_leave_other_results_alone() {
     let fixture = Fixture::new(WORKSPACE);
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let (before, _) = analyzer.update(&mut workspace);
-    let backend = Source::new("terraform {\n  backend \"s3\" {}\n}\n");
+    let backend = Source::new(indoc! {r#"
+        terraform {
+          backend "s3" {}
+        }
+    "#});
     workspace.open_document(&fixture.path("a/main.tf"), backend);
     workspace.open_document(&fixture.path("b/notes.tf"), Source::new("# a comment\n"));
     let (after, diff) = analyzer.update(&mut workspace);

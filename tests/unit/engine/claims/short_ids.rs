@@ -6,11 +6,12 @@ use gantrycd_base::text::Source;
 use gantrycd_checks as checks;
 use gantrycd_claims::Harm;
 use gantrycd_support::fixture::Fixture;
+use indoc::{formatdoc, indoc};
 
 const SUBNET: &str = "subnet-0123456789abcdef0";
 const SUBNET_ARN: &str = "arn:aws:ec2:eu-west-1:111122223333:subnet/subnet-0123456789abcdef0";
 const KEY: &str = "1234abcd-12ab-34cd-56ef-1234567890ab";
-const ACCOUNT: &str = "allowed_account_ids = [\"111122223333\"]";
+const ACCOUNT: &str = r#"allowed_account_ids = ["111122223333"]"#;
 
 /// `b` was never applied. `a` has the object, and the configuration `owner`.
 fn workspace(
@@ -19,19 +20,39 @@ fn workspace(
     provider: &str,
     user: &str,
 ) -> String {
-    format!(
-        "#- a/main.tf\n{owner}\n#- a/terraform.tfstate\nTYPE.x arn={arn}\n\
-         #- m/main.tf\nvariable \"ids\" {{}}\nresource \"TYPE\" \"x\" {{\nfor_each = var.ids\n}}\n\
-         #- b/main.tf\nterraform {{\nbackend \"s3\" {{}}\n}}\n\
-         provider \"aws\" {{\nregion = \"eu-west-1\"\n{provider}\n}}\n{user}\n"
-    )
+    formatdoc! {r#"
+        #- a/main.tf
+        {owner}
+        #- a/terraform.tfstate
+        TYPE.x arn={arn}
+        #- m/main.tf
+        variable "ids" {{}}
+        resource "TYPE" "x" {{
+        for_each = var.ids
+        }}
+        #- b/main.tf
+        terraform {{
+        backend "s3" {{}}
+        }}
+        provider "aws" {{
+        region = "eu-west-1"
+        {provider}
+        }}
+        {user}
+    "#}
     .replace("TYPE", resource_type)
 }
 
 /// The worst harm if `a` keeps, destroys or forgets the object.
 fn harms(object: (&str, &str), provider: &str, user: &str) -> [Option<Harm>; 3] {
-    let removed = "removed {\nfrom = TYPE.x\nlifecycle {\ndestroy = false\n}\n}";
-    ["resource \"TYPE\" \"x\" {}", "locals {}", removed].map(|owner| {
+    let removed = indoc! {"
+        removed {
+        from = TYPE.x
+        lifecycle {
+        destroy = false
+        }
+        }"};
+    [r#"resource "TYPE" "x" {}"#, "locals {}", removed].map(|owner| {
         let snapshot = Fixture::new(&workspace(object, owner, provider, user)).snapshot();
         let findings = checks::run(&snapshot, &Default::default());
         findings.iter().for_each(|it| _ = it.fixes(&snapshot));
@@ -46,11 +67,17 @@ fn harms(object: (&str, &str), provider: &str, user: &str) -> [Option<Harm>; 3] 
 }
 
 fn import(id: &str, source: &str) -> String {
-    format!(
-        "locals {{ ids = {{ one = \"{id}\" }} }}\nmodule \"m\" {{\nsource = \"{source}\"\nids = \
-         local.ids\n}}\nimport {{\nfor_each = local.ids\nto = module.m.TYPE.x[each.key]\nid = \
-         each.value\n}}"
-    )
+    formatdoc! {r#"
+        locals {{ ids = {{ one = "{id}" }} }}
+        module "m" {{
+        source = "{source}"
+        ids = local.ids
+        }}
+        import {{
+        for_each = local.ids
+        to = module.m.TYPE.x[each.key]
+        id = each.value
+        }}"#}
 }
 
 #[test]
@@ -89,9 +116,14 @@ fn an_import_of_another_object_is_quiet() {
         ("aws_iam_role", "arn:aws:iam::111122223333:role/run"),
     );
     let in_root = |body| {
-        format!(
-            "resource \"TYPE\" \"y\" {{\n{body}\n}}\nimport {{\nto = TYPE.y\nid = \"{SUBNET}\"\n}}"
-        )
+        formatdoc! {r#"
+            resource "TYPE" "y" {{
+            {body}
+            }}
+            import {{
+            to = TYPE.y
+            id = "{SUBNET}"
+            }}"#}
     };
     let with_providers = import("run", "acme/net/aws")
         .replace("ids = local.ids\n}", "providers = { aws = aws.other }\n}");
@@ -110,12 +142,12 @@ fn an_import_of_another_object_is_quiet() {
         (
             subnet,
             "",
-            in_root("tags = { \"gantrycd:resource-identity\" = \"null\" }"),
+            in_root(r#"tags = { "gantrycd:resource-identity" = "null" }"#),
         ),
         (role, "", import("run", "../m")),
         (
             role,
-            "allowed_account_ids = [\"444455556666\"]",
+            r#"allowed_account_ids = ["444455556666"]"#,
             import("run", "../m"),
         ),
         (role, ACCOUNT, with_providers),
@@ -131,21 +163,29 @@ fn an_import_of_another_object_is_quiet() {
 #[test]
 fn a_new_data_source_meets_the_owner_of_its_short_id() {
     let subnet = ("aws_subnet", SUBNET_ARN);
-    let data = |body: &str| format!("data \"TYPE\" \"x\" {{\nid = \"{SUBNET}\"\n{body}\n}}");
+    let data = |body: &str| {
+        formatdoc! {r#"
+            data "TYPE" "x" {{
+            id = "{SUBNET}"
+            {body}
+            }}"#}
+    };
     assert_eq!(
         harms(subnet, "", &data("")),
         [None, Some(Harm::Breaks), None]
     );
     assert_eq!(harms(subnet, "", &data("count = 0")), [None; 3]);
     let edited = data("")
-        + "\n#- b/terraform.tfstate\ndata.TYPE.x \
-           arn=arn:aws:ec2:eu-west-1:111122223333:subnet/subnet-0000000000000000f";
+        + indoc! {"
+
+            #- b/terraform.tfstate
+            data.TYPE.x arn=arn:aws:ec2:eu-west-1:111122223333:subnet/subnet-0000000000000000f"};
     assert_eq!(harms(subnet, "", &edited), [None, Some(Harm::Breaks), None]);
 }
 
 #[test]
 fn an_edit_of_either_stack_updates_the_result() {
-    let (owner, user) = ("resource \"TYPE\" \"x\" {}", import(SUBNET, "../m"));
+    let (owner, user) = (r#"resource "TYPE" "x" {}"#, import(SUBNET, "../m"));
     let fixture = Fixture::new(&workspace(("aws_subnet", SUBNET_ARN), owner, "", &user));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let mut harm_after = |path: &str, text: &str| {
@@ -164,7 +204,14 @@ fn an_edit_of_either_stack_updates_the_result() {
         Some(Harm::Destroys)
     );
     assert_eq!(
-        harm_after("b/main.tf", "terraform {\nbackend \"s3\" {}\n}\n"),
+        harm_after(
+            "b/main.tf",
+            indoc! {r#"
+                terraform {
+                backend "s3" {}
+                }
+            "#}
+        ),
         None
     );
 }

@@ -3,28 +3,43 @@
 use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_base::text::Source;
 use gantrycd_support::fixture::{Fixture, check};
+use indoc::{formatdoc, indoc};
 
 const S3: &str = r#"bucket = "b", key = "k""#;
 
 /// A `terraform` block. Commas separate the arguments.
 fn backend(kind: &str, arguments: &str) -> String {
     let arguments = arguments.replace(", ", "\n").replace("= {", "{");
-    format!("terraform {{\nbackend \"{kind}\" {{\n{arguments}\n}}\n}}\n")
+    formatdoc! {r#"
+        terraform {{
+        backend "{kind}" {{
+        {arguments}
+        }}
+        }}
+    "#}
 }
 
 fn data(kind: &str, config: &str, more: &str) -> String {
-    format!(
-        "data \"terraform_remote_state\" \"x\" {{\nbackend = \"{kind}\"\nconfig = {{ {config} }}\n\
-         {more}\n}}\n"
-    )
+    formatdoc! {r#"
+        data "terraform_remote_state" "x" {{
+        backend = "{kind}"
+        config = {{ {config} }}
+        {more}
+        }}
+    "#}
 }
 
 /// The stacks `net` and `web`. Further files can follow the text of each.
 fn workspace(net: &str, web: &str) -> Fixture {
-    Fixture::new(&format!(
-        "#- net/main.tf\nresource \"aws_vpc\" \"v\" {{}}\n{net}#- web/provider.tf\nprovider \
-         \"aws\" {{\nregion = \"eu-west-1\"\n}}\n#- web/main.tf\n{web}"
-    ))
+    Fixture::new(&formatdoc! {r#"
+        #- net/main.tf
+        resource "aws_vpc" "v" {{}}
+        {net}#- web/provider.tf
+        provider "aws" {{
+        region = "eu-west-1"
+        }}
+        #- web/main.tf
+        {web}"#})
 }
 
 fn describe(snapshot: &Snapshot) -> String {
@@ -183,7 +198,7 @@ fn one_state_can_be_written_in_several_ways() {
             data("local", r#"path = "../net/x""#, ""),
         ),
         (
-            backend("remote", cloud).replace("backend \"remote\"", "cloud"),
+            backend("remote", cloud).replace(r#"backend "remote""#, "cloud"),
             data("remote", cloud, ""),
         ),
         (
@@ -208,13 +223,13 @@ fn one_state_can_be_written_in_several_ways() {
 fn the_workspace_selects_the_stack() {
     let net = backend("s3", S3) + "#- net/terraform.tfstate.d/blue/terraform.tfstate\naws_vpc.v\n";
     for (config, workspace, expected) in [
-        (S3, "workspace = \"blue\"", "net@blue Always"),
+        (S3, r#"workspace = "blue""#, "net@blue Always"),
         (
             r#"bucket = "b", key = "env:/blue/k""#,
             "",
             "net@blue Always",
         ),
-        (S3, "workspace = \"green\"", ""),
+        (S3, r#"workspace = "green""#, ""),
         (S3, "workspace = var.unknown", ""),
     ] {
         assert_eq!(
@@ -276,10 +291,13 @@ fn a_reader_can_name_the_stored_object_of_a_workspace() {
 
 #[test]
 fn another_workspace_proves_no_cycle_and_needs_one_owner() {
-    let (other, in_prod) = (r#"bucket = "b", key = "web""#, "workspace = \"prod\"");
+    let (other, in_prod) = (r#"bucket = "b", key = "web""#, r#"workspace = "prod""#);
     let net = backend("s3", S3) + &data("s3", other, "");
     let web = backend("s3", other) + &data("s3", S3, in_prod);
-    check(&format!("#- net/main.tf\n{net}#- web/main.tf\n{web}"));
+    check(&formatdoc! {"
+        #- net/main.tf
+        {net}#- web/main.tf
+        {web}"});
     assert_eq!(owners(&net, &web), "web Always, net Always");
 
     let twin = format!("{}#- twin/main.tf\n{0}", backend("s3", S3));
@@ -302,16 +320,28 @@ fn a_backend_can_use_locals_and_variables() {
     for (rest, expected) in [
         ("locals { key = \"k\" }\n", "net Always"),
         (
-            "locals { key = var.key }\nvariable \"key\" { default = \"k\" }\n",
+            indoc! {r#"
+                locals { key = var.key }
+                variable "key" { default = "k" }
+            "#},
             "net Always",
         ),
         (
-            "locals { key = var.key }\nvariable \"key\" {}\n#- net/terraform.tfvars\nkey = \"k\"\n",
+            indoc! {r#"
+                locals { key = var.key }
+                variable "key" {}
+                #- net/terraform.tfvars
+                key = "k"
+            "#},
             "net Always",
         ),
         (
-            "locals { key = var.key }\nvariable \"key\" { default = \"k\" }\n#- x.tfvars\nkey = \
-             \"x\"\n",
+            indoc! {r#"
+                locals { key = var.key }
+                variable "key" { default = "k" }
+                #- x.tfvars
+                key = "x"
+            "#},
             "",
         ),
         ("locals { key = local.key }\n", ""),
@@ -326,11 +356,16 @@ fn a_backend_can_use_locals_and_variables() {
 
 #[test]
 fn a_backend_file_completes_the_backend_block() {
-    let files = "#- net/dev.tfbackend\nbucket = \"other\"\n#- net/prod.tfbackend\nbucket = \"b\"\n";
+    let files = indoc! {r#"
+        #- net/dev.tfbackend
+        bucket = "other"
+        #- net/prod.tfbackend
+        bucket = "b"
+    "#};
     let net = backend("s3", r#"key = "k""#) + files;
     assert_eq!(owners(&net, &data("s3", S3, "")), "net@prod Always");
     // The name of a backend file is no Terraform workspace.
-    let in_dev = data("s3", S3, "workspace = \"dev\"");
+    let in_dev = data("s3", S3, r#"workspace = "dev""#);
     assert_eq!(owners(&net, &in_dev), "net@prod Always");
 }
 
@@ -359,8 +394,18 @@ fn instances_and_the_state_decide_when_it_exists() {
 #[test]
 fn edits_of_reader_and_owner_update_it() {
     let other = r#"bucket = "b", key = "other""#;
-    let calls = "module \"m\" {\nsource = \"../m\"\n}\nmodule \"n\" {\nsource = \"../n\"\n}\n";
-    let web = format!("{calls}#- n/main.tf\n#- m/main.tf\n{}", data("s3", S3, ""));
+    let calls = indoc! {r#"
+        module "m" {
+        source = "../m"
+        }
+        module "n" {
+        source = "../n"
+        }
+    "#};
+    let web = formatdoc! {"
+        {calls}#- n/main.tf
+        #- m/main.tf
+        {}", data("s3", S3, "")};
     let fixture = workspace(&backend("s3", S3), &web);
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     analyzer.update(&mut workspace);
@@ -373,7 +418,7 @@ fn edits_of_reader_and_owner_update_it() {
         ),
         (
             "m/main.tf",
-            data("s3", S3, "workspace = \"blue\""),
+            data("s3", S3, r#"workspace = "blue""#),
             "net Always",
             1,
         ),
@@ -390,22 +435,21 @@ fn edits_of_reader_and_owner_update_it() {
 
 #[test]
 fn a_cycle_can_have_both_kinds_of_dependencies() {
-    check(
-        r#"
-#- net/main.tf
-data "aws_s3_bucket" "b" {}
-^^^^^^^^^^^^^^^^^^^^^^^^ dependency-cycle: reads an object in stack `web`, which depends on stack `net`
-#- net/terraform.tfstate
-data.aws_s3_bucket.b arn=arn:aws:s3:::b
-#- web/main.tf
-resource "aws_s3_bucket" "b" {}
-data "terraform_remote_state" "net" {
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ dependency-cycle: The next apply creates a dependency cycle with stack `net`: `data.terraform_remote_state.net` reads the state of stack `net`, which depends on stack `web`: web → net → web.
-  backend = "local"
-  config  = { path = "../net/terraform.tfstate" }
-}
-#- web/terraform.tfstate
-aws_s3_bucket.b arn=arn:aws:s3:::b
-"#,
-    );
+    check(indoc! {r#"
+
+        #- net/main.tf
+        data "aws_s3_bucket" "b" {}
+        ^^^^^^^^^^^^^^^^^^^^^^^^ dependency-cycle: reads an object in stack `web`, which depends on stack `net`
+        #- net/terraform.tfstate
+        data.aws_s3_bucket.b arn=arn:aws:s3:::b
+        #- web/main.tf
+        resource "aws_s3_bucket" "b" {}
+        data "terraform_remote_state" "net" {
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ dependency-cycle: The next apply creates a dependency cycle with stack `net`: `data.terraform_remote_state.net` reads the state of stack `net`, which depends on stack `web`: web → net → web.
+          backend = "local"
+          config  = { path = "../net/terraform.tfstate" }
+        }
+        #- web/terraform.tfstate
+        aws_s3_bucket.b arn=arn:aws:s3:::b
+    "#});
 }

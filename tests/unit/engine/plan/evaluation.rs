@@ -10,6 +10,7 @@ mod values;
 
 use gantrycd_identity::Address;
 use gantrycd_support::fixture::Fixture;
+use indoc::formatdoc;
 
 /// The value of an argument in the only stack. `None` if a part of it is unknown.
 pub(super) fn text(fixture: &str, address: &str, argument: &str) -> Option<String> {
@@ -24,49 +25,52 @@ pub(super) fn text(fixture: &str, address: &str, argument: &str) -> Option<Strin
 fn cycles_and_long_chains_terminate() {
     let mut chain = String::new();
     for at in 0..10_000 {
-        chain += &format!("locals {{\n  l{at} = local.l{}\n}}\n", at + 1);
+        chain += &formatdoc! {"
+            locals {{
+              l{at} = local.l{}
+            }}
+        ", at + 1};
     }
-    let circles = format!(
-        r#"
-#- main.tf
-locals {{
-  a = local.b
-  b = "${{local.a}}"
-  self = {{ x = local.self }}
-}}
-variable "v" {{
-  default = "v"
-}}
-module "m" {{
-  source = "./m"
-  count  = length(module.m)
-  in     = module.m[0].out
-}}
-module "n" {{
-  source = "./m"
-  in     = module.n.out
-}}
-resource "aws_x" "r" {{
-  for_each = aws_x.r
-  name     = aws_x.r["a"].name
-}}
-resource "aws_x" "t" {{
-  name  = aws_x.t.name
-  a     = local.a
-  self  = local.self.x
-  m     = module.m[0].out
-  n     = module.n.out
-  chain = local.l0
-  fine  = var.v
-}}
-{chain}
-#- m/main.tf
-variable "in" {{}}
-output "out" {{
-  value = var.in
-}}
-"#
-    );
+    let circles = formatdoc! {r#"
+
+        #- main.tf
+        locals {{
+          a = local.b
+          b = "${{local.a}}"
+          self = {{ x = local.self }}
+        }}
+        variable "v" {{
+          default = "v"
+        }}
+        module "m" {{
+          source = "./m"
+          count  = length(module.m)
+          in     = module.m[0].out
+        }}
+        module "n" {{
+          source = "./m"
+          in     = module.n.out
+        }}
+        resource "aws_x" "r" {{
+          for_each = aws_x.r
+          name     = aws_x.r["a"].name
+        }}
+        resource "aws_x" "t" {{
+          name  = aws_x.t.name
+          a     = local.a
+          self  = local.self.x
+          m     = module.m[0].out
+          n     = module.n.out
+          chain = local.l0
+          fine  = var.v
+        }}
+        {chain}
+        #- m/main.tf
+        variable "in" {{}}
+        output "out" {{
+          value = var.in
+        }}
+    "#};
     for argument in ["name", "a", "self", "m", "n", "chain"] {
         assert_eq!(text(&circles, "aws_x.t", argument), None, "{argument}");
     }

@@ -10,13 +10,19 @@ use gantrycd_identity::OnConflict;
 use gantrycd_plan::Action::{Create, Destroy, Forget, Import, Keep, Rename, Replace, Unknown};
 use gantrycd_plan::{Action, Change, IdentityAfter, PlanReason};
 use gantrycd_support::fixture::Fixture;
+use indoc::formatdoc;
 
 const PROVIDER: &str = "provider \"aws\" { region = \"eu-west-1\" }\n";
 const LOGS: &str = "aws_cloudwatch_log_group.x arn=arn:aws:logs:HERE:log-group:/shop/app";
 
 /// The changes of a stack. `;` ends a line, and `HERE` is the region and the account of an ARN.
 fn changes(configuration: &str, rows: &str) -> Vec<Change> {
-    let text = format!("#- terraform.tfstate\n{rows}\n#- main.tf\n{configuration}\n");
+    let text = formatdoc! {"
+        #- terraform.tfstate
+        {rows}
+        #- main.tf
+        {configuration}
+    "};
     let text = text
         .replace(';', "\n")
         .replace("HERE", "eu-west-1:111122223333");
@@ -35,7 +41,7 @@ fn changes(configuration: &str, rows: &str) -> Vec<Change> {
 fn change(row: &str, arguments: &str, more: &str) -> Change {
     let (resource_type, _) = row.split_once('.').unwrap();
     changes(
-        &format!("resource \"{resource_type}\" \"x\" {{;{arguments};}};{more}"),
+        &format!(r#"resource "{resource_type}" "x" {{;{arguments};}};{more}"#),
         row,
     )
     .remove(0)
@@ -220,11 +226,10 @@ fn known_parts_of_a_name_prove_a_replacement() {
 #[test]
 fn known_parts_pass_through_module_inputs() {
     for (suffix, expected) in [("web", Replace), ("app", Keep)] {
-        let files = format!(
-            r#"variable "p" {{}};module "m" {{;source = "./m";name = "${{var.p}}/{suffix}";}}
-#- m/main.tf
-variable "name" {{ type = string }};resource "aws_cloudwatch_log_group" "x" {{ name = var.name }}"#
-        );
+        let files = formatdoc! {r#"
+            variable "p" {{}};module "m" {{;source = "./m";name = "${{var.p}}/{suffix}";}}
+            #- m/main.tf
+            variable "name" {{ type = string }};resource "aws_cloudwatch_log_group" "x" {{ name = var.name }}"#};
         assert_eq!(
             changes(&files, &format!("module.m.{LOGS}"))[0].action,
             expected
@@ -243,7 +248,7 @@ fn another_placement_of_the_provider_proves_nothing() {
         let change = change(
             LOGS,
             arguments,
-            &format!("provider \"aws\" {{ {provider} }}"),
+            &format!(r#"provider "aws" {{ {provider} }}"#),
         );
         assert_eq!(change.action, expected, "{provider} {arguments}");
         assert_eq!(change.identity_after, IdentityAfter::Unchanged);
@@ -398,11 +403,10 @@ fn a_module_can_import_its_own_resources() {
             (Create, Some(OnConflict::Fails)),
         ),
     ] {
-        let files = format!(
-            r#"module "m" {{;source = "./m";for_each = toset(["logs"]);name = each.key;}}
-#- m/main.tf
-variable "name" {{}};resource "aws_s3_bucket" "b" {{ bucket = var.name }};import {{;to = {to};id = {id};}}"#
-        );
+        let files = formatdoc! {r#"
+            module "m" {{;source = "./m";for_each = toset(["logs"]);name = each.key;}}
+            #- m/main.tf
+            variable "name" {{}};resource "aws_s3_bucket" "b" {{ bucket = var.name }};import {{;to = {to};id = {id};}}"#};
         let [_, change] = changes(&files, LOGS).try_into().unwrap();
         assert_eq!((change.action, change.on_conflict), expected, "{to} {id}");
         assert_eq!(planned_id(&change), Some("arn:aws:s3:::logs"));
@@ -434,7 +438,7 @@ fn the_arn_of_a_dashboard_counts_without_a_terraform_identity() {
 fn terragrunt_is_not_described_as_an_unreadable_file() {
     for (file, expected) in [
         (
-            "terragrunt.hcl;terraform { source = get_env(\"S\") }",
+            r#"terragrunt.hcl;terraform { source = get_env("S") }"#,
             "Terragrunt may add files",
         ),
         ("broken.tf;resource {", "could not be read"),

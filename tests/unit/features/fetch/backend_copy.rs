@@ -1,4 +1,5 @@
 use gantrycd_support::fixture::Fixture;
+use indoc::{formatdoc, indoc};
 
 /// The copied files of the first stack, on one line.
 fn copy(text: &str) -> Option<String> {
@@ -15,26 +16,32 @@ fn copy(text: &str) -> Option<String> {
 
 #[test]
 fn only_arguments_that_name_files_become_absolute() {
-    let text = r#"
-#- main.tf
-terraform {
-  required_version = "0.1"
-  backend "s3" {
-    key                 = "x"
-    shared_config_files = ["x", "~/x"]
-  }
-}
-#- dev.tfbackend
-role = { token_file = "x" }
-#- x
-"#;
+    let text = indoc! {r#"
+
+        #- main.tf
+        terraform {
+          required_version = "0.1"
+          backend "s3" {
+            key                 = "x"
+            shared_config_files = ["x", "~/x"]
+          }
+        }
+        #- dev.tfbackend
+        role = { token_file = "x" }
+        #- x
+    "#};
     let expected = r#"000_main.tf: terraform { backend "s3" { key = "x" shared_config_files = ["ROOT/x", "~/x"] } } 001.tfbackend: role = { token_file = "ROOT/x" }"#;
     assert_eq!(copy(text).unwrap(), expected);
 }
 
 #[test]
 fn an_override_file_stays_one() {
-    let text = "#- override.tf\nterraform {\n  backend \"s3\" {}\n}\n";
+    let text = indoc! {r#"
+        #- override.tf
+        terraform {
+          backend "s3" {}
+        }
+    "#};
     let copied = copy(text).unwrap();
     assert!(
         gantrycd_inputs::config::is_override(copied.split_once(':').unwrap().0),
@@ -44,11 +51,12 @@ fn an_override_file_stays_one() {
 
 #[test]
 fn json_stays_json() {
-    let text = r#"
-#- a.tf.json
-{"terraform": {"required_version": "0.1", "backend": {"gcs": {"credentials": "x"}}}}
-#- x
-"#;
+    let text = indoc! {r#"
+
+        #- a.tf.json
+        {"terraform": {"required_version": "0.1", "backend": {"gcs": {"credentials": "x"}}}}
+        #- x
+    "#};
     let expected =
         r#"000_a.tf.json: {"terraform": {"backend": {"gcs": {"credentials": "ROOT/x"}}}}"#;
     assert_eq!(copy(text).unwrap(), expected);
@@ -56,22 +64,23 @@ fn json_stays_json() {
 
 #[test]
 fn the_variables_of_encryption_are_copied_unless_a_file_sets_them() {
-    let text = r#"
-#- a.tf
-terraform {
-  cloud {}
-  encryption {
-    key_provider "pbkdf2" "k" { passphrase = "${var.start}${var.end}" }
-  }
-}
-variable "start" {
-  type = string
-  validation { condition = local.is_valid }
-}
-variable "unused" {}
-#- b.tf.json
-{"variable": {"end": {"default": "x", "description": "y"}}}
-"#;
+    let text = indoc! {r#"
+
+        #- a.tf
+        terraform {
+          cloud {}
+          encryption {
+            key_provider "pbkdf2" "k" { passphrase = "${var.start}${var.end}" }
+          }
+        }
+        variable "start" {
+          type = string
+          validation { condition = local.is_valid }
+        }
+        variable "unused" {}
+        #- b.tf.json
+        {"variable": {"end": {"default": "x", "description": "y"}}}
+    "#};
     let expected = r#"001_a.tf: variable "start" { type = string } 002_b.tf.json: {"variable": {"end": {"default": "x"}}}"#;
     let copied = copy(text).unwrap();
     assert!(copied.ends_with(expected), "{copied}");
@@ -81,17 +90,25 @@ variable "unused" {}
 #[test]
 fn encryption_is_copied_unless_it_needs_the_module() {
     let with = |argument: &str| {
-        copy(&format!(
-            "#- a.tf\nterraform {{\ncloud {{}}\nencryption {{\nstate {{\n{argument}\n}}\n}}\n}}\n"
-        ))
+        copy(&formatdoc! {"
+            #- a.tf
+            terraform {{
+            cloud {{}}
+            encryption {{
+            state {{
+            {argument}
+            }}
+            }}
+            }}
+        "})
     };
     let expected = "000_a.tf: terraform { cloud { } encryption { state { m = method.a.b } } }";
     assert_eq!(with("m = method.a.b").unwrap(), expected);
     for argument in [
         "m = var.x",
-        "m = \"a${local.x}\"",
-        "m = file(\"x\")",
-        "command = [\"./x\"]",
+        r#"m = "a${local.x}""#,
+        r#"m = file("x")"#,
+        r#"command = ["./x"]"#,
     ] {
         assert_eq!(with(argument), None, "{argument}");
     }
@@ -99,18 +116,19 @@ fn encryption_is_copied_unless_it_needs_the_module() {
 
 #[test]
 fn a_backend_is_written_with_the_values_of_its_variables_and_locals() {
-    let text = r#"
-#- a.tf
-terraform {
-  backend "gcs" {
-    prefix      = "${var.env}/${local.name}"
-    credentials = local.name
-  }
-}
-locals { name = "x" }
-variable "env" {}
-#- x
-"#;
+    let text = indoc! {r#"
+
+        #- a.tf
+        terraform {
+          backend "gcs" {
+            prefix      = "${var.env}/${local.name}"
+            credentials = local.name
+          }
+        }
+        locals { name = "x" }
+        variable "env" {}
+        #- x
+    "#};
     let expected = r#"backend.tf.json: {"terraform":{"backend":{"gcs":{"credentials":"ROOT/x","prefix":"dev/x"}}}}"#;
     let copied = copy(&format!("{text}#- terraform.tfvars\nenv = \"dev\"\n")).unwrap();
     assert!(copied.ends_with(expected), "{copied}");

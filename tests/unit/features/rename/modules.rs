@@ -2,70 +2,69 @@
 //! callers.
 
 use gantrycd_support::fixture::Fixture;
+use indoc::{formatdoc, indoc};
 
 use super::{check, check_refusal, run};
 
 #[test]
 fn a_local_changes_in_every_kind_of_file_and_expression() {
-    check(
-        r#"
-#- main.tf
-locals {
-  «old» = 1 # local.old
-  older = "local.old $${local.old} ${local.«old»} %{if local.«old» > 0}x%{endif}"
-  text  = <<-EOT
-    %{for local in local.«old»}${local.old}%{endfor} ${local.«old»}
-  EOT
-  loop  = { for local, v in local.«old» : local.old => v.old if var.old }
-  keys  = { old = local.older, (local.«old») = x.local.old }
-}
-resource "local_file" "a" {
-  provider = local.old[local.«old»]
-  dynamic "rule" {
-    for_each = local.«old»
-    iterator = local
-    content { a = local.old }
-  }
-  lifecycle { ignore_changes = [local.old] }
-}
-#- override.tf
-locals { «old» = 2 }
-#- tool.tf
-output "a" { value = local.«old» }
-#- tool.tofu
-output "a" { value = [local.«old»] }
-#- more.tf.json
-{"output": {"b": {"//": "${local.old}", "value": {"${local.«old»}": "\"é\u00e9 ${local.«old»}"}}}}
-#- tests/a.tftest.hcl
-run "own" {
-  assert { condition = local.«old» == 1 }
-}
-run "other" {
-  module { source = "./other" }
-  assert { condition = local.old == 1 }
-}
-#- b.tftest.json
-{"run": {"own": {"assert": {"condition": "${local.«old» == 1}"}}}}
-#- other/main.tf
-locals { old = local.new }
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf
+        locals {
+          «old» = 1 # local.old
+          older = "local.old $${local.old} ${local.«old»} %{if local.«old» > 0}x%{endif}"
+          text  = <<-EOT
+            %{for local in local.«old»}${local.old}%{endfor} ${local.«old»}
+          EOT
+          loop  = { for local, v in local.«old» : local.old => v.old if var.old }
+          keys  = { old = local.older, (local.«old») = x.local.old }
+        }
+        resource "local_file" "a" {
+          provider = local.old[local.«old»]
+          dynamic "rule" {
+            for_each = local.«old»
+            iterator = local
+            content { a = local.old }
+          }
+          lifecycle { ignore_changes = [local.old] }
+        }
+        #- override.tf
+        locals { «old» = 2 }
+        #- tool.tf
+        output "a" { value = local.«old» }
+        #- tool.tofu
+        output "a" { value = [local.«old»] }
+        #- more.tf.json
+        {"output": {"b": {"//": "${local.old}", "value": {"${local.«old»}": "\"é\u00e9 ${local.«old»}"}}}}
+        #- tests/a.tftest.hcl
+        run "own" {
+          assert { condition = local.«old» == 1 }
+        }
+        run "other" {
+          module { source = "./other" }
+          assert { condition = local.old == 1 }
+        }
+        #- b.tftest.json
+        {"run": {"own": {"assert": {"condition": "${local.«old» == 1}"}}}}
+        #- other/main.tf
+        locals { old = local.new }
+    "#});
 }
 
 #[test]
 fn a_data_source_needs_no_move() {
-    check(
-        r#"
-#- main.tf
-data "aws_vpc" "«old»" {}
-resource "aws_vpc" "old" {
-  a          = [data.aws_vpc.«old»[*].id, data.aws_subnet.old.id, aws_vpc.old]
-  depends_on = [data.aws_vpc.«old», "data.aws_vpc.«old»"]
-}
-#- a.tftest.hcl
-override_data { target = data.aws_vpc.«old» }
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf
+        data "aws_vpc" "«old»" {}
+        resource "aws_vpc" "old" {
+          a          = [data.aws_vpc.«old»[*].id, data.aws_subnet.old.id, aws_vpc.old]
+          depends_on = [data.aws_vpc.«old», "data.aws_vpc.«old»"]
+        }
+        #- a.tftest.hcl
+        override_data { target = data.aws_vpc.«old» }
+    "#});
 }
 
 #[test]
@@ -77,48 +76,54 @@ fn a_name_in_use_and_a_syntax_error_are_refused() {
         ("syntax error", "#- a.tftest.hcl\nrun \"a\" {"),
         (
             "generated code",
-            "#- b.tf\n# Generated. DO NOT EDIT\nlocals { a = local.old }",
+            indoc! {"
+                #- b.tf
+                # Generated. DO NOT EDIT
+                locals { a = local.old }"},
         ),
     ] {
         check_refusal(
             reason,
-            &format!("#- main.tf\nlocals {{ $0old = 1 }}\n{more}\n"),
+            &formatdoc! {"
+                #- main.tf
+                locals {{ $0old = 1 }}
+                {more}
+            "},
         );
     }
 }
 
 #[test]
 fn a_variable_changes_in_all_calls_and_tests() {
-    check(
-        r#"
-#- modules/m/main.tf
-variable "«old»" {
-  validation { condition = var.«old» != "" }
-}
-#- modules/m/tests/a.tftest.hcl
-variables { «old» = 1 }
-run "a" {
-  variables { «old» = var.«old» + 1 }
-  expect_failures = [var.«old»]
-}
-#- modules/m/tests/terraform.tfvars
-«old» = 2
-#- examples/unused/main.tf.json
-{"module": {"m": {"source": "../../modules/m", "«old»": {"old": 1}}}}
-#- live/main.tf
-variable "old" {}
-module "a" {
-  source = "../modules/m/"
-  «old»  = var.old
-}
-module "b" {
-  source = "acme/m/aws"
-  old    = 1
-}
-#- live/a_override.tf
-module "a" { «old» = 2 }
-"#,
-    );
+    check(indoc! {r#"
+
+        #- modules/m/main.tf
+        variable "«old»" {
+          validation { condition = var.«old» != "" }
+        }
+        #- modules/m/tests/a.tftest.hcl
+        variables { «old» = 1 }
+        run "a" {
+          variables { «old» = var.«old» + 1 }
+          expect_failures = [var.«old»]
+        }
+        #- modules/m/tests/terraform.tfvars
+        «old» = 2
+        #- examples/unused/main.tf.json
+        {"module": {"m": {"source": "../../modules/m", "«old»": {"old": 1}}}}
+        #- live/main.tf
+        variable "old" {}
+        module "a" {
+          source = "../modules/m/"
+          «old»  = var.old
+        }
+        module "b" {
+          source = "acme/m/aws"
+          old    = 1
+        }
+        #- live/a_override.tf
+        module "a" { «old» = 2 }
+    "#});
 }
 
 #[test]
@@ -127,74 +132,96 @@ fn an_unknown_call_or_a_shared_test_value_is_refused() {
     for (reason, more) in [
         (
             "computed",
-            "#- main.tf\nvariable \"m\" {}\nmodule \"a\" { source = \"./modules/${var.m}\" }",
+            indoc! {r#"
+                #- main.tf
+                variable "m" {}
+                module "a" { source = "./modules/${var.m}" }"#},
         ),
         (
             "syntax error",
-            "#- main.tf\nmodule \"a {\n  source = \"./modules/m\"\n  old = 1\n}",
+            indoc! {r#"
+                #- main.tf
+                module "a {
+                  source = "./modules/m"
+                  old = 1
+                }"#},
         ),
         (
             "a file shared with `modules/m/setup`",
-            "#- modules/m/setup/main.tf\nvariable \"old\" {}\n#- modules/m/a.tftest.hcl\n\
-             variables { old = 1 }\nrun \"a\" {\n  module { source = \"./setup\" }\n}",
+            indoc! {r#"
+                #- modules/m/setup/main.tf
+                variable "old" {}
+                #- modules/m/a.tftest.hcl
+                variables { old = 1 }
+                run "a" {
+                  module { source = "./setup" }
+                }"#},
         ),
     ] {
         check_refusal(reason, &format!("{module}{more}\n"));
     }
-    let call = "#- main.tf\nmodule \"a\" {\n  source = \"acme/m/aws\"\n  $0old = 1\n}\n";
+    let call = indoc! {r#"
+        #- main.tf
+        module "a" {
+          source = "acme/m/aws"
+          $0old = 1
+        }
+    "#};
     check_refusal("not in this workspace", call);
 }
 
-const CALLS: &str = r#"
-#- main.tf
-module "one" { source = "./modules/m" }
-module "list" {
-  source = "./modules/m"
-  count  = 2
-}
-module "map" {
-  source   = "./modules/m"
-  for_each = { old = 1 }
-}
-"#;
+const CALLS: &str = indoc! {r#"
+
+    #- main.tf
+    module "one" { source = "./modules/m" }
+    module "list" {
+      source = "./modules/m"
+      count  = 2
+    }
+    module "map" {
+      source   = "./modules/m"
+      for_each = { old = 1 }
+    }
+"#};
 
 #[test]
 fn an_output_is_followed_through_instances_loops_and_locals() {
-    let uses = r#"
-locals {
-  a = [module.one.«old».old, module.one["«old»"], try(module.list[0].«old», null), module.other.old]
-  b = [module.list[*].«old», module.list.*.«old», one(module.list).«old», module.one[*].«old»]
-  c = [module.map.old.«old», module.map[var.k].«old», values(module.map)[*].«old»]
-  d = [for old, m in module.map : [m.«old», [for m in var.x : m.old]]]
-  e = "%{for m in module.list}${m.«old»}%{endfor}"
-  f = { old = var.on ? module.one : null }
-  g = [local.f.old.«old», length(module.list), keys(module.map), lookup(module.one, "«old»", 1)]
-}
-resource "x_y" "a" {
-  for_each   = { for k, m in module.map : k => m }
-  a          = each.value.«old»
-  depends_on = [module.one, module.list]
-  dynamic "rule" {
-    for_each = module.list
-    content { a = rule.value.«old» }
-  }
-}
-resource "x_y" "b" { a = each.value.old }
-#- a.tftest.hcl
-override_module {
-  target  = module.one
-  outputs = { «old» = 1 }
-}
-run "m" {
-  module { source = "./modules/m" }
-  assert { condition = output.«old» }
-}
-run "root" {
-  assert { condition = [run.m.«old», module.one.«old», output.old] }
-}
-#- modules/m/main.tf
-output "«old»" { value = 1 }
-"#;
+    let uses = indoc! {r#"
+
+        locals {
+          a = [module.one.«old».old, module.one["«old»"], try(module.list[0].«old», null), module.other.old]
+          b = [module.list[*].«old», module.list.*.«old», one(module.list).«old», module.one[*].«old»]
+          c = [module.map.old.«old», module.map[var.k].«old», values(module.map)[*].«old»]
+          d = [for old, m in module.map : [m.«old», [for m in var.x : m.old]]]
+          e = "%{for m in module.list}${m.«old»}%{endfor}"
+          f = { old = var.on ? module.one : null }
+          g = [local.f.old.«old», length(module.list), keys(module.map), lookup(module.one, "«old»", 1)]
+        }
+        resource "x_y" "a" {
+          for_each   = { for k, m in module.map : k => m }
+          a          = each.value.«old»
+          depends_on = [module.one, module.list]
+          dynamic "rule" {
+            for_each = module.list
+            content { a = rule.value.«old» }
+          }
+        }
+        resource "x_y" "b" { a = each.value.old }
+        #- a.tftest.hcl
+        override_module {
+          target  = module.one
+          outputs = { «old» = 1 }
+        }
+        run "m" {
+          module { source = "./modules/m" }
+          assert { condition = output.«old» }
+        }
+        run "root" {
+          assert { condition = [run.m.«old», module.one.«old», output.old] }
+        }
+        #- modules/m/main.tf
+        output "«old»" { value = 1 }
+    "#};
     check(&[CALLS, uses].concat());
 }
 
@@ -222,7 +249,10 @@ fn an_output_is_refused_if_its_name_has_another_effect() {
         ("already in use", "try(module.one.new, 1)"),
     ] {
         let output = "#- modules/m/main.tf\noutput \"$0old\" { value = 1 }\n";
-        let uses = format!("locals {{ alias = module.one }}\noutput \"a\" {{ value = {value} }}\n");
+        let uses = formatdoc! {r#"
+            locals {{ alias = module.one }}
+            output "a" {{ value = {value} }}
+        "#};
         check_refusal(reason, &[CALLS, &uses, output].concat());
     }
 }
@@ -237,10 +267,14 @@ fn a_linked_file_is_edited_once_and_for_all_its_modules() {
         }
         fixture
     };
-    let fixture = link(
-        "#- shared/x.tf\nlocals { a = local.old }\n\
-         #- a/main.tf\nlocals { $0old = 1 }\n#- b/main.tf\nlocals { old = 2 }\n",
-    );
+    let fixture = link(indoc! {"
+        #- shared/x.tf
+        locals { a = local.old }
+        #- a/main.tf
+        locals { $0old = 1 }
+        #- b/main.tf
+        locals { old = 2 }
+    "});
     let edits = run(&fixture, "new").unwrap().unwrap().edits;
     let paths = Vec::from_iter(edits.iter().map(|it| it.location.path.to_path_buf()));
     assert_eq!(
@@ -248,10 +282,17 @@ fn a_linked_file_is_edited_once_and_for_all_its_modules() {
         ["a/main.tf", "b/main.tf", "shared/x.tf"].map(|it| fixture.path(it))
     );
 
-    let fixture = link(
-        "#- shared/x.tf\nmodule \"m\" {\n  source = \"./m\"\n  old = 1\n}\n\
-         #- a/m/main.tf\nvariable \"$0old\" {}\n#- b/m/main.tf\nvariable \"old\" {}\n",
-    );
+    let fixture = link(indoc! {r#"
+        #- shared/x.tf
+        module "m" {
+          source = "./m"
+          old = 1
+        }
+        #- a/m/main.tf
+        variable "$0old" {}
+        #- b/m/main.tf
+        variable "old" {}
+    "#});
     let refusal = run(&fixture, "new").unwrap_err().to_string();
     assert!(refusal.contains("a file shared with `b/x.tf`"), "{refusal}");
 }

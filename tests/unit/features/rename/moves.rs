@@ -1,52 +1,62 @@
 //! Tests for renaming resources and module calls, which needs a `moved` block to preserve their
 //! objects.
 
+use indoc::{formatdoc, indoc};
+
 use super::{check, check_refusal, check_to};
 
 fn moved(from: &str, to: &str) -> String {
-    format!("\n\nmoved {{\n  from = {from}\n  to   = {to}\n}}")
+    formatdoc! {"
+
+
+        moved {{
+          from = {from}
+          to   = {to}
+        }}"}
 }
 
 #[test]
 fn a_resource_gets_a_move_and_changes_in_all_addresses() {
-    let text = r#"
-#- m/main.tf
-resource "aws_vpc" "«old»" {} # stays‹→MOVED›
-resource "aws_subnet" "old" {
-  vpc_id = [aws_vpc.«old»[0].id, resource.aws_vpc.«old», data.aws_vpc.old]
-  lifecycle { replace_triggered_by = [aws_vpc.«old».id] }
-}
-#- m/override.tf.json
-{"resource": {"aws_vpc": {"«old»": {}}, "aws_subnet": {"old": {"depends_on": ["aws_vpc.«old»[\"a\"]"]}}}}
-#- main.tf
-module "m" { source = "./m" }
-import { to = module.m.aws_vpc.«old»[each.key] }
-import { to = aws_vpc.old }
-moved {
-  from = aws_vpc.first
-  to   = module.m.aws_vpc.old
-}
-#- a.tftest.hcl
-run "a" {
-  plan_options { target = [module.m.aws_vpc.«old»] }
-}
-"#;
+    let text = indoc! {r#"
+
+        #- m/main.tf
+        resource "aws_vpc" "«old»" {} # stays‹→MOVED›
+        resource "aws_subnet" "old" {
+          vpc_id = [aws_vpc.«old»[0].id, resource.aws_vpc.«old», data.aws_vpc.old]
+          lifecycle { replace_triggered_by = [aws_vpc.«old».id] }
+        }
+        #- m/override.tf.json
+        {"resource": {"aws_vpc": {"«old»": {}}, "aws_subnet": {"old": {"depends_on": ["aws_vpc.«old»[\"a\"]"]}}}}
+        #- main.tf
+        module "m" { source = "./m" }
+        import { to = module.m.aws_vpc.«old»[each.key] }
+        import { to = aws_vpc.old }
+        moved {
+          from = aws_vpc.first
+          to   = module.m.aws_vpc.old
+        }
+        #- a.tftest.hcl
+        run "a" {
+          plan_options { target = [module.m.aws_vpc.«old»] }
+        }
+    "#};
     check(&text.replace("MOVED", &moved("aws_vpc.old", "aws_vpc.new")));
 }
 
 #[test]
 fn removed_blocks_and_outgoing_moves_follow_a_call() {
-    let text = r#"
-#- main.tf
-module "«old»" { source = "acme/m/aws" }‹→MOVED›
-removed { from = module.«old».aws_vpc.gone }
-moved {
-  from = module.«old».aws_vpc.a
-  to   = aws_vpc.a
-}
-#- a.tf.json
-{"import": {"to": "module.«old».aws_vpc.b[\"old\"]", "id": "${module.«old».id}"}}
-"#;
+    let text = indoc! {r#"
+
+        #- main.tf
+        module "«old»" { source = "acme/m/aws" }‹→MOVED›
+        removed { from = module.«old».aws_vpc.gone }
+        moved {
+          from = module.«old».aws_vpc.a
+          to   = aws_vpc.a
+        }
+        #- a.tf.json
+        {"import": {"to": "module.«old».aws_vpc.b[\"old\"]", "id": "${module.«old».id}"}}
+    "#};
     check(&text.replace("MOVED", &moved("module.old", "module.new")));
 }
 
@@ -107,27 +117,32 @@ fn a_move_that_could_lose_an_object_is_refused() {
         ),
         (
             "older than 1.1",
-            "terraform { required_version = \"~> 0.14\" }",
+            r#"terraform { required_version = "~> 0.14" }"#,
         ),
         ("another moves objects out of it", &crossing),
     ] {
         check_refusal(
             reason,
-            &format!("#- a/main.tf\nresource \"aws_vpc\" \"$0old\" {{}}\n{more}\n"),
+            &formatdoc! {r#"
+                #- a/main.tf
+                resource "aws_vpc" "$0old" {{}}
+                {more}
+            "#},
         );
     }
 }
 
 #[test]
 fn an_installed_module_keeps_its_names_and_its_path() {
-    let text = r#"
-#- main.tf
-module "CALL" { source = "acme/m/aws" }MOVED
-#- .terraform/modules/modules.json
-{"Modules": [{"Key": "old", "Source": "acme/m/aws", "Dir": ".terraform/modules/old"}]}
-#- .terraform/modules/old/main.tf
-resource "x_y" "NAME" { a = file("${path.module}/a") }
-"#;
+    let text = indoc! {r#"
+
+        #- main.tf
+        module "CALL" { source = "acme/m/aws" }MOVED
+        #- .terraform/modules/modules.json
+        {"Modules": [{"Key": "old", "Source": "acme/m/aws", "Dir": ".terraform/modules/old"}]}
+        #- .terraform/modules/old/main.tf
+        resource "x_y" "NAME" { a = file("${path.module}/a") }
+    "#};
     let added = format!("‹→{}›", moved("module.old", "module.new"));
     check(&text.replace("CALL", "«old»").replace("MOVED", &added));
     let text = text.replace("MOVED", "");
@@ -143,14 +158,15 @@ resource "x_y" "NAME" { a = file("${path.module}/a") }
 
 #[test]
 fn a_downloaded_module_may_only_use_its_path_to_read_files() {
-    let text = r#"
-#- main.tf
-module "CALL" { source = "acme/m/aws" }MOVED
-#- .terraform/modules/modules.json
-{"Modules": [{"Key": "old", "Source": "acme/m/aws", "Dir": ".terraform/modules/old"}]}
-#- .terraform/modules/old/main.tf
-resource "x_y" "z" { a = VALUE }
-"#;
+    let text = indoc! {r#"
+
+        #- main.tf
+        module "CALL" { source = "acme/m/aws" }MOVED
+        #- .terraform/modules/modules.json
+        {"Modules": [{"Key": "old", "Source": "acme/m/aws", "Dir": ".terraform/modules/old"}]}
+        #- .terraform/modules/old/main.tf
+        resource "x_y" "z" { a = VALUE }
+    "#};
     let added = format!("‹→{}›", moved("module.old", "module.new"));
     let renamed = text.replace("CALL", "«old»").replace("MOVED", &added);
     for value in [
@@ -173,13 +189,14 @@ resource "x_y" "z" { a = VALUE }
 
 #[test]
 fn a_call_is_refused_while_a_resource_in_it_waits_for_its_index() {
-    let text = r#"
-#- a/main.tf
-module "CALL" { source = "../m" }MOVED
-#- m/main.tf
-resource "aws_vpc" "main" { count = 1 }
-#- a/terraform.tfstate
-module.old.aws_vpc.main"#;
+    let text = indoc! {r#"
+
+        #- a/main.tf
+        module "CALL" { source = "../m" }MOVED
+        #- m/main.tf
+        resource "aws_vpc" "main" { count = 1 }
+        #- a/terraform.tfstate
+        module.old.aws_vpc.main"#};
     check_refusal(
         "Apply stack `a` first",
         &(text.replace("CALL", "$0old").replace("MOVED", "") + "\n"),

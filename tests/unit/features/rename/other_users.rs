@@ -2,54 +2,59 @@
 //! downstream stack's test files.
 
 use gantrycd_support::fixture::Fixture;
+use indoc::{formatdoc, indoc};
 
 use super::{check, check_refusal, run};
 
-const READER: &str = r#"
-#- a/main.tf
-terraform {
-  backend "local" {}
-}
-output "«old»" { value = 1 }
-#- b/main.tf
-terraform {
-  backend "local" {}
-}
-data "terraform_remote_state" "a" {
-  backend = "local"
-  config  = { path = "../a/terraform.tfstate" }
-}
-#- b/tests/main.tftest.hcl
-"#;
+const READER: &str = indoc! {r#"
+
+    #- a/main.tf
+    terraform {
+      backend "local" {}
+    }
+    output "«old»" { value = 1 }
+    #- b/main.tf
+    terraform {
+      backend "local" {}
+    }
+    data "terraform_remote_state" "a" {
+      backend = "local"
+      config  = { path = "../a/terraform.tfstate" }
+    }
+    #- b/tests/main.tftest.hcl
+"#};
 
 #[test]
 fn an_overridden_state_gets_the_new_output() {
-    let test = r#"
-override_data {
-  target = data.terraform_remote_state.a
-  values = { outputs = { ‹old→new› = 2 } }
-}
-run "other" {
-  override_data {
-    target = data.terraform_remote_state.other
-    values = { outputs = { old = 2 } }
-  }
-}
-"#;
+    let test = indoc! {r#"
+
+        override_data {
+          target = data.terraform_remote_state.a
+          values = { outputs = { ‹old→new› = 2 } }
+        }
+        run "other" {
+          override_data {
+            target = data.terraform_remote_state.other
+            values = { outputs = { old = 2 } }
+          }
+        }
+    "#};
     check(&[READER, test].concat());
 }
 
 #[test]
 fn a_computed_or_shared_mock_of_a_state_is_refused() {
-    let computed = r#"override_data {
-  target = data.terraform_remote_state.a
-  values = var.state
-}
-"#;
-    let shared = r#"mock_provider "terraform" {
-  mock_data "terraform_remote_state" { defaults = { outputs = { old = 2 } } }
-}
-"#;
+    let computed = indoc! {"
+        override_data {
+          target = data.terraform_remote_state.a
+          values = var.state
+        }
+    "};
+    let shared = indoc! {r#"
+        mock_provider "terraform" {
+          mock_data "terraform_remote_state" { defaults = { outputs = { old = 2 } } }
+        }
+    "#};
     for (reason, test) in [
         ("uses computed keys", computed),
         ("could mean either this output or another one", shared),
@@ -60,22 +65,23 @@ fn a_computed_or_shared_mock_of_a_state_is_refused() {
 
 #[test]
 fn the_lines_of_workflows_are_named() {
-    let text = r#"
-#- .git/HEAD
-#- main.tf
-terraform {
-  backend "local" {}
-}
-resource "aws_vpc" "main" {}
-output "vpc_id" { value = 1 }
-output "unused" { value = 1 }
-#- .github/workflows/deploy.yml
-jobs:
-  deploy:
-    steps:
-      - run: tofu apply -target=aws_vpc.main
-      - run: echo "$(tofu output -raw vpc_id)"
-"#;
+    let text = indoc! {r#"
+
+        #- .git/HEAD
+        #- main.tf
+        terraform {
+          backend "local" {}
+        }
+        resource "aws_vpc" "main" {}
+        output "vpc_id" { value = 1 }
+        output "unused" { value = 1 }
+        #- .github/workflows/deploy.yml
+        jobs:
+          deploy:
+            steps:
+              - run: tofu apply -target=aws_vpc.main
+              - run: echo "$(tofu output -raw vpc_id)"
+    "#};
     let notes = |name: &str| {
         let fixture = Fixture::new(&text.replace(&format!("\"{name}"), &format!("\"$0{name}")));
         run(&fixture, "new").unwrap().unwrap().notes.concat()
@@ -89,28 +95,31 @@ jobs:
 #[test]
 fn a_call_through_a_linked_directory_is_edited_and_a_unit_is_refused() {
     let rename = |user: &str| {
-        let fixture = Fixture::new(&format!(
-            "#- modules/m/main.tf\nvariable \"$0old\" {{}}\n{user}"
-        ));
+        let fixture = Fixture::new(&formatdoc! {r#"
+            #- modules/m/main.tf
+            variable "$0old" {{}}
+            {user}"#});
         std::os::unix::fs::symlink("modules", fixture.path("linked")).unwrap();
         run(&fixture, "new")
     };
-    let call = r#"#- a/main.tf
-module "m" {
-  source = "../linked/m"
-  old    = 1
-}
-"#;
+    let call = indoc! {r#"
+        #- a/main.tf
+        module "m" {
+          source = "../linked/m"
+          old    = 1
+        }
+    "#};
     assert!(
         rename(call).unwrap().unwrap().edits[0]
             .location
             .path
             .ends_with("a/main.tf")
     );
-    let unit = r#"#- a/terragrunt.hcl
-terraform { source = "../linked/m" }
-inputs = { old = 1 }
-"#;
+    let unit = indoc! {r#"
+        #- a/terragrunt.hcl
+        terraform { source = "../linked/m" }
+        inputs = { old = 1 }
+    "#};
     assert!(
         rename(unit)
             .unwrap_err()

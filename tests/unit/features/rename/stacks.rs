@@ -1,5 +1,7 @@
 //! Tests for renaming a stack's input variables and outputs, with and without Terragrunt.
 
+use indoc::indoc;
+
 use super::{check, check_refusal};
 
 /// `BACKEND(a)` stores a state, and `STATE(a)` has the arguments that read it.
@@ -8,7 +10,13 @@ fn with_backends(text: &str) -> String {
         [r"BACKEND\((.*)\)", r"STATE\((.*)\)"].map(|it| regex::Regex::new(it).unwrap());
     let text = backend.replace_all(
         text,
-        "terraform {\n  backend \"s3\" {\n    bucket = \"b\"\n    key = \"$1\"\n  }\n}",
+        indoc! {r#"
+            terraform {
+              backend "s3" {
+                bucket = "b"
+                key = "$1"
+              }
+            }"#},
     );
     state
         .replace_all(
@@ -20,29 +28,28 @@ fn with_backends(text: &str) -> String {
 
 #[test]
 fn a_root_variable_changes_in_all_files_that_set_it() {
-    check(&with_backends(
-        r#"
-#- gantrycd.hcl
-stack "a" {
-  var_files = ["../values/a.tfvars"]
-  variables = { "«old»" = 1 }
-}
-#- a/main.tf
-BACKEND(a)
-variable "«old»" { default = 0 }
-#- a/terraform.tfvars.json
-{"«old»": {"old": 1}}
-#- a/env/unused.tfvars
-«old» = 2
-#- values/a.tfvars
-«old» = 3
-#- a/nested/main.tf
-BACKEND(b)
-variable "old" {}
-#- a/nested/terraform.tfvars
-old = 4
-"#,
-    ));
+    check(&with_backends(indoc! {r#"
+
+        #- gantrycd.hcl
+        stack "a" {
+          var_files = ["../values/a.tfvars"]
+          variables = { "«old»" = 1 }
+        }
+        #- a/main.tf
+        BACKEND(a)
+        variable "«old»" { default = 0 }
+        #- a/terraform.tfvars.json
+        {"«old»": {"old": 1}}
+        #- a/env/unused.tfvars
+        «old» = 2
+        #- values/a.tfvars
+        «old» = 3
+        #- a/nested/main.tf
+        BACKEND(b)
+        variable "old" {}
+        #- a/nested/terraform.tfvars
+        old = 4
+    "#}));
 }
 
 #[test]
@@ -59,13 +66,22 @@ fn a_root_variable_is_refused_if_a_value_could_be_lost() {
         (
             "Add the file to the `var_files` setting",
             set,
-            "#- main.tf\nBACKEND(b)\n#- values/prod.tfvars\nold = 2",
+            indoc! {"
+                #- main.tf
+                BACKEND(b)
+                #- values/prod.tfvars
+                old = 2"},
         ),
         (
             "a file shared with `a/setup`",
             set,
-            "#- a/setup/main.tf\n#- a/a.tftest.hcl\nrun \"a\" {\n  module { source = \"./setup\" \
-             }\n  variables { a = var.old }\n}",
+            indoc! {r#"
+                #- a/setup/main.tf
+                #- a/a.tftest.hcl
+                run "a" {
+                  module { source = "./setup" }
+                  variables { a = var.old }
+                }"#},
         ),
         (
             "Add the file to the `var_files` setting",
@@ -75,76 +91,96 @@ fn a_root_variable_is_refused_if_a_value_could_be_lost() {
         (
             "cannot follow",
             set,
-            "#- .github/workflows/a.yml\nenv:\n  TF_VAR_old: x",
+            indoc! {"
+                #- .github/workflows/a.yml
+                env:
+                  TF_VAR_old: x"},
         ),
         (
             "cannot follow",
             set,
-            "#- .github/workflows/a.yml\nenv:\n  OPTIONS: -var='old=x'",
+            indoc! {"
+                #- .github/workflows/a.yml
+                env:
+                  OPTIONS: -var='old=x'"},
         ),
         (
             "a file shared with stack `b`",
             set,
-            "#- gantrycd.hcl\nvariables = { old = 1 }\n#- b/main.tf\nBACKEND(b)\nvariable \"old\" \
-             {}",
+            indoc! {r#"
+                #- gantrycd.hcl
+                variables = { old = 1 }
+                #- b/main.tf
+                BACKEND(b)
+                variable "old" {}"#},
         ),
     ] {
-        let stack = "#- a/main.tf\nBACKEND(a)\nvariable \"$0old\" { default = 0 }\n";
+        let stack = indoc! {r#"
+            #- a/main.tf
+            BACKEND(a)
+            variable "$0old" { default = 0 }
+        "#};
         check_refusal(reason, &with_backends(&format!("{stack}{set}{more}\n")));
     }
 }
 
-const READER: &str = r#"
-#- other/main.tf
-BACKEND(other)
-output "old" { value = 1 }
-#- app/main.tf
-BACKEND(app)
-variable "x" {}
-data "terraform_remote_state" "net" {
-  STATE(net)
-}
-data "terraform_remote_state" "all" {
-  for_each = toset(["net", "other"])
-  STATE(${each.key})
-}
-data "terraform_remote_state" "unknown" {
-  STATE(${var.x})
-}
-data "terraform_remote_state" "unrelated" {
-  STATE(teams/${var.x})
-}
-"#;
+const READER: &str = indoc! {r#"
+
+    #- other/main.tf
+    BACKEND(other)
+    output "old" { value = 1 }
+    #- app/main.tf
+    BACKEND(app)
+    variable "x" {}
+    data "terraform_remote_state" "net" {
+      STATE(net)
+    }
+    data "terraform_remote_state" "all" {
+      for_each = toset(["net", "other"])
+      STATE(${each.key})
+    }
+    data "terraform_remote_state" "unknown" {
+      STATE(${var.x})
+    }
+    data "terraform_remote_state" "unrelated" {
+      STATE(teams/${var.x})
+    }
+"#};
 
 #[test]
 fn an_output_changes_in_the_readers_of_its_state() {
-    let uses = r#"
-locals {
-  net = data.terraform_remote_state.net.outputs
-  a   = [local.net.«old», false ? data.terraform_remote_state.net.outputs["«old»"] : 1]
-  b   = data.terraform_remote_state.all["net"].outputs.«old»
-  c   = data.terraform_remote_state.all["other"].outputs.old
-  d   = [data.terraform_remote_state.unrelated.outputs.old, data.terraform_remote_state.unknown.outputs.a]
-  e   = data.terraform_remote_state.ignored[0].outputs.‹old→new›
-}
-# gantrycd:resource-identity: ignore=true
-data "terraform_remote_state" "ignored" {
-  count = 0
-  STATE(net)
-}
-#- net/main.tf
-BACKEND(net)
-output "«old»" { value = 1 }
-"#;
+    let uses = indoc! {r#"
+
+        locals {
+          net = data.terraform_remote_state.net.outputs
+          a   = [local.net.«old», false ? data.terraform_remote_state.net.outputs["«old»"] : 1]
+          b   = data.terraform_remote_state.all["net"].outputs.«old»
+          c   = data.terraform_remote_state.all["other"].outputs.old
+          d   = [data.terraform_remote_state.unrelated.outputs.old, data.terraform_remote_state.unknown.outputs.a]
+          e   = data.terraform_remote_state.ignored[0].outputs.‹old→new›
+        }
+        # gantrycd:resource-identity: ignore=true
+        data "terraform_remote_state" "ignored" {
+          count = 0
+          STATE(net)
+        }
+        #- net/main.tf
+        BACKEND(net)
+        output "«old»" { value = 1 }
+    "#};
     check(&with_backends(&[READER, uses].concat()));
 }
 
 #[test]
 fn an_output_is_refused_for_a_fallback_and_for_an_uncertain_reader() {
-    let owner = "#- net/main.tf\nBACKEND(net)\noutput \"$0old\" { value = 1 }\n";
+    let owner = indoc! {r#"
+        #- net/main.tf
+        BACKEND(net)
+        output "$0old" { value = 1 }
+    "#};
     for (reason, value) in [
         ("fallback", "try(DATA.net.outputs.old, 1)"),
-        ("fallback", "lookup(DATA.net.outputs, \"old\", 1)"),
+        ("fallback", r#"lookup(DATA.net.outputs, "old", 1)"#),
         (
             "this output or another one",
             "merge({ old = 1 }, DATA.net.outputs).old",
@@ -165,11 +201,12 @@ fn an_output_is_refused_for_a_fallback_and_for_an_uncertain_reader() {
             )),
         );
     }
-    let scoped = r#"check "a" {
-  data "terraform_remote_state" "scoped" {}
-  assert { condition = data.terraform_remote_state.scoped.outputs.old }
-}
-"#;
+    let scoped = indoc! {r#"
+        check "a" {
+          data "terraform_remote_state" "scoped" {}
+          assert { condition = data.terraform_remote_state.scoped.outputs.old }
+        }
+    "#};
     check_refusal(
         "this output or another one",
         &with_backends(&[READER, scoped, owner].concat()),
@@ -178,32 +215,33 @@ fn an_output_is_refused_for_a_fallback_and_for_an_uncertain_reader() {
     check_refusal("fallback", &with_backends(&(defaults + owner)));
 }
 
-const UNITS: &str = r#"
-#- root.hcl
-locals { INCLUDED = "eu" }
-inputs = { region = local.INCLUDED }
-#- modules/net/main.tf
-variable "region" {}
-output "OUTPUT" { value = 1 }
-#- modules/app/main.tf
-variable "region" {}
-variable "INPUT" {}
-#- net/terragrunt.hcl
-include "root" { path = "../root.hcl" }
-terraform { source = "../modules/net" }
-#- app.hcl
-inputs = { "INPUT" = 0 }
-#- app/terragrunt.hcl
-include "root" { path = "../root.hcl" }
-include "app" { path = "../app.hcl" }
-terraform { source = "../modules/app" }
-locals { LOCAL = {} }
-dependency "net" {
-  config_path  = "../net"
-  mock_outputs = { OUTPUT = "mock" }
-}
-inputs = merge(local.LOCAL, { INPUT = dependency.net.outputs.OUTPUT })
-"#;
+const UNITS: &str = indoc! {r#"
+
+    #- root.hcl
+    locals { INCLUDED = "eu" }
+    inputs = { region = local.INCLUDED }
+    #- modules/net/main.tf
+    variable "region" {}
+    output "OUTPUT" { value = 1 }
+    #- modules/app/main.tf
+    variable "region" {}
+    variable "INPUT" {}
+    #- net/terragrunt.hcl
+    include "root" { path = "../root.hcl" }
+    terraform { source = "../modules/net" }
+    #- app.hcl
+    inputs = { "INPUT" = 0 }
+    #- app/terragrunt.hcl
+    include "root" { path = "../root.hcl" }
+    include "app" { path = "../app.hcl" }
+    terraform { source = "../modules/app" }
+    locals { LOCAL = {} }
+    dependency "net" {
+      config_path  = "../net"
+      mock_outputs = { OUTPUT = "mock" }
+    }
+    inputs = merge(local.LOCAL, { INPUT = dependency.net.outputs.OUTPUT })
+"#};
 
 #[test]
 fn terragrunt_follows_inputs_outputs_and_locals() {
@@ -221,8 +259,13 @@ fn terragrunt_follows_inputs_outputs_and_locals() {
 #[test]
 fn terragrunt_refuses_shared_computed_and_generated_names() {
     let merged = "mock_outputs_merge_strategy_with_state = \"shallow\"\n  mock_outputs";
-    let generate = "generate \"a\" {\n  path = \"a.tf\"\n  if_exists = \"skip\"\n  contents = \
-                    \"locals { a = var.INPUT }\"\n}\ndependency";
+    let generate = indoc! {r#"
+        generate "a" {
+          path = "a.tf"
+          if_exists = "skip"
+          contents = "locals { a = var.INPUT }"
+        }
+        dependency"#};
     let disabled = generate.replace("path", "disable = true\n  path");
     for (reason, name, [from, to]) in [
         ("a file shared with", "region", ["", ""]),
@@ -235,17 +278,17 @@ fn terragrunt_refuses_shared_computed_and_generated_names() {
         (
             "a mock uses computed keys",
             "OUTPUT",
-            ["{ OUTPUT = \"mock\" }", "local.LOCAL"],
+            [r#"{ OUTPUT = "mock" }"#, "local.LOCAL"],
         ),
         (
             "this output or another one",
             "OUTPUT",
-            ["\"../net\"", "get_env(\"NET\")"],
+            ["\"../net\"", r#"get_env("NET")"#],
         ),
         (
             "unknown `source`",
             "OUTPUT",
-            ["\"../modules/net\"", "get_env(\"NET\")"],
+            ["\"../modules/net\"", r#"get_env("NET")"#],
         ),
         (
             "cannot follow",
@@ -256,8 +299,12 @@ fn terragrunt_refuses_shared_computed_and_generated_names() {
             "may read this file's locals",
             "INCLUDED",
             [
-                "{ path = \"../root.hcl\" }",
-                "{\n  path = \"../root.hcl\"\n  expose = true\n}",
+                r#"{ path = "../root.hcl" }"#,
+                indoc! {r#"
+                    {
+                      path = "../root.hcl"
+                      expose = true
+                    }"#},
             ],
         ),
         ("generated code", "INPUT", ["dependency", generate]),
@@ -271,8 +318,11 @@ fn terragrunt_refuses_shared_computed_and_generated_names() {
             "shared",
             [
                 "locals { LOCAL",
-                "locals { a = read_terragrunt_config(\"../b.hcl\") }\n#- b.hcl\nlocals { shared = \
-                 1 }\nlocals { LOCAL",
+                indoc! {r#"
+                    locals { a = read_terragrunt_config("../b.hcl") }
+                    #- b.hcl
+                    locals { shared = 1 }
+                    locals { LOCAL"#},
             ],
         ),
     ] {

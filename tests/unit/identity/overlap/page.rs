@@ -12,6 +12,7 @@ use gantrycd_identity::internals::{
 use gantrycd_identity::overlap::{OverlapEffect, OverlapRole, OverlapRule, RuleEvidence};
 use gantrycd_identity::{ImportEffect, ImportEffects, ImportRefusal, ProviderRules, ResourceType};
 use gantrycd_support::paths;
+use indoc::indoc;
 
 use crate::identity::tables::{types_with_generated_form, types_with_import_effects};
 
@@ -207,22 +208,17 @@ fn describe_import(row: &ResourceType) -> String {
     text
 }
 
-const IMPORT_EFFECTS: &str = "
-## Arguments that an import does not read
+const IMPORT_EFFECTS: &str = indoc! {"
 
-After an import, these arguments force replacement or overwrite the object's secret, unless they \
-are [listed in `ignore_changes`](../contributing/rules/moves.md#an-import-is-not-a-copy). A \
-question mark means that the argument may have this effect, but it isn't certain.
+    ## Arguments that an import does not read
 
-Every AWS type with a ✓ after its import ID has been tested: the fix moved it using the real \
-provider and moto, and the resulting plans kept the object and its secrets. A ✓ in the table below \
-means that the test also set optional arguments that force replacement or are write-only, and the \
-last column lists the ones it couldn't confirm. Everything else is based on the providers' source \
-code and on offline plans.
+    After an import, these arguments force replacement or overwrite the object's secret, unless they are [listed in `ignore_changes`](../contributing/rules/moves.md#an-import-is-not-a-copy). A question mark means that the argument may have this effect, but it isn't certain.
 
-| type | replaces | overwrites | not confirmed |
-|---|---|---|---|
-";
+    Every AWS type with a ✓ after its import ID has been tested: the fix moved it using the real provider and moto, and the resulting plans kept the object and its secrets. A ✓ in the table below means that the test also set optional arguments that force replacement or are write-only, and the last column lists the ones it couldn't confirm. Everything else is based on the providers' source code and on offline plans.
+
+    | type | replaces | overwrites | not confirmed |
+    |---|---|---|---|
+"};
 
 fn describe_import_effects() -> String {
     let written = load_all_rows().map(|(name, _)| name);

@@ -3,10 +3,16 @@ use std::sync::Arc;
 
 use gantrycd_base::text::Source;
 use gantrycd_inputs::config::{BlockRef, ConfigFile, MergedBlock};
+use indoc::indoc;
 
 #[test]
 fn a_missing_name_needs_no_body() {
-    let text = "resource \"t\" \"n\" {\n  name = 1\n  dynamic \"tag\" {}\n}\n";
+    let text = indoc! {r#"
+        resource "t" "n" {
+          name = 1
+          dynamic "tag" {}
+        }
+    "#};
     let file = Arc::new(ConfigFile::parse(
         Path::new("a.tf").into(),
         Source::new(text),

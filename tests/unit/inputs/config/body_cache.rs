@@ -3,6 +3,7 @@ use std::sync::Arc;
 
 use gantrycd_base::text::Source;
 use gantrycd_inputs::config::ConfigFile;
+use indoc::indoc;
 
 fn file(name: &str, text: &str) -> ConfigFile {
     ConfigFile::parse(Path::new(name).into(), Source::new(text))
@@ -11,7 +12,17 @@ fn file(name: &str, text: &str) -> ConfigFile {
 #[test]
 fn dropped_bodies_are_parsed_again() {
     for (name, text) in [
-        ("a.tf", "locals {\n  a = 1\n}\nlocals {\n  a = 1\n}\n"),
+        (
+            "a.tf",
+            indoc! {"
+                locals {
+                  a = 1
+                }
+                locals {
+                  a = 1
+                }
+            "},
+        ),
         ("a.tf.json", r#"{"locals": [{"a": 1}, {"a": 1}]}"#),
     ] {
         let file = file(name, text);
@@ -39,7 +50,14 @@ fn dropped_bodies_are_parsed_again() {
 
 #[test]
 fn uncached_bodies_are_dropped() {
-    let file = file("a.tf", "locals {\n  a = 1\n}\n");
+    let file = file(
+        "a.tf",
+        indoc! {"
+            locals {
+              a = 1
+            }
+        "},
+    );
     let gone = Arc::downgrade(&file.parse_body_uncached(file.block_ids().next().unwrap()));
     assert!(gone.upgrade().is_none());
 }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use gantrycd_base::text::Source;
 use gantrycd_identity::Mode;
 use gantrycd_inputs::config::{ConfigFile, Module, is_override};
+use indoc::indoc;
 
 fn module(files: &[(&str, &str)]) -> Module {
     let read = |(name, text): &(&str, &str)| {
@@ -41,10 +42,24 @@ fn override_files_are_recognised_by_name() {
 #[test]
 fn a_default_provider_configuration_needs_no_block_to_override() {
     let module = module(&[
-        ("main.tf", "provider \"aws\" {\n  alias = \"a\"\n}\n"),
+        (
+            "main.tf",
+            indoc! {r#"
+                provider "aws" {
+                  alias = "a"
+                }
+            "#},
+        ),
         (
             "override.tf",
-            "provider \"aws\" {\n  region = \"r\"\n}\nprovider \"aws\" {\n  alias = \"b\"\n}\n",
+            indoc! {r#"
+                provider "aws" {
+                  region = "r"
+                }
+                provider "aws" {
+                  alias = "b"
+                }
+            "#},
         ),
     ]);
     let count = |alias| {
@@ -62,13 +77,34 @@ fn nested_blocks_replace_those_of_their_kind_dynamic_or_not() {
     let module = module(&[
         (
             "main.tf",
-            "resource \"x\" \"a\" {\n  tag {\n    key = 1\n  }\n  dynamic \"tag\" {\n  }\n  \
-             dynamic \"rule\" {\n  }\n  other {\n  }\n}\n",
+            indoc! {r#"
+                resource "x" "a" {
+                  tag {
+                    key = 1
+                  }
+                  dynamic "tag" {
+                  }
+                  dynamic "rule" {
+                  }
+                  other {
+                  }
+                }
+            "#},
         ),
         (
             "a_override.tf",
-            "resource \"x\" \"a\" {\n  tag {\n    key = 2\n  }\n  tag {\n    key = 3\n  }\n  rule \
-             {\n  }\n}\n",
+            indoc! {r#"
+                resource "x" "a" {
+                  tag {
+                    key = 2
+                  }
+                  tag {
+                    key = 3
+                  }
+                  rule {
+                  }
+                }
+            "#},
         ),
     ]);
     let resource = module.resource(Mode::Managed, "x", "a").unwrap();

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use gantrycd_base::text::Source;
 use gantrycd_identity::{Address, ModulePath};
 use gantrycd_inputs::config::{BlockRef, ConfigFile, MoveEndpoint, MovedBlock};
+use indoc::formatdoc;
 
 fn block(name: &str, text: &str) -> BlockRef {
     let file = Arc::new(ConfigFile::parse(Path::new(name).into(), Source::new(text)));
@@ -14,12 +15,24 @@ fn block(name: &str, text: &str) -> BlockRef {
 }
 
 fn moved(from: &str, to: &str) -> MovedBlock {
-    let text = format!("moved {{\n  from = {from}\n  to = {to}\n}}\n");
+    let text = formatdoc! {"
+        moved {{
+          from = {from}
+          to = {to}
+        }}
+    "};
     MovedBlock::from_block(&block("main.tf", &text)).unwrap_or_else(|| panic!("{text}"))
 }
 
 fn endpoint(text: &str) -> Option<MoveEndpoint> {
-    let block = block("main.tf", &format!("removed {{\n  from = {text}\n}}\n"));
+    let block = block(
+        "main.tf",
+        &formatdoc! {"
+            removed {{
+              from = {text}
+            }}
+        "},
+    );
     MoveEndpoint::from_expression(block.body().attribute("from")?)
 }
 
@@ -269,7 +282,14 @@ fn import_blocks_name_one_instance() {
 #[test]
 fn a_key_that_is_not_a_literal_can_match_any_instance() {
     let expression = |text: &str| {
-        let block = block("main.tf", &format!("import {{\n  to = {text}\n}}\n"));
+        let block = block(
+            "main.tf",
+            &formatdoc! {"
+                import {{
+                  to = {text}
+                }}
+            "},
+        );
         block.body().attribute("to").unwrap().clone()
     };
     for (text, address, expected) in [

@@ -8,6 +8,7 @@ use gantrycd_inputs::github::file::{
     BranchPolicy, Environment, RepositorySettings, Reviewer, SettingPath, SettingsFile,
     SettingsSection, Variable,
 };
+use indoc::indoc;
 
 fn read(path: &str, text: &str) -> SettingsFile {
     let file = ConfigFile::parse(std::path::Path::new(path).into(), Source::new(text));
@@ -21,49 +22,51 @@ fn text_at<'f>(file: &'f SettingsFile, path: &str) -> &'f str {
     file.file.source().slice(location.span)
 }
 
-const HCL_BLOCK: &str = r#"
-environments {
-  prune = true
-  items = [
-    {
-      name                     = "production"
-      wait_timer               = 15
-      reviewers                = [{ team = "platform" }, { user = "ada" }]
-      prevent_self_review      = true
-      can_admins_bypass        = false
-      deployment_branch_policy = { branches = ["main"], tags = ["v*"] }
-      variables = [{ name = "REALM", value = "live" }, { name = "VERSION", value = 1.10 }]
-    },
-    { name = "staging", deployment_branch_policy = null, variables = [] },
-    { "name" = "test", deployment_branch_policy = "protected" },
-  ]
-}
-variables = [{ name = "AWS_REGION", value = "eu-west-1" }]
-"#;
+const HCL_BLOCK: &str = indoc! {r#"
 
-const YAML_OBJECT: &str = r#"
-environments:
-  prune: true
-  items:
-    - name: production
-      wait_timer: 15
-      reviewers: [{ team: platform }, { user: ada }]
-      prevent_self_review: true
-      can_admins_bypass: false
-      deployment_branch_policy:
-        branches: [main]
-        tags: ["v*"]
-      variables:
-        - { name: REALM, value: live }
-        - name: VERSION
-          value: 1.10
-    - { name: staging, deployment_branch_policy: null, variables: [] }
-    - { name: test, deployment_branch_policy: protected }
-variables:
-  - { name: AWS_REGION, value: eu-west-1 }
-labels:
-  - name: bug
-"#;
+    environments {
+      prune = true
+      items = [
+        {
+          name                     = "production"
+          wait_timer               = 15
+          reviewers                = [{ team = "platform" }, { user = "ada" }]
+          prevent_self_review      = true
+          can_admins_bypass        = false
+          deployment_branch_policy = { branches = ["main"], tags = ["v*"] }
+          variables = [{ name = "REALM", value = "live" }, { name = "VERSION", value = 1.10 }]
+        },
+        { name = "staging", deployment_branch_policy = null, variables = [] },
+        { "name" = "test", deployment_branch_policy = "protected" },
+      ]
+    }
+    variables = [{ name = "AWS_REGION", value = "eu-west-1" }]
+"#};
+
+const YAML_OBJECT: &str = indoc! {r#"
+
+    environments:
+      prune: true
+      items:
+        - name: production
+          wait_timer: 15
+          reviewers: [{ team: platform }, { user: ada }]
+          prevent_self_review: true
+          can_admins_bypass: false
+          deployment_branch_policy:
+            branches: [main]
+            tags: ["v*"]
+          variables:
+            - { name: REALM, value: live }
+            - name: VERSION
+              value: 1.10
+        - { name: staging, deployment_branch_policy: null, variables: [] }
+        - { name: test, deployment_branch_policy: protected }
+    variables:
+      - { name: AWS_REGION, value: eu-west-1 }
+    labels:
+      - name: bug
+"#};
 
 fn variable(name: &str, value: &str) -> Variable {
     Variable {
@@ -149,7 +152,7 @@ fn anchors_and_comments_are_not_part_of_a_value() {
         ),
         (
             "/settings.hcl",
-            "variables = [{ name = \"A\", value = - /* b */ 1.10 }]",
+            r#"variables = [{ name = "A", value = - /* b */ 1.10 }]"#,
             "-1.10",
         ),
     ] {
@@ -168,8 +171,13 @@ fn items_with_errors_are_left_out() {
         ),
         (
             "/settings.yml",
-            "environments:\n- variables: [{ name: 1 }, { name: A, value: 1 }]\n- 7\n\
-                 - name: b\n  variables: [{}, { name: B, value: 2 }]\n",
+            indoc! {"
+                environments:
+                - variables: [{ name: 1 }, { name: A, value: 1 }]
+                - 7
+                - name: b
+                  variables: [{}, { name: B, value: 2 }]
+            "},
         ),
     ] {
         let file = read(path, text);

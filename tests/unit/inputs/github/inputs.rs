@@ -5,43 +5,46 @@ use gantrycd_checks as checks;
 use gantrycd_checks::CheckRunner;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::Fixture;
+use indoc::{formatdoc, indoc};
 
 /// Each source has another malformed realm, so the findings show which one the stack gets.
-const FILES: &str = r#"
-#- .github/settings.yml
-environments:
-  prune: false
-  items:
-    - { name: live, variables: [{ name: OWN, value: own! }, { name: BOTH, value: inner! }] }
-    - { name: test, variables: [{ name: OWN, value: test! }, { name: BOTH, value: inner! }] }
-    - { name: unmanaged }
-variables: [{ name: SHARED, value: shared! }, { name: BOTH, value: outer! }]
-#- .github/workflows/deploy.yml
-on: push
-jobs:
-  deploy:
-    strategy: { matrix: { stage: [live, test] } }
-    environment: live
-    steps:
-      - run: tofu init
-      - run: tofu apply
-        working-directory: web
-        env: { TF_VAR_realm: "${{ vars.OWN }}" }
-#- web/main.tf
-variable "realm" { default = "default!" }
-provider "aws" {
-  default_tags {
-    tags = { "gantrycd:resource-identity-realm" = var.realm }
-  }
-}
-#- web/terraform.tfstate
-aws_vpc.a
-#- other.tfvars
-other = 1
-"#;
+const FILES: &str = indoc! {r#"
 
-const CACHE: &str = r#"{"version": 1, "repository": "a/b", "scopes": [
-        {"environment": "live", "read_at": 0, "variables": {"CACHED": "cached!"}}]}"#;
+    #- .github/settings.yml
+    environments:
+      prune: false
+      items:
+        - { name: live, variables: [{ name: OWN, value: own! }, { name: BOTH, value: inner! }] }
+        - { name: test, variables: [{ name: OWN, value: test! }, { name: BOTH, value: inner! }] }
+        - { name: unmanaged }
+    variables: [{ name: SHARED, value: shared! }, { name: BOTH, value: outer! }]
+    #- .github/workflows/deploy.yml
+    on: push
+    jobs:
+      deploy:
+        strategy: { matrix: { stage: [live, test] } }
+        environment: live
+        steps:
+          - run: tofu init
+          - run: tofu apply
+            working-directory: web
+            env: { TF_VAR_realm: "${{ vars.OWN }}" }
+    #- web/main.tf
+    variable "realm" { default = "default!" }
+    provider "aws" {
+      default_tags {
+        tags = { "gantrycd:resource-identity-realm" = var.realm }
+      }
+    }
+    #- web/terraform.tfstate
+    aws_vpc.a
+    #- other.tfvars
+    other = 1
+"#};
+
+const CACHE: &str = indoc! {r#"
+    {"version": 1, "repository": "a/b", "scopes": [
+            {"environment": "live", "read_at": 0, "variables": {"CACHED": "cached!"}}]}"#};
 
 /// The underlined realms.
 fn realms(snapshot: &Snapshot) -> String {
@@ -118,8 +121,10 @@ fn an_unknown_source_hides_only_the_values_that_it_can_override() {
     let values = [
         ("default!", "other = 1"),
         ("tfvars!", "#- web/terraform.tfvars\nrealm = \"tfvars!\""),
-        ("file!", "realm = \"file!\"\n#- gantrycd.hcl\nstack \"web\" { var_files = \
-                   [\"../other.tfvars\"] }"),
+        ("file!", indoc! {r#"
+            realm = "file!"
+            #- gantrycd.hcl
+            stack "web" { var_files = ["../other.tfvars"] }"#}),
         ("given!", "#- gantrycd.hcl\nvariables = { realm = \"given!\" }"),
     ];
     let (earlier, apply) = ("tofu init", "tofu apply");
@@ -160,7 +165,9 @@ fn an_unknown_source_hides_only_the_values_that_it_can_override() {
 fn var_files_say_which_file_an_unknown_option_passes() {
     let var_files = (
         "other = 1",
-        "#- gantrycd.hcl\nstack \"web\" { var_files = [\"../other.tfvars\"] }",
+        indoc! {r#"
+            #- gantrycd.hcl
+            stack "web" { var_files = ["../other.tfvars"] }"#},
     );
     let option = ("tofu apply", "tofu apply -var-file=$FILE");
     check(
@@ -182,7 +189,7 @@ fn other_commands_can_make_the_entry_unknown() {
     for (command, expected) in [
         ("$env:TF_VAR_realm = 'live'", ""),
         ("read -r TF_VAR_realm < file", ""),
-        ("export \"TF_VAR_$key=$value\"", ""),
+        (r#"export "TF_VAR_$key=$value""#, ""),
         ("echo $TF_VAR_realm ${TF_VAR_realm}", "own!"),
     ] {
         check(
@@ -269,7 +276,10 @@ fn two_scopes_with_different_values_need_an_entry_of_the_step() {
 #[test]
 fn a_variable_of_the_repository_counts_if_the_environment_certainly_lacks_it() {
     let (shared, prune) = (("vars.OWN", "vars.SHARED"), ("prune: false", "prune: true"));
-    let cache = format!("#- .gantrycd/github.json\n{CACHE}\n#- other");
+    let cache = formatdoc! {"
+        #- .gantrycd/github.json
+        {CACHE}
+        #- other"};
     check(&[shared], "");
     check(&[shared, ("environment: live", "")], "shared!");
     check(&[shared, prune], "shared!");
@@ -303,8 +313,12 @@ fn an_error_in_the_file_makes_only_its_own_variable_unknown() {
 fn a_var_option_makes_a_value_of_var_files_unknown() {
     let var_files = (
         "other = 1",
-        "realm = \"file!\"\n#- gantrycd.hcl\nstack \"web\" {\n  var_files = [\"../other.tfvars\"]\n\
-         }",
+        indoc! {r#"
+            realm = "file!"
+            #- gantrycd.hcl
+            stack "web" {
+              var_files = ["../other.tfvars"]
+            }"#},
     );
     for (option, expected) in [
         ("", "file!"),
@@ -335,7 +349,10 @@ fn files_and_options_override_the_entry() {
 fn one_of_several_workspaces_must_be_selected() {
     let blue = (
         "#- other",
-        "#- web/terraform.tfstate.d/blue/terraform.tfstate\naws_vpc.a\n#- other",
+        indoc! {"
+            #- web/terraform.tfstate.d/blue/terraform.tfstate
+            aws_vpc.a
+            #- other"},
     );
     check(&[blue], "");
     check(&[blue, ("on: push", "env: { TF_WORKSPACE: blue }")], "own!");
@@ -348,7 +365,7 @@ fn one_of_several_workspaces_must_be_selected() {
 
 #[test]
 fn the_text_is_an_expression_for_other_types_than_primitive_ones() {
-    let default = "default = \"default!\"";
+    let default = r#"default = "default!""#;
     check(&[(default, "type = string")], "own!");
     check(&[(default, "type = any")], "");
     let object = ("own!", r#"'{ a = "b!" }'"#);

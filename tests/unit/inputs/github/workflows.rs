@@ -12,6 +12,7 @@ use gantrycd_inputs::github::workflows::{
     JobEnvironment, SelectedWorkspace, StackApply, TextPart, UnknownSource, Workflow,
 };
 use gantrycd_language::syntax::parse_yaml;
+use indoc::{formatdoc, indoc};
 
 /// `directory[@workspace] [in environment] NAME=value …` for each step that applies a stack.
 /// `?` is unknown.
@@ -87,10 +88,15 @@ fn the_directory_is_that_of_the_step_the_job_or_the_workflow() {
         ["live/web"]
     );
     let with_defaults = |step: &str, job: &str| {
-        applies(&format!(
-            "defaults: {{ run: {{ working-directory: a }} }}\n\
-                 jobs:\n  x:\n    {job}\n    steps:\n      - run: tofu apply\n        {step}\n"
-        ))
+        applies(&formatdoc! {"
+            defaults: {{ run: {{ working-directory: a }} }}
+            jobs:
+              x:
+                {job}
+                steps:
+                  - run: tofu apply
+                    {step}
+        "})
     };
     let job = "defaults: { run: { working-directory: b } }";
     assert_eq!(with_defaults("", ""), ["a"]);
@@ -143,10 +149,12 @@ fn a_directory_that_is_not_constant_is_unknown() {
 #[test]
 fn another_repository_is_not_this_one() {
     let checkout = |inputs: &str| {
-        of_job(&format!(
-            "steps:\n  - uses: actions/checkout@v5\n    with: {{ {inputs} }}\n  \
-                 - run: tofu -chdir=a apply\n  - run: tofu -chdir=b/c apply"
-        ))
+        of_job(&formatdoc! {"
+            steps:
+              - uses: actions/checkout@v5
+                with: {{ {inputs} }}
+              - run: tofu -chdir=a apply
+              - run: tofu -chdir=b/c apply"})
     };
     assert_eq!(checkout("fetch-depth: 0"), ["a", "b/c"]);
     assert_eq!(checkout("repository: acme/b, path: b"), ["a"]);
@@ -158,17 +166,16 @@ fn another_repository_is_not_this_one() {
 #[test]
 fn entries_of_the_step_override_those_of_the_job_and_the_workflow() {
     assert_eq!(
-        applies(
-            r#"
-env: { TF_VAR_a: workflow, TF_VAR_b: workflow, TF_VAR_c: workflow, AWS_REGION: x }
-jobs:
-  deploy:
-    env: { TF_VAR_b: job, TF_VAR_c: job }
-    steps:
-      - run: tofu apply
-        env: { TF_VAR_c: step, tf_var_d: lower case }
-"#
-        ),
+        applies(indoc! {"
+
+            env: { TF_VAR_a: workflow, TF_VAR_b: workflow, TF_VAR_c: workflow, AWS_REGION: x }
+            jobs:
+              deploy:
+                env: { TF_VAR_b: job, TF_VAR_c: job }
+                steps:
+                  - run: tofu apply
+                    env: { TF_VAR_c: step, tf_var_d: lower case }
+        "}),
         [" a=workflow b=job c=step"]
     );
 }
@@ -208,21 +215,23 @@ fn values_are_literals_and_variables_of_github() {
 #[test]
 fn earlier_steps_can_override_entries_of_the_job() {
     let after = |step: &str| {
-        of_job(&format!(
-            "env: {{ TF_VAR_a: a, TF_VAR_b: b }}\nsteps:\n  - {step}\n  - run: tofu apply\n    \
-                 env: {{ TF_VAR_b: b }}"
-        ))
+        of_job(&formatdoc! {"
+            env: {{ TF_VAR_a: a, TF_VAR_b: b }}
+            steps:
+              - {step}
+              - run: tofu apply
+                env: {{ TF_VAR_b: b }}"})
     };
     for harmless in [
         "run: echo $TF_VAR_a",
-        "run: echo \"IMAGE=1\" >> $GITHUB_ENV",
+        r#"run: echo "IMAGE=1" >> $GITHUB_ENV"#,
         "uses: acme/login@v1",
     ] {
         assert_eq!(after(harmless), [" a=a b=b"], "{harmless}");
     }
     for change in [
-        "run: echo \"TF_VAR_a=$X\" >> $GITHUB_ENV",
-        "run: cat .env >> \"$GITHUB_ENV\"",
+        r#"run: echo "TF_VAR_a=$X" >> $GITHUB_ENV"#,
+        r#"run: cat .env >> "$GITHUB_ENV""#,
         "{ uses: acme/secrets@v1, with: { secrets: realm | TF_VAR_a } }",
     ] {
         assert_eq!(after(change), [" a=? b=b"], "{change}");
@@ -250,10 +259,16 @@ fn the_step_that_wrote_a_plan_file_counts() {
     let apply = "- run: tofu apply x.tfplan\n    env: { TF_VAR_a: apply }";
     assert_eq!(of_job(&format!("steps:\n  {plan}\n  {apply}")), [" a=plan"]);
     assert_eq!(of_job(&format!("steps:\n  {apply}")), [" a=apply any"]);
-    let in_two_jobs = format!(
-        "jobs:\n  plan:\n   environment: test\n   steps:\n    {plan}\n  apply:\n   steps:\n    \
-         {apply}\n"
-    );
+    let in_two_jobs = formatdoc! {"
+        jobs:
+          plan:
+           environment: test
+           steps:
+            {plan}
+          apply:
+           steps:
+            {apply}
+    "};
     let in_two_jobs = in_two_jobs.replace("\n    env", "\n      env");
     assert_eq!(applies(&in_two_jobs), [" in test a=plan"]);
 }
@@ -274,11 +289,15 @@ fn environment_of_the_job() {
 #[test]
 fn each_run_of_a_matrix_counts() {
     let with_matrix = |matrix: &str| {
-        of_job(&format!(
-            "strategy:\n  matrix: {matrix}\nenvironment: ${{{{ matrix.stage }}}}\nsteps:\n  \
-                 - run: tofu apply\n    working-directory: live/${{{{ matrix.stack }}}}\n    \
-                 env:\n      TF_VAR_x: ${{{{ matrix.x }}}}"
-        ))
+        of_job(&formatdoc! {"
+            strategy:
+              matrix: {matrix}
+            environment: ${{{{ matrix.stage }}}}
+            steps:
+              - run: tofu apply
+                working-directory: live/${{{{ matrix.stack }}}}
+                env:
+                  TF_VAR_x: ${{{{ matrix.x }}}}"})
     };
     assert_eq!(
         with_matrix("{ stage: [a, b], stack: [c, d], exclude: [{ stage: b, stack: d }] }"),
@@ -307,10 +326,11 @@ fn each_run_of_a_matrix_counts() {
 #[test]
 fn workspace_of_terraform() {
     let workspace = |env: &str, before: &str| {
-        of_job(&format!(
-            "env: {{ {env} }}\nsteps:\n  - run: tofu -chdir=a {before}\n  - run: tofu -chdir=a \
-             apply"
-        ))
+        of_job(&formatdoc! {"
+            env: {{ {env} }}
+            steps:
+              - run: tofu -chdir=a {before}
+              - run: tofu -chdir=a apply"})
     };
     assert_eq!(workspace("", "init"), ["a"]);
     assert_eq!(workspace("TF_WORKSPACE: dev", "init"), ["a@dev"]);

@@ -1,10 +1,19 @@
 use gantrycd_support::fixture::{Fixture, check};
+use indoc::{formatdoc, indoc};
 
-const PARTIAL: &str = "terraform {\n  backend \"s3\" {}\n}\nresource \"aws_vpc\" \"v\" {}\n";
+const PARTIAL: &str = indoc! {r#"
+    terraform {
+      backend "s3" {}
+    }
+    resource "aws_vpc" "v" {}
+"#};
 
 /// `STACK ADDRESS` for each stack. `live/a` and `live/b` have an empty backend.
 fn addresses(settings: &str) -> Vec<String> {
-    let files = format!("#- live/a/main.tf\n{PARTIAL}#- live/b/main.tf\n{PARTIAL}");
+    let files = formatdoc! {"
+        #- live/a/main.tf
+        {PARTIAL}#- live/b/main.tf
+        {PARTIAL}"};
     let snapshot = Fixture::new(&format!("{files}#- gantrycd.hcl\n{settings}")).snapshot();
     let stacks = snapshot.stacks.iter_lazy().map(|stack| {
         let address = stack.find_state_address();
@@ -16,16 +25,17 @@ fn addresses(settings: &str) -> Vec<String> {
 
 #[test]
 fn one_block_locates_all_states() {
-    let settings = r#"stack "**" {
-  backend_config = { bucket = "st", key = "{directory:2..}/terraform.tfstate" }
-}
-#- modules/unused/main.tf
-resource "aws_vpc" "v" {}
-#- local/main.tf
-terraform {
-  backend "local" {}
-}
-"#;
+    let settings = indoc! {r#"
+        stack "**" {
+          backend_config = { bucket = "st", key = "{directory:2..}/terraform.tfstate" }
+        }
+        #- modules/unused/main.tf
+        resource "aws_vpc" "v" {}
+        #- local/main.tf
+        terraform {
+          backend "local" {}
+        }
+    "#};
     assert_eq!(
         addresses(settings),
         [
@@ -38,10 +48,11 @@ terraform {
 
 #[test]
 fn blocks_merge_and_the_exact_label_wins() {
-    let settings = r#"stack "live/a" { backend_config = { key = "old" } }
-stack "live/*" { backend_config = { bucket = "st", key = "{directory}" } }
-stack "*/b" { variables = {} }
-"#;
+    let settings = indoc! {r#"
+        stack "live/a" { backend_config = { key = "old" } }
+        stack "live/*" { backend_config = { bucket = "st", key = "{directory}" } }
+        stack "*/b" { variables = {} }
+    "#};
     assert_eq!(
         addresses(settings),
         ["live/a s3:st/old", "live/b s3:st/live/b"]
@@ -52,13 +63,14 @@ stack "*/b" { variables = {} }
 
 #[test]
 fn each_environment_is_a_stack() {
-    let settings = r#"stack "live/*" {
-  backend_environments = ["dev", "prod"]
-  backend_config       = { bucket = "st", key = "{directory:-1}/{environment}" }
-}
-stack "live/*@prod" { backend_config = { bucket = "live" } }
-stack "live/b" { backend_environments = [] }
-"#;
+    let settings = indoc! {r#"
+        stack "live/*" {
+          backend_environments = ["dev", "prod"]
+          backend_config       = { bucket = "st", key = "{directory:-1}/{environment}" }
+        }
+        stack "live/*@prod" { backend_config = { bucket = "live" } }
+        stack "live/b" { backend_environments = [] }
+    "#};
     assert_eq!(
         addresses(settings),
         [
@@ -71,48 +83,47 @@ stack "live/b" { backend_environments = [] }
 
 #[test]
 fn arguments_win_over_backend_files() {
-    let settings = r#"stack "live/a" { backend_config = { key = "a/{environment}" } }
-#- live/a/dev.tfbackend
-bucket = "dev"
-key    = "replaced"
-"#;
+    let settings = indoc! {r#"
+        stack "live/a" { backend_config = { key = "a/{environment}" } }
+        #- live/a/dev.tfbackend
+        bucket = "dev"
+        key    = "replaced"
+    "#};
     assert_eq!(addresses(settings), ["live/a@dev s3:dev/a/dev", "live/b ?"]);
 }
 
 #[test]
 fn a_placeholder_without_a_value_leaves_the_address_unknown() {
     for key in ["{environment}", "{directory:3}"] {
-        let settings = format!(
-            "stack \"live/*\" {{ backend_config = {{ bucket = \"st\", key = \"{key}\" }} }}"
-        );
+        let settings =
+            format!(r#"stack "live/*" {{ backend_config = {{ bucket = "st", key = "{key}" }} }}"#);
         assert_eq!(addresses(&settings), ["live/a ?", "live/b ?"], "{key}");
     }
 }
 
 #[test]
 fn mistakes_and_secrets_are_refused() {
-    check(
-        r#"
-#- gantrycd.hcl
-stack "." {
-  backend_config = {
-    bukcet     = "st"
-    ^^^^^^ workspace-file: Unknown backend argument `bukcet`. Note: this block's entire `backend_config` is ignored. Help: did you mean `bucket`?
-    key        = "{dir}/x"
-                  ^^^^^^^ workspace-file: `{dir}` is not a valid placeholder
-    secret_key = "x"
-    ^^^^^^^^^^ workspace-file: `secret_key` contains a secret
-    address    = "https://me:x@states.example/a"
-    ^^^^^^^ workspace-file: `address` contains a secret
-    endpoints  = { s3 = "x" }
-                 ^^^^^^^^^^^^ workspace-file: `endpoints` has an invalid value: expected a string, but found `{ s3 = "x" }`
-  }
-  backend_environments = ["dev", "a/b"]
-                                  ^^^ workspace-file: "a/b" is not a valid environment name
-}
-#- main.tf
-"#,
-    );
+    check(indoc! {r#"
+
+        #- gantrycd.hcl
+        stack "." {
+          backend_config = {
+            bukcet     = "st"
+            ^^^^^^ workspace-file: Unknown backend argument `bukcet`. Note: this block's entire `backend_config` is ignored. Help: did you mean `bucket`?
+            key        = "{dir}/x"
+                          ^^^^^^^ workspace-file: `{dir}` is not a valid placeholder
+            secret_key = "x"
+            ^^^^^^^^^^ workspace-file: `secret_key` contains a secret
+            address    = "https://me:x@states.example/a"
+            ^^^^^^^ workspace-file: `address` contains a secret
+            endpoints  = { s3 = "x" }
+                         ^^^^^^^^^^^^ workspace-file: `endpoints` has an invalid value: expected a string, but found `{ s3 = "x" }`
+          }
+          backend_environments = ["dev", "a/b"]
+                                          ^^^ workspace-file: "a/b" is not a valid environment name
+        }
+        #- main.tf
+    "#});
     let settings =
         r#"stack "live/*" { backend_config = { bucket = "st", key = "x", token = "t" } }"#;
     assert_eq!(addresses(settings), ["live/a ?", "live/b ?"]);
@@ -121,33 +132,32 @@ stack "." {
 /// Two stacks whose workflow passes `key`. The second reads an output of the first.
 fn two_stacks(key: &str, marks: [&str; 2]) -> String {
     let [backend, output] = marks;
-    format!(
-        r#"
-#- gantrycd.hcl
-stack "*/*" {{ backend_config = {{ bucket = "st", key = "{key}" }} }}
-#- .github/workflows/apply.yml
-jobs: {{ apply: {{ steps: [{{ run: "./init -backend-config=key=$KEY" }}] }} }}
-#- dev/net/main.tf
-terraform {{
-  backend "s3" {{}}
-{backend}
-}}
-resource "aws_vpc" "v" {{}}
-#- prod/net/main.tf
-terraform {{
-  backend "s3" {{}}
-{backend}
-}}
-data "terraform_remote_state" "dev" {{
-  backend = "s3"
-  config  = {{ bucket = "st", key = "dev/net" }}
-}}
-resource "aws_subnet" "s" {{
-  vpc_id = data.terraform_remote_state.dev.outputs.vpc
-{output}
-}}
-"#
-    )
+    formatdoc! {r#"
+
+        #- gantrycd.hcl
+        stack "*/*" {{ backend_config = {{ bucket = "st", key = "{key}" }} }}
+        #- .github/workflows/apply.yml
+        jobs: {{ apply: {{ steps: [{{ run: "./init -backend-config=key=$KEY" }}] }} }}
+        #- dev/net/main.tf
+        terraform {{
+          backend "s3" {{}}
+        {backend}
+        }}
+        resource "aws_vpc" "v" {{}}
+        #- prod/net/main.tf
+        terraform {{
+          backend "s3" {{}}
+        {backend}
+        }}
+        data "terraform_remote_state" "dev" {{
+          backend = "s3"
+          config  = {{ bucket = "st", key = "dev/net" }}
+        }}
+        resource "aws_subnet" "s" {{
+          vpc_id = data.terraform_remote_state.dev.outputs.vpc
+        {output}
+        }}
+    "#}
 }
 
 #[test]

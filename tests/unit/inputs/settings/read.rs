@@ -1,6 +1,7 @@
 use gantrycd_checks::read_editor_settings;
 use gantrycd_inputs::settings::{Settings, SeveritySetting, Tool, keys};
 use gantrycd_support::fixture::Fixture;
+use indoc::indoc;
 use serde_json::{Value as Json, json};
 
 use super::named;
@@ -8,7 +9,14 @@ use super::named;
 #[test]
 fn a_syntax_error_disables_only_its_own_block() {
     let before = "# é\nchecks {\n  syntax = \"off\"\n}\nstates {\n  parallelism = ";
-    let after = "\n  timeout_seconds = 5\n}\nstack \"a\" {\n  tool = \"tofu\"\n}\n";
+    let after = indoc! {r#"
+
+          timeout_seconds = 5
+        }
+        stack "a" {
+          tool = "tofu"
+        }
+    "#};
     let read = |value: &str| {
         let text = format!("#- gantrycd.hcl\n{before}{value}{after}");
         let snapshot = Fixture::new(&text).snapshot();
@@ -42,8 +50,12 @@ fn a_syntax_error_disables_only_its_own_block() {
 
 #[test]
 fn a_repeated_key_of_an_object_is_reported() {
-    let text =
-        "#- gantrycd.hcl\nchecks {\n  syntax = { severity = \"off\", severity = \"hint\" }\n}\n";
+    let text = indoc! {r#"
+        #- gantrycd.hcl
+        checks {
+          syntax = { severity = "off", severity = "hint" }
+        }
+    "#};
     let findings = gantrycd_checks::run(&Fixture::new(text).snapshot(), &Settings::default());
     let [finding] = &findings[..] else {
         panic!("{findings:#?}");
@@ -56,7 +68,10 @@ fn a_repeated_key_of_an_object_is_reported() {
 
 #[test]
 fn a_repeated_environment_variable_is_no_mistake() {
-    let text = "#- gantrycd.hcl\nenvironment = { A = \"1\", A = \"2\" }\n";
+    let text = indoc! {r#"
+        #- gantrycd.hcl
+        environment = { A = "1", A = "2" }
+    "#};
     let snapshot = Fixture::new(text).snapshot();
     assert!(gantrycd_checks::run(&snapshot, &Settings::default()).is_empty());
     assert_eq!(snapshot.settings().environment("a")["A"], "2");
@@ -64,10 +79,11 @@ fn a_repeated_environment_variable_is_no_mistake() {
 
 #[test]
 fn escapes_in_labels_and_texts_are_decoded() {
-    let text = r#"#- gantrycd.hcl
-environment = { A = "$${b} \u00e9\n" }
-stack "a\\[\u00e9" { tool = "tofu" }
-"#;
+    let text = indoc! {r#"
+        #- gantrycd.hcl
+        environment = { A = "$${b} \u00e9\n" }
+        stack "a\\[\u00e9" { tool = "tofu" }
+    "#};
     let snapshot = Fixture::new(text).snapshot();
     let settings = snapshot.settings();
     assert_eq!(settings.environment("a")["A"], "${b} é\n");

@@ -1,30 +1,33 @@
 use gantrycd_inputs::state::binary::{decode, encode};
 use gantrycd_inputs::state::read;
+use indoc::indoc;
 
-const STATE: &str = r#"{"version": 4, "serial": 7, "lineage": "l",
-        "outputs": {"password": {"value": "not-a-real-secret"}}, "resources": [
-        {"module": "module.net[\"a.b\"].module.sub[0]", "mode": "managed", "type": "aws_s3_bucket",
-         "name": "b", "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]", "instances": [
-            {"index_key": "b.c\"d", "attributes": {"arn": "arn:é", "skip_destroy": true, "catalog_id": "1", "acl": null,
-             "tags": {"gantrycd:resource-identity": "x"},
-             "tags_all": {"gantrycd:resource-identity": "x", "gantrycd:resource-identity-realm": "r"}}},
-            {"index_key": 3, "deposed": "745ba0c6", "status": "tainted", "skip_destroy": true,
-             "attributes": {"arn": "arn:f", "tags": {}}}]},
-        {"mode": "managed", "type": "aws_route", "name": "r",
-         "instances": [{"attributes": {}, "identity": {"route_table_id": "t", "region": null}}]},
-        {"mode": "managed", "type": "google_container_cluster", "name": "c", "instances": [
-            {"attributes": {"id": "i", "self_link": "s", "terraform_labels": {},
-             "resource_labels": {"gantrycd_resource-identity-realm": "r"}}}]},
-        {"mode": "managed", "type": "azurerm_resource_group", "name": "g",
-         "instances": [{"attributes": {"id": "i", "tags": null}}]},
-        {"mode": "data", "type": "aws_vpc", "name": "v", "provider": "provider.aws",
-         "instances": [{"attributes": {}}]}]}"#;
+const STATE: &str = indoc! {r#"
+    {"version": 4, "serial": 7, "lineage": "l",
+            "outputs": {"password": {"value": "not-a-real-secret"}}, "resources": [
+            {"module": "module.net[\"a.b\"].module.sub[0]", "mode": "managed", "type": "aws_s3_bucket",
+             "name": "b", "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]", "instances": [
+                {"index_key": "b.c\"d", "attributes": {"arn": "arn:é", "skip_destroy": true, "catalog_id": "1", "acl": null,
+                 "tags": {"gantrycd:resource-identity": "x"},
+                 "tags_all": {"gantrycd:resource-identity": "x", "gantrycd:resource-identity-realm": "r"}}},
+                {"index_key": 3, "deposed": "745ba0c6", "status": "tainted", "skip_destroy": true,
+                 "attributes": {"arn": "arn:f", "tags": {}}}]},
+            {"mode": "managed", "type": "aws_route", "name": "r",
+             "instances": [{"attributes": {}, "identity": {"route_table_id": "t", "region": null}}]},
+            {"mode": "managed", "type": "google_container_cluster", "name": "c", "instances": [
+                {"attributes": {"id": "i", "self_link": "s", "terraform_labels": {},
+                 "resource_labels": {"gantrycd_resource-identity-realm": "r"}}}]},
+            {"mode": "managed", "type": "azurerm_resource_group", "name": "g",
+             "instances": [{"attributes": {"id": "i", "tags": null}}]},
+            {"mode": "data", "type": "aws_vpc", "name": "v", "provider": "provider.aws",
+             "instances": [{"attributes": {}}]}]}"#};
 
 #[test]
 fn decoding_restores_the_state() {
-    let inventory = r#"{"version": 1, "name": "a", "cached_at": 7, "facts": ["ids"], "resources": [
-            {"address": "aws_vpc.a", "attributes": {"arn": "arn:a"}},
-            {"address": "aws_vpc.b", "attributes": {}, "no_identity": {"reason": "opted-out-by-comment"}}]}"#;
+    let inventory = indoc! {r#"
+        {"version": 1, "name": "a", "cached_at": 7, "facts": ["ids"], "resources": [
+                    {"address": "aws_vpc.a", "attributes": {"arn": "arn:a"}},
+                    {"address": "aws_vpc.b", "attributes": {}, "no_identity": {"reason": "opted-out-by-comment"}}]}"#};
     for text in [STATE, inventory] {
         let state = read(text.as_bytes()).unwrap();
         let (bytes, expected) = (encode(&state).unwrap(), format!("{state:?}"));

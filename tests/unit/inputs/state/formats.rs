@@ -9,6 +9,7 @@ use gantrycd_inputs::state::{
 };
 use gantrycd_support::paths;
 use gantrycd_support::tools::full_or;
+use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
 
 const AWS: &str = "registry.terraform.io/hashicorp/aws";
@@ -79,7 +80,7 @@ fn v4(resources: Value) -> Value {
 fn bucket(instance: Value) -> Value {
     json!({
         "mode": "managed", "type": "aws_s3_bucket", "name": "b",
-        "provider": format!("provider[\"{AWS}\"]"), "instances": [instance],
+        "provider": format!(r#"provider["{AWS}"]"#), "instances": [instance],
     })
 }
 
@@ -97,21 +98,21 @@ fn show(resource: Value) -> Value {
 
 /// A state with everything that is read: modules, keys, deposed instances, tags, sensitive values.
 fn full_v4() -> Value {
-    let provider = format!("module.net.provider[\"{AWS}\"].west");
+    let provider = format!(r#"module.net.provider["{AWS}"].west"#);
     let tags = json!({"Name": "x", IDENTITY_TAG: "declared", REALM_TAG: "alice"});
     json!({
         "version": 4, "terraform_version": "1.11.4", "serial": 7, "lineage": "abc",
         "outputs": {"o": {"value": ["x", {"resources": []}], "type": "string"}},
         "resources": [
             {
-                "module": "module.net[\"a.b\"].module.sub[0]", "mode": "managed",
+                "module": r#"module.net["a.b"].module.sub[0]"#, "mode": "managed",
                 "type": "aws_s3_bucket", "name": "b", "provider": provider,
                 "instances": [
                     {
                         "index_key": "b.c\"d", "schema_version": 0, "status": "tainted",
                         "attributes": {
                             "arn": "arn:aws:s3:::one", "catalog_id": "123456789012",
-                            "policy": "{\"a\": [1, 2]}", "grant": [{"arn": "no"}], "acl": null,
+                            "policy": r#"{"a": [1, 2]}"#, "grant": [{"arn": "no"}], "acl": null,
                             "tags": tags, "tags_all": tags,
                         },
                         "sensitive_attributes": [[
@@ -122,7 +123,7 @@ fn full_v4() -> Value {
                     },
                     {
                         "index_key": "été/ü", "deposed": "745ba0c6",
-                        "provider": "provider[\"registry.opentofu.org/hashicorp/aws\"]",
+                        "provider": r#"provider["registry.opentofu.org/hashicorp/aws"]"#,
                         "attributes": {"arn": "arn:aws:s3:::two", "tags": null},
                     },
                 ],
@@ -154,10 +155,10 @@ fn full_show() -> Value {
             "root_module": {
                 "resources": [row("a", json!(null)), row("b", json!(1)), deposed],
                 "child_modules": [{
-                    "address": "module.m[\"é\"]",
+                    "address": r#"module.m["é"]"#,
                     "resources": [row("c", json!("k"))],
                     "child_modules": [{
-                        "address": "module.m[\"é\"].module.n",
+                        "address": r#"module.m["é"].module.n"#,
                         "resources": [row("d", json!(null))],
                     }],
                 }],
@@ -182,7 +183,7 @@ fn full_inventory() -> Value {
         "state": {"path": "a.tfstate", "format": "state-v4", "serial": 9, "lineage": "xyz"},
         "resources": [
             {
-                "address": "module.m[\"k\"].aws_s3_bucket.b[0]", "mode": "managed",
+                "address": r#"module.m["k"].aws_s3_bucket.b[0]"#, "mode": "managed",
                 "type": "aws_s3_bucket", "provider": AWS, "cloud_identity_id": "arn:aws:s3:::b",
                 "cloud_identity_realm": "alice", "no_identity": null, "looks_up": null,
                 "deposed": "745ba0c6", "source": null,
@@ -483,16 +484,15 @@ fn the_order_of_keys_does_not_matter() {
 
 #[test]
 fn the_last_of_two_equal_keys_is_used() {
-    let json = format!(
-        r#"{{"version": 1, "resources": [{{}}], "resources": [{{
-            "mode": "data", "mode": "managed", "type": "x", "type": "a_b", "name": "c",
-            "instances": 5, "instances": [{{
-                "index_key": true, "index_key": 1,
-                "attributes": {{"arn": "x", "arn": "y", "tags": {{"{REALM_TAG}": "a"}},
-                    "tags": {{"{IDENTITY_TAG}": "a", "{IDENTITY_TAG}": null, "{REALM_TAG}": "b"}}}}
-            }}]
-        }}], "serial": 1, "serial": 2, "version": 4}}"#
-    );
+    let json = formatdoc! {r#"
+        {{"version": 1, "resources": [{{}}], "resources": [{{
+                    "mode": "data", "mode": "managed", "type": "x", "type": "a_b", "name": "c",
+                    "instances": 5, "instances": [{{
+                        "index_key": true, "index_key": 1,
+                        "attributes": {{"arn": "x", "arn": "y", "tags": {{"{REALM_TAG}": "a"}},
+                            "tags": {{"{IDENTITY_TAG}": "a", "{IDENTITY_TAG}": null, "{REALM_TAG}": "b"}}}}
+                    }}]
+                }}], "serial": 1, "serial": 2, "version": 4}}"#};
     let read = read(json.as_bytes()).unwrap();
     assert_eq!(read.serial, Some(2));
     assert_eq!(lines(&read), [r#"a_b.c[1]  arn=y tags=None Some("b")"#]);
@@ -893,14 +893,14 @@ fn a_stream_is_refused_at_its_first_syntax_error() {
     for (start, forever, expected) in [
         ("", 0, "a state file must start with `{`"),
         ("", b'x', "a state file must start with `{`"),
-        ("{\"serial\": ", b'x', "expected value at line 1 column 12"),
+        (r#"{"serial": "#, b'x', "expected value at line 1 column 12"),
         (
-            "{\"serial\": tr",
+            r#"{"serial": tr"#,
             b'x',
             "expected ident at line 1 column 14",
         ),
         (
-            "{\"serial\": 1",
+            r#"{"serial": 1"#,
             b'x',
             "expected `,` or `}` at line 1 column 13",
         ),
@@ -1000,7 +1000,7 @@ fn unsupported_formats_have_a_clear_error() {
             "invalid JSON: expected `:` at line 1 column 12",
         ),
         (
-            "{\"version\": 4",
+            r#"{"version": 4"#,
             "the file is truncated, so its JSON is incomplete",
         ),
         (
@@ -1064,8 +1064,9 @@ fn deeply_nested_json_does_not_overflow_the_stack() {
         r#"{"child_modules":["#.repeat(100_000),
         "]}".repeat(100_000)
     );
-    let attributes = r#"{"version":4,"resources":[{"mode":"managed","type":"a_b","name":"c",
-        "instances":[{"attributes":{"policy":DEEP,"arn":"x"}}]}]}"#;
+    let attributes = indoc! {r#"
+        {"version":4,"resources":[{"mode":"managed","type":"a_b","name":"c",
+                "instances":[{"attributes":{"policy":DEEP,"arn":"x"}}]}]}"#};
     for deep in [&lists, &objects] {
         let read = read(nest(attributes, deep).as_bytes()).unwrap();
         assert_eq!(lines(&read), ["a_b.c  arn=x"]);

@@ -5,31 +5,33 @@ use gantrycd_inputs::state::{
     FileFault, InventoryHeader, InventoryWriter, ReadError, RowVerdict, State, StateFormat, read,
     read_stream,
 };
+use indoc::indoc;
 
-const STATE: &str = r#"{"version": 4, "serial": 7, "lineage": "l",
-        "outputs": {"password": {"value": "not-a-real-secret"}}, "resources": [
-        {"module": "module.net[\"a.b\"]", "mode": "managed", "type": "aws_s3_bucket", "name": "b",
-         "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]", "instances": [
-            {"index_key": "b.c\"d", "attributes": {"arn": "arn:aws:s3:::é", "acl": null,
-             "password": "not-a-real-secret",
-             "tags": {"gantrycd:resource-identity": "x", "Name": "not-a-real-secret"},
-             "tags_all": {"gantrycd:resource-identity": "x", "gantrycd:resource-identity-realm": "r"}},
-             "sensitive_attributes": [[{"type": "get_attr", "value": "arn"}]]},
-            {"index_key": 3, "deposed": "745ba0c6", "status": "tainted", "skip_destroy": true,
-             "attributes": {"arn": "arn:f", "tags": {}}}]},
-        {"mode": "managed", "type": "aws_glue_connection", "name": "g",
-         "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
-         "instances": [{"attributes": {"skip_destroy": true, "catalog_id": "1", "arn": ""}}]},
-        {"mode": "managed", "type": "aws_route", "name": "r",
-         "instances": [{"attributes": {}, "identity": {"route_table_id": "t", "region": null}}]},
-        {"mode": "managed", "type": "google_container_cluster", "name": "c", "instances": [
-            {"attributes": {"id": "i", "self_link": "s", "terraform_labels": {},
-             "resource_labels": {"gantrycd_resource-identity-realm": "r"}}}]},
-        {"mode": "managed", "type": "azurerm_resource_group", "name": "g",
-         "instances": [{"attributes": {"id": "i", "tags": null}}]},
-        {"mode": "data", "type": "aws_vpc", "name": "v", "provider": "provider.aws",
-         "instances": [{"attributes": {"tags": {"Name": "not-a-real-secret"},
-             "filter": [{"name": "tag:Team", "values": ["not-a-real-secret"]}]}}]}]}"#;
+const STATE: &str = indoc! {r#"
+    {"version": 4, "serial": 7, "lineage": "l",
+            "outputs": {"password": {"value": "not-a-real-secret"}}, "resources": [
+            {"module": "module.net[\"a.b\"]", "mode": "managed", "type": "aws_s3_bucket", "name": "b",
+             "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]", "instances": [
+                {"index_key": "b.c\"d", "attributes": {"arn": "arn:aws:s3:::é", "acl": null,
+                 "password": "not-a-real-secret",
+                 "tags": {"gantrycd:resource-identity": "x", "Name": "not-a-real-secret"},
+                 "tags_all": {"gantrycd:resource-identity": "x", "gantrycd:resource-identity-realm": "r"}},
+                 "sensitive_attributes": [[{"type": "get_attr", "value": "arn"}]]},
+                {"index_key": 3, "deposed": "745ba0c6", "status": "tainted", "skip_destroy": true,
+                 "attributes": {"arn": "arn:f", "tags": {}}}]},
+            {"mode": "managed", "type": "aws_glue_connection", "name": "g",
+             "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+             "instances": [{"attributes": {"skip_destroy": true, "catalog_id": "1", "arn": ""}}]},
+            {"mode": "managed", "type": "aws_route", "name": "r",
+             "instances": [{"attributes": {}, "identity": {"route_table_id": "t", "region": null}}]},
+            {"mode": "managed", "type": "google_container_cluster", "name": "c", "instances": [
+                {"attributes": {"id": "i", "self_link": "s", "terraform_labels": {},
+                 "resource_labels": {"gantrycd_resource-identity-realm": "r"}}}]},
+            {"mode": "managed", "type": "azurerm_resource_group", "name": "g",
+             "instances": [{"attributes": {"id": "i", "tags": null}}]},
+            {"mode": "data", "type": "aws_vpc", "name": "v", "provider": "provider.aws",
+             "instances": [{"attributes": {"tags": {"Name": "not-a-real-secret"},
+                 "filter": [{"name": "tag:Team", "values": ["not-a-real-secret"]}]}}]}]}"#};
 
 /// The inventory of a state. Ignore comments opt the addresses in `ignored` out.
 fn inventory_bytes(state: &State, ignored: &[&str]) -> Vec<u8> {
@@ -152,7 +154,7 @@ fn a_stream_gives_the_same_rows_as_a_file() {
             file.map(|it| format!("{it:?}")),
         )
     };
-    let long = format!("\"serial\": 7, \"x\": \"{}\"", "y".repeat(200_000));
+    let long = format!(r#""serial": 7, "x": "{}""#, "y".repeat(200_000));
     let long = STATE.replace("\"serial\": 7", &long);
     for text in [
         STATE,

@@ -3,18 +3,20 @@ use gantrycd_inputs::state::saved_plan::read_plan;
 use gantrycd_inputs::state::{OutputShapes, State, binary, read};
 use gantrycd_language::eval::{KeyLookup, Value, ValueData};
 use gantrycd_support::fixture::state_json;
+use indoc::{formatdoc, indoc};
 use serde_json::{Value as Json, json};
 
-const ROWS: &str = "
-aws_subnet.a arn=arn:aws:ec2:eu-west-1:111122223333:subnet/subnet-0123456789abcdef0
-aws_ssm_parameter.p arn=arn:aws:ssm:eu-west-1:111122223333:parameter/app/url .value=hunter2
-aws_ecs_task_definition.t arn=arn:aws:ecs:eu-west-1:111122223333:task-definition/web:7
-aws_vpc_peering_connection.p .id=pcx-0123456789abcdef0
-aws_s3_bucket.b arn=arn:aws:s3:::logs
-aws_sqs_queue.old arn=arn:aws:sqs:eu-west-1:111122223333:deposed deposed=745ba0c6
-random_string.s .id=generated-secret untaggable
-github_membership.m .id=acme:alice .name=alice untaggable
-";
+const ROWS: &str = indoc! {"
+
+    aws_subnet.a arn=arn:aws:ec2:eu-west-1:111122223333:subnet/subnet-0123456789abcdef0
+    aws_ssm_parameter.p arn=arn:aws:ssm:eu-west-1:111122223333:parameter/app/url .value=hunter2
+    aws_ecs_task_definition.t arn=arn:aws:ecs:eu-west-1:111122223333:task-definition/web:7
+    aws_vpc_peering_connection.p .id=pcx-0123456789abcdef0
+    aws_s3_bucket.b arn=arn:aws:s3:::logs
+    aws_sqs_queue.old arn=arn:aws:sqs:eu-west-1:111122223333:deposed deposed=745ba0c6
+    random_string.s .id=generated-secret untaggable
+    github_membership.m .id=acme:alice .name=alice untaggable
+"};
 
 fn state_with(outputs: Json) -> State {
     let mut state: Json = state_json("", ROWS).parse().unwrap();
@@ -117,10 +119,9 @@ fn a_damaged_shape_is_unknown() {
 fn a_huge_or_deep_output_leaves_the_others_known() {
     let deep = format!("{}{}", "[".repeat(500), "]".repeat(500));
     let huge = Json::from(vec![0; 20_000]);
-    let state = format!(
-        r#"{{"version": 4, "outputs": {{"deep": {{"value": {deep}}}, "huge": {{"value": {huge}}},
-            "small": {{"value": [1]}}}}}}"#
-    );
+    let state = formatdoc! {r#"
+        {{"version": 4, "outputs": {{"deep": {{"value": {deep}}}, "huge": {{"value": {huge}}},
+                    "small": {{"value": [1]}}}}}}"#};
     let state = read(state.as_bytes()).unwrap();
     assert!(output(&state, "huge").is_none());
     assert_eq!(output(&state, "small").unwrap().elements().len(), 1);

@@ -3,6 +3,7 @@ use std::io::Read;
 use gantrycd_inputs::state::saved_plan::{PlanFileError, ResourceAction, SavedPlan, read_plan};
 use gantrycd_inputs::state::{self, State};
 use gantrycd_support::paths;
+use indoc::indoc;
 use serde_json::{Value, json};
 
 /// Returns a few bytes at a time, like a slow pipe.
@@ -140,15 +141,21 @@ fn malformed_entries_are_refused() {
         *json.pointer_mut(target_types).unwrap() = value;
         assert!(read(json.to_string().as_bytes()).is_err(), "{target_types}");
     }
-    let deep = "{\"configuration\":".to_owned() + &"{\"module\":".repeat(100_000);
+    let deep = r#"{"configuration":"#.to_owned() + &r#"{"module":"#.repeat(100_000);
     assert!(read(deep.as_bytes()).is_err());
 }
 
 #[test]
 fn an_error_names_the_byte_of_the_damage() {
     for text in [
-        "{\n\"format_version\": \"1.2\",\n\"planned_values\": {} 7}",
-        "{\n\"format_version\": \"1.2\",\n\"resource_changes\": [7]}",
+        indoc! {r#"
+            {
+            "format_version": "1.2",
+            "planned_values": {} 7}"#},
+        indoc! {r#"
+            {
+            "format_version": "1.2",
+            "resource_changes": [7]}"#},
     ] {
         let byte = text.find('7').unwrap();
         assert_eq!(

@@ -2,12 +2,12 @@
 //! character.
 
 use gantrycd_inputs::state::read;
+use indoc::formatdoc;
 
 fn state(text: &str) -> String {
-    format!(
-        r#"{{"version": 4, "resources": [{{"mode": "managed", "type": "aws_vpc", "name": "v",
-            "instances": [{{"attributes": {{"other": "{text}", "arn": "{text}"}}}}]}}]}}"#
-    )
+    formatdoc! {r#"
+        {{"version": 4, "resources": [{{"mode": "managed", "type": "aws_vpc", "name": "v",
+                    "instances": [{{"attributes": {{"other": "{text}", "arn": "{text}"}}}}]}}]}}"#}
 }
 
 #[test]

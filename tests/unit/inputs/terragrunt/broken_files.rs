@@ -1,17 +1,33 @@
 //! Tests that syntax errors in Terragrunt's files are reported, just like those in `.tf` files.
 
 use gantrycd_support::fixture::check;
+use indoc::indoc;
 
-const BROKEN: &str = "locals {\n  a = )\n      ^ warning syntax\n}\n";
+const BROKEN: &str = indoc! {"
+    locals {
+      a = )
+          ^ warning syntax
+    }
+"};
 
 #[test]
 fn each_file_that_terragrunt_parses_is_checked() {
-    let unit = "#- a/main.tf\nlocals {}\n#- a/terragrunt.hcl\n";
+    let unit = indoc! {"
+        #- a/main.tf
+        locals {}
+        #- a/terragrunt.hcl
+    "};
     for before in [
         "",
         "include { path = \"../root.hcl\" }\n#- root.hcl\n",
-        "include { path = \"../.common.hcl\" }\n#- .common.hcl\n",
-        "locals { a = read_terragrunt_config(\"../env.hcl\") }\n#- env.hcl\n",
+        indoc! {r#"
+            include { path = "../.common.hcl" }
+            #- .common.hcl
+        "#},
+        indoc! {r#"
+            locals { a = read_terragrunt_config("../env.hcl") }
+            #- env.hcl
+        "#},
         "inputs = values\n#- a/terragrunt.values.hcl\n",
         "#- a/terragrunt.autoinclude.hcl\n",
         "#- terragrunt.stack.hcl\n",
@@ -22,34 +38,32 @@ fn each_file_that_terragrunt_parses_is_checked() {
 
 #[test]
 fn an_unreadable_file_is_reported() {
-    check(
-        r#"
-#- a/terragrunt.hcl
-include { path = "../root.hcl" }
-#- root.hcl (UTF-16)
-locals {}
-^^^^^^^^^ unreadable-file
-"#,
-    );
+    check(indoc! {r#"
+
+        #- a/terragrunt.hcl
+        include { path = "../root.hcl" }
+        #- root.hcl (UTF-16)
+        locals {}
+        ^^^^^^^^^ unreadable-file
+    "#});
 }
 
 #[test]
 fn other_files_and_templates_are_not_checked() {
-    check(
-        r#"
-#- a/main.tf
-locals {}
-#- a/terragrunt.hcl
-inputs = { policy = file("policy.hcl") }
-#- a/policy.hcl
-path {{ .name }}
-#- packer/image.pkr.hcl
-source {{
-#- modules/m/.boilerplate/terragrunt.hcl
-inputs = {{ .inputs }}
-#- templates/unit/boilerplate.yml
-#- templates/unit/terragrunt.hcl
-inputs = {{ .inputs }}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- a/main.tf
+        locals {}
+        #- a/terragrunt.hcl
+        inputs = { policy = file("policy.hcl") }
+        #- a/policy.hcl
+        path {{ .name }}
+        #- packer/image.pkr.hcl
+        source {{
+        #- modules/m/.boilerplate/terragrunt.hcl
+        inputs = {{ .inputs }}
+        #- templates/unit/boilerplate.yml
+        #- templates/unit/terragrunt.hcl
+        inputs = {{ .inputs }}
+    "#});
 }

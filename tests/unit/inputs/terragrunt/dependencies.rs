@@ -1,19 +1,25 @@
 //! Tests for `dependency` blocks, which make one Terragrunt unit a consumer of another's outputs.
 
 use gantrycd_support::fixture::{Fixture, check, describe_targets};
+use indoc::{formatdoc, indoc};
 
-const NETWORK: &str = r#"
-#- modules/network/main.tf
-output "subnet_id" { value = "s" }
-#- network/terragrunt.hcl
-terraform {
-  source = "../modules/network"
-}
-#- app/main.tf
-variable "vpc" {}
-"#;
+const NETWORK: &str = indoc! {r#"
 
-const RECORDED: &str = "#- network/terraform.tfstate\noutput.vpc_id\noutput.subnet_id\n";
+    #- modules/network/main.tf
+    output "subnet_id" { value = "s" }
+    #- network/terragrunt.hcl
+    terraform {
+      source = "../modules/network"
+    }
+    #- app/main.tf
+    variable "vpc" {}
+"#};
+
+const RECORDED: &str = indoc! {"
+    #- network/terraform.tfstate
+    output.vpc_id
+    output.subnet_id
+"};
 
 fn codes(text: &str) -> Vec<&'static str> {
     let findings = gantrycd_checks::run(&Fixture::new(text).snapshot(), &Default::default());
@@ -21,10 +27,14 @@ fn codes(text: &str) -> Vec<&'static str> {
 }
 
 fn reader(arguments: &str, value: &str) -> String {
-    format!(
-        "#- app/terragrunt.hcl\ndependency \"net\" {{\nconfig_path = \"../network\"\n{arguments}\n\
-         }}\ninputs = {{ vpc = {value} }}\n"
-    )
+    formatdoc! {r#"
+        #- app/terragrunt.hcl
+        dependency "net" {{
+        config_path = "../network"
+        {arguments}
+        }}
+        inputs = {{ vpc = {value} }}
+    "#}
 }
 
 #[test]
@@ -34,15 +44,14 @@ fn a_removed_output_breaks_the_unit_that_reads_it() {
         "\"../modules/network\"\n            ^^^^^^^^^^^^^^^^^^ error breaks-reader: breaks stack \
          `app`\n",
     );
-    check(&format!(
-        r#"{owner}{RECORDED}#- app/terragrunt.hcl
-dependency "net" {{
-  config_path = "../network"
-}}
-inputs = {{ vpc = dependency.net.outputs.vpc_id }}
-                                        ^^^^^^ missing-output: removes the output `vpc_id`: this reference makes every apply in stack `app` fail
-"#
-    ));
+    check(&formatdoc! {r#"
+        {owner}{RECORDED}#- app/terragrunt.hcl
+        dependency "net" {{
+          config_path = "../network"
+        }}
+        inputs = {{ vpc = dependency.net.outputs.vpc_id }}
+                                                ^^^^^^ missing-output: removes the output `vpc_id`: this reference makes every apply in stack `app` fail
+    "#});
 }
 
 #[test]
@@ -50,19 +59,15 @@ fn a_fallback_or_a_mock_that_counts_in_an_apply_means_no_finding() {
     let read = "dependency.net.outputs.vpc_id";
     let mock = "mock_outputs = { vpc_id = \"m\" }\n";
     let merged = format!("{mock}mock_outputs_merge_strategy_with_state = \"shallow\"\n");
-    let only_plan = format!("{merged}mock_outputs_allowed_terraform_commands = [\"plan\"]");
+    let only_plan = format!(r#"{merged}mock_outputs_allowed_terraform_commands = ["plan"]"#);
     for (arguments, value, is_reported) in [
-        ("", "dependency.net.outputs[\"vpc_id\"]", true),
-        ("", &format!("try({read}, \"\")"), false),
-        ("", &format!("true ? \"\" : {read}"), false),
-        (
-            "",
-            "lookup(dependency.net.outputs, \"vpc_id\", \"\")",
-            false,
-        ),
+        ("", r#"dependency.net.outputs["vpc_id"]"#, true),
+        ("", &format!(r#"try({read}, "")"#), false),
+        ("", &format!(r#"true ? "" : {read}"#), false),
+        ("", r#"lookup(dependency.net.outputs, "vpc_id", "")"#, false),
         ("skip_outputs = true", read, false),
         ("enabled = false", read, false),
-        ("enabled = get_env(\"A\") == \"\"", read, true),
+        (r#"enabled = get_env("A") == """#, read, true),
         // Terragrunt uses mocks only for a state without any output.
         (mock, read, true),
         (&merged, read, false),
@@ -76,7 +81,7 @@ fn a_fallback_or_a_mock_that_counts_in_an_apply_means_no_finding() {
             "{arguments} {value}"
         );
     }
-    let without_outputs = NETWORK.replace("output \"subnet_id\"", "locals");
+    let without_outputs = NETWORK.replace(r#"output "subnet_id""#, "locals");
     assert!(codes(&[&without_outputs, RECORDED, &reader(mock, read)].concat()).is_empty());
 }
 
@@ -84,7 +89,7 @@ fn a_fallback_or_a_mock_that_counts_in_an_apply_means_no_finding() {
 fn an_unknown_branch_is_only_a_doubt_about_a_recorded_output() {
     let reader = reader(
         "",
-        "get_env(\"A\") == \"\" ? dependency.net.outputs.vpc_id : \"\"",
+        r#"get_env("A") == "" ? dependency.net.outputs.vpc_id : """#,
     );
     assert!(codes(&[NETWORK, &reader].concat()).is_empty());
     let owner = NETWORK.replace(
@@ -130,18 +135,29 @@ fn a_reference_leads_to_the_output_and_a_block_to_the_unit() {
         describe_targets(&snapshot, &definition.targets)
     };
     let output = definition(&reader("", "dependency.net.outputs.sub$0net_id"));
-    assert_eq!(output, ["modules/network/main.tf:1 output \"subnet_id\""]);
+    assert_eq!(output, [r#"modules/network/main.tf:1 output "subnet_id""#]);
     let unit = definition(&reader("", "1").replace("dependency \"n", "dependency \"n$0"));
     assert_eq!(unit, ["network/terragrunt.hcl:2 ../modules/network"]);
 }
 
 #[test]
 fn a_remote_state_block_is_the_address_for_other_readers() {
-    let backend =
-        "remote_state {\nbackend = \"s3\"\nconfig = { bucket = \"states\", key = \"net\" }\n}\n";
+    let backend = indoc! {r#"
+        remote_state {
+        backend = "s3"
+        config = { bucket = "states", key = "net" }
+        }
+    "#};
     let owner = NETWORK.replace("#- app/main.tf", &format!("{backend}#- app/main.tf"));
-    let reader = "terraform {\nbackend \"s3\" {}\n}\ndata \"terraform_remote_state\" \"n\" {\n\
-                  backend = \"s3\"\nconfig = { bucket = \"states\", key = \"net\" }\n}\n";
+    let reader = indoc! {r#"
+        terraform {
+        backend "s3" {}
+        }
+        data "terraform_remote_state" "n" {
+        backend = "s3"
+        config = { bucket = "states", key = "net" }
+        }
+    "#};
     let snapshot = Fixture::new(&[&owner, reader].concat()).snapshot();
     assert_eq!(
         Vec::from_iter(snapshot.dependencies().map(|it| it.kind())),

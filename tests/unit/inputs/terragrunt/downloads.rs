@@ -8,14 +8,18 @@ use gantrycd_inputs::project::is_editable;
 use gantrycd_inputs::terragrunt::UnitGap;
 use gantrycd_plan::Action;
 use gantrycd_support::fixture::Fixture;
+use indoc::formatdoc;
 
 #[test]
 fn a_copy_of_a_unit_is_no_stack() {
     let unit = |directory: &str| {
-        format!(
-            "#- {directory}/terragrunt.hcl\n#- {directory}/main.tf\nresource \"aws_vpc\" \"v\" \
-             {{}}\n#- {directory}/terraform.tfstate\naws_vpc.v id=x\n"
-        )
+        formatdoc! {r#"
+            #- {directory}/terragrunt.hcl
+            #- {directory}/main.tf
+            resource "aws_vpc" "v" {{}}
+            #- {directory}/terraform.tfstate
+            aws_vpc.v id=x
+        "#}
     };
     let marker = "#- .cache/x/y/.terragrunt-source-version\n";
     let text = ["a", ".cache/x/y", ".cache/x/y/sub", ".cache/x/yz"]
@@ -38,19 +42,22 @@ fn a_remote_module_is_found_in_the_download_directory_of_its_unit() {
         (variable, "a", found),
         ("\"\"", "a", missing),
         ("\"/other\"", "a", unknown),
-        ("get_env(\"CACHE\")", "a", unknown),
+        (r#"get_env("CACHE")"#, "a", unknown),
     ] {
-        let fixture = Fixture::new(&format!(
-            "#- .git/HEAD\n#- a/terraform.tfstate\nmodule.m.aws_vpc.v id=x\n#- a/terragrunt.hcl\n\
-             terraform {{ source = \"git::https://example.com/m?ref=v1\" }}\ndownload_dir = \
-             {directory}\n"
-        ));
+        let fixture = Fixture::new(&formatdoc! {r#"
+            #- .git/HEAD
+            #- a/terraform.tfstate
+            module.m.aws_vpc.v id=x
+            #- a/terragrunt.hcl
+            terraform {{ source = "git::https://example.com/m?ref=v1" }}
+            download_dir = {directory}
+        "#});
         let unit = hash_text(fixture.path(owner).to_str().unwrap());
         let copy = fixture.path(&format!(".cache/{unit}/{}", hash_text("source")));
         fs::create_dir_all(copy.join("inner")).unwrap();
         for (name, text) in [
             (".terragrunt-source-version", &*hash_text("ref=v1")),
-            ("main.tf", "module \"m\" { source = \"./inner\" }"),
+            ("main.tf", r#"module "m" { source = "./inner" }"#),
             ("inner/main.tf", "locals {}"),
         ] {
             fs::write(copy.join(name), text).unwrap();

@@ -8,59 +8,61 @@ use gantrycd_base::text::Source;
 use gantrycd_checks::CheckRunner;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::{Fixture, completions, hover};
+use indoc::indoc;
 
-const WORKSPACE: &str = r#"
-#- root.hcl
-locals {
-  env  = read_terragrunt_config(find_in_parent_folders("env.hcl"))
-  team = trimspace(file("team.txt"))
-  tags = { Team = local.team }
-}
-remote_state {
-  backend = "s3"
-  config  = { bucket = "states", key = path_relative_to_include() }
-}
-generate "provider" {
-  path      = "provider.tf"
-  if_exists = "overwrite"
-  contents  = <<-EOF
-    provider "aws" {
-      region = "${get_env("REGION")}"
-      default_tags {
-        tags = {
-          "gantrycd:resource-identity-realm" = "${local.env.locals.name}-${local.team}"
-          # in the heredoc
-        }
-      }
+const WORKSPACE: &str = indoc! {r#"
+
+    #- root.hcl
+    locals {
+      env  = read_terragrunt_config(find_in_parent_folders("env.hcl"))
+      team = trimspace(file("team.txt"))
+      tags = { Team = local.team }
     }
-  EOF
-}
-inputs = { tags = local.tags }
-#- team.txt
-shop
-#- env.hcl
-locals { name = "live" }
-#- modules/bucket/main.tf
-variable "name" {}
-variable "tags" { type = map(string) }
-resource "aws_s3_bucket" "b" {
-  bucket = var.name
-  tags   = var.tags
-}
-output "arn" { value = aws_s3_bucket.b.arn }
-#- live/a/terragrunt.hcl
-include { path = find_in_parent_folders("root.hcl") }
-terraform { source = "../../modules/bucket" }
-inputs = { name = "a" }
-#- live/a/terraform.tfstate
-aws_s3_bucket.b arn=arn:aws:s3:::a .bucket=a
-output.arn
-#- live/b/terragrunt.hcl
-include { path = find_in_parent_folders("root.hcl") }
-terraform { source = "../../modules/bucket" }
-dependency "a" { config_path = "../a" }
-inputs = { name = "b", arn = dependency.a.outputs.arn }
-"#;
+    remote_state {
+      backend = "s3"
+      config  = { bucket = "states", key = path_relative_to_include() }
+    }
+    generate "provider" {
+      path      = "provider.tf"
+      if_exists = "overwrite"
+      contents  = <<-EOF
+        provider "aws" {
+          region = "${get_env("REGION")}"
+          default_tags {
+            tags = {
+              "gantrycd:resource-identity-realm" = "${local.env.locals.name}-${local.team}"
+              # in the heredoc
+            }
+          }
+        }
+      EOF
+    }
+    inputs = { tags = local.tags }
+    #- team.txt
+    shop
+    #- env.hcl
+    locals { name = "live" }
+    #- modules/bucket/main.tf
+    variable "name" {}
+    variable "tags" { type = map(string) }
+    resource "aws_s3_bucket" "b" {
+      bucket = var.name
+      tags   = var.tags
+    }
+    output "arn" { value = aws_s3_bucket.b.arn }
+    #- live/a/terragrunt.hcl
+    include { path = find_in_parent_folders("root.hcl") }
+    terraform { source = "../../modules/bucket" }
+    inputs = { name = "a" }
+    #- live/a/terraform.tfstate
+    aws_s3_bucket.b arn=arn:aws:s3:::a .bucket=a
+    output.arn
+    #- live/b/terragrunt.hcl
+    include { path = find_in_parent_folders("root.hcl") }
+    terraform { source = "../../modules/bucket" }
+    dependency "a" { config_path = "../a" }
+    inputs = { name = "b", arn = dependency.a.outputs.arn }
+"#};
 
 #[test]
 fn each_update_gives_the_findings_of_a_fresh_analysis() {
@@ -68,29 +70,37 @@ fn each_update_gives_the_findings_of_a_fresh_analysis() {
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let settings = Settings::default();
     let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &settings);
-    let unit = "include { path = find_in_parent_folders(\"root.hcl\") }\n\
-                terraform { source = \"../../modules/bucket\" }\ninputs = { name = \"b\" }\n";
-    let stack = "unit \"d\" {\nsource = \"../live/c\"\npath = \"../d\"\n}\n";
+    let unit = indoc! {r#"
+        include { path = find_in_parent_folders("root.hcl") }
+        terraform { source = "../../modules/bucket" }
+        inputs = { name = "b" }
+    "#};
+    let stack = indoc! {r#"
+        unit "d" {
+        source = "../live/c"
+        path = "../d"
+        }
+    "#};
     // A file, the old and the new text, whether it is saved, and the number of findings afterwards.
     for (name, old, new, is_saved, count) in [
         ("env.hcl", "live", "a/b", false, 1),
         ("root.hcl", "locals {", "\n\nlocals {", false, 1),
-        ("live/env.hcl", "", "locals { name = \"nearer\" }", true, 0),
+        ("live/env.hcl", "", r#"locals { name = "nearer" }"#, true, 0),
         ("team.txt", "shop", "a b", true, 1),
         ("team.txt", "a b", "shop", true, 0),
         ("live/c/terragrunt.hcl", "", unit, true, 1),
         ("live/c/terragrunt.hcl", "\"b\"", "\"c\"", false, 0),
         (
             "modules/bucket/main.tf",
-            "output \"arn\"",
-            "output \"id\"",
+            r#"output "arn""#,
+            r#"output "id""#,
             true,
             2,
         ),
         (
             "live/a/outputs.tf",
             "",
-            "output \"arn\" { value = 1 }",
+            r#"output "arn" { value = 1 }"#,
             true,
             0,
         ),
@@ -101,11 +111,11 @@ fn each_update_gives_the_findings_of_a_fresh_analysis() {
             false,
             3,
         ),
-        ("root.hcl", "\"one\"", "get_env(\"KEY\")", false, 0),
+        ("root.hcl", "\"one\"", r#"get_env("KEY")"#, false, 0),
         (
             "gantrycd.hcl",
             "",
-            "environment = { KEY = \"one\" }",
+            r#"environment = { KEY = "one" }"#,
             true,
             3,
         ),
@@ -160,12 +170,19 @@ fn an_edit_of_one_unit_plans_only_that_unit_again() {
 #[test]
 fn tags_are_completed_where_they_reach_a_resource() {
     for (old, new, count) in [
-        ("{ name = \"a\" }", "{ tags = { gan$0 } }", 2),
-        ("{ Team = local.team }", "{\n\"gantrycd:$0\n}", 2),
+        (r#"{ name = "a" }"#, "{ tags = { gan$0 } }", 2),
+        (
+            "{ Team = local.team }",
+            indoc! {r#"
+                {
+                "gantrycd:$0
+                }"#},
+            2,
+        ),
         ("# in the heredoc", "\"gan$0\"", 1),
-        ("{ name = \"a\" }", "{ other = { gan$0 } }", 0),
-        ("{ name = \"live\" }", "{ tags = { gan$0 } }", 0),
-        ("region = \"${get_env(\"REGION\")}\"", "x = { gan$0 }", 0),
+        (r#"{ name = "a" }"#, "{ other = { gan$0 } }", 0),
+        (r#"{ name = "live" }"#, "{ tags = { gan$0 } }", 0),
+        (r#"region = "${get_env("REGION")}""#, "x = { gan$0 }", 0),
     ] {
         assert_eq!(
             completions(&WORKSPACE.replace(old, new)).len(),

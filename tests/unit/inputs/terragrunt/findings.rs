@@ -2,67 +2,68 @@
 //! generated code, and are only reported when proven.
 
 use gantrycd_support::fixture::{Fixture, actions, check, check_action};
+use indoc::{formatdoc, indoc};
 
-const QUEUE: &str = r#"
-#- modules/queue/main.tf
-variable "realm" {
-  type    = string
-  default = ""
-}
-resource "aws_sqs_queue" "this" {
-  tags = { "gantrycd:resource-identity-realm" = var.realm }
-}
-"#;
+const QUEUE: &str = indoc! {r#"
 
-const TWO_UNITS: &str = r#"
-#- live/orders/terragrunt.hcl
-include "root" {
-  path = find_in_parent_folders("root.hcl")
-}
-#- live/orders/main.tf
-resource "aws_sqs_queue" "orders" {}
-#- live/invoices/terragrunt.hcl
-include "root" {
-  path = find_in_parent_folders("root.hcl")
-}
-#- live/invoices/main.tf
-resource "aws_sqs_queue" "invoices" {}
-"#;
+    #- modules/queue/main.tf
+    variable "realm" {
+      type    = string
+      default = ""
+    }
+    resource "aws_sqs_queue" "this" {
+      tags = { "gantrycd:resource-identity-realm" = var.realm }
+    }
+"#};
+
+const TWO_UNITS: &str = indoc! {r#"
+
+    #- live/orders/terragrunt.hcl
+    include "root" {
+      path = find_in_parent_folders("root.hcl")
+    }
+    #- live/orders/main.tf
+    resource "aws_sqs_queue" "orders" {}
+    #- live/invoices/terragrunt.hcl
+    include "root" {
+      path = find_in_parent_folders("root.hcl")
+    }
+    #- live/invoices/main.tf
+    resource "aws_sqs_queue" "invoices" {}
+"#};
 
 /// Two units with a generated provider. `tags` are the lines in its `default_tags`.
 fn with_provider(locals: &str, tags: &str) -> String {
-    format!(
-        r#"{TWO_UNITS}#- root.hcl
-{locals}
-generate "provider" {{
-  path      = "provider.tf"
-  if_exists = "overwrite"
-  contents  = <<-EOF
-    provider "aws" {{
-      default_tags {{
-        tags = {{{tags}
+    formatdoc! {r#"
+        {TWO_UNITS}#- root.hcl
+        {locals}
+        generate "provider" {{
+          path      = "provider.tf"
+          if_exists = "overwrite"
+          contents  = <<-EOF
+            provider "aws" {{
+              default_tags {{
+                tags = {{{tags}
+                }}
+              }}
+            }}
+          EOF
         }}
-      }}
-    }}
-  EOF
-}}
-"#
-    )
+    "#}
 }
 
 #[test]
 fn an_input_replaces_the_default_and_has_the_finding() {
-    check(&format!(
-        r#"{QUEUE}#- live/orders/terragrunt.hcl
-terraform {{
-  source = "../../modules/queue"
-}}
-inputs = {{
-  realm = "team/a"
-           ^^^^^^ malformed-realm: The realm "team/a" is malformed
-}}
-"#
-    ));
+    check(&formatdoc! {r#"
+        {QUEUE}#- live/orders/terragrunt.hcl
+        terraform {{
+          source = "../../modules/queue"
+        }}
+        inputs = {{
+          realm = "team/a"
+                   ^^^^^^ malformed-realm: The realm "team/a" is malformed
+        }}
+    "#});
 }
 
 #[test]
@@ -87,50 +88,56 @@ fn a_heredoc_has_one_finding_for_all_units() {
 
 #[test]
 fn an_interpolated_literal_has_the_finding_and_a_composed_text_has_it_whole() {
-    let locals = r#"locals {
-  realm = "team/a"
-           ^^^^^^ malformed-realm
-}"#;
+    let locals = indoc! {r#"
+        locals {
+          realm = "team/a"
+                   ^^^^^^ malformed-realm
+        }"#};
     let tags = "\n\"gantrycd:resource-identity-realm\" = \"${local.realm}\"";
     check(&with_provider(locals, tags));
     let tags = r#"
           "gantrycd:resource-identity-realm" = "${local.team}/${ local.team }"
                                                 ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ malformed-realm: "a/a""#;
-    check(&with_provider("locals {\n  team = \"a\"\n}", tags));
+    check(&with_provider(
+        indoc! {r#"
+            locals {
+              team = "a"
+            }"#},
+        tags,
+    ));
 }
 
 #[test]
 fn code_from_a_template_or_a_quoted_text_has_its_findings_there() {
-    check(&format!(
-        r#"{TWO_UNITS}#- root.hcl
-generate "template" {{
-  path      = "a.tf"
-  if_exists = "overwrite"
-  contents  = templatefile("a.tftpl", {{ name = "a" }})
-}}
-generate "file" {{
-  path      = "b.tf"
-  if_exists = "overwrite"
-  contents  = file("b.txt")
-}}
-generate "quoted" {{
-  path      = "c.tf"
-  if_exists = "overwrite"
-  contents  = "resource \"aws_vpc\" \"c\" {{\n tags = {{ \"gantrycd:resource-identity-realm\" = \"c/c\" }}\n}}"
-                                                                                                ^^^ malformed-realm
-}}
-#- a.tftpl
-resource "aws_vpc" "${{name}}" {{
-  tags = {{ "gantrycd:resource-identity-realm" = "a/a" }}
-                                                 ^^^ malformed-realm
-}}
-#- b.txt
-resource "aws_vpc" "b" {{
-  tags = {{ "gantrycd:resource-identity-realm" = "b/b" }}
-                                                 ^^^ malformed-realm
-}}
-"#
-    ));
+    check(&formatdoc! {r#"
+        {TWO_UNITS}#- root.hcl
+        generate "template" {{
+          path      = "a.tf"
+          if_exists = "overwrite"
+          contents  = templatefile("a.tftpl", {{ name = "a" }})
+        }}
+        generate "file" {{
+          path      = "b.tf"
+          if_exists = "overwrite"
+          contents  = file("b.txt")
+        }}
+        generate "quoted" {{
+          path      = "c.tf"
+          if_exists = "overwrite"
+          contents  = "resource \"aws_vpc\" \"c\" {{\n tags = {{ \"gantrycd:resource-identity-realm\" = \"c/c\" }}\n}}"
+                                                                                                        ^^^ malformed-realm
+        }}
+        #- a.tftpl
+        resource "aws_vpc" "${{name}}" {{
+          tags = {{ "gantrycd:resource-identity-realm" = "a/a" }}
+                                                         ^^^ malformed-realm
+        }}
+        #- b.txt
+        resource "aws_vpc" "b" {{
+          tags = {{ "gantrycd:resource-identity-realm" = "b/b" }}
+                                                         ^^^ malformed-realm
+        }}
+    "#});
 }
 
 #[test]
@@ -163,21 +170,21 @@ fn an_unknown_piece_hides_only_what_it_may_change() {
 fn the_path_of_the_workspace_is_in_no_finding() {
     let tags = "\n\"gantrycd:resource-identity-realm\" = \"${get_terragrunt_dir()}\"";
     check(&with_provider("", tags));
-    check(&format!(
-        "{QUEUE}#- a/terragrunt.hcl\nterraform {{ source = \"../modules/queue\" }}\n\
-         inputs = {{ realm = get_terragrunt_dir() }}\n"
-    ));
+    check(&formatdoc! {r#"
+        {QUEUE}#- a/terragrunt.hcl
+        terraform {{ source = "../modules/queue" }}
+        inputs = {{ realm = get_terragrunt_dir() }}
+    "#});
 }
 
 #[test]
 fn text_that_reaches_no_unit_has_no_findings() {
-    check(&format!(
-        r#"{TWO_UNITS}#- root.hcl
-locals {{
-  tags = {{ "gantrycd:resource-identity-realm" = "a/b" }}
-}}
-"#
-    ));
+    check(&formatdoc! {r#"
+        {TWO_UNITS}#- root.hcl
+        locals {{
+          tags = {{ "gantrycd:resource-identity-realm" = "a/b" }}
+        }}
+    "#});
 }
 
 #[test]
@@ -188,7 +195,7 @@ fn a_fix_edits_the_heredoc_and_adds_no_line() {
     let after = after.split("#- root.hcl\n").nth(1).unwrap();
     check_action(
         &before,
-        "Change the realm to \"team-a\" in both stacks that use it",
+        r#"Change the realm to "team-a" in both stacks that use it"#,
         after,
     );
     assert_eq!(actions(&before).len(), 1);
@@ -196,68 +203,68 @@ fn a_fix_edits_the_heredoc_and_adds_no_line() {
 
 #[test]
 fn a_remote_module_has_its_findings_at_the_source() {
-    check(
-        r#"
-#- prod/uploads/terragrunt.hcl
-terraform {
-  source = "git::https://git.example.com/m.git//bucket?ref=v2"
-            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: aws_s3_bucket.this
-}
-#- prod/uploads/terraform.tfstate
-aws_s3_bucket.this arn=arn:aws:s3:::shop-files
-#- bucket.hcl
-terraform {
-  source = "git::https://git.example.com/m.git//bucket?ref=v1"
-}
-#- prod/archive/terragrunt.hcl
-include "bucket" {
-  path = "../../bucket.hcl"
-          ^^^^^^^^^^^^^^^^ duplicate-identity: aws_s3_bucket.this
-}
-#- prod/archive/terraform.tfstate
-aws_s3_bucket.this arn=arn:aws:s3:::shop-files
-"#,
-    );
+    check(indoc! {r#"
+
+        #- prod/uploads/terragrunt.hcl
+        terraform {
+          source = "git::https://git.example.com/m.git//bucket?ref=v2"
+                    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: aws_s3_bucket.this
+        }
+        #- prod/uploads/terraform.tfstate
+        aws_s3_bucket.this arn=arn:aws:s3:::shop-files
+        #- bucket.hcl
+        terraform {
+          source = "git::https://git.example.com/m.git//bucket?ref=v1"
+        }
+        #- prod/archive/terragrunt.hcl
+        include "bucket" {
+          path = "../../bucket.hcl"
+                  ^^^^^^^^^^^^^^^^ duplicate-identity: aws_s3_bucket.this
+        }
+        #- prod/archive/terraform.tfstate
+        aws_s3_bucket.this arn=arn:aws:s3:::shop-files
+    "#});
 }
 
 #[test]
 fn a_value_of_a_stack_file_has_the_finding() {
-    check(&format!(
-        r#"{QUEUE}#- live/terragrunt.stack.hcl
-unit "orders" {{
-  source = "../units/queue"
-  path   = "orders"
-  values = {{
-    realm = "team/a"
-             ^^^^^^ malformed-realm
-  }}
-}}
-#- units/queue/terragrunt.hcl
-terraform {{
-  source = "${{find_in_parent_folders("modules")}}/queue"
-}}
-inputs = {{
-  realm = values.realm
-}}
-"#
-    ));
+    check(&formatdoc! {r#"
+        {QUEUE}#- live/terragrunt.stack.hcl
+        unit "orders" {{
+          source = "../units/queue"
+          path   = "orders"
+          values = {{
+            realm = "team/a"
+                     ^^^^^^ malformed-realm
+          }}
+        }}
+        #- units/queue/terragrunt.hcl
+        terraform {{
+          source = "${{find_in_parent_folders("modules")}}/queue"
+        }}
+        inputs = {{
+          realm = values.realm
+        }}
+    "#});
 }
 
 #[test]
 fn the_settings_give_get_env_its_values() {
-    let units = format!(
-        r#"{QUEUE}#- root.hcl
-terraform {{ source = "../modules/queue" }}
-inputs = {{ realm = get_env("REALM", "a/b") }}
-#- a/terragrunt.hcl
-include {{ path = "../root.hcl" }}
-#- b/terragrunt.hcl
-include {{ path = "../root.hcl" }}
-"#
-    );
+    let units = formatdoc! {r#"
+        {QUEUE}#- root.hcl
+        terraform {{ source = "../modules/queue" }}
+        inputs = {{ realm = get_env("REALM", "a/b") }}
+        #- a/terragrunt.hcl
+        include {{ path = "../root.hcl" }}
+        #- b/terragrunt.hcl
+        include {{ path = "../root.hcl" }}
+    "#};
     check(&units);
-    let settings =
-        "environment = { REALM = \"one\" }\nstack \"b\" {\n  environment = { REALM = \"two\" }\n}";
+    let settings = indoc! {r#"
+        environment = { REALM = "one" }
+        stack "b" {
+          environment = { REALM = "two" }
+        }"#};
     let snapshot = Fixture::new(&format!("{units}#- gantrycd.hcl\n{settings}\n")).snapshot();
     let realms = snapshot
         .stacks
@@ -271,12 +278,15 @@ fn units_with_one_state_and_other_inputs_conflict() {
     for source in ["../modules/queue", "tfr:///shop/queue/aws?version=1.0.0"] {
         let codes = |other_key: &str, other_realm: &str| {
             let unit = |name: &str, key: &str, realm: &str| {
-                format!(
-                    "#- {name}/terragrunt.hcl\nterraform {{ source = \"{source}\" }}\n\
-                     remote_state {{\nbackend = \"s3\"\n\
-                     config = {{ bucket = \"states\", key = \"{key}\" }}\n}}\n\
-                     inputs = {{ realm = \"{realm}\" }}\n"
-                )
+                formatdoc! {r#"
+                    #- {name}/terragrunt.hcl
+                    terraform {{ source = "{source}" }}
+                    remote_state {{
+                    backend = "s3"
+                    config = {{ bucket = "states", key = "{key}" }}
+                    }}
+                    inputs = {{ realm = "{realm}" }}
+                "#}
             };
             let text = [
                 QUEUE,

@@ -3,14 +3,16 @@
 
 use gantrycd_plan::Action;
 use gantrycd_support::fixture::{Fixture, check};
+use indoc::{formatdoc, indoc};
 
-const MODULE: &str = r#"
-#- modules/bucket/main.tf
-variable "is_on" { type = bool }
-resource "aws_s3_bucket" "b" { count = var.is_on == true ? 1 : 0 }
-#- live/a/terraform.tfstate
-aws_s3_bucket.b[0] arn=arn:aws:s3:::files
-"#;
+const MODULE: &str = indoc! {r#"
+
+    #- modules/bucket/main.tf
+    variable "is_on" { type = bool }
+    resource "aws_s3_bucket" "b" { count = var.is_on == true ? 1 : 0 }
+    #- live/a/terraform.tfstate
+    aws_s3_bucket.b[0] arn=arn:aws:s3:::files
+"#};
 
 const OFF: &str = "inputs = { is_on = false }\n";
 const FEATURE: &str = "feature \"q\" { default = false }\n";
@@ -18,10 +20,14 @@ const FEATURE: &str = "feature \"q\" { default = false }\n";
 /// `blocks` are in the `terraform` block of the unit. `rest` follows it, and can begin more files.
 #[track_caller]
 fn assert_action(blocks: &str, rest: &str, expected: Action) {
-    let snapshot = Fixture::new(&format!(
-        "{MODULE}#- live/a/terragrunt.hcl\nterraform {{\nsource = \"../../modules/bucket\"\n\
-         {blocks}\n}}\n{rest}\n"
-    ))
+    let snapshot = Fixture::new(&formatdoc! {r#"
+        {MODULE}#- live/a/terragrunt.hcl
+        terraform {{
+        source = "../../modules/bucket"
+        {blocks}
+        }}
+        {rest}
+    "#})
     .snapshot();
     let stack = snapshot.stacks.plan(snapshot.stack_id("live/a").unwrap());
     assert_eq!(stack.rows[0].change.action, expected, "{blocks}{rest}");
@@ -36,22 +42,34 @@ fn the_default_of_a_feature_destroys_nothing_on_any_path() {
     for rest in [
         "inputs = { is_on = feature.q.value }",
         "inputs = feature.q.value ? { is_on = true } : { is_on = false }",
-        "inputs = { is_on = { \"true\" = true, \"false\" = false }[feature.q.value] }",
+        r#"inputs = { is_on = { "true" = true, "false" = false }[feature.q.value] }"#,
         "inputs = { is_on = feature.q.value ? true : null }",
-        "inputs = read_terragrunt_config(\"x.hcl\").inputs\n#- live/a/x.hcl\n\
-         feature \"q\" { default = false }\ninputs = { is_on = feature.q.value }",
-        "generate \"g\" {\npath = \"x.auto.tfvars\"\nif_exists = \"overwrite\"\n\
-         contents = \"is_on = ${feature.q.value}\"\n}",
+        indoc! {r#"
+            inputs = read_terragrunt_config("x.hcl").inputs
+            #- live/a/x.hcl
+            feature "q" { default = false }
+            inputs = { is_on = feature.q.value }"#},
+        indoc! {r#"
+            generate "g" {
+            path = "x.auto.tfvars"
+            if_exists = "overwrite"
+            contents = "is_on = ${feature.q.value}"
+            }"#},
     ] {
         assert_action("", &format!("{FEATURE}{rest}"), Action::Unknown);
     }
-    let option = "extra_arguments \"a\" {\ncommands = [\"apply\"]\n\
-                  arguments = [\"-var=is_on=${feature.q.value}\"]\n}";
+    let option = indoc! {r#"
+        extra_arguments "a" {
+        commands = ["apply"]
+        arguments = ["-var=is_on=${feature.q.value}"]
+        }"#};
     assert_action(option, FEATURE, Action::Unknown);
     let other_input = "inputs = { is_on = false, other = feature.q.value }";
     assert_action("", &format!("{FEATURE}{other_input}"), Action::Destroy);
-    let stronger_file =
-        "inputs = { is_on = feature.q.value }\n#- live/a/terraform.tfvars\nis_on = false";
+    let stronger_file = indoc! {"
+        inputs = { is_on = feature.q.value }
+        #- live/a/terraform.tfvars
+        is_on = false"};
     assert_action("", &format!("{FEATURE}{stronger_file}"), Action::Destroy);
 }
 
@@ -63,7 +81,7 @@ fn the_environment_makes_a_feature_certain() {
         ("other=false", Action::Unknown),
         ("q=perhaps", Action::Unknown),
     ] {
-        let settings = settings(&format!("TG_FEATURE = \"{list}\""));
+        let settings = settings(&format!(r#"TG_FEATURE = "{list}""#));
         let rest = format!("{FEATURE}inputs = {{ is_on = feature.q.value }}{settings}");
         assert_action("", &rest, expected);
     }
@@ -71,30 +89,29 @@ fn the_environment_makes_a_feature_certain() {
 
 #[test]
 fn the_default_of_a_feature_counts_for_a_new_object() {
-    check(
-        r#"
-#- a/terragrunt.hcl
-feature "name" { default = "files" }
-inputs = { name = feature.name.value }
-remote_state {
-  backend = "s3"
-  config  = { bucket = "states", key = "a" }
-}
-#- a/main.tf
-terraform {
-  backend "s3" {}
-}
-provider "aws" { region = "eu-west-1" }
-variable "name" {}
-resource "aws_s3_bucket" "b" { bucket = var.name }
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity
-#- b/main.tf
-resource "aws_s3_bucket" "b" { bucket = "files" }
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity
-#- b/terraform.tfstate
-aws_s3_bucket.b arn=arn:aws:s3:::files
-"#,
-    );
+    check(indoc! {r#"
+
+        #- a/terragrunt.hcl
+        feature "name" { default = "files" }
+        inputs = { name = feature.name.value }
+        remote_state {
+          backend = "s3"
+          config  = { bucket = "states", key = "a" }
+        }
+        #- a/main.tf
+        terraform {
+          backend "s3" {}
+        }
+        provider "aws" { region = "eu-west-1" }
+        variable "name" {}
+        resource "aws_s3_bucket" "b" { bucket = var.name }
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity
+        #- b/main.tf
+        resource "aws_s3_bucket" "b" { bucket = "files" }
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity
+        #- b/terraform.tfstate
+        aws_s3_bucket.b arn=arn:aws:s3:::files
+    "#});
 }
 
 #[test]
@@ -122,22 +139,37 @@ fn an_autoinclude_file_overrides_the_file_beside_it() {
 
 #[test]
 fn a_stack_file_with_an_autoinclude_file_is_named_as_unread() {
-    let stack =
-        "#- s/terragrunt.stack.hcl\nunit \"a\" {\nsource = \"../live/a\"\npath = \"a\"\n}\n";
+    let stack = indoc! {r#"
+        #- s/terragrunt.stack.hcl
+        unit "a" {
+        source = "../live/a"
+        path = "a"
+        }
+    "#};
     let text = format!("{stack}#- live/a/terragrunt.hcl\n#- s/terragrunt.autoinclude.stack.hcl\n");
     assert_eq!(Fixture::new(&text).snapshot().unread_stack_files().len(), 1);
 }
 
 #[test]
 fn a_unit_that_may_be_disabled_may_never_be_applied() {
-    for (enabled, is_excluded) in [("true", false), ("false", true), ("get_env(\"X\")", true)] {
+    for (enabled, is_excluded) in [("true", false), ("false", true), (r#"get_env("X")"#, true)] {
         for (keyword, source) in [("unit", "unit"), ("stack", "inner")] {
-            let text = format!(
-                "#- s/terragrunt.stack.hcl\n{keyword} \"a\" {{\nsource = \"../{source}\"\n\
-                 path = \"a\"\nenabled = {enabled}\n}}\n#- inner/terragrunt.stack.hcl\n\
-                 unit \"b\" {{\nsource = \"${{get_repo_root()}}/unit\"\npath = \"b\"\n}}\n\
-                 #- .git/HEAD\n#- unit/terragrunt.hcl\n#- unit/main.tf\n"
-            );
+            let text = formatdoc! {r#"
+                #- s/terragrunt.stack.hcl
+                {keyword} "a" {{
+                source = "../{source}"
+                path = "a"
+                enabled = {enabled}
+                }}
+                #- inner/terragrunt.stack.hcl
+                unit "b" {{
+                source = "${{get_repo_root()}}/unit"
+                path = "b"
+                }}
+                #- .git/HEAD
+                #- unit/terragrunt.hcl
+                #- unit/main.tf
+            "#};
             let snapshot = Fixture::new(&text).snapshot();
             let mut stacks = snapshot.stacks.plan_all();
             let generated = stacks.find(|it| it.name.starts_with("s/")).unwrap();
@@ -169,8 +201,12 @@ fn a_hook_that_may_download_files_or_edit_the_state_hides_the_next_apply() {
         ("tflint --var-file a.tfvars", true),
     ] {
         let words = format!("{:?}", Vec::from_iter(command.split(' ')));
-        let words = words.replace("\"UNKNOWN\"", "get_env(\"A\")");
-        let hook = format!("before_hook \"h\" {{\ncommands = [\"apply\"]\nexecute = {words}\n}}");
+        let words = words.replace("\"UNKNOWN\"", r#"get_env("A")"#);
+        let hook = formatdoc! {r#"
+            before_hook "h" {{
+            commands = ["apply"]
+            execute = {words}
+            }}"#};
         let expected = if is_harmless {
             Action::Destroy
         } else {
@@ -183,17 +219,19 @@ fn a_hook_that_may_download_files_or_edit_the_state_hides_the_next_apply() {
 #[test]
 fn environment_variables_override_inputs_and_sources() {
     for (variable, expected) in [
-        ("TF_VAR_is_on = \"true\"", Action::Keep),
-        ("TF_VAR_other = \"true\"", Action::Destroy),
-        ("TF_CLI_ARGS_apply = \"-var is_on=true\"", Action::Unknown),
-        ("TF_CLI_ARGS = \"-no-color\"", Action::Destroy),
+        (r#"TF_VAR_is_on = "true""#, Action::Keep),
+        (r#"TF_VAR_other = "true""#, Action::Destroy),
+        (r#"TF_CLI_ARGS_apply = "-var is_on=true""#, Action::Unknown),
+        (r#"TF_CLI_ARGS = "-no-color""#, Action::Destroy),
     ] {
         assert_action("", &format!("{OFF}{}", settings(variable)), expected);
-        let block = format!(
-            "extra_arguments \"a\" {{\ncommands = [\"apply\"]\nenv_vars = {{ {variable} }}\n}}"
-        );
+        let block = formatdoc! {r#"
+            extra_arguments "a" {{
+            commands = ["apply"]
+            env_vars = {{ {variable} }}
+            }}"#};
         assert_action(&block, OFF, expected);
     }
-    let source = settings("TG_SOURCE = \"../../other\"");
+    let source = settings(r#"TG_SOURCE = "../../other""#);
     assert_action("", &format!("{OFF}{source}"), Action::Unknown);
 }

@@ -3,27 +3,44 @@
 
 use gantrycd_checks::run;
 use gantrycd_support::fixture::Fixture;
+use indoc::{formatdoc, indoc};
 
-const FILES: &str = r#"#- modules/net/main.tf
-output "id" { value = 1 }
-#- net/terraform.tfstate
-output.id
-output.subnet_id
-#- app/main.tf
-variable "subnet" {}
-"#;
+const FILES: &str = indoc! {r#"
+    #- modules/net/main.tf
+    output "id" { value = 1 }
+    #- net/terraform.tfstate
+    output.id
+    output.subnet_id
+    #- app/main.tf
+    variable "subnet" {}
+"#};
 
-const HOOK: &str = "before_hook \"lint\" {\ncommands = [\"apply\"]\nexecute = [\"./lint.sh\"]\n}";
+const HOOK: &str = indoc! {r#"
+    before_hook "lint" {
+    commands = ["apply"]
+    execute = ["./lint.sh"]
+    }"#};
 
 fn owner(source: &str, settings: &str, rest: &str) -> String {
-    format!("#- net/terragrunt.hcl\nterraform {{\nsource = {source}\n{settings}\n}}\n{rest}\n")
+    formatdoc! {"
+        #- net/terragrunt.hcl
+        terraform {{
+        source = {source}
+        {settings}
+        }}
+        {rest}
+    "}
 }
 
 fn reader(arguments: &str) -> String {
-    format!(
-        "#- app/terragrunt.hcl\ndependency \"net\" {{\nconfig_path = \"../net\"\n{arguments}\n}}\n\
-         inputs = {{ subnet = dependency.net.outputs.subnet_id }}\n"
-    )
+    formatdoc! {r#"
+        #- app/terragrunt.hcl
+        dependency "net" {{
+        config_path = "../net"
+        {arguments}
+        }}
+        inputs = {{ subnet = dependency.net.outputs.subnet_id }}
+    "#}
 }
 
 fn findings(text: &str) -> String {
@@ -42,20 +59,21 @@ fn owners(text: &str) -> Vec<String> {
 #[test]
 fn only_a_proven_removal_is_an_error() {
     let local = "\"../modules/net\"";
-    let either = format!("get_env(\"E\") == \"\" ? {local} : \"tfr:///shop/net/aws\"");
+    let either = format!(r#"get_env("E") == "" ? {local} : "tfr:///shop/net/aws""#);
     let generate = |code: &str| {
-        format!(
-            "generate \"g\" {{\npath = \"g.tf\"\ncontents = get_env(\"E\") == \"\" ? \"\" : \
-             {code:?}\n}}"
-        )
+        formatdoc! {r#"
+            generate "g" {{
+            path = "g.tf"
+            contents = get_env("E") == "" ? "" : {code:?}
+            }}"#}
     };
     let harmless = "#- gantrycd.hcl\nharmless_hooks = [\"lint\"]";
-    let unknown = "enabled = get_env(\"E\") == \"\"";
+    let unknown = r#"enabled = get_env("E") == """#;
     let proven = "warning missing-output, error breaks-reader";
     #[rustfmt::skip]
     let cases = [
         (owner(local, "", &generate("locals {}")), "", proven),
-        (owner(local, "", &generate("output \"subnet_id\" {}")), "", ""),
+        (owner(local, "", &generate(r#"output "subnet_id" {}"#)), "", ""),
         (owner(local, HOOK, ""), "", "information missing-output"),
         (owner(local, HOOK, harmless), "", proven),
         (owner(local, HOOK, &harmless.replace("lint", "other")), "", "information missing-output"),
@@ -72,12 +90,14 @@ fn only_a_proven_removal_is_an_error() {
 #[test]
 fn a_read_file_is_a_dependency_only_if_an_output_is_read() {
     let text = |value: &str| {
-        format!(
-            "{FILES}{}#- common.hcl\nlocals {{ a = 1 }}\ndependency \"net\" {{ config_path = \
-             \"net\" }}\n#- app/terragrunt.hcl\nlocals {{ c = \
-             read_terragrunt_config(\"../common.hcl\") }}\ninputs = {{ subnet = {value} }}\n",
-            owner("\"../modules/net\"", "", "")
-        )
+        formatdoc! {r#"
+            {FILES}{}#- common.hcl
+            locals {{ a = 1 }}
+            dependency "net" {{ config_path = "net" }}
+            #- app/terragrunt.hcl
+            locals {{ c = read_terragrunt_config("../common.hcl") }}
+            inputs = {{ subnet = {value} }}
+        "#, owner("\"../modules/net\"", "", "")}
     };
     assert_eq!(owners(&text("local.c.dependency.net.outputs.id")), ["net"]);
     assert!(owners(&text("local.c.locals.a")).is_empty());
@@ -85,15 +105,26 @@ fn a_read_file_is_a_dependency_only_if_an_output_is_read() {
 
 #[test]
 fn a_dependency_on_a_stack_file_is_one_on_each_unit() {
-    let unit = |name| format!("unit \"{name}\" {{\nsource = \"../unit\"\npath = \"{name}\"\n}}\n");
-    let text = format!(
-        "#- unit/terragrunt.hcl\n#- unit/main.tf\noutput \"id\" {{ value = 1 }}\n\
-         #- base/terragrunt.stack.hcl\n{}{}#- app/main.tf\nvariable \"id\" {{}}\n\
-         #- app/terragrunt.hcl\ndependency \"base\" {{ config_path = \"../base\" }}\n\
-         inputs = {{ id = dependency.base.outputs.a.id }}\n",
-        unit("a"),
-        unit("b")
-    );
+    let unit = |name| {
+        formatdoc! {r#"
+            unit "{name}" {{
+            source = "../unit"
+            path = "{name}"
+            }}
+        "#}
+    };
+    let text = formatdoc! {r#"
+        #- unit/terragrunt.hcl
+        #- unit/main.tf
+        output "id" {{ value = 1 }}
+        #- base/terragrunt.stack.hcl
+        {}{}#- app/main.tf
+        variable "id" {{}}
+        #- app/terragrunt.hcl
+        dependency "base" {{ config_path = "../base" }}
+        inputs = {{ id = dependency.base.outputs.a.id }}
+    "#, unit("a"),
+    unit("b")};
     assert_eq!(
         owners(&text),
         ["base/.terragrunt-stack/a", "base/.terragrunt-stack/b"]
@@ -104,16 +135,19 @@ fn a_dependency_on_a_stack_file_is_one_on_each_unit() {
 #[test]
 fn only_a_file_that_fails_without_values_is_a_template() {
     for (value, is_unit) in [
-        ("try(values.n, \"a\")", true),
-        ("try(values[\"n\"], \"a\")", true),
-        ("try(lookup(values, \"n\", \"b\"), \"a\")", true),
+        (r#"try(values.n, "a")"#, true),
+        (r#"try(values["n"], "a")"#, true),
+        (r#"try(lookup(values, "n", "b"), "a")"#, true),
         ("values.n", false),
         ("try(values.m, values.n)", false),
-        ("lookup(values, \"n\", \"a\")", false),
+        (r#"lookup(values, "n", "a")"#, false),
     ] {
-        let text = format!(
-            "#- a/main.tf\nvariable \"n\" {{}}\n#- a/terragrunt.hcl\ninputs = {{ n = {value} }}\n"
-        );
+        let text = formatdoc! {r#"
+            #- a/main.tf
+            variable "n" {{}}
+            #- a/terragrunt.hcl
+            inputs = {{ n = {value} }}
+        "#};
         let snapshot = Fixture::new(&text).snapshot();
         let units = snapshot.stacks.plan_all().filter(|it| it.unit.is_some());
         let values = Vec::from_iter(units.map(|it| it.input_variables.values["n"].as_text()));
@@ -135,10 +169,14 @@ fn too_many_branches_are_unknown() {
         )
     };
     let locals = String::from_iter((0..12).map(local));
-    let rest = format!(
-        "locals {{\nl0 = get_env(\"E\") == \"\" ? \"\" : \" \"\n{locals}}}\n\
-         generate \"g\" {{\npath = \"g.tf\"\ncontents = local.l12\n}}"
-    );
+    let rest = formatdoc! {r#"
+        locals {{
+        l0 = get_env("E") == "" ? "" : " "
+        {locals}}}
+        generate "g" {{
+        path = "g.tf"
+        contents = local.l12
+        }}"#};
     let owner = owner("\"../modules/net\"", "", &rest);
     assert_eq!(findings(&[FILES, &owner, &reader("")].concat()), "");
 }

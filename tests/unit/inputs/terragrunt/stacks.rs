@@ -4,22 +4,28 @@
 use gantrycd_inputs::terragrunt::UnitGap;
 use gantrycd_plan::Action;
 use gantrycd_support::fixture::Fixture;
+use indoc::{formatdoc, indoc};
 
-const MODULE: &str = r#"
-#- modules/bucket/main.tf
-terraform {
-  backend "s3" {}
-}
-variable "is_on" {
-  type    = bool
-  default = false
-}
-resource "aws_s3_bucket" "b" { count = var.is_on ? 1 : 0 }
-#- modules/bucket/.terraform.lock.hcl
-"#;
+const MODULE: &str = indoc! {r#"
+
+    #- modules/bucket/main.tf
+    terraform {
+      backend "s3" {}
+    }
+    variable "is_on" {
+      type    = bool
+      default = false
+    }
+    resource "aws_s3_bucket" "b" { count = var.is_on ? 1 : 0 }
+    #- modules/bucket/.terraform.lock.hcl
+"#};
 
 const STATE: &str = "#- live/a/terraform.tfstate\naws_s3_bucket.b[0] arn=arn:aws:s3:::files\n";
-const SOURCE: &str = "terraform {\n  source = \"../../modules/bucket\"\n}\n";
+const SOURCE: &str = indoc! {r#"
+    terraform {
+      source = "../../modules/bucket"
+    }
+"#};
 
 fn names(text: &str) -> Vec<String> {
     let snapshot = Fixture::new(text).snapshot();
@@ -55,9 +61,17 @@ fn a_source_is_a_stack_only_with_a_state_and_then_proves_nothing() {
 
 #[test]
 fn parents_and_templates_are_no_stacks() {
-    let parent = "#- live/terragrunt.hcl\nterraform { source = \"../../modules/bucket\" }\n";
+    let parent = indoc! {r#"
+        #- live/terragrunt.hcl
+        terraform { source = "../../modules/bucket" }
+    "#};
     let child = "#- live/a/terragrunt.hcl\ninclude { path = find_in_parent_folders() }\n";
-    let template = "#- units/q/terragrunt.hcl\ninputs = values\n#- units/q/main.tf\nlocals {}\n";
+    let template = indoc! {"
+        #- units/q/terragrunt.hcl
+        inputs = values
+        #- units/q/main.tf
+        locals {}
+    "};
     let output = format!("#- live/.terragrunt-stack/q/terragrunt.hcl\n{SOURCE}");
     assert_eq!(
         names(&[MODULE, parent, child, template, &output].concat()),
@@ -67,8 +81,14 @@ fn parents_and_templates_are_no_stacks() {
 
 #[test]
 fn variables_beside_a_parent_do_not_make_it_a_unit_but_resources_do() {
-    let files = "#- terragrunt.hcl\n#- a/terragrunt.hcl\ninclude { path = find_in_parent_folders() \
-                 }\n#- a/main.tf\nlocals {}\n#- main.tf\n";
+    let files = indoc! {"
+        #- terragrunt.hcl
+        #- a/terragrunt.hcl
+        include { path = find_in_parent_folders() }
+        #- a/main.tf
+        locals {}
+        #- main.tf
+    "};
     assert_eq!(names(&format!("{files}variable \"v\" {{}}\n")), ["a"]);
     assert_eq!(
         names(&format!("{files}resource \"aws_vpc\" \"v\" {{}}\n")),
@@ -90,9 +110,12 @@ fn a_missing_file_selects_the_fallback_unless_its_path_is_unknown() {
         (r#"try(file(get_env("F")), "none")"#, None),
         (r#"try(file("/etc/missing"), "none")"#, None),
     ] {
-        let text = format!(
-            "#- a/main.tf\nvariable \"v\" {{}}\n#- a/terragrunt.hcl\ninputs = {{ v = {value} }}\n"
-        );
+        let text = formatdoc! {r#"
+            #- a/main.tf
+            variable "v" {{}}
+            #- a/terragrunt.hcl
+            inputs = {{ v = {value} }}
+        "#};
         let snapshot = Fixture::new(&text).snapshot();
         assert_eq!(
             snapshot.stacks.plan_at(0).input_variables.values["v"].as_text(),
@@ -104,8 +127,16 @@ fn a_missing_file_selects_the_fallback_unless_its_path_is_unknown() {
 
 #[test]
 fn plain_stacks_stay_beside_units() {
-    let plain = "#- plain/main.tf\nterraform {\n  backend \"s3\" {}\n}\n";
-    let unused = "#- modules/unused/main.tf\nresource \"aws_vpc\" \"v\" {}\n";
+    let plain = indoc! {r#"
+        #- plain/main.tf
+        terraform {
+          backend "s3" {}
+        }
+    "#};
+    let unused = indoc! {r#"
+        #- modules/unused/main.tf
+        resource "aws_vpc" "v" {}
+    "#};
     let text = format!("{MODULE}{plain}{unused}#- live/a/terragrunt.hcl\n{SOURCE}");
     assert_eq!(names(&text), ["live/a", "plain"]);
 }
@@ -113,10 +144,10 @@ fn plain_stacks_stay_beside_units() {
 #[test]
 fn an_inventory_keeps_its_stack() {
     let inventory = |name: &str| {
-        format!(
-            "#- .gantrycd/state/{name}.json\n{{\"version\": 1, \"name\": \"{name}\", \
-             \"resources\": []}}\n"
-        )
+        formatdoc! {r#"
+            #- .gantrycd/state/{name}.json
+            {{"version": 1, "name": "{name}", "resources": []}}
+        "#}
     };
     let text = format!("{MODULE}#- live/a/terragrunt.hcl\n{SOURCE}");
     let inventories = ["live/a", "live/a@dev", "modules/bucket"]
@@ -137,9 +168,23 @@ fn an_inventory_keeps_its_stack() {
 
 #[test]
 fn a_local_state_needs_an_absolute_path() {
-    let generated = "generate \"b\" {\npath = \"b.tf\"\nif_exists = \"overwrite\"\n\
-                     contents = <<E\nterraform {\nbackend \"local\" { path = \"PATH\" }\n}\nE\n}\n";
-    let remote_state = "remote_state {\nbackend = \"local\"\nconfig = { path = \"PATH\" }\n}\n";
+    let generated = indoc! {r#"
+        generate "b" {
+        path = "b.tf"
+        if_exists = "overwrite"
+        contents = <<E
+        terraform {
+        backend "local" { path = "PATH" }
+        }
+        E
+        }
+    "#};
+    let remote_state = indoc! {r#"
+        remote_state {
+        backend = "local"
+        config = { path = "PATH" }
+        }
+    "#};
     for backend in [generated, remote_state] {
         for (start, has_state) in [("${get_terragrunt_dir()}/", true), ("", false)] {
             let backend = backend.replace("PATH", &format!("{start}../../states/a.tfstate"));
@@ -162,35 +207,48 @@ fn a_local_state_needs_an_absolute_path() {
 
 #[test]
 fn a_destruction_is_predicted_only_from_a_complete_unit() {
-    let generate =
-        |path: &str, rest: &str| format!("generate \"g\" {{\npath = {path}\n{rest}\n}}\n");
+    let generate = |path: &str, rest: &str| {
+        formatdoc! {r#"
+            generate "g" {{
+            path = {path}
+            {rest}
+            }}
+        "#}
+    };
     let hook = |program: &str| {
-        let hook = format!(
-            "before_hook \"h\" {{\ncommands = [\"plan\"]\nexecute = [\"{program}\"]\n}}\n}}"
-        );
+        let hook = formatdoc! {r#"
+            before_hook "h" {{
+            commands = ["plan"]
+            execute = ["{program}"]
+            }}
+            }}"#};
         SOURCE.replace('}', &hook)
     };
     let unknown_file = SOURCE.replace(
         '}',
-        "extra_arguments \"a\" {\ncommands = [\"plan\"]\noptional_var_files = [get_env(\"F\")]\n}\n\
-         }",
+        indoc! {r#"
+            extra_arguments "a" {
+            commands = ["plan"]
+            optional_var_files = [get_env("F")]
+            }
+            }"#},
     );
     let off = "inputs = { is_on = false }\n";
     #[rustfmt::skip]
     let cases = [
         (SOURCE.to_owned(), None, Action::Destroy),
         (hook("echo"), None, Action::Destroy),
-        (SOURCE.to_owned() + &generate("\"notes.txt\"", "contents = get_env(\"A\")"), None, Action::Destroy),
+        (SOURCE.to_owned() + &generate("\"notes.txt\"", r#"contents = get_env("A")"#), None, Action::Destroy),
         (unknown_file, None, Action::Unknown),
-        (SOURCE.to_owned() + &generate("\"x.auto.tfvars\"", "contents = get_env(\"A\")"), None, Action::Unknown),
+        (SOURCE.to_owned() + &generate("\"x.auto.tfvars\"", r#"contents = get_env("A")"#), None, Action::Unknown),
         (hook("cp"), Some(UnitGap::ChangedFiles), Action::Unknown),
-        (SOURCE.to_owned() + &generate("\"x.tf\"", "contents = get_env(\"A\")"), Some(UnitGap::UnknownGeneratedFile), Action::Unknown),
-        (SOURCE.to_owned() + &generate("get_env(\"A\")", ""), Some(UnitGap::UnknownGeneratedFile), Action::Unknown),
-        (SOURCE.to_owned() + &generate("\"main.tf\"", "if_exists = \"error\""), Some(UnitGap::ExistingFile), Action::Unknown),
+        (SOURCE.to_owned() + &generate("\"x.tf\"", r#"contents = get_env("A")"#), Some(UnitGap::UnknownGeneratedFile), Action::Unknown),
+        (SOURCE.to_owned() + &generate(r#"get_env("A")"#, ""), Some(UnitGap::UnknownGeneratedFile), Action::Unknown),
+        (SOURCE.to_owned() + &generate("\"main.tf\"", r#"if_exists = "error""#), Some(UnitGap::ExistingFile), Action::Unknown),
         (SOURCE.to_owned() + "include { path = \"missing.hcl\" }\n", Some(UnitGap::UnknownInclude), Action::Unknown),
         (SOURCE.to_owned() + "locals { a = }\n", Some(UnitGap::UnreadableFile), Action::Destroy),
         (SOURCE.to_owned() + "generate \"g\" { path = }\n", Some(UnitGap::UnreadableFile), Action::Unknown),
-        (SOURCE.replace("\"../../modules/bucket\"", "get_env(\"S\")"), Some(UnitGap::UnknownSource), Action::Unknown),
+        (SOURCE.replace("\"../../modules/bucket\"", r#"get_env("S")"#), Some(UnitGap::UnknownSource), Action::Unknown),
         (SOURCE.replace("bucket", "gone"), Some(UnitGap::MissingSource), Action::Unknown),
     ];
     for (unit, gap, action) in cases {
@@ -206,12 +264,17 @@ fn a_destruction_is_predicted_only_from_a_complete_unit() {
 fn a_download_counts_if_it_is_the_only_one_and_has_the_right_version() {
     let download = |name: &str| {
         let directory = format!("#- live/a/.terragrunt-cache/x/{name}");
-        format!(
-            "{directory}/.terragrunt-source-version\nvN4PpUkEyKNU3wFbbsRUcBD8YLI\n\
-             {directory}/bucket/main.tf\nmodule \"m\" {{ source = \"../inner\" }}\n\
-             {directory}/bucket/old.tf\n# Generated by Terragrunt. Sig: nIlQXj57tbuaRZEa\nlocals \
-             {{ a = }}\n{directory}/inner/main.tf\nlocals {{}}\n"
-        )
+        formatdoc! {r#"
+            {directory}/.terragrunt-source-version
+            vN4PpUkEyKNU3wFbbsRUcBD8YLI
+            {directory}/bucket/main.tf
+            module "m" {{ source = "../inner" }}
+            {directory}/bucket/old.tf
+            # Generated by Terragrunt. Sig: nIlQXj57tbuaRZEa
+            locals {{ a = }}
+            {directory}/inner/main.tf
+            locals {{}}
+        "#}
     };
     let state = STATE.replace("aws_s3", "module.m.aws_s3");
     for (version, downloads, expected) in [
@@ -233,7 +296,7 @@ fn a_download_counts_if_it_is_the_only_one_and_has_the_right_version() {
         ),
     ] {
         let source = format!(
-            "terraform {{ source = \"git::https://example.com/m//bucket?ref={version}\" }}"
+            r#"terraform {{ source = "git::https://example.com/m//bucket?ref={version}" }}"#
         );
         let fixture = Fixture::new(&format!(
             "{state}{downloads}#- live/a/terragrunt.hcl\n{source}\n"
@@ -245,17 +308,36 @@ fn a_download_counts_if_it_is_the_only_one_and_has_the_right_version() {
 #[test]
 fn files_that_read_each_other_or_grow_without_end_do_no_harm() {
     let doubling: String = (0..60)
-        .map(|it| format!("a{} = <<E\n${{local.a{it}}}${{local.a{it}}}\nE\n", it + 1))
+        .map(|it| {
+            formatdoc! {"
+                a{} = <<E
+                ${{local.a{it}}}${{local.a{it}}}
+                E
+            ", it + 1}
+        })
         .collect();
-    let text = format!(
-        "{MODULE}#- live/a/terragrunt.hcl\n{SOURCE}inputs = \
-         read_terragrunt_config(\"b.hcl\").inputs\n#- live/a/b.hcl\ninputs = \
-         read_terragrunt_config(\"terragrunt.hcl\").inputs\n#- live/b/terragrunt.hcl\n\
-         {SOURCE}locals {{\na0 = get_env(\"A\")\n{doubling}}}\ninputs = {{ a = local.a60 }}\n#- \
-         loop/terragrunt.stack.hcl\nstack \"s\" {{\nsource = \"${{get_repo_root()}}/inner\"\npath \
-         = \"s\"\n}}\n#- inner/terragrunt.stack.hcl\nstack \"s\" {{\nsource = \
-         \"${{get_repo_root()}}/inner\"\npath = \"s\"\n}}\n#- .git/HEAD\n"
-    );
+    let text = formatdoc! {r#"
+        {MODULE}#- live/a/terragrunt.hcl
+        {SOURCE}inputs = read_terragrunt_config("b.hcl").inputs
+        #- live/a/b.hcl
+        inputs = read_terragrunt_config("terragrunt.hcl").inputs
+        #- live/b/terragrunt.hcl
+        {SOURCE}locals {{
+        a0 = get_env("A")
+        {doubling}}}
+        inputs = {{ a = local.a60 }}
+        #- loop/terragrunt.stack.hcl
+        stack "s" {{
+        source = "${{get_repo_root()}}/inner"
+        path = "s"
+        }}
+        #- inner/terragrunt.stack.hcl
+        stack "s" {{
+        source = "${{get_repo_root()}}/inner"
+        path = "s"
+        }}
+        #- .git/HEAD
+    "#};
     let snapshot = Fixture::new(&text).snapshot();
     let gaps = Vec::from_iter(
         snapshot
@@ -273,10 +355,15 @@ fn files_that_read_each_other_or_grow_without_end_do_no_harm() {
 
 #[test]
 fn no_file_outside_of_the_repository_is_read() {
-    let fixture = Fixture::new(
-        "#- secret.txt\nsecret\n#- repository/.git/HEAD\n#- repository/a/main.tf\nvariable \"v\" \
-         {}\n#- repository/a/terragrunt.hcl\ninputs = { v = file(\"../../secret.txt\") }\n",
-    );
+    let fixture = Fixture::new(indoc! {r#"
+        #- secret.txt
+        secret
+        #- repository/.git/HEAD
+        #- repository/a/main.tf
+        variable "v" {}
+        #- repository/a/terragrunt.hcl
+        inputs = { v = file("../../secret.txt") }
+    "#});
     let registry = gantrycd_identity::IdentityRegistry::built_in().into();
     let mut workspace =
         gantrycd_inputs::project::Workspace::open(&fixture.path("repository"), registry);

@@ -15,6 +15,7 @@ use gantrycd_support::random::Random;
 use gantrycd_support::tools::full_or;
 use hcl::edit::Span as _;
 use hcl::edit::structure::{BlockLabel, Structure};
+use indoc::indoc;
 
 fn corpus() -> Vec<(PathBuf, Source)> {
     let own = paths::repository().join("tests/data/hcl");
@@ -450,11 +451,19 @@ fn comments_have_a_placement() {
             &["# x → elsewhere", "# y → elsewhere"],
         ),
         (
-            "m \"a\" {\n} # x\n# y\nm \"b\" {}",
+            indoc! {r#"
+                m "a" {
+                } # x
+                # y
+                m "b" {}"#},
             &["# x → within a", "# y → above b"],
         ),
         (
-            "m \"a\" {\n} /* x\n*/\nm \"b\" {}",
+            indoc! {r#"
+                m "a" {
+                } /* x
+                */
+                m "b" {}"#},
             &["/* x\n*/ → within a"],
         ),
         (
@@ -469,56 +478,124 @@ fn comments_have_a_placement() {
             "m \"a\" { /* x */ # y\n}",
             &["/* x */ → header line of a", "# y → header line of a"],
         ),
-        ("m \"a\" { b = 1 } # x", &["# x → header line of a"]),
+        (r#"m "a" { b = 1 } # x"#, &["# x → header line of a"]),
         (
-            "m \"a\" {} /* x */ # y",
+            r#"m "a" {} /* x */ # y"#,
             &["/* x */ → header line of a", "# y → header line of a"],
         ),
         // directly in the body
         ("m \"a\" {\n  # x\n}", &["# x → body of a"]),
         ("m \"a\" {\n  b = 1 # x\n}", &["# x → body of a"]),
         ("m \"a\" {\n  /* x */ b = 1\n}", &["/* x */ → body of a"]),
-        ("m \"a\" { /* x */ b = 1 }", &["/* x */ → body of a"]),
-        ("m \"a\" {\n  b = {\n  } # x\n}", &["# x → body of a"]),
+        (r#"m "a" { /* x */ b = 1 }"#, &["/* x */ → body of a"]),
         (
-            "m \"a\" {\n  b = <<E\n# t\nE\n  # x\n}",
+            indoc! {r#"
+                m "a" {
+                  b = {
+                  } # x
+                }"#},
             &["# x → body of a"],
         ),
         (
-            "m \"a\" {\n# x\n\n# y\n}",
+            indoc! {r#"
+                m "a" {
+                  b = <<E
+                # t
+                E
+                  # x
+                }"#},
+            &["# x → body of a"],
+        ),
+        (
+            indoc! {r#"
+                m "a" {
+                # x
+
+                # y
+                }"#},
             &["# x → body of a", "# y → body of a"],
         ),
         // inside of a nested block
-        ("m \"a\" {\n  n {\n    # x\n  }\n}", &["# x → within a"]),
         (
-            "m \"a\" {\n  n { # x\n  } # y\n}",
+            indoc! {r#"
+                m "a" {
+                  n {
+                    # x
+                  }
+                }"#},
+            &["# x → within a"],
+        ),
+        (
+            indoc! {r#"
+                m "a" {
+                  n { # x
+                  } # y
+                }"#},
             &["# x → within a", "# y → within a"],
         ),
         ("m \"a\" {\n  n /* x */ {}\n}", &["/* x */ → within a"]),
         (
-            "m \"a\" {\n  b = [ # x\n    1, # y\n  ]\n}",
+            indoc! {r#"
+                m "a" {
+                  b = [ # x
+                    1, # y
+                  ]
+                }"#},
             &["# x → within a", "# y → within a"],
         ),
-        ("m \"a\" {\n  b = { # x\n  }\n}", &["# x → within a"]),
-        ("m \"a\" {\n  b = f(1, # x\n  2)\n}", &["# x → within a"]),
+        (
+            indoc! {r#"
+                m "a" {
+                  b = { # x
+                  }
+                }"#},
+            &["# x → within a"],
+        ),
+        (
+            indoc! {r#"
+                m "a" {
+                  b = f(1, # x
+                  2)
+                }"#},
+            &["# x → within a"],
+        ),
         (
             "m \"a\" {\n  b = \"${c /* x */}\"\n}",
             &["/* x */ → within a"],
         ),
         (
-            "m \"a\" {\n  b = <<E\n${c # x\n}\nE\n}",
+            indoc! {r#"
+                m "a" {
+                  b = <<E
+                ${c # x
+                }
+                E
+                }"#},
             &["# x → within a"],
         ),
         (
-            "m /* x */ \"a\" /* y */ {}",
+            r#"m /* x */ "a" /* y */ {}"#,
             &["/* x */ → within a", "/* y */ → within a"],
         ),
         // no comments
         (
-            "m \"a\" {\n  b = \"# // /* x */\"\n  c = \"\\\" # x\"\n}",
+            indoc! {r##"
+                m "a" {
+                  b = "# // /* x */"
+                  c = "\" # x"
+                }"##},
             &[],
         ),
-        ("m \"a\" {\n  b = <<-E\n  # x\n  // /* y */\n  E\n}", &[]),
+        (
+            indoc! {r#"
+                m "a" {
+                  b = <<-E
+                  # x
+                  // /* y */
+                  E
+                }"#},
+            &[],
+        ),
         ("m \"a\" {\n  b = \"${\"# x\"}\"\n}", &[]),
     ] {
         assert_eq!(places(text), expected, "{text}");
@@ -613,12 +690,12 @@ fn syntax_errors_have_a_message_and_a_location() {
         (
             "resource \"a\" \"b\"\n  x = 1",
             "expected `{` on the same line",
-            "resource \"a\" \"b\"",
+            r#"resource "a" "b""#,
         ),
         (
-            "resource \"a\" \"z\" {} resource \"a\" \"b\" {",
+            r#"resource "a" "z" {} resource "a" "b" {"#,
             "this must be on a line of its own",
-            "resource \"a\" \"b\"",
+            r#"resource "a" "b""#,
         ),
         ("hello, world", "expected a block or an argument", "hello"),
     ] {
@@ -663,7 +740,14 @@ fn a_cursor_at_either_end_of_a_block_belongs_to_it() {
 
 #[test]
 fn the_range_of_an_attribute_excludes_the_following_text() {
-    let text = "a = [1] # x\nb = <<E\n1\nE\nc = f(\n1) /* y */ # z\nd = 1";
+    let text = indoc! {"
+        a = [1] # x
+        b = <<E
+        1
+        E
+        c = f(
+        1) /* y */ # z
+        d = 1"};
     let file = HclFile::from_source(Source::new(text));
     let chunks = file.chunks();
     let items = chunks.iter().filter(|it| it.kind != ChunkKind::Space);
@@ -723,7 +807,7 @@ fn deep_and_large_files_are_split_quickly() {
         "\"${",
         "locals {\n{{}\n",
         "a ",
-        "a \"b\" ",
+        r#"a "b" "#,
         "a /*",
         "x = 1 # y\n",
         "locals {\n#\n/* */\n",

@@ -8,30 +8,32 @@ use gantrycd_language::eval::Location;
 use gantrycd_support::fixture::{Fixture, apply_edits};
 use gantrycd_views::ide::{actions, fix_all};
 use gantrycd_views::internals::merge_fixes;
+use indoc::indoc;
 
-const WORKSPACE: &str = r#"
-#- a/main.tf
-resource "aws_s3_bucket" "b" {
-  tags = {
-    "gantrycd:resource-identity-realm" = null
-    Name                               = "b"
-  }
-}
-resource "aws_sqs_queue" "q" {
-  tags = { "gantrycd:resource-identity-relam" = "x" }
-}
-resource "aws_sqs_queue" "r" {
-  tags = { "gantrycd:resource-identity-relam" = "y" }
-}
-#- a/other.tf
-resource "aws_sqs_queue" "s" {
-  tags = { "gantrycd:resource-identity-relam" = "z" }
-}
-#- a/terraform.tfstate
-aws_s3_bucket.b arn=arn:aws:s3:::b
-#- b/terraform.tfstate
-aws_s3_bucket.b arn=arn:aws:s3:::b
-"#;
+const WORKSPACE: &str = indoc! {r#"
+
+    #- a/main.tf
+    resource "aws_s3_bucket" "b" {
+      tags = {
+        "gantrycd:resource-identity-realm" = null
+        Name                               = "b"
+      }
+    }
+    resource "aws_sqs_queue" "q" {
+      tags = { "gantrycd:resource-identity-relam" = "x" }
+    }
+    resource "aws_sqs_queue" "r" {
+      tags = { "gantrycd:resource-identity-relam" = "y" }
+    }
+    #- a/other.tf
+    resource "aws_sqs_queue" "s" {
+      tags = { "gantrycd:resource-identity-relam" = "z" }
+    }
+    #- a/terraform.tfstate
+    aws_s3_bucket.b arn=arn:aws:s3:::b
+    #- b/terraform.tfstate
+    aws_s3_bucket.b arn=arn:aws:s3:::b
+"#};
 
 #[test]
 fn all_safe_fixes_of_one_file_and_no_others() {
@@ -43,18 +45,19 @@ fn all_safe_fixes_of_one_file_and_no_others() {
     // the bucket stays a duplicate, because no safe fix resolves that
     assert_eq!(
         apply_edits(&path, &fix.edits),
-        r#"resource "aws_s3_bucket" "b" {
-  tags = {
-    Name = "b"
-  }
-}
-resource "aws_sqs_queue" "q" {
-  tags = { "gantrycd:resource-identity-realm" = "x" }
-}
-resource "aws_sqs_queue" "r" {
-  tags = { "gantrycd:resource-identity-realm" = "y" }
-}
-"#
+        indoc! {r#"
+            resource "aws_s3_bucket" "b" {
+              tags = {
+                Name = "b"
+              }
+            }
+            resource "aws_sqs_queue" "q" {
+              tags = { "gantrycd:resource-identity-realm" = "x" }
+            }
+            resource "aws_sqs_queue" "r" {
+              tags = { "gantrycd:resource-identity-realm" = "y" }
+            }
+        "#}
     );
     std::fs::write(&path, apply_edits(&path, &fix.edits)).unwrap();
     let snapshot = fixture.snapshot();

@@ -5,129 +5,133 @@ use gantrycd_analysis::Snapshot;
 use gantrycd_support::fixture;
 use gantrycd_support::fixture::{Fixture, describe_targets};
 use gantrycd_views::ide::{NavigationTarget, definition, lens, lens_spans, references};
+use indoc::indoc;
 
-const CALLS: &str = r#"
-#- modules/vpc/main.tf
-module "groups" {
-  source = "../groups"
-}
-resource "aws_iam_role" "logs" {}
-#- modules/groups/main.tf
-resource "aws_security_group" "web" {}
-#- net/main.tf
-module "vpc" {
-  source   = "../modules/vpc"
-  for_each = toset(["a"])
-}
-module "vpc_unused" {
-  source = "../modules/groups"
-}
-module "far" {
-  source = "far/away/aws"
-}
-module "unread" {
-  source = "not/installed/aws"
-}
-#- net/.terraform/modules/modules.json
-{"Modules":[{"Key":"far","Source":"registry.terraform.io/far/away/aws","Dir":".terraform/modules/far"}]}
-#- net/.terraform/modules/far/main.tf
-resource "aws_s3_bucket" "b" {}
-#- net/terraform.tfstate
-module.vpc["a"].module.groups.aws_security_group.web .id=sg-0123456789abcdef0
-module.vpc["a"].aws_iam_role.logs arn=arn:aws:iam::111122223333:role/logs
-module.vpc_unused.aws_security_group.web .id=sg-0fedcba9876543210
-module.far.aws_s3_bucket.b arn=arn:aws:s3:::far
-module.unread.aws_s3_bucket.b arn=arn:aws:s3:::unread
-#- web/main.tf
-data "aws_iam_role" "logs" {}
-data "aws_s3_bucket" "far" {}
-data "aws_s3_bucket" "unread" {}
-resource "aws_instance" "web" {
-  vpc_security_group_ids = var.groups
-}
-variable "groups" {}
-# Replaces sg-0123456789abcdef0, and not sg-0aaaaaaaaaaaaaaaa
-#- web/terraform.tfvars
-groups = ["sg-0123456789abcdef0"]
-#- web/terraform.tfstate
-data.aws_iam_role.logs arn=arn:aws:iam::111122223333:role/logs
-data.aws_s3_bucket.far arn=arn:aws:s3:::far
-data.aws_s3_bucket.unread arn=arn:aws:s3:::unread
-aws_instance.web .vpc_security_group_ids[]=sg-0123456789abcdef0
-"#;
+const CALLS: &str = indoc! {r#"
 
-const WITHOUT_STATES: &str = r#"
-#- m/main.tf
-variable "name" {}
-resource "aws_db_parameter_group" "tuned" {
-  name = var.name
-}
-#- a/main.tf
-module "tuned" {
-  source = "../m"
-  name   = "shop-tuned"
-}
-module "other" {
-  source = "../m"
-  name   = "shop-other"
-}
-provider "aws" { allowed_account_ids = ["111122223333"] }
-terraform {
-  backend "s3" {}
-}
-#- b/main.tf
-resource "aws_db_instance" "direct" {
-  parameter_group_name = "shop-tuned" # direct
-  description          = "shop-tuned" # text
-}
-resource "aws_db_instance" "indirect" {
-  parameter_group_name = local.group
-}
-locals {
-  group = "shop-tuned" # passed
-  title = "shop-tuned" # unrelated
-}
-provider "aws" { allowed_account_ids = ["111122223333"] }
-terraform {
-  backend "s3" {}
-}
-"#;
+    #- modules/vpc/main.tf
+    module "groups" {
+      source = "../groups"
+    }
+    resource "aws_iam_role" "logs" {}
+    #- modules/groups/main.tf
+    resource "aws_security_group" "web" {}
+    #- net/main.tf
+    module "vpc" {
+      source   = "../modules/vpc"
+      for_each = toset(["a"])
+    }
+    module "vpc_unused" {
+      source = "../modules/groups"
+    }
+    module "far" {
+      source = "far/away/aws"
+    }
+    module "unread" {
+      source = "not/installed/aws"
+    }
+    #- net/.terraform/modules/modules.json
+    {"Modules":[{"Key":"far","Source":"registry.terraform.io/far/away/aws","Dir":".terraform/modules/far"}]}
+    #- net/.terraform/modules/far/main.tf
+    resource "aws_s3_bucket" "b" {}
+    #- net/terraform.tfstate
+    module.vpc["a"].module.groups.aws_security_group.web .id=sg-0123456789abcdef0
+    module.vpc["a"].aws_iam_role.logs arn=arn:aws:iam::111122223333:role/logs
+    module.vpc_unused.aws_security_group.web .id=sg-0fedcba9876543210
+    module.far.aws_s3_bucket.b arn=arn:aws:s3:::far
+    module.unread.aws_s3_bucket.b arn=arn:aws:s3:::unread
+    #- web/main.tf
+    data "aws_iam_role" "logs" {}
+    data "aws_s3_bucket" "far" {}
+    data "aws_s3_bucket" "unread" {}
+    resource "aws_instance" "web" {
+      vpc_security_group_ids = var.groups
+    }
+    variable "groups" {}
+    # Replaces sg-0123456789abcdef0, and not sg-0aaaaaaaaaaaaaaaa
+    #- web/terraform.tfvars
+    groups = ["sg-0123456789abcdef0"]
+    #- web/terraform.tfstate
+    data.aws_iam_role.logs arn=arn:aws:iam::111122223333:role/logs
+    data.aws_s3_bucket.far arn=arn:aws:s3:::far
+    data.aws_s3_bucket.unread arn=arn:aws:s3:::unread
+    aws_instance.web .vpc_security_group_ids[]=sg-0123456789abcdef0
+"#};
 
-const UNITS: &str = r#"
-#- root.hcl
-terraform {
-  extra_arguments "retry" { commands = ["plan"] }
-}
-#- common.hcl
-terraform {
-  source = "../modules/queue"
-}
-#- modules/net/a.tf
-output "id" { value = 1 }
-#- modules/net/main.tf
-resource "aws_vpc" "main" {}
-#- modules/queue/queue.tf
-resource "aws_sqs_queue" "q" {}
-#- net/terragrunt.hcl
-include "root" {
-  path = find_in_parent_folders("root.hcl")
-}
-terraform {
-  source = "../modules//net"
-}
-#- queue/terragrunt.hcl
-include "base" { path = "../root.hcl" }
-include "common" { path = "../common.hcl" }
-dependency "net" { config_path = "../net" }
-#- app/terragrunt.hcl
-terraform {
-  source = "git::https://example.com/app"
-}
-dependency "vpc" { config_path = "../net" }
-dependency "queue" { config_path = "../queue" }
-#- app/extra.tf
-locals {}
-"#;
+const WITHOUT_STATES: &str = indoc! {r#"
+
+    #- m/main.tf
+    variable "name" {}
+    resource "aws_db_parameter_group" "tuned" {
+      name = var.name
+    }
+    #- a/main.tf
+    module "tuned" {
+      source = "../m"
+      name   = "shop-tuned"
+    }
+    module "other" {
+      source = "../m"
+      name   = "shop-other"
+    }
+    provider "aws" { allowed_account_ids = ["111122223333"] }
+    terraform {
+      backend "s3" {}
+    }
+    #- b/main.tf
+    resource "aws_db_instance" "direct" {
+      parameter_group_name = "shop-tuned" # direct
+      description          = "shop-tuned" # text
+    }
+    resource "aws_db_instance" "indirect" {
+      parameter_group_name = local.group
+    }
+    locals {
+      group = "shop-tuned" # passed
+      title = "shop-tuned" # unrelated
+    }
+    provider "aws" { allowed_account_ids = ["111122223333"] }
+    terraform {
+      backend "s3" {}
+    }
+"#};
+
+const UNITS: &str = indoc! {r#"
+
+    #- root.hcl
+    terraform {
+      extra_arguments "retry" { commands = ["plan"] }
+    }
+    #- common.hcl
+    terraform {
+      source = "../modules/queue"
+    }
+    #- modules/net/a.tf
+    output "id" { value = 1 }
+    #- modules/net/main.tf
+    resource "aws_vpc" "main" {}
+    #- modules/queue/queue.tf
+    resource "aws_sqs_queue" "q" {}
+    #- net/terragrunt.hcl
+    include "root" {
+      path = find_in_parent_folders("root.hcl")
+    }
+    terraform {
+      source = "../modules//net"
+    }
+    #- queue/terragrunt.hcl
+    include "base" { path = "../root.hcl" }
+    include "common" { path = "../common.hcl" }
+    dependency "net" { config_path = "../net" }
+    #- app/terragrunt.hcl
+    terraform {
+      source = "git::https://example.com/app"
+    }
+    dependency "vpc" { config_path = "../net" }
+    dependency "queue" { config_path = "../queue" }
+    #- app/extra.tf
+    locals {}
+"#};
 
 /// `path:line` of each target.
 fn list_lines(snapshot: &Snapshot, targets: &[NavigationTarget]) -> String {
@@ -189,7 +193,7 @@ fn a_call_has_the_readers_and_users_of_its_resources() {
         "4: read by web -> web/main.tf:1",
     ];
     assert_eq!(lenses(CALLS, "modules/vpc/main.tf"), nested);
-    let hover = fixture::hover(&with_cursor(CALLS, "module \"vpc\"")).unwrap();
+    let hover = fixture::hover(&with_cursor(CALLS, r#"module "vpc""#)).unwrap();
     assert!(
         hover.contains("Read by") && hover.contains("Used by"),
         "{hover}"
@@ -227,7 +231,7 @@ fn a_unit_has_the_units_that_depend_on_it() {
     assert_eq!(lenses(UNITS, "root.hcl"), [""; 0]);
     assert_eq!(lenses(UNITS, "app/terragrunt.hcl"), [""; 0]);
 
-    let fixture = Fixture::new(&with_cursor(UNITS, "dependency \"vpc\""));
+    let fixture = Fixture::new(&with_cursor(UNITS, r#"dependency "vpc""#));
     let (snapshot, (path, offset)) = (fixture.snapshot(), fixture.cursor());
     let found = references(&snapshot, &path, offset, false);
     assert_eq!(list_lines(&snapshot, &found), readers);
@@ -252,24 +256,25 @@ fn the_paths_of_a_unit_lead_to_their_files() {
 
 #[test]
 fn a_unit_of_a_stack_file_has_readers_and_a_source() {
-    let text = r#"
-#- live/terragrunt.stack.hcl
-unit "net" {
-  source = "../units/net"
-  path   = "net"
-}
-unit "app" {
-  source = "../units/app"
-  path   = "app"
-}
-#- units/net/terragrunt.hcl
-#- units/net/main.tf
-resource "aws_vpc" "main" {}
-#- units/app/terragrunt.hcl
-dependency "net" { config_path = "../net" }
-#- units/app/main.tf
-resource "aws_subnet" "main" {}
-"#;
+    let text = indoc! {r#"
+
+        #- live/terragrunt.stack.hcl
+        unit "net" {
+          source = "../units/net"
+          path   = "net"
+        }
+        unit "app" {
+          source = "../units/app"
+          path   = "app"
+        }
+        #- units/net/terragrunt.hcl
+        #- units/net/main.tf
+        resource "aws_vpc" "main" {}
+        #- units/app/terragrunt.hcl
+        dependency "net" { config_path = "../net" }
+        #- units/app/main.tf
+        resource "aws_subnet" "main" {}
+    "#};
     let found = lenses(text, "live/terragrunt.stack.hcl");
     assert!(
         matches!(&found[..], [only] if only.starts_with("1: read by live/")),

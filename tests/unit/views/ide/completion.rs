@@ -5,13 +5,20 @@ mod ignore_comment;
 mod tags;
 
 use gantrycd_support::fixture::Fixture;
+use indoc::indoc;
 
 #[test]
 fn tags_are_completed_in_a_file_that_a_stack_links_to() {
-    let fixture = Fixture::new(
-        "#- a/main.tf\nresource \"aws_vpc\" \"v\" {\n  tags = local.tags\n}\n\
-         #- shared/tags.tf\nlocals {\n  tags = { gan$0 }\n}\n",
-    );
+    let fixture = Fixture::new(indoc! {r#"
+        #- a/main.tf
+        resource "aws_vpc" "v" {
+          tags = local.tags
+        }
+        #- shared/tags.tf
+        locals {
+          tags = { gan$0 }
+        }
+    "#});
     let (shared, offset) = fixture.cursor();
     let count = || gantrycd_views::ide::completion(&fixture.snapshot(), &shared, offset).len();
     assert_eq!(count(), 0);

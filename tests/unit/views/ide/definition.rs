@@ -2,74 +2,76 @@ use gantrycd_identity::{IdOrigin, Identity};
 use gantrycd_support::fixture::{Fixture, describe_targets};
 use gantrycd_views::ide::definition;
 use gantrycd_views::internals::identity_has_name;
+use indoc::{formatdoc, indoc};
 
-const WORKSPACE: &str = r#"
-#- account/terraform.tfstate
-aws_iam_role.deploy arn=arn:aws:iam::111122223333:role/ci/deploy
-aws_sns_topic.alerts arn=arn:aws:sns:eu-west-1:111122223333:alerts id=the-alerts realm=live
-module.far.aws_s3_bucket.b arn=arn:aws:s3:::far
-aws_secretsmanager_secret_version.s arn=arn:aws:secretsmanager:eu-west-1:111122223333:secret:s-AbCdEf
-aws_kms_key.out arn=arn:aws:kms:eu-west-1:111122223333:key/out id=null
-#- account/main.tf
-resource "aws_iam_role" "deploy" {
-  name = "deploy"
-}
-resource "aws_sns_topic" "alerts" {
-  name = "alerts"
-}
-module "far" {
-  source = "far/away"
-}
-resource "aws_secretsmanager_secret_version" "s" {}
-resource "aws_kms_key" "out" {
-  tags = { "gantrycd:resource-identity" = "null" }
-}
-#- account/.terraform/modules/modules.json
-{"Modules":[{"Key":"far","Source":"far/away","Dir":".terraform/modules/far"}]}
-#- account/.terraform/modules/far/main.tf
-resource "aws_s3_bucket" "b" {}
-#- gone/only.tfstate
-aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
-#- web/terraform.tfstate
-data.aws_iam_role.deploy arn=arn:aws:iam::111122223333:role/ci/deploy
-data.aws_sns_topic.alerts arn=arn:aws:sns:eu-west-1:111122223333:alerts id=the-alerts realm=live
-data.aws_sns_topic.no_realm arn=arn:aws:sns:eu-west-1:111122223333:alerts id=the-alerts
-data.aws_s3_bucket.far arn=arn:aws:s3:::far
-data.aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
-data.aws_iam_role.own arn=arn:aws:iam::111122223333:role/own
-aws_iam_role.own arn=arn:aws:iam::111122223333:role/own
-data.aws_secretsmanager_secret_version.s arn=arn:aws:secretsmanager:eu-west-1:111122223333:secret:s-AbCdEf
-data.aws_kms_key.out arn=arn:aws:kms:eu-west-1:111122223333:key/out
-data.aws_iam_role.ignored arn=arn:aws:iam::111122223333:role/ci/deploy
-#- web/main.tf
-variable "topic" {
-  default = "the-alerts"
-}
-data "aws_iam_role" "deploy" {
-  name        = "deploy"
-  description = "depl"
-  path        = "/ci/"
-  arn         = var.anything
-}
-data "aws_sns_topic" "alerts" {
-  name  = "alerts"
-  topic = var.topic
-  arn   = "arn:aws:sns:eu-west-1:111122223333:alerts"
-}
-data "aws_sns_topic" "no_realm" {}
-data "aws_s3_bucket" "far" {}
-data "aws_sqs_queue" "q" {}
-data "aws_iam_role" "own" {}
-resource "aws_iam_role" "own" {}
-data "aws_secretsmanager_secret_version" "s" {}
-data "aws_kms_key" "out" {}
-# gantrycd:resource-identity: ignore=true
-data "aws_iam_role" "ignored" {}
-data "aws_iam_role" "new" {}
-locals {
-  name = "deploy"
-}
-"#;
+const WORKSPACE: &str = indoc! {r#"
+
+    #- account/terraform.tfstate
+    aws_iam_role.deploy arn=arn:aws:iam::111122223333:role/ci/deploy
+    aws_sns_topic.alerts arn=arn:aws:sns:eu-west-1:111122223333:alerts id=the-alerts realm=live
+    module.far.aws_s3_bucket.b arn=arn:aws:s3:::far
+    aws_secretsmanager_secret_version.s arn=arn:aws:secretsmanager:eu-west-1:111122223333:secret:s-AbCdEf
+    aws_kms_key.out arn=arn:aws:kms:eu-west-1:111122223333:key/out id=null
+    #- account/main.tf
+    resource "aws_iam_role" "deploy" {
+      name = "deploy"
+    }
+    resource "aws_sns_topic" "alerts" {
+      name = "alerts"
+    }
+    module "far" {
+      source = "far/away"
+    }
+    resource "aws_secretsmanager_secret_version" "s" {}
+    resource "aws_kms_key" "out" {
+      tags = { "gantrycd:resource-identity" = "null" }
+    }
+    #- account/.terraform/modules/modules.json
+    {"Modules":[{"Key":"far","Source":"far/away","Dir":".terraform/modules/far"}]}
+    #- account/.terraform/modules/far/main.tf
+    resource "aws_s3_bucket" "b" {}
+    #- gone/only.tfstate
+    aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
+    #- web/terraform.tfstate
+    data.aws_iam_role.deploy arn=arn:aws:iam::111122223333:role/ci/deploy
+    data.aws_sns_topic.alerts arn=arn:aws:sns:eu-west-1:111122223333:alerts id=the-alerts realm=live
+    data.aws_sns_topic.no_realm arn=arn:aws:sns:eu-west-1:111122223333:alerts id=the-alerts
+    data.aws_s3_bucket.far arn=arn:aws:s3:::far
+    data.aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
+    data.aws_iam_role.own arn=arn:aws:iam::111122223333:role/own
+    aws_iam_role.own arn=arn:aws:iam::111122223333:role/own
+    data.aws_secretsmanager_secret_version.s arn=arn:aws:secretsmanager:eu-west-1:111122223333:secret:s-AbCdEf
+    data.aws_kms_key.out arn=arn:aws:kms:eu-west-1:111122223333:key/out
+    data.aws_iam_role.ignored arn=arn:aws:iam::111122223333:role/ci/deploy
+    #- web/main.tf
+    variable "topic" {
+      default = "the-alerts"
+    }
+    data "aws_iam_role" "deploy" {
+      name        = "deploy"
+      description = "depl"
+      path        = "/ci/"
+      arn         = var.anything
+    }
+    data "aws_sns_topic" "alerts" {
+      name  = "alerts"
+      topic = var.topic
+      arn   = "arn:aws:sns:eu-west-1:111122223333:alerts"
+    }
+    data "aws_sns_topic" "no_realm" {}
+    data "aws_s3_bucket" "far" {}
+    data "aws_sqs_queue" "q" {}
+    data "aws_iam_role" "own" {}
+    resource "aws_iam_role" "own" {}
+    data "aws_secretsmanager_secret_version" "s" {}
+    data "aws_kms_key" "out" {}
+    # gantrycd:resource-identity: ignore=true
+    data "aws_iam_role" "ignored" {}
+    data "aws_iam_role" "new" {}
+    locals {
+      name = "deploy"
+    }
+"#};
 
 /// The text that names the object, and its definitions. The cursor is at the first occurrence
 /// of `at` in the workspace.
@@ -91,11 +93,11 @@ fn definition_in(text: &str) -> Option<(String, Vec<String>)> {
     Some((named, describe_targets(&snapshot, &definition.targets)))
 }
 
-const ROLE: &str = "account/main.tf:1 resource \"aws_iam_role\" \"deploy\"";
+const ROLE: &str = r#"account/main.tf:1 resource "aws_iam_role" "deploy""#;
 
 #[test]
 fn the_header_of_a_data_block_leads_to_the_owner() {
-    let header = "data \"aws_iam_role\" \"deploy\"";
+    let header = r#"data "aws_iam_role" "deploy""#;
     let expected = Some((header.to_owned(), vec![ROLE.to_owned()]));
     assert_eq!(definition_at(header), expected);
     assert_eq!(
@@ -116,7 +118,7 @@ fn an_argument_that_names_the_object_leads_to_the_owner() {
         let found = definition_at(text).unwrap_or_else(|| panic!("{text}"));
         assert_eq!(found, (named.to_owned(), vec![ROLE.to_owned()]), "{text}");
     };
-    leads("name        = \"deploy\"", "name");
+    leads(r#"name        = "deploy""#, "name");
     leads("\"deploy\"\n  description", "\"deploy\"");
     leads("arn         =", "arn");
     for other in [
@@ -129,40 +131,40 @@ fn an_argument_that_names_the_object_leads_to_the_owner() {
         assert_eq!(definition_at(other), None, "{other}");
     }
     // a literal name with the value of a declared id; other servers follow references
-    let topic = vec!["account/main.tf:4 resource \"aws_sns_topic\" \"alerts\"".to_owned()];
+    let topic = vec![r#"account/main.tf:4 resource "aws_sns_topic" "alerts""#.to_owned()];
     assert_eq!(
         definition_at("topic = var.topic"),
         Some(("topic".into(), topic))
     );
     assert_eq!(definition_at("var.topic"), None);
-    assert_eq!(definition_at("name  = \"alerts\""), None);
+    assert_eq!(definition_at(r#"name  = "alerts""#), None);
     assert_eq!(definition_at("arn   ="), None);
 }
 
 #[test]
 fn a_resource_of_an_installed_module_is_shown_at_the_call() {
-    let (_, targets) = definition_at("data \"aws_s3_bucket\"").unwrap();
-    assert_eq!(targets, ["account/main.tf:7 module \"far\""]);
+    let (_, targets) = definition_at(r#"data "aws_s3_bucket""#).unwrap();
+    assert_eq!(targets, [r#"account/main.tf:7 module "far""#]);
 }
 
 #[test]
 fn an_owner_without_configuration_is_shown_at_its_state() {
-    let (_, targets) = definition_at("data \"aws_sqs_queue\"").unwrap();
+    let (_, targets) = definition_at(r#"data "aws_sqs_queue""#).unwrap();
     assert_eq!(targets, ["gone/only.tfstate"]);
 }
 
 #[test]
 fn no_definition_unless_it_is_certainly_the_same_object() {
     for (text, reason) in [
-        ("data \"aws_sns_topic\" \"no_realm\"", "another realm"),
-        ("data \"aws_iam_role\" \"own\"", "the same stack"),
+        (r#"data "aws_sns_topic" "no_realm""#, "another realm"),
+        (r#"data "aws_iam_role" "own""#, "the same stack"),
         ("data \"aws_secretsmanager", "the arn is another object's"),
-        ("data \"aws_kms_key\"", "the owner opted out"),
-        ("data \"aws_iam_role\" \"ignored\"", "the reader did"),
-        ("data \"aws_iam_role\" \"new\"", "not applied yet"),
-        ("resource \"aws_iam_role\" \"own\"", "no data source"),
+        (r#"data "aws_kms_key""#, "the owner opted out"),
+        (r#"data "aws_iam_role" "ignored""#, "the reader did"),
+        (r#"data "aws_iam_role" "new""#, "not applied yet"),
+        (r#"resource "aws_iam_role" "own""#, "no data source"),
         ("name = \"deploy\"\n}\n", "no data source"),
-        ("variable \"topic\"", "no data source"),
+        (r#"variable "topic""#, "no data source"),
     ] {
         assert_eq!(definition_at(text), None, "{reason}");
     }
@@ -170,7 +172,10 @@ fn no_definition_unless_it_is_certainly_the_same_object() {
 
 #[test]
 fn json_and_lines_of_windows_are_read_alike() {
-    let json = "#- web/x.tf.json\n{\"data\": {\"aws_iam_role\": {\"$0deploy\": {}}}}\n";
+    let json = indoc! {r#"
+        #- web/x.tf.json
+        {"data": {"aws_iam_role": {"$0deploy": {}}}}
+    "#};
     let rest = WORKSPACE.replace("\"deploy\" {\n  name        ", "\"e\" {\n  name        ");
     let found = definition_in(&format!("{rest}{json}"));
     assert_eq!(found, Some(("\"deploy\"".into(), vec![ROLE.into()])));
@@ -184,7 +189,7 @@ fn json_and_lines_of_windows_are_read_alike() {
     assert!(source.has_bom() && source.text().contains("\r\n"));
     assert_eq!(
         source.slice(definition.span),
-        "data \"aws_iam_role\" \"deploy\""
+        r#"data "aws_iam_role" "deploy""#
     );
 }
 
@@ -192,41 +197,43 @@ fn json_and_lines_of_windows_are_read_alike() {
 fn several_owners_are_several_targets() {
     let text = WORKSPACE.replace(
         "#- gone/",
-        "#- other/main.tf\nresource \"aws_iam_role\" \"d\" {\n}\n\
-         #- other/terraform.tfstate\n\
-         aws_iam_role.d arn=arn:aws:iam::111122223333:role/ci/deploy\n#- gone/",
+        indoc! {r#"
+            #- other/main.tf
+            resource "aws_iam_role" "d" {
+            }
+            #- other/terraform.tfstate
+            aws_iam_role.d arn=arn:aws:iam::111122223333:role/ci/deploy
+            #- gone/"#},
     );
     let text = text
-        .replace("data \"aws_iam_role\" \"deploy\"", "$0$&")
-        .replace("$0$&", "$0data \"aws_iam_role\" \"deploy\"");
+        .replace(r#"data "aws_iam_role" "deploy""#, "$0$&")
+        .replace("$0$&", r#"$0data "aws_iam_role" "deploy""#);
     let (_, targets) = definition_in(&text).unwrap();
-    let other = "other/main.tf:1 resource \"aws_iam_role\" \"d\"";
+    let other = r#"other/main.tf:1 resource "aws_iam_role" "d""#;
     assert_eq!(targets, [ROLE, other]);
 }
 
 #[test]
 fn in_a_module_of_several_stacks_each_has_its_owner() {
-    let (_, targets) = definition_in(&format!(
-        r#"{}
-#- a/terraform.tfstate
-module.m.data.aws_s3_bucket.b arn=arn:aws:s3:::x
-#- b/terraform.tfstate
-module.m.data.aws_s3_bucket.b arn=arn:aws:s3:::y
-#- m/main.tf
-data "aws_s3_bucket" $0"b" {{}}
-#- own/main.tf
-resource "aws_s3_bucket" "x" {{}}
-resource "aws_s3_bucket" "y" {{}}
-#- own/terraform.tfstate
-aws_s3_bucket.x arn=arn:aws:s3:::x
-aws_s3_bucket.y arn=arn:aws:s3:::y
-"#,
-        gantrycd_support::fixture::TWO_STACKS
-    ))
+    let (_, targets) = definition_in(&formatdoc! {r#"
+        {}
+        #- a/terraform.tfstate
+        module.m.data.aws_s3_bucket.b arn=arn:aws:s3:::x
+        #- b/terraform.tfstate
+        module.m.data.aws_s3_bucket.b arn=arn:aws:s3:::y
+        #- m/main.tf
+        data "aws_s3_bucket" $0"b" {{}}
+        #- own/main.tf
+        resource "aws_s3_bucket" "x" {{}}
+        resource "aws_s3_bucket" "y" {{}}
+        #- own/terraform.tfstate
+        aws_s3_bucket.x arn=arn:aws:s3:::x
+        aws_s3_bucket.y arn=arn:aws:s3:::y
+    "#, gantrycd_support::fixture::TWO_STACKS})
     .unwrap();
     let expected = [
-        "own/main.tf:1 resource \"aws_s3_bucket\" \"x\"",
-        "own/main.tf:2 resource \"aws_s3_bucket\" \"y\"",
+        r#"own/main.tf:1 resource "aws_s3_bucket" "x""#,
+        r#"own/main.tf:2 resource "aws_s3_bucket" "y""#,
     ];
     assert_eq!(targets, expected);
 }

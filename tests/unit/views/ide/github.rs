@@ -5,36 +5,38 @@ use gantrycd_base::text::Source;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::{Fixture, completions, describe_targets, hover};
 use gantrycd_views::ide;
+use indoc::{formatdoc, indoc};
 
-const FILES: &str = r#"
-#- .github/settings.hcl
-environments = [
-  { name = "live", variables = [{ name = "REALM", value = "new" }] },
-  { name = "test é", variables = [{ name = "realm", value = "`" }, { name = "DEBUG", value = 1 }] },
-]
-variables = [{ name = "REGION", value = "eu" }]
-#- .github/workflows/deploy.yml
-jobs:
-  deploy:
-    environment: Live
-    if: vars.REGION != 'vars.REALM' # ${{ vars.REALM }}
-    steps:
-      - run: tofu -chdir=web apply
-        env: { TF_VAR_realm: "${{ vars.Realm }}" }
-  any:
-    environment: { name: "${{ inputs.vars.REALM }}" }
-    steps:
-      - run: |
-          echo é vars.REALM
-          echo ${{ vars['REALM'] }} ${{ vars.NEW }}
-#- web/main.tf
-variable "realm" {}
-resource "aws_vpc" "v" {}
-#- .gantrycd/github.json
-{"version": 1, "repository": "a/b", "scopes": [
-  {"environment": "live", "read_at": TIME, "variables": {"REALM": "old", "MANUAL": "1"}},
-  {"environment": "preview", "read_at": TIME, "variables": {}}]}
-"#;
+const FILES: &str = indoc! {r#"
+
+    #- .github/settings.hcl
+    environments = [
+      { name = "live", variables = [{ name = "REALM", value = "new" }] },
+      { name = "test é", variables = [{ name = "realm", value = "`" }, { name = "DEBUG", value = 1 }] },
+    ]
+    variables = [{ name = "REGION", value = "eu" }]
+    #- .github/workflows/deploy.yml
+    jobs:
+      deploy:
+        environment: Live
+        if: vars.REGION != 'vars.REALM' # ${{ vars.REALM }}
+        steps:
+          - run: tofu -chdir=web apply
+            env: { TF_VAR_realm: "${{ vars.Realm }}" }
+      any:
+        environment: { name: "${{ inputs.vars.REALM }}" }
+        steps:
+          - run: |
+              echo é vars.REALM
+              echo ${{ vars['REALM'] }} ${{ vars.NEW }}
+    #- web/main.tf
+    variable "realm" {}
+    resource "aws_vpc" "v" {}
+    #- .gantrycd/github.json
+    {"version": 1, "repository": "a/b", "scopes": [
+      {"environment": "live", "read_at": TIME, "variables": {"REALM": "old", "MANUAL": "1"}},
+      {"environment": "preview", "read_at": TIME, "variables": {}}]}
+"#};
 
 /// [`FILES`] with a cursor, which is given with the text around it.
 fn at(cursor: &str) -> String {
@@ -112,7 +114,7 @@ fn names_are_completed() {
     }
     assert_eq!(
         completions(&at("Li$0ve"))[1].1,
-        "    environment: \"test é\""
+        r#"    environment: "test é""#
     );
 }
 
@@ -156,9 +158,10 @@ fn keys_and_words_are_completed_in_half_typed_files() {
 fn no_half_typed_text_causes_a_panic() {
     let yaml =
         "variables: &é\n- {name: A, value: 'é'}\n- name: a\n  value: |\n    é\nenvironments: *é\n";
-    let fixture = Fixture::new(&format!(
-        "{FILES}#- a/.git/HEAD\n#- a/.github/settings.yml\n{yaml}"
-    ));
+    let fixture = Fixture::new(&formatdoc! {"
+        {FILES}#- a/.git/HEAD
+        #- a/.github/settings.yml
+        {yaml}"});
     let (mut workspace, mut analyzer, editor) = (
         fixture.workspace(),
         Analyzer::default(),

@@ -4,28 +4,30 @@ use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::Span;
 use gantrycd_support::fixture::{Fixture, TWO_STACKS, describe_targets};
 use gantrycd_views::ide::{RelatedStack, owner_stacks, reader_stacks, stacks_at};
+use indoc::{formatdoc, indoc};
 
-const WORKSPACE: &str = r#"
-#- account/terraform.tfstate
-aws_iam_role.r arn=arn:aws:iam::111122223333:role/r
-aws_iam_role.s arn=arn:aws:iam::111122223333:role/s
-#- account/main.tf
-resource "aws_iam_role" "r" {}
-resource "aws_iam_role" "s" {}
-#- network/only.tfstate
-aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/v
-#- web/terraform.tfstate
-data.aws_iam_role.r arn=arn:aws:iam::111122223333:role/r
-data.aws_iam_role.s arn=arn:aws:iam::111122223333:role/s
-data.aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/v
-#- web/data.tf
-data "aws_iam_role" "s" {}
-data "aws_iam_role" "r" {}
-#- web/main.tf
-data "aws_vpc" "v" {}
-resource "aws_sqs_queue" "q" {}
-locals {}
-"#;
+const WORKSPACE: &str = indoc! {r#"
+
+    #- account/terraform.tfstate
+    aws_iam_role.r arn=arn:aws:iam::111122223333:role/r
+    aws_iam_role.s arn=arn:aws:iam::111122223333:role/s
+    #- account/main.tf
+    resource "aws_iam_role" "r" {}
+    resource "aws_iam_role" "s" {}
+    #- network/only.tfstate
+    aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/v
+    #- web/terraform.tfstate
+    data.aws_iam_role.r arn=arn:aws:iam::111122223333:role/r
+    data.aws_iam_role.s arn=arn:aws:iam::111122223333:role/s
+    data.aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/v
+    #- web/data.tf
+    data "aws_iam_role" "s" {}
+    data "aws_iam_role" "r" {}
+    #- web/main.tf
+    data "aws_vpc" "v" {}
+    resource "aws_sqs_queue" "q" {}
+    locals {}
+"#};
 
 /// `stack place: text of each span`.
 fn describe(snapshot: &Snapshot, path: Option<&Path>, readings: &[RelatedStack]) -> Vec<String> {
@@ -46,13 +48,16 @@ fn describe(snapshot: &Snapshot, path: Option<&Path>, readings: &[RelatedStack])
 
 #[test]
 fn a_block_is_part_of_stacks() {
-    let text = format!("{TWO_STACKS}#- m/main.tf\nresource \"aws_sqs_queue\" \"q\" {{}}\n");
+    let text = formatdoc! {r#"
+        {TWO_STACKS}#- m/main.tf
+        resource "aws_sqs_queue" "q" {{}}
+    "#};
     let fixture = Fixture::new(&text);
     let (snapshot, path) = (fixture.snapshot(), fixture.path("m/main.tf"));
     let (stacks, target) = stacks_at(&snapshot, &path, 3).unwrap();
     let names = stacks.iter().map(|stack| stack.name());
     assert_eq!(names.collect::<Vec<_>>(), ["a", "b"]);
-    let header = "m/main.tf:1 resource \"aws_sqs_queue\" \"q\"";
+    let header = r#"m/main.tf:1 resource "aws_sqs_queue" "q""#;
     assert_eq!(describe_targets(&snapshot, &[target]), [header]);
     assert_eq!(snapshot.stack_id("b"), Some(stacks[1]));
     assert_eq!(snapshot.stack_id("c"), None);
@@ -77,7 +82,7 @@ fn those_that_read_from_a_stack_file_by_file() {
     );
     assert_eq!(
         readers("network/only"),
-        ["web web/main.tf:1 data \"aws_vpc\" \"v\": data \"aws_vpc\" \"v\""]
+        [r#"web web/main.tf:1 data "aws_vpc" "v": data "aws_vpc" "v""#]
     );
     assert_eq!(readers("web"), [""; 0]);
 }

@@ -3,44 +3,46 @@ use gantrycd_support::fixture::Fixture;
 use gantrycd_views::ide::Hint;
 use gantrycd_views::ide::hints;
 use gantrycd_views::internals::{MAX_CHARACTERS, elide_middle};
+use indoc::indoc;
 
-const WORKSPACE: &str = r#"
-#- a/main.tf
-resource "aws_iam_role" "r" {}
-resource "aws_s3_bucket" "b" {
-  for_each = toset(["x", "y"])
-}
-resource "aws_sqs_queue" "same" {
-  count = 2
-}
-data "aws_iam_role" "read" {}
-resource "aws_sns_topic" "moved" {
-  tags = { "gantrycd:resource-identity-realm" = "live" }
-}
-resource "aws_sns_topic" "out" {
-  tags = { "gantrycd:resource-identity" = "null" }
-}
-resource "aws_acm_certificate" "long" {}
-resource "aws_sns_topic" "new" {}
-import {
-  to = aws_sns_topic.new
-  id = "arn:aws:sns:eu-west-1:111122223333:new"
-}
-resource "aws_sns_topic" "nothing" {}
-resource "null_resource" "n" {}
-variable "v" {}
-#- a/terraform.tfstate
-aws_iam_role.r arn=arn:aws:iam::111122223333:role/r realm=live
-aws_s3_bucket.b["x"] arn=arn:aws:s3:::x
-aws_s3_bucket.b["y"] arn=arn:aws:s3:::y
-aws_sqs_queue.same[0] id=mine
-aws_sqs_queue.same[1] id=mine
-data.aws_iam_role.read arn=arn:aws:iam::111122223333:role/x
-aws_sns_topic.moved arn=arn:aws:sns:eu-west-1:111122223333:m
-aws_sns_topic.out arn=arn:aws:sns:eu-west-1:111122223333:o
-aws_acm_certificate.long arn=arn:aws:acm:eu-west-1:111122223333:certificate/06298432-e806-4b29-a222-3bcc23aa9504-and-more
-null_resource.n provider=registry.terraform.io/hashicorp/null
-"#;
+const WORKSPACE: &str = indoc! {r#"
+
+    #- a/main.tf
+    resource "aws_iam_role" "r" {}
+    resource "aws_s3_bucket" "b" {
+      for_each = toset(["x", "y"])
+    }
+    resource "aws_sqs_queue" "same" {
+      count = 2
+    }
+    data "aws_iam_role" "read" {}
+    resource "aws_sns_topic" "moved" {
+      tags = { "gantrycd:resource-identity-realm" = "live" }
+    }
+    resource "aws_sns_topic" "out" {
+      tags = { "gantrycd:resource-identity" = "null" }
+    }
+    resource "aws_acm_certificate" "long" {}
+    resource "aws_sns_topic" "new" {}
+    import {
+      to = aws_sns_topic.new
+      id = "arn:aws:sns:eu-west-1:111122223333:new"
+    }
+    resource "aws_sns_topic" "nothing" {}
+    resource "null_resource" "n" {}
+    variable "v" {}
+    #- a/terraform.tfstate
+    aws_iam_role.r arn=arn:aws:iam::111122223333:role/r realm=live
+    aws_s3_bucket.b["x"] arn=arn:aws:s3:::x
+    aws_s3_bucket.b["y"] arn=arn:aws:s3:::y
+    aws_sqs_queue.same[0] id=mine
+    aws_sqs_queue.same[1] id=mine
+    data.aws_iam_role.read arn=arn:aws:iam::111122223333:role/x
+    aws_sns_topic.moved arn=arn:aws:sns:eu-west-1:111122223333:m
+    aws_sns_topic.out arn=arn:aws:sns:eu-west-1:111122223333:o
+    aws_acm_certificate.long arn=arn:aws:acm:eu-west-1:111122223333:certificate/06298432-e806-4b29-a222-3bcc23aa9504-and-more
+    null_resource.n provider=registry.terraform.io/hashicorp/null
+"#};
 
 /// `line: label | tooltip`, and whether it stands behind the last label.
 fn hints_in(span: impl Fn(&str) -> Span) -> Vec<String> {
@@ -87,7 +89,7 @@ fn only_where_it_is_asked_for() {
         let at = text.find("data").unwrap();
         Span::new(
             at,
-            text.find("resource \"aws_sns_topic\" \"moved\"").unwrap(),
+            text.find(r#"resource "aws_sns_topic" "moved""#).unwrap(),
         )
     });
     assert_eq!(one.len(), 1);
@@ -96,10 +98,13 @@ fn only_where_it_is_asked_for() {
 
 #[test]
 fn of_many_identities_ten_are_listed() {
-    let mut text = String::from(
-        "#- a/main.tf\nresource \"aws_s3_bucket\" \"b\" {\n  count = 12\n}\n\
-         #- a/terraform.tfstate\n",
-    );
+    let mut text = String::from(indoc! {r#"
+        #- a/main.tf
+        resource "aws_s3_bucket" "b" {
+          count = 12
+        }
+        #- a/terraform.tfstate
+    "#});
     for number in 0..12 {
         text += &format!("aws_s3_bucket.b[{number}] arn=arn:aws:s3:::b{number:02}\n");
     }

@@ -5,42 +5,44 @@ mod names;
 mod untaggable;
 
 use gantrycd_support::fixture::hover;
+use indoc::{formatdoc, indoc};
 
-const STATES: &str = r#"
-#- account/terraform.tfstate
-aws_acm_certificate.c arn=arn:aws:acm:eu-west-1:111122223333:certificate/1 all-realm=live
-aws_s3_bucket.b["x"] arn=arn:aws:s3:::x
-aws_s3_bucket.b["y"] arn=arn:aws:s3:::y
-aws_kms_alias.k arn=arn:aws:kms:eu-west-1:111122223333:alias/k untaggable
-#- account/main.tf
-provider "aws" {
-  default_tags {
-    tags = { "gantrycd:resource-identity-realm" = "live" }
-  }
-}
-resource "aws_acm_certificate" "c" {}
-resource "aws_s3_bucket" "b" {
-  for_each = toset(["x", "y"])
-}
-resource "aws_kms_alias" "k" {}
-#- web/terraform.tfstate
-data.aws_acm_certificate.c arn=arn:aws:acm:eu-west-1:111122223333:certificate/1 realm=live
-data.aws_iam_role.nobodys arn=arn:aws:iam::111122223333:role/r
-aws_s3_bucket.b arn=arn:aws:s3:::x
-aws_iam_policy.p arn=arn:aws:iam::aws:policy/ReadOnlyAccess
-#- web/main.tf
-data "aws_acm_certificate" "c" {}
-data "aws_iam_role" "nobodys" {}
-resource "aws_s3_bucket" "b" {
-  tags = { "gantrycd:resource-identity-realm" = null }
-}
-resource "aws_iam_policy" "p" {}
-# gantrycd:resource-identity: ignore=true
-resource "aws_sqs_queue" "new" {}
-resource "aws_sqs_queue" "newer" {}
-resource "oracle_storage_bucket" "g" {}
-locals {}
-"#;
+const STATES: &str = indoc! {r#"
+
+    #- account/terraform.tfstate
+    aws_acm_certificate.c arn=arn:aws:acm:eu-west-1:111122223333:certificate/1 all-realm=live
+    aws_s3_bucket.b["x"] arn=arn:aws:s3:::x
+    aws_s3_bucket.b["y"] arn=arn:aws:s3:::y
+    aws_kms_alias.k arn=arn:aws:kms:eu-west-1:111122223333:alias/k untaggable
+    #- account/main.tf
+    provider "aws" {
+      default_tags {
+        tags = { "gantrycd:resource-identity-realm" = "live" }
+      }
+    }
+    resource "aws_acm_certificate" "c" {}
+    resource "aws_s3_bucket" "b" {
+      for_each = toset(["x", "y"])
+    }
+    resource "aws_kms_alias" "k" {}
+    #- web/terraform.tfstate
+    data.aws_acm_certificate.c arn=arn:aws:acm:eu-west-1:111122223333:certificate/1 realm=live
+    data.aws_iam_role.nobodys arn=arn:aws:iam::111122223333:role/r
+    aws_s3_bucket.b arn=arn:aws:s3:::x
+    aws_iam_policy.p arn=arn:aws:iam::aws:policy/ReadOnlyAccess
+    #- web/main.tf
+    data "aws_acm_certificate" "c" {}
+    data "aws_iam_role" "nobodys" {}
+    resource "aws_s3_bucket" "b" {
+      tags = { "gantrycd:resource-identity-realm" = null }
+    }
+    resource "aws_iam_policy" "p" {}
+    # gantrycd:resource-identity: ignore=true
+    resource "aws_sqs_queue" "new" {}
+    resource "aws_sqs_queue" "newer" {}
+    resource "oracle_storage_bucket" "g" {}
+    locals {}
+"#};
 
 /// The hover at the first occurrence of `at`.
 fn hover_at(at: &str) -> String {
@@ -102,11 +104,11 @@ fn the_reason_for_no_identity() {
         "{published}"
     );
     assert_eq!(
-        hover_at("resource \"aws_sqs_queue\" \"new\""),
+        hover_at(r#"resource "aws_sqs_queue" "new""#),
         "No identity: an ignore comment opts this resource out."
     );
     assert_eq!(
-        hover_at("resource \"aws_sqs_queue\" \"newer\""),
+        hover_at(r#"resource "aws_sqs_queue" "newer""#),
         "Identity unknown  \nIts ID is only known after an apply."
     );
 }
@@ -124,7 +126,7 @@ fn tags_comments_and_providers() {
     );
     let realm = "Sets realm `live` for every resource that uses this provider and supports tags  \n\
                  Used in stack `account`";
-    assert_eq!(hover_at("provider \"aws\""), realm);
+    assert_eq!(hover_at(r#"provider "aws""#), realm);
     assert_eq!(hover_at("default_tags {"), realm);
     assert_eq!(hover_at("live\" }\n  }"), realm);
 }
@@ -150,13 +152,21 @@ fn hover_of_reader(owner: &str, [net, web, row]: [&str; 3]) -> String {
         file("net/terraform.tfstate", &rows),
         file("web/main.tf", web),
         file("web/terraform.tfstate", row),
-        file("web/backend.tf", "terraform {\n  backend \"s3\" {}\n}"),
+        file(
+            "web/backend.tf",
+            indoc! {r#"
+                terraform {
+                  backend "s3" {}
+                }"#},
+        ),
     ];
     let text = files.concat().replace("LB", arn);
     hover(&text).unwrap_or_default().replace(arn, "LB")
 }
 
-const OWNERS: &str = "resource \"aws_lb\" \"web\" {}\nresource \"aws_lb\" \"other\" {}";
+const OWNERS: &str = indoc! {r#"
+    resource "aws_lb" "web" {}
+    resource "aws_lb" "other" {}"#};
 
 #[test]
 fn what_a_data_source_will_read() {
@@ -185,7 +195,7 @@ fn what_a_data_source_will_read() {
 #[test]
 fn an_owner_in_another_realm_is_named() {
     let owner_lines = |owner: &str, row: &str| {
-        let data = "$0data \"aws_lb\" \"web\" {}";
+        let data = r#"$0data "aws_lb" "web" {}"#;
         let row = format!("data.aws_lb.web arn=LB {row}");
         let found = hover_of_reader(owner, ["", data, &row]);
         let lines: Vec<_> = found.split("  \n").skip(1).collect();
@@ -215,7 +225,10 @@ fn an_owner_in_another_realm_is_named() {
 
 #[test]
 fn who_will_read_a_resource() {
-    let data = "data \"aws_lb\" \"web\" {\n  arn = \"LB\"\n}";
+    let data = indoc! {r#"
+        data "aws_lb" "web" {
+          arn = "LB"
+        }"#};
     assert_eq!(
         hover_of_reader("", [&format!("$0{OWNERS}"), data, ""]),
         "Identity `LB`  \n\
@@ -226,10 +239,16 @@ fn who_will_read_a_resource() {
 #[test]
 fn the_list_has_the_next_apply_only_for_a_change_and_each_duplicate_at_its_key() {
     let state = "aws_s3_bucket.b[0] arn=arn:aws:s3:::x\naws_s3_bucket.b[1] arn=arn:aws:s3:::y\n";
-    let block = "resource \"aws_s3_bucket\" $0\"b\" {\n  count = 1\n}";
-    let text = format!(
-        "#- a/main.tf\n{block}\n#- a/terraform.tfstate\n{state}#- b/terraform.tfstate\n{state}"
-    );
+    let block = indoc! {r#"
+        resource "aws_s3_bucket" $0"b" {
+          count = 1
+        }"#};
+    let text = formatdoc! {"
+        #- a/main.tf
+        {block}
+        #- a/terraform.tfstate
+        {state}#- b/terraform.tfstate
+        {state}"};
     assert_eq!(
         gantrycd_support::fixture::hover(&text).unwrap(),
         "- `aws_s3_bucket.b[0]`: Identity `arn:aws:s3:::x`  \n  Also managed by \
@@ -241,16 +260,17 @@ fn the_list_has_the_next_apply_only_for_a_change_and_each_duplicate_at_its_key()
 
 #[test]
 fn an_id_in_a_local_is_allowed_on_a_resource_but_not_in_default_tags() {
-    let text = r#"
-#- main.tf
-locals {
-  tags = { "gantrycd$0:resource-identity" = "mine" }
-}
-provider "aws" {
-  default_tags { tags = DEFAULTS }
-}
-resource "aws_sqs_queue" "q" { tags = OWN }
-"#;
+    let text = indoc! {r#"
+
+        #- main.tf
+        locals {
+          tags = { "gantrycd$0:resource-identity" = "mine" }
+        }
+        provider "aws" {
+          default_tags { tags = DEFAULTS }
+        }
+        resource "aws_sqs_queue" "q" { tags = OWN }
+    "#};
     let describe =
         |defaults, own| hover(&text.replace("DEFAULTS", defaults).replace("OWN", own)).unwrap();
     assert!(describe("{}", "local.tags").starts_with("Sets the ID `mine`"));

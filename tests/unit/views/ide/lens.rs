@@ -3,6 +3,7 @@ use gantrycd_support::fixture::{Fixture, TWO_STACKS, describe_targets};
 use gantrycd_views::ide::lens;
 use gantrycd_views::ide::lens_spans;
 use gantrycd_views::report::RowRelation;
+use indoc::{formatdoc, indoc};
 
 /// The lenses of a file: `line: title -> targets`, lines counted from 1.
 fn lenses_of(text: &str, file: &str) -> Vec<String> {
@@ -27,19 +28,24 @@ fn lenses_of(text: &str, file: &str) -> Vec<String> {
 const ROLE: &str = "arn:aws:iam::111122223333:role/r";
 
 fn workspace(others: &str) -> String {
-    format!(
-        "#- own/main.tf\nresource \"aws_iam_role\" \"r\" {{}}\nlocals {{}}\n\
-         resource \"aws_sqs_queue\" \"q\" {{}}\n#- own/terraform.tfstate\n\
-         aws_iam_role.r arn={ROLE}\n\
-         aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q\n{others}"
-    )
+    formatdoc! {r#"
+        #- own/main.tf
+        resource "aws_iam_role" "r" {{}}
+        locals {{}}
+        resource "aws_sqs_queue" "q" {{}}
+        #- own/terraform.tfstate
+        aws_iam_role.r arn={ROLE}
+        aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
+        {others}"#}
 }
 
 fn reader(stack: &str) -> String {
-    format!(
-        "#- {stack}/main.tf\ndata \"aws_iam_role\" \"r\" {{}}\n#- {stack}/terraform.tfstate\n\
-         data.aws_iam_role.r arn={ROLE}\n"
-    )
+    formatdoc! {r#"
+        #- {stack}/main.tf
+        data "aws_iam_role" "r" {{}}
+        #- {stack}/terraform.tfstate
+        data.aws_iam_role.r arn={ROLE}
+    "#}
 }
 
 fn claimant(stack: &str) -> String {
@@ -88,7 +94,7 @@ fn how_many_stacks_claim_the_same() {
 #[test]
 fn a_duplicate_that_ends_or_begins_names_its_timing() {
     let text = workspace(&claimant("a"));
-    let out = "{ tags = { \"gantrycd:resource-identity\" = \"other\" } }";
+    let out = r#"{ tags = { "gantrycd:resource-identity" = "other" } }"#;
     let ended = text.replacen("{}", out, 1);
     let expected = ["1: until the next apply: also managed by a/only -> a/only.tfstate"];
     assert_eq!(lenses_of(&ended, "own/main.tf"), expected);
@@ -100,10 +106,14 @@ fn a_duplicate_that_ends_or_begins_names_its_timing() {
 
 #[test]
 fn a_planned_dependency_names_its_timing() {
-    let reader = format!(
-        "#- c/main.tf\ndata \"aws_iam_role\" \"new\" {{\n  arn = \"{ROLE}\"\n}}\n\
-         #- c/terraform.tfstate\naws_vpc.v\n"
-    );
+    let reader = formatdoc! {r#"
+        #- c/main.tf
+        data "aws_iam_role" "new" {{
+          arn = "{ROLE}"
+        }}
+        #- c/terraform.tfstate
+        aws_vpc.v
+    "#};
     let text = workspace(&reader);
     let expected = ["1: after the next apply: read by c -> c/main.tf:1"];
     assert_eq!(lenses_of(&text, "own/main.tf"), expected);
@@ -117,26 +127,36 @@ fn what_one_stack_claims_twice_is_counted_by_addresses() {
         "aws_sqs_queue.q",
         &format!("aws_iam_role.s arn={ROLE}\naws_sqs_queue.q"),
     );
-    let text = text.replace("locals {}", "resource \"aws_iam_role\" \"s\" {}");
+    let text = text.replace("locals {}", r#"resource "aws_iam_role" "s" {}"#);
     let expected = [
         "1: also managed by 1 resource -> own/main.tf:2",
         "2: also managed by 1 resource -> own/main.tf:1",
     ];
     assert_eq!(lenses_of(&text, "own/main.tf"), expected);
-    let text = "#- own/main.tf\nresource \"aws_iam_role\" \"r\" {\n  count = 2\n  tags \
-                = { \"gantrycd:resource-identity\" = \"x\" }\n}\n\
-                #- own/terraform.tfstate\naws_iam_role.r[0] id=x\naws_iam_role.r[1] id=x\n";
+    let text = indoc! {r#"
+        #- own/main.tf
+        resource "aws_iam_role" "r" {
+          count = 2
+          tags = { "gantrycd:resource-identity" = "x" }
+        }
+        #- own/terraform.tfstate
+        aws_iam_role.r[0] id=x
+        aws_iam_role.r[1] id=x
+    "#};
     let expected = ["1: managed by 2 resources -> own/main.tf:1"];
     assert_eq!(lenses_of(text, "own/main.tf"), expected);
 }
 
 #[test]
 fn a_block_of_several_stacks_that_claim_one_object() {
-    let text = format!(
-        "{TWO_STACKS}#- m/main.tf\nresource \"aws_iam_role\" \"r\" {{}}\n\
-         #- a/terraform.tfstate\nmodule.m.aws_iam_role.r arn={ROLE}\n\
-         #- b/terraform.tfstate\nmodule.m.aws_iam_role.r arn={ROLE}\n"
-    );
+    let text = formatdoc! {r#"
+        {TWO_STACKS}#- m/main.tf
+        resource "aws_iam_role" "r" {{}}
+        #- a/terraform.tfstate
+        module.m.aws_iam_role.r arn={ROLE}
+        #- b/terraform.tfstate
+        module.m.aws_iam_role.r arn={ROLE}
+    "#};
     let expected = ["1: managed by 2 stacks -> m/main.tf:1"];
     assert_eq!(lenses_of(&text, "m/main.tf"), expected);
     let expected = ["1: also managed by c/only -> c/only.tfstate"];
@@ -154,13 +174,17 @@ fn who_owns_what_a_data_source_reads() {
     let text = workspace(&[reader("a"), claimant("b")].concat());
     let expected = ["1: owned by 2 stacks -> b/only.tfstate own/main.tf:1"];
     assert_eq!(lenses_of(&text, "a/main.tf"), expected);
-    let text = format!(
-        "{TWO_STACKS}#- m/main.tf\ndata \"aws_s3_bucket\" \"b\" {{}}\n\
-         #- a/terraform.tfstate\nmodule.m.data.aws_s3_bucket.b arn=arn:aws:s3:::x\n\
-         #- b/terraform.tfstate\nmodule.m.data.aws_s3_bucket.b arn=arn:aws:s3:::y\n\
-         #- own/only.tfstate\naws_s3_bucket.x arn=arn:aws:s3:::x\n\
-         aws_s3_bucket.y arn=arn:aws:s3:::y\n"
-    );
+    let text = formatdoc! {r#"
+        {TWO_STACKS}#- m/main.tf
+        data "aws_s3_bucket" "b" {{}}
+        #- a/terraform.tfstate
+        module.m.data.aws_s3_bucket.b arn=arn:aws:s3:::x
+        #- b/terraform.tfstate
+        module.m.data.aws_s3_bucket.b arn=arn:aws:s3:::y
+        #- own/only.tfstate
+        aws_s3_bucket.x arn=arn:aws:s3:::x
+        aws_s3_bucket.y arn=arn:aws:s3:::y
+    "#};
     let expected = ["1: owned by own/only -> own/only.tfstate"];
     assert_eq!(lenses_of(&text, "m/main.tf"), expected);
 }
@@ -184,7 +208,7 @@ fn no_lens_for_opt_outs_other_realms_or_one_stack() {
         (
             "the same stack",
             workspace("")
-                .replace("locals {}", "data \"aws_iam_role\" \"r\" {}")
+                .replace("locals {}", r#"data "aws_iam_role" "r" {}"#)
                 .replace(
                     "aws_sqs_queue.q arn",
                     &format!("data.aws_iam_role.r arn={ROLE}\naws_sqs_queue.q arn"),

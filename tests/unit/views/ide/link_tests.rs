@@ -5,29 +5,31 @@ use gantrycd_support::fixture;
 use gantrycd_support::fixture::Fixture;
 use gantrycd_views::ide::tree::{TreeNode, children};
 use gantrycd_views::report::RowRelation;
+use indoc::indoc;
 
-const STACKS: &str = r#"
-#- a/main.tf
-terraform {
-  backend "s3" {}
-}
-provider "aws" {
-  allowed_account_ids = ["111122223333"]
-}
-resource "aws_db_parameter_group" "tuned" {
-  name = "shop-tuned"
-}
-#- b/main.tf
-terraform {
-  backend "s3" {}
-}
-provider "aws" {
-  allowed_account_ids = [ACCOUNT]
-}
-resource "aws_db_instance" "shop" {
-  parameter_group_name = "shop-tuned"
-}
-"#;
+const STACKS: &str = indoc! {r#"
+
+    #- a/main.tf
+    terraform {
+      backend "s3" {}
+    }
+    provider "aws" {
+      allowed_account_ids = ["111122223333"]
+    }
+    resource "aws_db_parameter_group" "tuned" {
+      name = "shop-tuned"
+    }
+    #- b/main.tf
+    terraform {
+      backend "s3" {}
+    }
+    provider "aws" {
+      allowed_account_ids = [ACCOUNT]
+    }
+    resource "aws_db_instance" "shop" {
+      parameter_group_name = "shop-tuned"
+    }
+"#};
 
 const SAME: &str = "\"111122223333\"";
 

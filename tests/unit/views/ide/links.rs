@@ -4,22 +4,24 @@
 use gantrycd_support::fixture::{Fixture, describe_targets};
 use gantrycd_views::ide::links;
 use gantrycd_views::internals::link_at;
+use indoc::{formatdoc, indoc};
 
-const OWNERS: &str = r#"
-#- account/terraform.tfstate
-aws_iam_role.r arn=arn:aws:iam::111122223333:role/r
-aws_sns_topic.t arn=arn:aws:sns:eu-west-1:111122223333:t
-aws_cloudwatch_event_rule.e arn=arn:aws:events:eu-west-1:111122223333:rule/a.b
-#- account/main.tf
-resource "aws_iam_role" "r" {}
-resource "aws_sns_topic" "t" {}
-resource "aws_cloudwatch_event_rule" "e" {}
-#- one/terraform.tfstate
-aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:000000000000:q realm=one
-#- two/terraform.tfstate
-aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:000000000000:q realm=two
-data.aws_s3_bucket.nobodys arn=arn:aws:s3:::nobodys
-"#;
+const OWNERS: &str = indoc! {r#"
+
+    #- account/terraform.tfstate
+    aws_iam_role.r arn=arn:aws:iam::111122223333:role/r
+    aws_sns_topic.t arn=arn:aws:sns:eu-west-1:111122223333:t
+    aws_cloudwatch_event_rule.e arn=arn:aws:events:eu-west-1:111122223333:rule/a.b
+    #- account/main.tf
+    resource "aws_iam_role" "r" {}
+    resource "aws_sns_topic" "t" {}
+    resource "aws_cloudwatch_event_rule" "e" {}
+    #- one/terraform.tfstate
+    aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:000000000000:q realm=one
+    #- two/terraform.tfstate
+    aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:000000000000:q realm=two
+    data.aws_s3_bucket.nobodys arn=arn:aws:s3:::nobodys
+"#};
 
 const ROLE: &str = "arn:aws:iam::111122223333:role/r";
 
@@ -43,13 +45,27 @@ fn linked_arns(text: &str) -> Vec<String> {
 
 #[test]
 fn a_literal_and_a_comment_lead_to_the_owner() {
-    let to = "account/main.tf:1 resource \"aws_iam_role\" \"r\"";
+    let to = r#"account/main.tf:1 resource "aws_iam_role" "r""#;
     let link = (ROLE.to_owned(), to.to_owned());
     for text in [
-        format!("locals {{\n  a = \"{ROLE}\"\n}}"),
-        format!("locals {{\n  a = [\"x\", \"{ROLE}\"]\n}}"),
-        format!("locals {{\n  a = <<E\n{{\"Resource\": \"{ROLE}\"}}\nE\n}}"),
-        format!("locals {{\n  a = \"{{\\\"Resource\\\": \\\"{ROLE}\\\"}}\"\n}}"),
+        formatdoc! {r#"
+            locals {{
+              a = "{ROLE}"
+            }}"#},
+        formatdoc! {r#"
+            locals {{
+              a = ["x", "{ROLE}"]
+            }}"#},
+        formatdoc! {r#"
+            locals {{
+              a = <<E
+            {{"Resource": "{ROLE}"}}
+            E
+            }}"#},
+        formatdoc! {r#"
+            locals {{
+              a = "{{\"Resource\": \"{ROLE}\"}}"
+            }}"#},
         format!("locals {{\n  a = <<E\nrole = {ROLE} \nE\n}}"),
         format!("# {ROLE}"),
         format!("# made by {ROLE}."),
@@ -76,12 +92,31 @@ fn a_json_literal_leads_to_the_owner() {
 fn only_a_whole_arn_is_linked() {
     let none = [""; 0];
     for text in [
-        format!("locals {{\n  a = \"{ROLE}/more\"\n}}"),
-        format!("locals {{\n  a = \"{ROLE}*\"\n}}"),
-        format!("locals {{\n  a = \"{ROLE}.\"\n}}"),
-        format!("locals {{\n  a = \"{ROLE} too\"\n}}"),
-        format!("locals {{\n  a = \"my{ROLE}\"\n}}"),
-        "locals {\n  a = \"arn:aws:iam::${var.account}:role/r\"\n}".to_owned(),
+        formatdoc! {r#"
+            locals {{
+              a = "{ROLE}/more"
+            }}"#},
+        formatdoc! {r#"
+            locals {{
+              a = "{ROLE}*"
+            }}"#},
+        formatdoc! {r#"
+            locals {{
+              a = "{ROLE}."
+            }}"#},
+        formatdoc! {r#"
+            locals {{
+              a = "{ROLE} too"
+            }}"#},
+        formatdoc! {r#"
+            locals {{
+              a = "my{ROLE}"
+            }}"#},
+        indoc! {r#"
+            locals {
+              a = "arn:aws:iam::${var.account}:role/r"
+            }"#}
+        .to_owned(),
         format!("# {ROLE}-2"),
         format!("# {ROLE}:*"),
         format!("# x:{ROLE}"),
@@ -105,11 +140,17 @@ fn no_link_when_several_realms_match() {
 
 #[test]
 fn no_link_to_the_surrounding_block() {
-    let text = format!(
-        "{OWNERS}#- web/terraform.tfstate\naws_iam_role.w id={ROLE}-w\n#- web/main.tf\n\
-         resource \"aws_iam_role\" \"w\" {{\n  tags = {{ \"gantrycd:resource-identity\" = \
-         \"{ROLE}-w\" }}\n}}\nlocals {{\n  a = \"{ROLE}-w\"\n}}\n"
-    );
+    let text = formatdoc! {r#"
+        {OWNERS}#- web/terraform.tfstate
+        aws_iam_role.w id={ROLE}-w
+        #- web/main.tf
+        resource "aws_iam_role" "w" {{
+          tags = {{ "gantrycd:resource-identity" = "{ROLE}-w" }}
+        }}
+        locals {{
+          a = "{ROLE}-w"
+        }}
+    "#};
     let fixture = Fixture::new(&text);
     let (snapshot, path) = (fixture.snapshot(), fixture.path("web/main.tf"));
     let links = links(&snapshot, &path);
@@ -128,11 +169,15 @@ fn no_link_to_the_surrounding_block() {
 
 #[test]
 fn planned_owners_count_without_a_recorded_one() {
-    let import = "resource \"aws_iam_role\" \"new\" {}\nimport {\n  to = aws_iam_role.new\n  \
-                  id = \"arn:aws:iam::111122223333:role/new\"\n}\n\
-                  # arn:aws:iam::111122223333:role/new";
+    let import = indoc! {r#"
+        resource "aws_iam_role" "new" {}
+        import {
+          to = aws_iam_role.new
+          id = "arn:aws:iam::111122223333:role/new"
+        }
+        # arn:aws:iam::111122223333:role/new"#};
     let links = links_in(import);
-    let to = "web/main.tf:1 resource \"aws_iam_role\" \"new\"";
+    let to = r#"web/main.tf:1 resource "aws_iam_role" "new""#;
     assert_eq!(links.len(), 2);
     assert!(links.iter().all(|link| link.1 == to), "{links:#?}");
 }
@@ -140,14 +185,21 @@ fn planned_owners_count_without_a_recorded_one() {
 #[test]
 fn the_tooltip_names_ten_owners_and_counts_the_rest() {
     let tooltip = |stacks: usize| {
-        let mut text = String::from(
-            "#- m/main.tf\nresource \"aws_iam_role\" \"r\" {}\n#- web/main.tf\n# arn:aws:s3:::x\n",
-        );
+        let mut text = String::from(indoc! {r#"
+            #- m/main.tf
+            resource "aws_iam_role" "r" {}
+            #- web/main.tf
+            # arn:aws:s3:::x
+        "#});
         for stack in 0..stacks {
-            text += &format!(
-                "#- s{stack:02}/main.tf\nmodule \"m\" {{\n  source = \"../m\"\n}}\n\
-                 #- s{stack:02}/terraform.tfstate\nmodule.m.aws_iam_role.r arn=arn:aws:s3:::x\n"
-            );
+            text += &formatdoc! {r#"
+                #- s{stack:02}/main.tf
+                module "m" {{
+                  source = "../m"
+                }}
+                #- s{stack:02}/terraform.tfstate
+                module.m.aws_iam_role.r arn=arn:aws:s3:::x
+            "#};
         }
         let fixture = Fixture::new(&text);
         let links = links(&fixture.snapshot(), &fixture.path("web/main.tf"));

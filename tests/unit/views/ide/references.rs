@@ -1,37 +1,39 @@
 use gantrycd_support::fixture::{Fixture, describe_targets};
 use gantrycd_views::ide::references;
+use indoc::indoc;
 
-const WORKSPACE: &str = r#"
-#- account/terraform.tfstate
-aws_iam_role.r arn=arn:aws:iam::111122223333:role/r
-aws_s3_bucket.b["x"] arn=arn:aws:s3:::x
-aws_s3_bucket.b["y"] arn=arn:aws:s3:::y
-aws_sqs_queue.alone arn=arn:aws:sqs:eu-west-1:111122223333:q
-#- account/main.tf
-resource "aws_iam_role" "r" {}
-resource "aws_s3_bucket" "b" {
-  for_each = toset(["x", "y"])
-}
-resource "aws_sqs_queue" "alone" {}
-#- old/only.tfstate
-aws_s3_bucket.mine arn=arn:aws:s3:::x
-#- old/readers.tfstate
-data.aws_s3_bucket.y arn=arn:aws:s3:::y
-#- web/terraform.tfstate
-data.aws_iam_role.one arn=arn:aws:iam::111122223333:role/r
-data.aws_iam_role.two[0] arn=arn:aws:iam::111122223333:role/r
-data.aws_iam_role.two[1] arn=arn:aws:iam::111122223333:role/r
-data.aws_iam_role.other arn=arn:aws:iam::111122223333:role/r realm=live
-data.aws_iam_role.out arn=arn:aws:iam::111122223333:role/r
-#- web/main.tf
-data "aws_iam_role" "one" {}
-data "aws_iam_role" "two" {
-  count = 2
-}
-data "aws_iam_role" "other" {}
-# gantrycd:resource-identity: ignore=true
-data "aws_iam_role" "out" {}
-"#;
+const WORKSPACE: &str = indoc! {r#"
+
+    #- account/terraform.tfstate
+    aws_iam_role.r arn=arn:aws:iam::111122223333:role/r
+    aws_s3_bucket.b["x"] arn=arn:aws:s3:::x
+    aws_s3_bucket.b["y"] arn=arn:aws:s3:::y
+    aws_sqs_queue.alone arn=arn:aws:sqs:eu-west-1:111122223333:q
+    #- account/main.tf
+    resource "aws_iam_role" "r" {}
+    resource "aws_s3_bucket" "b" {
+      for_each = toset(["x", "y"])
+    }
+    resource "aws_sqs_queue" "alone" {}
+    #- old/only.tfstate
+    aws_s3_bucket.mine arn=arn:aws:s3:::x
+    #- old/readers.tfstate
+    data.aws_s3_bucket.y arn=arn:aws:s3:::y
+    #- web/terraform.tfstate
+    data.aws_iam_role.one arn=arn:aws:iam::111122223333:role/r
+    data.aws_iam_role.two[0] arn=arn:aws:iam::111122223333:role/r
+    data.aws_iam_role.two[1] arn=arn:aws:iam::111122223333:role/r
+    data.aws_iam_role.other arn=arn:aws:iam::111122223333:role/r realm=live
+    data.aws_iam_role.out arn=arn:aws:iam::111122223333:role/r
+    #- web/main.tf
+    data "aws_iam_role" "one" {}
+    data "aws_iam_role" "two" {
+      count = 2
+    }
+    data "aws_iam_role" "other" {}
+    # gantrycd:resource-identity: ignore=true
+    data "aws_iam_role" "out" {}
+"#};
 
 #[track_caller]
 fn references_at(at: &str, declaration: bool) -> Vec<String> {
@@ -44,17 +46,17 @@ fn references_at(at: &str, declaration: bool) -> Vec<String> {
 }
 
 const READERS: [&str; 2] = [
-    "web/main.tf:1 data \"aws_iam_role\" \"one\"",
-    "web/main.tf:2 data \"aws_iam_role\" \"two\"",
+    r#"web/main.tf:1 data "aws_iam_role" "one""#,
+    r#"web/main.tf:2 data "aws_iam_role" "two""#,
 ];
-const ROLE: &str = "account/main.tf:1 resource \"aws_iam_role\" \"r\"";
+const ROLE: &str = r#"account/main.tf:1 resource "aws_iam_role" "r""#;
 
 #[test]
 fn a_resource_has_its_readers() {
-    assert_eq!(references_at("resource \"aws_iam_role\"", false), READERS);
+    assert_eq!(references_at(r#"resource "aws_iam_role""#, false), READERS);
     let with_itself = [&[ROLE][..], &READERS].concat();
     assert_eq!(
-        references_at("resource \"aws_iam_role\"", true),
+        references_at(r#"resource "aws_iam_role""#, true),
         with_itself
     );
 }
@@ -62,12 +64,12 @@ fn a_resource_has_its_readers() {
 #[test]
 fn a_data_source_has_the_readers_of_the_same_object() {
     assert_eq!(
-        references_at("data \"aws_iam_role\" \"one\"", false),
+        references_at(r#"data "aws_iam_role" "one""#, false),
         READERS
     );
     let with_owner = [&[ROLE][..], &READERS].concat();
     assert_eq!(
-        references_at("data \"aws_iam_role\" \"one\"", true),
+        references_at(r#"data "aws_iam_role" "one""#, true),
         with_owner
     );
 }
@@ -75,18 +77,21 @@ fn a_data_source_has_the_readers_of_the_same_object() {
 #[test]
 fn a_duplicate_lists_the_other_claimants_of_all_instances() {
     let expected = ["old/only.tfstate", "old/readers.tfstate"];
-    assert_eq!(references_at("resource \"aws_s3_bucket\"", false), expected);
-    let bucket = "account/main.tf:2 resource \"aws_s3_bucket\" \"b\"";
+    assert_eq!(
+        references_at(r#"resource "aws_s3_bucket""#, false),
+        expected
+    );
+    let bucket = r#"account/main.tf:2 resource "aws_s3_bucket" "b""#;
     let expected = [&[bucket][..], &expected].concat();
-    assert_eq!(references_at("resource \"aws_s3_bucket\"", true), expected);
+    assert_eq!(references_at(r#"resource "aws_s3_bucket""#, true), expected);
 }
 
 #[test]
 fn no_references_without_a_dependency_or_duplicate() {
     for text in [
-        "resource \"aws_sqs_queue\"",
-        "data \"aws_iam_role\" \"other\"",
-        "data \"aws_iam_role\" \"out\"",
+        r#"resource "aws_sqs_queue""#,
+        r#"data "aws_iam_role" "other""#,
+        r#"data "aws_iam_role" "out""#,
         "for_each",
         "{}\nresource \"aws_s3",
     ] {

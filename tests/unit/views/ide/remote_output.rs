@@ -1,36 +1,38 @@
 use gantrycd_support::fixture::{Fixture, describe_targets, hover};
 use gantrycd_views::ide;
+use indoc::{formatdoc, indoc};
 
-const WORKSPACE: &str = r#"
-#- a/main.tf
-terraform {
-  backend "http" { address = "https://example.com/a" }
-}
-output "id" { value = 1 }
-#- b/main.tf
-terraform {
-  backend "http" { address = "https://example.com/b" }
-}
-output "id" { value = 2 }
-#- web/main.tf
-terraform {
-  backend "http" {}
-}
-data "terraform_remote_state" "one" {
-  backend = "http"
-  config  = { address = "https://example.com/a" }
-}
-data "terraform_remote_state" "each" {
-  for_each = toset(["a", "b", "elsewhere"])
-  backend  = "http"
-  config   = { address = "https://example.com/${each.key}" }
-}
-data "terraform_remote_state" "optional" {
-  count   = var.unknown
-  backend = "http"
-  config  = { address = "https://example.com/b" }
-}
-"#;
+const WORKSPACE: &str = indoc! {r#"
+
+    #- a/main.tf
+    terraform {
+      backend "http" { address = "https://example.com/a" }
+    }
+    output "id" { value = 1 }
+    #- b/main.tf
+    terraform {
+      backend "http" { address = "https://example.com/b" }
+    }
+    output "id" { value = 2 }
+    #- web/main.tf
+    terraform {
+      backend "http" {}
+    }
+    data "terraform_remote_state" "one" {
+      backend = "http"
+      config  = { address = "https://example.com/a" }
+    }
+    data "terraform_remote_state" "each" {
+      for_each = toset(["a", "b", "elsewhere"])
+      backend  = "http"
+      config   = { address = "https://example.com/${each.key}" }
+    }
+    data "terraform_remote_state" "optional" {
+      count   = var.unknown
+      backend = "http"
+      config  = { address = "https://example.com/b" }
+    }
+"#};
 
 fn definitions(text: &str) -> Vec<String> {
     let fixture = Fixture::new(text);
@@ -41,23 +43,26 @@ fn definitions(text: &str) -> Vec<String> {
 
 #[test]
 fn a_reference_leads_to_the_output_block() {
-    let (a, b) = ("a/main.tf:4 output \"id\"", "b/main.tf:4 output \"id\"");
+    let (a, b) = (r#"a/main.tf:4 output "id""#, r#"b/main.tf:4 output "id""#);
     for (reference, expected) in [
         ("one.outputs.i$0d", &[a][..]),
-        ("o$0ne.outputs[\"id\"].name", &[a]),
-        ("each[\"b\"].outputs.i$0d", &[b]),
+        (r#"o$0ne.outputs["id"].name"#, &[a]),
+        (r#"each["b"].outputs.i$0d"#, &[b]),
         ("each[var.key].outputs.i$0d", &[a, b]),
         ("optional[0].outputs.i$0d", &[b]),
         ("optional[*].outputs.i$0d", &[b]),
-        ("each[\"elsewhere\"].outputs.i$0d", &[]),
+        (r#"each["elsewhere"].outputs.i$0d"#, &[]),
         ("one.outputs.miss$0ing", &[]),
         ("one.config.i$0d", &[]),
         ("missing.outputs.i$0d", &[]),
     ] {
-        let block = format!(
-            "resource \"aws_lb\" \"l\" {{\n  logs {{\n    name = \
-             \"x-${{data.terraform_remote_state.{reference}}}\"\n  }}\n}}\n"
-        );
+        let block = formatdoc! {r#"
+            resource "aws_lb" "l" {{
+              logs {{
+                name = "x-${{data.terraform_remote_state.{reference}}}"
+              }}
+            }}
+        "#};
         assert_eq!(
             definitions(&[WORKSPACE, &block].concat()),
             expected,
@@ -68,13 +73,16 @@ fn a_reference_leads_to_the_output_block() {
 
 #[test]
 fn the_header_shows_the_other_stack() {
-    let text = WORKSPACE.replace("\"one\"", "$0\"one\"");
-    assert_eq!(definitions(&text), ["a/main.tf:2 backend \"http\""]);
+    let text = WORKSPACE.replace("\"one\"", r#"$0"one""#);
+    assert_eq!(definitions(&text), [r#"a/main.tf:2 backend "http""#]);
     assert_eq!(
         hover(&text).unwrap(),
         "Reads the state of [stack `a`](a/main.tf:2)"
     );
-    let state = "#- web/terraform.tfstate\ndata.terraform_remote_state.each[\"a\"]\n";
+    let state = indoc! {r#"
+        #- web/terraform.tfstate
+        data.terraform_remote_state.each["a"]
+    "#};
     let fixture = Fixture::new(&(text + state));
     let (snapshot, path) = (fixture.snapshot(), fixture.path("web/main.tf"));
     let lenses = ide::lens_spans(&snapshot, &path).into_iter();

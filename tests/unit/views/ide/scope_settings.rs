@@ -1,14 +1,16 @@
 use gantrycd_support::fixture::{completions, hover};
+use indoc::indoc;
 
-const STACK: &str = r#"
-#- a/main.tf
-provider "aws" {
-  alias               = "dns"
-  allowed_account_ids = ["111122223333"]
-}
-resource "aws_vpc" "v" {}
-#- gantrycd.hcl
-"#;
+const STACK: &str = indoc! {r#"
+
+    #- a/main.tf
+    provider "aws" {
+      alias               = "dns"
+      allowed_account_ids = ["111122223333"]
+    }
+    resource "aws_vpc" "v" {}
+    #- gantrycd.hcl
+"#};
 
 #[test]
 fn keys_and_known_values_are_completed() {
@@ -17,12 +19,21 @@ fn keys_and_known_values_are_completed() {
         Vec::from_iter(completions.map(|(_, line)| line))
     };
     assert_eq!(
-        lines("stack \"a\" {\nscopes = {\n$0\n}\n}"),
+        lines(indoc! {r#"
+            stack "a" {
+            scopes = {
+            $0
+            }
+            }"#}),
         ["aws", "\"aws.dns\"", "azurerm", "google"]
     );
     assert_eq!(
-        lines("scopes = {\naws = \"prod\"\n\"aws.x\" = \"$0\"\n}"),
-        ["\"aws.x\" = \"111122223333\"", "\"aws.x\" = \"prod\""]
+        lines(indoc! {r#"
+            scopes = {
+            aws = "prod"
+            "aws.x" = "$0"
+            }"#}),
+        [r#""aws.x" = "111122223333""#, r#""aws.x" = "prod""#]
     );
 }
 
@@ -30,14 +41,14 @@ fn keys_and_known_values_are_completed() {
 fn a_hover_explains_keys_ids_and_labels() {
     for (entry, expected) in [
         (
-            "\"aws.d$0ns\" = \"x\"",
+            r#""aws.d$0ns" = "x""#,
             "account used by provider `aws` with the alias `dns`",
         ),
         (
-            "aws = \"pr$0od\"",
+            r#"aws = "pr$0od""#,
             "share the same account.\n\nUsed by 1 stack: `a`",
         ),
-        ("google = \"shop-pr$0od\"", "The project ID."),
+        (r#"google = "shop-pr$0od""#, "The project ID."),
     ] {
         let text = hover(&format!("{STACK}scopes = {{ {entry} }}\n")).unwrap();
         assert!(text.contains(expected), "{text}");

@@ -1,9 +1,15 @@
 use gantrycd_checks::ALL;
 use gantrycd_support::fixture::{completions, hover, hover_with};
+use indoc::indoc;
 use serde_json::json;
 
-const STACKS: &str = "#- live/a/main.tf\nresource \"a\" \"b\" {}\n#- live/b/main.tf\nresource \
-                      \"a\" \"b\" {}\n#- gantrycd.hcl\n";
+const STACKS: &str = indoc! {r#"
+    #- live/a/main.tf
+    resource "a" "b" {}
+    #- live/b/main.tf
+    resource "a" "b" {}
+    #- gantrycd.hcl
+"#};
 
 /// The names that are offered at the cursor.
 #[track_caller]
@@ -50,7 +56,10 @@ fn sections_at_the_top() {
         assert_eq!(names(text), SECTIONS, "{text}");
     }
     assert_eq!(
-        names("checks {\n}\n$0"),
+        names(indoc! {"
+            checks {
+            }
+            $0"}),
         SECTIONS[1..],
         "what is set is set"
     );
@@ -73,15 +82,35 @@ fn sections_at_the_top() {
 fn keys_within_a_section() {
     let codes: Vec<_> = ALL.iter().map(|it| it.code).collect();
     for text in [
-        "checks {\n  $0\n}\n",
-        "checks {\n  lon$0\n}\n",
+        indoc! {"
+            checks {
+              $0
+            }
+        "},
+        indoc! {"
+            checks {
+              lon$0
+            }
+        "},
         "checks { $0 }\n",
         "checks {\n  $0",
-        "checks {\n  $0\n\nstates {\n  max_age_days = 7\n}\n",
+        indoc! {"
+            checks {
+              $0
+
+            states {
+              max_age_days = 7
+            }
+        "},
     ] {
         assert_eq!(names(text), codes, "{text}");
     }
-    let others = names("checks {\n  syntax = \"off\"\n  $0\n}\n");
+    let others = names(indoc! {r#"
+        checks {
+          syntax = "off"
+          $0
+        }
+    "#});
     assert_eq!(others.len(), codes.len() - 1);
     assert!(!others.contains(&"syntax".to_owned()));
     let of_states = [
@@ -92,13 +121,30 @@ fn keys_within_a_section() {
         "max_age_days",
         "external",
     ];
-    assert_eq!(names("states {\n  $0\n}\n"), of_states);
     assert_eq!(
-        names("states {\n  external \"x\" {\n    $0\n  }\n}\n"),
+        names(indoc! {"
+            states {
+              $0
+            }
+        "}),
+        of_states
+    );
+    assert_eq!(
+        names(indoc! {r#"
+            states {
+              external "x" {
+                $0
+              }
+            }
+        "#}),
         ["path"]
     );
     assert_eq!(
-        names("stack \"live/a\" {\n  $0\n}\n"),
+        names(indoc! {r#"
+            stack "live/a" {
+              $0
+            }
+        "#}),
         [
             "tool",
             "backend_files",
@@ -112,7 +158,12 @@ fn keys_within_a_section() {
         ]
     );
     assert_eq!(
-        names("stack \"live/a\" {\n  tool = \"tofu\"\n  $0\n}\n"),
+        names(indoc! {r#"
+            stack "live/a" {
+              tool = "tofu"
+              $0
+            }
+        "#}),
         [
             "backend_files",
             "backend_config",
@@ -125,76 +176,173 @@ fn keys_within_a_section() {
         ]
     );
     assert_eq!(
-        chosen("checks {\n  syn$0 = \"off\"\n}\n", "syntax"),
-        "  syntax = \"off\""
+        chosen(
+            indoc! {r#"
+                checks {
+                  syn$0 = "off"
+                }
+            "#},
+            "syntax"
+        ),
+        r#"  syntax = "off""#
     );
 }
 
 #[test]
 fn keys_of_the_object_form() {
     assert_eq!(
-        names("checks {\n  syntax = { $0 }\n}\n"),
+        names(indoc! {"
+            checks {
+              syntax = { $0 }
+            }
+        "}),
         ["severity", "exclude"]
     );
     assert_eq!(
-        names("checks {\n  syntax = {\n    sev$0\n  }\n}\n"),
+        names(indoc! {"
+            checks {
+              syntax = {
+                sev$0
+              }
+            }
+        "}),
         ["severity", "exclude"]
     );
     assert_eq!(
-        names("checks {\n  syntax = { severity = \"off\", $0 }\n}\n"),
+        names(indoc! {r#"
+            checks {
+              syntax = { severity = "off", $0 }
+            }
+        "#}),
         ["exclude"]
     );
     assert_eq!(
         chosen(
-            "checks {\n  syntax = { \"s$0\" = \"off\" }\n}\n",
+            indoc! {r#"
+                checks {
+                  syntax = { "s$0" = "off" }
+                }
+            "#},
             "severity"
         ),
-        "  syntax = { \"severity\" = \"off\" }"
+        r#"  syntax = { "severity" = "off" }"#
     );
 }
 
 #[test]
 fn missing_quotes_are_added() {
     for (text, line) in [
-        ("checks {\n  syntax = $0\n}\n", "  syntax = \"hint\""),
-        ("checks {\n  syntax =$0\n}\n", "  syntax =\"hint\""),
-        ("checks {\n  syntax = h$0i\n}\n", "  syntax = \"hint\""),
-        ("checks {\n  syntax = \"$0\"\n}\n", "  syntax = \"hint\""),
-        ("checks {\n  syntax = \"of$0f\"\n}\n", "  syntax = \"hint\""),
-        ("checks {\n  syntax = \"off$0\"\n}\n", "  syntax = \"hint\""),
-        ("checks {\n  syntax = \"h$0\n}\n", "  syntax = \"hint\""),
         (
-            "checks {\n  syntax = { severity = \"$0\" }\n}\n",
-            "  syntax = { severity = \"hint\" }",
+            indoc! {"
+                checks {
+                  syntax = $0
+                }
+            "},
+            r#"  syntax = "hint""#,
         ),
         (
-            "checks {\n  syntax = { severity: $0 }\n}\n",
-            "  syntax = { severity: \"hint\" }",
+            indoc! {"
+                checks {
+                  syntax =$0
+                }
+            "},
+            r#"  syntax ="hint""#,
         ),
         (
-            "checks {\n  syntax = \"$0\" # é😀\n}\n",
-            "  syntax = \"hint\" # é😀",
+            indoc! {"
+                checks {
+                  syntax = h$0i
+                }
+            "},
+            r#"  syntax = "hint""#,
+        ),
+        (
+            indoc! {r#"
+                checks {
+                  syntax = "$0"
+                }
+            "#},
+            r#"  syntax = "hint""#,
+        ),
+        (
+            indoc! {r#"
+                checks {
+                  syntax = "of$0f"
+                }
+            "#},
+            r#"  syntax = "hint""#,
+        ),
+        (
+            indoc! {r#"
+                checks {
+                  syntax = "off$0"
+                }
+            "#},
+            r#"  syntax = "hint""#,
+        ),
+        (
+            indoc! {r#"
+                checks {
+                  syntax = "h$0
+                }
+            "#},
+            r#"  syntax = "hint""#,
+        ),
+        (
+            indoc! {r#"
+                checks {
+                  syntax = { severity = "$0" }
+                }
+            "#},
+            r#"  syntax = { severity = "hint" }"#,
+        ),
+        (
+            indoc! {"
+                checks {
+                  syntax = { severity: $0 }
+                }
+            "},
+            r#"  syntax = { severity: "hint" }"#,
+        ),
+        (
+            indoc! {r#"
+                checks {
+                  syntax = "$0" # é😀
+                }
+            "#},
+            r#"  syntax = "hint" # é😀"#,
         ),
     ] {
         assert_eq!(names(text), SEVERITIES, "{text}");
         assert_eq!(chosen(text, "hint"), line, "{text}");
     }
     assert_eq!(
-        names("stack \"live/a\" {\n  tool = \"$0\"\n}\n"),
+        names(indoc! {r#"
+            stack "live/a" {
+              tool = "$0"
+            }
+        "#}),
         ["tofu", "terraform"]
     );
-    assert_eq!(names("index {\n  hidden = $0\n}\n"), ["true", "false"]);
+    assert_eq!(
+        names(indoc! {"
+            index {
+              hidden = $0
+            }
+        "}),
+        ["true", "false"]
+    );
 }
 
 #[test]
 fn names_of_stacks() {
     for (text, line) in [
-        ("stack \"$0\" {\n}\n", "stack \"live/b\" {"),
-        ("stack $0", "stack \"live/b\""),
-        ("stack $0 {\n}\n", "stack \"live/b\" {"),
-        ("stack \"liv$0", "stack \"live/b\""),
-        ("stack \"$0 {\n}\n", "stack \"live/b\" {"),
-        ("stack \"live/a$0\" {}\n", "stack \"live/b\" {}"),
+        ("stack \"$0\" {\n}\n", r#"stack "live/b" {"#),
+        ("stack $0", r#"stack "live/b""#),
+        ("stack $0 {\n}\n", r#"stack "live/b" {"#),
+        ("stack \"liv$0", r#"stack "live/b""#),
+        ("stack \"$0 {\n}\n", r#"stack "live/b" {"#),
+        ("stack \"live/a$0\" {}\n", r#"stack "live/b" {}"#),
     ] {
         assert_eq!(names(text), ["live/a", "live/b"], "{text}");
         assert_eq!(chosen(text, "live/b"), line, "{text}");
@@ -205,24 +353,76 @@ fn names_of_stacks() {
 #[test]
 fn no_completion_for_free_values() {
     for text in [
-        "states {\n  max_age_days = $0\n}\n",
-        "states {\n  max_age_days = 7$0\n}\n",
-        "states {\n  external \"$0\" {}\n}\n",
-        "states {\n  external \"a\" { path = \"$0\" }\n}\n",
-        "checks {\n  syntax = { exclude = [$0] }\n}\n",
-        "checks {\n  syntax = { exclude = [\"$0\"] }\n}\n",
-        "checks {\n  syntax = $0\"off\"\n}\n",
-        "checks {\n  syntax = \"off\" $0\n}\n",
-        "checks {\n  syntax $0\n}\n",
-        "checks {\n  nothing = $0\n}\n",
-        "nothing {\n  $0\n}\n",
+        indoc! {"
+            states {
+              max_age_days = $0
+            }
+        "},
+        indoc! {"
+            states {
+              max_age_days = 7$0
+            }
+        "},
+        indoc! {r#"
+            states {
+              external "$0" {}
+            }
+        "#},
+        indoc! {r#"
+            states {
+              external "a" { path = "$0" }
+            }
+        "#},
+        indoc! {"
+            checks {
+              syntax = { exclude = [$0] }
+            }
+        "},
+        indoc! {r#"
+            checks {
+              syntax = { exclude = ["$0"] }
+            }
+        "#},
+        indoc! {r#"
+            checks {
+              syntax = $0"off"
+            }
+        "#},
+        indoc! {r#"
+            checks {
+              syntax = "off" $0
+            }
+        "#},
+        indoc! {"
+            checks {
+              syntax $0
+            }
+        "},
+        indoc! {"
+            checks {
+              nothing = $0
+            }
+        "},
+        indoc! {"
+            nothing {
+              $0
+            }
+        "},
         "variables = { $0 }\n",
         "variables = { a = $0 }\n",
         "variables = $0\n",
         "checks $0\n",
         "checks \"$0\" {}\n",
-        "checks {\n  # $0\n}\n",
-        "checks {\n  syntax = \"off\" // $0\n}\n",
+        indoc! {"
+            checks {
+              # $0
+            }
+        "},
+        indoc! {r#"
+            checks {
+              syntax = "off" // $0
+            }
+        "#},
         "/* $0 */",
         "checks {}$0\n",
     ] {
@@ -233,8 +433,16 @@ fn no_completion_for_free_values() {
 #[test]
 fn nothing_in_other_files() {
     for text in [
-        "#- gantrycd.hcl\n#- main.tf\n$0\n",
-        "#- gantrycd.hcl\n#- terraform.tfvars\nx = $0\n",
+        indoc! {"
+            #- gantrycd.hcl
+            #- main.tf
+            $0
+        "},
+        indoc! {"
+            #- gantrycd.hcl
+            #- terraform.tfvars
+            x = $0
+        "},
     ] {
         assert_eq!(completions(text), [], "{text}");
     }
@@ -248,30 +456,63 @@ fn hover_explains_keys_and_values() {
         "Changes the severity of individual checks, or excludes files from them."
     );
     assert_eq!(
-        about("checks {\n  syntax = \"$0off\"\n}\n"),
+        about(indoc! {r#"
+            checks {
+              syntax = "$0off"
+            }
+        "#}),
         "Turns the check off."
     );
     assert!(
-        about("checks {\n  syntax = { $0exclude = [] }\n}\n").starts_with("Files in which to hide")
+        about(indoc! {"
+            checks {
+              syntax = { $0exclude = [] }
+            }
+        "})
+        .starts_with("Files in which to hide")
     );
     assert!(
-        about("checks {\n  syntax = { severity = \"error$0\" }\n}\n")
-            .starts_with("Shown as an error")
+        about(indoc! {r#"
+            checks {
+              syntax = { severity = "error$0" }
+            }
+        "#})
+        .starts_with("Shown as an error")
     );
     assert!(
-        about("stack \"live/a\" {\n  tool$0 = \"tofu\"\n}\n")
-            .starts_with("Whether to fetch this stack's state")
+        about(indoc! {r#"
+            stack "live/a" {
+              tool$0 = "tofu"
+            }
+        "#})
+        .starts_with("Whether to fetch this stack's state")
     );
     assert_eq!(
-        about("stack \"live/a\" {\n  tool = \"t$0ofu\"\n}\n"),
+        about(indoc! {r#"
+            stack "live/a" {
+              tool = "t$0ofu"
+            }
+        "#}),
         "OpenTofu."
     );
     for text in [
         "no$0thing {}\n",
-        "checks {\n  nothing$0 = 1\n}\n",
-        "checks {\n  syntax = \"warn$0\"\n}\n",
+        indoc! {"
+            checks {
+              nothing$0 = 1
+            }
+        "},
+        indoc! {r#"
+            checks {
+              syntax = "warn$0"
+            }
+        "#},
         "stack \"live/$0a\" {}\n",
-        "states {\n  max_age_days = $07\n}\n",
+        indoc! {"
+            states {
+              max_age_days = $07
+            }
+        "},
         "# checks$0\n",
         "$0\n",
     ] {
@@ -281,14 +522,26 @@ fn hover_explains_keys_and_values() {
 
 #[test]
 fn hover_of_a_check_code_has_its_severity_and_source() {
-    const OWN: &str = "#- gantrycd.hcl\nchecks {\n  syn$0tax = null\n}\n";
+    const OWN: &str = indoc! {"
+        #- gantrycd.hcl
+        checks {
+          syn$0tax = null
+        }
+    "};
     let own = hover(OWN).unwrap();
     assert!(
         own.starts_with("Default severity `warning` (`hint` in editors)\n\n"),
         "{own}"
     );
-    const FILE: &str = "#- gantrycd.hcl\nchecks {\n  syn$0tax = {\n    severity = \"error\"\n    \
-                        exclude = [\"a/**\", \"b\"]\n  }\n}\n";
+    const FILE: &str = indoc! {r#"
+        #- gantrycd.hcl
+        checks {
+          syn$0tax = {
+            severity = "error"
+            exclude = ["a/**", "b"]
+          }
+        }
+    "#};
     let file = hover(FILE).unwrap();
     assert!(
         file.starts_with(
@@ -310,9 +563,18 @@ fn hover_of_a_check_code_has_its_severity_and_source() {
 
 #[test]
 fn hover_explains_a_realm_in_variables() {
-    let text = "#- main.tf\nvariable \"r\" {}\nprovider \"aws\" {\n  default_tags {\n    tags = { \
-                \"gantrycd:resource-identity-realm\" = var.r }\n  }\n}\nresource \"aws_sqs_queue\" \
-                \"q\" {}\n#- gantrycd.hcl\nvariables = { r = \"a$0b\" }\n";
+    let text = indoc! {r#"
+        #- main.tf
+        variable "r" {}
+        provider "aws" {
+          default_tags {
+            tags = { "gantrycd:resource-identity-realm" = var.r }
+          }
+        }
+        resource "aws_sqs_queue" "q" {}
+        #- gantrycd.hcl
+        variables = { r = "a$0b" }
+    "#};
     let shown = hover(text).unwrap();
     assert!(shown.starts_with("Sets realm `ab` for"), "{shown}");
 }

@@ -6,33 +6,35 @@ mod search;
 use gantrycd_support::fixture::{Fixture, describe_targets};
 use gantrycd_views::ide::symbols;
 use gantrycd_views::ide::{FoundSymbol, NavigationTarget};
+use indoc::indoc;
 
-const WORKSPACE: &str = r#"
-#- live/account/main.tf
-terraform {
-  backend "s3" {}
-}
-resource "aws_iam_role" "deploy" {}
-resource "aws_sns_topic" "alerts" {
-  tags = { "gantrycd:resource-identity-realm" = "later" }
-}
-#- live/account/terraform.tfstate
-aws_iam_role.deploy arn=arn:aws:iam::111122223333:role/Shop-Deploy
-aws_sns_topic.alerts arn=arn:aws:sns:eu-west-1:111122223333:alerts
-#- live/web/main.tf
-data "aws_iam_role" "deploy" {}
-module "m" {
-  source = "../../m"
-}
-#- live/web/terraform.tfstate
-data.aws_iam_role.deploy arn=arn:aws:iam::111122223333:role/Shop-Deploy
-module.m["a"].aws_s3_bucket.deployed arn=arn:aws:s3:::assets.deploy realm=blue
-#- m/main.tf
-resource "aws_s3_bucket" "deployed" {}
-#- old/only.tfstate
-aws_sqs_queue.declared id=The-Queue
-data.aws_vpc.nobodys arn=arn:aws:ec2:eu-west-1:111122223333:vpc/v
-"#;
+const WORKSPACE: &str = indoc! {r#"
+
+    #- live/account/main.tf
+    terraform {
+      backend "s3" {}
+    }
+    resource "aws_iam_role" "deploy" {}
+    resource "aws_sns_topic" "alerts" {
+      tags = { "gantrycd:resource-identity-realm" = "later" }
+    }
+    #- live/account/terraform.tfstate
+    aws_iam_role.deploy arn=arn:aws:iam::111122223333:role/Shop-Deploy
+    aws_sns_topic.alerts arn=arn:aws:sns:eu-west-1:111122223333:alerts
+    #- live/web/main.tf
+    data "aws_iam_role" "deploy" {}
+    module "m" {
+      source = "../../m"
+    }
+    #- live/web/terraform.tfstate
+    data.aws_iam_role.deploy arn=arn:aws:iam::111122223333:role/Shop-Deploy
+    module.m["a"].aws_s3_bucket.deployed arn=arn:aws:s3:::assets.deploy realm=blue
+    #- m/main.tf
+    resource "aws_s3_bucket" "deployed" {}
+    #- old/only.tfstate
+    aws_sqs_queue.declared id=The-Queue
+    data.aws_vpc.nobodys arn=arn:aws:ec2:eu-west-1:111122223333:vpc/v
+"#};
 
 /// `name | container | place`, in order.
 fn found_symbols(query: &str) -> Vec<String> {
@@ -61,7 +63,7 @@ const ROLE: &str = "aws_iam_role.deploy | live/account: \
                     arn:aws:iam::111122223333:role/Shop-Deploy | live/account/main.tf:4";
 const READER: &str = "data.aws_iam_role.deploy | live/web: reads \
                       arn:aws:iam::111122223333:role/Shop-Deploy | live/web/main.tf:1";
-const BUCKET: &str = "module.m[\"a\"].aws_s3_bucket.deployed";
+const BUCKET: &str = r#"module.m["a"].aws_s3_bucket.deployed"#;
 
 #[test]
 fn a_pasted_id_finds_its_owner_and_then_its_readers() {

@@ -5,29 +5,31 @@ use std::fmt::Write as _;
 use gantrycd_analysis::Snapshot;
 use gantrycd_support::fixture::Fixture;
 use gantrycd_views::ide::tree::{PAGE_SIZE, TreeLine, TreeNode};
+use indoc::indoc;
 
-const WORKSPACE: &str = r#"
-#- live/base/main.tf
-resource "aws_vpc" "main" {}
-resource "aws_s3_bucket" "logs" {
-  tags = { "gantrycd:resource-identity-realm" = "live" }
-}
-resource "aws_thing" "none" {}
-#- live/base/terraform.tfstate
-aws_vpc.main arn=arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-1
-aws_s3_bucket.logs arn=arn:aws:s3:::logs realm=live
-aws_thing.none
-#- live/shop/main.tf
-data "aws_vpc" "main" {}
-resource "aws_s3_bucket" "b" {
-  tags = { "gantrycd:resource-identity-realm" = "live" }
-}
-#- live/shop/terraform.tfstate
-data.aws_vpc.main arn=arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-1
-aws_s3_bucket.b arn=arn:aws:s3:::logs realm=live
-#- live/new/main.tf
-resource "aws_s3_bucket" "n" {}
-"#;
+const WORKSPACE: &str = indoc! {r#"
+
+    #- live/base/main.tf
+    resource "aws_vpc" "main" {}
+    resource "aws_s3_bucket" "logs" {
+      tags = { "gantrycd:resource-identity-realm" = "live" }
+    }
+    resource "aws_thing" "none" {}
+    #- live/base/terraform.tfstate
+    aws_vpc.main arn=arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-1
+    aws_s3_bucket.logs arn=arn:aws:s3:::logs realm=live
+    aws_thing.none
+    #- live/shop/main.tf
+    data "aws_vpc" "main" {}
+    resource "aws_s3_bucket" "b" {
+      tags = { "gantrycd:resource-identity-realm" = "live" }
+    }
+    #- live/shop/terraform.tfstate
+    data.aws_vpc.main arn=arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-1
+    aws_s3_bucket.b arn=arn:aws:s3:::logs realm=live
+    #- live/new/main.tf
+    resource "aws_s3_bucket" "n" {}
+"#};
 
 /// The tree below a node to a depth: kind, label and description of each line.
 fn drawn(snapshot: &Snapshot, node: Option<&TreeNode>, depth: usize) -> String {
@@ -140,29 +142,28 @@ fn lines_have_the_location_of_their_blocks() {
 
 #[test]
 fn planned_changes_are_shown() {
-    let snapshot = Fixture::new(
-        r#"
-#- a/main.tf
-resource "aws_s3_bucket" "b" {
-  tags = { "gantrycd:resource-identity" = "b" }
-}
-removed {
-  from = aws_s3_bucket.gone
-  lifecycle { destroy = false }
-}
-import {
-  to = aws_s3_bucket.come
-  id = "come"
-}
-resource "aws_sqs_queue" "q" {
-  tags = { "gantrycd:resource-identity" = "q" }
-}
-#- a/terraform.tfstate
-aws_s3_bucket.b arn=arn:aws:s3:::b
-aws_s3_bucket.gone arn=arn:aws:s3:::b
-aws_sqs_queue.q
-"#,
-    )
+    let snapshot = Fixture::new(indoc! {r#"
+
+        #- a/main.tf
+        resource "aws_s3_bucket" "b" {
+          tags = { "gantrycd:resource-identity" = "b" }
+        }
+        removed {
+          from = aws_s3_bucket.gone
+          lifecycle { destroy = false }
+        }
+        import {
+          to = aws_s3_bucket.come
+          id = "come"
+        }
+        resource "aws_sqs_queue" "q" {
+          tags = { "gantrycd:resource-identity" = "q" }
+        }
+        #- a/terraform.tfstate
+        aws_s3_bucket.b arn=arn:aws:s3:::b
+        aws_s3_bucket.gone arn=arn:aws:s3:::b
+        aws_sqs_queue.q
+    "#})
     .snapshot();
     let below = children(&snapshot, Some(&TreeNode::Claims("a".to_owned())));
     let shown: Vec<_> = below
@@ -180,8 +181,10 @@ aws_sqs_queue.q
             (
                 "aws_s3_bucket.gone",
                 "arn:aws:s3:::b",
-                "`aws_s3_bucket.gone` in stack `a`\narn:aws:s3:::b\n\
-                 after the next apply: not in the state"
+                indoc! {"
+                    `aws_s3_bucket.gone` in stack `a`
+                    arn:aws:s3:::b
+                    after the next apply: not in the state"}
             ),
             (
                 "aws_sqs_queue.q",
@@ -204,16 +207,15 @@ aws_sqs_queue.q
 
 #[test]
 fn a_duplicate_that_ends_by_destruction_is_not_marked() {
-    let fixture = Fixture::new(
-        r#"
-#- a/main.tf
-locals {}
-#- a/terraform.tfstate
-aws_s3_bucket.b arn=arn:aws:s3:::b
-#- b/terraform.tfstate
-aws_s3_bucket.b arn=arn:aws:s3:::b
-"#,
-    );
+    let fixture = Fixture::new(indoc! {"
+
+        #- a/main.tf
+        locals {}
+        #- a/terraform.tfstate
+        aws_s3_bucket.b arn=arn:aws:s3:::b
+        #- b/terraform.tfstate
+        aws_s3_bucket.b arn=arn:aws:s3:::b
+    "});
     assert_eq!(
         drawn(&fixture.snapshot(), Some(&TreeNode::Duplicates), 1),
         "Duplicate aws_s3_bucket: b (arn:aws:s3:::b)\n"
@@ -222,18 +224,17 @@ aws_s3_bucket.b arn=arn:aws:s3:::b
 
 #[test]
 fn a_duplicate_that_ends_without_harm_is_marked() {
-    let fixture = Fixture::new(
-        r#"
-#- a/main.tf
-resource "aws_s3_bucket" "b" {
-  tags = { "gantrycd:resource-identity-realm" = "test" }
-}
-#- a/terraform.tfstate
-aws_s3_bucket.b arn=arn:aws:s3:::b
-#- b/terraform.tfstate
-aws_s3_bucket.b arn=arn:aws:s3:::b
-"#,
-    );
+    let fixture = Fixture::new(indoc! {r#"
+
+        #- a/main.tf
+        resource "aws_s3_bucket" "b" {
+          tags = { "gantrycd:resource-identity-realm" = "test" }
+        }
+        #- a/terraform.tfstate
+        aws_s3_bucket.b arn=arn:aws:s3:::b
+        #- b/terraform.tfstate
+        aws_s3_bucket.b arn=arn:aws:s3:::b
+    "#});
     assert_eq!(
         drawn(&fixture.snapshot(), Some(&TreeNode::Duplicates), 1),
         "EndingDuplicate aws_s3_bucket: b (until the next apply: arn:aws:s3:::b)\n"

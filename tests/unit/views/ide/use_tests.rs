@@ -9,28 +9,34 @@ use gantrycd_checks::FileProblems;
 use gantrycd_support::fixture::{Fixture, describe_targets, hover};
 use gantrycd_views::ide::{consumers_at, lens, lens_spans, references};
 use gantrycd_views::report::RowRelation;
+use indoc::{formatdoc, indoc};
 
 const SUBNET: &str = "subnet-0123456789abcdef0";
 const OLD: &str = "resource \"aws_subnet\" \"old\" {}\n";
 const NEW: &str = "resource \"aws_subnet\" \"new\" {}\n";
 const USERS: [&str; 2] = [
-    "api/main.tf:1 resource \"aws_instance\" \"x\"",
-    "web/main.tf:1 resource \"aws_instance\" \"x\"",
+    r#"api/main.tf:1 resource "aws_instance" "x""#,
+    r#"web/main.tf:1 resource "aws_instance" "x""#,
 ];
 
 fn workspace() -> String {
     let user = |name| {
-        format!(
-            "#- {name}/main.tf\nresource \"aws_instance\" \"x\" {{\n  subnet_id = \"{SUBNET}\"\n\
-             }}\n#- {name}/terraform.tfstate\naws_instance.x .subnet_id={SUBNET}\n"
-        )
+        formatdoc! {r#"
+            #- {name}/main.tf
+            resource "aws_instance" "x" {{
+              subnet_id = "{SUBNET}"
+            }}
+            #- {name}/terraform.tfstate
+            aws_instance.x .subnet_id={SUBNET}
+        "#}
     };
-    format!(
-        "#- net/main.tf\n{OLD}{NEW}#- net/terraform.tfstate\naws_subnet.old .id={SUBNET}\n\
-         aws_subnet.new .id=subnet-0fedcba9876543210\n{}{}",
-        user("api"),
-        user("web")
-    )
+    formatdoc! {"
+        #- net/main.tf
+        {OLD}{NEW}#- net/terraform.tfstate
+        aws_subnet.old .id={SUBNET}
+        aws_subnet.new .id=subnet-0fedcba9876543210
+        {}{}", user("api"),
+    user("web")}
 }
 
 /// Waits until the states are old enough for the cache.
@@ -58,7 +64,7 @@ fn a_hover_names_both_sides_with_the_attribute_and_without_the_id() {
         "{text}"
     );
 
-    let user = "resource \"aws_instance\"";
+    let user = r#"resource "aws_instance""#;
     let text = hover(&workspace().replacen(user, &format!("$0{user}"), 1)).unwrap();
     assert!(
         text.contains("Uses [`aws_subnet.old` in stack `net`]"),
@@ -91,12 +97,16 @@ fn lenses_references_and_hovers_plan_no_cached_user() {
 
 #[test]
 fn a_moved_user_leads_to_its_new_block() {
-    let moved = "moved {\n  from = aws_instance.x\n  to = aws_instance.y\n}\n\
-                 resource \"aws_instance\" \"y\"";
-    let fixture = Fixture::new(&workspace().replacen("resource \"aws_instance\" \"x\"", moved, 1));
+    let moved = indoc! {r#"
+        moved {
+          from = aws_instance.x
+          to = aws_instance.y
+        }
+        resource "aws_instance" "y""#};
+    let fixture = Fixture::new(&workspace().replacen(r#"resource "aws_instance" "x""#, moved, 1));
     let snapshot = unplanned_snapshot(&fixture);
     let found = references(&snapshot, &fixture.path("net/main.tf"), 0, false);
-    let moved = "api/main.tf:5 resource \"aws_instance\" \"y\"";
+    let moved = r#"api/main.tf:5 resource "aws_instance" "y""#;
     assert_eq!(describe_targets(&snapshot, &found), [moved, USERS[1]]);
 }
 

@@ -33,7 +33,7 @@ fn no_combination_of_markup_has_an_effect() {
 
 #[test]
 fn ordinary_prose_is_unchanged() {
-    let sentence = "Apply destroys aws_vpc.a of live/a (\"prod\"): set `a = 1`, or (`b`) é-2.";
+    let sentence = r#"Apply destroys aws_vpc.a of live/a ("prod"): set `a = 1`, or (`b`) é-2."#;
     assert_eq!(prose(sentence), sentence);
 }
 

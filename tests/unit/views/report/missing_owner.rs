@@ -1,4 +1,5 @@
 use gantrycd_support::fixture::hover;
+use indoc::formatdoc;
 
 #[test]
 fn the_hover_says_why_a_state_has_no_owner() {
@@ -42,33 +43,37 @@ fn the_hover_says_why_a_state_has_no_owner() {
         ),
         (
             "count = 2",
-            "[\"net\", \"x\"][count.index]",
+            r#"["net", "x"][count.index]"#,
             "no stack in this workspace owns the state s3:b/x".to_owned(),
         ),
     ] {
         let backend = |key| {
-            format!("terraform {{\nbackend \"s3\" {{\nbucket = \"b\"\nkey = \"{key}\"\n}}\n}}")
+            formatdoc! {r#"
+                terraform {{
+                backend "s3" {{
+                bucket = "b"
+                key = "{key}"
+                }}
+                }}"#}
         };
-        let text = format!(
-            r#"
-#- net/main.tf
-{}
-#- app/main.tf
-{}
-variable "unset" {{}}
-variable "secret" {{
-  default   = "hunter2"
-  sensitive = true
-}}
-data $0"terraform_remote_state" "net" {{
-  {arguments}
-  backend = "s3"
-  config  = {{ bucket = "b", key = {key} }}
-}}
-"#,
-            backend("net"),
-            backend("app")
-        );
+        let text = formatdoc! {r#"
+
+            #- net/main.tf
+            {}
+            #- app/main.tf
+            {}
+            variable "unset" {{}}
+            variable "secret" {{
+              default   = "hunter2"
+              sensitive = true
+            }}
+            data $0"terraform_remote_state" "net" {{
+              {arguments}
+              backend = "s3"
+              config  = {{ bucket = "b", key = {key} }}
+            }}
+        "#, backend("net"),
+        backend("app")};
         let found = hover(&text).unwrap().replace('\\', "");
         assert!(
             found.contains(&format!("is unknown, because {expected}.")),

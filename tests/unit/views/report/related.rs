@@ -1,14 +1,21 @@
 use gantrycd_claims::{RowRef, Timing};
 use gantrycd_support::fixture::Fixture;
 use gantrycd_views::report::related_rows;
+use indoc::formatdoc;
 
 #[test]
 fn a_deleted_resource_and_its_import_are_related() {
     let arn = "arn:aws:iam::111122223333:policy/p";
-    let snapshot = Fixture::new(&format!(
-        "#- a/main.tf\n#- a/terraform.tfstate\naws_iam_policy.p arn={arn}\n\
-         #- b/main.tf\nimport {{\n  to = aws_iam_policy.p\n  id = {arn:?}\n}}\n"
-    ))
+    let snapshot = Fixture::new(&formatdoc! {"
+        #- a/main.tf
+        #- a/terraform.tfstate
+        aws_iam_policy.p arn={arn}
+        #- b/main.tf
+        import {{
+          to = aws_iam_policy.p
+          id = {arn:?}
+        }}
+    "})
     .snapshot();
     let related = |stack| {
         let rows = related_rows(

@@ -1,3 +1,5 @@
+use indoc::{formatdoc, indoc};
+
 use super::check;
 
 /// A workflow with one job. `job` has further keys, each on a line.
@@ -6,10 +8,16 @@ fn workflow(job: &str, script: &str) -> String {
         job.replace('\n', "\n    "),
         script.replace('\n', "\n        "),
     );
-    format!(
-        "\n#- .github/workflows/apply.yml\njobs:\n  apply:\n    {job}\n    steps:\n    \
-         - run: |\n        {script}\n"
-    )
+    formatdoc! {"
+
+        #- .github/workflows/apply.yml
+        jobs:
+          apply:
+            {job}
+            steps:
+            - run: |
+                {script}
+    "}
 }
 
 const IN_APP: &str = "defaults: { run: { working-directory: app } }";
@@ -23,19 +31,27 @@ fn literal_arguments_are_written_without_the_login() {
         &format!("app/{}", workflow(IN_APP, script)),
         &["app { backend_config = { bucket = st key = app/dev region = eu-west-1 } }"],
     );
-    let expected = "stack \"app\" {\n  backend_config = {\n    bucket = \"st\"\n    \
-                    key    = \"app/dev\"\n    region = \"eu-west-1\"\n  }\n}\n";
+    let expected = indoc! {r#"
+        stack "app" {
+          backend_config = {
+            bucket = "st"
+            key    = "app/dev"
+            region = "eu-west-1"
+          }
+        }
+    "#};
     assert!(text.ends_with(expected), "{text}");
 }
 
 #[test]
 fn a_matrix_gives_one_block_with_placeholders() {
-    let job = "strategy: { matrix: { dir: [app, net], env: [dev, prod] } }\n\
-               env: { BUCKET: 'st-${{ matrix.env }}' }\n\
-               defaults: { run: { working-directory: 'live/${{ matrix.dir }}' } }";
-    let script = "terraform init -backend-config=\"bucket=${BUCKET}\" \
-                  -backend-config=key=${{ matrix.dir }}/${{ matrix.env }}.tfstate\n\
-                  terraform apply -var-file=../${{ matrix.env }}.tfvars";
+    let job = indoc! {"
+        strategy: { matrix: { dir: [app, net], env: [dev, prod] } }
+        env: { BUCKET: 'st-${{ matrix.env }}' }
+        defaults: { run: { working-directory: 'live/${{ matrix.dir }}' } }"};
+    let script = indoc! {r#"
+        terraform init -backend-config="bucket=${BUCKET}" -backend-config=key=${{ matrix.dir }}/${{ matrix.env }}.tfstate
+        terraform apply -var-file=../${{ matrix.env }}.tfvars"#};
     let files =
         "live/app/ var.size\nlive/net/ var.size\nlive/dev.tfvars: size\nlive/prod.tfvars: size";
     check(
@@ -82,7 +98,10 @@ fn a_computed_directory_counts_if_the_key_has_it_too() {
     );
     let in_script = workflow(
         "",
-        &format!("cd \"live/$DIR\"\n{init}=$DIR/x\nterraform apply"),
+        &formatdoc! {r#"
+            cd "live/$DIR"
+            {init}=$DIR/x
+            terraform apply"#},
     );
     for pipeline in [in_job, in_script] {
         let blocks = ["app", "eu/net"].map(|name| {
@@ -108,7 +127,10 @@ fn a_computed_directory_counts_if_the_key_has_it_too() {
 #[test]
 fn after_cd_only_the_new_directory_gets_the_arguments() {
     let job = "env: { TF_CLI_ARGS_init: -backend-config=bucket=st }";
-    let script = "cd app\nterraform init -backend-config=key=x\nterraform apply";
+    let script = indoc! {"
+        cd app
+        terraform init -backend-config=key=x
+        terraform apply"};
     check(
         &format!("./ bucket key\napp/{}", workflow(job, script)),
         &["app { backend_config = { bucket = st key = x } }"],
@@ -131,7 +153,11 @@ fn a_secret_or_computed_value_is_a_question() {
         IN_APP,
         &script("-backend-config=address=https://me:hunter2@a.example"),
     );
-    let module = "#- app/main.tf\nterraform {\n  backend \"http\" {}\n}";
+    let module = indoc! {r#"
+        #- app/main.tf
+        terraform {
+          backend "http" {}
+        }"#};
     let text = check(&format!("{module}{pipeline}"), &[&question("address")]);
     assert!(!text.contains("hunter2"), "{text}");
 }
@@ -140,8 +166,9 @@ fn a_secret_or_computed_value_is_a_question() {
 fn arguments_and_backend_files_complete_each_other() {
     let job = format!("strategy: {{ matrix: {{ env: [dev, prod] }} }}\n{IN_APP}");
     let files = "app/\napp/dev.hcl: bucket\napp/prod.hcl: bucket";
-    let script = "terraform init -backend-config=bucket=replaced -backend-config=${{ matrix.env \
-                  }}.hcl -backend-config=key=app-${{ matrix.env }}\nterraform apply";
+    let script = indoc! {"
+        terraform init -backend-config=bucket=replaced -backend-config=${{ matrix.env }}.hcl -backend-config=key=app-${{ matrix.env }}
+        terraform apply"};
     check(
         &format!("{files}{}", workflow(&job, script)),
         &["app { backend_files = [*.hcl] backend_config = { key = app-{environment} } }"],
@@ -167,20 +194,22 @@ fn a_complete_block_that_is_also_applied_as_written_is_a_question() {
 #[test]
 fn atlantis_passes_the_directory() {
     check(
-        "live/app/\nlive/net/
-#- atlantis.yaml
-projects: [
-  { dir: live/app }, { dir: 'live/net' }
-]
-workflows:
-  default:
-    plan:
-      steps:
-      - init:
-          extra_args: [
-            '-backend-config=bucket=st', '-backend-config=key=$REPO_REL_DIR/x'
-          ]
-",
+        indoc! {"
+            live/app/
+            live/net/
+            #- atlantis.yaml
+            projects: [
+              { dir: live/app }, { dir: 'live/net' }
+            ]
+            workflows:
+              default:
+                plan:
+                  steps:
+                  - init:
+                      extra_args: [
+                        '-backend-config=bucket=st', '-backend-config=key=$REPO_REL_DIR/x'
+                      ]
+        "},
         &["live/* { backend_config = { bucket = st key = {directory}/x } }"],
     );
 }

@@ -1,9 +1,14 @@
+use indoc::{formatdoc, indoc};
+
 use super::check;
 
 const GUESS: &str = "a? The names in `workspaces` are a guess";
 const UNNAMED: &str = "a? The configuration seems to use Terraform workspaces, but their names \
     weren't found in any file";
-const USE: &str = "#- a/name.tf\noutput \"name\" { value = terraform.workspace }\n";
+const USE: &str = indoc! {r#"
+    #- a/name.tf
+    output "name" { value = terraform.workspace }
+"#};
 
 #[test]
 fn variable_files_name_the_workspaces() {
@@ -53,19 +58,18 @@ fn variable_files_need_a_sign_of_workspaces() {
 #[test]
 fn maps_and_files_that_the_workspace_selects_name_the_workspaces() {
     let files = |value: &str| {
-        format!(
-            r#"a/ bucket key
-#- a/config/qa.yaml
-#- a/size.tf
-variable "sizes" {{ default = {{ dev = 1, prod = 2 }} }}
-locals {{
-  env   = terraform.workspace
-  tier  = terraform.workspace == "prod" ? "live" : "other"
-  sizes = {{ default = 1, live = 2 }}
-}}
-output "size" {{ value = {value} }}
-"#
-        )
+        formatdoc! {r#"
+            a/ bucket key
+            #- a/config/qa.yaml
+            #- a/size.tf
+            variable "sizes" {{ default = {{ dev = 1, prod = 2 }} }}
+            locals {{
+              env   = terraform.workspace
+              tier  = terraform.workspace == "prod" ? "live" : "other"
+              sizes = {{ default = 1, live = 2 }}
+            }}
+            output "size" {{ value = {value} }}
+        "#}
     };
     for (value, names) in [
         ("var.sizes[terraform.workspace]", "dev, prod"),
@@ -74,7 +78,7 @@ output "size" {{ value = {value} }}
             "lookup(local.sizes, local.env, local.sizes.default)",
             "live",
         ),
-        ("file(\"${path.module}/config/${local.env}.yaml\")", "qa"),
+        (r#"file("${path.module}/config/${local.env}.yaml")"#, "qa"),
     ] {
         let block = format!("a {{ workspaces = [{names}] var_files = [] }}");
         check(&files(value), &[&block, GUESS]);
@@ -85,22 +89,26 @@ output "size" {{ value = {value} }}
 #[test]
 fn pipelines_name_the_workspaces_of_their_directories() {
     check(
-        "a/ bucket key\nb/ bucket key
-#- .github/workflows/apply.yml
-jobs:
-  apply:
-    defaults: { run: { working-directory: a } }
-    steps:
-    - { run: tofu apply, env: { TF_WORKSPACE: blue } }
-    - run: tofu workspace select green && tofu apply
-",
+        indoc! {"
+            a/ bucket key
+            b/ bucket key
+            #- .github/workflows/apply.yml
+            jobs:
+              apply:
+                defaults: { run: { working-directory: a } }
+                steps:
+                - { run: tofu apply, env: { TF_WORKSPACE: blue } }
+                - run: tofu workspace select green && tofu apply
+        "},
         &["a { workspaces = [blue, green] }"],
     );
     check(
-        "a/ bucket key var.v\na/env/default.tfvars: v
-#- atlantis.yaml
-projects: [{ dir: a }, { dir: a, workspace: blue }]
-",
+        indoc! {"
+            a/ bucket key var.v
+            a/env/default.tfvars: v
+            #- atlantis.yaml
+            projects: [{ dir: a }, { dir: a, workspace: blue }]
+        "},
         &[
             "a { workspaces = [blue, default] var_files = [env/default.tfvars] }",
             "a@blue { var_files = [] }",
@@ -127,10 +135,12 @@ fn a_script_for_another_directory_names_no_workspace() {
 #[test]
 fn a_file_that_only_contains_the_name_of_a_workspace_is_unclear() {
     check(
-        &format!(
-            "a/ bucket key var.v\na/etc/dev.tfvars: v\na/etc/prod.tfvars: v\na/non-prod.tfvars: v\n\
-             {USE}"
-        ),
+        &formatdoc! {"
+            a/ bucket key var.v
+            a/etc/dev.tfvars: v
+            a/etc/prod.tfvars: v
+            a/non-prod.tfvars: v
+            {USE}"},
         &[
             "a { workspaces = [dev, prod] }",
             "a? It's unclear which stacks use these variable files: non-prod.tfvars",

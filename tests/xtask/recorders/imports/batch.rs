@@ -8,6 +8,7 @@ use gantrycd_support::example::Example;
 use gantrycd_support::organization::Repository;
 use gantrycd_support::programs::Tool;
 use gantrycd_support::tools;
+use indoc::indoc;
 use rayon::ThreadPoolBuilder;
 use rayon::prelude::*;
 use regex::Regex;
@@ -20,7 +21,11 @@ use crate::tools::provider::{arn_forms, items};
 
 const PROVIDER: &str = concat!(
     include_str!("../../../real/tools/provider/overlaps/provider.tf"),
-    "locals {\n  n = 1\n}\n"
+    indoc! {"
+        locals {
+          n = 1
+        }
+    "}
 );
 const COMMON_BASE: &str = include_str!("../overlaps/common/base.tf");
 const CORRECTED_MOTO: &str = include_str!("corrected_moto.py");
@@ -112,7 +117,7 @@ fn list_batches() -> Vec<Batch> {
     for (name, files) in SHARED_BATCHES {
         let configuration = files.concat();
         let blocks = find_blocks(&configuration, &types);
-        types.retain(|name| !configuration.contains(&format!("resource \"{name}\"")));
+        types.retain(|name| !configuration.contains(&format!(r#"resource "{name}""#)));
         batches.push(Batch {
             name,
             configuration,

@@ -12,6 +12,7 @@ use std::fs;
 use gantrycd_support::example::Example;
 use gantrycd_support::programs::Tool;
 use gantrycd_support::{paths, terraform};
+use indoc::formatdoc;
 use regex::{Captures, Regex};
 use serde_json::Value as Json;
 
@@ -123,7 +124,12 @@ impl Run {
         let provider = read_configuration("provider.tf");
         self.workspace.write(
             &format!("{stack}/provider.tf"),
-            format!("{provider}\nlocals {{\n  n = {number}\n}}\n"),
+            formatdoc! {"
+                {provider}
+                locals {{
+                  n = {number}
+                }}
+            "},
         );
     }
 

@@ -1,6 +1,7 @@
 //! Lists the edits to test, grouped into rounds so that one apply can confirm several of them.
 
 use gantrycd_support::programs::Tool;
+use indoc::indoc;
 
 use super::edit::Edit;
 use super::edit::Effect::{Breaks, Destroys, Fails, Renames, Resolves, TakesOver};
@@ -64,15 +65,36 @@ pub fn destroy_round() -> Round {
 
 fn deletions() -> Vec<Edit> {
     vec![
-Edit::new("deleted-block").delete("aws_s3_bucket.uploads").expect(Destroys, "aws_s3_bucket.uploads"),
-Edit::new("deleted-dashboard").delete("aws_cloudwatch_dashboard.overview").expect(Destroys, "aws_cloudwatch_dashboard.overview"),
-Edit::new("deleted-module-call").delete("module.billing").expect(Destroys, "module.billing.aws_sns_topic.invoices"),
-Edit::new("lower-count").replace("count = 3", "count = 2").expect(Destroys, "aws_ssm_parameter.shards[2]"),
-Edit::new("deleted-key").replace(r#", "support""#, "").expect(Destroys, r#"aws_iam_group.teams["support"]"#),
-Edit::new("deleted-key-in-default").replace(r#", "fr""#, "").expect(Destroys, r#"aws_sns_topic.countries["fr"]"#),
-Edit::new("new-label").replace("old_label", "new_label").expect(Destroys, "aws_cloudwatch_log_group.old_label"),
-Edit::new("removed-and-destroyed").delete("aws_cloudwatch_metric_alarm.load").append("removed {\nfrom = aws_cloudwatch_metric_alarm.load\nlifecycle { destroy = true }\n}").expect(Destroys, "aws_cloudwatch_metric_alarm.load")
-]
+        Edit::new("deleted-block")
+            .delete("aws_s3_bucket.uploads")
+            .expect(Destroys, "aws_s3_bucket.uploads"),
+        Edit::new("deleted-dashboard")
+            .delete("aws_cloudwatch_dashboard.overview")
+            .expect(Destroys, "aws_cloudwatch_dashboard.overview"),
+        Edit::new("deleted-module-call")
+            .delete("module.billing")
+            .expect(Destroys, "module.billing.aws_sns_topic.invoices"),
+        Edit::new("lower-count")
+            .replace("count = 3", "count = 2")
+            .expect(Destroys, "aws_ssm_parameter.shards[2]"),
+        Edit::new("deleted-key")
+            .replace(r#", "support""#, "")
+            .expect(Destroys, r#"aws_iam_group.teams["support"]"#),
+        Edit::new("deleted-key-in-default")
+            .replace(r#", "fr""#, "")
+            .expect(Destroys, r#"aws_sns_topic.countries["fr"]"#),
+        Edit::new("new-label")
+            .replace("old_label", "new_label")
+            .expect(Destroys, "aws_cloudwatch_log_group.old_label"),
+        Edit::new("removed-and-destroyed")
+            .delete("aws_cloudwatch_metric_alarm.load")
+            .append(indoc! {"
+                removed {
+                from = aws_cloudwatch_metric_alarm.load
+                lifecycle { destroy = true }
+                }"})
+            .expect(Destroys, "aws_cloudwatch_metric_alarm.load"),
+    ]
 }
 
 fn new_names() -> Vec<Edit> {
@@ -142,15 +164,25 @@ fn additions() -> Vec<Edit> {
             .append(r#"resource "aws_cloudwatch_log_group" "added" { name = "/of-a" }"#)
             .expect(Fails, "aws_cloudwatch_log_group.added"),
         Edit::new("added-queue-with-other-settings")
-            .append("resource \"aws_sqs_queue\" \"added\" {\nname = \"of-a\"\ndelay_seconds = 9\n}")
+            .append(indoc! {r#"
+                resource "aws_sqs_queue" "added" {
+                name = "of-a"
+                delay_seconds = 9
+                }"#})
             .expect(Fails, "aws_sqs_queue.added"),
         Edit::new("import")
             .append(r#"resource "aws_iam_user" "added" { name = "of-a" }"#)
-            .append("import {\nto = aws_iam_user.added\nid = \"of-a\"\n}")
+            .append(indoc! {r#"
+                import {
+                to = aws_iam_user.added
+                id = "of-a"
+                }"#})
             .expect(TakesOver, "aws_iam_user.added"),
-        Edit::new("added-in-other-region").append(
-            "resource \"aws_sns_topic\" \"north\" {\nname = \"of-a\"\nregion = \"eu-north-1\"\n}",
-        ),
+        Edit::new("added-in-other-region").append(indoc! {r#"
+            resource "aws_sns_topic" "north" {
+            name = "of-a"
+            region = "eu-north-1"
+            }"#}),
     ]
 }
 
@@ -175,12 +207,27 @@ fn edits_with_readers() -> Vec<Edit> {
 
 fn harmless_edits() -> Vec<Edit> {
     vec![
-Edit::new("moved").replace(r#""customers" {"#, r#""users" {"#).append("moved {\nfrom = aws_cognito_user_pool.customers\nto = aws_cognito_user_pool.users\n}"),
-Edit::new("added-count").replace(r#""lake" {"#, "\"lake\" {\ncount = 1"),
-Edit::new("removed-and-kept").delete("aws_api_gateway_rest_api.shop").append("removed {\nfrom = aws_api_gateway_rest_api.shop\nlifecycle { destroy = false }\n}").expect(Resolves, "aws_api_gateway_rest_api.shop"),
-Edit::new("skip-destroy").delete("aws_cloudwatch_log_group.audit").expect(Resolves, "aws_cloudwatch_log_group.audit"),
-Edit::new("tags").replace(r#""alerts" {"#, "\"alerts\" {\ntags = { Team = \"shop\" }"),
-Edit::new("update-in-place").replace("1 day", "2 days"),
-Edit::new("ignored-new-name").replace(r#"= "approve""#, r#"= "confirm""#)
-]
+        Edit::new("moved")
+            .replace(r#""customers" {"#, r#""users" {"#)
+            .append(indoc! {"
+                moved {
+                from = aws_cognito_user_pool.customers
+                to = aws_cognito_user_pool.users
+                }"}),
+        Edit::new("added-count").replace(r#""lake" {"#, "\"lake\" {\ncount = 1"),
+        Edit::new("removed-and-kept")
+            .delete("aws_api_gateway_rest_api.shop")
+            .append(indoc! {"
+                removed {
+                from = aws_api_gateway_rest_api.shop
+                lifecycle { destroy = false }
+                }"})
+            .expect(Resolves, "aws_api_gateway_rest_api.shop"),
+        Edit::new("skip-destroy")
+            .delete("aws_cloudwatch_log_group.audit")
+            .expect(Resolves, "aws_cloudwatch_log_group.audit"),
+        Edit::new("tags").replace(r#""alerts" {"#, "\"alerts\" {\ntags = { Team = \"shop\" }"),
+        Edit::new("update-in-place").replace("1 day", "2 days"),
+        Edit::new("ignored-new-name").replace(r#"= "approve""#, r#"= "confirm""#),
+    ]
 }

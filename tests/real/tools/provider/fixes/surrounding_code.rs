@@ -2,39 +2,42 @@
 //! `import` blocks and other uses of a value.
 
 use gantrycd_support::programs::Tool;
+use indoc::indoc;
 
 use super::{actions, apply_fixes, apply_twice};
 use crate::tools::provider::cloud::Cloud;
 
-const MAIN: &str = r#"
-locals { team = "shop/web" }
-resource "aws_cloudwatch_log_group" "team" {
-  name = "/${local.team}"
-  tags = { "gantrycd:resource-identity-realm" = local.team }
-}
-resource "aws_cloudwatch_log_group" "second" { name = "/moved" }
-moved {
-  from = aws_cloudwatch_log_group.first
-  to   = aws_cloudwatch_log_group.second
-}
-"#;
+const MAIN: &str = indoc! {r#"
+
+    locals { team = "shop/web" }
+    resource "aws_cloudwatch_log_group" "team" {
+      name = "/${local.team}"
+      tags = { "gantrycd:resource-identity-realm" = local.team }
+    }
+    resource "aws_cloudwatch_log_group" "second" { name = "/moved" }
+    moved {
+      from = aws_cloudwatch_log_group.first
+      to   = aws_cloudwatch_log_group.second
+    }
+"#};
 
 const DELETED: &str = r#"resource "aws_cloudwatch_log_group" "deleted" { name = "/deleted" }"#;
 
-const ADDED: &str = r#"
-import {
-  to = aws_cloudwatch_log_group.deleted
-  id = "/deleted"
-}
-moved {
-  from = aws_cloudwatch_log_group.earlier
-  to   = aws_cloudwatch_log_group.deleted
-}
-resource "aws_kms_alias" "app" {
-  target_key_id = "key"
-  tags          = { "gantrycd:resource-identity" = "app" }
-}
-"#;
+const ADDED: &str = indoc! {r#"
+
+    import {
+      to = aws_cloudwatch_log_group.deleted
+      id = "/deleted"
+    }
+    moved {
+      from = aws_cloudwatch_log_group.earlier
+      to   = aws_cloudwatch_log_group.deleted
+    }
+    resource "aws_kms_alias" "app" {
+      target_key_id = "key"
+      tags          = { "gantrycd:resource-identity" = "app" }
+    }
+"#};
 
 #[test]
 #[ignore = "needs OpenTofu, the AWS provider and moto"]

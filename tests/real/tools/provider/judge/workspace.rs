@@ -9,6 +9,7 @@ use gantrycd_support::example::Example;
 use gantrycd_support::mock::StateBucket;
 use gantrycd_support::test_editor::{FileEvents, TestEditor, uri};
 use gantrycd_support::{git, tools};
+use indoc::formatdoc;
 use regex::{Captures, Regex};
 use serde_json::{Value as Json, json};
 
@@ -257,14 +258,13 @@ fn move_states_to_s3(files: &mut Files, local_state: &Regex) {
                 "${get_terragrunt_dir()}/" => "${path_relative_to_include()}",
                 relative => relative.trim_matches(['.', '/']),
             };
-            format!(
-                r#"{{
-    bucket         = "states"
-    key            = "@/{stack}"
-    region         = "eu-west-1"
-    use_path_style = true
-  }}"#
-            )
+            formatdoc! {r#"
+                {{
+                    bucket         = "states"
+                    key            = "@/{stack}"
+                    region         = "eu-west-1"
+                    use_path_style = true
+                  }}"#}
         });
         *text = moved.replace(r#""local""#, r#""s3""#);
     }

@@ -4,6 +4,7 @@ use std::process::Command;
 
 use gantrycd_support::example::Example;
 use gantrycd_support::tools;
+use indoc::formatdoc;
 use rayon::prelude::*;
 use serde_json::{Value as Json, json};
 
@@ -79,7 +80,11 @@ fn describe_user(catalog: &Catalog, instances: &Instances) -> (String, Instances
     let objects = instances.values().map(|instance| &instance["attributes"]);
     let ids = objects.map(|object| object["self_link"].as_str().unwrap_or(text(&object["id"])));
     let ids: Json = ids.collect();
-    let block = format!("resource \"{kind}\" \"user\" {{\n  {argument} = {ids}\n}}\n");
+    let block = formatdoc! {r#"
+        resource "{kind}" "user" {{
+          {argument} = {ids}
+        }}
+    "#};
     let instance = json!({ "attributes": { "id": "user-000000", argument: ids } });
     (block, [(format!("{kind}.user"), instance)].into())
 }

@@ -77,7 +77,7 @@ pub fn group_instances(catalog: &Catalog, instances: &Instances) -> Vec<Json> {
         };
         json!({
             "mode": "managed", "type": kind, "name": name, "instances": instances,
-            "provider": format!("provider[\"{source}\"]"),
+            "provider": format!(r#"provider["{source}"]"#),
         })
     });
     resources.collect()

@@ -106,21 +106,21 @@ impl Grammar {
                 .pick(&["true", "false", "\"true\"", "\"false\""]),
             Kind::List => self.random.pick(&[
                 "[]",
-                "[\"a\", \"b\"]",
+                r#"["a", "b"]"#,
                 "[1, 2]",
                 "local.list",
-                "[\"x\", 1]",
+                r#"["x", 1]"#,
                 "[null]",
-                "tolist([\"c\"])",
-                "toset([\"b\", \"a\"])",
-                "[[\"a\"], [\"b\"]]",
+                r#"tolist(["c"])"#,
+                r#"toset(["b", "a"])"#,
+                r#"[["a"], ["b"]]"#,
             ]),
             Kind::Map => self.random.pick(&[
                 "{}",
                 "{a = 1}",
-                "{a = \"x\", b = \"y\"}",
+                r#"{a = "x", b = "y"}"#,
                 "local.tags",
-                "tomap({b = \"z\"})",
+                r#"tomap({b = "z"})"#,
                 "{c = null}",
                 "{a = {b = 1}}",
                 "local.nested",
@@ -144,7 +144,7 @@ impl Grammar {
                 self.generate(Kind::Bool, depth),
                 t(self)
             ),
-            3 => format!("join(\",\", {})", self.generate(Kind::List, depth)),
+            3 => format!(r#"join(",", {})"#, self.generate(Kind::List, depth)),
             4 => format!(
                 "({} ? {} : {})",
                 self.generate(Kind::Bool, depth),
@@ -159,8 +159,8 @@ impl Grammar {
                 t(self)
             ),
             7 => format!("try({}, {})", self.any(depth), t(self)),
-            8 => format!("format(\"%s/%v\", {}, {})", t(self), self.any(depth)),
-            9 => format!("replace({}, \"a\", {})", t(self), t(self)),
+            8 => format!(r#"format("%s/%v", {}, {})"#, t(self), self.any(depth)),
+            9 => format!(r#"replace({}, "a", {})"#, t(self), t(self)),
             10 => format!(
                 "element({}, {})",
                 self.generate(Kind::List, depth),
@@ -257,7 +257,7 @@ impl Grammar {
                 "[for x in {} : {}]",
                 l(self),
                 self.random
-                    .pick(&["x", "\"${x}!\"", "[x]", "upper(x)", "x == \"a\""])
+                    .pick(&["x", "\"${x}!\"", "[x]", "upper(x)", r#"x == "a""#])
             ),
             3 => format!(
                 "[for x in {} : x if x != {}]",
@@ -324,7 +324,7 @@ impl Grammar {
             6 => format!(
                 "{{for k, v in {} : upper(k) => v if {}}}",
                 m(self),
-                self.random.pick(&["v != null", "k != \"a\"", "true"])
+                self.random.pick(&["v != null", r#"k != "a""#, "true"])
             ),
             7 => format!(
                 "{{for x in {} : length(x) => x...}}",

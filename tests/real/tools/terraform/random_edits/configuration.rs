@@ -2,6 +2,7 @@
 
 use gantrycd_identity::{IDENTITY_TAG, REALM_TAG};
 use gantrycd_support::random::Random;
+use indoc::{formatdoc, indoc};
 
 /// The types that the configurations use. Users are renamed, the ARN of a VPC is random, and an alias
 /// has no tags.
@@ -118,7 +119,13 @@ impl Generator {
             ""
         };
         let (repetition, key) = self.editable(REPETITIONS);
-        let call = format!("module 'm' {{\nsource = './m'\n{repetition}\nkey = '{key}'\n}}\n");
+        let call = formatdoc! {"
+            module 'm' {{
+            source = './m'
+            {repetition}
+            key = '{key}'
+            }}
+        "};
         let removed = self.removed("module.m");
         let call = self.edit(&*call, &[&call, &call, &call, "", &removed]);
         let root = [
@@ -128,14 +135,27 @@ impl Generator {
         ]
         .concat();
         let module = [self.locals(), self.resource("c", "${var.key}", "")].concat();
-        format!("#- main.tf\n{providers}{root}{call}#- m/main.tf\nvariable 'key' {{}}\n{module}")
+        formatdoc! {"
+            #- main.tf
+            {providers}{root}{call}#- m/main.tf
+            variable 'key' {{}}
+            {module}"}
     }
 
     fn providers(&mut self) -> String {
         let tags = self.editable(DEFAULT_TAGS);
         let default_tags = self.fixed(&[
-            "default_tags {\ntags = TAGS\n}",
-            "dynamic 'default_tags' {\nfor_each = [1]\ncontent {\ntags = TAGS\n}\n}",
+            indoc! {"
+                default_tags {
+                tags = TAGS
+                }"},
+            indoc! {"
+                dynamic 'default_tags' {
+                for_each = [1]
+                content {
+                tags = TAGS
+                }
+                }"},
         ]);
         let default_tags = default_tags.replace("TAGS", tags);
         // The edit never removes an entry, because no state shows the tags that it has hidden.
@@ -151,14 +171,31 @@ impl Generator {
         let other = self.fixed(&[
             "",
             "",
-            "provider 'aws' {\nalias = 'other'\nregion = 'us-east-2'\n}\n",
-            "provider 'aws' {\nalias = 'other'\nregion = 'us-east-2'\n\
-             assume_role {\nrole_arn = 'arn:aws:iam::444455556666:role/r'\n}\n}\n",
+            indoc! {"
+                provider 'aws' {
+                alias = 'other'
+                region = 'us-east-2'
+                }
+            "},
+            indoc! {"
+                provider 'aws' {
+                alias = 'other'
+                region = 'us-east-2'
+                assume_role {
+                role_arn = 'arn:aws:iam::444455556666:role/r'
+                }
+                }
+            "},
         ]);
-        format!(
-            "provider 'aws' {{\nregion = 'eu-west-1'\n{default_tags}\nignore_tags {{\n{ignored}\n\
-             }}\n}}\n{other}"
-        )
+        formatdoc! {"
+            provider 'aws' {{
+            region = 'eu-west-1'
+            {default_tags}
+            ignore_tags {{
+            {ignored}
+            }}
+            }}
+            {other}"}
     }
 
     fn locals(&mut self) -> String {
@@ -173,16 +210,32 @@ impl Generator {
                 ),
             ],
         );
-        format!("{data}\nlocals {{\nrealm = {realm}\n}}\n")
+        formatdoc! {"
+            {data}
+            locals {{
+            realm = {realm}
+            }}
+        "}
     }
 
     fn removed(&mut self, address: &str) -> String {
         let lifecycle = self.fixed(&[
             "",
-            "lifecycle {\ndestroy = true\n}",
-            "lifecycle {\ndestroy = false\n}",
+            indoc! {"
+                lifecycle {
+                destroy = true
+                }"},
+            indoc! {"
+                lifecycle {
+                destroy = false
+                }"},
         ]);
-        format!("removed {{\nfrom = {address}\n{lifecycle}\n}}\n")
+        formatdoc! {"
+            removed {{
+            from = {address}
+            {lifecycle}
+            }}
+        "}
     }
 
     fn resource(&mut self, label: &str, module_key: &str, provider: &str) -> String {
@@ -201,7 +254,10 @@ impl Generator {
                 ignored_name,
             ),
             "aws_iam_user" => (
-                format!("name = '{name}'\npath = {path}\ntags = {tags}"),
+                formatdoc! {"
+                    name = '{name}'
+                    path = {path}
+                    tags = {tags}"},
                 ignored_tags,
             ),
             _ => (format!("name = '{name}'\ntags = {tags}"), ignored_tags),
@@ -209,14 +265,26 @@ impl Generator {
         let is_protected = self.editable(&[true, false, false, false]) && self.has_destroy;
         let destroy = if is_protected { "destroy = false" } else { "" };
         let block = |label: &str| {
-            format!(
-                "resource '{resource_type}' '{label}' {{\n{repetition}\n{provider}\n{arguments}\n\
-                 lifecycle {{\nignore_changes = {ignored}\n{destroy}\n}}\n}}\n"
-            )
+            formatdoc! {"
+                resource '{resource_type}' '{label}' {{
+                {repetition}
+                {provider}
+                {arguments}
+                lifecycle {{
+                ignore_changes = {ignored}
+                {destroy}
+                }}
+                }}
+            "}
         };
         let address = format!("{resource_type}.{label}");
         let (same, renamed) = (block(label), block(&format!("{label}2")));
-        let moved = format!("{renamed}moved {{\nfrom = {address}\nto = {address}2\n}}\n");
+        let moved = formatdoc! {"
+            {renamed}moved {{
+            from = {address}
+            to = {address}2
+            }}
+        "};
         let removed = self.removed(&address);
         self.edit(&*same, &[&same, &renamed, &moved, &removed, ""])
             .to_owned()

@@ -4,99 +4,108 @@
 //! occurrence changes the plan.
 
 use gantrycd_support::random::Random;
+use indoc::indoc;
 use regex::{Captures, Regex};
 
 /// `<a|b>` is a random choice. In `@NAME{…}`, all choices with one name are equal. `‹old→new›` is an
 /// edit after the first apply.
-const TEMPLATE: &str = r#"
-#- m/main.tf
-variable "aa" { default = "unset" }
-variable "bb" {
-  default = "unset"
-  validation {
-    condition     = var.bb != ""
-    error_message = "var.bb is ${var.bb}."
-  }
-}
-locals {
-  aa = <"${var.aa}-x"|[for var in [{ aa = var.aa }] : var.aa][0]|"%{ if true }${var.aa}%{ endif }">
-  bb = { aa = var.bb, bb = "local.aa" }
-}
-resource "terraform_data" "aa" {
-  @KEYS{|count = 2|for_each = toset(["aa", "bb"])}
-  input = [local.aa, local.bb.aa, local.bb.bb]
-}
-@MOVE{||||‹→resource "terraform_data" "cc" {}›|‹resource "terraform_data" "cc" {}→›|‹resource "terraform_data" "cc" {}→›|}
-output "aa" { value = terraform_data.aa@KEYS{|[1]|["bb"]}.input }
-output "bb" { value = { aa = terraform_data.bb.input } }
-#- m/more.tf.json
-{
-  "resource": {"terraform_data": {"bb": {
-    "input": "\"${local.aa}\"",
-    "depends_on": ["terraform_data.aa"],
-    "lifecycle": {"replace_triggered_by": ["terraform_data.aa@KEYS{|[0]|[\"aa\"]}"]}
-  }}}
-}
-#- owner/main.tf
-variable "aa" { default = "unset" }
-module "aa" {
-  source = "../m"
-  @CALLS{|count = 1|for_each = { aa = 1 }}
-  aa     = var.aa
-}
-@MOVE{||||‹resource "terraform_data" "cc" {}→›|‹→resource "terraform_data" "cc" {}›||}
-@MOVE{|||‹→resource "terraform_data" "cc" {}›||||‹resource "terraform_data" "cc" {}→›}
-resource "terraform_data" "bb" {
-  @MOVE{|‹→count = 1›|‹count = 1→for_each = { aa = 1 }›|count = ‹2→1›||||count = ‹1→2›}
-}
-‹→@MOVE{|MOVED(bb, bb[0])|MOVED(bb[0], bb["aa"])|MOVED(bb[1], cc)|MOVED(cc, INNER)|MOVED(INNER, cc)|REMOVED|MOVED(cc, bb[1])}›
-locals {
-  aa = module.aa@CALLS{|[0]|["aa"]}
-  bb = HEREDOC
-    ${jsonencode(<local.aa.aa|local.aa["aa"]|try(local.aa.aa, 0)|lookup(local.aa, "aa", 0)>)} var.aa
-  EOT
-}
-resource "terraform_data" "aa" {
-  input      = [local.bb, @CALLS{module.aa.bb.aa|module.aa[*].bb.aa|[for aa, bb in module.aa : bb.bb.aa]}]
-  depends_on = [module.aa, terraform_data.bb]
-  triggers_replace = <1|2|3|4|5|jsonencode(module.aa)|local.aa[lower("BB")]>
-}
-output "aa" { value = terraform_data.aa.input }
-#- owner/outputs.tf
-output "bb" { value = var.aa }
-#- owner/outputs.tofu
-output "bb" { value = upper(var.aa) }
-#- owner/a_override.tf
-module "aa" { bb = "override" }
-#- owner/<terraform|a.auto>.tfvars
-aa = "file"
-#- owner/tests/a.tftest.hcl
-variables { aa = "test" }
-run "first" {
-  command = plan
-  assert {
-    condition     = lower(output.bb) == "test" && var.aa == "test" && local.aa.bb.aa != ""
-    error_message = "A name is lost."
-  }
-}
-#- reader/main.tf
-data "terraform_remote_state" "aa" {
-  @READS{|count = 1}
-  backend = "local"
-  config  = { path = "../owner/terraform.tfstate" }
-}
-locals { aa = data.terraform_remote_state.aa@READS{|[0]}.outputs }
-resource "terraform_data" "aa" {
-  input = [local.aa.aa, <local.aa.bb|local.aa["bb"]|[for aa in [local.aa] : aa.bb]|try(local.aa.bb, 0)>]
-}
-"#;
+const TEMPLATE: &str = indoc! {r#"
 
-const REMOVED: &str =
-    "removed {\n  from = module.aa.terraform_data.cc\n  lifecycle { destroy = false }\n}";
+    #- m/main.tf
+    variable "aa" { default = "unset" }
+    variable "bb" {
+      default = "unset"
+      validation {
+        condition     = var.bb != ""
+        error_message = "var.bb is ${var.bb}."
+      }
+    }
+    locals {
+      aa = <"${var.aa}-x"|[for var in [{ aa = var.aa }] : var.aa][0]|"%{ if true }${var.aa}%{ endif }">
+      bb = { aa = var.bb, bb = "local.aa" }
+    }
+    resource "terraform_data" "aa" {
+      @KEYS{|count = 2|for_each = toset(["aa", "bb"])}
+      input = [local.aa, local.bb.aa, local.bb.bb]
+    }
+    @MOVE{||||‹→resource "terraform_data" "cc" {}›|‹resource "terraform_data" "cc" {}→›|‹resource "terraform_data" "cc" {}→›|}
+    output "aa" { value = terraform_data.aa@KEYS{|[1]|["bb"]}.input }
+    output "bb" { value = { aa = terraform_data.bb.input } }
+    #- m/more.tf.json
+    {
+      "resource": {"terraform_data": {"bb": {
+        "input": "\"${local.aa}\"",
+        "depends_on": ["terraform_data.aa"],
+        "lifecycle": {"replace_triggered_by": ["terraform_data.aa@KEYS{|[0]|[\"aa\"]}"]}
+      }}}
+    }
+    #- owner/main.tf
+    variable "aa" { default = "unset" }
+    module "aa" {
+      source = "../m"
+      @CALLS{|count = 1|for_each = { aa = 1 }}
+      aa     = var.aa
+    }
+    @MOVE{||||‹resource "terraform_data" "cc" {}→›|‹→resource "terraform_data" "cc" {}›||}
+    @MOVE{|||‹→resource "terraform_data" "cc" {}›||||‹resource "terraform_data" "cc" {}→›}
+    resource "terraform_data" "bb" {
+      @MOVE{|‹→count = 1›|‹count = 1→for_each = { aa = 1 }›|count = ‹2→1›||||count = ‹1→2›}
+    }
+    ‹→@MOVE{|MOVED(bb, bb[0])|MOVED(bb[0], bb["aa"])|MOVED(bb[1], cc)|MOVED(cc, INNER)|MOVED(INNER, cc)|REMOVED|MOVED(cc, bb[1])}›
+    locals {
+      aa = module.aa@CALLS{|[0]|["aa"]}
+      bb = HEREDOC
+        ${jsonencode(<local.aa.aa|local.aa["aa"]|try(local.aa.aa, 0)|lookup(local.aa, "aa", 0)>)} var.aa
+      EOT
+    }
+    resource "terraform_data" "aa" {
+      input      = [local.bb, @CALLS{module.aa.bb.aa|module.aa[*].bb.aa|[for aa, bb in module.aa : bb.bb.aa]}]
+      depends_on = [module.aa, terraform_data.bb]
+      triggers_replace = <1|2|3|4|5|jsonencode(module.aa)|local.aa[lower("BB")]>
+    }
+    output "aa" { value = terraform_data.aa.input }
+    #- owner/outputs.tf
+    output "bb" { value = var.aa }
+    #- owner/outputs.tofu
+    output "bb" { value = upper(var.aa) }
+    #- owner/a_override.tf
+    module "aa" { bb = "override" }
+    #- owner/<terraform|a.auto>.tfvars
+    aa = "file"
+    #- owner/tests/a.tftest.hcl
+    variables { aa = "test" }
+    run "first" {
+      command = plan
+      assert {
+        condition     = lower(output.bb) == "test" && var.aa == "test" && local.aa.bb.aa != ""
+        error_message = "A name is lost."
+      }
+    }
+    #- reader/main.tf
+    data "terraform_remote_state" "aa" {
+      @READS{|count = 1}
+      backend = "local"
+      config  = { path = "../owner/terraform.tfstate" }
+    }
+    locals { aa = data.terraform_remote_state.aa@READS{|[0]}.outputs }
+    resource "terraform_data" "aa" {
+      input = [local.aa.aa, <local.aa.bb|local.aa["bb"]|[for aa in [local.aa] : aa.bb]|try(local.aa.bb, 0)>]
+    }
+"#};
+
+const REMOVED: &str = indoc! {"
+    removed {
+      from = module.aa.terraform_data.cc
+      lifecycle { destroy = false }
+    }"};
 
 /// The files for the first apply, and those after an edit that only moves or forgets resources.
 pub fn generate(random: &mut Random) -> [String; 2] {
-    let moved = "moved {\n  from = terraform_data.$1\n  to   = terraform_data.$2\n}";
+    let moved = indoc! {"
+        moved {
+          from = terraform_data.$1
+          to   = terraform_data.$2
+        }"};
     let mut text = choose(TEMPLATE, "MOVE", random).replace("REMOVED", REMOVED);
     text = replace(&text, r"MOVED\((.*), (.*)\)", moved);
     text = text.replace(

@@ -8,21 +8,39 @@ use std::time::SystemTime;
 
 use gantrycd_analysis::count_coverage;
 use gantrycd_support::fixture::Fixture;
+use indoc::{formatdoc, indoc};
 
-const BACKEND: &str = "terraform {\n  backend \"s3\" {}\n}\n";
-const ACCOUNT: &str =
-    "provider \"aws\" {\n  region = \"eu-west-1\"\n  allowed_account_ids = [\"111122223333\"]\n}\n";
+const BACKEND: &str = indoc! {r#"
+    terraform {
+      backend "s3" {}
+    }
+"#};
+const ACCOUNT: &str = indoc! {r#"
+    provider "aws" {
+      region = "eu-west-1"
+      allowed_account_ids = ["111122223333"]
+    }
+"#};
 const QUEUE_ROW: &str = "aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:jobs";
 const RANDOM_ROW: &str = "random_id.a provider=registry.terraform.io/hashicorp/random";
 
 fn queue(arguments: &str) -> String {
-    format!("resource \"aws_sqs_queue\" \"q\" {{\n  {arguments}\n}}\n")
+    formatdoc! {r#"
+        resource "aws_sqs_queue" "q" {{
+          {arguments}
+        }}
+    "#}
 }
 
 /// The coverage of one stack, as `COMPARED/TOTAL; REASON RESOURCES CAUSES`.
 fn describe(configuration: &str, rows: Option<&str>) -> String {
     let text = match rows {
-        Some(rows) => format!("#- a/main.tf\n{configuration}\n#- a/terraform.tfstate\n{rows}\n"),
+        Some(rows) => formatdoc! {"
+            #- a/main.tf
+            {configuration}
+            #- a/terraform.tfstate
+            {rows}
+        "},
         None => format!("#- a/main.tf\n{BACKEND}{configuration}\n"),
     };
     let fixture = Fixture::new(&text);
@@ -46,18 +64,24 @@ fn describe(configuration: &str, rows: Option<&str>) -> String {
 
 #[test]
 fn a_recorded_resource_is_compared_if_its_next_apply_is_predicted() {
-    let variable = |default: &str| format!("variable \"v\" {{\n  {default}\n}}\n");
+    let variable = |default: &str| {
+        formatdoc! {r#"
+            variable "v" {{
+              {default}
+            }}
+        "#}
+    };
     let random = "resource \"random_id\" \"r\" {}\n";
     for (configuration, expected) in [
-        (queue("name = \"jobs\""), "1/1"),
-        (queue("name = \"other\""), "1/1"),
+        (queue(r#"name = "jobs""#), "1/1"),
+        (queue(r#"name = "other""#), "1/1"),
         ("locals {}".to_owned(), "1/1"),
         (
             queue("name = random_id.r.hex") + random,
             "0/1; unknown-value 1",
         ),
         (
-            queue("name = var.v") + &variable("default = \"jobs\""),
+            queue("name = var.v") + &variable(r#"default = "jobs""#),
             "1/1",
         ),
         (
@@ -66,16 +90,16 @@ fn a_recorded_resource_is_compared_if_its_next_apply_is_predicted() {
         ),
         // The user may have edited the default, or may override it.
         (
-            queue("name = var.v") + &variable("default = \"new\""),
+            queue("name = var.v") + &variable(r#"default = "new""#),
             "0/1; unknown-value 1",
         ),
         (
-            queue("name = \"${var.v}s\"") + &variable(""),
+            queue(r#"name = "${var.v}s""#) + &variable(""),
             "0/1; unknown-value 1 var.v",
         ),
         (queue("name = "), "0/1; unreadable-file 1 a/main.tf"),
         (
-            "resource \"aws_sqs_queue\" {".to_owned(),
+            r#"resource "aws_sqs_queue" {"#.to_owned(),
             "0/1; unreadable-file 1 a/main.tf",
         ),
     ] {
@@ -102,8 +126,12 @@ fn a_recorded_resource_is_compared_if_its_next_apply_is_predicted() {
 
 #[test]
 fn a_new_resource_has_the_reason_that_its_remedy_needs() {
-    let jobs = queue("name = \"jobs\"");
-    let vpc = "resource \"aws_vpc\" \"v\" {\n  count = 2\n}\n";
+    let jobs = queue(r#"name = "jobs""#);
+    let vpc = indoc! {r#"
+        resource "aws_vpc" "v" {
+          count = 2
+        }
+    "#};
     for (configuration, expected) in [
         (format!("{ACCOUNT}{jobs}"), "1/1; no-state 0"),
         (jobs.clone(), "0/1; unknown-scope 1 aws; no-state 0"),
@@ -113,7 +141,7 @@ fn a_new_resource_has_the_reason_that_its_remedy_needs() {
         ),
         // No scope helps without a region, or with an emulator.
         (
-            ACCOUNT.replace("region = \"eu-west-1\"", "") + &jobs,
+            ACCOUNT.replace(r#"region = "eu-west-1""#, "") + &jobs,
             "0/1; unknown-scope 1; no-state 0",
         ),
         (
@@ -132,13 +160,19 @@ fn a_new_resource_has_the_reason_that_its_remedy_needs() {
         ),
         (vpc.to_owned(), "0/2; no-state 2"),
         (
-            "provider \"github\" {\n  owner = \"acme\"\n}\nresource \"github_actions_secret\" \
-             \"s\" {\n  repository = \"shop\"\n  secret_name = sensitive(\"A\")\n}"
-                .to_owned(),
+            indoc! {r#"
+                provider "github" {
+                  owner = "acme"
+                }
+                resource "github_actions_secret" "s" {
+                  repository = "shop"
+                  secret_name = sensitive("A")
+                }"#}
+            .to_owned(),
             "0/1; unknown-value 1; no-state 0",
         ),
         (
-            "resource \"okta_group\" \"n\" {}".to_owned(),
+            r#"resource "okta_group" "n" {}"#.to_owned(),
             "0/1; unsupported-provider 1 okta; no-state 0",
         ),
     ] {
@@ -154,15 +188,26 @@ fn a_new_resource_has_the_reason_that_its_remedy_needs() {
 
 #[test]
 fn resources_with_nothing_to_compare_are_left_out() {
-    let configuration = "resource \"random_id\" \"a\" {}\nresource \"terraform_data\" \"b\" {}\n\
-        resource \"null_resource\" \"c\" {}\ndata \"aws_vpc\" \"d\" {}\n\
-        # gantrycd:resource-identity: ignore=true\nresource \"aws_vpc\" \"e\" {}\n";
+    let configuration = indoc! {r#"
+        resource "random_id" "a" {}
+        resource "terraform_data" "b" {}
+        resource "null_resource" "c" {}
+        data "aws_vpc" "d" {}
+        # gantrycd:resource-identity: ignore=true
+        resource "aws_vpc" "e" {}
+    "#};
     assert_eq!(describe(configuration, Some(RANDOM_ROW)), "0/0");
 }
 
 #[test]
 fn an_unread_module_counts_with_its_recorded_resources_or_else_as_one() {
-    let call = |name, source| format!("module \"{name}\" {{\n  source = \"{source}\"\n}}\n");
+    let call = |name, source| {
+        formatdoc! {r#"
+            module "{name}" {{
+              source = "{source}"
+            }}
+        "#}
+    };
     let calls = call("m", "acme/m/aws") + &call("n", "acme/n/aws") + &call("o", "./gone");
     let rows = format!("module.m.{QUEUE_ROW}\nmodule.m.aws_vpc.v\nmodule.m.{RANDOM_ROW}");
     assert_eq!(

@@ -12,6 +12,7 @@ use gantrycd_checks as checks;
 use gantrycd_checks::{CheckRunner, Severity};
 use gantrycd_inputs::project::StackId;
 use gantrycd_support::fixture::{Fixture, state_json};
+use indoc::{formatdoc, indoc};
 
 /// The ways in which a stack reads outputs.
 #[derive(Clone, Copy, Debug)]
@@ -23,40 +24,76 @@ enum Wiring {
 
 const WIRINGS: [Wiring; 3] = [Wiring::RemoteState, Wiring::TfeOutputs, Wiring::Terragrunt];
 
-const UNIT: &str = "remote_state {\nbackend = 'local'\n\
-    config = { path = '${get_terragrunt_dir()}/terraform.tfstate' }\n}\n";
+const UNIT: &str = indoc! {"
+    remote_state {
+    backend = 'local'
+    config = { path = '${get_terragrunt_dir()}/terraform.tfstate' }
+    }
+"};
 
 /// Each stack has a configuration and a state. In `b`, `local.x` has the value of `read`.
 fn stacks(wiring: Wiring, [a, a_state]: [&str; 2], read: &str, [b, b_state]: [&str; 2]) -> String {
     let (outputs, files) = match wiring {
         Wiring::RemoteState => (
             "data.terraform_remote_state.a.outputs",
-            "#- b/read.tf\nterraform {\nbackend 'local' {}\n}\n\
-             data 'terraform_remote_state' 'a' {\nbackend = 'local'\n\
-             config = { path = '../a/terraform.tfstate' }\n}\nlocals { x = READ }"
-                .to_owned(),
+            indoc! {"
+                #- b/read.tf
+                terraform {
+                backend 'local' {}
+                }
+                data 'terraform_remote_state' 'a' {
+                backend = 'local'
+                config = { path = '../a/terraform.tfstate' }
+                }
+                locals { x = READ }"}
+            .to_owned(),
         ),
         Wiring::TfeOutputs => (
             "data.tfe_outputs.a.nonsensitive_values",
-            "#- a/cloud.tf\nterraform {\ncloud {\norganization = 'o'\nworkspaces { name = 'a' }\n\
-             }\n}\n#- b/read.tf\nterraform {\nbackend 'local' {}\n}\ndata 'tfe_outputs' 'a' {\n\
-             organization = 'o'\nworkspace = 'a'\n}\nlocals { x = READ }"
-                .to_owned(),
+            indoc! {"
+                #- a/cloud.tf
+                terraform {
+                cloud {
+                organization = 'o'
+                workspaces { name = 'a' }
+                }
+                }
+                #- b/read.tf
+                terraform {
+                backend 'local' {}
+                }
+                data 'tfe_outputs' 'a' {
+                organization = 'o'
+                workspace = 'a'
+                }
+                locals { x = READ }"}
+            .to_owned(),
         ),
         Wiring::Terragrunt => (
             "dependency.a.outputs",
-            format!(
-                "#- a/terragrunt.hcl\n{UNIT}#- b/read.tf\nvariable 'x' {{}}\nlocals {{ x = var.x \
-                 }}\n#- b/terragrunt.hcl\n{UNIT}dependency 'a' {{ config_path = '../a' }}\nlocals \
-                 {{ key = 'k' }}\ninputs = {{ x = READ }}"
-            ),
+            formatdoc! {"
+                #- a/terragrunt.hcl
+                {UNIT}#- b/read.tf
+                variable 'x' {{}}
+                locals {{ x = var.x }}
+                #- b/terragrunt.hcl
+                {UNIT}dependency 'a' {{ config_path = '../a' }}
+                locals {{ key = 'k' }}
+                inputs = {{ x = READ }}"},
         ),
     };
     let files = files.replace("READ", &read.replace("remote", outputs));
-    format!(
-        "#- a/main.tf\n{a}\n#- a/terraform.tfstate\n{a_state}\n\
-         #- b/main.tf\n{b}\n#- b/terraform.tfstate\n{b_state}\n{files}\n"
-    )
+    formatdoc! {"
+        #- a/main.tf
+        {a}
+        #- a/terraform.tfstate
+        {a_state}
+        #- b/main.tf
+        {b}
+        #- b/terraform.tfstate
+        {b_state}
+        {files}
+    "}
     .replace('\'', "\"")
 }
 
@@ -85,8 +122,9 @@ output.groups={'old':'sg-0000000000000000a','new':'sg-0000000000000000b'}";
 
 #[test]
 fn a_rule_that_moves_to_another_group_is_no_victim() {
-    let a = "resource 'aws_security_group' 'new' {}\noutput 'groups' { value = { old = \
-             aws_security_group.new.id, new = aws_security_group.new.id } }";
+    let a = indoc! {"
+        resource 'aws_security_group' 'new' {}
+        output 'groups' { value = { old = aws_security_group.new.id, new = aws_security_group.new.id } }"};
     let b = [
         "resource 'aws_security_group_rule' 'r' { security_group_id = local.x }",
         "aws_security_group_rule.r .security_group_id=sg-0000000000000000a untaggable",
@@ -115,10 +153,13 @@ fn a_rule_that_a_default_turns_off_is_no_victim() {
         ),
         (false, contradicted, "warning destroys-parent: are unknown"),
     ] {
-        let b = format!(
-            "variable 'access' {{ default = {default} }}\nresource 'aws_security_group_rule' 'r' \
-             {{\ncount = var.access ? 1 : 0\nsecurity_group_id = local.x\n}}\n{further}"
-        );
+        let b = formatdoc! {"
+            variable 'access' {{ default = {default} }}
+            resource 'aws_security_group_rule' 'r' {{
+            count = var.access ? 1 : 0
+            security_group_id = local.x
+            }}
+            {further}"};
         let text = stacks(
             Wiring::RemoteState,
             [a, GROUPS],
@@ -132,11 +173,13 @@ fn a_rule_that_a_default_turns_off_is_no_victim() {
 #[test]
 fn a_subscription_that_moves_to_another_topic_is_no_victim() {
     let a = [
-        "resource 'aws_sns_topic' 'new' { name = 'new' }\n\
-         output 'topics' { value = [aws_sns_topic.new.arn, aws_sns_topic.new.arn] }",
-        "aws_sns_topic.old arn=arn:aws:sns:eu-west-1:111122223333:old\naws_sns_topic.new \
-         arn=arn:aws:sns:eu-west-1:111122223333:new\n\
-         output.topics=['arn:aws:sns:eu-west-1:111122223333:old','arn:aws:sns:eu-west-1:111122223333:new']",
+        indoc! {"
+            resource 'aws_sns_topic' 'new' { name = 'new' }
+            output 'topics' { value = [aws_sns_topic.new.arn, aws_sns_topic.new.arn] }"},
+        indoc! {"
+            aws_sns_topic.old arn=arn:aws:sns:eu-west-1:111122223333:old
+            aws_sns_topic.new arn=arn:aws:sns:eu-west-1:111122223333:new
+            output.topics=['arn:aws:sns:eu-west-1:111122223333:old','arn:aws:sns:eu-west-1:111122223333:new']"},
     ];
     let b = [
         "resource 'aws_sns_topic_subscription' 's' { topic_arn = local.x }",
@@ -149,11 +192,11 @@ fn a_subscription_that_moves_to_another_topic_is_no_victim() {
     }
 }
 
-const BUCKETS: &str = "\
-resource 'aws_s3_bucket' 'logs' { bucket = 'logs' }
-resource 'aws_s3_bucket' 'other' { bucket = 'other' }
-resource 'aws_s3_bucket_notification' 'n' { bucket = 'logs' }
-";
+const BUCKETS: &str = indoc! {"
+    resource 'aws_s3_bucket' 'logs' { bucket = 'logs' }
+    resource 'aws_s3_bucket' 'other' { bucket = 'other' }
+    resource 'aws_s3_bucket_notification' 'n' { bucket = 'logs' }
+"};
 const BUCKET_ROWS: &str = "\
 aws_s3_bucket.logs arn=arn:aws:s3:::logs .bucket=logs
 aws_s3_bucket.other arn=arn:aws:s3:::other .bucket=other
@@ -202,10 +245,11 @@ fn a_new_resource_has_the_key_from_an_output_unless_the_output_may_change() {
 
 #[test]
 fn a_new_resource_follows_a_replaced_parent() {
-    let a = "resource 'aws_s3_bucket' 'logs' { bucket = 'renamed' }\n\
-             resource 'aws_s3_bucket' 'other' { bucket = 'other' }\n\
-             resource 'aws_s3_bucket_notification' 'n' { bucket = aws_s3_bucket.logs.id }\n\
-             output 'buckets' { value = { k = aws_s3_bucket.logs.id, l = 'other' } }";
+    let a = indoc! {"
+        resource 'aws_s3_bucket' 'logs' { bucket = 'renamed' }
+        resource 'aws_s3_bucket' 'other' { bucket = 'other' }
+        resource 'aws_s3_bucket_notification' 'n' { bucket = aws_s3_bucket.logs.id }
+        output 'buckets' { value = { k = aws_s3_bucket.logs.id, l = 'other' } }"};
     for wiring in WIRINGS {
         let text = stacks(
             wiring,
@@ -214,15 +258,16 @@ fn a_new_resource_follows_a_replaced_parent() {
             NEW_NOTIFICATION,
         );
         assert_worst(&text, UNSTABLE);
-        let without_own = text.replacen("resource \"aws_s3_bucket_notification\"", "# ", 1);
+        let without_own = text.replacen(r#"resource "aws_s3_bucket_notification""#, "# ", 1);
         assert_worst(&without_own, "");
     }
 }
 
 #[test]
 fn a_new_reader_follows_the_output_of_a_replaced_object() {
-    let a = r#"resource "aws_s3_bucket" "logs" { bucket = "renamed" }
-output "id" { value = aws_s3_bucket.logs.id }"#;
+    let a = indoc! {r#"
+        resource "aws_s3_bucket" "logs" { bucket = "renamed" }
+        output "id" { value = aws_s3_bucket.logs.id }"#};
     let rows = "aws_s3_bucket.logs arn=arn:aws:s3:::logs .bucket=logs .id=logs\noutput.id=\"logs\"";
     for (b, harm) in [
         (
@@ -257,8 +302,9 @@ output "id" { value = aws_s3_bucket.logs.id }"#;
 
 #[test]
 fn a_new_resource_does_not_use_the_old_id_of_an_output() {
-    let a = "resource 'aws_security_group' 'new' {}\noutput 'groups' { value = { old = \
-             aws_security_group.new.id } }";
+    let a = indoc! {"
+        resource 'aws_security_group' 'new' {}
+        output 'groups' { value = { old = aws_security_group.new.id } }"};
     let b = "# sg-0000000000000000a\nresource 'aws_lb' 'l' { security_groups = [local.x] }";
     for (read, expected) in [
         ("remote.groups.old", ""),
@@ -279,11 +325,14 @@ fn an_output_passes_through_a_typed_variable() {
         "any",
     ] {
         let owner = bucket_owner(SAME_BUCKETS);
-        let b = format!(
-            "module 'm' {{\nsource = '../m'\nall = local.x\n}}\n#- m/main.tf\n\
-             variable 'all' {{ type = {ty} }}\n\
-             resource 'aws_s3_bucket_notification' 'n' {{ bucket = var.all['k'] }}"
-        );
+        let b = formatdoc! {"
+            module 'm' {{
+            source = '../m'
+            all = local.x
+            }}
+            #- m/main.tf
+            variable 'all' {{ type = {ty} }}
+            resource 'aws_s3_bucket_notification' 'n' {{ bucket = var.all['k'] }}"};
         let b = [&b, "output.y"];
         let text = stacks(
             Wiring::RemoteState,
@@ -302,7 +351,7 @@ fn a_unit_gets_the_output_only_if_nothing_replaces_it() {
         SAME_BUCKETS,
         "remote.buckets[local.key]",
     );
-    let path = "config_path = \"../a\" }";
+    let path = r#"config_path = "../a" }"#;
     let with_argument = |line| text.replace(path, &format!("\nconfig_path = \"../a\"\n{line}\n}}"));
     let merged = |other| {
         let start = text.replace("inputs = {", "inputs = merge({");
@@ -312,8 +361,8 @@ fn a_unit_gets_the_output_only_if_nothing_replaces_it() {
         (with_argument("mock_outputs = { buckets = {} }"), true),
         (with_argument("skip_outputs = true"), false),
         (merged("{ y = 1 }"), true),
-        (merged("{ x = run_cmd(\"a\") }"), false),
-        (merged("jsondecode(run_cmd(\"a\"))"), false),
+        (merged(r#"{ x = run_cmd("a") }"#), false),
+        (merged(r#"jsondecode(run_cmd("a"))"#), false),
         (
             text.clone() + "#- b/terraform.tfvars\nx = \"other\"\n",
             false,
@@ -374,7 +423,10 @@ fn the_name_of_an_argument_shows_its_type() {
             format!("output.o={before}"),
         ];
         for (resource_type, is_known) in [("aws_x", true), ("other_x", false)] {
-            let b = format!("resource '{resource_type}' 'r' {{\n{line}\n}}");
+            let b = formatdoc! {"
+                resource '{resource_type}' 'r' {{
+                {line}
+                }}"};
             let text = stacks(
                 Wiring::RemoteState,
                 [&a[0], &a[1]],
@@ -398,8 +450,8 @@ fn a_unit_passes_a_collection_as_text_to_a_variable_for_texts() {
     let a = ["output 'id' { value = { a = 'x' } }", "output.id=['x']"];
     let text = stacks(Wiring::Terragrunt, a, "remote.id", ["", "output.y"]);
     for (ty, expected) in [("list(string)", "error breaks-reader"), ("string", "")] {
-        let variable = format!("variable \"x\" {{ type = {ty} }}");
-        assert_worst(&text.replace("variable \"x\" {}", &variable), expected);
+        let variable = format!(r#"variable "x" {{ type = {ty} }}"#);
+        assert_worst(&text.replace(r#"variable "x" {}"#, &variable), expected);
     }
 }
 
@@ -407,8 +459,11 @@ fn a_unit_passes_a_collection_as_text_to_a_variable_for_texts() {
 fn outputs_that_change_together_break_no_reader() {
     let state = "output.names=['a','b']\noutput.ids=['x','y']";
     let b = [
-        "resource 'terraform_data' 'd' {\ncount = length(local.x.names)\n\
-         input = local.x.ids[count.index]\n}",
+        indoc! {"
+            resource 'terraform_data' 'd' {
+            count = length(local.x.names)
+            input = local.x.ids[count.index]
+            }"},
         "output.y",
     ];
     for (names, expected) in [
@@ -477,8 +532,9 @@ fn only_a_new_state_of_the_owner_plans_the_reader_again() {
 fn an_edited_reader_must_fit_the_next_outputs() {
     const MISFIT: &str = "warning missing-output: doesn't match the outputs of stack `a`";
     let a = [
-        r#"output "new" { value = { host = "h" } }
-output "off" { value = null }"#,
+        indoc! {r#"
+            output "new" { value = { host = "h" } }
+            output "off" { value = null }"#},
         r#"output.old={"host":"h"}"#,
     ];
     for wiring in WIRINGS {
@@ -508,17 +564,18 @@ output "off" { value = null }"#,
 
 #[test]
 fn a_stack_behind_a_relay_gets_a_gap() {
-    let relay = r#"output "y" { value = local.x }
-output "z" { value = "z" }
-#- c/main.tf
-terraform {
-  backend "local" {}
-}
-data "terraform_remote_state" "b" {
-  backend = "local"
-  config  = { path = "../b/terraform.tfstate" }
-}
-locals { x = data.terraform_remote_state.b.outputs.NAME }"#;
+    let relay = indoc! {r#"
+        output "y" { value = local.x }
+        output "z" { value = "z" }
+        #- c/main.tf
+        terraform {
+          backend "local" {}
+        }
+        data "terraform_remote_state" "b" {
+          backend = "local"
+          config  = { path = "../b/terraform.tfstate" }
+        }
+        locals { x = data.terraform_remote_state.b.outputs.NAME }"#};
     let (kept, removed) = (
         r#"output "vpc" { value = "v" }"#,
         r#"output "other" { value = 1 }"#,
@@ -551,7 +608,11 @@ fn a_default_of_the_reader_decides_only_if_the_recorded_output_fits_it() {
     let b = [r#"variable "env" { default = "dev" }"#, "output.y"];
     let (plain, secret) = (
         r#"output "s" { value = { prod = 1 } }"#,
-        "output \"s\" {\nvalue = { prod = 1 }\nsensitive = true\n}",
+        indoc! {r#"
+            output "s" {
+            value = { prod = 1 }
+            sensitive = true
+            }"#},
     );
     for (a, read, expected) in [
         (

@@ -16,6 +16,7 @@ use gantrycd_plan::Stack;
 use gantrycd_support::example::Example;
 use gantrycd_support::random::Random;
 use gantrycd_support::tools::full_or;
+use indoc::indoc;
 
 /// The number of edits.
 const STEPS: usize = 120;
@@ -43,10 +44,18 @@ impl Run {
         let example = Example::copy();
         example.write("live/web/local.auto.tfvars", "unused = 1\n");
         example.write("live/web/realm.txt", "from-a-file");
-        let reads = "\nlocals {\n  realm_of_file = file(\"realm.txt\")\n}\n\
-            resource \"aws_sqs_queue\" \"of_file\" {\n  tags = {\n    \
-            \"gantrycd:resource-identity\"       = \"of-file\"\n    \
-            \"gantrycd:resource-identity-realm\" = local.realm_of_file\n  }\n}\n";
+        let reads = indoc! {r#"
+
+            locals {
+              realm_of_file = file("realm.txt")
+            }
+            resource "aws_sqs_queue" "of_file" {
+              tags = {
+                "gantrycd:resource-identity"       = "of-file"
+                "gantrycd:resource-identity-realm" = local.realm_of_file
+              }
+            }
+        "#};
         let web = example.read("live/web/artifacts.tf");
         example.write("live/web/artifacts.tf", web + reads);
         let mut workspace = opened(example.root());
@@ -190,7 +199,11 @@ impl Run {
             11 => {
                 let settings = [
                     "variables = { realm = \"of-settings\" }\n",
-                    "stack \"live/web\" {\n  variables = { realm = \"a b\" }\n}\n",
+                    indoc! {r#"
+                        stack "live/web" {
+                          variables = { realm = "a b" }
+                        }
+                    "#},
                     "checks {\n",
                     "",
                 ];
@@ -322,14 +335,35 @@ fn changed(random: &mut Random, text: &str) -> String {
     let snippets = [
         "# gantrycd:resource-identity: ignore=true\n",
         "  \"gantrycd:resource-identity-realm\" = \"typed\"\n",
-        "resource \"aws_sqs_queue\" \"typed\" {\n  count = 2\n  tags = { \
-         \"gantrycd:resource-identity\" = \"typed\" }\n}\n",
-        "module \"typed\" {\n  source = \"../../modules/queue\"\n}\n",
-        "data \"aws_security_group\" \"typed\" {\n  count = 2\n  arn   = \
-         \"arn:aws:ec2:eu-west-1:111122223333:security-group/sg-0a8848b3d129e9b4f\"\n}\n",
-        "data \"aws_security_group\" \"web\" {\n  arn = \
-         \"arn:aws:ec2:eu-west-1:111122223333:security-group/sg-0a8848b3d129e9b40\"\n}\n",
-        "terraform {\n  backend \"local\" {\n    path = \"../other.tfstate\"\n  }\n}\n",
+        indoc! {r#"
+            resource "aws_sqs_queue" "typed" {
+              count = 2
+              tags = { "gantrycd:resource-identity" = "typed" }
+            }
+        "#},
+        indoc! {r#"
+            module "typed" {
+              source = "../../modules/queue"
+            }
+        "#},
+        indoc! {r#"
+            data "aws_security_group" "typed" {
+              count = 2
+              arn   = "arn:aws:ec2:eu-west-1:111122223333:security-group/sg-0a8848b3d129e9b4f"
+            }
+        "#},
+        indoc! {r#"
+            data "aws_security_group" "web" {
+              arn = "arn:aws:ec2:eu-west-1:111122223333:security-group/sg-0a8848b3d129e9b40"
+            }
+        "#},
+        indoc! {r#"
+            terraform {
+              backend "local" {
+                path = "../other.tfstate"
+              }
+            }
+        "#},
         "{\n",
         "\"",
         "\n",

@@ -5,22 +5,22 @@ use std::fs;
 
 use gantrycd_support::fixture::Fixture;
 use gantrycd_support::tools::wait_until_cacheable;
+use indoc::indoc;
 
 #[test]
 fn the_later_plan_of_a_cached_stack_lists_the_files_of_its_first_one() {
-    let fixture = Fixture::new(
-        r#"
-#- a/main.tf
-terraform {
-  backend "s3" {}
-}
-resource "aws_s3_bucket" "b" {
-  for_each = fileset("names", "**")
-  bucket   = basename(each.key)
-}
-#- a/names/team/first
-"#,
-    );
+    let fixture = Fixture::new(indoc! {r#"
+
+        #- a/main.tf
+        terraform {
+          backend "s3" {}
+        }
+        resource "aws_s3_bucket" "b" {
+          for_each = fileset("names", "**")
+          bucket   = basename(each.key)
+        }
+        #- a/names/team/first
+    "#});
     wait_until_cacheable();
     let snapshot = fixture.cached_snapshot();
     let stack = snapshot.stacks.iter_lazy().next().unwrap();

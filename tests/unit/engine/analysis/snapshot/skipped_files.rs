@@ -5,19 +5,27 @@ use gantrycd_analysis::Analyzer;
 use gantrycd_checks::CheckRunner;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::Fixture;
+use indoc::{formatdoc, indoc};
 
 #[test]
 fn only_the_files_that_the_tool_reads_have_findings() {
-    let hcl = "resource \"aws_vpc\" \"v\" {\n  tags = { \"gantrycd:resource-identity-realm\" = \
-               \"a/b\" }\n}\nlocals { a = }\n";
+    let hcl = indoc! {r#"
+        resource "aws_vpc" "v" {
+          tags = { "gantrycd:resource-identity-realm" = "a/b" }
+        }
+        locals { a = }
+    "#};
     let json = r#"{"resource": {"aws_vpc": {"v": {"tags": {"gantrycd:resource-identity-realm": "a/b"}}}}}"#;
     for (text, [tf, tofu]) in [
         (hcl, ["main.tf", "main.tofu"]),
         (json, ["main.tf.json", "main.tofu.json"]),
     ] {
-        let fixture = Fixture::new(&format!(
-            "#- {tf}\n{text}\n#- terraform.tfstate\naws_vpc.v\n"
-        ));
+        let fixture = Fixture::new(&formatdoc! {"
+            #- {tf}
+            {text}
+            #- terraform.tfstate
+            aws_vpc.v
+        "});
         let (mut workspace, mut analyzer, editor) = (
             fixture.workspace(),
             Analyzer::default(),

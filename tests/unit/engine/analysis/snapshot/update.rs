@@ -10,25 +10,27 @@ use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::project::Workspace;
 use gantrycd_support::fixture::Fixture;
 use gantrycd_views::ide;
+use indoc::{formatdoc, indoc};
 
-const STACKS: &str = r#"
-#- a/main.tf
-module "m" {
-  source = "../m"
-}
-resource "aws_sqs_queue" "q" {}
-#- a/terraform.tfstate
-aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
-#- b/main.tf
-resource "aws_sqs_queue" "q" {}
-module "m" {
-  source = "../m"
-}
-#- b/terraform.tfstate
-aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
-#- m/main.tf
-resource "aws_vpc" "v" {}
-"#;
+const STACKS: &str = indoc! {r#"
+
+    #- a/main.tf
+    module "m" {
+      source = "../m"
+    }
+    resource "aws_sqs_queue" "q" {}
+    #- a/terraform.tfstate
+    aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
+    #- b/main.tf
+    resource "aws_sqs_queue" "q" {}
+    module "m" {
+      source = "../m"
+    }
+    #- b/terraform.tfstate
+    aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
+    #- m/main.tf
+    resource "aws_vpc" "v" {}
+"#};
 
 #[test]
 fn a_partial_snapshot_has_only_final_results() {
@@ -64,17 +66,29 @@ fn a_partial_snapshot_has_only_final_results() {
 #[test]
 fn completion_and_values_in_a_draft_plan_no_stack() {
     let stack = |number| {
-        format!(
-            "#- s{number}/main.tf\nterraform {{\n  backend \"local\" {{}}\n}}\nmodule \"m\" {{\n  \
-             source = \"../m\"\n}}\n"
-        )
+        formatdoc! {r#"
+            #- s{number}/main.tf
+            terraform {{
+              backend "local" {{}}
+            }}
+            module "m" {{
+              source = "../m"
+            }}
+        "#}
     };
     let fixture = Fixture::new(&(String::from_iter((0..300).map(stack)) + "#- m/main.tf\n"));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let at_start = Draft::new(workspace.clone(), &analyzer);
     analyzer.update(&mut workspace);
-    let text = "locals {\n  a = 1\n}\nresource \"aws_vpc\" \"v\" {\n  b = local.a\n  tags = { \
-                \"gan\" = 1 }\n}\n";
+    let text = indoc! {r#"
+        locals {
+          a = 1
+        }
+        resource "aws_vpc" "v" {
+          b = local.a
+          tags = { "gan" = 1 }
+        }
+    "#};
     let after = |word: &str| (text.find(word).unwrap() + word.len()) as u32;
     let path = fixture.path("m/main.tf");
     for mut draft in [at_start, Draft::new(workspace, &analyzer)] {
@@ -126,11 +140,11 @@ fn dependencies_are_updated_when_an_owner_is_renamed() {
             .map(|it| format!("aws_sqs_queue.{it} {arn}\n"))
             .concat()
     };
-    let text = format!(
-        "#- owner/terraform.tfstate\n{}#- reader/terraform.tfstate\n\
-         data.aws_sqs_queue.q {arn}\n",
-        rows(["a", "b"])
-    );
+    let text = formatdoc! {"
+        #- owner/terraform.tfstate
+        {}#- reader/terraform.tfstate
+        data.aws_sqs_queue.q {arn}
+    ", rows(["a", "b"])};
     let fixture = Fixture::new(&text);
     let owners = |snapshot: &gantrycd_analysis::Snapshot| -> Vec<String> {
         let edges = snapshot

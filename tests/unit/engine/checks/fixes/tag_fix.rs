@@ -1,6 +1,7 @@
 use gantrycd_checks::internals::sanitize_realm;
 use gantrycd_identity::TagScheme;
 use gantrycd_support::fixture::{actions, check_action};
+use indoc::{formatdoc, indoc};
 
 #[test]
 fn invalid_texts_become_realms() {
@@ -26,10 +27,14 @@ fn invalid_texts_become_realms() {
     );
 }
 
-const OTHER: &str = "\n#- a/terraform.tfstate\naws_vpc.emulated \
-                     arn=arn:aws:ec2:us-east-1:000000000000:vpc/v\naws_s3_bucket.x \
-                     arn=arn:aws:s3:::logs\n#- b/terraform.tfstate\naws_s3_bucket.y \
-                     arn=arn:aws:s3:::logs\n";
+const OTHER: &str = indoc! {"
+
+    #- a/terraform.tfstate
+    aws_vpc.emulated arn=arn:aws:ec2:us-east-1:000000000000:vpc/v
+    aws_s3_bucket.x arn=arn:aws:s3:::logs
+    #- b/terraform.tfstate
+    aws_s3_bucket.y arn=arn:aws:s3:::logs
+"};
 
 /// Checks that the fix replaces the body `before` by `after`.
 fn check_fix(title: &str, before: &str, after: &str) {
@@ -44,7 +49,7 @@ fn check_fix(title: &str, before: &str, after: &str) {
 
 #[test]
 fn opt_out_in_all_forms_of_tags() {
-    let opt_out = "\"gantrycd:resource-identity\" = \"null\"";
+    let opt_out = r#""gantrycd:resource-identity" = "null""#;
     for (before, after) in [
         ("", "\n  tags = {\n    OUT\n  }\n"),
         (
@@ -53,18 +58,32 @@ fn opt_out_in_all_forms_of_tags() {
         ),
         (
             "\n  tags = {\n    Name = \"logs\"\n    T    = 1 # one\n  }\n",
-            "\n  tags = {\n    Name                         = \"logs\"\n    \
-             T                            = 1 # one\n    OUT\n  }\n",
+            r#"
+  tags = {
+    Name                         = "logs"
+    T                            = 1 # one
+    OUT
+  }
+"#,
         ),
         (
             "\n  tags = {\n    a_key_that_is_longer_than_the_one_of_gantrycd = 1\n  }\n",
-            "\n  tags = {\n    a_key_that_is_longer_than_the_one_of_gantrycd = 1\n    \
-             \"gantrycd:resource-identity\"                  = \"null\"\n  }\n",
+            r#"
+  tags = {
+    a_key_that_is_longer_than_the_one_of_gantrycd = 1
+    "gantrycd:resource-identity"                  = "null"
+  }
+"#,
         ),
         (
             "\n  tags = {\n    Name = \"logs\",\n    T    = 1\n  }\n",
-            "\n  tags = {\n    Name                         = \"logs\",\n    \
-             T                            = 1,\n    OUT\n  }\n",
+            r#"
+  tags = {
+    Name                         = "logs",
+    T                            = 1,
+    OUT
+  }
+"#,
         ),
         (
             "\n  tags = {\n    list = [\n      1\n    ]\n  }\n",
@@ -74,21 +93,50 @@ fn opt_out_in_all_forms_of_tags() {
         ("\n  tags = { /* c */ }\n", "\n  tags = { /* c */ OUT }\n"),
         // Commas between entries are optional on separate lines.
         (
-            "\n  tags = {\n    A = 1,\n    B = <<EOT\nx\nEOT\n  }\n",
-            "\n  tags = {\n    A                            = 1,\n    B                            \
-             = <<EOT\nx\nEOT\n    OUT\n  }\n",
+            indoc! {"
+
+                  tags = {
+                    A = 1,
+                    B = <<EOT
+                x
+                EOT
+                  }
+            "},
+            indoc! {"
+
+                  tags = {
+                    A                            = 1,
+                    B                            = <<EOT
+                x
+                EOT
+                    OUT
+                  }
+            "},
         ),
         (
-            "\n  tags = {\n    a_key_as_long_as_the_one_of_gantrycd = 1,\n    \
-             b_key_as_long_as_the_one_of_gantrycd = 2 /* c */,\n  }\n",
-            "\n  tags = {\n    a_key_as_long_as_the_one_of_gantrycd = 1,\n    \
-             b_key_as_long_as_the_one_of_gantrycd = 2 /* c */,\n    \
-             \"gantrycd:resource-identity\"         = \"null\"\n  }\n",
+            r"
+  tags = {
+    a_key_as_long_as_the_one_of_gantrycd = 1,
+    b_key_as_long_as_the_one_of_gantrycd = 2 /* c */,
+  }
+",
+            r#"
+  tags = {
+    a_key_as_long_as_the_one_of_gantrycd = 1,
+    b_key_as_long_as_the_one_of_gantrycd = 2 /* c */,
+    "gantrycd:resource-identity"         = "null"
+  }
+"#,
         ),
         (
             "\n  tags = merge(\n    local.tags, {\n      A = 1\n  })\n",
-            "\n  tags = merge(\n    local.tags, {\n      A                            = 1\n      \
-             OUT\n  })\n",
+            r"
+  tags = merge(
+    local.tags, {
+      A                            = 1
+      OUT
+  })
+",
         ),
         (
             "\n  tags = { Name = \"logs\" }\n",
@@ -104,8 +152,12 @@ fn opt_out_in_all_forms_of_tags() {
         ),
         (
             "\n  tags = merge(local.tags, {\n    Name = \"logs\"\n  })\n",
-            "\n  tags = merge(local.tags, {\n    Name                         = \"logs\"\n    \
-             OUT\n  })\n",
+            r#"
+  tags = merge(local.tags, {
+    Name                         = "logs"
+    OUT
+  })
+"#,
         ),
         (
             "\n  tags = true ? local.tags : {}\n",
@@ -136,7 +188,7 @@ fn fix_keeps_line_endings_and_indentation() {
 #[test]
 fn fix_names_the_realm_after_the_stack() {
     check_fix(
-        "Set the realm \"a\"",
+        r#"Set the realm "a""#,
         "",
         "\n  tags = {\n    \"gantrycd:resource-identity-realm\" = \"a\"\n  }\n",
     );
@@ -151,8 +203,12 @@ fn no_fix_without_a_safe_effect() {
     };
     let block = |body: &str| format!("resource \"aws_s3_bucket\" \"x$0\" {{{body}}}\n");
     assert_eq!(offered(&block("")).len(), 2);
-    let declared = "\n  tags = {\n    \"gantrycd:resource-identity\" = \"x\"\n    \
-                    \"gantrycd:resource-identity-realm\" = \"x\"\n  }\n";
+    let declared = r#"
+  tags = {
+    "gantrycd:resource-identity" = "x"
+    "gantrycd:resource-identity-realm" = "x"
+  }
+"#;
     for body in [
         declared,
         " policy = 1 ",
@@ -161,7 +217,7 @@ fn no_fix_without_a_safe_effect() {
     ] {
         assert_eq!(offered(&block(body)), [""; 0], "{body}");
     }
-    let json = "{\"resource\": {\"aws_s3_bucket\": {\"x$0\": {}}}}";
+    let json = r#"{"resource": {"aws_s3_bucket": {"x$0": {}}}}"#;
     let in_json = format!("#- a/main.tf.json\n{json}{OTHER}");
     assert_eq!(actions(&in_json), [""; 0]);
     // The tag would never be applied, or an edit resolves the duplicate.
@@ -171,27 +227,40 @@ fn no_fix_without_a_safe_effect() {
     ] {
         assert_eq!(offered(&block(body)), [""; 0], "{body}");
     }
-    let provider =
-        "provider \"aws\" {\n  ignore_tags {\n    key_prefixes = [\"gantrycd:\"]\n  }\n}\n";
+    let provider = indoc! {r#"
+        provider "aws" {
+          ignore_tags {
+            key_prefixes = ["gantrycd:"]
+          }
+        }
+    "#};
     assert_eq!(offered(&format!("{provider}{}", block(""))), [""; 0]);
     let realm = "\n  tags = { \"gantrycd:resource-identity-realm\" = \"x\" }\n";
     assert_eq!(offered(&block(realm)), [""; 0]);
     // The type has no tags.
-    let alias = "#- a/main.tf\nresource \"aws_kms_alias\" \"x$0\" {}\n#- a/terraform.tfstate\n\
-                 aws_kms_alias.x id=1 untaggable arn=arn:aws:kms:eu-west-1:111122223333:alias/x\n\
-                 #- b/terraform.tfstate\naws_kms_alias.x \
-                 arn=arn:aws:kms:eu-west-1:111122223333:alias/x untaggable\n"
-        .replace("id=1 ", "");
+    let alias = indoc! {r#"
+        #- a/main.tf
+        resource "aws_kms_alias" "x$0" {}
+        #- a/terraform.tfstate
+        aws_kms_alias.x id=1 untaggable arn=arn:aws:kms:eu-west-1:111122223333:alias/x
+        #- b/terraform.tfstate
+        aws_kms_alias.x arn=arn:aws:kms:eu-west-1:111122223333:alias/x untaggable
+    "#}
+    .replace("id=1 ", "");
     assert_eq!(actions(&alias).len(), 1);
 }
 
 #[test]
 fn shared_module_is_opted_out_but_gets_no_realm() {
     let stack = |name: &str| {
-        format!(
-            "#- {name}/main.tf\nmodule \"m\" {{\n  source = \"../m\"\n}}\n#- \
-             {name}/terraform.tfstate\nmodule.m.aws_s3_bucket.x arn=arn:aws:s3:::logs\n"
-        )
+        formatdoc! {r#"
+            #- {name}/main.tf
+            module "m" {{
+              source = "../m"
+            }}
+            #- {name}/terraform.tfstate
+            module.m.aws_s3_bucket.x arn=arn:aws:s3:::logs
+        "#}
     };
     let module = "#- m/main.tf\nresource \"aws_s3_bucket\" \"x$0\" {}\n";
     assert_eq!(

@@ -10,6 +10,7 @@ use gantrycd_checks::internals::{are_contained, removed_block};
 use gantrycd_checks::{Edit, try_edits};
 use gantrycd_language::eval::Location;
 use gantrycd_support::fixture::Fixture;
+use indoc::{formatdoc, indoc};
 
 /// Replaces the first occurrence of a text.
 fn edit(snapshot: &Snapshot, [path, old, new]: [&str; 3]) -> Edit {
@@ -41,26 +42,27 @@ fn outcome(fixture: &Fixture, change: [&str; 3]) -> String {
     actions(&after)
 }
 
-const STACKS: &str = r#"
-#- m/main.tf
-variable "name" {}
-resource "aws_s3_bucket" "b" { bucket = "${var.name}-files" }
-#- a/main.tf
-variable "name" {}
-module "m" {
-  source = "../m"
-  name   = var.name
-}
-#- a/terraform.tfvars
-name = "shop"
-#- a/terraform.tfstate
-module.m.aws_s3_bucket.b arn=arn:aws:s3:::shop-files
-#- b/main.tf
-resource "aws_s3_bucket" "own" { bucket = "own" }
-# end
-#- b/terraform.tfstate
-aws_s3_bucket.own arn=arn:aws:s3:::own
-"#;
+const STACKS: &str = indoc! {r#"
+
+    #- m/main.tf
+    variable "name" {}
+    resource "aws_s3_bucket" "b" { bucket = "${var.name}-files" }
+    #- a/main.tf
+    variable "name" {}
+    module "m" {
+      source = "../m"
+      name   = var.name
+    }
+    #- a/terraform.tfvars
+    name = "shop"
+    #- a/terraform.tfstate
+    module.m.aws_s3_bucket.b arn=arn:aws:s3:::shop-files
+    #- b/main.tf
+    resource "aws_s3_bucket" "own" { bucket = "own" }
+    # end
+    #- b/terraform.tfstate
+    aws_s3_bucket.own arn=arn:aws:s3:::own
+"#};
 
 #[test]
 fn an_edit_fails_with_its_consequence() {
@@ -98,9 +100,21 @@ fn an_edit_fails_with_its_consequence() {
 #[test]
 fn an_edit_fails_if_terraform_refuses_it() {
     let moved = |from: &str, to: &str| {
-        format!("moved {{\nfrom = aws_s3_bucket.{from}\nto = aws_s3_bucket.{to}\n}}\n")
+        formatdoc! {"
+            moved {{
+            from = aws_s3_bucket.{from}
+            to = aws_s3_bucket.{to}
+            }}
+        "}
     };
-    let import = |to: &str| format!("import {{\nto = aws_s3_bucket.{to}\nid = local.id\n}}\n");
+    let import = |to: &str| {
+        formatdoc! {"
+            import {{
+            to = aws_s3_bucket.{to}
+            id = local.id
+            }}
+        "}
+    };
     for (blocks, expected) in [
         (
             moved("x", "own") + &moved("y", "own"),
@@ -146,25 +160,27 @@ fn a_module_call_can_become_a_removed_block() {
 
 #[test]
 fn a_unit_is_evaluated_again() {
-    let unit = r#"
-#- m/main.tf
-variable "name" {}
-resource "aws_s3_bucket" "b" { bucket = var.name }
-#- a/terragrunt.hcl
-terraform { source = "../m" }
-inputs = { name = "shop" }
-# end
-#- a/terraform.tfstate
-aws_s3_bucket.b arn=arn:aws:s3:::shop
-aws_s3_bucket.old arn=arn:aws:s3:::old
-"#;
-    let generate = r#"generate "kept" {
-  path      = "kept.tf"
-  if_exists = "overwrite"
-  contents  = <<EOF
-CODE
-EOF
-}"#;
+    let unit = indoc! {r#"
+
+        #- m/main.tf
+        variable "name" {}
+        resource "aws_s3_bucket" "b" { bucket = var.name }
+        #- a/terragrunt.hcl
+        terraform { source = "../m" }
+        inputs = { name = "shop" }
+        # end
+        #- a/terraform.tfstate
+        aws_s3_bucket.b arn=arn:aws:s3:::shop
+        aws_s3_bucket.old arn=arn:aws:s3:::old
+    "#};
+    let generate = indoc! {r#"
+        generate "kept" {
+          path      = "kept.tf"
+          if_exists = "overwrite"
+          contents  = <<EOF
+        CODE
+        EOF
+        }"#};
     let kept = generate.replace("CODE", &removed_block("aws_s3_bucket.old"));
     let replaced = "the next apply in stack `a` would replace `aws_s3_bucket.b`";
     for (change, expected) in [
@@ -215,20 +231,21 @@ fn a_prediction_replaces_the_real_plan_of_an_edited_stack() {
 
 #[test]
 fn only_an_edit_that_reaches_nothing_else_needs_no_plan() {
-    let main = r#"
-#- main.tf
-# note
-resource "aws_sqs_queue" "a" {
-  name = <<EOF
-# name
-EOF
-  tags = { Team = "shop" }
-}
-resource "aws_sqs_queue" "read" { tags = { "gantrycd:resource-identity" = "old" } }
-resource "aws_sqs_queue" "unused" {}
-resource "aws_sqs_queue" "used" {}
-output "o" { value = [aws_sqs_queue.read.tags_all, aws_sqs_queue.used.arn, aws_sqs_queue.a.arn] }
-"#;
+    let main = indoc! {r#"
+
+        #- main.tf
+        # note
+        resource "aws_sqs_queue" "a" {
+          name = <<EOF
+        # name
+        EOF
+          tags = { Team = "shop" }
+        }
+        resource "aws_sqs_queue" "read" { tags = { "gantrycd:resource-identity" = "old" } }
+        resource "aws_sqs_queue" "unused" {}
+        resource "aws_sqs_queue" "used" {}
+        output "o" { value = [aws_sqs_queue.read.tags_all, aws_sqs_queue.used.arn, aws_sqs_queue.a.arn] }
+    "#};
     let fixture = Fixture::new(main);
     let snapshot = fixture.snapshot();
     let block = |keyword: &str, name: &str| format!(r#"{keyword} "aws_sqs_queue" "{name}" {{}}"#);
@@ -263,19 +280,18 @@ output "o" { value = [aws_sqs_queue.read.tags_all, aws_sqs_queue.used.arn, aws_s
 #[test]
 fn a_new_tag_needs_a_plan_if_a_search_can_find_its_resource() {
     let vpc = "arn=arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-0a0a0a0a .id=vpc-0a0a0a0a";
-    let fixture = Fixture::new(&format!(
-        r#"
-#- a/main.tf
-resource "aws_vpc" "v" {{ tags = {{ Vpc = "main" }} }}
-resource "aws_iam_role" "r" {{ tags = {{ Role = "main" }} }}
-#- a/terraform.tfstate
-aws_vpc.v {vpc} tag:Vpc=main
-#- b/main.tf
-data "aws_vpc" "v" {{ tags = {{ Vpc = "main" }} }}
-#- b/terraform.tfstate
-data.aws_vpc.v {vpc} tag:Vpc=main
-"#
-    ));
+    let fixture = Fixture::new(&formatdoc! {r#"
+
+        #- a/main.tf
+        resource "aws_vpc" "v" {{ tags = {{ Vpc = "main" }} }}
+        resource "aws_iam_role" "r" {{ tags = {{ Role = "main" }} }}
+        #- a/terraform.tfstate
+        aws_vpc.v {vpc} tag:Vpc=main
+        #- b/main.tf
+        data "aws_vpc" "v" {{ tags = {{ Vpc = "main" }} }}
+        #- b/terraform.tfstate
+        data.aws_vpc.v {vpc} tag:Vpc=main
+    "#});
     let snapshot = fixture.snapshot();
     for (key, is_contained) in [("Vpc", false), ("Role", true)] {
         let new = format!(r#""gantrycd:resource-identity" = "null", {key}"#);

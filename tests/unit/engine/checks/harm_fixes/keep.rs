@@ -2,12 +2,17 @@
 //! needs.
 
 use gantrycd_support::fixture::Fixture;
+use indoc::{formatdoc, indoc};
 
 use super::{BUCKET, SHARES_BUCKET, find_harm, fix_harm, workspace};
 
 const KEY_ID: &str = "12345678-1234-1234-1234-123456789012";
-const KEY_MODULE: &str = "#- m/main.tf\nvariable 'name' {}\nresource 'aws_kms_key' 'k' {}\n\
-                          resource 'aws_kms_alias' 'k' { name = 'alias/${var.name}' }\n";
+const KEY_MODULE: &str = indoc! {"
+    #- m/main.tf
+    variable 'name' {}
+    resource 'aws_kms_key' 'k' {}
+    resource 'aws_kms_alias' 'k' { name = 'alias/${var.name}' }
+"};
 
 /// A key and its alias below a module instance.
 fn key_rows(module: &str) -> String {
@@ -19,15 +24,21 @@ fn key_rows(module: &str) -> String {
 
 /// The stack `b`, which reads the key.
 fn key_reader(name: &str) -> String {
-    format!(
-        "{KEY_MODULE}#- b/main.tf\ndata 'aws_kms_key' 'k' {{ key_id = '{name}' }}\n#- \
-         b/terraform.tfstate\ndata.aws_kms_key.k arn=arn:aws:kms:ACCOUNT:key/{KEY_ID} \
-         .key_id={name}\n"
-    )
+    formatdoc! {"
+        {KEY_MODULE}#- b/main.tf
+        data 'aws_kms_key' 'k' {{ key_id = '{name}' }}
+        #- b/terraform.tfstate
+        data.aws_kms_key.k arn=arn:aws:kms:ACCOUNT:key/{KEY_ID} .key_id={name}
+    "}
 }
 
 fn call(name: &str, arguments: &str) -> String {
-    format!("module '{name}' {{\nsource = '../m'\n{arguments}\n}}\n")
+    formatdoc! {"
+        module '{name}' {{
+        source = '../m'
+        {arguments}
+        }}
+    "}
 }
 
 /// The addresses in the `moved` and `removed` blocks after the fix.
@@ -53,8 +64,13 @@ fn kept_key(main: &str, module: &str) -> Option<String> {
 
 #[test]
 fn a_call_that_is_gone_is_forgotten_whole() {
-    let outer =
-        "module 'outer' {\nsource = './outer'\nfor_each = toset(['x'])\n}\n#- a/outer/main.tf\n";
+    let outer = indoc! {"
+        module 'outer' {
+        source = './outer'
+        for_each = toset(['x'])
+        }
+        #- a/outer/main.tf
+    "};
     for (main, module, expected) in [
         ("", "module.key.", "module.key"),
         ("", "module.key['x'].module.inner[0].", "module.key"),
@@ -148,14 +164,18 @@ fn a_resource_that_leaves_a_deleted_call_is_moved_out_of_it() {
 fn a_plain_block_keeps_its_settings_parts_and_parents() {
     assert_eq!(kept_key("", "").unwrap(), "aws_kms_key.k, aws_kms_alias.k");
 
-    let rows = "aws_subnet.s[0] arn=arn:aws:ec2:ACCOUNT:subnet/subnet-0123abcd .vpc_id=vpc-1\n\
-                aws_subnet.s[1] arn=arn:aws:ec2:ACCOUNT:subnet/subnet-2 .vpc_id=vpc-1\n\
-                aws_vpc.v arn=arn:aws:ec2:ACCOUNT:vpc/vpc-1\n\
-                aws_nat_gateway.n .subnet_id=subnet-0123abcd .allocation_id=eipalloc-0123abcd\n\
-                aws_eip.e arn=arn:aws:ec2:ACCOUNT:elastic-ip/eipalloc-0123abcd\n\
-                aws_subnet.unrelated arn=arn:aws:ec2:ACCOUNT:subnet/subnet-3 .vpc_id=vpc-2";
-    let user = "#- b/main.tf\nresource 'aws_instance' 'i' {}\n\
-                #- b/terraform.tfstate\naws_instance.i .subnet_id=subnet-2";
+    let rows = indoc! {"
+        aws_subnet.s[0] arn=arn:aws:ec2:ACCOUNT:subnet/subnet-0123abcd .vpc_id=vpc-1
+        aws_subnet.s[1] arn=arn:aws:ec2:ACCOUNT:subnet/subnet-2 .vpc_id=vpc-1
+        aws_vpc.v arn=arn:aws:ec2:ACCOUNT:vpc/vpc-1
+        aws_nat_gateway.n .subnet_id=subnet-0123abcd .allocation_id=eipalloc-0123abcd
+        aws_eip.e arn=arn:aws:ec2:ACCOUNT:elastic-ip/eipalloc-0123abcd
+        aws_subnet.unrelated arn=arn:aws:ec2:ACCOUNT:subnet/subnet-3 .vpc_id=vpc-2"};
+    let user = indoc! {"
+        #- b/main.tf
+        resource 'aws_instance' 'i' {}
+        #- b/terraform.tfstate
+        aws_instance.i .subnet_id=subnet-2"};
     assert_eq!(
         kept("", rows, user).unwrap(),
         "aws_subnet.s, aws_vpc.v, aws_nat_gateway.n, aws_eip.e"
@@ -177,8 +197,11 @@ fn no_fix_keeps_an_object_without_one_of_its_settings() {
 #[test]
 fn a_renamed_resource_is_moved_unless_an_argument_differs() {
     let rows = "aws_vpc.v arn=arn:aws:ec2:ACCOUNT:vpc/vpc-1 .cidr_block=10.0.0.0/16";
-    let user = "#- b/main.tf\nresource 'aws_subnet' 's' {}\n#- b/terraform.tfstate\naws_subnet.s \
-                .vpc_id=vpc-1";
+    let user = indoc! {"
+        #- b/main.tf
+        resource 'aws_subnet' 's' {}
+        #- b/terraform.tfstate
+        aws_subnet.s .vpc_id=vpc-1"};
     let vpc = |label: &str, range: u8| {
         format!("resource 'aws_vpc' '{label}' {{ cidr_block = '10.{range}.0.0/16' }}\n")
     };
@@ -209,7 +232,12 @@ fn a_renamed_resource_is_moved_unless_an_argument_differs() {
 
 #[test]
 fn a_kept_key_without_its_alias_breaks_the_reader_of_that_alias() {
-    let partial = "removed {\nfrom = module.key.aws_kms_key.k\nlifecycle { destroy = false }\n}\n";
+    let partial = indoc! {"
+        removed {
+        from = module.key.aws_kms_key.k
+        lifecycle { destroy = false }
+        }
+    "};
     let titles = |main: &str, name: &str| {
         let text = workspace(main, &key_rows("module.key."), &key_reader(name));
         let findings = find_harm(&Fixture::new(&text)).into_iter();

@@ -2,16 +2,29 @@
 //! hide a breaking change.
 
 use gantrycd_support::fixture::{Fixture, actions};
+use indoc::{formatdoc, indoc};
 
 use super::{BUCKET, SHARES_BUCKET, find_harm, workspace};
 
 const IGNORE: &str = "# gantrycd:resource-identity: ignore=true\n";
-const EMULATOR: &str = "provider 'aws' {\nendpoints { s3 = 'http://localhost:4566' }\n}\n";
-const READS_BUCKET: &str = "#- b/main.tf\ndata 'aws_s3_bucket' 'b' { bucket = 'shop-files' }\n#- \
-                            b/terraform.tfstate\ndata.aws_s3_bucket.b arn=arn:aws:s3:::shop-files\n";
+const EMULATOR: &str = indoc! {"
+    provider 'aws' {
+    endpoints { s3 = 'http://localhost:4566' }
+    }
+"};
+const READS_BUCKET: &str = indoc! {"
+    #- b/main.tf
+    data 'aws_s3_bucket' 'b' { bucket = 'shop-files' }
+    #- b/terraform.tfstate
+    data.aws_s3_bucket.b arn=arn:aws:s3:::shop-files
+"};
 
 fn bucket(body: &str) -> String {
-    format!("resource 'aws_s3_bucket' 'b' {{\n{body}\n}}\n")
+    formatdoc! {"
+        resource 'aws_s3_bucket' 'b' {{
+        {body}
+        }}
+    "}
 }
 
 fn tagged_bucket(key: &str, value: &str) -> String {
@@ -43,10 +56,11 @@ fn no_opt_out_is_offered_in_either_stack_while_an_apply_destroys_the_object() {
 
 #[test]
 fn no_opt_out_is_offered_at_the_new_block_of_an_unfinished_move() {
-    let pasted = format!(
-        "#- b/terraform.tfstate\noutput.x\n#- b/main.tf\n$0{}",
-        bucket("bucket = 'shop-files'")
-    );
+    let pasted = formatdoc! {"
+        #- b/terraform.tfstate
+        output.x
+        #- b/main.tf
+        $0{}", bucket("bucket = 'shop-files'")};
     let offered = actions(&workspace("", BUCKET, &pasted));
     assert!(
         matches!(&offered[..], [only] if only.starts_with("Finish the move")),
@@ -96,7 +110,11 @@ fn no_safe_fix_completes_an_opt_out_that_would_hide_harm() {
         bucket("tags = { 'gantrycd:resource-identity' = $0null }"),
         bucket("tags = { '$0gantrycd:resource-identiy' = 'null' }"),
     ] {
-        let b = format!("#- b/terraform.tfstate\n{BUCKET}\n#- b/main.tf\n{block}");
+        let b = formatdoc! {"
+            #- b/terraform.tfstate
+            {BUCKET}
+            #- b/main.tf
+            {block}"};
         assert_eq!(actions(&workspace("", BUCKET, &b)), [""; 0], "{block}");
         assert_eq!(
             actions(&workspace(&bucket(""), BUCKET, &b)).len(),
@@ -108,8 +126,11 @@ fn no_safe_fix_completes_an_opt_out_that_would_hide_harm() {
 
 #[test]
 fn an_opt_out_in_the_same_edit_hides_no_removal() {
-    let content = "#- b/terraform.tfstate\naws_s3_bucket_notification.n .bucket=shop-files\n\
-                   #- b/main.tf\nresource 'aws_s3_bucket_notification' 'n' {}";
+    let content = indoc! {"
+        #- b/terraform.tfstate
+        aws_s3_bucket_notification.n .bucket=shop-files
+        #- b/main.tf
+        resource 'aws_s3_bucket_notification' 'n' {}"};
     let row = format!("{BUCKET} .bucket=shop-files");
     for edited in [
         IGNORE.to_owned() + &bucket("bucket = 'new'"),

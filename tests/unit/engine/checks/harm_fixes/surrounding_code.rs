@@ -2,16 +2,27 @@
 //! and other uses of a value.
 
 use gantrycd_support::fixture::{actions, check_action};
+use indoc::{formatdoc, indoc};
 
 use super::{BUCKET, SHARES_BUCKET, fix_harm, workspace};
 
 fn moved(from: &str, to: &str) -> String {
-    format!("moved {{\nfrom = aws_s3_bucket.{from}\nto = aws_s3_bucket.{to}\n}}\n")
+    formatdoc! {"
+        moved {{
+        from = aws_s3_bucket.{from}
+        to = aws_s3_bucket.{to}
+        }}
+    "}
 }
 
 #[test]
 fn keeping_an_object_corrects_older_blocks() {
-    let import = "import {\nto = aws_s3_bucket.b\nid = 'shop-files'\n}\n";
+    let import = indoc! {"
+        import {
+        to = aws_s3_bucket.b
+        id = 'shop-files'
+        }
+    "};
     let renamed = "resource 'aws_s3_bucket' 'c' { bucket = 'shop-files' }\n";
     let removed = "removed { from = aws_s3_bucket.b lifecycle { destroy = false } }";
     let (earlier, new) = (moved("a", "b"), moved("b", "c"));
@@ -36,7 +47,12 @@ fn keeping_an_object_corrects_older_blocks() {
 
 #[test]
 fn a_forgotten_module_call_loses_all_its_imports() {
-    let import = "import {\nto = module.m[0].aws_vpc.v\nid = 'vpc-1'\n}\n";
+    let import = indoc! {"
+        import {
+        to = module.m[0].aws_vpc.v
+        id = 'vpc-1'
+        }
+    "};
     assert_eq!(
         fix_harm(&workspace(
             import,
@@ -50,11 +66,12 @@ fn a_forgotten_module_call_loses_all_its_imports() {
 
 #[test]
 fn a_realm_with_another_use_is_corrected_in_its_tag() {
-    let main = r#"locals { team = "shop$0/web" }
-resource "aws_sqs_queue" "q" {
-  tags = { "gantrycd:resource-identity-realm" = local.team }
-}
-"#;
+    let main = indoc! {r#"
+        locals { team = "shop$0/web" }
+        resource "aws_sqs_queue" "q" {
+          tags = { "gantrycd:resource-identity-realm" = local.team }
+        }
+    "#};
     check_action(
         &format!("#- main.tf\n{main}"),
         "Change the realm",
@@ -69,7 +86,11 @@ resource "aws_sqs_queue" "q" {
             .replace("$0", "")
             .replace("local.team", r#""shop-web""#);
         check_action(
-            &format!("#- main.tf\n{main}#- other.tf\n{other}\n"),
+            &formatdoc! {"
+                #- main.tf
+                {main}#- other.tf
+                {other}
+            "},
             "in the tag",
             &after,
         );
@@ -78,44 +99,52 @@ resource "aws_sqs_queue" "q" {
 
 #[test]
 fn the_tag_of_a_module_keeps_the_realms_of_other_callers() {
-    let text = r#"
-#- a/terraform.tfvars
-team = "shop$0/web"
-#- m/main.tf
-variable "realm" {}
-resource "aws_sqs_queue" "q" {
-  tags = { "gantrycd:resource-identity-realm" = var.realm }
-}
-#- a/main.tf
-provider "aws" {}
-variable "team" {}
-module "m" {
-  source = "../m"
-  realm  = var.team
-}
-"#;
+    let text = indoc! {r#"
+
+        #- a/terraform.tfvars
+        team = "shop$0/web"
+        #- m/main.tf
+        variable "realm" {}
+        resource "aws_sqs_queue" "q" {
+          tags = { "gantrycd:resource-identity-realm" = var.realm }
+        }
+        #- a/main.tf
+        provider "aws" {}
+        variable "team" {}
+        module "m" {
+          source = "../m"
+          realm  = var.team
+        }
+    "#};
     assert_eq!(actions(text), [r#"Change the realm to "shop-web""#]);
     let text = text.to_owned() + "output \"team\" { value = var.team }\n";
     assert_eq!(
         actions(&text),
         [r#"Change the realm to "shop-web" in the tag"#]
     );
-    let text = text + "module \"n\" {\nsource = \"../m\"\nrealm = \"other\"\n}\n";
+    let text = text
+        + indoc! {r#"
+            module "n" {
+            source = "../m"
+            realm = "other"
+            }
+        "#};
     assert_eq!(actions(&text), [""; 0]);
 }
 
 #[test]
 fn a_fix_that_fails_the_trial_is_not_offered() {
-    let text = r#"
-#- main.tf
-locals { tags = { "gantrycd:resource-identity-realm" = "shop$0/web" } }
-resource "aws_cloudwatch_log_group" "g" {
-  name = NAME
-  tags = local.tags
-}
-#- terraform.tfstate
-aws_cloudwatch_log_group.g arn=arn:aws:logs:eu-west-1:111122223333:log-group:shop/web
-"#;
+    let text = indoc! {r#"
+
+        #- main.tf
+        locals { tags = { "gantrycd:resource-identity-realm" = "shop$0/web" } }
+        resource "aws_cloudwatch_log_group" "g" {
+          name = NAME
+          tags = local.tags
+        }
+        #- terraform.tfstate
+        aws_cloudwatch_log_group.g arn=arn:aws:logs:eu-west-1:111122223333:log-group:shop/web
+    "#};
     assert_eq!(actions(&text.replace("NAME", r#""shop/web""#)).len(), 1);
     assert_eq!(
         actions(&text.replace("NAME", "values(local.tags)[0]")),
@@ -133,10 +162,11 @@ fn a_tag_stays_if_other_code_selects_it() {
         ),
         ("gantrycd:resource-identity-$0relm", "blue", "Write"),
     ] {
-        let main = format!(
-            "#- main.tf\nlocals {{ tags = {{ a = 1, {key:?} = {value:?} }} }}\n\
-             resource \"aws_sqs_queue\" \"q\" {{ tags = local.tags }}\n"
-        );
+        let main = formatdoc! {r#"
+            #- main.tf
+            locals {{ tags = {{ a = 1, {key:?} = {value:?} }} }}
+            resource "aws_sqs_queue" "q" {{ tags = local.tags }}
+        "#};
         for (value, has_fix) in [
             ("local.tags[KEY]", false),
             ("lookup(local.tags, KEY, 1)", false),
@@ -155,16 +185,18 @@ fn a_tag_stays_if_other_code_selects_it() {
 
 #[test]
 fn deleted_tags_are_no_longer_ignored() {
-    let before = r#"#- main.tf
-resource "aws_kms_alias" "a" {
-  tags = { "gantrycd:resource$0-identity" = "a" }
-  lifecycle { ignore_changes = [tags["x"], name] }
-}
-"#;
-    let after = r#"resource "aws_kms_alias" "a" {
-  lifecycle { ignore_changes = [name] }
-}
-"#;
+    let before = indoc! {r#"
+        #- main.tf
+        resource "aws_kms_alias" "a" {
+          tags = { "gantrycd:resource$0-identity" = "a" }
+          lifecycle { ignore_changes = [tags["x"], name] }
+        }
+    "#};
+    let after = indoc! {r#"
+        resource "aws_kms_alias" "a" {
+          lifecycle { ignore_changes = [name] }
+        }
+    "#};
     check_action(before, "Delete the tags", after);
 }
 

@@ -2,14 +2,23 @@
 //! provider computes.
 
 use gantrycd_support::fixture::Fixture;
+use indoc::{formatdoc, indoc};
 
 /// The codes of the findings if `a` adds a resource with the slot that `b` has.
 fn codes(configuration: &str, own_row: &str, other_row: &str) -> Vec<&'static str> {
-    let snapshot = Fixture::new(&format!(
-        "#- a/main.tf\nprovider \"aws\" {{\nregion = \"eu-west-1\"\nprofile = null\n\
-         allowed_account_ids = [\"111122223333\"]\n}}\n{configuration}\n\
-         #- a/terraform.tfstate\n{own_row}\n#- b/terraform.tfstate\n{other_row}\n"
-    ))
+    let snapshot = Fixture::new(&formatdoc! {r#"
+        #- a/main.tf
+        provider "aws" {{
+        region = "eu-west-1"
+        profile = null
+        allowed_account_ids = ["111122223333"]
+        }}
+        {configuration}
+        #- a/terraform.tfstate
+        {own_row}
+        #- b/terraform.tfstate
+        {other_row}
+    "#})
     .snapshot();
     let findings = gantrycd_checks::run(&snapshot, &Default::default());
     let mut codes = Vec::from_iter(findings.iter().map(|it| it.code));
@@ -19,8 +28,12 @@ fn codes(configuration: &str, own_row: &str, other_row: &str) -> Vec<&'static st
 
 #[test]
 fn a_null_argument_of_a_data_source_is_not_set() {
-    let record = "resource \"aws_route53_record\" \"r\" {\nzone_id = \
-                  data.aws_route53_zone.z.zone_id\nname = \"www.example.com\"\ntype = \"A\"\n}";
+    let record = indoc! {r#"
+        resource "aws_route53_record" "r" {
+        zone_id = data.aws_route53_zone.z.zone_id
+        name = "www.example.com"
+        type = "A"
+        }"#};
     let zone = "data.aws_route53_zone.z arn=arn:aws:route53:::hostedzone/Z1 .id=Z1 .zone_id=Z1 \
                 .name=example.com";
     let other =
@@ -30,21 +43,28 @@ fn a_null_argument_of_a_data_source_is_not_set() {
         ("zone_id = null", &["same-slot"]),
         ("zone_id = false ? timestamp() : null", &["same-slot"]),
         (
-            "dynamic \"filter\" {\nfor_each = []\ncontent {}\n}",
+            indoc! {r#"
+                dynamic "filter" {
+                for_each = []
+                content {}
+                }"#},
             &["same-slot"],
         ),
         ("zone_id = timestamp()", &[]),
     ] {
-        let data =
-            format!("data \"aws_route53_zone\" \"z\" {{\nname = \"example.com\"\n{argument}\n}}\n");
+        let data = formatdoc! {r#"
+            data "aws_route53_zone" "z" {{
+            name = "example.com"
+            {argument}
+            }}
+        "#};
         assert_eq!(codes(&(data + record), zone, other), expected, "{argument}");
     }
 }
 
 #[test]
 fn a_null_argument_selects_no_other_region() {
-    let bucket =
-        "resource \"aws_s3_bucket\" \"b\" { bucket = \"files-${data.aws_region.r.name}\" }";
+    let bucket = r#"resource "aws_s3_bucket" "b" { bucket = "files-${data.aws_region.r.name}" }"#;
     let other = "aws_s3_bucket.b arn=arn:aws:s3:::files-eu-west-1";
     for (value, expected) in [("null", &["duplicate-identity"][..]), ("timestamp()", &[])] {
         let data = format!("data \"aws_region\" \"r\" {{ name = {value} }}\n");

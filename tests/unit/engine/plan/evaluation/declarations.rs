@@ -15,6 +15,7 @@ use gantrycd_identity::{IdOrigin, Identity, IdentityRegistry, NoIdentity};
 use gantrycd_inputs::project::Workspace;
 use gantrycd_plan::IdentityAfter;
 use gantrycd_plan::ResolvedRow;
+use indoc::{formatdoc, indoc};
 use serde_json::{Map, Value as Json, json};
 
 const IDENTITY: &str = "gantrycd:resource-identity";
@@ -24,32 +25,34 @@ const REALM: &str = "gantrycd:resource-identity-realm";
 ///
 /// - `arn`: discovered, `own`: the id of the own tag, `hidden`: the id `(sensitive value)`
 /// - `out`: opted out by tag, `refused`: an id in default tags, `?`: unknown
-const IDENTITIES: &str = r#"
-             absent   text     "null"   ""       null     unknown  sensitive
-absent       arn      refused  out      out      arn      ?        refused
-text         own      own      own      own      own      own      own
-"null"       out      out      out      out      out      out      out
-""           out      out      out      out      out      out      out
-null         arn      refused  out      out      arn      ?        refused
-unknown      ?        ?        ?        ?        ?        ?        ?
-sensitive    hidden   hidden   hidden   hidden   hidden   hidden   hidden
-"#;
+const IDENTITIES: &str = indoc! {r#"
+
+                 absent   text     "null"   ""       null     unknown  sensitive
+    absent       arn      refused  out      out      arn      ?        refused
+    text         own      own      own      own      own      own      own
+    "null"       out      out      out      out      out      out      out
+    ""           out      out      out      out      out      out      out
+    null         arn      refused  out      out      arn      ?        refused
+    unknown      ?        ?        ?        ?        ?        ?        ?
+    sensitive    hidden   hidden   hidden   hidden   hidden   hidden   hidden
+"#};
 
 /// The same for the realm.
 ///
 /// - `none`: no realm, `own` and `default`: the realm of that tag, `called`: the realm `null`
 /// - `bad`: the realm is malformed, `secret`: the sensitive value as plain text, `?`: unknown
-const REALMS: &str = r#"
-             absent   text     "null"   ""       words    null     unknown  sensitive
-absent       none     default  called   bad      bad      none     ?        secret
-text         own      own      own      own      own      own      own      own
-"null"       called   called   called   called   called   called   called   called
-""           bad      bad      bad      bad      bad      bad      bad      bad
-words        bad      bad      bad      bad      bad      bad      bad      bad
-null         none     default  called   bad      bad      none     ?        secret
-unknown      ?        ?        ?        ?        ?        ?        ?        ?
-sensitive    bad      bad      bad      bad      bad      bad      bad      bad
-"#;
+const REALMS: &str = indoc! {r#"
+
+                 absent   text     "null"   ""       words    null     unknown  sensitive
+    absent       none     default  called   bad      bad      none     ?        secret
+    text         own      own      own      own      own      own      own      own
+    "null"       called   called   called   called   called   called   called   called
+    ""           bad      bad      bad      bad      bad      bad      bad      bad
+    words        bad      bad      bad      bad      bad      bad      bad      bad
+    null         none     default  called   bad      bad      none     ?        secret
+    unknown      ?        ?        ?        ?        ?        ?        ?        ?
+    sensitive    bad      bad      bad      bad      bad      bad      bad      bad
+"#};
 
 /// A cell: the values of both tags, and the expected identity.
 struct Cell<'a> {
@@ -110,29 +113,28 @@ impl Cell<'_> {
     fn configuration(&self, key: &str, more: &str) -> String {
         let own = self.entry(self.own, "own", key);
         let default = self.entry(self.default, "default", key);
-        format!(
-            r#"variable "unknown" {{}}
-variable "secret" {{
-  default   = "secret"
-  sensitive = true
-}}
-provider "aws" {{
-  default_tags {{
-    tags = {{
-      Team = "x"
-      {default}
-    }}
-  }}
-}}
-resource "aws_sqs_queue" "q" {{
-  tags = {{
-    Name = "q"
-    {more}
-    {own}
-  }}
-}}
-"#
-        )
+        formatdoc! {r#"
+            variable "unknown" {{}}
+            variable "secret" {{
+              default   = "secret"
+              sensitive = true
+            }}
+            provider "aws" {{
+              default_tags {{
+                tags = {{
+                  Team = "x"
+                  {default}
+                }}
+              }}
+            }}
+            resource "aws_sqs_queue" "q" {{
+              tags = {{
+                Name = "q"
+                {more}
+                {own}
+              }}
+            }}
+        "#}
     }
 
     /// A state with these tags, or without tags if there are none.
@@ -141,7 +143,7 @@ resource "aws_sqs_queue" "q" {{
         let instance = json!({"attributes": attributes, "sensitive_attributes": sensitive});
         let resource = json!({
             "mode": "managed", "type": "aws_sqs_queue", "name": "q",
-            "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+            "provider": r#"provider["registry.terraform.io/hashicorp/aws"]"#,
             "instances": [instance],
         });
         let lineage = &self.name;

@@ -1,5 +1,6 @@
 use gantrycd_plan::Action;
 use gantrycd_support::fixture::Fixture;
+use indoc::formatdoc;
 
 #[test]
 fn a_branch_that_is_not_taken_may_be_unknown() {
@@ -44,22 +45,21 @@ fn a_branch_that_is_not_taken_may_be_unknown() {
             Action::Unknown,
         ),
     ] {
-        let fixture = Fixture::new(&format!(
-            r#"
-#- main.tf
-data "aws_x" "y" {{}}
-locals {{
-  zones = data.aws_x.y.names
-  none  = false ? local.zones : []
-  is_on = false ? data.aws_x.y.is_on : false
-}}
-resource "aws_s3_bucket" "b" {{
-  {argument}
-}}
-#- terraform.tfstate
-aws_s3_bucket.b[{key}] arn=arn:aws:s3:::files
-"#
-        ));
+        let fixture = Fixture::new(&formatdoc! {r#"
+
+            #- main.tf
+            data "aws_x" "y" {{}}
+            locals {{
+              zones = data.aws_x.y.names
+              none  = false ? local.zones : []
+              is_on = false ? data.aws_x.y.is_on : false
+            }}
+            resource "aws_s3_bucket" "b" {{
+              {argument}
+            }}
+            #- terraform.tfstate
+            aws_s3_bucket.b[{key}] arn=arn:aws:s3:::files
+        "#});
         let action = fixture.snapshot().stacks.plan_at(0).rows[0].change.action;
         assert_eq!(action, expected, "{argument}");
     }

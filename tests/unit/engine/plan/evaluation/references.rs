@@ -1,28 +1,29 @@
+use indoc::formatdoc;
+
 use super::text;
 
 #[test]
 fn values_that_a_provider_may_change_are_unknown() {
     let value_of = |argument: &str| {
-        let text_of = format!(
-            r#"
-#- main.tf
-resource "aws_x" "a" {{
-  name    = "n"
-  port    = "080"
-  on      = "true"
-  count_  = 5
-  list    = ["a"]
-  ignored = "i"
-  tags    = {{ Team = "t", None = null, Id = aws_x.other.id }}
-  lifecycle {{
-    ignore_changes = [ignored]
-  }}
-}}
-resource "aws_x" "b" {{
-  it = {argument}
-}}
-"#
-        );
+        let text_of = formatdoc! {r#"
+
+            #- main.tf
+            resource "aws_x" "a" {{
+              name    = "n"
+              port    = "080"
+              on      = "true"
+              count_  = 5
+              list    = ["a"]
+              ignored = "i"
+              tags    = {{ Team = "t", None = null, Id = aws_x.other.id }}
+              lifecycle {{
+                ignore_changes = [ignored]
+              }}
+            }}
+            resource "aws_x" "b" {{
+              it = {argument}
+            }}
+        "#};
         text(&text_of, "aws_x.b", "it")
     };
     assert_eq!(value_of("aws_x.a.name").as_deref(), Some("n"));
@@ -49,34 +50,33 @@ resource "aws_x" "b" {{
 #[test]
 fn values_of_blocks_that_may_be_disabled_are_unknown() {
     let value_of = |enabled: &str, argument: &str| {
-        let text_of = format!(
-            r#"
-#- main.tf
-variable "on" {{}}
-locals {{
-  on = true
-}}
-resource "aws_x" "a" {{
-  name = "n"
-  lifecycle {{
-    enabled = {enabled}
-  }}
-}}
-module "m" {{
-  source = "./m"
-  lifecycle {{
-    enabled = {enabled}
-  }}
-}}
-resource "aws_x" "b" {{
-  it = {argument}
-}}
-#- m/main.tf
-output "name" {{
-  value = "n"
-}}
-"#
-        );
+        let text_of = formatdoc! {r#"
+
+            #- main.tf
+            variable "on" {{}}
+            locals {{
+              on = true
+            }}
+            resource "aws_x" "a" {{
+              name = "n"
+              lifecycle {{
+                enabled = {enabled}
+              }}
+            }}
+            module "m" {{
+              source = "./m"
+              lifecycle {{
+                enabled = {enabled}
+              }}
+            }}
+            resource "aws_x" "b" {{
+              it = {argument}
+            }}
+            #- m/main.tf
+            output "name" {{
+              value = "n"
+            }}
+        "#};
         text(&text_of, "aws_x.b", "it")
     };
     for argument in ["aws_x.a.name", "module.m.name"] {
@@ -84,7 +84,7 @@ output "name" {{
             let found = value_of(enabled, argument);
             assert_eq!(found.as_deref(), Some("n"), "{enabled} {argument}");
         }
-        let or_else = format!("try({argument}, \"none\")");
+        let or_else = format!(r#"try({argument}, "none")"#);
         for enabled in ["false", "var.on", "null", "sensitive(true)", "aws_x.b.id"] {
             for argument in [argument, &or_else] {
                 assert_eq!(value_of(enabled, argument), None, "{enabled} {argument}");

@@ -1,16 +1,23 @@
 //! Tests which files an expression may read, and how module paths are resolved during evaluation.
 
 use gantrycd_plan::internals::join_module_path;
+use indoc::formatdoc;
 
 use super::text;
 
 #[test]
 fn only_files_of_the_configuration_are_read() {
     let text_of = |argument: &str| {
-        let fixture = format!(
-            "#- a/main.tf\nresource \"aws_x\" \"b\" {{\n  it = {argument}\n}}\n#- a/x.txt\nhello\n\
-             #- b/y.txt\nthere\n"
-        );
+        let fixture = formatdoc! {r#"
+            #- a/main.tf
+            resource "aws_x" "b" {{
+              it = {argument}
+            }}
+            #- a/x.txt
+            hello
+            #- b/y.txt
+            there
+        "#};
         text(&fixture, "aws_x.b", "it")
     };
     assert_eq!(

@@ -1,46 +1,48 @@
 use gantrycd_identity::Address;
 use gantrycd_support::fixture::Fixture;
+use indoc::indoc;
 
-const WORKSPACE: &str = r#"
-#- main.tf
-terraform {
-  backend "s3" {}
-}
-variable "none" {}
-variable "tags" {
-  type = map(string)
-}
-variable "byhand" {
-  default = "x"
-}
-variable "known" {
-  default = "known"
-}
-locals {
-  direct = { "gantrycd:resource-identity-realm" = var.none, Name = data.aws_x.d.name }
-  merged = merge(var.tags, { "gantrycd:resource-identity-realm" = "r" }, local.more)
-  more   = var.known == "known" ? { (var.none) = "x" } : local.direct
-  circle = local.circle
-}
-module "m" {
-  source = "./m"
-  in     = { realm = aws_x.other.realm }
-}
-module "away" {
-  source = "git::https://example.com/away"
-}
-resource "aws_x" "other" {}
-resource "aws_x" "r" {
-  tags = TAGS
-}
-#- byhand/other.tfvars
-byhand = "y"
-#- m/main.tf
-variable "in" {}
-output "tags" {
-  value = { for k, v in var.in : "gantrycd:resource-identity-${k}" => v }
-}
-"#;
+const WORKSPACE: &str = indoc! {r#"
+
+    #- main.tf
+    terraform {
+      backend "s3" {}
+    }
+    variable "none" {}
+    variable "tags" {
+      type = map(string)
+    }
+    variable "byhand" {
+      default = "x"
+    }
+    variable "known" {
+      default = "known"
+    }
+    locals {
+      direct = { "gantrycd:resource-identity-realm" = var.none, Name = data.aws_x.d.name }
+      merged = merge(var.tags, { "gantrycd:resource-identity-realm" = "r" }, local.more)
+      more   = var.known == "known" ? { (var.none) = "x" } : local.direct
+      circle = local.circle
+    }
+    module "m" {
+      source = "./m"
+      in     = { realm = aws_x.other.realm }
+    }
+    module "away" {
+      source = "git::https://example.com/away"
+    }
+    resource "aws_x" "other" {}
+    resource "aws_x" "r" {
+      tags = TAGS
+    }
+    #- byhand/other.tfvars
+    byhand = "y"
+    #- m/main.tf
+    variable "in" {}
+    output "tags" {
+      value = { for k, v in var.in : "gantrycd:resource-identity-${k}" => v }
+    }
+"#};
 
 /// `reference reason` for each unknown reference in the realm tag.
 fn unknown(tags: &str) -> Vec<String> {

@@ -14,6 +14,7 @@ use gantrycd_language::eval::value::{KeyLookup, Value, ValueData};
 use gantrycd_language::eval::{Budget, evaluate};
 use gantrycd_language::syntax::{Expression, HclFile, parse_expression};
 use gantrycd_support::process::thread_clock;
+use indoc::indoc;
 
 /// A scope in which the attributes of a text are `local.…`.
 struct Locals {
@@ -103,43 +104,42 @@ fn entry<'a>(value: &'a Value, key: &str) -> &'a Value {
 
 #[test]
 fn values_have_the_location_of_their_origin() {
-    let locals = Locals::read(
-        r#"
-realm  = "alice"
-empty  = ""
-number = 12
-truth  = true
-text   = "${local.realm}"
-joined = "${local.realm}-x"
-same   = (local.realm)
-tags   = { "team" = "core", realm = local.realm }
-merged = merge(local.tags, { owner = "me" })
-again  = local.merged
-list   = ["a", local.realm]
-null_  = null
-upper  = upper(local.realm)
-sum    = 1 + 2
-choice = true ? local.realm : "other"
-first  = coalesce(null, "", local.realm)
-or     = try(local.list[9], local.realm)
-found  = lookup(local.tags, "team", "none")
-none   = lookup(local.tags, "nope", "none")
-map    = tomap({ a = "x", b = 1 })
-item   = element(local.list, 1)
-flat   = flatten([["p"], [["q"]]])
-each   = { for k, v in local.tags : k => v }
-loud   = { for k, v in local.tags : k => upper(v) }
-splat  = [{ n = "deep" }][*].n
-split  = split(",", "u,v")
-set    = toset(["z", "y", "z"])
-concat = concat(["a"], local.list)
-keys   = keys(local.tags)
-heredoc = <<EOT
-two
-lines
-EOT
-"#,
-    );
+    let locals = Locals::read(indoc! {r#"
+
+        realm  = "alice"
+        empty  = ""
+        number = 12
+        truth  = true
+        text   = "${local.realm}"
+        joined = "${local.realm}-x"
+        same   = (local.realm)
+        tags   = { "team" = "core", realm = local.realm }
+        merged = merge(local.tags, { owner = "me" })
+        again  = local.merged
+        list   = ["a", local.realm]
+        null_  = null
+        upper  = upper(local.realm)
+        sum    = 1 + 2
+        choice = true ? local.realm : "other"
+        first  = coalesce(null, "", local.realm)
+        or     = try(local.list[9], local.realm)
+        found  = lookup(local.tags, "team", "none")
+        none   = lookup(local.tags, "nope", "none")
+        map    = tomap({ a = "x", b = 1 })
+        item   = element(local.list, 1)
+        flat   = flatten([["p"], [["q"]]])
+        each   = { for k, v in local.tags : k => v }
+        loud   = { for k, v in local.tags : k => upper(v) }
+        splat  = [{ n = "deep" }][*].n
+        split  = split(",", "u,v")
+        set    = toset(["z", "y", "z"])
+        concat = concat(["a"], local.list)
+        keys   = keys(local.tags)
+        heredoc = <<EOT
+        two
+        lines
+        EOT
+    "#});
     let at = |name: &str| locals.get(name);
     let expect = |value: &Value, text: &str, through: &[&str], computed: bool| {
         let through = through.iter().map(|it| (*it).to_owned()).collect();
@@ -197,7 +197,7 @@ EOT
     expect(entry(&at("loud"), "team"), "upper(v)", &[], true);
     expect(
         &at("split").elements()[1],
-        "split(\",\", \"u,v\")",
+        r#"split(",", "u,v")"#,
         &[],
         true,
     );
@@ -214,34 +214,33 @@ EOT
 
 #[test]
 fn an_unknown_entry_does_not_affect_the_others() {
-    let locals = Locals::read(
-        r#"
-before   = merge({ a = "1", b = "2" }, var.unknown, { b = "3" })
-after    = merge(var.unknown, { a = "1" })
-entry    = { a = "1", b = var.unknown }
-key      = { a = "0", (var.unknown) = "1", b = "2" }
-nested   = merge(local.after, { c = { d = "x", e = var.unknown } })
-either   = var.unknown ? { a = "1", b = "2" } : { a = "1", b = "3", c = "4" }
-other    = true ? { a = "1", n = 1 } : var.unknown
-perhaps  = merge({ a = "1", b = "0" }, var.unknown ? { b = "2" } : {})
-again    = merge(local.perhaps, { b = "3" })
-for_     = { for k, v in local.after : upper(k) => "${v}!" }
-map      = tomap(local.after)
-missing  = local.after.b
-there    = local.after.a
-index    = local.after["a"]
-lookup   = lookup(local.after, "a", "d")
-default  = lookup(local.after, "b", "d")
-sure     = lookup(local.other, "b", "d")
-try_     = try(local.after.a, "x")
-doubtful = try(local.after.b, "x")
-fails    = true ? local.other.b : ""
-length   = length(local.after)
-equal    = var.unknown ? "same" : "same"
-list     = [var.unknown, "b"][1]
-logic    = false && var.unknown
-"#,
-    );
+    let locals = Locals::read(indoc! {r#"
+
+        before   = merge({ a = "1", b = "2" }, var.unknown, { b = "3" })
+        after    = merge(var.unknown, { a = "1" })
+        entry    = { a = "1", b = var.unknown }
+        key      = { a = "0", (var.unknown) = "1", b = "2" }
+        nested   = merge(local.after, { c = { d = "x", e = var.unknown } })
+        either   = var.unknown ? { a = "1", b = "2" } : { a = "1", b = "3", c = "4" }
+        other    = true ? { a = "1", n = 1 } : var.unknown
+        perhaps  = merge({ a = "1", b = "0" }, var.unknown ? { b = "2" } : {})
+        again    = merge(local.perhaps, { b = "3" })
+        for_     = { for k, v in local.after : upper(k) => "${v}!" }
+        map      = tomap(local.after)
+        missing  = local.after.b
+        there    = local.after.a
+        index    = local.after["a"]
+        lookup   = lookup(local.after, "a", "d")
+        default  = lookup(local.after, "b", "d")
+        sure     = lookup(local.other, "b", "d")
+        try_     = try(local.after.a, "x")
+        doubtful = try(local.after.b, "x")
+        fails    = true ? local.other.b : ""
+        length   = length(local.after)
+        equal    = var.unknown ? "same" : "same"
+        list     = [var.unknown, "b"][1]
+        logic    = false && var.unknown
+    "#});
     let text = |name: &str, key: &str| match locals.get(name).get(key) {
         KeyLookup::Entry(entry) => entry.value.as_text().unwrap_or("?").to_owned(),
         KeyLookup::Absent => "absent".into(),
@@ -306,7 +305,11 @@ logic    = false && var.unknown
 fn too_large_values_are_unknown() {
     let mut text = String::new();
     // a string and a list that double thirty times, a long chain of references, and a cycle
-    text.push_str("a0 = \"xxxxxxxx\"\nb0 = [1]\nc0 = \"c\"\n");
+    text.push_str(indoc! {r#"
+        a0 = "xxxxxxxx"
+        b0 = [1]
+        c0 = "c"
+    "#});
     for n in 1..=300 {
         let before = n - 1;
         if n <= 40 {
@@ -330,18 +333,19 @@ fn too_large_values_are_unknown() {
     ));
     text.push_str(&format!("sum = 1{}\n", " + 1".repeat(20_000)));
     text.push_str(
-        r#"
-range    = range(1000000000)
-wide     = format("%1000000000d", 1)
-product  = setproduct(range(1000), range(1000), range(1000), range(1000))
-indented = indent(1000000000, "a\nb")
-power    = 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200
-huge     = 1e999999999
-pattern  = regexall("(a{0,900}){0,900}", "aaaa")
-loops    = [for a in range(1000) : [for b in range(1000) : [for c in range(1000) : a + b + c]]]
-replaced = replace(local.a12, "x", local.a12)
-joined   = join(local.a12, [for a in range(1000) : local.a12])
-"#,
+        indoc! {r#"
+
+            range    = range(1000000000)
+            wide     = format("%1000000000d", 1)
+            product  = setproduct(range(1000), range(1000), range(1000), range(1000))
+            indented = indent(1000000000, "a\nb")
+            power    = 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200
+            huge     = 1e999999999
+            pattern  = regexall("(a{0,900}){0,900}", "aaaa")
+            loops    = [for a in range(1000) : [for b in range(1000) : [for c in range(1000) : a + b + c]]]
+            replaced = replace(local.a12, "x", local.a12)
+            joined   = join(local.a12, [for a in range(1000) : local.a12])
+        "#},
     );
     let locals = Locals::read(&text);
     let start = thread_clock();
@@ -391,12 +395,11 @@ fn deeply_nested_expressions_do_not_overflow_the_stack() {
 
 #[test]
 fn locals_are_evaluated_once() {
-    let locals = Locals::read(
-        r#"
-common = { Team = "core", Env = "prod" }
-tags   = merge(local.common, { Name = "web-${local.common.Env}" })
-"#,
-    );
+    let locals = Locals::read(indoc! {r#"
+
+        common = { Team = "core", Env = "prod" }
+        tags   = merge(local.common, { Name = "web-${local.common.Env}" })
+    "#});
     for _ in 0..3 {
         assert_eq!(locals.get("tags").entries().len(), 3);
     }

@@ -2,30 +2,31 @@
 
 use gantrycd_analysis::Analyzer;
 use gantrycd_support::fixture::{Fixture, check, check_no_action};
+use indoc::{formatdoc, indoc};
 
-const MAIN: &str = r#"
-#- live/main.tf
-resource "aws_sqs_queue" "q" {
-  tags = yamldecode(file("${path.module}/../config.yaml")).tags
-}
-#- config.yaml
-"#;
+const MAIN: &str = indoc! {r#"
+
+    #- live/main.tf
+    resource "aws_sqs_queue" "q" {
+      tags = yamldecode(file("${path.module}/../config.yaml")).tags
+    }
+    #- config.yaml
+"#};
 
 #[test]
 fn findings_are_located_in_the_yaml_file() {
-    check(&format!(
-        r#"{MAIN}
-# für alle
-common: &common
-  gantrycd:resource-identity-realm: not valid
-                                    ^^^^^^^^^ malformed-realm: The realm "not valid" is malformed
-tags:
-  <<: *common
-  created: 2024-01-01
-  gantrycd:identity: x
-  ^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag
-"#
-    ));
+    check(&formatdoc! {r#"
+        {MAIN}
+        # für alle
+        common: &common
+          gantrycd:resource-identity-realm: not valid
+                                            ^^^^^^^^^ malformed-realm: The realm "not valid" is malformed
+        tags:
+          <<: *common
+          created: 2024-01-01
+          gantrycd:identity: x
+          ^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag
+    "#});
 }
 
 #[test]

@@ -2,10 +2,16 @@
 
 use gantrycd_claims::RowRef;
 use gantrycd_support::fixture::Fixture;
+use indoc::{formatdoc, indoc};
 
 /// The reason for the planned identity of the first row of stack `a`.
 fn reason_name(configuration: &str, row: &str) -> &'static str {
-    let text = format!("#- a/main.tf\n{configuration}\n#- a/terraform.tfstate\n{row}\n");
+    let text = formatdoc! {"
+        #- a/main.tf
+        {configuration}
+        #- a/terraform.tfstate
+        {row}
+    "};
     let snapshot = Fixture::new(&text).snapshot();
     snapshot
         .planned_outcome(RowRef {
@@ -21,12 +27,27 @@ fn reason_name(configuration: &str, row: &str) -> &'static str {
 #[test]
 fn reasons_of_planned_outcomes() {
     let queue = "aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q";
-    let tagged = |tags: &str| format!("resource \"aws_sqs_queue\" \"q\" {{\n  {tags}\n}}");
+    let tagged = |tags: &str| {
+        formatdoc! {r#"
+            resource "aws_sqs_queue" "q" {{
+              {tags}
+            }}"#}
+    };
     let realm =
-        |value: &str| format!("tags = {{ \"gantrycd:resource-identity-realm\" = {value} }}");
+        |value: &str| format!(r#"tags = {{ "gantrycd:resource-identity-realm" = {value} }}"#);
     let own = tagged(&realm("\"r\""));
-    let variable = "variable \"r\" {\n  default = \"r\"\n}\n";
-    let ignoring = "provider \"aws\" {\n  ignore_tags {\n    keys = [var.x]\n  }\n}\n";
+    let variable = indoc! {r#"
+        variable "r" {
+          default = "r"
+        }
+    "#};
+    let ignoring = indoc! {r#"
+        provider "aws" {
+          ignore_tags {
+            keys = [var.x]
+          }
+        }
+    "#};
     let with = |more: &str| format!("{queue} {more}");
     for (configuration, row, expected) in [
         (own.clone(), queue.to_owned(), "configured"),
@@ -56,18 +77,22 @@ fn reasons_of_planned_outcomes() {
         (tagged("count = 0"), queue.to_owned(), "counted-out"),
         (own.clone(), with("deposed=abcd1234"), "deposed"),
         (
-            "removed {\n  from = aws_sqs_queue.q\n}".to_owned(),
+            indoc! {"
+                removed {
+                  from = aws_sqs_queue.q
+                }"}
+            .to_owned(),
             queue.to_owned(),
             "removed",
         ),
         ("locals {}".to_owned(), queue.to_owned(), "undeclared"),
         (
-            "resource \"aws_sqs_queue\" {".to_owned(),
+            r#"resource "aws_sqs_queue" {"#.to_owned(),
             queue.to_owned(),
             "unfound",
         ),
         (
-            "data \"aws_sqs_queue\" \"q\" {}".to_owned(),
+            r#"data "aws_sqs_queue" "q" {}"#.to_owned(),
             format!("data.{queue}"),
             "data-source",
         ),

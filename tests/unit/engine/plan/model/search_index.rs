@@ -1,16 +1,18 @@
 use gantrycd_support::fixture::Fixture;
+use indoc::indoc;
 
 #[test]
 fn each_row_has_its_recorded_and_planned_names() {
-    let text = r#"
-#- A/main.tf
-resource "aws_sns_topic" "t" {
-  tags = { "gantrycd:resource-identity-realm" = "Later" }
-}
-#- A/terraform.tfstate
-aws_sns_topic.t id=Id realm=Now arn=arn:aws:sns:eu-west-1:111122223333:T
-data.aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/v
-"#;
+    let text = indoc! {r#"
+
+        #- A/main.tf
+        resource "aws_sns_topic" "t" {
+          tags = { "gantrycd:resource-identity-realm" = "Later" }
+        }
+        #- A/terraform.tfstate
+        aws_sns_topic.t id=Id realm=Now arn=arn:aws:sns:eu-west-1:111122223333:T
+        data.aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/v
+    "#};
     let snapshot = Fixture::new(text).snapshot();
     let index = snapshot.stacks.plan_at(0).search_index();
     let names = index

@@ -2,32 +2,32 @@
 
 use gantrycd_identity::Address;
 use gantrycd_support::fixture::Fixture;
+use indoc::formatdoc;
 
 #[test]
 fn the_workspace_is_known_unless_a_service_keeps_the_state() {
     let is_known = |settings: &str, name: &str| {
-        let text = format!(
-            r#"
-#- a/main.tf
-terraform {{
-  {settings} {{}}
-}}
-resource "aws_vpc" "v" {{
-  cidr_block = terraform.workspace
-}}
-#- .gantrycd/state/a.json
-{{"version": 1, "name": "{name}", "resources": [{{"address": "aws_vpc.v", "attributes": {{}}}}]}}
-"#
-        );
+        let text = formatdoc! {r#"
+
+            #- a/main.tf
+            terraform {{
+              {settings} {{}}
+            }}
+            resource "aws_vpc" "v" {{
+              cidr_block = terraform.workspace
+            }}
+            #- .gantrycd/state/a.json
+            {{"version": 1, "name": "{name}", "resources": [{{"address": "aws_vpc.v", "attributes": {{}}}}]}}
+        "#};
         let snapshot = Fixture::new(&text).snapshot();
         let at = snapshot.stack_id(name);
         let address = Address::parse("aws_vpc.v").unwrap();
         let value = snapshot.argument_value(at.unwrap(), &address, "cidr_block");
         value.unwrap().is_wholly_known()
     };
-    assert!(is_known("backend \"s3\"", "a"));
-    assert!(is_known("backend \"local\"", "a"));
+    assert!(is_known(r#"backend "s3""#, "a"));
+    assert!(is_known(r#"backend "local""#, "a"));
     assert!(is_known("cloud", "a@dev"));
     assert!(!is_known("cloud", "a"));
-    assert!(!is_known("backend \"remote\"", "a"));
+    assert!(!is_known(r#"backend "remote""#, "a"));
 }

@@ -1,5 +1,6 @@
 use gantrycd_analysis::Snapshot;
 use gantrycd_support::fixture::Fixture;
+use indoc::{formatdoc, indoc};
 
 const LB: &str = "arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/web/1";
 
@@ -27,38 +28,73 @@ fn dependencies(text: &str) -> Vec<String> {
 /// `reads` has the files of `web` and other stacks, where `LB` stands for the ARN. `owner`
 /// completes the owner's row.
 fn dependencies_on_net(reads: &str, owner: &str) -> Vec<String> {
-    let text = format!(
-        "#- net/terraform.tfstate\n\
-         aws_lb.web arn={LB} {owner}\n#- web/backend.tf\nterraform {{\n  backend \"s3\" {{}}\n}}\n\
-         {}\n",
-        reads.replace("LB", LB)
-    );
+    let text = formatdoc! {r#"
+        #- net/terraform.tfstate
+        aws_lb.web arn={LB} {owner}
+        #- web/backend.tf
+        terraform {{
+          backend "s3" {{}}
+        }}
+        {}
+    "#, reads.replace("LB", LB)};
     dependencies(&text)
 }
 
 const DEPENDENCY: &str = "web/data.aws_lb.web > net/aws_lb.web AfterApply";
 
 fn default_tags(key: &str, value: &str) -> String {
-    format!(
-        "provider \"aws\" {{\n  default_tags {{\n    tags = {{ \"gantrycd:{key}\" = {value} }}\n  \
-         }}\n}}\n"
-    )
+    formatdoc! {r#"
+        provider "aws" {{
+          default_tags {{
+            tags = {{ "gantrycd:{key}" = {value} }}
+          }}
+        }}
+    "#}
 }
 
 #[test]
 fn an_arn_that_is_known_has_its_owner_before_the_first_apply() {
     for reads in [
-        "#- web/main.tf\ndata \"aws_lb\" \"web\" {\n  arn = \"LB\"\n}",
-        "#- web/main.tf\nlocals {\n  lb = \"LB\"\n}\ndata \"aws_lb\" \"web\" {\n  arn = local.lb\n\
-         }",
-        "#- web/main.tf\nvariable \"lb\" {\n  default = \"LB\"\n}\n\
-         data \"aws_lb\" \"web\" {\n  arn = var.lb\n}",
-        "#- web/main.tf\nvariable \"lb\" {}\ndata \"aws_lb\" \"web\" {\n  arn = var.lb\n}\n\
-         #- web/terraform.tfvars\nlb = \"LB\"",
-        "#- web/main.tf.json\n{\"data\": {\"aws_lb\": {\"web\": {\"arn\": \"LB\"}}}}",
+        indoc! {r#"
+            #- web/main.tf
+            data "aws_lb" "web" {
+              arn = "LB"
+            }"#},
+        indoc! {r#"
+            #- web/main.tf
+            locals {
+              lb = "LB"
+            }
+            data "aws_lb" "web" {
+              arn = local.lb
+            }"#},
+        indoc! {r#"
+            #- web/main.tf
+            variable "lb" {
+              default = "LB"
+            }
+            data "aws_lb" "web" {
+              arn = var.lb
+            }"#},
+        indoc! {r#"
+            #- web/main.tf
+            variable "lb" {}
+            data "aws_lb" "web" {
+              arn = var.lb
+            }
+            #- web/terraform.tfvars
+            lb = "LB""#},
+        indoc! {r#"
+            #- web/main.tf.json
+            {"data": {"aws_lb": {"web": {"arn": "LB"}}}}"#},
         // A state with other rows.
-        "#- web/main.tf\ndata \"aws_lb\" \"web\" {\n  arn = \"LB\"\n}\n\
-         #- web/terraform.tfstate\naws_s3_bucket.b arn=arn:aws:s3:::b",
+        indoc! {r#"
+            #- web/main.tf
+            data "aws_lb" "web" {
+              arn = "LB"
+            }
+            #- web/terraform.tfstate
+            aws_s3_bucket.b arn=arn:aws:s3:::b"#},
     ] {
         assert_eq!(dependencies_on_net(reads, ""), [DEPENDENCY], "{reads}");
     }
@@ -67,32 +103,33 @@ fn an_arn_that_is_known_has_its_owner_before_the_first_apply() {
 #[test]
 fn every_instance_of_every_module_is_planned() {
     let found = dependencies_on_net(
-        r#"
-#- web/main.tf
-module "m" {
-  source   = "../m"
-  for_each = toset(["a", "b"])
-  arn      = each.key == "a" ? "LB" : "LB2"
-}
-data "aws_lb" "counted" {
-  count = 2
-  arn   = ["LB", "LB2"][count.index]
-}
-data "aws_lb" "none" {
-  count = 0
-  arn   = "LB"
-}
-data "aws_lb" "some" {
-  count = var.some
-  arn   = "LB"
-}
-variable "some" {}
-#- m/main.tf
-variable "arn" {}
-data "aws_lb" "web" {
-  arn = var.arn
-}
-"#,
+        indoc! {r#"
+
+            #- web/main.tf
+            module "m" {
+              source   = "../m"
+              for_each = toset(["a", "b"])
+              arn      = each.key == "a" ? "LB" : "LB2"
+            }
+            data "aws_lb" "counted" {
+              count = 2
+              arn   = ["LB", "LB2"][count.index]
+            }
+            data "aws_lb" "none" {
+              count = 0
+              arn   = "LB"
+            }
+            data "aws_lb" "some" {
+              count = var.some
+              arn   = "LB"
+            }
+            variable "some" {}
+            #- m/main.tf
+            variable "arn" {}
+            data "aws_lb" "web" {
+              arn = var.arn
+            }
+        "#},
         "",
     );
     assert_eq!(
@@ -106,29 +143,42 @@ data "aws_lb" "web" {
 
 #[test]
 fn uncertain_data_sources_have_no_dependency() {
-    let data = |body: &str| format!("#- web/main.tf\ndata \"aws_lb\" \"web\" {{\n{body}\n}}\n");
+    let data = |body: &str| {
+        formatdoc! {r#"
+            #- web/main.tf
+            data "aws_lb" "web" {{
+            {body}
+            }}
+        "#}
+    };
     for reads in [
-        data("  name = \"LB\""),
+        data(r#"  name = "LB""#),
         data("  arn = var.lb"),
         data("  arn = null"),
-        data("  arn = \"\""),
-        data("  arn = \"web\""),
+        data(r#"  arn = """#),
+        data(r#"  arn = "web""#),
         data("  arn = aws_lb.own.arn"),
-        data("  arn = sensitive(\"LB\")"),
+        data(r#"  arn = sensitive("LB")"#),
         // An opted-out data source.
-        data("  arn = \"LB\" # gantrycd:resource-identity: ignore=true"),
+        data(r#"  arn = "LB" # gantrycd:resource-identity: ignore=true"#),
         data("  arn  = \"LB\"\n  tags = { \"gantrycd:resource-identity\" = \"null\" }"),
         data("  arn  = \"LB\"\n  tags = { \"gantrycd:resource-identity\" = \"x\" }"),
         data("  arn  = \"LB\"\n  tags = var.tags"),
-        data("  arn = \"LB\"") + &default_tags("resource-identity", "\"null\""),
-        data("  arn = \"LB\"") + &default_tags("resource-identity", "var.x"),
-        data("  arn = \"LB\"") + &default_tags("resource-identity-realm", "var.x"),
-        data("  arn = \"LB\"") + &default_tags("resource-identity-realm", "\"not a realm\""),
+        data(r#"  arn = "LB""#) + &default_tags("resource-identity", "\"null\""),
+        data(r#"  arn = "LB""#) + &default_tags("resource-identity", "var.x"),
+        data(r#"  arn = "LB""#) + &default_tags("resource-identity-realm", "var.x"),
+        data(r#"  arn = "LB""#) + &default_tags("resource-identity-realm", "\"not a realm\""),
         // Another type for the same object, another object, another provider.
-        data("  arn = \"LB\"").replace("aws_lb", "aws_alb"),
-        data("  arn = \"LB0\""),
-        data("  arn = \"LB\"")
-            + "terraform {\n  required_providers {\n    aws = { source = \"acme/aws\" }\n  }\n}\n",
+        data(r#"  arn = "LB""#).replace("aws_lb", "aws_alb"),
+        data(r#"  arn = "LB0""#),
+        data(r#"  arn = "LB""#)
+            + indoc! {r#"
+                terraform {
+                  required_providers {
+                    aws = { source = "acme/aws" }
+                  }
+                }
+            "#},
         data("  arn = \"LB\"\n  provider = google"),
         // A syntax error.
         data("  arn = \"LB\"\n  count = ("),
@@ -138,32 +188,49 @@ fn uncertain_data_sources_have_no_dependency() {
     // An ARN of another type.
     let foreign = "arn:aws:s3:::lake";
     assert!(
-        dependencies(&format!(
-            "#- a/terraform.tfstate\naws_lakeformation_resource.r arn={foreign}\n\
-             #- b/main.tf\nterraform {{\n  backend \"s3\" {{}}\n}}\n\
-             data \"aws_lakeformation_resource\" \"r\" {{\n  arn = \"{foreign}\"\n}}\n"
-        ))
+        dependencies(&formatdoc! {r#"
+            #- a/terraform.tfstate
+            aws_lakeformation_resource.r arn={foreign}
+            #- b/main.tf
+            terraform {{
+              backend "s3" {{}}
+            }}
+            data "aws_lakeformation_resource" "r" {{
+              arn = "{foreign}"
+            }}
+        "#})
         .is_empty()
     );
     // The owner is in the same stack, or the reader may never be applied.
-    let own = format!(
-        "#- a/main.tf\nresource \"aws_lb\" \"web\" {{}}\ndata \"aws_lb\" \"web\" {{\n  arn = \
-         \"{LB}\"\n}}\n"
-    );
+    let own = formatdoc! {r#"
+        #- a/main.tf
+        resource "aws_lb" "web" {{}}
+        data "aws_lb" "web" {{
+          arn = "{LB}"
+        }}
+    "#};
     let state = format!("#- a/terraform.tfstate\naws_lb.web arn={LB}\n");
     assert!(dependencies(&[&*own, &state].concat()).is_empty());
-    let elsewhere = own.replace("resource \"aws_lb\" \"web\" {}", "");
+    let elsewhere = own.replace(r#"resource "aws_lb" "web" {}"#, "");
     let elsewhere = elsewhere.replace("a/main.tf", "b/main.tf");
     assert!(dependencies(&[&*elsewhere, &state].concat()).is_empty());
 }
 
 #[test]
 fn an_opted_out_owner_has_no_dependency() {
-    let data = "#- web/main.tf\ndata \"aws_lb\" \"web\" {\n  arn = \"LB\"\n}\n";
+    let data = indoc! {r#"
+        #- web/main.tf
+        data "aws_lb" "web" {
+          arn = "LB"
+        }
+    "#};
     assert_eq!(dependencies_on_net(data, "id=null"), [""; 0]);
     assert_eq!(dependencies_on_net(data, "all-id=null"), [""; 0]);
-    let ignored = "#- net/main.tf\n# gantrycd:resource-identity: ignore=true\n\
-        resource \"aws_lb\" \"web\" {}\n";
+    let ignored = indoc! {r#"
+        #- net/main.tf
+        # gantrycd:resource-identity: ignore=true
+        resource "aws_lb" "web" {}
+    "#};
     assert_eq!(
         dependencies_on_net(&format!("{data}{ignored}"), ""),
         [""; 0]
@@ -178,7 +245,12 @@ fn an_opted_out_owner_has_no_dependency() {
 
 #[test]
 fn an_owner_is_read_from_its_own_realm() {
-    let data = "#- web/main.tf\ndata \"aws_lb\" \"web\" {\n  arn = \"LB\"\n}\n";
+    let data = indoc! {r#"
+        #- web/main.tf
+        data "aws_lb" "web" {
+          arn = "LB"
+        }
+    "#};
     let live = default_tags("resource-identity-realm", "\"live\"");
     let applied = |realm: &str| {
         let reads = format!("{data}{live}");
@@ -212,13 +284,17 @@ fn an_owner_is_read_from_its_own_realm() {
         [""; 0]
     );
     let activity = |row: &str| {
-        dependencies(&format!(
-            "#- a/terraform.tfstate\naws_sfn_activity.a \
-             arn=arn:aws:states:eu-west-1:111122223333:activity:a realm=live\n#- \
-             b/terraform.tfstate\n{row}\n#- b/main.tf\n{live}data \"aws_sfn_activity\" \"a\" {{\n  \
-             arn = \"arn:aws:states:eu-west-1:111122223333:activity:a\"\n}}\ndata \
-             \"aws_sfn_activity\" \"b\" {{}}\n"
-        ))
+        dependencies(&formatdoc! {r#"
+            #- a/terraform.tfstate
+            aws_sfn_activity.a arn=arn:aws:states:eu-west-1:111122223333:activity:a realm=live
+            #- b/terraform.tfstate
+            {row}
+            #- b/main.tf
+            {live}data "aws_sfn_activity" "a" {{
+              arn = "arn:aws:states:eu-west-1:111122223333:activity:a"
+            }}
+            data "aws_sfn_activity" "b" {{}}
+        "#})
     };
     let b = "data.aws_sfn_activity.b arn=arn:aws:states:eu-west-1:111122223333:activity:b";
     assert!(activity(&format!("{b} untaggable")).is_empty());
@@ -229,12 +305,22 @@ fn an_owner_is_read_from_its_own_realm() {
 
 #[test]
 fn the_realm_is_that_of_the_serving_provider() {
-    let live = "provider \"aws\" {\n  alias = \"live\"\n  default_tags {\n    \
-        tags = { \"gantrycd:resource-identity-realm\" = \"live\" }\n  }\n}\n";
+    let live = indoc! {r#"
+        provider "aws" {
+          alias = "live"
+          default_tags {
+            tags = { "gantrycd:resource-identity-realm" = "live" }
+          }
+        }
+    "#};
     let aliased = |provider: &str| {
-        format!(
-            "#- web/main.tf\n{live}data \"aws_lb\" \"web\" {{\n  arn = \"LB\"\n  {provider}\n}}\n"
-        )
+        formatdoc! {r#"
+            #- web/main.tf
+            {live}data "aws_lb" "web" {{
+              arn = "LB"
+              {provider}
+            }}
+        "#}
     };
     let by_alias = aliased("provider = aws.live");
     assert_eq!(dependencies_on_net(&by_alias, "realm=live"), [DEPENDENCY]);
@@ -243,10 +329,17 @@ fn the_realm_is_that_of_the_serving_provider() {
     assert_eq!(dependencies_on_net(&aliased(""), ""), [DEPENDENCY]);
 
     let mapped = |providers: &str| {
-        format!(
-            "#- web/main.tf\n{live}module \"m\" {{\n  source = \"../m\"\n  {providers}\n}}\n\
-             #- m/main.tf\ndata \"aws_lb\" \"web\" {{\n  arn = \"LB\"\n}}\n"
-        )
+        formatdoc! {r#"
+            #- web/main.tf
+            {live}module "m" {{
+              source = "../m"
+              {providers}
+            }}
+            #- m/main.tf
+            data "aws_lb" "web" {{
+              arn = "LB"
+            }}
+        "#}
     };
     let expected = DEPENDENCY.replace("web/data", "web/module.m.data");
     let by_map = mapped("providers = { aws = aws.live }");
@@ -265,49 +358,62 @@ fn dependencies_of_web(data: &str, row: &str, owner: &str, rows: &str) -> Vec<St
         "" => String::new(),
         owner => format!("#- net/main.tf\n{owner}\n"),
     };
-    dependencies(&format!(
-        "{owner}#- net/terraform.tfstate\n{rows}\n\
-         #- web/main.tf\n{data}\n#- web/terraform.tfstate\ndata.aws_lb.web arn={row}\n"
-    ))
+    dependencies(&formatdoc! {"
+        {owner}#- net/terraform.tfstate
+        {rows}
+        #- web/main.tf
+        {data}
+        #- web/terraform.tfstate
+        data.aws_lb.web arn={row}
+    "})
 }
 
 #[test]
 fn a_recorded_dependency_lasts_until_another_object_is_read() {
-    let owners = "resource \"aws_lb\" \"web\" {}\nresource \"aws_lb\" \"other\" {}\n";
+    let owners = indoc! {r#"
+        resource "aws_lb" "web" {}
+        resource "aws_lb" "other" {}
+    "#};
     let rows = "aws_lb.web arn=LB\naws_lb.other arn=LB-other";
     let dependencies_with = |body: &str| {
-        let data = format!("data \"aws_lb\" \"web\" {{\n  {body}\n}}");
+        let data = formatdoc! {r#"
+            data "aws_lb" "web" {{
+              {body}
+            }}"#};
         let found = dependencies_of_web(&data, "LB", owners, rows);
         let short = |it: &String| it.replace("web/data.aws_lb.web > net/aws_lb.", "");
         found.iter().map(short).collect::<Vec<_>>()
     };
     assert_eq!(dependencies_with(""), ["web Always"]);
-    assert_eq!(dependencies_with("arn = \"LB\""), ["web Always"]);
-    assert_eq!(dependencies_with("name = \"other\""), ["web Always"]);
+    assert_eq!(dependencies_with(r#"arn = "LB""#), ["web Always"]);
+    assert_eq!(dependencies_with(r#"name = "other""#), ["web Always"]);
     assert_eq!(dependencies_with("arn = var.lb"), ["web Always"]);
     assert_eq!(
-        dependencies_with("arn = \"LB-other\""),
+        dependencies_with(r#"arn = "LB-other""#),
         ["other AfterApply", "web UntilApply"]
     );
     assert_eq!(
-        dependencies_with("arn = \"LB-unowned\""),
+        dependencies_with(r#"arn = "LB-unowned""#),
         ["web UntilApply"]
     );
     assert_eq!(dependencies_with("count = 0"), ["web UntilApply"]);
     // A short form of some ARN.
     let short = &LB[..LB.len() - 2];
     assert_eq!(
-        dependencies_with(&format!("arn = \"{short}\"")),
+        dependencies_with(&format!(r#"arn = "{short}""#)),
         ["web Always"]
     );
     assert_eq!(
-        dependencies_with("arn = \"arn:aws:imagebuilder:eu-west-1:111122223333:image/i/x.x.x\""),
+        dependencies_with(r#"arn = "arn:aws:imagebuilder:eu-west-1:111122223333:image/i/x.x.x""#),
         ["web Always"]
     );
-    assert_eq!(dependencies_with("arn = \"web\""), ["web Always"]);
+    assert_eq!(dependencies_with(r#"arn = "web""#), ["web Always"]);
     // The realm that it will read from is unknown.
     let unknown = default_tags("resource-identity-realm", "var.x");
-    let data = format!("{unknown}data \"aws_lb\" \"web\" {{\n  arn = \"LB-other\"\n}}");
+    let data = formatdoc! {r#"
+        {unknown}data "aws_lb" "web" {{
+          arn = "LB-other"
+        }}"#};
     assert_eq!(
         dependencies_of_web(&data, "LB", owners, rows),
         ["web/data.aws_lb.web > net/aws_lb.web UntilApply"]
@@ -317,8 +423,13 @@ fn a_recorded_dependency_lasts_until_another_object_is_read() {
         ["web/data.aws_lb.web > net/aws_lb.web UntilApply"]
     );
     // The state is stronger evidence than a default.
-    let default = "variable \"lb\" {\n  default = \"LB-other\"\n}\n\
-        data \"aws_lb\" \"web\" {\n  arn = var.lb\n}";
+    let default = indoc! {r#"
+        variable "lb" {
+          default = "LB-other"
+        }
+        data "aws_lb" "web" {
+          arn = var.lb
+        }"#};
     assert_eq!(
         dependencies_of_web(default, "LB", owners, rows),
         ["web/data.aws_lb.web > net/aws_lb.web Always"]
@@ -327,14 +438,19 @@ fn a_recorded_dependency_lasts_until_another_object_is_read() {
 
 #[test]
 fn a_dependency_changes_with_its_owner() {
-    let data = "data \"aws_lb\" \"web\" {}";
+    let data = r#"data "aws_lb" "web" {}"#;
     let dependencies_with =
         |row: &str, owner: &str, rows: &str| dependencies_of_web(data, row, owner, rows);
     let expected = |when: &str| format!("web/data.aws_lb.web > net/aws_lb.web {when}");
-    let owner = |tags: &str| format!("resource \"aws_lb\" \"web\" {{\n  tags = {tags}\n}}");
-    let realm = "{ \"gantrycd:resource-identity-realm\" = \"new\" }";
-    let out = "{ \"gantrycd:resource-identity\" = \"null\" }";
-    let declared = "{ \"gantrycd:resource-identity\" = \"web\" }";
+    let owner = |tags: &str| {
+        formatdoc! {r#"
+            resource "aws_lb" "web" {{
+              tags = {tags}
+            }}"#}
+    };
+    let realm = r#"{ "gantrycd:resource-identity-realm" = "new" }"#;
+    let out = r#"{ "gantrycd:resource-identity" = "null" }"#;
+    let declared = r#"{ "gantrycd:resource-identity" = "web" }"#;
     // The data source will read the owner's new tags.
     for tags in [realm, declared] {
         let found = dependencies_with("LB", &owner(tags), "aws_lb.web arn=LB");
@@ -351,21 +467,27 @@ fn a_dependency_changes_with_its_owner() {
         [expected("UntilApply")]
     );
     // A resource that will be imported can be an owner.
-    let import = "import {\n  to = aws_lb.web\n  id = \"LB\"\n}\nresource \"aws_lb\" \"web\" {}\n"
-        .replace("LB", LB);
+    let import = indoc! {r#"
+        import {
+          to = aws_lb.web
+          id = "LB"
+        }
+        resource "aws_lb" "web" {}
+    "#}
+    .replace("LB", LB);
     let found = dependencies_with("LB", &import, "aws_s3_bucket.b arn=arn:aws:s3:::b");
     assert_eq!(found, [expected("AfterApply")]);
     // A deposed and a current object at one address are one owner.
     let twice = "aws_lb.web arn=LB deposed=abcd1234\naws_lb.web arn=LB";
     assert_eq!(
-        dependencies_with("LB", "resource \"aws_lb\" \"web\" {}", twice),
+        dependencies_with("LB", r#"resource "aws_lb" "web" {}"#, twice),
         [expected("Always")]
     );
 }
 
 #[test]
 fn realms_must_be_equal() {
-    let data = "data \"aws_lb\" \"web\" {}";
+    let data = r#"data "aws_lb" "web" {}"#;
     for (row, rows, count) in [
         ("LB realm=live", "aws_lb.web arn=LB all-realm=live", 1),
         ("LB realm=live", "aws_lb.web arn=LB realm=live", 1),
@@ -385,10 +507,17 @@ fn realms_must_be_equal() {
 
 #[test]
 fn a_planned_reader_has_a_dependency_and_no_claim() {
-    let text = format!(
-        "#- net/terraform.tfstate\naws_lb.web arn={LB}\n#- web/main.tf\nterraform {{\n  backend \
-         \"s3\" {{}}\n}}\ndata \"aws_lb\" \"web\" {{\n  arn = \"{LB}\"\n}}\n"
-    );
+    let text = formatdoc! {r#"
+        #- net/terraform.tfstate
+        aws_lb.web arn={LB}
+        #- web/main.tf
+        terraform {{
+          backend "s3" {{}}
+        }}
+        data "aws_lb" "web" {{
+          arn = "{LB}"
+        }}
+    "#};
     let snapshot = Fixture::new(&text).snapshot();
     let [dependency] = snapshot.dependencies_of(snapshot.stacks.plan_at(1).id) else {
         panic!("one edge")

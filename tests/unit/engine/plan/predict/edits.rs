@@ -7,84 +7,86 @@ use gantrycd_analysis::{Analyzer, Snapshot, analyze};
 use gantrycd_base::text::Source;
 use gantrycd_plan::{Stack, Stacks, takes_tags};
 use gantrycd_support::fixture::Fixture;
+use indoc::indoc;
 
-const STACK: &str = r#"
-#- stack/main.tf
-provider "aws" {
-  default_tags {
-    tags = { "gantrycd:resource-identity-realm" = "default" }
-  }
-}
-module "silent" {
-  source = "../team"
-  name   = "silent"
-}
-module "used" {
-  source = "../speaker"
-}
-resource "aws_sqs_queue" "root" {
-  tags = { "gantrycd:resource-identity" = "root" }
-}
-resource "aws_sqs_queue" "new" {
-  tags = { "gantrycd:resource-identity" = "new" }
-}
-resource "aws_sns_topic" "used" {
-  tags = { "gantrycd:resource-identity" = module.used.name }
-}
-#- stack/terraform.tfstate
-aws_sqs_queue.root arn=arn:aws:sqs:eu-west-1:111122223333:root
-aws_sns_topic.used arn=arn:aws:sns:eu-west-1:111122223333:used
-aws_sns_topic.gone arn=arn:aws:sns:eu-west-1:111122223333:gone
-module.silent.aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
-module.silent.aws_sqs_queue.went arn=arn:aws:sqs:eu-west-1:111122223333:went
-module.silent.module.inner["a"].aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:a
-module.silent.module.gone.aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:b
-module.used.aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:t
-#- other/terraform.tfstate
-aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
-aws_sqs_queue.a arn=arn:aws:sqs:eu-west-1:111122223333:a realm=of-silent-a
-aws_sqs_queue.new id=silent
-aws_sqs_queue.by arn=arn:aws:sqs:eu-west-1:111122223333:q realm=by-silent-a
-aws_lb.read arn=arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/silent/1 realm=default
-aws_lb.other arn=arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/silent/2 realm=default
-data.aws_sqs_queue.went arn=arn:aws:sqs:eu-west-1:111122223333:went
-data.aws_sqs_queue.a arn=arn:aws:sqs:eu-west-1:111122223333:a realm=of-silent-a
-#- team/main.tf
-variable "name" {}
-locals {
-  realm = "of-${var.name}"
-}
-module "inner" {
-  source   = "../inner"
-  for_each = toset(["a", "b"])
-  realm    = "${local.realm}-${each.key}"
-}
-resource "aws_sqs_queue" "q" {
-  tags = { "gantrycd:resource-identity-realm" = module.inner["a"].realm }
-}
-resource "aws_sqs_queue" "new" {
-  tags = { "gantrycd:resource-identity" = var.name }
-}
-data "aws_sqs_queue" "read" {
-  arn = "arn:aws:sqs:eu-west-1:111122223333:${var.name}"
-}
-data "aws_lb" "read" {
-  arn = "arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/${var.name}/1"
-}
-#- inner/main.tf
-variable "realm" {}
-resource "aws_sqs_queue" "q" {
-  tags = { "gantrycd:resource-identity-realm" = var.realm }
-}
-output "realm" {
-  value = var.realm
-}
-#- speaker/main.tf
-resource "aws_sqs_queue" "q" {}
-output "name" {
-  value = "used"
-}
-"#;
+const STACK: &str = indoc! {r#"
+
+    #- stack/main.tf
+    provider "aws" {
+      default_tags {
+        tags = { "gantrycd:resource-identity-realm" = "default" }
+      }
+    }
+    module "silent" {
+      source = "../team"
+      name   = "silent"
+    }
+    module "used" {
+      source = "../speaker"
+    }
+    resource "aws_sqs_queue" "root" {
+      tags = { "gantrycd:resource-identity" = "root" }
+    }
+    resource "aws_sqs_queue" "new" {
+      tags = { "gantrycd:resource-identity" = "new" }
+    }
+    resource "aws_sns_topic" "used" {
+      tags = { "gantrycd:resource-identity" = module.used.name }
+    }
+    #- stack/terraform.tfstate
+    aws_sqs_queue.root arn=arn:aws:sqs:eu-west-1:111122223333:root
+    aws_sns_topic.used arn=arn:aws:sns:eu-west-1:111122223333:used
+    aws_sns_topic.gone arn=arn:aws:sns:eu-west-1:111122223333:gone
+    module.silent.aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
+    module.silent.aws_sqs_queue.went arn=arn:aws:sqs:eu-west-1:111122223333:went
+    module.silent.module.inner["a"].aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:a
+    module.silent.module.gone.aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:b
+    module.used.aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:t
+    #- other/terraform.tfstate
+    aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
+    aws_sqs_queue.a arn=arn:aws:sqs:eu-west-1:111122223333:a realm=of-silent-a
+    aws_sqs_queue.new id=silent
+    aws_sqs_queue.by arn=arn:aws:sqs:eu-west-1:111122223333:q realm=by-silent-a
+    aws_lb.read arn=arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/silent/1 realm=default
+    aws_lb.other arn=arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/silent/2 realm=default
+    data.aws_sqs_queue.went arn=arn:aws:sqs:eu-west-1:111122223333:went
+    data.aws_sqs_queue.a arn=arn:aws:sqs:eu-west-1:111122223333:a realm=of-silent-a
+    #- team/main.tf
+    variable "name" {}
+    locals {
+      realm = "of-${var.name}"
+    }
+    module "inner" {
+      source   = "../inner"
+      for_each = toset(["a", "b"])
+      realm    = "${local.realm}-${each.key}"
+    }
+    resource "aws_sqs_queue" "q" {
+      tags = { "gantrycd:resource-identity-realm" = module.inner["a"].realm }
+    }
+    resource "aws_sqs_queue" "new" {
+      tags = { "gantrycd:resource-identity" = var.name }
+    }
+    data "aws_sqs_queue" "read" {
+      arn = "arn:aws:sqs:eu-west-1:111122223333:${var.name}"
+    }
+    data "aws_lb" "read" {
+      arn = "arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/${var.name}/1"
+    }
+    #- inner/main.tf
+    variable "realm" {}
+    resource "aws_sqs_queue" "q" {
+      tags = { "gantrycd:resource-identity-realm" = var.realm }
+    }
+    output "realm" {
+      value = var.realm
+    }
+    #- speaker/main.tf
+    resource "aws_sqs_queue" "q" {}
+    output "name" {
+      value = "used"
+    }
+"#};
 
 fn dump(stack: &Stack) -> String {
     let mut out = String::new();
@@ -178,7 +180,7 @@ fn check_edit(fixture: &str, (file, from, to): (&str, &str, &str)) {
 fn a_new_provider_block_is_followed() {
     check_edits(&[(
         "team/main.tf",
-        "variable \"name\" {}",
+        r#"variable "name" {}"#,
         "provider \"aws\" {}\nvariable \"name\" {}",
     )]);
 }
@@ -195,7 +197,7 @@ fn an_edit_within_a_module_is_followed() {
             "\"gantrycd:resource-identity\" = var.name",
             "",
         ),
-        ("team/main.tf", "\"a\", \"b\"", "\"b\""),
+        ("team/main.tf", r#""a", "b""#, "\"b\""),
         ("team/main.tf", "\"q\"", "\"other\""),
         ("team/main.tf", "arn = ", "no = "),
         ("team/main.tf", "data \"aws_sqs", "data \"aws_sns"),
@@ -203,7 +205,11 @@ fn an_edit_within_a_module_is_followed() {
         (
             "team/main.tf",
             "data",
-            "removed {\n  from = aws_sqs_queue.went\n}\ndata",
+            indoc! {"
+                removed {
+                  from = aws_sqs_queue.went
+                }
+                data"},
         ),
     ];
     check_edits(&edits);
@@ -213,41 +219,54 @@ fn an_edit_within_a_module_is_followed() {
 fn an_edit_with_wider_effects_is_followed() {
     let edits = [
         ("inner/main.tf", "var.realm }", "\"fixed\" }"),
-        ("inner/main.tf", "value = var.realm", "value = \"fixed\""),
-        ("speaker/main.tf", "{}", "{\n  count = 0\n}"),
+        ("inner/main.tf", "value = var.realm", r#"value = "fixed""#),
+        (
+            "speaker/main.tf",
+            "{}",
+            indoc! {"
+                {
+                  count = 0
+                }"},
+        ),
         ("speaker/main.tf", "used", "other"),
         (
             "team/main.tf",
             "data",
-            "moved {\n  from = aws_sqs_queue.went\n  to = aws_sqs_queue.new\n}\ndata",
+            indoc! {"
+                moved {
+                  from = aws_sqs_queue.went
+                  to = aws_sqs_queue.new
+                }
+                data"},
         ),
         ("team/main.tf", "../inner", "../speaker"),
-        ("team/main.tf", "module \"inner\"", "module \"other\""),
+        ("team/main.tf", r#"module "inner""#, r#"module "other""#),
         ("stack/main.tf", "\"silent\"\n}", "\"other\"\n}"),
         ("stack/main.tf", "\"default\"", "\"another\""),
     ];
     check_edits(&edits);
     // From now on, a file is read.
-    let reads = STACK.replacen("var.name }", "file(\"name.txt\") }", 1);
+    let reads = STACK.replacen("var.name }", r#"file("name.txt") }"#, 1);
     let edit = ("team/main.tf", "of-", "by-");
     check_edit(&reads, edit);
 }
 
 #[test]
 fn the_first_gantrycd_tag_is_followed() {
-    const UNTAGGED: &str = r#"
-#- stack/main.tf
-module "m" {
-  source = "../m"
-}
-resource "aws_sqs_queue" "q" {}
-#- stack/terraform.tfstate
-aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
-#- m/main.tf
-resource "aws_sqs_queue" "q" {
-  tags = { a = "b" }
-}
-"#;
+    const UNTAGGED: &str = indoc! {r#"
+
+        #- stack/main.tf
+        module "m" {
+          source = "../m"
+        }
+        resource "aws_sqs_queue" "q" {}
+        #- stack/terraform.tfstate
+        aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
+        #- m/main.tf
+        resource "aws_sqs_queue" "q" {
+          tags = { a = "b" }
+        }
+    "#};
     check_edit(
         UNTAGGED,
         ("m/main.tf", "a =", "\"gantrycd:resource-identity\" ="),

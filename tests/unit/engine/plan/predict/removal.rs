@@ -1,6 +1,7 @@
 use gantrycd_plan::Action;
 use gantrycd_plan::Action::{Destroy, Forget, Keep, Replace, Unknown};
 use gantrycd_support::fixture::Fixture;
+use indoc::{formatdoc, indoc};
 
 const TOFU: &str = "#- .opentofu-version\n1.12.6\n";
 const TERRAFORM: &str = "#- .terraform-version\n1.11.4\n";
@@ -9,7 +10,12 @@ const QUEUE: &str = "aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q";
 /// The effect on the first row of a stack, if OpenTofu, Terraform or an unknown tool applies it.
 fn effects(configuration: &str, row: &str) -> [Action; 3] {
     [TOFU, TERRAFORM, ""].map(|tool| {
-        let stack = format!("#- main.tf\n{configuration}\n#- terraform.tfstate\n{row}\n");
+        let stack = formatdoc! {"
+            #- main.tf
+            {configuration}
+            #- terraform.tfstate
+            {row}
+        "};
         let module = "#- m/main.tf\nresource \"aws_sqs_queue\" \"q\" {}\n";
         let snapshot = Fixture::new(&[tool, &stack, module].concat()).snapshot();
         snapshot.stacks.plan_at(0).rows[0].change.action
@@ -17,11 +23,18 @@ fn effects(configuration: &str, row: &str) -> [Action; 3] {
 }
 
 fn queue(content: &str) -> String {
-    format!("resource \"aws_sqs_queue\" \"q\" {{\n  {content}\n}}")
+    formatdoc! {r#"
+        resource "aws_sqs_queue" "q" {{
+          {content}
+        }}"#}
 }
 
 fn removed(lifecycle: &str) -> String {
-    format!("removed {{\n  from = aws_sqs_queue.q\n  {lifecycle}\n}}")
+    formatdoc! {"
+        removed {{
+          from = aws_sqs_queue.q
+          {lifecycle}
+        }}"}
 }
 
 const PREVENT: &str = "lifecycle {\n    prevent_destroy = true\n  }";
@@ -55,16 +68,21 @@ fn objects_of_removed_instances_are_destroyed_unless_protected() {
         ("locals {}".to_owned(), QUEUE, Destroy),
         ("locals {}".to_owned(), &in_module, Destroy),
         (
-            "module \"m\" {\n  source = \"./m\"\n  count = 0\n}".to_owned(),
+            indoc! {r#"
+                module "m" {
+                  source = "./m"
+                  count = 0
+                }"#}
+            .to_owned(),
             &in_module,
             Destroy,
         ),
         (queue("count = 0"), QUEUE, Destroy),
-        (queue("for_each = toset([\"a\"])"), keyed, Destroy),
+        (queue(r#"for_each = toset(["a"])"#), keyed, Destroy),
         (queue("for_each = var.unknown"), keyed, Unknown),
         (queue(&format!("count = 0\n  {PREVENT}")), QUEUE, Keep),
         (queue(&format!("count = 0\n  {KEEP}")), QUEUE, Forget),
-        ("resource \"aws_sqs_queue\" {".to_owned(), QUEUE, Unknown),
+        (r#"resource "aws_sqs_queue" {"#.to_owned(), QUEUE, Unknown),
     ] {
         assert_eq!(
             effects(&configuration, row),
@@ -88,23 +106,38 @@ fn of_two_removed_blocks_opentofu_follows_the_last() {
 
 #[test]
 fn a_file_elsewhere_may_override_an_automatic_value() {
-    let stack =
-        queue("name = var.name") + "\nvariable \"name\" {}\n#- a/terraform.tfvars\nname = \"new\"";
+    let stack = queue("name = var.name")
+        + indoc! {r#"
+
+            variable "name" {}
+            #- a/terraform.tfvars
+            name = "new""#};
     for (more, expected) in [
         ("other = 1", Replace),
         ("name = 1", Keep),
         (
-            "name = 1\n#- gantrycd.hcl\nvariables = { name = \"new\" }",
+            indoc! {r#"
+                name = 1
+                #- gantrycd.hcl
+                variables = { name = "new" }"#},
             Replace,
         ),
         (
-            "name = 1\n#- gantrycd.hcl\nstack \"a\" { var_files = [] }",
+            indoc! {r#"
+                name = 1
+                #- gantrycd.hcl
+                stack "a" { var_files = [] }"#},
             Replace,
         ),
     ] {
-        let files = format!(
-            "#- a/main.tf\n{stack}\n#- a/terraform.tfstate\n{QUEUE}\n#- prod.tfvars\n{more}\n"
-        );
+        let files = formatdoc! {"
+            #- a/main.tf
+            {stack}
+            #- a/terraform.tfstate
+            {QUEUE}
+            #- prod.tfvars
+            {more}
+        "};
         assert_eq!(
             Fixture::new(&files).snapshot().stacks.plan_at(0).rows[0]
                 .change
@@ -119,14 +152,17 @@ fn a_file_elsewhere_may_override_an_automatic_value() {
 fn the_provider_may_turn_a_tag_into_text() {
     for (tag, expected) in [("true", Unknown), ("\"no\"", Destroy)] {
         let vpc = format!("\nresource \"aws_vpc\" \"v\" {{ tags = {{ on = {tag} }} }}");
-        let configuration = queue("count = aws_vpc.v.tags.on == \"true\" ? 1 : 0") + &vpc;
+        let configuration = queue(r#"count = aws_vpc.v.tags.on == "true" ? 1 : 0"#) + &vpc;
         assert_eq!(effects(&configuration, QUEUE), [expected; 3]);
     }
 }
 
 #[test]
 fn an_arn_of_another_form_proves_no_new_name() {
-    let trail = "resource \"aws_cloudtrail\" \"t\" {\n  name = \"new\"\n}";
+    let trail = indoc! {r#"
+        resource "aws_cloudtrail" "t" {
+          name = "new"
+        }"#};
     for (name, expected) in [("trail/old", Replace), ("cloudtrail/new", Keep)] {
         let row = format!("aws_cloudtrail.t arn=arn:aws:cloudtrail:eu-west-1:111122223333:{name}");
         assert_eq!(effects(trail, &row), [expected; 3]);
@@ -164,7 +200,11 @@ fn an_encrypted_file_may_declare_or_move_the_resource() {
 fn the_missing_target_of_a_link_may_declare_the_resource() {
     // Emacs locks a file with a link, which Terraform ignores.
     for (link, expected) in [("shared.tf", Unknown), (".#main.tf", Destroy)] {
-        let fixture = Fixture::new(&format!("#- main.tf\n#- terraform.tfstate\n{QUEUE}\n"));
+        let fixture = Fixture::new(&formatdoc! {"
+            #- main.tf
+            #- terraform.tfstate
+            {QUEUE}
+        "});
         std::os::unix::fs::symlink("submodule/shared.tf", fixture.path(link)).unwrap();
         assert_eq!(
             fixture.snapshot().stacks.plan_at(0).rows[0].change.action,
@@ -175,8 +215,15 @@ fn the_missing_target_of_a_link_may_declare_the_resource() {
 
 #[test]
 fn opentofu_moves_a_counted_module_only_if_it_has_rows_of_its_own() {
-    let calls = "module \"outer\" {\n  source = \"./outer\"\n  count = 1\n}\n\
-                 #- outer/main.tf\nmodule \"m\" {\n  source = \"../m\"\n}";
+    let calls = indoc! {r#"
+        module "outer" {
+          source = "./outer"
+          count = 1
+        }
+        #- outer/main.tf
+        module "m" {
+          source = "../m"
+        }"#};
     let inner = format!("module.outer.module.m.{QUEUE}");
     assert_eq!(effects(calls, &inner), [Destroy; 3]);
     let with_own_row = format!("{inner}\nmodule.outer.data.aws_region.r");
@@ -226,18 +273,37 @@ fn removed_blocks_and_recorded_protection_depend_on_the_tool() {
 
 #[test]
 fn the_workspace_file_and_the_lock_file_also_tell_the_tool() {
-    let stack = format!(
-        "#- main.tf\n{}\n#- terraform.tfstate\n{QUEUE}\n",
-        removed("")
-    );
+    let stack = formatdoc! {"
+        #- main.tf
+        {}
+        #- terraform.tfstate
+        {QUEUE}
+    ", removed("")};
     for (file, expected) in [
-        ("#- gantrycd.hcl\nstates {\n  tool = \"tofu\"\n}\n", Forget),
         (
-            "#- gantrycd.hcl\nstack \".\" {\n  tool = \"terraform\"\n}\n",
+            indoc! {r#"
+                #- gantrycd.hcl
+                states {
+                  tool = "tofu"
+                }
+            "#},
+            Forget,
+        ),
+        (
+            indoc! {r#"
+                #- gantrycd.hcl
+                stack "." {
+                  tool = "terraform"
+                }
+            "#},
             Destroy,
         ),
         (
-            "#- .terraform.lock.hcl\nprovider \"registry.opentofu.org/hashicorp/aws\" {\n}\n",
+            indoc! {r#"
+                #- .terraform.lock.hcl
+                provider "registry.opentofu.org/hashicorp/aws" {
+                }
+            "#},
             Forget,
         ),
     ] {
@@ -253,8 +319,12 @@ fn the_workspace_file_and_the_lock_file_also_tell_the_tool() {
 #[test]
 fn terraform_ignores_destroy_in_an_override_file() {
     let block = "resource \"aws_sqs_queue\" \"q\" {\n";
-    let configuration =
-        format!("{block}count = 0\n}}\n#- override.tf\n{block}lifecycle {{ destroy = false }}\n}}");
+    let configuration = formatdoc! {"
+        {block}count = 0
+        }}
+        #- override.tf
+        {block}lifecycle {{ destroy = false }}
+        }}"};
     let row = QUEUE.replacen(".q ", ".q[0] ", 1);
     assert_eq!(effects(&configuration, &row), [Forget, Destroy, Unknown]);
 }

@@ -3,6 +3,7 @@ use gantrycd_identity::IdentityRegistry;
 use gantrycd_inputs::project::Workspace;
 use gantrycd_plan::{Action, ResolvedRow};
 use gantrycd_support::fixture::{Fixture, check_without_data_loss};
+use indoc::{formatdoc, indoc};
 
 const EC2: &str = "arn=arn:aws:ec2:eu-west-1:111122223333";
 
@@ -25,24 +26,25 @@ fn network_state() -> String {
     .join("\n")
 }
 
-const NETWORK: &str = r#"
-data "aws_availability_zones" "z" { state = "available" }
-data "aws_ami" "latest" {}
-locals { vpc = try(aws_vpc.v.id, "") }
-resource "aws_vpc" "v" {
-  cidr_block = "10.0.0.0/16"
-}
-resource "aws_subnet" "s" {
-  count             = 2
-  vpc_id            = local.vpc
-  cidr_block        = cidrsubnet("10.0.0.0/16", 8, count.index)
-  availability_zone = data.aws_availability_zones.z.names[count.index]
-}
-resource "aws_instance" "i" {
-  ami       = data.aws_ami.latest.id
-  subnet_id = tolist(toset(aws_subnet.s[*].id))[1]
-}
-"#;
+const NETWORK: &str = indoc! {r#"
+
+    data "aws_availability_zones" "z" { state = "available" }
+    data "aws_ami" "latest" {}
+    locals { vpc = try(aws_vpc.v.id, "") }
+    resource "aws_vpc" "v" {
+      cidr_block = "10.0.0.0/16"
+    }
+    resource "aws_subnet" "s" {
+      count             = 2
+      vpc_id            = local.vpc
+      cidr_block        = cidrsubnet("10.0.0.0/16", 8, count.index)
+      availability_zone = data.aws_availability_zones.z.names[count.index]
+    }
+    resource "aws_instance" "i" {
+      ami       = data.aws_ami.latest.id
+      subnet_id = tolist(toset(aws_subnet.s[*].id))[1]
+    }
+"#};
 
 /// `ADDRESS: CAUSE` for a replaced row, and `ADDRESS? DOUBT` for one in doubt.
 fn describe(row: &ResolvedRow) -> Option<String> {
@@ -57,7 +59,11 @@ fn describe(row: &ResolvedRow) -> Option<String> {
 }
 
 fn predict(configuration: &str, state: &str) -> Vec<String> {
-    let files = format!("#- terraform.tfstate\n{state}\n#- main.tf\n{configuration}");
+    let files = formatdoc! {"
+        #- terraform.tfstate
+        {state}
+        #- main.tf
+        {configuration}"};
     let snapshot = Fixture::new(&files).snapshot();
     Vec::from_iter(
         snapshot
@@ -129,7 +135,11 @@ fn a_reference_to_another_object_replaces() {
         edit_network(subnet, new),
         ["aws_instance.i: `aws_subnet.new` is new, which changes `subnet_id`"]
     );
-    let import = "import {\n  to = aws_subnet.new\n  id = \"subnet-0f0f0f0f\"\n}";
+    let import = indoc! {r#"
+        import {
+          to = aws_subnet.new
+          id = "subnet-0f0f0f0f"
+        }"#};
     assert_eq!(
         edit_network(subnet, &format!("{new}{import}")),
         ["aws_instance.i? `subnet_id` may differ from the value in the state"]
@@ -155,7 +165,12 @@ fn a_moved_row_is_compared_with_its_new_block() {
     let renamed = NETWORK
         .replace("\"v\"", "\"main\"")
         .replace("aws_vpc.v.", "aws_vpc.main.");
-    let moved = renamed + "moved {\n  from = aws_vpc.v\n  to = aws_vpc.main\n}";
+    let moved = renamed
+        + indoc! {"
+            moved {
+              from = aws_vpc.v
+              to = aws_vpc.main
+            }"};
     assert_eq!(predict(&moved, &network_state()), [""; 0]);
     assert_eq!(
         predict(&moved.replace(RANGE, NEW_RANGE), &network_state()).len(),
@@ -184,7 +199,7 @@ fn an_unknown_value_is_a_doubt_that_spreads() {
     let with_variable = |variable: &str| {
         let configuration = NETWORK.replacen(RANGE, "cidr_block = var.range", 1);
         predict(
-            &format!("{configuration}variable \"range\" {variable}"),
+            &format!(r#"{configuration}variable "range" {variable}"#),
             &network_state(),
         )
     };
@@ -201,7 +216,10 @@ fn an_unknown_value_is_a_doubt_that_spreads() {
         uncertainties
     );
     assert_eq!(with_variable(r#"{ default = "10.0.0.0/16" }"#), [""; 0]);
-    let file = "{}\n#- terraform.tfvars\nrange = \"10.9.0.0/16\"";
+    let file = indoc! {r#"
+        {}
+        #- terraform.tfvars
+        range = "10.9.0.0/16""#};
     assert_eq!(with_variable(file)[0], "aws_vpc.v: `cidr_block` changes");
 }
 
@@ -224,7 +242,7 @@ fn a_data_source_leaves_no_doubt_unless_it_is_new_or_its_result_is_changed() {
 #[test]
 fn an_argument_is_in_doubt_if_the_plan_cannot_know_it_before_another_replacement() {
     let state = network_state() + "\ndata.aws_subnet.second .id=subnet-01010101";
-    let read = "data \"aws_subnet\" \"second\" { id = aws_subnet.s[1].id }";
+    let read = r#"data "aws_subnet" "second" { id = aws_subnet.s[1].id }"#;
     let (ami, subnet) = ("data.aws_ami.latest.id", "aws_subnet.s[0].id");
     for (ami, subnet, doubted) in [
         (ami, subnet, None),
@@ -258,20 +276,24 @@ fn a_newer_major_version_of_the_provider_only_may_replace() {
             "aws_vpc.v? `cidr_block` differs from the value in the state",
         ),
     ] {
-        let lock = format!(
-            "#- .terraform.lock.hcl\nprovider \"registry.terraform.io/hashicorp/aws\" {{\n  \
-             version = \"{version}\"\n}}"
-        );
+        let lock = formatdoc! {r#"
+            #- .terraform.lock.hcl
+            provider "registry.terraform.io/hashicorp/aws" {{
+              version = "{version}"
+            }}"#};
         let configuration = NETWORK.replacen(RANGE, NEW_RANGE, 1) + &lock;
         assert_eq!(predict(&configuration, &network_state())[0], expected);
     }
 }
 
 fn require(provider: &str, constraint: &str) -> String {
-    format!(
-        "terraform {{\nrequired_providers {{\n{provider} = {{ version = \"{constraint}\" }}\n}}\n\
-         }}\n"
-    )
+    formatdoc! {r#"
+        terraform {{
+        required_providers {{
+        {provider} = {{ version = "{constraint}" }}
+        }}
+        }}
+    "#}
 }
 
 #[test]
@@ -289,7 +311,7 @@ fn the_version_in_use_decides_whether_an_argument_replaces() {
         (">= 5.0", None),
     ] {
         let predict = |name| {
-            let block = format!("resource \"aws_cognito_user_pool\" \"p\" {{ name = \"{name}\" }}");
+            let block = format!(r#"resource "aws_cognito_user_pool" "p" {{ name = "{name}" }}"#);
             predict(&(require("aws", constraint) + &block), state)
         };
         assert_eq!(predict("store"), expected.as_slice(), "{constraint}");
@@ -300,8 +322,11 @@ fn the_version_in_use_decides_whether_an_argument_replaces() {
 #[test]
 fn a_release_decides_for_all_its_patches() {
     let state = "google_sql_database_instance.d .name=shop .settings.disk_type=PD_HDD";
-    let block = "resource \"google_sql_database_instance\" \"d\" {\nname = \"shop\"\nsettings { \
-                 disk_type = \"PD_SSD\" }\n}";
+    let block = indoc! {r#"
+        resource "google_sql_database_instance" "d" {
+        name = "shop"
+        settings { disk_type = "PD_SSD" }
+        }"#};
     let predict = |constraint| predict(&(require("google", constraint) + block), state);
     for constraint in ["7.35.0", "~> 7.33.0", "~> 7.43.0", "~> 6"] {
         let replaced = "google_sql_database_instance.d: `settings.disk_type` changes";
@@ -320,10 +345,11 @@ fn a_certificate_records_its_domain_among_its_further_names() {
         (&["b.test", "c.test", "d.test"], true),
         (&["b.test"], true),
     ] {
-        let block = format!(
-            "resource \"aws_acm_certificate\" \"c\" {{\ndomain_name = \"a.test\"\n\
-             subject_alternative_names = {names:?}\n}}"
-        );
+        let block = formatdoc! {r#"
+            resource "aws_acm_certificate" "c" {{
+            domain_name = "a.test"
+            subject_alternative_names = {names:?}
+            }}"#};
         let replaced = "aws_acm_certificate.c: `subject_alternative_names` changes";
         assert_eq!(
             predict(&block, state) == [replaced],
@@ -337,7 +363,7 @@ fn a_certificate_records_its_domain_among_its_further_names() {
 fn both_spellings_of_the_workspace_are_known() {
     for tool in ["terraform", "tofu"] {
         let block =
-            format!("resource \"aws_ebs_volume\" \"e\" {{ availability_zone = {tool}.workspace }}");
+            format!(r#"resource "aws_ebs_volume" "e" {{ availability_zone = {tool}.workspace }}"#);
         let predict = |zone| {
             predict(
                 &block,
@@ -365,7 +391,7 @@ fn a_type_that_the_newest_version_lacks_is_compared() {
                  .id=/subscriptions/s/resourceGroups/g/providers/Microsoft.Sql/servers/shop \
                  .name=shop";
     let found = predict(
-        "resource \"azurerm_sql_server\" \"s\" { name = \"store\" }",
+        r#"resource "azurerm_sql_server" "s" { name = "store" }"#,
         state,
     );
     assert_eq!(found, ["azurerm_sql_server.s: `name` changes"]);
@@ -376,8 +402,11 @@ fn nested_and_dynamic_blocks_are_compared() {
     let state =
         format!("aws_instance.i {EC2}:instance/i-0c0c0c0c .root_block_device.encrypted=false");
     let replaced = ["aws_instance.i: `root_block_device.encrypted` changes"];
-    let dynamic = "dynamic \"root_block_device\" {\nfor_each = [true]\ncontent { encrypted = \
-                   root_block_device.value }\n}";
+    let dynamic = indoc! {r#"
+        dynamic "root_block_device" {
+        for_each = [true]
+        content { encrypted = root_block_device.value }
+        }"#};
     for (blocks, expected) in [
         ("root_block_device { encrypted = true }", &replaced[..]),
         (dynamic, &replaced),
@@ -391,24 +420,29 @@ fn nested_and_dynamic_blocks_are_compared() {
         ("root_block_device { volume_size = 50 }", &[]),
         ("", &[]),
     ] {
-        let configuration = format!("resource \"aws_instance\" \"i\" {{\n{blocks}\n}}");
+        let configuration = formatdoc! {r#"
+            resource "aws_instance" "i" {{
+            {blocks}
+            }}"#};
         assert_eq!(predict(&configuration, &state), expected, "{blocks}");
     }
 }
 
 #[test]
 fn a_trigger_follows_a_replacement_or_a_new_input() {
-    let state = format!(
-        "aws_vpc.v {EC2}:vpc/vpc-0a0a0a0a .cidr_block=10.0.0.0/16\n\
-         terraform_data.d .input.value=v1 .input.type=string .triggers_replace.value=a\n\
-         aws_ebs_volume.e {EC2}:volume/vol-0e0e0e0e"
-    );
+    let state = formatdoc! {"
+        aws_vpc.v {EC2}:vpc/vpc-0a0a0a0a .cidr_block=10.0.0.0/16
+        terraform_data.d .input.value=v1 .input.type=string .triggers_replace.value=a
+        aws_ebs_volume.e {EC2}:volume/vol-0e0e0e0e"};
     let volume = |trigger: &str, data: &str, range: &str| {
-        let configuration = format!(
-            "resource \"aws_vpc\" \"v\" {{ {range} }}\nresource \"terraform_data\" \"d\" {{\n\
-             {data}\n}}\nresource \"aws_ebs_volume\" \"e\" {{\n  lifecycle {{ replace_triggered_by \
-             = [{trigger}] }}\n}}"
-        );
+        let configuration = formatdoc! {r#"
+            resource "aws_vpc" "v" {{ {range} }}
+            resource "terraform_data" "d" {{
+            {data}
+            }}
+            resource "aws_ebs_volume" "e" {{
+              lifecycle {{ replace_triggered_by = [{trigger}] }}
+            }}"#};
         let mut found = predict(&configuration, &state).into_iter();
         found
             .find_map(|it| Some(it.strip_prefix("aws_ebs_volume.e")?.to_owned()))
@@ -447,61 +481,61 @@ fn a_trigger_follows_a_replacement_or_a_new_input() {
 
 #[test]
 fn the_finding_is_a_warning_at_the_argument() {
-    check_without_data_loss(&format!(
-        r#"
-#- a/main.tf
-resource "aws_security_group" "g" {{
-  name = "new"
-  ^^^^^^^^^^^^ warning breaks-reader: stack `a` replaces `aws_security_group.g`, because `name` changes
-}}
-resource "aws_ebs_volume" "unused" {{
-  availability_zone = "eu-west-1b"
-}}
-#- a/terraform.tfstate
-aws_security_group.g {EC2}:security-group/sg-0a0a0a0a .id=sg-0a0a0a0a .name=old
-aws_ebs_volume.unused {EC2}:volume/vol-0e0e0e0e .availability_zone=eu-west-1a
-#- b/main.tf
-data "aws_security_group" "g" {{
-  name = "old"
-}}
-#- b/terraform.tfstate
-data.aws_security_group.g {EC2}:security-group/sg-0a0a0a0a .id=sg-0a0a0a0a .name=old
-"#
-    ));
+    check_without_data_loss(&formatdoc! {r#"
+
+        #- a/main.tf
+        resource "aws_security_group" "g" {{
+          name = "new"
+          ^^^^^^^^^^^^ warning breaks-reader: stack `a` replaces `aws_security_group.g`, because `name` changes
+        }}
+        resource "aws_ebs_volume" "unused" {{
+          availability_zone = "eu-west-1b"
+        }}
+        #- a/terraform.tfstate
+        aws_security_group.g {EC2}:security-group/sg-0a0a0a0a .id=sg-0a0a0a0a .name=old
+        aws_ebs_volume.unused {EC2}:volume/vol-0e0e0e0e .availability_zone=eu-west-1a
+        #- b/main.tf
+        data "aws_security_group" "g" {{
+          name = "old"
+        }}
+        #- b/terraform.tfstate
+        data.aws_security_group.g {EC2}:security-group/sg-0a0a0a0a .id=sg-0a0a0a0a .name=old
+    "#});
 }
 
 #[test]
 fn a_data_source_reads_the_database_in_its_arn_attribute() {
     let arn = "arn:aws:rds:eu-west-1:111122223333:db:shop";
-    check_without_data_loss(&format!(
-        r#"
-#- a/main.tf
-resource "aws_db_instance" "d" {{
-  identifier        = "shop"
-  storage_encrypted = true
-  ^^^^^^^^^^^^^^^^^^^^^^^^ warning breaks-reader: empties
-}}
-#- a/terraform.tfstate
-aws_db_instance.d arn={arn} .storage_encrypted=false
-#- b/main.tf
-data "aws_db_instance" "d" {{
-  db_instance_identifier = "shop"
-}}
-#- b/terraform.tfstate
-data.aws_db_instance.d .db_instance_arn={arn}
-"#
-    ));
+    check_without_data_loss(&formatdoc! {r#"
+
+        #- a/main.tf
+        resource "aws_db_instance" "d" {{
+          identifier        = "shop"
+          storage_encrypted = true
+          ^^^^^^^^^^^^^^^^^^^^^^^^ warning breaks-reader: empties
+        }}
+        #- a/terraform.tfstate
+        aws_db_instance.d arn={arn} .storage_encrypted=false
+        #- b/main.tf
+        data "aws_db_instance" "d" {{
+          db_instance_identifier = "shop"
+        }}
+        #- b/terraform.tfstate
+        data.aws_db_instance.d .db_instance_arn={arn}
+    "#});
 }
 
 #[test]
 fn a_doubt_is_a_gap_only_if_another_stack_needs_the_object() {
     let network = NETWORK.replacen(RANGE, "cidr_block = uuid()", 1);
     let gaps = |used: &str| {
-        let snapshot = Fixture::new(&format!(
-            "#- a/main.tf\n{network}#- a/terraform.tfstate\n{}\n\
-             #- b/terraform.tfstate\naws_instance.j {EC2}:instance/i-0d0d0d0d .subnet_id={used}\n",
-            network_state()
-        ))
+        let snapshot = Fixture::new(&formatdoc! {"
+            #- a/main.tf
+            {network}#- a/terraform.tfstate
+            {}
+            #- b/terraform.tfstate
+            aws_instance.j {EC2}:instance/i-0d0d0d0d .subnet_id={used}
+        ", network_state()})
         .snapshot();
         let coverage = count_coverage(&snapshot, &Default::default(), std::time::SystemTime::now());
         assert_eq!(coverage.total(), 5);

@@ -1,27 +1,27 @@
 //! Tests for detecting variables that a workflow may set in ways that we can't follow.
 
 use gantrycd_support::fixture::Fixture;
+use indoc::{formatdoc, indoc};
 
 /// Whether the stack `a` certainly creates the bucket of another stack.
 fn has_duplicate(steps: &str, files: &str) -> bool {
     let steps = steps.replace('\n', "\n      ");
-    let fixture = Fixture::new(&format!(
-        r#"
-#- .github/workflows/apply.yml
-jobs:
-  apply:
-    steps:
-      - {steps}
-#- a/main.tf
-terraform {{
-  backend "gcs" {{ bucket = "states" }}
-}}
-variable "n" {{ default = "files" }}
-resource "aws_s3_bucket" "new" {{ bucket = var.n }}
-#- b/terraform.tfstate
-aws_s3_bucket.old arn=arn:aws:s3:::files
-{files}"#
-    ));
+    let fixture = Fixture::new(&formatdoc! {r#"
+
+        #- .github/workflows/apply.yml
+        jobs:
+          apply:
+            steps:
+              - {steps}
+        #- a/main.tf
+        terraform {{
+          backend "gcs" {{ bucket = "states" }}
+        }}
+        variable "n" {{ default = "files" }}
+        resource "aws_s3_bucket" "new" {{ bucket = var.n }}
+        #- b/terraform.tfstate
+        aws_s3_bucket.old arn=arn:aws:s3:::files
+        {files}"#});
     fixture.snapshot().duplicates().count() > 0
 }
 
@@ -35,10 +35,15 @@ fn a_call_that_is_not_followed_may_set_the_variables_that_it_names() {
         "run: terraform -chdir=a plan -var NAME=x -out p\n- run: ./apply.sh",
         "run: |\n    ./apply.sh -var a=b -var \\\n      \"NAME=$X\"",
         "{ run: make, env: { TF_CLI_ARGS: -var=NAME=x } }",
-        "uses: dflook/terraform-apply@v2\n  with:\n    path: a\n    variables: |\n      a = \
-         1\n      NAME = \"x\"",
+        indoc! {r#"
+            uses: dflook/terraform-apply@v2
+              with:
+                path: a
+                variables: |
+                  a = 1
+                  NAME = "x""#},
         "{ uses: acme/apply@v1, with: { arg-var: 'a=b,NAME=x' } }",
-        "{ uses: acme/apply@v1, with: { tf_vars: '{\"NAME\": 1}' } }",
+        r#"{ uses: acme/apply@v1, with: { tf_vars: '{"NAME": 1}' } }"#,
     ] {
         for files in ["", "#- a/terraform.tfvars\nn = \"files\"\n"] {
             assert!(
@@ -72,7 +77,7 @@ fn a_comment_sets_no_variable() {
 #[test]
 fn computed_names_and_unknown_files_may_set_any_variable() {
     for steps in [
-        "run: ./apply.sh -var \"$key=$value\"",
+        r#"run: ./apply.sh -var "$key=$value""#,
         "run: ./apply.sh -var-file=values.json",
         "{ uses: acme/apply@v1, with: { variables: '${{ inputs.all }}' } }",
         "{ uses: acme/apply@v1, with: { var_file: '${{ inputs.file }}' } }",
@@ -116,11 +121,17 @@ fn a_job_concerns_only_the_directories_in_which_it_may_run_terraform() {
 #[test]
 fn jobs_share_only_the_inputs_of_their_workflow() {
     let is_known = |[shared, first, second]: [&str; 3]| {
-        let workflow = format!(
-            "#- .github/workflows/two.yml\njobs:
-  c:\n    steps: [{{ run: tofu -chdir=c apply }}]\n    env: {first}
-  any:\n    steps: [{{ run: make }}]\n    env: {second}\nenv: {shared}\n"
-        );
+        let workflow = formatdoc! {"
+            #- .github/workflows/two.yml
+            jobs:
+              c:
+                steps: [{{ run: tofu -chdir=c apply }}]
+                env: {first}
+              any:
+                steps: [{{ run: make }}]
+                env: {second}
+            env: {shared}
+        "};
         has_duplicate("run: date", &workflow)
     };
     assert!(is_known(["{}", "{ TF_VAR_n: x }", "{}"]));

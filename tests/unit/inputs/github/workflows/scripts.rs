@@ -2,33 +2,33 @@ use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_checks as checks;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::Fixture;
+use indoc::{formatdoc, indoc};
 
-const SETS_REALM: &str = "echo \"TF_VAR_realm=live\" >> \"$GITHUB_ENV\"";
-const SETS_OTHER: &str = "echo \"IMAGE=1\" >> \"$GITHUB_ENV\"";
+const SETS_REALM: &str = r#"echo "TF_VAR_realm=live" >> "$GITHUB_ENV""#;
+const SETS_OTHER: &str = r#"echo "IMAGE=1" >> "$GITHUB_ENV""#;
 
 /// A job with one step before the apply. The realm is malformed unless that step replaces it.
 fn fixture(job_env: &str, step: &str, files: &str) -> Fixture {
-    Fixture::new(&format!(
-        r#"
-#- .github/workflows/deploy.yml
-jobs:
-  deploy:
-    env: {{ {job_env} }}
-    steps:
-      - {step}
-      - run: tofu -chdir=web apply
-#- web/main.tf
-variable "realm" {{ default = "default!" }}
-provider "aws" {{
-  default_tags {{
-    tags = {{ "gantrycd:resource-identity-realm" = var.realm }}
-  }}
-}}
-#- web/terraform.tfstate
-aws_vpc.a
-{files}
-"#
-    ))
+    Fixture::new(&formatdoc! {r#"
+
+        #- .github/workflows/deploy.yml
+        jobs:
+          deploy:
+            env: {{ {job_env} }}
+            steps:
+              - {step}
+              - run: tofu -chdir=web apply
+        #- web/main.tf
+        variable "realm" {{ default = "default!" }}
+        provider "aws" {{
+          default_tags {{
+            tags = {{ "gantrycd:resource-identity-realm" = var.realm }}
+          }}
+        }}
+        #- web/terraform.tfstate
+        aws_vpc.a
+        {files}
+    "#})
 }
 
 fn has_finding(snapshot: &Snapshot) -> bool {
@@ -46,18 +46,33 @@ fn check(step: &str, files: &str, is_known: bool) {
 }
 
 fn composite(step: &str) -> String {
-    format!("#- setup/action.yml\nruns:\n  using: composite\n  steps:\n    - {step}\n")
+    formatdoc! {"
+        #- setup/action.yml
+        runs:
+          using: composite
+          steps:
+            - {step}
+    "}
 }
 
 #[test]
 fn a_shell_script_hides_only_the_variables_that_it_sets() {
-    let inner = "#- ci/inner\n#!/usr/bin/env bash\nLINE";
+    let inner = indoc! {"
+        #- ci/inner
+        #!/usr/bin/env bash
+        LINE"};
     for (step, files) in [
         ("run: ./ci/env.sh", "#- ci/env.sh\nLINE"),
         ("run: timeout 9 ci/inner", inner),
-        ("run: echo \"$(ci/inner)\"", inner),
+        (r#"run: echo "$(ci/inner)""#, inner),
         ("{ run: bash -e inner, working-directory: ci }", inner),
-        ("run: sh a.sh", &format!("#- a.sh\n. ci/inner\n{inner}")),
+        (
+            "run: sh a.sh",
+            &formatdoc! {"
+                #- a.sh
+                . ci/inner
+                {inner}"},
+        ),
         ("uses: ./setup", &composite("run: LINE")),
         (
             "uses: ./setup",
@@ -114,7 +129,11 @@ fn a_script_can_generate_a_variables_file() {
         "#- a.sh\n./values > web/a.auto.tfvars",
         false,
     );
-    let files = "#- web/terraform.tfvars\nrealm = \"file!\"\n#- a.sh\n";
+    let files = indoc! {r#"
+        #- web/terraform.tfvars
+        realm = "file!"
+        #- a.sh
+    "#};
     check("run: ./a.sh", &format!("{files}{SETS_REALM}"), true);
     check(
         "run: ./a.sh",

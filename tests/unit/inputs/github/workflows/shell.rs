@@ -36,12 +36,12 @@ fn quotes_are_removed() {
         r#"a 'b c' "d e" f\ g "h\"i" 'j'k"#,
         &["a|b c|d e|f g|h\"i|jk"],
     );
-    check("a 'b && c' \"# d\"", &["a|b && c|# d"]);
+    check(r##"a 'b && c' "# d""##, &["a|b && c|# d"]);
 }
 
 #[test]
 fn expansions_are_unknown() {
-    check("a $B ${C}d \"e$(f \"g\" ')')h\" `i`", &["a|?|?d|e?h|?"]);
+    check(r#"a $B ${C}d "e$(f "g" ')')h" `i`"#, &["a|?|?d|e?h|?"]);
     check("a *.x b? ~/c $ d~", &["a|?.x|b?|?/c|$|d~"]);
 }
 

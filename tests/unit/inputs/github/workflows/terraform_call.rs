@@ -1,6 +1,7 @@
 use gantrycd_inputs::internals::{
     InputOptions, TerraformCall, TerraformCommand, UNKNOWN, find_terraform_calls,
 };
+use indoc::{formatdoc, indoc};
 
 /// `directory: command` of each call.
 fn calls(script: &str) -> Vec<String> {
@@ -52,7 +53,7 @@ fn apply_with_options_before_and_after_it() {
         calls("tofu init -upgrade && tofu apply"),
         [": init -upgrade", r#": apply """#]
     );
-    assert_eq!(calls("tofu -chdir=\"$DIR\" apply"), [r#"?: apply """#]);
+    assert_eq!(calls(r#"tofu -chdir="$DIR" apply"#), [r#"?: apply """#]);
 }
 
 #[test]
@@ -68,7 +69,7 @@ fn plan_files() {
 #[test]
 fn options_that_set_variables() {
     assert_eq!(
-        calls("terraform apply -var 'a=b c' -var=\"d=$D\" -var-file=../x.tfvars"),
+        calls(r#"terraform apply -var 'a=b c' -var="d=$D" -var-file=../x.tfvars"#),
         [r#": apply "" a d ../x.tfvars"#]
     );
     for any in ["-var=$X", "-var $X", "-$X"] {
@@ -86,7 +87,10 @@ fn options_that_set_variables() {
         "eval $(./env)",
         "export $(cat .env)",
     ] {
-        let script = format!("terraform plan -out=x\n{other}\nterraform apply");
+        let script = formatdoc! {"
+            terraform plan -out=x
+            {other}
+            terraform apply"};
         assert_eq!(calls(&script), [r#": plan "x""#, r#": apply "" any"#]);
     }
 }
@@ -104,13 +108,16 @@ fn workspaces() {
 fn other_commands_are_no_calls() {
     for script in [
         "echo 'terraform apply'",
-        "echo \"Run terraform apply\" && exit 1",
+        r#"echo "Run terraform apply" && exit 1"#,
         "./terraform apply",
         "aws-vault exec prod -- terraform apply",
         "terraform destroy -auto-approve",
         "terraform apply -destroy",
         "terraform $ACTION",
-        "cat <<END > deploy.sh\nterraform apply\nEND",
+        indoc! {"
+            cat <<END > deploy.sh
+            terraform apply
+            END"},
     ] {
         assert_eq!(calls(script), [""; 0], "{script}");
     }

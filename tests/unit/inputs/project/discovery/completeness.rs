@@ -2,12 +2,21 @@
 //! known.
 
 use gantrycd_support::fixture::Fixture;
+use indoc::indoc;
 
 #[test]
 fn each_gap_has_its_reason() {
     let state = "#- a/terraform.tfstate\naws_vpc.v id=x\n";
-    let partial = "terraform {\n  backend \"gcs\" {}\n}\n";
-    let remote = "terraform {\n  backend \"gcs\" { bucket = \"b\" }\n}\n";
+    let partial = indoc! {r#"
+        terraform {
+          backend "gcs" {}
+        }
+    "#};
+    let remote = indoc! {r#"
+        terraform {
+          backend "gcs" { bucket = "b" }
+        }
+    "#};
     let workspace = "#- a/terraform.tfstate.d/dev/terraform.tfstate\naws_vpc.v id=x\n";
     #[rustfmt::skip]
     let cases = [
@@ -25,7 +34,11 @@ fn each_gap_has_its_reason() {
         (state, "#- a/x.tf.json\n{\n", "Partial(Unreadable) Complete Partial(UnknownBackend)"),
     ];
     for (first, second, expected) in cases {
-        let main = "#- a/main.tf\nvariable \"v\" {}\nresource \"aws_vpc\" \"v\" {}\n";
+        let main = indoc! {r#"
+            #- a/main.tf
+            variable "v" {}
+            resource "aws_vpc" "v" {}
+        "#};
         let snapshot = Fixture::new(&format!("{main}{first}{second}")).snapshot();
         let found = snapshot.stacks.plan_at(0).completeness;
         let found = format!("{:?} {:?} {:?}", found.files, found.inputs, found.state);

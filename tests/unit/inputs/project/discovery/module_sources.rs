@@ -2,21 +2,26 @@ use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_base::text::Source;
 use gantrycd_plan::Action;
 use gantrycd_support::fixture::Fixture;
+use indoc::{formatdoc, indoc};
 
-const MODULES: &str = r#"
-#- modules/kept/main.tf
-resource "aws_s3_bucket" "b" { bucket = "files" }
-#- modules/emptied/main.tf
-resource "aws_s3_bucket" "b" { count = 0 }
-module "inner" { source = "../../shared/inner" }
-#- shared/inner/main.tf
-resource "aws_vpc" "v" {}
-"#;
+const MODULES: &str = indoc! {r#"
+
+    #- modules/kept/main.tf
+    resource "aws_s3_bucket" "b" { bucket = "files" }
+    #- modules/emptied/main.tf
+    resource "aws_s3_bucket" "b" { count = 0 }
+    module "inner" { source = "../../shared/inner" }
+    #- shared/inner/main.tf
+    resource "aws_vpc" "v" {}
+"#};
 
 const STATE: &str = "#- app/terraform.tfstate\nmodule.m.aws_s3_bucket.b arn=arn:aws:s3:::files\n";
 
 fn app(source: &str, variable: &str) -> String {
-    format!("variable \"kind\" {{ {variable} }}\nmodule \"m\" {{ source = {source} }}\n")
+    formatdoc! {r#"
+        variable "kind" {{ {variable} }}
+        module "m" {{ source = {source} }}
+    "#}
 }
 
 fn workspace(main: &str, other_files: &str) -> Fixture {
@@ -24,10 +29,10 @@ fn workspace(main: &str, other_files: &str) -> Fixture {
 }
 
 fn installed(name: &str) -> String {
-    format!(
-        "#- app/.terraform/modules/modules.json\n{{\"Modules\": [{{\"Key\": \"m\", \"Source\": \
-         \"../modules/{name}\", \"Dir\": \"../modules/{name}\"}}]}}\n"
-    )
+    formatdoc! {r#"
+        #- app/.terraform/modules/modules.json
+        {{"Modules": [{{"Key": "m", "Source": "../modules/{name}", "Dir": "../modules/{name}"}}]}}
+    "#}
 }
 
 fn first_action(snapshot: &Snapshot) -> Action {
@@ -37,7 +42,7 @@ fn first_action(snapshot: &Snapshot) -> Action {
 #[test]
 fn only_a_certain_source_predicts_a_destruction() {
     let given = "#- app/terraform.tfvars\nkind = \"emptied\"\n";
-    let default = "default = \"emptied\"";
+    let default = r#"default = "emptied""#;
     for (variable, files, is_destroyed) in [
         ("", given.to_owned(), true),
         ("", given.to_owned() + &installed("kept"), true),
@@ -76,8 +81,12 @@ fn a_new_value_selects_another_module() {
 
 #[test]
 fn an_unknown_source_may_name_each_directory_that_fits_its_known_ends() {
-    let locals =
-        "locals {\n  start = \"../modules/${var.kind}\"\n  cycle = \"${local.cycle}\"\n}\n";
+    let locals = indoc! {r#"
+        locals {
+          start = "../modules/${var.kind}"
+          cycle = "${local.cycle}"
+        }
+    "#};
     for (source, expected) in [
         (
             "\"../modules/${var.kind}\"",
@@ -120,9 +129,16 @@ fn an_unknown_source_may_name_each_directory_that_fits_its_known_ends() {
 
 #[test]
 fn shared_files_and_unused_modules_are_no_stacks() {
-    let unused = "provider \"aws\" { region = \"r\" }\ndata \"aws_vpc\" \"v\" {}\n";
-    let live =
-        "terraform {\n  backend \"s3\" {}\n}\nmodule \"m\" { source = \"../modules/kept\" }\n";
+    let unused = indoc! {r#"
+        provider "aws" { region = "r" }
+        data "aws_vpc" "v" {}
+    "#};
+    let live = indoc! {r#"
+        terraform {
+          backend "s3" {}
+        }
+        module "m" { source = "../modules/kept" }
+    "#};
     let names = |fixture: &Fixture| {
         let snapshot = fixture.snapshot();
         Vec::from_iter(snapshot.stacks.plan_all().map(|it| it.name.to_string())).join(" ")
@@ -134,21 +150,26 @@ fn shared_files_and_unused_modules_are_no_stacks() {
             "app modules/old",
         ),
         (
-            format!("#- modules/x/main.tf\n{unused}module \"m\" {{ source = \"../kept\" }}\n"),
+            formatdoc! {r#"
+                #- modules/x/main.tf
+                {unused}module "m" {{ source = "../kept" }}
+            "#},
             "app modules/x",
         ),
         (format!("#- bootstrap/main.tf\n{unused}"), "app bootstrap"),
     ] {
-        let fixture = Fixture::new(&format!(
-            "#- app/main.tf\n{live}#- modules/kept/main.tf\n{files}"
-        ));
+        let fixture = Fixture::new(&formatdoc! {"
+            #- app/main.tf
+            {live}#- modules/kept/main.tf
+            {files}"});
         assert_eq!(names(&fixture), expected, "{files}");
     }
     #[cfg(unix)]
     {
-        let fixture = Fixture::new(&format!(
-            "#- app/main.tf\n{live}#- shared/providers.tf\n{unused}"
-        ));
+        let fixture = Fixture::new(&formatdoc! {"
+            #- app/main.tf
+            {live}#- shared/providers.tf
+            {unused}"});
         assert_eq!(names(&fixture), "app shared");
         let link = fixture.path("app/providers.tf");
         std::os::unix::fs::symlink("../shared/providers.tf", link).unwrap();

@@ -1,4 +1,5 @@
 use gantrycd_support::fixture::Fixture;
+use indoc::{formatdoc, indoc};
 
 #[test]
 fn examples_and_modules_of_a_library_are_no_stacks() {
@@ -16,13 +17,20 @@ fn examples_and_modules_of_a_library_are_no_stacks() {
         ("examples/vpc", provider.to_owned(), false),
         ("cmd/testdata/vpc", provider.to_owned(), false),
         ("example", provider.to_owned(), false),
-        ("example", "terraform {\nbackend \"s3\" {}\n}\n".to_owned(), true),
+        ("example", indoc! {r#"
+            terraform {
+            backend "s3" {}
+            }
+        "#}.to_owned(), true),
         ("example", "#- gantrycd.hcl\nstack \"example\" {}\n".to_owned(), true),
         ("example", "#- example/terraform.tfstate\naws_vpc.v id=x\n".to_owned(), true),
         ("test/vpc", provider.to_owned(), true),
     ];
     for (directory, rest, is_stack) in cases {
-        let text = format!("#- {directory}/main.tf\nresource \"aws_vpc\" \"v\" {{}}\n{rest}");
+        let text = formatdoc! {r#"
+            #- {directory}/main.tf
+            resource "aws_vpc" "v" {{}}
+            {rest}"#};
         let count = Fixture::new(&text).snapshot().stacks.iter_lazy().count();
         assert_eq!(count, usize::from(is_stack), "{text}");
     }

@@ -1,44 +1,43 @@
 use gantrycd_inputs::project::StackOrigin;
 use gantrycd_inputs::settings::{Settings, Tool};
 use gantrycd_support::fixture::Fixture;
+use indoc::{formatdoc, indoc};
 
 #[test]
 fn the_name_of_a_folder_does_not_change_findings() {
     for folder in ["app", "app@eu", "app:eu", "@scope/app"] {
-        let fixture = Fixture::new(&format!(
-            r#"
-#- {folder}/main.tf
-terraform {{
-  backend "s3" {{
-    bucket = "states"
-    key    = "app"
-  }}
-}}
-variable "name" {{ default = "files" }}
-resource "aws_s3_bucket" "new" {{ bucket = var.name }}
-#- owner/terraform.tfstate
-aws_s3_bucket.old arn=arn:aws:s3:::files
-"#
-        ));
+        let fixture = Fixture::new(&formatdoc! {r#"
+
+            #- {folder}/main.tf
+            terraform {{
+              backend "s3" {{
+                bucket = "states"
+                key    = "app"
+              }}
+            }}
+            variable "name" {{ default = "files" }}
+            resource "aws_s3_bucket" "new" {{ bucket = var.name }}
+            #- owner/terraform.tfstate
+            aws_s3_bucket.old arn=arn:aws:s3:::files
+        "#});
         assert_eq!(fixture.snapshot().duplicates().count(), 1, "{folder}");
     }
 }
 
 #[test]
 fn a_folder_with_an_at_sign_has_its_own_settings_and_workspaces() {
-    let fixture = Fixture::new(
-        r#"
-#- gantrycd.hcl
-stack "app" { tool = "terraform" }
-stack "app@eu@new" { tool = "tofu" }
-#- app/main.tf
-resource "aws_vpc" "v" {}
-#- app@eu/main.tf
-resource "aws_vpc" "v" {}
-#- .gantrycd/state/a.json
-{"version": 1, "name": "app@eu@dev", "resources": []}
-"#,
-    );
+    let fixture = Fixture::new(indoc! {r#"
+
+        #- gantrycd.hcl
+        stack "app" { tool = "terraform" }
+        stack "app@eu@new" { tool = "tofu" }
+        #- app/main.tf
+        resource "aws_vpc" "v" {}
+        #- app@eu/main.tf
+        resource "aws_vpc" "v" {}
+        #- .gantrycd/state/a.json
+        {"version": 1, "name": "app@eu@dev", "resources": []}
+    "#});
     let snapshot = fixture.snapshot();
     let stacks = snapshot.stacks.plan_all();
     let stacks = stacks.map(|it| (it.base_name(), &*it.workspace, it.tool_setting));

@@ -5,21 +5,21 @@ use gantrycd_analysis::analyze;
 use gantrycd_inputs::project::{InputSources, StackTrees};
 use gantrycd_plan::{Action, plan_stack};
 use gantrycd_support::fixture::Fixture;
+use indoc::indoc;
 
 #[test]
 fn the_root_module_can_be_in_another_directory() {
-    let fixture = Fixture::new(
-        r#"
-#- module/main.tf
-variable "n" {}
-resource "aws_s3_bucket" "b" { count = var.n }
-#- unit/terraform.tfvars
-n = 1
-#- unit/terraform.tfstate
-aws_s3_bucket.b[0] arn=arn:aws:s3:::first
-aws_s3_bucket.b[1] arn=arn:aws:s3:::second
-"#,
-    );
+    let fixture = Fixture::new(indoc! {r#"
+
+        #- module/main.tf
+        variable "n" {}
+        resource "aws_s3_bucket" "b" { count = var.n }
+        #- unit/terraform.tfvars
+        n = 1
+        #- unit/terraform.tfstate
+        aws_s3_bucket.b[0] arn=arn:aws:s3:::first
+        aws_s3_bucket.b[1] arn=arn:aws:s3:::second
+    "#});
     let mut workspace = fixture.workspace();
     let snapshot = analyze(&mut workspace);
     let module = snapshot.stacks.plan_at(0).module().unwrap();

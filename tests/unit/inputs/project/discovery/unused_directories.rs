@@ -1,7 +1,13 @@
 use gantrycd_inputs::project::LikelyRole::{Module, Stack, Unclear};
 use gantrycd_support::fixture::Fixture;
+use indoc::indoc;
 
-const BOOTSTRAP: &str = "#- bootstrap/main.tf\nterraform {\nbackend \"s3\" {}\n}\n";
+const BOOTSTRAP: &str = indoc! {r#"
+    #- bootstrap/main.tf
+    terraform {
+    backend "s3" {}
+    }
+"#};
 const VPC: &str = "resource \"aws_vpc\" \"v\" {}\n";
 
 #[test]
@@ -13,7 +19,11 @@ fn a_directory_with_resources_is_a_stack_a_module_or_unused() {
     #[rustfmt::skip]
     let cases = [
         ("stacks/a", String::new(), Some(Stack)),
-        ("stacks/a", "variable \"v\" { default = 1 }\n#- stacks/a/variables.tf\n#- stacks/a/outputs.tf\n".to_owned(), Some(Stack)),
+        ("stacks/a", indoc! {r#"
+            variable "v" { default = 1 }
+            #- stacks/a/variables.tf
+            #- stacks/a/outputs.tf
+        "#}.to_owned(), Some(Stack)),
         ("stacks/a", needs_value.to_owned(), Some(Unclear)),
         ("stacks/a", format!("{needs_value}#- stacks/a/env/dev.tfvars\nv = 1\n"), Some(Stack)),
         ("stacks/a", format!("{needs_value}#- stacks/ab/dev.tfvars\nv = 1\n"), Some(Unclear)),
@@ -23,7 +33,10 @@ fn a_directory_with_resources_is_a_stack_a_module_or_unused() {
         ("modules/a", "#- modules/a/.terraform.lock.hcl\n".to_owned(), Some(Module)),
         ("examples/a", String::new(), Some(Module)),
         ("stacks/a", format!("#- bootstrap/call.tf\n{call}"), None),
-        ("stacks/a", "#- unit/terragrunt.hcl\nterraform { source = \"../stacks/a\" }\n".to_owned(), None),
+        ("stacks/a", indoc! {r#"
+            #- unit/terragrunt.hcl
+            terraform { source = "../stacks/a" }
+        "#}.to_owned(), None),
         ("stacks/a", "#- gantrycd.hcl\nstack \"stacks/*\" {}\n".to_owned(), None),
         ("stacks/a", "#- gantrycd.hcl\nexclude = [\"stacks\"]\n".to_owned(), None),
     ];

@@ -7,16 +7,28 @@ use std::fs;
 use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_base::text::Source;
 use gantrycd_support::fixture::{Fixture, check};
+use indoc::{formatdoc, indoc};
 
 /// A fixture with short forms of common blocks.
 fn expand(text: &str) -> String {
     text.replace(
         "BACKEND",
-        "terraform {\n  backend \"s3\" {\n    key = \"own\"\n  }\n}",
+        indoc! {r#"
+            terraform {
+              backend "s3" {
+                key = "own"
+              }
+            }"#},
     )
-    .replace("PROVIDER", "provider \"aws\" {}")
-    .replace("RESOURCE", "resource \"aws_vpc\" \"v\" {}")
-    .replace("VARIABLE", "variable \"v\" {\n  default = \"default\"\n}")
+    .replace("PROVIDER", r#"provider "aws" {}"#)
+    .replace("RESOURCE", r#"resource "aws_vpc" "v" {}"#)
+    .replace(
+        "VARIABLE",
+        indoc! {r#"
+            variable "v" {
+              default = "default"
+            }"#},
+    )
     .replace("ENCRYPTED", "\0GITCRYPT\0{\"")
 }
 
@@ -48,11 +60,20 @@ fn inventory(name: &str, lineage: &str) -> String {
 #[test]
 fn a_called_module_is_a_stack_only_with_proof() {
     let is_stack = |module: &str| {
-        let caller = "#- a/main.tf\nPROVIDER\nmodule \"m\" {\n  source = \"./../m/\"\n}\n";
+        let caller = indoc! {r#"
+            #- a/main.tf
+            PROVIDER
+            module "m" {
+              source = "./../m/"
+            }
+        "#};
         stacks(&format!("{caller}#- m/main.tf\nRESOURCE\n{module}\n")).len() == 2
     };
     assert!(is_stack("BACKEND"));
-    assert!(is_stack("terraform {\n  cloud {}\n}"));
+    assert!(is_stack(indoc! {"
+        terraform {
+          cloud {}
+        }"}));
     assert!(is_stack("#- m/terraform.tfstate\naws_vpc.v id=x"));
     assert!(is_stack("PROVIDER\n#- m/.terraform.lock.hcl"));
     assert!(!is_stack("PROVIDER"));
@@ -62,29 +83,34 @@ fn a_called_module_is_a_stack_only_with_proof() {
 
 #[test]
 fn a_folder_of_shared_files_is_not_a_stack() {
-    let text = r#"
-#- shared/providers.tf
-PROVIDER
-VARIABLE
-#- a/main.tf
-RESOURCE
-#- b/main.tf.json
-{"data": {"aws_vpc": {"v": {}}}}
-#- empty/terraform.tfstate
-#- node_modules/x/main.tf
-RESOURCE
-#- .terragrunt-cache/x/main.tf
-RESOURCE
-"#;
+    let text = indoc! {r#"
+
+        #- shared/providers.tf
+        PROVIDER
+        VARIABLE
+        #- a/main.tf
+        RESOURCE
+        #- b/main.tf.json
+        {"data": {"aws_vpc": {"v": {}}}}
+        #- empty/terraform.tfstate
+        #- node_modules/x/main.tf
+        RESOURCE
+        #- .terragrunt-cache/x/main.tf
+        RESOURCE
+    "#};
     assert_eq!(stacks(text), ["a", "b"]);
 }
 
 #[test]
 fn beside_backends_an_unused_module_is_not_a_stack() {
     let with = |more: &str| {
-        stacks(&format!(
-            "#- a/main.tf\nBACKEND\n#- m/main.tf\nRESOURCE\n{more}\n"
-        ))
+        stacks(&formatdoc! {"
+            #- a/main.tf
+            BACKEND
+            #- m/main.tf
+            RESOURCE
+            {more}
+        "})
     };
     assert_eq!(with(""), ["a key=own"]);
     for proof in [
@@ -92,31 +118,35 @@ fn beside_backends_an_unused_module_is_not_a_stack() {
         "#- m/.terraform.lock.hcl",
         "#- gantrycd.hcl\nstack \"m\" {}",
         "#- gantrycd.hcl\nstack \"*\" {}",
-        "#- m/show.json\n{\"format_version\": \"1.0\", \"values\": {\"root_module\": {}}}",
+        indoc! {r#"
+            #- m/show.json
+            {"format_version": "1.0", "values": {"root_module": {}}}"#},
     ] {
         assert_eq!(with(proof), ["a key=own", "m"], "{proof}");
     }
-    let cached = format!(
-        "VARIABLE\n#- m/terraform.tfvars\nv = \"read\"\n{}",
-        inventory("m", "l")
-    );
+    let cached = formatdoc! {r#"
+        VARIABLE
+        #- m/terraform.tfvars
+        v = "read"
+        {}"#, inventory("m", "l")};
     assert_eq!(with(&cached), ["a key=own", "m v=read"]);
 }
 
 #[test]
 fn excluded_folders_are_not_read() {
-    let text = r#"
-#- gantrycd.hcl
-exclude = ["tests/**", "**/examples", "live/tests/main.tf"]
-#- tests/main.tf
-BACKEND
-#- tests/a/terraform.tfstate
-aws_vpc.v id=x
-#- live/examples/a/main.tf
-RESOURCE
-#- live/tests/main.tf
-RESOURCE
-"#;
+    let text = indoc! {r#"
+
+        #- gantrycd.hcl
+        exclude = ["tests/**", "**/examples", "live/tests/main.tf"]
+        #- tests/main.tf
+        BACKEND
+        #- tests/a/terraform.tfstate
+        aws_vpc.v id=x
+        #- live/examples/a/main.tf
+        RESOURCE
+        #- live/tests/main.tf
+        RESOURCE
+    "#};
     assert_eq!(
         stacks(&format!("{text}{}", inventory("tests", "l"))),
         ["live/tests"]
@@ -125,26 +155,27 @@ RESOURCE
 
 #[test]
 fn each_backend_file_beside_a_remote_backend_is_a_stack() {
-    let text = r#"
-#- a/main.tf
-BACKEND
-#- a/dev.tfbackend
-bucket = "dev"
-#- a/prod.eu.s3.tfbackend
-key = "prod"
-#- a/locked.tfbackend
-ENCRYPTED
-#- a/below/other.tfbackend
-#- local/main.tf
-terraform {
-  backend "local" {}
-}
-#- local/dev.tfbackend
-#- none/main.tf
-PROVIDER
-RESOURCE
-#- none/dev.tfbackend
-"#;
+    let text = indoc! {r#"
+
+        #- a/main.tf
+        BACKEND
+        #- a/dev.tfbackend
+        bucket = "dev"
+        #- a/prod.eu.s3.tfbackend
+        key = "prod"
+        #- a/locked.tfbackend
+        ENCRYPTED
+        #- a/below/other.tfbackend
+        #- local/main.tf
+        terraform {
+          backend "local" {}
+        }
+        #- local/dev.tfbackend
+        #- none/main.tf
+        PROVIDER
+        RESOURCE
+        #- none/dev.tfbackend
+    "#};
     let snapshot = Fixture::new(&expand(text)).snapshot();
     assert_eq!(
         describe(&snapshot),
@@ -168,9 +199,11 @@ RESOURCE
 fn a_directory_with_backend_files_is_a_stack_only_with_a_state_of_its_own() {
     let with_lineage = |lineage| {
         let states = inventory("a@dev", "dev") + &inventory("a", lineage);
-        stacks(&format!(
-            "#- a/main.tf\nBACKEND\n#- a/dev.tfbackend\n{states}"
-        ))
+        stacks(&formatdoc! {"
+            #- a/main.tf
+            BACKEND
+            #- a/dev.tfbackend
+            {states}"})
     };
     assert_eq!(with_lineage("other"), ["a key=own", "a@dev key=own"]);
     assert_eq!(with_lineage("dev"), ["a@dev key=own"]);
@@ -178,31 +211,32 @@ fn a_directory_with_backend_files_is_a_stack_only_with_a_state_of_its_own() {
 
 #[test]
 fn a_glob_names_the_files_of_many_stacks_and_an_exact_block_replaces_it() {
-    let text = r#"
-#- gantrycd.hcl
-stack "live/us/api" {
-  backend_files = ["../../common.conf"]
-}
-stack "live/*/api" {
-  backend_files = ["../../common.conf", "env/*/backend.hcl"]
-  var_files     = ["env/*/terraform.tfvars"]
-}
-#- live/common.conf
-key = "common"
-#- live/eu/api/main.tf
-BACKEND
-VARIABLE
-#- live/eu/api/unused.tfbackend
-#- live/eu/api/env/README.md
-#- live/eu/api/env/dev/backend.hcl
-#- live/eu/api/env/prod/backend.hcl
-key = "prod"
-#- live/eu/api/env/prod/terraform.tfvars
-v = "prod"
-#- live/us/api/main.tf
-BACKEND
-#- live/us/api/env/prod/backend.hcl
-"#;
+    let text = indoc! {r#"
+
+        #- gantrycd.hcl
+        stack "live/us/api" {
+          backend_files = ["../../common.conf"]
+        }
+        stack "live/*/api" {
+          backend_files = ["../../common.conf", "env/*/backend.hcl"]
+          var_files     = ["env/*/terraform.tfvars"]
+        }
+        #- live/common.conf
+        key = "common"
+        #- live/eu/api/main.tf
+        BACKEND
+        VARIABLE
+        #- live/eu/api/unused.tfbackend
+        #- live/eu/api/env/README.md
+        #- live/eu/api/env/dev/backend.hcl
+        #- live/eu/api/env/prod/backend.hcl
+        key = "prod"
+        #- live/eu/api/env/prod/terraform.tfvars
+        v = "prod"
+        #- live/us/api/main.tf
+        BACKEND
+        #- live/us/api/env/prod/backend.hcl
+    "#};
     assert_eq!(
         stacks(text),
         [
@@ -215,17 +249,18 @@ BACKEND
 
 #[test]
 fn var_files_win_over_automatic_files_and_lose_against_variables() {
-    let files = r#"
-#- a/main.tf
-RESOURCE
-VARIABLE
-#- a/z.auto.tfvars
-v = "auto"
-#- a/one.tfvars
-v = "one"
-#- two.json
-{"v": "two"}
-"#;
+    let files = indoc! {r#"
+
+        #- a/main.tf
+        RESOURCE
+        VARIABLE
+        #- a/z.auto.tfvars
+        v = "auto"
+        #- a/one.tfvars
+        v = "one"
+        #- two.json
+        {"v": "two"}
+    "#};
     for (top, block, expected) in [
         ("", "", "?"),
         ("", "var_files = []", "auto"),
@@ -243,59 +278,72 @@ v = "one"
             "own",
         ),
     ] {
-        let text = format!("{files}#- gantrycd.hcl\n{top}\nstack \"*\" {{\n{block}\n}}\n");
+        let text = formatdoc! {r#"
+            {files}#- gantrycd.hcl
+            {top}
+            stack "*" {{
+            {block}
+            }}
+        "#};
         assert_eq!(stacks(&text), [format!("a v={expected}")], "{block}");
     }
 }
 
 #[test]
 fn mistakes_are_underlined_in_var_files_and_in_the_settings() {
-    check(
-        r#"
-#- gantrycd.hcl
-stack "a*" {
-  var_files = ["../values/prod.vars"]
-}
-stack "nothing/*" {
-       ^^^^^^^^^ workspace-file
-  var_files = ["**/x"]
-                ^^^^ error workspace-file: uses a wildcard other than `*`. Note: the whole list is ignored.
-  backend_files = ["/etc/x"]
-                    ^^^^^^ error workspace-file: must be a path relative
-}
-#- a/main.tf
-variable "realm" {}
-resource "aws_vpc" "v" {
-  tags = { "gantrycd:resource-identity-realm" = var.realm }
-}
-#- values/prod.vars
-realm = "not valid"
-         ^^^^^^^^^ malformed-realm
-"#,
-    );
+    check(indoc! {r#"
+
+        #- gantrycd.hcl
+        stack "a*" {
+          var_files = ["../values/prod.vars"]
+        }
+        stack "nothing/*" {
+               ^^^^^^^^^ workspace-file
+          var_files = ["**/x"]
+                        ^^^^ error workspace-file: uses a wildcard other than `*`. Note: the whole list is ignored.
+          backend_files = ["/etc/x"]
+                            ^^^^^^ error workspace-file: must be a path relative
+        }
+        #- a/main.tf
+        variable "realm" {}
+        resource "aws_vpc" "v" {
+          tags = { "gantrycd:resource-identity-realm" = var.realm }
+        }
+        #- values/prod.vars
+        realm = "not valid"
+                 ^^^^^^^^^ malformed-realm
+    "#});
 }
 
 #[test]
 fn defaults_do_not_prove_that_two_backend_files_create_one_object() {
     let duplicates = |settings: &str| {
-        let text = r#"
-#- a/main.tf
-BACKEND
-VARIABLE
-resource "aws_vpc" "v" {
-  tags = { "gantrycd:resource-identity" = var.v }
-}
-#- a/dev.tfbackend
-key = "dev"
-#- a/prod.tfbackend
-#- gantrycd.hcl
-"#;
+        let text = indoc! {r#"
+
+            #- a/main.tf
+            BACKEND
+            VARIABLE
+            resource "aws_vpc" "v" {
+              tags = { "gantrycd:resource-identity" = var.v }
+            }
+            #- a/dev.tfbackend
+            key = "dev"
+            #- a/prod.tfbackend
+            #- gantrycd.hcl
+        "#};
         Fixture::new(&(expand(text) + settings))
             .snapshot()
             .duplicate_count()
     };
     assert_eq!(duplicates("stack \"a\" {}\n"), 0);
-    assert_eq!(duplicates("stack \"a\" {\n  var_files = []\n}\n"), 1);
+    assert_eq!(
+        duplicates(indoc! {r#"
+            stack "a" {
+              var_files = []
+            }
+        "#}),
+        1
+    );
 }
 
 #[test]
@@ -307,9 +355,13 @@ fn an_encrypted_file_has_no_finding_and_unknown_values() {
         ("gantrycd.hcl", "a v=?"),
         ("b/secrets.tfvars", "a"),
     ] {
-        let text = expand(&format!(
-            "#- a/main.tf\nRESOURCE\nVARIABLE\n#- {file}\nENCRYPTED\n"
-        ));
+        let text = expand(&formatdoc! {"
+            #- a/main.tf
+            RESOURCE
+            VARIABLE
+            #- {file}
+            ENCRYPTED
+        "});
         let fixture = Fixture::new(&text);
         let mut workspace = fixture.workspace();
         workspace.open_document(&fixture.path(file), Source::new(&expand("ENCRYPTED")));
@@ -324,20 +376,31 @@ fn an_encrypted_file_has_no_finding_and_unknown_values() {
 
 #[test]
 fn unsaved_settings_and_new_files_change_the_stacks() {
-    let text =
-        "#- a/main.tf\nBACKEND\nVARIABLE\n#- a/dev.conf\n#- dev.vars\n#- m/main.tf\nRESOURCE\n";
+    let text = indoc! {"
+        #- a/main.tf
+        BACKEND
+        VARIABLE
+        #- a/dev.conf
+        #- dev.vars
+        #- m/main.tf
+        RESOURCE
+    "};
     let fixture = Fixture::new(&expand(text));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
-    let settings =
-        "stack \"a\" {\n  backend_files = [\"*.conf\"]\n  var_files = [\"../*.vars\"]\n}\n";
+    let settings = indoc! {r#"
+        stack "a" {
+          backend_files = ["*.conf"]
+          var_files = ["../*.vars"]
+        }
+    "#};
     for (file, text, expected) in [
-        ("a/dev.conf", "key = \"early\"", "a key=own"),
+        ("a/dev.conf", r#"key = "early""#, "a key=own"),
         ("m/main.tf", "PROVIDER\nRESOURCE", "a key=own, m"),
-        ("gantrycd.hcl", "exclude = [\"m\"]", "a key=own"),
+        ("gantrycd.hcl", r#"exclude = ["m"]"#, "a key=own"),
         ("m/new.tf", "BACKEND", "a key=own"),
         ("gantrycd.hcl", settings, "a@dev key=early, m key=own"),
-        ("a/dev.conf", "key = \"late\"", "a@dev key=late, m key=own"),
-        ("dev.vars", "v = \"x\"", "a@dev key=late v=x, m key=own"),
+        ("a/dev.conf", r#"key = "late""#, "a@dev key=late, m key=own"),
+        ("dev.vars", r#"v = "x""#, "a@dev key=late v=x, m key=own"),
     ] {
         workspace.open_document(&fixture.path(file), Source::new(&expand(text)));
         assert_eq!(
@@ -361,14 +424,25 @@ fn unsaved_settings_and_new_files_change_the_stacks() {
 #[test]
 fn stacks_share_a_state_while_their_backend_files_are_equal() {
     let state = gantrycd_support::fixture::state_json("one lineage", "aws_vpc.v id=x\n");
-    let text = format!(
-        "#- gantrycd.hcl\nstack \"*\" {{\n  backend_files = [\"b.conf\"]\n}}\n\
-         #- a/main.tf\nBACKEND\n#- a/b.conf\n#- a/terraform.tfstate\n{state}\n\
-         #- b/main.tf\nBACKEND\n#- b/b.conf\n#- b/terraform.tfstate\n{state}\n"
-    );
+    let text = formatdoc! {r#"
+        #- gantrycd.hcl
+        stack "*" {{
+          backend_files = ["b.conf"]
+        }}
+        #- a/main.tf
+        BACKEND
+        #- a/b.conf
+        #- a/terraform.tfstate
+        {state}
+        #- b/main.tf
+        BACKEND
+        #- b/b.conf
+        #- b/terraform.tfstate
+        {state}
+    "#};
     let fixture = Fixture::new(&expand(&text));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
-    for (text, duplicates) in [("", 0), ("key = \"other\"", 1), ("key = \"own\"", 0)] {
+    for (text, duplicates) in [("", 0), (r#"key = "other""#, 1), (r#"key = "own""#, 0)] {
         workspace.open_document(&fixture.path("b/b.conf"), Source::new(text));
         assert_eq!(
             analyzer.update(&mut workspace).0.duplicate_count(),

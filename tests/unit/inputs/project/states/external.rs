@@ -2,6 +2,7 @@ use std::path::Path;
 
 use gantrycd_inputs::internals::ExternalBlock;
 use gantrycd_support::fixture::{Fixture, check};
+use indoc::{formatdoc, indoc};
 
 /// The stacks of the workspace `here`, which has another repository beside it.
 fn stacks(text: &str) -> Vec<String> {
@@ -24,36 +25,34 @@ fn inventory(name: &str, lineage: &str, serial: u32) -> String {
 
 #[test]
 fn external_states_are_prefixed_with_their_block_name() {
-    let text = format!(
-        r#"
-#- here/gantrycd.hcl
-states {{
-  external "billing" {{
-    path = "../billing/.gantrycd/state/**/*.json"
-  }}
-  external "files" {{
-    path = "../shared/*.tfstate"
-  }}
-  external "nothing" {{
-    path = "../nowhere/*.json"
-  }}
-}}
-#- here/a/main.tf
-#- here/a/terraform.tfstate
-aws_vpc.v id=x
-#- billing/.gantrycd/state/live/invoices.json
-{}
-#- billing/.gantrycd/state/unnamed.json
-{{"version": 1, "resources": []}}
-#- billing/other.json
-{{}}
-#- shared/net.tfstate
-aws_vpc.v id=y
-#- shared/deep/net.tfstate
-aws_vpc.v id=z
-"#,
-        inventory("live/invoices", "l", 1)
-    );
+    let text = formatdoc! {r#"
+
+        #- here/gantrycd.hcl
+        states {{
+          external "billing" {{
+            path = "../billing/.gantrycd/state/**/*.json"
+          }}
+          external "files" {{
+            path = "../shared/*.tfstate"
+          }}
+          external "nothing" {{
+            path = "../nowhere/*.json"
+          }}
+        }}
+        #- here/a/main.tf
+        #- here/a/terraform.tfstate
+        aws_vpc.v id=x
+        #- billing/.gantrycd/state/live/invoices.json
+        {}
+        #- billing/.gantrycd/state/unnamed.json
+        {{"version": 1, "resources": []}}
+        #- billing/other.json
+        {{}}
+        #- shared/net.tfstate
+        aws_vpc.v id=y
+        #- shared/deep/net.tfstate
+        aws_vpc.v id=z
+    "#, inventory("live/invoices", "l", 1)};
     assert_eq!(
         stacks(&text),
         ["a", "billing:live/invoices", "billing:unnamed", "files:net"]
@@ -62,55 +61,52 @@ aws_vpc.v id=z
 
 #[test]
 fn the_same_state_is_never_two_stacks() {
-    let text = format!(
-        r#"
-#- here/gantrycd.hcl
-states {{
-  external "x" {{
-    path = "../*/.gantrycd/state/**/*.json"
-  }}
-}}
-#- here/.gantrycd/state/a.json
-{}
-#- b/.gantrycd/state/a.json
-{}
-#- c/.gantrycd/state/same.json
-{}
-#- d/.gantrycd/state/same.json
-{}
-#- e/.gantrycd/state/same.json
-{}
-"#,
-        inventory("a", "ours", 1),
-        inventory("a", "ours", 2),
-        inventory("old", "theirs", 1),
-        inventory("new", "theirs", 3),
-        inventory("new", "another", 3),
-    );
+    let text = formatdoc! {r#"
+
+        #- here/gantrycd.hcl
+        states {{
+          external "x" {{
+            path = "../*/.gantrycd/state/**/*.json"
+          }}
+        }}
+        #- here/.gantrycd/state/a.json
+        {}
+        #- b/.gantrycd/state/a.json
+        {}
+        #- c/.gantrycd/state/same.json
+        {}
+        #- d/.gantrycd/state/same.json
+        {}
+        #- e/.gantrycd/state/same.json
+        {}
+    "#, inventory("a", "ours", 1),
+    inventory("a", "ours", 2),
+    inventory("old", "theirs", 1),
+    inventory("new", "theirs", 3),
+    inventory("new", "another", 3)};
     assert_eq!(stacks(&text), ["a", "x:e/.gantrycd/state/same", "x:new"]);
 }
 
 #[test]
 fn a_duplicate_in_another_workspace_is_reported() {
-    check(
-        r#"
-#- gantrycd.hcl
-states {
-  external "billing" {
-    path = "elsewhere/.gantrycd/state/*.json"
-  }
-}
-#- a/main.tf
-resource "aws_s3_bucket" "b" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: `aws_s3_bucket.b` in stack `a` manages the same object as `aws_s3_bucket.theirs` in stack `billing:live`
-resource "aws_s3_bucket" "ignored" {}
-#- a/terraform.tfstate
-aws_s3_bucket.b arn=arn:aws:s3:::x
-aws_s3_bucket.ignored arn=arn:aws:s3:::y
-#- elsewhere/.gantrycd/state/live.json
-{"version": 1, "name": "live", "resources": [{"address": "aws_s3_bucket.theirs", "provider": "registry.terraform.io/hashicorp/aws", "attributes": {"arn": "arn:aws:s3:::x"}}, {"address": "aws_s3_bucket.ignored", "provider": "registry.terraform.io/hashicorp/aws", "no_identity": {"reason": "opted-out-by-comment", "detail": null}, "attributes": {"arn": "arn:aws:s3:::y"}}]}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- gantrycd.hcl
+        states {
+          external "billing" {
+            path = "elsewhere/.gantrycd/state/*.json"
+          }
+        }
+        #- a/main.tf
+        resource "aws_s3_bucket" "b" {}
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: `aws_s3_bucket.b` in stack `a` manages the same object as `aws_s3_bucket.theirs` in stack `billing:live`
+        resource "aws_s3_bucket" "ignored" {}
+        #- a/terraform.tfstate
+        aws_s3_bucket.b arn=arn:aws:s3:::x
+        aws_s3_bucket.ignored arn=arn:aws:s3:::y
+        #- elsewhere/.gantrycd/state/live.json
+        {"version": 1, "name": "live", "resources": [{"address": "aws_s3_bucket.theirs", "provider": "registry.terraform.io/hashicorp/aws", "attributes": {"arn": "arn:aws:s3:::x"}}, {"address": "aws_s3_bucket.ignored", "provider": "registry.terraform.io/hashicorp/aws", "no_identity": {"reason": "opted-out-by-comment", "detail": null}, "attributes": {"arn": "arn:aws:s3:::y"}}]}
+    "#});
 }
 
 #[test]

@@ -2,15 +2,26 @@ use gantrycd_inputs::project::SameState;
 use gantrycd_inputs::project::SameState::{Different, MayBeSame, Same};
 use gantrycd_inputs::project::SameStateReason::*;
 use gantrycd_support::fixture::{Fixture, state_json};
+use indoc::{formatdoc, indoc};
 
-const FULL: &str = "backend \"s3\" {\nbucket = \"states\"\nkey = \"k\"\n}";
-const PARTIAL: &str = "backend \"s3\" {}";
+const FULL: &str = indoc! {r#"
+    backend "s3" {
+    bucket = "states"
+    key = "k"
+    }"#};
+const PARTIAL: &str = r#"backend "s3" {}"#;
 const ROW: &str = "aws_s3_bucket.b arn=arn:aws:s3:::shop";
 
 /// A stack that declares the bucket of [`ROW`].
 fn stack(directory: &str, backend: &str) -> String {
-    let bucket = "resource \"aws_s3_bucket\" \"b\" { bucket = \"shop\" }";
-    format!("#- {directory}/main.tf\nterraform {{\n{backend}\n}}\n{bucket}\n")
+    let bucket = r#"resource "aws_s3_bucket" "b" { bucket = "shop" }"#;
+    formatdoc! {"
+        #- {directory}/main.tf
+        terraform {{
+        {backend}
+        }}
+        {bucket}
+    "}
 }
 
 fn state(path: &str, lineage: &str, rows: &str) -> String {
@@ -43,7 +54,7 @@ fn an_address_and_a_lineage_prove_one_state() {
 
 #[test]
 fn a_backend_that_init_may_complete_proves_less_than_an_address() {
-    let gcs = "backend \"gcs\" { bucket = \"states\" }";
+    let gcs = r#"backend "gcs" { bucket = "states" }"#;
     let (a, b) = (stack("a", gcs), stack("b", gcs));
     check(&[&a, &b], ["b", "a"], Different);
     check(&[&a, &b.replace("states", "other")], ["b", "a"], Different);
@@ -81,7 +92,7 @@ fn the_state_of_a_directory_may_belong_to_a_backend_file() {
 #[test]
 fn a_called_module_may_have_no_state_of_its_own() {
     let (a, caller) = (
-        stack("a", "backend \"s3\" { key = \"a\" }"),
+        stack("a", r#"backend "s3" { key = "a" }"#),
         stack("caller", PARTIAL),
     );
     let caller = caller.split("resource").next().unwrap();

@@ -1,8 +1,13 @@
 use gantrycd_support::fixture::Fixture;
+use indoc::formatdoc;
 
 /// The line after each completion.
 fn completed(line: &str) -> Vec<String> {
-    let fixture = Fixture::new(&format!("#- main.tf\n{line}\nlocals {{}}\n"));
+    let fixture = Fixture::new(&formatdoc! {"
+        #- main.tf
+        {line}
+        locals {{}}
+    "});
     let (path, offset) = fixture.cursor();
     let items = gantrycd_views::ide::completion(&fixture.snapshot(), &path, offset).into_iter();
     items
@@ -17,7 +22,7 @@ fn completed(line: &str) -> Vec<String> {
 #[test]
 fn the_keyword_is_completed_only_at_the_start_of_a_comment() {
     assert_eq!(completed("# gan$0"), ["# gantrycd-ls: allow"]);
-    for line in ["# $0", "# see gan$0", "locals { a = \"# gan$0\" }"] {
+    for line in ["# $0", "# see gan$0", r##"locals { a = "# gan$0" }"##] {
         assert!(completed(line).is_empty(), "{line}");
     }
 }

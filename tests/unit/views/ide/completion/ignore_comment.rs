@@ -1,4 +1,5 @@
 use gantrycd_support::fixture::completions;
+use indoc::{formatdoc, indoc};
 
 const COMMENT: &str = "# gantrycd:resource-identity: ignore=true";
 
@@ -16,9 +17,25 @@ fn above_a_block_and_directly_in_it() {
     for text in [
         "$0\nresource \"aws_kms_alias\" \"k\" {}\n",
         "g$0\nresource \"aws_kms_alias\" \"k\" {}\n",
-        "locals {}\n\n$0\n# tfsec:ignore:x\ndata \"aws_vpc\" \"v\" {}\n",
-        "resource \"aws_kms_alias\" \"k\" {\n  gan$0\n}\n",
-        "resource \"aws_kms_alias\" \"k\" {\n  name = \"k\"\n  gan$0\n  target = 1\n}\n",
+        indoc! {r#"
+            locals {}
+
+            $0
+            # tfsec:ignore:x
+            data "aws_vpc" "v" {}
+        "#},
+        indoc! {r#"
+            resource "aws_kms_alias" "k" {
+              gan$0
+            }
+        "#},
+        indoc! {r#"
+            resource "aws_kms_alias" "k" {
+              name = "k"
+              gan$0
+              target = 1
+            }
+        "#},
         "resource \"aws_kms_alias\" \"k\" {\n  name = \"k\"\n  g$0",
     ] {
         let lines = lines(text);
@@ -51,10 +68,14 @@ fn in_a_comment_that_is_being_typed() {
             ),
             (
                 format!("resource \"aws_kms_alias\" \"k\" {{ # {typed}$0\n}}\n"),
-                format!("resource \"aws_kms_alias\" \"k\" {{ {COMMENT}"),
+                format!(r#"resource "aws_kms_alias" "k" {{ {COMMENT}"#),
             ),
             (
-                format!("resource \"aws_kms_alias\" \"k\" {{\n  # {typed}$0\n}}\n"),
+                formatdoc! {r#"
+                    resource "aws_kms_alias" "k" {{
+                      # {typed}$0
+                    }}
+                "#},
                 format!("  {COMMENT}"),
             ),
         ] {
@@ -70,21 +91,72 @@ fn no_comment_where_it_has_no_effect() {
         "# $0\nresource \"aws_kms_alias\" \"k\" {}\n",
         "# x$0\nresource \"aws_kms_alias\" \"k\" {}\n",
         "# ngan$0\nresource \"aws_kms_alias\" \"k\" {}\n",
-        "# gan$0\n\nresource \"aws_kms_alias\" \"k\" {}\n",
-        "# gan$0\nmodule \"m\" {\n  source = \"./m\"\n}\n",
+        indoc! {r#"
+            # gan$0
+
+            resource "aws_kms_alias" "k" {}
+        "#},
+        indoc! {r#"
+            # gan$0
+            module "m" {
+              source = "./m"
+            }
+        "#},
         "# gan$0\nresource \"oracle_storage_bucket\" \"k\" {}\n",
         "# gan$0\nlocals {}\n",
-        "locals {\n  gan$0\n}\n",
+        indoc! {"
+            locals {
+              gan$0
+            }
+        "},
         "res$0\nresource \"aws_kms_alias\" \"k\" {}\n",
-        "resource \"aws_kms_alias\" \"k\" {\n  lifecycle {\n    # gan$0\n  }\n}\n",
-        "resource \"aws_kms_alias\" \"k\" {\n  lifecycle {\n    gan$0\n  }\n}\n",
-        "resource \"aws_kms_alias\" \"k\" {\n  name = gan$0\n}\n",
-        "resource \"aws_kms_alias\" \"k\" {\n  name$0\n}\n",
-        "resource \"aws_kms_alias\" \"k\" {\n  name = \"# gan$0\"\n}\n",
-        "resource \"aws_kms_alias\" \"k\" {\n  name = <<E\n# gan$0\nE\n}\n",
-        "# gan$0\n# gantrycd:resource-identity: ignore=true\nresource \"aws_kms_alias\" \"k\" {}\n",
-        "# gantrycd:resource-identity: ignore=true\nresource \"aws_kms_alias\" \"k\" {\n  gan$0\n\
-         }\n",
+        indoc! {r#"
+            resource "aws_kms_alias" "k" {
+              lifecycle {
+                # gan$0
+              }
+            }
+        "#},
+        indoc! {r#"
+            resource "aws_kms_alias" "k" {
+              lifecycle {
+                gan$0
+              }
+            }
+        "#},
+        indoc! {r#"
+            resource "aws_kms_alias" "k" {
+              name = gan$0
+            }
+        "#},
+        indoc! {r#"
+            resource "aws_kms_alias" "k" {
+              name$0
+            }
+        "#},
+        indoc! {r##"
+            resource "aws_kms_alias" "k" {
+              name = "# gan$0"
+            }
+        "##},
+        indoc! {r#"
+            resource "aws_kms_alias" "k" {
+              name = <<E
+            # gan$0
+            E
+            }
+        "#},
+        indoc! {r#"
+            # gan$0
+            # gantrycd:resource-identity: ignore=true
+            resource "aws_kms_alias" "k" {}
+        "#},
+        indoc! {r#"
+            # gantrycd:resource-identity: ignore=true
+            resource "aws_kms_alias" "k" {
+              gan$0
+            }
+        "#},
         "gan$0 = 1\nresource \"aws_kms_alias\" \"k\" {}\n",
     ] {
         assert_eq!(lines(text), [""; 0], "{text}");

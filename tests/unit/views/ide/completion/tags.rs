@@ -1,17 +1,19 @@
 use gantrycd_support::fixture::completions;
+use indoc::{formatdoc, indoc};
 
 const REALM: &str = "gantrycd:resource-identity-realm";
 const ID: &str = "gantrycd:resource-identity";
 
 /// Stacks of three realms, of which two use one.
-const REALMS: &str = r#"
-#- r1/terraform.tfstate
-aws_s3_bucket.b arn=arn:aws:s3:::b1 realm=live
-#- r2/terraform.tfstate
-aws_s3_bucket.b arn=arn:aws:s3:::b2 realm=live
-#- r3/terraform.tfstate
-aws_s3_bucket.b arn=arn:aws:s3:::b3 realm=dev
-"#;
+const REALMS: &str = indoc! {"
+
+    #- r1/terraform.tfstate
+    aws_s3_bucket.b arn=arn:aws:s3:::b1 realm=live
+    #- r2/terraform.tfstate
+    aws_s3_bucket.b arn=arn:aws:s3:::b2 realm=live
+    #- r3/terraform.tfstate
+    aws_s3_bucket.b arn=arn:aws:s3:::b3 realm=dev
+"};
 
 fn completions_of(text: &str) -> Vec<(String, String)> {
     let file = if text.contains("#- ") {
@@ -45,7 +47,11 @@ fn chosen(text: &str, name: &str) -> String {
 
 /// A queue with these tags.
 fn queue(tags: &str) -> String {
-    format!("resource \"aws_sqs_queue\" \"q\" {{\n  tags = {tags}\n}}\n")
+    formatdoc! {r#"
+        resource "aws_sqs_queue" "q" {{
+          tags = {tags}
+        }}
+    "#}
 }
 
 #[test]
@@ -55,13 +61,13 @@ fn the_two_keys_in_tags() {
         "{$0}",
         "{\n    $0\n  }",
         "{ gan$0 }",
-        "{ \"gan$0\" }",
-        "{ \"$0\" = \"x\" }",
+        r#"{ "gan$0" }"#,
+        r#"{ "$0" = "x" }"#,
         "{\n    Name = \"x\"\n    gan$0\n  }",
-        "{ Name = \"x\", gan$0 }",
-        "{ gan$0, Name = \"x\" }",
-        "{ gan$0 Name = \"x\" }",
-        "{ gan$0 : \"x\" }",
+        r#"{ Name = "x", gan$0 }"#,
+        r#"{ gan$0, Name = "x" }"#,
+        r#"{ gan$0 Name = "x" }"#,
+        r#"{ gan$0 : "x" }"#,
         "merge(local.common, { gan$0 })",
         "merge({ gan$0 }, var.more)",
         "true ? { gan$0 } : {}",
@@ -69,7 +75,14 @@ fn the_two_keys_in_tags() {
         "({ gan$0 })",
     ] {
         let text = queue(tags)
-            + "locals {\n  common = {}\n}\nvariable \"more\" {\n  type = map(string)\n}\n";
+            + indoc! {r#"
+                locals {
+                  common = {}
+                }
+                variable "more" {
+                  type = map(string)
+                }
+            "#};
         assert_eq!(names(&text), [REALM, ID], "{text}");
     }
     // a tag that the map already has is not offered again
@@ -81,7 +94,7 @@ fn the_two_keys_in_tags() {
         assert_eq!(names(&text), [other]);
     }
     assert_eq!(
-        names(&queue(&format!("{{ \"{REALM}$0\" = \"x\" }}"))),
+        names(&queue(&format!(r#"{{ "{REALM}$0" = "x" }}"#))),
         [REALM]
     );
 }
@@ -93,16 +106,16 @@ fn an_existing_part_of_a_key_is_kept() {
     assert_eq!(line("{ gan$0 }"), format!("  tags = {{ {key} =  }}"));
     assert_eq!(line("{ $0 }"), format!("  tags = {{ {key} =  }}"));
     assert_eq!(
-        line("{ gan$0 = \"x\" }"),
-        format!("  tags = {{ {key} = \"x\" }}")
+        line(r#"{ gan$0 = "x" }"#),
+        format!(r#"  tags = {{ {key} = "x" }}"#)
     );
     assert_eq!(
-        line("{ gan$0: \"x\" }"),
-        format!("  tags = {{ {key}: \"x\" }}")
+        line(r#"{ gan$0: "x" }"#),
+        format!(r#"  tags = {{ {key}: "x" }}"#)
     );
-    assert_eq!(line("{ \"gan$0\" }"), format!("  tags = {{ {key} }}"));
+    assert_eq!(line(r#"{ "gan$0" }"#), format!("  tags = {{ {key} }}"));
     assert_eq!(
-        line("{ \"gan$0try\" = 1 }"),
+        line(r#"{ "gan$0try" = 1 }"#),
         format!("  tags = {{ {key} = 1 }}")
     );
     assert_eq!(line("{ \"gan$0 }"), format!("  tags = {{ {key} =  }}"));
@@ -115,36 +128,116 @@ fn an_existing_part_of_a_key_is_kept() {
 
 #[test]
 fn keys_are_offered_wherever_they_reach_tags() {
-    let uses = queue("merge(local.common, { Name = \"q\" })");
+    let uses = queue(r#"merge(local.common, { Name = "q" })"#);
     for text in [
-        format!("locals {{\n  common = {{ gan$0 }}\n}}\n{uses}"),
-        format!("locals {{\n  common = merge(local.more, {{}})\n  more = {{\n    gan$0\n  }}\n}}\n\
-                 {uses}"),
-        format!("locals {{\n  all = {{ sqs = {{ gan$0 }} }}\n  common = local.all.sqs\n}}\n{uses}"),
-        format!("variable \"t\" {{\n  default = {{ gan$0 }}\n}}\nlocals {{\n  common = var.t\n}}\n\
-                 {uses}"),
-        format!("locals {{\n  common = {{ for k, v in {{ gan$0 }} : k => v }}\n}}\n{uses}"),
+        formatdoc! {"
+            locals {{
+              common = {{ gan$0 }}
+            }}
+            {uses}"},
+        formatdoc! {"
+            locals {{
+              common = merge(local.more, {{}})
+              more = {{
+                gan$0
+              }}
+            }}
+            {uses}"},
+        formatdoc! {"
+            locals {{
+              all = {{ sqs = {{ gan$0 }} }}
+              common = local.all.sqs
+            }}
+            {uses}"},
+        formatdoc! {r#"
+            variable "t" {{
+              default = {{ gan$0 }}
+            }}
+            locals {{
+              common = var.t
+            }}
+            {uses}"#},
+        formatdoc! {"
+            locals {{
+              common = {{ for k, v in {{ gan$0 }} : k => v }}
+            }}
+            {uses}"},
         // each instance has its own tags
-        "locals {\n  queues = {\n    a = { tags = { gan$0 } }\n  }\n}\nresource \"aws_sqs_queue\" \
-         \"q\" {\n  for_each = local.queues\n  tags = each.value.tags\n}\n"
-            .to_owned(),
-        "provider \"aws\" {\n  default_tags {\n    tags = { gan$0 }\n  }\n}\n".to_owned(),
-        "provider \"aws\" {\n  default_tags {\n    tags = local.t\n  }\n}\nlocals {\n  t = { gan$0 \
-         }\n}\n"
-            .to_owned(),
+        indoc! {r#"
+            locals {
+              queues = {
+                a = { tags = { gan$0 } }
+              }
+            }
+            resource "aws_sqs_queue" "q" {
+              for_each = local.queues
+              tags = each.value.tags
+            }
+        "#}
+        .to_owned(),
+        indoc! {r#"
+            provider "aws" {
+              default_tags {
+                tags = { gan$0 }
+              }
+            }
+        "#}
+        .to_owned(),
+        indoc! {r#"
+            provider "aws" {
+              default_tags {
+                tags = local.t
+              }
+            }
+            locals {
+              t = { gan$0 }
+            }
+        "#}
+        .to_owned(),
         // tags that pass through a module's variable, a module's output or a variable file
-        "module \"m\" {\n  source = \"../m\"\n  tags = { gan$0 }\n}\n#- m/main.tf\nvariable \
-         \"tags\" {}\nresource \"aws_sqs_queue\" \"q\" {\n  tags = var.tags\n}\n"
-            .to_owned(),
-        "module \"m\" {\n  source = \"../m\"\n}\nresource \"aws_sqs_queue\" \"q\" {\n  tags = \
-         module.m.tags\n}\n#- m/main.tf\noutput \"tags\" {\n  value = { gan$0 }\n}\n"
-            .to_owned(),
-        "variable \"tags\" {}\nresource \"aws_sqs_queue\" \"q\" {\n  tags = var.tags\n}\n\
-         #- a/terraform.tfvars\ntags = { gan$0 }\n"
-            .to_owned(),
-        "variable \"tags\" {}\nresource \"aws_sqs_queue\" \"q\" {\n  tags = var.tags\n}\n\
-         #- a/x.auto.tfvars\ntags = {\n  \"gan$0"
-            .to_owned(),
+        indoc! {r#"
+            module "m" {
+              source = "../m"
+              tags = { gan$0 }
+            }
+            #- m/main.tf
+            variable "tags" {}
+            resource "aws_sqs_queue" "q" {
+              tags = var.tags
+            }
+        "#}
+        .to_owned(),
+        indoc! {r#"
+            module "m" {
+              source = "../m"
+            }
+            resource "aws_sqs_queue" "q" {
+              tags = module.m.tags
+            }
+            #- m/main.tf
+            output "tags" {
+              value = { gan$0 }
+            }
+        "#}
+        .to_owned(),
+        indoc! {r#"
+            variable "tags" {}
+            resource "aws_sqs_queue" "q" {
+              tags = var.tags
+            }
+            #- a/terraform.tfvars
+            tags = { gan$0 }
+        "#}
+        .to_owned(),
+        indoc! {r#"
+            variable "tags" {}
+            resource "aws_sqs_queue" "q" {
+              tags = var.tags
+            }
+            #- a/x.auto.tfvars
+            tags = {
+              "gan$0"#}
+        .to_owned(),
     ] {
         let text = format!("#- a/main.tf\n{text}");
         assert_eq!(names(&text), [REALM, ID], "{text}");
@@ -156,49 +249,182 @@ fn no_keys_where_they_reach_no_tags() {
     for text in [
         "$0",
         "gan$0",
-        "locals {\n  gan$0\n}\n",
+        indoc! {"
+            locals {
+              gan$0
+            }
+        "},
         // no resource uses these tags
-        "locals {\n  common = { gan$0 }\n}\n",
-        "locals {\n  common = { other = { gan$0 } }\n}\nresource \"aws_sqs_queue\" \"q\" {\n  tags \
-         = local.common\n}\n",
-        "locals {\n  common = { gan$0 }\n}\nresource \"aws_sqs_queue\" \"q\" {\n  tags = { Name = \
-         local.common.Name }\n}\n",
+        indoc! {"
+            locals {
+              common = { gan$0 }
+            }
+        "},
+        indoc! {r#"
+            locals {
+              common = { other = { gan$0 } }
+            }
+            resource "aws_sqs_queue" "q" {
+              tags = local.common
+            }
+        "#},
+        indoc! {r#"
+            locals {
+              common = { gan$0 }
+            }
+            resource "aws_sqs_queue" "q" {
+              tags = { Name = local.common.Name }
+            }
+        "#},
         // untaggable, not supported, no tags
-        "resource \"aws_kms_alias\" \"k\" {\n  tags = { gan$0 }\n}\n",
-        "resource \"aws_autoscaling_group\" \"g\" {\n  tags = { gan$0 }\n}\n",
-        "resource \"aws_inspector_resource_group\" \"g\" {\n  tags = { gan$0 }\n}\n",
-        "resource \"aws_unheard_of\" \"g\" {\n  tags = { gan$0 }\n}\n",
-        "resource \"oracle_storage_bucket\" \"g\" {\n  labels = { gan$0 }\n}\n",
-        "resource \"azuread_storage_account\" \"g\" {\n  tags = { gan$0 }\n}\n",
-        "terraform {\n  required_providers {\n    aws = { source = \"acme/aws\" }\n  }\n}\n\
-         resource \"aws_sqs_queue\" \"q\" {\n  tags = { gan$0 }\n}\n",
-        "provider \"oracle\" {\n  default_tags {\n    tags = { gan$0 }\n  }\n}\n",
-        "data \"aws_vpc\" \"v\" {\n  tags = { gan$0 }\n}\n",
-        "resource \"aws_sqs_queue\" \"q\" {\n  redrive = { gan$0 }\n}\n",
-        "resource \"aws_sqs_queue\" \"q\" {\n  tags = gan$0\n}\n",
-        "resource \"aws_sqs_queue\" \"q\" {\n  tags = [gan$0]\n}\n",
-        "resource \"aws_sqs_queue\" \"q\" {\n  tags {\n    gan$0\n  }\n}\n",
-        "resource \"aws_sqs_queue\" \"q\" {\n  tags = { Name = gan$0 }\n}\n",
-        "resource \"aws_sqs_queue\" \"q\" {\n  tags = { Name = \"gan$0\" }\n}\n",
-        "resource \"aws_sqs_queue\" \"q\" {\n  tags = { Na$0 }\n}\n",
-        "resource \"aws_sqs_queue\" \"q\" {\n  tags = { (gan$0) = 1 }\n}\n",
-        "resource \"aws_sqs_queue\" \"q\" {\n  tags = { $0\"x\" = 1 }\n}\n",
-        "resource \"aws_sqs_queue\" \"q\" {\n  tags = { for k, v in { gan$0 } : k => v if k == \
-         \"x\" }\n}\n",
-        "resource \"aws_sqs_queue\" \"q\" {\n  tags = { # gantrycd:$0\n  }\n}\n",
+        indoc! {r#"
+            resource "aws_kms_alias" "k" {
+              tags = { gan$0 }
+            }
+        "#},
+        indoc! {r#"
+            resource "aws_autoscaling_group" "g" {
+              tags = { gan$0 }
+            }
+        "#},
+        indoc! {r#"
+            resource "aws_inspector_resource_group" "g" {
+              tags = { gan$0 }
+            }
+        "#},
+        indoc! {r#"
+            resource "aws_unheard_of" "g" {
+              tags = { gan$0 }
+            }
+        "#},
+        indoc! {r#"
+            resource "oracle_storage_bucket" "g" {
+              labels = { gan$0 }
+            }
+        "#},
+        indoc! {r#"
+            resource "azuread_storage_account" "g" {
+              tags = { gan$0 }
+            }
+        "#},
+        indoc! {r#"
+            terraform {
+              required_providers {
+                aws = { source = "acme/aws" }
+              }
+            }
+            resource "aws_sqs_queue" "q" {
+              tags = { gan$0 }
+            }
+        "#},
+        indoc! {r#"
+            provider "oracle" {
+              default_tags {
+                tags = { gan$0 }
+              }
+            }
+        "#},
+        indoc! {r#"
+            data "aws_vpc" "v" {
+              tags = { gan$0 }
+            }
+        "#},
+        indoc! {r#"
+            resource "aws_sqs_queue" "q" {
+              redrive = { gan$0 }
+            }
+        "#},
+        indoc! {r#"
+            resource "aws_sqs_queue" "q" {
+              tags = gan$0
+            }
+        "#},
+        indoc! {r#"
+            resource "aws_sqs_queue" "q" {
+              tags = [gan$0]
+            }
+        "#},
+        indoc! {r#"
+            resource "aws_sqs_queue" "q" {
+              tags {
+                gan$0
+              }
+            }
+        "#},
+        indoc! {r#"
+            resource "aws_sqs_queue" "q" {
+              tags = { Name = gan$0 }
+            }
+        "#},
+        indoc! {r#"
+            resource "aws_sqs_queue" "q" {
+              tags = { Name = "gan$0" }
+            }
+        "#},
+        indoc! {r#"
+            resource "aws_sqs_queue" "q" {
+              tags = { Na$0 }
+            }
+        "#},
+        indoc! {r#"
+            resource "aws_sqs_queue" "q" {
+              tags = { (gan$0) = 1 }
+            }
+        "#},
+        indoc! {r#"
+            resource "aws_sqs_queue" "q" {
+              tags = { $0"x" = 1 }
+            }
+        "#},
+        indoc! {r#"
+            resource "aws_sqs_queue" "q" {
+              tags = { for k, v in { gan$0 } : k => v if k == "x" }
+            }
+        "#},
+        indoc! {r#"
+            resource "aws_sqs_queue" "q" {
+              tags = { # gantrycd:$0
+              }
+            }
+        "#},
         // it is unknown which of the two maps sets the tag
-        "resource \"aws_sqs_queue\" \"q\" {\n  tags = merge({ gan$0 }, data.x.y.tags)\n}\n",
+        indoc! {r#"
+            resource "aws_sqs_queue" "q" {
+              tags = merge({ gan$0 }, data.x.y.tags)
+            }
+        "#},
         // the variable's type has no such attribute, so Terraform drops the tag
-        "variable \"t\" {\n  type = object({ Name = string })\n  default = { gan$0 }\n}\nresource \
-         \"aws_sqs_queue\" \"q\" {\n  tags = var.t\n}\n",
+        indoc! {r#"
+            variable "t" {
+              type = object({ Name = string })
+              default = { gan$0 }
+            }
+            resource "aws_sqs_queue" "q" {
+              tags = var.t
+            }
+        "#},
         // a variable file that Terraform does not load automatically, and a downloaded module
-        "#- a/main.tf\nvariable \"tags\" {}\nresource \"aws_sqs_queue\" \"q\" {\n  tags = \
-         var.tags\n}\n#- a/x.tfvars\ntags = { gan$0 }\n",
-        "#- a/main.tf\nmodule \"m\" {\n  source = \"acme/m/aws\"\n}\n#- \
-         a/.terraform/modules/modules.json\n{\"Modules\": [{\"Key\": \"m\", \"Source\": \
-         \"registry.terraform.io/acme/m/aws\", \"Dir\": \".terraform/modules/m\"}]}\n#- \
-         a/.terraform/modules/m/main.tf\nresource \"aws_sqs_queue\" \"q\" {\n  tags = { gan$0 }\n\
-         }\n",
+        indoc! {r#"
+            #- a/main.tf
+            variable "tags" {}
+            resource "aws_sqs_queue" "q" {
+              tags = var.tags
+            }
+            #- a/x.tfvars
+            tags = { gan$0 }
+        "#},
+        indoc! {r#"
+            #- a/main.tf
+            module "m" {
+              source = "acme/m/aws"
+            }
+            #- a/.terraform/modules/modules.json
+            {"Modules": [{"Key": "m", "Source": "registry.terraform.io/acme/m/aws", "Dir": ".terraform/modules/m"}]}
+            #- a/.terraform/modules/m/main.tf
+            resource "aws_sqs_queue" "q" {
+              tags = { gan$0 }
+            }
+        "#},
     ] {
         assert_eq!(names(text), [""; 0], "{text}");
     }
@@ -206,47 +432,53 @@ fn no_keys_where_they_reach_no_tags() {
 
 #[test]
 fn realms_in_use_and_how_many_use_them() {
-    let realm = |value: &str| queue(&format!("{{ \"{REALM}\" = {value} }}"));
+    let realm = |value: &str| queue(&format!(r#"{{ "{REALM}" = {value} }}"#));
     for value in ["\"$0\"", "\"li$0\"", "\"$0", "\"de$0v\"", "$0"] {
         assert_eq!(names(&realm(value)), ["live", "dev"], "{value}");
     }
     assert_eq!(
-        names(&queue(&format!("{{ \"{REALM}\": \"$0\" }}"))),
+        names(&queue(&format!(r#"{{ "{REALM}": "$0" }}"#))),
         ["live", "dev"]
     );
     assert_eq!(
         chosen(&realm("\"li$0\""), "live"),
-        format!("  tags = {{ \"{REALM}\" = \"live\" }}")
+        format!(r#"  tags = {{ "{REALM}" = "live" }}"#)
     );
     assert_eq!(
         chosen(&realm("\"li$0x\""), "live"),
-        format!("  tags = {{ \"{REALM}\" = \"live\" }}")
+        format!(r#"  tags = {{ "{REALM}" = "live" }}"#)
     );
     assert_eq!(
         chosen(&realm("\"li$0"), "live"),
-        format!("  tags = {{ \"{REALM}\" = \"live\" }}")
+        format!(r#"  tags = {{ "{REALM}" = "live" }}"#)
     );
     assert_eq!(
         chosen(&realm("$0"), "live"),
-        format!("  tags = {{ \"{REALM}\" = \"live\" }}")
+        format!(r#"  tags = {{ "{REALM}" = "live" }}"#)
     );
     // a word without quotes is the start of a reference
     assert_eq!(names(&realm("li$0")), [""; 0]);
     assert_eq!(names(&realm("local.li$0")), [""; 0]);
     assert_eq!(names(&realm("\"${li$0}\"")), [""; 0]);
     // no values for other tags, or for maps that do not reach any tags
-    assert_eq!(names(&queue("{ \"Name\" = \"$0\" }")), [""; 0]);
+    assert_eq!(names(&queue(r#"{ "Name" = "$0" }"#)), [""; 0]);
     assert_eq!(
-        names(&format!(
-            "locals {{\n  x = {{ \"{REALM}\" = \"$0\" }}\n}}\n"
-        )),
+        names(&formatdoc! {r#"
+            locals {{
+              x = {{ "{REALM}" = "$0" }}
+            }}
+        "#}),
         [""; 0]
     );
     // a half-typed realm is not offered, unless another stack uses it
     let row = "aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q";
     let applied = |value: &str| {
         let text = realm(value);
-        format!("#- a/terraform.tfstate\n{row}\n#- a/main.tf\n{text}")
+        formatdoc! {"
+            #- a/terraform.tfstate
+            {row}
+            #- a/main.tf
+            {text}"}
     };
     assert_eq!(names(&applied("\"deve$0\"")), ["live", "dev"]);
     assert_eq!(names(&applied("\"dev$0\"")), ["dev", "live"]);
@@ -254,23 +486,29 @@ fn realms_in_use_and_how_many_use_them() {
 
 #[test]
 fn the_opt_out_and_what_it_means() {
-    let id = |value: &str| format!("{{ \"{ID}\" = {value} }}");
+    let id = |value: &str| format!(r#"{{ "{ID}" = {value} }}"#);
     for value in ["\"$0\"", "\"nu$0", "$0", "nu$0"] {
         let tags = id(value);
         assert_eq!(names(&queue(&tags)), ["null"], "{value}");
         let line = chosen(&queue(&tags), "null");
         assert_eq!(
             line,
-            format!("  tags = {{ \"{ID}\" = \"null\" }}"),
+            format!(r#"  tags = {{ "{ID}" = "null" }}"#),
             "{value}"
         );
     }
     let default = |tags: &str| {
-        format!("provider \"aws\" {{\n  default_tags {{\n    tags = {tags}\n  }}\n}}\n")
+        formatdoc! {r#"
+            provider "aws" {{
+              default_tags {{
+                tags = {tags}
+              }}
+            }}
+        "#}
     };
     assert_eq!(names(&default(&id("\"$0\""))), ["null"]);
     assert_eq!(
-        names(&default(&format!("{{ \"{REALM}\" = \"$0\" }}"))),
+        names(&default(&format!(r#"{{ "{REALM}" = "$0" }}"#))),
         ["live", "dev"]
     );
 }
@@ -291,7 +529,13 @@ fn every_typed_prefix_is_completed() {
         "\n}\n",
         " }\n}\n",
         "\n  }\n}\n",
-        "\n\nresource \"aws_s3_bucket\" \"other\" {\n  bucket = \"b\"\n}\n",
+        indoc! {r#"
+
+
+            resource "aws_s3_bucket" "other" {
+              bucket = "b"
+            }
+        "#},
         "\n    Other = \"y\"\n  }\n}\n",
     ];
     for before in before {

@@ -1,6 +1,7 @@
 //! Tests for hovering over a name in the code to see its value, without revealing secrets.
 
 use gantrycd_support::fixture;
+use indoc::{formatdoc, indoc};
 
 /// The hover at the start of the first `at`, without the marks of inline code.
 #[track_caller]
@@ -46,29 +47,36 @@ fn assert_hides_secret(text: &str) {
 
 #[test]
 fn a_shared_module_has_a_line_for_each_value() {
-    let mut text = String::from(
-        "#- m/main.tf\nvariable \"stage\" {}\nlocals { bucket = \"shop-${var.stage}\" }\n",
-    );
+    let mut text = String::from(indoc! {r#"
+        #- m/main.tf
+        variable "stage" {}
+        locals { bucket = "shop-${var.stage}" }
+    "#});
     for (stack, default, value) in [
         ("a", "", "dev"),
         ("b", "", "dev"),
         ("c", "", "prod"),
-        ("d", "default = \"qa\"", ""),
+        ("d", r#"default = "qa""#, ""),
         ("e", "", ""),
     ] {
-        text += &format!(
-            "#- {stack}/main.tf\nvariable \"env\" {{ {default} }}\nmodule \"m\" {{\n  source = \
-             \"../m\"\n  stage = var.env\n}}\n"
-        );
+        text += &formatdoc! {r#"
+            #- {stack}/main.tf
+            variable "env" {{ {default} }}
+            module "m" {{
+              source = "../m"
+              stage = var.env
+            }}
+        "#};
         if !value.is_empty() {
             text += &format!("#- {stack}/terraform.tfvars\nenv = \"{value}\"\n");
         }
     }
-    let expected = r#"local.bucket
-"shop-dev" in a and 1 more, from [env in terraform.tfvars](a/terraform.tfvars:1)
-"shop-prod" in c, from [env in terraform.tfvars](c/terraform.tfvars:1)
-"shop-qa" in d, from [the default of env](d/main.tf:1); a pipeline may override env
-"shop-${…}" in e: [var.env](e/main.tf:1) has no default and isn't set in a .tfvars file or gantrycd.hcl"#;
+    let expected = indoc! {r#"
+        local.bucket
+        "shop-dev" in a and 1 more, from [env in terraform.tfvars](a/terraform.tfvars:1)
+        "shop-prod" in c, from [env in terraform.tfvars](c/terraform.tfvars:1)
+        "shop-qa" in d, from [the default of env](d/main.tf:1); a pipeline may override env
+        "shop-${…}" in e: [var.env](e/main.tf:1) has no default and isn't set in a .tfvars file or gantrycd.hcl"#};
     assert_eq!(hover(&text, "bucket"), expected);
     check(
         &text,
@@ -84,34 +92,35 @@ fn a_shared_module_has_a_line_for_each_value() {
 
 #[test]
 fn instances_have_their_own_values() {
-    let text = r#"
-#- a/main.tf
-locals { size = 1 }
-resource "x_y" "a" {
-  for_each = { x = [1], y = [2, 3] }
-  name     = "q-${each.key}"
-  tags     = { "Team" = upper("shop"), "a b" = x_y.b.id }
-  loop     = [for item in [{ a = 1 }] : item.a + local.size]
-  dynamic "rule" {
-    for_each = each.value
-    content { port = rule.value * 10 }
-  }
-  depends_on = []
-  replaced   = 1
-  first      = each.value[0]
-}
-resource "x_y" "none" {
-  count = 0
-  title = count.index
-}
-resource "x_y" "many" {
-  count  = 30
-  number = count.index
-}
-#- a/override.tf
-locals { size = 2 }
-resource "x_y" "a" { replaced = 2 }
-"#;
+    let text = indoc! {r#"
+
+        #- a/main.tf
+        locals { size = 1 }
+        resource "x_y" "a" {
+          for_each = { x = [1], y = [2, 3] }
+          name     = "q-${each.key}"
+          tags     = { "Team" = upper("shop"), "a b" = x_y.b.id }
+          loop     = [for item in [{ a = 1 }] : item.a + local.size]
+          dynamic "rule" {
+            for_each = each.value
+            content { port = rule.value * 10 }
+          }
+          depends_on = []
+          replaced   = 1
+          first      = each.value[0]
+        }
+        resource "x_y" "none" {
+          count = 0
+          title = count.index
+        }
+        resource "x_y" "many" {
+          count  = 30
+          number = count.index
+        }
+        #- a/override.tf
+        locals { size = 2 }
+        resource "x_y" "a" { replaced = 2 }
+    "#};
     check(
         text,
         &[
@@ -119,10 +128,10 @@ resource "x_y" "a" { replaced = 2 }
                 "name",
                 "\"q-x\" in a [\"x\"], from [main.tf](a/main.tf:4)\n\"q-y\" in a [\"y\"]",
             ),
-            ("each.value", "[2, 3] in a [\"y\"]"),
+            ("each.value", r#"[2, 3] in a ["y"]"#),
             (
                 "tags",
-                "{ Team = \"SHOP\", \"a b\" = unknown } in a: [x_y.b.id]",
+                r#"{ Team = "SHOP", "a b" = unknown } in a: [x_y.b.id]"#,
             ),
             ("Team", "tags.Team\n\"SHOP\" in a"),
             ("port", "\n30 in a [\"y\"]"),
@@ -146,56 +155,57 @@ resource "x_y" "a" { replaced = 2 }
 
 #[test]
 fn no_position_shows_a_secret() {
-    let text = r#"
-#- a/main.tf
-variable "marked" {
-  sensitive = true
-  default   = { a = "hunter2" }
-}
-variable "brief" { ephemeral = true }
-variable "db_password" {}
-variable "users" {}
-variable "environment" {}
-locals {
-  secret_name = "visible"
-  passed      = "hunter2"
-  api_token   = "hunter2"
-  a = ["x-${var.marked.a}-${x_y.a.id}", "${var.brief}!", lower("pg://${var.db_password}")]
-  b = [jsonencode(var.users), var.users.bob.password, sensitive("hunter2"), local.api_token]
-  key = "-----BEGIN PRIVATE KEY-----hunter2"
-  e = [sensitive({ k = "hunter2" }), { db_pass = "hunter2" }]
-  c = [for k, v in var.marked : v]
-  d = [x_y.a.password, module.m.out, { (var.db_password) = 1 }, toset([var.db_password])]
-}
-resource "x_y" "a" { password = "hunter2" }
-module "m" {
-  source = "../m"
-  hidden = { a = "hunter2" }
-}
-module "n" {
-  source = "../m"
-  hidden = local.passed
-}
-#- a/terraform.tfvars
-brief       = "hunter2"
-db_password = "hunter2"
-users       = { bob = { password = "hunter2", role = "admin" } }
-environment = [{ name = "DB_PASSWORD", value = "hunter2" }]
-#- m/main.tf
-variable "hidden" { sensitive = true }
-output "out" {
-  sensitive = true
-  value     = "hunter2"
-}
-#- a/.terraform.lock.hcl
-#- partial/terragrunt.hcl
-terraform { source = "../m" }
-inputs = { hidden = "hunter2@${get_env("HOST")}" }
-#- unit/terragrunt.hcl
-terraform { source = "../m" }
-locals { plain = "hunter2" }
-inputs = { hidden = local.plain, url = "${local.plain}@${get_env("HOST")}" }
-"#;
+    let text = indoc! {r#"
+
+        #- a/main.tf
+        variable "marked" {
+          sensitive = true
+          default   = { a = "hunter2" }
+        }
+        variable "brief" { ephemeral = true }
+        variable "db_password" {}
+        variable "users" {}
+        variable "environment" {}
+        locals {
+          secret_name = "visible"
+          passed      = "hunter2"
+          api_token   = "hunter2"
+          a = ["x-${var.marked.a}-${x_y.a.id}", "${var.brief}!", lower("pg://${var.db_password}")]
+          b = [jsonencode(var.users), var.users.bob.password, sensitive("hunter2"), local.api_token]
+          key = "-----BEGIN PRIVATE KEY-----hunter2"
+          e = [sensitive({ k = "hunter2" }), { db_pass = "hunter2" }]
+          c = [for k, v in var.marked : v]
+          d = [x_y.a.password, module.m.out, { (var.db_password) = 1 }, toset([var.db_password])]
+        }
+        resource "x_y" "a" { password = "hunter2" }
+        module "m" {
+          source = "../m"
+          hidden = { a = "hunter2" }
+        }
+        module "n" {
+          source = "../m"
+          hidden = local.passed
+        }
+        #- a/terraform.tfvars
+        brief       = "hunter2"
+        db_password = "hunter2"
+        users       = { bob = { password = "hunter2", role = "admin" } }
+        environment = [{ name = "DB_PASSWORD", value = "hunter2" }]
+        #- m/main.tf
+        variable "hidden" { sensitive = true }
+        output "out" {
+          sensitive = true
+          value     = "hunter2"
+        }
+        #- a/.terraform.lock.hcl
+        #- partial/terragrunt.hcl
+        terraform { source = "../m" }
+        inputs = { hidden = "hunter2@${get_env("HOST")}" }
+        #- unit/terragrunt.hcl
+        terraform { source = "../m" }
+        locals { plain = "hunter2" }
+        inputs = { hidden = local.plain, url = "${local.plain}@${get_env("HOST")}" }
+    "#};
     assert_hides_secret(text);
     check(
         text,
@@ -204,7 +214,7 @@ inputs = { hidden = local.plain, url = "${local.plain}@${get_env("HOST")}" }
             ("\"brief", "sensitive in a"),
             (
                 "\"users",
-                "{ bob = { password = sensitive, role = \"admin\" } }",
+                r#"{ bob = { password = sensitive, role = "admin" } }"#,
             ),
             ("plain", "sensitive in unit"),
         ],
@@ -229,15 +239,16 @@ fn a_value_is_short_and_stays_text() {
 
 #[test]
 fn long_values_show_their_differences() {
-    let text = r#"
-#- a/main.tf
-resource "x_y" "a" {
-  count = 2
-  map   = { a = "LONG", b = { same = 1, size = count.index } }
-  list  = ["LONG", count.index]
-}
-locals { whole = "LONG" }
-"#;
+    let text = indoc! {r#"
+
+        #- a/main.tf
+        resource "x_y" "a" {
+          count = 2
+          map   = { a = "LONG", b = { same = 1, size = count.index } }
+          list  = ["LONG", count.index]
+        }
+        locals { whole = "LONG" }
+    "#};
     let long = "x".repeat(300);
     let text = text.replace("LONG", &long);
     check(
@@ -254,23 +265,24 @@ locals { whole = "LONG" }
 
 #[test]
 fn an_uncertain_value_has_its_reason() {
-    let text = r#"
-#- a/main.tf
-variable "unset" {}
-resource "aws_route53_zone" "x" { name = "Ids.example." }
-locals {
-  stamped = upper("a-${timestamp()}")
-  missing = file("none.txt")
-  partly  = format("logs-%s-%d%%", var.unset, 7)
-  padded  = format("logs-%5s", var.unset)
-  domain  = aws_route53_zone.x.name
-}
-#- a/.terraform.lock.hcl
-#- unit/terragrunt.hcl
-terraform { source = "../m" }
-locals { user = lower(get_env("USER")) }
-#- m/main.tf
-"#;
+    let text = indoc! {r#"
+
+        #- a/main.tf
+        variable "unset" {}
+        resource "aws_route53_zone" "x" { name = "Ids.example." }
+        locals {
+          stamped = upper("a-${timestamp()}")
+          missing = file("none.txt")
+          partly  = format("logs-%s-%d%%", var.unset, 7)
+          padded  = format("logs-%5s", var.unset)
+          domain  = aws_route53_zone.x.name
+        }
+        #- a/.terraform.lock.hcl
+        #- unit/terragrunt.hcl
+        terraform { source = "../m" }
+        locals { user = lower(get_env("USER")) }
+        #- m/main.tf
+    "#};
     check(
         text,
         &[
@@ -289,29 +301,30 @@ locals { user = lower(get_env("USER")) }
 
 #[test]
 fn terragrunt_has_a_value_in_each_unit() {
-    let text = r#"
-#- env.hcl
-locals { stage = "prod" }
-#- root.hcl
-locals {
-  env  = read_terragrunt_config("../env.hcl")
-  name = "${local.env.locals.stage}-${path_relative_to_include()}"
-}
-inputs = { prefix = "${local.name}-${get_env("X")}" }
-#- m/main.tf
-output "id" {
-  description = "The *network*"
-  value       = 1
-}
-#- net/terragrunt.hcl
-include "root" { path = "../root.hcl" }
-terraform { source = "../m" }
-#- app/terragrunt.hcl
-include "root" { path = "../root.hcl" }
-terraform { source = "../m" }
-dependency "net" { config_path = "../net" }
-inputs = { a = dependency.net.outputs.id }
-"#;
+    let text = indoc! {r#"
+
+        #- env.hcl
+        locals { stage = "prod" }
+        #- root.hcl
+        locals {
+          env  = read_terragrunt_config("../env.hcl")
+          name = "${local.env.locals.stage}-${path_relative_to_include()}"
+        }
+        inputs = { prefix = "${local.name}-${get_env("X")}" }
+        #- m/main.tf
+        output "id" {
+          description = "The *network*"
+          value       = 1
+        }
+        #- net/terragrunt.hcl
+        include "root" { path = "../root.hcl" }
+        terraform { source = "../m" }
+        #- app/terragrunt.hcl
+        include "root" { path = "../root.hcl" }
+        terraform { source = "../m" }
+        dependency "net" { config_path = "../net" }
+        inputs = { a = dependency.net.outputs.id }
+    "#};
     check(
         text,
         &[
@@ -333,29 +346,30 @@ inputs = { a = dependency.net.outputs.id }
 
 #[test]
 fn references_calls_and_outputs_name_their_objects() {
-    let text = r#"
-#- m/main.tf
-resource "aws_iam_role" "ci" {}
-output "arn" { value = aws_iam_role.ci.arn }
-#- a/main.tf
-module "m" {
-  source   = "../m"
-  for_each = toset(["x"])
-}
-output "role" {
-  description = "For deployments"
-  value       = module.m["x"].arn
-}
-#- a/terraform.tfstate
-module.m["x"].aws_iam_role.ci arn=arn:aws:iam::111122223333:role/ci
-output.role="arn:aws:iam::111122223333:role/ci"
-#- b/main.tf
-data "terraform_remote_state" "a" {
-  backend = "local"
-  config  = { path = "../a/terraform.tfstate" }
-}
-locals { a = data.terraform_remote_state.a.outputs.role }
-"#;
+    let text = indoc! {r#"
+
+        #- m/main.tf
+        resource "aws_iam_role" "ci" {}
+        output "arn" { value = aws_iam_role.ci.arn }
+        #- a/main.tf
+        module "m" {
+          source   = "../m"
+          for_each = toset(["x"])
+        }
+        output "role" {
+          description = "For deployments"
+          value       = module.m["x"].arn
+        }
+        #- a/terraform.tfstate
+        module.m["x"].aws_iam_role.ci arn=arn:aws:iam::111122223333:role/ci
+        output.role="arn:aws:iam::111122223333:role/ci"
+        #- b/main.tf
+        data "terraform_remote_state" "a" {
+          backend = "local"
+          config  = { path = "../a/terraform.tfstate" }
+        }
+        locals { a = data.terraform_remote_state.a.outputs.role }
+    "#};
     let arn = "arn:aws:iam::111122223333:role/ci";
     check(
         text,
@@ -363,7 +377,7 @@ locals { a = data.terraform_remote_state.a.outputs.role }
             ("ci.arn", arn),
             (
                 "module \"m",
-                "In stack a: module.m[\"x\"], managing 1 known object",
+                r#"In stack a: module.m["x"], managing 1 known object"#,
             ),
             ("module.m", arn),
             ("output \"role", "Read by [stack b](b/main.tf:5)"),
@@ -377,57 +391,58 @@ locals { a = data.terraform_remote_state.a.outputs.role }
     );
 }
 
-const NETWORK: &str = r#"
-#- m/main.tf
-variable "create" { default = true }
-resource "aws_vpc" "this" {
-  count      = var.create ? 1 : 0
-  cidr_block = "10.0.0.0/16"
-}
-resource "aws_subnet" "new" {
-  vpc_id = try(aws_vpc.this[0].id, null)
-}
-resource "random_string" "word" {}
-output "id" { value = try(aws_vpc.this[0].id, null) }
-locals {
-  fresh  = aws_subnet.new.id
-  owner  = aws_vpc.this[0].owner_id
-  random = random_string.word.id
-}
-#- net/main.tf
-module "m" { source = "../m" }
-module "far" { source = "far/away/aws" }
-output "vpc" { value = module.m.id }
-output "unread" { value = module.far.role }
-output "cidr" { value = "10.0.0.0/16" }
-#- net/terragrunt.hcl
-#- net/terraform.tfstate
-module.m.aws_vpc.this[0] arn=arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-0123456789abcdef0 .id=vpc-0123456789abcdef0
-module.m.random_string.word .id=hunter2 untaggable provider=registry.terraform.io/hashicorp/random
-module.far.aws_iam_role.r arn=arn:aws:iam::111122223333:role/far
-output.vpc="vpc-0123456789abcdef0"
-output.unread="arn:aws:iam::111122223333:role/far"
-output.cidr="10.0.0.0/16"
-#- web/main.tf
-variable "unset" {}
-data "terraform_remote_state" "net" {
-  backend = "local"
-  config  = { path = "../net/terraform.tfstate" }
-}
-locals {
-  outputs  = data.terraform_remote_state.net.outputs
-  selected = local.outputs.vpc
-  joined   = "${local.selected}-${var.unset}"
-  range    = data.terraform_remote_state.net.outputs.cidr
-}
-#- web/.terraform.lock.hcl
-#- app/terragrunt.hcl
-dependency "net" { config_path = "../net" }
-inputs = { network = dependency.net.outputs.vpc }
-#- app/main.tf
-variable "network" {}
-resource "aws_subnet" "s" { vpc_id = var.network }
-"#;
+const NETWORK: &str = indoc! {r#"
+
+    #- m/main.tf
+    variable "create" { default = true }
+    resource "aws_vpc" "this" {
+      count      = var.create ? 1 : 0
+      cidr_block = "10.0.0.0/16"
+    }
+    resource "aws_subnet" "new" {
+      vpc_id = try(aws_vpc.this[0].id, null)
+    }
+    resource "random_string" "word" {}
+    output "id" { value = try(aws_vpc.this[0].id, null) }
+    locals {
+      fresh  = aws_subnet.new.id
+      owner  = aws_vpc.this[0].owner_id
+      random = random_string.word.id
+    }
+    #- net/main.tf
+    module "m" { source = "../m" }
+    module "far" { source = "far/away/aws" }
+    output "vpc" { value = module.m.id }
+    output "unread" { value = module.far.role }
+    output "cidr" { value = "10.0.0.0/16" }
+    #- net/terragrunt.hcl
+    #- net/terraform.tfstate
+    module.m.aws_vpc.this[0] arn=arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-0123456789abcdef0 .id=vpc-0123456789abcdef0
+    module.m.random_string.word .id=hunter2 untaggable provider=registry.terraform.io/hashicorp/random
+    module.far.aws_iam_role.r arn=arn:aws:iam::111122223333:role/far
+    output.vpc="vpc-0123456789abcdef0"
+    output.unread="arn:aws:iam::111122223333:role/far"
+    output.cidr="10.0.0.0/16"
+    #- web/main.tf
+    variable "unset" {}
+    data "terraform_remote_state" "net" {
+      backend = "local"
+      config  = { path = "../net/terraform.tfstate" }
+    }
+    locals {
+      outputs  = data.terraform_remote_state.net.outputs
+      selected = local.outputs.vpc
+      joined   = "${local.selected}-${var.unset}"
+      range    = data.terraform_remote_state.net.outputs.cidr
+    }
+    #- web/.terraform.lock.hcl
+    #- app/terragrunt.hcl
+    dependency "net" { config_path = "../net" }
+    inputs = { network = dependency.net.outputs.vpc }
+    #- app/main.tf
+    variable "network" {}
+    resource "aws_subnet" "s" { vpc_id = var.network }
+"#};
 
 #[test]
 fn the_owner_and_the_readers_see_one_id() {
@@ -460,107 +475,109 @@ fn the_owner_and_the_readers_see_one_id() {
 
 #[test]
 fn a_secret_is_hidden_at_its_source() {
-    let text = r#"
-#- inner/main.tf
-variable "hidden" { sensitive = true }
-#- outer/main.tf
-variable "plain" {}
-module "inner" {
-  source = "../inner"
-  hidden = var.plain.word
-}
-#- a/main.tf
-variable "stage" { default = "prod" }
-variable "given" { default = "hunter2" }
-locals {
-  aliased  = "hunter2"
-  alias    = local.aliased
-  piece    = "hunter2"
-  entry    = "hunter2"
-  config   = { word = "hunter2", size = "small" }
-  by_stage = { prod = "hunter2" }
-  by_key   = { x = { word = "hunter2", size = "large" } }
-  exported = "hunter2"
-  cycle    = local.cycle.more
-  is_on    = true
-}
-resource "x_y" "a" { name = "shop-${var.stage}" }
-module "direct" {
-  source = "../inner"
-  hidden = local.is_on ? local.alias : lookup(local.by_stage, var.stage, local.cycle)
-}
-module "built" {
-  source = "../inner"
-  hidden = jsonencode({ a = local.entry, b = "${var.stage}:${local.piece}", c = var.given })
-}
-module "nested" {
-  source = "../outer"
-  plain  = local.config
-}
-module "repeated" {
-  source   = "../inner"
-  for_each = local.by_key
-  hidden   = each.value.word
-}
-output "o" {
-  sensitive = true
-  value     = local.exported
-}
-#- a/.terraform.lock.hcl
-#- unit/terragrunt.hcl
-terraform { source = "../outer" }
-locals { text = "hunter2" }
-inputs = { plain = { word = local.text, size = "medium" } }
-"#;
+    let text = indoc! {r#"
+
+        #- inner/main.tf
+        variable "hidden" { sensitive = true }
+        #- outer/main.tf
+        variable "plain" {}
+        module "inner" {
+          source = "../inner"
+          hidden = var.plain.word
+        }
+        #- a/main.tf
+        variable "stage" { default = "prod" }
+        variable "given" { default = "hunter2" }
+        locals {
+          aliased  = "hunter2"
+          alias    = local.aliased
+          piece    = "hunter2"
+          entry    = "hunter2"
+          config   = { word = "hunter2", size = "small" }
+          by_stage = { prod = "hunter2" }
+          by_key   = { x = { word = "hunter2", size = "large" } }
+          exported = "hunter2"
+          cycle    = local.cycle.more
+          is_on    = true
+        }
+        resource "x_y" "a" { name = "shop-${var.stage}" }
+        module "direct" {
+          source = "../inner"
+          hidden = local.is_on ? local.alias : lookup(local.by_stage, var.stage, local.cycle)
+        }
+        module "built" {
+          source = "../inner"
+          hidden = jsonencode({ a = local.entry, b = "${var.stage}:${local.piece}", c = var.given })
+        }
+        module "nested" {
+          source = "../outer"
+          plain  = local.config
+        }
+        module "repeated" {
+          source   = "../inner"
+          for_each = local.by_key
+          hidden   = each.value.word
+        }
+        output "o" {
+          sensitive = true
+          value     = local.exported
+        }
+        #- a/.terraform.lock.hcl
+        #- unit/terragrunt.hcl
+        terraform { source = "../outer" }
+        locals { text = "hunter2" }
+        inputs = { plain = { word = local.text, size = "medium" } }
+    "#};
     assert_hides_secret(text);
     check(
         text,
         &[
             ("name = ", "\"shop-prod\" in a"),
-            ("config ", "{ size = \"small\", word = sensitive } in a"),
-            ("by_key ", "size = \"large\""),
+            ("config ", r#"{ size = "small", word = sensitive } in a"#),
+            ("by_key ", r#"size = "large""#),
             ("is_on ", "true in a"),
-            ("inputs", "size = \"medium\""),
+            ("inputs", r#"size = "medium""#),
         ],
     );
 }
 
 #[test]
 fn an_argument_that_its_provider_calls_sensitive_is_hidden_with_its_sources() {
-    let text = r#"
-#- a/main.tf
-variable "word" {}
-variable "stage" {}
-locals {
-  copy    = aws_ssm_parameter.literal.value
-  command = ["--password", "hunter2"]
-  headers = { Authorization = "hunter2", jwt_key = "hunter2" }
-  logins  = { db = "hunter2" }
-}
-resource "aws_s3_bucket" "b" { bucket = "shop-${var.stage}" }
-resource "aws_ssm_parameter" "literal" { value = "hunter2" }
-resource "helm_release" "r" { set_sensitive = [{ name = "a", value = "hunter2" }] }
-resource "azurerm_linux_web_app" "w" {
-  dynamic "connection_string" {
-    for_each = local.logins
-    content { value = connection_string.value }
-  }
-}
-module "word" {
-  source = "../m"
-  text   = var.word
-}
-module "stage" {
-  source = "../m"
-  text   = var.stage
-}
-#- a/terraform.tfvars
-word  = "hunter2"
-stage = "dev"
-#- m/main.tf
-variable "text" {}
-resource "aws_ssm_parameter" "p" { value = var.text }
-"#;
+    let text = indoc! {r#"
+
+        #- a/main.tf
+        variable "word" {}
+        variable "stage" {}
+        locals {
+          copy    = aws_ssm_parameter.literal.value
+          command = ["--password", "hunter2"]
+          headers = { Authorization = "hunter2", jwt_key = "hunter2" }
+          logins  = { db = "hunter2" }
+        }
+        resource "aws_s3_bucket" "b" { bucket = "shop-${var.stage}" }
+        resource "aws_ssm_parameter" "literal" { value = "hunter2" }
+        resource "helm_release" "r" { set_sensitive = [{ name = "a", value = "hunter2" }] }
+        resource "azurerm_linux_web_app" "w" {
+          dynamic "connection_string" {
+            for_each = local.logins
+            content { value = connection_string.value }
+          }
+        }
+        module "word" {
+          source = "../m"
+          text   = var.word
+        }
+        module "stage" {
+          source = "../m"
+          text   = var.stage
+        }
+        #- a/terraform.tfvars
+        word  = "hunter2"
+        stage = "dev"
+        #- m/main.tf
+        variable "text" {}
+        resource "aws_ssm_parameter" "p" { value = var.text }
+    "#};
     assert_hides_secret(text);
     check(text, &[("bucket =", "shop-dev"), ("copy", "sensitive")]);
 }

@@ -1,15 +1,27 @@
 use gantrycd_support::fixture::hover;
+use indoc::indoc;
 
 #[test]
 fn says_why_the_tag_has_no_effect() {
-    let in_map = "#- main.tf\nresource \"aws_kms_alias\" \"a\" {\n  tags = { \
-                  \"gantrycd$0:resource-identity\" = \"null\" }\n}\n";
+    let in_map = indoc! {r#"
+        #- main.tf
+        resource "aws_kms_alias" "a" {
+          tags = { "gantrycd$0:resource-identity" = "null" }
+        }
+    "#};
     assert_eq!(
         hover(in_map).unwrap(),
         "This tag has no effect: `aws_kms_alias` doesn't support tags (hashicorp/aws 6.61.0)."
     );
-    let in_block = "#- main.tf\nresource \"aws_autoscaling_group\" \"g\" {\n  tag {\n    key = \
-                    \"gantrycd:resource-identity\"\n    value = \"nu$0ll\"\n  }\n}\n";
+    let in_block = indoc! {r#"
+        #- main.tf
+        resource "aws_autoscaling_group" "g" {
+          tag {
+            key = "gantrycd:resource-identity"
+            value = "nu$0ll"
+          }
+        }
+    "#};
     assert!(
         hover(in_block)
             .unwrap()
@@ -19,18 +31,19 @@ fn says_why_the_tag_has_no_effect() {
 
 #[test]
 fn not_if_the_tag_also_reaches_another_type() {
-    let text = r#"
-#- main.tf
-locals {
-  tags = { "gantrycd$0:resource-identity" = "null" }
-}
-resource "aws_kms_alias" "a" {
-  tags = local.tags
-}
-resource "aws_sqs_queue" "q" {
-  tags = local.tags
-}
-"#;
+    let text = indoc! {r#"
+
+        #- main.tf
+        locals {
+          tags = { "gantrycd$0:resource-identity" = "null" }
+        }
+        resource "aws_kms_alias" "a" {
+          tags = local.tags
+        }
+        resource "aws_sqs_queue" "q" {
+          tags = local.tags
+        }
+    "#};
     assert_eq!(
         hover(text).unwrap(),
         "Turns off the identity of the resources that use it  \nUsed by 2 resources"

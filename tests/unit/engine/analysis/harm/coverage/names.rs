@@ -3,6 +3,7 @@
 use gantrycd_plan::Action;
 use gantrycd_plan::Action::{Keep, Replace};
 use gantrycd_support::fixture::Fixture;
+use indoc::formatdoc;
 
 const SAME: (Action, bool) = (Keep, false);
 const DIFFERS: (Action, bool) = (Replace, false);
@@ -10,42 +11,41 @@ const UNKNOWN: (Action, bool) = (Keep, true);
 
 /// The action on a topic with a recorded name, and whether its row has a doubt.
 fn compare(recorded: &str, body: &str) -> (Action, bool) {
-    let text = format!(
-        r#"
-#- a/main.tf
-resource "aws_sns_topic" "t" {{
-  {body}
-}}
-resource "aws_s3_bucket" "b" {{
-  for_each = toset(["orders", "sales"])
-  bucket   = each.key
-}}
-resource "aws_s3_bucket" "renamed" {{ bucket = "new" }}
-data "aws_ssm_parameter" "p" {{ name = "/orders" }}
-variable "unset" {{}}
-variable "name" {{ default = "orders" }}
-locals {{
-  ids = {{ bucket = aws_s3_bucket.b["orders"].id, other = var.unset }}
-}}
-module "m" {{
-  source = "../m"
-  in     = local.ids
-}}
-provider "aws" {{
-  alias    = "each"
-  for_each = var.unset
-}}
-#- m/main.tf
-variable "in" {{}}
-output "out" {{ value = try(var.in.bucket, "") }}
-#- a/terraform.tfstate
-aws_sns_topic.t arn=arn:aws:sns:eu-west-1:111122223333:{recorded}
-aws_s3_bucket.b["orders"] arn=arn:aws:s3:::orders
-aws_s3_bucket.b["sales"] arn=arn:aws:s3:::sales
-aws_s3_bucket.renamed arn=arn:aws:s3:::old
-data.aws_ssm_parameter.p arn=arn:aws:ssm:eu-west-1:111122223333:parameter/orders
-"#
-    );
+    let text = formatdoc! {r#"
+
+        #- a/main.tf
+        resource "aws_sns_topic" "t" {{
+          {body}
+        }}
+        resource "aws_s3_bucket" "b" {{
+          for_each = toset(["orders", "sales"])
+          bucket   = each.key
+        }}
+        resource "aws_s3_bucket" "renamed" {{ bucket = "new" }}
+        data "aws_ssm_parameter" "p" {{ name = "/orders" }}
+        variable "unset" {{}}
+        variable "name" {{ default = "orders" }}
+        locals {{
+          ids = {{ bucket = aws_s3_bucket.b["orders"].id, other = var.unset }}
+        }}
+        module "m" {{
+          source = "../m"
+          in     = local.ids
+        }}
+        provider "aws" {{
+          alias    = "each"
+          for_each = var.unset
+        }}
+        #- m/main.tf
+        variable "in" {{}}
+        output "out" {{ value = try(var.in.bucket, "") }}
+        #- a/terraform.tfstate
+        aws_sns_topic.t arn=arn:aws:sns:eu-west-1:111122223333:{recorded}
+        aws_s3_bucket.b["orders"] arn=arn:aws:s3:::orders
+        aws_s3_bucket.b["sales"] arn=arn:aws:s3:::sales
+        aws_s3_bucket.renamed arn=arn:aws:s3:::old
+        data.aws_ssm_parameter.p arn=arn:aws:ssm:eu-west-1:111122223333:parameter/orders
+    "#};
     let snapshot = Fixture::new(&text).snapshot();
     let row = snapshot
         .stacks

@@ -10,13 +10,18 @@ use gantrycd_checks::Severity;
 use gantrycd_plan::GapReason;
 use gantrycd_support::fixture::Fixture;
 use gantrycd_support::tools::full_or;
+use indoc::{formatdoc, indoc};
 
 type Files = BTreeMap<String, String>;
 
 /// A block that uses `var.name`, the value of that variable, and the recorded rows.
 type Party = (&'static str, &'static str, &'static str);
 
-const TOPIC: &str = "resource \"aws_sns_topic\" \"x\" {\n  name = var.name\n}\n";
+const TOPIC: &str = indoc! {r#"
+    resource "aws_sns_topic" "x" {
+      name = var.name
+    }
+"#};
 const TOPIC_ROW: &str = "aws_sns_topic.x arn=arn:aws:sns:eu-west-1:111122223333:pages";
 const ZONE_ROW: &str = "aws_route53_zone.x[0] arn=arn:aws:route53:::hostedzone/Z01";
 
@@ -26,7 +31,11 @@ const HARMS: &[(&str, Party, Party)] = &[
         "breaks-reader",
         (TOPIC, "alerts", TOPIC_ROW),
         (
-            "data \"aws_sns_topic\" \"x\" {\n  name = var.name\n}\n",
+            indoc! {r#"
+                data "aws_sns_topic" "x" {
+                  name = var.name
+                }
+            "#},
             "pages",
             "data.aws_sns_topic.x arn=arn:aws:sns:eu-west-1:111122223333:pages",
         ),
@@ -44,12 +53,20 @@ const HARMS: &[(&str, Party, Party)] = &[
     (
         "destroys-parent",
         (
-            "resource \"aws_route53_zone\" \"x\" {\n  count = var.name == \"on\" ? 1 : 0\n}\n",
+            indoc! {r#"
+                resource "aws_route53_zone" "x" {
+                  count = var.name == "on" ? 1 : 0
+                }
+            "#},
             "off",
             ZONE_ROW,
         ),
         (
-            "resource \"aws_route53_record\" \"x\" {\n  zone_id = var.name\n}\n",
+            indoc! {r#"
+                resource "aws_route53_record" "x" {
+                  zone_id = var.name
+                }
+            "#},
             "Z01",
             "aws_route53_record.x .zone_id=Z01",
         ),
@@ -57,14 +74,24 @@ const HARMS: &[(&str, Party, Party)] = &[
     (
         "exclusive-list",
         (
-            "resource \"google_project_iam_binding\" \"x\" {\n  project = \"shop-prod\"\n  \
-             role = \"roles/viewer\"\n  members = [var.name]\n}\n",
+            indoc! {r#"
+                resource "google_project_iam_binding" "x" {
+                  project = "shop-prod"
+                  role = "roles/viewer"
+                  members = [var.name]
+                }
+            "#},
             "group:dba@shop.example",
             "google_project_iam_binding.x .project=shop-prod .role=roles/viewer",
         ),
         (
-            "resource \"google_project_iam_member\" \"x\" {\n  project = \"shop-prod\"\n  \
-             role = \"roles/viewer\"\n  member = var.name\n}\n",
+            indoc! {r#"
+                resource "google_project_iam_member" "x" {
+                  project = "shop-prod"
+                  role = "roles/viewer"
+                  member = var.name
+                }
+            "#},
             "group:web@shop.example",
             "google_project_iam_member.x .project=shop-prod .role=roles/viewer \
              .member=group:web@shop.example",
@@ -73,14 +100,24 @@ const HARMS: &[(&str, Party, Party)] = &[
     (
         "breaks-reader",
         (
-            "output \"new\" {\n  value = var.name\n}\n",
+            indoc! {r#"
+                output "new" {
+                  value = var.name
+                }
+            "#},
             "x",
             "output.old",
         ),
         (
-            "data \"terraform_remote_state\" \"x\" {\n  backend = \"local\"\n  \
-             config = { path = var.name }\n}\n\
-             output \"x\" {\n  value = data.terraform_remote_state.x.outputs.old\n}\n",
+            indoc! {r#"
+                data "terraform_remote_state" "x" {
+                  backend = "local"
+                  config = { path = var.name }
+                }
+                output "x" {
+                  value = data.terraform_remote_state.x.outputs.old
+                }
+            "#},
             "../a/terraform.tfstate",
             "",
         ),
@@ -97,8 +134,14 @@ enum Home {
 
 fn add_stack(files: &mut Files, stack: &str, (block, value, rows): Party, home: Home) {
     let variable = "variable \"name\" {}\n";
-    let call =
-        |source| format!("module \"m\" {{\n  source = \"{source}\"\n  name = var.name\n}}\n");
+    let call = |source| {
+        formatdoc! {r#"
+            module "m" {{
+              source = "{source}"
+              name = var.name
+            }}
+        "#}
+    };
     let mut add = |path: &str, text: String| files.insert(format!("{stack}/{path}"), text);
     let (root, module) = match home {
         Home::Root => (block.to_owned(), None),
@@ -111,10 +154,15 @@ fn add_stack(files: &mut Files, stack: &str, (block, value, rows): Party, home: 
     add("main.tf", root);
     add(
         "settings.tf",
-        format!(
-            "terraform {{\n  backend \"local\" {{}}\n}}\nprovider \"aws\" {{\n  region = \
-             \"eu-west-1\"\n  allowed_account_ids = [\"111122223333\"]\n}}\n{variable}"
-        ),
+        formatdoc! {r#"
+            terraform {{
+              backend "local" {{}}
+            }}
+            provider "aws" {{
+              region = "eu-west-1"
+              allowed_account_ids = ["111122223333"]
+            }}
+            {variable}"#},
     );
     add("terraform.tfvars", format!("name = \"{value}\"\n"));
     let prefix = module
@@ -150,7 +198,7 @@ fn list_losses(files: &Files) -> Vec<(&str, Option<String>, &'static [GapReason]
             losses.push((path, None, &[ModuleNotFound]));
         } else if path.ends_with(".tfstate") {
             losses.push((path, None, &[NoState]));
-            losses.push((path, Some("{\"version\": 4,".to_owned()), &[NoState]));
+            losses.push((path, Some(r#"{"version": 4,"#.to_owned()), &[NoState]));
         } else if path.ends_with(".tfvars") {
             losses.push((path, None, &[UnknownValue]));
             losses.push((path, Some("name = \"\n".to_owned()), &[UnknownValue]));

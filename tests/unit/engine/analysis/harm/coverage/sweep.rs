@@ -12,19 +12,25 @@ use gantrycd_identity::overlap::{OverlapEffect, OverlapRole, OverlapType};
 use gantrycd_plan::{ResourceCoverage, overlap_uses_of_row};
 use gantrycd_support::fixture::Fixture;
 use gantrycd_support::paths;
+use indoc::{formatdoc, indoc};
 
 const PROVIDERS: [(&str, &str); 3] = [
     (
         "aws",
-        "region = \"eu-west-1\"\nallowed_account_ids = [\"111122223333\"]",
+        indoc! {r#"
+            region = "eu-west-1"
+            allowed_account_ids = ["111122223333"]"#},
     ),
     (
         "azurerm",
-        "subscription_id = \"aaaaaaaa-2222-3333-4444-555555555555\"",
+        r#"subscription_id = "aaaaaaaa-2222-3333-4444-555555555555""#,
     ),
     (
         "google",
-        "project = \"shop-prod\"\nregion = \"europe-west1\"\nzone = \"europe-west1-b\"",
+        indoc! {r#"
+            project = "shop-prod"
+            region = "europe-west1"
+            zone = "europe-west1-b""#},
     ),
 ];
 
@@ -72,12 +78,18 @@ fn each_type_gives_a_finding_or_a_gap_or_is_harmless() {
             .iter()
             .enumerate()
             .map(|(at, name)| write_block(name, &format!("value{at}")));
-        let code = format!(
-            "provider \"{provider}\" {{\n{arguments}\n}}\n{}",
-            String::from_iter(blocks)
-        );
-        let text = ["a", "b"]
-            .map(|it| format!("#- {it}/terraform.tfstate\noutput.x\n#- {it}/main.tf\n{code}"));
+        let code = formatdoc! {r#"
+            provider "{provider}" {{
+            {arguments}
+            }}
+            {}"#, String::from_iter(blocks)};
+        let text = ["a", "b"].map(|it| {
+            formatdoc! {"
+                #- {it}/terraform.tfstate
+                output.x
+                #- {it}/main.tf
+                {code}"}
+        });
         let snapshot = Fixture::new(&text.concat()).snapshot();
 
         let mut reported = BTreeSet::new();

@@ -3,20 +3,22 @@
 use gantrycd_analysis::internals::find_unknown_uses;
 use gantrycd_inputs::project::StackId;
 use gantrycd_support::fixture::Fixture;
+use indoc::indoc;
 
-const STACKS: &str = r#"
-#- a/main.tf
-resource "aws_sns_topic" "t" { name = "NAME" }
-#- a/terraform.tfstate
-aws_sns_topic.t arn=arn:aws:sns:eu-west-1:111122223333:sales
-#- b/terraform.tfstate
-aws_x.old untaggable
-#- b/main.tf
-variable "x" {}
-variable "size" { type = number }
-data "aws_ssm_parameter" "p" { name = "p" }
-resource "aws_x" "old" { topic = var.x }
-"#;
+const STACKS: &str = indoc! {r#"
+
+    #- a/main.tf
+    resource "aws_sns_topic" "t" { name = "NAME" }
+    #- a/terraform.tfstate
+    aws_sns_topic.t arn=arn:aws:sns:eu-west-1:111122223333:sales
+    #- b/terraform.tfstate
+    aws_x.old untaggable
+    #- b/main.tf
+    variable "x" {}
+    variable "size" { type = number }
+    data "aws_ssm_parameter" "p" { name = "p" }
+    resource "aws_x" "old" { topic = var.x }
+"#};
 
 #[test]
 fn a_new_block_may_get_a_removed_object_from_outside() {

@@ -1,59 +1,63 @@
 use gantrycd_support::fixture::{TWO_STACKS, check, check_action, check_no_action};
+use indoc::{formatdoc, indoc};
 
 #[test]
 fn misspelled_comments_in_all_positions() {
-    check(
-        r#"
-#- main.tf
-# gantrycd.resource-identity: ignore=true
-  ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ malformed-ignore: This comment has no effect: the key must be `gantrycd:resource-identity`, not `gantrycd.resource-identity`. Help: write `gantrycd:resource-identity: ignore=true`.
-resource "aws_vpc" "v" { # gantrycd:resource-identity: ignore=yes
-                           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ malformed-ignore: takes `true` or `false`, not `yes`
-  # é gantrycd:resource-identity ignore=true
-      ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ malformed-ignore: a colon is missing
-}
-locals {
-  x = 1 /* gantrycd:resource-identity: skip=true */
-           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ malformed-ignore: the only parameter is `ignore`, not `skip`
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf
+        # gantrycd.resource-identity: ignore=true
+          ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ malformed-ignore: This comment has no effect: the key must be `gantrycd:resource-identity`, not `gantrycd.resource-identity`. Help: write `gantrycd:resource-identity: ignore=true`.
+        resource "aws_vpc" "v" { # gantrycd:resource-identity: ignore=yes
+                                   ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ malformed-ignore: takes `true` or `false`, not `yes`
+          # é gantrycd:resource-identity ignore=true
+              ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ malformed-ignore: a colon is missing
+        }
+        locals {
+          x = 1 /* gantrycd:resource-identity: skip=true */
+                   ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ malformed-ignore: the only parameter is `ignore`, not `skip`
+        }
+    "#});
 }
 
 #[test]
 fn silent_for_prose_strings_and_heredocs() {
-    check(
-        r#"
-#- main.tf
-# The tag gantrycd:resource-identity names the object; see the handbook.
-# "gantrycd:resource-identity" = "null"
-locals {
-  x = "gantrycd.resource-identity: ignore=true"
-  y = <<EOT
-    # gantrycd.resource-identity: ignore=true
-  EOT
-  z = "${upper(" # gantrycd.resource-identity: ignore=true ")}"
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf
+        # The tag gantrycd:resource-identity names the object; see the handbook.
+        # "gantrycd:resource-identity" = "null"
+        locals {
+          x = "gantrycd.resource-identity: ignore=true"
+          y = <<EOT
+            # gantrycd.resource-identity: ignore=true
+          EOT
+          z = "${upper(" # gantrycd.resource-identity: ignore=true ")}"
+        }
+    "#});
 }
 
 #[test]
 fn once_in_a_module_of_two_stacks() {
-    check(&format!(
-        r#"{TWO_STACKS}#- m/main.tf
-locals {{
-  # é gantrycd:resource-identity: ignore=yes
-      ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ malformed-ignore
-}}
-"#
-    ));
+    check(&formatdoc! {"
+        {TWO_STACKS}#- m/main.tf
+        locals {{
+          # é gantrycd:resource-identity: ignore=yes
+              ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ malformed-ignore
+        }}
+    "});
 }
 
 #[test]
 fn fix_writes_the_intended_comment() {
     let check = |comment: &str, title: &str, fixed: &str| {
-        let file = |comment: &str| format!("# café\n{comment}\nresource \"aws_vpc\" \"v\" {{}}\n");
+        let file = |comment: &str| {
+            formatdoc! {r#"
+                # café
+                {comment}
+                resource "aws_vpc" "v" {{}}
+            "#}
+        };
         let marked = format!("#- main.tf\n{}", file(comment));
         check_action(&marked, title, &file(fixed));
     };
@@ -70,7 +74,7 @@ fn fix_writes_the_intended_comment() {
         "# tfsec:ignore:x gantrycd:resource-identity: ignore=true # of team a",
     );
     check(
-        "/*Gantrycd_Resource-Identity IGNORE=\"Off\"$0*/",
+        r#"/*Gantrycd_Resource-Identity IGNORE="Off"$0*/"#,
         not,
         "/*gantrycd:resource-identity: ignore=false*/",
     );
@@ -105,15 +109,25 @@ fn no_fix_if_the_meaning_is_ambiguous() {
         "gantrycd.resource-identity: ignore no longer needed",
         "gantrycd:resource-identity: ignore: true/false",
     ] {
-        check_no_action(&format!("#- main.tf\n# $0{comment}\nlocals {{}}\n"));
+        check_no_action(&formatdoc! {"
+            #- main.tf
+            # $0{comment}
+            locals {{}}
+        "});
     }
 }
 
 #[test]
 fn no_fix_in_an_installed_module() {
     let manifest = r#"{"Modules":[{"Key":"m","Source":"x","Dir":".terraform/modules/m"}]}"#;
-    check_no_action(&format!(
-        "#- main.tf\nmodule \"m\" {{\n  source = \"x\"\n}}\n#- .terraform/modules/modules.json\n\
-         {manifest}\n#- .terraform/modules/m/main.tf\n# $0gantrycd.resource-identity: ignore=true\n"
-    ));
+    check_no_action(&formatdoc! {r#"
+        #- main.tf
+        module "m" {{
+          source = "x"
+        }}
+        #- .terraform/modules/modules.json
+        {manifest}
+        #- .terraform/modules/m/main.tf
+        # $0gantrycd.resource-identity: ignore=true
+    "#});
 }

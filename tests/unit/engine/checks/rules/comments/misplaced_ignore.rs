@@ -1,26 +1,48 @@
 use gantrycd_support::fixture::{TWO_STACKS, actions, check, check_action};
+use indoc::{formatdoc, indoc};
 
 #[test]
 fn fix_moves_the_comment_above_its_block() {
-    let after = "# gantrycd:resource-identity: ignore=true\nresource \"aws_vpc\" \"v\" {BODY}\n";
+    let after = indoc! {r#"
+        # gantrycd:resource-identity: ignore=true
+        resource "aws_vpc" "v" {BODY}
+    "#};
     for (before, body) in [
         (
-            "# $0gantrycd:resource-identity: ignore=true\n\nresource \"aws_vpc\" \"v\" {}\n",
+            indoc! {r#"
+                # $0gantrycd:resource-identity: ignore=true
+
+                resource "aws_vpc" "v" {}
+            "#},
             "",
         ),
         (
-            "resource \"aws_vpc\" \"v\" {\n  timeouts {\n    # é\n    # \
-             gantrycd:resource-identity: $0ignore=true\n  }\n}\n",
+            indoc! {r#"
+                resource "aws_vpc" "v" {
+                  timeouts {
+                    # é
+                    # gantrycd:resource-identity: $0ignore=true
+                  }
+                }
+            "#},
             "\n  timeouts {\n    # é\n  }\n",
         ),
         (
-            "resource \"aws_vpc\" \"v\" {\n  tags = {\n    a = 1 # gantrycd:resource-identity: \
-             ignore=true$0\n  }\n}\n",
+            indoc! {r#"
+                resource "aws_vpc" "v" {
+                  tags = {
+                    a = 1 # gantrycd:resource-identity: ignore=true$0
+                  }
+                }
+            "#},
             "\n  tags = {\n    a = 1\n  }\n",
         ),
         (
-            "resource \"aws_vpc\" \"v\" {\n  a = 1\n} // gantrycd:$0resource-identity: \
-             ignore=true\n",
+            indoc! {r#"
+                resource "aws_vpc" "v" {
+                  a = 1
+                } // gantrycd:$0resource-identity: ignore=true
+            "#},
             "\n  a = 1\n",
         ),
     ] {
@@ -37,12 +59,30 @@ fn fix_moves_the_comment_above_its_block() {
 #[test]
 fn only_removal_without_a_target_block() {
     for text in [
-        "# $0gantrycd:resource-identity: ignore=true\nmodule \"m\" {\n  source = \"./m\"\n}\n",
+        indoc! {r#"
+            # $0gantrycd:resource-identity: ignore=true
+            module "m" {
+              source = "./m"
+            }
+        "#},
         "# $0gantrycd:resource-identity: ignore=true\n",
-        "# $0gantrycd:resource-identity: ignore=true\n\nlocals {}\n",
-        "# $0gantrycd:resource-identity: ignore=false\n\nresource \"aws_vpc\" \"v\" {}\n",
-        "# gantrycd:resource-identity: ignore=true\nresource \"aws_vpc\" \"v\" {\n  a = { # \
-         $0gantrycd:resource-identity: ignore=true\n  }\n}\n",
+        indoc! {"
+            # $0gantrycd:resource-identity: ignore=true
+
+            locals {}
+        "},
+        indoc! {r#"
+            # $0gantrycd:resource-identity: ignore=false
+
+            resource "aws_vpc" "v" {}
+        "#},
+        indoc! {r#"
+            # gantrycd:resource-identity: ignore=true
+            resource "aws_vpc" "v" {
+              a = { # $0gantrycd:resource-identity: ignore=true
+              }
+            }
+        "#},
     ] {
         let offered = actions(&format!("#- main.tf\n{text}"));
         assert_eq!(offered, ["Remove the ignore comment"], "{text}");
@@ -51,88 +91,84 @@ fn only_removal_without_a_target_block() {
 
 #[test]
 fn at_a_block_of_an_override_file() {
-    check(
-        r#"
-#- main.tf
-resource "aws_vpc" "v" {}
-#- main_override.tf
-# gantrycd:resource-identity: ignore=true
-  ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: it is in an override file
-resource "aws_vpc" "v" {}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf
+        resource "aws_vpc" "v" {}
+        #- main_override.tf
+        # gantrycd:resource-identity: ignore=true
+          ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: it is in an override file
+        resource "aws_vpc" "v" {}
+    "#});
 }
 
 #[test]
 fn silent_in_valid_positions() {
-    check(
-        r#"
-#- main.tf
-# tfsec:ignore:aws-x
-# gantrycd:resource-identity: ignore=true
-# checkov:skip=CKV_AWS_1: reason
-resource "aws_vpc" "above" {}
+    check(indoc! {r#"
 
-/* gantrycd:resource-identity: ignore=true */
-# tflint-ignore: all
-data "aws_vpc" "above" {}
+        #- main.tf
+        # tfsec:ignore:aws-x
+        # gantrycd:resource-identity: ignore=true
+        # checkov:skip=CKV_AWS_1: reason
+        resource "aws_vpc" "above" {}
 
-resource "aws_vpc" "line" { # gantrycd:resource-identity: ignore=true
-}
-resource "aws_vpc" "one_line" {} # gantrycd:resource-identity: ignore=true
-# gantrycd:resource-identity: ignore=false
-resource "aws_vpc" "body" {
-  # gantrycd:resource-identity: ignore=true
-  cidr_block = "10.0.0.0/16"
-}
-"#,
-    );
+        /* gantrycd:resource-identity: ignore=true */
+        # tflint-ignore: all
+        data "aws_vpc" "above" {}
+
+        resource "aws_vpc" "line" { # gantrycd:resource-identity: ignore=true
+        }
+        resource "aws_vpc" "one_line" {} # gantrycd:resource-identity: ignore=true
+        # gantrycd:resource-identity: ignore=false
+        resource "aws_vpc" "body" {
+          # gantrycd:resource-identity: ignore=true
+          cidr_block = "10.0.0.0/16"
+        }
+    "#});
 }
 
 #[test]
 fn reported_in_other_positions() {
-    check(
-        r#"
-#- main.tf
-# gantrycd:resource-identity: ignore=true
-  ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: it isn't attached to a `resource` or `data` block
+    check(indoc! {r#"
 
-resource "aws_vpc" "blank_line" {}
+        #- main.tf
+        # gantrycd:resource-identity: ignore=true
+          ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: it isn't attached to a `resource` or `data` block
 
-# gantrycd:resource-identity: ignore=true
-  ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: on a module call, it only works for downloaded modules
-module "m" {
-  source = "./m"
-}
+        resource "aws_vpc" "blank_line" {}
 
-provider "aws" { # gantrycd:resource-identity: ignore=true
-                   ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: it doesn't apply to `provider` blocks
-}
+        # gantrycd:resource-identity: ignore=true
+          ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: on a module call, it only works for downloaded modules
+        module "m" {
+          source = "./m"
+        }
 
-resource "aws_vpc" "deep" {
-  timeouts {
-    # gantrycd:resource-identity: ignore=true
-      ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: it is in a nested block or value
-  }
-  tags = {
-    # gantrycd:resource-identity: ignore=false
-      ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: nested
-  }
-} # gantrycd:resource-identity: ignore=true
-    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore
-#- m/main.tf
-"#,
-    );
+        provider "aws" { # gantrycd:resource-identity: ignore=true
+                           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: it doesn't apply to `provider` blocks
+        }
+
+        resource "aws_vpc" "deep" {
+          timeouts {
+            # gantrycd:resource-identity: ignore=true
+              ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: it is in a nested block or value
+          }
+          tags = {
+            # gantrycd:resource-identity: ignore=false
+              ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: nested
+          }
+        } # gantrycd:resource-identity: ignore=true
+            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore
+        #- m/main.tf
+    "#});
 }
 
 #[test]
 fn once_in_a_module_of_two_stacks() {
-    check(&format!(
-        r#"{TWO_STACKS}#- m/main.tf
-locals {{
-  # é gantrycd:resource-identity: ignore=true
-      ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore
-}}
-"#
-    ));
+    check(&formatdoc! {"
+        {TWO_STACKS}#- m/main.tf
+        locals {{
+          # é gantrycd:resource-identity: ignore=true
+              ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore
+        }}
+    "});
 }

@@ -1,31 +1,33 @@
 use gantrycd_checks::{FindingGroup, Problem};
 use gantrycd_support::fixture::{Fixture, check, check_action};
+use indoc::{formatdoc, indoc};
 
 #[test]
 fn reported_if_no_instance_has_an_identity() {
-    let text = r#"
-#- a/main.tf
-# gantrycd:resource-identity: ignore=true
-  ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unused-ignore: This comment has no effect: `aws_security_group_rule.r[0]` has no identity anyway, because it has no ARN in the state. Help: you can remove the comment.
-resource "aws_security_group_rule" "r" {
-  count = 2
-}
-resource "aws_iam_policy" "é" { # gantrycd:resource-identity: ignore=true
-                                  ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unused-ignore: belongs to AWS
-}
-data "aws_vpc" "v" {
-  # gantrycd:resource-identity: ignore=true
-    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unused-ignore
-}
-resource "oracle_thing" "g" {} # gantrycd:resource-identity: ignore=true
-                                 ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unused-ignore: no identity rule
-#- a/terraform.tfstate
-aws_security_group_rule.r[0] untaggable
-aws_security_group_rule.r[1] untaggable
-aws_iam_policy.é arn=arn:aws:iam::aws:policy/ReadOnlyAccess
-data.aws_vpc.v untaggable
-oracle_thing.g arn=x provider=registry.terraform.io/hashicorp/oracle
-"#;
+    let text = indoc! {r#"
+
+        #- a/main.tf
+        # gantrycd:resource-identity: ignore=true
+          ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unused-ignore: This comment has no effect: `aws_security_group_rule.r[0]` has no identity anyway, because it has no ARN in the state. Help: you can remove the comment.
+        resource "aws_security_group_rule" "r" {
+          count = 2
+        }
+        resource "aws_iam_policy" "é" { # gantrycd:resource-identity: ignore=true
+                                          ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unused-ignore: belongs to AWS
+        }
+        data "aws_vpc" "v" {
+          # gantrycd:resource-identity: ignore=true
+            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unused-ignore
+        }
+        resource "oracle_thing" "g" {} # gantrycd:resource-identity: ignore=true
+                                         ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unused-ignore: no identity rule
+        #- a/terraform.tfstate
+        aws_security_group_rule.r[0] untaggable
+        aws_security_group_rule.r[1] untaggable
+        aws_iam_policy.é arn=arn:aws:iam::aws:policy/ReadOnlyAccess
+        data.aws_vpc.v untaggable
+        oracle_thing.g arn=x provider=registry.terraform.io/hashicorp/oracle
+    "#};
     check(text);
     let findings = gantrycd_checks::run(&Fixture::new(text).snapshot(), &Default::default());
     assert!(
@@ -38,16 +40,21 @@ oracle_thing.g arn=x provider=registry.terraform.io/hashicorp/oracle
 #[test]
 fn silent_if_one_stack_needs_the_comment() {
     let stack = |name: &str, arn: &str| {
-        format!(
-            "#- {name}/main.tf\nmodule \"m\" {{\n  source = \"../m\"\n}}\n#- \
-             {name}/terraform.tfstate\nmodule.m.aws_sqs_queue.q {arn}\n"
-        )
+        formatdoc! {r#"
+            #- {name}/main.tf
+            module "m" {{
+              source = "../m"
+            }}
+            #- {name}/terraform.tfstate
+            module.m.aws_sqs_queue.q {arn}
+        "#}
     };
     let module = |mark: &str| {
-        format!(
-            "#- m/main.tf\n# gantrycd:resource-identity: ignore=true\n{mark}resource \
-             \"aws_sqs_queue\" \"q\" {{}}\n"
-        )
+        formatdoc! {r#"
+            #- m/main.tf
+            # gantrycd:resource-identity: ignore=true
+            {mark}resource "aws_sqs_queue" "q" {{}}
+        "#}
     };
     let mark = "  ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unused-ignore\n";
     check(&[stack("a", ""), stack("b", ""), module(mark)].concat());
@@ -57,33 +64,32 @@ fn silent_if_one_stack_needs_the_comment() {
 
 #[test]
 fn silent_if_the_comment_may_have_an_effect() {
-    check(
-        r#"
-#- main.tf
-# gantrycd:resource-identity: ignore=true
-resource "aws_sqs_queue" "used" {}
-# gantrycd:resource-identity: ignore=true
-data "aws_sqs_queue" "looks_up" {}
-# gantrycd:resource-identity: ignore=true
-resource "aws_sqs_queue" "without_a_row" {}
-# gantrycd:resource-identity: ignore=true
-resource "aws_thing" "will_be_declared" {
-  tags = { "gantrycd:resource-identity" = "x" }
-}
-# gantrycd:resource-identity: ignore=true
-resource "aws_thing" "perhaps" {
-  tags = var.tags
-}
-# gantrycd:resource-identity: ignore=false
-resource "aws_thing" "explicitly_not" {}
-#- terraform.tfstate
-aws_sqs_queue.used arn=arn:aws:sqs:eu-west-1:111122223333:q
-data.aws_sqs_queue.looks_up arn=arn:aws:sqs:eu-west-1:111122223333:r
-aws_thing.will_be_declared
-aws_thing.perhaps
-aws_thing.explicitly_not untaggable
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf
+        # gantrycd:resource-identity: ignore=true
+        resource "aws_sqs_queue" "used" {}
+        # gantrycd:resource-identity: ignore=true
+        data "aws_sqs_queue" "looks_up" {}
+        # gantrycd:resource-identity: ignore=true
+        resource "aws_sqs_queue" "without_a_row" {}
+        # gantrycd:resource-identity: ignore=true
+        resource "aws_thing" "will_be_declared" {
+          tags = { "gantrycd:resource-identity" = "x" }
+        }
+        # gantrycd:resource-identity: ignore=true
+        resource "aws_thing" "perhaps" {
+          tags = var.tags
+        }
+        # gantrycd:resource-identity: ignore=false
+        resource "aws_thing" "explicitly_not" {}
+        #- terraform.tfstate
+        aws_sqs_queue.used arn=arn:aws:sqs:eu-west-1:111122223333:q
+        data.aws_sqs_queue.looks_up arn=arn:aws:sqs:eu-west-1:111122223333:r
+        aws_thing.will_be_declared
+        aws_thing.perhaps
+        aws_thing.explicitly_not untaggable
+    "#});
 }
 
 #[test]
@@ -100,27 +106,55 @@ fn fix_removes_only_the_comment() {
             "\u{feff}# é\n# tflint-ignore: x\nresource \"aws_thing\" \"r\" {}\n",
         ),
         (
-            "resource \"aws_thing\" \"r\" { # $0gantrycd:resource-identity: ignore=true\n}\n",
+            indoc! {r#"
+                resource "aws_thing" "r" { # $0gantrycd:resource-identity: ignore=true
+                }
+            "#},
             "resource \"aws_thing\" \"r\" {\n}\n",
         ),
         (
-            "/* $0gantrycd:resource-identity: ignore=true */\nresource \"aws_thing\" \"r\" {}\n",
+            indoc! {r#"
+                /* $0gantrycd:resource-identity: ignore=true */
+                resource "aws_thing" "r" {}
+            "#},
             "resource \"aws_thing\" \"r\" {}\n",
         ),
         (
-            "# tfsec:ignore:x $0gantrycd:resource-identity: ignore=true # shared\nresource \
-             \"aws_thing\" \"r\" {}\n",
-            "# tfsec:ignore:x # shared\nresource \"aws_thing\" \"r\" {}\n",
+            indoc! {r#"
+                # tfsec:ignore:x $0gantrycd:resource-identity: ignore=true # shared
+                resource "aws_thing" "r" {}
+            "#},
+            indoc! {r#"
+                # tfsec:ignore:x # shared
+                resource "aws_thing" "r" {}
+            "#},
         ),
         (
-            "/*\n * a\n * $0gantrycd:resource-identity: ignore=true\n */\nresource \"aws_thing\" \
-             \"r\" {}\n",
-            "/*\n * a\n */\nresource \"aws_thing\" \"r\" {}\n",
+            indoc! {r#"
+                /*
+                 * a
+                 * $0gantrycd:resource-identity: ignore=true
+                 */
+                resource "aws_thing" "r" {}
+            "#},
+            indoc! {r#"
+                /*
+                 * a
+                 */
+                resource "aws_thing" "r" {}
+            "#},
         ),
         (
-            "resource \"aws_thing\" \"r\" {\n  /* $0gantrycd:resource-identity: ignore=true */ \
-             region = 1\n}\n",
-            "resource \"aws_thing\" \"r\" {\n  region = 1\n}\n",
+            indoc! {r#"
+                resource "aws_thing" "r" {
+                  /* $0gantrycd:resource-identity: ignore=true */ region = 1
+                }
+            "#},
+            indoc! {r#"
+                resource "aws_thing" "r" {
+                  region = 1
+                }
+            "#},
         ),
     ] {
         check_action(

@@ -2,26 +2,26 @@ use gantrycd_analysis::Analyzer;
 use gantrycd_base::limits::Limit;
 use gantrycd_base::text::Source;
 use gantrycd_support::fixture::{Fixture, check};
+use indoc::{formatdoc, indoc};
 
 #[test]
 fn a_limit_in_an_installed_module_is_reported_at_its_call() {
-    check(
-        r#"
-#- main.tf
-module "m" {
-^^^^^^^^^^ analysis-limit: 50,000 instances
-  source = "example/m/aws"
-}
-#- terraform.tfstate
-module.m.aws_vpc.v[0] id=x
-#- .terraform/modules/modules.json
-{"Modules": [{"Key": "m", "Source": "registry.terraform.io/example/m/aws", "Dir": ".terraform/modules/m"}]}
-#- .terraform/modules/m/main.tf
-resource "aws_vpc" "v" {
-  count = 200000
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf
+        module "m" {
+        ^^^^^^^^^^ analysis-limit: 50,000 instances
+          source = "example/m/aws"
+        }
+        #- terraform.tfstate
+        module.m.aws_vpc.v[0] id=x
+        #- .terraform/modules/modules.json
+        {"Modules": [{"Key": "m", "Source": "registry.terraform.io/example/m/aws", "Dir": ".terraform/modules/m"}]}
+        #- .terraform/modules/m/main.tf
+        resource "aws_vpc" "v" {
+          count = 200000
+        }
+    "#});
 }
 
 #[test]
@@ -36,12 +36,19 @@ fn a_workflow_that_applies_a_stack_names_its_limit() {
     ] {
         let mark = format!("^^^^^^^^ analysis-limit: {limit}\n");
         for (last_step, mark) in [("terraform apply", &*mark), ("echo", "")] {
-            check(&format!(
-                "#- main.tf\nlocals {{}}\n{scripts}#- .github/workflows/w.yml\non: push\n\
-                 {mark}env:\n  A: {}\njobs:\n  j:\n    steps:\n      - run: {command}\n      - \
-                 run: {last_step}\n",
-                "a".repeat(4096)
-            ));
+            check(&formatdoc! {"
+                #- main.tf
+                locals {{}}
+                {scripts}#- .github/workflows/w.yml
+                on: push
+                {mark}env:
+                  A: {}
+                jobs:
+                  j:
+                    steps:
+                      - run: {command}
+                      - run: {last_step}
+            ", "a".repeat(4096)});
         }
     }
 }
@@ -49,14 +56,28 @@ fn a_workflow_that_applies_a_stack_names_its_limit() {
 /// The edited module alone is within the limit, and the results of the other one are reusable.
 #[test]
 fn an_edit_counts_the_instances_of_unchanged_modules() {
-    let module = |count: usize| format!("resource \"aws_vpc\" \"v\" {{\n  count = {count}\n}}\n");
-    let fixture = Fixture::new(&format!(
-        "#- s/main.tf\nmodule \"a\" {{\n  source = \"../a\"\n}}\nmodule \"b\" {{\n  source = \
-         \"../b\"\n}}\n#- s/terraform.tfstate\nmodule.a.aws_vpc.v[0] untaggable\n\
-         module.b.aws_vpc.v[0] untaggable\n#- a/main.tf\n{}#- b/main.tf\n{}",
-        module(30_000),
-        module(1)
-    ));
+    let module = |count: usize| {
+        formatdoc! {r#"
+            resource "aws_vpc" "v" {{
+              count = {count}
+            }}
+        "#}
+    };
+    let fixture = Fixture::new(&formatdoc! {r#"
+        #- s/main.tf
+        module "a" {{
+          source = "../a"
+        }}
+        module "b" {{
+          source = "../b"
+        }}
+        #- s/terraform.tfstate
+        module.a.aws_vpc.v[0] untaggable
+        module.b.aws_vpc.v[0] untaggable
+        #- a/main.tf
+        {}#- b/main.tf
+        {}"#, module(30_000),
+    module(1)});
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     for (count, expected) in [(1, None), (30_000, Some(Limit::Instances)), (2, None)] {
         workspace.open_document(&fixture.path("b/main.tf"), Source::new(&module(count)));

@@ -1,6 +1,7 @@
 use gantrycd_checks as checks;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::{Fixture, check, check_action};
+use indoc::{formatdoc, indoc};
 
 /// `SEVERITY TEXT: MESSAGE` of each finding, where `TEXT` is underlined.
 fn findings(files: &str) -> Vec<String> {
@@ -26,7 +27,12 @@ fn findings(files: &str) -> Vec<String> {
 fn check_items(section: &str, items: &str, message: &str) {
     for file in [
         format!("hcl\n{section} = [{items}]\n"),
-        format!("hcl\n{section} {{\n  items = [{items}]\n}}\n"),
+        formatdoc! {"
+            hcl
+            {section} {{
+              items = [{items}]
+            }}
+        "},
         format!("yml\n{section}: [{items}]\n"),
         format!("yml\n{section}:\n  items: [{items}]\n"),
     ] {
@@ -49,25 +55,24 @@ fn an_invalid_name_is_underlined_at_exactly_that_name() {
     let items =
         format!(r#"{others}, {{ name: "d", variables: [{{ name: "«1st»", value: "1st" }}] }}"#);
     check_items("environments", &items, "does not accept this variable name");
-    check(
-        "
-#- .github/settings.yml
-environments:
-  items:
-    - name: ..
-            ^^ github-settings: this environment name
-    - name: b
-    - name: c
-    - name: d
-      variables:
-        - name: my-realm # no value yet
-                ^^^^^^^^ github-settings: this variable name
-          value: x
-        - { name: A, value: 1 }
-        - { name: a, value: 1 }
-                  ^ github-settings: declared twice
-",
-    );
+    check(indoc! {"
+
+        #- .github/settings.yml
+        environments:
+          items:
+            - name: ..
+                    ^^ github-settings: this environment name
+            - name: b
+            - name: c
+            - name: d
+              variables:
+                - name: my-realm # no value yet
+                        ^^^^^^^^ github-settings: this variable name
+                  value: x
+                - { name: A, value: 1 }
+                - { name: a, value: 1 }
+                          ^ github-settings: declared twice
+    "});
 }
 
 #[test]
@@ -130,46 +135,45 @@ fn scopes_have_a_maximum_number_of_variables() {
 
 #[test]
 fn errors_of_sections_and_files() {
-    check(
-        r#"
-#- .github/settings.hcl
-variables = [{ name = "A", value = var.a }]
-                                   ^^^^^ github-settings: must be constant
-variables {
-^^^^^^^^^ github-settings: `variables` is set twice
-  items = []
-}
-environments {
-^^^^^^^^^^^^^^ github-settings: `items` is missing
-  prune = true
-}
-labels = []
-^^^^^^ github-settings: Unknown setting `labels`
-#- .github/settings.yml
-variables: []
-^^^^^^^^^^^^^ github-settings: The repository has two settings files: `github apply` rejects both.
-#- vendor/.github/settings.hcl
-not = "a repository"
-#- clone/.git/HEAD
-#- clone/.github/settings.yml
-labels: []
-variables: &itself [*itself]
-                    ^^^^^^^ github-settings: must be an object
-#- probot/.git/HEAD
-#- probot/.github/settings.yml
-_extends: .github
-"#,
-    );
+    check(indoc! {r#"
+
+        #- .github/settings.hcl
+        variables = [{ name = "A", value = var.a }]
+                                           ^^^^^ github-settings: must be constant
+        variables {
+        ^^^^^^^^^ github-settings: `variables` is set twice
+          items = []
+        }
+        environments {
+        ^^^^^^^^^^^^^^ github-settings: `items` is missing
+          prune = true
+        }
+        labels = []
+        ^^^^^^ github-settings: Unknown setting `labels`
+        #- .github/settings.yml
+        variables: []
+        ^^^^^^^^^^^^^ github-settings: The repository has two settings files: `github apply` rejects both.
+        #- vendor/.github/settings.hcl
+        not = "a repository"
+        #- clone/.git/HEAD
+        #- clone/.github/settings.yml
+        labels: []
+        variables: &itself [*itself]
+                            ^^^^^^^ github-settings: must be an object
+        #- probot/.git/HEAD
+        #- probot/.github/settings.yml
+        _extends: .github
+    "#});
 }
 
 #[test]
 fn large_variables_are_a_warning_except_on_enterprise_server() {
     let items =
         (1..=6).map(|number| format!("- {{ name: V{number}, value: {} }}\n", "x".repeat(48_000)));
-    let file = format!(
-        "#- .github/settings.yml\nvariables:\n{}",
-        String::from_iter(items)
-    );
+    let file = formatdoc! {"
+        #- .github/settings.yml
+        variables:
+        {}", String::from_iter(items)};
     let warning = "warning V6: Workflows can't see all of the repository's variables: the \
         variables exceed GitHub's limit of 256 KB in total. Help: move some of the variables to \
         environments.";
@@ -181,16 +185,17 @@ fn large_variables_are_a_warning_except_on_enterprise_server() {
 
 #[test]
 fn a_workflow_must_not_use_an_environment_that_is_pruned() {
-    let files = "
-#- .github/settings.yml
-environments: { prune: true, items: [{ name: live }] }
-#- .github/workflows/deploy.yml
-on: push
-jobs:
-  a: { environment: LIVE }
-  b: { environment: '${{ inputs.name }}' }
-  c: { environment: life }
-";
+    let files = indoc! {"
+
+        #- .github/settings.yml
+        environments: { prune: true, items: [{ name: live }] }
+        #- .github/workflows/deploy.yml
+        on: push
+        jobs:
+          a: { environment: LIVE }
+          b: { environment: '${{ inputs.name }}' }
+          c: { environment: life }
+    "};
     check(&format!(
         "{files}{:20}^^^^ warning github-settings: `life` is not declared",
         ""
@@ -202,13 +207,23 @@ jobs:
 #[test]
 fn fixes_remove_a_duplicate_and_escape_a_template() {
     check_action(
-        "#- .github/settings.hcl\nenvironments = [{ name = \"a\" }, { name = \"$0A\" }]\n",
+        indoc! {r#"
+            #- .github/settings.hcl
+            environments = [{ name = "a" }, { name = "$0A" }]
+        "#},
         "Remove this declaration",
         "environments = [{ name = \"a\" }]\n",
     );
     check_action(
-        "#- .github/settings.yml\nenvironments:\n- name: a\n- name: $0a\n  wait_timer: 1\n# b\n- \
-         name: b\n",
+        indoc! {"
+            #- .github/settings.yml
+            environments:
+            - name: a
+            - name: $0a
+              wait_timer: 1
+            # b
+            - name: b
+        "},
         "Remove this declaration",
         "environments:\n- name: a\n# b\n- name: b\n",
     );

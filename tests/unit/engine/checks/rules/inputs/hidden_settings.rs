@@ -2,6 +2,7 @@
 //! precedence.
 
 use gantrycd_support::fixture::{Fixture, run_check};
+use indoc::{formatdoc, indoc};
 
 #[test]
 fn values_that_other_blocks_hide_from_all_stacks_are_reported() {
@@ -10,17 +11,24 @@ fn values_that_other_blocks_hide_from_all_stacks_are_reported() {
     let cases = [
         (x, "live/{a,b}", y, Some("variables")),
         ("var_files = []", "live/{a,b}", y, Some("var_files")),
-        ("environment = { X = \"1\" }", "live/{a,b}", y, Some("environment")),
+        (r#"environment = { X = "1" }"#, "live/{a,b}", y, Some("environment")),
         (x, "live/a", y, None),
         (x, "live/{a,b}", "variables = { x = 2 }", None),
-        (x, "live/{a,b}", "scopes = { aws = \"dev\" }", None),
+        (x, "live/{a,b}", r#"scopes = { aws = "dev" }"#, None),
     ];
     for (first, label, second, key) in cases {
-        let stack = "terraform {\nbackend \"local\" {}\n}\n";
-        let text = format!(
-            "#- live/a/main.tf\n{stack}#- live/b/main.tf\n{stack}#- gantrycd.hcl\n\
-             stack \"live/*\" {{ {first} }}\nstack \"{label}\" {{ {second} }}\n"
-        );
+        let stack = indoc! {r#"
+            terraform {
+            backend "local" {}
+            }
+        "#};
+        let text = formatdoc! {r#"
+            #- live/a/main.tf
+            {stack}#- live/b/main.tf
+            {stack}#- gantrycd.hcl
+            stack "live/*" {{ {first} }}
+            stack "{label}" {{ {second} }}
+        "#};
         let findings = run_check(&Fixture::new(&text).snapshot(), "workspace-file");
         let titles = Vec::from_iter(findings.iter().map(|it| it.text.title.to_string()));
         let expected = key.map(|key| format!("This `{key}` setting doesn't apply to any stack"));

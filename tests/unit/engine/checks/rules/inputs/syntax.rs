@@ -1,77 +1,89 @@
 use gantrycd_support::fixture::check;
+use indoc::{formatdoc, indoc};
 
 #[test]
 fn unclosed_delimiters() {
-    check(
-        r#"
-#- a.tf
-resource "aws_vpc" "quote" {
-  cidr_block = "10.0.0.0/16
-               ^^^^^^^^^^^^ syntax: This quote is not closed on its line. Note: values that depend on this code are unknown.
-}
-#- b.tf
-resource "aws_vpc" "bracket" {
-  tags = {
-         ^ syntax: This bracket or brace is not closed.
-    Name = "x"
+    check(indoc! {r#"
 
-resource "aws_vpc" "next" {}
-#- c.tf
-locals {
-  x = [1, 2))
-           ^ syntax
-}
-#- d.tf
-locals {
-  text = <<EOT
-         ^^^^^ syntax: This heredoc has no end marker on a line of its own
-    text
-}
-#- e.tf
-/* not closed
-^^^^^^^^^^^^^ syntax
-resource "aws_vpc" "v" {}
-"#,
-    );
+        #- a.tf
+        resource "aws_vpc" "quote" {
+          cidr_block = "10.0.0.0/16
+                       ^^^^^^^^^^^^ syntax: This quote is not closed on its line. Note: values that depend on this code are unknown.
+        }
+        #- b.tf
+        resource "aws_vpc" "bracket" {
+          tags = {
+                 ^ syntax: This bracket or brace is not closed.
+            Name = "x"
+
+        resource "aws_vpc" "next" {}
+        #- c.tf
+        locals {
+          x = [1, 2))
+                   ^ syntax
+        }
+        #- d.tf
+        locals {
+          text = <<EOT
+                 ^^^^^ syntax: This heredoc has no end marker on a line of its own
+            text
+        }
+        #- e.tf
+        /* not closed
+        ^^^^^^^^^^^^^ syntax
+        resource "aws_vpc" "v" {}
+    "#});
 }
 
 #[test]
 fn unclosed_block_is_reported_at_its_brace() {
     for rest in ["", "\nresource \"aws_vpc\" \"next\" {}\n"] {
-        check(&format!(
-            "#- main.tf\nresource \"aws_vpc\" \"v\" {{\n                       ^ syntax: This \
-             bracket or brace is not closed.\n  cidr_block = 1\n{rest}"
-        ));
+        check(&formatdoc! {r#"
+            #- main.tf
+            resource "aws_vpc" "v" {{
+                                   ^ syntax: This bracket or brace is not closed.
+              cidr_block = 1
+            {rest}"#});
     }
 }
 
 #[test]
 fn one_finding_for_each_block() {
-    check(
-        r#"
-#- main.tf
-locals {
-  a = )
-      ^ syntax: A value is missing here
-  b = 1 +
-  c = ]
-}
-resource "aws_vpc" "v" {
-  cidr_block = = "x"
-               ^ syntax
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf
+        locals {
+          a = )
+              ^ syntax: A value is missing here
+          b = 1 +
+          c = ]
+        }
+        resource "aws_vpc" "v" {
+          cidr_block = = "x"
+                       ^ syntax
+        }
+    "#});
 }
 
 #[test]
 fn only_a_hint_for_terraform_0_11() {
-    let old = "#- m/main.tf\nresource \"aws_vpc\" \"v\" {\n  tags {\n    a.b = 1\n  }\n}\n";
+    let old = indoc! {r#"
+        #- m/main.tf
+        resource "aws_vpc" "v" {
+          tags {
+            a.b = 1
+          }
+        }
+    "#};
     let caller = |name: &str, version: &str| {
-        format!(
-            "#- {name}/main.tf\nterraform {{\nrequired_version = \"{version}\"\nbackend \"s3\" \
-             {{}}\n}}\nmodule \"m\" {{ source = \"../m\" }}\n"
-        )
+        formatdoc! {r#"
+            #- {name}/main.tf
+            terraform {{
+            required_version = "{version}"
+            backend "s3" {{}}
+            }}
+            module "m" {{ source = "../m" }}
+        "#}
     };
     for (callers, expected) in [
         (caller("a", "= 0.11.14"), "hint"),
@@ -94,10 +106,11 @@ fn only_a_hint_for_terraform_0_11() {
 
 #[test]
 fn invalid_json() {
-    check(
-        "#- main.tf.json\n{ \"resource\": [ }\n                ^ syntax: This is not a JSON \
-         object\n",
-    );
+    check(indoc! {r#"
+        #- main.tf.json
+        { "resource": [ }
+                        ^ syntax: This is not a JSON object
+    "#});
 }
 
 #[test]
@@ -111,8 +124,11 @@ fn one_finding_for_a_binary_file() {
 /// Found in public repositories.
 #[test]
 fn silent_for_commented_out_blocks() {
-    let old = "resource \"aws_vpc\" \"old\" {\n  tags = { \"gantrycd:resource-identity-realm\" = \
-               \"a/b\" }\n}\n";
+    let old = indoc! {r#"
+        resource "aws_vpc" "old" {
+          tags = { "gantrycd:resource-identity-realm" = "a/b" }
+        }
+    "#};
     for comment in [
         format!("/*\n{old}/*\n*/\n"),
         format!("/*\n{old}# see /* here\n*/\n"),
@@ -129,21 +145,20 @@ fn silent_for_commented_out_blocks() {
 
 #[test]
 fn silent_for_valid_syntax() {
-    check(
-        r#"
-#- main.tf
-locals {
-  twice  = { a = 1, a = 2 }
-  lines  = [for x in [1] :
-    x
-    if x > 0]
-  nested = [[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[1]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]
-  text   = <<-EOT
-    it's "quoted" { and ( not closed
-      EOT is not the end
-    EOT
-}
-/* { */ # [
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf
+        locals {
+          twice  = { a = 1, a = 2 }
+          lines  = [for x in [1] :
+            x
+            if x > 0]
+          nested = [[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[1]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]
+          text   = <<-EOT
+            it's "quoted" { and ( not closed
+              EOT is not the end
+            EOT
+        }
+        /* { */ # [
+    "#});
 }

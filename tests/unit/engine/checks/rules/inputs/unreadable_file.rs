@@ -2,13 +2,18 @@ use gantrycd_analysis::Analyzer;
 use gantrycd_checks::CheckRunner;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::Fixture;
+use indoc::indoc;
 
 #[test]
 fn the_finding_comes_and_goes_with_the_problem() {
-    let fixture = Fixture::new(
-        "#- a/terraform.tfstate\naws_vpc.v id=x\n#- a/main.tf\nresource \"aws_vpc\" \"v\" {}\n#- \
-         a/more.tf\nlocals {}\n",
-    );
+    let fixture = Fixture::new(indoc! {r#"
+        #- a/terraform.tfstate
+        aws_vpc.v id=x
+        #- a/main.tf
+        resource "aws_vpc" "v" {}
+        #- a/more.tf
+        locals {}
+    "#});
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let settings = Settings::default();
     let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &settings);

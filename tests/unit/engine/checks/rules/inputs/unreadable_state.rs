@@ -1,25 +1,25 @@
 use gantrycd_support::fixture::{Fixture, check};
+use indoc::{formatdoc, indoc};
 
 #[test]
 fn reported_at_the_backend_or_at_the_first_file() {
-    check(
-        r#"
-#- a/main.tf
-terraform {
-  backend "local" {
-  ^^^^^^^^^^^^^^^ unreadable-state: The state file `a/terraform.tfstate` for stack `a` cannot be read: state format 3 is too old: run `terraform apply -refresh-only` once to upgrade it. Note: the resources in stack `a` are unknown, so they aren't checked for duplicates.
-  }
-}
-#- a/terraform.tfstate
-{"version": 3, "modules": []}
-#- b/z.tf
-#- b/main.tf
-# what b is
-^^^^^^^^^^^ unreadable-state: The state file `b/terraform.tfstate` for stack `b` cannot be read
-#- b/terraform.tfstate
-{"version": 4, "serial"
-"#,
-    );
+    check(indoc! {r#"
+
+        #- a/main.tf
+        terraform {
+          backend "local" {
+          ^^^^^^^^^^^^^^^ unreadable-state: The state file `a/terraform.tfstate` for stack `a` cannot be read: state format 3 is too old: run `terraform apply -refresh-only` once to upgrade it. Note: the resources in stack `a` are unknown, so they aren't checked for duplicates.
+          }
+        }
+        #- a/terraform.tfstate
+        {"version": 3, "modules": []}
+        #- b/z.tf
+        #- b/main.tf
+        # what b is
+        ^^^^^^^^^^^ unreadable-state: The state file `b/terraform.tfstate` for stack `b` cannot be read
+        #- b/terraform.tfstate
+        {"version": 4, "serial"
+    "#});
 }
 
 #[test]
@@ -32,10 +32,14 @@ fn reported_at_the_state_without_configuration() {
 
 #[test]
 fn rows_of_the_last_readable_state_stay() {
-    let fixture = Fixture::new(
-        "#- a/main.tf\nresource \"aws_vpc\" \"v\" {}\n#- a/terraform.tfstate\naws_vpc.v id=x\n#- \
-         b/terraform.tfstate\naws_vpc.v id=x\n",
-    );
+    let fixture = Fixture::new(indoc! {r#"
+        #- a/main.tf
+        resource "aws_vpc" "v" {}
+        #- a/terraform.tfstate
+        aws_vpc.v id=x
+        #- b/terraform.tfstate
+        aws_vpc.v id=x
+    "#});
     let mut workspace = fixture.workspace();
     let state = fixture.path("a/terraform.tfstate");
     let whole = std::fs::read_to_string(&state).unwrap();
@@ -83,10 +87,14 @@ fn newer_copy_replaces_an_unreadable_state() {
             Some("`.gantrycd/state/a.json` is used instead."),
         ),
     ] {
-        let fixture = Fixture::new(&format!(
-            "#- a/main.tf\nlocals {{}}\n#- a/terraform.tfstate\n{encrypted}\n#- {copy_path}\n\
-             {copy}\n"
-        ));
+        let fixture = Fixture::new(&formatdoc! {"
+            #- a/main.tf
+            locals {{}}
+            #- a/terraform.tfstate
+            {encrypted}
+            #- {copy_path}
+            {copy}
+        "});
         let findings = gantrycd_checks::run(&fixture.snapshot(), &Default::default());
         let messages: Vec<_> = findings.iter().map(|it| it.message()).collect();
         assert_eq!(
@@ -104,10 +112,15 @@ fn newer_copy_replaces_an_unreadable_state() {
 
 #[test]
 fn silent_for_other_files() {
-    let fixture = Fixture::new(
-        "#- a/main.tf\nlocals {}\n#- a/terraform.tfstate\n#- a/x.tfstate.backup\nrubbish\n#- \
-         a/.terraform/terraform.tfstate\n{\"version\": 3}\n",
-    );
+    let fixture = Fixture::new(indoc! {r#"
+        #- a/main.tf
+        locals {}
+        #- a/terraform.tfstate
+        #- a/x.tfstate.backup
+        rubbish
+        #- a/.terraform/terraform.tfstate
+        {"version": 3}
+    "#});
     std::fs::create_dir(fixture.path("a/named.tfstate")).unwrap();
     let findings = gantrycd_checks::run(&fixture.snapshot(), &Default::default());
     assert!(findings.is_empty(), "{findings:#?}");
@@ -126,10 +139,12 @@ fn an_errored_state_of_the_same_lineage_counts_when_it_is_newer() {
         (state("l", 6, "new"), "old", 0),
         (state("other", 9, "new"), "old", 1),
     ] {
-        let fixture = Fixture::new(&format!(
-            "#- terraform.tfstate\n{}\n#- errored.tfstate\n{errored}\n",
-            state("l", 7, "old")
-        ));
+        let fixture = Fixture::new(&formatdoc! {"
+            #- terraform.tfstate
+            {}
+            #- errored.tfstate
+            {errored}
+        ", state("l", 7, "old")});
         let snapshot = fixture.snapshot();
         let [stack] = Vec::from_iter(snapshot.stacks.plan_all())[..] else {
             panic!("one stack");

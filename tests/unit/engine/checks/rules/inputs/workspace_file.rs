@@ -1,288 +1,283 @@
 //! Tests the findings for mistakes in `gantrycd.hcl`.
 
 use gantrycd_support::fixture::{Fixture, check, check_action, check_no_action};
+use indoc::{formatdoc, indoc};
 
 #[test]
 fn all_valid_settings() {
-    check(
-        r#"
-#- gantrycd.hcl
-checks {
-  untaggable-type    = "off"                     # off | hint | information | warning | error
-  duplicate-identity = { severity = "error", exclude = ["sandbox/**"] }
-  syntax             = null
-}
+    check(indoc! {r#"
 
-states {
-  max_age_days = 7
-  external "billing" { path = "../billing/.gantrycd/state/**/*.json" }
-}
+        #- gantrycd.hcl
+        checks {
+          untaggable-type    = "off"                     # off | hint | information | warning | error
+          duplicate-identity = { severity = "error", exclude = ["sandbox/**"] }
+          syntax             = null
+        }
 
-variables = { developer = "bob", count = 2 * 3, "zones" = ["a", "b"], nothing = null }
+        states {
+          max_age_days = 7
+          external "billing" { path = "../billing/.gantrycd/state/**/*.json" }
+        }
 
-stack "live/account" {
-  tool      = "tofu"
-  variables = { developer = "alice" }
-}
-stack "live/account@prod" {}
-#- live/account/main.tf
-"#,
-    );
+        variables = { developer = "bob", count = 2 * 3, "zones" = ["a", "b"], nothing = null }
+
+        stack "live/account" {
+          tool      = "tofu"
+          variables = { developer = "alice" }
+        }
+        stack "live/account@prod" {}
+        #- live/account/main.tf
+    "#});
 }
 
 #[test]
 fn keys_that_do_not_exist() {
-    check(
-        r#"
-#- gantrycd.hcl
-state {
-^^^^^ error workspace-file: Unknown block `state`. Note: it is ignored. Help: did you mean `states`?
-  max_age_days = 7
-}
-modules {}
-^^^^^^^ workspace-file: Unknown block `modules`. Note: it is ignored.
-codeLens { enable = false }
-^^^^^^^^ workspace-file: `codeLens` can only be set in your editor's settings. Note: it is ignored.
-varables = {}
-^^^^^^^^ workspace-file: did you mean `variables`?
-checks {
-  duplicate-identiy = "off"
-  ^^^^^^^^^^^^^^^^^ workspace-file: Unknown check `duplicate-identiy`. Note: it is ignored. Help: did you mean `duplicate-identity`?
-  everything        = "off"
-  ^^^^^^^^^^ workspace-file: Unknown check `everything`. Note: it is ignored.
-  malformed-realm   = { level = "hint", excludes = [] }
-                        ^^^^^ workspace-file: Unknown key `level` in `malformed-realm`. Note: it is ignored.
-                                        ^^^^^^^^ workspace-file: Unknown key `excludes` in `malformed-realm`. Note: it is ignored. Help: did you mean `exclude`?
-}
-"#,
-    );
-    check(
-        r#"
-#- gantrycd.hcl
-states {
-  max-age-days = 7
-  ^^^^^^^^^^^^ workspace-file: Unknown key `max-age-days` in `states`. Note: it is ignored. Help: did you mean `max_age_days`?
-  externals "a" {}
-  ^^^^^^^^^ workspace-file: Unknown key `externals` in `states`. Note: it is ignored. Help: did you mean `external`?
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- gantrycd.hcl
+        state {
+        ^^^^^ error workspace-file: Unknown block `state`. Note: it is ignored. Help: did you mean `states`?
+          max_age_days = 7
+        }
+        modules {}
+        ^^^^^^^ workspace-file: Unknown block `modules`. Note: it is ignored.
+        codeLens { enable = false }
+        ^^^^^^^^ workspace-file: `codeLens` can only be set in your editor's settings. Note: it is ignored.
+        varables = {}
+        ^^^^^^^^ workspace-file: did you mean `variables`?
+        checks {
+          duplicate-identiy = "off"
+          ^^^^^^^^^^^^^^^^^ workspace-file: Unknown check `duplicate-identiy`. Note: it is ignored. Help: did you mean `duplicate-identity`?
+          everything        = "off"
+          ^^^^^^^^^^ workspace-file: Unknown check `everything`. Note: it is ignored.
+          malformed-realm   = { level = "hint", excludes = [] }
+                                ^^^^^ workspace-file: Unknown key `level` in `malformed-realm`. Note: it is ignored.
+                                                ^^^^^^^^ workspace-file: Unknown key `excludes` in `malformed-realm`. Note: it is ignored. Help: did you mean `exclude`?
+        }
+    "#});
+    check(indoc! {r#"
+
+        #- gantrycd.hcl
+        states {
+          max-age-days = 7
+          ^^^^^^^^^^^^ workspace-file: Unknown key `max-age-days` in `states`. Note: it is ignored. Help: did you mean `max_age_days`?
+          externals "a" {}
+          ^^^^^^^^^ workspace-file: Unknown key `externals` in `states`. Note: it is ignored. Help: did you mean `external`?
+        }
+    "#});
 }
 
 #[test]
 fn values_of_the_wrong_type() {
-    check(
-        r#"
-#- gantrycd.hcl
-checks {
-  malformed-realm      = "warn"
-                          ^^^^ workspace-file: `malformed-realm` has an invalid value: expected "off", "hint", "information", "warning" or "error", or an object with `severity` and `exclude`, but found "warn". Note: it is ignored. Help: did you mean "warning"?
-  duplicate-identity   = off
-                         ^^^ workspace-file: but found `off`. Note: it is ignored. Help: did you mean "off"?
-  duplicate-in-stack   = true
-                         ^^^^ workspace-file: `duplicate-in-stack` has an invalid value: expected "off", "hint"
-  untaggable-type      = ""
-                         ^^ workspace-file: but found ""
-  misplaced-ignore     = ["sandbox/**"]
-                         ^^^^^^^^^^^^^^ workspace-file: but found `["sandbox/**"]`
-  malformed-ignore     = { severity = { }, exclude = "sandbox/**" }
-                                      ^^^ workspace-file: `severity` has an invalid value: expected "off", "hint", "information", "warning" or "error", but found `{ }`.
-                                                      ^^^^^^^^^^ workspace-file: `exclude` has an invalid value: expected a list of globs, such as `["sandbox/**"]`, but found "sandbox/**".
-  unreadable-state {
-  ^^^^^^^^^^^^^^^^ workspace-file: `unreadable-state` must be set with `=`. Note: it is ignored.
-    severity = "off"
-  }
-  syntax               = "${"off"}x"
-                         ^^^^^^^^^^^ workspace-file: `syntax` has an invalid value: expected
-}
-states "cached" {
-        ^^^^^^ workspace-file: `states` takes no label.
-  max_age_days = -1
-                 ^^ workspace-file: `max_age_days` has an invalid value: expected a whole number of at least 0, but found `-1`. Note: it is ignored.
-}
-stack "a" "b" {
-           ^ workspace-file: `stack` takes one label.
-  tool      = "terragrunt"
-               ^^^^^^^^^^ workspace-file: `tool` has an invalid value: expected "tofu" or "terraform", but found "terragrunt". Note: it is ignored.
-  variables = ["alice"]
-              ^^^^^^^^^ workspace-file: `variables` has an invalid value: expected a map of constant values, but found `["alice"]`.
-}
-variables {
-^^^^^^^^^ workspace-file: `variables` must be set with `=`.
-  developer = "alice"
-}
-#- a/main.tf
-"#,
-    );
-    check(
-        r#"
-#- gantrycd.hcl
-checks = { syntax = "off" }
-         ^^^^^^^^^^^^^^^^^^ workspace-file: `checks` is a block: write it without `=`.
-states {
-  max_age_days = "7"
-                  ^ workspace-file: but found "7"
-  external "a" {
-    path = 7
-           ^ workspace-file: `path` has an invalid value: expected a quoted glob, but found `7`.
-  }
-}
-stack "." {
-  tool = "/usr/bin/tofu"
-          ^^^^^^^^^^^^^ workspace-file
-}
-#- main.tf
-"#,
-    );
+    check(indoc! {r#"
+
+        #- gantrycd.hcl
+        checks {
+          malformed-realm      = "warn"
+                                  ^^^^ workspace-file: `malformed-realm` has an invalid value: expected "off", "hint", "information", "warning" or "error", or an object with `severity` and `exclude`, but found "warn". Note: it is ignored. Help: did you mean "warning"?
+          duplicate-identity   = off
+                                 ^^^ workspace-file: but found `off`. Note: it is ignored. Help: did you mean "off"?
+          duplicate-in-stack   = true
+                                 ^^^^ workspace-file: `duplicate-in-stack` has an invalid value: expected "off", "hint"
+          untaggable-type      = ""
+                                 ^^ workspace-file: but found ""
+          misplaced-ignore     = ["sandbox/**"]
+                                 ^^^^^^^^^^^^^^ workspace-file: but found `["sandbox/**"]`
+          malformed-ignore     = { severity = { }, exclude = "sandbox/**" }
+                                              ^^^ workspace-file: `severity` has an invalid value: expected "off", "hint", "information", "warning" or "error", but found `{ }`.
+                                                              ^^^^^^^^^^ workspace-file: `exclude` has an invalid value: expected a list of globs, such as `["sandbox/**"]`, but found "sandbox/**".
+          unreadable-state {
+          ^^^^^^^^^^^^^^^^ workspace-file: `unreadable-state` must be set with `=`. Note: it is ignored.
+            severity = "off"
+          }
+          syntax               = "${"off"}x"
+                                 ^^^^^^^^^^^ workspace-file: `syntax` has an invalid value: expected
+        }
+        states "cached" {
+                ^^^^^^ workspace-file: `states` takes no label.
+          max_age_days = -1
+                         ^^ workspace-file: `max_age_days` has an invalid value: expected a whole number of at least 0, but found `-1`. Note: it is ignored.
+        }
+        stack "a" "b" {
+                   ^ workspace-file: `stack` takes one label.
+          tool      = "terragrunt"
+                       ^^^^^^^^^^ workspace-file: `tool` has an invalid value: expected "tofu" or "terraform", but found "terragrunt". Note: it is ignored.
+          variables = ["alice"]
+                      ^^^^^^^^^ workspace-file: `variables` has an invalid value: expected a map of constant values, but found `["alice"]`.
+        }
+        variables {
+        ^^^^^^^^^ workspace-file: `variables` must be set with `=`.
+          developer = "alice"
+        }
+        #- a/main.tf
+    "#});
+    check(indoc! {r#"
+
+        #- gantrycd.hcl
+        checks = { syntax = "off" }
+                 ^^^^^^^^^^^^^^^^^^ workspace-file: `checks` is a block: write it without `=`.
+        states {
+          max_age_days = "7"
+                          ^ workspace-file: but found "7"
+          external "a" {
+            path = 7
+                   ^ workspace-file: `path` has an invalid value: expected a quoted glob, but found `7`.
+          }
+        }
+        stack "." {
+          tool = "/usr/bin/tofu"
+                  ^^^^^^^^^^^^^ workspace-file
+        }
+        #- main.tf
+    "#});
 }
 
 #[test]
 fn invalid_globs() {
-    check(
-        r#"
-#- gantrycd.hcl
-checks {
-  syntax = { exclude = ["sand[box/**", "{a,b", "/a/**", "./a/**", "../a/**", "a/", "", 7, "a/{b,c}/*.tf"] }
-                         ^^^^^^^^^^^ workspace-file: "sand[box/**" is not a valid glob: unclosed character class; missing ']'. Note: the other globs still apply.
-                                        ^^^^ workspace-file: "{a,b" is not a valid glob
-                                                ^^^^^ workspace-file: "/a/**" can't match any files: expected a path inside the workspace root, such as "sandbox/**". Note: the other globs still apply.
-                                                         ^^^^^^ workspace-file
-                                                                   ^^^^^^^ workspace-file
-                                                                              ^^ workspace-file
-                                                                                   ^^ workspace-file: "" can't match any files
-                                                                                       ^ workspace-file: A glob must be in quotes. Note: the other globs still apply.
-}
-states {
-  external "a" { path = "[" }
-                         ^ workspace-file: "[" is not a valid glob: unclosed character class; missing ']'. Note: it is ignored.
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- gantrycd.hcl
+        checks {
+          syntax = { exclude = ["sand[box/**", "{a,b", "/a/**", "./a/**", "../a/**", "a/", "", 7, "a/{b,c}/*.tf"] }
+                                 ^^^^^^^^^^^ workspace-file: "sand[box/**" is not a valid glob: unclosed character class; missing ']'. Note: the other globs still apply.
+                                                ^^^^ workspace-file: "{a,b" is not a valid glob
+                                                        ^^^^^ workspace-file: "/a/**" can't match any files: expected a path inside the workspace root, such as "sandbox/**". Note: the other globs still apply.
+                                                                 ^^^^^^ workspace-file
+                                                                           ^^^^^^^ workspace-file
+                                                                                      ^^ workspace-file
+                                                                                           ^^ workspace-file: "" can't match any files
+                                                                                               ^ workspace-file: A glob must be in quotes. Note: the other globs still apply.
+        }
+        states {
+          external "a" { path = "[" }
+                                 ^ workspace-file: "[" is not a valid glob: unclosed character class; missing ']'. Note: it is ignored.
+        }
+    "#});
 }
 
 #[test]
 fn labels() {
-    check(
-        r#"
-#- gantrycd.hcl
-stack "live/acount" {}
-       ^^^^^^^^^^^ workspace-file: There is no stack named "live/acount" in this workspace. Note: it is ignored. Help: did you mean "live/account"?
-stack "account" {}
-       ^^^^^^^ workspace-file: did you mean "live/account"?
-stack "elsewhere@prod" {}
-       ^^^^^^^^^^^^^^ workspace-file: There is no stack named "elsewhere@prod" in this workspace. Note: it is ignored.
-stack "{live/account@dev,live/other@dev}" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ workspace-file: This block matches no stack
-stack "live/account" { var_files = [] }
-stack "live/account" { tool = "tofu" }
-stack "live/account" { tool = "tofu" }
-^^^^^^^^^^^^^^^^^^^^ workspace-file: `stack "live/account"` appears twice in this file. Note: if both blocks set the same key, the last one wins.
-stack {}
-^^^^^ workspace-file: The `stack` block needs a name in quotes. Note: it is ignored.
-stack "" {}
-      ^^ workspace-file: The `stack` block needs a name in quotes.
-states {
-  external "a" {}
-  ^^^^^^^^^^^^ workspace-file: The required key `path` is missing. Note: the block is ignored.
-  external "b" {
-    path = "b/**"
-  }
-  external "b" {
-  ^^^^^^^^^^^^ workspace-file: `external "b"` appears twice in this file.
-    path = "c/**"
-  }
-  external {
-  ^^^^^^^^ workspace-file: The `external` block needs a name in quotes.
-    path = "d/**"
-  }
-}
-states {}
-^^^^^^ workspace-file: `states` appears twice in this file.
-#- live/account/main.tf
-"#,
-    );
+    check(indoc! {r#"
+
+        #- gantrycd.hcl
+        stack "live/acount" {}
+               ^^^^^^^^^^^ workspace-file: There is no stack named "live/acount" in this workspace. Note: it is ignored. Help: did you mean "live/account"?
+        stack "account" {}
+               ^^^^^^^ workspace-file: did you mean "live/account"?
+        stack "elsewhere@prod" {}
+               ^^^^^^^^^^^^^^ workspace-file: There is no stack named "elsewhere@prod" in this workspace. Note: it is ignored.
+        stack "{live/account@dev,live/other@dev}" {}
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ workspace-file: This block matches no stack
+        stack "live/account" { var_files = [] }
+        stack "live/account" { tool = "tofu" }
+        stack "live/account" { tool = "tofu" }
+        ^^^^^^^^^^^^^^^^^^^^ workspace-file: `stack "live/account"` appears twice in this file. Note: if both blocks set the same key, the last one wins.
+        stack {}
+        ^^^^^ workspace-file: The `stack` block needs a name in quotes. Note: it is ignored.
+        stack "" {}
+              ^^ workspace-file: The `stack` block needs a name in quotes.
+        states {
+          external "a" {}
+          ^^^^^^^^^^^^ workspace-file: The required key `path` is missing. Note: the block is ignored.
+          external "b" {
+            path = "b/**"
+          }
+          external "b" {
+          ^^^^^^^^^^^^ workspace-file: `external "b"` appears twice in this file.
+            path = "c/**"
+          }
+          external {
+          ^^^^^^^^ workspace-file: The `external` block needs a name in quotes.
+            path = "d/**"
+          }
+        }
+        states {}
+        ^^^^^^ workspace-file: `states` appears twice in this file.
+        #- live/account/main.tf
+    "#});
 }
 
 #[test]
 fn values_that_are_not_constant() {
-    check(
-        r#"
-#- gantrycd.hcl
-variables = {
-  who   = var.developer
-          ^^^^^^^^^^^^^ workspace-file: The value of `who` must be constant, but `var.developer` is not. Note: the variable's value is treated as unknown.
-  where = "eu-${local.zone}"
-                ^^^^^^^^^^ workspace-file: The value of `where` must be constant, but `local.zone` is not.
-  list  = ["a", data.x.y]
-                ^^^^^^^^ workspace-file
-  now   = timestamp()
-          ^^^^^^^^^^^ workspace-file
-  (x)   = 1
-  ^^^ workspace-file: A key must be a name, not an expression. Note: it is ignored.
-  fine  = upper("a")
-}
-stack "." {
-  variables = var.all
-              ^^^^^^^ workspace-file: `variables` has an invalid value: expected a map of constant values, but found `var.all`.
-}
-#- main.tf
-"#,
-    );
+    check(indoc! {r#"
+
+        #- gantrycd.hcl
+        variables = {
+          who   = var.developer
+                  ^^^^^^^^^^^^^ workspace-file: The value of `who` must be constant, but `var.developer` is not. Note: the variable's value is treated as unknown.
+          where = "eu-${local.zone}"
+                        ^^^^^^^^^^ workspace-file: The value of `where` must be constant, but `local.zone` is not.
+          list  = ["a", data.x.y]
+                        ^^^^^^^^ workspace-file
+          now   = timestamp()
+                  ^^^^^^^^^^^ workspace-file
+          (x)   = 1
+          ^^^ workspace-file: A key must be a name, not an expression. Note: it is ignored.
+          fine  = upper("a")
+        }
+        stack "." {
+          variables = var.all
+                      ^^^^^^^ workspace-file: `variables` has an invalid value: expected a map of constant values, but found `var.all`.
+        }
+        #- main.tf
+    "#});
 }
 
 #[test]
 fn syntax_errors_are_reported_once() {
-    check(
-        r#"
-#- gantrycd.hcl
-checks {
-  malformed-realm = "off
-                    ^^^^ error workspace-file: This quote is not closed on its line. Note: this block is ignored.
-}
-stack "." {
-  tool = "tofu"
-  tool = "terraform"
-  ^^^^ workspace-file: This argument is already set. Note: this block is ignored.
-}
-whatever
-^^^^^^^^ workspace-file: Note: it is ignored.
-variables = { a = 1 }
-variables = { b = 1 }
-^^^^^^^^^ workspace-file: This argument is already set. Note: the last value is used.
-#- main.tf
-locals {
-  x = "
-      ^ warning syntax
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- gantrycd.hcl
+        checks {
+          malformed-realm = "off
+                            ^^^^ error workspace-file: This quote is not closed on its line. Note: this block is ignored.
+        }
+        stack "." {
+          tool = "tofu"
+          tool = "terraform"
+          ^^^^ workspace-file: This argument is already set. Note: this block is ignored.
+        }
+        whatever
+        ^^^^^^^^ workspace-file: Note: it is ignored.
+        variables = { a = 1 }
+        variables = { b = 1 }
+        ^^^^^^^^^ workspace-file: This argument is already set. Note: the last value is used.
+        #- main.tf
+        locals {
+          x = "
+              ^ warning syntax
+        }
+    "#});
 }
 
 #[test]
 fn only_the_file_at_the_root_is_read() {
-    check(
-        r#"
-#- sub/gantrycd.hcl
-checks {
-  syntax = "off"
-  nothing = true
-}
-= = =
-#- sub/main.tf
-locals {
-  x = "
-      ^ warning syntax
-}
-#- gantrycd.hcl
-"#,
-    );
+    check(indoc! {r#"
+
+        #- sub/gantrycd.hcl
+        checks {
+          syntax = "off"
+          nothing = true
+        }
+        = = =
+        #- sub/main.tf
+        locals {
+          x = "
+              ^ warning syntax
+        }
+        #- gantrycd.hcl
+    "#});
 }
 
 #[test]
 fn a_misspelled_word_is_corrected() {
     let fixed = |before: &str, title: &str, after: &str| {
         check_action(
-            &format!("#- a/main.tf\nresource \"a\" \"b\" {{}}\n#- gantrycd.hcl\n{before}"),
+            &formatdoc! {r#"
+                #- a/main.tf
+                resource "a" "b" {{}}
+                #- gantrycd.hcl
+                {before}"#},
             title,
             after,
         );
@@ -293,24 +288,56 @@ fn a_misspelled_word_is_corrected() {
         "checks {\n}\n",
     );
     fixed(
-        "checks {\n  duplicate-identiy$0 = \"off\"\n}\n",
+        indoc! {r#"
+            checks {
+              duplicate-identiy$0 = "off"
+            }
+        "#},
         "Change `duplicate-identiy` to `duplicate-identity`",
-        "checks {\n  duplicate-identity = \"off\"\n}\n",
+        indoc! {r#"
+            checks {
+              duplicate-identity = "off"
+            }
+        "#},
     );
     fixed(
-        "checks {\n  syntax = \"$0Warn\"\n}\n",
+        indoc! {r#"
+            checks {
+              syntax = "$0Warn"
+            }
+        "#},
         "Change `Warn` to `warning`",
-        "checks {\n  syntax = \"warning\"\n}\n",
+        indoc! {r#"
+            checks {
+              syntax = "warning"
+            }
+        "#},
     );
     fixed(
-        "checks {\n  syntax = $0off\n}\n",
-        "Change `off` to `\"off\"`",
-        "checks {\n  syntax = \"off\"\n}\n",
+        indoc! {"
+            checks {
+              syntax = $0off
+            }
+        "},
+        r#"Change `off` to `"off"`"#,
+        indoc! {r#"
+            checks {
+              syntax = "off"
+            }
+        "#},
     );
     fixed(
-        "checks {\n  syntax = { $0sevrity = \"off\" }\n}\n",
+        indoc! {r#"
+            checks {
+              syntax = { $0sevrity = "off" }
+            }
+        "#},
         "Change `sevrity` to `severity`",
-        "checks {\n  syntax = { severity = \"off\" }\n}\n",
+        indoc! {r#"
+            checks {
+              syntax = { severity = "off" }
+            }
+        "#},
     );
     fixed(
         "stack \"$0b\" {\n}\n",
@@ -318,21 +345,44 @@ fn a_misspelled_word_is_corrected() {
         "stack \"a\" {\n}\n",
     );
     fixed(
-        "variables$0 {\n  realm = \"a\"\n}\n",
+        indoc! {r#"
+            variables$0 {
+              realm = "a"
+            }
+        "#},
         "Change to `variables = {`",
-        "variables = {\n  realm = \"a\"\n}\n",
+        indoc! {r#"
+            variables = {
+              realm = "a"
+            }
+        "#},
     );
 }
 
 #[test]
 fn no_fix_if_several_words_are_similar() {
     // one of the two is already set
-    check_no_action("#- gantrycd.hcl\nchecks {\n  syntax = \"off\"\n  $0sintax = \"off\"\n}\n");
-    check_no_action(
-        "#- a/main.tf\nresource \"a\" \"b\" {}\n#- b/main.tf\nresource \"a\" \"b\" {}\n#- \
-         gantrycd.hcl\nstack \"$0c\" {}\n",
-    );
-    check_no_action("#- gantrycd.hcl\nchecks {\n  $0everything = \"off\"\n}\n");
+    check_no_action(indoc! {r#"
+        #- gantrycd.hcl
+        checks {
+          syntax = "off"
+          $0sintax = "off"
+        }
+    "#});
+    check_no_action(indoc! {r#"
+        #- a/main.tf
+        resource "a" "b" {}
+        #- b/main.tf
+        resource "a" "b" {}
+        #- gantrycd.hcl
+        stack "$0c" {}
+    "#});
+    check_no_action(indoc! {r#"
+        #- gantrycd.hcl
+        checks {
+          $0everything = "off"
+        }
+    "#});
 }
 
 /// The number of fixes for the mistakes in a settings file.
@@ -349,22 +399,43 @@ fn count_fixes(text: &str) -> usize {
 fn no_fix_that_causes_another_mistake() {
     for text in [
         // the end of the line belongs to a heredoc
-        "checks {\n  untaggable-type = <<E\nOff\nE\n}",
+        indoc! {"
+            checks {
+              untaggable-type = <<E
+            Off
+            E
+            }"},
         // two typos of the same key
-        "checks {\n  untagable-type = \"off\"\n  untaggable-typ = \"hint\"\n}",
+        indoc! {r#"
+            checks {
+              untagable-type = "off"
+              untaggable-typ = "hint"
+            }"#},
         "chekcs {}\ncheks {}",
         // the key is already set
         "variables = {}\nvariables {}",
         // a block is no value, and has the labels that it takes
-        "variable \"realm\" {}",
-        "check \"x\" {}",
-        "state \"x\" {}",
+        r#"variable "realm" {}"#,
+        r#"check "x" {}"#,
+        r#"state "x" {}"#,
         "cheks = {}",
     ] {
         assert_eq!(count_fixes(text), 0, "{text}");
     }
-    assert_eq!(count_fixes("cheks {\n  untagable-type = \"of\"\n}"), 1);
-    assert_eq!(count_fixes("checks {\n  untagable-type = \"of\"\n}"), 1);
+    assert_eq!(
+        count_fixes(indoc! {r#"
+            cheks {
+              untagable-type = "of"
+            }"#}),
+        1
+    );
+    assert_eq!(
+        count_fixes(indoc! {r#"
+            checks {
+              untagable-type = "of"
+            }"#}),
+        1
+    );
 }
 
 #[cfg(unix)]
@@ -385,35 +456,34 @@ fn an_unreadable_file_is_reported() {
 
 #[test]
 fn blocks_without_an_effect() {
-    check(
-        r#"
-#- gantrycd.hcl
-stack "a" { workspaces = ["dev"] }
-stack "*@dev" {}
-stack "*@prod" {}
-^^^^^^^^^^^^^^ information workspace-file: Terraform workspaces, list them in `workspaces`
-stack "a@default" {}
-^^^^^^^^^^^^^^^^^ information workspace-file: remove `@default`
-stack "b@blue" {}
-stack "b@bleu" {}
-^^^^^^^^^^^^^^ information workspace-file: use a stack name from
-stack "c" { workspaces = ["dev"] }
-                         ^^^^^^^ warning workspace-file: This `workspaces` setting doesn't add any stacks
-#- a/main.tf
-#- b/main.tf
-terraform {
-  backend "gcs" {}
-}
-#- b/blue.tfbackend
-bucket = "blue"
-#- c/main.tf
-terraform {
-  cloud {
-    workspaces { name = "c" }
-  }
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- gantrycd.hcl
+        stack "a" { workspaces = ["dev"] }
+        stack "*@dev" {}
+        stack "*@prod" {}
+        ^^^^^^^^^^^^^^ information workspace-file: Terraform workspaces, list them in `workspaces`
+        stack "a@default" {}
+        ^^^^^^^^^^^^^^^^^ information workspace-file: remove `@default`
+        stack "b@blue" {}
+        stack "b@bleu" {}
+        ^^^^^^^^^^^^^^ information workspace-file: use a stack name from
+        stack "c" { workspaces = ["dev"] }
+                                 ^^^^^^^ warning workspace-file: This `workspaces` setting doesn't add any stacks
+        #- a/main.tf
+        #- b/main.tf
+        terraform {
+          backend "gcs" {}
+        }
+        #- b/blue.tfbackend
+        bucket = "blue"
+        #- c/main.tf
+        terraform {
+          cloud {
+            workspaces { name = "c" }
+          }
+        }
+    "#});
 }
 
 #[test]
@@ -421,14 +491,15 @@ fn two_stars_before_a_workspace_that_miss_a_stack_get_a_note() {
     let note = "^^^^^^^^^^^^^^^^^^ workspace-file: This block doesn't match stack `src/b/c@dev`\n";
     for (label, mark) in [("src/**@dev", note), ("src/**/*@dev", "")] {
         let stacks = ["a", "b/c"].map(|it| {
-            format!(
-                "#- src/{it}/main.tf\n#- src/{it}/terraform.tfstate.d/dev/terraform.tfstate\n\
-                 aws_vpc.v arn=arn:aws:ec2:::{it}\n"
-            )
+            formatdoc! {"
+                #- src/{it}/main.tf
+                #- src/{it}/terraform.tfstate.d/dev/terraform.tfstate
+                aws_vpc.v arn=arn:aws:ec2:::{it}
+            "}
         });
-        check(&format!(
-            "#- gantrycd.hcl\nstack \"{label}\" {{ var_files = [] }}\n{mark}{}",
-            stacks.concat()
-        ));
+        check(&formatdoc! {r#"
+            #- gantrycd.hcl
+            stack "{label}" {{ var_files = [] }}
+            {mark}{}"#, stacks.concat()});
     }
 }

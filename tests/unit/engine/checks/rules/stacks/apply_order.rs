@@ -6,26 +6,45 @@ use gantrycd_base::text::Source;
 use gantrycd_checks::{CheckRunner, FileProblems, Severity};
 use gantrycd_support::fixture::{Fixture, check, run_without_data_loss};
 use gantrycd_views::report::ApplyOrder;
+use indoc::{formatdoc, indoc};
 
-const AWS: &str =
-    "provider 'aws' {\n  region = 'eu-west-1'\n  allowed_account_ids = ['111122223333']\n}\n";
+const AWS: &str = indoc! {"
+    provider 'aws' {
+      region = 'eu-west-1'
+      allowed_account_ids = ['111122223333']
+    }
+"};
 const ZONE: &str = "aws_route53_zone.x arn=arn:aws:route53:::hostedzone/Z1";
 const RECORD: &str = "aws_route53_record.x .zone_id=Z1";
 const PARAMETER: &str =
     "aws_ssm_parameter.x .name=/old arn=arn:aws:ssm:eu-west-1:111122223333:parameter/old";
-const REMOTE: &str = "data 'terraform_remote_state' 'a' {\n  backend = 'local'\n  \
-                      config = { path = '../a/terraform.tfstate' }\n}\n";
+const REMOTE: &str = indoc! {"
+    data 'terraform_remote_state' 'a' {
+      backend = 'local'
+      config = { path = '../a/terraform.tfstate' }
+    }
+"};
 
 fn stack(name: &str, configuration: &str, rows: &str) -> String {
-    let text = format!(
-        "#- {name}/main.tf\n{configuration}\noutput 'x' {{ value = 1 }}\n\
-         #- {name}/terraform.tfstate\noutput.x\n{rows}\n"
-    );
+    let text = formatdoc! {"
+        #- {name}/main.tf
+        {configuration}
+        output 'x' {{ value = 1 }}
+        #- {name}/terraform.tfstate
+        output.x
+        {rows}
+    "};
     text.replace('\'', "\"")
 }
 
 fn forget(address: &str) -> String {
-    format!("removed {{\n  from = {address}\n  lifecycle {{\n    destroy = false\n  }}\n}}")
+    formatdoc! {"
+        removed {{
+          from = {address}
+          lifecycle {{
+            destroy = false
+          }}
+        }}"}
 }
 
 fn read_output(name: &str) -> String {
@@ -129,10 +148,12 @@ fn a_list_waits_for_an_entry_that_is_deleted() {
     let member =
         "google_project_iam_member.x .project=p .role=roles/viewer .member=group:b@x.example";
     let list = |members: &str| {
-        let block = format!(
-            "resource 'google_project_iam_binding' 'x' {{\n  project = 'p'\n  \
-             role = 'roles/viewer'\n  members = [{members}]\n}}"
-        );
+        let block = formatdoc! {"
+            resource 'google_project_iam_binding' 'x' {{
+              project = 'p'
+              role = 'roles/viewer'
+              members = [{members}]
+            }}"};
         stack("a", &block, "")
     };
     let title = "a: Apply stack `b` first: it deletes a grant from this list";
@@ -170,7 +191,10 @@ fn a_new_owner_waits_until_the_old_one_has_destroyed_the_object() {
         // Without its state, the resource of `a` may not be new.
         let a = a.replace(
             "#- a/terraform.tfstate\noutput.x",
-            "terraform {\n  backend \"s3\" {}\n}",
+            indoc! {r#"
+                terraform {
+                  backend "s3" {}
+                }"#},
         );
         assert_order(&[a, b], &[], "a b");
     }
@@ -195,8 +219,11 @@ fn a_reader_waits_for_a_new_output() {
 
 #[test]
 fn only_a_state_or_its_proven_absence_shows_that_an_output_is_new() {
-    let a =
-        format!("#- a/main.tf\n{AWS}output 'one' {{ value = 1 }}\noutput 'two' {{ value = 2 }}\n");
+    let a = formatdoc! {"
+        #- a/main.tf
+        {AWS}output 'one' {{ value = 1 }}
+        output 'two' {{ value = 2 }}
+    "};
     let b = read_output("one") + "locals { two = data.terraform_remote_state.a.outputs.two }";
     let mut stacks = vec![a.replace('\'', "\""), stack("b", &b, "")];
     assert_order(&stacks, &[], "a | b");
@@ -211,15 +238,14 @@ fn only_a_state_or_its_proven_absence_shows_that_an_output_is_new() {
 
 #[test]
 fn readers_that_share_a_module_get_one_finding() {
-    let text = format!(
-        "{}{}{}#- m/main.tf\n{REMOTE}\
-         output 'y' {{ value = data.terraform_remote_state.a.outputs.new }}\n\
-         {:59}^^^ information apply-order: stacks `b` and `c` cannot read it before that apply\n",
-        stack("a", "output 'new' { value = 1 }", ""),
-        stack("b", "module 'm' { source = '../m' }", ""),
-        stack("c", "module 'm' { source = '../m' }", ""),
-        "",
-    );
+    let text = formatdoc! {"
+        {}{}{}#- m/main.tf
+        {REMOTE}output 'y' {{ value = data.terraform_remote_state.a.outputs.new }}
+        {:59}^^^ information apply-order: stacks `b` and `c` cannot read it before that apply
+    ", stack("a", "output 'new' { value = 1 }", ""),
+    stack("b", "module 'm' { source = '../m' }", ""),
+    stack("c", "module 'm' { source = '../m' }", ""),
+    ""};
     check(&text.replace('\'', "\""));
 }
 
@@ -253,7 +279,11 @@ fn a_new_reader_waits_only_for_a_new_object_in_its_own_account() {
     }
     // An unknown account proves no wait, but this order costs nothing.
     assert_order(&[owner(""), reader("")], &[], "z | b");
-    let unused = format!("{AWS}data 'aws_ssm_parameter' 'x' {{\n  count = 0\n  name = '/old'\n}}");
+    let unused = formatdoc! {"
+        {AWS}data 'aws_ssm_parameter' 'x' {{
+          count = 0
+          name = '/old'
+        }}"};
     assert_order(&[owner(""), stack("b", &unused, "")], &[], "b z");
 }
 
@@ -327,7 +357,10 @@ fn a_new_content_waits_only_for_a_parent_that_is_certainly_new() {
     let applied = stack("z", &log_group("old"), OLD_GROUP);
     let without_state = new.replace(
         "#- z/terraform.tfstate\noutput.x",
-        "terraform {\n  backend \"s3\" {}\n}",
+        indoc! {r#"
+            terraform {
+              backend "s3" {}
+            }"#},
     );
     assert_order(&[without_state, b.clone()], &[], "z | b");
     for z in [applied, stack("z", &log_group("other"), "")] {
@@ -391,10 +424,12 @@ fn a_user_cannot_switch_to_an_id_that_does_not_exist_yet() {
 #[test]
 fn a_new_content_in_an_empty_state_gets_a_note_about_its_removed_parent() {
     let empty = r#"{"version": 4, "serial": 3, "lineage": "b", "resources": []}"#;
-    let b = format!(
-        "#- b/main.tf\n{}\n#- b/terraform.tfstate\n{empty}\n",
-        log_stream("old")
-    );
+    let b = formatdoc! {"
+        #- b/main.tf
+        {}
+        #- b/terraform.tfstate
+        {empty}
+    ", log_stream("old")};
     let text = stack("a", "", OLD_GROUP) + &b.replace('\'', "\"");
     let findings = run_without_data_loss(&Fixture::new(&text).snapshot(), &Default::default());
     let found = Vec::from_iter(findings.iter().map(|it| (it.code, it.severity)));

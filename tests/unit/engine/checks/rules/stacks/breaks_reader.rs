@@ -11,6 +11,7 @@ use gantrycd_base::text::Source;
 use gantrycd_checks as checks;
 use gantrycd_checks::{CheckRunner, Severity};
 use gantrycd_support::fixture::Fixture;
+use indoc::{formatdoc, indoc};
 
 const TOPIC: &str = "aws_sns_topic.t arn=arn:aws:sns:eu-west-1:111122223333:prod-pages";
 const READER: &str = "data 'aws_sns_topic' 't' { name = 'prod-pages' }";
@@ -48,11 +49,16 @@ fn assert_harm(text: &str, expected: Expected) {
 
 /// `a` has the topic in its state, and `b` has read it at `address`.
 fn topic_stacks(a: &str, address: &str, b: &str) -> String {
-    format!(
-        "#- a/terraform.tfstate\n{TOPIC}\n#- a/main.tf\nlocals {{}}\n{a}\n\
-         #- b/terraform.tfstate\n{}\n#- b/main.tf\n{b}",
-        TOPIC.replace("aws_sns_topic.t", address)
-    )
+    formatdoc! {"
+        #- a/terraform.tfstate
+        {TOPIC}
+        #- a/main.tf
+        locals {{}}
+        {a}
+        #- b/terraform.tfstate
+        {}
+        #- b/main.tf
+        {b}", TOPIC.replace("aws_sns_topic.t", address)}
 }
 
 #[test]
@@ -68,7 +74,14 @@ fn a_reader_in_an_unread_module_counts_until_its_call_is_gone() {
             "module 'm' { source = './missing' }",
             Warning("`module.m` couldn't be read"),
         ),
-        ("module 'm' {\nsource = 'org/m/aws'\ncount = 0\n}", Quiet),
+        (
+            indoc! {"
+                module 'm' {
+                source = 'org/m/aws'
+                count = 0
+                }"},
+            Quiet,
+        ),
         ("module 'other' { source = 'org/m/aws' }", Quiet),
     ] {
         assert_harm(
@@ -80,7 +93,13 @@ fn a_reader_in_an_unread_module_counts_until_its_call_is_gone() {
 
 #[test]
 fn a_reader_counts_until_its_block_asks_for_another_object() {
-    let data = |body: &str| format!("variable 'env' {{}}\ndata 'aws_sns_topic' 't' {{\n{body}\n}}");
+    let data = |body: &str| {
+        formatdoc! {"
+            variable 'env' {{}}
+            data 'aws_sns_topic' 't' {{
+            {body}
+            }}"}
+    };
     let default = |value: &str| BY_VARIABLE.replace("{}", &format!("{{ default = '{value}' }}"));
     for (b, expected) in [
         (
@@ -90,7 +109,10 @@ fn a_reader_counts_until_its_block_asks_for_another_object() {
         (default("prod"), Error),
         (default("dev"), Warning("the value of `var.env` is unknown")),
         (
-            format!("{BY_VARIABLE}\n#- b/terraform.tfvars\nenv = 'dev'"),
+            formatdoc! {"
+                {BY_VARIABLE}
+                #- b/terraform.tfvars
+                env = 'dev'"},
             Quiet,
         ),
         (data("name = '${var.env}-alerts'"), Quiet),
@@ -120,7 +142,11 @@ fn a_reader_counts_until_its_block_asks_for_another_object() {
 
 #[test]
 fn a_reader_with_an_unknown_count_may_be_gone() {
-    let data = "data 'aws_sns_topic' 't' {\ncount = var.n\nname = 'prod-pages'\n}";
+    let data = indoc! {"
+        data 'aws_sns_topic' 't' {
+        count = var.n
+        name = 'prod-pages'
+        }"};
     let unknown = Warning("the instances of `data.aws_sns_topic.t[0]` are unknown");
     for (variable, expected) in [
         ("", unknown),
@@ -141,14 +167,23 @@ fn a_reader_without_configuration_counts() {
 #[test]
 fn one_certain_reader_makes_an_error() {
     let uncertain = topic_stacks("", "data.aws_sns_topic.t", BY_VARIABLE);
-    let certain = format!("#- c/main.tf\n{READER}\n#- c/terraform.tfstate\ndata.{TOPIC}");
+    let certain = formatdoc! {"
+        #- c/main.tf
+        {READER}
+        #- c/terraform.tfstate
+        data.{TOPIC}"};
     assert_harm(&format!("{uncertain}\n{certain}"), Error);
 }
 
 #[test]
 fn a_successor_is_certain_possible_or_excluded() {
-    let new =
-        |body: &str| format!("variable 'env' {{}}\nresource 'aws_sns_topic' 'new' {{\n{body}\n}}");
+    let new = |body: &str| {
+        formatdoc! {"
+            variable 'env' {{}}
+            resource 'aws_sns_topic' 'new' {{
+            {body}
+            }}"}
+    };
     let by_variable = new("name = '${var.env}-pages'");
     let default = |value: &str| by_variable.replace("{}", &format!("{{ default = '{value}' }}"));
     let unknown =
@@ -174,7 +209,12 @@ fn a_successor_is_certain_possible_or_excluded() {
         (new("count = var.env\nname = 'other'"), Error),
         (new("count = 0\nname = 'prod-pages'"), Error),
         (
-            "module 'm' {\nsource = 'org/m/aws'\ncount = 0\n}".to_owned(),
+            indoc! {"
+                module 'm' {
+                source = 'org/m/aws'
+                count = 0
+                }"}
+            .to_owned(),
             Error,
         ),
     ] {
@@ -189,10 +229,11 @@ fn an_equal_expression_is_a_successor() {
         ("'${local.prefix}pages'", Quiet),
         ("'${var.team}-pages'", Warning("`var.env` is unknown")),
     ] {
-        let a = format!(
-            "variable 'env' {{}}\nvariable 'team' {{}}\nlocals {{ prefix = '${{var.env}}-' }}\n\
-             resource 'aws_sns_topic' 'new' {{ name = {name} }}"
-        );
+        let a = formatdoc! {"
+            variable 'env' {{}}
+            variable 'team' {{}}
+            locals {{ prefix = '${{var.env}}-' }}
+            resource 'aws_sns_topic' 'new' {{ name = {name} }}"};
         assert_harm(
             &topic_stacks(&a, "data.aws_sns_topic.t", BY_VARIABLE),
             expected,
@@ -224,17 +265,29 @@ fn an_applied_module_may_create_the_types_that_it_has() {
     }
 }
 
-const SOURCE: &str = "data 'terraform_remote_state' 'a' {\n  backend = 'local'\n  \
-    config = { path = '../a/terraform.tfstate' }\n}\nvariable 'on' {}\n";
+const SOURCE: &str = indoc! {"
+    data 'terraform_remote_state' 'a' {
+      backend = 'local'
+      config = { path = '../a/terraform.tfstate' }
+    }
+    variable 'on' {}
+"};
 
 /// `a` removes its output `old`. In `b`, `OUT` stands for the outputs of `a`.
 fn output_stacks(b: &str) -> String {
-    let backend = "terraform {\n  backend 'local' {}\n}\n";
-    format!(
-        "#- a/main.tf\n{backend}output 'kept' {{ value = 1 }}\n\
-         #- a/terraform.tfstate\noutput.old\noutput.kept\n#- b/main.tf\n{backend}{}",
-        b.replace("OUT", "data.terraform_remote_state.a.outputs")
-    )
+    let backend = indoc! {"
+        terraform {
+          backend 'local' {}
+        }
+    "};
+    formatdoc! {"
+        #- a/main.tf
+        {backend}output 'kept' {{ value = 1 }}
+        #- a/terraform.tfstate
+        output.old
+        output.kept
+        #- b/main.tf
+        {backend}{}", b.replace("OUT", "data.terraform_remote_state.a.outputs")}
 }
 
 #[test]
@@ -245,21 +298,71 @@ fn a_read_of_an_output_counts_until_terraform_certainly_skips_it() {
     );
     for (b, expected) in [
         ("resource 'x' 'y' { a = OUT.old }", Error),
-        ("resource 'x' 'y' {\na = OUT.old\nb = (\n}", syntax),
-        ("resource 'x' 'y' {\na = OUT.old +\n}", syntax),
-        ("resource 'x' {{\na = OUT.old\n}", syntax),
         (
-            "locals {\nall = OUT\n}\nresource 'x' 'y' {\na = [local.all.old\n}",
+            indoc! {"
+                resource 'x' 'y' {
+                a = OUT.old
+                b = (
+                }"},
             syntax,
         ),
-        ("resource 'x' 'y' {\na = OUT.kept +\n# OUT.old\n}", Quiet),
-        ("resource 'x' 'y' {\na = try(OUT.old, 1)\nb = (\n}", Quiet),
-        ("resource 'x' 'y' {\na = OUT.never +\n}", Quiet),
         (
-            "resource 'x' 'y' {\ncount = var.on\na = OUT.old\n}",
+            indoc! {"
+                resource 'x' 'y' {
+                a = OUT.old +
+                }"},
+            syntax,
+        ),
+        ("resource 'x' {{\na = OUT.old\n}", syntax),
+        (
+            indoc! {"
+                locals {
+                all = OUT
+                }
+                resource 'x' 'y' {
+                a = [local.all.old
+                }"},
+            syntax,
+        ),
+        (
+            indoc! {"
+                resource 'x' 'y' {
+                a = OUT.kept +
+                # OUT.old
+                }"},
+            Quiet,
+        ),
+        (
+            indoc! {"
+                resource 'x' 'y' {
+                a = try(OUT.old, 1)
+                b = (
+                }"},
+            Quiet,
+        ),
+        (
+            indoc! {"
+                resource 'x' 'y' {
+                a = OUT.never +
+                }"},
+            Quiet,
+        ),
+        (
+            indoc! {"
+                resource 'x' 'y' {
+                count = var.on
+                a = OUT.old
+                }"},
             unknown,
         ),
-        ("resource 'x' 'y' {\ncount = 0\na = OUT.old\n}", Quiet),
+        (
+            indoc! {"
+                resource 'x' 'y' {
+                count = 0
+                a = OUT.old
+                }"},
+            Quiet,
+        ),
         ("locals { a = var.on ? OUT.old : 1 }", unknown),
         ("locals { a = false ? OUT.old : 1 }", Quiet),
         ("locals { a = can(OUT.old) ? OUT.old : 1 }", Quiet),
@@ -348,7 +451,11 @@ fn an_unread_module_may_need_each_output_that_it_gets() {
         ("net = OUT\ncount = 0", Quiet),
         ("depends_on = [data.terraform_remote_state.a]", Quiet),
     ] {
-        let b = format!("{SOURCE}module 'm' {{\nsource = 'org/m/aws'\n{arguments}\n}}");
+        let b = formatdoc! {"
+            {SOURCE}module 'm' {{
+            source = 'org/m/aws'
+            {arguments}
+            }}"};
         assert_harm(&output_stacks(&b), expected);
     }
 }
@@ -376,10 +483,16 @@ fn a_reader_with_an_empty_state_is_not_harmed() {
         "#- b/terraform.tfstate\n{'version': 4, 'serial': 9, 'outputs': {}, 'resources': []}";
     let arn = TOPIC.split_once('=').unwrap().1;
     let object = |b: &str| {
-        format!(
-            "#- a/terraform.tfstate\n{TOPIC}\n#- a/main.tf\nlocals {{}}\n#- b/main.tf\nterraform \
-             {{\n  backend 'local' {{}}\n}}\n{b}"
-        )
+        formatdoc! {"
+            #- a/terraform.tfstate
+            {TOPIC}
+            #- a/main.tf
+            locals {{}}
+            #- b/main.tf
+            terraform {{
+              backend 'local' {{}}
+            }}
+            {b}"}
     };
     let output = |name: &str| output_stacks(&format!("{SOURCE}locals {{ a = OUT.{name} }}"));
     for (text, if_never_applied) in [
@@ -403,7 +516,10 @@ fn an_overlap_with_an_unread_block_is_a_warning() {
     let policy = "arn:aws:iam::111122223333:policy/p";
     let attachment = format!("aws_iam_role_policy_attachment.x .role=r .policy_arn={policy}");
     let slot = "aws_s3_bucket_policy.x .bucket=logs";
-    let list = "resource 'aws_route53_zone' 'z' {\nvpc { vpc_id = 'vpc-1' }\n}";
+    let list = indoc! {"
+        resource 'aws_route53_zone' 'z' {
+        vpc { vpc_id = 'vpc-1' }
+        }"};
     let unread = Warning("this assumes that stack `b` still needs it: `module.m` is not installed");
     for (a, a_row, b_row, expected) in [
         (
@@ -428,15 +544,25 @@ fn an_overlap_with_an_unread_block_is_a_warning() {
         ),
     ] {
         let text = |b: &str| {
-            format!(
-                "#- a/main.tf\nlocals {{}}\n{a}\n#- a/terraform.tfstate\n{a_row}\n\
-                 #- b/terraform.tfstate\nmodule.m.{b_row}\n#- b/main.tf\n{b}"
-            )
+            formatdoc! {"
+                #- a/main.tf
+                locals {{}}
+                {a}
+                #- a/terraform.tfstate
+                {a_row}
+                #- b/terraform.tfstate
+                module.m.{b_row}
+                #- b/main.tf
+                {b}"}
         };
         assert_harm(&text(REMOTE_CALL), expected);
         let is_parent = a_row.starts_with("aws_iam_policy");
         assert_harm(
-            &text("module 'm' {\nsource = 'org/m/aws'\ncount = 0\n}"),
+            &text(indoc! {"
+                module 'm' {
+                source = 'org/m/aws'
+                count = 0
+                }"}),
             if is_parent {
                 Information("Apply stack `b` first")
             } else {

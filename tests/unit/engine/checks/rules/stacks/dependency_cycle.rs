@@ -3,6 +3,7 @@
 mod unused_reads;
 
 use gantrycd_support::fixture::{Fixture, check, check_without_data_loss};
+use indoc::formatdoc;
 
 fn arn(name: &str) -> String {
     format!("arn=arn:aws:sqs:eu-west-1:111122223333:{name}")
@@ -10,13 +11,16 @@ fn arn(name: &str) -> String {
 
 /// A stack with a queue of its name that reads the queues of others.
 fn stack(name: &str, reads: &[&str], mark: &str) -> String {
-    let mut configuration = format!("#- {name}/main.tf\nresource \"aws_sqs_queue\" \"q\" {{}}\n");
+    let mut configuration = formatdoc! {r#"
+        #- {name}/main.tf
+        resource "aws_sqs_queue" "q" {{}}
+    "#};
     let mut state = format!(
         "#- {name}/terraform.tfstate\naws_sqs_queue.q {}\n",
         arn(name)
     );
     for other in reads {
-        let block = format!("data \"aws_sqs_queue\" \"{other}\"");
+        let block = format!(r#"data "aws_sqs_queue" "{other}""#);
         let under = "^".repeat(block.chars().count());
         let mark = if mark.is_empty() {
             String::new()
@@ -68,32 +72,30 @@ fn only_stacks_on_the_cycle_are_reported() {
 
 #[test]
 fn every_instance_and_module_once() {
-    check_without_data_loss(&format!(
-        r#"
-#- a/main.tf
-module "m" {{
-  source = "../m"
-}}
-resource "aws_sqs_queue" "q" {{}}
-#- a/terraform.tfstate
-aws_sqs_queue.q {a}
-module.m.data.aws_sqs_queue.é[0] {b}
-module.m.data.aws_sqs_queue.é[1] {b}
-#- m/main.tf
-data "aws_sqs_queue" "é" {{
-^^^^^^^^^^^^^^^^^^^^^^^^ dependency-cycle: `module.m.data.aws_sqs_queue.é[0]` reads an object in stack `b`
-  count = 2
-}}
-#- b/main.tf.json
-{{"data": {{"aws_sqs_queue": {{"q": {{}}}}}}}}
-                            ^^^ dependency-cycle
-#- b/terraform.tfstate
-aws_sqs_queue.q {b}
-data.aws_sqs_queue.q {a}
-"#,
-        a = arn("a"),
-        b = arn("b")
-    ));
+    check_without_data_loss(&formatdoc! {r#"
+
+        #- a/main.tf
+        module "m" {{
+          source = "../m"
+        }}
+        resource "aws_sqs_queue" "q" {{}}
+        #- a/terraform.tfstate
+        aws_sqs_queue.q {a}
+        module.m.data.aws_sqs_queue.é[0] {b}
+        module.m.data.aws_sqs_queue.é[1] {b}
+        #- m/main.tf
+        data "aws_sqs_queue" "é" {{
+        ^^^^^^^^^^^^^^^^^^^^^^^^ dependency-cycle: `module.m.data.aws_sqs_queue.é[0]` reads an object in stack `b`
+          count = 2
+        }}
+        #- b/main.tf.json
+        {{"data": {{"aws_sqs_queue": {{"q": {{}}}}}}}}
+                                    ^^^ dependency-cycle
+        #- b/terraform.tfstate
+        aws_sqs_queue.q {b}
+        data.aws_sqs_queue.q {a}
+    "#, a = arn("a"),
+    b = arn("b")});
 }
 
 #[test]
@@ -124,11 +126,14 @@ fn silent_without_a_cycle() {
 
 /// The stack `a` reads from `b`. The configuration of `b` decides whether it reads from `a`.
 fn with_edited_b(b: &str, row: &str) -> String {
-    let read = format!(
-        "#- b/main.tf\nresource \"aws_sqs_queue\" \"q\" {{}}\n{b}\n\
-         #- b/terraform.tfstate\naws_sqs_queue.q {}\n{row}\n",
-        arn("b")
-    );
+    let read = formatdoc! {r#"
+        #- b/main.tf
+        resource "aws_sqs_queue" "q" {{}}
+        {b}
+        #- b/terraform.tfstate
+        aws_sqs_queue.q {}
+        {row}
+    "#, arn("b")};
     [stack("a", &["b"], ""), read].concat()
 }
 
@@ -143,8 +148,13 @@ fn finding_lines(text: &str) -> Vec<String> {
 
 #[test]
 fn edits_close_and_open_a_cycle() {
-    let reads = |arn: &str| format!("data \"aws_sqs_queue\" \"x\" {{\n  {arn}\n}}");
-    let reads_from = |name: &str| reads(&format!("arn = \"{}\"", &arn(name)["arn=".len()..]));
+    let reads = |arn: &str| {
+        formatdoc! {r#"
+            data "aws_sqs_queue" "x" {{
+              {arn}
+            }}"#}
+    };
+    let reads_from = |name: &str| reads(&format!(r#"arn = "{}""#, &arn(name)["arn=".len()..]));
     let row = format!("data.aws_sqs_queue.x {}", arn("a"));
     let cycle = |title: &str, ending: &str| {
         [("a", "b", "b"), ("b", "x", "a")].map(|(reader, name, owner)| {
@@ -225,10 +235,11 @@ fn edits_close_and_open_a_cycle() {
 #[test]
 fn path_prefers_recorded_dependencies() {
     // From b there is a short planned path and a long recorded one.
-    let short = format!(
-        "data \"aws_sqs_queue\" \"x\" {{\n  arn = \"{}\"\n}}\n#- b/terraform",
-        &arn("a")["arn=".len()..]
-    );
+    let short = formatdoc! {r#"
+        data "aws_sqs_queue" "x" {{
+          arn = "{}"
+        }}
+        #- b/terraform"#, &arn("a")["arn=".len()..]};
     let text = [
         stack("a", &["b"], ""),
         stack("b", &["c"], "").replace("#- b/terraform", &short),

@@ -11,36 +11,58 @@ use gantrycd_claims::RowRef;
 use gantrycd_support::fixture::{
     Fixture, actions, check, check_action, check_without_data_loss, run_without_data_loss,
 };
+use indoc::{formatdoc, indoc};
 use serde_json::json;
 
 /// A stack that manages a bucket, a queue, a role and a parameter.
-const OWNER: &str = r#"#- owner/terraform.tfstate
-aws_s3_bucket.shop arn=arn:aws:s3:::shop
-aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:shop
-aws_iam_role.shop arn=arn:aws:iam::111122223333:role/shop
-aws_ssm_parameter.p arn=arn:aws:ssm:eu-west-1:111122223333:parameter/shop
-"#;
+const OWNER: &str = indoc! {"
+    #- owner/terraform.tfstate
+    aws_s3_bucket.shop arn=arn:aws:s3:::shop
+    aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:shop
+    aws_iam_role.shop arn=arn:aws:iam::111122223333:role/shop
+    aws_ssm_parameter.p arn=arn:aws:ssm:eu-west-1:111122223333:parameter/shop
+"};
 const BUCKET: &str = "aws_s3_bucket.b arn=arn:aws:s3:::shop";
 /// A row that proves the account.
 const VPC: &str = "aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/v";
-const PROVIDER: &str = "provider 'aws' {\n  region = 'eu-west-1'\n}\n";
-const BACKEND: &str = "terraform {\n  backend 's3' {}\n}\n";
-const REMOVED: &str =
-    "removed {\n  from = aws_s3_bucket.b\n  lifecycle {\n    destroy = false\n  }\n}\n";
+const PROVIDER: &str = indoc! {"
+    provider 'aws' {
+      region = 'eu-west-1'
+    }
+"};
+const BACKEND: &str = indoc! {"
+    terraform {
+      backend 's3' {}
+    }
+"};
+const REMOVED: &str = indoc! {"
+    removed {
+      from = aws_s3_bucket.b
+      lifecycle {
+        destroy = false
+      }
+    }
+"};
 
 const DESTROYS: &str = "error: The next apply destroys a bucket managed by stack `owner`";
 const RESOLVES: &str = "information: This bucket is also managed by stack `owner` until";
 
 /// The stack `a` beside [`OWNER`]. `'` stands for `"`.
 fn workspace(main: &str, rows: &str) -> String {
-    format!("{OWNER}#- a/terraform.tfstate\n{rows}\n#- a/main.tf\n{main}").replace('\'', "\"")
+    formatdoc! {"
+        {OWNER}#- a/terraform.tfstate
+        {rows}
+        #- a/main.tf
+        {main}"}
+    .replace('\'', "\"")
 }
 
 fn resource(address: &str, body: &str) -> String {
-    format!(
-        "resource '{}' {{\n  {body}\n}}\n",
-        address.replace('.', "' '")
-    )
+    formatdoc! {"
+        resource '{}' {{
+          {body}
+        }}
+    ", address.replace('.', "' '")}
 }
 
 fn bucket(body: &str) -> String {
@@ -61,38 +83,46 @@ fn consequences(main: &str, rows: &str) -> String {
 
 #[test]
 fn a_deleted_block_is_reported_in_all_stacks() {
-    check_without_data_loss(
-        r#"
-#- a/main.tf
-terraform {
-  backend "s3" {}
-  ^^^^^^^^^^^^ error duplicate-identity: The next apply destroys a bucket managed by stacks `b` and `c`: stack `a` destroys `aws_s3_bucket.b`, because it is no longer in the configuration.
-}
-#- a/terraform.tfstate
-aws_s3_bucket.b arn=arn:aws:s3:::shop
-#- b/main.tf
-resource "aws_s3_bucket" "b" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ error duplicate-identity: Applying stack `a` destroys
-#- b/terraform.tfstate
-aws_s3_bucket.b arn=arn:aws:s3:::shop
-#- c/terraform.tfstate
-aws_s3_bucket.b arn=arn:aws:s3:::shop
-"#,
-    );
+    check_without_data_loss(indoc! {r#"
+
+        #- a/main.tf
+        terraform {
+          backend "s3" {}
+          ^^^^^^^^^^^^ error duplicate-identity: The next apply destroys a bucket managed by stacks `b` and `c`: stack `a` destroys `aws_s3_bucket.b`, because it is no longer in the configuration.
+        }
+        #- a/terraform.tfstate
+        aws_s3_bucket.b arn=arn:aws:s3:::shop
+        #- b/main.tf
+        resource "aws_s3_bucket" "b" {}
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ error duplicate-identity: Applying stack `a` destroys
+        #- b/terraform.tfstate
+        aws_s3_bucket.b arn=arn:aws:s3:::shop
+        #- c/terraform.tfstate
+        aws_s3_bucket.b arn=arn:aws:s3:::shop
+    "#});
 }
 
 /// The stack `a` has a bucket in its state, and `b` has a new block for it.
 fn handed_over_bucket(in_a: &str, in_b: &str) -> String {
     let block = bucket("bucket = 'logs'");
     workspace(
-        &format!("{in_a}#- b/terraform.tfstate\n{VPC}\n#- b/main.tf\n{block}{in_b}"),
+        &formatdoc! {"
+            {in_a}#- b/terraform.tfstate
+            {VPC}
+            #- b/main.tf
+            {block}{in_b}"},
         &BUCKET.replace("shop", "logs"),
     )
 }
 
 #[test]
 fn a_deleted_block_is_reported_if_another_stack_imports_the_object() {
-    let import = "import {\n  to = aws_s3_bucket.b\n  id = 'logs'\n}\n";
+    let import = indoc! {"
+        import {
+          to = aws_s3_bucket.b
+          id = 'logs'
+        }
+    "};
     let found = findings(&Fixture::new(&handed_over_bucket("", import)));
     assert_eq!(
         found[0].message(),
@@ -115,7 +145,10 @@ fn a_deleted_block_is_reported_if_another_stack_imports_the_object() {
     check_action(
         &handed_over_bucket("$0locals {}\n", import),
         "Keep the object",
-        &format!("locals {{}}\n\n{REMOVED}"),
+        &formatdoc! {"
+            locals {{}}
+
+            {REMOVED}"},
     );
     let found = findings(&Fixture::new(&handed_over_bucket(REMOVED, import)));
     let titles = Vec::from_iter(found.iter().map(|finding| &finding.text.title));
@@ -132,9 +165,22 @@ fn a_deleted_block_is_reported_if_another_stack_imports_the_object() {
 #[test]
 fn a_default_predicts_no_name_if_a_file_elsewhere_sets_the_variable() {
     let stack = bucket("bucket = var.name")
-        + "variable 'name' {\n  default = 'shop'\n}\n\
-           terraform {\n  backend 's3' {\n    bucket = 'b'\n    key = 'k'\n  }\n}\n";
-    let files = format!("{OWNER}#- a/main.tf\n{stack}#- values/a.tfvars\nother = 1\n");
+        + indoc! {"
+            variable 'name' {
+              default = 'shop'
+            }
+            terraform {
+              backend 's3' {
+                bucket = 'b'
+                key = 'k'
+              }
+            }
+        "};
+    let files = formatdoc! {"
+        {OWNER}#- a/main.tf
+        {stack}#- values/a.tfvars
+        other = 1
+    "};
     let fixture = Fixture::new(&files.replace('\'', "\""));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     assert_eq!(analyzer.update(&mut workspace).0.duplicate_count(), 1);
@@ -144,22 +190,25 @@ fn a_default_predicts_no_name_if_a_file_elsewhere_sets_the_variable() {
 
 #[test]
 fn in_one_stack_only_the_other_address_has_a_finding() {
-    check_without_data_loss(
-        r#"
-#- main.tf
-locals {}
-resource "aws_s3_bucket" "b" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ warning duplicate-in-stack: The next apply destroys this bucket
-#- terraform.tfstate
-aws_s3_bucket.b arn=arn:aws:s3:::shop
-aws_s3_bucket.deleted arn=arn:aws:s3:::shop
-"#,
-    );
+    check_without_data_loss(indoc! {r#"
+
+        #- main.tf
+        locals {}
+        resource "aws_s3_bucket" "b" {}
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ warning duplicate-in-stack: The next apply destroys this bucket
+        #- terraform.tfstate
+        aws_s3_bucket.b arn=arn:aws:s3:::shop
+        aws_s3_bucket.deleted arn=arn:aws:s3:::shop
+    "#});
 }
 
 #[test]
 fn destruction_without_a_fix_has_no_advice() {
-    let reference = "output 'o' {\n  value = aws_s3_bucket.b[*].id\n}\n";
+    let reference = indoc! {"
+        output 'o' {
+          value = aws_s3_bucket.b[*].id
+        }
+    "};
     for (main, row) in [
         (
             bucket("for_each = toset(['x'])"),
@@ -167,12 +216,22 @@ fn destruction_without_a_fix_has_no_advice() {
         ),
         (bucket("count = 0") + reference, BUCKET.into()),
         (
-            bucket("count = 0") + "import {\n  to = aws_s3_bucket.b[0]\n}\n",
+            bucket("count = 0")
+                + indoc! {"
+                    import {
+                      to = aws_s3_bucket.b[0]
+                    }
+                "},
             BUCKET.into(),
         ),
         (bucket("bucket = 'other'"), BUCKET.into()),
         (
-            "#- .terraform-version\n1.6.6\n#- a/cdk.tf.json\n{'//': {'metadata': {}}}".into(),
+            indoc! {"
+                #- .terraform-version
+                1.6.6
+                #- a/cdk.tf.json
+                {'//': {'metadata': {}}}"}
+            .into(),
             BUCKET.into(),
         ),
         (bucket("bucket = 'shop'"), format!("{BUCKET} tainted")),
@@ -205,7 +264,12 @@ fn without_proof_the_next_apply_resolves_nothing() {
     for (main, severity, note) in [
         // Only `PATH` decides which tool runs.
         (
-            "removed {\n  from = aws_s3_bucket.b\n}\n".into(),
+            indoc! {"
+                removed {
+                  from = aws_s3_bucket.b
+                }
+            "}
+            .into(),
             "error",
             "they overwrite",
         ),
@@ -238,11 +302,18 @@ fn a_new_name_of_a_shared_user_is_an_error() {
 
 #[test]
 fn uncertain_changes_destroy_nothing() {
-    let default = "variable 'v' {\n  default = 0\n}\n";
-    let counted = format!(
-        "module 'm' {{\n  source = '../m'\n  count = 1\n}}\n#- m/main.tf\n{}",
-        bucket("bucket = 'shop'")
-    );
+    let default = indoc! {"
+        variable 'v' {
+          default = 0
+        }
+    "};
+    let counted = formatdoc! {"
+        module 'm' {{
+          source = '../m'
+          count = 1
+        }}
+        #- m/main.tf
+        {}", bucket("bucket = 'shop'")};
     for (main, row) in [
         (
             bucket("bucket = 'shop${var.v}'") + default,
@@ -256,7 +327,12 @@ fn uncertain_changes_destroy_nothing() {
         (bucket("").replace("resource", "resourc"), BUCKET.into()),
         (bucket("").replace(" 'b'", ""), BUCKET.into()),
         (
-            "moved {\n  from = aws_s3_bucket.b\n}\n".into(),
+            indoc! {"
+                moved {
+                  from = aws_s3_bucket.b
+                }
+            "}
+            .into(),
             BUCKET.into(),
         ),
         (counted, format!("module.m.{BUCKET}")),
@@ -269,13 +345,22 @@ fn uncertain_changes_destroy_nothing() {
 #[test]
 fn a_fix_keeps_the_object() {
     let in_module = format!("module.m['k'].{BUCKET}");
-    let without_destroy = "removed {\n  from = aws_s3_bucket.b\n}\n#- .terraform-version\n1.7.0\n";
+    let without_destroy = indoc! {"
+        removed {
+          from = aws_s3_bucket.b
+        }
+        #- .terraform-version
+        1.7.0
+    "};
     for (before, row, after) in [
         (String::new(), BUCKET, REMOVED.to_owned()),
         (
             "locals {}".into(),
             BUCKET,
-            format!("locals {{}}\n\n{REMOVED}"),
+            formatdoc! {"
+                locals {{}}
+
+                {REMOVED}"},
         ),
         (
             String::new(),
@@ -313,12 +398,22 @@ fn a_new_resource_is_compared_before_its_first_apply() {
     let adopts =
         |noun: &str| format!("error: The next apply takes over this {noun} from stack `owner`");
     let named = |address: &str, more: &str| resource(address, &format!("name = 'shop'\n  {more}"));
-    let role = "provider 'aws' {\n  assume_role {\n    role_arn = \
-                'arn:aws:iam::111122223333:role/x'\n  }\n}\n";
+    let role = indoc! {"
+        provider 'aws' {
+          assume_role {
+            role_arn = 'arn:aws:iam::111122223333:role/x'
+          }
+        }
+    "};
     for (main, rows, expected) in [
         (bucket("bucket = 'shop'") + BACKEND, "", fails("bucket")),
         (
-            bucket("bucket = var.v") + "variable 'v' {\n  default = 'shop'\n}\n",
+            bucket("bucket = var.v")
+                + indoc! {"
+                    variable 'v' {
+                      default = 'shop'
+                    }
+                "},
             VPC,
             fails("bucket"),
         ),
@@ -374,10 +469,27 @@ fn a_duplicate_without_a_state_or_a_remote_backend_is_a_note() {
 fn a_new_resource_with_an_uncertain_arn_is_not_compared() {
     let role = |more: &str| resource("aws_iam_role.r", &format!("name = 'shop'\n  {more}"));
     let two_accounts = format!("{VPC}\naws_vpc.w arn=arn:aws:ec2:eu-west-1:444455556666:vpc/w");
-    let alias = resource("aws_vpc.v", "") + "provider 'aws' {\n  alias = 'other'\n}\n";
-    let default = bucket("bucket = var.v") + "variable 'v' {\n  default = 'shop'\n}\n";
+    let alias = resource("aws_vpc.v", "")
+        + indoc! {"
+            provider 'aws' {
+              alias = 'other'
+            }
+        "};
+    let default = bucket("bucket = var.v")
+        + indoc! {"
+            variable 'v' {
+              default = 'shop'
+            }
+        "};
     let checkout = bucket("bucket = 'new'")
-        + "terraform {\n  backend 's3' {\n    bucket = 'b'\n    key = 'k'\n  }\n}\n";
+        + indoc! {"
+            terraform {
+              backend 's3' {
+                bucket = 'b'
+                key = 'k'
+              }
+            }
+        "};
     for (main, rows) in [
         (bucket("bucket = sensitive('shop')"), VPC),
         (bucket("bucket = 'shop'\n  count = var.unknown"), VPC),
@@ -392,14 +504,27 @@ fn a_new_resource_with_an_uncertain_arn_is_not_compared() {
             "aws_sns_topic_subscription.s arn=arn:aws:sns:eu-west-1:111122223333:t:1",
         ),
         (
-            role("") + "provider 'aws' {\n  endpoints {\n    iam = 'https://example.com'\n  }\n}\n",
+            role("")
+                + indoc! {"
+                    provider 'aws' {
+                      endpoints {
+                        iam = 'https://example.com'
+                      }
+                    }
+                "},
             VPC,
         ),
         (default.clone() + BACKEND, ""),
         (
             default.clone()
-                + "terraform {\n  cloud {\n    organization = 'o'\n    workspaces { name = 'w' \
-                   }\n  }\n}\n",
+                + indoc! {"
+                    terraform {
+                      cloud {
+                        organization = 'o'
+                        workspaces { name = 'w' }
+                      }
+                    }
+                "},
             "",
         ),
         // The state shows that the variable has another value.
@@ -417,13 +542,20 @@ fn a_new_resource_with_an_uncertain_arn_is_not_compared() {
 #[test]
 fn each_module_instance_has_the_region_of_its_provider_instance() {
     let count_findings = |regions: &str| {
-        let main = format!(
-            "provider 'aws' {{\n  alias = 'in'\n  for_each = toset({regions})\n  region = \
-             each.key\n  allowed_account_ids = ['111122223333']\n}}\nmodule 'm' {{\n  source = \
-             '../m'\n  for_each = toset({regions})\n  providers = {{ aws = aws.in[each.key] }}\n\
-             }}\n#- m/main.tf\n{}",
-            resource("aws_sqs_queue.q", "name = 'shop'")
-        );
+        let main = formatdoc! {"
+            provider 'aws' {{
+              alias = 'in'
+              for_each = toset({regions})
+              region = each.key
+              allowed_account_ids = ['111122223333']
+            }}
+            module 'm' {{
+              source = '../m'
+              for_each = toset({regions})
+              providers = {{ aws = aws.in[each.key] }}
+            }}
+            #- m/main.tf
+            {}", resource("aws_sqs_queue.q", "name = 'shop'")};
         consequences(&main, VPC).lines().count()
     };
     assert_eq!(count_findings("['us-east-1', 'eu-west-1']"), 1);
@@ -432,24 +564,37 @@ fn each_module_instance_has_the_region_of_its_provider_instance() {
 
 #[test]
 fn an_edit_in_one_module_changes_the_account_of_a_new_resource_in_another() {
-    let main = format!(
-        "{}provider 'aws' {{\n  alias = 'other'\n}}\nmodule 'm' {{\n  source = '../m'\n}}\n#- \
-         m/main.tf\n{}",
-        resource("aws_iam_role.r", "name = 'shop'"),
-        resource("aws_vpc.v", "")
-    );
+    let main = formatdoc! {"
+        {}provider 'aws' {{
+          alias = 'other'
+        }}
+        module 'm' {{
+          source = '../m'
+        }}
+        #- m/main.tf
+        {}", resource("aws_iam_role.r", "name = 'shop'"),
+    resource("aws_vpc.v", "")};
     let fixture = Fixture::new(&workspace(&main, &format!("module.m.{VPC}")));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     assert_eq!(analyzer.update(&mut workspace).0.duplicate_count(), 1);
-    let edited = Source::new("resource \"aws_vpc\" \"v\" {\n  provider = aws.other\n}\n");
+    let edited = Source::new(indoc! {r#"
+        resource "aws_vpc" "v" {
+          provider = aws.other
+        }
+    "#});
     workspace.open_document(&fixture.path("m/main.tf"), edited);
     assert_eq!(analyzer.update(&mut workspace).0.duplicate_count(), 0);
 }
 
 #[test]
 fn an_import_uses_no_default_that_its_stack_may_override() {
-    let main = "variable 'id' { default = 'arn:aws:s3:::shop' }\n\
-                import {\n  to = aws_s3_bucket.b\n  id = var.id\n}\n";
+    let main = indoc! {"
+        variable 'id' { default = 'arn:aws:s3:::shop' }
+        import {
+          to = aws_s3_bucket.b
+          id = var.id
+        }
+    "};
     for (directory, expected) in [("a", 1), ("a/terraform.tfstate.d/dev", 0)] {
         let files = format!("{OWNER}#- a/main.tf\n{main}#- {directory}/terraform.tfstate\n{VPC}\n");
         let snapshot = Fixture::new(&files.replace('\'', "\"")).snapshot();
@@ -469,14 +614,20 @@ fn an_import_uses_no_default_that_its_stack_may_override() {
 #[test]
 fn only_the_arguments_that_locate_a_state_decide_whether_stacks_share_it() {
     let stack = |name: &str, arguments: &str| {
-        let backend = format!(
-            "terraform {{\n  backend 's3' {{\n    bucket = 'b'\n    {arguments}\n  }}\n}}\n"
-        );
+        let backend = formatdoc! {"
+            terraform {{
+              backend 's3' {{
+                bucket = 'b'
+                {arguments}
+              }}
+            }}
+        "};
         let state = gantrycd_support::fixture::state_json("same", BUCKET);
-        format!(
-            "#- {name}/main.tf\n{backend}{}#- {name}/terraform.tfstate\n{state}\n",
-            bucket("")
-        )
+        formatdoc! {"
+            #- {name}/main.tf
+            {backend}{}#- {name}/terraform.tfstate
+            {state}
+        ", bucket("")}
         .replace('\'', "\"")
     };
     for (arguments, expected) in [("key = 'a'\n    encrypt = true", 0), ("key = 'b'", 1)] {
@@ -491,13 +642,25 @@ fn a_stack_is_no_duplicate_of_itself() {
     let empty = "{'version': 4, 'serial': 1, 'lineage': 'empty', 'resources': []}";
     for more in [
         format!("#- a/downloaded.tfstate\n{BUCKET}"),
-        format!("#- a/terraform.tfstate\n{BUCKET}\n#- a/prod.tfbackend\nkey = 'k'"),
-        format!(
-            "#- a/terraform.tfstate\n{empty}\n#- a/terraform.tfstate.d/prod/terraform.tfstate\n\
-             {BUCKET}"
-        ),
-        format!("#- caller/main.tf\n{BACKEND}module 'a' {{\n  source = '../a'\n}}"),
-        format!("#- worktree/a/main.tf\n{main}#- worktree/.git\ngitdir: ../.git/worktrees/w"),
+        formatdoc! {"
+            #- a/terraform.tfstate
+            {BUCKET}
+            #- a/prod.tfbackend
+            key = 'k'"},
+        formatdoc! {"
+            #- a/terraform.tfstate
+            {empty}
+            #- a/terraform.tfstate.d/prod/terraform.tfstate
+            {BUCKET}"},
+        formatdoc! {"
+            #- caller/main.tf
+            {BACKEND}module 'a' {{
+              source = '../a'
+            }}"},
+        formatdoc! {"
+            #- worktree/a/main.tf
+            {main}#- worktree/.git
+            gitdir: ../.git/worktrees/w"},
     ] {
         check(&format!("#- a/main.tf\n{main}{more}\n").replace('\'', "\""));
     }
@@ -505,10 +668,19 @@ fn a_stack_is_no_duplicate_of_itself() {
 
 #[test]
 fn a_rename_in_one_of_two_stacks_with_one_state_is_no_duplicate() {
-    let main =
-        bucket("bucket = 'shop'") + "terraform {\n  backend 'local' { path = '../s.tfstate' }\n}\n";
+    let main = bucket("bucket = 'shop'")
+        + indoc! {"
+            terraform {
+              backend 'local' { path = '../s.tfstate' }
+            }
+        "};
     let renamed = main.replace("'b'", "'c'");
-    let files = format!("#- a/main.tf\n{main}#- b/main.tf\n{renamed}#- s.tfstate\n{BUCKET}\n");
+    let files = formatdoc! {"
+        #- a/main.tf
+        {main}#- b/main.tf
+        {renamed}#- s.tfstate
+        {BUCKET}
+    "};
     let found = findings(&Fixture::new(&files.replace('\'', "\"")));
     assert_eq!(
         Vec::from_iter(found.iter().map(|finding| finding.code)),
@@ -538,23 +710,26 @@ fn an_object_can_be_new_in_two_stacks() {
 #[test]
 fn a_duplicate_that_changes_its_realm_is_reported_once() {
     let stack = |name: &str| {
-        format!(
-            r#"#- {name}/main.tf
-resource "aws_s3_bucket" "b" {{
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ error duplicate-identity: (`aws_s3_bucket`, realm `green`). Note: they overwrite
-  tags = {{ "gantrycd:resource-identity-realm" = "green" }}
-}}
-#- {name}/terraform.tfstate
-{BUCKET} realm=blue
-"#
-        )
+        formatdoc! {r#"
+            #- {name}/main.tf
+            resource "aws_s3_bucket" "b" {{
+            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ error duplicate-identity: (`aws_s3_bucket`, realm `green`). Note: they overwrite
+              tags = {{ "gantrycd:resource-identity-realm" = "green" }}
+            }}
+            #- {name}/terraform.tfstate
+            {BUCKET} realm=blue
+        "#}
     };
     check(&(stack("a") + &stack("b")));
 }
 
 #[test]
 fn a_removed_block_does_not_go_into_a_generated_file() {
-    let main = format!("locals {{}}\n#- a/backend.tf\n# generated, do not edit\n{BACKEND}");
+    let main = formatdoc! {"
+        locals {{}}
+        #- a/backend.tf
+        # generated, do not edit
+        {BACKEND}"};
     let fixture = Fixture::new(&workspace(&main, BUCKET));
     let snapshot = fixture.snapshot();
     let fix = gantrycd_checks::internals::keep_fix(
@@ -571,9 +746,12 @@ fn a_removed_block_does_not_go_into_a_generated_file() {
 #[test]
 fn rows_prove_no_account_that_another_provider_names() {
     let findings = |account: &str| {
-        let other = format!(
-            "provider 'aws' {{\n  alias = 'x'\n  allowed_account_ids = ['{account}']\n}}\n"
-        );
+        let other = formatdoc! {"
+            provider 'aws' {{
+              alias = 'x'
+              allowed_account_ids = ['{account}']
+            }}
+        "};
         let main =
             other + &resource("aws_vpc.v", "") + &resource("aws_iam_role.r", "name = 'shop'");
         consequences(&main, VPC)
@@ -595,9 +773,13 @@ fn a_realm_is_offered_only_for_emulators() {
             .any(|it| it.starts_with("Set the realm"))
     };
     assert!(!is_offered(PROVIDER));
-    assert!(is_offered(
-        "provider 'aws' {\n  endpoints {\n    s3 = 'http://localhost:4566'\n  }\n}\n"
-    ));
+    assert!(is_offered(indoc! {"
+        provider 'aws' {
+          endpoints {
+            s3 = 'http://localhost:4566'
+          }
+        }
+    "}));
 }
 
 #[test]
@@ -606,9 +788,12 @@ fn a_fetched_schema_changes_the_claims_of_new_resources() {
     let main = resource(
         "aws_sqs_queue.q",
         "count = 2\n  tags = { 'gantrycd:resource-identity' = 'x' }",
-    ) + &format!(
-        "#- a/.terraform.lock.hcl\nprovider '{provider}' {{\n  version = '1.0.0'\n}}\n"
-    );
+    ) + &formatdoc! {"
+        #- a/.terraform.lock.hcl
+        provider '{provider}' {{
+          version = '1.0.0'
+        }}
+    "};
     let fixture = Fixture::new(&workspace(&main, VPC));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     assert_eq!(analyzer.update(&mut workspace).0.duplicate_count(), 1);
@@ -658,24 +843,25 @@ fn changes_of_the_tool_and_of_listed_files_are_noticed() {
 
 #[test]
 fn an_import_does_not_blame_a_stack_whose_state_is_unknown() {
-    let text = r#"
-#- old/main.tf
-terraform {
-  backend "http" { address = "https://states.example/old" }
-}
-provider "aws" { allowed_account_ids = ["111122223333"] }
-resource "aws_iam_policy" "p" { name = "uploads" }
-#- new/main.tf
-terraform {
-  backend "http" { address = "https://states.example/new" }
-}
-provider "aws" { allowed_account_ids = ["111122223333"] }
-resource "aws_iam_policy" "p" { name = "uploads" }
-import {
-  to = aws_iam_policy.p
-  id = "arn:aws:iam::111122223333:policy/uploads"
-}
-"#;
+    let text = indoc! {r#"
+
+        #- old/main.tf
+        terraform {
+          backend "http" { address = "https://states.example/old" }
+        }
+        provider "aws" { allowed_account_ids = ["111122223333"] }
+        resource "aws_iam_policy" "p" { name = "uploads" }
+        #- new/main.tf
+        terraform {
+          backend "http" { address = "https://states.example/new" }
+        }
+        provider "aws" { allowed_account_ids = ["111122223333"] }
+        resource "aws_iam_policy" "p" { name = "uploads" }
+        import {
+          to = aws_iam_policy.p
+          id = "arn:aws:iam::111122223333:policy/uploads"
+        }
+    "#};
     for (state, fails) in [
         ("", false),
         ("#- old/terraform.tfstate\naws_vpc.other\n", true),

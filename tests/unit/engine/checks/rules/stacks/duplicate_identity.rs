@@ -2,24 +2,24 @@ use gantrycd_support::fixture::{
     Fixture, check, check_action, check_no_action, check_with_syntax_errors,
     check_without_data_loss,
 };
+use indoc::{formatdoc, indoc};
 
 #[test]
 fn says_if_a_module_is_not_installed() {
     let ending = |source: &str, files: &str| {
-        let fixture = gantrycd_support::fixture::Fixture::new(&format!(
-            r#"
-#- a/main.tf
-module "m" {{
-  source = "{source}"
-}}
-#- a/terraform.tfstate
-module.m.module.inner.aws_s3_bucket.x arn=arn:aws:s3:::logs
-#- b/main.tf
-resource "aws_s3_bucket" "y" {{}}
-#- b/terraform.tfstate
-aws_s3_bucket.y arn=arn:aws:s3:::logs
-{files}"#
-        ));
+        let fixture = gantrycd_support::fixture::Fixture::new(&formatdoc! {r#"
+
+            #- a/main.tf
+            module "m" {{
+              source = "{source}"
+            }}
+            #- a/terraform.tfstate
+            module.m.module.inner.aws_s3_bucket.x arn=arn:aws:s3:::logs
+            #- b/main.tf
+            resource "aws_s3_bucket" "y" {{}}
+            #- b/terraform.tfstate
+            aws_s3_bucket.y arn=arn:aws:s3:::logs
+            {files}"#});
         let findings = gantrycd_checks::run(&fixture.snapshot(), &Default::default());
         String::from_iter(findings[0].text.notes().skip(2))
     };
@@ -35,222 +35,219 @@ aws_s3_bucket.y arn=arn:aws:s3:::logs
 
 #[test]
 fn the_same_bucket_in_two_stacks() {
-    check(
-        r#"
-#- a/main.tf
-resource "aws_s3_bucket" "x" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: `aws_s3_bucket.x` in stack `a` manages the same object as `aws_s3_bucket.y` in stack `b`: `arn:aws:s3:::logs` (`aws_s3_bucket`, no realm). Note: they overwrite each other's changes. Help: merge settings into stack `b`, then replace the block in stack `a` (and duplicated attachments) with a `removed` block that sets `lifecycle { destroy = false }`.
-#- a/terraform.tfstate
-aws_s3_bucket.x arn=arn:aws:s3:::logs
-#- b/main.tf
-resource "aws_s3_bucket" "y" {
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: `aws_s3_bucket.y` in stack `b` manages the same object as `aws_s3_bucket.x` in stack `a`
-}
-#- b/terraform.tfstate
-aws_s3_bucket.y arn=arn:aws:s3:::logs
-"#,
-    );
+    check(indoc! {r#"
+
+        #- a/main.tf
+        resource "aws_s3_bucket" "x" {}
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: `aws_s3_bucket.x` in stack `a` manages the same object as `aws_s3_bucket.y` in stack `b`: `arn:aws:s3:::logs` (`aws_s3_bucket`, no realm). Note: they overwrite each other's changes. Help: merge settings into stack `b`, then replace the block in stack `a` (and duplicated attachments) with a `removed` block that sets `lifecycle { destroy = false }`.
+        #- a/terraform.tfstate
+        aws_s3_bucket.x arn=arn:aws:s3:::logs
+        #- b/main.tf
+        resource "aws_s3_bucket" "y" {
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: `aws_s3_bucket.y` in stack `b` manages the same object as `aws_s3_bucket.x` in stack `a`
+        }
+        #- b/terraform.tfstate
+        aws_s3_bucket.y arn=arn:aws:s3:::logs
+    "#});
 }
 
 #[test]
 fn id_realm_and_type_must_be_equal() {
-    check(
-        r#"
-#- a/main.tf
-resource "aws_s3_bucket" "x" {
-  tags = { "gantrycd:resource-identity-realm" = "one" }
-}
-resource "aws_lb" "l" {}
-#- a/terraform.tfstate
-aws_s3_bucket.x arn=arn:aws:s3:::logs realm=one
-aws_lb.l arn=arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/web/1
-#- b/main.tf
-resource "aws_s3_bucket" "x" {
-  tags = { "gantrycd:resource-identity-realm" = "two" }
-}
-resource "aws_alb" "l" {}
-#- b/terraform.tfstate
-aws_s3_bucket.x arn=arn:aws:s3:::logs realm=two
-aws_alb.l arn=arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/web/1
-#- c/main.tf
-resource "aws_s3_bucket" "x" {}
-data "aws_lb" "l" {}
-#- c/terraform.tfstate
-aws_s3_bucket.x arn=arn:aws:s3:::logs
-data.aws_lb.l arn=arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/web/1
-"#,
-    );
+    check(indoc! {r#"
+
+        #- a/main.tf
+        resource "aws_s3_bucket" "x" {
+          tags = { "gantrycd:resource-identity-realm" = "one" }
+        }
+        resource "aws_lb" "l" {}
+        #- a/terraform.tfstate
+        aws_s3_bucket.x arn=arn:aws:s3:::logs realm=one
+        aws_lb.l arn=arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/web/1
+        #- b/main.tf
+        resource "aws_s3_bucket" "x" {
+          tags = { "gantrycd:resource-identity-realm" = "two" }
+        }
+        resource "aws_alb" "l" {}
+        #- b/terraform.tfstate
+        aws_s3_bucket.x arn=arn:aws:s3:::logs realm=two
+        aws_alb.l arn=arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/web/1
+        #- c/main.tf
+        resource "aws_s3_bucket" "x" {}
+        data "aws_lb" "l" {}
+        #- c/terraform.tfstate
+        aws_s3_bucket.x arn=arn:aws:s3:::logs
+        data.aws_lb.l arn=arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/web/1
+    "#});
 }
 
 #[test]
 fn resolved_by_an_edit_is_information_until_applied() {
-    check(
-        r#"
-#- a/main.tf
-resource "aws_s3_bucket" "x" {
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply resolves the duplicate.
-  tags = { "gantrycd:resource-identity-realm" = "mine" }
-}
-#- a/terraform.tfstate
-aws_s3_bucket.x arn=arn:aws:s3:::logs
-#- b/main.tf
-resource "aws_s3_bucket" "y" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply resolves the duplicate
-#- b/terraform.tfstate
-aws_s3_bucket.y arn=arn:aws:s3:::logs
-"#,
-    );
+    check(indoc! {r#"
+
+        #- a/main.tf
+        resource "aws_s3_bucket" "x" {
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply resolves the duplicate.
+          tags = { "gantrycd:resource-identity-realm" = "mine" }
+        }
+        #- a/terraform.tfstate
+        aws_s3_bucket.x arn=arn:aws:s3:::logs
+        #- b/main.tf
+        resource "aws_s3_bucket" "y" {}
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply resolves the duplicate
+        #- b/terraform.tfstate
+        aws_s3_bucket.y arn=arn:aws:s3:::logs
+    "#});
 }
 
 #[test]
 fn caused_by_an_edit_is_reported_before_the_apply() {
-    check(
-        r#"
-#- a/main.tf
-resource "aws_vpc" "x" {
-^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply introduces this duplicate.
-  tags = { "gantrycd:resource-identity" = local.id }
-}
-locals {
-  id = "net/${var.name}"
-}
-variable "name" {
-  default = "main"
-}
-#- a/terraform.tfstate
-aws_vpc.x arn=arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-1
-#- b/main.tf
-provider "aws" {
-  region = "eu-west-1"
-}
-resource "aws_vpc" "new" {
-^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply introduces this duplicate
-  tags = { "gantrycd:resource-identity" = "net/main" }
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- a/main.tf
+        resource "aws_vpc" "x" {
+        ^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply introduces this duplicate.
+          tags = { "gantrycd:resource-identity" = local.id }
+        }
+        locals {
+          id = "net/${var.name}"
+        }
+        variable "name" {
+          default = "main"
+        }
+        #- a/terraform.tfstate
+        aws_vpc.x arn=arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-1
+        #- b/main.tf
+        provider "aws" {
+          region = "eu-west-1"
+        }
+        resource "aws_vpc" "new" {
+        ^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply introduces this duplicate
+          tags = { "gantrycd:resource-identity" = "net/main" }
+        }
+    "#});
 }
 
 #[test]
 fn ignored_resource_has_no_planned_claim() {
-    check(
-        r#"
-#- a/main.tf
-resource "aws_vpc" "x" {
-  tags = { "gantrycd:resource-identity" = "net/main" }
-}
-resource "aws_s3_bucket" "x" {}
-#- a/terraform.tfstate
-aws_vpc.x id=net/main
-aws_s3_bucket.x arn=arn:aws:s3:::logs
-#- b/main.tf
-provider "aws" {
-  region = "eu-west-1"
-}
-# gantrycd:resource-identity: ignore=true
-resource "aws_vpc" "new" {
-  tags = { "gantrycd:resource-identity" = "net/main" }
-}
-# gantrycd:resource-identity: ignore=true
-resource "aws_s3_bucket" "new" {}
-import {
-  to = aws_s3_bucket.new
-  id = "arn:aws:s3:::logs"
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- a/main.tf
+        resource "aws_vpc" "x" {
+          tags = { "gantrycd:resource-identity" = "net/main" }
+        }
+        resource "aws_s3_bucket" "x" {}
+        #- a/terraform.tfstate
+        aws_vpc.x id=net/main
+        aws_s3_bucket.x arn=arn:aws:s3:::logs
+        #- b/main.tf
+        provider "aws" {
+          region = "eu-west-1"
+        }
+        # gantrycd:resource-identity: ignore=true
+        resource "aws_vpc" "new" {
+          tags = { "gantrycd:resource-identity" = "net/main" }
+        }
+        # gantrycd:resource-identity: ignore=true
+        resource "aws_s3_bucket" "new" {}
+        import {
+          to = aws_s3_bucket.new
+          id = "arn:aws:s3:::logs"
+        }
+    "#});
 }
 
 #[test]
 fn reusable_module_has_no_planned_claim() {
-    check(
-        r#"
-#- a/main.tf
-resource "aws_vpc" "x" {
-  tags = { "gantrycd:resource-identity" = "net/main" }
-}
-#- a/terraform.tfstate
-aws_vpc.x id=net/main
-#- modules/vpc/main.tf
-terraform {
-  required_providers {
-    aws = { source = "hashicorp/aws" }
-  }
-}
-provider "aws" {}
-resource "aws_vpc" "x" {
-  tags = { "gantrycd:resource-identity" = "net/main" }
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- a/main.tf
+        resource "aws_vpc" "x" {
+          tags = { "gantrycd:resource-identity" = "net/main" }
+        }
+        #- a/terraform.tfstate
+        aws_vpc.x id=net/main
+        #- modules/vpc/main.tf
+        terraform {
+          required_providers {
+            aws = { source = "hashicorp/aws" }
+          }
+        }
+        provider "aws" {}
+        resource "aws_vpc" "x" {
+          tags = { "gantrycd:resource-identity" = "net/main" }
+        }
+    "#});
 }
 
 #[test]
 fn unknown_tags_change_nothing() {
     for tags in [
         "var.tags",
-        "{ \"gantrycd:resource-identity-realm\" = var.realm }",
-        "merge({ \"gantrycd:resource-identity-realm\" = \"x\" }, var.tags)",
-        "{ (var.key) = \"x\" }",
+        r#"{ "gantrycd:resource-identity-realm" = var.realm }"#,
+        r#"merge({ "gantrycd:resource-identity-realm" = "x" }, var.tags)"#,
+        r#"{ (var.key) = "x" }"#,
     ] {
-        check(&format!(
-            r#"
-#- a/main.tf
-variable "tags" {{
-  type = map(string)
-}}
-variable "realm" {{}}
-variable "key" {{}}
-resource "aws_s3_bucket" "x" {{
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as `aws_s3_bucket.y` in stack `b`: `arn:aws:s3:::logs` (`aws_s3_bucket`, no realm). Note: they overwrite
-  tags = {tags}
-}}
-#- a/terraform.tfstate
-aws_s3_bucket.x arn=arn:aws:s3:::logs
-#- b/main.tf
-resource "aws_s3_bucket" "y" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: they overwrite
-#- b/terraform.tfstate
-aws_s3_bucket.y arn=arn:aws:s3:::logs
-"#
-        ));
+        check(&formatdoc! {r#"
+
+            #- a/main.tf
+            variable "tags" {{
+              type = map(string)
+            }}
+            variable "realm" {{}}
+            variable "key" {{}}
+            resource "aws_s3_bucket" "x" {{
+            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as `aws_s3_bucket.y` in stack `b`: `arn:aws:s3:::logs` (`aws_s3_bucket`, no realm). Note: they overwrite
+              tags = {tags}
+            }}
+            #- a/terraform.tfstate
+            aws_s3_bucket.x arn=arn:aws:s3:::logs
+            #- b/main.tf
+            resource "aws_s3_bucket" "y" {{}}
+            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: they overwrite
+            #- b/terraform.tfstate
+            aws_s3_bucket.y arn=arn:aws:s3:::logs
+        "#});
     }
 }
 
 #[test]
 fn state_overrides_variable_defaults() {
     let developer = |name: &str| {
-        format!(
-            r#"
-#- {name}/main.tf
-variable "developer" {{
-  default = "eve"
-}}
-variable "create" {{
-  default = false
-}}
-provider "aws" {{
-  default_tags {{
-    tags = {{ "gantrycd:resource-identity-realm" = "emu-${{var.developer}}" }}
-  }}
-}}
-resource "aws_sqs_queue" "q" {{
-  count = var.create ? 1 : 0
-}}
-#- {name}/terraform.tfstate
-aws_sqs_queue.q[0] arn=arn:aws:sqs:us-east-1:000000000000:q all-realm=emu-{name}
-"#
-        )
+        formatdoc! {r#"
+
+            #- {name}/main.tf
+            variable "developer" {{
+              default = "eve"
+            }}
+            variable "create" {{
+              default = false
+            }}
+            provider "aws" {{
+              default_tags {{
+                tags = {{ "gantrycd:resource-identity-realm" = "emu-${{var.developer}}" }}
+              }}
+            }}
+            resource "aws_sqs_queue" "q" {{
+              count = var.create ? 1 : 0
+            }}
+            #- {name}/terraform.tfstate
+            aws_sqs_queue.q[0] arn=arn:aws:sqs:us-east-1:000000000000:q all-realm=emu-{name}
+        "#}
     };
     // Each stack was applied with a value from the environment.
     check(&[developer("alice"), developer("bob")].concat());
     // Values in files are certain.
-    let given = "#- alice/terraform.tfvars\ndeveloper = \"bob\"\ncreate = true\n";
+    let given = indoc! {r#"
+        #- alice/terraform.tfvars
+        developer = "bob"
+        create = true
+    "#};
     let text = [&*developer("alice"), &*developer("bob"), given].concat();
     let text = text.replace(
-        "resource \"aws_sqs_queue\" \"q\" {",
-        "resource \"aws_sqs_queue\" \"q\" {\n^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the \
-         next apply introduces this duplicate",
+        r#"resource "aws_sqs_queue" "q" {"#,
+        indoc! {r#"
+            resource "aws_sqs_queue" "q" {
+            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply introduces this duplicate"#},
     );
     check(&text);
 }
@@ -260,164 +257,200 @@ fn ignored_changes_resolve_nothing() {
     for (lifecycle, provider) in [
         ("lifecycle {\n    ignore_changes = [tags]\n  }", ""),
         (
-            "lifecycle {\n    ignore_changes = [bucket, \
-             tags[\"gantrycd:resource-identity-realm\"]]\n  }",
+            indoc! {r#"
+                lifecycle {
+                    ignore_changes = [bucket, tags["gantrycd:resource-identity-realm"]]
+                  }"#},
             "",
         ),
         ("lifecycle {\n    ignore_changes = all\n  }", ""),
         (
             "",
-            "provider \"aws\" {\n  ignore_tags {\n    key_prefixes = [\"gantrycd:\"]\n  }\n}",
+            indoc! {r#"
+                provider "aws" {
+                  ignore_tags {
+                    key_prefixes = ["gantrycd:"]
+                  }
+                }"#},
         ),
     ] {
-        check(&format!(
-            r#"
-#- a/main.tf
-{provider}
-resource "aws_s3_bucket" "x" {{
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: they overwrite
-  tags = {{ "gantrycd:resource-identity-realm" = "mine" }}
-           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags
-  {lifecycle}
-}}
-#- a/terraform.tfstate
-aws_s3_bucket.x arn=arn:aws:s3:::logs
-#- b/main.tf
-resource "aws_s3_bucket" "y" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: they overwrite
-#- b/terraform.tfstate
-aws_s3_bucket.y arn=arn:aws:s3:::logs
-"#
-        ));
+        check(&formatdoc! {r#"
+
+            #- a/main.tf
+            {provider}
+            resource "aws_s3_bucket" "x" {{
+            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: they overwrite
+              tags = {{ "gantrycd:resource-identity-realm" = "mine" }}
+                       ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags
+              {lifecycle}
+            }}
+            #- a/terraform.tfstate
+            aws_s3_bucket.x arn=arn:aws:s3:::logs
+            #- b/main.tf
+            resource "aws_s3_bucket" "y" {{}}
+            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: they overwrite
+            #- b/terraform.tfstate
+            aws_s3_bucket.y arn=arn:aws:s3:::logs
+        "#});
     }
 }
 
 #[test]
 fn change_of_a_key_that_is_not_ignored_resolves_it() {
-    check(
-        r#"
-#- a/main.tf
-resource "aws_s3_bucket" "x" {
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply resolves the duplicate
-  tags = { "gantrycd:resource-identity-realm" = "mine" }
-  lifecycle {
-    ignore_changes = [tags["Name"], bucket, tags.Owner]
-  }
-}
-#- a/terraform.tfstate
-aws_s3_bucket.x arn=arn:aws:s3:::logs
-#- b/main.tf
-resource "aws_s3_bucket" "y" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply resolves the duplicate
-#- b/terraform.tfstate
-aws_s3_bucket.y arn=arn:aws:s3:::logs
-"#,
-    );
+    check(indoc! {r#"
+
+        #- a/main.tf
+        resource "aws_s3_bucket" "x" {
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply resolves the duplicate
+          tags = { "gantrycd:resource-identity-realm" = "mine" }
+          lifecycle {
+            ignore_changes = [tags["Name"], bucket, tags.Owner]
+          }
+        }
+        #- a/terraform.tfstate
+        aws_s3_bucket.x arn=arn:aws:s3:::logs
+        #- b/main.tf
+        resource "aws_s3_bucket" "y" {}
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply resolves the duplicate
+        #- b/terraform.tfstate
+        aws_s3_bucket.y arn=arn:aws:s3:::logs
+    "#});
 }
 
-const LOGS: &str = r#"
-#- b/main.tf
-resource "aws_s3_bucket" "y" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity
-#- b/terraform.tfstate
-aws_s3_bucket.y arn=arn:aws:s3:::logs
-"#;
+const LOGS: &str = indoc! {r#"
+
+    #- b/main.tf
+    resource "aws_s3_bucket" "y" {}
+    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity
+    #- b/terraform.tfstate
+    aws_s3_bucket.y arn=arn:aws:s3:::logs
+"#};
 
 #[test]
 fn moved_row_is_reported_at_its_new_address() {
-    check(&format!(
-        r#"
-#- a/main.tf
-moved {{
-  from = aws_s3_bucket.old
-  to   = module.m["k"].aws_s3_bucket.new
-}}
-module "m" {{
-  source   = "./m"
-  for_each = toset(["k"])
-}}
-#- a/m/main.tf
-resource "aws_s3_bucket" "new" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: they overwrite
-#- a/terraform.tfstate
-aws_s3_bucket.old arn=arn:aws:s3:::logs
-{LOGS}"#
-    ));
+    check(&formatdoc! {r#"
+
+        #- a/main.tf
+        moved {{
+          from = aws_s3_bucket.old
+          to   = module.m["k"].aws_s3_bucket.new
+        }}
+        module "m" {{
+          source   = "./m"
+          for_each = toset(["k"])
+        }}
+        #- a/m/main.tf
+        resource "aws_s3_bucket" "new" {{}}
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: they overwrite
+        #- a/terraform.tfstate
+        aws_s3_bucket.old arn=arn:aws:s3:::logs
+        {LOGS}"#});
 }
 
 #[test]
 fn removed_row_has_only_a_recorded_claim() {
     for removed in [
-        "removed {\n^^^^^^^ duplicate-identity: the next apply resolves the duplicate\n  from = \
-         aws_s3_bucket.x\n  lifecycle {\n    destroy = false\n  }\n}",
-        "removed {\n^^^^^^^ duplicate-identity: they overwrite\n  from = aws_s3_bucket.x\n}",
+        indoc! {"
+            removed {
+            ^^^^^^^ duplicate-identity: the next apply resolves the duplicate
+              from = aws_s3_bucket.x
+              lifecycle {
+                destroy = false
+              }
+            }"},
+        indoc! {"
+            removed {
+            ^^^^^^^ duplicate-identity: they overwrite
+              from = aws_s3_bucket.x
+            }"},
     ] {
-        check(&format!(
-            "#- a/main.tf\n{removed}\n#- a/terraform.tfstate\naws_s3_bucket.x \
-             arn=arn:aws:s3:::logs\n{LOGS}"
-        ));
+        check(&formatdoc! {"
+            #- a/main.tf
+            {removed}
+            #- a/terraform.tfstate
+            aws_s3_bucket.x arn=arn:aws:s3:::logs
+            {LOGS}"});
     }
 }
 
 #[test]
 fn import_has_a_planned_claim() {
-    let import = |what: &str| format!("import {{\n  to = aws_s3_bucket.x\n  {what}\n}}\n");
+    let import = |what: &str| {
+        formatdoc! {"
+            import {{
+              to = aws_s3_bucket.x
+              {what}
+            }}
+        "}
+    };
     for what in [
-        "id = \"arn:aws:s3:::logs\"",
+        r#"id = "arn:aws:s3:::logs""#,
         "identity = {\n    arn = \"arn:aws:s3:::logs\"\n  }",
-        "id = \"arn:aws:s3:::${local.name}\"\n}\nlocals {\n  name = \"logs\"",
+        indoc! {r#"
+            id = "arn:aws:s3:::${local.name}"
+            }
+            locals {
+              name = "logs""#},
     ] {
         let import = import(what);
-        check(&format!(
-            "#- a/main.tf\nresource \"aws_s3_bucket\" \"x\" {{}}\n^^^^^^^^^^^^^^^^^^^^^^^^^^^^ \
-             duplicate-identity: takes over this bucket from stack `b`\n{import}{LOGS}"
-        ));
+        check(&formatdoc! {r#"
+            #- a/main.tf
+            resource "aws_s3_bucket" "x" {{}}
+            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: takes over this bucket from stack `b`
+            {import}{LOGS}"#});
     }
     // Without a resource block, the finding is at the import.
-    check(&format!(
-        "#- a/main.tf\nimport {{\n^^^^^^ duplicate-identity: takes over this bucket from stack \
-         `b`\n  to = aws_s3_bucket.x\n  id = \"arn:aws:s3:::logs\"\n}}\n{LOGS}"
-    ));
+    check(&formatdoc! {r#"
+        #- a/main.tf
+        import {{
+        ^^^^^^ duplicate-identity: takes over this bucket from stack `b`
+          to = aws_s3_bucket.x
+          id = "arn:aws:s3:::logs"
+        }}
+        {LOGS}"#});
     // The name of a bucket is enough.
-    let by_name = import("id = \"logs\"");
-    check(&format!(
-        "#- a/main.tf\nresource \"aws_s3_bucket\" \"x\" {{}}\n^^^^^^^^^^^^^^^^^^^^^^^^^^^^ \
-         duplicate-identity: takes over this bucket from stack `b`\n{by_name}{LOGS}"
-    ));
-    let other = import("id = \"old-logs\"");
-    check(&format!(
-        "#- a/main.tf\nresource \"aws_s3_bucket\" \"x\" {{}}\n{other}#- b/main.tf\nresource \
-         \"aws_s3_bucket\" \"y\" {{}}\n#- b/terraform.tfstate\naws_s3_bucket.y \
-         arn=arn:aws:s3:::logs\n"
-    ));
+    let by_name = import(r#"id = "logs""#);
+    check(&formatdoc! {r#"
+        #- a/main.tf
+        resource "aws_s3_bucket" "x" {{}}
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: takes over this bucket from stack `b`
+        {by_name}{LOGS}"#});
+    let other = import(r#"id = "old-logs""#);
+    check(&formatdoc! {r#"
+        #- a/main.tf
+        resource "aws_s3_bucket" "x" {{}}
+        {other}#- b/main.tf
+        resource "aws_s3_bucket" "y" {{}}
+        #- b/terraform.tfstate
+        aws_s3_bucket.y arn=arn:aws:s3:::logs
+    "#});
 }
 
 #[test]
 fn import_with_for_each_has_planned_claims() {
     let import = |each: &str, found: &str| {
-        format!(
-            r#"#- a/main.tf
-resource "aws_s3_bucket" "x" {{
-{found}
-  for_each = toset(["logs"])
-}}
-import {{
-  for_each = {each}
-  to       = aws_s3_bucket.x[each.key]
-  id       = "arn:aws:s3:::${{each.value}}"
-}}
-"#
-        )
+        formatdoc! {r#"
+            #- a/main.tf
+            resource "aws_s3_bucket" "x" {{
+            {found}
+              for_each = toset(["logs"])
+            }}
+            import {{
+              for_each = {each}
+              to       = aws_s3_bucket.x[each.key]
+              id       = "arn:aws:s3:::${{each.value}}"
+            }}
+        "#}
     };
     let found = "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: `aws_s3_bucket.x[\"logs\"]` in \
                  stack `a` manages";
-    check(&format!("{}{LOGS}", import("toset([\"logs\"])", found)));
+    check(&format!("{}{LOGS}", import(r#"toset(["logs"])"#, found)));
     let alone = LOGS.lines().filter(|it| !it.starts_with('^'));
     let alone: String = alone.map(|it| format!("{it}\n")).collect();
     for each in [
-        "toset([\"other\"])",
+        r#"toset(["other"])"#,
         "var.x",
-        "sensitive({ logs = \"logs\" })",
+        r#"sensitive({ logs = "logs" })"#,
         "{ logs = var.x }",
     ] {
         check(&format!("{}{alone}", import(each, "")));
@@ -435,24 +468,40 @@ fn disabled_resource_has_only_a_recorded_claim() {
         ("var.on", "no realm). Note: they overwrite"),
     ] {
         let lifecycle = format!("  lifecycle {{\n    enabled = {enabled}\n  }}\n");
-        let other = format!(
-            "#- b/main.tf\nresource \"aws_s3_bucket\" \"y\" {{}}\n{0}\n#- b/terraform.tfstate\n\
-             aws_s3_bucket.y arn=arn:aws:s3:::logs\n",
-            found(what)
-        );
-        let locals = "locals {\n  on = true\n}\nvariable \"on\" {\n  default = false\n}\n";
+        let other = formatdoc! {r#"
+            #- b/main.tf
+            resource "aws_s3_bucket" "y" {{}}
+            {0}
+            #- b/terraform.tfstate
+            aws_s3_bucket.y arn=arn:aws:s3:::logs
+        "#, found(what)};
+        let locals = indoc! {r#"
+            locals {
+              on = true
+            }
+            variable "on" {
+              default = false
+            }
+        "#};
         let bucket = "resource \"aws_s3_bucket\" \"x\" {\n";
-        check_without_data_loss(&format!(
-            "#- a/main.tf\n{bucket}{}\n{lifecycle}}}\n{locals}#- a/terraform.tfstate\n\
-             aws_s3_bucket.x arn=arn:aws:s3:::logs\n{other}",
-            found(what)
-        ));
-        check_without_data_loss(&format!(
-            "#- a/main.tf\nmodule \"m\" {{\n  source = \"../m\"\n{lifecycle}}}\n{locals}#- \
-             m/main.tf\n{bucket}{}\n}}\n#- a/terraform.tfstate\nmodule.m.aws_s3_bucket.x \
-             arn=arn:aws:s3:::logs\n{other}",
-            found(what)
-        ));
+        check_without_data_loss(&formatdoc! {"
+            #- a/main.tf
+            {bucket}{}
+            {lifecycle}}}
+            {locals}#- a/terraform.tfstate
+            aws_s3_bucket.x arn=arn:aws:s3:::logs
+            {other}", found(what)});
+        check_without_data_loss(&formatdoc! {r#"
+            #- a/main.tf
+            module "m" {{
+              source = "../m"
+            {lifecycle}}}
+            {locals}#- m/main.tf
+            {bucket}{}
+            }}
+            #- a/terraform.tfstate
+            module.m.aws_s3_bucket.x arn=arn:aws:s3:::logs
+            {other}"#, found(what)});
     }
 }
 
@@ -466,126 +515,123 @@ fn disabled_resource_has_no_planned_claim() {
         ("false", ""),
         ("var.unknown", ""),
     ] {
-        check(&format!(
-            r#"
-#- a/main.tf
-provider "aws" {{
-  region = "eu-west-1"
-}}
-resource "aws_vpc" "new" {{
-{found}
-  tags = {{ "gantrycd:resource-identity" = "net/main" }}
-  lifecycle {{
-    enabled = {enabled}
-  }}
-}}
-#- b/main.tf
-resource "aws_vpc" "vpc" {{
-{found}
-  tags = {{ "gantrycd:resource-identity" = "net/main" }}
-}}
-#- b/terraform.tfstate
-aws_vpc.vpc id=net/main
-"#
-        ));
+        check(&formatdoc! {r#"
+
+            #- a/main.tf
+            provider "aws" {{
+              region = "eu-west-1"
+            }}
+            resource "aws_vpc" "new" {{
+            {found}
+              tags = {{ "gantrycd:resource-identity" = "net/main" }}
+              lifecycle {{
+                enabled = {enabled}
+              }}
+            }}
+            #- b/main.tf
+            resource "aws_vpc" "vpc" {{
+            {found}
+              tags = {{ "gantrycd:resource-identity" = "net/main" }}
+            }}
+            #- b/terraform.tfstate
+            aws_vpc.vpc id=net/main
+        "#});
     }
 }
 
 #[test]
 fn instance_without_a_key_has_only_a_recorded_claim() {
-    check_without_data_loss(&format!(
-        r#"
-#- a/main.tf
-resource "aws_s3_bucket" "x" {{
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: stack `a` destroys
-  for_each = toset(["other"])
-}}
-#- a/terraform.tfstate
-aws_s3_bucket.x["logs"] arn=arn:aws:s3:::logs
-{LOGS}"#
-    ));
+    check_without_data_loss(&formatdoc! {r#"
+
+        #- a/main.tf
+        resource "aws_s3_bucket" "x" {{
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: stack `a` destroys
+          for_each = toset(["other"])
+        }}
+        #- a/terraform.tfstate
+        aws_s3_bucket.x["logs"] arn=arn:aws:s3:::logs
+        {LOGS}"#});
 }
 
 #[test]
 fn three_addresses_in_two_stacks_are_one_duplicate() {
-    check(
-        r#"
-#- a/main.tf
-resource "aws_vpc" "x" {}
-^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as `aws_vpc.y` in stack `a` and `aws_vpc.x` in stack `b`
-resource "aws_vpc" "y" {}
-^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as `aws_vpc.x` in stack `a` and `aws_vpc.x` in stack `b`
-#- a/terraform.tfstate
-aws_vpc.x id=net/main
-aws_vpc.y id=net/main
-#- b/main.tf
-resource "aws_vpc" "x" {}
-^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as `aws_vpc.x` in stack `a` and `aws_vpc.y` in stack `a`
-#- b/terraform.tfstate
-aws_vpc.x id=net/main
-"#,
-    );
+    check(indoc! {r#"
+
+        #- a/main.tf
+        resource "aws_vpc" "x" {}
+        ^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as `aws_vpc.y` in stack `a` and `aws_vpc.x` in stack `b`
+        resource "aws_vpc" "y" {}
+        ^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as `aws_vpc.x` in stack `a` and `aws_vpc.x` in stack `b`
+        #- a/terraform.tfstate
+        aws_vpc.x id=net/main
+        aws_vpc.y id=net/main
+        #- b/main.tf
+        resource "aws_vpc" "x" {}
+        ^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as `aws_vpc.x` in stack `a` and `aws_vpc.y` in stack `a`
+        #- b/terraform.tfstate
+        aws_vpc.x id=net/main
+    "#});
 }
 
 #[test]
 fn a_block_of_a_module_that_two_stacks_use_is_one_finding() {
-    check(
-        r#"
-#- a/main.tf
-module "m" {
-  source = "../modules/m"
-}
-#- a/terraform.tfstate
-module.m.aws_s3_bucket.x[0] arn=arn:aws:s3:::logs
-#- b/main.tf
-module "m" {
-  source = "../modules/m"
-}
-#- b/terraform.tfstate
-module.m.aws_s3_bucket.x[0] arn=arn:aws:s3:::logs
-#- modules/m/main.tf
-resource "aws_s3_bucket" "x" {
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: `module.m.aws_s3_bucket.x[0]` in stack `a` manages the same object as `module.m.aws_s3_bucket.x[0]` in stack `b`
-  count = 1
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- a/main.tf
+        module "m" {
+          source = "../modules/m"
+        }
+        #- a/terraform.tfstate
+        module.m.aws_s3_bucket.x[0] arn=arn:aws:s3:::logs
+        #- b/main.tf
+        module "m" {
+          source = "../modules/m"
+        }
+        #- b/terraform.tfstate
+        module.m.aws_s3_bucket.x[0] arn=arn:aws:s3:::logs
+        #- modules/m/main.tf
+        resource "aws_s3_bucket" "x" {
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: `module.m.aws_s3_bucket.x[0]` in stack `a` manages the same object as `module.m.aws_s3_bucket.x[0]` in stack `b`
+          count = 1
+        }
+    "#});
 }
 
 /// The next `init` installs another version of the module, whose content is unknown.
 #[test]
 fn outdated_module_resolves_no_duplicate() {
     let installed = |version: &str, module: &str, found: &str| {
-        format!(
-            r#"
-#- a/main.tf
-module "logs" {{
-{}
-  source  = "example/logs/aws"
-  version = "{version}"
-}}
-#- a/.terraform/modules/modules.json
-{{"Modules": [{{"Key": "logs", "Source": "registry.terraform.io/example/logs/aws", "Version": "1.0.0", "Dir": ".terraform/modules/logs"}}]}}
-#- a/.terraform/modules/logs/main.tf
-{module}
-#- a/terraform.tfstate
-module.logs.aws_s3_bucket.x arn=arn:aws:s3:::logs
-#- b/main.tf
-resource "aws_s3_bucket" "y" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: {found}
-#- b/terraform.tfstate
-aws_s3_bucket.y arn=arn:aws:s3:::logs
-"#,
-            match module {
-                "locals {}" if version == "~> 1.0" =>
-                    format!("^^^^^^^^^^^^^^^ duplicate-identity: {found}"),
-                "locals {}" => String::new(),
-                _ => format!("^^^^^^^^^^^^^ duplicate-identity: {found}"),
-            }
-        )
+        formatdoc! {r#"
+
+            #- a/main.tf
+            module "logs" {{
+            {}
+              source  = "example/logs/aws"
+              version = "{version}"
+            }}
+            #- a/.terraform/modules/modules.json
+            {{"Modules": [{{"Key": "logs", "Source": "registry.terraform.io/example/logs/aws", "Version": "1.0.0", "Dir": ".terraform/modules/logs"}}]}}
+            #- a/.terraform/modules/logs/main.tf
+            {module}
+            #- a/terraform.tfstate
+            module.logs.aws_s3_bucket.x arn=arn:aws:s3:::logs
+            #- b/main.tf
+            resource "aws_s3_bucket" "y" {{}}
+            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: {found}
+            #- b/terraform.tfstate
+            aws_s3_bucket.y arn=arn:aws:s3:::logs
+        "#, match module {
+            "locals {}" if version == "~> 1.0" =>
+                format!("^^^^^^^^^^^^^^^ duplicate-identity: {found}"),
+            "locals {}" => String::new(),
+            _ => format!("^^^^^^^^^^^^^ duplicate-identity: {found}"),
+        }}
     };
     let tags = r#"tags = { "gantrycd:resource-identity-realm" = "r" }"#;
-    let realm = format!("resource \"aws_s3_bucket\" \"x\" {{\n  {tags}\n}}");
+    let realm = formatdoc! {r#"
+        resource "aws_s3_bucket" "x" {{
+          {tags}
+        }}"#};
     for (module, found) in [
         ("locals {}", "stack `a` destroys"),
         (&realm, "the next apply resolves the duplicate"),
@@ -603,46 +649,45 @@ aws_s3_bucket.y arn=arn:aws:s3:::logs
 fn outdated_module_has_no_planned_claims() {
     let installed = |version: &str| {
         let queue = "arn:aws:sqs:eu-west-1:111122223333";
-        format!(
-            r#"
-#- a/main.tf
-module "m" {{
-  source  = "example/m/aws"
-  version = "{version}"
-}}
-import {{
-  to = module.m.aws_sqs_queue.imported
-  id = "{queue}:imported"
-}}
-resource "aws_sqs_queue" "output" {{
-  tags = {{ "gantrycd:resource-identity" = module.m.name }}
-}}
-#- gantrycd.hcl
-stack "a" {{}}
-#- a/.terraform/modules/modules.json
-{{"Modules": [{{"Key": "m", "Source": "registry.terraform.io/example/m/aws", "Version": "1.0.0", "Dir": ".terraform/modules/m"}}]}}
-#- a/.terraform/modules/m/main.tf
-resource "aws_sqs_queue" "declared" {{
-  tags = {{ "gantrycd:resource-identity" = "declared" }}
-}}
-resource "aws_sqs_queue" "imported" {{}}
-output "name" {{
-  value = "output"
-}}
-#- b/main.tf
-resource "aws_sqs_queue" "declared" {{
-  tags = {{ "gantrycd:resource-identity" = "declared" }}
-}}
-resource "aws_sqs_queue" "imported" {{}}
-resource "aws_sqs_queue" "output" {{
-  tags = {{ "gantrycd:resource-identity" = "output" }}
-}}
-#- b/terraform.tfstate
-aws_sqs_queue.declared id=declared
-aws_sqs_queue.imported arn={queue}:imported
-aws_sqs_queue.output id=output
-"#
-        )
+        formatdoc! {r#"
+
+            #- a/main.tf
+            module "m" {{
+              source  = "example/m/aws"
+              version = "{version}"
+            }}
+            import {{
+              to = module.m.aws_sqs_queue.imported
+              id = "{queue}:imported"
+            }}
+            resource "aws_sqs_queue" "output" {{
+              tags = {{ "gantrycd:resource-identity" = module.m.name }}
+            }}
+            #- gantrycd.hcl
+            stack "a" {{}}
+            #- a/.terraform/modules/modules.json
+            {{"Modules": [{{"Key": "m", "Source": "registry.terraform.io/example/m/aws", "Version": "1.0.0", "Dir": ".terraform/modules/m"}}]}}
+            #- a/.terraform/modules/m/main.tf
+            resource "aws_sqs_queue" "declared" {{
+              tags = {{ "gantrycd:resource-identity" = "declared" }}
+            }}
+            resource "aws_sqs_queue" "imported" {{}}
+            output "name" {{
+              value = "output"
+            }}
+            #- b/main.tf
+            resource "aws_sqs_queue" "declared" {{
+              tags = {{ "gantrycd:resource-identity" = "declared" }}
+            }}
+            resource "aws_sqs_queue" "imported" {{}}
+            resource "aws_sqs_queue" "output" {{
+              tags = {{ "gantrycd:resource-identity" = "output" }}
+            }}
+            #- b/terraform.tfstate
+            aws_sqs_queue.declared id=declared
+            aws_sqs_queue.imported arn={queue}:imported
+            aws_sqs_queue.output id=output
+        "#}
     };
     for (version, expected) in [("1.0.0", 3), ("2.0.0", 0)] {
         let snapshot = Fixture::new(&installed(version)).snapshot();
@@ -652,34 +697,35 @@ aws_sqs_queue.output id=output
 
 #[test]
 fn a_resource_of_an_installed_module_is_shown_at_the_call() {
-    let text = r#"
-#- a/main.tf
-module "logs" {
-^^^^^^^^^^^^^ duplicate-identity: `module.logs.module.inner["k"].aws_s3_bucket.x` in stack `a` manages
-  source = "example/logs/aws"
-}
-#- a/.terraform/modules/modules.json
-{"Modules": [
-  {"Key": "", "Source": "", "Dir": "."},
-  {"Key": "logs", "Source": "registry.terraform.io/example/logs/aws", "Dir": ".terraform/modules/logs"},
-  {"Key": "logs.inner", "Source": "./inner", "Dir": ".terraform/modules/logs/inner"}
-]}
-#- a/.terraform/modules/logs/main.tf
-module "inner" {
-  source   = "./inner"
-  for_each = toset(["k"])
-}
-#- a/.terraform/modules/logs/inner/main.tf
-resource "aws_s3_bucket" "x" {}
-# gantrycd.resource-identity: ignore=true
-#- a/terraform.tfstate
-module.logs.module.inner["k"].aws_s3_bucket.x arn=arn:aws:s3:::logs
-#- b/main.tf
-resource "aws_s3_bucket" "y" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as `module.logs.module.inner["k"].aws_s3_bucket.x` in stack `a`
-#- b/terraform.tfstate
-aws_s3_bucket.y arn=arn:aws:s3:::logs
-"#;
+    let text = indoc! {r#"
+
+        #- a/main.tf
+        module "logs" {
+        ^^^^^^^^^^^^^ duplicate-identity: `module.logs.module.inner["k"].aws_s3_bucket.x` in stack `a` manages
+          source = "example/logs/aws"
+        }
+        #- a/.terraform/modules/modules.json
+        {"Modules": [
+          {"Key": "", "Source": "", "Dir": "."},
+          {"Key": "logs", "Source": "registry.terraform.io/example/logs/aws", "Dir": ".terraform/modules/logs"},
+          {"Key": "logs.inner", "Source": "./inner", "Dir": ".terraform/modules/logs/inner"}
+        ]}
+        #- a/.terraform/modules/logs/main.tf
+        module "inner" {
+          source   = "./inner"
+          for_each = toset(["k"])
+        }
+        #- a/.terraform/modules/logs/inner/main.tf
+        resource "aws_s3_bucket" "x" {}
+        # gantrycd.resource-identity: ignore=true
+        #- a/terraform.tfstate
+        module.logs.module.inner["k"].aws_s3_bucket.x arn=arn:aws:s3:::logs
+        #- b/main.tf
+        resource "aws_s3_bucket" "y" {}
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as `module.logs.module.inner["k"].aws_s3_bucket.x` in stack `a`
+        #- b/terraform.tfstate
+        aws_s3_bucket.y arn=arn:aws:s3:::logs
+    "#};
     check(text);
     let fixture = Fixture::new(text);
     let snapshot = fixture.snapshot();
@@ -700,34 +746,34 @@ aws_s3_bucket.y arn=arn:aws:s3:::logs
 
 #[test]
 fn a_deposed_object_of_one_stack_and_a_current_one_of_another() {
-    check(
-        r#"
-#- a/main.tf
-resource "aws_lb" "l" {}
-^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: `aws_lb.l` (deposed) in stack `a` manages
-#- a/terraform.tfstate
-aws_lb.l arn=arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/web/1
-aws_lb.l arn=arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/web/2 deposed=745ba0c6
-#- b/main.tf
-resource "aws_lb" "l" {}
-^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as `aws_lb.l` (deposed) in stack `a`
-#- b/terraform.tfstate
-aws_lb.l arn=arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/web/2
-"#,
-    );
+    check(indoc! {r#"
+
+        #- a/main.tf
+        resource "aws_lb" "l" {}
+        ^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: `aws_lb.l` (deposed) in stack `a` manages
+        #- a/terraform.tfstate
+        aws_lb.l arn=arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/web/1
+        aws_lb.l arn=arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/web/2 deposed=745ba0c6
+        #- b/main.tf
+        resource "aws_lb" "l" {}
+        ^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as `aws_lb.l` (deposed) in stack `a`
+        #- b/terraform.tfstate
+        aws_lb.l arn=arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/web/2
+    "#});
 }
 
 #[test]
 fn a_claim_without_a_block_is_related_at_its_state() {
-    let text = r#"
-#- a/main.tf
-resource "aws_s3_bucket" "x" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as `aws_s3_bucket.gone` in stack `b`
-#- a/terraform.tfstate
-aws_s3_bucket.x arn=arn:aws:s3:::logs
-#- b/terraform.tfstate
-aws_s3_bucket.gone arn=arn:aws:s3:::logs
-"#;
+    let text = indoc! {r#"
+
+        #- a/main.tf
+        resource "aws_s3_bucket" "x" {}
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as `aws_s3_bucket.gone` in stack `b`
+        #- a/terraform.tfstate
+        aws_s3_bucket.x arn=arn:aws:s3:::logs
+        #- b/terraform.tfstate
+        aws_s3_bucket.gone arn=arn:aws:s3:::logs
+    "#};
     check(text);
     let findings = gantrycd_checks::run(&Fixture::new(text).snapshot(), &Default::default());
     assert_eq!(findings.len(), 1);
@@ -741,7 +787,12 @@ aws_s3_bucket.gone arn=arn:aws:s3:::logs
 
 #[test]
 fn reported_at_a_state_if_no_row_has_a_block() {
-    let text = "#- a/terraform.tfstate\naws_vpc.v id=x\n#- b/terraform.tfstate\naws_vpc.v id=x\n";
+    let text = indoc! {"
+        #- a/terraform.tfstate
+        aws_vpc.v id=x
+        #- b/terraform.tfstate
+        aws_vpc.v id=x
+    "};
     let findings = gantrycd_checks::run(&Fixture::new(text).snapshot(), &Default::default());
     let [finding] = &findings[..] else {
         panic!("{findings:#?}");
@@ -751,44 +802,67 @@ fn reported_at_a_state_if_no_row_has_a_block() {
 
 #[test]
 fn ignore_comment_resolves_it() {
-    let states = r#"
-#- a/terraform.tfstate
-aws_s3_bucket.x arn=arn:aws:s3:::logs
-#- b/main.tf
-resource "aws_s3_bucket" "y" {}
-#- b/terraform.tfstate
-aws_s3_bucket.y arn=arn:aws:s3:::logs
-"#;
+    let states = indoc! {r#"
+
+        #- a/terraform.tfstate
+        aws_s3_bucket.x arn=arn:aws:s3:::logs
+        #- b/main.tf
+        resource "aws_s3_bucket" "y" {}
+        #- b/terraform.tfstate
+        aws_s3_bucket.y arn=arn:aws:s3:::logs
+    "#};
     for block in [
-        "# gantrycd:resource-identity: ignore=true\nresource \"aws_s3_bucket\" \"x\" {}\n",
+        indoc! {r#"
+            # gantrycd:resource-identity: ignore=true
+            resource "aws_s3_bucket" "x" {}
+        "#},
         "resource \"aws_s3_bucket\" \"x\" {} // gantrycd:resource-identity: ignore=true\n",
-        "resource \"aws_s3_bucket\" \"x\" {\n  /* gantrycd:resource-identity: ignore=true */\n}\n",
+        indoc! {r#"
+            resource "aws_s3_bucket" "x" {
+              /* gantrycd:resource-identity: ignore=true */
+            }
+        "#},
     ] {
         check(&format!("#- a/main.tf\n{block}{states}"));
     }
 }
 
-const OTHER: &str = r#"#- a/terraform.tfstate
-aws_s3_bucket.x arn=arn:aws:s3:::logs
-#- b/terraform.tfstate
-aws_s3_bucket.y arn=arn:aws:s3:::logs
-"#;
+const OTHER: &str = indoc! {"
+    #- a/terraform.tfstate
+    aws_s3_bucket.x arn=arn:aws:s3:::logs
+    #- b/terraform.tfstate
+    aws_s3_bucket.y arn=arn:aws:s3:::logs
+"};
 
 #[test]
 fn fix_adds_the_comment_above() {
-    let before = "locals {}\n\n$0resource \"aws_s3_bucket\" \"x\" {\n}\n";
+    let before = indoc! {r#"
+        locals {}
+
+        $0resource "aws_s3_bucket" "x" {
+        }
+    "#};
     check_action(
         &format!("#- a/main.tf\n{before}{OTHER}"),
         "Ignore ",
-        "locals {}\n\n# gantrycd:resource-identity: ignore=true\nresource \"aws_s3_bucket\" \"x\" \
-         {\n}\n",
+        indoc! {r#"
+            locals {}
+
+            # gantrycd:resource-identity: ignore=true
+            resource "aws_s3_bucket" "x" {
+            }
+        "#},
     );
     // also at the end of the underlined text
     let before = "resource \"aws_s3_bucket\" \"x\"$0 {\n}\n";
     check_action(
         &format!("#- a/main.tf\n{before}{OTHER}"),
         "Ignore ",
-        "# gantrycd:resource-identity: ignore=true\nresource \"aws_s3_bucket\" \"x\" {\n}\n",
+        indoc! {r#"
+            # gantrycd:resource-identity: ignore=true
+            resource "aws_s3_bucket" "x" {
+            }
+        "#},
     );
 }
 
@@ -796,10 +870,20 @@ fn fix_adds_the_comment_above() {
 fn fix_adds_the_comment_above_other_comments() {
     let before = "  # tflint-ignore: all\n  # the logs\n  resource \"aws_s3$0_bucket\" \"x\" {}\n";
     check_action(
-        &format!("#- a/main.tf\n# head\n\n{before}{OTHER}"),
+        &formatdoc! {"
+            #- a/main.tf
+            # head
+
+            {before}{OTHER}"},
         "Ignore ",
-        "# head\n\n  # gantrycd:resource-identity: ignore=true\n  # tflint-ignore: all\n  # the \
-         logs\n  resource \"aws_s3_bucket\" \"x\" {}\n",
+        indoc! {r#"
+            # head
+
+              # gantrycd:resource-identity: ignore=true
+              # tflint-ignore: all
+              # the logs
+              resource "aws_s3_bucket" "x" {}
+        "#},
     );
 }
 
@@ -817,7 +901,11 @@ fn fix_keeps_line_endings_and_byte_order_mark() {
 fn fix_is_only_offered_at_the_header() {
     for before in [
         "$0\n\nresource \"aws_s3_bucket\" \"x\" {}\n",
-        "resource \"aws_s3_bucket\" \"x\" {\n  bucket = \"$0logs\"\n}\n",
+        indoc! {r#"
+            resource "aws_s3_bucket" "x" {
+              bucket = "$0logs"
+            }
+        "#},
         "locals {$0}\nresource \"aws_s3_bucket\" \"x\" {}\n",
     ] {
         check_no_action(&format!("#- a/main.tf\n{before}{OTHER}"));
@@ -827,41 +915,55 @@ fn fix_is_only_offered_at_the_header() {
 #[test]
 fn ignore_is_a_refactoring_without_a_finding() {
     check_action(
-        "#- a/main.tf\nresource \"aws_s3_bucket\" \"x$0\" {}\n#- a/terraform.tfstate\n\
-         aws_s3_bucket.x arn=arn:aws:s3:::logs\n",
+        indoc! {r#"
+            #- a/main.tf
+            resource "aws_s3_bucket" "x$0" {}
+            #- a/terraform.tfstate
+            aws_s3_bucket.x arn=arn:aws:s3:::logs
+        "#},
         "Ignore ",
-        "# gantrycd:resource-identity: ignore=true\nresource \"aws_s3_bucket\" \"x\" {}\n",
+        indoc! {r#"
+            # gantrycd:resource-identity: ignore=true
+            resource "aws_s3_bucket" "x" {}
+        "#},
     );
     // not offered for a resource without identity
-    check_no_action(
-        "#- a/main.tf\nresource \"aws_s3_bucket\" \"x$0\" {}\n#- a/terraform.tfstate\n\
-         aws_s3_bucket.x\n",
-    );
+    check_no_action(indoc! {r#"
+        #- a/main.tf
+        resource "aws_s3_bucket" "x$0" {}
+        #- a/terraform.tfstate
+        aws_s3_bucket.x
+    "#});
 }
 
 /// Two stacks with one ARN. The first has a realm from `provider` or from `tags`.
 fn stacks_with_different_realms(provider: &str, tags: &str) -> String {
-    format!(
-        r#"
-#- a/main.tf
-resource "aws_sqs_queue" "q" {{
-  tags = {tags}
-}}
-{provider}
-#- a/terraform.tfstate
-aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q all-realm=r
-#- b/main.tf
-resource "aws_sqs_queue" "q" {{}}
-#- b/terraform.tfstate
-aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
-"#
-    )
+    formatdoc! {r#"
+
+        #- a/main.tf
+        resource "aws_sqs_queue" "q" {{
+          tags = {tags}
+        }}
+        {provider}
+        #- a/terraform.tfstate
+        aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q all-realm=r
+        #- b/main.tf
+        resource "aws_sqs_queue" "q" {{}}
+        #- b/terraform.tfstate
+        aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
+    "#}
 }
 
 #[test]
 fn silent_while_the_provider_block_is_being_typed() {
     let tags = r#"{ "gantrycd:resource-identity-realm" = "r" }"#;
-    let provider = format!("provider \"aws\" {{\n  default_tags {{\n    tags = {tags}\n  }}\n}}\n");
+    let provider = formatdoc! {r#"
+        provider "aws" {{
+          default_tags {{
+            tags = {tags}
+          }}
+        }}
+    "#};
     check_with_syntax_errors(&stacks_with_different_realms(&provider, "{}"));
     // the provider block is cut off after each byte, from its keyword on
     for end in "provider".len()..provider.len() - 1 {
@@ -878,16 +980,24 @@ fn silent_while_the_provider_block_is_being_typed() {
 
 #[test]
 fn data_source_tags_are_its_filter() {
-    let data = "data \"aws_vpc\" \"v\" {\n  tags = { Name = \"gantrycd\" }\n}\n";
+    let data = indoc! {r#"
+        data "aws_vpc" "v" {
+          tags = { Name = "gantrycd" }
+        }
+    "#};
     check(&stacks_with_different_realms(data, "data.aws_vpc.v.tags"));
 }
 
 #[test]
 fn ignore_tags_removes_a_recorded_realm() {
     let count_duplicates = |prefixes: &str| {
-        let provider = format!(
-            "provider \"aws\" {{\n  ignore_tags {{\n    key_prefixes = {prefixes}\n  }}\n}}\n"
-        );
+        let provider = formatdoc! {r#"
+            provider "aws" {{
+              ignore_tags {{
+                key_prefixes = {prefixes}
+              }}
+            }}
+        "#};
         let tags = r#"{ "gantrycd:resource-identity-realm" = "x" }"#;
         let fixture = Fixture::new(&stacks_with_different_realms(&provider, tags));
         fixture.snapshot().duplicate_count()
@@ -899,10 +1009,13 @@ fn ignore_tags_removes_a_recorded_realm() {
 #[test]
 fn sensitive_import_id_stays_hidden() {
     let import = |id: &str| {
-        format!(
-            "import {{\n  to = aws_sqs_queue.r\n  id = {id}\n}}\nresource \"aws_sqs_queue\" \"r\" \
-             {{}}\n"
-        )
+        formatdoc! {r#"
+            import {{
+              to = aws_sqs_queue.r
+              id = {id}
+            }}
+            resource "aws_sqs_queue" "r" {{}}
+        "#}
     };
     let arn = "\"arn:aws:sqs:eu-west-1:111122223333:q\"";
     let tags = r#"{ "gantrycd:resource-identity-realm" = "r" }"#;
@@ -914,45 +1027,58 @@ fn sensitive_import_id_stays_hidden() {
 
 #[test]
 fn a_module_inherits_by_source_whatever_it_calls_the_provider() {
-    let text = r#"
-#- a/main.tf
-provider "aws" {
-  default_tags {
-    tags = { "gantrycd:resource-identity-realm" = "r" }
-  }
-}
-module "m" {
-  source = "../m"
-}
-#- m/main.tf
-terraform {
-  required_providers {
-    amazon = { source = "hashicorp/aws" }
-  }
-}
-resource "aws_sqs_queue" "q" {
-  provider = amazon
-}
-#- a/terraform.tfstate
-module.m.aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q all-realm=r
-#- b/main.tf
-resource "aws_sqs_queue" "q" {}
-#- b/terraform.tfstate
-aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
-"#;
+    let text = indoc! {r#"
+
+        #- a/main.tf
+        provider "aws" {
+          default_tags {
+            tags = { "gantrycd:resource-identity-realm" = "r" }
+          }
+        }
+        module "m" {
+          source = "../m"
+        }
+        #- m/main.tf
+        terraform {
+          required_providers {
+            amazon = { source = "hashicorp/aws" }
+          }
+        }
+        resource "aws_sqs_queue" "q" {
+          provider = amazon
+        }
+        #- a/terraform.tfstate
+        module.m.aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q all-realm=r
+        #- b/main.tf
+        resource "aws_sqs_queue" "q" {}
+        #- b/terraform.tfstate
+        aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
+    "#};
     check(text);
     // in the caller, this local name belongs to another provider
     check(&text.replace(
-        "module \"m\" {",
-        "terraform {\n  required_providers {\n    amazon = { source = \"acme/amazon\" }\n  }\n}\n\
-         provider \"amazon\" {}\nmodule \"m\" {",
+        r#"module "m" {"#,
+        indoc! {r#"
+            terraform {
+              required_providers {
+                amazon = { source = "acme/amazon" }
+              }
+            }
+            provider "amazon" {}
+            module "m" {"#},
     ));
 }
 
 #[test]
 fn two_default_provider_blocks_are_ambiguous() {
     let tags = r#"{ "gantrycd:resource-identity-realm" = "r" }"#;
-    let one = format!("provider \"aws\" {{\n  default_tags {{\n    tags = {tags}\n  }}\n}}\n");
+    let one = formatdoc! {r#"
+        provider "aws" {{
+          default_tags {{
+            tags = {tags}
+          }}
+        }}
+    "#};
     let other = "provider \"aws\" {\n}\n";
     check(&stacks_with_different_realms(
         &format!("{one}{other}"),
@@ -966,44 +1092,42 @@ fn two_default_provider_blocks_are_ambiguous() {
 
 #[test]
 fn in_json() {
-    check(
-        r#"
-#- a/main.tf.json
-{"resource": {"aws_s3_bucket": {"é": {}}}}
-                                ^^^ duplicate-identity: `aws_s3_bucket.é` in stack `a` manages
-#- a/terraform.tfstate
-aws_s3_bucket.é arn=arn:aws:s3:::logs
-#- b/terraform.tfstate
-aws_s3_bucket.y arn=arn:aws:s3:::logs
-"#,
-    );
+    check(indoc! {r#"
+
+        #- a/main.tf.json
+        {"resource": {"aws_s3_bucket": {"é": {}}}}
+                                        ^^^ duplicate-identity: `aws_s3_bucket.é` in stack `a` manages
+        #- a/terraform.tfstate
+        aws_s3_bucket.é arn=arn:aws:s3:::logs
+        #- b/terraform.tfstate
+        aws_s3_bucket.y arn=arn:aws:s3:::logs
+    "#});
 }
 
 #[test]
 fn opt_out_counts_beside_unknown_tags() {
     for tags in [
-        "merge(var.tags, { \"gantrycd:resource-identity\" = \"null\" })",
-        "{ (var.key) = 1, \"gantrycd:resource-identity\" = \"\" }",
+        r#"merge(var.tags, { "gantrycd:resource-identity" = "null" })"#,
+        r#"{ (var.key) = 1, "gantrycd:resource-identity" = "" }"#,
         "{ \"gantrycd:resource-identity\" = \"null\", \"gantrycd:resource-identity-realm\" = \
          var.key }",
     ] {
-        check(&format!(
-            r#"
-#- a/main.tf
-variable "tags" {{}}
-variable "key" {{}}
-resource "aws_s3_bucket" "x" {{
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply resolves the duplicate
-  tags = {tags}
-}}
-#- a/terraform.tfstate
-aws_s3_bucket.x arn=arn:aws:s3:::logs
-#- b/main.tf
-resource "aws_s3_bucket" "y" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply resolves the duplicate
-#- b/terraform.tfstate
-aws_s3_bucket.y arn=arn:aws:s3:::logs
-"#
-        ));
+        check(&formatdoc! {r#"
+
+            #- a/main.tf
+            variable "tags" {{}}
+            variable "key" {{}}
+            resource "aws_s3_bucket" "x" {{
+            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply resolves the duplicate
+              tags = {tags}
+            }}
+            #- a/terraform.tfstate
+            aws_s3_bucket.x arn=arn:aws:s3:::logs
+            #- b/main.tf
+            resource "aws_s3_bucket" "y" {{}}
+            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply resolves the duplicate
+            #- b/terraform.tfstate
+            aws_s3_bucket.y arn=arn:aws:s3:::logs
+        "#});
     }
 }

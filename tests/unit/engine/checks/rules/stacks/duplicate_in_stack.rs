@@ -1,117 +1,115 @@
 use gantrycd_support::fixture::check;
+use indoc::{formatdoc, indoc};
 
 #[test]
 fn one_object_at_two_addresses() {
-    check(
-        r#"
-#- a/main.tf
-resource "aws_iam_policy" "one" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: `aws_iam_policy.one` in stack `a` is the same object as `aws_iam_policy.two[0]` in stack `a`: `arn:aws:iam::111122223333:policy/p` (`aws_iam_policy`, no realm). Note: destroying either resource destroys the object for both. Help: merge settings into the other resource
-resource "aws_iam_policy" "two" {
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: `aws_iam_policy.two[0]` in stack `a` is the same object as `aws_iam_policy.one` in stack `a`
-  count = 2
-}
-#- a/terraform.tfstate
-aws_iam_policy.one arn=arn:aws:iam::111122223333:policy/p
-aws_iam_policy.two[0] arn=arn:aws:iam::111122223333:policy/p
-aws_iam_policy.two[1] arn=arn:aws:iam::111122223333:policy/q
-"#,
-    );
+    check(indoc! {r#"
+
+        #- a/main.tf
+        resource "aws_iam_policy" "one" {}
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: `aws_iam_policy.one` in stack `a` is the same object as `aws_iam_policy.two[0]` in stack `a`: `arn:aws:iam::111122223333:policy/p` (`aws_iam_policy`, no realm). Note: destroying either resource destroys the object for both. Help: merge settings into the other resource
+        resource "aws_iam_policy" "two" {
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: `aws_iam_policy.two[0]` in stack `a` is the same object as `aws_iam_policy.one` in stack `a`
+          count = 2
+        }
+        #- a/terraform.tfstate
+        aws_iam_policy.one arn=arn:aws:iam::111122223333:policy/p
+        aws_iam_policy.two[0] arn=arn:aws:iam::111122223333:policy/p
+        aws_iam_policy.two[1] arn=arn:aws:iam::111122223333:policy/q
+    "#});
 }
 
 #[test]
 fn count_over_one_declared_id_is_one_finding() {
-    check(
-        r#"
-#- a/main.tf
-resource "aws_subnet" "s" {
-^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: `aws_subnet.s[0]` in stack `a` is the same object as `aws_subnet.s[1]` in stack `a` and `aws_subnet.s[2]` in stack `a`
-  count = 3
-  tags  = { "gantrycd:resource-identity" = "net/a" }
-}
-#- a/terraform.tfstate
-aws_subnet.s[0] id=net/a
-aws_subnet.s[1] id=net/a
-aws_subnet.s[2] id=net/a
-"#,
-    );
+    check(indoc! {r#"
+
+        #- a/main.tf
+        resource "aws_subnet" "s" {
+        ^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: `aws_subnet.s[0]` in stack `a` is the same object as `aws_subnet.s[1]` in stack `a` and `aws_subnet.s[2]` in stack `a`
+          count = 3
+          tags  = { "gantrycd:resource-identity" = "net/a" }
+        }
+        #- a/terraform.tfstate
+        aws_subnet.s[0] id=net/a
+        aws_subnet.s[1] id=net/a
+        aws_subnet.s[2] id=net/a
+    "#});
 }
 
 #[test]
 fn deposed_and_current_object_at_one_address_are_no_duplicate() {
-    check(
-        r#"
-#- a/main.tf
-resource "aws_lb" "l" {}
-#- a/terraform.tfstate
-aws_lb.l id=lb
-aws_lb.l id=lb deposed=745ba0c6
-"#,
-    );
+    check(indoc! {r#"
+
+        #- a/main.tf
+        resource "aws_lb" "l" {}
+        #- a/terraform.tfstate
+        aws_lb.l id=lb
+        aws_lb.l id=lb deposed=745ba0c6
+    "#});
 }
 
 #[test]
 fn through_evaluation_before_the_first_apply() {
-    check(
-        r#"
-#- a/main.tf
-terraform {
-  backend "s3" {}
-}
-locals {
-  id = join("/", ["net", "é"])
-}
-resource "aws_subnet" "s" {
-^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: `net/é` (`aws_subnet`, no realm). Note: the next apply introduces this duplicate.
-  for_each = toset(["a", "b"])
-  tags     = { "gantrycd:resource-identity" = local.id }
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- a/main.tf
+        terraform {
+          backend "s3" {}
+        }
+        locals {
+          id = join("/", ["net", "é"])
+        }
+        resource "aws_subnet" "s" {
+        ^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: `net/é` (`aws_subnet`, no realm). Note: the next apply introduces this duplicate.
+          for_each = toset(["a", "b"])
+          tags     = { "gantrycd:resource-identity" = local.id }
+        }
+    "#});
 }
 
 #[test]
 fn one_finding_per_stack_in_a_shared_module() {
     let stack = |name: &str| {
-        format!(
-            "#- {name}/main.tf\nmodule \"m\" {{\n  source = \"../m\"\n}}\n#- \
-             {name}/terraform.tfstate\nmodule.m.aws_vpc.v[0] id={name}\nmodule.m.aws_vpc.v[1] \
-             id={name}\n"
-        )
+        formatdoc! {r#"
+            #- {name}/main.tf
+            module "m" {{
+              source = "../m"
+            }}
+            #- {name}/terraform.tfstate
+            module.m.aws_vpc.v[0] id={name}
+            module.m.aws_vpc.v[1] id={name}
+        "#}
     };
-    check(&format!(
-        r#"{}{}#- m/main.tf
-variable "id" {{}}
-resource "aws_vpc" "v" {{
-^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: `a` (`aws_vpc`, no realm)
-^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: `b` (`aws_vpc`, no realm)
-  count = 2
-  tags  = {{ "gantrycd:resource-identity" = var.id }}
-}}
-"#,
-        stack("a"),
-        stack("b")
-    ));
+    check(&formatdoc! {r#"
+        {}{}#- m/main.tf
+        variable "id" {{}}
+        resource "aws_vpc" "v" {{
+        ^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: `a` (`aws_vpc`, no realm)
+        ^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: `b` (`aws_vpc`, no realm)
+          count = 2
+          tags  = {{ "gantrycd:resource-identity" = var.id }}
+        }}
+    "#, stack("a"),
+    stack("b")});
 }
 
 #[test]
 fn the_equal_arguments_of_a_slot_are_named() {
-    check(
-        r#"
-#- main.tf
-terraform {
-  backend "s3" {}
-}
-provider "aws" { region = "eu-west-1" }
-resource "aws_vpc" "main" {}
-resource "aws_subnet" "private" {
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: has the same `vpc_id` and `cidr_block`
-  count      = 2
-  vpc_id     = aws_vpc.main.id
-  cidr_block = "10.0.1.0/24"
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf
+        terraform {
+          backend "s3" {}
+        }
+        provider "aws" { region = "eu-west-1" }
+        resource "aws_vpc" "main" {}
+        resource "aws_subnet" "private" {
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: has the same `vpc_id` and `cidr_block`
+          count      = 2
+          vpc_id     = aws_vpc.main.id
+          cidr_block = "10.0.1.0/24"
+        }
+    "#});
 }
 
 #[test]
@@ -125,93 +123,89 @@ fn a_copy_of_an_applied_resource_is_reported_if_that_keeps_its_name() {
         ("var.range", ""),
         (ignored, ""),
     ] {
-        check(&format!(
-            r#"
-#- main.tf
-provider "aws" {{ region = "eu-west-1" }}
-variable "range" {{}}
-resource "aws_vpc" "main" {{}}
-resource "aws_subnet" "old" {{
-  vpc_id     = aws_vpc.main.id
-  cidr_block = {old_range}
-}}
-resource "aws_subnet" "copy" {{
-{marks}  vpc_id     = aws_vpc.main.id
-  cidr_block = "10.0.1.0/24"
-}}
-#- terraform.tfstate
-aws_vpc.main arn=arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-1
-aws_subnet.old arn=arn:aws:ec2:eu-west-1:111122223333:subnet/subnet-1 .vpc_id=vpc-1 .cidr_block=10.0.1.0/24
-"#
-        ));
+        check(&formatdoc! {r#"
+
+            #- main.tf
+            provider "aws" {{ region = "eu-west-1" }}
+            variable "range" {{}}
+            resource "aws_vpc" "main" {{}}
+            resource "aws_subnet" "old" {{
+              vpc_id     = aws_vpc.main.id
+              cidr_block = {old_range}
+            }}
+            resource "aws_subnet" "copy" {{
+            {marks}  vpc_id     = aws_vpc.main.id
+              cidr_block = "10.0.1.0/24"
+            }}
+            #- terraform.tfstate
+            aws_vpc.main arn=arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-1
+            aws_subnet.old arn=arn:aws:ec2:eu-west-1:111122223333:subnet/subnet-1 .vpc_id=vpc-1 .cidr_block=10.0.1.0/24
+        "#});
     }
 }
 
 #[test]
 fn a_repeated_label_is_no_equal_name() {
     for account in ["", r#"allowed_account_ids = ["111122223333"]"#] {
-        check(&format!(
-            r#"
-#- main.tf
-terraform {{
-  backend "s3" {{}}
-}}
-provider "aws" {{
-  region = "eu-west-1"
-  {account}
-}}
-resource "aws_ssm_parameter" "p" {{ name = "a" }}
-resource "aws_ssm_parameter" "p" {{ name = "b" }}
-"#
-        ));
+        check(&formatdoc! {r#"
+
+            #- main.tf
+            terraform {{
+              backend "s3" {{}}
+            }}
+            provider "aws" {{
+              region = "eu-west-1"
+              {account}
+            }}
+            resource "aws_ssm_parameter" "p" {{ name = "a" }}
+            resource "aws_ssm_parameter" "p" {{ name = "b" }}
+        "#});
     }
 }
 
 #[test]
 fn in_json() {
-    check(
-        r#"
-#- main.tf.json
-{"resource": {"aws_vpc": {"v": {"count": 2}}}}
-                          ^^^ duplicate-in-stack
-#- terraform.tfstate
-aws_vpc.v[0] id=net
-aws_vpc.v[1] id=net
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf.json
+        {"resource": {"aws_vpc": {"v": {"count": 2}}}}
+                                  ^^^ duplicate-in-stack
+        #- terraform.tfstate
+        aws_vpc.v[0] id=net
+        aws_vpc.v[1] id=net
+    "#});
 }
 
 #[test]
 fn silent_for_different_objects() {
-    check(
-        r#"
-#- main.tf
-resource "aws_vpc" "by_key" {
-  for_each = toset(["a", "b"])
-  tags     = { "gantrycd:resource-identity" = each.key }
-}
-resource "aws_vpc" "by_realm" {
-  tags = { "gantrycd:resource-identity" = "a", "gantrycd:resource-identity-realm" = "r" }
-}
-resource "aws_subnet" "of_another_type" {
-  tags = { "gantrycd:resource-identity" = "a" }
-}
-resource "aws_vpc" "opted_out" {
-  count = 2
-  tags  = { "gantrycd:resource-identity" = "null" }
-}
-# gantrycd:resource-identity: ignore=true
-resource "aws_vpc" "ignored" {
-  tags = { "gantrycd:resource-identity" = "a" }
-}
-#- terraform.tfstate
-aws_vpc.by_key["a"] id=a
-aws_vpc.by_key["b"] id=b
-aws_vpc.by_realm id=a realm=r
-aws_subnet.of_another_type id=a
-aws_vpc.opted_out[0] id=null
-aws_vpc.opted_out[1] id=null
-aws_vpc.ignored id=a
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf
+        resource "aws_vpc" "by_key" {
+          for_each = toset(["a", "b"])
+          tags     = { "gantrycd:resource-identity" = each.key }
+        }
+        resource "aws_vpc" "by_realm" {
+          tags = { "gantrycd:resource-identity" = "a", "gantrycd:resource-identity-realm" = "r" }
+        }
+        resource "aws_subnet" "of_another_type" {
+          tags = { "gantrycd:resource-identity" = "a" }
+        }
+        resource "aws_vpc" "opted_out" {
+          count = 2
+          tags  = { "gantrycd:resource-identity" = "null" }
+        }
+        # gantrycd:resource-identity: ignore=true
+        resource "aws_vpc" "ignored" {
+          tags = { "gantrycd:resource-identity" = "a" }
+        }
+        #- terraform.tfstate
+        aws_vpc.by_key["a"] id=a
+        aws_vpc.by_key["b"] id=b
+        aws_vpc.by_realm id=a realm=r
+        aws_subnet.of_another_type id=a
+        aws_vpc.opted_out[0] id=null
+        aws_vpc.opted_out[1] id=null
+        aws_vpc.ignored id=a
+    "#});
 }

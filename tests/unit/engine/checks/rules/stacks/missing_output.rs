@@ -8,27 +8,42 @@ use gantrycd_checks::CheckRunner;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture;
 use gantrycd_support::fixture::Fixture;
+use indoc::{formatdoc, indoc};
 
-const OWNER: &str =
-    "#- net/main.tf\nterraform {\n  backend \"local\" {}\n}\noutput \"vpc_id\" { value = 1 }\n";
+const OWNER: &str = indoc! {r#"
+    #- net/main.tf
+    terraform {
+      backend "local" {}
+    }
+    output "vpc_id" { value = 1 }
+"#};
 
-const SOURCE: &str = r#"
-data "terraform_remote_state" "net" {
-  backend = "local"
-  config  = { path = "../net/terraform.tfstate" }
-}
-locals { net = data.terraform_remote_state.net.outputs }
-"#;
+const SOURCE: &str = indoc! {r#"
+
+    data "terraform_remote_state" "net" {
+      backend = "local"
+      config  = { path = "../net/terraform.tfstate" }
+    }
+    locals { net = data.terraform_remote_state.net.outputs }
+"#};
 
 const READ: &str = "output \"o\" { value = local.net.old }\n";
-const STATE: &str = "#- net/terraform.tfstate\noutput.old\noutput.unread\n";
+const STATE: &str = indoc! {"
+    #- net/terraform.tfstate
+    output.old
+    output.unread
+"};
 const MISSING: &str = "Stack `net` has no output named `old`";
 
 fn workspace(reader: &str, more: &str) -> String {
-    format!(
-        "{OWNER}#- app/source.tf\nterraform {{\n  backend \"local\" {{}}\n}}\n{SOURCE}#- \
-         app/main.tf\n{reader}\n{more}"
-    )
+    formatdoc! {r#"
+        {OWNER}#- app/source.tf
+        terraform {{
+          backend "local" {{}}
+        }}
+        {SOURCE}#- app/main.tf
+        {reader}
+        {more}"#}
 }
 
 fn titles(text: &str) -> Vec<String> {
@@ -42,10 +57,20 @@ fn titles(text: &str) -> Vec<String> {
 
 #[test]
 fn no_comment_decides_whether_a_read_is_required() {
-    let typed = "module \"m\" {\n  source = \"../m\"\n  net = local.net\n}\n#- m/main.tf\n\
-        variable \"net\" {\n  type = map( # nothing is optional\n  any)\n}\n\
-        output \"o\" { value = var.net.old }";
-    let spaced = "#- app/other.tf\noutput \"o\" { value = local /* shared */ .net.old }";
+    let typed = indoc! {r#"
+        module "m" {
+          source = "../m"
+          net = local.net
+        }
+        #- m/main.tf
+        variable "net" {
+          type = map( # nothing is optional
+          any)
+        }
+        output "o" { value = var.net.old }"#};
+    let spaced = indoc! {r#"
+        #- app/other.tf
+        output "o" { value = local /* shared */ .net.old }"#};
     for reader in [typed, spaced] {
         assert_eq!(titles(&workspace(reader, "")), [MISSING], "{reader}");
     }
@@ -53,9 +78,10 @@ fn no_comment_decides_whether_a_read_is_required() {
 
 #[test]
 fn a_default_that_the_state_contradicts_proves_no_read() {
-    let reader = "variable \"name\" { default = \"old\" }\n\
-        output \"o\" { value = local.net[var.name] }\n\
-        resource \"aws_s3_bucket\" \"b\" { bucket = var.name }";
+    let reader = indoc! {r#"
+        variable "name" { default = "old" }
+        output "o" { value = local.net[var.name] }
+        resource "aws_s3_bucket" "b" { bucket = var.name }"#};
     for (bucket, expected) in [("old", &[MISSING][..]), ("other", &[])] {
         let state = format!("#- app/terraform.tfstate\naws_s3_bucket.b arn=arn:aws:s3:::{bucket}");
         assert_eq!(titles(&workspace(reader, &state)), expected, "{bucket}");
@@ -87,7 +113,10 @@ fn an_owner_with_unknown_blocks_proves_nothing() {
         "#- net/x.tf.json\n{\n",
         "#- net/x.tf\noutput \"ol\n",
         "#- net/x.tf\noutpu \"old\" {}\n",
-        "#- net/terragrunt.hcl\nterraform { source = get_env(\"S\") }\n",
+        indoc! {r#"
+            #- net/terragrunt.hcl
+            terraform { source = get_env("S") }
+        "#},
     ] {
         assert!(
             titles(&workspace(READ, &[file, STATE].concat())).is_empty(),
@@ -106,8 +135,12 @@ fn own_states_and_ignored_blocks_are_no_reads() {
 
 #[test]
 fn one_declaration_among_the_owners_of_a_state_is_enough() {
-    let second = "#- other/main.tf\nterraform {\n  backend \"local\" { path = \
-                  \"../net/terraform.tfstate\" }\n}\n";
+    let second = indoc! {r#"
+        #- other/main.tf
+        terraform {
+          backend "local" { path = "../net/terraform.tfstate" }
+        }
+    "#};
     assert_eq!(titles(&workspace(READ, second)), [MISSING]);
     assert!(
         titles(&workspace(
@@ -120,7 +153,9 @@ fn one_declaration_among_the_owners_of_a_state_is_enough() {
 
 #[test]
 fn a_default_that_a_file_may_override_proves_nothing() {
-    let reader = "variable \"on\" { default = true }\nlocals { a = var.on ? local.net.old : 1 }";
+    let reader = indoc! {r#"
+        variable "on" { default = true }
+        locals { a = var.on ? local.net.old : 1 }"#};
     assert_eq!(titles(&workspace(reader, "")), [MISSING]);
     assert!(titles(&workspace(reader, "#- prod.tfvars\non = false\n")).is_empty());
 }
@@ -128,11 +163,16 @@ fn a_default_that_a_file_may_override_proves_nothing() {
 #[test]
 fn blocks_count_only_if_terraform_evaluates_them() {
     let provider = "provider \"aws\" { region = local.net.old }\n";
-    let dynamic = "resource \"aws_lb\" \"l\" {\ndynamic \"logs\" {\nfor_each = EACH\ncontent { \
-                   name = local.net.old }\n}\n}";
+    let dynamic = indoc! {r#"
+        resource "aws_lb" "l" {
+        dynamic "logs" {
+        for_each = EACH
+        content { name = local.net.old }
+        }
+        }"#};
     for (reader, count) in [
         (provider.to_owned(), 0),
-        (format!("{provider}resource \"aws_vpc\" \"v\" {{}}"), 1),
+        (format!(r#"{provider}resource "aws_vpc" "v" {{}}"#), 1),
         (dynamic.replace("EACH", "[1]"), 1),
         (dynamic.replace("EACH", "[]"), 0),
         (dynamic.replace("EACH", "local.net.vpc_id"), 0),
@@ -142,7 +182,10 @@ fn blocks_count_only_if_terraform_evaluates_them() {
                 .replace("EACH", "[local.net]"),
             1,
         ),
-        ("locals { a = local.net[sensitive(\"old\")] }".to_owned(), 0),
+        (
+            r#"locals { a = local.net[sensitive("old")] }"#.to_owned(),
+            0,
+        ),
     ] {
         assert_eq!(titles(&workspace(&reader, "")).len(), count, "{reader}");
     }
@@ -151,35 +194,34 @@ fn blocks_count_only_if_terraform_evaluates_them() {
 #[test]
 fn tfe_outputs_reads_the_workspace_with_equal_host_and_organization() {
     for (provider, argument, count) in [
-        ("", "organization = \"shop\"", 1),
-        ("organization = \"shop\"", "", 1),
-        ("organization = \"shop\"", "organization = \"other\"", 0),
+        ("", r#"organization = "shop""#, 1),
+        (r#"organization = "shop""#, "", 1),
+        (r#"organization = "shop""#, r#"organization = "other""#, 0),
         (
-            "hostname = \"tfe.example.com\"",
-            "organization = \"shop\"",
+            r#"hostname = "tfe.example.com""#,
+            r#"organization = "shop""#,
             0,
         ),
-        ("hostname = var.unknown", "organization = \"shop\"", 0),
+        ("hostname = var.unknown", r#"organization = "shop""#, 0),
         ("", "", 0),
     ] {
-        let text = format!(
-            r#"
-#- net/main.tf
-terraform {{
-  cloud {{
-    organization = "shop"
-    workspaces {{ name = "net" }}
-  }}
-}}
-#- app/main.tf
-provider "tfe" {{ {provider} }}
-data "tfe_outputs" "net" {{
-  workspace = "net"
-  {argument}
-}}
-locals {{ a = [data.tfe_outputs.net.values.old, data.tfe_outputs.net.nonsensitive_values.old] }}
-"#
-        );
+        let text = formatdoc! {r#"
+
+            #- net/main.tf
+            terraform {{
+              cloud {{
+                organization = "shop"
+                workspaces {{ name = "net" }}
+              }}
+            }}
+            #- app/main.tf
+            provider "tfe" {{ {provider} }}
+            data "tfe_outputs" "net" {{
+              workspace = "net"
+              {argument}
+            }}
+            locals {{ a = [data.tfe_outputs.net.values.old, data.tfe_outputs.net.nonsensitive_values.old] }}
+        "#};
         assert_eq!(titles(&text), [MISSING; 2].repeat(count), "{text}");
         assert_eq!(Fixture::new(&text).snapshot().dependencies().count(), count);
     }
@@ -195,13 +237,18 @@ fn cycles_long_chains_and_nested_loops_terminate() {
         "[for a in [1, 2, 3, 4, 5, 6] : ".repeat(12),
         "]".repeat(12)
     );
-    let reader = format!("locals {{\n{chain}l500 = local.l0\nloops = {loops}\n}}\n{READ}");
+    let reader = formatdoc! {"
+        locals {{
+        {chain}l500 = local.l0
+        loops = {loops}
+        }}
+        {READ}"};
     assert_eq!(titles(&workspace(&reader, "")), [MISSING]);
 }
 
 #[test]
 fn no_fix_guesses_an_output_from_its_spelling() {
-    for reference in [".NAME", "[\"NAME\"]"] {
+    for reference in [".NAME", r#"["NAME"]"#] {
         let line = format!("locals {{ a = local.net{reference} }}");
         let before = workspace(&line.replace("NAME", "vp$0cid"), "");
         assert_eq!(
@@ -213,17 +260,18 @@ fn no_fix_guesses_an_output_from_its_spelling() {
 
 #[test]
 fn no_fix_changes_a_computed_name_or_the_read_of_another_state() {
-    let both = r#"
-data "terraform_remote_state" "all" {
-  for_each = toset(["net", "other"])
-  backend  = "local"
-  config   = { path = "../${each.key}/terraform.tfstate" }
-}
-locals { a = [for state in data.terraform_remote_state.all : state.outputs.o$0ld] }"#;
+    let both = indoc! {r#"
+
+        data "terraform_remote_state" "all" {
+          for_each = toset(["net", "other"])
+          backend  = "local"
+          config   = { path = "../${each.key}/terraform.tfstate" }
+        }
+        locals { a = [for state in data.terraform_remote_state.all : state.outputs.o$0ld] }"#};
     for (reader, has_fix) in [
         (both, false),
-        (&both.replace(", \"other\"", ""), true),
-        ("locals { a = local.net[lower(\"O$0LD\")] }", false),
+        (&both.replace(r#", "other""#, ""), true),
+        (r#"locals { a = local.net[lower("O$0LD")] }"#, false),
     ] {
         let actions = fixture::actions(&workspace(reader, STATE).replace("vpc_id", "old_id"));
         assert_eq!(
@@ -236,8 +284,13 @@ locals { a = [for state in data.terraform_remote_state.all : state.outputs.o$0ld
 
 #[test]
 fn updated_results_equal_fresh_ones() {
-    let calls = "module \"m\" {\nsource = \"../m\"\nnet = local.net\n}\nmodule \"n\" { source = \
-                 \"../n\" }\n";
+    let calls = indoc! {r#"
+        module "m" {
+        source = "../m"
+        net = local.net
+        }
+        module "n" { source = "../n" }
+    "#};
     let versions = [
         ("app/main.tf", format!("{calls}{READ}")),
         (
@@ -271,7 +324,11 @@ fn updated_results_equal_fresh_ones() {
     ];
     let fixture = Fixture::new(&workspace(
         calls,
-        &format!("{STATE}#- m/main.tf\n#- n/main.tf\n#- net/more.tf\n"),
+        &formatdoc! {"
+            {STATE}#- m/main.tf
+            #- n/main.tf
+            #- net/more.tf
+        "},
     ));
     let (mut edited, mut analyzer, settings) = (
         fixture.workspace(),

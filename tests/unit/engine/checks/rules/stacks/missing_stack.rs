@@ -1,9 +1,13 @@
 use gantrycd_checks as checks;
 use gantrycd_checks::{Finding, Severity};
 use gantrycd_support::fixture::{Fixture, check};
+use indoc::{formatdoc, indoc};
 
-const WEB: &str =
-    "#- web/main.tf\nresource \"aws_ecs_service\" \"web\" {}\n#- web/terragrunt.hcl\n";
+const WEB: &str = indoc! {r#"
+    #- web/main.tf
+    resource "aws_ecs_service" "web" {}
+    #- web/terragrunt.hcl
+"#};
 
 fn findings(text: &str) -> Vec<Finding> {
     let findings = checks::run(&Fixture::new(text).snapshot(), &Default::default());
@@ -12,15 +16,14 @@ fn findings(text: &str) -> Vec<Finding> {
 
 #[test]
 fn both_forms_of_a_dependency_need_a_unit() {
-    check(&format!(
-        r#"{WEB}dependency "ecr" {{ config_path = "../ecr" }}
-                                  ^^^^^^ warning missing-stack: so every plan fails
-dependencies {{ paths = ["../docs"] }}
-                         ^^^^^^^ warning missing-stack: Stack `web` depends on `docs`, which isn't a Terragrunt unit
-inputs = {{ url = dependency.ecr.outputs.url }}
-#- docs/README.md
-"#
-    ));
+    check(&formatdoc! {r#"
+        {WEB}dependency "ecr" {{ config_path = "../ecr" }}
+                                          ^^^^^^ warning missing-stack: so every plan fails
+        dependencies {{ paths = ["../docs"] }}
+                                 ^^^^^^^ warning missing-stack: Stack `web` depends on `docs`, which isn't a Terragrunt unit
+        inputs = {{ url = dependency.ecr.outputs.url }}
+        #- docs/README.md
+    "#});
 }
 
 #[test]
@@ -28,44 +31,69 @@ fn a_path_that_may_be_a_unit_has_no_finding() {
     for (arguments, rest) in [
         ("config_path = \"../ecr\"\nenabled = false", ""),
         (
-            "config_path = \"../ecr\"\nenabled = get_env(\"A\") == \"\"",
+            indoc! {r#"
+                config_path = "../ecr"
+                enabled = get_env("A") == """#},
             "",
         ),
-        ("config_path = get_env(\"A\")", ""),
-        ("config_path = \"../../outside\"", ""),
-        ("config_path = \"../net/.terragrunt-stack/vpc\"", ""),
+        (r#"config_path = get_env("A")"#, ""),
+        (r#"config_path = "../../outside""#, ""),
+        (r#"config_path = "../net/.terragrunt-stack/vpc""#, ""),
         (
-            "config_path = \"../ecr\"",
-            "exclude {\nif = true\nactions = [\"all\"]\n}",
+            r#"config_path = "../ecr""#,
+            indoc! {r#"
+                exclude {
+                if = true
+                actions = ["all"]
+                }"#},
         ),
-        ("config_path = \"../ecr\"", "#- ecr/terragrunt.hcl\n"),
-        ("config_path = \"../ecr\"", "#- ecr/terragrunt.stack.hcl\n"),
-        ("config_path = \"../ecr/other.hcl\"", "#- ecr/other.hcl\n"),
+        (r#"config_path = "../ecr""#, "#- ecr/terragrunt.hcl\n"),
+        (r#"config_path = "../ecr""#, "#- ecr/terragrunt.stack.hcl\n"),
+        (r#"config_path = "../ecr/other.hcl""#, "#- ecr/other.hcl\n"),
         (
-            "config_path = \"../ecr\"",
-            "#- ecr/terragrunt.hcl\nterraform { source = \"x\" }\n#- gantrycd.hcl\nexclude = \
-             [\"ecr/**\"]",
+            r#"config_path = "../ecr""#,
+            indoc! {r#"
+                #- ecr/terragrunt.hcl
+                terraform { source = "x" }
+                #- gantrycd.hcl
+                exclude = ["ecr/**"]"#},
         ),
         (
-            "config_path = \"../net/vpc\"",
-            "#- net/terragrunt.stack.hcl\nunit \"vpc\" {\nsource = \"../x\"\npath = \
-             get_env(\"A\")\nno_dot_terragrunt_stack = true\n}",
+            r#"config_path = "../net/vpc""#,
+            indoc! {r#"
+                #- net/terragrunt.stack.hcl
+                unit "vpc" {
+                source = "../x"
+                path = get_env("A")
+                no_dot_terragrunt_stack = true
+                }"#},
         ),
     ] {
-        let found = findings(&format!(
-            "{WEB}dependency \"ecr\" {{\n{arguments}\n}}\n{rest}\n"
-        ));
+        let found = findings(&formatdoc! {r#"
+            {WEB}dependency "ecr" {{
+            {arguments}
+            }}
+            {rest}
+        "#});
         assert_eq!(found, [], "{arguments} {rest}");
     }
 }
 
 #[test]
 fn units_that_include_one_dependency_share_a_finding() {
-    let unit = "include {\npath = \"../common.hcl\"\n}\nterraform { source = \"x\" }";
-    let found = findings(&format!(
-        "#- common.hcl\ndependency \"ecr\" {{ config_path = \"../ecr\" }}\n\
-         #- a/terragrunt.hcl\n{unit}\n#- b/terragrunt.hcl\n{unit}\n"
-    ));
+    let unit = indoc! {r#"
+        include {
+        path = "../common.hcl"
+        }
+        terraform { source = "x" }"#};
+    let found = findings(&formatdoc! {r#"
+        #- common.hcl
+        dependency "ecr" {{ config_path = "../ecr" }}
+        #- a/terragrunt.hcl
+        {unit}
+        #- b/terragrunt.hcl
+        {unit}
+    "#});
     let [finding] = &found[..] else {
         panic!("{found:?}")
     };
@@ -80,30 +108,33 @@ fn units_that_include_one_dependency_share_a_finding() {
 }
 
 fn backend(directory: &str, key: &str) -> String {
-    format!(
-        "#- {directory}/main.tf\nterraform {{\nbackend \"s3\" {{\nbucket = \"st\"\nkey = \
-         \"{key}\"\n}}\n}}\n"
-    )
+    formatdoc! {r#"
+        #- {directory}/main.tf
+        terraform {{
+        backend "s3" {{
+        bucket = "st"
+        key = "{key}"
+        }}
+        }}
+    "#}
 }
 
 /// The findings if `a` was fetched from the key `a`, and `b` has a data source with these arguments.
 fn findings_after_refresh(owner: &str, key: &str, arguments: &str) -> Vec<Finding> {
     let before = Fixture::new(&backend("a", "a")).snapshot();
     let address = before.stacks.plan_at(0).stored_address("default").unwrap();
-    findings(&format!(
-        r#"{owner}{}data "terraform_remote_state" "a" {{
-  {arguments}
-  backend = "s3"
-  config  = {{ bucket = "st", key = "{key}" }}
-}}
-#- .gantrycd/state/a.json
-{{"version": 1, "name": "a", "cached_at": 1, "resources": [],
-  "backend": {{"address": "{}", "digest": "{}"}}}}
-"#,
-        backend("b", "b"),
-        address.text,
-        address.digest
-    ))
+    findings(&formatdoc! {r#"
+        {owner}{}data "terraform_remote_state" "a" {{
+          {arguments}
+          backend = "s3"
+          config  = {{ bucket = "st", key = "{key}" }}
+        }}
+        #- .gantrycd/state/a.json
+        {{"version": 1, "name": "a", "cached_at": 1, "resources": [],
+          "backend": {{"address": "{}", "digest": "{}"}}}}
+    "#, backend("b", "b"),
+    address.text,
+    address.digest})
 }
 
 #[test]
@@ -146,9 +177,10 @@ fn a_state_that_has_a_stack_or_never_had_one_has_no_finding() {
 
 #[test]
 fn a_destroyed_reader_gets_only_information() {
-    let found = findings(&format!(
-        "{WEB}dependency \"ecr\" {{ config_path = \"../ecr\" }}\n#- web/terraform.tfstate\n\
-         {{\"version\": 4, \"lineage\": \"l\", \"outputs\": {{}}, \"resources\": []}}\n"
-    ));
+    let found = findings(&formatdoc! {r#"
+        {WEB}dependency "ecr" {{ config_path = "../ecr" }}
+        #- web/terraform.tfstate
+        {{"version": 4, "lineage": "l", "outputs": {{}}, "resources": []}}
+    "#});
     assert_eq!(found[0].severity, Severity::Information);
 }

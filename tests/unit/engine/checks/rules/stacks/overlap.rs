@@ -9,9 +9,14 @@ mod readers;
 
 use gantrycd_checks as checks;
 use gantrycd_support::fixture::{Fixture, actions, check_action, hover};
+use indoc::{formatdoc, indoc};
 
-const AWS: &str =
-    "provider \"aws\" {\n  region = \"eu-west-1\"\n  allowed_account_ids = [\"111122223333\"]\n}\n";
+const AWS: &str = indoc! {r#"
+    provider "aws" {
+      region = "eu-west-1"
+      allowed_account_ids = ["111122223333"]
+    }
+"#};
 const NOTIFICATION: &str = "aws_s3_bucket_notification.x .bucket=logs";
 const GROUP: &str =
     "aws_security_group.x .id=sg-1 arn=arn:aws:ec2:eu-west-1:111122223333:security-group/sg-1";
@@ -21,23 +26,37 @@ const AZURE_GROUP: &str = "/subscriptions/12345678-1234-1234-1234-123456789012/r
 
 /// A block with the label `x`. `;` ends a line.
 fn block(resource_type: &str, body: &str) -> String {
-    format!(
-        "resource \"{resource_type}\" \"x\" {{\n{}\n}}\n",
-        body.replace(';', "\n")
-    )
+    formatdoc! {r#"
+        resource "{resource_type}" "x" {{
+        {}
+        }}
+    "#, body.replace(';', "\n")}
 }
 
 fn forget(resource_type: &str) -> String {
-    format!(
-        "removed {{\n  from = {resource_type}.x\n  lifecycle {{\n    destroy = false\n  }}\n}}\n"
-    )
+    formatdoc! {"
+        removed {{
+          from = {resource_type}.x
+          lifecycle {{
+            destroy = false
+          }}
+        }}
+    "}
 }
 
 fn workspace([a, a_state]: [&str; 2], [b, b_state]: [&str; 2]) -> String {
-    format!(
-        "#- a/main.tf\n{a}\n#- a/terraform.tfstate\noutput.x\n{a_state}\n#- b/main.tf\n{b}\n#- \
-         b/terraform.tfstate\noutput.x\n{b_state}\n"
-    )
+    formatdoc! {"
+        #- a/main.tf
+        {a}
+        #- a/terraform.tfstate
+        output.x
+        {a_state}
+        #- b/main.tf
+        {b}
+        #- b/terraform.tfstate
+        output.x
+        {b_state}
+    "}
 }
 
 /// Compares the findings that have a harm, as `STACK CODE HARM`. Each stack has a configuration and a state.
@@ -59,9 +78,18 @@ fn assert_harm(a: [&str; 2], b: [&str; 2], expected: &str) {
 
 #[test]
 fn a_comment_or_an_unused_local_hides_no_overlap() {
-    let owner = block("aws_s3_bucket_notification", "bucket = \"logs\"");
-    let provider = "provider \"aws\" {\n  default_tags {\n    tags = var.tags\n  }\n}\n";
-    let realm = "locals {\n  key = \"gantrycd:resource-identity-realm\"\n}";
+    let owner = block("aws_s3_bucket_notification", r#"bucket = "logs""#);
+    let provider = indoc! {r#"
+        provider "aws" {
+          default_tags {
+            tags = var.tags
+          }
+        }
+    "#};
+    let realm = indoc! {r#"
+        locals {
+          key = "gantrycd:resource-identity-realm"
+        }"#};
     for (more, expected) in [
         ("", "b same-slot takes-over"),
         (
@@ -70,12 +98,20 @@ fn a_comment_or_an_unused_local_hides_no_overlap() {
         ),
         (realm, "b same-slot takes-over"),
         (
-            "locals {\n  a = jsondecode(\"1\")\n  b = local.a\n}",
+            indoc! {r#"
+                locals {
+                  a = jsondecode("1")
+                  b = local.a
+                }"#},
             "b same-slot takes-over",
         ),
         // The unknown tags may have a realm.
         (
-            &format!("{realm}\noutput \"key\" {{\n  value = local.key\n}}"),
+            &formatdoc! {r#"
+                {realm}
+                output "key" {{
+                  value = local.key
+                }}"#},
             "",
         ),
     ] {
@@ -87,33 +123,50 @@ fn a_comment_or_an_unused_local_hides_no_overlap() {
 #[test]
 fn a_new_setting_is_found_through_references_modules_and_instances() {
     let setting = |body: &str| block("aws_s3_bucket_notification", body);
-    let owner = setting("bucket = \"logs\"");
-    let module = format!(
-        "module \"m\" {{\n  source = \"../m\"\n  name = \"logs\"\n}}\n#- m/main.tf\nvariable \
-         \"name\" {{}}\n{}",
-        setting("bucket = var.name")
-    );
-    let data = "data \"aws_s3_bucket\" \"d\" {\n  bucket = \"logs\"\n}\n";
-    let realm = "provider \"aws\" {\n  default_tags {\n    tags = { \
-                 \"gantrycd:resource-identity-realm\" = \"dev\" }\n  }\n}\n";
-    let emulator =
-        "provider \"aws\" {\n  endpoints {\n    s3 = \"http://localhost:4566\"\n  }\n}\n";
+    let owner = setting(r#"bucket = "logs""#);
+    let module = formatdoc! {r#"
+        module "m" {{
+          source = "../m"
+          name = "logs"
+        }}
+        #- m/main.tf
+        variable "name" {{}}
+        {}"#, setting("bucket = var.name")};
+    let data = indoc! {r#"
+        data "aws_s3_bucket" "d" {
+          bucket = "logs"
+        }
+    "#};
+    let realm = indoc! {r#"
+        provider "aws" {
+          default_tags {
+            tags = { "gantrycd:resource-identity-realm" = "dev" }
+          }
+        }
+    "#};
+    let emulator = indoc! {r#"
+        provider "aws" {
+          endpoints {
+            s3 = "http://localhost:4566"
+          }
+        }
+    "#};
     for (configuration, is_found) in [
         (owner.clone(), true),
         (module, true),
         (
-            setting("for_each = toset([\"other\", \"logs\"]);bucket = each.key"),
+            setting(r#"for_each = toset(["other", "logs"]);bucket = each.key"#),
             true,
         ),
         (
             data.to_owned() + &setting("bucket = data.aws_s3_bucket.d.id"),
             true,
         ),
-        (setting("bucket = \"logs-2\""), false),
-        (setting("count = 0;bucket = \"logs\""), false),
-        (setting("bucket = sensitive(\"logs\")"), false),
+        (setting(r#"bucket = "logs-2""#), false),
+        (setting(r#"count = 0;bucket = "logs""#), false),
+        (setting(r#"bucket = sensitive("logs")"#), false),
         (setting("bucket = var.unknown"), false),
-        (block("aws_s3_bucket_policy", "bucket = \"logs\""), false),
+        (block("aws_s3_bucket_policy", r#"bucket = "logs""#), false),
         (realm.to_owned() + &owner, false),
         (emulator.to_owned() + &owner, false),
         (
@@ -133,9 +186,14 @@ fn a_new_setting_is_found_through_references_modules_and_instances() {
 
 #[test]
 fn only_the_endpoints_of_the_cloud_keep_the_keys() {
-    let owner = block("aws_s3_bucket_notification", "bucket = \"logs\"");
+    let owner = block("aws_s3_bucket_notification", r#"bucket = "logs""#);
     let with_provider = |body: &str| {
-        format!("variable \"url\" {{ default = null }}\nprovider \"aws\" {{\n{body}\n}}\n{owner}")
+        formatdoc! {r#"
+            variable "url" {{ default = null }}
+            provider "aws" {{
+            {body}
+            }}
+            {owner}"#}
     };
     for (address, is_found) in [
         (r#""https://sts.eu-west-1.amazonaws.com""#, true),
@@ -160,7 +218,11 @@ fn only_the_endpoints_of_the_cloud_keep_the_keys() {
         };
         assert_harm([&owner, NOTIFICATION], [&configuration, ""], expected);
     }
-    let dynamic = with_provider("dynamic \"endpoints\" {\nfor_each = [1]\ncontent {}\n}");
+    let dynamic = with_provider(indoc! {r#"
+        dynamic "endpoints" {
+        for_each = [1]
+        content {}
+        }"#});
     assert_harm([&owner, NOTIFICATION], [&dynamic, ""], "");
     let emulated =
         format!("{NOTIFICATION} @account_id=000000000000 @region=eu-west-1 @bucket=logs");
@@ -170,15 +232,15 @@ fn only_the_endpoints_of_the_cloud_keep_the_keys() {
 #[test]
 fn the_edit_of_a_shared_setting_decides_its_harm() {
     let setting = |body: &str| block("aws_s3_bucket_notification", body);
-    let owner = setting("bucket = \"logs\"");
+    let owner = setting(r#"bucket = "logs""#);
     let overwrites = "a same-slot overwrites, b same-slot overwrites";
     for (configuration, expected) in [
         (owner.clone(), overwrites),
         (
-            setting("bucket = \"new\";lifecycle {;ignore_changes = [bucket];}"),
+            setting(r#"bucket = "new";lifecycle {;ignore_changes = [bucket];}"#),
             overwrites,
         ),
-        (setting("bucket = \"new\""), "b same-slot destroys"),
+        (setting(r#"bucket = "new""#), "b same-slot destroys"),
         (setting("count = 0"), "b same-slot destroys"),
         (
             format!("# gantrycd-ls: allow same-slot\n{}", setting("count = 0")),
@@ -207,7 +269,7 @@ fn the_edit_of_a_shared_setting_decides_its_harm() {
 #[test]
 fn a_name_is_unique_in_its_account() {
     let role = |path: &str| {
-        AWS.to_owned() + &block("aws_iam_role", &format!("name = \"CI\";path = \"{path}\""))
+        AWS.to_owned() + &block("aws_iam_role", &format!(r#"name = "CI";path = "{path}""#))
     };
     let recorded = "aws_iam_role.x arn=arn:aws:iam::111122223333:role/CI .name=CI";
     assert_harm(
@@ -258,9 +320,13 @@ fn a_record_takes_the_zone_of_a_recorded_data_source() {
         ("shop.test", "api", ""),
         ("other.test", "www", ""),
     ] {
-        let data = format!("data \"aws_route53_zone\" \"z\" {{\n  name = \"{zone_name}\"\n}}\n");
+        let data = formatdoc! {r#"
+            data "aws_route53_zone" "z" {{
+              name = "{zone_name}"
+            }}
+        "#};
         let body =
-            format!("zone_id = data.aws_route53_zone.z.zone_id;name = \"{name}\";type = \"A\"");
+            format!(r#"zone_id = data.aws_route53_zone.z.zone_id;name = "{name}";type = "A""#);
         assert_harm(
             [&owner, recorded],
             [&(data + &block("aws_route53_record", &body)), zone],
@@ -274,7 +340,7 @@ fn a_new_name_destroys_a_shared_record() {
     let record = |name: &str| {
         block(
             "aws_route53_record",
-            &format!("zone_id = \"Z1\";name = \"{name}\";type = \"A\""),
+            &format!(r#"zone_id = "Z1";name = "{name}";type = "A""#),
         )
     };
     let recorded = "aws_route53_record.x .zone_id=Z1 .name=a.shop.test .fqdn=a.shop.test .type=A";
@@ -290,12 +356,12 @@ fn a_list_harms_only_a_child_that_it_certainly_lacks() {
     let child = block("aws_vpc_security_group_ingress_rule", "");
     let rule = |port: &str, source: &str| {
         format!(
-            "{{;protocol = \"6\";from_port = {port};to_port = {port};cidr_blocks = [{source}];}}"
+            r#"{{;protocol = "6";from_port = {port};to_port = {port};cidr_blocks = [{source}];}}"#
         )
     };
     let dynamic = |ports: &str| {
         format!(
-            "dynamic \"ingress\" {{;for_each = {ports};content {};}}",
+            r#"dynamic "ingress" {{;for_each = {ports};content {};}}"#,
             rule("ingress.value", "\"10.0.0.0/8\"")
         )
     };
@@ -306,7 +372,7 @@ fn a_list_harms_only_a_child_that_it_certainly_lacks() {
         ("ingress = []".to_owned(), true),
         (dynamic("[80, 443]"), true),
         (
-            format!("ingress {}", rule("22", "\"192.0.2.0/24\", \"10.0.0.0/8\"")),
+            format!("ingress {}", rule("22", r#""192.0.2.0/24", "10.0.0.0/8""#)),
             false,
         ),
         (format!("ingress {}", rule("22", "var.unknown")), false),
@@ -342,11 +408,17 @@ fn a_list_harms_only_a_child_that_it_certainly_lacks() {
 #[test]
 fn tags_are_owned_unless_the_provider_ignores_them() {
     let subnet = "aws_subnet.x arn=arn:aws:ec2:eu-west-1:111122223333:subnet/subnet-1";
-    let child = AWS.to_owned() + &block("aws_ec2_tag", "resource_id = \"subnet-1\";key = \"team\"");
-    let ignoring = "provider \"aws\" {\n  ignore_tags {\n    keys = [\"team\"]\n  }\n}\n";
+    let child = AWS.to_owned() + &block("aws_ec2_tag", r#"resource_id = "subnet-1";key = "team""#);
+    let ignoring = indoc! {r#"
+        provider "aws" {
+          ignore_tags {
+            keys = ["team"]
+          }
+        }
+    "#};
     for (provider, body, expected) in [
         (AWS, "", "a exclusive-list destroys"),
-        (AWS, "tags = { team = \"a\" }", ""),
+        (AWS, r#"tags = { team = "a" }"#, ""),
         (ignoring, "", ""),
     ] {
         let owner = provider.to_owned() + &block("aws_subnet", body);
@@ -358,13 +430,13 @@ fn tags_are_owned_unless_the_provider_ignores_them() {
 fn a_google_policy_has_the_bindings_of_its_data_source() {
     let member = block(
         "google_pubsub_topic_iam_member",
-        "topic = \"t\";member = \"user:Al@shop.test\"",
+        r#"topic = "t";member = "user:Al@shop.test""#,
     );
     let recorded = "google_pubsub_topic_iam_member.x .topic=projects/shop-prod/topics/t \
                     .project=shop-prod .role=roles/viewer .member=user:al@shop.test";
     let policy = block(
         "google_pubsub_topic_iam_policy",
-        "topic = \"t\";policy_data = data.google_iam_policy.p.policy_data",
+        r#"topic = "t";policy_data = data.google_iam_policy.p.policy_data"#,
     );
     for (project, role, name, expected) in [
         (
@@ -383,11 +455,17 @@ fn a_google_policy_has_the_bindings_of_its_data_source() {
         ("shop-prod", "viewer", "var.unknown", ""),
         ("shop-test", "viewer", "\"user:bo@shop.test\"", ""),
     ] {
-        let configuration = format!(
-            "provider \"google\" {{\n  project = \"{project}\"\n}}\ndata \"google_iam_policy\" \
-             \"p\" {{\n  binding {{\n    role = \"roles/{role}\"\n    members = [{name}]\n  }}\n\
-             }}\n{policy}"
-        );
+        let configuration = formatdoc! {r#"
+            provider "google" {{
+              project = "{project}"
+            }}
+            data "google_iam_policy" "p" {{
+              binding {{
+                role = "roles/{role}"
+                members = [{name}]
+              }}
+            }}
+            {policy}"#};
         assert_harm([&configuration, ""], [&member, recorded], expected);
     }
 }
@@ -412,7 +490,7 @@ fn a_parent_harms_the_contents_that_stay() {
     assert_harm(["", GROUP], [&allowed, RULE], "");
     let moved = block(
         "aws_vpc_security_group_ingress_rule",
-        "security_group_id = \"sg-2\"",
+        r#"security_group_id = "sg-2""#,
     );
     assert_harm(["", GROUP], [&moved, RULE], "");
 }
@@ -428,11 +506,20 @@ fn the_azure_provider_decides_whether_a_group_is_deleted() {
     for (features, harm) in [
         ("", "fails"),
         (
-            "resource_group {\nprevent_deletion_if_contains_resources = false\n}",
+            indoc! {"
+                resource_group {
+                prevent_deletion_if_contains_resources = false
+                }"},
             "destroys",
         ),
     ] {
-        let provider = format!("provider \"azurerm\" {{\n  features {{\n{features}\n  }}\n}}\n");
+        let provider = formatdoc! {r#"
+            provider "azurerm" {{
+              features {{
+            {features}
+              }}
+            }}
+        "#};
         assert_harm(
             [&provider, &group],
             owner,
@@ -456,7 +543,7 @@ const BUCKET: &str = "aws_s3_bucket.x arn=arn:aws:s3:::logs .bucket=logs\n\
                       aws_s3_bucket_public_access_block.x .bucket=logs";
 
 fn bucket_with_setting() -> String {
-    block("aws_s3_bucket", "bucket = \"logs\"")
+    block("aws_s3_bucket", r#"bucket = "logs""#)
         + &block(
             "aws_s3_bucket_public_access_block",
             "bucket = aws_s3_bucket.x.id",
@@ -530,14 +617,16 @@ fn the_hover_of_each_side_names_the_other() {
 fn stacks_that_share_a_module_get_one_finding() {
     let list = block(
         "aws_iam_role_policies_exclusive",
-        "role_name = \"ci\";policy_names = []",
+        r#"role_name = "ci";policy_names = []"#,
     );
-    let slot = block("aws_s3_bucket_notification", "bucket = \"logs\"");
+    let slot = block("aws_s3_bucket_notification", r#"bucket = "logs""#);
     let child = AWS.to_owned() + &block("aws_iam_role_policy", "");
-    let mut text = format!(
-        "#- m/main.tf\n{slot}{list}#- e/main.tf\n{child}#- e/terraform.tfstate\n\
-         aws_iam_role_policy.x .role=ci .name=logs\n"
-    );
+    let mut text = formatdoc! {"
+        #- m/main.tf
+        {slot}{list}#- e/main.tf
+        {child}#- e/terraform.tfstate
+        aws_iam_role_policy.x .role=ci .name=logs
+    "};
     for stack in ["a", "b", "c", "d"] {
         // The first apply of `d` takes the slot over, which is another harm.
         let row = if stack == "d" {
@@ -545,10 +634,14 @@ fn stacks_that_share_a_module_get_one_finding() {
         } else {
             format!("module.m.{NOTIFICATION}")
         };
-        text += &format!(
-            "#- {stack}/main.tf\n{AWS}module \"m\" {{\n  source = \"../m\"\n}}\n#- \
-             {stack}/terraform.tfstate\n{row}\n"
-        );
+        text += &formatdoc! {r#"
+            #- {stack}/main.tf
+            {AWS}module "m" {{
+              source = "../m"
+            }}
+            #- {stack}/terraform.tfstate
+            {row}
+        "#};
     }
     let findings = checks::run(&Fixture::new(&text).snapshot(), &Default::default());
     let mut notes: Vec<_> = findings
@@ -594,25 +687,26 @@ fn an_azure_setting_with_the_id_of_its_object_is_no_parent() {
 
 #[test]
 fn ignore_changes_is_advised_only_for_an_applied_list() {
-    let text = r#"
-#- a/main.tf
-terraform {
-  backend "gcs" {}
-}
-resource "google_project_iam_binding" "it" {
-  project = "shop"
-  role    = "roles/viewer"
-  members = ["group:a@shop.example"]
-}
-#- b/main.tf
-resource "google_project_iam_member" "it" {
-  project = "shop"
-  role    = "roles/viewer"
-  member  = "group:b@shop.example"
-}
-#- b/terraform.tfstate
-google_project_iam_member.it .project=shop .role=roles/viewer .member=group:b@shop.example
-"#;
+    let text = indoc! {r#"
+
+        #- a/main.tf
+        terraform {
+          backend "gcs" {}
+        }
+        resource "google_project_iam_binding" "it" {
+          project = "shop"
+          role    = "roles/viewer"
+          members = ["group:a@shop.example"]
+        }
+        #- b/main.tf
+        resource "google_project_iam_member" "it" {
+          project = "shop"
+          role    = "roles/viewer"
+          member  = "group:b@shop.example"
+        }
+        #- b/terraform.tfstate
+        google_project_iam_member.it .project=shop .role=roles/viewer .member=group:b@shop.example
+    "#};
     let applied = text.replace("gcs", "local")
         + "#- a/terraform.tfstate\ngoogle_project_iam_binding.it .project=shop .role=roles/viewer\n";
     for (text, start) in [

@@ -4,8 +4,13 @@ use gantrycd_checks as checks;
 use gantrycd_checks::{CheckRunner, Finding};
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::Fixture;
+use indoc::{formatdoc, indoc};
 
-const S3: &str = "backend \"s3\" {\nbucket = \"states\"\nkey = \"k\"\n}";
+const S3: &str = indoc! {r#"
+    backend "s3" {
+    bucket = "states"
+    key = "k"
+    }"#};
 const AUDIT: &str = "resource \"aws_s3_bucket\" \"audit\" { bucket = \"audit\" }\n";
 const LOGS: &str = "resource \"aws_s3_bucket\" \"logs\" { bucket = \"logs\" }\n";
 const USES_V: &str = "resource \"terraform_data\" \"v\" { input = var.v }\n";
@@ -15,7 +20,12 @@ const WARNINGS: &str = "a warning overwrites, b warning overwrites";
 const B_DESTROYS: &str = "a error destroys, b error destroys (cause)";
 
 fn stack(directory: &str, backend: &str, blocks: &str) -> String {
-    format!("#- {directory}/main.tf\nterraform {{\n{backend}\n}}\n{blocks}")
+    formatdoc! {"
+        #- {directory}/main.tf
+        terraform {{
+        {backend}
+        }}
+        {blocks}"}
 }
 
 /// `a` declares the bucket `audit`, and `b` the bucket `logs`.
@@ -24,15 +34,19 @@ fn pair(backend: &str) -> String {
 }
 
 fn workflow(steps: &str) -> String {
-    format!("#- .github/workflows/apply.yml\njobs:\n  apply:\n    steps: [{steps}]\n")
+    formatdoc! {"
+        #- .github/workflows/apply.yml
+        jobs:
+          apply:
+            steps: [{steps}]
+    "}
 }
 
 fn inventory(name: &str, lineage: &str) -> String {
-    format!(
-        r#"#- .gantrycd/state/{name}.json
-{{"version": 1, "name": "{name}", "state": {{"lineage": "{lineage}", "serial": 1}}, "resources": [{{"address": "aws_s3_bucket.audit", "attributes": {{}}}}]}}
-"#
-    )
+    formatdoc! {r#"
+        #- .gantrycd/state/{name}.json
+        {{"version": 1, "name": "{name}", "state": {{"lineage": "{lineage}", "serial": 1}}, "resources": [{{"address": "aws_s3_bucket.audit", "attributes": {{}}}}]}}
+    "#}
 }
 
 fn findings(text: &str) -> Vec<Finding> {
@@ -73,9 +87,10 @@ fn a_state_turns_the_warning_into_an_error() {
 
 #[test]
 fn the_message_counts_the_resources_that_the_other_stack_keeps() {
-    let blocks = format!(
-        "{AUDIT}resource \"terraform_data\" \"x\" {{ count = 2 }}\ndata \"aws_vpc\" \"v\" {{}}\n"
-    );
+    let blocks = formatdoc! {r#"
+        {AUDIT}resource "terraform_data" "x" {{ count = 2 }}
+        data "aws_vpc" "v" {{}}
+    "#};
     let rows = "terraform_data.x[0]\nterraform_data.x[1]\nterraform_data.gone\ndata.aws_vpc.v\n";
     let found = findings(&[&stack("a", S3, &blocks), &stack("b", S3, LOGS), STATE, rows].concat());
     assert_eq!(
@@ -93,10 +108,20 @@ fn the_message_counts_the_resources_that_the_other_stack_keeps() {
 
 #[test]
 fn only_a_certain_destruction_is_an_error() {
-    let moved = "moved {\nfrom = aws_s3_bucket.audit\nto = aws_s3_bucket.new\n}\nresource \
-                 \"aws_s3_bucket\" \"new\" { bucket = \"audit\" }\n";
-    let removed = "removed {\nfrom = aws_s3_bucket.audit\nlifecycle { destroy = false }\n}\n";
-    let replaced = AUDIT.replace("= \"audit\"", "= \"copy\"");
+    let moved = indoc! {r#"
+        moved {
+        from = aws_s3_bucket.audit
+        to = aws_s3_bucket.new
+        }
+        resource "aws_s3_bucket" "new" { bucket = "audit" }
+    "#};
+    let removed = indoc! {"
+        removed {
+        from = aws_s3_bucket.audit
+        lifecycle { destroy = false }
+        }
+    "};
+    let replaced = AUDIT.replace(r#"= "audit""#, r#"= "copy""#);
     for (blocks, expected) in [
         (AUDIT, WARNINGS),
         (moved, WARNINGS),
@@ -109,7 +134,7 @@ fn only_a_certain_destruction_is_an_error() {
 
 #[test]
 fn a_local_backend_can_name_the_state_of_another_directory() {
-    let local = "backend \"local\" { path = \"../a/terraform.tfstate\" }";
+    let local = r#"backend "local" { path = "../a/terraform.tfstate" }"#;
     check(&[&pair(local), STATE], B_DESTROYS);
     check(
         &[
@@ -120,12 +145,12 @@ fn a_local_backend_can_name_the_state_of_another_directory() {
         ],
         B_DESTROYS,
     );
-    check(&[&pair("backend \"local\" { path = \"own.tfstate\" }")], "");
+    check(&[&pair(r#"backend "local" { path = "own.tfstate" }"#)], "");
 }
 
 #[test]
 fn a_partial_backend_needs_its_files() {
-    let partial = pair("backend \"s3\" { bucket = \"states\" }");
+    let partial = pair(r#"backend "s3" { bucket = "states" }"#);
     let first = "#- a/x.tfbackend\nkey = \"k\"\n";
     check(&[&partial, STATE], "");
     check(
@@ -136,7 +161,7 @@ fn a_partial_backend_needs_its_files() {
         &[&partial, first, "#- b/y.tfbackend\nkey = \"k\"\n"],
         "a@x warning overwrites, b@y warning overwrites",
     );
-    let without_prefix = pair("backend \"gcs\" { bucket = \"states\" }");
+    let without_prefix = pair(r#"backend "gcs" { bucket = "states" }"#);
     check(&[&without_prefix, STATE], "");
     check(
         &[&without_prefix, &inventory("a", "l"), &inventory("b", "l")],
@@ -160,9 +185,10 @@ fn a_partial_backend_needs_its_files() {
 
 #[test]
 fn an_unedited_copy_is_quiet() {
-    let blocks = format!(
-        "{AUDIT}variable \"v\" {{ default = 1 }}\nmodule \"m\" {{ source = \"../m\" }}\n{USES_V}"
-    );
+    let blocks = formatdoc! {r#"
+        {AUDIT}variable "v" {{ default = 1 }}
+        module "m" {{ source = "../m" }}
+        {USES_V}"#};
     let original = format!("#- m/main.tf\n{LOGS}{}", stack("a", S3, &blocks));
     let formatted = blocks.replace("{ ", "{ # why\n  ").replace(" }", "\n}");
     check(
@@ -220,8 +246,17 @@ fn a_copy_can_differ_only_in_a_data_file() {
     check(&[&copies(each, ["one: 1", "one: 2"]), state], "");
     for blocks in [
         "resource \"terraform_data\" \"x\" { input = { a = [local.c.x, uuid()] } }\n",
-        "resource \"aws_instance\" \"x\" {\nroot_block_device { iops = local.c.x }\n}\n",
-        "module \"remote\" {\nsource = \"a/b/c\"\nx = local.c.x\n}\n",
+        indoc! {r#"
+            resource "aws_instance" "x" {
+            root_block_device { iops = local.c.x }
+            }
+        "#},
+        indoc! {r#"
+            module "remote" {
+            source = "a/b/c"
+            x = local.c.x
+            }
+        "#},
         "provider \"aws\" { region = local.c.x }\n",
     ] {
         let blocks = format!("{AUDIT}{blocks}");
@@ -232,7 +267,7 @@ fn a_copy_can_differ_only_in_a_data_file() {
 
 #[test]
 fn a_copy_can_differ_only_in_the_name_of_its_directory() {
-    let named = AUDIT.replace("= \"audit\"", "= basename(abspath(path.module))");
+    let named = AUDIT.replace(r#"= "audit""#, "= basename(abspath(path.module))");
     let both = stack("a", S3, &named) + &stack("b", S3, &named);
     check(&[&both], WARNINGS);
     check(&[&both, &STATE.replace(":::audit", ":::a")], B_DESTROYS);
@@ -241,13 +276,22 @@ fn a_copy_can_differ_only_in_the_name_of_its_directory() {
 
 #[test]
 fn only_used_locals_and_variables_count() {
-    let blocks =
-        "variable \"v\" { default = 1 }\nlocals {\nid = \"1-${uuid()}\"\nv = local.id\n}\n";
+    let blocks = indoc! {r#"
+        variable "v" { default = 1 }
+        locals {
+        id = "1-${uuid()}"
+        v = local.id
+        }
+    "#};
     let both = |used: &str| {
         let edited = blocks.replace('1', "2");
         stack("a", S3, blocks) + used + &stack("b", S3, &edited) + used
     };
-    let more = "locals { more = 1 }\n#- b/terraform.tfvars\nv = 3\n";
+    let more = indoc! {"
+        locals { more = 1 }
+        #- b/terraform.tfvars
+        v = 3
+    "};
     check(&[&both(AUDIT), more, STATE], "");
     check(&[&both(USES_V)], WARNINGS);
     check(&[&both(&USES_V.replace("var.", "local."))], WARNINGS);
@@ -305,7 +349,12 @@ fn another_checkout_of_the_repository_is_quiet() {
             &stack("a", S3, AUDIT),
             &stack("clone/a", S3, LOGS),
             main,
-            "#- clone/.git/config\n[core]\n[remote \"origin\"]\nurl = ..\n",
+            indoc! {r#"
+                #- clone/.git/config
+                [core]
+                [remote "origin"]
+                url = ..
+            "#},
         ],
         "",
     );
@@ -370,17 +419,33 @@ fn a_directory_that_is_made_for_workspaces_needs_a_default_state() {
     for no_reference in [unused, text, "# terraform.workspace\n"] {
         check(&[&pair(S3), no_reference, STATE], B_DESTROYS);
     }
-    let cloud = "cloud {\norganization = \"Shop\"\nworkspaces { name = \"w\" }\n}";
+    let cloud = indoc! {r#"
+        cloud {
+        organization = "Shop"
+        workspaces { name = "w" }
+        }"#};
     check(&[&pair(cloud), reference], WARNINGS);
 }
 
 #[test]
 fn templates_are_quiet() {
     for backend in [
-        "backend \"s3\" {\nbucket = \"NAME\"\nkey = \"k\"\n}",
-        "backend \"gcs\" {\nbucket = \"NAME\"\nprefix = \"p\"\n}",
-        "backend \"azurerm\" {\nstorage_account_name = \"NAME\"\ncontainer_name = \"c\"\nkey = \
-         \"k\"\n}",
+        indoc! {r#"
+            backend "s3" {
+            bucket = "NAME"
+            key = "k"
+            }"#},
+        indoc! {r#"
+            backend "gcs" {
+            bucket = "NAME"
+            prefix = "p"
+            }"#},
+        indoc! {r#"
+            backend "azurerm" {
+            storage_account_name = "NAME"
+            container_name = "c"
+            key = "k"
+            }"#},
     ] {
         check(&[&pair(&backend.replace("NAME", "states"))], WARNINGS);
         for name in ["UPDATE_ME", "your bucket", "..."] {
@@ -393,9 +458,11 @@ fn templates_are_quiet() {
         check(&[&pair(&S3.replace("\"k\"", &format!("\"{key}\"")))], "");
     }
     check(
-        &[&pair(
-            "cloud {\norganization = \"shop\"\nworkspaces { name = \"<name>\" }\n}",
-        )],
+        &[&pair(indoc! {r#"
+            cloud {
+            organization = "shop"
+            workspaces { name = "<name>" }
+            }"#})],
         "",
     );
 }
@@ -410,7 +477,10 @@ fn modules_and_folders_of_shared_files_are_quiet() {
     check(
         &[
             &pair(S3),
-            "#- b/terragrunt.hcl\nterraform { source = get_env(\"S\") }\n",
+            indoc! {r#"
+                #- b/terragrunt.hcl
+                terraform { source = get_env("S") }
+            "#},
         ],
         "",
     );

@@ -10,12 +10,14 @@ mod losses;
 use gantrycd_checks as checks;
 use gantrycd_checks::Finding;
 use gantrycd_support::fixture::{Fixture, run_without_data_loss};
+use indoc::{formatdoc, indoc};
 
-const AWS: &str = r#"provider "aws" {
-  region              = "eu-west-1"
-  allowed_account_ids = ["111122223333"]
-}
-"#;
+const AWS: &str = indoc! {r#"
+    provider "aws" {
+      region              = "eu-west-1"
+      allowed_account_ids = ["111122223333"]
+    }
+"#};
 
 const TABLE: &str = r#"resource "aws_dynamodb_table" "orders" { name = "orders" }"#;
 const TABLE_ROW: &str = "aws_dynamodb_table.orders .id=orders .name=orders \
@@ -24,8 +26,9 @@ const KEY: &str = r#"resource "aws_kms_key" "main" {}"#;
 const KEY_ROW: &str = "aws_kms_key.main .key_usage=ENCRYPT_DECRYPT \
                        .id=1234abcd-12ab-34cd-56ef-1234567890ab \
                        arn=arn:aws:kms:eu-west-1:111122223333:key/1234abcd-12ab-34cd-56ef-1234567890ab";
-const VPC: &str = r#"resource "aws_vpc" "main" { cidr_block = "10.0.0.0/16" }
-resource "aws_route_table" "main" { vpc_id = aws_vpc.main.id }"#;
+const VPC: &str = indoc! {r#"
+    resource "aws_vpc" "main" { cidr_block = "10.0.0.0/16" }
+    resource "aws_route_table" "main" { vpc_id = aws_vpc.main.id }"#};
 const VPC_ROWS: &str = "aws_vpc.main .id=vpc-0123456789abcdef0 .cidr_block=10.0.0.0/16 \
     arn=arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-0123456789abcdef0\n\
     aws_route_table.main .id=rtb-0123456789abcdef0 .vpc_id=vpc-0123456789abcdef0 \
@@ -33,7 +36,13 @@ const VPC_ROWS: &str = "aws_vpc.main .id=vpc-0123456789abcdef0 .cidr_block=10.0.
 
 fn stack(name: &str, blocks: &[&str], rows: &[&str]) -> String {
     let (blocks, rows) = (blocks.join("\n"), rows.join("\n"));
-    format!("#- {name}/main.tf\n{AWS}{blocks}\n#- {name}/terraform.tfstate\noutput.x\n{rows}\n")
+    formatdoc! {"
+        #- {name}/main.tf
+        {AWS}{blocks}
+        #- {name}/terraform.tfstate
+        output.x
+        {rows}
+    "}
 }
 
 /// `a` has the rows, and `b` has their blocks.
@@ -46,7 +55,11 @@ fn forget(address: &str) -> String {
 }
 
 fn import(address: &str, id: &str) -> String {
-    format!("import {{\n  to = {address}\n  id = \"{id}\"\n}}")
+    formatdoc! {r#"
+        import {{
+          to = {address}
+          id = "{id}"
+        }}"#}
 }
 
 fn summarize(findings: &[Finding]) -> Vec<String> {

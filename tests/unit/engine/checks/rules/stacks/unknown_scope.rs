@@ -8,18 +8,29 @@ use std::fs;
 use gantrycd_checks as checks;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::{Fixture, apply_edits, check};
+use indoc::{formatdoc, indoc};
 
-const POLICY: &str = "resource \"aws_iam_policy\" \"p\" { name = \"uploads\" }";
-const SECRET: &str = "resource \"aws_secretsmanager_secret\" \"s\" { name = \"key\" }";
-const TOPIC: &str = "resource \"google_pubsub_topic\" \"t\" { name = \"sales\" }";
-const REGION: &str = "provider \"aws\" { region = \"eu-west-1\" }";
+const POLICY: &str = r#"resource "aws_iam_policy" "p" { name = "uploads" }"#;
+const SECRET: &str = r#"resource "aws_secretsmanager_secret" "s" { name = "key" }"#;
+const TOPIC: &str = r#"resource "google_pubsub_topic" "t" { name = "sales" }"#;
+const REGION: &str = r#"provider "aws" { region = "eu-west-1" }"#;
 const POLICY_ROW: &str = "aws_iam_policy.p arn=arn:aws:iam::111122223333:policy/uploads";
 
 /// A stack with a remote backend.
 fn stack(name: &str, blocks: &[&str]) -> String {
-    let backend = format!("backend \"s3\" {{\nbucket = \"states\"\nkey = \"{name}\"\n}}");
+    let backend = formatdoc! {r#"
+        backend "s3" {{
+        bucket = "states"
+        key = "{name}"
+        }}"#};
     let blocks = blocks.join("\n");
-    format!("#- {name}/main.tf\nterraform {{\n{backend}\n}}\n{blocks}\n")
+    formatdoc! {"
+        #- {name}/main.tf
+        terraform {{
+        {backend}
+        }}
+        {blocks}
+    "}
 }
 
 fn applied(name: &str, blocks: &[&str], row: &str) -> String {
@@ -54,27 +65,27 @@ const DUPLICATE: &str = "a duplicate-identity, b duplicate-identity";
 
 #[test]
 fn the_settings_decide_whether_two_stacks_meet() {
-    let own =
-        |value: &str| format!("scopes = {{ aws = \"x\" }}\nstack \"b\" {{ scopes = {value} }}");
+    let own = |value: &str| {
+        formatdoc! {r#"
+            scopes = {{ aws = "x" }}
+            stack "b" {{ scopes = {value} }}"#}
+    };
     for (settings, expected) in [
         ("", UNKNOWN),
-        ("scopes = { aws = \"111122223333\" }", DUPLICATE),
+        (r#"scopes = { aws = "111122223333" }"#, DUPLICATE),
         ("scopes = { aws = 111122223333 }", DUPLICATE),
         (
-            "scopes = { aws = \"prod: *\", kubernetes = \"x\" }",
+            r#"scopes = { aws = "prod: *", kubernetes = "x" }"#,
             DUPLICATE,
         ),
         ("scopes = { aws = null }", ""),
-        ("scopes = { \"aws.dns\" = \"x\", google = \"x\" }", UNKNOWN),
-        (
-            "stack \"a\" { scopes = { aws = \"x\" } }",
-            "b unknown-scope",
-        ),
-        (&own("{ aws = \"y\" }"), ""),
+        (r#"scopes = { "aws.dns" = "x", google = "x" }"#, UNKNOWN),
+        (r#"stack "a" { scopes = { aws = "x" } }"#, "b unknown-scope"),
+        (&own(r#"{ aws = "y" }"#), ""),
         (&own("{ aws = null }"), ""),
-        (&own("{ google = \"y\" }"), DUPLICATE),
+        (&own(r#"{ google = "y" }"#), DUPLICATE),
         (
-            &(own("{ aws = \"y\" }") + "\nstack \"*\" { scopes = { aws = \"z\" } }"),
+            &(own(r#"{ aws = "y" }"#) + "\nstack \"*\" { scopes = { aws = \"z\" } }"),
             "",
         ),
     ] {
@@ -84,10 +95,10 @@ fn the_settings_decide_whether_two_stacks_meet() {
 
 #[test]
 fn each_cloud_and_each_slot_takes_a_label() {
-    let group = "resource \"azurerm_resource_group\" \"g\" { name = \"shop\" }";
-    let item = "resource \"google_compute_project_metadata_item\" \"i\" { key = \"k\" }";
+    let group = r#"resource "azurerm_resource_group" "g" { name = "shop" }"#;
+    let item = r#"resource "google_compute_project_metadata_item" "i" { key = "k" }"#;
     let slot = "a same-slot, b same-slot";
-    let settings = "scopes = { aws = \"X\", google = \"X\", azurerm = \"X\" }";
+    let settings = r#"scopes = { aws = "X", google = "X", azurerm = "X" }"#;
     for (block, expected) in [
         (group, DUPLICATE),
         (TOPIC, DUPLICATE),
@@ -105,40 +116,49 @@ fn each_cloud_and_each_slot_takes_a_label() {
 
 #[test]
 fn an_alias_has_its_own_key() {
-    let provider = "provider \"aws\" { alias = \"dns\" }";
-    let policy = "resource \"aws_iam_policy\" \"p\" {\nprovider = aws.dns\nname = \"uploads\"\n}";
+    let provider = r#"provider "aws" { alias = "dns" }"#;
+    let policy = indoc! {r#"
+        resource "aws_iam_policy" "p" {
+        provider = aws.dns
+        name = "uploads"
+        }"#};
     let files = stack("a", &[POLICY]) + &stack("b", &[provider, policy]);
     assert_eq!(
-        findings(&files, "scopes = { aws = \"x\" }"),
+        findings(&files, r#"scopes = { aws = "x" }"#),
         "b unknown-scope"
     );
     assert_eq!(
-        findings(&files, "scopes = { aws = \"x\", \"aws.dns\" = \"x\" }"),
+        findings(&files, r#"scopes = { aws = "x", "aws.dns" = "x" }"#),
         DUPLICATE
     );
     assert_eq!(
-        findings(&files, "scopes = { aws = \"x\", \"aws.dns\" = \"y\" }"),
+        findings(&files, r#"scopes = { aws = "x", "aws.dns" = "y" }"#),
         ""
     );
 }
 
 #[test]
 fn a_provider_block_of_a_called_module_has_the_scope_unless_it_logs_in() {
-    let call = "module \"m\" { source = \"../modules/m\" }";
-    let login = "provider \"aws\" { profile = \"other\" }";
+    let call = r#"module "m" { source = "../modules/m" }"#;
+    let login = r#"provider "aws" { profile = "other" }"#;
     for (provider, expected) in [(REGION, "a duplicate-identity"), (login, "")] {
         let files = format!(
             "{}#- modules/m/main.tf\n{provider}\n{POLICY}\n",
             pair(&[call])
         );
-        assert_eq!(findings(&files, "scopes = { aws = \"x\" }"), expected);
+        assert_eq!(findings(&files, r#"scopes = { aws = "x" }"#), expected);
     }
 }
 
 #[test]
 fn another_profile_or_role_is_another_scope() {
-    let profile = |name: &str| format!("provider \"aws\" {{ profile = {name} }}");
-    let role = |arn: &str| format!("provider \"aws\" {{\nassume_role {{ role_arn = {arn} }}\n}}");
+    let profile = |name: &str| format!(r#"provider "aws" {{ profile = {name} }}"#);
+    let role = |arn: &str| {
+        formatdoc! {r#"
+            provider "aws" {{
+            assume_role {{ role_arn = {arn} }}
+            }}"#}
+    };
     for (one, other, expected) in [
         (profile("\"dev\""), profile("\"dev\""), UNKNOWN),
         (profile("\"dev\""), profile("\"prod\""), ""),
@@ -153,9 +173,9 @@ fn another_profile_or_role_is_another_scope() {
 
 #[test]
 fn a_label_stands_for_the_scope_that_one_of_its_stacks_shows() {
-    let allowed = "provider \"aws\" { allowed_account_ids = [\"111122223333\"] }";
+    let allowed = r#"provider "aws" { allowed_account_ids = ["111122223333"] }"#;
     let topic_row = "google_pubsub_topic.t .id=projects/shop-prod/topics/sales";
-    let settings = "scopes = { aws = \"PROD\", google = \"PROD\" }";
+    let settings = r#"scopes = { aws = "PROD", google = "PROD" }"#;
     for (owner, block) in [
         (applied("a", &[POLICY], POLICY_ROW), POLICY),
         (stack("a", &[allowed, POLICY]), POLICY),
@@ -174,43 +194,46 @@ fn the_state_wins_over_a_setting() {
         applied("a", &[POLICY], POLICY_ROW),
         applied("b", &[POLICY], &other_row),
     );
-    check(&format!(
-        r#"{one}{}#- gantrycd.hcl
-scopes = {{ aws = "444455556666" }}
-                 ^^^^^^^^^^^^^^ warning workspace-file: Stack `a` uses a different account: `111122223333`
-"#,
-        stack("b", &[POLICY])
-    ));
-    check(&format!(
-        r#"{one}{other}{}#- gantrycd.hcl
-stack "*" {{
-  scopes = {{ aws = "prod" }}
-                   ^^^^^^ warning workspace-file: stack `a` uses `111122223333`, but stack `b` uses `999922223333`
-}}
-"#,
-        stack("c", &[POLICY])
-    ));
-    assert_eq!(findings(&one, "scopes = { aws = \"111122223333\" }"), "");
+    check(&formatdoc! {r#"
+        {one}{}#- gantrycd.hcl
+        scopes = {{ aws = "444455556666" }}
+                         ^^^^^^^^^^^^^^ warning workspace-file: Stack `a` uses a different account: `111122223333`
+    "#, stack("b", &[POLICY])});
+    check(&formatdoc! {r#"
+        {one}{other}{}#- gantrycd.hcl
+        stack "*" {{
+          scopes = {{ aws = "prod" }}
+                           ^^^^^^ warning workspace-file: stack `a` uses `111122223333`, but stack `b` uses `999922223333`
+        }}
+    "#, stack("c", &[POLICY])});
+    assert_eq!(findings(&one, r#"scopes = { aws = "111122223333" }"#), "");
 }
 
 #[test]
 fn no_expression_reads_a_label() {
-    let bucket = "data \"aws_caller_identity\" \"me\" {}\nresource \"aws_s3_bucket\" \"b\" { \
-                  bucket = \"x${data.aws_caller_identity.me.account_id}\" }";
+    let bucket = indoc! {r#"
+        data "aws_caller_identity" "me" {}
+        resource "aws_s3_bucket" "b" { bucket = "x${data.aws_caller_identity.me.account_id}" }"#};
     assert_eq!(
-        findings(&pair(&[bucket]), "scopes = { aws = \"prod\" }"),
+        findings(&pair(&[bucket]), r#"scopes = { aws = "prod" }"#),
         ""
     );
-    let id = "scopes = { aws = \"111122223333\" }";
+    let id = r#"scopes = { aws = "111122223333" }"#;
     assert_eq!(findings(&pair(&[bucket]), id), DUPLICATE);
 }
 
 #[test]
 fn a_stack_with_its_own_scope_is_no_example() {
-    let files = format!("#- a/main.tf\n{POLICY}\n#- b/main.tf\n{REGION}\n{POLICY}\n");
+    let files = formatdoc! {"
+        #- a/main.tf
+        {POLICY}
+        #- b/main.tf
+        {REGION}
+        {POLICY}
+    "};
     for (settings, severity) in [
-        ("scopes = { aws = \"x\" }", "information"),
-        ("stack \"*\" { scopes = { aws = \"x\" } }", "error"),
+        (r#"scopes = { aws = "x" }"#, "information"),
+        (r#"stack "*" { scopes = { aws = "x" } }"#, "error"),
     ] {
         assert_eq!(findings(&files, settings), DUPLICATE);
         let snapshot = Fixture::new(&format!("{files}#- gantrycd.hcl\n{settings}\n")).snapshot();
@@ -222,13 +245,19 @@ fn a_stack_with_its_own_scope_is_no_example() {
 
 #[test]
 fn each_fix_ends_the_finding_and_hides_no_block() {
-    let policy = "variable \"name\" {}\nresource \"aws_iam_policy\" \"p\" { name = var.name }";
-    let values = "variables = { name = \"uploads\" }";
+    let policy = indoc! {r#"
+        variable "name" {}
+        resource "aws_iam_policy" "p" { name = var.name }"#};
+    let values = r#"variables = { name = "uploads" }"#;
     let owner = applied("a", &[POLICY], POLICY_ROW);
     for files in [pair(&[policy]), owner + &stack("b", &[policy])] {
         for settings in [
-            format!("stack \"*\" {{ {values} }}"),
-            format!("stack \"a\" {{ {values} }}\nstack \"b\" {{\n  {values} # why\n}}"),
+            format!(r#"stack "*" {{ {values} }}"#),
+            formatdoc! {r#"
+                stack "a" {{ {values} }}
+                stack "b" {{
+                  {values} # why
+                }}"#},
             format!("{values}\nstack \"a\" {{}}\nstack \"b\" {{ scopes = {{ google = \"X\" }} }}"),
             format!("{values}\nstack \"b\" {{ scopes = null }}"),
         ] {
@@ -249,10 +278,16 @@ fn each_fix_ends_the_finding_and_hides_no_block() {
 fn one_name_twice_in_a_stack_needs_no_setting() {
     let twice = |kind: &str, one: &str, other: &str| {
         let blocks = [("x", one), ("y", other)];
-        let blocks =
-            blocks.map(|(name, body)| format!("resource \"{kind}\" \"{name}\" {{\n{body}\n}}"));
-        let rest = "variable \"team\" {}\nvariable \"optional\" { default = null }\n\
-                    provider \"aws\" { alias = \"other\" }";
+        let blocks = blocks.map(|(name, body)| {
+            formatdoc! {r#"
+                resource "{kind}" "{name}" {{
+                {body}
+                }}"#}
+        });
+        let rest = indoc! {r#"
+            variable "team" {}
+            variable "optional" { default = null }
+            provider "aws" { alias = "other" }"#};
         let files = stack("a", &[&blocks[0], &blocks[1], rest]);
         // With a second environment, the defaults of variables do not count.
         let found = findings(&format!("{files}#- prod.tfvars\nteam = \"x\"\n"), "");
@@ -263,7 +298,7 @@ fn one_name_twice_in_a_stack_needs_no_setting() {
         !found.is_empty()
     };
     let same = |kind: &str, body: &str| twice(kind, body, body);
-    let name = "name = \"uploads\"";
+    let name = r#"name = "uploads""#;
     for kind in [
         "aws_iam_policy",
         "aws_sqs_queue",
@@ -272,26 +307,28 @@ fn one_name_twice_in_a_stack_needs_no_setting() {
         "azurerm_resource_group",
     ] {
         assert!(same(kind, name), "{kind}");
-        assert!(same(kind, "name = \"${var.team}-uploads\""), "{kind}");
+        assert!(same(kind, r#"name = "${var.team}-uploads""#), "{kind}");
         assert!(same(kind, "name = var.team"), "{kind}");
-        assert!(!twice(kind, name, "name = \"other\""), "{kind}");
+        assert!(!twice(kind, name, r#"name = "other""#), "{kind}");
     }
     for body in [
-        "name = \"x-${uuid()}\"",
+        r#"name = "x-${uuid()}""#,
         "name = var.optional",
-        "name = var.team == \"\" ? null : \"x\"",
+        r#"name = var.team == "" ? null : "x""#,
         "count = 1\nname = \"${var.team}-${count.index}\"",
         "count = length(var.team)\nname = \"x\"",
-        "name_prefix = \"x\"",
-        "name = \"x\"\ntags = { \"gantrycd:resource-identity\" = \"null\" }",
+        r#"name_prefix = "x""#,
+        indoc! {r#"
+            name = "x"
+            tags = { "gantrycd:resource-identity" = "null" }"#},
     ] {
         assert!(!same("aws_iam_policy", body), "{body}");
     }
     for (kind, other) in [
         ("aws_iam_policy", "provider = aws.other"),
-        ("aws_sqs_queue", "region = \"eu-west-1\""),
+        ("aws_sqs_queue", r#"region = "eu-west-1""#),
         ("aws_sqs_queue", "region = var.team"),
-        ("google_pubsub_topic", "project = \"shop-prod\""),
+        ("google_pubsub_topic", r#"project = "shop-prod""#),
         ("google_pubsub_topic", "project = var.team"),
     ] {
         assert!(!twice(kind, name, &format!("{name}\n{other}")), "{other}");
@@ -301,10 +338,17 @@ fn one_name_twice_in_a_stack_needs_no_setting() {
 #[test]
 fn equal_expressions_count_only_in_one_module_instance() {
     let call = |name: &str, team: &str| {
-        format!("module \"{name}\" {{\nsource = \"../modules/m\"\nteam = {team}\n}}")
+        formatdoc! {r#"
+            module "{name}" {{
+            source = "../modules/m"
+            team = {team}
+            }}"#}
     };
-    let module = "#- modules/m/main.tf\nvariable \"team\" {}\n\
-                  resource \"aws_iam_policy\" \"p\" { name = \"${var.team}-uploads\" }\n";
+    let module = indoc! {r#"
+        #- modules/m/main.tf
+        variable "team" {}
+        resource "aws_iam_policy" "p" { name = "${var.team}-uploads" }
+    "#};
     for (one, other, expected) in [
         ("data.x.a.name", "data.x.b.name", ""),
         ("\"shop\"", "\"shop\"", "a duplicate-in-stack"),
@@ -317,12 +361,13 @@ fn equal_expressions_count_only_in_one_module_instance() {
 #[test]
 fn a_host_name_of_azure_needs_no_subscription() {
     let block = |kind: &str, group: &str| {
-        format!(
-            "resource \"{kind}\" \"x\" {{\nname = \"shoplogs\"\nresource_group_name = \"{group}\"\n\
-             }}"
-        )
+        formatdoc! {r#"
+            resource "{kind}" "x" {{
+            name = "shoplogs"
+            resource_group_name = "{group}"
+            }}"#}
     };
-    let china = "provider \"azurerm\" { environment = \"china\" }";
+    let china = r#"provider "azurerm" { environment = "china" }"#;
     let slot = "a same-slot, b same-slot";
     for (one, other, provider, expected) in [
         (

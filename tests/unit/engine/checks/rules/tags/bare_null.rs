@@ -1,113 +1,110 @@
 use gantrycd_support::fixture::{Fixture, actions, check, check_action};
+use indoc::{formatdoc, indoc};
 
 #[test]
 fn reported_at_the_null() {
-    check(
-        r#"
-#- main.tf
-resource "aws_sqs_queue" "q" {
-  tags = {
-    Name                               = null
-    "gantrycd:resource-identity"       = null
-                                         ^^^^ bare-null: `gantrycd:resource-identity` is null. Help: to opt out of duplicate detection, write `"null"` in quotes.
-    "gantrycd:resource-identity-realm" = null
-                                         ^^^^ bare-null: `gantrycd:resource-identity-realm` is null. Help: write a realm name in quotes, or remove the tag.
-  }
-}
-provider "aws" {
-  default_tags {
-    tags = { "gantrycd:resource-identity" = null }
-                                            ^^^^ bare-null
-  }
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf
+        resource "aws_sqs_queue" "q" {
+          tags = {
+            Name                               = null
+            "gantrycd:resource-identity"       = null
+                                                 ^^^^ bare-null: `gantrycd:resource-identity` is null. Help: to opt out of duplicate detection, write `"null"` in quotes.
+            "gantrycd:resource-identity-realm" = null
+                                                 ^^^^ bare-null: `gantrycd:resource-identity-realm` is null. Help: write a realm name in quotes, or remove the tag.
+          }
+        }
+        provider "aws" {
+          default_tags {
+            tags = { "gantrycd:resource-identity" = null }
+                                                    ^^^^ bare-null
+          }
+        }
+    "#});
 }
 
 #[test]
 fn through_locals_and_functions_and_once_for_two_stacks() {
-    check(
-        r#"
-#- a/main.tf
-module "m" {
-  source = "../m"
-  tags   = { "gantrycd:resource-identity" : null }
-                                            ^^^^ bare-null
-}
-#- b/main.tf
-module "m" {
-  source = "../m"
-  tags   = {}
-}
-#- m/main.tf
-variable "tags" {
-  type = map(string)
-}
-locals {
-  common = merge(var.tags, { Name = "ü", "gantrycd:resource-identity-realm" = null })
-                                                                              ^^^^ bare-null
-}
-resource "aws_sqs_queue" "q" {
-  count = 2
-  tags  = local.common
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- a/main.tf
+        module "m" {
+          source = "../m"
+          tags   = { "gantrycd:resource-identity" : null }
+                                                    ^^^^ bare-null
+        }
+        #- b/main.tf
+        module "m" {
+          source = "../m"
+          tags   = {}
+        }
+        #- m/main.tf
+        variable "tags" {
+          type = map(string)
+        }
+        locals {
+          common = merge(var.tags, { Name = "ü", "gantrycd:resource-identity-realm" = null })
+                                                                                      ^^^^ bare-null
+        }
+        resource "aws_sqs_queue" "q" {
+          count = 2
+          tags  = local.common
+        }
+    "#});
 }
 
 #[test]
 fn in_json() {
-    check(
-        r#"
-#- main.tf.json
-{"resource": {"aws_sqs_queue": {"q": {"tags": {"gantrycd:resource-identity": null}}}}}
-                                                                             ^^^^ bare-null
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf.json
+        {"resource": {"aws_sqs_queue": {"q": {"tags": {"gantrycd:resource-identity": null}}}}}
+                                                                                     ^^^^ bare-null
+    "#});
 }
 
 #[test]
 fn silent_if_not_literal_or_not_read() {
-    check(
-        r#"
-#- main.tf
-variable "optional" {
-  default = null
-}
-locals {
-  unused  = { "gantrycd:resource-identity" = null }
-  nothing = null
-}
-resource "aws_sqs_queue" "variable" {
-  tags = { "gantrycd:resource-identity" = var.optional }
-}
-resource "aws_sqs_queue" "local" {
-  tags = { "gantrycd:resource-identity" = local.nothing }
-}
-resource "aws_sqs_queue" "conditional" {
-  tags = { "gantrycd:resource-identity" = true ? null : "x" }
-}
-resource "aws_sqs_queue" "no_map" {
-  tags = null
-}
-resource "aws_sqs_queue" "quoted" {
-  tags = { "gantrycd:resource-identity" = "null" }
-}
-resource "aws_sqs_queue" "overlaid" {
-  tags = merge({ "gantrycd:resource-identity" = null }, { "gantrycd:resource-identity" = "x" })
-}
-# gantrycd:resource-identity: ignore=true
-resource "aws_sqs_queue" "ignored" {
-  tags = { "gantrycd:resource-identity" = null }
-}
-resource "azuread_thing" "other" {
-  tags = { Name = "gantrycd:resource-identity = null" }
-}
-data "aws_vpc" "filter" {
-  tags = { "gantrycd:resource-identity" = null }
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf
+        variable "optional" {
+          default = null
+        }
+        locals {
+          unused  = { "gantrycd:resource-identity" = null }
+          nothing = null
+        }
+        resource "aws_sqs_queue" "variable" {
+          tags = { "gantrycd:resource-identity" = var.optional }
+        }
+        resource "aws_sqs_queue" "local" {
+          tags = { "gantrycd:resource-identity" = local.nothing }
+        }
+        resource "aws_sqs_queue" "conditional" {
+          tags = { "gantrycd:resource-identity" = true ? null : "x" }
+        }
+        resource "aws_sqs_queue" "no_map" {
+          tags = null
+        }
+        resource "aws_sqs_queue" "quoted" {
+          tags = { "gantrycd:resource-identity" = "null" }
+        }
+        resource "aws_sqs_queue" "overlaid" {
+          tags = merge({ "gantrycd:resource-identity" = null }, { "gantrycd:resource-identity" = "x" })
+        }
+        # gantrycd:resource-identity: ignore=true
+        resource "aws_sqs_queue" "ignored" {
+          tags = { "gantrycd:resource-identity" = null }
+        }
+        resource "azuread_thing" "other" {
+          tags = { Name = "gantrycd:resource-identity = null" }
+        }
+        data "aws_vpc" "filter" {
+          tags = { "gantrycd:resource-identity" = null }
+        }
+    "#});
 }
 
 #[test]
@@ -131,28 +128,30 @@ fn fix_quotes_the_null_of_an_id() {
 #[test]
 fn fix_removes_the_entry_of_a_null_realm() {
     check_action(
-        r#"
-#- main.tf
-resource "aws_sqs_queue" "q" {
-  tags = {
-    Name                               = "q"
-    "gantrycd:resource-identity-realm" = null$0
-    Team                               = "x"
+        indoc! {r#"
 
-    Other = 1
-  }
-}
-"#,
+            #- main.tf
+            resource "aws_sqs_queue" "q" {
+              tags = {
+                Name                               = "q"
+                "gantrycd:resource-identity-realm" = null$0
+                Team                               = "x"
+
+                Other = 1
+              }
+            }
+        "#},
         "Remove",
-        r#"resource "aws_sqs_queue" "q" {
-  tags = {
-    Name = "q"
-    Team = "x"
+        indoc! {r#"
+            resource "aws_sqs_queue" "q" {
+              tags = {
+                Name = "q"
+                Team = "x"
 
-    Other = 1
-  }
-}
-"#,
+                Other = 1
+              }
+            }
+        "#},
     );
     for (before, after) in [
         ("{ KEY = null$0 }", "{}"),
@@ -162,8 +161,12 @@ resource "aws_sqs_queue" "q" {
         ("merge({ KEY = $0null }, { a = 1 })", "merge({}, { a = 1 })"),
     ] {
         let text = |tags: &str| {
-            format!("resource \"aws_sqs_queue\" \"q\" {{\n  tags = {tags}\n}}\n")
-                .replace("KEY", "\"gantrycd:resource-identity-realm\"")
+            formatdoc! {r#"
+                resource "aws_sqs_queue" "q" {{
+                  tags = {tags}
+                }}
+            "#}
+            .replace("KEY", "\"gantrycd:resource-identity-realm\"")
         };
         check_action(
             &format!("#- main.tf\n{}", text(before)),
@@ -176,18 +179,29 @@ resource "aws_sqs_queue" "q" {
 #[test]
 fn opting_out_a_whole_stack_is_not_a_safe_fix() {
     let text = |block: &str| {
-        format!(
-            "#- main.tf\n{block}\nlocals {{\n  tags = {{ \"gantrycd:resource-identity\" = null }}\n\
-             }}\n"
-        )
+        formatdoc! {r#"
+            #- main.tf
+            {block}
+            locals {{
+              tags = {{ "gantrycd:resource-identity" = null }}
+            }}
+        "#}
     };
     let safe = |text: &str| {
         let snapshot = Fixture::new(text).snapshot();
         let findings = gantrycd_checks::run(&snapshot, &Default::default());
         findings[0].fixes(&snapshot)[0].is_safe
     };
-    let resource = "resource \"aws_sqs_queue\" \"q\" {\n  tags = local.tags\n}";
-    let provider = "provider \"aws\" {\n  default_tags {\n    tags = local.tags\n  }\n}";
+    let resource = indoc! {r#"
+        resource "aws_sqs_queue" "q" {
+          tags = local.tags
+        }"#};
+    let provider = indoc! {r#"
+        provider "aws" {
+          default_tags {
+            tags = local.tags
+          }
+        }"#};
     assert!(safe(&text(resource)));
     assert!(!safe(&text(provider)));
     assert!(!safe(&text(&format!("{resource}\n{provider}"))));
@@ -196,43 +210,44 @@ fn opting_out_a_whole_stack_is_not_a_safe_fix() {
 #[test]
 fn no_entry_is_removed_in_json() {
     let json = |key: &str| {
-        format!(
-            "#- main.tf.json\n{{\"resource\": {{\"aws_sqs_queue\": {{\"q\": {{\"tags\": \
-             {{\"{key}\": nu$0ll}}}}}}}}}}\n"
-        )
+        formatdoc! {r#"
+            #- main.tf.json
+            {{"resource": {{"aws_sqs_queue": {{"q": {{"tags": {{"{key}": nu$0ll}}}}}}}}}}
+        "#}
     };
     assert_eq!(actions(&json("gantrycd:resource-identity-realm")), [""; 0]);
     assert_eq!(actions(&json("gantrycd:resource-identity")).len(), 1);
     // Inside a template, the quotes would need escapes.
-    let template = "#- main.tf.json\n{\"resource\": {\"aws_sqs_queue\": {\"q\": {\"tags\": \
-                    \"${merge({}, { \\\"gantrycd:resource-identity\\\" = nu$0ll })}\"}}}}\n";
+    let template = indoc! {r#"
+        #- main.tf.json
+        {"resource": {"aws_sqs_queue": {"q": {"tags": "${merge({}, { \"gantrycd:resource-identity\" = nu$0ll })}"}}}}
+    "#};
     assert_eq!(actions(template), [""; 0]);
 }
 
 #[test]
 fn each_resource_counts_once_if_it_takes_tags() {
-    check(
-        r#"
-#- main.tf
-locals {
-  tags = {
-    "gantrycd:resource-identity" = null
-                                   ^^^^ bare-null: this affects 3 resources in 1 stack.
-    "gantrycd:realm"             = "a"
-    ^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: this affects 3 resources in 1 stack.
-  }
-}
-provider "aws" {
-  default_tags {
-    tags = local.tags
-  }
-}
-resource "aws_sqs_queue" "twice" {
-  count = 2
-  tags  = local.tags
-}
-resource "aws_sqs_queue" "by_default" {}
-resource "aws_kms_alias" "untaggable" {}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf
+        locals {
+          tags = {
+            "gantrycd:resource-identity" = null
+                                           ^^^^ bare-null: this affects 3 resources in 1 stack.
+            "gantrycd:realm"             = "a"
+            ^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: this affects 3 resources in 1 stack.
+          }
+        }
+        provider "aws" {
+          default_tags {
+            tags = local.tags
+          }
+        }
+        resource "aws_sqs_queue" "twice" {
+          count = 2
+          tags  = local.tags
+        }
+        resource "aws_sqs_queue" "by_default" {}
+        resource "aws_kms_alias" "untaggable" {}
+    "#});
 }

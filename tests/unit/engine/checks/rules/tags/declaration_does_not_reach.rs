@@ -3,36 +3,37 @@ use gantrycd_base::text::Source;
 use gantrycd_checks::CheckRunner;
 use gantrycd_claims::RowRef;
 use gantrycd_support::fixture::{Fixture, check, check_action};
+use indoc::{formatdoc, indoc};
 
-const EMULATOR: &str = r#"
-provider "aws" {
-  default_tags {
-    tags = { "gantrycd:resource-identity-realm" = "emu" }
-  }
-}
-"#;
+const EMULATOR: &str = indoc! {r#"
+
+    provider "aws" {
+      default_tags {
+        tags = { "gantrycd:resource-identity-realm" = "emu" }
+      }
+    }
+"#};
 
 #[test]
 fn realm_does_not_reach_an_untaggable_resource() {
-    let text = format!(
-        r#"
-#- main.tf
-{EMULATOR}
-resource "aws_kms_alias" "a" {{
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: The realm `emu` in `default_tags` doesn't apply to `aws_kms_alias.a[0]`: `aws_kms_alias` doesn't support tags (according to the state). Note: an object with the same ID in another stack would be reported as a duplicate. Note: its identity is `arn:aws:kms:us-east-1:000000000000:alias/a0`, without a realm. Help: if the resource is wrongly reported as a duplicate
-  count = 2
-}}
-resource "aws_sqs_queue" "q" {{}}
-resource "aws_ses_domain_identity_verification" "no_identity" {{}}
-resource "aws_kms_alias" "never_applied" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: its identity won't include a realm
-#- terraform.tfstate
-aws_kms_alias.a[0] arn=arn:aws:kms:us-east-1:000000000000:alias/a0 untaggable
-aws_kms_alias.a[1] arn=arn:aws:kms:us-east-1:000000000000:alias/a1 untaggable
-aws_sqs_queue.q arn=arn:aws:sqs:us-east-1:000000000000:q all-realm=emu
-aws_ses_domain_identity_verification.no_identity arn=arn:aws:ses:us-east-1:000000000000:identity/d untaggable
-"#
-    );
+    let text = formatdoc! {r#"
+
+        #- main.tf
+        {EMULATOR}
+        resource "aws_kms_alias" "a" {{
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: The realm `emu` in `default_tags` doesn't apply to `aws_kms_alias.a[0]`: `aws_kms_alias` doesn't support tags (according to the state). Note: an object with the same ID in another stack would be reported as a duplicate. Note: its identity is `arn:aws:kms:us-east-1:000000000000:alias/a0`, without a realm. Help: if the resource is wrongly reported as a duplicate
+          count = 2
+        }}
+        resource "aws_sqs_queue" "q" {{}}
+        resource "aws_ses_domain_identity_verification" "no_identity" {{}}
+        resource "aws_kms_alias" "never_applied" {{}}
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: its identity won't include a realm
+        #- terraform.tfstate
+        aws_kms_alias.a[0] arn=arn:aws:kms:us-east-1:000000000000:alias/a0 untaggable
+        aws_kms_alias.a[1] arn=arn:aws:kms:us-east-1:000000000000:alias/a1 untaggable
+        aws_sqs_queue.q arn=arn:aws:sqs:us-east-1:000000000000:q all-realm=emu
+        aws_ses_domain_identity_verification.no_identity arn=arn:aws:ses:us-east-1:000000000000:identity/d untaggable
+    "#};
     check(&text);
     let findings = gantrycd_checks::run(&Fixture::new(&text).snapshot(), &Default::default());
     assert_eq!(
@@ -43,20 +44,19 @@ aws_ses_domain_identity_verification.no_identity arn=arn:aws:ses:us-east-1:00000
 
 #[test]
 fn opt_out_does_not_reach_an_untaggable_resource() {
-    check(
-        r#"
-#- main.tf
-provider "aws" {
-  default_tags {
-    tags = { "gantrycd:resource-identity" = "null" }
-  }
-}
-resource "aws_kms_alias" "a" {}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: The opt-out in `default_tags` doesn't apply to `aws_kms_alias.a`
-#- terraform.tfstate
-aws_kms_alias.a arn=arn:aws:kms:us-east-1:000000000000:alias/a untaggable
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf
+        provider "aws" {
+          default_tags {
+            tags = { "gantrycd:resource-identity" = "null" }
+          }
+        }
+        resource "aws_kms_alias" "a" {}
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: The opt-out in `default_tags` doesn't apply to `aws_kms_alias.a`
+        #- terraform.tfstate
+        aws_kms_alias.a arn=arn:aws:kms:us-east-1:000000000000:alias/a untaggable
+    "#});
 }
 
 #[test]
@@ -70,69 +70,78 @@ fn silent_without_a_matching_default_tag() {
         format!("{}{alias}", EMULATOR.replace("\"emu\"", "var.realm")),
         format!("{EMULATOR}# gantrycd:resource-identity: ignore=true\n{alias}"),
         // another provider block
-        format!("{EMULATOR}resource \"aws_kms_alias\" \"a\" {{\n  provider = aws.live\n}}"),
+        formatdoc! {r#"
+            {EMULATOR}resource "aws_kms_alias" "a" {{
+              provider = aws.live
+            }}"#},
     ] {
-        check(&format!(
-            "#- main.tf\n{configuration}\n#- terraform.tfstate\n{row}\n"
-        ));
+        check(&formatdoc! {"
+            #- main.tf
+            {configuration}
+            #- terraform.tfstate
+            {row}
+        "});
     }
 }
 
 #[test]
 fn by_alias_and_through_the_providers_of_a_module_call() {
-    let emu = "provider \"aws\" {\n  alias = \"emu\"\n  default_tags {\n    tags = { \
-               \"gantrycd:resource-identity-realm\" = \"emu\" }\n  }\n}";
-    check(&format!(
-        r#"
-#- a/main.tf
-{emu}
-resource "aws_kms_alias" "direct" {{
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: apply to `aws_kms_alias.direct`
-  provider = aws.emu
-}}
-resource "aws_kms_alias" "default" {{}}
-module "passed" {{
-  source    = "../m"
-  providers = {{ aws = aws.emu }}
-}}
-#- a/terraform.tfstate
-aws_kms_alias.direct arn=arn:aws:kms:us-east-1:111122223333:alias/direct untaggable
-aws_kms_alias.default arn=arn:aws:kms:us-east-1:111122223333:alias/default untaggable
-module.passed.aws_kms_alias.a arn=arn:aws:kms:us-east-1:111122223333:alias/passed untaggable
-#- m/main.tf
-resource "aws_kms_alias" "a" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: apply to `module.passed.aws_kms_alias.a`
-#- c/main.tf
-{emu}
-module "inherits_the_default_only" {{
-  source = "../n"
-}}
-#- c/terraform.tfstate
-module.inherits_the_default_only.aws_kms_alias.a arn=arn:aws:kms:us-east-1:111122223333:alias/n untaggable
-#- n/main.tf
-resource "aws_kms_alias" "a" {{}}
-"#
-    ));
+    let emu = indoc! {r#"
+        provider "aws" {
+          alias = "emu"
+          default_tags {
+            tags = { "gantrycd:resource-identity-realm" = "emu" }
+          }
+        }"#};
+    check(&formatdoc! {r#"
+
+        #- a/main.tf
+        {emu}
+        resource "aws_kms_alias" "direct" {{
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: apply to `aws_kms_alias.direct`
+          provider = aws.emu
+        }}
+        resource "aws_kms_alias" "default" {{}}
+        module "passed" {{
+          source    = "../m"
+          providers = {{ aws = aws.emu }}
+        }}
+        #- a/terraform.tfstate
+        aws_kms_alias.direct arn=arn:aws:kms:us-east-1:111122223333:alias/direct untaggable
+        aws_kms_alias.default arn=arn:aws:kms:us-east-1:111122223333:alias/default untaggable
+        module.passed.aws_kms_alias.a arn=arn:aws:kms:us-east-1:111122223333:alias/passed untaggable
+        #- m/main.tf
+        resource "aws_kms_alias" "a" {{}}
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: apply to `module.passed.aws_kms_alias.a`
+        #- c/main.tf
+        {emu}
+        module "inherits_the_default_only" {{
+          source = "../n"
+        }}
+        #- c/terraform.tfstate
+        module.inherits_the_default_only.aws_kms_alias.a arn=arn:aws:kms:us-east-1:111122223333:alias/n untaggable
+        #- n/main.tf
+        resource "aws_kms_alias" "a" {{}}
+    "#});
 }
 
 #[test]
 fn empty_provider_block_inherits_from_the_caller() {
-    check(&format!(
-        r#"
-#- a/main.tf
-{EMULATOR}
-module "m" {{
-  source    = "../m"
-  providers = {{ aws = aws }}
-}}
-#- a/terraform.tfstate
-module.m.aws_kms_alias.a arn=arn:aws:kms:us-east-1:000000000000:alias/a untaggable
-#- m/main.tf
-provider "aws" {{}}
-resource "aws_kms_alias" "a" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: realm `emu`
-"#
-    ));
+    check(&formatdoc! {r#"
+
+        #- a/main.tf
+        {EMULATOR}
+        module "m" {{
+          source    = "../m"
+          providers = {{ aws = aws }}
+        }}
+        #- a/terraform.tfstate
+        module.m.aws_kms_alias.a arn=arn:aws:kms:us-east-1:000000000000:alias/a untaggable
+        #- m/main.tf
+        provider "aws" {{}}
+        resource "aws_kms_alias" "a" {{}}
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: realm `emu`
+    "#});
 }
 
 /// Checks whether a realm in the default tags of the caller applies to a module.
@@ -142,32 +151,37 @@ fn check_module_call(call: &str, module: &str, reaches: bool) {
     } else {
         ""
     };
-    check(&format!(
-        r#"
-#- a/main.tf
-{EMULATOR}
-provider "aws" {{
-  alias = "live"
-}}
-module "m" {{
-  source = "../m"
-  {call}
-}}
-#- a/terraform.tfstate
-module.m.aws_kms_alias.a arn=arn:aws:kms:us-east-1:111122223333:alias/a untaggable
-#- m/main.tf
-{module}
-resource "aws_kms_alias" "a" {{}}
-{finding}
-"#
-    ));
+    check(&formatdoc! {r#"
+
+        #- a/main.tf
+        {EMULATOR}
+        provider "aws" {{
+          alias = "live"
+        }}
+        module "m" {{
+          source = "../m"
+          {call}
+        }}
+        #- a/terraform.tfstate
+        module.m.aws_kms_alias.a arn=arn:aws:kms:us-east-1:111122223333:alias/a untaggable
+        #- m/main.tf
+        {module}
+        resource "aws_kms_alias" "a" {{}}
+        {finding}
+    "#});
 }
 
 #[test]
 fn the_default_configuration_is_inherited_beside_those_that_are_passed() {
-    let module = "terraform {\n  required_providers {\n    aws = {\n      \
-        source                = \"hashicorp/aws\"\n      \
-        configuration_aliases = [aws.other]\n    }\n  }\n}";
+    let module = indoc! {r#"
+        terraform {
+          required_providers {
+            aws = {
+              source                = "hashicorp/aws"
+              configuration_aliases = [aws.other]
+            }
+          }
+        }"#};
     check_module_call("providers = {}", "", true);
     check_module_call("providers = { aws.other = aws.live }", module, true);
     check_module_call("providers = { google = google }", module, true);
@@ -185,52 +199,60 @@ fn the_default_configuration_is_inherited_beside_those_that_are_passed() {
 
 #[test]
 fn empty_provider_block_without_a_passed_provider() {
-    let empty = "provider \"aws\" {}";
+    let empty = r#"provider "aws" {}"#;
     check_module_call("providers = { aws = aws }", empty, true);
     check_module_call("", empty, false);
     check_module_call("providers = {}", empty, false);
     check_module_call("providers = { aws.other = aws }", empty, false);
-    check_module_call("", "provider \"aws\" {\n  alias = \"other\"\n}", true);
-}
-
-#[test]
-fn by_an_instance_of_a_provider_configuration() {
-    check(
-        r#"
-#- main.tf
-provider "aws" {
-  alias    = "emu"
-  for_each = { alice = "realm-a", bob = "b/b" }
-                                         ^^^ malformed-realm
-  default_tags {
-    tags = { "gantrycd:resource-identity-realm" = each.value }
-  }
-}
-resource "aws_kms_alias" "alice" {
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: realm `realm-a`
-  provider = aws.emu["alice"]
-}
-resource "aws_kms_alias" "bob" {
-  provider = aws.emu["bob"]
-}
-resource "aws_kms_alias" "any" {
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: realm `realm-a`
-  for_each = toset(["alice"])
-  provider = aws.emu[each.key]
-}
-#- terraform.tfstate
-aws_kms_alias.alice arn=arn:aws:kms:us-east-1:000000000000:alias/alice untaggable
-aws_kms_alias.bob arn=arn:aws:kms:us-east-1:000000000000:alias/bob untaggable
-aws_kms_alias.any["alice"] arn=arn:aws:kms:us-east-1:000000000000:alias/any untaggable
-"#,
+    check_module_call(
+        "",
+        indoc! {r#"
+            provider "aws" {
+              alias = "other"
+            }"#},
+        true,
     );
 }
 
 #[test]
+fn by_an_instance_of_a_provider_configuration() {
+    check(indoc! {r#"
+
+        #- main.tf
+        provider "aws" {
+          alias    = "emu"
+          for_each = { alice = "realm-a", bob = "b/b" }
+                                                 ^^^ malformed-realm
+          default_tags {
+            tags = { "gantrycd:resource-identity-realm" = each.value }
+          }
+        }
+        resource "aws_kms_alias" "alice" {
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: realm `realm-a`
+          provider = aws.emu["alice"]
+        }
+        resource "aws_kms_alias" "bob" {
+          provider = aws.emu["bob"]
+        }
+        resource "aws_kms_alias" "any" {
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: realm `realm-a`
+          for_each = toset(["alice"])
+          provider = aws.emu[each.key]
+        }
+        #- terraform.tfstate
+        aws_kms_alias.alice arn=arn:aws:kms:us-east-1:000000000000:alias/alice untaggable
+        aws_kms_alias.bob arn=arn:aws:kms:us-east-1:000000000000:alias/bob untaggable
+        aws_kms_alias.any["alice"] arn=arn:aws:kms:us-east-1:000000000000:alias/any untaggable
+    "#});
+}
+
+#[test]
 fn fix_for_all_resources_of_a_file() {
-    let state = "#- terraform.tfstate\naws_kms_alias.a \
-                 arn=arn:aws:kms:us-east-1:111122223333:alias/a untaggable\naws_kms_alias.b \
-                 arn=arn:aws:kms:us-east-1:111122223333:alias/b untaggable\n";
+    let state = indoc! {"
+        #- terraform.tfstate
+        aws_kms_alias.a arn=arn:aws:kms:us-east-1:111122223333:alias/a untaggable
+        aws_kms_alias.b arn=arn:aws:kms:us-east-1:111122223333:alias/b untaggable
+    "};
     let alias =
         |name: &str, above: &str| format!("{above}resource \"aws_kms_alias\" \"{name}\" {{}}\n");
     let comment = "# gantrycd:resource-identity: ignore=true\n";
@@ -252,63 +274,70 @@ fn fix_for_all_resources_of_a_file() {
 #[test]
 fn fix_adds_an_ignore_comment() {
     check_action(
-        &format!(
-            "#- main.tf\n{EMULATOR}\nresource \"aws_kms_alias\" \"a$0\" {{}}\n#- \
-             terraform.tfstate\naws_kms_alias.a arn=arn:aws:kms:us-east-1:000000000000:alias/a \
-             untaggable\n"
-        ),
+        &formatdoc! {r#"
+            #- main.tf
+            {EMULATOR}
+            resource "aws_kms_alias" "a$0" {{}}
+            #- terraform.tfstate
+            aws_kms_alias.a arn=arn:aws:kms:us-east-1:000000000000:alias/a untaggable
+        "#},
         "Ignore ",
-        &format!(
-            "{EMULATOR}\n# gantrycd:resource-identity: ignore=true\nresource \"aws_kms_alias\" \
-             \"a\" {{}}\n"
-        ),
+        &formatdoc! {r#"
+            {EMULATOR}
+            # gantrycd:resource-identity: ignore=true
+            resource "aws_kms_alias" "a" {{}}
+        "#},
     );
 }
 
 #[test]
 fn in_json() {
-    check(
-        r#"
-#- main.tf.json
-{"provider": {"aws": {"default_tags": {"tags": {"gantrycd:resource-identity-realm": "emu"}}}}, "resource": {"aws_kms_alias": {"é": {}}}}
-                                                                                                                              ^^^ declaration-does-not-reach: The realm `emu`
-#- terraform.tfstate
-aws_kms_alias.é arn=arn:aws:kms:us-east-1:000000000000:alias/a untaggable
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf.json
+        {"provider": {"aws": {"default_tags": {"tags": {"gantrycd:resource-identity-realm": "emu"}}}}, "resource": {"aws_kms_alias": {"é": {}}}}
+                                                                                                                                      ^^^ declaration-does-not-reach: The realm `emu`
+        #- terraform.tfstate
+        aws_kms_alias.é arn=arn:aws:kms:us-east-1:000000000000:alias/a untaggable
+    "#});
 }
 
 #[test]
 fn in_a_module_of_two_stacks_with_the_first_of_them() {
     let stack = |name: &str| {
-        format!(
-            "#- {name}/main.tf\n{EMULATOR}module \"m\" {{\n  source = \"../m\"\n}}\n#- \
-             {name}/terraform.tfstate\nmodule.m.aws_kms_alias.a \
-             arn=arn:aws:kms:us-east-1:000000000000:alias/{name} untaggable\n"
-        )
+        formatdoc! {r#"
+            #- {name}/main.tf
+            {EMULATOR}module "m" {{
+              source = "../m"
+            }}
+            #- {name}/terraform.tfstate
+            module.m.aws_kms_alias.a arn=arn:aws:kms:us-east-1:000000000000:alias/{name} untaggable
+        "#}
     };
-    let module = "#- m/main.tf\nresource \"aws_kms_alias\" \"a\" {}\n\
-        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: alias/a`, without\n";
+    let module = indoc! {r#"
+        #- m/main.tf
+        resource "aws_kms_alias" "a" {}
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: alias/a`, without
+    "#};
     check(&[&stack("a"), &stack("b"), module].concat());
 }
 
 #[test]
 fn an_edit_in_another_stack_decides_whether_a_shared_key_has_an_effect() {
-    let fixture = Fixture::new(
-        r#"
-#- tags/main.tf
-output "all" {
-  value = { "gantrycd:resource-identity-realm" = "alice" }
-}
-#- a/main.tf
-module "tags" { source = "../tags" }
-resource "aws_kms_alias" "a" { tags = module.tags.all }
-#- a/terraform.tfstate
-aws_kms_alias.a arn=arn:aws:kms:eu-west-1:111122223333:alias/a untaggable
-#- b/main.tf
-module "tags" { source = "../tags" }
-"#,
-    );
+    let fixture = Fixture::new(indoc! {r#"
+
+        #- tags/main.tf
+        output "all" {
+          value = { "gantrycd:resource-identity-realm" = "alice" }
+        }
+        #- a/main.tf
+        module "tags" { source = "../tags" }
+        resource "aws_kms_alias" "a" { tags = module.tags.all }
+        #- a/terraform.tfstate
+        aws_kms_alias.a arn=arn:aws:kms:eu-west-1:111122223333:alias/a untaggable
+        #- b/main.tf
+        module "tags" { source = "../tags" }
+    "#});
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let settings = Default::default();
     let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &settings);
@@ -339,30 +368,29 @@ module "tags" { source = "../tags" }
 #[test]
 fn a_realm_in_a_shared_map() {
     let text = |at_key: &str, at_block: &str, queue_tags: &str| {
-        format!(
-            r#"
-#- main.tf
-locals {{
-  tags = {{ "gantrycd:resource-identity-realm" = "alice" }}
-           {at_key}
-}}
-resource "aws_sqs_queue" "q" {{
-  tags = {queue_tags}
-}}
-resource "aws_autoscaling_group" "g" {{
-{at_block}
-  dynamic "tag" {{
-    for_each = local.tags
-    content {{
-      key   = tag.key
-      value = tag.value
-    }}
-  }}
-}}
-#- terraform.tfstate
-aws_autoscaling_group.g arn=arn:aws:autoscaling:eu-west-1:111122223333:autoScalingGroup:1:autoScalingGroupName/g untaggable
-"#
-        )
+        formatdoc! {r#"
+
+            #- main.tf
+            locals {{
+              tags = {{ "gantrycd:resource-identity-realm" = "alice" }}
+                       {at_key}
+            }}
+            resource "aws_sqs_queue" "q" {{
+              tags = {queue_tags}
+            }}
+            resource "aws_autoscaling_group" "g" {{
+            {at_block}
+              dynamic "tag" {{
+                for_each = local.tags
+                content {{
+                  key   = tag.key
+                  value = tag.value
+                }}
+              }}
+            }}
+            #- terraform.tfstate
+            aws_autoscaling_group.g arn=arn:aws:autoscaling:eu-west-1:111122223333:autoScalingGroup:1:autoScalingGroupName/g untaggable
+        "#}
     };
     let unreached = "^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ information declaration-does-not-reach: \
         The realm `alice` in a shared map doesn't apply to `aws_autoscaling_group.g`";

@@ -1,46 +1,48 @@
 use gantrycd_support::fixture::{Fixture, check};
+use indoc::{formatdoc, indoc};
 
 #[test]
 fn tags_that_the_provider_ignores() {
-    let text = r#"
-#- keys/main.tf
-locals {
-  realm = "gantrycd:resource-identity-realm"
-}
-provider "aws" {
-  default_tags {
-    tags = {
-      "gantrycd:resource-identity-realm" = "é"
-      ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags: `gantrycd:resource-identity-realm` has no effect: the provider's `ignore_tags` contains "gantrycd:resource-identity-realm". Note: this keeps the tag out of the state. Help: remove "gantrycd:resource-identity-realm" from `ignore_tags`.
-    }
-  }
-  ignore_tags {
-    keys = [local.realm, "Name"]
-  }
-}
-resource "aws_sqs_queue" "q" {
-  tags = {
-    "gantrycd:resource-identity"       = "y"
-    "gantrycd:resource-identity-realm" = var.realm
-    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags
-  }
-}
-#- prefixes/main.tf
-provider "aws" {
-  alias = "west"
-  ignore_tags {
-    key_prefixes = ["gantrycd"]
-  }
-}
-resource "aws_sqs_queue" "west" {
-  provider = aws.west
-  tags     = { "gantrycd:resource-identity" = "x" }
-               ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags: the provider's `ignore_tags` contains "gantrycd"
-}
-resource "aws_sqs_queue" "default" {
-  tags = { "gantrycd:resource-identity" = "x" }
-}
-"#;
+    let text = indoc! {r#"
+
+        #- keys/main.tf
+        locals {
+          realm = "gantrycd:resource-identity-realm"
+        }
+        provider "aws" {
+          default_tags {
+            tags = {
+              "gantrycd:resource-identity-realm" = "é"
+              ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags: `gantrycd:resource-identity-realm` has no effect: the provider's `ignore_tags` contains "gantrycd:resource-identity-realm". Note: this keeps the tag out of the state. Help: remove "gantrycd:resource-identity-realm" from `ignore_tags`.
+            }
+          }
+          ignore_tags {
+            keys = [local.realm, "Name"]
+          }
+        }
+        resource "aws_sqs_queue" "q" {
+          tags = {
+            "gantrycd:resource-identity"       = "y"
+            "gantrycd:resource-identity-realm" = var.realm
+            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags
+          }
+        }
+        #- prefixes/main.tf
+        provider "aws" {
+          alias = "west"
+          ignore_tags {
+            key_prefixes = ["gantrycd"]
+          }
+        }
+        resource "aws_sqs_queue" "west" {
+          provider = aws.west
+          tags     = { "gantrycd:resource-identity" = "x" }
+                       ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags: the provider's `ignore_tags` contains "gantrycd"
+        }
+        resource "aws_sqs_queue" "default" {
+          tags = { "gantrycd:resource-identity" = "x" }
+        }
+    "#};
     check(text);
     let findings = gantrycd_checks::run(&Fixture::new(text).snapshot(), &Default::default());
     assert!(
@@ -53,18 +55,27 @@ resource "aws_sqs_queue" "default" {
 #[test]
 fn in_a_module_that_two_stacks_use() {
     let stack = |name: &str, ignore: &str| {
-        format!(
-            "#- {name}/main.tf\nprovider \"aws\" {{\n  ignore_tags {{\n    {ignore}\n  }}\n}}\n\
-             module \"m\" {{\n  source = \"../m\"\n}}\n"
-        )
+        formatdoc! {r#"
+            #- {name}/main.tf
+            provider "aws" {{
+              ignore_tags {{
+                {ignore}
+              }}
+            }}
+            module "m" {{
+              source = "../m"
+            }}
+        "#}
     };
     let module = |mark: &str| {
-        format!(
-            "#- m/main.tf\nresource \"aws_sqs_queue\" \"q\" {{\n  tags = {{ \
-             \"gantrycd:resource-identity\" = \"null\" }}\n{mark}}}\n"
-        )
+        formatdoc! {r#"
+            #- m/main.tf
+            resource "aws_sqs_queue" "q" {{
+              tags = {{ "gantrycd:resource-identity" = "null" }}
+            {mark}}}
+        "#}
     };
-    let ours = "keys = [\"gantrycd:resource-identity\"]";
+    let ours = r#"keys = ["gantrycd:resource-identity"]"#;
     let mark = "           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags\n";
     check(&[stack("a", ours), stack("b", ours), module(mark)].concat());
     // One of the stacks uses the tag.
@@ -73,15 +84,14 @@ fn in_a_module_that_two_stacks_use() {
 
 #[test]
 fn in_json() {
-    check(
-        r#"
-#- main.tf.json
-{"provider": {"aws": {"ignore_tags": {"keys": ["gantrycd:resource-identity"]}}}, "resource": {"aws_sqs_queue": {"q": {"tags": {
-  "gantrycd:resource-identity": "x"
-  ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags
-}}}}}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf.json
+        {"provider": {"aws": {"ignore_tags": {"keys": ["gantrycd:resource-identity"]}}}, "resource": {"aws_sqs_queue": {"q": {"tags": {
+          "gantrycd:resource-identity": "x"
+          ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags
+        }}}}}
+    "#});
 }
 
 #[test]
@@ -89,67 +99,78 @@ fn edits_that_ignore_changes_discards() {
     for ignored in [
         "[tags]",
         "all",
-        "[name, tags[\"gantrycd:resource-identity\"]]",
-        "[\"tags\"]",
-        "[\"tags[\\\"gantrycd:resource-identity\\\"]\"]",
+        r#"[name, tags["gantrycd:resource-identity"]]"#,
+        r#"["tags"]"#,
+        r#"["tags[\"gantrycd:resource-identity\"]"]"#,
     ] {
-        check(&format!(
-            r#"
-#- main.tf
-resource "aws_sqs_queue" "new" {{
-  tags = {{ "gantrycd:resource-identity" = "x" }}
-           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags: The value "x" of `gantrycd:resource-identity` is never applied: `ignore_changes` covers this tag. Note: the state of the root stack does not have the tag. Help: remove the tag from `ignore_changes`.
-  lifecycle {{
-    ignore_changes = {ignored}
-  }}
-}}
-resource "aws_sqs_queue" "changed" {{
-  tags = {{ "gantrycd:resource-identity" = "y" }}
-           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags: still has "x"
-  lifecycle {{
-    ignore_changes = {ignored}
-  }}
-}}
-resource "aws_sqs_queue" "same" {{
-  tags = {{ "gantrycd:resource-identity" = "z" }}
-  lifecycle {{
-    ignore_changes = {ignored}
-  }}
-}}
-resource "aws_sqs_queue" "not_there_yet" {{
-  tags = {{ "gantrycd:resource-identity" = "w" }}
-  lifecycle {{
-    ignore_changes = {ignored}
-  }}
-}}
-#- terraform.tfstate
-aws_sqs_queue.new arn=arn:aws:sqs:eu-west-1:111122223333:new
-aws_sqs_queue.changed id=x
-aws_sqs_queue.same id=z
-"#
-        ));
+        check(&formatdoc! {r#"
+
+            #- main.tf
+            resource "aws_sqs_queue" "new" {{
+              tags = {{ "gantrycd:resource-identity" = "x" }}
+                       ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags: The value "x" of `gantrycd:resource-identity` is never applied: `ignore_changes` covers this tag. Note: the state of the root stack does not have the tag. Help: remove the tag from `ignore_changes`.
+              lifecycle {{
+                ignore_changes = {ignored}
+              }}
+            }}
+            resource "aws_sqs_queue" "changed" {{
+              tags = {{ "gantrycd:resource-identity" = "y" }}
+                       ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags: still has "x"
+              lifecycle {{
+                ignore_changes = {ignored}
+              }}
+            }}
+            resource "aws_sqs_queue" "same" {{
+              tags = {{ "gantrycd:resource-identity" = "z" }}
+              lifecycle {{
+                ignore_changes = {ignored}
+              }}
+            }}
+            resource "aws_sqs_queue" "not_there_yet" {{
+              tags = {{ "gantrycd:resource-identity" = "w" }}
+              lifecycle {{
+                ignore_changes = {ignored}
+              }}
+            }}
+            #- terraform.tfstate
+            aws_sqs_queue.new arn=arn:aws:sqs:eu-west-1:111122223333:new
+            aws_sqs_queue.changed id=x
+            aws_sqs_queue.same id=z
+        "#});
     }
 }
 
 #[test]
 fn silent_if_the_tag_may_reach_the_state() {
     for ignored in [
-        "keys = [\"Name\"]",
-        "key_prefixes = [\"gantrycd:resource-identity-realm:\"]",
+        r#"keys = ["Name"]"#,
+        r#"key_prefixes = ["gantrycd:resource-identity-realm:"]"#,
         "keys = var.keys",
         "",
     ] {
-        check(&format!(
-            "#- main.tf\nprovider \"aws\" {{\n  ignore_tags {{\n    {ignored}\n  }}\n}}\nresource \
-             \"aws_sqs_queue\" \"q\" {{\n  tags = {{ \"gantrycd:resource-identity\" = \"x\" }}\n\
-             }}\n"
-        ));
+        check(&formatdoc! {r#"
+            #- main.tf
+            provider "aws" {{
+              ignore_tags {{
+                {ignored}
+              }}
+            }}
+            resource "aws_sqs_queue" "q" {{
+              tags = {{ "gantrycd:resource-identity" = "x" }}
+            }}
+        "#});
     }
-    for ignored in ["[name]", "[tags_all]", "[tags[\"Name\"]]", "[tags.Name]"] {
-        check(&format!(
-            "#- main.tf\nresource \"aws_sqs_queue\" \"q\" {{\n  tags = {{ \
-             \"gantrycd:resource-identity\" = \"x\" }}\n  lifecycle {{\n    ignore_changes = \
-             {ignored}\n  }}\n}}\n#- terraform.tfstate\naws_sqs_queue.q id=y\n"
-        ));
+    for ignored in ["[name]", "[tags_all]", r#"[tags["Name"]]"#, "[tags.Name]"] {
+        check(&formatdoc! {r#"
+            #- main.tf
+            resource "aws_sqs_queue" "q" {{
+              tags = {{ "gantrycd:resource-identity" = "x" }}
+              lifecycle {{
+                ignore_changes = {ignored}
+              }}
+            }}
+            #- terraform.tfstate
+            aws_sqs_queue.q id=y
+        "#});
     }
 }

@@ -1,12 +1,17 @@
 use gantrycd_support::fixture::{check, check_action, run_check};
+use indoc::formatdoc;
 
 /// Stacks that each have a realm in their default tags.
 fn stacks(realms: &[(&str, &str)]) -> String {
     let stack = |(name, realm): &(&str, &str)| {
-        format!(
-            "#- {name}/main.tf\nprovider \"aws\" {{\n  default_tags {{\n    tags = {{ \
-             \"gantrycd:resource-identity-realm\" = \"{realm}\" }}\n  }}\n}}\n"
-        )
+        formatdoc! {r#"
+            #- {name}/main.tf
+            provider "aws" {{
+              default_tags {{
+                tags = {{ "gantrycd:resource-identity-realm" = "{realm}" }}
+              }}
+            }}
+        "#}
     };
     realms.iter().map(stack).collect()
 }
@@ -20,60 +25,55 @@ fn one_edit_away_from_what_others_use() {
         "live-ue", "live-eu.", "live_eu", "liv-eu", "Live-eu", "live-eux",
     ] {
         let mark = "^".repeat(typo.len());
-        check(&format!(
-            r#"{two}#- c/main.tf
-provider "aws" {{
-  default_tags {{
-    tags = {{ "gantrycd:resource-identity-realm" = "{typo}" }}
-                                                   {mark} lonely-realm: Only this stack uses the realm "{typo}": stacks `a` and `b` use "live-eu". Note: resources in different realms are never reported as duplicates. Help: if this is a typo, write "live-eu".
-  }}
-}}
-"#
-        ));
+        check(&formatdoc! {r#"
+            {two}#- c/main.tf
+            provider "aws" {{
+              default_tags {{
+                tags = {{ "gantrycd:resource-identity-realm" = "{typo}" }}
+                                                               {mark} lonely-realm: Only this stack uses the realm "{typo}": stacks `a` and `b` use "live-eu". Note: resources in different realms are never reported as duplicates. Help: if this is a typo, write "live-eu".
+              }}
+            }}
+        "#});
     }
 }
 
 #[test]
 fn in_evaluated_tags_and_in_states() {
-    check(&format!(
-        r#"{}#- c/main.tf
-module "m" {{
-  source = "../m"
-  realm  = "live-eü"
-            ^^^^^^^ malformed-realm
-}}
-module "n" {{
-  source = "../m"
-  realm  = "live-e"
-            ^^^^^^ lonely-realm
-}}
-#- m/main.tf
-variable "realm" {{}}
-resource "aws_sqs_queue" "q" {{
-  tags = {{ "gantrycd:resource-identity-realm" = var.realm }}
-}}
-#- d/main.tf
-variable "outside" {{}}
-resource "aws_sqs_queue" "q" {{
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^ lonely-realm
-  tags = {{ "gantrycd:resource-identity-realm" = var.outside }}
-}}
-#- d/terraform.tfstate
-aws_sqs_queue.q arn=arn:aws:sqs:us-east-1:111122223333:q realm=live-u
-"#,
-        stacks(TWO)
-    ));
+    check(&formatdoc! {r#"
+        {}#- c/main.tf
+        module "m" {{
+          source = "../m"
+          realm  = "live-eü"
+                    ^^^^^^^ malformed-realm
+        }}
+        module "n" {{
+          source = "../m"
+          realm  = "live-e"
+                    ^^^^^^ lonely-realm
+        }}
+        #- m/main.tf
+        variable "realm" {{}}
+        resource "aws_sqs_queue" "q" {{
+          tags = {{ "gantrycd:resource-identity-realm" = var.realm }}
+        }}
+        #- d/main.tf
+        variable "outside" {{}}
+        resource "aws_sqs_queue" "q" {{
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ lonely-realm
+          tags = {{ "gantrycd:resource-identity-realm" = var.outside }}
+        }}
+        #- d/terraform.tfstate
+        aws_sqs_queue.q arn=arn:aws:sqs:us-east-1:111122223333:q realm=live-u
+    "#, stacks(TWO)});
 }
 
 #[test]
 fn in_json() {
-    check(&format!(
-        r#"{}#- c/main.tf.json
-{{"provider": {{"aws": {{"default_tags": {{"tags": {{"gantrycd:resource-identity-realm": "live-eU"}}}}}}}}}}
-                                                                                     ^^^^^^^ lonely-realm
-"#,
-        stacks(TWO)
-    ));
+    check(&formatdoc! {r#"
+        {}#- c/main.tf.json
+        {{"provider": {{"aws": {{"default_tags": {{"tags": {{"gantrycd:resource-identity-realm": "live-eU"}}}}}}}}}}
+                                                                                             ^^^^^^^ lonely-realm
+    "#, stacks(TWO)});
 }
 
 #[test]
@@ -100,16 +100,14 @@ fn silent_for_deliberately_different_realms() {
 
 #[test]
 fn silent_after_the_typo_is_fixed_in_the_editor() {
-    check(&format!(
-        r#"{}#- c/main.tf
-resource "aws_sqs_queue" "q" {{
-  tags = {{ "gantrycd:resource-identity-realm" = "live-eu" }}
-}}
-#- c/terraform.tfstate
-aws_sqs_queue.q arn=arn:aws:sqs:us-east-1:111122223333:q realm=live-e
-"#,
-        stacks(TWO)
-    ));
+    check(&formatdoc! {r#"
+        {}#- c/main.tf
+        resource "aws_sqs_queue" "q" {{
+          tags = {{ "gantrycd:resource-identity-realm" = "live-eu" }}
+        }}
+        #- c/terraform.tfstate
+        aws_sqs_queue.q arn=arn:aws:sqs:us-east-1:111122223333:q realm=live-e
+    "#, stacks(TWO)});
 }
 
 #[test]
@@ -137,10 +135,12 @@ fn short_realms_are_skipped() {
         ("us", "aus", 0),
     ] {
         let stacks = [("a", common), ("b", common), ("c", lonely)].map(|(name, realm)| {
-            format!(
-                "#- {name}/main.tf\nresource \"aws_vpc\" \"v\" {{\n  tags = {{ \
-                 \"gantrycd:resource-identity-realm\" = \"{realm}\" }}\n}}\n"
-            )
+            formatdoc! {r#"
+                #- {name}/main.tf
+                resource "aws_vpc" "v" {{
+                  tags = {{ "gantrycd:resource-identity-realm" = "{realm}" }}
+                }}
+            "#}
         });
         let snapshot = gantrycd_support::fixture::Fixture::new(&stacks.concat()).snapshot();
         assert_eq!(

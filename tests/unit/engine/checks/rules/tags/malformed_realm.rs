@@ -5,6 +5,7 @@ mod literals;
 mod templates;
 
 use gantrycd_support::fixture::{Fixture, actions, check, check_action, check_with_syntax_errors};
+use indoc::{formatdoc, indoc};
 
 #[test]
 fn fix_writes_a_similar_realm() {
@@ -27,8 +28,10 @@ fn fix_writes_a_similar_realm() {
         );
     }
     check_action(
-        "#- main.tf.json\n{\"resource\": {\"aws_sqs_queue\": {\"q\": {\"tags\": \
-         {\"gantrycd:resource-identity-realm\": \"a$0/b\"}}}}}\n",
+        indoc! {r#"
+            #- main.tf.json
+            {"resource": {"aws_sqs_queue": {"q": {"tags": {"gantrycd:resource-identity-realm": "a$0/b"}}}}}
+        "#},
         "Change the realm",
         "{\"resource\": {\"aws_sqs_queue\": {\"q\": {\"tags\": \
          {\"gantrycd:resource-identity-realm\": \"a-b\"}}}}}\n",
@@ -37,16 +40,15 @@ fn fix_writes_a_similar_realm() {
 
 #[test]
 fn a_realm_in_use_comes_first() {
-    let offered = actions(
-        r#"
-#- a/terraform.tfstate
-aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q realm=local.bob
-#- b/main.tf
-resource "aws_sqs_queue" "q" {
-  tags = { "gantrycd:resource-identity-realm" = "local/$0bob" }
-}
-"#,
-    );
+    let offered = actions(indoc! {r#"
+
+        #- a/terraform.tfstate
+        aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q realm=local.bob
+        #- b/main.tf
+        resource "aws_sqs_queue" "q" {
+          tags = { "gantrycd:resource-identity-realm" = "local/$0bob" }
+        }
+    "#});
     assert_eq!(
         offered,
         [
@@ -59,82 +61,84 @@ resource "aws_sqs_queue" "q" {
 #[test]
 fn no_fix_if_no_valid_realm_is_near() {
     for realm in [
-        "\"${format(\"%070d\", 1)}$0/b\"",
-        "lower(\"$0\")",
+        r#""${format("%070d", 1)}$0/b""#,
+        r#"lower("$0")"#,
         "\"日本$0\"",
     ] {
-        let offered = actions(&format!(
-            "#- main.tf\nresource \"aws_sqs_queue\" \"q\" {{\n  tags = {{ \
-             \"gantrycd:resource-identity-realm\" = {realm} }}\n}}\n"
-        ));
+        let offered = actions(&formatdoc! {r#"
+            #- main.tf
+            resource "aws_sqs_queue" "q" {{
+              tags = {{ "gantrycd:resource-identity-realm" = {realm} }}
+            }}
+        "#});
         assert_eq!(offered, [""; 0], "{realm}");
     }
 }
 
 #[test]
 fn in_own_tags() {
-    check(
-        r#"
-#- main.tf
-resource "aws_sqs_queue" "q" {
-  tags = {
-    Name                               = "q"
-    "gantrycd:resource-identity-realm" = "two words"
-                                          ^^^^^^^^^ malformed-realm: The realm "two words" is malformed: it contains a space. Note: resources with this realm have no identity, so they aren't checked for duplicates.
-  }
-}
-resource "aws_sqs_queue" "empty" {
-  tags = { "gantrycd:resource-identity-realm" = "" }
-                                                ^^ malformed-realm: it is empty
-}
-resource "aws_sqs_queue" "long" {
-  tags = { "gantrycd:resource-identity-realm" = "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa" }
-                                                 ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ malformed-realm: it is longer than 64 characters
-}
-resource "aws_sqs_queue" "accent" {
-  tags = { "é" = "é", "gantrycd:resource-identity-realm" = "émile" }
-                                                            ^^^^^ malformed-realm: it contains the character `é`
-}
-resource "aws_sqs_queue" "good" {
-  tags = { "gantrycd:resource-identity-realm" = "null" }
-}
-resource "aws_sqs_queue" "unknown" {
-  tags = { "gantrycd:resource-identity-realm" = var.realm }
-}
-resource "aws_sqs_queue" "dropped" {
-  tags = { "gantrycd:resource-identity-realm" = null }
-                                                ^^^^ bare-null
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf
+        resource "aws_sqs_queue" "q" {
+          tags = {
+            Name                               = "q"
+            "gantrycd:resource-identity-realm" = "two words"
+                                                  ^^^^^^^^^ malformed-realm: The realm "two words" is malformed: it contains a space. Note: resources with this realm have no identity, so they aren't checked for duplicates.
+          }
+        }
+        resource "aws_sqs_queue" "empty" {
+          tags = { "gantrycd:resource-identity-realm" = "" }
+                                                        ^^ malformed-realm: it is empty
+        }
+        resource "aws_sqs_queue" "long" {
+          tags = { "gantrycd:resource-identity-realm" = "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa" }
+                                                         ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ malformed-realm: it is longer than 64 characters
+        }
+        resource "aws_sqs_queue" "accent" {
+          tags = { "é" = "é", "gantrycd:resource-identity-realm" = "émile" }
+                                                                    ^^^^^ malformed-realm: it contains the character `é`
+        }
+        resource "aws_sqs_queue" "good" {
+          tags = { "gantrycd:resource-identity-realm" = "null" }
+        }
+        resource "aws_sqs_queue" "unknown" {
+          tags = { "gantrycd:resource-identity-realm" = var.realm }
+        }
+        resource "aws_sqs_queue" "dropped" {
+          tags = { "gantrycd:resource-identity-realm" = null }
+                                                        ^^^^ bare-null
+        }
+    "#});
 }
 
 #[test]
 fn in_default_tags_with_the_affected_resource() {
-    let text = r#"
-#- a/main.tf
-provider "aws" {
-  default_tags {
-    tags = {
-      "gantrycd:resource-identity-realm" = "a/b"
-                                            ^^^ malformed-realm: The realm "a/b" is malformed: it contains the character `/`.
-    }
-  }
-}
-provider "aws" {
-  alias = "west"
-  default_tags {
-    tags = { "gantrycd:resource-identity-realm" = "west" }
-  }
-}
-resource "aws_sqs_queue" "q" {}
-resource "aws_sqs_queue" "own" {
-  tags = { "gantrycd:resource-identity-realm" = "mine" }
-}
-#- a/terraform.tfstate
-aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q all-realm=a/b
-aws_sqs_queue.own arn=arn:aws:sqs:eu-west-1:111122223333:o realm=mine
-"#;
+    let text = indoc! {r#"
+
+        #- a/main.tf
+        provider "aws" {
+          default_tags {
+            tags = {
+              "gantrycd:resource-identity-realm" = "a/b"
+                                                    ^^^ malformed-realm: The realm "a/b" is malformed: it contains the character `/`.
+            }
+          }
+        }
+        provider "aws" {
+          alias = "west"
+          default_tags {
+            tags = { "gantrycd:resource-identity-realm" = "west" }
+          }
+        }
+        resource "aws_sqs_queue" "q" {}
+        resource "aws_sqs_queue" "own" {
+          tags = { "gantrycd:resource-identity-realm" = "mine" }
+        }
+        #- a/terraform.tfstate
+        aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q all-realm=a/b
+        aws_sqs_queue.own arn=arn:aws:sqs:eu-west-1:111122223333:o realm=mine
+    "#};
     check(text);
     let findings = gantrycd_checks::run(&Fixture::new(text).snapshot(), &Default::default());
     let related: Vec<_> = findings[0]
@@ -148,138 +152,137 @@ aws_sqs_queue.own arn=arn:aws:sqs:eu-west-1:111122223333:o realm=mine
 
 #[test]
 fn silent_if_gantrycd_does_not_read_it() {
-    check(
-        r#"
-#- main.tf
-# gantrycd:resource-identity: ignore=true
-resource "aws_sqs_queue" "ignored" {
-  tags = { "gantrycd:resource-identity-realm" = "a/b" }
-}
-resource "aws_sqs_queue" "opted_out" {
-  tags = {
-    "gantrycd:resource-identity"       = "null"
-    "gantrycd:resource-identity-realm" = "a/b"
-  }
-}
-resource "oracle_storage_bucket" "unsupported" {
-  tags = { "gantrycd:resource-identity-realm" = "a/b" }
-           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unsupported-provider
-}
-data "aws_vpc" "filter" {
-  provider = aws.other
-  tags     = { Name = "x" }
-}
-data "aws_vpc" "wanted" {
-  tags = { "gantrycd:resource-identity-realm" = "a/b" }
-}
-#- fork/main.tf
-terraform {
-  required_providers {
-    aws = { source = "acme/aws" }
-  }
-}
-provider "aws" {
-  default_tags {
-    tags = { "gantrycd:resource-identity-realm" = "a/b" }
-             ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unsupported-provider
-  }
-}
-resource "aws_sqs_queue" "q" {
-  tags = { "gantrycd:resource-identity-realm" = "a/b" }
-           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unsupported-provider
-}
-#- optout/main.tf
-provider "aws" {
-  default_tags {
-    tags = {
-      "gantrycd:resource-identity"       = ""
-      "gantrycd:resource-identity-realm" = "a/b"
-    }
-  }
-}
-resource "aws_sqs_queue" "q" {
-  tags = { "gantrycd:resource-identity-realm" = "a/b" }
-}
-#- override/main.tf
-resource "aws_sqs_queue" "q" {
-  tags = { "gantrycd:resource-identity-realm" = "a/b" }
-}
-provider "aws" {
-  default_tags {
-    tags = { "gantrycd:resource-identity-realm" = "a/b" }
-  }
-}
-#- override/main_override.tf
-resource "aws_sqs_queue" "q" {
-  tags = { "gantrycd:resource-identity-realm" = "ab" }
-}
-provider "aws" {
-  default_tags {
-    tags = { "gantrycd:resource-identity-realm" = "ab" }
-  }
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf
+        # gantrycd:resource-identity: ignore=true
+        resource "aws_sqs_queue" "ignored" {
+          tags = { "gantrycd:resource-identity-realm" = "a/b" }
+        }
+        resource "aws_sqs_queue" "opted_out" {
+          tags = {
+            "gantrycd:resource-identity"       = "null"
+            "gantrycd:resource-identity-realm" = "a/b"
+          }
+        }
+        resource "oracle_storage_bucket" "unsupported" {
+          tags = { "gantrycd:resource-identity-realm" = "a/b" }
+                   ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unsupported-provider
+        }
+        data "aws_vpc" "filter" {
+          provider = aws.other
+          tags     = { Name = "x" }
+        }
+        data "aws_vpc" "wanted" {
+          tags = { "gantrycd:resource-identity-realm" = "a/b" }
+        }
+        #- fork/main.tf
+        terraform {
+          required_providers {
+            aws = { source = "acme/aws" }
+          }
+        }
+        provider "aws" {
+          default_tags {
+            tags = { "gantrycd:resource-identity-realm" = "a/b" }
+                     ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unsupported-provider
+          }
+        }
+        resource "aws_sqs_queue" "q" {
+          tags = { "gantrycd:resource-identity-realm" = "a/b" }
+                   ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unsupported-provider
+        }
+        #- optout/main.tf
+        provider "aws" {
+          default_tags {
+            tags = {
+              "gantrycd:resource-identity"       = ""
+              "gantrycd:resource-identity-realm" = "a/b"
+            }
+          }
+        }
+        resource "aws_sqs_queue" "q" {
+          tags = { "gantrycd:resource-identity-realm" = "a/b" }
+        }
+        #- override/main.tf
+        resource "aws_sqs_queue" "q" {
+          tags = { "gantrycd:resource-identity-realm" = "a/b" }
+        }
+        provider "aws" {
+          default_tags {
+            tags = { "gantrycd:resource-identity-realm" = "a/b" }
+          }
+        }
+        #- override/main_override.tf
+        resource "aws_sqs_queue" "q" {
+          tags = { "gantrycd:resource-identity-realm" = "ab" }
+        }
+        provider "aws" {
+          default_tags {
+            tags = { "gantrycd:resource-identity-realm" = "ab" }
+          }
+        }
+    "#});
 }
 
 #[test]
 fn a_module_that_two_stacks_use_has_one_finding() {
-    check(
-        r#"
-#- a/main.tf
-module "q" {
-  source = "../q"
-}
-#- b/main.tf
-module "q" {
-  source = "../q"
-}
-#- q/main.tf
-resource "aws_sqs_queue" "q" {
-  tags = { "gantrycd:resource-identity-realm" = "a/b" }
-                                                 ^^^ malformed-realm
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- a/main.tf
+        module "q" {
+          source = "../q"
+        }
+        #- b/main.tf
+        module "q" {
+          source = "../q"
+        }
+        #- q/main.tf
+        resource "aws_sqs_queue" "q" {
+          tags = { "gantrycd:resource-identity-realm" = "a/b" }
+                                                         ^^^ malformed-realm
+        }
+    "#});
 }
 
 #[test]
 fn in_a_local_that_reaches_many_resources_of_several_stacks() {
-    let text = r#"
-#- a/main.tf
-module "m" {
-  source = "../m"
-}
-#- b/main.tf
-module "m" {
-  source = "../m"
-}
-#- m/main.tf
-locals {
-  common = {
-    Team                               = "x"
-    "gantrycd:resource-identity-realm" = "a/b"
-                                          ^^^ malformed-realm: The realm "a/b" is malformed: it contains the character `/`.
-  }
-  tags = merge(local.common, { Name = "q" })
-}
-resource "aws_sqs_queue" "q" {
-  count = 2
-  tags  = local.tags
-}
-resource "aws_sns_topic" "t" {
-  tags = merge({ "gantrycd:resource-identity-realm" = "over" }, local.tags)
-}
-resource "aws_sqs_queue" "own" {
-  tags = merge(local.tags, { "gantrycd:resource-identity-realm" = "ab" })
-}
-resource "aws_sqs_queue" "unknown" {
-  tags = merge(local.tags, var.tags)
-}
-variable "tags" {
-  type = map(string)
-}
-"#;
+    let text = indoc! {r#"
+
+        #- a/main.tf
+        module "m" {
+          source = "../m"
+        }
+        #- b/main.tf
+        module "m" {
+          source = "../m"
+        }
+        #- m/main.tf
+        locals {
+          common = {
+            Team                               = "x"
+            "gantrycd:resource-identity-realm" = "a/b"
+                                                  ^^^ malformed-realm: The realm "a/b" is malformed: it contains the character `/`.
+          }
+          tags = merge(local.common, { Name = "q" })
+        }
+        resource "aws_sqs_queue" "q" {
+          count = 2
+          tags  = local.tags
+        }
+        resource "aws_sns_topic" "t" {
+          tags = merge({ "gantrycd:resource-identity-realm" = "over" }, local.tags)
+        }
+        resource "aws_sqs_queue" "own" {
+          tags = merge(local.tags, { "gantrycd:resource-identity-realm" = "ab" })
+        }
+        resource "aws_sqs_queue" "unknown" {
+          tags = merge(local.tags, var.tags)
+        }
+        variable "tags" {
+          type = map(string)
+        }
+    "#};
     check(text);
     let findings = gantrycd_checks::run(&Fixture::new(text).snapshot(), &Default::default());
     let related: Vec<_> = findings[0]
@@ -301,18 +304,29 @@ variable "tags" {
 fn related_locations_are_limited() {
     let queues: String = (0..40)
         .map(|index| {
-            format!("resource \"aws_sqs_queue\" \"q{index:02}\" {{\n  tags = local.tags\n}}\n")
+            formatdoc! {r#"
+                resource "aws_sqs_queue" "q{index:02}" {{
+                  tags = local.tags
+                }}
+            "#}
         })
         .collect();
-    let stack =
-        |name: &str| format!("#- {name}/main.tf\nmodule \"m\" {{\n  source = \"../m\"\n}}\n");
-    let text = format!(
-        "{}{}{}#- m/main.tf\nlocals {{\n  tags = {{ \"gantrycd:resource-identity-realm\" = \"a/b\" \
-         }}\n}}\n{queues}",
-        stack("a"),
-        stack("b"),
-        stack("c"),
-    );
+    let stack = |name: &str| {
+        formatdoc! {r#"
+            #- {name}/main.tf
+            module "m" {{
+              source = "../m"
+            }}
+        "#}
+    };
+    let text = formatdoc! {r#"
+        {}{}{}#- m/main.tf
+        locals {{
+          tags = {{ "gantrycd:resource-identity-realm" = "a/b" }}
+        }}
+        {queues}"#, stack("a"),
+    stack("b"),
+    stack("c")};
     let findings = gantrycd_checks::run(&Fixture::new(&text).snapshot(), &Default::default());
     let [finding] = &findings[..] else {
         panic!("{findings:#?}");
@@ -326,65 +340,85 @@ fn related_locations_are_limited() {
 
 #[test]
 fn variable_is_reported_at_the_caller() {
-    check(
-        r#"
-#- a/main.tf
-module "m" {
-  source = "../m"
-  realm  = "a/b"
-            ^^^ malformed-realm: The realm "a/b" is malformed
-}
-module "good" {
-  source = "../m"
-}
-#- m/main.tf
-variable "realm" {
-  default = "fine"
-}
-resource "aws_sqs_queue" "q" {
-  tags = {
-    "gantrycd:resource-identity-realm" = var.realm
-  }
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- a/main.tf
+        module "m" {
+          source = "../m"
+          realm  = "a/b"
+                    ^^^ malformed-realm: The realm "a/b" is malformed
+        }
+        module "good" {
+          source = "../m"
+        }
+        #- m/main.tf
+        variable "realm" {
+          default = "fine"
+        }
+        resource "aws_sqs_queue" "q" {
+          tags = {
+            "gantrycd:resource-identity-realm" = var.realm
+          }
+        }
+    "#});
 }
 
 #[test]
 fn in_files_that_give_variables_their_values() {
-    let main = r#"
-#- a/main.tf
-variable "realm" {
-  default = "default/ed"
-}
-provider "aws" {
-  default_tags {
-    tags = { "gantrycd:resource-identity-realm" = var.realm }
-  }
-}
-"#;
-    check(&format!(
-        "{main}#- a/terraform.tfvars\nrealm = \"a/b\"\n         ^^^ malformed-realm\n"
-    ));
+    let main = indoc! {r#"
+
+        #- a/main.tf
+        variable "realm" {
+          default = "default/ed"
+        }
+        provider "aws" {
+          default_tags {
+            tags = { "gantrycd:resource-identity-realm" = var.realm }
+          }
+        }
+    "#};
+    check(&formatdoc! {r#"
+        {main}#- a/terraform.tfvars
+        realm = "a/b"
+                 ^^^ malformed-realm
+    "#});
     // Later files override earlier ones.
-    check(&format!(
-        "{main}#- a/terraform.tfvars\nrealm = \"a/b\"\n#- a/z.auto.tfvars.json\n{{\"realm\": \
-         \"c/d\"}}\n           ^^^ malformed-realm\n#- a/y.auto.tfvars\nrealm = \"e/f\"\n"
-    ));
+    check(&formatdoc! {r#"
+        {main}#- a/terraform.tfvars
+        realm = "a/b"
+        #- a/z.auto.tfvars.json
+        {{"realm": "c/d"}}
+                   ^^^ malformed-realm
+        #- a/y.auto.tfvars
+        realm = "e/f"
+    "#});
     // It is unknown which file `-var-file` names.
-    check(&format!(
-        "{main}#- a/terraform.tfvars\nrealm = \"a/b\"\n#- a/env/prod.tfvars\nrealm = \"g/h\"\n"
-    ));
+    check(&formatdoc! {r#"
+        {main}#- a/terraform.tfvars
+        realm = "a/b"
+        #- a/env/prod.tfvars
+        realm = "g/h"
+    "#});
     // gantrycd.hcl overrides these files, and its `stack` blocks override its other variables.
-    check(&format!(
-        "{main}#- a/terraform.tfvars\nrealm = \"a/b\"\n#- gantrycd.hcl\nvariables = {{ realm = \
-         \"c/d\" }}\n                       ^^^ malformed-realm\n"
-    ));
-    check(&format!(
-        "{main}#- gantrycd.hcl\nvariables = {{ realm = \"c/d\" }}\nstack \"a\" {{\n  variables = \
-         {{ realm = \"e/f\" }}\n                         ^^^ malformed-realm\n}}\nstack \"b\" \
-         {{\n  variables = {{ realm = \"g/h\" }}\n}}\n#- b/main.tf\n"
-    ));
+    check(&formatdoc! {r#"
+        {main}#- a/terraform.tfvars
+        realm = "a/b"
+        #- gantrycd.hcl
+        variables = {{ realm = "c/d" }}
+                               ^^^ malformed-realm
+    "#});
+    check(&formatdoc! {r#"
+        {main}#- gantrycd.hcl
+        variables = {{ realm = "c/d" }}
+        stack "a" {{
+          variables = {{ realm = "e/f" }}
+                                 ^^^ malformed-realm
+        }}
+        stack "b" {{
+          variables = {{ realm = "g/h" }}
+        }}
+        #- b/main.tf
+    "#});
     check(&main.replace(
         "\"default/ed\"",
         "\"default/ed\"\n             ^^^^^^^^^^ malformed-realm",
@@ -393,11 +427,17 @@ provider "aws" {
 
 #[test]
 fn unsaved_text_of_these_files_counts() {
-    let fixture = Fixture::new(
-        "#- a/main.tf\nvariable \"realm\" {}\nprovider \"aws\" {\n  default_tags {\n    tags = { \
-         \"gantrycd:resource-identity-realm\" = var.realm }\n  }\n}\n#- a/terraform.tfvars\nrealm \
-         = \"fine\"\n",
-    );
+    let fixture = Fixture::new(indoc! {r#"
+        #- a/main.tf
+        variable "realm" {}
+        provider "aws" {
+          default_tags {
+            tags = { "gantrycd:resource-identity-realm" = var.realm }
+          }
+        }
+        #- a/terraform.tfvars
+        realm = "fine"
+    "#});
     let mut workspace = fixture.workspace();
     let mut analyzer = gantrycd_analysis::Analyzer::default();
     let mut paths = |workspace: &mut gantrycd_inputs::project::Workspace| {
@@ -423,156 +463,150 @@ fn unsaved_text_of_these_files_counts() {
 
 #[test]
 fn computed_realm_is_reported_at_the_expression() {
-    check(
-        r#"
-#- main.tf
-variable "who" {
-  default = "al ice"
-}
-resource "aws_sqs_queue" "q" {
-  tags = {
-    "gantrycd:resource-identity-realm" = "localstack-${var.who}"
-                                         ^^^^^^^^^^^^^^^^^^^^^^^ malformed-realm: The realm evaluates to "localstack-al ice", which is malformed: it contains a space.
-  }
-}
-resource "aws_sqs_queue" "each" {
-  for_each = toset(["x", "y z"])
-                          ^^^ malformed-realm: "y z"
-  tags = {
-    "gantrycd:resource-identity-realm" = each.key
-  }
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf
+        variable "who" {
+          default = "al ice"
+        }
+        resource "aws_sqs_queue" "q" {
+          tags = {
+            "gantrycd:resource-identity-realm" = "localstack-${var.who}"
+                                                 ^^^^^^^^^^^^^^^^^^^^^^^ malformed-realm: The realm evaluates to "localstack-al ice", which is malformed: it contains a space.
+          }
+        }
+        resource "aws_sqs_queue" "each" {
+          for_each = toset(["x", "y z"])
+                                  ^^^ malformed-realm: "y z"
+          tags = {
+            "gantrycd:resource-identity-realm" = each.key
+          }
+        }
+    "#});
 }
 
 #[test]
 fn in_json_configuration() {
-    check(
-        r#"
-#- main.tf.json
-{
-  "provider": {
-    "aws": [{
-      "default_tags": {
-        "tags": { "gantrycd:resource-identity-realm": "a/b" }
-                                                       ^^^ malformed-realm
-      }
-    }, {
-      "alias": "west",
-      "default_tags": [{ "tags": { "gantrycd:resource-identity-realm": "west" } }]
-    }]
-  },
-  "resource": {
-    "aws_sqs_queue": {
-      "q": {
-        "//": "a comment",
-        "tags": { "gantrycd:resource-identity-realm": "${local.realm}" }
-      }
-    }
-  },
-  "locals": { "realm": "c/d" }
-                        ^^^ malformed-realm
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf.json
+        {
+          "provider": {
+            "aws": [{
+              "default_tags": {
+                "tags": { "gantrycd:resource-identity-realm": "a/b" }
+                                                               ^^^ malformed-realm
+              }
+            }, {
+              "alias": "west",
+              "default_tags": [{ "tags": { "gantrycd:resource-identity-realm": "west" } }]
+            }]
+          },
+          "resource": {
+            "aws_sqs_queue": {
+              "q": {
+                "//": "a comment",
+                "tags": { "gantrycd:resource-identity-realm": "${local.realm}" }
+              }
+            }
+          },
+          "locals": { "realm": "c/d" }
+                                ^^^ malformed-realm
+        }
+    "#});
 }
 
 #[test]
 fn override_file_wins() {
-    check(
-        r#"
-#- main.tf
-resource "aws_sqs_queue" "q" {
-  tags = { "gantrycd:resource-identity-realm" = "a/b" }
-}
-provider "aws" {
-  region = "eu-west-1"
-  default_tags {
-    tags = { "gantrycd:resource-identity-realm" = "good" }
-  }
-}
-#- main_override.tf
-resource "aws_sqs_queue" "q" {
-  tags = { "gantrycd:resource-identity-realm" = "c/d" }
-                                                 ^^^ malformed-realm
-}
-provider "aws" {
-  default_tags {
-    tags = { "gantrycd:resource-identity-realm" = "e/f" }
-                                                   ^^^ malformed-realm
-  }
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf
+        resource "aws_sqs_queue" "q" {
+          tags = { "gantrycd:resource-identity-realm" = "a/b" }
+        }
+        provider "aws" {
+          region = "eu-west-1"
+          default_tags {
+            tags = { "gantrycd:resource-identity-realm" = "good" }
+          }
+        }
+        #- main_override.tf
+        resource "aws_sqs_queue" "q" {
+          tags = { "gantrycd:resource-identity-realm" = "c/d" }
+                                                         ^^^ malformed-realm
+        }
+        provider "aws" {
+          default_tags {
+            tags = { "gantrycd:resource-identity-realm" = "e/f" }
+                                                           ^^^ malformed-realm
+          }
+        }
+    "#});
 }
 
 /// Terragrunt writes files and gives variables their values before it runs Terraform.
 #[test]
 fn the_defaults_of_a_possible_source_of_terragrunt_are_unknown() {
-    check(
-        r#"
-#- live/dns/terragrunt.hcl
-terraform {
-  source = get_env("SOURCE")
-}
-#- modules/dns/main.tf
-variable "realm" {
-  default = "a/b"
-}
-resource "aws_route53_zone" "z" {
-  tags = { "gantrycd:resource-identity-realm" = var.realm }
-}
-#- whole/main.tf
-terraform {
-  backend "gcs" { bucket = "states" }
-}
-variable "realm" {
-  default = "a/b"
-             ^^^ malformed-realm
-}
-resource "aws_route53_zone" "z" {
-  tags = { "gantrycd:resource-identity-realm" = var.realm }
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- live/dns/terragrunt.hcl
+        terraform {
+          source = get_env("SOURCE")
+        }
+        #- modules/dns/main.tf
+        variable "realm" {
+          default = "a/b"
+        }
+        resource "aws_route53_zone" "z" {
+          tags = { "gantrycd:resource-identity-realm" = var.realm }
+        }
+        #- whole/main.tf
+        terraform {
+          backend "gcs" { bucket = "states" }
+        }
+        variable "realm" {
+          default = "a/b"
+                     ^^^ malformed-realm
+        }
+        resource "aws_route53_zone" "z" {
+          tags = { "gantrycd:resource-identity-realm" = var.realm }
+        }
+    "#});
 }
 
 #[test]
 fn span_in_a_json_template() {
-    check(
-        r#"
-#- main.tf.json
-{
-  "resource": { "aws_sqs_queue": { "q": {
-    "tags": { "gantrycd:resource-identity-realm": "${\u0022a/b\u0022}" }
-                                                           ^^^ malformed-realm
-  }, "r": {
-    "tags": { "gantrycd:resource-identity-realm": "${join(\"/\", [\"c\", \"d\"])}" }
-                                                     ^^^^^^^^^^^^^^^^^^^^^^^^^^^ malformed-realm: evaluates to "c/d"
-  }, "typed": {
-    "tags": { "gantrycd:resource-identity-realm": "${var.realm}" }
-  } } },
-  "variable": { "realm": { "type": "string", "default": "${x}" } }
-                                                         ^^^^ malformed-realm: contains the character `$`
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf.json
+        {
+          "resource": { "aws_sqs_queue": { "q": {
+            "tags": { "gantrycd:resource-identity-realm": "${\u0022a/b\u0022}" }
+                                                                   ^^^ malformed-realm
+          }, "r": {
+            "tags": { "gantrycd:resource-identity-realm": "${join(\"/\", [\"c\", \"d\"])}" }
+                                                             ^^^^^^^^^^^^^^^^^^^^^^^^^^^ malformed-realm: evaluates to "c/d"
+          }, "typed": {
+            "tags": { "gantrycd:resource-identity-realm": "${var.realm}" }
+          } } },
+          "variable": { "realm": { "type": "string", "default": "${x}" } }
+                                                                 ^^^^ malformed-realm: contains the character `$`
+        }
+    "#});
 }
 
 #[test]
 fn a_broken_neighbour_does_not_hide_it() {
-    check_with_syntax_errors(
-        r#"
-#- main.tf
-resource "aws_sqs_queue" "broken" {
-  name = "unclosed
-resource "aws_sqs_queue" "q" {
-  tags = { "gantrycd:resource-identity-realm" = "a/b" }
-                                                 ^^^ malformed-realm
-}
-"#,
-    );
+    check_with_syntax_errors(indoc! {r#"
+
+        #- main.tf
+        resource "aws_sqs_queue" "broken" {
+          name = "unclosed
+        resource "aws_sqs_queue" "q" {
+          tags = { "gantrycd:resource-identity-realm" = "a/b" }
+                                                         ^^^ malformed-realm
+        }
+    "#});
 }
 
 #[test]
@@ -586,48 +620,81 @@ fn span_with_crlf_and_byte_order_mark() {
 
 #[test]
 fn silent_if_an_overriding_file_has_syntax_errors() {
-    let main = r#"
-#- main.tf
-variable "realm" {
-  default = "a/b"
-}
-resource "aws_sqs_queue" "q" {
-  tags = { "gantrycd:resource-identity-realm" = var.realm }
-}
-"#;
-    let resource = r#"
-#- main.tf
-resource "aws_sqs_queue" "q" {
-  tags = { "gantrycd:resource-identity-realm" = "a/b" }
-}
-"#;
+    let main = indoc! {r#"
+
+        #- main.tf
+        variable "realm" {
+          default = "a/b"
+        }
+        resource "aws_sqs_queue" "q" {
+          tags = { "gantrycd:resource-identity-realm" = var.realm }
+        }
+    "#};
+    let resource = indoc! {r#"
+
+        #- main.tf
+        resource "aws_sqs_queue" "q" {
+          tags = { "gantrycd:resource-identity-realm" = "a/b" }
+        }
+    "#};
     for file in [
         "#- gantrycd.hcl\nvariables = { realm = \"ok }\n",
-        "#- gantrycd.hcl\nvariables {\n  realm = \"ok\"\n}\n",
+        indoc! {r#"
+            #- gantrycd.hcl
+            variables {
+              realm = "ok"
+            }
+        "#},
         "#- gantrycd.hcl\nvariables = \n",
-        "#- gantrycd.hcl\nstack \".\" {\n  variables = { realm = \"ok }\n}\n",
-        "#- gantrycd.hcl\nstack \".\" {\n  variables {\n    realm = \"ok\"\n  }\n}\n",
+        indoc! {r#"
+            #- gantrycd.hcl
+            stack "." {
+              variables = { realm = "ok }
+            }
+        "#},
+        indoc! {r#"
+            #- gantrycd.hcl
+            stack "." {
+              variables {
+                realm = "ok"
+              }
+            }
+        "#},
         // UTF-16
         "#- gantrycd.hcl\nv\0a\0r\0\n",
         "#- terraform.tfvars\nrealm = \"ok\n",
-        "#- terraform.tfvars\nrealm = \"c/d\"\n#- z.auto.tfvars\nrealm\n",
+        indoc! {r#"
+            #- terraform.tfvars
+            realm = "c/d"
+            #- z.auto.tfvars
+            realm
+        "#},
     ] {
         check_with_syntax_errors(&format!("{main}{file}"));
     }
-    check_with_syntax_errors(&format!(
-        "{resource}#- main_override.tf\nresource \"aws_sqs_queue\" \"q {{\n  tags = {{}}\n}}\n"
-    ));
+    check_with_syntax_errors(&formatdoc! {r#"
+        {resource}#- main_override.tf
+        resource "aws_sqs_queue" "q {{
+          tags = {{}}
+        }}
+    "#});
     check_with_syntax_errors(&main.replace("default", "ephemeral = true\n  default"));
 }
 
 #[test]
 fn sensitive_key_stays_hidden() {
     let each = |set: &str| {
-        format!(
-            "#- main.tf\nvariable \"s\" {{\n  sensitive = true\n  default = [\"a/b\"]\n}}\n\
-             resource \"aws_sqs_queue\" \"q\" {{\n  for_each = {set}\n  tags = {{ \
-             \"gantrycd:resource-identity-realm\" = each.key }}\n}}\n"
-        )
+        formatdoc! {r#"
+            #- main.tf
+            variable "s" {{
+              sensitive = true
+              default = ["a/b"]
+            }}
+            resource "aws_sqs_queue" "q" {{
+              for_each = {set}
+              tags = {{ "gantrycd:resource-identity-realm" = each.key }}
+            }}
+        "#}
     };
     check(&each("toset(var.s)"));
     check(&each("toset([for it in var.s : it])"));
@@ -636,9 +703,16 @@ fn sensitive_key_stays_hidden() {
 
 #[test]
 fn default_is_unknown_beside_an_unreadable_tfvars_file() {
-    let text = "#- main.tf\nvariable \"realm\" {\n  default = \"a/b\"\n}\nresource \
-                \"aws_sqs_queue\" \"q\" {\n  tags = { \"gantrycd:resource-identity-realm\" = \
-                var.realm }\n}\n#- terraform.tfvars\n";
+    let text = indoc! {r#"
+        #- main.tf
+        variable "realm" {
+          default = "a/b"
+        }
+        resource "aws_sqs_queue" "q" {
+          tags = { "gantrycd:resource-identity-realm" = var.realm }
+        }
+        #- terraform.tfvars
+    "#};
     let fixture = Fixture::new(text);
     let codes = || {
         let findings = gantrycd_checks::run(&fixture.snapshot(), &Default::default());
@@ -652,71 +726,72 @@ fn default_is_unknown_beside_an_unreadable_tfvars_file() {
 
 #[test]
 fn unknown_tags_hide_it_only_if_they_may_replace_it() {
-    check(
-        r#"
-#- main.tf
-variable "tags" {}
-locals {
-  realms = ["a b", "c d", "e f"]
-             ^^^ malformed-realm: it contains a space. Note: gantrycd rejects this value as a realm.
-                    ^^^ malformed-realm: it contains a space. Note: gantrycd rejects this value as a realm.
-}
-provider "aws" {
-  default_tags {
-    tags = merge(var.tags, { "gantrycd:resource-identity-realm" = local.realms[0] })
-  }
-}
-resource "aws_sqs_queue" "last" {
-  tags = merge(var.tags, { "gantrycd:resource-identity-realm" = local.realms[1] })
-}
-resource "aws_sqs_queue" "first" {
-  tags = merge({ "gantrycd:resource-identity-realm" = local.realms[2] }, var.tags)
-}
-resource "aws_sqs_queue" "opted_out" {
-  tags = merge(var.tags, {
-    "gantrycd:resource-identity"       = "null"
-    "gantrycd:resource-identity-realm" = local.realms[2]
-  })
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf
+        variable "tags" {}
+        locals {
+          realms = ["a b", "c d", "e f"]
+                     ^^^ malformed-realm: it contains a space. Note: gantrycd rejects this value as a realm.
+                            ^^^ malformed-realm: it contains a space. Note: gantrycd rejects this value as a realm.
+        }
+        provider "aws" {
+          default_tags {
+            tags = merge(var.tags, { "gantrycd:resource-identity-realm" = local.realms[0] })
+          }
+        }
+        resource "aws_sqs_queue" "last" {
+          tags = merge(var.tags, { "gantrycd:resource-identity-realm" = local.realms[1] })
+        }
+        resource "aws_sqs_queue" "first" {
+          tags = merge({ "gantrycd:resource-identity-realm" = local.realms[2] }, var.tags)
+        }
+        resource "aws_sqs_queue" "opted_out" {
+          tags = merge(var.tags, {
+            "gantrycd:resource-identity"       = "null"
+            "gantrycd:resource-identity-realm" = local.realms[2]
+          })
+        }
+    "#});
 }
 
 #[test]
 fn a_literal_does_not_depend_on_terragrunt() {
-    check(
-        r#"
-#- modules/dns/terragrunt.hcl
-terraform { source = get_env("SOURCE") }
-#- modules/dns/main.tf
-locals {
-  own     = "a/b"
-             ^^^ malformed-realm: gantrycd rejects this value as a realm.
-  default = "c/d"
-             ^^^ malformed-realm
-}
-provider "aws" {
-  default_tags {
-    tags = { "gantrycd:resource-identity-realm" = local.default }
-  }
-}
-resource "aws_route53_zone" "z" {
-  tags = { "gantrycd:resource-identity-realm" = local.own }
-}
-resource "acme_zone" "unsupported" {
-  tags = { "gantrycd:resource-identity-realm" = "e/f" }
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- modules/dns/terragrunt.hcl
+        terraform { source = get_env("SOURCE") }
+        #- modules/dns/main.tf
+        locals {
+          own     = "a/b"
+                     ^^^ malformed-realm: gantrycd rejects this value as a realm.
+          default = "c/d"
+                     ^^^ malformed-realm
+        }
+        provider "aws" {
+          default_tags {
+            tags = { "gantrycd:resource-identity-realm" = local.default }
+          }
+        }
+        resource "aws_route53_zone" "z" {
+          tags = { "gantrycd:resource-identity-realm" = local.own }
+        }
+        resource "acme_zone" "unsupported" {
+          tags = { "gantrycd:resource-identity-realm" = "e/f" }
+        }
+    "#});
 }
 
 #[test]
 fn the_message_counts_resources_if_there_are_several() {
     let ending = |stacks: &str, count: usize| {
-        let fixture = Fixture::new(&format!(
-            "{stacks}#- m/main.tf\nresource \"aws_sqs_queue\" \"q\" {{\n  count = {count}\n  tags \
-             = {{ \"gantrycd:resource-identity-realm\" = \"a/b\" }}\n}}\n"
-        ));
+        let fixture = Fixture::new(&formatdoc! {r#"
+            {stacks}#- m/main.tf
+            resource "aws_sqs_queue" "q" {{
+              count = {count}
+              tags = {{ "gantrycd:resource-identity-realm" = "a/b" }}
+            }}
+        "#});
         let findings = gantrycd_checks::run(&fixture.snapshot(), &Default::default());
         String::from_iter(findings[0].text.notes().skip(1))
     };

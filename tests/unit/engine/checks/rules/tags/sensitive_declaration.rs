@@ -1,37 +1,39 @@
 use gantrycd_support::fixture::{Fixture, check};
+use indoc::{formatdoc, indoc};
 
 #[test]
 fn reported_at_the_value() {
-    let text = r#"
-#- main.tf
-variable "secret" {
-  sensitive = true
-}
-variable "plain" {
-  default = "x"
-}
-locals {
-  realm = lower(var.secret)
-}
-resource "aws_vpc" "v" {
-  tags = {
-    "gantrycd:resource-identity" = var.secret
-                                   ^^^^^^^^^^ sensitive-declaration: The value of `gantrycd:resource-identity` is sensitive: gantrycd only sees "(sensitive value)". Note: all resources with a sensitive ID look like duplicates of each other. Help: use a value that is not sensitive.
-    "gantrycd:resource-identity-realm" = "é-${local.realm}"
-                                         ^^^^^^^^^^^^^^^^^^ sensitive-declaration: resources with a sensitive realm have no identity, so they aren't checked for duplicates.
-  }
-}
-resource "aws_vpc" "function" {
-  tags = { "gantrycd:resource-identity" = sensitive("x") }
-                                          ^^^^^^^^^^^^^^ sensitive-declaration
-}
-resource "aws_vpc" "plain" {
-  tags = { "gantrycd:resource-identity" = var.plain }
-}
-resource "aws_vpc" "revealed" {
-  tags = { "gantrycd:resource-identity" = nonsensitive(var.secret) }
-}
-"#;
+    let text = indoc! {r#"
+
+        #- main.tf
+        variable "secret" {
+          sensitive = true
+        }
+        variable "plain" {
+          default = "x"
+        }
+        locals {
+          realm = lower(var.secret)
+        }
+        resource "aws_vpc" "v" {
+          tags = {
+            "gantrycd:resource-identity" = var.secret
+                                           ^^^^^^^^^^ sensitive-declaration: The value of `gantrycd:resource-identity` is sensitive: gantrycd only sees "(sensitive value)". Note: all resources with a sensitive ID look like duplicates of each other. Help: use a value that is not sensitive.
+            "gantrycd:resource-identity-realm" = "é-${local.realm}"
+                                                 ^^^^^^^^^^^^^^^^^^ sensitive-declaration: resources with a sensitive realm have no identity, so they aren't checked for duplicates.
+          }
+        }
+        resource "aws_vpc" "function" {
+          tags = { "gantrycd:resource-identity" = sensitive("x") }
+                                                  ^^^^^^^^^^^^^^ sensitive-declaration
+        }
+        resource "aws_vpc" "plain" {
+          tags = { "gantrycd:resource-identity" = var.plain }
+        }
+        resource "aws_vpc" "revealed" {
+          tags = { "gantrycd:resource-identity" = nonsensitive(var.secret) }
+        }
+    "#};
     check(text);
     let findings = gantrycd_checks::run(&Fixture::new(text).snapshot(), &Default::default());
     let related: Vec<_> = findings.iter().map(|it| it.text.related.len()).collect();
@@ -49,27 +51,31 @@ resource "aws_vpc" "revealed" {
 #[test]
 fn through_modules_once_for_two_stacks() {
     let call = |name: &str| {
-        format!(
-            "#- {name}/main.tf\nvariable \"token\" {{\n  sensitive = true\n}}\nmodule \"m\" {{\n  \
-             source = \"../m\"\n  name   = var.token\n}}\n"
-        )
+        formatdoc! {r#"
+            #- {name}/main.tf
+            variable "token" {{
+              sensitive = true
+            }}
+            module "m" {{
+              source = "../m"
+              name   = var.token
+            }}
+        "#}
     };
-    let text = format!(
-        r#"{}{}#- m/main.tf
-variable "name" {{}}
-provider "aws" {{
-  default_tags {{
-    tags = {{ "gantrycd:resource-identity-realm" = var.name }}
-  }}
-}}
-resource "aws_vpc" "v" {{
-  tags = {{ "gantrycd:resource-identity-realm" = var.name }}
-                                                ^^^^^^^^ sensitive-declaration
-}}
-"#,
-        call("a"),
-        call("b")
-    );
+    let text = formatdoc! {r#"
+        {}{}#- m/main.tf
+        variable "name" {{}}
+        provider "aws" {{
+          default_tags {{
+            tags = {{ "gantrycd:resource-identity-realm" = var.name }}
+          }}
+        }}
+        resource "aws_vpc" "v" {{
+          tags = {{ "gantrycd:resource-identity-realm" = var.name }}
+                                                        ^^^^^^^^ sensitive-declaration
+        }}
+    "#, call("a"),
+    call("b")};
     check(&text);
     let findings = gantrycd_checks::run(&Fixture::new(&text).snapshot(), &Default::default());
     assert!(
@@ -82,22 +88,23 @@ resource "aws_vpc" "v" {{
 
 #[test]
 fn resources_are_related_once() {
-    let text = r#"
-#- main.tf
-variable "secret" {
-  sensitive = true
-}
-locals {
-  tags = { "gantrycd:resource-identity" = var.secret }
-                                          ^^^^^^^^^^ sensitive-declaration
-}
-#- other.tf
-resource "aws_vpc" "v" {
-^^^^^^^^^^^^^^^^^^^^^^ information duplicate-in-stack
-  for_each = toset(["a", "b"])
-  tags     = local.tags
-}
-"#;
+    let text = indoc! {r#"
+
+        #- main.tf
+        variable "secret" {
+          sensitive = true
+        }
+        locals {
+          tags = { "gantrycd:resource-identity" = var.secret }
+                                                  ^^^^^^^^^^ sensitive-declaration
+        }
+        #- other.tf
+        resource "aws_vpc" "v" {
+        ^^^^^^^^^^^^^^^^^^^^^^ information duplicate-in-stack
+          for_each = toset(["a", "b"])
+          tags     = local.tags
+        }
+    "#};
     check(text);
     let findings = gantrycd_checks::run(&Fixture::new(text).snapshot(), &Default::default());
     let related: Vec<_> = findings[0]
@@ -117,64 +124,61 @@ resource "aws_vpc" "v" {
 
 #[test]
 fn in_json() {
-    check(
-        r#"
-#- main.tf.json
-{"variable": {"s": {"sensitive": true}}, "resource": {"aws_vpc": {"q": {"tags": {"gantrycd:resource-identity": "${var.s}"}}}}}
-                                                                                                               ^^^^^^^^^^ sensitive-declaration
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf.json
+        {"variable": {"s": {"sensitive": true}}, "resource": {"aws_vpc": {"q": {"tags": {"gantrycd:resource-identity": "${var.s}"}}}}}
+                                                                                                                       ^^^^^^^^^^ sensitive-declaration
+    "#});
 }
 
 #[test]
 fn sensitive_ids_are_still_duplicates() {
     let stack = |name: &str| {
-        format!(
-            r#"#- {name}/main.tf
-variable "id" {{
-  sensitive = true
-}}
-resource "aws_vpc" "v" {{
-^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: `(sensitive value)` (`aws_vpc`, no realm)
-  tags = {{ "gantrycd:resource-identity" = var.id }}
-                                          ^^^^^^ sensitive-declaration
-}}
-#- {name}/terraform.tfstate
-{{"version": 4, "serial": 1, "lineage": "{name}", "resources": [{{"mode": "managed", "type": "aws_vpc", "name": "v", "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]", "instances": [{{"attributes": {{"tags": {{"gantrycd:resource-identity": "s3cr3t"}}, "tags_all": {{"gantrycd:resource-identity": "s3cr3t"}}}}, "sensitive_attributes": [[{{"type": "get_attr", "value": "tags"}}, {{"type": "index", "value": {{"value": "gantrycd:resource-identity", "type": "string"}}}}]]}}]}}]}}
-"#
-        )
+        formatdoc! {r#"
+            #- {name}/main.tf
+            variable "id" {{
+              sensitive = true
+            }}
+            resource "aws_vpc" "v" {{
+            ^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: `(sensitive value)` (`aws_vpc`, no realm)
+              tags = {{ "gantrycd:resource-identity" = var.id }}
+                                                      ^^^^^^ sensitive-declaration
+            }}
+            #- {name}/terraform.tfstate
+            {{"version": 4, "serial": 1, "lineage": "{name}", "resources": [{{"mode": "managed", "type": "aws_vpc", "name": "v", "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]", "instances": [{{"attributes": {{"tags": {{"gantrycd:resource-identity": "s3cr3t"}}, "tags_all": {{"gantrycd:resource-identity": "s3cr3t"}}}}, "sensitive_attributes": [[{{"type": "get_attr", "value": "tags"}}, {{"type": "index", "value": {{"value": "gantrycd:resource-identity", "type": "string"}}}}]]}}]}}]}}
+        "#}
     };
     check(&[stack("a"), stack("b")].concat());
 }
 
 #[test]
 fn silent_if_gantrycd_does_not_read_it() {
-    check(
-        r#"
-#- main.tf
-variable "secret" {
-  sensitive = true
-}
-provider "aws" {
-  alias = "ignoring"
-  ignore_tags {
-    key_prefixes = var.unknown
-  }
-}
-resource "aws_vpc" "perhaps_kept_from_the_state" {
-  provider = aws.ignoring
-  tags     = { "gantrycd:resource-identity" = var.secret }
-}
-# gantrycd:resource-identity: ignore=true
-resource "aws_vpc" "ignored" {
-  tags = { "gantrycd:resource-identity" = var.secret }
-}
-resource "aws_vpc" "other" {
-  tags = { Name = var.secret }
-}
-data "aws_vpc" "data" {
-  tags = { "gantrycd:resource-identity" = var.secret }
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf
+        variable "secret" {
+          sensitive = true
+        }
+        provider "aws" {
+          alias = "ignoring"
+          ignore_tags {
+            key_prefixes = var.unknown
+          }
+        }
+        resource "aws_vpc" "perhaps_kept_from_the_state" {
+          provider = aws.ignoring
+          tags     = { "gantrycd:resource-identity" = var.secret }
+        }
+        # gantrycd:resource-identity: ignore=true
+        resource "aws_vpc" "ignored" {
+          tags = { "gantrycd:resource-identity" = var.secret }
+        }
+        resource "aws_vpc" "other" {
+          tags = { Name = var.secret }
+        }
+        data "aws_vpc" "data" {
+          tags = { "gantrycd:resource-identity" = var.secret }
+        }
+    "#});
 }

@@ -1,105 +1,104 @@
 use gantrycd_support::fixture::{Fixture, TWO_STACKS, check, check_action, check_no_action};
+use indoc::{formatdoc, indoc};
 
 #[test]
 fn keys_that_gantrycd_does_not_read() {
-    check(
-        r#"
-#- main.tf
-resource "aws_sqs_queue" "q" {
-  tags = {
-    "gantrycd:resource-identiy" = "net/a"
-    ^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: Unknown gantrycd tag "gantrycd:resource-identiy": it has no effect. Help: did you mean `gantrycd:resource-identity`?
-    "Gantrycd:Owner"            = "team é"
-    ^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: use `gantrycd:resource-identity` or `gantrycd:resource-identity-realm`.
-    gantrycd-team               = "x"
-    ^^^^^^^^^^^^^ unknown-gantrycd-tag
-    Name                        = "q"
-  }
-}
-provider "aws" {
-  default_tags {
-    tags = { "gantrcyd:resource-identity-realm" = "x" }
-             ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: did you mean `gantrycd:resource-identity-realm`?
-  }
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf
+        resource "aws_sqs_queue" "q" {
+          tags = {
+            "gantrycd:resource-identiy" = "net/a"
+            ^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: Unknown gantrycd tag "gantrycd:resource-identiy": it has no effect. Help: did you mean `gantrycd:resource-identity`?
+            "Gantrycd:Owner"            = "team é"
+            ^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: use `gantrycd:resource-identity` or `gantrycd:resource-identity-realm`.
+            gantrycd-team               = "x"
+            ^^^^^^^^^^^^^ unknown-gantrycd-tag
+            Name                        = "q"
+          }
+        }
+        provider "aws" {
+          default_tags {
+            tags = { "gantrcyd:resource-identity-realm" = "x" }
+                     ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag: did you mean `gantrycd:resource-identity-realm`?
+          }
+        }
+    "#});
 }
 
 #[test]
 fn once_in_a_module_of_two_stacks_and_where_it_was_written() {
-    check(&format!(
-        r#"{TWO_STACKS}#- m/main.tf
-locals {{
-  tags = merge({{ "gantrycd:realm" = "x" }}, {{ a = 1 }})
-                 ^^^^^^^^^^^^^^^^ unknown-gantrycd-tag
-}}
-resource "aws_sqs_queue" "q" {{
-  for_each = toset(["a", "b"])
-  tags     = local.tags
-}}
-"#
-    ));
+    check(&formatdoc! {r#"
+        {TWO_STACKS}#- m/main.tf
+        locals {{
+          tags = merge({{ "gantrycd:realm" = "x" }}, {{ a = 1 }})
+                         ^^^^^^^^^^^^^^^^ unknown-gantrycd-tag
+        }}
+        resource "aws_sqs_queue" "q" {{
+          for_each = toset(["a", "b"])
+          tags     = local.tags
+        }}
+    "#});
 }
 
 #[test]
 fn in_json() {
-    check(
-        r#"
-#- main.tf.json
-{"resource": {"aws_sqs_queue": {"q": {"tags": {"gantrycd:resource.identity": "x"}}}}}
-                                               ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf.json
+        {"resource": {"aws_sqs_queue": {"q": {"tags": {"gantrycd:resource.identity": "x"}}}}}
+                                                       ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag
+    "#});
 }
 
 #[test]
 fn silent_for_other_keys() {
-    check(
-        r#"
-#- main.tf
-locals {
-  unused = { "gantrycd:nothing" = 1 }
-}
-resource "aws_sqs_queue" "q" {
-  name = "gantrycd:resource-identiy"
-  tags = {
-    gantrycd                           = "x"
-    "gantrycd:resource-identity"       = "x"
-    "gantrycd:resource-identity-realm" = "x"
-    "kubernetes.io/gantrycd:owner"     = "x"
-    Name                               = "gantrycd:resource-identiy"
-  }
-}
-resource "aws_ssm_parameter" "p" {
-  insecure_value = jsonencode({ "gantrycd:other" = 1 })
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf
+        locals {
+          unused = { "gantrycd:nothing" = 1 }
+        }
+        resource "aws_sqs_queue" "q" {
+          name = "gantrycd:resource-identiy"
+          tags = {
+            gantrycd                           = "x"
+            "gantrycd:resource-identity"       = "x"
+            "gantrycd:resource-identity-realm" = "x"
+            "kubernetes.io/gantrycd:owner"     = "x"
+            Name                               = "gantrycd:resource-identiy"
+          }
+        }
+        resource "aws_ssm_parameter" "p" {
+          insecure_value = jsonencode({ "gantrycd:other" = 1 })
+        }
+    "#});
 }
 
 #[test]
 fn fix_writes_the_intended_key() {
     check_action(
-        r#"
-#- main.tf
-resource "aws_sqs_queue" "q" {
-  tags = {
-    # é
-    Name                        = "q"
-    "gantrycd$0:resource-idntity" = "x"
-  }
-}
-"#,
+        indoc! {r#"
+
+            #- main.tf
+            resource "aws_sqs_queue" "q" {
+              tags = {
+                # é
+                Name                        = "q"
+                "gantrycd$0:resource-idntity" = "x"
+              }
+            }
+        "#},
         "Write gantrycd:resource-identity",
-        r#"resource "aws_sqs_queue" "q" {
-  tags = {
-    # é
-    Name                         = "q"
-    "gantrycd:resource-identity" = "x"
-  }
-}
-"#,
+        indoc! {r#"
+            resource "aws_sqs_queue" "q" {
+              tags = {
+                # é
+                Name                         = "q"
+                "gantrycd:resource-identity" = "x"
+              }
+            }
+        "#},
     );
     // Entries that were not aligned stay so.
     check_action(
@@ -113,15 +112,19 @@ resource "aws_sqs_queue" "q" {
 
 #[test]
 fn unsafe_fixes_in_json_templates_and_default_tags() {
-    check_no_action(
-        "#- main.tf.json\n{\"resource\": {\"aws_sqs_queue\": {\"q\": {\"tags\": \"${merge({}, { \
-         \\\"gantrycd:resource-$0identiy\\\" = \\\"x\\\" })}\"}}}}\n",
-    );
+    check_no_action(indoc! {r#"
+        #- main.tf.json
+        {"resource": {"aws_sqs_queue": {"q": {"tags": "${merge({}, { \"gantrycd:resource-$0identiy\" = \"x\" })}"}}}}
+    "#});
     let safe = |key: &str| {
-        let text = format!(
-            "#- main.tf\nprovider \"aws\" {{\n  default_tags {{\n    tags = {{ \"{key}\" = \"x\" \
-             }}\n  }}\n}}\n"
-        );
+        let text = formatdoc! {r#"
+            #- main.tf
+            provider "aws" {{
+              default_tags {{
+                tags = {{ "{key}" = "x" }}
+              }}
+            }}
+        "#};
         let snapshot = Fixture::new(&text).snapshot();
         let findings = gantrycd_checks::run(&snapshot, &Default::default());
         findings[0].fixes(&snapshot)[0].is_safe
@@ -134,13 +137,18 @@ fn unsafe_fixes_in_json_templates_and_default_tags() {
 fn no_fix_without_a_unique_key() {
     for entry in [
         "\"gantrycd:owner$0\" = 1",
-        "\"gantrycd:resource-identiy$0\" = 1, \"gantrycd:resource-identity\" = 2",
-        "\"gantrycd:resource-identiy$0\" = 1, \"gantrycd.resource-identity\" = 2",
+        r#""gantrycd:resource-identiy$0" = 1, "gantrycd:resource-identity" = 2"#,
+        r#""gantrycd:resource-identiy$0" = 1, "gantrycd.resource-identity" = 2"#,
         "($0local.key) = 1",
     ] {
-        check_no_action(&format!(
-            "#- main.tf\nlocals {{\n  key = \"gantrycd:resource-identiy\"\n}}\nresource \
-             \"aws_sqs_queue\" \"q\" {{\n  tags = {{ {entry} }}\n}}\n"
-        ));
+        check_no_action(&formatdoc! {r#"
+            #- main.tf
+            locals {{
+              key = "gantrycd:resource-identiy"
+            }}
+            resource "aws_sqs_queue" "q" {{
+              tags = {{ {entry} }}
+            }}
+        "#});
     }
 }

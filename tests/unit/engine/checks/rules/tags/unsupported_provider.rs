@@ -1,95 +1,92 @@
 use gantrycd_support::fixture::{TWO_STACKS, check};
+use indoc::{formatdoc, indoc};
 
 #[test]
 fn on_other_providers_and_on_mirrors() {
-    check(
-        r#"
-#- main.tf
-terraform {
-  required_providers {
-    mirror = { source = "registry.example.com/hashicorp/aws" }
-  }
-}
-provider "mirror" {
-  default_tags {
-    tags = { "gantrycd:resource-identity-realm" = "é" }
-             ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unsupported-provider
-  }
-}
-resource "azuread_storage_account" "s" {
-  tags = {
-    "gantrycd:resource-identity"       = "x"
-    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unsupported-provider: `gantrycd:resource-identity` has no effect: gantrycd does not support the provider `registry.terraform.io/hashicorp/azuread`. Note: it only supports these providers from the public registries: hashicorp/aws, hashicorp/google, hashicorp/google-beta, hashicorp/azurerm.
-    "gantrycd:resource-identity-realm" = var.realm
-    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unsupported-provider
-  }
-}
-resource "aws_sqs_queue" "q" {
-  provider = mirror
-  tags     = { "gantrycd:resource-identity" = "x" }
-               ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unsupported-provider: registry.example.com/hashicorp/aws
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf
+        terraform {
+          required_providers {
+            mirror = { source = "registry.example.com/hashicorp/aws" }
+          }
+        }
+        provider "mirror" {
+          default_tags {
+            tags = { "gantrycd:resource-identity-realm" = "é" }
+                     ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unsupported-provider
+          }
+        }
+        resource "azuread_storage_account" "s" {
+          tags = {
+            "gantrycd:resource-identity"       = "x"
+            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unsupported-provider: `gantrycd:resource-identity` has no effect: gantrycd does not support the provider `registry.terraform.io/hashicorp/azuread`. Note: it only supports these providers from the public registries: hashicorp/aws, hashicorp/google, hashicorp/google-beta, hashicorp/azurerm.
+            "gantrycd:resource-identity-realm" = var.realm
+            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unsupported-provider
+          }
+        }
+        resource "aws_sqs_queue" "q" {
+          provider = mirror
+          tags     = { "gantrycd:resource-identity" = "x" }
+                       ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unsupported-provider: registry.example.com/hashicorp/aws
+        }
+    "#});
 }
 
 #[test]
 fn reported_at_the_tags_argument_for_a_shared_key() {
-    check(&format!(
-        r#"{TWO_STACKS}#- m/main.tf
-locals {{
-  tags = {{ "gantrycd:resource-identity" = "x" }}
-}}
-resource "aws_sqs_queue" "of_use" {{
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ information duplicate-identity
-  tags = local.tags
-}}
-resource "azuread_storage_account" "s" {{
-  tags = local.tags
-         ^^^^^^^^^^ unsupported-provider
-}}
-"#
-    ));
+    check(&formatdoc! {r#"
+        {TWO_STACKS}#- m/main.tf
+        locals {{
+          tags = {{ "gantrycd:resource-identity" = "x" }}
+        }}
+        resource "aws_sqs_queue" "of_use" {{
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ information duplicate-identity
+          tags = local.tags
+        }}
+        resource "azuread_storage_account" "s" {{
+          tags = local.tags
+                 ^^^^^^^^^^ unsupported-provider
+        }}
+    "#});
 }
 
 #[test]
 fn in_json() {
-    check(
-        r#"
-#- main.tf.json
-{"resource": {"oracle_thing": {"q": {"tags": {"gantrycd:resource-identity": "x"}}}}}
-                                              ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unsupported-provider
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf.json
+        {"resource": {"oracle_thing": {"q": {"tags": {"gantrycd:resource-identity": "x"}}}}}
+                                                      ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unsupported-provider
+    "#});
 }
 
 #[test]
 fn silent_if_the_provider_is_supported_or_unknown() {
-    check(
-        r#"
-#- main.tf
-terraform {
-  required_providers {
-    aws  = { source = "Registry.OpenTofu.org/HashiCorp/AWS" }
-    some = { source = local.source }
-  }
-}
-resource "aws_sqs_queue" "listed" {
-  tags = { "gantrycd:resource-identity" = "x" }
-}
-resource "some_thing" "unknown" {
-  tags = { "gantrycd:resource-identity" = "x" }
-}
-resource "azuread_thing" "other_tags" {
-  tags = { Name = "gantrycd:resource-identity" }
-}
-# gantrycd:resource-identity: ignore=true
-resource "azuread_thing" "ignored" {
-  tags = { "gantrycd:resource-identity" = "x" }
-}
-data "azuread_thing" "data" {
-  tags = { "gantrycd:resource-identity" = "x" }
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf
+        terraform {
+          required_providers {
+            aws  = { source = "Registry.OpenTofu.org/HashiCorp/AWS" }
+            some = { source = local.source }
+          }
+        }
+        resource "aws_sqs_queue" "listed" {
+          tags = { "gantrycd:resource-identity" = "x" }
+        }
+        resource "some_thing" "unknown" {
+          tags = { "gantrycd:resource-identity" = "x" }
+        }
+        resource "azuread_thing" "other_tags" {
+          tags = { Name = "gantrycd:resource-identity" }
+        }
+        # gantrycd:resource-identity: ignore=true
+        resource "azuread_thing" "ignored" {
+          tags = { "gantrycd:resource-identity" = "x" }
+        }
+        data "azuread_thing" "data" {
+          tags = { "gantrycd:resource-identity" = "x" }
+        }
+    "#});
 }

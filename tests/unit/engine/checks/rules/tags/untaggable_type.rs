@@ -1,163 +1,183 @@
 use gantrycd_support::fixture::{
     TWO_STACKS, actions, check, check_action, check_with_syntax_errors,
 };
+use indoc::{formatdoc, indoc};
 
 #[test]
 fn tag_without_effect() {
-    check(
-        r#"
-#- main.tf
-resource "aws_kms_alias" "a" {
-  tags = {
-    "gantrycd:resource-identity"       = "null"
-    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: `gantrycd:resource-identity` has no effect: `aws_kms_alias` doesn't support tags. Note: the plan fails, because `tags` is an unsupported argument. Help: delete `tags`.
-    "gantrycd:resource-identity-realm" = var.realm
-    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: `gantrycd:resource-identity-realm` has no effect
-  }
-}
-resource "aws_autoscaling_group" "g" {
-  tag {
-    key                 = "gantrycd:resource-identity-realm"
-                           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: defines tags as blocks, which gantrycd doesn't read
-    value               = "r"
-    propagate_at_launch = true
-  }
-  tag {
-    key                 = "Name"
-    value               = "g"
-    propagate_at_launch = true
-  }
-}
-resource "aws_inspector_resource_group" "g" {
-  tags = { "gantrycd:resource-identity" = "x" }
-           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: uses its tags to select other objects
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf
+        resource "aws_kms_alias" "a" {
+          tags = {
+            "gantrycd:resource-identity"       = "null"
+            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: `gantrycd:resource-identity` has no effect: `aws_kms_alias` doesn't support tags. Note: the plan fails, because `tags` is an unsupported argument. Help: delete `tags`.
+            "gantrycd:resource-identity-realm" = var.realm
+            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: `gantrycd:resource-identity-realm` has no effect
+          }
+        }
+        resource "aws_autoscaling_group" "g" {
+          tag {
+            key                 = "gantrycd:resource-identity-realm"
+                                   ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: defines tags as blocks, which gantrycd doesn't read
+            value               = "r"
+            propagate_at_launch = true
+          }
+          tag {
+            key                 = "Name"
+            value               = "g"
+            propagate_at_launch = true
+          }
+        }
+        resource "aws_inspector_resource_group" "g" {
+          tags = { "gantrycd:resource-identity" = "x" }
+                   ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: uses its tags to select other objects
+        }
+    "#});
 }
 
 #[test]
 fn state_overrides_the_built_in_table() {
-    check(
-        r#"
-#- main.tf
-resource "aws_kms_alias" "a" {
-  tags = { "gantrycd:resource-identity" = "null" }
-}
-resource "aws_future_thing" "t" {
-  tags = { "gantrycd:resource-identity" = "null" }
-           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: doesn't support tags (according to the state)
-}
-#- terraform.tfstate
-aws_kms_alias.other arn=arn:aws:kms:eu-west-1:111122223333:alias/b
-aws_future_thing.other arn=arn:aws:future:eu-west-1:111122223333:thing/t untaggable
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf
+        resource "aws_kms_alias" "a" {
+          tags = { "gantrycd:resource-identity" = "null" }
+        }
+        resource "aws_future_thing" "t" {
+          tags = { "gantrycd:resource-identity" = "null" }
+                   ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: doesn't support tags (according to the state)
+        }
+        #- terraform.tfstate
+        aws_kms_alias.other arn=arn:aws:kms:eu-west-1:111122223333:alias/b
+        aws_future_thing.other arn=arn:aws:future:eu-west-1:111122223333:thing/t untaggable
+    "#});
 }
 
 #[test]
 fn a_row_without_tags_all_whose_tags_are_null_takes_tags() {
     // hashicorp/aws before 3.38 wrote such rows.
-    check(
-        r#"
-#- main.tf
-provider "aws" {
-  default_tags {
-    tags = { "gantrycd:resource-identity-realm" = "r" }
-  }
-}
-resource "aws_s3_bucket" "b" {
-  tags = { "gantrycd:resource-identity-realm" = "r" }
-}
-resource "aws_s3_bucket" "untagged" {}
-#- terraform.tfstate
-{"version": 4, "serial": 1, "lineage": "l", "resources": [
-  {"mode": "managed", "type": "aws_s3_bucket", "name": "untagged",
-   "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
-   "instances": [{"attributes": {"arn": "arn:aws:s3:::b", "policy": null, "tags": null}}]}
-]}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf
+        provider "aws" {
+          default_tags {
+            tags = { "gantrycd:resource-identity-realm" = "r" }
+          }
+        }
+        resource "aws_s3_bucket" "b" {
+          tags = { "gantrycd:resource-identity-realm" = "r" }
+        }
+        resource "aws_s3_bucket" "untagged" {}
+        #- terraform.tfstate
+        {"version": 4, "serial": 1, "lineage": "l", "resources": [
+          {"mode": "managed", "type": "aws_s3_bucket", "name": "untagged",
+           "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+           "instances": [{"attributes": {"arn": "arn:aws:s3:::b", "policy": null, "tags": null}}]}
+        ]}
+    "#});
 }
 
 #[test]
 fn silent_if_the_provider_may_be_a_mirror() {
-    let block = "resource \"aws_kms_alias\" \"a\" {\n  tags = { \"gantrycd:resource-identity\" = \
-                 \"null\" }\n}\n";
+    let block = indoc! {r#"
+        resource "aws_kms_alias" "a" {
+          tags = { "gantrycd:resource-identity" = "null" }
+        }
+    "#};
     let unsupported = block.replace(
         "null\" }",
         "null\" }\n           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unsupported-provider",
     );
     let requires = |source: &str| {
-        format!(
-            "terraform {{\n  required_providers {{\n    aws = {{ source = \"{source}\" }}\n  }}\n\
-             }}\n"
-        )
+        formatdoc! {r#"
+            terraform {{
+              required_providers {{
+                aws = {{ source = "{source}" }}
+              }}
+            }}
+        "#}
     };
     let mirror = requires("mirror.example/hashicorp/aws");
-    check(&format!(
-        "#- main.tf\n{unsupported}#- versions.tf\n{mirror}"
-    ));
-    check(&format!(
-        "#- main.tf\n{unsupported}#- versions.tf\n{}#- versions_override.tf\n{mirror}",
-        requires("hashicorp/aws")
-    ));
+    check(&formatdoc! {"
+        #- main.tf
+        {unsupported}#- versions.tf
+        {mirror}"});
+    check(&formatdoc! {"
+        #- main.tf
+        {unsupported}#- versions.tf
+        {}#- versions_override.tf
+        {mirror}", requires("hashicorp/aws")});
     let json = r#"{"terraform": {"required_providers": {"aws": {"source": "acme/aws"}}}}"#;
-    check(&format!(
-        "#- main.tf\n{unsupported}#- versions.tf.json\n{json}\n"
-    ));
+    check(&formatdoc! {"
+        #- main.tf
+        {unsupported}#- versions.tf.json
+        {json}
+    "});
     // An unreadable file may name another provider.
     check_with_syntax_errors(&format!("#- main.tf\n{block}#- versions.tf.json\n{{\n"));
 }
 
 #[test]
 fn silent_for_unknown_and_taggable_types() {
-    check(
-        r#"
-#- main.tf
-resource "aws_unheard_of" "x" {
-  tags = { "gantrycd:resource-identity" = "null" }
-}
-resource "aws_sqs_queue" "q" {
-  tags = { "gantrycd:resource-identity" = "null" }
-}
-# gantrycd:resource-identity: ignore=true
-resource "aws_kms_alias" "ignored" {
-  tags = { "gantrycd:resource-identity" = "null" }
-}
-resource "aws_kms_alias" "other_tags" {
-  tags = { Name = "gantrycd:resource-identity" }
-}
-resource "aws_kms_alias" "prose" {
-  name = "alias/gantrycd:resource-identity"
-}
-data "aws_kms_alias" "filter" {
-  tags = { "gantrycd:resource-identity" = "null" }
-}
-resource "oracle_kms_alias" "x" {
-  tags = { "gantrycd:resource-identity" = "null" }
-           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unsupported-provider
-}
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf
+        resource "aws_unheard_of" "x" {
+          tags = { "gantrycd:resource-identity" = "null" }
+        }
+        resource "aws_sqs_queue" "q" {
+          tags = { "gantrycd:resource-identity" = "null" }
+        }
+        # gantrycd:resource-identity: ignore=true
+        resource "aws_kms_alias" "ignored" {
+          tags = { "gantrycd:resource-identity" = "null" }
+        }
+        resource "aws_kms_alias" "other_tags" {
+          tags = { Name = "gantrycd:resource-identity" }
+        }
+        resource "aws_kms_alias" "prose" {
+          name = "alias/gantrycd:resource-identity"
+        }
+        data "aws_kms_alias" "filter" {
+          tags = { "gantrycd:resource-identity" = "null" }
+        }
+        resource "oracle_kms_alias" "x" {
+          tags = { "gantrycd:resource-identity" = "null" }
+                   ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unsupported-provider
+        }
+    "#});
 }
 
 #[test]
 fn the_comment_is_offered_at_the_key() {
     check_action(
-        "#- main.tf\nresource \"aws_kms_alias\" \"a\" {\n  tags = { \
-         \"gantrycd$0:resource-identity\" = \"null\" }\n}\n",
+        indoc! {r#"
+            #- main.tf
+            resource "aws_kms_alias" "a" {
+              tags = { "gantrycd$0:resource-identity" = "null" }
+            }
+        "#},
         "Ignore ",
-        "# gantrycd:resource-identity: ignore=true\nresource \"aws_kms_alias\" \"a\" {\n}\n",
+        indoc! {r#"
+            # gantrycd:resource-identity: ignore=true
+            resource "aws_kms_alias" "a" {
+            }
+        "#},
     );
 }
 
 #[test]
 fn no_comment_for_a_resource_without_identity() {
-    let block = "resource \"aws_lakeformation_resource\" \"v\" {\n  tags = { \
-                 \"gantrycd$0:resource-identity\" = \"null\" }\n}\n";
-    let state = "#- terraform.tfstate\naws_lakeformation_resource.v \
-                 arn=arn:aws:secretsmanager:eu-west-1:111122223333:secret:s-abcdef untaggable\n";
+    let block = indoc! {r#"
+        resource "aws_lakeformation_resource" "v" {
+          tags = { "gantrycd$0:resource-identity" = "null" }
+        }
+    "#};
+    let state = indoc! {"
+        #- terraform.tfstate
+        aws_lakeformation_resource.v arn=arn:aws:secretsmanager:eu-west-1:111122223333:secret:s-abcdef untaggable
+    "};
     assert_eq!(
         actions(&format!("#- main.tf\n{block}{state}")),
         ["Delete the tags of aws_lakeformation_resource.v"]
@@ -169,56 +189,64 @@ fn no_comment_for_a_resource_without_identity() {
     );
     check(&format!("#- main.tf\n{block}{state}"));
     // one instance of the block has an identity
-    check(
-        r#"
-#- main.tf
-resource "aws_kms_alias" "a" {
-  count = 2
-  tags  = { "gantrycd:resource-identity" = "null" }
-            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: unsupported argument. Note: this affects 2 resources in 1 stack. Help: delete `tags`.
-}
-#- terraform.tfstate
-aws_kms_alias.a[0] untaggable
-aws_kms_alias.a[1] arn=arn:aws:kms:eu-west-1:111122223333:alias/a untaggable
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf
+        resource "aws_kms_alias" "a" {
+          count = 2
+          tags  = { "gantrycd:resource-identity" = "null" }
+                    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: unsupported argument. Note: this affects 2 resources in 1 stack. Help: delete `tags`.
+        }
+        #- terraform.tfstate
+        aws_kms_alias.a[0] untaggable
+        aws_kms_alias.a[1] arn=arn:aws:kms:eu-west-1:111122223333:alias/a untaggable
+    "#});
 }
 
 #[test]
 fn in_json() {
-    check(
-        r#"
-#- main.tf.json
-{"resource": {"aws_kms_alias": {"é": {"tags": {"gantrycd:resource-identity": "null"}}}}}
-                                               ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type
-"#,
-    );
+    check(indoc! {r#"
+
+        #- main.tf.json
+        {"resource": {"aws_kms_alias": {"é": {"tags": {"gantrycd:resource-identity": "null"}}}}}
+                                                       ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type
+    "#});
 }
 
 #[test]
 fn a_shared_key_is_reported_only_without_any_effect() {
     let module = |finding: &str, other_use: &str| {
-        format!(
-            r#"{TWO_STACKS}#- m/main.tf
-locals {{
-  tags = {{ "gantrycd:resource-identity" = "null" }}
-           {finding}
-}}
-resource "aws_kms_alias" "a" {{
-  tags = local.tags
-}}
-output "tags" {{
-  value = local.tags
-}}
-{other_use}"#
-        )
+        formatdoc! {r#"
+            {TWO_STACKS}#- m/main.tf
+            locals {{
+              tags = {{ "gantrycd:resource-identity" = "null" }}
+                       {finding}
+            }}
+            resource "aws_kms_alias" "a" {{
+              tags = local.tags
+            }}
+            output "tags" {{
+              value = local.tags
+            }}
+            {other_use}"#}
     };
     let finding =
         "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: this affects 2 resources in 2 stacks.";
     check(&module(finding, ""));
     for other_use in [
-        "resource \"aws_sqs_queue\" \"q\" {\n  tags = local.tags\n}\n",
-        "#- b/provider.tf\nprovider \"aws\" {\n  default_tags {\n    tags = module.m.tags\n  }\n}\n",
+        indoc! {r#"
+            resource "aws_sqs_queue" "q" {
+              tags = local.tags
+            }
+        "#},
+        indoc! {r#"
+            #- b/provider.tf
+            provider "aws" {
+              default_tags {
+                tags = module.m.tags
+              }
+            }
+        "#},
     ] {
         let header = "resource \"aws_kms_alias\" \"a\" {\n";
         let note = "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach\n";
@@ -228,8 +256,16 @@ output "tags" {{
 
 #[test]
 fn the_comment_is_offered_at_a_shared_key() {
-    let locals = "locals {\n  tags = { \"gantrycd$0:resource-identity\" = \"null\" }\n}\n";
-    let block = "resource \"aws_kms_alias\" \"a\" {\n  tags = local.tags\n}\n";
+    let locals = indoc! {r#"
+        locals {
+          tags = { "gantrycd$0:resource-identity" = "null" }
+        }
+    "#};
+    let block = indoc! {r#"
+        resource "aws_kms_alias" "a" {
+          tags = local.tags
+        }
+    "#};
     let after = format!("{locals}# gantrycd:resource-identity: ignore=true\n{block}");
     check_action(
         &format!("#- main.tf\n{locals}{block}"),

@@ -10,19 +10,32 @@ use gantrycd_base::text::Source;
 use gantrycd_checks as checks;
 use gantrycd_checks::{CheckRunner, Finding};
 use gantrycd_support::fixture::Fixture;
+use indoc::{formatdoc, indoc};
 
 const ARN: &str = "arn:aws:sns:eu-west-1:111122223333:sales";
-const BY_NAME: &str = "data 'aws_sns_topic' 't' {\n  name = 'sales'\n}\n";
+const BY_NAME: &str = indoc! {"
+    data 'aws_sns_topic' 't' {
+      name = 'sales'
+    }
+"};
 const BREAKS: &str = "error: The next apply destroys a topic that stack `b` reads";
 const MAY_BREAK: &str = "warning: The next apply destroys a topic that stack `b` reads";
 const DANGLES: &str = "warning: The next apply destroys a topic that stack `b` uses";
 
 /// `a` has the object of `row` in its state, and `b` has read it. `'` stands for `"`.
 fn stacks(row: &str, a: &str, b: &str) -> Fixture {
-    let text = format!(
-        "#- a/terraform.tfstate\n{row}\n#- a/main.tf\nlocals {{}}\n{a}\n\
-         #- b/terraform.tfstate\ndata.{row}\naws_x.user untaggable\n#- b/main.tf\n{b}\n"
-    );
+    let text = formatdoc! {"
+        #- a/terraform.tfstate
+        {row}
+        #- a/main.tf
+        locals {{}}
+        {a}
+        #- b/terraform.tfstate
+        data.{row}
+        aws_x.user untaggable
+        #- b/main.tf
+        {b}
+    "};
     Fixture::new(&text.replace('\'', "\"").replace("ARN", ARN))
 }
 
@@ -51,7 +64,11 @@ fn only_a_removal_without_a_successor_breaks_the_reader() {
     for (a, expected) in [
         ("", BREAKS),
         (
-            "resource 'aws_sns_topic' 't' {\nname = 'sales'\nregion = 'eu-west-2'\n}",
+            indoc! {"
+                resource 'aws_sns_topic' 't' {
+                name = 'sales'
+                region = 'eu-west-2'
+                }"},
             BREAKS,
         ),
         ("resource 'aws_sns_topic' 't' { name = 'other' }", BREAKS),
@@ -68,12 +85,17 @@ fn only_a_removal_without_a_successor_breaks_the_reader() {
         ),
         ("module 'new' { source = 'org/topic/aws' }", MAY_BREAK),
         (
-            "module 'new' { source = 'org/topic/aws' }\nresource 'aws_sns_topic' 'new' { name = \
-             'sales' }",
+            indoc! {"
+                module 'new' { source = 'org/topic/aws' }
+                resource 'aws_sns_topic' 'new' { name = 'sales' }"},
             "",
         ),
         (
-            "removed {\n  from = aws_sns_topic.t\n  lifecycle { destroy = false }\n}",
+            indoc! {"
+                removed {
+                  from = aws_sns_topic.t
+                  lifecycle { destroy = false }
+                }"},
             "",
         ),
     ] {
@@ -85,7 +107,10 @@ fn only_a_removal_without_a_successor_breaks_the_reader() {
 fn an_unread_module_is_named_unless_it_has_rows() {
     let row = "aws_sns_topic.t arn=ARN";
     let remote = "module 'dns' { source = 'org/dns/aws' }";
-    let nested = format!("module 'net' {{ source = './net' }}\n#- a/net/main.tf\n{remote}");
+    let nested = formatdoc! {"
+        module 'net' {{ source = './net' }}
+        #- a/net/main.tf
+        {remote}"};
     for (a, expected) in [
         (remote, "`module.dns` is not installed"),
         (&nested, "`module.net.module.dns` is not installed"),
@@ -115,7 +140,10 @@ fn only_a_data_source_that_still_names_the_object_breaks() {
         ("name = 'sales'\nfilter {}", ""),
         ("tags = { Name = 'sales' }", ""),
     ] {
-        let b = format!("data 'aws_sns_topic' 't' {{\n{body}\n}}");
+        let b = formatdoc! {"
+            data 'aws_sns_topic' 't' {{
+            {body}
+            }}"};
         assert_eq!(topic("", &b), expected, "{body}");
     }
     assert_eq!(topic("", "locals {}"), "");
@@ -161,27 +189,48 @@ fn an_argument_with_the_id_uses_the_object() {
             "target = 'arn:aws:sns:${local.region}:111122223333:sales'",
             DANGLES,
         ),
-        ("notify {\ntopic = 'ARN'\n}", DANGLES),
+        (
+            indoc! {"
+                notify {
+                topic = 'ARN'
+                }"},
+            DANGLES,
+        ),
         ("target = 'ARN-2'", ""),
         ("target = var.topic", DANGLES),
         ("target = 'ARN'\ncount = 0", ""),
         ("description = 'ARN'", ""),
         ("tags = { Topic = 'ARN' }", ""),
-        ("tag {\nvalue = 'ARN'\n}", ""),
+        (
+            indoc! {"
+                tag {
+                value = 'ARN'
+                }"},
+            "",
+        ),
         ("policy = jsonencode({ Target = 'ARN' })", DANGLES),
         (
             "policy = jsonencode({ Effect = 'Deny', Resource = 'ARN' })",
             "",
         ),
         (
-            "dynamic 'notify' {\nfor_each = []\ncontent { topic = 'ARN' }\n}",
+            indoc! {"
+                dynamic 'notify' {
+                for_each = []
+                content { topic = 'ARN' }
+                }"},
             "",
         ),
     ] {
-        let b = format!(
-            "resource 'aws_x' 'user' {{\n{body}\n}}\nvariable 'topic' {{ default = 'ARN' }}\n\
-             locals {{\ntopic = 'ARN'\nregion = 'eu-west-1'\n}}"
-        );
+        let b = formatdoc! {"
+            resource 'aws_x' 'user' {{
+            {body}
+            }}
+            variable 'topic' {{ default = 'ARN' }}
+            locals {{
+            topic = 'ARN'
+            region = 'eu-west-1'
+            }}"};
         assert_eq!(topic("", &b), expected, "{body}");
     }
     let user = "resource 'aws_x' 'user' { target = 'ARN' }";
@@ -215,10 +264,15 @@ fn an_argument_is_found_by_its_value_and_no_comment_decides() {
             } else {
                 ""
             };
-            let b = format!(
-                "{comment}\nresource 'aws_x' 'user' {{ target = {value} }}\n\
-                 locals {{\ntopic = 'sales'\nstart = '{start}'\n}}\n#- b/topics.yaml\nsales: ARN"
-            );
+            let b = formatdoc! {"
+                {comment}
+                resource 'aws_x' 'user' {{ target = {value} }}
+                locals {{
+                topic = 'sales'
+                start = '{start}'
+                }}
+                #- b/topics.yaml
+                sales: ARN"};
             assert_eq!(topic("", &b.replace("START", START)), expected, "{b}");
         }
     }
@@ -226,7 +280,10 @@ fn an_argument_is_found_by_its_value_and_no_comment_decides() {
 
 #[test]
 fn a_saved_data_file_updates_the_finding() {
-    let b = "resource 'aws_x' 'user' { target = trimspace(file('t.txt')) }\n#- b/t.txt\nARN";
+    let b = indoc! {"
+        resource 'aws_x' 'user' { target = trimspace(file('t.txt')) }
+        #- b/t.txt
+        ARN"};
     let fixture = stacks("aws_sns_topic.t arn=ARN", "", b);
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &Default::default());

@@ -6,6 +6,7 @@ use gantrycd_analysis::Analyzer;
 use gantrycd_checks as checks;
 use gantrycd_checks::{CheckRunner, Finding, Severity};
 use gantrycd_support::fixture::{Fixture, check};
+use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
 
 const EC2: &str = "arn:aws:ec2:eu-west-1:111122223333";
@@ -24,45 +25,68 @@ fn vpc_row(address: &str, id: &str, tags: &str) -> String {
 }
 
 fn vpc(name: &str, body: &str) -> String {
-    format!("resource \"aws_vpc\" \"{name}\" {{\n{body}\n}}\n")
+    formatdoc! {r#"
+        resource "aws_vpc" "{name}" {{
+        {body}
+        }}
+    "#}
 }
 
-const MAIN: &str = "tags = { Name = \"main\" }";
-const CORE: &str = "tags = { Name = \"core\" }";
-const FILTER: &str = "filter {\nname = \"tag:Name\"\nvalues = [\"main\"]\n}";
+const MAIN: &str = r#"tags = { Name = "main" }"#;
+const CORE: &str = r#"tags = { Name = "core" }"#;
+const FILTER: &str = indoc! {r#"
+    filter {
+    name = "tag:Name"
+    values = ["main"]
+    }"#};
 const HIDES: &str = "After the next apply, stack `b` can't find this VPC";
 const DESTROYS: &str = "The next apply destroys a VPC that stack `b` reads";
 
 /// `a` has applied a VPC with the tag `Name = "main"`, and `b` has found it. More rows of `a` can
 /// follow.
 fn single(owner: &str, search: &str, recorded_search: &str) -> String {
-    format!(
-        "#- b/main.tf\nvariable \"unset\" {{}}\ndata \"aws_vpc\" \"x\" {{\n{search}\n}}\n#- \
-         b/terraform.tfstate\n{}#- a/main.tf\nvariable \"unset\" {{}}\n{owner}\n#- \
-         a/terraform.tfstate\n{}",
-        vpc_row(
-            "data.aws_vpc.x",
-            VPC,
-            &format!("tag:Name=main tag:Env=prod {recorded_search}")
-        ),
-        vpc_row("aws_vpc.x", VPC, "tag:Name=main all-tag:Env=prod"),
-    )
+    formatdoc! {r#"
+        #- b/main.tf
+        variable "unset" {{}}
+        data "aws_vpc" "x" {{
+        {search}
+        }}
+        #- b/terraform.tfstate
+        {}#- a/main.tf
+        variable "unset" {{}}
+        {owner}
+        #- a/terraform.tfstate
+        {}"#, vpc_row(
+        "data.aws_vpc.x",
+        VPC,
+        &format!("tag:Name=main tag:Env=prod {recorded_search}")
+    ),
+    vpc_row("aws_vpc.x", VPC, "tag:Name=main all-tag:Env=prod")}
 }
 
 #[test]
 fn a_changed_tag_is_reported_at_the_owner() {
-    let owner = "resource \"aws_vpc\" \"x\" {\n^^^^^^^^^^^^^^^^^^^^^^ warning breaks-reader: stack \
-                 `a` changes the tag `Name` of `aws_vpc.x`\ntags = { Name = \"core\" }\n}";
+    let owner = indoc! {r#"
+        resource "aws_vpc" "x" {
+        ^^^^^^^^^^^^^^^^^^^^^^ warning breaks-reader: stack `a` changes the tag `Name` of `aws_vpc.x`
+        tags = { Name = "core" }
+        }"#};
     check(&single(owner, MAIN, ""));
 }
 
 #[test]
 fn a_search_breaks_without_its_object_or_its_tag() {
-    let provider = "provider \"aws\" {\ndefault_tags {\ntags = { Env = \"dev\" }\n}\n}\n";
+    let provider = indoc! {r#"
+        provider "aws" {
+        default_tags {
+        tags = { Env = "dev" }
+        }
+        }
+    "#};
     for (owner, search, recorded, title) in [
         (String::new(), MAIN, "", DESTROYS),
         (String::new(), FILTER, "filter:tag:Name=main", DESTROYS),
-        (String::new(), "tags = { Name = \"ma*\" }", "", DESTROYS),
+        (String::new(), r#"tags = { Name = "ma*" }"#, "", DESTROYS),
         (vpc("new", CORE), MAIN, "", DESTROYS),
         (vpc("x", CORE), FILTER, "filter:tag:Name=main", HIDES),
         (vpc("x", ""), MAIN, "", HIDES),
@@ -70,20 +94,24 @@ fn a_search_breaks_without_its_object_or_its_tag() {
         (vpc("x", CORE), "tags = { Name = var.unset }", "", HIDES),
         (
             vpc("x", MAIN) + provider,
-            "tags = { Env = \"prod\" }",
+            r#"tags = { Env = "prod" }"#,
             "",
             HIDES,
         ),
         (
             vpc("x", &format!("{MAIN}\ncidr_block = \"10.1.0.0/16\"")),
-            "cidr_block = \"10.0.0.0/16\"",
+            r#"cidr_block = "10.0.0.0/16""#,
             "",
             DESTROYS,
         ),
         (
             vpc(
                 "x",
-                &format!("{CORE}\nlifecycle {{\nignore_changes = [tags[\"Owner\"]]\n}}"),
+                &formatdoc! {r#"
+                    {CORE}
+                    lifecycle {{
+                    ignore_changes = [tags["Owner"]]
+                    }}"#},
             ),
             MAIN,
             "",
@@ -101,35 +129,51 @@ fn a_search_that_may_still_find_an_object_has_no_finding() {
     let ignoring = |entry| {
         vpc(
             "x",
-            &format!("{CORE}\nlifecycle {{\nignore_changes = {entry}\n}}"),
+            &formatdoc! {"
+                {CORE}
+                lifecycle {{
+                ignore_changes = {entry}
+                }}"},
         )
     };
-    let removed = "removed {\nfrom = aws_vpc.x\nlifecycle {\ndestroy = false\n}\n}";
+    let removed = indoc! {"
+        removed {
+        from = aws_vpc.x
+        lifecycle {
+        destroy = false
+        }
+        }"};
     let unknown_count = vpc("new", &format!("count = var.unset\n{MAIN}"));
     for owner in [
         vpc("x", MAIN),
-        vpc("x", "tags = { Name = \"main\", Team = \"net\" }"),
+        vpc("x", r#"tags = { Name = "main", Team = "net" }"#),
         vpc("x", "tags = { Name = var.unset }"),
         vpc("x", "tags = var.unset"),
-        vpc("x", "tags = merge({ Name = \"core\" }, var.unset)"),
-        vpc("x", "tags = { Name = var.name }") + "variable \"name\" { default = \"core\" }",
-        vpc("x", "") + "provider \"aws\" {\ndefault_tags {\ntags = { Name = \"main\" }\n}\n}",
+        vpc("x", r#"tags = merge({ Name = "core" }, var.unset)"#),
+        vpc("x", "tags = { Name = var.name }") + r#"variable "name" { default = "core" }"#,
+        vpc("x", "")
+            + indoc! {r#"
+                provider "aws" {
+                default_tags {
+                tags = { Name = "main" }
+                }
+                }"#},
         ignoring("[tags]"),
-        ignoring("[tags[\"Name\"]]"),
+        ignoring(r#"[tags["Name"]]"#),
         ignoring("all"),
         vpc("new", MAIN),
         vpc("x", CORE) + &vpc("new", MAIN),
         vpc("new", "tags = { Name = var.unset }"),
         unknown_count,
-        "module \"vpc\" { source = \"acme/vpc/aws\" }".to_owned(),
+        r#"module "vpc" { source = "acme/vpc/aws" }"#.to_owned(),
         removed.to_owned(),
     ] {
         assert_eq!(titles(&single(&owner, MAIN, "")), [""; 0], "{owner}");
     }
     // A generated provider block may have the default tag.
-    let by_default_tag = single(&vpc("x", MAIN), "tags = { Env = \"prod\" }", "");
+    let by_default_tag = single(&vpc("x", MAIN), r#"tags = { Env = "prod" }"#, "");
     assert_eq!(titles(&by_default_tag), [""; 0]);
-    let by_pattern = single(&vpc("x", CORE), "tags = { Name = \"ma*\" }", "");
+    let by_pattern = single(&vpc("x", CORE), r#"tags = { Name = "ma*" }"#, "");
     assert_eq!(titles(&by_pattern), [""; 0]);
 }
 
@@ -137,12 +181,12 @@ fn a_search_that_may_still_find_an_object_has_no_finding() {
 fn an_edited_search_no_longer_counts() {
     let other_filter = FILTER.replace("main", "other");
     for (search, recorded) in [
-        ("tags = { Name = \"other\" }", ""),
-        ("tags = { Role = \"main\" }", ""),
-        ("tags = { Env = \"prod\" }", "filter:tag:Name=main"),
+        (r#"tags = { Name = "other" }"#, ""),
+        (r#"tags = { Role = "main" }"#, ""),
+        (r#"tags = { Env = "prod" }"#, "filter:tag:Name=main"),
         (&other_filter, "filter:tag:Name=main"),
         (&other_filter, ""),
-        ("id = \"vpc-0000000000000000f\"", ""),
+        (r#"id = "vpc-0000000000000000f""#, ""),
         ("default = true", ""),
         (&format!("{MAIN}\ncount = 0"), ""),
         (&format!("{MAIN}\nmost_recent = true"), ""),
@@ -158,14 +202,20 @@ fn an_edited_search_no_longer_counts() {
 #[test]
 fn an_object_of_another_stack_takes_the_place_only_in_the_same_account() {
     let kept = vpc_row("aws_vpc.y", "vpc-0000000000000000f", "tag:Name=main");
-    let provider =
-        "provider \"aws\" {\nregion = \"eu-west-1\"\nallowed_account_ids = [\"111122223333\"]\n}";
+    let provider = indoc! {r#"
+        provider "aws" {
+        region = "eu-west-1"
+        allowed_account_ids = ["111122223333"]
+        }"#};
     for other in [
         format!("#- c/terraform.tfstate\n{kept}"),
-        format!(
-            "#- c/main.tf\nterraform {{\nbackend \"s3\" {{}}\n}}\n{provider}\n{}",
-            vpc("y", MAIN)
-        ),
+        formatdoc! {r#"
+            #- c/main.tf
+            terraform {{
+            backend "s3" {{}}
+            }}
+            {provider}
+            {}"#, vpc("y", MAIN)},
     ] {
         assert_eq!(titles(&(single("", MAIN, "") + &other)), [""; 0], "{other}");
         let other = other.replace("111122223333", "444455556666");
@@ -205,32 +255,30 @@ fn subnet_row(index: usize, tier: &str) -> String {
 
 /// `b` has listed the first two subnets of `a`. The third had the tier `third`.
 fn list(tiers: &str, third: &str) -> String {
-    format!(
-        r#"#- a/main.tf
-locals {{ tiers = {tiers} }}
-resource "aws_subnet" "x" {{
-  count = length(local.tiers)
-  tags  = {{ Tier = local.tiers[count.index] }}
-}}
-#- a/terraform.tfstate
-{}{}{}#- b/terraform.tfstate
-data.aws_subnets.x .id=eu-west-1 .ids[]={},{} tag:Tier=app filter:vpc-id={VPC}
-#- b/main.tf
-variable "vpc" {{}}
-data "aws_subnets" "x" {{
-  tags = {{ Tier = "app" }}
-  filter {{
-    name   = "vpc-id"
-    values = [var.vpc]
-  }}
-}}
-"#,
-        subnet_row(0, "app"),
-        subnet_row(1, "app"),
-        subnet_row(2, third),
-        SUBNETS[0],
-        SUBNETS[1],
-    )
+    formatdoc! {r#"
+        #- a/main.tf
+        locals {{ tiers = {tiers} }}
+        resource "aws_subnet" "x" {{
+          count = length(local.tiers)
+          tags  = {{ Tier = local.tiers[count.index] }}
+        }}
+        #- a/terraform.tfstate
+        {}{}{}#- b/terraform.tfstate
+        data.aws_subnets.x .id=eu-west-1 .ids[]={},{} tag:Tier=app filter:vpc-id={VPC}
+        #- b/main.tf
+        variable "vpc" {{}}
+        data "aws_subnets" "x" {{
+          tags = {{ Tier = "app" }}
+          filter {{
+            name   = "vpc-id"
+            values = [var.vpc]
+          }}
+        }}
+    "#, subnet_row(0, "app"),
+    subnet_row(1, "app"),
+    subnet_row(2, third),
+    SUBNETS[0],
+    SUBNETS[1]}
 }
 
 const EMPTIES: &str = "The next apply empties a list that stack `b` reads";
@@ -262,7 +310,7 @@ fn a_list_is_reported_once_and_only_if_it_becomes_empty() {
 #[test]
 fn the_state_has_the_search_of_a_module_that_is_not_installed() {
     let text = list(r#"["web", "web", "db"]"#, "db");
-    let (text, _) = text.split_once("variable \"vpc\"").unwrap();
+    let (text, _) = text.split_once(r#"variable "vpc""#).unwrap();
     let text = text.replace("data.aws_subnets", "module.m.data.aws_subnets");
     let found = findings(&format!(
         "{text}module \"m\" {{ source = \"acme/web/aws\" }}\n"
@@ -300,7 +348,7 @@ fn titles_with_plan(actions: &[&str], after: Value, unknown: Value) -> Vec<Strin
         "format_version": "1.2", "planned_values": {}, "resource_changes": [resource],
         "prior_state": { "values": { "root_module": { "child_modules": [module] } } },
     });
-    let text = single("module \"m\" { source = \"acme/vpc/aws\" }", MAIN, "");
+    let text = single(r#"module "m" { source = "acme/vpc/aws" }"#, MAIN, "");
     let text = text.replace("\naws_vpc.x", "\nmodule.m.aws_vpc.x");
     let snapshot = Fixture::new(&text).snapshot_with_plan("a", &plan);
     let findings = checks::run(&snapshot, &Default::default());
@@ -342,7 +390,7 @@ fn a_real_plan_has_the_tags_after_the_apply() {
 
 #[test]
 fn the_finding_follows_the_tag_the_file_behind_it_and_the_search() {
-    let from_file = vpc("x", "tags = { Name = file(\"name.txt\") }");
+    let from_file = vpc("x", r#"tags = { Name = file("name.txt") }"#);
     let fixture = Fixture::new(&single(&vpc("x", MAIN), MAIN, ""));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let settings = Default::default();

@@ -2,13 +2,21 @@
 //! block.
 
 use gantrycd_support::fixture::Fixture;
+use indoc::{formatdoc, indoc};
 
 fn stack(name: &str, other: &str, rest: &str) -> String {
-    format!(
-        "#- {name}/main.tf\nterraform {{\nbackend \"local\" {{}}\n}}\noutput \"id\" {{ value = 1 \
-         }}\ndata \"terraform_remote_state\" \"{other}\" {{\nbackend = \"local\"\nconfig = {{ path \
-         = \"../{other}/terraform.tfstate\" }}\n}}\n{rest}\n"
-    )
+    formatdoc! {r#"
+        #- {name}/main.tf
+        terraform {{
+        backend "local" {{}}
+        }}
+        output "id" {{ value = 1 }}
+        data "terraform_remote_state" "{other}" {{
+        backend = "local"
+        config = {{ path = "../{other}/terraform.tfstate" }}
+        }}
+        {rest}
+    "#}
 }
 
 #[test]
@@ -16,17 +24,20 @@ fn each_finding_of_a_cycle_names_the_unused_block() {
     let first = stack(
         "a",
         "b",
-        "output \"b\" { value = data.terraform_remote_state.b.outputs.id }",
+        r#"output "b" { value = data.terraform_remote_state.b.outputs.id }"#,
     );
-    let second = "data \"terraform_remote_state\" \"c\" {\nbackend = \"local\"\n\
-                  config = { path = \"../a/terraform.tfstate\" }\n}\n\
-                  output \"c\" { value = data.terraform_remote_state.c.outputs.id }";
+    let second = indoc! {r#"
+        data "terraform_remote_state" "c" {
+        backend = "local"
+        config = { path = "../a/terraform.tfstate" }
+        }
+        output "c" { value = data.terraform_remote_state.c.outputs.id }"#};
     for (rest, is_unused) in [
         ("", true),
         ("# data.terraform_remote_state.a", true),
         ("locals { a = data.terraform_remote_state.a }", false),
         (
-            "resource \"terraform_data\" \"x\" { depends_on = [data.terraform_remote_state.a] }",
+            r#"resource "terraform_data" "x" { depends_on = [data.terraform_remote_state.a] }"#,
             false,
         ),
         (second, false),

@@ -4,6 +4,7 @@ use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
 use gantrycd_checks as checks;
 use gantrycd_support::fixture::{Fixture, check_action};
+use indoc::formatdoc;
 
 use super::{BACKEND, BUCKET, REMOVED, bucket, consequences, resource, workspace};
 
@@ -84,7 +85,13 @@ fn a_new_address_of_the_object_gets_a_moved_block() {
             "aws_s3_bucket.b['shop']",
         ),
     ] {
-        let fixed = format!("{block}\nmoved {{\n  from = aws_s3_bucket.b\n  to   = {to}\n}}\n");
+        let fixed = formatdoc! {"
+            {block}
+            moved {{
+              from = aws_s3_bucket.b
+              to   = {to}
+            }}
+        "};
         check_action(
             &workspace(&format!("$0{block}"), BUCKET),
             "Keep the object",

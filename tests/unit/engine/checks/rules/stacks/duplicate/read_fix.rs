@@ -1,13 +1,19 @@
 //! Tests the quick fix "Replace with a data source, and keep it in STACK".
 
 use gantrycd_support::fixture::{Fixture, actions, check_action, run_check};
+use indoc::{formatdoc, indoc};
 
 use super::{BACKEND, BUCKET, REMOVED, VPC, bucket, consequences, resource, workspace};
 
 #[test]
 fn the_data_source_keeps_an_object_that_a_remote_state_may_have() {
     let before = format!("$0{}#- a/backend.tf\n{BACKEND}", bucket("bucket = 'shop'"));
-    let after = format!("data \"aws_s3_bucket\" \"b\" {{\n  bucket = \"shop\"\n}}\n\n{REMOVED}");
+    let after = formatdoc! {r#"
+        data "aws_s3_bucket" "b" {{
+          bucket = "shop"
+        }}
+
+        {REMOVED}"#};
     for rows in ["", VPC] {
         check_action(
             &workspace(&before, rows),
@@ -19,11 +25,27 @@ fn the_data_source_keeps_an_object_that_a_remote_state_may_have() {
 
 #[test]
 fn an_import_does_not_fail_and_the_fix_deletes_it() {
-    let import = "import {\n  to = aws_s3_bucket.b\n  id = 'shop'\n}\n\n";
+    let import = indoc! {"
+        import {
+          to = aws_s3_bucket.b
+          id = 'shop'
+        }
+
+    "};
     let main = format!("{import}$0{}", bucket("bucket = 'shop'"));
     assert!(consequences(&main, VPC).starts_with("error: The next apply takes over"));
-    let after = "data \"aws_s3_bucket\" \"b\" {\n  bucket = \"shop\"\n}\n\n\
-        removed {\n  from = aws_s3_bucket.b\n  lifecycle {\n    destroy = false\n  }\n}\n";
+    let after = indoc! {r#"
+        data "aws_s3_bucket" "b" {
+          bucket = "shop"
+        }
+
+        removed {
+          from = aws_s3_bucket.b
+          lifecycle {
+            destroy = false
+          }
+        }
+    "#};
     check_action(
         &workspace(&main, VPC),
         "Replace with a data source, and keep it in stack `owner`",
@@ -33,16 +55,23 @@ fn an_import_does_not_fail_and_the_fix_deletes_it() {
 
 #[test]
 fn a_resource_becomes_a_data_source() {
-    let references = r#"
-output "all" {
-  value      = [X[0].id, "${X[0].arn}/*", X[*].bucket, length(X), "aws_s3_bucket.b", aws_s3_bucket.b2.id]
-  depends_on = [X]
-}
-"#;
+    let references = indoc! {r#"
+
+        output "all" {
+          value      = [X[0].id, "${X[0].arn}/*", X[*].bucket, length(X), "aws_s3_bucket.b", aws_s3_bucket.b2.id]
+          depends_on = [X]
+        }
+    "#};
     let block = bucket("provider = aws\n  count    = 1\n  bucket   = var.name\n  tags     = {}");
     let before = format!("$0{block}{}", references.replace('X', "aws_s3_bucket.b"));
-    let data = "data \"aws_s3_bucket\" \"b\" {\n  provider = aws\n  count    = 1\n\n  bucket = \
-                var.name\n}\n";
+    let data = indoc! {r#"
+        data "aws_s3_bucket" "b" {
+          provider = aws
+          count    = 1
+
+          bucket = var.name
+        }
+    "#};
     let after = format!(
         "{data}\n{REMOVED}{}",
         references.replace('X', "data.aws_s3_bucket.b")
@@ -60,7 +89,12 @@ fn the_recorded_name_finds_an_object_whose_name_aws_may_have_chosen() {
         "$0{}",
         bucket("bucket        = var.name\n  bucket_prefix = var.prefix")
     );
-    let after = format!("data \"aws_s3_bucket\" \"b\" {{\n  bucket = \"shop\"\n}}\n\n{REMOVED}");
+    let after = formatdoc! {r#"
+        data "aws_s3_bucket" "b" {{
+          bucket = "shop"
+        }}
+
+        {REMOVED}"#};
     check_action(
         &workspace(&before, BUCKET),
         "Replace with a data source",
@@ -78,9 +112,17 @@ fn offers_reading(main: &str, rows: &str) -> bool {
 #[test]
 fn a_resource_stays_if_a_data_source_would_be_read_during_the_apply() {
     let is_offered = |in_call: &str, other: &str| {
-        let call = format!("module 'm' {{\n  source = '../m'\n  {in_call}\n}}\n");
+        let call = formatdoc! {"
+            module 'm' {{
+              source = '../m'
+              {in_call}
+            }}
+        "};
         offers_reading(
-            &format!("{call}{other}\n#- m/main.tf\n$0{}", bucket("")),
+            &formatdoc! {"
+                {call}{other}
+                #- m/main.tf
+                $0{}", bucket("")},
             &format!("module.m.{BUCKET}"),
         )
     };
@@ -104,7 +146,12 @@ fn the_data_source_refers_to_no_managed_resource() {
         bucket("bucket = aws_vpc.v.owner_id"),
         resource("aws_vpc.v", "")
     );
-    let after = format!("data \"aws_s3_bucket\" \"b\" {{\n  bucket = \"shop\"\n}}\n\n{REMOVED}");
+    let after = formatdoc! {r#"
+        data "aws_s3_bucket" "b" {{
+          bucket = "shop"
+        }}
+
+        {REMOVED}"#};
     check_action(
         &workspace(&before, BUCKET),
         "Replace with a data source",
@@ -114,16 +161,23 @@ fn the_data_source_refers_to_no_managed_resource() {
 
 #[test]
 fn a_shared_resource_stays_if_only_a_default_turns_it_off_in_another_stack() {
-    let call = |count: &str| format!("module 'm' {{\n  source = '../m'\n  n = {count}\n}}\n");
-    let module = format!(
-        "#- m/main.tf\nvariable 'n' {{}}\n$0{}",
-        bucket("count = var.n")
-    );
+    let call = |count: &str| {
+        formatdoc! {"
+            module 'm' {{
+              source = '../m'
+              n = {count}
+            }}
+        "}
+    };
+    let module = formatdoc! {"
+        #- m/main.tf
+        variable 'n' {{}}
+        $0{}", bucket("count = var.n")};
     for (count, expected) in [("0", true), ("var.n", false)] {
-        let other = format!(
-            "#- b/main.tf\n{BACKEND}variable 'n' {{ default = 0 }}\n{}",
-            call(count)
-        );
+        let other = formatdoc! {"
+            #- b/main.tf
+            {BACKEND}variable 'n' {{ default = 0 }}
+            {}", call(count)};
         assert_eq!(
             offers_reading(
                 &(call("1") + &other + &module),
@@ -171,14 +225,26 @@ fn a_resource_stays_if_a_data_source_cannot_replace_it() {
         &format!("{BUCKET}\naws_s3_bucket.b[1] arn=arn:aws:s3:::own")
     ));
     for more in [
-        "locals {\n  a = aws_s3_bucket.b.force_destroy\n}\n",
-        "locals {\n  a = aws_s3_bucket.b\n}\n",
+        indoc! {"
+            locals {
+              a = aws_s3_bucket.b.force_destroy
+            }
+        "},
+        indoc! {"
+            locals {
+              a = aws_s3_bucket.b
+            }
+        "},
         &resource(
             "aws_vpc.v",
             "lifecycle {\n    replace_triggered_by = [aws_s3_bucket.b.id]\n  }",
         ),
         "data 'aws_s3_bucket' 'b' {}\n",
-        "check 'c' {\n  data 'aws_s3_bucket' 'b' {}\n}\n",
+        indoc! {"
+            check 'c' {
+              data 'aws_s3_bucket' 'b' {}
+            }
+        "},
         "#- a/more.tf.json\n{'locals': {'a': '${aws_s3_bucket.b.id}'}}",
         &format!("#- a/override.tf\n{}", bucket("")),
         "#- a/terraform.tfstate.d/blue/terraform.tfstate\naws_s3_bucket.b arn=arn:aws:s3:::blue\n",
@@ -191,9 +257,16 @@ fn a_resource_stays_if_a_data_source_cannot_replace_it() {
 #[test]
 fn a_name_that_can_repeat_is_no_lookup() {
     let shared = |resource_type: &str, arn: &str| {
-        let block = format!("resource \"{resource_type}\" \"b\" {{\n  name = \"shop\"\n}}\n");
+        let block = formatdoc! {r#"
+            resource "{resource_type}" "b" {{
+              name = "shop"
+            }}
+        "#};
         let state = format!("terraform.tfstate\n{resource_type}.b arn={arn}\n");
-        format!("#- a/main.tf\n$0{block}#- a/{state}#- b/main.tf\n{block}#- b/{state}")
+        formatdoc! {"
+            #- a/main.tf
+            $0{block}#- a/{state}#- b/main.tf
+            {block}#- b/{state}"}
     };
     let api = shared(
         "aws_api_gateway_rest_api",
@@ -209,7 +282,12 @@ fn a_name_that_can_repeat_is_no_lookup() {
 
     let arn = "arn:aws:iam::111122223333:policy/shop";
     let removed = REMOVED.replace("aws_s3_bucket", "aws_iam_policy");
-    let after = format!("data \"aws_iam_policy\" \"b\" {{\n  arn = \"{arn}\"\n}}\n\n{removed}");
+    let after = formatdoc! {r#"
+        data "aws_iam_policy" "b" {{
+          arn = "{arn}"
+        }}
+
+        {removed}"#};
     check_action(
         &shared("aws_iam_policy", arn),
         "Replace with a data source",
@@ -220,10 +298,11 @@ fn a_name_that_can_repeat_is_no_lookup() {
 #[test]
 fn an_identity_tag_gets_a_removed_block_only_if_the_arns_are_equal() {
     let block = |name: &str| {
-        format!(
-            "resource \"aws_sns_topic\" \"orders\" {{\n  name = {name}\n  \
-             tags = {{ \"gantrycd:resource-identity\" = \"orders\" }}\n}}"
-        )
+        formatdoc! {r#"
+            resource "aws_sns_topic" "orders" {{
+              name = {name}
+              tags = {{ "gantrycd:resource-identity" = "orders" }}
+            }}"#}
     };
     let row = |name: &str| {
         format!("aws_sns_topic.orders id=orders arn=arn:aws:sns:eu-west-1:111122223333:{name}")
@@ -247,14 +326,20 @@ fn an_identity_tag_gets_a_removed_block_only_if_the_arns_are_equal() {
         ),
         (String::new(), row("test"), own_tag, false),
     ] {
-        let text = format!(
-            "#- gantrycd.hcl\nscopes = {{ aws = \"111122223333\" }}\n\
-             #- a/main.tf\n$0{}\n#- a/terraform.tfstate\n{}\n\
-             #- b/main.tf\nprovider \"aws\" {{ region = \"eu-west-1\" }}\n{copy}\n\
-             #- b/terraform.tfstate\n{state}\n",
-            block("\"orders\""),
-            row("orders")
-        );
+        let text = formatdoc! {r#"
+            #- gantrycd.hcl
+            scopes = {{ aws = "111122223333" }}
+            #- a/main.tf
+            $0{}
+            #- a/terraform.tfstate
+            {}
+            #- b/main.tf
+            provider "aws" {{ region = "eu-west-1" }}
+            {copy}
+            #- b/terraform.tfstate
+            {state}
+        "#, block("\"orders\""),
+        row("orders")};
         let fixture = Fixture::new(&text);
         let findings = run_check(&fixture.snapshot(), "duplicate-identity");
         assert_eq!(findings.len(), 2, "{text}");

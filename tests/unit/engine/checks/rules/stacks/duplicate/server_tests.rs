@@ -5,6 +5,7 @@ use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
 use gantrycd_checks::{CheckRunner, Severity, run};
 use gantrycd_support::fixture::{Fixture, actions};
+use indoc::{formatdoc, indoc};
 
 const ONE: &str = "https://s3.one.example.com";
 const TWO: &str = "https://s3.two.example.com";
@@ -13,12 +14,17 @@ const ROW: &str = "aws_s3_bucket.b arn=arn:aws:s3:::files .bucket=files\n";
 
 /// A stack whose provider has `s3 = "URL"`, or no endpoints if `url` is empty.
 fn stack(name: &str, url: &str, blocks: &str, rows: &str) -> String {
-    let endpoints = format!("endpoints {{ s3 = \"{url}\" }}");
+    let endpoints = format!(r#"endpoints {{ s3 = "{url}" }}"#);
     let endpoints = if url.is_empty() { "" } else { &endpoints };
-    format!(
-        "#- {name}/main.tf\nprovider \"aws\" {{\nregion = \"eu-west-1\"\n{endpoints}\n}}\n{blocks}\
-         #- {name}/terraform.tfstate\n{rows}aws_vpc.unrelated\n"
-    )
+    formatdoc! {r#"
+        #- {name}/main.tf
+        provider "aws" {{
+        region = "eu-west-1"
+        {endpoints}
+        }}
+        {blocks}#- {name}/terraform.tfstate
+        {rows}aws_vpc.unrelated
+    "#}
 }
 
 /// `STACK SEVERITY` for each finding about harm between stacks.
@@ -65,8 +71,13 @@ fn a_duplicate_is_information_only_on_different_public_servers() {
 #[test]
 fn only_the_service_and_the_provider_of_the_resource_count() {
     let other = stack("b", "", BUCKET, ROW);
-    let alias = format!("provider \"aws\" {{\nalias = \"x\"\nendpoints {{ s3 = \"{ONE}\" }}\n}}\n");
-    let with_alias = BUCKET.replace("bucket = \"files\"", "provider = aws.x");
+    let alias = formatdoc! {r#"
+        provider "aws" {{
+        alias = "x"
+        endpoints {{ s3 = "{ONE}" }}
+        }}
+    "#};
+    let with_alias = BUCKET.replace(r#"bucket = "files""#, "provider = aws.x");
     for (own, severity) in [
         (
             stack("a", "", &format!("{alias}{with_alias}"), ROW),
@@ -110,8 +121,11 @@ fn no_apply_harms_an_object_on_another_server() {
 fn slots_of_one_realm_do_not_meet_across_servers() {
     let policy = |name, url| {
         let block = "resource \"aws_s3_bucket_policy\" \"p\" { bucket = \"files\" }\n";
-        let realm =
-            "default_tags {\ntags = { \"gantrycd:resource-identity-realm\" = \"live\" }\n}\nregion";
+        let realm = indoc! {r#"
+            default_tags {
+            tags = { "gantrycd:resource-identity-realm" = "live" }
+            }
+            region"#};
         stack(
             name,
             url,
@@ -186,19 +200,18 @@ fn an_ignore_comment_is_advised_only_for_different_realms() {
         (cloud, "two", "add an ignore comment"),
     ] {
         let stack = |name: &str, realm: &str| {
-            format!(
-                r#"#- {name}/main.tf
-provider "aws" {{
-  default_tags {{
-    tags = {{ "gantrycd:resource-identity-realm" = "{realm}" }}
-  }}
-}}
-resource "aws_kms_alias" "app" {{}}
-^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: {advice}
-#- {name}/terraform.tfstate
-aws_kms_alias.app arn=arn:aws:kms:eu-west-1:{account}:alias/app untaggable
-"#
-            )
+            formatdoc! {r#"
+                #- {name}/main.tf
+                provider "aws" {{
+                  default_tags {{
+                    tags = {{ "gantrycd:resource-identity-realm" = "{realm}" }}
+                  }}
+                }}
+                resource "aws_kms_alias" "app" {{}}
+                ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: {advice}
+                #- {name}/terraform.tfstate
+                aws_kms_alias.app arn=arn:aws:kms:eu-west-1:{account}:alias/app untaggable
+            "#}
         };
         gantrycd_support::fixture::check(&(stack("a", "one") + &stack("b", realm)));
     }
@@ -208,8 +221,12 @@ aws_kms_alias.app arn=arn:aws:kms:eu-west-1:{account}:alias/app untaggable
 fn a_realm_is_advised_only_for_an_emulator_without_one() {
     let (first, second) = ("http://127.0.0.1:4566", "http://127.0.0.1:4567");
     let tagged = BUCKET.replace(
-        "{ bucket = \"files\" }",
-        "{\nbucket = \"files\"\ntags = { \"gantrycd:resource-identity-realm\" = \"one\" }\n}",
+        r#"{ bucket = "files" }"#,
+        indoc! {r#"
+            {
+            bucket = "files"
+            tags = { "gantrycd:resource-identity-realm" = "one" }
+            }"#},
     );
     let with_realm = (&*tagged, &*ROW.replace('\n', " realm=one\n"));
     for (urls, (block, row), may_differ) in [

@@ -3,13 +3,19 @@
 
 use gantrycd_checks as checks;
 use gantrycd_support::fixture::Fixture;
+use indoc::{formatdoc, indoc};
 
 use super::readers::in_cluster;
 use super::{assert_harm, block, workspace};
 
 #[test]
 fn only_some_attributes_replace_the_object() {
-    let provider = "provider \"github\" {\n  owner = \"acme\"\n}\n".to_owned();
+    let provider = indoc! {r#"
+        provider "github" {
+          owner = "acme"
+        }
+    "#}
+    .to_owned();
     let secret = block("github_actions_environment_secret", "");
     let b = [
         &*(provider.clone() + &secret),
@@ -37,8 +43,13 @@ fn the_names_of_a_manifest_come_from_its_yaml() {
     let manifest = |kind, metadata| {
         let body =
             format!("yaml_body = <<E;---;apiVersion: v1;kind: {kind};metadata: {{ {metadata} }};E");
-        let source = "terraform {\n  required_providers {\n    kubectl = { source = \
-                      \"alekc/kubectl\" }\n  }\n}\n";
+        let source = indoc! {r#"
+            terraform {
+              required_providers {
+                kubectl = { source = "alekc/kubectl" }
+              }
+            }
+        "#};
         in_cluster(&block("kubectl_manifest", &body)).replace("kubernetes", "kubectl") + source
     };
     let owner = "kubectl_manifest.x .api_version=v1 .kind=Namespace .name=shop";
@@ -72,26 +83,25 @@ fn the_names_of_a_manifest_come_from_its_yaml() {
 fn a_manifest_is_parsed_once_and_counts_as_steps() {
     let plan = |count: usize, name: &str| {
         let padding = "x".repeat(32_000);
-        let fixture = Fixture::new(&format!(
-            r#"
-#- main.tf
-terraform {{
-  backend "local" {{}}
-  required_providers {{
-    kubectl = {{ source = "alekc/kubectl" }}
-  }}
-}}
-provider "kubectl" {{ host = "https://cluster.example" }}
-locals {{ rest = "apiVersion: v1\nkind: Secret\n# {padding}" }}
-resource "kubectl_manifest" "m" {{
-  count              = {count}
-  override_namespace = "n${{count.index}}"
-  yaml_body          = "metadata: {{ name: {name} }}\n${{local.rest}}"
-}}
-#- terraform.tfstate
-{{"version": 4, "serial": 1, "lineage": "a", "resources": []}}
-"#
-        ));
+        let fixture = Fixture::new(&formatdoc! {r#"
+
+            #- main.tf
+            terraform {{
+              backend "local" {{}}
+              required_providers {{
+                kubectl = {{ source = "alekc/kubectl" }}
+              }}
+            }}
+            provider "kubectl" {{ host = "https://cluster.example" }}
+            locals {{ rest = "apiVersion: v1\nkind: Secret\n# {padding}" }}
+            resource "kubectl_manifest" "m" {{
+              count              = {count}
+              override_namespace = "n${{count.index}}"
+              yaml_body          = "metadata: {{ name: {name} }}\n${{local.rest}}"
+            }}
+            #- terraform.tfstate
+            {{"version": 4, "serial": 1, "lineage": "a", "resources": []}}
+        "#});
         let snapshot = fixture.snapshot();
         let findings = checks::run(&snapshot, &Default::default());
         let codes = Vec::from_iter(findings.iter().map(|it| it.code));

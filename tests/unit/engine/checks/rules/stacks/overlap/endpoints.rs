@@ -2,6 +2,7 @@
 //! the same.
 
 use gantrycd_support::fixture::{check, hover};
+use indoc::{formatdoc, indoc};
 
 use super::{AWS, assert_harm, block, forget, workspace};
 
@@ -12,23 +13,31 @@ const FAILS: &str = "b same-slot fails";
 fn namespace(arguments: &str) -> String {
     block(
         "kubernetes_namespace_v1",
-        &format!("{arguments};metadata {{;name = \"shop\";}}"),
+        &format!(r#"{arguments};metadata {{;name = "shop";}}"#),
     )
 }
 
 pub(super) fn provider(arguments: &str) -> String {
-    format!("provider \"kubernetes\" {{;{arguments};}};").replace(';', "\n")
+    format!(r#"provider "kubernetes" {{;{arguments};}};"#).replace(';', "\n")
 }
 
 fn cluster_lookup(name: &str) -> String {
-    format!("data \"aws_eks_cluster\" \"x\" {{\n  name = {name}\n}}\n")
+    formatdoc! {r#"
+        data "aws_eks_cluster" "x" {{
+          name = {name}
+        }}
+    "#}
 }
 
 /// Stack `a` has the cluster `prod` and a namespace in it. Stack `b` adds that namespace.
 #[track_caller]
 fn assert_meets(b: &str, meets: bool) {
-    let output = "output \"host\" {\n  value = try(aws_eks_cluster.x.endpoint, null)\n}\n";
-    let cluster = block("aws_eks_cluster", "name = \"prod\"");
+    let output = indoc! {r#"
+        output "host" {
+          value = try(aws_eks_cluster.x.endpoint, null)
+        }
+    "#};
+    let cluster = block("aws_eks_cluster", r#"name = "prod""#);
     let a = [
         AWS,
         &cluster,
@@ -50,13 +59,13 @@ fn the_address_of_a_cluster_is_followed_only_through_plain_expressions() {
     for (host, meets) in [
         ("HOST", true),
         ("\"https://${HOST}:443\"", true),
-        ("try(HOST, \"\")", true),
+        (r#"try(HOST, "")"#, true),
         ("one([HOST])", true),
-        ("1 < 2 ? HOST : \"\"", true),
-        ("var.unknown ? HOST : \"\"", false),
+        (r#"1 < 2 ? HOST : """#, true),
+        (r#"var.unknown ? HOST : """#, false),
         ("\"${HOST}/clusters/other\"", false),
         ("\"proxy.${HOST}\"", false),
-        ("replace(HOST, \"prod\", \"test\")", false),
+        (r#"replace(HOST, "prod", "test")"#, false),
         ("data.aws_eks_cluster.x.version", false),
     ] {
         let host = host.replace("HOST", "data.aws_eks_cluster.x.endpoint");
@@ -83,14 +92,22 @@ fn another_or_an_unknown_cluster_never_meets() {
 
 #[test]
 fn the_address_arrives_through_a_module_or_a_remote_state() {
-    let module = format!(
-        "module \"m\" {{\n  source = \"../m\"\n}}\n#- m/main.tf\n{}\
-         output \"host\" {{\n  value = try(data.aws_eks_cluster.x[0].endpoint, null)\n}}\n",
-        cluster_lookup("\"prod\"\n  count = 1")
-    );
+    let module = formatdoc! {r#"
+        module "m" {{
+          source = "../m"
+        }}
+        #- m/main.tf
+        {}output "host" {{
+          value = try(data.aws_eks_cluster.x[0].endpoint, null)
+        }}
+    "#, cluster_lookup("\"prod\"\n  count = 1")};
     assert_meets(&(provider("host = module.m.host") + &module), true);
-    let state = "data \"terraform_remote_state\" \"a\" {\n  backend = \"local\"\n  \
-        config = { path = \"../a/terraform.tfstate\" }\n}\n";
+    let state = indoc! {r#"
+        data "terraform_remote_state" "a" {
+          backend = "local"
+          config = { path = "../a/terraform.tfstate" }
+        }
+    "#};
     assert_meets(
         &(provider("host = data.terraform_remote_state.a.outputs.host") + state),
         true,
@@ -101,10 +118,15 @@ fn the_address_arrives_through_a_module_or_a_remote_state() {
 fn a_declaration_wins_over_the_provider_block() {
     let proven = cluster_lookup("\"prod\"") + &provider("host = data.aws_eks_cluster.x.endpoint");
     let settings = |value: &str| {
-        format!("#- gantrycd.hcl\nstack \"b\" {{\n  scopes = {{ kubernetes = {value} }}\n}}\n")
+        formatdoc! {r#"
+            #- gantrycd.hcl
+            stack "b" {{
+              scopes = {{ kubernetes = {value} }}
+            }}
+        "#}
     };
     assert_meets(
-        &(provider("config_context = \"x\"") + &settings(&format!("{ARN:?}"))),
+        &(provider(r#"config_context = "x""#) + &settings(&format!("{ARN:?}"))),
         true,
     );
     for value in ["\"prod\"", "null"] {
@@ -126,7 +148,7 @@ fn only_a_public_url_is_an_endpoint() {
     let private = ["https://10.0.0.1", "https://k8s", "https://k8s.internal"].map(stack);
     for same in private
         .into_iter()
-        .chain([provider("config_path = \"~/.kube/config\"") + &namespace("")])
+        .chain([provider(r#"config_path = "~/.kube/config""#) + &namespace("")])
     {
         assert_harm([&same, NAMESPACE], [&same, ""], "");
     }
@@ -134,8 +156,8 @@ fn only_a_public_url_is_an_endpoint() {
 
 #[test]
 fn each_resource_has_the_endpoint_of_its_own_configuration() {
-    let providers = provider("host = \"https://a.acme.example\"")
-        + &provider("alias = \"dr\";host = \"https://b.acme.example\"");
+    let providers = provider(r#"host = "https://a.acme.example""#)
+        + &provider(r#"alias = "dr";host = "https://b.acme.example""#);
     let in_dr = providers.clone() + &namespace("provider = kubernetes.dr");
     let recorded = format!("{NAMESPACE} alias=dr");
     assert_harm([&in_dr, &recorded], [&in_dr, ""], FAILS);
@@ -148,7 +170,7 @@ fn each_resource_has_the_endpoint_of_its_own_configuration() {
     let secret = providers.clone()
         + &block(
             "kubernetes_secret",
-            "metadata {;name = \"s\";namespace = \"shop\";}",
+            r#"metadata {;name = "s";namespace = "shop";}"#,
         );
     let b = [
         &secret,
@@ -168,8 +190,8 @@ fn the_hover_has_the_proof_or_the_missing_setting() {
     for (arguments, expected) in [
         ("host = data.aws_eks_cluster.x.endpoint", ARN),
         (
-            "config_context = \"prod\"",
-            "scopes = { kubernetes = \"NAME\" }",
+            r#"config_context = "prod""#,
+            r#"scopes = { kubernetes = "NAME" }"#,
         ),
     ] {
         let a = [
@@ -193,24 +215,34 @@ fn a_url_reaches_other_repositories_and_a_label_does_not() {
         let settings = format!("scopes = {{ kubernetes = {scope:?} }}");
         let stack = |mark| provider("") + &namespace("").replacen("{\n", &format!("{{\n{mark}"), 1);
         let other = "#- github.com/acme/payments";
-        check(&format!(
-            "#- gantrycd.hcl\n{settings}\n#- a/main.tf\n{}#- a/terraform.tfstate\noutput.x\n\
-             {other}/gantrycd.hcl\n{settings}\n{other}/b/main.tf\n{}{other}/b/terraform.tfstate\n\
-             {NAMESPACE}\n",
-            stack(mark),
-            stack("")
-        ));
+        check(&formatdoc! {"
+            #- gantrycd.hcl
+            {settings}
+            #- a/main.tf
+            {}#- a/terraform.tfstate
+            output.x
+            {other}/gantrycd.hcl
+            {settings}
+            {other}/b/main.tf
+            {}{other}/b/terraform.tfstate
+            {NAMESPACE}
+        ", stack(mark),
+        stack("")});
     }
 }
 
 #[test]
 fn a_recorded_name_refutes_the_default_of_the_address() {
     let stack = [
-        "variable \"env\" {\n  default = \"dev\"\n}\n",
-        &provider("host = \"https://${var.env}.acme.example\""),
+        indoc! {r#"
+            variable "env" {
+              default = "dev"
+            }
+        "#},
+        &provider(r#"host = "https://${var.env}.acme.example""#),
         &block(
             "kubernetes_secret",
-            "metadata {;name = \"s\";namespace = var.env;}",
+            r#"metadata {;name = "s";namespace = var.env;}"#,
         )
         .replace("\"s\"", "NAME"),
         &namespace(""),
@@ -232,11 +264,14 @@ fn a_recorded_name_refutes_the_default_of_the_address() {
 fn terragrunt_passes_the_address_as_an_input_or_in_generated_code() {
     let output = "dependency.a.outputs.host";
     let generate = |host: &str| {
-        let code = provider(&format!("host = \"${{{host}}}\""));
-        format!(
-            "generate \"p\" {{\n  path = \"p.tf\"\n  if_exists = \"overwrite\"\n  contents = <<E\n\
-             {code}E\n}}"
-        )
+        let code = provider(&format!(r#"host = "${{{host}}}""#));
+        formatdoc! {r#"
+            generate "p" {{
+              path = "p.tf"
+              if_exists = "overwrite"
+              contents = <<E
+            {code}E
+            }}"#}
     };
     let with_variable = provider("host = var.host") + "variable \"host\" {}\n";
     for (code, unit, meets) in [
@@ -248,9 +283,16 @@ fn terragrunt_passes_the_address_as_an_input_or_in_generated_code() {
         ("", generate(output), true),
         ("", generate(&format!("lower({output})")), false),
     ] {
-        let dependency = "dependency \"a\" {\n  config_path = \"../a\"\n}";
+        let dependency = indoc! {r#"
+            dependency "a" {
+              config_path = "../a"
+            }"#};
         assert_meets(
-            &format!("{code}#- a/terragrunt.hcl\n#- b/terragrunt.hcl\n{dependency}\n{unit}"),
+            &formatdoc! {"
+                {code}#- a/terragrunt.hcl
+                #- b/terragrunt.hcl
+                {dependency}
+                {unit}"},
             meets,
         );
     }
@@ -259,28 +301,30 @@ fn terragrunt_passes_the_address_as_an_input_or_in_generated_code() {
 #[test]
 fn the_owner_on_github_is_written_or_declared() {
     let stack = |owner| {
-        format!(
-            "provider \"github\" {{\n  owner = {owner}\n}}\n{}",
-            block("github_team", "name = \"ops\"")
-        )
+        formatdoc! {r#"
+            provider "github" {{
+              owner = {owner}
+            }}
+            {}"#, block("github_team", r#"name = "ops""#)}
     };
     for (owner, declared, expected) in [
         ("\"Acme\"", "", FAILS),
         ("null", "", ""),
-        ("var.unknown", "github = \"acme\"", FAILS),
-        ("null", "github = \"https://github.com/Acme\"", FAILS),
+        ("var.unknown", r#"github = "acme""#, FAILS),
+        ("null", r#"github = "https://github.com/Acme""#, FAILS),
         (
             "\"acme\"",
-            "github = \"https://api.github.com/acme\"",
+            r#"github = "https://api.github.com/acme""#,
             FAILS,
         ),
-        ("\"acme\"", "github = \"sandbox\"", ""),
-        ("\"labs\"", "github = \"acme\"", ""),
+        ("\"acme\"", r#"github = "sandbox""#, ""),
+        ("\"labs\"", r#"github = "acme""#, ""),
     ] {
-        let b = format!(
-            "{}#- gantrycd.hcl\nstack \"b\" {{\n  scopes = {{ {declared} }}\n}}",
-            stack(owner)
-        );
+        let b = formatdoc! {r#"
+            {}#- gantrycd.hcl
+            stack "b" {{
+              scopes = {{ {declared} }}
+            }}"#, stack(owner)};
         assert_harm(
             [&stack("\"acme\""), "github_team.x .name=ops"],
             [&b, ""],

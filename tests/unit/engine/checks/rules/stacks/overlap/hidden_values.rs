@@ -3,6 +3,7 @@
 
 use gantrycd_checks as checks;
 use gantrycd_support::fixture::{Fixture, state_json};
+use indoc::formatdoc;
 use serde_json::{Value, json};
 
 const LISTENER: &str = "arn:aws:elasticloadbalancing:eu-west-1:111122223333:listener/app/edge/1/2";
@@ -16,8 +17,14 @@ fn check(priority: u32, is_hidden_in_state: bool) -> Vec<String> {
         state["resources"][0]["instances"][0]["sensitive_attributes"] = marks;
     }
     let block = r#"resource "aws_lb_listener_rule" "r" {}"#;
-    let text =
-        format!("#- a/main.tf\n{block}\n#- a/terraform.tfstate\n{state}\n#- b/main.tf\n{block}\n");
+    let text = formatdoc! {"
+        #- a/main.tf
+        {block}
+        #- a/terraform.tfstate
+        {state}
+        #- b/main.tf
+        {block}
+    "};
     let change = json!({
         "actions": ["create"], "before": null, "after_sensitive": { "listener_arn": true },
         "after": { "listener_arn": LISTENER, "priority": priority },

@@ -3,21 +3,29 @@
 
 use gantrycd_checks as checks;
 use gantrycd_support::fixture::Fixture;
+use indoc::{formatdoc, indoc};
 
 const GROUP: &str = "/subscriptions/0a1c2e30-5b4d-4c6e-8f90-a1b2c3d4e5f6/resourceGroups/g";
 
-const PROVIDERS: &str = r#"
-provider "aws" { region = "eu-west-1" }
-provider "google" { project = "shop-4821" }
-provider "azurerm" { subscription_id = "0a1c2e30-5b4d-4c6e-8f90-a1b2c3d4e5f6" }
-"#;
+const PROVIDERS: &str = indoc! {r#"
+
+    provider "aws" { region = "eu-west-1" }
+    provider "google" { project = "shop-4821" }
+    provider "azurerm" { subscription_id = "0a1c2e30-5b4d-4c6e-8f90-a1b2c3d4e5f6" }
+"#};
 
 /// The codes of the findings for the new resources of two stacks.
 fn codes(a: &str, b: &str) -> String {
-    let fixture = Fixture::new(&format!(
-        "#- a/main.tf\n{PROVIDERS}{a}\n#- a/terraform.tfstate\noutput.a\n\
-         #- b/main.tf\n{PROVIDERS}{b}\n#- b/terraform.tfstate\noutput.b\n"
-    ));
+    let fixture = Fixture::new(&formatdoc! {"
+        #- a/main.tf
+        {PROVIDERS}{a}
+        #- a/terraform.tfstate
+        output.a
+        #- b/main.tf
+        {PROVIDERS}{b}
+        #- b/terraform.tfstate
+        output.b
+    "});
     let findings = checks::run(&fixture.snapshot(), &Default::default());
     let mut codes = Vec::from_iter(findings.iter().map(|it| it.code));
     codes.dedup();
@@ -28,23 +36,31 @@ fn codes(a: &str, b: &str) -> String {
 fn only_a_cname_record_excludes_other_types() {
     let records: [&dyn Fn(&str) -> String; 3] = [
         &|kind| {
-            format!(
-                "resource \"aws_route53_record\" \"{kind}\" {{\nzone_id = \"Z1\"\n\
-                 name = \"a.shop.example\"\ntype = \"{kind}\"\n}}\n"
-            )
+            formatdoc! {r#"
+                resource "aws_route53_record" "{kind}" {{
+                zone_id = "Z1"
+                name = "a.shop.example"
+                type = "{kind}"
+                }}
+            "#}
         },
         &|kind| {
-            format!(
-                "resource \"google_dns_record_set\" \"{kind}\" {{\nmanaged_zone = \"shop\"\n\
-                 name = \"a.shop.example.\"\ntype = \"{kind}\"\n}}\n"
-            )
+            formatdoc! {r#"
+                resource "google_dns_record_set" "{kind}" {{
+                managed_zone = "shop"
+                name = "a.shop.example."
+                type = "{kind}"
+                }}
+            "#}
         },
         &|kind| {
-            format!(
-                "resource \"azurerm_dns_{}_record\" \"r\" {{\nzone_name = \"shop.example\"\n\
-                 resource_group_name = \"g\"\nname = \"a\"\n}}\n",
-                kind.to_lowercase()
-            )
+            formatdoc! {r#"
+                resource "azurerm_dns_{}_record" "r" {{
+                zone_name = "shop.example"
+                resource_group_name = "g"
+                name = "a"
+                }}
+            "#, kind.to_lowercase()}
         },
     ];
     for record in records {
@@ -65,11 +81,15 @@ fn only_a_cname_record_excludes_other_types() {
 #[test]
 fn a_priority_is_unique_in_each_direction() {
     let rule = |name, direction| {
-        format!(
-            "resource \"azurerm_network_security_rule\" \"r\" {{\nname = \"{name}\"\npriority = \
-             100\ndirection = \"{direction}\"\nresource_group_name = \"g\"\n\
-             network_security_group_name = \"web\"\n}}\n"
-        )
+        formatdoc! {r#"
+            resource "azurerm_network_security_rule" "r" {{
+            name = "{name}"
+            priority = 100
+            direction = "{direction}"
+            resource_group_name = "g"
+            network_security_group_name = "web"
+            }}
+        "#}
     };
     assert_eq!(
         codes(&rule("a", "Inbound"), &rule("b", "Inbound")),
@@ -81,19 +101,18 @@ fn a_priority_is_unique_in_each_direction() {
 #[test]
 fn the_endpoints_of_one_target_share_a_record_in_one_private_zone() {
     let endpoint = |name, zone| {
-        format!(
-            r#"resource "azurerm_private_endpoint" "e" {{
-  name                = "{name}"
-  resource_group_name = "g"
-  private_service_connection {{
-    private_connection_resource_id = "{GROUP}/providers/Microsoft.KeyVault/vaults/v"
-    subresource_names              = ["vault"]
-  }}
-  private_dns_zone_group {{
-    private_dns_zone_ids = ["{GROUP}/providers/Microsoft.Network/privateDnsZones/{zone}"]
-  }}
-}}"#
-        )
+        formatdoc! {r#"
+            resource "azurerm_private_endpoint" "e" {{
+              name                = "{name}"
+              resource_group_name = "g"
+              private_service_connection {{
+                private_connection_resource_id = "{GROUP}/providers/Microsoft.KeyVault/vaults/v"
+                subresource_names              = ["vault"]
+              }}
+              private_dns_zone_group {{
+                private_dns_zone_ids = ["{GROUP}/providers/Microsoft.Network/privateDnsZones/{zone}"]
+              }}
+            }}"#}
     };
     assert_eq!(
         codes(&endpoint("a", "one"), &endpoint("b", "one")),
@@ -105,20 +124,19 @@ fn the_endpoints_of_one_target_share_a_record_in_one_private_zone() {
 #[test]
 fn a_renamed_repository_still_has_its_old_name_and_its_id() {
     let severities = |row: &str, block: &str| {
-        let fixture = Fixture::new(&format!(
-            r#"
-#- a/main.tf
-provider "github" {{ owner = "acme" }}
-resource "github_repository" "r" {{ name = "store" }}
-#- a/terraform.tfstate
-github_repository.r .name=shop .node_id=R_1 untaggable
-#- b/main.tf
-provider "github" {{ owner = "acme" }}
-{block}
-#- b/terraform.tfstate
-{row} untaggable
-"#
-        ));
+        let fixture = Fixture::new(&formatdoc! {r#"
+
+            #- a/main.tf
+            provider "github" {{ owner = "acme" }}
+            resource "github_repository" "r" {{ name = "store" }}
+            #- a/terraform.tfstate
+            github_repository.r .name=shop .node_id=R_1 untaggable
+            #- b/main.tf
+            provider "github" {{ owner = "acme" }}
+            {block}
+            #- b/terraform.tfstate
+            {row} untaggable
+        "#});
         let findings = checks::run(&fixture.snapshot(), &Default::default());
         Vec::from_iter(findings.iter().map(|it| it.severity.as_str()))
     };

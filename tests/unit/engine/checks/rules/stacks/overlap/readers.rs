@@ -4,6 +4,7 @@
 use gantrycd_checks as checks;
 use gantrycd_checks::Severity;
 use gantrycd_support::fixture::{Fixture, check};
+use indoc::indoc;
 
 use super::endpoints::provider;
 use super::{block, forget, workspace};
@@ -12,7 +13,7 @@ const OWNER: &str = "kubernetes_secret.x .metadata.name=db .metadata.namespace=d
 const READER: &str = "data.kubernetes_secret_v1.x .metadata.name=db .metadata.namespace=default";
 
 pub(super) fn in_cluster(blocks: &str) -> String {
-    provider("host = \"https://k8s.acme.example\"") + blocks
+    provider(r#"host = "https://k8s.acme.example""#) + blocks
 }
 
 fn secret(name: &str) -> String {
@@ -67,7 +68,8 @@ fn a_reader_in_another_repository_counts() {
 fn a_new_reader_waits_for_a_new_slot() {
     let [a, b] = [secret, reader].map(|block| in_cluster(&block("\"db\"")));
     check(&workspace([&a, OWNER], [&b, ""]));
-    let mark = "\"x\" {\n^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ apply-order: Apply stack `a` first: it \
-                creates this secret";
+    let mark = indoc! {r#"
+        "x" {
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ apply-order: Apply stack `a` first: it creates this secret"#};
     check(&workspace([&a, ""], [&b.replace("\"x\" {", mark), ""]));
 }

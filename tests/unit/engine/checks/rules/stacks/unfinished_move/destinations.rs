@@ -3,6 +3,7 @@
 
 use gantrycd_analysis::stack_moves;
 use gantrycd_support::fixture::Fixture;
+use indoc::indoc;
 
 use super::fix::{assert_refused, finish, finish_first_move};
 use super::{KEY, KEY_ROW, VPC, VPC_ROWS, assert_findings, import, pasted, stack};
@@ -46,19 +47,24 @@ fn the_nearest_of_two_destinations_is_named_but_gets_no_fix() {
 
 #[test]
 fn the_keys_of_an_output_show_the_new_instances() {
-    let blocks = r#"data "terraform_remote_state" "c" {
-  backend = "local"
-  config  = { path = "../c/terraform.tfstate" }
-}
-resource "aws_iam_role" "team" {
-  for_each = data.terraform_remote_state.c.outputs.teams
-  name     = each.key
-}"#;
+    let blocks = indoc! {r#"
+        data "terraform_remote_state" "c" {
+          backend = "local"
+          config  = { path = "../c/terraform.tfstate" }
+        }
+        resource "aws_iam_role" "team" {
+          for_each = data.terraform_remote_state.c.outputs.teams
+          name     = each.key
+        }"#};
     let row = r#"aws_iam_role.team["red"] arn=arn:aws:iam::111122223333:role/red .name=red"#;
     let text = |key: &str| {
-        let output = format!("output \"teams\" {{ value = {{ {key} = 1 }} }}");
+        let output = format!(r#"output "teams" {{ value = {{ {key} = 1 }} }}"#);
         pasted(&[blocks], &[row])
-            + &stack("c", &[&output], &[&format!("output.teams={{\"{key}\":1}}")])
+            + &stack(
+                "c",
+                &[&output],
+                &[&format!(r#"output.teams={{"{key}":1}}"#)],
+            )
     };
     assert!(finish(&text("red")).contains(r#"to = aws_iam_role.team["red"]"#));
     assert_refused(

@@ -2,6 +2,7 @@ use gantrycd_analysis::stack_moves;
 use gantrycd_checks as checks;
 use gantrycd_support::fixture::{Fixture, run_without_data_loss};
 use gantrycd_views::report::ApplyOrder;
+use indoc::indoc;
 use serde_json::json;
 
 use super::{
@@ -75,12 +76,15 @@ fn the_new_stack_imports_first_unless_it_needs_a_new_output() {
     );
     assert_eq!(order(&text), ("b | a".to_owned(), true));
 
-    let read = r#"data "terraform_remote_state" "a" {
-  backend = "local"
-  config  = { path = "../a/terraform.tfstate" }
-}
-output "y" { value = data.terraform_remote_state.a.outputs.new }"#;
-    let outputs = "output \"new\" { value = 1 }\noutput \"old\" { value = 1 }";
+    let read = indoc! {r#"
+        data "terraform_remote_state" "a" {
+          backend = "local"
+          config  = { path = "../a/terraform.tfstate" }
+        }
+        output "y" { value = data.terraform_remote_state.a.outputs.new }"#};
+    let outputs = indoc! {r#"
+        output "new" { value = 1 }
+        output "old" { value = 1 }"#};
     let text = stack("a", &[&forget(ORDERS), outputs], &[TABLE_ROW, "output.old"])
         + &stack("b", &[TABLE, &import, read], &[]);
     assert_eq!(order(&text), ("a | b".to_owned(), true));
@@ -194,7 +198,10 @@ fn an_unknown_account_or_state_is_a_doubt() {
     let unfetched = |text: String| {
         text.replace(
             "#- b/terraform.tfstate\noutput.x",
-            "terraform {\n  backend \"s3\" {}\n}",
+            indoc! {r#"
+                terraform {
+                  backend "s3" {}
+                }"#},
         )
     };
     let messages = assert_findings(
@@ -241,7 +248,11 @@ fn a_comment_accepts_the_loss_of_its_own_object() {
 
 #[test]
 fn an_import_by_identity_meets_the_stack_that_destroys_the_object() {
-    let import = "import {\n  to = aws_vpc.x\n  identity = { id = \"vpc-0123456789abcdef0\" }\n}";
+    let import = indoc! {r#"
+        import {
+          to = aws_vpc.x
+          identity = { id = "vpc-0123456789abcdef0" }
+        }"#};
     let text = pasted(&[r#"resource "aws_vpc" "x" {}"#, import], &[VPC_ROWS]);
     assert_findings(
         &text,
@@ -273,9 +284,10 @@ fn an_object_that_a_third_stack_keeps_does_not_move() {
 
 #[test]
 fn a_suffix_that_is_generated_again_replaces_the_import() {
-    let table = TABLE.replace("= \"orders\"", "= local.name");
-    let suffix = r#"resource "random_id" "s" {}
-locals { name = "or${random_id.s.hex}" }"#;
+    let table = TABLE.replace(r#"= "orders""#, "= local.name");
+    let suffix = indoc! {r#"
+        resource "random_id" "s" {}
+        locals { name = "or${random_id.s.hex}" }"#};
     let text = forgotten(&[&table, &import(ORDERS, "orders"), suffix]);
     let messages = assert_findings(
         &text,
@@ -336,12 +348,15 @@ fn an_owner_that_may_give_up_the_object_rules_out_a_new_name() {
 
 #[test]
 fn a_reader_is_not_sent_to_the_apply_that_destroys_the_object() {
-    let read = r#"data "terraform_remote_state" "a" {
-  backend = "local"
-  config  = { path = "../a/terraform.tfstate" }
-}
-output "y" { value = data.terraform_remote_state.a.outputs.new }"#;
-    let outputs = "output \"new\" { value = 1 }\noutput \"old\" { value = 1 }";
+    let read = indoc! {r#"
+        data "terraform_remote_state" "a" {
+          backend = "local"
+          config  = { path = "../a/terraform.tfstate" }
+        }
+        output "y" { value = data.terraform_remote_state.a.outputs.new }"#};
+    let outputs = indoc! {r#"
+        output "new" { value = 1 }
+        output "old" { value = 1 }"#};
     let text =
         stack("a", &[outputs], &[TABLE_ROW, "output.old"]) + &stack("b", &[TABLE, read], &[]);
     let findings = run_without_data_loss(&Fixture::new(&text).snapshot(), &Default::default());
@@ -356,12 +371,13 @@ output "y" { value = data.terraform_remote_state.a.outputs.new }"#;
 
 const CLUSTER: &str = r#"provider "kubernetes" { host = "https://k.acme.example" }"#;
 const CLAIM: &str = "kubernetes_persistent_volume_claim.p";
-const CLAIM_BLOCK: &str = r#"resource "kubernetes_persistent_volume_claim" "p" {
-  metadata {
-    name      = "files"
-    namespace = "shop"
-  }
-}"#;
+const CLAIM_BLOCK: &str = indoc! {r#"
+    resource "kubernetes_persistent_volume_claim" "p" {
+      metadata {
+        name      = "files"
+        namespace = "shop"
+      }
+    }"#};
 
 #[test]
 fn a_claim_is_lost_by_a_paste_by_another_name_and_with_its_namespace() {
@@ -394,10 +410,17 @@ fn a_claim_is_lost_by_a_paste_by_another_name_and_with_its_namespace() {
 fn a_stack_without_its_state_file_seems_new_beside_one_that_has_it() {
     let text = forgotten(&[TABLE]).replace(
         "#- b/terraform.tfstate\noutput.x",
-        "terraform {\n  backend \"local\" {}\n}",
+        indoc! {r#"
+            terraform {
+              backend "local" {}
+            }"#},
     );
     // Without its own scope, the stack may be an example, and its ids are not predicted.
-    let text = text + "#- gantrycd.hcl\nstack \"b\" { scopes = { aws = \"111122223333\" } }\n";
+    let text = text
+        + indoc! {r#"
+            #- gantrycd.hcl
+            stack "b" { scopes = { aws = "111122223333" } }
+        "#};
     assert_findings(
         &text,
         &[

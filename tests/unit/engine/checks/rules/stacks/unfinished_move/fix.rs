@@ -4,6 +4,7 @@ use gantrycd_analysis::stack_moves;
 use gantrycd_checks as checks;
 use gantrycd_checks::{Finding, Severity};
 use gantrycd_support::fixture::{Fixture, run_without_data_loss};
+use indoc::{formatdoc, indoc};
 
 use super::{
     AWS, KEY, KEY_ROW, TABLE, TABLE_ROW, VPC, VPC_ROWS, assert_findings, forget, import, pasted,
@@ -147,7 +148,11 @@ fn a_resource_that_returns_loses_its_old_removed_block() {
 
 #[test]
 fn a_resource_cannot_return_to_the_source_of_a_moved_block() {
-    let moved = "moved {\n  from = aws_dynamodb_table.orders\n  to = aws_dynamodb_table.gone\n}";
+    let moved = indoc! {"
+        moved {
+          from = aws_dynamodb_table.orders
+          to = aws_dynamodb_table.gone
+        }"};
     let blocks = [TABLE, moved, &forget("aws_dynamodb_table.gone")];
     assert_refused(
         &pasted(&blocks, &[TABLE_ROW]),
@@ -157,9 +162,12 @@ fn a_resource_cannot_return_to_the_source_of_a_moved_block() {
 
 #[test]
 fn one_instance_leaves_through_a_moved_block() {
-    let rest = "resource \"aws_dynamodb_table\" \"all\" {\n  for_each = toset([\"sales\"])\n  name \
-                = each.key\n}";
-    let row = TABLE_ROW.replacen(".orders", ".all[\"orders\"]", 1);
+    let rest = indoc! {r#"
+        resource "aws_dynamodb_table" "all" {
+          for_each = toset(["sales"])
+          name = each.key
+        }"#};
+    let row = TABLE_ROW.replacen(".orders", r#".all["orders"]"#, 1);
     let written = finish(
         &(stack("a", &[rest], &[&row, &row.replace("orders", "sales")])
             + &stack("b", &[TABLE], &[])),
@@ -173,7 +181,7 @@ fn one_instance_leaves_through_a_moved_block() {
 
 #[test]
 fn each_workspace_imports_its_own_object() {
-    let table = TABLE.replace("= \"orders\"", "= terraform.workspace");
+    let table = TABLE.replace(r#"= "orders""#, "= terraform.workspace");
     let row = |name| {
         TABLE_ROW
             .replace("=orders", &format!("={name}"))
@@ -182,9 +190,11 @@ fn each_workspace_imports_its_own_object() {
     let text = pasted(&[&table], &[&row("default")])
         + "#- a/terraform.tfstate.d/prod/terraform.tfstate\n"
         + &row("prod");
-    let written = finish(&format!(
-        "{text}\n#- b/terraform.tfstate.d/prod/terraform.tfstate\noutput.x\n"
-    ));
+    let written = finish(&formatdoc! {"
+        {text}
+        #- b/terraform.tfstate.d/prod/terraform.tfstate
+        output.x
+    "});
     assert!(written.contains(
         r#"{ "default" = "default", "prod" = "prod" } : name => id if name == terraform.workspace"#
     ));
@@ -194,27 +204,26 @@ fn each_workspace_imports_its_own_object() {
 #[test]
 fn a_unit_gets_a_generate_block_and_its_module_stays() {
     let unit = |name: &str, blocks: &str, rows: &str| {
-        format!(
-            r#"#- modules/{name}/main.tf
-{AWS}{blocks}
-#- {name}/terragrunt.hcl
-terraform {{
-  source = "../modules/{name}"
-}}
-remote_state {{
-  backend  = "local"
-  generate = {{ path = "backend.tf", if_exists = "overwrite" }}
-  config   = {{ path = "${{get_terragrunt_dir()}}/terraform.tfstate" }}
-}}
-#- {name}/terraform.tfstate
-output.x
-{rows}
-"#
-        )
+        formatdoc! {r#"
+            #- modules/{name}/main.tf
+            {AWS}{blocks}
+            #- {name}/terragrunt.hcl
+            terraform {{
+              source = "../modules/{name}"
+            }}
+            remote_state {{
+              backend  = "local"
+              generate = {{ path = "backend.tf", if_exists = "overwrite" }}
+              config   = {{ path = "${{get_terragrunt_dir()}}/terraform.tfstate" }}
+            }}
+            #- {name}/terraform.tfstate
+            output.x
+            {rows}
+        "#}
     };
     let written = finish(&(unit("a", "", TABLE_ROW) + &unit("b", TABLE, "")));
     assert!(
-        written.contains("generate \"moved_out\"") && written.contains("generate \"moved_in\"")
+        written.contains(r#"generate "moved_out""#) && written.contains(r#"generate "moved_in""#)
     );
     assert!(!written.contains("provider"));
 }
@@ -264,7 +273,7 @@ fn a_refusal_names_its_cause() {
         "{TABLE_ROW} .server_side_encryption.kms_key_arn={}",
         KEY_ROW.split_once("arn=").unwrap().1
     );
-    let unknown_name = TABLE.replace("= \"orders\"", "= var.name") + "\nvariable \"name\" {}";
+    let unknown_name = TABLE.replace(r#"= "orders""#, "= var.name") + "\nvariable \"name\" {}";
     for (text, cause) in [
         (
             pasted(
@@ -307,8 +316,12 @@ fn a_refusal_names_its_cause() {
 
 #[test]
 fn one_instance_of_a_call_leaves_through_a_moved_block() {
-    let rest = "module \"all\" {\n  source = \"../m\"\n  for_each = {}\n}";
-    let a = stack("a", &[rest], &[&format!("module.all[\"p\"].{TABLE_ROW}")]);
+    let rest = indoc! {r#"
+        module "all" {
+          source = "../m"
+          for_each = {}
+        }"#};
+    let a = stack("a", &[rest], &[&format!(r#"module.all["p"].{TABLE_ROW}"#)]);
     let written = finish(&format!(
         "{a}{}#- m/main.tf\n{TABLE}\n",
         stack("b", &[TABLE], &[])
@@ -318,11 +331,15 @@ fn one_instance_of_a_call_leaves_through_a_moved_block() {
 
 #[test]
 fn a_new_directory_needs_the_workspace_of_the_old_stack() {
-    let table = TABLE.replace("= \"orders\"", "= terraform.workspace");
-    let text = format!(
-        "#- a/main.tf\n{AWS}#- a/terraform.tfstate.d/orders/terraform.tfstate\n{TABLE_ROW}\n\
-         #- b/.terraform.lock.hcl\n#- b/main.tf\n{AWS}{table}\n"
-    );
+    let table = TABLE.replace(r#"= "orders""#, "= terraform.workspace");
+    let text = formatdoc! {"
+        #- a/main.tf
+        {AWS}#- a/terraform.tfstate.d/orders/terraform.tfstate
+        {TABLE_ROW}
+        #- b/.terraform.lock.hcl
+        #- b/main.tf
+        {AWS}{table}
+    "};
     assert_findings(&text, &["warning in a@orders", "warning in b"]);
     assert_refused(&text, "stack `b` has no known workspace `orders`");
     assert_findings(&text.replace("terraform.workspace", "\"sales\""), &[]);
@@ -330,13 +347,22 @@ fn a_new_directory_needs_the_workspace_of_the_old_stack() {
 
 #[test]
 fn a_key_stays_in_its_workspace() {
-    let mut text = format!("#- a/main.tf\n{AWS}#- b/main.tf\n{AWS}{KEY}\n");
+    let mut text = formatdoc! {"
+        #- a/main.tf
+        {AWS}#- b/main.tf
+        {AWS}{KEY}
+    "};
     for (name, id) in [("dev", "dddddddd"), ("prod", "ffffffff")] {
         let (file, row) = (
             format!("terraform.tfstate.d/{name}/terraform.tfstate"),
             KEY_ROW.replace("1234abcd", id),
         );
-        text += &format!("#- a/{file}\n{row}\n#- b/{file}\noutput.x\n");
+        text += &formatdoc! {"
+            #- a/{file}
+            {row}
+            #- b/{file}
+            output.x
+        "};
     }
     let written = finish(&text);
     assert!(
@@ -348,10 +374,15 @@ fn a_key_stays_in_its_workspace() {
 #[test]
 fn the_only_known_workspace_does_not_stand_for_all() {
     let text = |new: &str| {
-        format!(
-            "#- a/main.tf\n{AWS}#- a/terraform.tfstate.d/dev/terraform.tfstate\n{KEY_ROW}\n\
-             #- b/main.tf\n{AWS}{KEY}\n#- b/terraform.tfstate.d/{new}/terraform.tfstate\noutput.x\n"
-        )
+        formatdoc! {"
+            #- a/main.tf
+            {AWS}#- a/terraform.tfstate.d/dev/terraform.tfstate
+            {KEY_ROW}
+            #- b/main.tf
+            {AWS}{KEY}
+            #- b/terraform.tfstate.d/{new}/terraform.tfstate
+            output.x
+        "}
     };
     assert!(finish(&text("dev")).contains("if name == terraform.workspace"));
     assert_refused(&text("prod"), "seem to be different environments");
@@ -359,10 +390,11 @@ fn the_only_known_workspace_does_not_stand_for_all() {
 
 #[test]
 fn a_block_that_ignores_its_name_moves_with_the_recorded_one() {
-    let table = r#"resource "aws_dynamodb_table" "orders" {
-  name = "new"
-  lifecycle { ignore_changes = [name] }
-}"#;
+    let table = indoc! {r#"
+        resource "aws_dynamodb_table" "orders" {
+          name = "new"
+          lifecycle { ignore_changes = [name] }
+        }"#};
     assert!(finish(&pasted(&[table], &[TABLE_ROW])).contains(r#"id = "orders""#));
 }
 
@@ -373,9 +405,13 @@ fn a_move_between_workspaces_and_directories_is_refused() {
             .replace("=orders", &format!("={name}"))
             .replace("/orders", &format!("/{name}"))
     };
-    let table = |name: &str| TABLE.replace("= \"orders\"", &format!("= {name}"));
+    let table = |name: &str| TABLE.replace(r#"= "orders""#, &format!("= {name}"));
     let workspace = |name: &str, rows: &str| {
-        format!("#- all/terraform.tfstate.d/{name}/terraform.tfstate\noutput.x\n{rows}\n")
+        formatdoc! {"
+            #- all/terraform.tfstate.d/{name}/terraform.tfstate
+            output.x
+            {rows}
+        "}
     };
     let refusal = "don't all move to or from the same directory";
 

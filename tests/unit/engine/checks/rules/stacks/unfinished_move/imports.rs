@@ -7,6 +7,7 @@ use gantrycd_analysis::count_coverage;
 use gantrycd_checks::Finding;
 use gantrycd_plan::GapReason;
 use gantrycd_support::fixture::{Fixture, run_without_data_loss};
+use indoc::{formatdoc, indoc};
 use serde_json::json;
 
 use super::fix::{assert_refused, finish};
@@ -15,18 +16,22 @@ use super::{assert_findings, forget, import, pasted, stack, summarize};
 const DATABASE: &str = "aws_rds_cluster.main";
 const DATABASE_ROW: &str = "aws_rds_cluster.main .id=shop .cluster_identifier=shop \
                             arn=arn:aws:rds:eu-west-1:111122223333:cluster:shop";
-const PARAMETER: &str = r#"resource "aws_ssm_parameter" "key" {
-  name             = "key"
-  type             = "SecureString"
-  value_wo         = "placeholder"
-  value_wo_version = 1
-}"#;
+const PARAMETER: &str = indoc! {r#"
+    resource "aws_ssm_parameter" "key" {
+      name             = "key"
+      type             = "SecureString"
+      value_wo         = "placeholder"
+      value_wo_version = 1
+    }"#};
 const PARAMETER_ROW: &str = "aws_ssm_parameter.key .id=key .name=key \
                              arn=arn:aws:ssm:eu-west-1:111122223333:parameter/key";
 const SNAPSHOT: &str = "  snapshot_identifier = \"last\"\n";
 
 fn database(lines: &str) -> String {
-    format!("resource \"aws_rds_cluster\" \"main\" {{\n  cluster_identifier  = \"shop\"\n{lines}}}")
+    formatdoc! {r#"
+        resource "aws_rds_cluster" "main" {{
+          cluster_identifier  = "shop"
+        {lines}}}"#}
 }
 
 /// `b` imports an object that no stack has.
@@ -58,7 +63,12 @@ fn the_fix_ignores_an_unread_argument_in_each_form_of_lifecycle() {
         ),
         (
             "  lifecycle { prevent_destroy = true }\n",
-            "[snapshot_identifier]\n\n    prevent_destroy = true\n  }\n}",
+            indoc! {"
+                [snapshot_identifier]
+
+                    prevent_destroy = true
+                  }
+                }"},
         ),
         (
             "  lifecycle { # for ever\n    prevent_destroy = true\n  }\n",
@@ -113,7 +123,12 @@ fn a_written_import_is_an_error_until_it_ignores_the_argument() {
 
 #[test]
 fn only_a_value_that_the_import_does_not_record_does_harm() {
-    let access = |flag: &str| format!("access_config {{\n{flag}\n}}");
+    let access = |flag: &str| {
+        formatdoc! {"
+            access_config {{
+            {flag}
+            }}"}
+    };
     let creator = |value| {
         access(&format!(
             "bootstrap_cluster_creator_admin_permissions = {value}"
@@ -128,7 +143,11 @@ fn only_a_value_that_the_import_does_not_record_does_harm() {
         (creator(false), true),
         (access(""), true),
     ] {
-        let block = format!("resource \"aws_eks_cluster\" \"k\" {{\nname = \"k\"\n{lines}\n}}");
+        let block = formatdoc! {r#"
+            resource "aws_eks_cluster" "k" {{
+            name = "k"
+            {lines}
+            }}"#};
         let expected = ["error in b: Stack `b` imports this cluster and then destroys it"];
         let text = adopted(&block, "aws_eks_cluster.k", "k");
         assert_findings(&text, &expected[..usize::from(is_harm)]);
@@ -138,8 +157,11 @@ fn only_a_value_that_the_import_does_not_record_does_harm() {
 #[test]
 fn an_argument_can_need_a_switch_and_a_second_entry() {
     let machine = |lines: &str| {
-        let block =
-            format!("resource \"aws_instance\" \"m\" {{\nuser_data_base64 = \"YQ==\"\n{lines}\n}}");
+        let block = formatdoc! {r#"
+            resource "aws_instance" "m" {{
+            user_data_base64 = "YQ=="
+            {lines}
+            }}"#};
         adopted(&block, "aws_instance.m", "i-0123456789abcdef0")
     };
     assert_findings(&machine(""), &[]);
@@ -157,7 +179,7 @@ fn the_old_state_stands_in_for_an_unknown_value() {
     let block = database("  snapshot_identifier = var.snapshot\n");
     let text = |variable: &str, recorded: &str| {
         let row = format!("{DATABASE_ROW} .snapshot_identifier={recorded}");
-        let variable = format!("variable \"snapshot\" {{ {variable} }}");
+        let variable = format!(r#"variable "snapshot" {{ {variable} }}"#);
         stack("a", &[&forget(DATABASE)], &[&row])
             + &stack("b", &[&block, &variable, &import(DATABASE, "shop")], &[])
     };
@@ -199,14 +221,21 @@ fn a_block_that_the_fix_must_not_edit_is_refused() {
         &(secret + &other),
         "would also freeze that value in stack `c`",
     );
-    let overridden = "#- m/override.tf\nresource \"aws_rds_cluster\" \"main\" {}\n";
+    let overridden = indoc! {r#"
+        #- m/override.tf
+        resource "aws_rds_cluster" "main" {}
+    "#};
     assert_refused(&(restored + overridden), "the fix can't edit this block");
 }
 
 #[test]
 fn an_imported_password_is_generated_again_unless_it_allows_all_characters() {
     let password = |line: &str| {
-        let block = format!("resource \"random_password\" \"p\" {{\nlength = 9\n{line}\n}}");
+        let block = formatdoc! {r#"
+            resource "random_password" "p" {{
+            length = 9
+            {line}
+            }}"#};
         adopted(&block, "random_password.p", "abcdefghi")
     };
     for line in ["special = false", "min_upper = 1", "keepers = { a = 1 }"] {
@@ -242,12 +271,13 @@ fn a_real_plan_decides_whether_an_import_is_replaced() {
 
 #[test]
 fn an_unconfirmed_argument_is_named_and_is_a_gap_until_a_plan_is_given() {
-    let disk = r#"provider "google" { project = "acme-live" }
-resource "google_compute_disk" "d" {
-  name = "files"
-  zone = "us-east1-b"
-  type = "pd-ssd"
-}"#;
+    let disk = indoc! {r#"
+        provider "google" { project = "acme-live" }
+        resource "google_compute_disk" "d" {
+          name = "files"
+          zone = "us-east1-b"
+          type = "pd-ssd"
+        }"#};
     let id = "projects/acme-live/zones/us-east1-b/disks/files";
     let written = finish(&pasted(
         &[disk],
@@ -282,10 +312,11 @@ fn a_google_resource_keeps_its_own_project() {
             "acme-live/orders",
         ),
     ] {
-        let block = format!(
-            "resource \"{resource_type}\" \"x\" {{\n  name    = \"orders\"\n  project = \
-             \"acme-live\"\n}}"
-        );
+        let block = formatdoc! {r#"
+            resource "{resource_type}" "x" {{
+              name    = "orders"
+              project = "acme-live"
+            }}"#};
         let row = format!("{resource_type}.x .name=orders .project=acme-live {attributes}");
         let text = stack("a", &[provider], &[&row]) + &stack("b", &[provider, &block], &[]);
         assert!(
@@ -299,24 +330,33 @@ fn a_google_resource_keeps_its_own_project() {
 fn a_provider_that_cannot_import_the_type_is_refused() {
     let group =
         "arn:aws:elasticloadbalancing:eu-west-1:111122223333:targetgroup/web/0123456789abcdef";
-    let block = format!(
-        "resource \"aws_lb_target_group_attachment\" \"x\" {{\n  target_group_arn = \"{group}\"\n  \
-         target_id = \"10.0.0.1\"\n}}"
-    );
+    let block = formatdoc! {r#"
+        resource "aws_lb_target_group_attachment" "x" {{
+          target_group_arn = "{group}"
+          target_id = "10.0.0.1"
+        }}"#};
     let row = format!(
         "aws_lb_target_group_attachment.x .target_group_arn={group} .target_id=10.0.0.1 \
          .availability_zone=all"
     );
     let text = pasted(&[&block], &[&row]);
     let lock = |version: &str| {
-        format!(
-            "{text}#- b/.terraform.lock.hcl\nprovider \"registry.terraform.io/hashicorp/aws\" \
-             {{\n  version = \"{version}\"\n}}\n"
-        )
+        formatdoc! {r#"
+            {text}#- b/.terraform.lock.hcl
+            provider "registry.terraform.io/hashicorp/aws" {{
+              version = "{version}"
+            }}
+        "#}
     };
     assert!(finish(&lock("6.46.0")).contains(",10.0.0.1,,all\""));
-    let required = "#- b/versions.tf\nterraform {\n  required_providers {\n    aws = { version = \
-                    \"~> 5.0\" }\n  }\n}\n";
+    let required = indoc! {r#"
+        #- b/versions.tf
+        terraform {
+          required_providers {
+            aws = { version = "~> 5.0" }
+          }
+        }
+    "#};
     for text in [lock("5.100.0"), format!("{text}{required}")] {
         assert_refused(&text, "requires provider version 6.");
     }
@@ -331,7 +371,7 @@ fn an_imported_block_must_have_the_replacing_arguments_of_the_old_state() {
     );
     let text = |token: &str| {
         let block =
-            format!("resource \"aws_efs_file_system\" \"x\" {{ creation_token = \"{token}\" }}");
+            format!(r#"resource "aws_efs_file_system" "x" {{ creation_token = "{token}" }}"#);
         stack("a", &[&forget(address)], &[&row]) + &adopted(&block, address, id)
     };
     assert_findings(&text("shop"), &["information in a: Apply stack `b` first"]);

@@ -3,6 +3,7 @@
 
 use gantrycd_support::fixture::Fixture;
 use gantrycd_views::report::ApplyOrder;
+use indoc::{formatdoc, indoc};
 
 use super::fix::{assert_refused, finish};
 use super::{
@@ -15,7 +16,11 @@ const NOTE: [&str; 2] = ["information in a: Stack `a` destroys", "information in
 /// `b` has neither a state nor an account.
 fn in_new_directory(block: &str, row: &str) -> String {
     stack("a", &[], &[row])
-        + "#- b/.terraform.lock.hcl\n#- b/main.tf\nprovider \"aws\" { region = \"eu-west-1\" }\n"
+        + indoc! {r#"
+            #- b/.terraform.lock.hcl
+            #- b/main.tf
+            provider "aws" { region = "eu-west-1" }
+        "#}
         + block
 }
 
@@ -23,7 +28,7 @@ fn in_new_directory(block: &str, row: &str) -> String {
 fn doubt_about_the_new_stack_hides_no_loss() {
     let database = r#"resource "aws_db_instance" "main" { identifier = "shop" }"#;
     let database_row = "aws_db_instance.main arn=arn:aws:rds:eu-west-1:111122223333:db:shop";
-    let unknown_name = TABLE.replace("= \"orders\"", "= var.name") + "\nvariable \"name\" {}";
+    let unknown_name = TABLE.replace(r#"= "orders""#, "= var.name") + "\nvariable \"name\" {}";
     for (block, row) in [
         (database, database_row),
         (KEY, KEY_ROW),
@@ -36,8 +41,8 @@ fn doubt_about_the_new_stack_hides_no_loss() {
     }
     assert_findings(&in_new_directory(VPC, VPC_ROWS), &NOTE);
     let with_role = stack("b", &[KEY], &[]).replace(
-        "allowed_account_ids = [\"111122223333\"]",
-        "profile = \"orders\"",
+        r#"allowed_account_ids = ["111122223333"]"#,
+        r#"profile = "orders""#,
     );
     assert_findings(&(stack("a", &[], &[KEY_ROW]) + &with_role), &LOSS);
 }
@@ -45,18 +50,25 @@ fn doubt_about_the_new_stack_hides_no_loss() {
 #[test]
 fn secrets_and_values_from_outside_are_data() {
     let parameter = |line: &str| {
-        let block = format!("resource \"aws_ssm_parameter\" \"p\" {{\nname = \"p\"\n{line}\n}}");
+        let block = formatdoc! {r#"
+            resource "aws_ssm_parameter" "p" {{
+            name = "p"
+            {line}
+            }}"#};
         let row = "aws_ssm_parameter.p arn=arn:aws:ssm:eu-west-1:111122223333:parameter/p";
         pasted(&[&block], &[row])
     };
-    for line in ["lifecycle { ignore_changes = [value] }", "value_wo = \"x\""] {
+    for line in [
+        "lifecycle { ignore_changes = [value] }",
+        r#"value_wo = "x""#,
+    ] {
         assert!(assert_findings(&parameter(line), &LOSS).contains("set by hand is lost"));
     }
-    for line in ["value = \"x\"", "lifecycle { ignore_changes = [tags] }"] {
+    for line in [r#"value = "x""#, "lifecycle { ignore_changes = [tags] }"] {
         assert_findings(&parameter(line), &NOTE);
     }
     for resource_type in ["aws_iam_access_key", "random_password", "tls_private_key"] {
-        let block = format!("resource \"{resource_type}\" \"x\" {{}}");
+        let block = format!(r#"resource "{resource_type}" "x" {{}}"#);
         assert_findings(&pasted(&[&block], &[&format!("{resource_type}.x")]), &LOSS);
     }
 }
@@ -99,7 +111,11 @@ fn a_forgotten_object_that_others_use_still_needs_its_import() {
 
 #[test]
 fn a_move_warns_if_the_cloud_refuses_the_deletion() {
-    let provider = "provider \"google\" {\n  project = \"acme-live\"\n  region = \"us-east1\"\n}";
+    let provider = indoc! {r#"
+        provider "google" {
+          project = "acme-live"
+          region = "us-east1"
+        }"#};
     let subnet = r#"resource "google_compute_subnetwork" "s" { name = "apps" }"#;
     let id = "projects/acme-live/regions/us-east1/subnetworks/apps";
     let old = stack(
@@ -112,10 +128,11 @@ fn a_move_warns_if_the_cloud_refuses_the_deletion() {
         &NOTE,
     );
 
-    let machine = r#"resource "google_compute_instance" "m" {
-  name = "m"
-  network_interface { subnetwork = google_compute_subnetwork.s.id }
-}"#;
+    let machine = indoc! {r#"
+        resource "google_compute_instance" "m" {
+          name = "m"
+          network_interface { subnetwork = google_compute_subnetwork.s.id }
+        }"#};
     let row = format!(
         "google_compute_instance.m .id=projects/acme-live/zones/us-east1-b/instances/m \
          .network_interface.subnetwork={id}"
@@ -126,7 +143,10 @@ fn a_move_warns_if_the_cloud_refuses_the_deletion() {
 
 #[test]
 fn a_removed_block_without_destroy_may_lose_the_data() {
-    let removed = "removed {\n  from = aws_kms_key.main\n}";
+    let removed = indoc! {"
+        removed {
+          from = aws_kms_key.main
+        }"};
     let text = stack("a", &[removed], &[KEY_ROW]) + &stack("b", &[KEY], &[]);
     assert!(assert_findings(&text, &LOSS).contains("whether the object is kept"));
     assert!(finish(&text).contains("destroy = false"));
@@ -135,9 +155,12 @@ fn a_removed_block_without_destroy_may_lose_the_data() {
 #[test]
 fn a_creation_that_adopts_an_object_overwrites_a_value_from_outside() {
     let text = |line: &str| {
-        let block = format!(
-            "resource \"aws_ssm_parameter\" \"p\" {{\nname = \"p\"\noverwrite = true\n{line}\n}}"
-        );
+        let block = formatdoc! {r#"
+            resource "aws_ssm_parameter" "p" {{
+            name = "p"
+            overwrite = true
+            {line}
+            }}"#};
         let row = "aws_ssm_parameter.p arn=arn:aws:ssm:eu-west-1:111122223333:parameter/p";
         stack("a", &[&forget("aws_ssm_parameter.p")], &[row]) + &stack("b", &[&block], &[])
     };
@@ -210,7 +233,7 @@ fn a_type_without_a_row_may_hold_data() {
         ("aws_ami", LOSS),
         ("time_offset", NOTE),
     ] {
-        let block = format!("resource \"{resource_type}\" \"x\" {{}}");
+        let block = format!(r#"resource "{resource_type}" "x" {{}}"#);
         assert_findings(
             &pasted(&[&block], &[&format!("{resource_type}.x")]),
             &expected,

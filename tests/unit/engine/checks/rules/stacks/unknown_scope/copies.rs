@@ -2,22 +2,28 @@
 //! configuration alone.
 
 use gantrycd_support::fixture::Fixture;
+use indoc::{formatdoc, indoc};
 
 use super::{DUPLICATE, POLICY, POLICY_ROW, REGION, TOPIC, applied, findings, pair, stack};
 
-const SCOPES: &str = "scopes = { aws = \"x\", azurerm = \"x\" }";
+const SCOPES: &str = r#"scopes = { aws = "x", azurerm = "x" }"#;
 const SLOT: &str = "a same-slot, b same-slot";
 
 fn record(zone: &str) -> String {
-    format!(
-        "data \"aws_route53_zone\" \"z\" {{\n{zone}\n}}\nresource \"aws_route53_record\" \"r\" {{\n\
-         zone_id = data.aws_route53_zone.z.zone_id\nname = \"www\"\ntype = \"A\"\n}}"
-    )
+    formatdoc! {r#"
+        data "aws_route53_zone" "z" {{
+        {zone}
+        }}
+        resource "aws_route53_record" "r" {{
+        zone_id = data.aws_route53_zone.z.zone_id
+        name = "www"
+        type = "A"
+        }}"#}
 }
 
 #[test]
 fn equal_lookups_find_one_zone() {
-    const ZONE: &str = "name = \"shop.test\"";
+    const ZONE: &str = r#"name = "shop.test""#;
     let other_scope = format!("{SCOPES}\nstack \"b\" {{ scopes = {{ aws = \"y\" }} }}");
     for (zones, settings, expected) in [
         ([ZONE, ZONE], SCOPES, SLOT),
@@ -27,7 +33,7 @@ fn equal_lookups_find_one_zone() {
             SCOPES,
             "",
         ),
-        ([ZONE, "name = \"blog.test\""], SCOPES, ""),
+        ([ZONE, r#"name = "blog.test""#], SCOPES, ""),
         (["name = timestamp()"; 2], SCOPES, ""),
         ([ZONE, ZONE], &other_scope, ""),
         ([ZONE, ZONE], "", ""),
@@ -40,7 +46,7 @@ fn equal_lookups_find_one_zone() {
 
 #[test]
 fn a_lookup_is_no_comparison_with_states() {
-    let files = stack("a", &[&record("name = \"shop.test\"")]);
+    let files = stack("a", &[&record(r#"name = "shop.test""#)]);
     let snapshot = Fixture::new(&format!("{files}#- gantrycd.hcl\n{SCOPES}\n")).snapshot();
     let stack = snapshot.stacks.iter_lazy().next().unwrap();
     assert!(!stack.force().overlap_uses.is_empty());
@@ -49,8 +55,12 @@ fn a_lookup_is_no_comparison_with_states() {
 
 #[test]
 fn each_region_has_its_own_default_network() {
-    const GROUP: &str = "data \"aws_vpc\" \"v\" { default = true }\n\
-        resource \"aws_security_group\" \"g\" {\nname = \"web\"\nvpc_id = data.aws_vpc.v.id\n}";
+    const GROUP: &str = indoc! {r#"
+        data "aws_vpc" "v" { default = true }
+        resource "aws_security_group" "g" {
+        name = "web"
+        vpc_id = data.aws_vpc.v.id
+        }"#};
     let other = REGION.replace("eu-", "us-");
     for ([a, b], expected) in [([REGION; 2], SLOT), ([REGION, &other], ""), ([""; 2], "")] {
         let files = stack("a", &[a, GROUP]) + &stack("b", &[b, GROUP]);
@@ -60,16 +70,21 @@ fn each_region_has_its_own_default_network() {
 
 #[test]
 fn a_lookup_may_find_an_entry_of_a_list() {
-    let list = "resource \"aws_iam_role_policy_attachments_exclusive\" \"l\" {\nrole_name = \
-                \"ci\"\npolicy_arns = [\"arn:aws:iam::aws:policy/ReadOnlyAccess\"]\n}";
+    let list = indoc! {r#"
+        resource "aws_iam_role_policy_attachments_exclusive" "l" {
+        role_name = "ci"
+        policy_arns = ["arn:aws:iam::aws:policy/ReadOnlyAccess"]
+        }"#};
     for (arn, is_removed) in [
         ("data.aws_iam_policy.p.arn", false),
         ("\"arn:aws:iam::aws:policy/Other\"", true),
     ] {
-        let child = format!(
-            "data \"aws_iam_policy\" \"p\" {{ name = \"ReadOnlyAccess\" }}\nresource \
-             \"aws_iam_role_policy_attachment\" \"c\" {{\nrole = \"ci\"\npolicy_arn = {arn}\n}}"
-        );
+        let child = formatdoc! {r#"
+            data "aws_iam_policy" "p" {{ name = "ReadOnlyAccess" }}
+            resource "aws_iam_role_policy_attachment" "c" {{
+            role = "ci"
+            policy_arn = {arn}
+            }}"#};
         let files = stack("a", &[REGION, list]) + &stack("b", &[REGION, &child]);
         assert_eq!(
             findings(&files, SCOPES).contains("exclusive-list"),
@@ -81,11 +96,15 @@ fn a_lookup_may_find_an_entry_of_a_list() {
 #[test]
 fn a_lookup_by_name_meets_the_stack_that_creates_the_vault() {
     let secret = |keyword: &str, prefix: &str, vault: &str| {
-        format!(
-            "{keyword} \"azurerm_key_vault\" \"v\" {{\nname = \"{vault}\"\nresource_group_name = \
-             \"g\"\n}}\nresource \"azurerm_key_vault_secret\" \"s\" {{\nname = \"key\"\n\
-             key_vault_id = {prefix}azurerm_key_vault.v.id\n}}"
-        )
+        formatdoc! {r#"
+            {keyword} "azurerm_key_vault" "v" {{
+            name = "{vault}"
+            resource_group_name = "g"
+            }}
+            resource "azurerm_key_vault_secret" "s" {{
+            name = "key"
+            key_vault_id = {prefix}azurerm_key_vault.v.id
+            }}"#}
     };
     let owner = stack("a", &[&secret("resource", "", "shop")]);
     for (vault, expected) in [("shop", SLOT), ("blog", "")] {
@@ -95,30 +114,43 @@ fn a_lookup_by_name_meets_the_stack_that_creates_the_vault() {
 }
 
 fn environments(name: &str, arguments: &str) -> String {
-    let backend = |it| format!("#- {name}/{it}.tfbackend\nbucket = \"{it}\"\nkey = \"{name}\"\n");
-    format!(
-        "#- {name}/main.tf\nterraform {{\nbackend \"s3\" {{}}\n}}\nvariable \"v\" {{ default = 1 \
-         }}\nresource \"aws_iam_policy\" \"p\" {{\n{arguments}\n}}\n{}",
-        ["dev", "prod"].map(backend).concat()
-    )
+    let backend = |it| {
+        formatdoc! {r#"
+            #- {name}/{it}.tfbackend
+            bucket = "{it}"
+            key = "{name}"
+        "#}
+    };
+    formatdoc! {r#"
+        #- {name}/main.tf
+        terraform {{
+        backend "s3" {{}}
+        }}
+        variable "v" {{ default = 1 }}
+        resource "aws_iam_policy" "p" {{
+        {arguments}
+        }}
+        {}"#, ["dev", "prod"].map(backend).concat()}
 }
 
 #[test]
 fn environments_without_variable_files_compare_only_fixed_names() {
-    assert_eq!(findings(&environments("a", "name = \"p\""), SCOPES), "");
+    assert_eq!(findings(&environments("a", r#"name = "p""#), SCOPES), "");
     for (arguments, expected) in [
         (
-            "name = \"p\"",
+            r#"name = "p""#,
             "a@dev duplicate-identity, b@dev duplicate-identity",
         ),
-        ("name = \"p${var.v}\"", ""),
+        (r#"name = "p${var.v}""#, ""),
         ("name = \"p\"\ncount = var.v", ""),
         (
-            "tags = { \"gantrycd:resource-identity\" = \"p${var.v}\" }",
+            r#"tags = { "gantrycd:resource-identity" = "p${var.v}" }"#,
             "",
         ),
         (
-            "tags = { \"gantrycd:resource-identity\" = \"p\" }\ncount = var.v",
+            indoc! {r#"
+                tags = { "gantrycd:resource-identity" = "p" }
+                count = var.v"#},
             "",
         ),
     ] {
@@ -134,12 +166,16 @@ fn a_copy_with_its_own_workspace_prefix_is_another_stack() {
 }
 
 fn import(to: &str, id: &str) -> String {
-    format!("import {{\nto = {to}\nid = \"{id}\"\n}}")
+    formatdoc! {r#"
+        import {{
+        to = {to}
+        id = "{id}"
+        }}"#}
 }
 
 #[test]
 fn an_import_shows_the_id_of_its_label() {
-    const GROUP: &str = "resource \"azurerm_resource_group\" \"g\" { name = \"shop\" }";
+    const GROUP: &str = r#"resource "azurerm_resource_group" "g" { name = "shop" }"#;
     for (block, to, id) in [
         (
             POLICY,
@@ -158,20 +194,23 @@ fn an_import_shows_the_id_of_its_label() {
         ),
     ] {
         let files = stack("a", &[block]) + &stack("b", &[block, &import(to, id)]);
-        let settings = "scopes = { aws = \"X\", azurerm = \"X\", google = \"X\" }";
+        let settings = r#"scopes = { aws = "X", azurerm = "X", google = "X" }"#;
         assert_eq!(findings(&files, settings), DUPLICATE, "{to}");
     }
 }
 
 #[test]
 fn a_copied_import_does_not_join_two_scopes() {
-    let other = "resource \"aws_iam_policy\" \"o\" { name = \"other\" }";
+    let other = r#"resource "aws_iam_policy" "o" { name = "other" }"#;
     let import = import("aws_iam_policy.o", "arn:aws:iam::111122223333:policy/other");
     let copy = stack("b", &[POLICY, other, &import]);
     for (original, scopes) in [
         (applied("a", &[POLICY], POLICY_ROW), ""),
         (applied("a", &[POLICY], POLICY_ROW), SCOPES),
-        (stack("a", &[POLICY]), "scopes = { aws = \"111122223333\" }"),
+        (
+            stack("a", &[POLICY]),
+            r#"scopes = { aws = "111122223333" }"#,
+        ),
     ] {
         let settings = format!("{scopes}\nstack \"b\" {{ scopes = {{ aws = \"y\" }} }}");
         assert_eq!(findings(&(original + &copy), &settings), "", "{scopes}");

@@ -1,23 +1,26 @@
 use gantrycd_support::fixture::{check, check_action, hover};
+use indoc::formatdoc;
 
 fn file(realm: &str) -> String {
-    format!(
-        r#"variable "who" {{}}
-variable "branch" {{
-  default = "fix/a"
-}}
-locals {{
-  prefix = "team/"
-}}
-resource "aws_sqs_queue" "q" {{
-  tags = {{ "gantrycd:resource-identity-realm" = {realm} }}
-}}
-"#
-    )
+    formatdoc! {r#"
+        variable "who" {{}}
+        variable "branch" {{
+          default = "fix/a"
+        }}
+        locals {{
+          prefix = "team/"
+        }}
+        resource "aws_sqs_queue" "q" {{
+          tags = {{ "gantrycd:resource-identity-realm" = {realm} }}
+        }}
+    "#}
 }
 
 fn stack(text: &str) -> String {
-    format!("#- terraform.tfstate\n#- main.tf\n{text}")
+    formatdoc! {"
+        #- terraform.tfstate
+        #- main.tf
+        {text}"}
 }
 
 #[test]

@@ -2,22 +2,28 @@
 
 use gantrycd_checks::Severity;
 use gantrycd_support::fixture::{Fixture, run_without_data_loss};
+use indoc::{formatdoc, indoc};
 
 const TABLE: &str = "arn:aws:dynamodb:eu-west-1:111122223333:table/orders";
-const READER: &str = "#- b/main.tf\ndata \"TYPE\" \"x\" { name = \"orders\" }\n\
-    #- b/terraform.tfstate\ndata.TYPE.x arn=ARN .name=orders\n";
+const READER: &str = indoc! {r#"
+    #- b/main.tf
+    data "TYPE" "x" { name = "orders" }
+    #- b/terraform.tfstate
+    data.TYPE.x arn=ARN .name=orders
+"#};
 const USER: &str = "#- b/terraform.tfstate\naws_appsync_datasource.d .table_arn=ARN\n";
-const MODULE: &str = r#"#- m/main.tf
-variable "scales" { default = false }
-resource "TYPE" "plain" {
-  count = var.scales ? 0 : 1
-  name  = "orders"
-}
-resource "TYPE" "scaled" {
-  count = var.scales ? 1 : 0
-  name  = "orders"
-}
-"#;
+const MODULE: &str = indoc! {r#"
+    #- m/main.tf
+    variable "scales" { default = false }
+    resource "TYPE" "plain" {
+      count = var.scales ? 0 : 1
+      name  = "orders"
+    }
+    resource "TYPE" "scaled" {
+      count = var.scales ? 1 : 0
+      name  = "orders"
+    }
+"#};
 
 /// The severity, the title and the titles of the fixes of each finding.
 fn findings(
@@ -26,8 +32,12 @@ fn findings(
     row: &str,
     other: &str,
 ) -> Vec<(Severity, String, Vec<String>)> {
-    let text =
-        format!("{MODULE}{other}#- a/main.tf\n{owner}\n#- a/terraform.tfstate\n{row} arn=ARN\n");
+    let text = formatdoc! {"
+        {MODULE}{other}#- a/main.tf
+        {owner}
+        #- a/terraform.tfstate
+        {row} arn=ARN
+    "};
     let text = text.replace("TYPE", object.0).replace("ARN", object.1);
     let snapshot = Fixture::new(&text).snapshot();
     let findings = run_without_data_loss(&snapshot, &Default::default()).into_iter();
@@ -45,22 +55,26 @@ fn findings(
 /// A configuration, the row in its state, and the start of the `moved` block that keeps the object.
 const CHANGES: [(&str, &str, Option<&str>); 4] = [
     (
-        "resource \"TYPE\" \"new\" { name = \"orders\" }",
+        r#"resource "TYPE" "new" { name = "orders" }"#,
         "TYPE.old",
         Some("move `aws_dynamodb_table.old` to"),
     ),
     (
-        "module \"new\" { source = \"../m\" }",
+        r#"module "new" { source = "../m" }"#,
         "module.old.TYPE.plain[0]",
         Some("move `module.old` to `module.new`"),
     ),
     (
-        "module \"m\" {\nsource = \"../m\"\nscales = true\n}",
+        indoc! {r#"
+            module "m" {
+            source = "../m"
+            scales = true
+            }"#},
         "module.m.TYPE.plain[0]",
         Some("to `module.m.aws_dynamodb_table.scaled[0]`"),
     ),
     (
-        "resource \"TYPE\" \"x\" { name = \"orders\" }",
+        r#"resource "TYPE" "x" { name = "orders" }"#,
         "TYPE.x tainted",
         None,
     ),
@@ -105,7 +119,12 @@ fn a_new_object_replaces_one_without_data_or_without_users() {
 #[test]
 fn a_moved_block_keeps_the_data() {
     let (owner, row, _) = CHANGES[0];
-    let owner = format!("{owner}\nmoved {{\nfrom = TYPE.old\nto = TYPE.new\n}}");
+    let owner = formatdoc! {"
+        {owner}
+        moved {{
+        from = TYPE.old
+        to = TYPE.new
+        }}"};
     assert_eq!(
         findings(("aws_dynamodb_table", TABLE), &owner, row, READER),
         []

@@ -3,6 +3,7 @@
 
 use gantrycd_checks::Finding;
 use gantrycd_support::fixture::{Fixture, run_without_data_loss};
+use indoc::{formatdoc, indoc};
 
 const OTHER_REPOSITORY: &str = "github.com/acme/payments/";
 const ADDRESS: &str = "api@shop-4821.iam.gserviceaccount.com";
@@ -13,24 +14,31 @@ const BALANCER: &str = "aws_lb.old .dns_name=web-1.eu-west-1.elb.amazonaws.com \
 const RECORD: &str =
     "aws_route53_record.www .alias.name=dualstack.web-1.eu-west-1.elb.amazonaws.com";
 
-const PROVIDERS: &str = r#"
-provider "aws" {
-  region              = "eu-west-1"
-  allowed_account_ids = ["111122223333"]
-}
-provider "google" {
-  project = "shop-4821"
-  region  = "europe-west1"
-}
-provider "azurerm" { subscription_id = "0a1c2e30-5b4d-4c6e-8f90-a1b2c3d4e5f6" }
-"#;
+const PROVIDERS: &str = indoc! {r#"
+
+    provider "aws" {
+      region              = "eu-west-1"
+      allowed_account_ids = ["111122223333"]
+    }
+    provider "google" {
+      project = "shop-4821"
+      region  = "europe-west1"
+    }
+    provider "azurerm" { subscription_id = "0a1c2e30-5b4d-4c6e-8f90-a1b2c3d4e5f6" }
+"#};
 
 /// Each stack is its state and its configuration. The second one is below `prefix`.
 fn find(prefix: &str, (a_state, a): (&str, &str), (b_state, b): (&str, &str)) -> Vec<Finding> {
-    let fixture = Fixture::new(&format!(
-        "#- a/terraform.tfstate\n{a_state}\n#- a/main.tf\n{PROVIDERS}{a}\n\
-         #- {prefix}b/terraform.tfstate\n{b_state}\n#- {prefix}b/main.tf\n{PROVIDERS}{b}\n"
-    ));
+    let fixture = Fixture::new(&formatdoc! {"
+        #- a/terraform.tfstate
+        {a_state}
+        #- a/main.tf
+        {PROVIDERS}{a}
+        #- {prefix}b/terraform.tfstate
+        {b_state}
+        #- {prefix}b/main.tf
+        {PROVIDERS}{b}
+    "});
     run_without_data_loss(&fixture.snapshot(), &Default::default())
 }
 
@@ -42,8 +50,10 @@ fn verb(owner: (&str, &str), user: &str) -> String {
     let names = values.split(' ').filter_map(|it| it.strip_prefix('.'));
     let names = names.map(|it| it.split(['.', '=', '[']).next().unwrap());
     let body = String::from_iter(names.map(|name| format!("{name} = var.unknown\n")));
-    let block =
-        format!("variable \"unknown\" {{}}\nresource \"{resource_type}\" \"{label}\" {{\n{body}}}");
+    let block = formatdoc! {r#"
+        variable "unknown" {{}}
+        resource "{resource_type}" "{label}" {{
+        {body}}}"#};
     let [here, elsewhere] = ["", OTHER_REPOSITORY].map(|prefix| {
         let findings = find(prefix, owner, (user, &block));
         let verbs = findings
@@ -120,7 +130,10 @@ fn a_unique_name_is_a_use() {
 #[test]
 fn a_name_counts_in_the_configuration_and_ends_there() {
     let record = |name| {
-        format!("resource \"aws_route53_record\" \"www\" {{\nalias {{ name = \"{name}\" }}\n}}")
+        formatdoc! {r#"
+            resource "aws_route53_record" "www" {{
+            alias {{ name = "{name}" }}
+            }}"#}
     };
     let codes = |state, name| {
         let findings = find("", (BALANCER, ""), (state, &record(name)));
@@ -159,8 +172,12 @@ fn a_new_object_with_the_same_id_serves_no_bound_or_holding_user() {
     let subnet = format!("azurerm_subnet.old .id={id}");
     let subnet = (
         &*subnet,
-        "resource \"azurerm_subnet\" \"new\" {\nname = \"app\"\nresource_group_name = \"g\"\n\
-         virtual_network_name = \"v\"\n}",
+        indoc! {r#"
+            resource "azurerm_subnet" "new" {
+            name = "app"
+            resource_group_name = "g"
+            virtual_network_name = "v"
+            }"#},
     );
     let network = (
         "google_compute_subnetwork.old .id=projects/shop-4821/regions/europe-west1/subnetworks/app",
@@ -234,9 +251,10 @@ fn a_new_object_with_the_same_id_serves_no_bound_or_holding_user() {
 
 #[test]
 fn a_recreated_principal_gets_a_moved_block_and_no_advice_to_apply_it() {
-    let reader = r#"
-data "google_service_account" "api" { account_id = "api" }
-resource "google_project_iam_member" "m" { member = data.google_service_account.api.member }"#;
+    let reader = indoc! {r#"
+
+        data "google_service_account" "api" { account_id = "api" }
+        resource "google_project_iam_member" "m" { member = data.google_service_account.api.member }"#};
     let rows = format!(
         "data.{}\ngoogle_project_iam_member.m .member=serviceAccount:{ADDRESS}",
         service_account().replace(".old", ".api")
@@ -267,10 +285,9 @@ fn a_grant_that_leaves_a_principal_waits_for_the_new_one() {
         ),
         ("next@shop-4821.iam.gserviceaccount.com", "No apply order"),
     ] {
-        let user = format!(
-            "resource \"google_service_account\" \"own\" {{ account_id = \"own\" }}\nresource \
-             \"google_project_iam_member\" \"m\" {{ member = \"serviceAccount:{member}\" }}"
-        );
+        let user = formatdoc! {r#"
+            resource "google_service_account" "own" {{ account_id = "own" }}
+            resource "google_project_iam_member" "m" {{ member = "serviceAccount:{member}" }}"#};
         let findings = find("", (&service_account(), owner), (&row, &user));
         assert!(
             findings[0].text.title.starts_with(expected),
@@ -323,12 +340,17 @@ fn a_data_source_needs_the_alias_the_version_or_the_container_that_it_asks_for()
         (
             repository,
             image,
-            "repository_name = \"api\"\nregistry_id = \"444455556666\"",
+            indoc! {r#"
+                repository_name = "api"
+                registry_id = "444455556666""#},
             false,
         ),
     ] {
         let data_type = row.split('.').nth(1).unwrap();
-        let block = format!("data \"{data_type}\" \"d\" {{\n{arguments}\n}}");
+        let block = formatdoc! {r#"
+            data "{data_type}" "d" {{
+            {arguments}
+            }}"#};
         let findings = find("", (owner, ""), (row, &block));
         let codes = Vec::from_iter(findings.iter().map(|it| it.code));
         let expected: &[_] = if is_found { &["breaks-reader"] } else { &[] };

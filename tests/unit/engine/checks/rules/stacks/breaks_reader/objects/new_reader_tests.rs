@@ -4,6 +4,7 @@ use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
 use gantrycd_checks::CheckRunner;
 use gantrycd_support::fixture::{Fixture, run_without_data_loss};
+use indoc::{formatdoc, indoc};
 
 const BREAKS: &str = "error breaks-reader";
 const OWN_ROW: &str = "aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q";
@@ -11,27 +12,26 @@ const STREAM: &str = r#"data "aws_kinesis_stream" "s" { name = "jobs" }"#;
 
 /// `a` deletes all its objects. `b` has these rows and blocks.
 fn stacks(rows: &str, blocks: &str) -> Fixture {
-    Fixture::new(&format!(
-        r#"
-#- a/main.tf
-locals {{}}
-#- a/terraform.tfstate
-aws_kinesis_stream.s arn=arn:aws:kinesis:eu-west-1:111122223333:stream/jobs
-aws_s3_bucket.b arn=arn:aws:s3:::logs .bucket=logs
-aws_iam_role.r arn=arn:aws:iam::111122223333:role/tasks/run
-aws_ecs_cluster.c arn=arn:aws:ecs:eu-west-1:111122223333:cluster/web
-aws_ssm_parameter.p arn=arn:aws:ssm:eu-west-1:111122223333:parameter/db
-aws_secretsmanager_secret.s arn=arn:aws:secretsmanager:eu-west-1:111122223333:secret:shop/db-AbCdEf
-aws_route53_zone.z arn=arn:aws:route53:::hostedzone/Z1
-#- b/provider.tf
-provider "aws" {{ region = "eu-west-1" }}
-resource "aws_sqs_queue" "q" {{}}
-#- b/main.tf
-{blocks}
-#- b/terraform.tfstate
-{rows}
-"#
-    ))
+    Fixture::new(&formatdoc! {r#"
+
+        #- a/main.tf
+        locals {{}}
+        #- a/terraform.tfstate
+        aws_kinesis_stream.s arn=arn:aws:kinesis:eu-west-1:111122223333:stream/jobs
+        aws_s3_bucket.b arn=arn:aws:s3:::logs .bucket=logs
+        aws_iam_role.r arn=arn:aws:iam::111122223333:role/tasks/run
+        aws_ecs_cluster.c arn=arn:aws:ecs:eu-west-1:111122223333:cluster/web
+        aws_ssm_parameter.p arn=arn:aws:ssm:eu-west-1:111122223333:parameter/db
+        aws_secretsmanager_secret.s arn=arn:aws:secretsmanager:eu-west-1:111122223333:secret:shop/db-AbCdEf
+        aws_route53_zone.z arn=arn:aws:route53:::hostedzone/Z1
+        #- b/provider.tf
+        provider "aws" {{ region = "eu-west-1" }}
+        resource "aws_sqs_queue" "q" {{}}
+        #- b/main.tf
+        {blocks}
+        #- b/terraform.tfstate
+        {rows}
+    "#})
 }
 
 fn outcome(rows: &str, blocks: &str) -> String {
@@ -72,7 +72,11 @@ fn a_block_with_a_known_name_and_scope_is_a_reader() {
             ("", "count = 0", ""),
             ("2", "", ""),
         ] {
-            let block = format!("{header} \"x\" {{\n{argument} = \"{name}{suffix}\"\n{more}\n}}");
+            let block = formatdoc! {r#"
+                {header} "x" {{
+                {argument} = "{name}{suffix}"
+                {more}
+                }}"#};
             assert_eq!(outcome(OWN_ROW, &block), expected, "{block}");
         }
     }
@@ -81,15 +85,16 @@ fn a_block_with_a_known_name_and_scope_is_a_reader() {
 #[test]
 fn another_account_or_region_has_other_objects() {
     assert_eq!(outcome(&OWN_ROW.replace("1111", "4444"), STREAM), "");
-    let far = r#"
-provider "aws" {
-  alias  = "far"
-  region = "us-east-1"
-}
-data "aws_kinesis_stream" "s" {
-  provider = aws.far
-  name     = "jobs"
-}"#;
+    let far = indoc! {r#"
+
+        provider "aws" {
+          alias  = "far"
+          region = "us-east-1"
+        }
+        data "aws_kinesis_stream" "s" {
+          provider = aws.far
+          name     = "jobs"
+        }"#};
     let old = "data.aws_kinesis_stream.old arn=arn:aws:kinesis:eu-west-1:111122223333:stream/jobs";
     assert_eq!(outcome(old, far), "");
     assert_eq!(outcome(old, STREAM), BREAKS);
@@ -127,7 +132,13 @@ fn a_new_setting_needs_its_parent() {
     assert_eq!(outcome(OWN_ROW, &setting.replace("logs", "other")), "");
     let successor = r#"resource "aws_s3_bucket" "new" { bucket = "logs" }"#;
     assert_eq!(
-        outcome(OWN_ROW, &format!("{setting}\n#- a/new.tf\n{successor}")),
+        outcome(
+            OWN_ROW,
+            &formatdoc! {"
+                {setting}
+                #- a/new.tf
+                {successor}"}
+        ),
         ""
     );
 }

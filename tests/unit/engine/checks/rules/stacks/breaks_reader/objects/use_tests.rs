@@ -9,6 +9,7 @@ use gantrycd_checks::{CheckRunner, Finding};
 use gantrycd_claims::{ConflictSubject, RowRef, all_links, links_from, links_to_row, shared_keys};
 use gantrycd_identity::find_ids;
 use gantrycd_support::fixture::Fixture;
+use indoc::{formatdoc, indoc};
 
 const SUBNET: &str = "aws_subnet.s arn=EC2:subnet/subnet-OLD .id=subnet-OLD";
 const SERVER: &str =
@@ -26,10 +27,18 @@ fn expand(text: &str) -> String {
 
 /// Each stack is its state and its configuration.
 fn stacks((a_state, a): (&str, &str), (b_state, b): (&str, &str)) -> Fixture {
-    Fixture::new(&expand(&format!(
-        "#- a/terraform.tfstate\n{a_state}\n#- a/main.tf\nlocals {{}}\n{a}\n\
-         #- b/terraform.tfstate\n{b_state}\n#- b/main.tf\nlocals {{}}\n{b}\n"
-    )))
+    Fixture::new(&expand(&formatdoc! {"
+        #- a/terraform.tfstate
+        {a_state}
+        #- a/main.tf
+        locals {{}}
+        {a}
+        #- b/terraform.tfstate
+        {b_state}
+        #- b/main.tf
+        locals {{}}
+        {b}
+    "}))
 }
 
 fn titles<'a>(findings: impl IntoIterator<Item = &'a Finding>) -> String {
@@ -52,7 +61,10 @@ fn findings(fixture: &Fixture) -> Vec<Finding> {
 }
 
 fn server(body: &str) -> String {
-    format!("resource 'aws_spot_instance_request' 'web' {{\n{body}\n}}")
+    formatdoc! {"
+        resource 'aws_spot_instance_request' 'web' {{
+        {body}
+        }}"}
 }
 
 #[test]
@@ -78,8 +90,12 @@ fn a_recorded_use_lasts_until_the_configuration_ends_it() {
             USES,
         ),
         (
-            "removed {\nfrom = aws_spot_instance_request.web\nlifecycle { destroy = false }\n}"
-                .into(),
+            indoc! {"
+                removed {
+                from = aws_spot_instance_request.web
+                lifecycle { destroy = false }
+                }"}
+            .into(),
             USES,
         ),
         (
@@ -114,7 +130,10 @@ fn a_deleted_argument_ends_the_use_unless_the_provider_keeps_it() {
         // The state can have the id of an object that the configuration names.
         ("kms_key_id = 'alias/logs'", uses),
     ] {
-        let b = format!("resource 'aws_cloudwatch_log_group' 'l' {{\n{body}\n}}");
+        let b = formatdoc! {"
+            resource 'aws_cloudwatch_log_group' 'l' {{
+            {body}
+            }}"};
         assert_eq!(outcome(&stacks((key, ""), (logs, &b))), expected, "{body}");
     }
 }
@@ -160,10 +179,9 @@ fn an_edited_data_source_ends_the_use_that_it_supplied() {
         ),
         ("orders", WAITS),
     ] {
-        let b = format!(
-            "data 'aws_sns_topic' 't' {{ name = '{name}' }}\nresource \
-             'aws_cloudwatch_metric_alarm' 'a' {{ alarm_actions = [data.aws_sns_topic.t.arn] }}"
-        );
+        let b = formatdoc! {"
+            data 'aws_sns_topic' 't' {{ name = '{name}' }}
+            resource 'aws_cloudwatch_metric_alarm' 'a' {{ alarm_actions = [data.aws_sns_topic.t.arn] }}"};
         assert_eq!(outcome(&stacks((&topic, ""), (&state, &b))), expected);
     }
 }
@@ -179,12 +197,20 @@ fn only_a_lost_id_harms_its_user() {
         ("resource 'aws_iam_role' 'r' { name = 'run' }", ""),
         ("resource 'aws_iam_role' 'new' { name = 'run' }", ""),
         (
-            "removed {\nfrom = aws_iam_role.r\nlifecycle { destroy = false }\n}",
+            indoc! {"
+                removed {
+                from = aws_iam_role.r
+                lifecycle { destroy = false }
+                }"},
             "",
         ),
         ("resource 'aws_iam_role' 'r' { name = 'other' }", uses),
         (
-            "resource 'aws_iam_role' 'new' {\nname = 'run'\npath = '/tasks/'\n}",
+            indoc! {"
+                resource 'aws_iam_role' 'new' {
+                name = 'run'
+                path = '/tasks/'
+                }"},
             uses,
         ),
         (
@@ -271,8 +297,9 @@ fn a_permission_gets_no_note_beside_a_real_use() {
     let arn = "arn:aws:sns:eu-west-1:111122223333:logs";
     let topic = format!("aws_sns_topic.t arn={arn}");
     let policy = format!("aws_iam_role_policy.p .policy={{'Effect':'Allow','Resource':'{arn}'}}");
-    let b = "resource 'aws_iam_role_policy' 'p' { policy = var.policy }\n\
-             resource 'aws_flow_log' 'f' { log_destination = var.bucket }";
+    let b = indoc! {"
+        resource 'aws_iam_role_policy' 'p' { policy = var.policy }
+        resource 'aws_flow_log' 'f' { log_destination = var.bucket }"};
     for (log, has_note) in [("none", true), (arn, false)] {
         let state = format!("{policy}\naws_flow_log.f .log_destination={log}");
         let notes = findings(&stacks((&topic, ""), (&state, b)))[0]
@@ -295,7 +322,10 @@ fn an_echo_counts_only_if_the_configuration_sets_it() {
         ("managed_policy_arns = null", ""),
         ("managed_policy_arns = var.policies", uses),
     ] {
-        let b = format!("resource 'aws_iam_role' 'r' {{\n{body}\n}}");
+        let b = formatdoc! {"
+            resource 'aws_iam_role' 'r' {{
+            {body}
+            }}"};
         assert_eq!(
             outcome(&stacks((&policy, ""), (&role, &b))),
             expected,
@@ -335,7 +365,12 @@ fn ids_meet_within_one_realm_and_short_ones_within_one_region() {
 
 #[test]
 fn an_id_in_the_configuration_needs_no_state() {
-    let owner = format!("#- a/terraform.tfstate\n{SUBNET}\n#- a/main.tf\nlocals {{}}\n");
+    let owner = formatdoc! {"
+        #- a/terraform.tfstate
+        {SUBNET}
+        #- a/main.tf
+        locals {{}}
+    "};
     for (b, expected) in [
         (server("subnet_id = 'subnet-OLD'"), USES),
         (
@@ -344,14 +379,19 @@ fn an_id_in_the_configuration_needs_no_state() {
         ),
         (
             server("subnet_id = var.s")
-                + "\nvariable 's' {}\n#- b/terraform.tfvars\ns = 'subnet-OLD'",
+                + indoc! {"
+
+                    variable 's' {}
+                    #- b/terraform.tfvars
+                    s = 'subnet-OLD'"},
             USES,
         ),
         (
-            server(
-                "dynamic 'network' {\nfor_each = ['subnet-OLD']\ncontent { subnet = network.value \
-                 }\n}",
-            ),
+            server(indoc! {"
+                dynamic 'network' {
+                for_each = ['subnet-OLD']
+                content { subnet = network.value }
+                }"}),
             USES,
         ),
         (server("subnet_id = 'subnet-NEW'"), ""),
@@ -359,7 +399,10 @@ fn an_id_in_the_configuration_needs_no_state() {
         (server("tags = { Old = 'subnet-OLD' }"), ""),
         (server("for_each = toset(['subnet-OLD'])"), ""),
     ] {
-        let backend = "terraform {\nbackend 's3' {}\n}";
+        let backend = indoc! {"
+            terraform {
+            backend 's3' {}
+            }"};
         let fixture = Fixture::new(&expand(&format!("{owner}#- b/main.tf\n{backend}\n{b}\n")));
         assert_eq!(outcome(&fixture), expected, "{b}");
     }
@@ -383,11 +426,14 @@ fn a_stack_whose_directory_is_gone_gets_a_note() {
          'attribute': 'subnet_id'}}]}}",
         hashes[0]
     );
-    let fixture = Fixture::new(&expand(&format!(
-        "#- a/terraform.tfstate\n{SUBNET}\n#- a/main.tf\nlocals {{}}\n#- .gantrycd/state/b.json\n\
-         {{'version': 1, 'name': 'b', 'cached_at': 1, 'facts': ['mentions'], 'resources': \
-         [{row}]}}\n"
-    )));
+    let fixture = Fixture::new(&expand(&formatdoc! {"
+        #- a/terraform.tfstate
+        {SUBNET}
+        #- a/main.tf
+        locals {{}}
+        #- .gantrycd/state/b.json
+        {{'version': 1, 'name': 'b', 'cached_at': 1, 'facts': ['mentions'], 'resources': [{row}]}}
+    "}));
     assert_eq!(titles(&findings(&fixture)), NOTE);
 }
 
@@ -416,7 +462,11 @@ fn a_sensitive_id_names_a_parent() {
 fn a_parent_gets_no_second_finding() {
     let vpc = "aws_vpc.v arn=EC2:vpc/vpc-OLD .id=vpc-OLD";
     let group = "aws_security_group.g arn=EC2:security-group/sg-NEW .name=web .vpc_id=vpc-OLD";
-    let b = "resource 'aws_security_group' 'g' {\nname = 'web'\nvpc_id = var.vpc\n}";
+    let b = indoc! {"
+        resource 'aws_security_group' 'g' {
+        name = 'web'
+        vpc_id = var.vpc
+        }"};
     let found = findings(&stacks((vpc, ""), (group, b)));
     assert_eq!(
         Vec::from_iter(found.iter().map(|it| it.code)),
@@ -428,11 +478,12 @@ fn a_parent_gets_no_second_finding() {
 fn one_finding_names_readers_and_users() {
     let arn = "arn:aws:sns:eu-west-1:111122223333:sales";
     let topic = format!("aws_sns_topic.t arn={arn}");
-    let c = format!(
-        "resource 'aws_cloudwatch_metric_alarm' 'a' {{ alarm_actions = var.topics }}\n#- \
-         c/terraform.tfstate\ndata.{topic}\n#- c/main.tf\ndata 'aws_sns_topic' 't' {{ name = \
-         'sales' }}"
-    );
+    let c = formatdoc! {"
+        resource 'aws_cloudwatch_metric_alarm' 'a' {{ alarm_actions = var.topics }}
+        #- c/terraform.tfstate
+        data.{topic}
+        #- c/main.tf
+        data 'aws_sns_topic' 't' {{ name = 'sales' }}"};
     let alarm = format!("aws_cloudwatch_metric_alarm.a .alarm_actions[]={arn}");
     let found = findings(&stacks((&topic, ""), (&alarm, &c)));
     assert_eq!(

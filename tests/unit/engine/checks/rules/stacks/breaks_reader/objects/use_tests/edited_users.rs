@@ -4,29 +4,31 @@
 use gantrycd_checks as checks;
 use gantrycd_checks::Finding;
 use gantrycd_support::fixture::Fixture;
+use indoc::{formatdoc, indoc};
 use serde_json::json;
 
 use super::{findings, stacks};
 
 const TOPICS: &str = "arn:aws:sns:eu-west-1:111122223333";
-const SOURCES: &str = r#"
-provider "aws" {
-  region              = "eu-west-1"
-  allowed_account_ids = ["111122223333"]
-}
-variable "unset" {}
-data "aws_sns_topic" "applied" { name = "orders" }
-data "aws_sns_topic" "new" { name = "billing" }
-resource "aws_sns_topic" "own" { name = "own" }
-resource "terraform_data" "copy" { input = var.unset }
-"#;
+const SOURCES: &str = indoc! {r#"
+
+    provider "aws" {
+      region              = "eu-west-1"
+      allowed_account_ids = ["111122223333"]
+    }
+    variable "unset" {}
+    data "aws_sns_topic" "applied" { name = "orders" }
+    data "aws_sns_topic" "new" { name = "billing" }
+    resource "aws_sns_topic" "own" { name = "own" }
+    resource "terraform_data" "copy" { input = var.unset }
+"#};
 
 /// `a` deletes the topic `sales`. `b` has deleted its data source of that topic.
 fn with_user(row: &str, block: &str) -> Fixture {
-    let state = format!(
-        "{row}\ndata.aws_sns_topic.applied arn={TOPICS}:orders\ndata.aws_sns_topic.old \
-         arn={TOPICS}:sales"
-    );
+    let state = formatdoc! {"
+        {row}
+        data.aws_sns_topic.applied arn={TOPICS}:orders
+        data.aws_sns_topic.old arn={TOPICS}:sales"};
     stacks(
         (&format!("aws_sns_topic.t arn={TOPICS}:sales"), ""),
         (&state, &format!("{SOURCES}{block}")),
@@ -135,14 +137,21 @@ fn a_short_name_keeps_the_use_of_the_object_with_that_name() {
         ),
         (
             nested,
-            "network_interface {\nnetwork = \"apps\"\nsubnetwork = \"web\"\n}",
+            indoc! {r#"
+                network_interface {
+                network = "apps"
+                subnetwork = "web"
+                }"#},
             "apply-order",
         ),
         (plain, r#"subnetwork = "apps""#, "breaks-reader"),
         (plain, r#"subnetwork = "web""#, "apply-order"),
     ] {
         let state = format!("{user}.u .{attribute}=https://www.googleapis.com/compute/v1/{id}");
-        let block = format!("resource \"{user}\" \"u\" {{\n{body}\n}}");
+        let block = formatdoc! {r#"
+            resource "{user}" "u" {{
+            {body}
+            }}"#};
         assert_eq!(
             codes(&findings(&stacks((&owner, ""), (&state, &block)))),
             [expected],
