@@ -1,4 +1,4 @@
-// Bundles the extension. With --tests: the tests that run inside the editor.
+// Bundles the extension into `dist`. With --tests, it bundles the tests that run inside VS Code into `out` instead.
 import { build } from 'esbuild';
 
 const tests = process.argv.includes('--tests');

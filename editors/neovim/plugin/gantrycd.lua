@@ -1,11 +1,11 @@
--- Runs when Neovim starts: sets file types, creates the commands, and enables the server.
+-- The plugin's entry point, which registers the file types and user commands, and enables the server.
 
 if vim.g.loaded_gantrycd or vim.fn.has('nvim-0.10') == 0 then
   return
 end
 vim.g.loaded_gantrycd = true
 
--- Neovim detects an empty .tf file as another type, and does not know .tofu and .tfbackend
+-- By default, Neovim assigns another file type to an empty .tf file, and doesn't recognize .tofu or .tfbackend.
 vim.filetype.add({
   extension = { tf = 'terraform', tofu = 'terraform', tfbackend = 'hcl' },
   filename = { ['gantrycd.hcl'] = 'hcl' },

@@ -1,4 +1,4 @@
-// Packs the extension together with the server for one platform. `.ci/package` calls it.
+// Builds a .vsix package for one platform, with the server binary bundled. `.ci/package` runs this script.
 //
 //   npm run package -- --target x86_64-unknown-linux-gnu --server FILE [--out DIRECTORY]
 
@@ -8,7 +8,7 @@ import path from 'node:path';
 import process from 'node:process';
 import { parseArgs } from 'node:util';
 
-/** VS Code's names of the platforms, and Rust's. */
+/** Maps each VS Code platform name to its Rust target. */
 const TARGETS = {
   'alpine-arm64': 'aarch64-unknown-linux-musl',
   'alpine-x64': 'x86_64-unknown-linux-musl',
@@ -40,7 +40,7 @@ if (platform && values.server) {
   process.exitCode = 2;
 }
 
-/** Packs the extension with this server, and returns the path of the package. */
+/** Packages the extension with the given server binary, and returns the path of the .vsix file. */
 function pack(target, binary) {
   const server = path.join(extension, 'server');
   const license = path.join(extension, 'LICENSE');
@@ -71,7 +71,10 @@ function run(cwd, command, args) {
   return execFileSync(command, args, { cwd, encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] });
 }
 
-/** The nearest parent directory with a `Cargo.toml`. Tests pack a copy of the extension in `target`. */
+/**
+ * Finds the nearest ancestor that contains a `Cargo.toml`. A fixed relative path wouldn't do, because the tests package
+ * a copy of the extension under `target`.
+ */
 function findRepository(directory) {
   const parent = path.dirname(directory);
   if (parent === directory) {

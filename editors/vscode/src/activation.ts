@@ -1,5 +1,6 @@
-// Decides when the server starts. Without a Terraform extension, a .tf file is plain text, so any text
-// file activates this extension. Claiming the language would take .tf away from the OpenTofu extension.
+// Decides whether to start the server. Unless a Terraform extension is installed, VS Code treats .tf files as plain
+// text, so this extension has to activate for every plain text file. We can't register the language ourselves, because
+// that would take .tf files away from the OpenTofu extension.
 
 import * as vscode from 'vscode';
 
@@ -9,7 +10,10 @@ function isOwn(document: vscode.TextDocument): boolean {
   return vscode.languages.match({ scheme: 'file', pattern: OWN_FILES }, document) > 0;
 }
 
-/** Calls `start` once, unless an unrelated text file has activated the extension in a folder without stacks. */
+/**
+ * Calls `start` at most once. If the extension was activated by an unrelated text file in a folder without stacks, the
+ * call is put off until the user opens a file that the server handles.
+ */
 export function startIfNeeded(start: () => void): vscode.Disposable {
   let isStarted = false;
   const startIf = (isNeeded: boolean): void => {

@@ -1,4 +1,4 @@
-// Shows explanations of resources as read-only documents in which locations are links.
+// Shows the result of the Explain commands in a read-only document, with its source locations turned into links.
 
 import * as path from 'node:path';
 
@@ -8,11 +8,13 @@ import type { Explanation } from './protocol';
 
 const SCHEME = 'gantrycd-explain';
 
-/** `FILE:LINE:COLUMN` or `FILE:LINE`, counted from 1. */
+/** Matches `FILE:LINE` or `FILE:LINE:COLUMN`, where lines and columns are one-based. */
 const LOCATION = /([^\s:()"]+\.(?:tf|tofu|tfvars|hcl|json)):(\d+)(?::(\d+))?/g;
 
-export class Explanations implements vscode.TextDocumentContentProvider, vscode.DocumentLinkProvider, vscode.Disposable {
-  /** By the URI of the document. */
+export class Explanations
+  implements vscode.TextDocumentContentProvider, vscode.DocumentLinkProvider, vscode.Disposable
+{
+  /** The open explanations, keyed by document URI. */
   private readonly explanations = new Map<string, { text: string; root: string | null }>();
   private readonly changed = new vscode.EventEmitter<vscode.Uri>();
   readonly onDidChange = this.changed.event;
@@ -23,13 +25,13 @@ export class Explanations implements vscode.TextDocumentContentProvider, vscode.
     vscode.workspace.onDidCloseTextDocument(document => this.explanations.delete(document.uri.toString())),
   );
 
-  /** Opens an explanation beside the editor, or shows the reason why there is none. */
+  /** Opens an explanation beside the active editor, or tells the user why there is nothing to explain. */
   async show(explanation: Explanation): Promise<void> {
     if ('why' in explanation) {
       void vscode.window.showInformationMessage(`gantrycd: ${explanation.why}.`);
       return;
     }
-    // A slash in the title would make a path of it, and VS Code would show only its end.
+    // Replace slashes with a lookalike, or VS Code would treat the title as a path and only show its last segment.
     const uri = vscode.Uri.from({ scheme: SCHEME, path: `/${explanation.title.replaceAll('/', '∕')}` });
     this.explanations.set(uri.toString(), explanation);
     this.changed.fire(uri);

@@ -1,4 +1,4 @@
-// Creates all parts of the extension when VS Code activates it, and stops the server at the end.
+// The extension's entry point, which wires up its components on activation and stops the server on deactivation.
 
 import * as vscode from 'vscode';
 
@@ -12,7 +12,7 @@ import { StackTree } from './tree';
 
 let stopServer: (() => Promise<void>) | undefined;
 
-/** What the extension exports for its tests. */
+/** The internals that `activate` exposes to the tests. */
 export interface Exports {
   status: vscode.StatusBarItem;
   tree: StackTree;
@@ -41,7 +41,7 @@ export function activate(context: vscode.ExtensionContext): Exports {
         void session.restartIfChanged();
       }
     }),
-    // Trust makes the workspace's own `gantrycd.server.path` valid.
+    // The workspace's own `gantrycd.server.path` only takes effect once the workspace is trusted.
     vscode.workspace.onDidGrantWorkspaceTrust(async () => {
       await session.restartIfChanged();
       await session.reloadSettings();

@@ -1,4 +1,5 @@
-// Shows the stack graph. The server writes it as a web page; clicks in it open source files.
+// Shows the stack graph in a webview. The server renders the page, and this module keeps it up to date and handles its
+// requests to open a file or fetch state.
 
 import { randomBytes } from 'node:crypto';
 import * as path from 'node:path';
@@ -8,7 +9,7 @@ import * as vscode from 'vscode';
 import type { Graph } from './protocol';
 import type { Session } from './session';
 
-/** The message that the page sends to open a file. Line and character are counted from 0. */
+/** Sent by the page to open a source file. The line and character are zero-based. */
 interface OpenMessage {
   type: 'open';
   path: string;
@@ -16,20 +17,20 @@ interface OpenMessage {
   character: number;
 }
 
-/** The message that the page sends to close a gap in the coverage. */
+/** Sent by the page to fetch missing state or modules. `argument` is passed on to `gantrycd.refresh`. */
 interface RefreshMessage {
   type: 'refresh';
   argument: object;
 }
 
-/** The graph is drawn again when the stacks have not changed for this long. */
+/** How long the stacks must stay unchanged before the graph is redrawn. */
 const REDRAW_DELAY_IN_MS = 500;
 
 export class GraphPanel implements vscode.Disposable {
   /** The URI of the workspace that the page shows. */
   private root: string | undefined;
   private panel: vscode.WebviewPanel | undefined;
-  /** The page in the panel, as the server wrote it. */
+  /** The HTML currently shown, before `restrictPage` is applied to it. */
   page: string | undefined;
   private timer: NodeJS.Timeout | undefined;
   private requestCount = 0;
@@ -78,7 +79,7 @@ export class GraphPanel implements vscode.Disposable {
   }
 
   private draw(page: string): void {
-    // A new page loses the user's zoom and selection.
+    // Leave an unchanged page alone, because reloading it resets the user's zoom and selection.
     if (this.panel !== undefined && page !== this.page) {
       this.page = page;
       this.panel.webview.html = restrictPage(page, randomBytes(18).toString('base64'));
@@ -111,10 +112,12 @@ export class GraphPanel implements vscode.Disposable {
   }
 }
 
-/** The page's own policy. It would block the styles that VS Code adds. */
+/** Matches the page's own Content Security Policy, which would block the styles that VS Code injects. */
 const POLICY = /<meta http-equiv="Content-Security-Policy"[^>]*>/;
 
-/** Gives the page a policy that allows its own scripts and nothing else: no other scripts, no requests. */
+/**
+ * Replaces the page's Content Security Policy with one that only runs the page's own scripts and blocks all requests.
+ */
 export function restrictPage(page: string, nonce: string): string {
   const policy = `default-src 'none'; img-src data:; style-src 'unsafe-inline'; script-src 'nonce-${nonce}'`;
   const meta = `<meta http-equiv="Content-Security-Policy" content="${policy}">`;
@@ -141,9 +144,9 @@ async function openSource({ path: file, line, character }: OpenMessage): Promise
       await vscode.window.showTextDocument(document, { selection: new vscode.Range(start, start) });
       return;
     } catch {
-      // The file is in another folder.
+      // The file isn't in this workspace folder, so try the next one.
     }
   }
-  // In a notification, `[label](address)` would be a link.
+  // Break up `](`, because VS Code renders `[label](address)` in a notification as a link.
   void vscode.window.showWarningMessage(`gantrycd: ${file.replaceAll('](', '] (')} cannot be opened.`);
 }

@@ -1,44 +1,44 @@
-// Messages that gantrycd-ls adds to the language server protocol.
+// Types for gantrycd-ls's extensions to LSP, which are documented in docs/contributing/editor-protocol.md.
 
 import { type Location, NotificationType, RequestType } from 'vscode-languageclient/node';
 
-/** Numbers about the whole workspace. */
+/** A summary of the whole workspace, which the server sends after every change. */
 export interface Status {
-  /** The harm of the next applies in words, such as `2 destructions`. Absent if there is none. */
+  /** A summary of the pending breaking changes, such as `2 destructions`. Absent if there are none. */
   harm?: string;
-  /** Why the last analysis failed. The other fields then describe an earlier one, or none. */
+  /** Why the last analysis failed. If this is set, the other fields are stale or empty. */
   failure?: string;
-  /** Why the last fetch of a state has failed, and what to do. */
+  /** Why the last attempt to fetch state failed, and what to do about it. */
   fetchFailure?: string;
-  /** The stacks whose applies show up only after a fetch by the user. */
+  /** The stacks whose cached state isn't updated after an apply until the user fetches it. */
   notKeptCurrent?: { stacks: number; message: string };
-  /** The argument of `gantrycd.refresh` for the first of these two problems. */
+  /** The `gantrycd.refresh` argument that resolves `fetchFailure`, or otherwise `notKeptCurrent`. */
   refresh?: object;
   stacks: number;
-  /** What was compared. Older servers do not send it. */
+  /** How many resources could be compared, and why the rest couldn't. Older servers omit this. */
   coverage?: {
     compared: number;
     total: number;
     stacksWithoutState: number;
     lacksModules?: boolean;
-    /** The largest gaps in words, each with its remedy. */
+    /** The main reasons why resources weren't compared, each with a suggested fix. */
     gaps: string[];
   };
-  /** The branch with which each workspace is compared. Older servers omit it. */
+  /** The base revision that each workspace is compared with. Older servers omit this. */
   bases?: { workspace: string; revision: string; commitsBehind: number }[];
-  /** Objects that several resources claim. */
+  /** The number of objects that are managed by more than one resource. */
   duplicates: number;
-  /** When the oldest state was written, in seconds since 1970. */
+  /** When the oldest state was written, as a Unix timestamp in seconds. */
   oldestState: number | null;
-  /** States that could not be read. */
+  /** The number of state files that couldn't be read. */
   unreadable: number;
-  /** Whether the server is still reading states. */
+  /** Whether the server is still loading state. */
   loading: boolean;
   errors: number;
   warnings: number;
-  /** Version of the tree: a new number means that the tree may have changed. */
+  /** A number that changes whenever the Stacks view may need reloading. */
   tree: number;
-  /** The organization index. Times are in seconds since 1970. Older servers do not send it. */
+  /** The connection to the organization index, with Unix timestamps in seconds. Older servers omit this. */
   index?: {
     state: 'off' | 'waiting' | 'answered' | 'unreachable' | 'denied';
     since: number | null;
@@ -48,34 +48,34 @@ export interface Status {
 
 export const status = new NotificationType<Status>('gantrycd/status');
 
-/** A line of the tree of stacks. */
+/** An item in the Stacks view. */
 export interface Item {
-  /** Identifies the item in a request for its children. Null if it has none. */
+  /** The `node` to pass to `gantrycd/tree` to request this item's children, or null if it has none. */
   id: string | null;
   label: string;
   description: string;
   tooltip: string;
   kind: string;
   location: Location | null;
-  /** The argument of `gantrycd.refresh` that closes this gap in the coverage. */
+  /** For something that wasn't checked, the `gantrycd.refresh` argument that fetches what is missing. */
   refresh?: object;
   hasChildren: boolean;
-  /** Whether the item is expanded at first. */
+  /** Whether the item is initially expanded. */
   isOpen: boolean;
 }
 
 export const tree = new RequestType<{ node?: string }, Item[], void>('gantrycd/tree');
 
-/** The answer to `gantrycd.explain`: a text, or the reason why there is none. */
+/** The result of `gantrycd.explain`: either an explanation, or why there is nothing to explain. */
 export type Explanation = { title: string; text: string; root: string | null } | { why: string };
 
-/** The answer to `gantrycd.showGraph`. */
+/** The result of `gantrycd.showGraph`. */
 export interface Graph {
-  /** The URI of its workspace. Older servers do not send it. */
+  /** The URI of the workspace that the graph shows. Older servers omit this. */
   root?: string;
   format: string;
   text: string;
 }
 
-/** Asks the client to save the other files of a fix or a rename. */
+/** Asks the client to save the remaining files that a quick fix or rename changed. */
 export const saveFiles = new NotificationType<{ uris: string[] }>('gantrycd/saveFiles');

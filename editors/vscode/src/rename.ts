@@ -1,11 +1,11 @@
-// Renames with this server, even if another extension handles "Rename Symbol".
+// Implements "Rename in All Stacks", which always uses gantrycd-ls, even if another extension handles "Rename Symbol".
 
 import * as vscode from 'vscode';
 import type { LanguageClient, Range, WorkspaceEdit } from 'vscode-languageclient/node';
 
 import type { Session } from './session';
 
-/** Asks for the new name unless it is given. */
+/** Renames the symbol at the cursor to `given`, or prompts for the new name if `given` isn't a string. */
 export async function renameAtCursor(session: Session, given?: unknown): Promise<void> {
   const client = session.running;
   const editor = vscode.window.activeTextEditor;
@@ -14,18 +14,24 @@ export async function renameAtCursor(session: Session, given?: unknown): Promise
     return;
   }
   try {
-    // The context menu passes the file.
+    // When run from the context menu, the command receives the file's URI rather than a name.
     const isFound = editor && (await rename(client, editor, typeof given === 'string' ? given : undefined));
     if (!isFound) {
-      void vscode.window.showInformationMessage('gantrycd: Put the cursor on the name of a block or local value and try again.');
+      void vscode.window.showInformationMessage(
+        'gantrycd: Put the cursor on the name of a block or local value and try again.',
+      );
     }
   } catch (error) {
     void vscode.window.showErrorMessage(`gantrycd: ${(error as Error).message}`);
   }
 }
 
-/** Returns whether the cursor is on a name. A refusal of the server is an exception. */
-async function rename(client: LanguageClient, { document, selection }: vscode.TextEditor, given?: string): Promise<boolean> {
+/** Returns false if there is nothing to rename at the cursor, and throws if the server rejects the rename. */
+async function rename(
+  client: LanguageClient,
+  { document, selection }: vscode.TextEditor,
+  given?: string,
+): Promise<boolean> {
   const at = client.code2ProtocolConverter.asTextDocumentPositionParams(document, selection.active);
   const range = await client.sendRequest<Range | null>('textDocument/prepareRename', at);
   if (range === null) {

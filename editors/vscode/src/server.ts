@@ -1,4 +1,4 @@
-// Finds the server's binary and checks its version.
+// Locates the gantrycd-ls binary and checks that its version is supported.
 
 import { execFile } from 'node:child_process';
 import { constants, promises as fs } from 'node:fs';
@@ -6,16 +6,19 @@ import * as os from 'node:os';
 import * as path from 'node:path';
 import { promisify } from 'node:util';
 
-/** The oldest server that this extension works with. */
+/** The oldest version of gantrycd-ls that this extension supports. */
 export const OLDEST = '0.1.0';
 
-/** Time limit for `gantrycd-ls --version`, in milliseconds. */
+/** How long to wait for `gantrycd-ls --version`, in milliseconds. */
 const VERSION_TIMEOUT = 15_000;
 
-/** A server that can be started, or a sentence for the user that says why there is none. */
+/** Either a usable server, or an error message to show the user. */
 export type FindResult = { command: string; version: string } | { problem: string };
 
-/** Returns the server that the setting names. Without a setting: the extension's own, then the first on the `PATH`. */
+/**
+ * Finds the server at the path in `setting`. If the setting is empty, looks for the bundled server and then searches
+ * the `PATH`.
+ */
 export async function findServer(setting: string, extensionPath: string): Promise<FindResult> {
   if (setting !== '') {
     const command = setting.replace(/^~(?=[/\\])/, os.homedir());
@@ -24,7 +27,7 @@ export async function findServer(setting: string, extensionPath: string): Promis
       : { problem: `The gantrycd.server.path setting points to ${command}, which is not a file.` };
   }
   const name = process.platform === 'win32' ? 'gantrycd-ls.exe' : 'gantrycd-ls';
-  // A relative entry would let a workspace bring its own server.
+  // Skip relative `PATH` entries, which would let an untrusted workspace supply its own binary.
   const directories = (process.env['PATH'] ?? '').split(path.delimiter).filter(it => path.isAbsolute(it));
   for (const directory of [path.join(extensionPath, 'server'), ...directories]) {
     const command = path.join(directory, name);
@@ -42,7 +45,10 @@ export async function findServer(setting: string, extensionPath: string): Promis
 async function checkVersion(command: string): Promise<FindResult> {
   let output: string;
   try {
-    const { stdout } = await promisify(execFile)(command, ['--version'], { timeout: VERSION_TIMEOUT, windowsHide: true });
+    const { stdout } = await promisify(execFile)(command, ['--version'], {
+      timeout: VERSION_TIMEOUT,
+      windowsHide: true,
+    });
     output = stdout.trim();
   } catch (error) {
     return { problem: `${command} cannot be started: ${describe(error)}.` };

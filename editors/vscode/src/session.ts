@@ -1,4 +1,4 @@
-// Starts, restarts and stops the server. The rest of the extension reaches it through `Session`.
+// Manages the server process and its language client. The rest of the extension talks to the server through `Session`.
 
 import * as vscode from 'vscode';
 import {
@@ -15,7 +15,7 @@ import * as protocol from './protocol';
 import { findServer, type FindResult } from './server';
 import { createTraceChannel } from './trace';
 
-/** `is` is also the value of the context key `gantrycd.server`, which package.json uses. */
+/** The server's lifecycle state. `is` is mirrored in the `gantrycd.server` context key, for use in package.json. */
 export type ServerState =
   | { is: 'starting' }
   | { is: 'running'; version: string }
@@ -23,7 +23,8 @@ export type ServerState =
 
 const LANGUAGES = ['terraform', 'terraform-vars', 'opentofu', 'opentofu-vars', 'tfvars'];
 
-// These files have no language if no other extension defines it, or share it with unrelated files.
+// Files are also selected by path, because their language may be undefined (without a Terraform extension) or shared
+// with unrelated files (JSON and YAML).
 const PATTERNS = [
   '**/*.{tf,tofu,tfvars,tfbackend}',
   '**/*.{tf,tofu,tfvars,tftest,tofutest}.json',
@@ -44,7 +45,7 @@ export class Session implements vscode.Disposable {
   private readonly trace = createTraceChannel(this.log);
   private client: LanguageClient | undefined;
   private command: string | undefined;
-  /** The last start or stop. The next one waits for it. */
+  /** The most recently queued start or stop. Each waits for the previous one, so that they never overlap. */
   private pending: Promise<void> = Promise.resolve();
   private readonly stateChanged = new vscode.EventEmitter<ServerState>();
   private readonly statusReceived = new vscode.EventEmitter<protocol.Status>();
@@ -54,12 +55,15 @@ export class Session implements vscode.Disposable {
 
   constructor(private readonly context: vscode.ExtensionContext) {}
 
-  /** The client, if its server is running. */
+  /** The language client, or undefined if the server isn't running. */
   get running(): LanguageClient | undefined {
     return this.client?.state === State.Running ? this.client : undefined;
   }
 
-  /** Runs a command of the server. If the server does not have it, warns the user that it cannot `action`. */
+  /**
+   * Executes a command on the server, or shows a warning if the command isn't available. `action` describes the command
+   * in that warning, as in "cannot fetch state".
+   */
   async execute<T>(command: string, action: string, ...args: LSPAny[]): Promise<T | undefined> {
     const client = this.running;
     if (client?.initializeResult?.capabilities.executeCommandProvider?.commands.includes(command)) {
@@ -69,7 +73,7 @@ export class Session implements vscode.Disposable {
     return undefined;
   }
 
-  /** Warns the user that the server is too old for `action`, or is not running. */
+  /** Warns that `action` isn't possible, because the server is either too old or not running. */
   warnUnable(action: string): void {
     void vscode.window.showWarningMessage(
       this.state.is === 'running'
@@ -78,12 +82,12 @@ export class Session implements vscode.Disposable {
     );
   }
 
-  /** Starts the server. Stops it first if it is running. */
+  /** Starts the server, or restarts it if it's already running. */
   async start(): Promise<void> {
     return this.enqueue(() => this.restart());
   }
 
-  /** Restarts the server if the settings now name another one, or if it has stopped. */
+  /** Restarts the server if it has stopped, or if the settings now resolve to a different binary. */
   async restartIfChanged(): Promise<void> {
     const found = await this.findServer();
     const command = 'command' in found ? found.command : undefined;
@@ -153,7 +157,8 @@ export class Session implements vscode.Disposable {
       { command, args: ['--stdio'], options: { env: { ...process.env, ...readUserSetting('server.extraEnv') } } },
       {
         errorHandler: {
-          // A crash causes an error and closes the connection. Only the second restarts the server.
+          // A crash is reported both as an error and as a closed connection. Ignore the error, and let the default
+          // handler restart the server when the connection closes.
           error: () => ({ action: ErrorAction.Continue, handled: true }),
           closed: () => defaultHandler.closed(),
         },
@@ -164,7 +169,7 @@ export class Session implements vscode.Disposable {
         revealOutputChannelOn: RevealOutputChannelOn.Never,
         middleware: {
           window: {
-            // The only Markdown that the server opens is a recipe, which is easier to read rendered.
+            // The server only opens Markdown files to show a recipe, which is easier to read in the preview.
             showDocument: async (params, token, next) => {
               if (params.external !== true && params.uri.endsWith('.md')) {
                 await vscode.commands.executeCommand('markdown.showPreviewToSide', vscode.Uri.parse(params.uri));
@@ -230,7 +235,10 @@ export class Session implements vscode.Disposable {
   }
 }
 
-/** Saves the other files of a fix or a rename in order. The server warns of each file that stays unsaved. */
+/**
+ * Saves the remaining files of a quick fix or rename in order, stopping at the first failure. We show no error, because
+ * the server warns about each file that is left unsaved.
+ */
 async function saveFiles(uris: string[]): Promise<void> {
   for (const uri of uris.map(it => vscode.Uri.parse(it).toString())) {
     const document = vscode.workspace.textDocuments.find(it => it.uri.toString() === uri);
@@ -240,20 +248,26 @@ async function saveFiles(uris: string[]): Promise<void> {
   }
 }
 
-/** Removes the settings that only the client uses, and adds whether the workspace is trusted. */
+/**
+ * Converts VS Code's settings into the server's. This drops the client-only settings, ignores the workspace's values
+ * for those that only the user may set, and adds whether the workspace is trusted.
+ */
 function toServerSettings(settings: LSPAny): LSPAny {
   if (settings === null || typeof settings !== 'object' || Array.isArray(settings)) {
     return settings;
   }
   const { server: _, trace: __, ...rest } = settings as Record<string, LSPAny>;
   const server = vscode.workspace.getConfiguration('gantrycd').inspect('index.server')?.globalValue;
-  // A repository must not start a fetch through its `.vscode/settings.json`.
+  // A repository must not be able to trigger a fetch through its `.vscode/settings.json`.
   const { refresh_on_save, refresh_interval_minutes } = readUserSetting('states');
   const states = { ...(rest.states as object | undefined), refresh_on_save, refresh_interval_minutes };
   return { ...rest, states, index: { server: server ?? null }, trusted: vscode.workspace.isTrusted };
 }
 
-/** The user's own value of a setting. Its scope alone does not keep a workspace from setting its parent. */
+/**
+ * Reads a setting from the user's settings, ignoring the workspace. Restricting the setting's scope in package.json
+ * isn't enough, because a workspace could still set its parent object.
+ */
 function readUserSetting(name: string): Record<string, LSPAny> {
   return vscode.workspace.getConfiguration('gantrycd').inspect<Record<string, LSPAny>>(name)?.globalValue ?? {};
 }

@@ -1,4 +1,5 @@
-// The status bar item: harm and failures. Its tooltip has the coverage and the age of the oldest state.
+// The status bar item, which summarizes breaking changes, duplicates and failures. Its tooltip adds details, such as
+// what wasn't checked and the age of the oldest state.
 
 import * as vscode from 'vscode';
 
@@ -6,7 +7,7 @@ import type { Status } from './protocol';
 import type { ServerState, Session } from './session';
 
 const MINUTE_IN_MS = 60_000;
-/** VS Code cuts a longer text. An icon counts as one character. */
+/** VS Code truncates status bar text beyond this length, counting each icon as one character. */
 const MAX_LENGTH = 75;
 
 export class StatusBar implements vscode.Disposable {
@@ -16,7 +17,7 @@ export class StatusBar implements vscode.Disposable {
 
   constructor(private readonly session: Session) {
     this.item.name = 'gantrycd';
-    // The age of a state grows without a message from the server.
+    // Update periodically, because the ages in the tooltip change even when the server sends nothing.
     const timer = setInterval(() => this.update(), MINUTE_IN_MS);
     this.registrations = vscode.Disposable.from(
       this.item,
@@ -43,7 +44,7 @@ export class StatusBar implements vscode.Disposable {
     this.item.tooltip = formatTooltip(state, this.status, Date.now());
     this.item.backgroundColor = hasFailed ? new vscode.ThemeColor('statusBarItem.warningBackground') : undefined;
     this.item.command = chooseCommand(state, this.status);
-    // Screen readers would read the names of the icons.
+    // Strip the icons, or screen readers would read out their names.
     this.item.accessibilityInformation = { label: this.item.text.replace(/\$\([^)]*\)\s*/g, '') };
   }
 
@@ -53,8 +54,9 @@ export class StatusBar implements vscode.Disposable {
 }
 
 /**
- * A click runs the fetch that the server proposes. Otherwise it fetches missing states, unless there is harm, or some
- * states are known and there are findings to show.
+ * Chooses what clicking the status bar item does. It opens the log if the server or its analysis failed, and otherwise
+ * runs the fetch that the server suggests, if any. Failing that, it fetches missing state, unless the Problems panel is
+ * more useful: when there are breaking changes, or when some state is available and there are findings.
  */
 export function chooseCommand(state: ServerState, status: Status | undefined): string | vscode.Command {
   if (state.is === 'stopped' || status?.failure !== undefined) {
@@ -70,7 +72,9 @@ export function chooseCommand(state: ServerState, status: Status | undefined): s
     : 'gantrycd.showFindings';
 }
 
-/** While the server loads, it has not seen all states. */
+/**
+ * Counts the stacks without state. Returns 0 while the server is loading, since their state may not have been read yet.
+ */
 function countWithoutState(status: Status): number {
   return status.loading ? 0 : (status.coverage?.stacksWithoutState ?? 0);
 }
@@ -82,7 +86,7 @@ export function formatText(state: ServerState, status: Status | undefined): stri
   if (status?.failure !== undefined) {
     return '$(warning) gantrycd: analysis failed';
   }
-  // While the server loads for the first time, it reports no stacks.
+  // The server reports zero stacks during its initial load, which would be misleading to show.
   if (status === undefined || (status.loading && status.stacks === 0)) {
     return '$(loading~spin) gantrycd';
   }
@@ -155,7 +159,7 @@ function formatTooltip(state: ServerState, status: Status | undefined, now: numb
   }
   if (status?.coverage !== undefined && !status.loading) {
     page.appendMarkdown(`\n\nCompared ${status.coverage.compared} of ${count(status.coverage.total, 'resource')}`);
-    // The names of stacks and files are text, never links or commands.
+    // Use `appendText`, so that a stack or file name can't inject a link or command.
     status.coverage.gaps.forEach(gap => page.appendMarkdown('\n- ').appendText(gap));
   }
   return appendLinks(page, {
@@ -183,7 +187,7 @@ export function count(number: number, noun: string): string {
   return `${number} ${noun}${number === 1 ? '' : 's'}`;
 }
 
-/** `since` is in seconds since 1970, `now` in milliseconds. */
+/** Formats the time between `since`, a Unix timestamp in seconds, and `now`, which is in milliseconds. */
 export function formatAge(since: number, now: number): string {
   const minutes = Math.max(0, Math.floor((now / 1000 - since) / 60));
   const hours = Math.floor(minutes / 60);

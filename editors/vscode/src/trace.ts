@@ -1,13 +1,13 @@
-// The log channel for messages between the client and the server.
+// Logs the LSP messages between the client and the server when `gantrycd.trace.server` is enabled.
 
 import * as vscode from 'vscode';
 
-/** The setting `index.server` in a traced message. Its URL can have a password. */
+/** Matches the `index.server` setting in a traced message. We redact it because its URL may contain a password. */
 const INDEX_SERVER = /("server": ")(?:[^"\\]|\\.)*/g;
 
 /**
- * Wraps the log so that only the setting `gantrycd.trace.server` decides what is traced. Without it,
- * the client traces nothing unless the user also lowers the level of the whole log.
+ * Wraps the log so that `gantrycd.trace.server` alone controls tracing. Otherwise, the language client would trace
+ * nothing unless the user also lowered the level of the whole log.
  */
 export function createTraceChannel(log: vscode.LogOutputChannel): vscode.LogOutputChannel & vscode.Disposable {
   const level = () => {

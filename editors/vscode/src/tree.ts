@@ -1,4 +1,5 @@
-// The view of stacks, claims, duplicates and dependencies. The server provides its items.
+// The Stacks view, a tree of stacks with their objects, duplicates and dependencies. The server supplies its items one
+// level at a time.
 
 import * as vscode from 'vscode';
 
@@ -6,12 +7,12 @@ import * as protocol from './protocol';
 import type { Session } from './session';
 import { count } from './status';
 
-/** The view reloads when the tree has not changed for this long: typing changes it often. */
+/** How long the tree must stay unchanged before the view reloads, so that it doesn't reload on every keystroke. */
 const RELOAD_DELAY_IN_MS = 300;
 
 export interface Node {
   readonly item: protocol.Item;
-  /** Identifies the node. The item cannot, because the tree may show it in several places. */
+  /** A unique ID for this node. The item's own ID won't do, because an item can appear in several places. */
   readonly path: string;
 }
 
@@ -78,7 +79,7 @@ export class StackTree implements vscode.TreeDataProvider<Node>, vscode.Disposab
     try {
       items = await this.session.running?.sendRequest(protocol.tree, id == null ? {} : { node: id });
     } catch (error) {
-      // The server has stopped, or is too old to have a tree.
+      // The server has stopped, or is too old to support `gantrycd/tree`.
       this.session.log.warn(`cannot load the tree of stacks: ${(error as Error).message}`);
     }
     const names = new Map<string, number>();

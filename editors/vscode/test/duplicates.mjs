@@ -5,7 +5,18 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import process from 'node:process';
 
-import { appears, EXTENSION, PACKAGE, runScenario, screenshot, showHover, waitForRendered, waitUntil, withEditor, WORKSPACE } from './code.mjs';
+import {
+  appears,
+  EXTENSION,
+  PACKAGE,
+  runScenario,
+  screenshot,
+  showHover,
+  waitForRendered,
+  waitUntil,
+  withEditor,
+  WORKSPACE,
+} from './code.mjs';
 
 /** The extension that stands in for terraform-ls, unless the environment names a real one. */
 const BESIDE = process.env.GANTRYCD_BESIDE ?? path.join(EXTENSION, 'test/beside');
@@ -28,7 +39,10 @@ async function assertFullyVisible(page, name) {
     // Point at the resource type, where terraform-ls has a hover too.
     const target = { boundingBox: async () => box && { ...box, x: box.x + 100 } };
     const shown = await showHover(page, target, `arn:aws:s3:::acme-${name}`);
-    const hasFix = await shown.getByText('Quick Fix...').waitFor({ state: 'attached', timeout: 3_000 }).then(() => true, () => false);
+    const hasFix = await shown
+      .getByText('Quick Fix...')
+      .waitFor({ state: 'attached', timeout: 3_000 })
+      .then(() => true, () => false);
     if (hasFix && (await shown.innerText()).includes('Resource Type')) {
       return shown;
     }

@@ -1,4 +1,5 @@
-// The stack graph: clicks open source files, and VS Code blocks none of the page's scripts.
+// Checks that links in the stack graph open source files, and that the Content Security Policy blocks nothing that the
+// page needs.
 
 import assert from 'node:assert/strict';
 

@@ -1,4 +1,5 @@
-// After a deletion, the harm and the other stack are on the screen, without a hover or the Problems panel.
+// Checks that deleting something another stack depends on shows a code lens with the impact and the affected stack, so
+// that the user doesn't need a hover or the Problems panel to notice it.
 
 import assert from 'node:assert/strict';
 import path from 'node:path';
@@ -18,9 +19,9 @@ async function deleteLines(page, first, last) {
   await page.keyboard.press('Delete');
 }
 
-async function expectReadable(page, text) {
+async function expectLensFullyVisible(page, text) {
   let box = null;
-  // The editor may draw the lens again between both calls.
+  // Retry, because the editor may redraw the lens between these two calls.
   while (box === null) {
     await lens(page, text).waitFor();
     box = await lens(page, text).boundingBox();
@@ -28,8 +29,8 @@ async function expectReadable(page, text) {
   assert.ok(box.x + box.width <= page.viewportSize().width, `cut off: ${text}`);
 }
 
-// "Go to References" opens the only user of the subnet.
-async function findTheUser(page) {
+// Runs "Go to References", which should jump to the only resource that uses the subnet.
+async function goToSubnetConsumer(page) {
   await page.keyboard.press('Shift+F12');
   await page.locator('.tab.active', { hasText: 'interface.tf' }).waitFor();
   await page.locator('.editor-group-container .view-line', { hasText: 'aws_network_interface' }).waitFor();
@@ -49,24 +50,27 @@ await runScenario(async () => {
   }, async page => {
     await lens(page, 'read by live/web').waitFor();
     await deleteLines(page, 6, 10);
-    await expectReadable(page, 'The next apply breaks stack `live/web` by removing the output `deploy_role_arn`');
+    await expectLensFullyVisible(
+      page,
+      'The next apply breaks stack `live/web` by removing the output `deploy_role_arn`',
+    );
     await screenshot(page, 'deleted-output');
 
     await openSubnets(page);
     await lens(page, 'used by live/web').waitFor();
-    await findTheUser(page);
+    await goToSubnetConsumer(page);
     await openSubnets(page);
     await deleteLines(page, 1, 3);
-    await expectReadable(page, 'The next apply destroys a subnet that stack `live/web` uses');
+    await expectLensFullyVisible(page, 'The next apply destroys a subnet that stack `live/web` uses');
     await screenshot(page, 'deleted-subnet');
-    await findTheUser(page);
+    await goToSubnetConsumer(page);
 
     await page.locator('.explorer-item', { hasText: 'legacy' }).click();
     await page.locator('.explorer-item', { hasText: 'main.tf' }).click();
     await lens(page, 'also managed by live/account').waitFor();
     await deleteLines(page, 4, 19);
     const destroys = 'The next apply destroys a bucket managed by stack `live/account`';
-    await expectReadable(page, destroys);
+    await expectLensFullyVisible(page, destroys);
     await screenshot(page, 'deleted-bucket');
 
     await page.keyboard.press('Control+z');

@@ -1,4 +1,5 @@
-// Runs out/tests.js in the extension host of a real VS Code, together with the extension.
+// Starts a real VS Code that runs the suites from inside.ts (bundled as out/tests.js) in its extension host, and relays
+// their output and result.
 
 import fs from 'node:fs';
 import path from 'node:path';
@@ -28,8 +29,8 @@ await runScenario(async () => {
           console.log(line.slice('[test] '.length));
         }
       });
-      // A release build of VS Code runs tests only if its smoke test driver is enabled. code-server has
-      // no option for that, so this changes the configuration that the page reads.
+      // Release builds of VS Code only run extension tests if the smoke test driver is enabled. code-server has no
+      // option for that, so patch the configuration as the page reads it.
       await page.addInitScript(() => {
         const get = Element.prototype.getAttribute;
         Element.prototype.getAttribute = function (name) {

@@ -1,4 +1,5 @@
-// Runs the tests of the extension in the extension host of a real VS Code.
+// The entry point for the tests that run inside VS Code's extension host. `GANTRYCD_SUITE` selects a suite, whose tests
+// run in order in a single window.
 
 import * as vscode from 'vscode';
 
@@ -36,7 +37,7 @@ const SUITES: Record<string, Test[]> = {
 };
 const TESTS = SUITES[process.env['GANTRYCD_SUITE'] ?? 'one'] ?? [];
 
-/** Prints a text. The runner shows only lines with this prefix. */
+/** Prints each line with the `[test]` prefix, which inside.mjs requires in order to relay it. */
 function print(text: string): void {
   for (const line of text.split('\n')) {
     console.log(`[test] ${line}`);
@@ -44,7 +45,8 @@ function print(text: string): void {
 }
 
 export async function run(): Promise<void> {
-  // On a busy machine, VS Code gives up its search for `workspaceContains` after seven seconds.
+  // Activate explicitly, because VS Code abandons its `workspaceContains` search after seven seconds, which isn't
+  // always enough on a busy machine.
   await vscode.extensions.getExtension('gantrycd.gantrycd')?.activate();
   print(`VS Code ${vscode.version}, Node ${process.version}`);
   const failures: string[] = [];
@@ -58,7 +60,7 @@ export async function run(): Promise<void> {
       failures.push(`FAILED ${name}\n${(error as Error).stack}`);
     }
   }
-  // A shortened log keeps its end.
+  // Print the failures last, so that they survive if the start of the log is truncated.
   failures.forEach(print);
   const failed = failures.length;
   print(`${TESTS.length - failed} of ${TESTS.length} tests passed`);

@@ -1,4 +1,4 @@
-// A user without a server gets an error message, installs the server, and tries again.
+// Checks that a missing server is reported, and that "Try Again" starts it once it has been installed.
 
 import assert from 'node:assert/strict';
 import fs from 'node:fs';

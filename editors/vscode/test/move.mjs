@@ -1,4 +1,5 @@
-// After "Finish the move" and one save, both stacks are right on disk.
+// Checks that after the "Finish the move" quick fix, a single save writes both stacks to disk, whether or not VS Code
+// saves refactorings automatically.
 
 import fs from 'node:fs';
 import path from 'node:path';
@@ -12,7 +13,7 @@ function read(file) {
   return fs.readFileSync(file, 'utf8');
 }
 
-async function takeFixAndSave(page) {
+async function applyFixAndSave(page) {
   const fix = page.locator('.action-widget .monaco-list-row', { hasText: 'Finish the move' });
   await waitUntil('the fix in the menu', async () => {
     await page.keyboard.press('Escape');
@@ -29,12 +30,12 @@ async function takeFixAndSave(page) {
 
 await runScenario(async () => {
   const [cut, pasted] = [read(OLD).replace(TABLE, ''), TABLE + read(NEW)];
-  for (const savesByItself of [true, false]) {
+  for (const autoSave of [true, false]) {
     fs.writeFileSync(OLD, cut);
     fs.writeFileSync(NEW, pasted);
-    const settings = { 'files.refactoring.autoSave': savesByItself };
+    const settings = { 'files.refactoring.autoSave': autoSave };
     await withEditor({ install: PACKAGE, query: [['openFile', NEW]], settings }, async page => {
-      await takeFixAndSave(page);
+      await applyFixAndSave(page);
       await waitUntil('the `removed` block on disk', () => read(OLD).includes('destroy = false'));
     });
   }

@@ -1,4 +1,5 @@
-// Without a Terraform extension, and in a folder without stacks, an open .tf file starts the server.
+// Checks activation when no Terraform extension is installed. In a folder without stacks, opening a text file must not
+// start the server, but opening a new .tf file must.
 
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
@@ -20,7 +21,7 @@ await runScenario(async () => {
     await page.keyboard.press('Escape');
 
     fs.writeFileSync(path.join(workspace, 'main.tf'), 'provider "aws" {}\n');
-    // The watcher of VS Code may start only after the write, and then never reports the file.
+    // Refresh explicitly, because VS Code never notices the new file if its watcher started after the write.
     await runCommand(page, 'Refresh Explorer');
     await page.locator('.explorer-item', { hasText: 'main.tf' }).click();
     await status.waitFor();

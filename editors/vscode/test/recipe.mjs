@@ -1,8 +1,18 @@
-// Checks that a quick fix opens the recipe that a warning's help names, as rendered Markdown.
+// Checks that the "Open the recipe" quick fix opens the instructions that a warning refers to, as rendered Markdown.
 
 import path from 'node:path';
 
-import { appears, PACKAGE, runScenario, screenshot, showHover, waitForRendered, waitUntil, withEditor, WORKSPACE } from './code.mjs';
+import {
+  appears,
+  PACKAGE,
+  runScenario,
+  screenshot,
+  showHover,
+  waitForRendered,
+  waitUntil,
+  withEditor,
+  WORKSPACE,
+} from './code.mjs';
 
 await runScenario(async () => {
   const security = path.join(WORKSPACE, 'live/web/security.tf');

@@ -1,4 +1,5 @@
-// Two folders that declare the same bucket, with no Git, backend or state.
+// Checks that two folders declaring the same bucket produce a finding, a hover and a working quick fix, even without
+// Git, a backend or state.
 
 import assert from 'node:assert/strict';
 import fs from 'node:fs';

@@ -1,4 +1,5 @@
-// Lets a test use the workbench as a user does. Each line from the test is one step, as JSON.
+// Lets a Rust test drive VS Code with the keyboard and mouse. The test sends one step per line over a socket, as the
+// JSON array `[name, argument]`, and this script replies `done` after running the matching function in `STEPS`.
 
 import net from 'node:net';
 import path from 'node:path';
@@ -11,7 +12,10 @@ const { port, file, variables } = JSON.parse(process.env.GANTRYCD_SETUP);
 
 const STATUS = '.statusbar-item[id$="gantrycd.status"]';
 
-/** The text of the code lenses, the status and the notifications. A notification that has faded is in their list. */
+/**
+ * Returns the text of the visible code lenses, status bar item and notifications. Notifications that have faded are
+ * only included while the notification center is open.
+ */
 async function readScreen(page) {
   const lenses = await page.locator('.codelens-decoration a:visible').allTextContents();
   const messages = await page.locator('.notification-list-item-message:visible').allTextContents();
@@ -22,7 +26,7 @@ async function readScreen(page) {
 async function showNotifications(page) {
   if (!(await page.locator('.notifications-center.visible').isVisible())) {
     await page.locator('[id="status.notifications"]').click();
-    // An editor that loses the focus drops its pending request for lenses.
+    // Return focus to the editor, which drops its pending code lens request when it loses focus.
     await focusEditor(page);
   }
 }
@@ -31,7 +35,7 @@ async function focusEditor(page) {
   await page.locator('.editor-group-container .view-line').first().click();
 }
 
-/** Waits for a text on the screen, or for its absence. */
+/** Waits for `text` to appear on the screen, or to disappear if `isWanted` is false. */
 async function waitForScreen(page, text, isWanted) {
   await waitUntil(`${isWanted ? 'shown' : 'gone'}: ${text}`, async () => {
     await showNotifications(page);
@@ -39,7 +43,7 @@ async function waitForScreen(page, text, isWanted) {
   });
 }
 
-/** Repeats an action until the active tab matches a selector, because a widget that closes can take a key. */
+/** Repeats an action until the active tab matches `selector`, because a closing widget can swallow a keystroke. */
 async function repeatUntilTab(page, selector, action) {
   await waitUntil(`the tab is ${selector}`, async () => {
     await action();
@@ -47,7 +51,7 @@ async function repeatUntilTab(page, selector, action) {
   });
 }
 
-/** Presses keys at the start of the file until an element shows. */
+/** Moves to the start of the file and presses `keys`, retrying until `element` appears. */
 async function pressUntilShown(page, keys, element) {
   await waitUntil(String(element), async () => {
     await page.keyboard.press('Escape');
@@ -61,7 +65,7 @@ async function pressUntilShown(page, keys, element) {
 
 const STEPS = {
   async open(page, name) {
-    // The list can lack a file that git has just written.
+    // Retry, because Quick Open may not yet list a file that Git has just written.
     await waitUntil(`${name} is found`, async () => {
       await page.keyboard.press('Escape');
       await focusEditor(page);
@@ -105,7 +109,7 @@ const STEPS = {
       while (await page.locator(row).first().isVisible()) {
         await page.keyboard.press('ArrowDown');
         if (await page.locator(`${row}.focused`, { hasText: title }).isVisible()) {
-          // Unlike Enter, this key types nothing if the menu has just closed.
+          // Accept with Ctrl+. rather than Enter, which would insert a newline if the menu had just closed.
           return page.keyboard.press('Control+.');
         }
       }

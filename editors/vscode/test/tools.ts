@@ -1,4 +1,4 @@
-// Helpers for the tests that run inside the editor.
+// Shared helpers for the tests in `suite`, which run inside VS Code's extension host.
 
 import * as assert from 'node:assert/strict';
 import * as fs from 'node:fs';
@@ -9,17 +9,17 @@ import * as vscode from 'vscode';
 import type { Exports } from '../src/extension';
 import type { Node } from '../src/tree';
 
-/** Time limit for anything, in milliseconds. It allows for very slow machines. */
+/** How long any wait may take, in milliseconds. This is generous enough for very slow machines. */
 const TIMEOUT = 600_000;
 
 export const ROOT = process.env['GANTRYCD_WORKSPACE'] ?? '';
 
-/** A temporary directory of the test. */
+/** The current test's temporary directory. */
 export const SCRATCH = process.env['GANTRYCD_SCRATCH'] ?? '';
 
 export type Test = [name: string, run: () => Promise<void>];
 
-/** What the extension exports for tests. */
+/** Returns the internals that the extension exposes to its tests. */
 export function extension(): Exports {
   const extension = vscode.extensions.getExtension<Exports>('gantrycd.gantrycd');
   assert.ok(extension, 'the extension is not installed');
@@ -36,10 +36,10 @@ export async function waitUntil(description: string, condition: () => boolean | 
   }
 }
 
-/** Repeats assertions until they hold. Diagnostics, the status and the tree each arrive at their own time. */
+/** Retries assertions until they pass, because diagnostics, the status and the tree all update asynchronously. */
 export async function eventually(assertions: () => unknown): Promise<void> {
   const holds = () => Promise.resolve().then(assertions).then(() => true, () => false);
-  // After the timeout, the failure of an assertion says more.
+  // On timeout, run the assertions once more, since their failure is more informative than a timeout error.
   await waitUntil('the assertions', holds).catch(assertions);
 }
 
@@ -55,8 +55,12 @@ export function write(file: string, text: string): void {
   fs.writeFileSync(path.join(ROOT, file), text);
 }
 
-/** Writes a file again and again until the server reacts. VS Code starts to watch files at an unknown time. */
-export async function writeUntil(file: string, text: string, hasReacted: () => boolean | Promise<boolean>): Promise<void> {
+/** Rewrites a file until `hasReacted` returns true, because we can't tell when VS Code starts watching files. */
+export async function writeUntil(
+  file: string,
+  text: string,
+  hasReacted: () => boolean | Promise<boolean>,
+): Promise<void> {
   await waitUntil(`a reaction to ${file}`, async () => {
     write(file, text);
     await new Promise(done => setTimeout(done, 1000));
@@ -64,14 +68,14 @@ export async function writeUntil(file: string, text: string, hasReacted: () => b
   });
 }
 
-/** Opens a file with the cursor at a line and character, both counted from 1. */
+/** Opens a file and places the cursor at a one-based line and character. */
 export async function open(file: string, line = 1, character = 1): Promise<vscode.TextEditor> {
   const position = new vscode.Position(line - 1, character - 1);
   const selection = new vscode.Range(position, position);
   return vscode.window.showTextDocument(await vscode.workspace.openTextDocument(uri(file)), { selection });
 }
 
-/** The diagnostics of a file as `SEVERITY CODE START-END`, sorted. Positions are counted from 1. */
+/** Returns a file's diagnostics as sorted `SEVERITY CODE START-END` strings, with one-based positions. */
 export function diagnostics(file: string): string[] {
   const format = ({ line, character }: vscode.Position) => `${line + 1}:${character + 1}`;
   const lines = vscode.languages.getDiagnostics(uri(file)).map(({ severity, code, range }) => {
@@ -86,8 +90,12 @@ export async function expectDiagnostics(file: string, expected: string[]): Promi
   await eventually(() => assert.deepEqual(diagnostics(file), expected));
 }
 
-/** The code actions of a kind. Waits for the first, since VS Code returns none while extensions start. */
-export async function codeActions(document: vscode.Uri, range: vscode.Range, kind: string): Promise<vscode.CodeAction[]> {
+/** Returns the code actions of one kind, waiting for at least one because there are none while extensions start. */
+export async function codeActions(
+  document: vscode.Uri,
+  range: vscode.Range,
+  kind: string,
+): Promise<vscode.CodeAction[]> {
   let actions: vscode.CodeAction[] = [];
   await waitUntil(`an action of kind ${kind}`, async () => {
     actions = await vscode.commands.executeCommand('vscode.executeCodeActionProvider', document, range, kind, 20);
@@ -96,7 +104,10 @@ export async function codeActions(document: vscode.Uri, range: vscode.Range, kin
   return actions;
 }
 
-/** Applies the first action whose title starts like this. It has no edit if a change overtakes its request. */
+/**
+ * Applies the first code action whose title starts with `title`. This retries, because the action comes back without an
+ * edit if the workspace changes during the request.
+ */
 export async function applyAction(document: vscode.Uri, range: vscode.Range, kind: string, title = ''): Promise<void> {
   await eventually(async () => {
     const actions = await codeActions(document, range, kind);
@@ -108,13 +119,16 @@ export async function applyAction(document: vscode.Uri, range: vscode.Range, kin
 
 type ShowMessage = 'showErrorMessage' | 'showWarningMessage' | 'showInformationMessage';
 
-/** Returns the messages that the extension shows during `run`. `answer` names the button to press in the first. */
+/**
+ * Returns the notifications that the extension shows through `method` during `run`. `answer` returns the title of the
+ * button to click in the first one.
+ */
 export async function collectMessages(
   method: ShowMessage,
   run: (messages: string[]) => Promise<void>,
   answer: () => string | undefined = () => undefined,
 ): Promise<string[]> {
-  // The tests run as a part of the extension, so both use the same `vscode.window`.
+  // The tests share `vscode.window` with the extension, so replacing the method intercepts its calls.
   const window = vscode.window as unknown as Record<ShowMessage, unknown>;
   const original = window[method];
   const messages: string[] = [];
@@ -131,7 +145,7 @@ export async function collectMessages(
   return messages;
 }
 
-/** The process ids of the servers that this extension host has started. */
+/** Returns the PIDs of the running servers that this extension host started. */
 export function serverProcesses(): number[] {
   const isServer = (id: string) => {
     try {
@@ -142,14 +156,14 @@ export function serverProcesses(): number[] {
         !/^State:\tZ/m.test(status)
       );
     } catch {
-      // The process has ended.
+      // The process exited after we listed it.
       return false;
     }
   };
   return fs.readdirSync('/proc').filter(name => /^\d+$/.test(name) && isServer(name)).map(Number);
 }
 
-/** The tree of stacks as indented text, down to a depth. */
+/** Renders the Stacks view as indented text, `depth` levels deep. */
 export async function formatTree(depth: number, parent?: Node, indent = ''): Promise<string> {
   const { tree } = extension();
   let lines = '';

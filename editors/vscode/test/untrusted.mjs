@@ -1,13 +1,23 @@
-// An untrusted workspace that sets the path of its own server: the server runs only once the user trusts
-// the workspace. The workspace can neither trust itself nor put a link into a notification.
+// Checks that a workspace's own `gantrycd.server.path` isn't run until the user trusts the workspace, and that the
+// workspace's settings can neither mark it as trusted nor inject a link into a notification.
 
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
 
-import { openStacks, PACKAGE, runCommand, runScenario, SCRATCH, screenshot, waitUntil, withEditor, WORKSPACE } from './code.mjs';
+import {
+  openStacks,
+  PACKAGE,
+  runCommand,
+  runScenario,
+  SCRATCH,
+  screenshot,
+  waitUntil,
+  withEditor,
+  WORKSPACE,
+} from './code.mjs';
 
-/** The log of the extension, which has all messages while they are traced. */
+/** Reads the extension's log, which includes every LSP message while tracing is on. */
 function readLog() {
   const files = fs.readdirSync(SCRATCH, { recursive: true }).filter(it => path.basename(it) === 'gantrycd.log');
   return files.map(it => fs.readFileSync(path.join(SCRATCH, it), 'utf8')).join('');

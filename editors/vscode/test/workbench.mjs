@@ -1,4 +1,5 @@
-// The extension as users see it, installed from its package.
+// Installs the packaged extension and tours its main features with the keyboard and mouse, optionally taking
+// screenshots along the way.
 
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
@@ -29,7 +30,7 @@ await runScenario(async () => {
     await statusBar.waitFor();
     await openStacks(page);
 
-    // -- a malformed realm is underlined, and a hover explains it
+    // A malformed realm is underlined, and its hover explains the problem.
     const lines = page.locator('.editor-group-container .monaco-editor .view-lines');
     await lines.filter({ hasText: 'localstack/bob' }).first().waitFor();
     const underlined = page.locator('.monaco-editor .squiggly-error').first();
@@ -40,13 +41,13 @@ await runScenario(async () => {
     await screenshot(page, 'hover');
     await page.keyboard.press('Escape');
 
-    // -- the view of stacks
+    // The Stacks view lists duplicates and dependencies, and clicking a resource opens its source.
     await page.mouse.move(700, 600);
     const tree = page.locator('.pane-body .monaco-list-rows');
     const row = text => tree.locator('.monaco-list-row', { hasText: text });
     await row('aws_s3_bucket').first().waitFor();
     await row('live/web').waitFor();
-    // On a busy machine, a click can get lost.
+    // Retry each click, because one can get lost on a busy machine.
     for (const [parent, child] of [
       ['aws_s3_bucket', 'aws_s3_bucket.customer_uploads'],
       ['live/web', 'Reads from'],
@@ -66,7 +67,7 @@ await runScenario(async () => {
     const badge = page.locator('.activitybar .action-item', { has: page.locator('[aria-label^="gantrycd"]') });
     await badge.locator('.badge-content', { hasText: /^2$/ }).waitFor();
 
-    // -- the hover of a duplicate needs no scrolling, so its quick fix is in sight
+    // A duplicate's hover is short enough to show the Quick Fix link without scrolling.
     await waitUntil('"Quick Fix" is in sight', async () => {
       const duplicate = await showHover(page, page.locator('.monaco-editor .squiggly-error').last(), 'Also managed by');
       const link = duplicate.getByText('Quick Fix...');
@@ -79,19 +80,24 @@ await runScenario(async () => {
     await screenshot(page, 'stacks');
     await page.keyboard.press('Escape');
 
-    // -- a click on the status bar opens the problems
+    // Clicking the status bar item opens the Problems panel.
     await statusBar.click();
     const problems = page.locator('.markers-panel .monaco-list-row');
     await problems.filter({ hasText: 'duplicate-identity' }).first().waitFor();
-    await page.locator('.panel .action-item', { hasText: 'Problems' }).locator('.badge-content', { hasText: '6' }).waitFor();
+    await page
+      .locator('.panel .action-item', { hasText: 'Problems' })
+      .locator('.badge-content', { hasText: '6' })
+      .waitFor();
     await screenshot(page, 'problems');
     await showHover(page, statusBar, 'oldest state');
     await screenshot(page, 'status');
     await page.keyboard.press('Escape');
 
-    // -- a quick fix, applied with the keyboard
+    // A quick fix can be applied from the keyboard.
     await page.locator('.editor-group-container .monaco-editor').first().click();
-    const action = page.locator('.action-widget .monaco-list-row', { hasText: 'Ignore aws_s3_bucket.customer_uploads' });
+    const action = page.locator('.action-widget .monaco-list-row', {
+      hasText: 'Ignore aws_s3_bucket.customer_uploads',
+    });
     await waitUntil('the fix', async () => {
       await page.keyboard.press('Control+Home');
       for (let line = 1; line < 4; line += 1) {
@@ -108,12 +114,12 @@ await runScenario(async () => {
     const comment = '# gantrycd:resource-identity: ignore=true\nresource "aws_s3_bucket" "customer_uploads"';
     await waitUntil('the file is saved', () => fs.readFileSync(file('live/legacy/main.tf'), 'utf8').includes(comment));
 
-    // -- an explanation
+    // "Explain Resource at Cursor" mentions the ignore comment that the fix added.
     await runCommand(page, 'gantrycd: Explain Resource at Cursor');
     await lines.filter({ hasText: 'none: an ignore comment opts this resource out' }).first().waitFor();
     await screenshot(page, 'explain');
 
-    // -- the walkthrough
+    // "Get Started" opens the walkthrough.
     await runCommand(page, 'View: Close All Editors');
     await runCommand(page, 'View: Hide Panel');
     await runCommand(page, 'gantrycd: Get Started');

@@ -5,11 +5,12 @@ local M = {}
 
 local NAMESPACE = vim.api.nvim_create_namespace('gantrycd.harm')
 
---- The highlight group for each severity that gets a title. Hints don't.
+--- The highlight group for each severity, indexed by `vim.diagnostic.severity`. Hints have none and aren't shown.
 ---@type string[]
 local HIGHLIGHTS = { 'DiagnosticError', 'DiagnosticWarn', 'DiagnosticInfo' }
 
---- Whether Neovim itself prints all diagnostics on lines of their own.
+--- Returns whether Neovim's own `virtual_lines` option already shows every diagnostic, which makes our titles
+--- redundant.
 ---@return boolean
 local function has_virtual_lines()
   local option = vim.diagnostic.config().virtual_lines
@@ -26,7 +27,7 @@ local function find_width(buffer)
   local width = vim.o.columns
   for _, window in ipairs(vim.fn.win_findbuf(buffer)) do
     local info = vim.fn.getwininfo(window)[1]
-    -- The sign column may only open after the first diagnostic is drawn.
+    -- Leave room for the sign column, which may not open until the first diagnostic is drawn.
     width = math.min(width, info.width - info.textoff - 2)
   end
   return math.max(width, 20)
@@ -82,13 +83,14 @@ local function draw(buffer)
   for line, titles in pairs(by_line) do
     vim.api.nvim_buf_set_extmark(buffer, NAMESPACE, line, 0, {
       virt_lines = titles,
-      -- Neovim doesn't scroll to a line above the first one.
+      -- Titles go above their line, except on the first line, because Neovim doesn't scroll to reveal anything above
+      -- it.
       virt_lines_above = line > 0,
     })
   end
 end
 
---- Shows the titles in a buffer, and keeps them up to date.
+--- Draws the diagnostic titles in a buffer, and redraws them when its diagnostics or windows change.
 ---@param buffer integer
 function M.attach(buffer)
   local group = vim.api.nvim_create_augroup('gantrycd.harm.' .. buffer, {})

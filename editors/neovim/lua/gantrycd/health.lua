@@ -1,10 +1,10 @@
--- :checkhealth gantrycd
+-- Implements `:checkhealth gantrycd`, which checks the installation and details the server's latest status.
 
 local server = require('gantrycd.server')
 
 local M = {}
 
--- The oldest server that this plugin works with.
+-- The oldest version of gantrycd-ls that this plugin supports.
 local OLDEST = '0.1.0'
 
 local health = vim.health
@@ -21,7 +21,7 @@ local function check_server()
   local command = server.command()[1]
   if vim.fn.executable(command) == 0 then
     health.error(('`%s` was not found'):format(command), {
-      'Install gantrycd-ls from a release, or run `cargo install --path .` in its repository.',
+      'Install gantrycd-ls from a release, or run `cargo install --debug --locked --path .` in its repository.',
       "If it is not on the PATH: vim.g.gantrycd = { cmd = { '/path/to/gantrycd-ls' } }",
     })
     return
@@ -39,7 +39,7 @@ end
 
 local UNITS = { { 86400, 'd' }, { 3600, 'h' }, { 60, 'min' } }
 
---- The time since `seconds` in the largest whole unit.
+--- Formats the time elapsed since a Unix timestamp in its largest whole unit, such as `3 h`.
 local function format_age(seconds)
   local age = os.time() - seconds
   for _, unit in ipairs(UNITS) do
@@ -54,7 +54,9 @@ local function report_numbers(status)
   if status.harm then
     health.info('Next apply: ' .. status.harm)
   end
-  health.info(('Stacks: %d, duplicates: %d, unreadable: %d'):format(status.stacks, status.duplicates, status.unreadable))
+  health.info(
+    ('Stacks: %d, duplicates: %d, unreadable: %d'):format(status.stacks, status.duplicates, status.unreadable)
+  )
   if status.coverage then
     health.info(('Stacks without state: %d'):format(status.coverage.stacksWithoutState))
     health.info(('Resources compared: %d of %d'):format(status.coverage.compared, status.coverage.total))
@@ -107,7 +109,8 @@ local function check_clients()
   end
 end
 
---- Only `:GantrycdRefresh` needs one of these tools.
+--- Looks for OpenTofu or Terraform. They're only needed to fetch state from some backends, so their absence isn't an
+--- error.
 local function check_tools()
   for _, tool in ipairs({ 'tofu', 'terraform' }) do
     if vim.fn.executable(tool) == 1 then

@@ -1,4 +1,4 @@
--- The functions for users of the plugin.
+-- The plugin's public API, available as `require('gantrycd')`.
 
 local server = require('gantrycd.server')
 
@@ -10,10 +10,12 @@ local function count(number, noun)
   return ('%d %s%s'):format(number, noun, number == 1 and '' or 's')
 end
 
---- Harm and failures for a status line: `8 stacks, 2 duplicates`. Empty if no server runs.
+--- Returns a summary for the status line, such as `8 stacks, 2 duplicates`, or an empty string if the server isn't
+--- running.
 function M.status()
   local status = server.status
-  -- Neovim reports the end of a killed server late
+  -- Check the client too, because Neovim is slow to call `on_exit`, which clears the status, after the server is
+  -- killed.
   if not status or not server.client() then
     return ''
   end
@@ -48,7 +50,7 @@ function M.status()
   return #text > MAX_LENGTH and text:sub(1, MAX_LENGTH - 1) .. '…' or text
 end
 
---- Sets options, as `vim.g.gantrycd` does. Call it before the first file is opened.
+--- Merges options into `vim.g.gantrycd`. Call this before the first file is opened.
 function M.setup(options)
   vim.g.gantrycd = vim.tbl_extend('force', vim.g.gantrycd or {}, options or {})
 end

@@ -1,24 +1,27 @@
--- After a fix or a rename, one `:write` saves all of its files, which are often in hidden buffers.
+-- Makes a single `:write` save every file that a quick fix or rename changed. The other files are often in hidden
+-- buffers, where they're easy to forget.
 
 local M = {}
 
---- The server answers without an analysis. If it is late, it still warns of each file that stays unsaved.
+--- How long a write waits for the list of files to save, which the server can provide without running an analysis. If
+--- the request times out, the server still warns about each file that is left unsaved.
 local TIMEOUT = 5000 -- ms
 
 ---@class gantrycd.FilesToSave
----@field before { uri: string }[] the files that get a `removed` block
----@field after { uri: string }[]
+---@field before { uri: string }[] the files that gain a `removed` block, which must be saved first
+---@field after { uri: string }[] the files to save after the current buffer
 
---- The writes of this module trigger its own autocommands too.
+--- True while this module is writing a buffer, so that the autocommands triggered by that write do nothing.
 local is_writing = false
 
---- The `:write` that runs, or the last one if it has failed.
+--- The progress of the current `:write`: the names of the files saved before it, and the URIs to save after it. A
+--- failed write leaves this set until the next one starts.
 ---@type { saved: string[], after: string[] }?
 local pending
 
---- Writes the changed files in order, and stops at the first failure.
+--- Writes the modified buffers among `uris` in order, stopping at the first failure.
 ---@param uris string[]
----@param saved string[] gets the name of each written file
+---@param saved string[] the name of each file written is appended to this list
 ---@return string? failure
 local function write(uris, saved)
   for _, uri in ipairs(uris) do
@@ -29,7 +32,7 @@ local function write(uris, saved)
       is_writing = false
       local name = vim.fn.fnamemodify(vim.uri_to_fname(uri), ':.')
       if vim.bo[buffer].modified then
-        -- without "(add ! to override)", because `:w!` forces only the current file
+        -- Drop Neovim's "(add ! to override)" hint, because `:w!` would only force the current file, not this one.
         local reason = tostring(problem):gsub(' %(add !.*', ''):match('E%d+: [^\n]*')
         return 'gantrycd: cannot save ' .. name .. (reason and ': ' .. reason or '')
       end
@@ -38,15 +41,16 @@ local function write(uris, saved)
   end
 end
 
---- Writes the remaining files, and shows the result.
+--- Writes the remaining files of an edit, and tells the user what was saved or what failed.
 ---@param uris string[]
----@param saved string[] the names of the files that are written already
+---@param saved string[] the names of the files that have already been written
 function M.finish(uris, saved)
   local failure = write(uris, saved)
   if failure then
     vim.notify(failure .. '. Save all files before you apply.', vim.log.levels.ERROR)
   elseif #saved > 0 then
-    -- Neovim waits for Enter after a message that wraps, or that stands below "written".
+    -- Shorten the message and redraw first, because Neovim prompts for Enter if a message wraps or appears below its
+    -- own "written" message.
     local message = 'gantrycd: also saved ' .. table.concat(saved, ', ')
     if vim.fn.strdisplaywidth(message) > vim.v.echospace then
       message = ('gantrycd: also saved %d file%s'):format(#saved, #saved == 1 and '' or 's')
@@ -56,7 +60,8 @@ function M.finish(uris, saved)
   end
 end
 
---- An older server answers with an error, and sends `gantrycd/saveFiles` after the write.
+--- Asks the server which other files to save along with a buffer. Returns nil if no other buffer is modified or the
+--- request fails. Older servers reject the request, and send `gantrycd/saveFiles` after the write instead.
 ---@param buffer integer
 ---@return gantrycd.FilesToSave?
 local function request_files(buffer)
@@ -71,8 +76,8 @@ local function request_files(buffer)
   return answer and answer.result
 end
 
---- Writes the files that must reach the disk before the current buffer.
----@return string command empty, or a `:throw` that cancels the write, which an error in Lua would not do
+--- Runs before a `:write`, and saves the files that have to be on disk before the current buffer is.
+---@return string command a `:throw` command that cancels the write (a Lua error wouldn't), or '' to let it proceed
 function M.start()
   if is_writing then
     return ''
@@ -90,11 +95,11 @@ function M.start()
   return failure and 'throw ' .. vim.fn.string(failure .. advice) or ''
 end
 
---- Saves the other files of an edit whenever the user writes this buffer.
+--- Sets up a buffer so that writing it also saves the other files changed by the same quick fix or rename.
 ---@param buffer integer
 function M.attach(buffer)
   local group = vim.api.nvim_create_augroup('gantrycd.save.' .. buffer, {})
-  -- `nested` lets formatters and the server see the other writes.
+  -- With `nested`, our own writes trigger autocommands too, so formatters run and the server is notified.
   vim.api.nvim_create_autocmd('BufWritePre', {
     group = group,
     buffer = buffer,

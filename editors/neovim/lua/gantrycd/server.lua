@@ -1,13 +1,5 @@
--- Starts the server for its files, and shows its code lenses and status.
---
--- Options in `vim.g.gantrycd`, with their defaults:
---   cmd       = { 'gantrycd-ls' }  the server and its arguments
---   cmd_env   = {}                 environment variables for it, such as AWS_PROFILE
---   settings  = {}                 see docs/reference/settings.md
---   autostart = true               start the server automatically
---   code_lens = true               show code lenses
---   harm_lines = true              show each finding's title on a line of its own
---   save_edits = true              after a fix or a rename, saving one of its files saves the others
+-- Configures Neovim's LSP client for gantrycd-ls: which files start the server, where the workspace root is, and how
+-- code lenses and status notifications are handled. `:help g:gantrycd` describes the options that are read here.
 
 local M = {}
 
@@ -15,7 +7,7 @@ M.NAME = 'gantrycd'
 
 M.FILETYPES = { 'terraform', 'terraform-vars', 'opentofu', 'opentofu-vars', 'hcl', 'json', 'yaml' }
 
---- The latest `gantrycd/status` of the server, or nil.
+--- The server's latest `gantrycd/status` notification, or nil before the first one and after the server exits.
 M.status = nil
 
 local ENDINGS = {
@@ -35,8 +27,8 @@ end
 
 local TERRAGRUNT_FILES = { 'terragrunt.hcl', 'terragrunt.hcl.json', 'terragrunt.stack.hcl', 'root.hcl' }
 
---- Whether Terragrunt may read a file. An included file can have any name, so a file of Terragrunt must lie
---- beside it, above it or a few levels below it.
+--- Returns whether a file might be part of a Terragrunt configuration. Included files can have any name, so we accept
+--- any HCL file that has one of `TERRAGRUNT_FILES` in its own directory, in an ancestor, or a few levels further down.
 local function may_be_for_terragrunt(path)
   if not (vim.endswith(path, '.hcl') or vim.endswith(path, '.hcl.json')) then
     return false
@@ -48,7 +40,8 @@ local function may_be_for_terragrunt(path)
     or vim.iter(vim.fs.dir(vim.fs.dirname(path), { depth = 4, skip = is_visible })):any(is_terragrunt)
 end
 
---- Whether the server reads files of this name. Most files of the types `hcl`, `json` and `yaml` are not for it.
+--- Returns whether the server handles the file at `path`. The file type alone can't tell us, because most `hcl`, `json`
+--- and `yaml` files have nothing to do with Terraform.
 local function is_supported(path)
   return vim.fs.basename(path) == 'gantrycd.hcl'
     or may_be_for_terragrunt(path)
@@ -56,7 +49,8 @@ local function is_supported(path)
     or vim.iter(GITHUB_FILES):any(function(pattern) return vim.fs.normalize(path):match(pattern) ~= nil end)
 end
 
---- The working directory, if it contains `path`. The home directory and its ancestors are too large to search.
+--- Returns the working directory if it contains `path`, unless it's the home directory or one of its ancestors, which
+--- are too large to search for stacks.
 ---@param path string
 ---@return string?
 local function working_directory_around(path)
@@ -71,8 +65,9 @@ local function working_directory_around(path)
   return contains(directory, path) and not contains(directory, home) and directory or nil
 end
 
---- Calls `start` if the server reads a buffer. The root is the nearest directory with a `gantrycd.hcl`, else the
---- repository, else the working directory. Without a root, the server only reads the file's own directory.
+--- Calls `start` with a buffer's workspace root, provided that the server handles the buffer. The root is the nearest
+--- directory with a `gantrycd.hcl`, falling back to the repository root and then to the working directory. If there is
+--- no root, the server only reads the file's own directory.
 ---@param buffer integer
 ---@param start fun(root: string?)
 local function with_root(buffer, start)
@@ -83,14 +78,15 @@ local function with_root(buffer, start)
   end
 end
 
---- One server has all repositories, so that it can compare them.
+--- Returns whether a client can be reused. Its root doesn't matter: all open repositories share one server, so that
+--- their stacks can be compared with each other.
 ---@param client { name: string }
 ---@return boolean
 local function is_running_server(client)
   return client.name == M.NAME and not M.call(client, 'is_stopped')
 end
 
---- Runs the command of a code lens: jumps to a single location, and lists several.
+--- Handles a code lens by jumping to its location, or by filling the quickfix list if it has several.
 local function show_references(command, context)
   local locations = command.arguments[3] or {}
   local client = vim.lsp.get_client_by_id(context.client_id)
@@ -111,7 +107,7 @@ local function show_lenses(client, buffer)
   if not client.server_capabilities.codeLensProvider or M.option('code_lens') == false then
     return
   end
-  -- Neovim 0.12 follows the edits by itself.
+  -- Neovim 0.12 refreshes lenses after edits by itself.
   if vim.lsp.codelens.enable then
     vim.lsp.codelens.enable(true, { bufnr = buffer })
     return
@@ -125,8 +121,9 @@ local function show_lenses(client, buffer)
   refresh()
 end
 
---- Neovim 0.12.2 takes the expired timer of an edit for a pending request, and so never reloads the lenses of
---- an edited buffer. Turning them off and on would need no private field, but the text would jump.
+--- Works around a bug in Neovim 0.12.2, which mistakes the expired timer from an edit for a pending request, and so
+--- never reloads the lenses of an edited buffer. Toggling the lenses off and on would avoid touching a private field,
+--- but would make the text jump.
 ---@return nil
 local function forget_expired_timers()
   for _, provider in pairs(vim.tbl_get(vim.lsp, '_capability', 'all', 'codelens', 'active') or {}) do
@@ -136,7 +133,8 @@ local function forget_expired_timers()
   end
 end
 
---- Requests the lenses of all buffers again, for example after the server has fetched states.
+--- Handles `workspace/codeLens/refresh`, which the server sends after fetching state, for example, by reloading the
+--- lenses of every buffer.
 ---@param context { client_id: integer }
 local function reload_lenses(err, result, context)
   local built_in = vim.lsp.handlers['workspace/codeLens/refresh']
@@ -146,21 +144,22 @@ local function reload_lenses(err, result, context)
   end
   local client = vim.lsp.get_client_by_id(context.client_id)
   for buffer in pairs(client and client.attached_buffers or {}) do
-    -- `vim.lsp.codelens.refresh` does nothing while an older request is open
+    -- Send the request ourselves, because `vim.lsp.codelens.refresh` does nothing while an earlier one is pending.
     local params = { textDocument = vim.lsp.util.make_text_document_params(buffer) }
     M.call(client, 'request', 'textDocument/codeLens', params, vim.lsp.codelens.on_codelens, buffer)
   end
   return vim.NIL
 end
 
---- The configuration for `vim.lsp`.
+--- Builds the client configuration for `vim.lsp`, and registers the command that code lenses run.
 function M.config()
   vim.lsp.commands['gantrycd.showReferences'] = show_references
   local capabilities = vim.lsp.protocol.make_client_capabilities()
   capabilities.experimental = {
     gantrycd = {
       status = true,
-      -- Neovim 0.12.2 leaves a lens empty if a second list arrives while it resolves the first.
+      -- Ask for lenses that are already resolved, because Neovim 0.12.2 leaves a lens blank if a new list arrives while
+      -- it's still resolving the previous one.
       resolvedLenses = vim.lsp.codelens.enable ~= nil,
       headlines = M.option('harm_lines') ~= false,
       saveFiles = M.option('save_edits') ~= false,
@@ -198,18 +197,19 @@ function M.config()
     ---@param client_id integer
     on_exit = function(_, _, client_id)
       M.status = nil
-      -- Neovim 0.12 clears only the open files, so the others would show each finding twice after a restart.
+      -- Neovim 0.12 only clears the diagnostics of open files. Clear the rest too, or their findings would appear twice
+      -- after a restart.
       vim.schedule(function() vim.diagnostic.reset(vim.lsp.diagnostic.get_namespace(client_id)) end)
     end,
   }
 end
 
---- The client of this buffer, else any client of the server, else nil.
+--- Returns the gantrycd client attached to the current buffer, falling back to any other gantrycd client, or nil.
 function M.client()
   return vim.lsp.get_clients({ name = M.NAME, bufnr = 0 })[1] or vim.lsp.get_clients({ name = M.NAME })[1]
 end
 
---- Calls a method of a client. Before Neovim 0.11, these were functions without `self`.
+--- Calls a method on an LSP client in any supported Neovim version. Before 0.11, client methods didn't take `self`.
 function M.call(client, method, ...)
   if vim.fn.has('nvim-0.11') == 1 then
     return client[method](client, ...)
@@ -217,7 +217,7 @@ function M.call(client, method, ...)
   return client[method](...)
 end
 
---- Starts the server for a buffer, or attaches the running one.
+--- Attaches a buffer to the server, starting the server first if necessary.
 function M.start(buffer)
   with_root(buffer, function(root)
     local config = M.config()
@@ -226,7 +226,7 @@ function M.start(buffer)
   end)
 end
 
---- Starts the server when a file is opened. Neovim 0.11 does this by itself.
+--- Starts the server whenever a supported file is opened. This stands in for `vim.lsp.enable` in Neovim 0.10.
 function M.start_by_filetype()
   vim.api.nvim_create_autocmd('FileType', {
     group = vim.api.nvim_create_augroup('gantrycd.start', {}),

@@ -1,5 +1,6 @@
-// Defines the language, reports and fixes a problem in the first line of every file, formats files,
-// and answers every request for a hover, a definition or a code lens.
+// A stand-in for another Terraform extension, used to test that ours coexists with one. It defines the language,
+// reports a problem on the first line of every file, and answers every request for a hover, definition, code lens,
+// quick fix or formatting.
 const vscode = require('vscode');
 
 const LANGUAGE = 'terraform';

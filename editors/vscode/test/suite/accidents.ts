@@ -1,4 +1,4 @@
-// Edits whose apply would destroy or take over an object of another stack.
+// Tests the errors for edits that would destroy or take over another stack's object when applied.
 
 import * as assert from 'node:assert/strict';
 
@@ -18,14 +18,17 @@ export const accidents: Test[] = [
       const { document } = editor;
       const [found] = vscode.languages.getDiagnostics(document.uri);
       assert.ok(found);
-      assert.match(found.message, /^The next apply destroys a bucket managed by stack `live\/account` \(\S+ was deleted\)\n/);
+      assert.match(
+        found.message,
+        /^The next apply destroys a bucket managed by stack `live\/account` \(\S+ was deleted\)\n/,
+      );
       await applyAction(document.uri, found.range, 'quickfix', 'Keep the object');
       assert.match(document.getText(), /from = aws_s3_bucket.customer_uploads\s+lifecycle {\s+destroy = false/);
       await expectDiagnostics(LEGACY, ['Information duplicate-identity 4:1-4:8']);
     },
   ],
   [
-    'a new resource with the name of an existing object names the stack that manages it',
+    'reusing the name of an existing bucket is an error that names the stack managing it',
     async () => {
       const file = 'live/web/data.tf';
       const editor = await open(file);

@@ -1,4 +1,4 @@
-// Navigation between stacks: definitions, references, code lenses, symbols.
+// Tests navigation between stacks through definitions, references, code lenses and workspace symbols.
 
 import * as assert from 'node:assert/strict';
 import * as path from 'node:path';
@@ -7,7 +7,7 @@ import * as vscode from 'vscode';
 
 import { collectMessages, open, ROOT, extension, type Test, waitUntil, uri } from '../tools';
 
-/** `FILE:LINE:CHARACTER`, relative to the root and counted from 1. */
+/** Formats a location as `FILE:LINE:CHARACTER`, with a path relative to the root and one-based positions. */
 function formatLocation(uri: vscode.Uri, { start }: vscode.Range): string {
   return `${path.relative(ROOT, uri.fsPath)}:${start.line + 1}:${start.character + 1}`;
 }
@@ -21,7 +21,7 @@ const formatLocations = (locations: (vscode.Location | vscode.LocationLink)[]) =
 
 export const across: Test[] = [
   [
-    'go to definition leads from a data source to its owner, and find references leads back',
+    'Go to Definition jumps from a data source to the managing resource, and Find References leads back',
     async () => {
       await waitUntil('the status', () => /8 stacks/.test(extension().status.text));
       await open('live/web/data.tf', 2, 8);
@@ -41,7 +41,7 @@ export const across: Test[] = [
     },
   ],
   [
-    'go to definition opens the output block that a remote state reads',
+    'Go to Definition jumps from a remote state reference to the output block',
     async () => {
       await open('live/web/remote.tf', 1, 63);
       await vscode.commands.executeCommand('editor.action.revealDefinition');
@@ -52,7 +52,7 @@ export const across: Test[] = [
     },
   ],
   [
-    'a code lens shows the readers, and its command can be run',
+    'a resource used by other stacks has a code lens with a working command',
     async () => {
       const lenses = await vscode.commands.executeCommand<vscode.CodeLens[]>(
         'vscode.executeCodeLensProvider',
@@ -65,7 +65,7 @@ export const across: Test[] = [
     },
   ],
   [
-    'a search for an ARN in the workspace symbols finds its owner',
+    'searching workspace symbols for an ARN finds the resource that manages it',
     async () => {
       const found = await vscode.commands.executeCommand<vscode.SymbolInformation[]>(
         'vscode.executeWorkspaceSymbolProvider',
@@ -82,7 +82,7 @@ export const across: Test[] = [
         await vscode.commands.executeCommand('gantrycd.refreshState');
         await waitUntil('the result', () => messages.length > 0);
       });
-      // The states of the example are local files, so there is nothing to fetch.
+      // The example uses local state, so there is nothing to fetch.
       assert.deepEqual(messages, ['gantrycd: no stacks to refresh']);
     },
   ],

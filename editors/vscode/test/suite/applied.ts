@@ -1,4 +1,5 @@
-// Realms, tags, duplicates and the ignore comment, on the states of real applies. No file is saved.
+// Tests the identity diagnostics, the hover and the ignore fix against state from real applies, without saving any
+// file.
 
 import * as assert from 'node:assert/strict';
 
@@ -9,12 +10,14 @@ import { applyAction, diagnostics, eventually, open, type Test, uri } from '../t
 const OWN = 'applied/a/own.tf';
 const DUPLICATE = 'Error duplicate-identity';
 
-/** Waits for the severity and the code of each diagnostic. */
+/** Waits until a file's diagnostics have the expected severities and codes, ignoring their positions. */
 async function expectCodes(file: string, expected: string[]): Promise<void> {
   await eventually(() => assert.deepEqual(diagnostics(file).map(line => line.replace(/ \S+$/, '')), expected));
 }
 
-/** Types a new line word by word, and deletes it after its diagnostic has appeared. */
+/**
+ * Types a new line word by word and expects a diagnostic, then deletes the line and expects the diagnostic to clear.
+ */
 async function tryLine(line: number, text: string, expected: string): Promise<void> {
   const editor = await open(OWN);
   assert.ok(await editor.edit(edit => edit.insert(new vscode.Position(line, 0), '\n')));
@@ -28,18 +31,22 @@ async function tryLine(line: number, text: string, expected: string): Promise<vo
 
 export const applied: Test[] = [
   [
-    'a duplicate in a module is an error at each call',
+    'a duplicate inside a module is reported at each module call',
     async () => {
       await expectCodes('applied/a/call.tf', [DUPLICATE]);
       await expectCodes('applied/b/call.tf', [DUPLICATE]);
     },
   ],
   [
-    'the hover has the identity',
+    'hovering over a resource shows its identity',
     async () => {
       const { document, selection } = await open(OWN);
       await eventually(async () => {
-        const [hover] = await vscode.commands.executeCommand<vscode.Hover[]>('vscode.executeHoverProvider', document.uri, selection.active);
+        const [hover] = await vscode.commands.executeCommand<vscode.Hover[]>(
+          'vscode.executeHoverProvider',
+          document.uri,
+          selection.active,
+        );
         assert.ok(hover);
         assert.match((hover.contents[0] as vscode.MarkdownString).value, /arn:aws:sns:eu-west-1:123456789012:billing/);
       });
@@ -54,7 +61,7 @@ export const applied: Test[] = [
     },
   ],
   [
-    'the ignore fix ends the duplicate in both windows',
+    'the ignore fix clears the duplicate in both open files',
     async () => {
       const [left, right] = ['applied/a/main.tf', 'applied/b/main.tf'];
       const { document, selection } = await open(left);

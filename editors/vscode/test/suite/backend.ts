@@ -1,4 +1,4 @@
-// A `.tfbackend` file, on disk and in an editor.
+// Tests that a `.tfbackend` file is checked both when it changes on disk and while it's being edited.
 
 import { diagnostics, expectDiagnostics, extension, open, type Test, waitUntil, writeUntil } from '../tools';
 

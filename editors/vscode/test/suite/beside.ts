@@ -1,4 +1,5 @@
-// With another extension whose server handles the same files.
+// Tests that the extension coexists with another one that handles the same files, such as the stand-in in
+// `test/beside`.
 
 import * as assert from 'node:assert/strict';
 
@@ -30,7 +31,7 @@ export const beside: Test[] = [
     },
   ],
   [
-    'hovers, definitions and code lenses show the answers of both extensions once',
+    'hovers, definitions and code lenses include the results of each extension exactly once',
     async () => {
       const { uri } = (await open(FILE, 4, 12)).document;
       const at = new vscode.Position(3, 12);
@@ -43,10 +44,16 @@ export const beside: Test[] = [
         data,
         new vscode.Position(1, 8),
       );
-      const files = definitions.map(it => ('targetUri' in it ? it.targetUri : it.uri).path.split('/').slice(-2).join('/'));
+      const files = definitions.map(it =>
+        ('targetUri' in it ? it.targetUri : it.uri).path.split('/').slice(-2).join('/'),
+      );
       assert.deepEqual(files.sort(), ['account/dns.tf', 'web/data.tf']);
       const account = (await open('live/account/dns.tf')).document.uri;
-      const lenses = await vscode.commands.executeCommand<vscode.CodeLens[]>('vscode.executeCodeLensProvider', account, 20);
+      const lenses = await vscode.commands.executeCommand<vscode.CodeLens[]>(
+        'vscode.executeCodeLensProvider',
+        account,
+        20,
+      );
       const titles = lenses.map(it => `${it.range.start.line} ${it.command?.title}`);
       assert.equal(new Set(titles).size, titles.length, String(titles));
       assert.ok(titles.includes('0 lens of the other'), String(titles));
@@ -63,7 +70,11 @@ export const beside: Test[] = [
       const ours = titles.filter(it => it === 'Ignore aws_s3_bucket.customer_uploads with a comment');
       assert.equal(ours.length, 1, String(titles));
       assert.equal(titles.filter(it => it === 'fix of the other').length, 1, String(titles));
-      const edits = await vscode.commands.executeCommand<vscode.TextEdit[]>('vscode.executeFormatDocumentProvider', document.uri, {});
+      const edits = await vscode.commands.executeCommand<vscode.TextEdit[]>(
+        'vscode.executeFormatDocumentProvider',
+        document.uri,
+        {},
+      );
       assert.deepEqual(edits.map(it => it.newText), ['# formatted\n']);
     },
   ],

@@ -1,4 +1,5 @@
-// Edits whose apply would break a stack of another repository. `live/alerts` has no state here.
+// Tests the warnings for edits that would break a stack in another repository, known through the organization index.
+// Stack `live/sales` has state, while `live/alerts` doesn't.
 
 import * as assert from 'node:assert/strict';
 
@@ -8,7 +9,7 @@ import { codeActions, expectDiagnostics, open, read, type Test, waitUntil } from
 
 interface Expected {
   server: string;
-  /** The line that reads the topic of each stack. */
+  /** For each stack, the URL of the line in the other repository that reads its topic. */
   links: Record<string, string>;
 }
 
@@ -21,7 +22,11 @@ async function deleteTopic(stack: string): Promise<void> {
   const { document } = editor;
   await waitUntil('the link in the hover', async () => {
     const at = new vscode.Position(6, 1);
-    const hovers = await vscode.commands.executeCommand<vscode.Hover[]>('vscode.executeHoverProvider', document.uri, at);
+    const hovers = await vscode.commands.executeCommand<vscode.Hover[]>(
+      'vscode.executeHoverProvider',
+      document.uri,
+      at,
+    );
     return hovers.flatMap(it => it.contents).some(it => (it as vscode.MarkdownString).value.includes(`](${link})`));
   });
 
@@ -40,6 +45,6 @@ async function deleteTopic(stack: string): Promise<void> {
 }
 
 export const elsewhere: Test[] = [
-  ['deleting a topic names the repository that reads it', () => deleteTopic('sales')],
-  ['the same works without a state', () => deleteTopic('alerts')],
+  ['deleting a topic warns about the other repository that reads it', () => deleteTopic('sales')],
+  ['deleting a topic warns about the other repository even without state', () => deleteTopic('alerts')],
 ];

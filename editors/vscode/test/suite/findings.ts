@@ -1,4 +1,4 @@
-// Diagnostics, hovers, fixes and settings.
+// Tests diagnostics, hovers, quick fixes and settings in the example workspace.
 
 import * as assert from 'node:assert/strict';
 import * as path from 'node:path';
@@ -39,7 +39,7 @@ export const findings: Test[] = [
     },
   ],
   [
-    'a hover works in a file whose language no extension defines',
+    'hover works even when no extension defines the Terraform language',
     async () => {
       const { document } = await open('live/legacy/main.tf');
       assert.equal(document.languageId, 'plaintext');
@@ -50,11 +50,14 @@ export const findings: Test[] = [
       );
       const text = hovers.flatMap(it => it.contents.map(it => (it as vscode.MarkdownString).value)).join('\n');
       assert.match(text, /^Identity `arn:aws:s3:::example-shop-uploads-eu-west-1`/);
-      assert.match(text, /Also managed by \[`aws_s3_bucket.uploads` in stack `live\/account`\]\(file:.*storage.tf#L2\)/);
+      assert.match(
+        text,
+        /Also managed by \[`aws_s3_bucket.uploads` in stack `live\/account`\]\(file:.*storage.tf#L2\)/,
+      );
     },
   ],
   [
-    'a quick fix solves its problem and can be undone',
+    'a quick fix clears its diagnostic and can be undone',
     async () => {
       const { document } = await open(WORKERS);
       await expectDiagnostics(WORKERS, ['Information declaration-does-not-reach 7:1-7:43']);
@@ -74,7 +77,7 @@ export const findings: Test[] = [
     },
   ],
   [
-    'fix all applies every safe fix of a file',
+    'Fix All applies every safe fix in a file',
     async () => {
       const block = (name: string, value: string) =>
         `resource "aws_sqs_queue" "${name}" {\n  tags = { "gantrycd:resource-identity-relam" = "${value}" }\n}\n`;
@@ -92,7 +95,7 @@ export const findings: Test[] = [
     },
   ],
   [
-    'a command ignores all resources of a file that default_tags do not reach, one or several',
+    'the ignore command covers every resource in a file that default_tags do not reach',
     async () => {
       for (const [file, before] of [
         [WORKERS, ['Information declaration-does-not-reach 7:1-7:43']],
@@ -103,18 +106,21 @@ export const findings: Test[] = [
         const [first] = vscode.languages.getDiagnostics(document.uri);
         assert.ok(first);
         await codeActions(document.uri, first.range, 'quickfix');
-        // The command asks for another try if a change of an earlier test reaches the server meanwhile.
+        // Retry, because the command gives up if a change from an earlier test reaches the server while it runs.
         await eventually(async () => {
           await vscode.commands.executeCommand('gantrycd.ignoreUnreached');
           assert.ok(document.getText().includes(COMMENT), document.getText());
         });
-        await waitUntil('the resource is ignored', () => !diagnostics(file).some(it => /does-not-reach|duplicate/.test(it)));
+        await waitUntil(
+          'the resource is ignored',
+          () => !diagnostics(file).some(it => /does-not-reach|duplicate/.test(it)),
+        );
         await vscode.commands.executeCommand('workbench.action.files.revert');
       }
     },
   ],
   [
-    "the editor's settings apply, and the server does not complain about those of the client",
+    'editor settings reach the server, and client-only settings cause no warning',
     async () => {
       const messages = await collectMessages('showWarningMessage', async () => {
         const settings = vscode.workspace.getConfiguration('gantrycd');

@@ -1,4 +1,4 @@
-// Several folders in one window.
+// Tests a multi-root workspace, in which one window has several folders open.
 
 import * as assert from 'node:assert/strict';
 
@@ -8,7 +8,7 @@ import { expectDiagnostics, extension, formatTree, serverProcesses, type Test, w
 
 export const folders: Test[] = [
   [
-    'one server handles all folders, and one tree has their stacks',
+    'all folders share one server and one Stacks view',
     async () => {
       assert.equal(vscode.workspace.workspaceFolders?.length, 2);
       await waitUntil('the status', () => /6 stacks {2}\$\(copy\) 2 duplicates/.test(extension().status.text));

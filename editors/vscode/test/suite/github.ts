@@ -1,4 +1,4 @@
-// The settings file for GitHub, and a workflow.
+// Tests the language features in the GitHub settings file and in a workflow.
 
 import * as assert from 'node:assert/strict';
 
@@ -10,7 +10,7 @@ const SETTINGS = '.github/settings.hcl';
 const WORKFLOW = '.github/workflows/deploy.yml';
 const CACHE = '.gantrycd/github.json';
 
-/** Asks the providers of a feature at the first occurrence of a text. */
+/** Requests a language feature, such as `Hover`, at the first occurrence of `text` in a file. */
 async function ask<T>(feature: string, file: string, text: string): Promise<T> {
   const { document } = await open(file);
   const position = document.positionAt(document.getText().indexOf(text) + 1);
@@ -29,7 +29,7 @@ async function completions(file: string, text: string): Promise<string[]> {
 
 export const github: Test[] = [
   [
-    'a workflow has findings, hover, completion and definitions',
+    'diagnostics, hover, completion and Go to Definition work in a workflow',
     async () => {
       await expectDiagnostics(WORKFLOW, ['Warning github-settings 8:18-8:22']);
       await waitUntil('the value in a hover', () => showsValueOnGithub(WORKFLOW, 'old'));
@@ -42,7 +42,7 @@ export const github: Test[] = [
     },
   ],
   [
-    'the settings file has findings, hover, completion and references',
+    'diagnostics, hover, completion and Find References work in the settings file',
     async () => {
       await expectDiagnostics(SETTINGS, ['Error malformed-realm 4:69-4:76']);
       await writeUntil(CACHE, read(CACHE).replace('old', 'newer'), () => showsValueOnGithub(SETTINGS, 'newer'));

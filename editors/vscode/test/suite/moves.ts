@@ -1,4 +1,4 @@
-// Resources that are cut from one stack and pasted into another.
+// Tests the findings and quick fix for a resource that is cut from one stack and pasted into another.
 
 import * as assert from 'node:assert/strict';
 
@@ -15,7 +15,9 @@ function find(file: string, code = 'unfinished-move'): vscode.Diagnostic | undef
 
 async function cutAndPaste(type: string): Promise<void> {
   const source = await open(OLD);
-  const line = source.document.lineAt(source.document.positionAt(source.document.getText().indexOf(`resource "${type}"`)));
+  const line = source.document.lineAt(
+    source.document.positionAt(source.document.getText().indexOf(`resource "${type}"`)),
+  );
   assert.ok(await source.edit(text => text.delete(line.rangeIncludingLineBreak)));
   const target = await open(NEW);
   assert.ok(await target.edit(text => text.insert(new vscode.Position(4, 0), `${line.text}\n`)));
@@ -24,26 +26,38 @@ async function cutAndPaste(type: string): Promise<void> {
 
 async function findFix(file: string): Promise<vscode.CodeAction | undefined> {
   const command = 'vscode.executeCodeActionProvider';
-  const fixes = await vscode.commands.executeCommand<vscode.CodeAction[]>(command, uri(file), find(file)?.range, 'quickfix', 20);
+  const fixes = await vscode.commands.executeCommand<vscode.CodeAction[]>(
+    command,
+    uri(file),
+    find(file)?.range,
+    'quickfix',
+    20,
+  );
   return fixes.find(it => it.title.startsWith('Finish the move'));
 }
 
 export const moves: Test[] = [
   [
-    'one fix finishes the move of a table in both stacks',
+    'one quick fix finishes moving a table by editing both stacks',
     async () => {
       await cutAndPaste('aws_dynamodb_table');
       await eventually(async () => assert.ok(await findFix(NEW)));
       const found = find(OLD);
       assert.ok(found);
       await applyAction(uri(OLD), found.range, 'quickfix', 'Finish the move');
-      assert.match((await open(OLD)).document.getText(), /from = aws_dynamodb_table.carts\s+lifecycle {\s+destroy = false/);
+      assert.match(
+        (await open(OLD)).document.getText(),
+        /from = aws_dynamodb_table.carts\s+lifecycle {\s+destroy = false/,
+      );
       assert.match((await open(NEW)).document.getText(), /to = aws_dynamodb_table.carts\s+id = "carts"/);
-      await waitUntil('only the order is left', () => !find(OLD) && !find(NEW) && find(OLD, 'apply-order') !== undefined);
+      await waitUntil(
+        'only the order is left',
+        () => !find(OLD) && !find(NEW) && find(OLD, 'apply-order') !== undefined,
+      );
     },
   ],
   [
-    'the move of an access key has no fix, and says why',
+    'moving an access key offers no fix, and the diagnostic explains why',
     async () => {
       await cutAndPaste('aws_iam_access_key');
       for (const file of [OLD, NEW]) {

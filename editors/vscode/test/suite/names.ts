@@ -1,4 +1,4 @@
-// Values on hover, and the rename.
+// Tests hovers that show values, and renaming across stacks.
 
 import * as assert from 'node:assert/strict';
 
@@ -14,14 +14,18 @@ export const names: Test[] = [
     async () => {
       const { document, selection } = await open('live/account/dns.tf', 8, 5);
       await waitUntil('the value', async () => {
-        const hovers = await vscode.commands.executeCommand<vscode.Hover[]>('vscode.executeHoverProvider', document.uri, selection.active);
+        const hovers = await vscode.commands.executeCommand<vscode.Hover[]>(
+          'vscode.executeHoverProvider',
+          document.uri,
+          selection.active,
+        );
         const texts = hovers.flatMap(it => it.contents.map(content => (content as vscode.MarkdownString).value));
         return texts.some(it => /`"\*\.[\w.-]+"` in `live\/account`, from \[/.test(it));
       });
     },
   ],
   [
-    'the rename of the editor changes an output and its reader in another stack',
+    'Rename Symbol on an output also updates the stack that reads it',
     async () => {
       const { document, selection } = await open('live/account/remote.tf', 2, 10);
       const edit = await vscode.commands.executeCommand<vscode.WorkspaceEdit>(
@@ -36,7 +40,7 @@ export const names: Test[] = [
     },
   ],
   [
-    'the rename command shows a refusal, or adds a moved block',
+    'the rename command rejects a name that is in use, and otherwise adds a moved block',
     async () => {
       const { document } = await open('live/orders/queues.tf', 1, 29);
       const refusals = await collectMessages('showErrorMessage', async () => {

@@ -1,4 +1,4 @@
-// Two repositories in one window, and two further checkouts of one of them.
+// Tests a window with two repositories open, plus two extra checkouts of one of them.
 
 import * as assert from 'node:assert/strict';
 
@@ -16,7 +16,7 @@ function listWarnings(): string[] {
 
 export const repositories: Test[] = [
   [
-    'an unsaved edit warns of harm to another repository, but not to a second checkout',
+    'an unsaved edit warns about breaking another repository, ignoring extra checkouts',
     async () => {
       const file = 'platform/events/main.tf';
       const editor = await open(file);

@@ -1,4 +1,4 @@
-// Finding, starting and restarting the server, and the error messages if that fails.
+// Tests how the extension finds, starts and restarts the server, and what it reports when that fails.
 
 import * as assert from 'node:assert/strict';
 import * as fs from 'node:fs';
@@ -30,7 +30,6 @@ function writeScript(name: string, text: string, mode = 0o755): string {
   return file;
 }
 
-/** The log of the extension. */
 function readLog(): string {
   const logs = path.join(SCRATCH, 'data/logs');
   const files = fs.readdirSync(logs, { recursive: true, encoding: 'utf8' });
@@ -38,13 +37,13 @@ function readLog(): string {
   return logFiles.map(it => fs.readFileSync(path.join(logs, it), 'utf8')).join('');
 }
 
-/** Waits until exactly one server runs, and returns its process id. */
+/** Waits until exactly one server is running, and returns its PID. */
 async function serverProcess(): Promise<number> {
   await waitUntil('one server', () => extension().isRunning() && serverProcesses().length === 1);
   return serverProcesses()[0] ?? 0;
 }
 
-/** The extension and its server have the same version. */
+/** Returns the extension's version, which is also that of the bundled server. */
 function ownVersion(): string {
   const manifest = fs.readFileSync(path.join(extensionPath(), 'package.json'), 'utf8');
   return (JSON.parse(manifest) as { version: string }).version;
@@ -52,7 +51,7 @@ function ownVersion(): string {
 
 export const server: Test[] = [
   [
-    "the setting's server comes first, then the extension's own, then the one on the PATH",
+    'the configured server is preferred, then the bundled one, then the one on the PATH',
     async () => {
       const own = path.join(extensionPath(), 'server/gantrycd-ls');
       const directory = fs.mkdtempSync(path.join(SCRATCH, 'path-'));
@@ -66,7 +65,7 @@ export const server: Test[] = [
         assert.deepEqual(await findServer(onPath, extensionPath()), { command: onPath, version });
         assert.deepEqual(await findServer('', extensionPath()), { command: own, version });
         assert.deepEqual(await findServer('', '/nowhere'), { command: onPath, version });
-        // A relative directory could belong to the workspace.
+        // Relative `PATH` entries are skipped, because they could point into the workspace.
         process.env['PATH'] = ['', relative].join(path.delimiter);
         assert.deepEqual(await findServer('', '/nowhere'), {
           problem:
@@ -79,7 +78,7 @@ export const server: Test[] = [
     },
   ],
   [
-    'versions are compared by their numbers',
+    'versions are compared numerically',
     async () => {
       assert.deepEqual(
         ['0.0.9', '0.1.0', '0.1.0-rc.1', '0.2.0', '0.10.0', '1.0.0'].filter(it => isOlder(it, '0.2.0')),
@@ -88,11 +87,15 @@ export const server: Test[] = [
     },
   ],
   [
-    'the setting gantrycd.trace.server turns on the log of messages',
+    'gantrycd.trace.server enables logging of LSP messages',
     async () => {
       await serverProcess();
       const hover = async () => {
-        await vscode.commands.executeCommand('vscode.executeHoverProvider', uri('live/web/data.tf'), new vscode.Position(1, 5));
+        await vscode.commands.executeCommand(
+          'vscode.executeHoverProvider',
+          uri('live/web/data.tf'),
+          new vscode.Position(1, 5),
+        );
       };
       const requests = () => readLog().match(/Sending request 'textDocument\/hover/g)?.length ?? 0;
       await hover();
@@ -122,13 +125,13 @@ export const server: Test[] = [
       const before = await serverProcess();
       await vscode.commands.executeCommand('gantrycd.restartServer');
       assert.notEqual(await serverProcess(), before);
-      // Simultaneous restarts run one after the other.
+      // Concurrent restarts are queued, so only one server is left running.
       await Promise.all([1, 2, 3].map(() => vscode.commands.executeCommand('gantrycd.restartServer')));
       await serverProcess();
     },
   ],
   [
-    'a wrong path in the setting is reported, and the server starts again without it',
+    'an invalid gantrycd.server.path is reported, and removing it restarts the server',
     async () => {
       const messages = await collectMessages('showErrorMessage', async messages => {
         await withServerPath('/nowhere/gantrycd-ls', async () => {
@@ -138,7 +141,9 @@ export const server: Test[] = [
         });
         await serverProcess();
       });
-      assert.deepEqual(messages, ['The gantrycd.server.path setting points to /nowhere/gantrycd-ls, which is not a file.']);
+      assert.deepEqual(messages, [
+        'The gantrycd.server.path setting points to /nowhere/gantrycd-ls, which is not a file.',
+      ]);
     },
   ],
   [
@@ -158,7 +163,10 @@ export const server: Test[] = [
       const cases = [
         [writeScript('locked', '', 0o644), 'cannot be started: the file is not executable.'],
         [writeScript('failing', 'echo no libraries >&2; exit 3'), 'cannot be started: no libraries.'],
-        [writeScript('other', 'echo something-else 1.2.3'), 'is not gantrycd-ls. Running it with --version printed "something-else 1.2.3".'],
+        [
+          writeScript('other', 'echo something-else 1.2.3'),
+          'is not gantrycd-ls. Running it with --version printed "something-else 1.2.3".',
+        ],
       ] as const;
       for (const [file, problem] of cases) {
         const messages = await collectMessages('showErrorMessage', async messages => {
@@ -170,17 +178,18 @@ export const server: Test[] = [
     },
   ],
   [
-    'commands that the server does not have are reported',
+    'running a command that the server lacks suggests upgrading',
     async () => {
-      // This server announces its commands under other names.
+      // Simulate an older server by piping the real one's output through a script that renames its commands.
       const own = `${extensionPath()}/server/gantrycd-ls`;
-      const rename = 'process.stdin.on("data", it => process.stdout.write(String(it).replaceAll("\\"gantrycd.", "\\"renamed_.")))';
+      const rename =
+        'process.stdin.on("data", it => process.stdout.write(String(it).replaceAll("\\"gantrycd.", "\\"renamed_.")))';
       const renamed = writeScript(
         'renamed',
         `[ "$1" = --version ] && exec ${own} --version\n${own} "$@" | ${process.execPath} -e '${rename}'`,
       );
       await withServerPath(renamed, async () => {
-        // The server is a child of the script, so it is not counted.
+        // `serverProcesses` doesn't count this server, because its parent is the wrapper script.
         await waitUntil('the script', () => extension().isRunning() && serverProcesses().length === 0);
         const messages = await collectMessages('showWarningMessage', async () => {
           await vscode.commands.executeCommand('gantrycd.refreshState');

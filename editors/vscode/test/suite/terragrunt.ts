@@ -1,4 +1,4 @@
-// Terragrunt units whose states `refresh` has fetched.
+// Tests the diagnostics for Terragrunt units whose state has been fetched with `refresh`.
 
 import * as vscode from 'vscode';
 
@@ -9,7 +9,7 @@ const MODULE = 'modules/network/main.tf';
 
 export const terragrunt: Test[] = [
   [
-    'an unsaved edit of a unit is checked',
+    'an unsaved edit to a unit is checked',
     async () => {
       await waitUntil('the status', () => /2 stacks/.test(extension().status.text));
       const editor = await open(UNIT, 11, 45);

@@ -1,4 +1,4 @@
-// New versions of a module, without a login. No file is saved.
+// Tests upgrading a remote module to a new version, without cloud credentials and without saving any file.
 
 import * as assert from 'node:assert/strict';
 
@@ -8,12 +8,12 @@ import { codeActions, diagnostics, eventually, open, type Test, uri } from '../t
 
 const CALL = 'orders/main.tf';
 
-/** Waits for the severity, the code and the line of each diagnostic. */
+/** Waits until the diagnostics of the module call's file have the expected severities, codes and lines. */
 async function expectLines(expected: string[]): Promise<void> {
   await eventually(() => assert.deepEqual(diagnostics(CALL).map(line => line.replace(/:.*/, '')), expected));
 }
 
-/** Replaces the last digit of the `ref`, and waits for the note. */
+/** Replaces the last digit of the module's `ref`, and waits for the `unchecked-module` note. */
 async function typeVersion(digit: string): Promise<vscode.Range> {
   const editor = await open(CALL);
   const { end } = editor.document.lineAt(1).range;
@@ -25,7 +25,7 @@ async function typeVersion(digit: string): Promise<vscode.Range> {
 
 export const upgrade: Test[] = [
   [
-    'the action of the note shows the harm of a version',
+    'downloading a new module version through the quick fix reveals its breaking change',
     async () => {
       const [action] = await codeActions(uri(CALL), await typeVersion('3'), 'quickfix');
       assert.ok(action?.command);
@@ -35,7 +35,7 @@ export const upgrade: Test[] = [
     },
   ],
   [
-    'a harmless version stays quiet',
+    'downloading a harmless module version leaves no diagnostics',
     async () => {
       await typeVersion('2');
       await vscode.commands.executeCommand('gantrycd.downloadModules');

@@ -1,4 +1,4 @@
-// The status bar, the tree of stacks, explanations and the stack graph.
+// Tests the status bar, the Stacks view, explanations and the stack graph.
 
 import * as assert from 'node:assert/strict';
 import * as path from 'node:path';
@@ -10,7 +10,7 @@ import { chooseCommand, formatAge, formatText } from '../../src/status';
 import type { Node } from '../../src/tree';
 import { collectMessages, eventually, extension, formatTree, open, ROOT, type Test, uri, waitUntil } from '../tools';
 
-/** Finds a node of the tree by the labels on the way to it. */
+/** Finds a node in the Stacks view by following a path of labels from the root. */
 async function findNode(...labels: string[]): Promise<Node> {
   let found: Node | undefined;
   for (const label of labels) {
@@ -22,15 +22,16 @@ async function findNode(...labels: string[]): Promise<Node> {
   return found;
 }
 
-const explanationEditor = () => vscode.window.visibleTextEditors.find(it => it.document.uri.scheme === 'gantrycd-explain');
+const explanationEditor = () =>
+  vscode.window.visibleTextEditors.find(it => it.document.uri.scheme === 'gantrycd-explain');
 
 export const views: Test[] = [
   [
-    'the status bar shows numbers of the workspace',
+    'the status bar shows the number of stacks, duplicates and findings',
     async () => {
       const { status } = extension();
       await eventually(() => {
-        // A deleted file of an earlier test can still be open, and its resources count.
+        // The resource total varies, because a file that an earlier test deleted may still be open.
         assert.match(status.text, /^\$\(layers\) 8 stacks {2}\$\(copy\) 2 duplicates$/);
         assert.match((status.tooltip as vscode.MarkdownString).value, /^5 errors, 0 warnings/m);
         assert.match((status.tooltip as vscode.MarkdownString).value, /^Compared 45 of 5\d resources\n- 3/m);
@@ -39,7 +40,7 @@ export const views: Test[] = [
     },
   ],
   [
-    'the status bar and the tree name the harm first',
+    'a breaking change appears in the status bar and the Stacks view',
     async () => {
       const { status } = extension();
       const editor = await open('live/legacy/main.tf');
@@ -51,13 +52,13 @@ export const views: Test[] = [
     },
   ],
   [
-    'the status bar leaves out zeros, and warns if the server has stopped',
+    'the status bar omits zero counts, and warns if the server has stopped',
     async () => {
       const running = { is: 'running', version: '0.1.0' } as const;
       const status = { stacks: 1, duplicates: 0, oldestState: null, unreadable: 0, errors: 0, warnings: 0, tree: 1 };
       const now = Date.parse('2026-03-01T12:00:00Z');
       const ago = (hours: number) => now / 1000 - hours * 3600;
-      // A wrong clock gives a negative age.
+      // Clock skew can put a timestamp in the future.
       const ages = [1.5, 47, 49, -2].map(hours => formatAge(ago(hours), now));
       assert.deepEqual(ages, ['90 min', '47 h', '2 d', '0 min']);
       const texts = [
@@ -81,7 +82,7 @@ export const views: Test[] = [
     },
   ],
   [
-    'the status bar counts missing states, and a click fetches them',
+    'the status bar counts stacks without state, and clicking it fetches their state',
     async () => {
       const running = { is: 'running', version: '0.1.0' } as const;
       const coverage = { compared: 0, total: 0, stacksWithoutState: 128, gaps: [] };
@@ -96,7 +97,7 @@ export const views: Test[] = [
       );
       assert.equal(chooseCommand(running, { ...status, harm: '1 failure' }), 'gantrycd.showFindings');
 
-      // So does a click on a gap in the tree.
+      // In the Stacks view, clicking something that wasn't checked also fetches, but only if that would help.
       const { tree } = extension();
       const [gap] = await tree.getChildren(await findNode('Compared'));
       assert.ok(gap);
@@ -107,10 +108,13 @@ export const views: Test[] = [
     },
   ],
   [
-    'the tree shows duplicates and stacks',
+    'the Stacks view lists duplicates and stacks',
     async () => {
       const [lists, coverage] = (await formatTree(2)).split('Compared ');
-      assert.match(coverage ?? '', /^45 of 5\d resources\n(.*\n)* {2}3 resources have an invalid gantrycd tag \(stack `emulators\/bob`\)/);
+      assert.match(
+        coverage ?? '',
+        /^45 of 5\d resources\n(.*\n)* {2}3 resources have an invalid gantrycd tag \(stack `emulators\/bob`\)/,
+      );
       assert.equal(
         lists,
         [
@@ -145,14 +149,15 @@ export const views: Test[] = [
           '    data.aws_security_group.web reads aws_security_group.web',
           'Uses objects from 1 stack',
           '  live/web 1 use',
-          '    aws_vpc_security_group_ingress_rule.postgres uses aws_security_group.web in referenced_security_group_id',
+          '    aws_vpc_security_group_ingress_rule.postgres uses aws_security_group.web ' +
+            'in referenced_security_group_id',
           '',
         ].join('\n'),
       );
     },
   ],
   [
-    'a click on a resource in the tree opens its source',
+    'clicking a resource in the Stacks view opens its source',
     async () => {
       const node = await findNode('Duplicates', 'aws_s3_bucket', 'aws_s3_bucket.customer_uploads');
       const { command } = extension().tree.getTreeItem(node);
@@ -166,7 +171,7 @@ export const views: Test[] = [
     },
   ],
   [
-    'the tree changes after an edit',
+    'the Stacks view updates after an edit',
     async () => {
       let changes = 0;
       const listener = extension().tree.onDidChangeTreeData(() => (changes += 1));
@@ -188,7 +193,10 @@ export const views: Test[] = [
       await vscode.commands.executeCommand('gantrycd.explainResource');
       await waitUntil('the explanation', () => explanationEditor() !== undefined);
       const document = explanationEditor()?.document;
-      assert.match(document?.getText() ?? '', /^`data\.aws_acm_certificate\.wildcard` in stack `live\/web`\n─+\n {2}reads /);
+      assert.match(
+        document?.getText() ?? '',
+        /^`data\.aws_acm_certificate\.wildcard` in stack `live\/web`\n─+\n {2}reads /,
+      );
       await eventually(async () => {
         const links = await vscode.commands.executeCommand<vscode.DocumentLink[]>(
           'vscode.executeLinkProvider',
@@ -200,10 +208,13 @@ export const views: Test[] = [
     },
   ],
   [
-    'an address is explained, and a message says if there is no such resource',
+    'explaining an address opens its explanation, or reports that no such resource exists',
     async () => {
       await vscode.commands.executeCommand('gantrycd.explainSubject', 'live/orders/aws_sqs_queue.orders');
-      await waitUntil('the explanation', () => explanationEditor()?.document.getText().startsWith('`aws_sqs_queue.orders`') ?? false);
+      await waitUntil(
+        'the explanation',
+        () => explanationEditor()?.document.getText().startsWith('`aws_sqs_queue.orders`') ?? false,
+      );
       const messages = await collectMessages('showInformationMessage', async () => {
         await vscode.commands.executeCommand('gantrycd.explainSubject', 'aws_sqs_queue.missing');
         await open('live/web/data.tf', 7, 1);
@@ -227,7 +238,7 @@ export const views: Test[] = [
     },
   ],
   [
-    'a click on a code lens shows the references in the editor',
+    'clicking a code lens shows the references in the editor',
     async () => {
       await open('live/account/dns.tf');
       const position = { line: 6, character: 2 };
@@ -243,7 +254,7 @@ export const views: Test[] = [
         { uri: reader.toString(), range },
       ]);
       commands.executeCommand = original;
-      // A URI also has cached fields.
+      // Compare as JSON, because URI objects also contain cached fields.
       const plain = (it: unknown): unknown => JSON.parse(JSON.stringify(it));
       assert.deepEqual(plain(call), [
         'editor.action.showReferences',
