@@ -43,7 +43,7 @@ fn write_backend(workspace: &Example, stack: &str, comment: &str) {
         &format!("{stack}/backend.tf"),
         formatdoc! {"
             terraform {{
-            {comment}  {backend}
+              {comment}  {backend}
             }}
         "},
     );
@@ -268,7 +268,7 @@ fn a_realm_takes_effect_with_a_handwritten_state() {
         "a/main.tf",
         formatdoc! {r#"
             resource "aws_s3_bucket" "b" {{
-            {arguments}
+              {arguments}
             }}
         "#},
     );

@@ -11,8 +11,8 @@ const ARN: &str = "arn:aws:eks:eu-west-1:111122223333:cluster/main";
 const HOST: &str = "https://0A1B.gr7.eu-west-1.eks.amazonaws.com";
 const AWS: &str = indoc! {r#"
     provider "aws" {
-    region = "eu-west-1"
-    allowed_account_ids = ["111122223333"]
+      region = "eu-west-1"
+      allowed_account_ids = ["111122223333"]
     }
 "#};
 const FROM_OUTPUT: &str = indoc! {r#"
@@ -73,7 +73,7 @@ fn workspace(provider: &str) -> Example {
     write_state(&workspace, "b", &rows, json!({}));
     let block = indoc! {r#"
         resource "kubernetes_namespace" "shop" {
-        metadata { name = "shop" }
+          metadata { name = "shop" }
         }
     "#};
     workspace.write("b/main.tf", format!("{AWS}{provider}\n{block}"));
@@ -121,8 +121,8 @@ fn a_cluster_with_a_new_name_or_address_loses_its_objects() {
     let workspace = workspace(&FROM_OUTPUT.replace("OUTPUT", "host"));
     let moved = indoc! {"
         moved {
-        from = aws_eks_cluster.main
-        to = aws_eks_cluster.new
+          from = aws_eks_cluster.main
+          to = aws_eks_cluster.new
         }
     "};
     for (blocks, expected) in [

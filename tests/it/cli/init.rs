@@ -7,7 +7,6 @@ use indoc::indoc;
 use super::{json, run};
 
 const FILES: &str = indoc! {r#"
-
     #- net/main.tf
     terraform {
       backend "s3" {}

@@ -142,8 +142,8 @@ fn instances_that_select_their_part_of_a_large_value_stay_within_the_limits() {
     let blocks = formatdoc! {r#"
         locals {{
           all = {{
-        {entries}last = "a/b"
-        }}
+            {entries}last = "a/b"
+          }}
         }}
         resource "aws_vpc" "v" {{
           for_each = local.all

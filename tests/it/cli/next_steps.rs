@@ -36,7 +36,6 @@ fn reader(name: &str, key: &str) -> String {
 #[test]
 fn status_names_the_next_command_of_each_stack() {
     let workspace = workspace(&formatdoc! {r#"
-
         #- complete/main.tf
         {0}
         #- done/terraform.tfstate
@@ -129,7 +128,6 @@ fn the_address_of_a_state_has_no_credentials() {
 #[test]
 fn the_advice_for_a_generator_leads_to_a_state() {
     let workspace = workspace(indoc! {r#"
-
         #- atmos.yaml
         #- stacks/dev.yaml
         #- components/vpc/main.tf
@@ -178,7 +176,6 @@ fn the_advice_for_a_generator_leads_to_a_state() {
 #[test]
 fn affected_names_each_file_that_it_cannot_place() {
     let workspace = workspace(&formatdoc! {r#"
-
         #- app/main.tf
         {}variable "kind" {{}}
         module "m" {{ source = "../modules/${{var.kind}}" }}

@@ -142,7 +142,6 @@ fn fileset_follows_no_link_out_of_the_repository() {
 fn a_downloaded_module_reads_only_the_repository() {
     let disk = disk();
     let files = indoc! {r#"
-
         #- main.tf
         module "m" { source = "git::https://git.invalid/m.git?ref=v1" }
         #- .terraform/modules/modules.json

@@ -12,12 +12,12 @@ fn a_shared_state_is_one_report_and_a_finding_in_each_stack() {
     for name in ["a", "b"] {
         let backend = indoc! {r#"
             backend "s3" {
-            bucket = "states"
-            key = "k"
+              bucket = "states"
+              key = "k"
             }"#};
         let text = formatdoc! {r#"
             terraform {{
-            {backend}
+              {backend}
             }}
             resource "aws_vpc" "{name}" {{}}
         "#};

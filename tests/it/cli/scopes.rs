@@ -218,7 +218,7 @@ fn shared_backend_files_do_not_prove_two_environments() {
     }
     let backend = indoc! {r#"
         terraform {
-        backend "s3" { key = "scanner" }
+          backend "s3" { key = "scanner" }
         }
     "#};
     let provider = "provider \"aws\" { region = \"eu-west-1\" }\n";

@@ -7,7 +7,6 @@ use indoc::indoc;
 use super::{json, run};
 
 const FILES: &str = indoc! {r#"
-
     #- m/main.tf
     variable "stage" {}
     locals { name = "shop-${var.stage}" }

@@ -50,7 +50,7 @@ impl<'a> FreshClone<'a> {
     fn add_stack(&self, stack: &str, block: &str) {
         let text = formatdoc! {"
             terraform {{
-            {}
+              {}
             }}
         ", block.replace(';', "\n")};
         self.files.write(&format!("{stack}/main.tf"), text);

@@ -306,9 +306,9 @@ fn a_state_counts_again_when_the_edit_of_its_key_is_undone() {
         formatdoc! {r#"
             terraform {{
               backend "gcs" {{
-            bucket = "b"
-            prefix = "{key}"
-            }}
+                bucket = "b"
+                prefix = "{key}"
+              }}
             }}
         "#}
     };

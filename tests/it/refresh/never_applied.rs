@@ -46,14 +46,14 @@ fn an_empty_default_workspace_does_not_hide_the_others() {
 fn set_key(world: &World, key: &str) {
     let backend = formatdoc! {r#"
         backend "s3" {{
-        bucket = "b"
-        key = "{key}"
+          bucket = "b"
+          key = "{key}"
         }}"#};
     (world.workspace).write(
         "a/main.tf",
         formatdoc! {"
             terraform {{
-            {backend}
+              {backend}
             }}
         "},
     );

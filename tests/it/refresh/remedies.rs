@@ -16,15 +16,15 @@ use serde_json::{Value, json};
 const REGION: &str = "provider \"aws\" { region = \"eu-west-1\" }\n";
 const ACCOUNT: &str = indoc! {r#"
     provider "aws" {
-    region = "eu-west-1"
-    allowed_account_ids = ["111122223333"]
+      region = "eu-west-1"
+      allowed_account_ids = ["111122223333"]
     }
 "#};
 const QUEUE: &str = "resource \"aws_sqs_queue\" \"q\" { name = \"jobs\" }\n";
 const BUCKET: &str = "resource \"aws_s3_bucket\" \"b\" { bucket = \"logs\" }\n";
 const NAMESPACE: &str = indoc! {r#"
     resource "kubernetes_namespace" "n" {
-    metadata { name = "shop" }
+      metadata { name = "shop" }
     }
 "#};
 
@@ -344,8 +344,8 @@ fn complete_units(user: &mut User) {
         user,
         &formatdoc! {r#"
             terraform {{
-            source = "../m"
-            {hook}
+              source = "../m"
+              {hook}
             }}
         "#},
     );
@@ -368,9 +368,9 @@ fn complete_units(user: &mut User) {
         formatdoc! {r#"
             terraform {{ source = "../m" }}
             generate "main" {{
-            path = "main.tf"
-            if_exists = "{rule}"
-            contents = ""
+              path = "main.tf"
+              if_exists = "{rule}"
+              contents = ""
             }}
         "#}
     };
@@ -398,8 +398,8 @@ fn name_scopes(user: &mut User) {
 
     user.open_stack(&formatdoc! {r#"
         provider "aws" {{
-        region = "eu-west-1"
-        profile = "shop"
+          region = "eu-west-1"
+          profile = "shop"
         }}
         {QUEUE}"#});
     user.run_command("gantrycd-ls init");
@@ -412,8 +412,8 @@ fn name_scopes(user: &mut User) {
         formatdoc! {r#"
             #- a/provider.tf
             provider "google" {{
-            project = "shop-prod"
-            {zone}
+              project = "shop-prod"
+              {zone}
             }}
         "#}
     };
@@ -428,8 +428,8 @@ fn name_scopes(user: &mut User) {
 
     let login = indoc! {r#"
         provider "aws" {
-        region = "eu-west-1"
-        profile = "other"
+          region = "eu-west-1"
+          profile = "other"
         }
     "#};
     user.open_stack(&format!("{call}#- m/main.tf\n{login}{QUEUE}"));
@@ -485,7 +485,7 @@ fn give_values(user: &mut User) {
     user.open(&formatdoc! {r#"
         #- a/main.tf
         terraform {{
-        cloud {{}}
+          cloud {{}}
         }}
         variable "v" {{ default = "eu-west-1" }}
         variable "other" {{ default = 1 }}
@@ -551,8 +551,8 @@ fn give_values(user: &mut User) {
     let host = &user.bucket.0.host;
     let reader = formatdoc! {r#"
         data "terraform_remote_state" "a" {{
-        backend = "s3"
-        config = {{ bucket = "states", key = "a", endpoints = {{ s3 = "http://{host}" }} }}
+          backend = "s3"
+          config = {{ bucket = "states", key = "a", endpoints = {{ s3 = "http://{host}" }} }}
         }}
         output "id" {{ value = data.terraform_remote_state.a.outputs.ids[var.v] }}
     "#};

@@ -318,9 +318,9 @@ fn a_gap_in_the_tree_has_the_fetch_that_closes_it() {
             "a/main.tf",
             formatdoc! {r#"
                 terraform {{
-                backend "s3" {{
-                {arguments}
-                }}
+                  backend "s3" {{
+                    {arguments}
+                  }}
                 }}
             "#},
         );

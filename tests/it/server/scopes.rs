@@ -191,7 +191,7 @@ fn the_note_names_the_unknown_parts_and_asks_only_for_an_open_scope() {
     ] {
         let block = formatdoc! {r#"
             resource {kind:?} "x" {{
-            {arguments}
+              {arguments}
             }}
         "#};
         let workspace = Example::empty();
@@ -279,7 +279,7 @@ fn a_globally_unique_name_conflicts_in_any_scope() {
     ] {
         let block = formatdoc! {r#"
             resource {kind:?} "x" {{
-            {arguments}
+              {arguments}
             }}
         "#};
         let workspace = Example::empty();

@@ -11,7 +11,6 @@ use regex::Regex;
 use serde_json::{Value, json};
 
 const FILES: &str = indoc! {r#"
-
     #- m/main.tf
     variable "hidden" { sensitive = true }
     variable "passed" { type = any }

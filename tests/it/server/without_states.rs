@@ -143,7 +143,7 @@ fn the_hover_has_the_known_part_the_missing_part_and_one_remedy() {
             "live/b/main.tf",
             &formatdoc! {r#"
                 resource {resource_type:?} "r" {{
-                {argument}
+                  {argument}
                 }}
                 {variables}"#},
         );

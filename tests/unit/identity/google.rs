@@ -19,7 +19,6 @@ fn an_import_in_another_universe_is_no_duplicate() {
         // without a block, `-generate-config-out` writes one
         for resource in [network, ""] {
             let fixture = Fixture::new(&formatdoc! {r#"
-
                 #- a/main.tf
                 terraform {{
                   backend "gcs" {{}}

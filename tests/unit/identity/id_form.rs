@@ -41,14 +41,14 @@ fn stack(provider: &str, settings: &str, blocks: &str) -> String {
     formatdoc! {r#"
         #- a/main.tf
         terraform {{
-        backend "gcs" {{
-        bucket = "b"
-        prefix = "a"
-        }}
+          backend "gcs" {{
+            bucket = "b"
+            prefix = "a"
+          }}
         }}
         variable "x" {{}}
         provider "{provider}" {{
-        {settings}
+          {settings}
         }}
         {blocks}
     "#}
@@ -62,7 +62,7 @@ fn check_ids(provider: &str, settings: &str, table: &str) {
         let (name, arguments) = resource.split_once(' ').unwrap();
         let block = formatdoc! {r#"
             resource "{provider}_{name}" "x" {{
-            {arguments}
+              {arguments}
             }}"#};
         let expected = expand(expected);
         let normal = gantrycd_identity::normalize_azure_id(&expected);
@@ -193,7 +193,6 @@ fn recorded_rows_give_the_subscription_if_they_agree() {
 fn defaults_do_not_count_if_a_recorded_id_contradicts_them() {
     for (recorded, count) in [("dev", 1), ("prod", 0)] {
         let text = formatdoc! {r#"
-
             #- a/main.tf
             variable "env" {{ default = "dev" }}
             resource "google_pubsub_topic" "old" {{ name = var.env }}
@@ -209,7 +208,6 @@ fn defaults_do_not_count_if_a_recorded_id_contradicts_them() {
 fn a_confirmed_name_does_not_hide_that_the_region_contradicts_the_defaults() {
     for (recorded, count) in [("eu-west-1", 1), ("us-east-1", 0)] {
         let text = formatdoc! {r#"
-
             #- a/main.tf
             variable "region" {{ default = "eu-west-1" }}
             provider "aws" {{ region = var.region }}
@@ -225,7 +223,6 @@ fn a_confirmed_name_does_not_hide_that_the_region_contradicts_the_defaults() {
 #[test]
 fn two_stacks_without_states_have_one_bucket() {
     check(indoc! {r#"
-
         #- a/main.tf
         terraform {
           backend "gcs" {

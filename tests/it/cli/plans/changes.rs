@@ -164,7 +164,7 @@ fn a_new_object_needs_the_account_and_the_realm_of_its_provider() {
     let realm = formatdoc! {r#"
         {allowed}
         default_tags {{
-        tags = {{ {REALM:?} = "lab" }}
+          tags = {{ {REALM:?} = "lab" }}
         }}"#};
     for (settings, account, expected, is_compared) in [
         (allowed, "111122223333", "fails", true),
@@ -174,7 +174,7 @@ fn a_new_object_needs_the_account_and_the_realm_of_its_provider() {
             &formatdoc! {r#"
                 {allowed}
                 endpoints {{
-                iam = "https://iam.amazonaws.com"
+                  iam = "https://iam.amazonaws.com"
                 }}"#},
             "111122223333",
             "fails",
@@ -184,7 +184,7 @@ fn a_new_object_needs_the_account_and_the_realm_of_its_provider() {
             &formatdoc! {r#"
                 {allowed}
                 endpoints {{
-                iam = "https://iam.example.com"
+                  iam = "https://iam.example.com"
                 }}"#},
             "111122223333",
             "",
@@ -198,7 +198,7 @@ fn a_new_object_needs_the_account_and_the_realm_of_its_provider() {
             formatdoc! {r#"
                 variable "account" {{}}
                 provider "aws" {{
-                {settings}
+                  {settings}
                 }}
             "#},
         );
@@ -367,9 +367,9 @@ fn a_copied_backend_key_fails_without_any_stored_state() {
     let backend = indoc! {r#"
         terraform {
           backend "gcs" {
-        bucket = "shop-states"
-        prefix = "a"
-        }
+            bucket = "shop-states"
+            prefix = "a"
+          }
         }
     "#};
     example.write("live/a/backend.tf", backend);
@@ -394,10 +394,10 @@ fn the_plan_of_a_renamed_directory_meets_no_copy_of_its_own_state() {
     let backend = |key: &str| {
         formatdoc! {r#"
             terraform {{
-            backend "s3" {{
-            bucket = "states"
-            {key}
-            }}
+              backend "s3" {{
+                bucket = "states"
+                {key}
+              }}
             }}
         "#}
     };

@@ -145,8 +145,8 @@ fn a_deleted_stack_leaves_the_readers_of_its_objects_without_an_owner() {
 fn alarm(extra: &str, arn: &str) -> String {
     formatdoc! {r#"
         resource "aws_cloudwatch_metric_alarm" "x" {{
-        {extra}
-        alarm_actions = ["{arn}"]
+          {extra}
+          alarm_actions = ["{arn}"]
         }}
     "#}
 }
@@ -168,7 +168,7 @@ fn list_users() -> [String; 6] {
         alarm("", &TOPIC_ARN.replace("eu-west-1", "${var.region}")) + region,
         formatdoc! {r#"
             {subscription} {{
-            topic_arn = "{TOPIC_ARN}"
+              topic_arn = "{TOPIC_ARN}"
             }}
         "#},
     ]
@@ -462,7 +462,7 @@ fn a_deleted_namespace_was_in_the_cluster_of_its_alias() {
             {providers}resource "kubernetes_{kind}" "x" {{
               provider = {provider}
               metadata {{
-            {metadata}
+                {metadata}
               }}
             }}
         "#}

@@ -8,7 +8,7 @@ use super::*;
 fn block(header: &str, body: &str) -> String {
     formatdoc! {r#"
         {header} "x" {{
-        {}
+          {}
         }}
     "#, body.replace("; ", "\n")}
 }

@@ -104,7 +104,7 @@ fn review_granted_object(
             "a",
             &formatdoc! {r#"
                 resource "{resource_type}" "x" {{
-                {body}
+                  {body}
                 }}
             "#},
         ),
@@ -147,7 +147,7 @@ fn an_edit_that_only_the_provider_can_judge_is_a_possible_replacement() {
             indoc! {r#"
                 secret_id = "db"
                 replication {
-                auto {}
+                  auto {}
                 }"#},
             json!({ "id": "projects/shop-prod/secrets/db", "secret_id": "db" }),
             ["auto", "user_managed"],

@@ -122,7 +122,7 @@ fn deleting_a_record_plans_no_other_stack_of_its_zone_again() {
                 type = "A""#};
             let record = formatdoc! {r#"
                 resource "aws_route53_record" "r" {{
-                {arguments}
+                  {arguments}
                 }}
             "#};
             repository.add_stack(&format!("s{stack}"), &record);

@@ -10,8 +10,8 @@ const OWNER: &str = indoc! {r#"
 "#};
 const LIST: &str = indoc! {r#"
     stack "a" {
-    workspaces = ["dev", "prod"]
-    var_files = ["*.tfvars"]
+      workspaces = ["dev", "prod"]
+      var_files = ["*.tfvars"]
     }
 "#};
 const LABEL: &str = "stack \"a@prod\" { var_files = [\"*.tfvars\"] }\n";

@@ -514,10 +514,10 @@ fn the_proxy_the_universe_and_the_token_of_a_unit_count_as_for_the_tool() {
     assert!(refresh(&[(universe, "cloud.test")]).contains(universe));
     let unit = indoc! {r#"
         terraform {
-        extra_arguments "login" {
-        commands = ["apply"]
-        env_vars = { GOOGLE_OAUTH_ACCESS_TOKEN = "unit" }
-        }
+          extra_arguments "login" {
+            commands = ["apply"]
+            env_vars = { GOOGLE_OAUTH_ACCESS_TOKEN = "unit" }
+          }
         }
     "#};
     clone.files.write("a/terragrunt.hcl", unit);

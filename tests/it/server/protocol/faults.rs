@@ -166,7 +166,7 @@ fn a_request_for_actions_names_the_diagnostics_of_its_line() {
     let line = r#"  tags = { "gantrycd:resource-identity-realm" = "a/b" }"#;
     let text = formatdoc! {r#"
         resource "aws_vpc" "v" {{
-        {line}
+          {line}
         }}
     "#};
     editor.open_with("main.tf", &text);

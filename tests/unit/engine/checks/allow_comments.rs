@@ -6,7 +6,6 @@ use indoc::indoc;
 #[test]
 fn a_comment_covers_its_line_or_the_item_below_it() {
     check(indoc! {r#"
-
         #- main.tf
         # gantrycd-ls: allow syntax, bare-null -- a block
         # Another comment.
@@ -46,7 +45,6 @@ fn a_comment_covers_its_line_or_the_item_below_it() {
 #[test]
 fn another_code_or_a_blank_line_hides_nothing() {
     check(indoc! {r#"
-
         #- main.tf
         # gantrycd-ls: allow bare-null
 
@@ -61,7 +59,6 @@ fn another_code_or_a_blank_line_hides_nothing() {
 #[test]
 fn an_allowed_duplicate_keeps_its_identity() {
     check(indoc! {r#"
-
         #- a/main.tf
         # gantrycd-ls: allow duplicate-identity
         resource "aws_s3_bucket" "b" {}

@@ -8,7 +8,6 @@ use gantrycd_views::ide;
 use indoc::{formatdoc, indoc};
 
 const MODULES: &str = indoc! {r#"
-
     #- m/main.tf
     variable "name" {}
     resource "aws_sns_topic" "t" {

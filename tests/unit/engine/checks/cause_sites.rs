@@ -11,7 +11,6 @@ use indoc::{formatdoc, indoc};
 
 /// `c` reads a bucket of the module.
 const SHARED: &str = indoc! {r#"
-
     #- m/main.tf
     variable "name" {}
     variable "size" { default = 1 }
@@ -119,7 +118,6 @@ fn a_block_that_may_have_switched_its_variable_keeps_the_finding() {
 #[test]
 fn two_new_calls_name_each_other() {
     let slot = indoc! {r#"
-
         #- m/main.tf
         resource "aws_s3_bucket_notification" "n" { bucket = "x" }
     "#};

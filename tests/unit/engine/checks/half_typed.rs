@@ -6,7 +6,6 @@ use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
 
 const READER: &str = indoc! {r#"
-
     #- b/main.tf
     data "aws_sns_topic" "t" {
       name = "orders"
@@ -18,7 +17,6 @@ const READER: &str = indoc! {r#"
 const ROW: &str = "aws_sns_topic.t arn=arn:aws:sns:eu-west-1:111122223333:orders .name=orders";
 
 const MODULE: &str = indoc! {r#"
-
     #- m/main.tf
     variable "name" {
       default = "other"

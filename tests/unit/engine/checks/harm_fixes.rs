@@ -71,11 +71,11 @@ fn the_readers_of_a_deleted_output_get_no_unrelated_output() {
     let reader = indoc! {"
         #- b/main.tf
         terraform {
-        backend 'local' {}
+          backend 'local' {}
         }
         data 'terraform_remote_state' 'a' {
-        backend = 'local'
-        config = { path = '../a/terraform.tfstate' }
+          backend = 'local'
+          config = { path = '../a/terraform.tfstate' }
         }
         output 'x' { value = data.terraform_remote_state.a.outputs.files_id }
     "};

@@ -20,7 +20,6 @@ fn call(comment: &str, arguments: &str) -> String {
 /// A stack whose module is installed under this key.
 fn stack(name: &str, main: &str, key: &str, rows: &str) -> String {
     formatdoc! {r#"
-
         #- {name}/main.tf
         {main}#- {name}/.terraform/modules/modules.json
         {{"Modules":[{{"Key":"{key}","Source":"{SOURCE}","Dir":".terraform/modules/m"}}]}}
@@ -67,7 +66,6 @@ fn not_installed(name: &str, comment: &str) -> String {
 
 fn unit(name: &str, comment: &str) -> String {
     formatdoc! {r#"
-
         #- {name}/terragrunt.hcl
         {comment}terraform {{
           source = "{SOURCE}"

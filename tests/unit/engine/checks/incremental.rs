@@ -17,7 +17,6 @@ use serde_json::json;
 /// Eight stacks. Three share a module, two a state, and three depend on each other in a cycle. One
 /// more is in another repository.
 const STACKS: &str = indoc! {r#"
-
     #- gantrycd.hcl
     #- .github/settings.hcl
     variables = 1

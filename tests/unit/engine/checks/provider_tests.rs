@@ -19,7 +19,6 @@ const POLICY: &str =
 #[test]
 fn mistakes_in_labels() {
     check(indoc! {r#"
-
         #- main.tf
         provider "google-beta" {
           default_labels = {
@@ -71,7 +70,6 @@ fn default_labels() {
           default_labels = { gantrycd_resource-identity-realm = "blue" }
         }"#};
     let text = formatdoc! {r#"
-
         #- a/main.tf
         {provider}
         resource "google_pubsub_topic" $0"t" {{}}
@@ -112,7 +110,6 @@ fn labels_after_the_next_apply() {
         ("terraform_labels", "new", &[]),
     ] {
         let text = formatdoc! {r#"
-
             #- main.tf
             provider "google" {{
               default_labels = {{ gantrycd_resource-identity = "" }}
@@ -141,7 +138,6 @@ fn labels_after_the_next_apply() {
 #[test]
 fn mistakes_in_tags_of_azure() {
     check(indoc! {r#"
-
         #- main.tf
         resource "azurerm_resource_group" "a" {
           tags = {
@@ -175,7 +171,6 @@ fn mistakes_in_tags_of_azure() {
 fn an_entry_for_two_providers_needs_the_spelling_of_one() {
     let text = |key: &str| {
         formatdoc! {r#"
-
             #- main.tf
             locals {{
               shared = {{ "$0{key}" = "blue" }}
@@ -421,7 +416,6 @@ fn the_finding_of_an_object_lists_the_settings_of_the_same_stacks() {
 #[test]
 fn a_setting_that_the_next_apply_destroys_has_its_own_finding() {
     check(&formatdoc! {r#"
-
         #- a/main.tf
         resource "aws_s3_bucket" "b" {{}}
         ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: they overwrite

@@ -9,7 +9,6 @@ use serde_json::json;
 fn duplicate(settings: &str, marks: [&str; 2]) -> String {
     let [a, b] = marks;
     formatdoc! {r#"
-
         #- gantrycd.hcl
         {settings}
         #- live/a/main.tf

@@ -122,7 +122,6 @@ fn ignore_text_outside_of_valid_comments() {
 #[test]
 fn comment_above_a_module_with_for_each_has_no_effect() {
     check(indoc! {r#"
-
         #- a/main.tf
         # gantrycd:resource-identity: ignore=true
           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: on a module call, it only works for downloaded modules
@@ -156,7 +155,6 @@ fn fix_adds_its_comment_before_those_of_other_tools() {
 #[test]
 fn a_realm_in_tags_and_the_same_in_default_tags() {
     check(indoc! {r#"
-
         #- main.tf
         provider "aws" {
           default_tags {
@@ -185,7 +183,6 @@ fn a_realm_in_tags_and_the_same_in_default_tags() {
 #[test]
 fn tag_blocks_of_autoscaling_groups() {
     check(indoc! {r#"
-
         #- main.tf
         locals {
           tags = { "gantrycd:resource-identity-realm" = "live" }
@@ -230,7 +227,6 @@ fn tag_blocks_of_autoscaling_groups() {
 #[test]
 fn null_maps_and_null_values() {
     check(indoc! {r#"
-
         #- main.tf
         variable "tags" {
           type    = map(string)
@@ -263,7 +259,6 @@ fn null_maps_and_null_values() {
 #[test]
 fn provider_aliases_and_inherited_providers() {
     check(indoc! {r#"
-
         #- main.tf
         provider "aws" {
           default_tags {
@@ -296,7 +291,6 @@ fn provider_aliases_and_inherited_providers() {
 #[test]
 fn one_unknown_value_beside_known_ones() {
     check(indoc! {r#"
-
         #- main.tf
         data "aws_caller_identity" "me" {}
         variable "team" {}

@@ -33,7 +33,7 @@ fn stack(name: &str, blocks: &str, rows: &str) -> String {
 fn tables(arguments: &str) -> String {
     formatdoc! {r#"
         resource "aws_dynamodb_table" "all" {{
-        {arguments}
+          {arguments}
         }}
     "#}
 }
@@ -86,8 +86,8 @@ fn a_position_of_count_moves_after_a_change_to_for_each() {
 
     let moved = indoc! {r#"
         moved {
-        from = aws_dynamodb_table.all[1]
-        to = aws_dynamodb_table.all["stock"]
+          from = aws_dynamodb_table.all[1]
+          to = aws_dynamodb_table.all["stock"]
         }"#};
     let keyed = describe(&(tables("for_each = toset([\"stock\"])\nname = each.key") + moved));
     assert!(keyed.contains("Finish the move of 1 resource"), "{keyed}");

@@ -7,7 +7,6 @@ use indoc::indoc;
 
 /// `b` destroys a bucket that `c` manages and `d` reads.
 const WORKSPACE: &str = indoc! {r#"
-
     #- b/main.tf
     terraform {
       backend "s3" { secret_key = "hunter2" }

@@ -12,9 +12,9 @@ fn backend(kind: &str, arguments: &str) -> String {
     let arguments = arguments.replace(", ", "\n").replace("= {", "{");
     formatdoc! {r#"
         terraform {{
-        backend "{kind}" {{
-        {arguments}
-        }}
+          backend "{kind}" {{
+            {arguments}
+          }}
         }}
     "#}
 }
@@ -22,9 +22,9 @@ fn backend(kind: &str, arguments: &str) -> String {
 fn data(kind: &str, config: &str, more: &str) -> String {
     formatdoc! {r#"
         data "terraform_remote_state" "x" {{
-        backend = "{kind}"
-        config = {{ {config} }}
-        {more}
+          backend = "{kind}"
+          config = {{ {config} }}
+          {more}
         }}
     "#}
 }
@@ -36,7 +36,7 @@ fn workspace(net: &str, web: &str) -> Fixture {
         resource "aws_vpc" "v" {{}}
         {net}#- web/provider.tf
         provider "aws" {{
-        region = "eu-west-1"
+          region = "eu-west-1"
         }}
         #- web/main.tf
         {web}"#})
@@ -396,10 +396,10 @@ fn edits_of_reader_and_owner_update_it() {
     let other = r#"bucket = "b", key = "other""#;
     let calls = indoc! {r#"
         module "m" {
-        source = "../m"
+          source = "../m"
         }
         module "n" {
-        source = "../n"
+          source = "../n"
         }
     "#};
     let web = formatdoc! {"
@@ -436,7 +436,6 @@ fn edits_of_reader_and_owner_update_it() {
 #[test]
 fn a_cycle_can_have_both_kinds_of_dependencies() {
     check(indoc! {r#"
-
         #- net/main.tf
         data "aws_s3_bucket" "b" {}
         ^^^^^^^^^^^^^^^^^^^^^^^^ dependency-cycle: reads an object in stack `web`, which depends on stack `net`

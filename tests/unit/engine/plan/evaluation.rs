@@ -32,7 +32,6 @@ fn cycles_and_long_chains_terminate() {
         ", at + 1};
     }
     let circles = formatdoc! {r#"
-
         #- main.tf
         locals {{
           a = local.b

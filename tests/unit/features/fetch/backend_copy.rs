@@ -17,7 +17,6 @@ fn copy(text: &str) -> Option<String> {
 #[test]
 fn only_arguments_that_name_files_become_absolute() {
     let text = indoc! {r#"
-
         #- main.tf
         terraform {
           required_version = "0.1"
@@ -52,7 +51,6 @@ fn an_override_file_stays_one() {
 #[test]
 fn json_stays_json() {
     let text = indoc! {r#"
-
         #- a.tf.json
         {"terraform": {"required_version": "0.1", "backend": {"gcs": {"credentials": "x"}}}}
         #- x
@@ -65,7 +63,6 @@ fn json_stays_json() {
 #[test]
 fn the_variables_of_encryption_are_copied_unless_a_file_sets_them() {
     let text = indoc! {r#"
-
         #- a.tf
         terraform {
           cloud {}
@@ -93,12 +90,12 @@ fn encryption_is_copied_unless_it_needs_the_module() {
         copy(&formatdoc! {"
             #- a.tf
             terraform {{
-            cloud {{}}
-            encryption {{
-            state {{
-            {argument}
-            }}
-            }}
+              cloud {{}}
+              encryption {{
+                state {{
+                  {argument}
+                }}
+              }}
             }}
         "})
     };
@@ -117,7 +114,6 @@ fn encryption_is_copied_unless_it_needs_the_module() {
 #[test]
 fn a_backend_is_written_with_the_values_of_its_variables_and_locals() {
     let text = indoc! {r#"
-
         #- a.tf
         terraform {
           backend "gcs" {

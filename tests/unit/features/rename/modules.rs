@@ -9,7 +9,6 @@ use super::{check, check_refusal, run};
 #[test]
 fn a_local_changes_in_every_kind_of_file_and_expression() {
     check(indoc! {r#"
-
         #- main.tf
         locals {
           «old» = 1 # local.old
@@ -55,7 +54,6 @@ fn a_local_changes_in_every_kind_of_file_and_expression() {
 #[test]
 fn a_data_source_needs_no_move() {
     check(indoc! {r#"
-
         #- main.tf
         data "aws_vpc" "«old»" {}
         resource "aws_vpc" "old" {
@@ -96,7 +94,6 @@ fn a_name_in_use_and_a_syntax_error_are_refused() {
 #[test]
 fn a_variable_changes_in_all_calls_and_tests() {
     check(indoc! {r#"
-
         #- modules/m/main.tf
         variable "«old»" {
           validation { condition = var.«old» != "" }
@@ -171,7 +168,6 @@ fn an_unknown_call_or_a_shared_test_value_is_refused() {
 }
 
 const CALLS: &str = indoc! {r#"
-
     #- main.tf
     module "one" { source = "./modules/m" }
     module "list" {

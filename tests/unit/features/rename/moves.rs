@@ -18,7 +18,6 @@ fn moved(from: &str, to: &str) -> String {
 #[test]
 fn a_resource_gets_a_move_and_changes_in_all_addresses() {
     let text = indoc! {r#"
-
         #- m/main.tf
         resource "aws_vpc" "«old»" {} # stays‹→MOVED›
         resource "aws_subnet" "old" {
@@ -46,7 +45,6 @@ fn a_resource_gets_a_move_and_changes_in_all_addresses() {
 #[test]
 fn removed_blocks_and_outgoing_moves_follow_a_call() {
     let text = indoc! {r#"
-
         #- main.tf
         module "«old»" { source = "acme/m/aws" }‹→MOVED›
         removed { from = module.«old».aws_vpc.gone }
@@ -135,7 +133,6 @@ fn a_move_that_could_lose_an_object_is_refused() {
 #[test]
 fn an_installed_module_keeps_its_names_and_its_path() {
     let text = indoc! {r#"
-
         #- main.tf
         module "CALL" { source = "acme/m/aws" }MOVED
         #- .terraform/modules/modules.json
@@ -159,7 +156,6 @@ fn an_installed_module_keeps_its_names_and_its_path() {
 #[test]
 fn a_downloaded_module_may_only_use_its_path_to_read_files() {
     let text = indoc! {r#"
-
         #- main.tf
         module "CALL" { source = "acme/m/aws" }MOVED
         #- .terraform/modules/modules.json
@@ -190,7 +186,6 @@ fn a_downloaded_module_may_only_use_its_path_to_read_files() {
 #[test]
 fn a_call_is_refused_while_a_resource_in_it_waits_for_its_index() {
     let text = indoc! {r#"
-
         #- a/main.tf
         module "CALL" { source = "../m" }MOVED
         #- m/main.tf

@@ -7,7 +7,6 @@ use indoc::{formatdoc, indoc};
 use super::{check, check_refusal, run};
 
 const READER: &str = indoc! {r#"
-
     #- a/main.tf
     terraform {
       backend "local" {}
@@ -66,7 +65,6 @@ fn a_computed_or_shared_mock_of_a_state_is_refused() {
 #[test]
 fn the_lines_of_workflows_are_named() {
     let text = indoc! {r#"
-
         #- .git/HEAD
         #- main.tf
         terraform {

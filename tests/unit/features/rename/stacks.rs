@@ -29,7 +29,6 @@ fn with_backends(text: &str) -> String {
 #[test]
 fn a_root_variable_changes_in_all_files_that_set_it() {
     check(&with_backends(indoc! {r#"
-
         #- gantrycd.hcl
         stack "a" {
           var_files = ["../values/a.tfvars"]
@@ -125,7 +124,6 @@ fn a_root_variable_is_refused_if_a_value_could_be_lost() {
 }
 
 const READER: &str = indoc! {r#"
-
     #- other/main.tf
     BACKEND(other)
     output "old" { value = 1 }
@@ -216,7 +214,6 @@ fn an_output_is_refused_for_a_fallback_and_for_an_uncertain_reader() {
 }
 
 const UNITS: &str = indoc! {r#"
-
     #- root.hcl
     locals { INCLUDED = "eu" }
     inputs = { region = local.INCLUDED }

@@ -46,7 +46,6 @@ fn only_comments_at_the_top_count() {
 fn a_generated_file_has_findings_but_no_fixes() {
     let text = |comment: &str, advice: &str| {
         formatdoc! {r#"
-
             #- main.tf
             {comment}
             resource "aws_s3_bucket" "b" {{

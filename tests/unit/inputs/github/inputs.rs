@@ -9,7 +9,6 @@ use indoc::{formatdoc, indoc};
 
 /// Each source has another malformed realm, so the findings show which one the stack gets.
 const FILES: &str = indoc! {r#"
-
     #- .github/settings.yml
     environments:
       prune: false

@@ -104,7 +104,6 @@ fn a_placeholder_without_a_value_leaves_the_address_unknown() {
 #[test]
 fn mistakes_and_secrets_are_refused() {
     check(indoc! {r#"
-
         #- gantrycd.hcl
         stack "." {
           backend_config = {
@@ -133,7 +132,6 @@ fn mistakes_and_secrets_are_refused() {
 fn two_stacks(key: &str, marks: [&str; 2]) -> String {
     let [backend, output] = marks;
     formatdoc! {r#"
-
         #- gantrycd.hcl
         stack "*/*" {{ backend_config = {{ bucket = "st", key = "{key}" }} }}
         #- .github/workflows/apply.yml

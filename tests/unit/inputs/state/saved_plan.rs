@@ -150,12 +150,12 @@ fn an_error_names_the_byte_of_the_damage() {
     for text in [
         indoc! {r#"
             {
-            "format_version": "1.2",
-            "planned_values": {} 7}"#},
+              "format_version": "1.2",
+              "planned_values": {} 7}"#},
         indoc! {r#"
             {
-            "format_version": "1.2",
-            "resource_changes": [7]}"#},
+              "format_version": "1.2",
+              "resource_changes": [7]}"#},
     ] {
         let byte = text.find('7').unwrap();
         assert_eq!(

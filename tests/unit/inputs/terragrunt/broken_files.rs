@@ -39,7 +39,6 @@ fn each_file_that_terragrunt_parses_is_checked() {
 #[test]
 fn an_unreadable_file_is_reported() {
     check(indoc! {r#"
-
         #- a/terragrunt.hcl
         include { path = "../root.hcl" }
         #- root.hcl (UTF-16)
@@ -51,7 +50,6 @@ fn an_unreadable_file_is_reported() {
 #[test]
 fn other_files_and_templates_are_not_checked() {
     check(indoc! {r#"
-
         #- a/main.tf
         locals {}
         #- a/terragrunt.hcl

@@ -4,7 +4,6 @@ use gantrycd_support::fixture::{Fixture, check, describe_targets};
 use indoc::{formatdoc, indoc};
 
 const NETWORK: &str = indoc! {r#"
-
     #- modules/network/main.tf
     output "subnet_id" { value = "s" }
     #- network/terragrunt.hcl
@@ -30,8 +29,8 @@ fn reader(arguments: &str, value: &str) -> String {
     formatdoc! {r#"
         #- app/terragrunt.hcl
         dependency "net" {{
-        config_path = "../network"
-        {arguments}
+          config_path = "../network"
+          {arguments}
         }}
         inputs = {{ vpc = {value} }}
     "#}
@@ -144,18 +143,18 @@ fn a_reference_leads_to_the_output_and_a_block_to_the_unit() {
 fn a_remote_state_block_is_the_address_for_other_readers() {
     let backend = indoc! {r#"
         remote_state {
-        backend = "s3"
-        config = { bucket = "states", key = "net" }
+          backend = "s3"
+          config = { bucket = "states", key = "net" }
         }
     "#};
     let owner = NETWORK.replace("#- app/main.tf", &format!("{backend}#- app/main.tf"));
     let reader = indoc! {r#"
         terraform {
-        backend "s3" {}
+          backend "s3" {}
         }
         data "terraform_remote_state" "n" {
-        backend = "s3"
-        config = { bucket = "states", key = "net" }
+          backend = "s3"
+          config = { bucket = "states", key = "net" }
         }
     "#};
     let snapshot = Fixture::new(&[&owner, reader].concat()).snapshot();

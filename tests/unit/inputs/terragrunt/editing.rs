@@ -11,7 +11,6 @@ use gantrycd_support::fixture::{Fixture, completions, hover};
 use indoc::indoc;
 
 const WORKSPACE: &str = indoc! {r#"
-
     #- root.hcl
     locals {
       env  = read_terragrunt_config(find_in_parent_folders("env.hcl"))
@@ -77,8 +76,8 @@ fn each_update_gives_the_findings_of_a_fresh_analysis() {
     "#};
     let stack = indoc! {r#"
         unit "d" {
-        source = "../live/c"
-        path = "../d"
+          source = "../live/c"
+          path = "../d"
         }
     "#};
     // A file, the old and the new text, whether it is saved, and the number of findings afterwards.
@@ -175,7 +174,7 @@ fn tags_are_completed_where_they_reach_a_resource() {
             "{ Team = local.team }",
             indoc! {r#"
                 {
-                "gantrycd:$0
+                  "gantrycd:$0
                 }"#},
             2,
         ),

@@ -5,7 +5,6 @@ use gantrycd_support::fixture::{Fixture, actions, check, check_action};
 use indoc::{formatdoc, indoc};
 
 const QUEUE: &str = indoc! {r#"
-
     #- modules/queue/main.tf
     variable "realm" {
       type    = string
@@ -17,7 +16,6 @@ const QUEUE: &str = indoc! {r#"
 "#};
 
 const TWO_UNITS: &str = indoc! {r#"
-
     #- live/orders/terragrunt.hcl
     include "root" {
       path = find_in_parent_folders("root.hcl")
@@ -204,7 +202,6 @@ fn a_fix_edits_the_heredoc_and_adds_no_line() {
 #[test]
 fn a_remote_module_has_its_findings_at_the_source() {
     check(indoc! {r#"
-
         #- prod/uploads/terragrunt.hcl
         terraform {
           source = "git::https://git.example.com/m.git//bucket?ref=v2"
@@ -282,8 +279,8 @@ fn units_with_one_state_and_other_inputs_conflict() {
                     #- {name}/terragrunt.hcl
                     terraform {{ source = "{source}" }}
                     remote_state {{
-                    backend = "s3"
-                    config = {{ bucket = "states", key = "{key}" }}
+                      backend = "s3"
+                      config = {{ bucket = "states", key = "{key}" }}
                     }}
                     inputs = {{ realm = "{realm}" }}
                 "#}

@@ -6,7 +6,6 @@ use gantrycd_support::fixture::{Fixture, check};
 use indoc::{formatdoc, indoc};
 
 const MODULE: &str = indoc! {r#"
-
     #- modules/bucket/main.tf
     variable "is_on" { type = bool }
     resource "aws_s3_bucket" "b" { count = var.is_on == true ? 1 : 0 }
@@ -23,8 +22,8 @@ fn assert_action(blocks: &str, rest: &str, expected: Action) {
     let snapshot = Fixture::new(&formatdoc! {r#"
         {MODULE}#- live/a/terragrunt.hcl
         terraform {{
-        source = "../../modules/bucket"
-        {blocks}
+          source = "../../modules/bucket"
+          {blocks}
         }}
         {rest}
     "#})
@@ -51,17 +50,17 @@ fn the_default_of_a_feature_destroys_nothing_on_any_path() {
             inputs = { is_on = feature.q.value }"#},
         indoc! {r#"
             generate "g" {
-            path = "x.auto.tfvars"
-            if_exists = "overwrite"
-            contents = "is_on = ${feature.q.value}"
+              path = "x.auto.tfvars"
+              if_exists = "overwrite"
+              contents = "is_on = ${feature.q.value}"
             }"#},
     ] {
         assert_action("", &format!("{FEATURE}{rest}"), Action::Unknown);
     }
     let option = indoc! {r#"
         extra_arguments "a" {
-        commands = ["apply"]
-        arguments = ["-var=is_on=${feature.q.value}"]
+          commands = ["apply"]
+          arguments = ["-var=is_on=${feature.q.value}"]
         }"#};
     assert_action(option, FEATURE, Action::Unknown);
     let other_input = "inputs = { is_on = false, other = feature.q.value }";
@@ -90,7 +89,6 @@ fn the_environment_makes_a_feature_certain() {
 #[test]
 fn the_default_of_a_feature_counts_for_a_new_object() {
     check(indoc! {r#"
-
         #- a/terragrunt.hcl
         feature "name" { default = "files" }
         inputs = { name = feature.name.value }
@@ -142,8 +140,8 @@ fn a_stack_file_with_an_autoinclude_file_is_named_as_unread() {
     let stack = indoc! {r#"
         #- s/terragrunt.stack.hcl
         unit "a" {
-        source = "../live/a"
-        path = "a"
+          source = "../live/a"
+          path = "a"
         }
     "#};
     let text = format!("{stack}#- live/a/terragrunt.hcl\n#- s/terragrunt.autoinclude.stack.hcl\n");
@@ -157,14 +155,14 @@ fn a_unit_that_may_be_disabled_may_never_be_applied() {
             let text = formatdoc! {r#"
                 #- s/terragrunt.stack.hcl
                 {keyword} "a" {{
-                source = "../{source}"
-                path = "a"
-                enabled = {enabled}
+                  source = "../{source}"
+                  path = "a"
+                  enabled = {enabled}
                 }}
                 #- inner/terragrunt.stack.hcl
                 unit "b" {{
-                source = "${{get_repo_root()}}/unit"
-                path = "b"
+                  source = "${{get_repo_root()}}/unit"
+                  path = "b"
                 }}
                 #- .git/HEAD
                 #- unit/terragrunt.hcl
@@ -204,8 +202,8 @@ fn a_hook_that_may_download_files_or_edit_the_state_hides_the_next_apply() {
         let words = words.replace("\"UNKNOWN\"", r#"get_env("A")"#);
         let hook = formatdoc! {r#"
             before_hook "h" {{
-            commands = ["apply"]
-            execute = {words}
+              commands = ["apply"]
+              execute = {words}
             }}"#};
         let expected = if is_harmless {
             Action::Destroy
@@ -227,8 +225,8 @@ fn environment_variables_override_inputs_and_sources() {
         assert_action("", &format!("{OFF}{}", settings(variable)), expected);
         let block = formatdoc! {r#"
             extra_arguments "a" {{
-            commands = ["apply"]
-            env_vars = {{ {variable} }}
+              commands = ["apply"]
+              env_vars = {{ {variable} }}
             }}"#};
         assert_action(&block, OFF, expected);
     }

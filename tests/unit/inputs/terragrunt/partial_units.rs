@@ -25,8 +25,8 @@ fn owner(source: &str, settings: &str, rest: &str) -> String {
     formatdoc! {"
         #- net/terragrunt.hcl
         terraform {{
-        source = {source}
-        {settings}
+          source = {source}
+          {settings}
         }}
         {rest}
     "}
@@ -36,8 +36,8 @@ fn reader(arguments: &str) -> String {
     formatdoc! {r#"
         #- app/terragrunt.hcl
         dependency "net" {{
-        config_path = "../net"
-        {arguments}
+          config_path = "../net"
+          {arguments}
         }}
         inputs = {{ subnet = dependency.net.outputs.subnet_id }}
     "#}
@@ -63,8 +63,8 @@ fn only_a_proven_removal_is_an_error() {
     let generate = |code: &str| {
         formatdoc! {r#"
             generate "g" {{
-            path = "g.tf"
-            contents = get_env("E") == "" ? "" : {code:?}
+              path = "g.tf"
+              contents = get_env("E") == "" ? "" : {code:?}
             }}"#}
     };
     let harmless = "#- gantrycd.hcl\nharmless_hooks = [\"lint\"]";
@@ -108,8 +108,8 @@ fn a_dependency_on_a_stack_file_is_one_on_each_unit() {
     let unit = |name| {
         formatdoc! {r#"
             unit "{name}" {{
-            source = "../unit"
-            path = "{name}"
+              source = "../unit"
+              path = "{name}"
             }}
         "#}
     };

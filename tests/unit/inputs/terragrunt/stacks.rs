@@ -7,7 +7,6 @@ use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
 
 const MODULE: &str = indoc! {r#"
-
     #- modules/bucket/main.tf
     terraform {
       backend "s3" {}
@@ -181,8 +180,8 @@ fn a_local_state_needs_an_absolute_path() {
     "#};
     let remote_state = indoc! {r#"
         remote_state {
-        backend = "local"
-        config = { path = "PATH" }
+          backend = "local"
+          config = { path = "PATH" }
         }
     "#};
     for backend in [generated, remote_state] {
@@ -210,8 +209,8 @@ fn a_destruction_is_predicted_only_from_a_complete_unit() {
     let generate = |path: &str, rest: &str| {
         formatdoc! {r#"
             generate "g" {{
-            path = {path}
-            {rest}
+              path = {path}
+              {rest}
             }}
         "#}
     };

@@ -11,7 +11,6 @@ use gantrycd_views::internals::merge_fixes;
 use indoc::indoc;
 
 const WORKSPACE: &str = indoc! {r#"
-
     #- a/main.tf
     resource "aws_s3_bucket" "b" {
       tags = {

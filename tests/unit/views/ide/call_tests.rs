@@ -8,7 +8,6 @@ use gantrycd_views::ide::{NavigationTarget, definition, lens, lens_spans, refere
 use indoc::indoc;
 
 const CALLS: &str = indoc! {r#"
-
     #- modules/vpc/main.tf
     module "groups" {
       source = "../groups"
@@ -59,7 +58,6 @@ const CALLS: &str = indoc! {r#"
 "#};
 
 const WITHOUT_STATES: &str = indoc! {r#"
-
     #- m/main.tf
     variable "name" {}
     resource "aws_db_parameter_group" "tuned" {
@@ -97,7 +95,6 @@ const WITHOUT_STATES: &str = indoc! {r#"
 "#};
 
 const UNITS: &str = indoc! {r#"
-
     #- root.hcl
     terraform {
       extra_arguments "retry" { commands = ["plan"] }
@@ -257,7 +254,6 @@ fn the_paths_of_a_unit_lead_to_their_files() {
 #[test]
 fn a_unit_of_a_stack_file_has_readers_and_a_source() {
     let text = indoc! {r#"
-
         #- live/terragrunt.stack.hcl
         unit "net" {
           source = "../units/net"

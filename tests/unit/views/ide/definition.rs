@@ -5,7 +5,6 @@ use gantrycd_views::internals::identity_has_name;
 use indoc::{formatdoc, indoc};
 
 const WORKSPACE: &str = indoc! {r#"
-
     #- account/terraform.tfstate
     aws_iam_role.deploy arn=arn:aws:iam::111122223333:role/ci/deploy
     aws_sns_topic.alerts arn=arn:aws:sns:eu-west-1:111122223333:alerts id=the-alerts realm=live

@@ -8,7 +8,6 @@ use gantrycd_views::ide;
 use indoc::{formatdoc, indoc};
 
 const FILES: &str = indoc! {r#"
-
     #- .github/settings.hcl
     environments = [
       { name = "live", variables = [{ name = "REALM", value = "new" }] },

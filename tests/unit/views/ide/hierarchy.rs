@@ -7,7 +7,6 @@ use gantrycd_views::ide::{RelatedStack, owner_stacks, reader_stacks, stacks_at};
 use indoc::{formatdoc, indoc};
 
 const WORKSPACE: &str = indoc! {r#"
-
     #- account/terraform.tfstate
     aws_iam_role.r arn=arn:aws:iam::111122223333:role/r
     aws_iam_role.s arn=arn:aws:iam::111122223333:role/s

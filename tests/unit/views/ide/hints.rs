@@ -6,7 +6,6 @@ use gantrycd_views::internals::{MAX_CHARACTERS, elide_middle};
 use indoc::indoc;
 
 const WORKSPACE: &str = indoc! {r#"
-
     #- a/main.tf
     resource "aws_iam_role" "r" {}
     resource "aws_s3_bucket" "b" {

@@ -8,7 +8,6 @@ use gantrycd_support::fixture::hover;
 use indoc::{formatdoc, indoc};
 
 const STATES: &str = indoc! {r#"
-
     #- account/terraform.tfstate
     aws_acm_certificate.c arn=arn:aws:acm:eu-west-1:111122223333:certificate/1 all-realm=live
     aws_s3_bucket.b["x"] arn=arn:aws:s3:::x
@@ -261,7 +260,6 @@ fn the_list_has_the_next_apply_only_for_a_change_and_each_duplicate_at_its_key()
 #[test]
 fn an_id_in_a_local_is_allowed_on_a_resource_but_not_in_default_tags() {
     let text = indoc! {r#"
-
         #- main.tf
         locals {
           tags = { "gantrycd$0:resource-identity" = "mine" }

@@ -8,7 +8,6 @@ use gantrycd_views::report::RowRelation;
 use indoc::indoc;
 
 const STACKS: &str = indoc! {r#"
-
     #- a/main.tf
     terraform {
       backend "s3" {}

@@ -7,7 +7,6 @@ use gantrycd_views::internals::link_at;
 use indoc::{formatdoc, indoc};
 
 const OWNERS: &str = indoc! {r#"
-
     #- account/terraform.tfstate
     aws_iam_role.r arn=arn:aws:iam::111122223333:role/r
     aws_sns_topic.t arn=arn:aws:sns:eu-west-1:111122223333:t

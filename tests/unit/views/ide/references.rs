@@ -3,7 +3,6 @@ use gantrycd_views::ide::references;
 use indoc::indoc;
 
 const WORKSPACE: &str = indoc! {r#"
-
     #- account/terraform.tfstate
     aws_iam_role.r arn=arn:aws:iam::111122223333:role/r
     aws_s3_bucket.b["x"] arn=arn:aws:s3:::x

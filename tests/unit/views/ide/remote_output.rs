@@ -3,7 +3,6 @@ use gantrycd_views::ide;
 use indoc::{formatdoc, indoc};
 
 const WORKSPACE: &str = indoc! {r#"
-
     #- a/main.tf
     terraform {
       backend "http" { address = "https://example.com/a" }

@@ -9,7 +9,6 @@ use gantrycd_views::ide::{FoundSymbol, NavigationTarget};
 use indoc::indoc;
 
 const WORKSPACE: &str = indoc! {r#"
-
     #- live/account/main.tf
     terraform {
       backend "s3" {}

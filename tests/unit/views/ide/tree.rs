@@ -8,7 +8,6 @@ use gantrycd_views::ide::tree::{PAGE_SIZE, TreeLine, TreeNode};
 use indoc::indoc;
 
 const WORKSPACE: &str = indoc! {r#"
-
     #- live/base/main.tf
     resource "aws_vpc" "main" {}
     resource "aws_s3_bucket" "logs" {
@@ -143,7 +142,6 @@ fn lines_have_the_location_of_their_blocks() {
 #[test]
 fn planned_changes_are_shown() {
     let snapshot = Fixture::new(indoc! {r#"
-
         #- a/main.tf
         resource "aws_s3_bucket" "b" {
           tags = { "gantrycd:resource-identity" = "b" }
@@ -208,7 +206,6 @@ fn planned_changes_are_shown() {
 #[test]
 fn a_duplicate_that_ends_by_destruction_is_not_marked() {
     let fixture = Fixture::new(indoc! {"
-
         #- a/main.tf
         locals {}
         #- a/terraform.tfstate
@@ -225,7 +222,6 @@ fn a_duplicate_that_ends_by_destruction_is_not_marked() {
 #[test]
 fn a_duplicate_that_ends_without_harm_is_marked() {
     let fixture = Fixture::new(indoc! {r#"
-
         #- a/main.tf
         resource "aws_s3_bucket" "b" {
           tags = { "gantrycd:resource-identity-realm" = "test" }

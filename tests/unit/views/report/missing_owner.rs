@@ -50,14 +50,13 @@ fn the_hover_says_why_a_state_has_no_owner() {
         let backend = |key| {
             formatdoc! {r#"
                 terraform {{
-                backend "s3" {{
-                bucket = "b"
-                key = "{key}"
-                }}
+                  backend "s3" {{
+                    bucket = "b"
+                    key = "{key}"
+                  }}
                 }}"#}
         };
         let text = formatdoc! {r#"
-
             #- net/main.tf
             {}
             #- app/main.tf

@@ -26,8 +26,8 @@ const WIRINGS: [Wiring; 3] = [Wiring::RemoteState, Wiring::TfeOutputs, Wiring::T
 
 const UNIT: &str = indoc! {"
     remote_state {
-    backend = 'local'
-    config = { path = '${get_terragrunt_dir()}/terraform.tfstate' }
+      backend = 'local'
+      config = { path = '${get_terragrunt_dir()}/terraform.tfstate' }
     }
 "};
 
@@ -39,11 +39,11 @@ fn stacks(wiring: Wiring, [a, a_state]: [&str; 2], read: &str, [b, b_state]: [&s
             indoc! {"
                 #- b/read.tf
                 terraform {
-                backend 'local' {}
+                  backend 'local' {}
                 }
                 data 'terraform_remote_state' 'a' {
-                backend = 'local'
-                config = { path = '../a/terraform.tfstate' }
+                  backend = 'local'
+                  config = { path = '../a/terraform.tfstate' }
                 }
                 locals { x = READ }"}
             .to_owned(),
@@ -53,18 +53,18 @@ fn stacks(wiring: Wiring, [a, a_state]: [&str; 2], read: &str, [b, b_state]: [&s
             indoc! {"
                 #- a/cloud.tf
                 terraform {
-                cloud {
-                organization = 'o'
-                workspaces { name = 'a' }
-                }
+                  cloud {
+                    organization = 'o'
+                    workspaces { name = 'a' }
+                  }
                 }
                 #- b/read.tf
                 terraform {
-                backend 'local' {}
+                  backend 'local' {}
                 }
                 data 'tfe_outputs' 'a' {
-                organization = 'o'
-                workspace = 'a'
+                  organization = 'o'
+                  workspace = 'a'
                 }
                 locals { x = READ }"}
             .to_owned(),
@@ -156,8 +156,8 @@ fn a_rule_that_a_default_turns_off_is_no_victim() {
         let b = formatdoc! {"
             variable 'access' {{ default = {default} }}
             resource 'aws_security_group_rule' 'r' {{
-            count = var.access ? 1 : 0
-            security_group_id = local.x
+              count = var.access ? 1 : 0
+              security_group_id = local.x
             }}
             {further}"};
         let text = stacks(
@@ -327,8 +327,8 @@ fn an_output_passes_through_a_typed_variable() {
         let owner = bucket_owner(SAME_BUCKETS);
         let b = formatdoc! {"
             module 'm' {{
-            source = '../m'
-            all = local.x
+              source = '../m'
+              all = local.x
             }}
             #- m/main.tf
             variable 'all' {{ type = {ty} }}
@@ -425,7 +425,7 @@ fn the_name_of_an_argument_shows_its_type() {
         for (resource_type, is_known) in [("aws_x", true), ("other_x", false)] {
             let b = formatdoc! {"
                 resource '{resource_type}' 'r' {{
-                {line}
+                  {line}
                 }}"};
             let text = stacks(
                 Wiring::RemoteState,
@@ -461,8 +461,8 @@ fn outputs_that_change_together_break_no_reader() {
     let b = [
         indoc! {"
             resource 'terraform_data' 'd' {
-            count = length(local.x.names)
-            input = local.x.ids[count.index]
+              count = length(local.x.names)
+              input = local.x.ids[count.index]
             }"},
         "output.y",
     ];
@@ -610,8 +610,8 @@ fn a_default_of_the_reader_decides_only_if_the_recorded_output_fits_it() {
         r#"output "s" { value = { prod = 1 } }"#,
         indoc! {r#"
             output "s" {
-            value = { prod = 1 }
-            sensitive = true
+              value = { prod = 1 }
+              sensitive = true
             }"#},
     );
     for (a, read, expected) in [

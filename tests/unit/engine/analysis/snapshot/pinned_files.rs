@@ -10,7 +10,6 @@ use indoc::indoc;
 #[test]
 fn the_later_plan_of_a_cached_stack_lists_the_files_of_its_first_one() {
     let fixture = Fixture::new(indoc! {r#"
-
         #- a/main.tf
         terraform {
           backend "s3" {}

@@ -13,7 +13,6 @@ use gantrycd_views::ide;
 use indoc::{formatdoc, indoc};
 
 const STACKS: &str = indoc! {r#"
-
     #- a/main.tf
     module "m" {
       source = "../m"

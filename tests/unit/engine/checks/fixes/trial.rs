@@ -43,7 +43,6 @@ fn outcome(fixture: &Fixture, change: [&str; 3]) -> String {
 }
 
 const STACKS: &str = indoc! {r#"
-
     #- m/main.tf
     variable "name" {}
     resource "aws_s3_bucket" "b" { bucket = "${var.name}-files" }
@@ -102,16 +101,16 @@ fn an_edit_fails_if_terraform_refuses_it() {
     let moved = |from: &str, to: &str| {
         formatdoc! {"
             moved {{
-            from = aws_s3_bucket.{from}
-            to = aws_s3_bucket.{to}
+              from = aws_s3_bucket.{from}
+              to = aws_s3_bucket.{to}
             }}
         "}
     };
     let import = |to: &str| {
         formatdoc! {"
             import {{
-            to = aws_s3_bucket.{to}
-            id = local.id
+              to = aws_s3_bucket.{to}
+              id = local.id
             }}
         "}
     };
@@ -161,7 +160,6 @@ fn a_module_call_can_become_a_removed_block() {
 #[test]
 fn a_unit_is_evaluated_again() {
     let unit = indoc! {r#"
-
         #- m/main.tf
         variable "name" {}
         resource "aws_s3_bucket" "b" { bucket = var.name }
@@ -232,7 +230,6 @@ fn a_prediction_replaces_the_real_plan_of_an_edited_stack() {
 #[test]
 fn only_an_edit_that_reaches_nothing_else_needs_no_plan() {
     let main = indoc! {r#"
-
         #- main.tf
         # note
         resource "aws_sqs_queue" "a" {
@@ -281,7 +278,6 @@ fn only_an_edit_that_reaches_nothing_else_needs_no_plan() {
 fn a_new_tag_needs_a_plan_if_a_search_can_find_its_resource() {
     let vpc = "arn=arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-0a0a0a0a .id=vpc-0a0a0a0a";
     let fixture = Fixture::new(&formatdoc! {r#"
-
         #- a/main.tf
         resource "aws_vpc" "v" {{ tags = {{ Vpc = "main" }} }}
         resource "aws_iam_role" "r" {{ tags = {{ Role = "main" }} }}

@@ -35,8 +35,8 @@ fn key_reader(name: &str) -> String {
 fn call(name: &str, arguments: &str) -> String {
     formatdoc! {"
         module '{name}' {{
-        source = '../m'
-        {arguments}
+          source = '../m'
+          {arguments}
         }}
     "}
 }
@@ -66,8 +66,8 @@ fn kept_key(main: &str, module: &str) -> Option<String> {
 fn a_call_that_is_gone_is_forgotten_whole() {
     let outer = indoc! {"
         module 'outer' {
-        source = './outer'
-        for_each = toset(['x'])
+          source = './outer'
+          for_each = toset(['x'])
         }
         #- a/outer/main.tf
     "};
@@ -234,8 +234,8 @@ fn a_renamed_resource_is_moved_unless_an_argument_differs() {
 fn a_kept_key_without_its_alias_breaks_the_reader_of_that_alias() {
     let partial = indoc! {"
         removed {
-        from = module.key.aws_kms_key.k
-        lifecycle { destroy = false }
+          from = module.key.aws_kms_key.k
+          lifecycle { destroy = false }
         }
     "};
     let titles = |main: &str, name: &str| {

@@ -9,7 +9,7 @@ use super::{BUCKET, SHARES_BUCKET, find_harm, workspace};
 const IGNORE: &str = "# gantrycd:resource-identity: ignore=true\n";
 const EMULATOR: &str = indoc! {"
     provider 'aws' {
-    endpoints { s3 = 'http://localhost:4566' }
+      endpoints { s3 = 'http://localhost:4566' }
     }
 "};
 const READS_BUCKET: &str = indoc! {"
@@ -22,7 +22,7 @@ const READS_BUCKET: &str = indoc! {"
 fn bucket(body: &str) -> String {
     formatdoc! {"
         resource 'aws_s3_bucket' 'b' {{
-        {body}
+          {body}
         }}
     "}
 }

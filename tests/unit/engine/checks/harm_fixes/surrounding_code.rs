@@ -9,8 +9,8 @@ use super::{BUCKET, SHARES_BUCKET, fix_harm, workspace};
 fn moved(from: &str, to: &str) -> String {
     formatdoc! {"
         moved {{
-        from = aws_s3_bucket.{from}
-        to = aws_s3_bucket.{to}
+          from = aws_s3_bucket.{from}
+          to = aws_s3_bucket.{to}
         }}
     "}
 }
@@ -19,8 +19,8 @@ fn moved(from: &str, to: &str) -> String {
 fn keeping_an_object_corrects_older_blocks() {
     let import = indoc! {"
         import {
-        to = aws_s3_bucket.b
-        id = 'shop-files'
+          to = aws_s3_bucket.b
+          id = 'shop-files'
         }
     "};
     let renamed = "resource 'aws_s3_bucket' 'c' { bucket = 'shop-files' }\n";
@@ -49,8 +49,8 @@ fn keeping_an_object_corrects_older_blocks() {
 fn a_forgotten_module_call_loses_all_its_imports() {
     let import = indoc! {"
         import {
-        to = module.m[0].aws_vpc.v
-        id = 'vpc-1'
+          to = module.m[0].aws_vpc.v
+          id = 'vpc-1'
         }
     "};
     assert_eq!(
@@ -100,7 +100,6 @@ fn a_realm_with_another_use_is_corrected_in_its_tag() {
 #[test]
 fn the_tag_of_a_module_keeps_the_realms_of_other_callers() {
     let text = indoc! {r#"
-
         #- a/terraform.tfvars
         team = "shop$0/web"
         #- m/main.tf
@@ -125,8 +124,8 @@ fn the_tag_of_a_module_keeps_the_realms_of_other_callers() {
     let text = text
         + indoc! {r#"
             module "n" {
-            source = "../m"
-            realm = "other"
+              source = "../m"
+              realm = "other"
             }
         "#};
     assert_eq!(actions(&text), [""; 0]);
@@ -135,7 +134,6 @@ fn the_tag_of_a_module_keeps_the_realms_of_other_callers() {
 #[test]
 fn a_fix_that_fails_the_trial_is_not_offered() {
     let text = indoc! {r#"
-
         #- main.tf
         locals { tags = { "gantrycd:resource-identity-realm" = "shop$0/web" } }
         resource "aws_cloudwatch_log_group" "g" {

@@ -9,9 +9,9 @@ fn codes(configuration: &str, own_row: &str, other_row: &str) -> Vec<&'static st
     let snapshot = Fixture::new(&formatdoc! {r#"
         #- a/main.tf
         provider "aws" {{
-        region = "eu-west-1"
-        profile = null
-        allowed_account_ids = ["111122223333"]
+          region = "eu-west-1"
+          profile = null
+          allowed_account_ids = ["111122223333"]
         }}
         {configuration}
         #- a/terraform.tfstate
@@ -30,9 +30,9 @@ fn codes(configuration: &str, own_row: &str, other_row: &str) -> Vec<&'static st
 fn a_null_argument_of_a_data_source_is_not_set() {
     let record = indoc! {r#"
         resource "aws_route53_record" "r" {
-        zone_id = data.aws_route53_zone.z.zone_id
-        name = "www.example.com"
-        type = "A"
+          zone_id = data.aws_route53_zone.z.zone_id
+          name = "www.example.com"
+          type = "A"
         }"#};
     let zone = "data.aws_route53_zone.z arn=arn:aws:route53:::hostedzone/Z1 .id=Z1 .zone_id=Z1 \
                 .name=example.com";
@@ -45,8 +45,8 @@ fn a_null_argument_of_a_data_source_is_not_set() {
         (
             indoc! {r#"
                 dynamic "filter" {
-                for_each = []
-                content {}
+                  for_each = []
+                  content {}
                 }"#},
             &["same-slot"],
         ),
@@ -54,8 +54,8 @@ fn a_null_argument_of_a_data_source_is_not_set() {
     ] {
         let data = formatdoc! {r#"
             data "aws_route53_zone" "z" {{
-            name = "example.com"
-            {argument}
+              name = "example.com"
+              {argument}
             }}
         "#};
         assert_eq!(codes(&(data + record), zone, other), expected, "{argument}");

@@ -46,7 +46,6 @@ fn a_branch_that_is_not_taken_may_be_unknown() {
         ),
     ] {
         let fixture = Fixture::new(&formatdoc! {r#"
-
             #- main.tf
             data "aws_x" "y" {{}}
             locals {{

@@ -6,7 +6,6 @@ use super::text;
 fn values_that_a_provider_may_change_are_unknown() {
     let value_of = |argument: &str| {
         let text_of = formatdoc! {r#"
-
             #- main.tf
             resource "aws_x" "a" {{
               name    = "n"
@@ -51,7 +50,6 @@ fn values_that_a_provider_may_change_are_unknown() {
 fn values_of_blocks_that_may_be_disabled_are_unknown() {
     let value_of = |enabled: &str, argument: &str| {
         let text_of = formatdoc! {r#"
-
             #- main.tf
             variable "on" {{}}
             locals {{

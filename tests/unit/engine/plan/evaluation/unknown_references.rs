@@ -3,7 +3,6 @@ use gantrycd_support::fixture::Fixture;
 use indoc::indoc;
 
 const WORKSPACE: &str = indoc! {r#"
-
     #- main.tf
     terraform {
       backend "s3" {}

@@ -5,7 +5,6 @@ use gantrycd_support::fixture::{Fixture, check, check_no_action};
 use indoc::{formatdoc, indoc};
 
 const MAIN: &str = indoc! {r#"
-
     #- live/main.tf
     resource "aws_sqs_queue" "q" {
       tags = yamldecode(file("${path.module}/../config.yaml")).tags

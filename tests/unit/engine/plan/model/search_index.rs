@@ -4,7 +4,6 @@ use indoc::indoc;
 #[test]
 fn each_row_has_its_recorded_and_planned_names() {
     let text = indoc! {r#"
-
         #- A/main.tf
         resource "aws_sns_topic" "t" {
           tags = { "gantrycd:resource-identity-realm" = "Later" }

@@ -8,7 +8,6 @@ use indoc::formatdoc;
 fn the_workspace_is_known_unless_a_service_keeps_the_state() {
     let is_known = |settings: &str, name: &str| {
         let text = formatdoc! {r#"
-
             #- a/main.tf
             terraform {{
               {settings} {{}}

@@ -104,7 +104,6 @@ fn an_arn_that_is_known_has_its_owner_before_the_first_apply() {
 fn every_instance_of_every_module_is_planned() {
     let found = dependencies_on_net(
         indoc! {r#"
-
             #- web/main.tf
             module "m" {
               source   = "../m"
@@ -147,7 +146,7 @@ fn uncertain_data_sources_have_no_dependency() {
         formatdoc! {r#"
             #- web/main.tf
             data "aws_lb" "web" {{
-            {body}
+              {body}
             }}
         "#}
     };

@@ -10,7 +10,6 @@ use gantrycd_support::fixture::Fixture;
 use indoc::indoc;
 
 const STACK: &str = indoc! {r#"
-
     #- stack/main.tf
     provider "aws" {
       default_tags {
@@ -254,7 +253,6 @@ fn an_edit_with_wider_effects_is_followed() {
 #[test]
 fn the_first_gantrycd_tag_is_followed() {
     const UNTAGGED: &str = indoc! {r#"
-
         #- stack/main.tf
         module "m" {
           source = "../m"

@@ -289,9 +289,9 @@ fn a_newer_major_version_of_the_provider_only_may_replace() {
 fn require(provider: &str, constraint: &str) -> String {
     formatdoc! {r#"
         terraform {{
-        required_providers {{
-        {provider} = {{ version = "{constraint}" }}
-        }}
+          required_providers {{
+            {provider} = {{ version = "{constraint}" }}
+          }}
         }}
     "#}
 }
@@ -324,8 +324,8 @@ fn a_release_decides_for_all_its_patches() {
     let state = "google_sql_database_instance.d .name=shop .settings.disk_type=PD_HDD";
     let block = indoc! {r#"
         resource "google_sql_database_instance" "d" {
-        name = "shop"
-        settings { disk_type = "PD_SSD" }
+          name = "shop"
+          settings { disk_type = "PD_SSD" }
         }"#};
     let predict = |constraint| predict(&(require("google", constraint) + block), state);
     for constraint in ["7.35.0", "~> 7.33.0", "~> 7.43.0", "~> 6"] {
@@ -347,8 +347,8 @@ fn a_certificate_records_its_domain_among_its_further_names() {
     ] {
         let block = formatdoc! {r#"
             resource "aws_acm_certificate" "c" {{
-            domain_name = "a.test"
-            subject_alternative_names = {names:?}
+              domain_name = "a.test"
+              subject_alternative_names = {names:?}
             }}"#};
         let replaced = "aws_acm_certificate.c: `subject_alternative_names` changes";
         assert_eq!(
@@ -404,8 +404,8 @@ fn nested_and_dynamic_blocks_are_compared() {
     let replaced = ["aws_instance.i: `root_block_device.encrypted` changes"];
     let dynamic = indoc! {r#"
         dynamic "root_block_device" {
-        for_each = [true]
-        content { encrypted = root_block_device.value }
+          for_each = [true]
+          content { encrypted = root_block_device.value }
         }"#};
     for (blocks, expected) in [
         ("root_block_device { encrypted = true }", &replaced[..]),
@@ -422,7 +422,7 @@ fn nested_and_dynamic_blocks_are_compared() {
     ] {
         let configuration = formatdoc! {r#"
             resource "aws_instance" "i" {{
-            {blocks}
+              {blocks}
             }}"#};
         assert_eq!(predict(&configuration, &state), expected, "{blocks}");
     }
@@ -438,7 +438,7 @@ fn a_trigger_follows_a_replacement_or_a_new_input() {
         let configuration = formatdoc! {r#"
             resource "aws_vpc" "v" {{ {range} }}
             resource "terraform_data" "d" {{
-            {data}
+              {data}
             }}
             resource "aws_ebs_volume" "e" {{
               lifecycle {{ replace_triggered_by = [{trigger}] }}
@@ -482,7 +482,6 @@ fn a_trigger_follows_a_replacement_or_a_new_input() {
 #[test]
 fn the_finding_is_a_warning_at_the_argument() {
     check_without_data_loss(&formatdoc! {r#"
-
         #- a/main.tf
         resource "aws_security_group" "g" {{
           name = "new"
@@ -507,7 +506,6 @@ fn the_finding_is_a_warning_at_the_argument() {
 fn a_data_source_reads_the_database_in_its_arn_attribute() {
     let arn = "arn:aws:rds:eu-west-1:111122223333:db:shop";
     check_without_data_loss(&formatdoc! {r#"
-
         #- a/main.tf
         resource "aws_db_instance" "d" {{
           identifier        = "shop"

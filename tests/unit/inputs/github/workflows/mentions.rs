@@ -7,7 +7,6 @@ use indoc::{formatdoc, indoc};
 fn has_duplicate(steps: &str, files: &str) -> bool {
     let steps = steps.replace('\n', "\n      ");
     let fixture = Fixture::new(&formatdoc! {r#"
-
         #- .github/workflows/apply.yml
         jobs:
           apply:

@@ -10,7 +10,6 @@ const SETS_OTHER: &str = r#"echo "IMAGE=1" >> "$GITHUB_ENV""#;
 /// A job with one step before the apply. The realm is malformed unless that step replaces it.
 fn fixture(job_env: &str, step: &str, files: &str) -> Fixture {
     Fixture::new(&formatdoc! {r#"
-
         #- .github/workflows/deploy.yml
         jobs:
           deploy:

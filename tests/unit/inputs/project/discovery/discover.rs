@@ -16,7 +16,6 @@ fn stacks(text: &str) -> Vec<String> {
 fn workspaces_and_named_states() {
     assert_eq!(
         stacks(indoc! {"
-
             #- main.tf
             #- terraform.tfstate.d/dev/terraform.tfstate
             aws_vpc.v id=x
@@ -47,7 +46,6 @@ fn workspaces_and_named_states() {
 fn the_file_that_a_local_backend_names() {
     assert_eq!(
         stacks(indoc! {r#"
-
             #- live/net/main.tf
             terraform {
               backend "local" {
@@ -279,7 +277,6 @@ fn show_json_beside_configuration_is_a_state() {
     let plan = r#"{"format_version": "1.2", "planned_values": {}}"#;
     assert_eq!(
         stacks(&formatdoc! {r#"
-
             #- a/main.tf
             #- a/plan.json
             {plan}
@@ -337,7 +334,6 @@ fn inventories_belong_to_the_stacks_that_they_name() {
     };
     assert_eq!(
         stacks(&formatdoc! {"
-
             #- a/main.tf
             #- a/terraform.tfstate
             aws_vpc.v id=x
@@ -362,7 +358,6 @@ fn inventories_belong_to_the_stacks_that_they_name() {
 #[test]
 fn rows_find_the_block_that_declares_them() {
     let fixture = Fixture::new(indoc! {r#"
-
         #- a/main.tf
         module "one" {
           source = "../m"

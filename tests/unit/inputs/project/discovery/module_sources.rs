@@ -5,7 +5,6 @@ use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
 
 const MODULES: &str = indoc! {r#"
-
     #- modules/kept/main.tf
     resource "aws_s3_bucket" "b" { bucket = "files" }
     #- modules/emptied/main.tf

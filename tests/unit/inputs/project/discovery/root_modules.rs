@@ -19,7 +19,7 @@ fn examples_and_modules_of_a_library_are_no_stacks() {
         ("example", provider.to_owned(), false),
         ("example", indoc! {r#"
             terraform {
-            backend "s3" {}
+              backend "s3" {}
             }
         "#}.to_owned(), true),
         ("example", "#- gantrycd.hcl\nstack \"example\" {}\n".to_owned(), true),

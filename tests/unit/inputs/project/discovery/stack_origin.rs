@@ -7,7 +7,6 @@ use indoc::{formatdoc, indoc};
 fn the_name_of_a_folder_does_not_change_findings() {
     for folder in ["app", "app@eu", "app:eu", "@scope/app"] {
         let fixture = Fixture::new(&formatdoc! {r#"
-
             #- {folder}/main.tf
             terraform {{
               backend "s3" {{
@@ -27,7 +26,6 @@ fn the_name_of_a_folder_does_not_change_findings() {
 #[test]
 fn a_folder_with_an_at_sign_has_its_own_settings_and_workspaces() {
     let fixture = Fixture::new(indoc! {r#"
-
         #- gantrycd.hcl
         stack "app" { tool = "terraform" }
         stack "app@eu@new" { tool = "tofu" }

@@ -10,7 +10,6 @@ use indoc::indoc;
 #[test]
 fn the_root_module_can_be_in_another_directory() {
     let fixture = Fixture::new(indoc! {r#"
-
         #- module/main.tf
         variable "n" {}
         resource "aws_s3_bucket" "b" { count = var.n }

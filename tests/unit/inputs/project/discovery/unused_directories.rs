@@ -5,7 +5,7 @@ use indoc::indoc;
 const BOOTSTRAP: &str = indoc! {r#"
     #- bootstrap/main.tf
     terraform {
-    backend "s3" {}
+      backend "s3" {}
     }
 "#};
 const VPC: &str = "resource \"aws_vpc\" \"v\" {}\n";

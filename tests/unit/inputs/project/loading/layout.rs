@@ -84,7 +84,6 @@ fn a_called_module_is_a_stack_only_with_proof() {
 #[test]
 fn a_folder_of_shared_files_is_not_a_stack() {
     let text = indoc! {r#"
-
         #- shared/providers.tf
         PROVIDER
         VARIABLE
@@ -135,7 +134,6 @@ fn beside_backends_an_unused_module_is_not_a_stack() {
 #[test]
 fn excluded_folders_are_not_read() {
     let text = indoc! {r#"
-
         #- gantrycd.hcl
         exclude = ["tests/**", "**/examples", "live/tests/main.tf"]
         #- tests/main.tf
@@ -156,7 +154,6 @@ fn excluded_folders_are_not_read() {
 #[test]
 fn each_backend_file_beside_a_remote_backend_is_a_stack() {
     let text = indoc! {r#"
-
         #- a/main.tf
         BACKEND
         #- a/dev.tfbackend
@@ -212,7 +209,6 @@ fn a_directory_with_backend_files_is_a_stack_only_with_a_state_of_its_own() {
 #[test]
 fn a_glob_names_the_files_of_many_stacks_and_an_exact_block_replaces_it() {
     let text = indoc! {r#"
-
         #- gantrycd.hcl
         stack "live/us/api" {
           backend_files = ["../../common.conf"]
@@ -250,7 +246,6 @@ fn a_glob_names_the_files_of_many_stacks_and_an_exact_block_replaces_it() {
 #[test]
 fn var_files_win_over_automatic_files_and_lose_against_variables() {
     let files = indoc! {r#"
-
         #- a/main.tf
         RESOURCE
         VARIABLE
@@ -282,7 +277,7 @@ fn var_files_win_over_automatic_files_and_lose_against_variables() {
             {files}#- gantrycd.hcl
             {top}
             stack "*" {{
-            {block}
+              {block}
             }}
         "#};
         assert_eq!(stacks(&text), [format!("a v={expected}")], "{block}");
@@ -292,7 +287,6 @@ fn var_files_win_over_automatic_files_and_lose_against_variables() {
 #[test]
 fn mistakes_are_underlined_in_var_files_and_in_the_settings() {
     check(indoc! {r#"
-
         #- gantrycd.hcl
         stack "a*" {
           var_files = ["../values/prod.vars"]
@@ -319,7 +313,6 @@ fn mistakes_are_underlined_in_var_files_and_in_the_settings() {
 fn defaults_do_not_prove_that_two_backend_files_create_one_object() {
     let duplicates = |settings: &str| {
         let text = indoc! {r#"
-
             #- a/main.tf
             BACKEND
             VARIABLE

@@ -14,7 +14,6 @@ fn a_new_init_is_detected() {
     };
     let path = "a/.terraform/modules/modules.json";
     let fixture = Fixture::new(&formatdoc! {r#"
-
         #- a/main.tf
         module "m" {{
           source  = "acme/m/aws"

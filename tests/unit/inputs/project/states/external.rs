@@ -26,7 +26,6 @@ fn inventory(name: &str, lineage: &str, serial: u32) -> String {
 #[test]
 fn external_states_are_prefixed_with_their_block_name() {
     let text = formatdoc! {r#"
-
         #- here/gantrycd.hcl
         states {{
           external "billing" {{
@@ -62,7 +61,6 @@ fn external_states_are_prefixed_with_their_block_name() {
 #[test]
 fn the_same_state_is_never_two_stacks() {
     let text = formatdoc! {r#"
-
         #- here/gantrycd.hcl
         states {{
           external "x" {{
@@ -90,7 +88,6 @@ fn the_same_state_is_never_two_stacks() {
 #[test]
 fn a_duplicate_in_another_workspace_is_reported() {
     check(indoc! {r#"
-
         #- gantrycd.hcl
         states {
           external "billing" {

@@ -6,8 +6,8 @@ use indoc::{formatdoc, indoc};
 
 const FULL: &str = indoc! {r#"
     backend "s3" {
-    bucket = "states"
-    key = "k"
+      bucket = "states"
+      key = "k"
     }"#};
 const PARTIAL: &str = r#"backend "s3" {}"#;
 const ROW: &str = "aws_s3_bucket.b arn=arn:aws:s3:::shop";
@@ -18,7 +18,7 @@ fn stack(directory: &str, backend: &str) -> String {
     formatdoc! {"
         #- {directory}/main.tf
         terraform {{
-        {backend}
+          {backend}
         }}
         {bucket}
     "}

@@ -18,7 +18,6 @@ fn a_service_may_override_the_files_that_terraform_reads_by_itself() {
         ("cloud", "x.auto.tfvars", given, true),
     ] {
         let fixture = Fixture::new(&formatdoc! {r#"
-
             #- a/main.tf
             terraform {{
               {backend} {{}}

@@ -6,7 +6,6 @@ const ID: &str = "gantrycd:resource-identity";
 
 /// Stacks of three realms, of which two use one.
 const REALMS: &str = indoc! {"
-
     #- r1/terraform.tfstate
     aws_s3_bucket.b arn=arn:aws:s3:::b1 realm=live
     #- r2/terraform.tfstate

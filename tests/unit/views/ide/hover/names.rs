@@ -93,7 +93,6 @@ fn a_shared_module_has_a_line_for_each_value() {
 #[test]
 fn instances_have_their_own_values() {
     let text = indoc! {r#"
-
         #- a/main.tf
         locals { size = 1 }
         resource "x_y" "a" {
@@ -156,7 +155,6 @@ fn instances_have_their_own_values() {
 #[test]
 fn no_position_shows_a_secret() {
     let text = indoc! {r#"
-
         #- a/main.tf
         variable "marked" {
           sensitive = true
@@ -240,7 +238,6 @@ fn a_value_is_short_and_stays_text() {
 #[test]
 fn long_values_show_their_differences() {
     let text = indoc! {r#"
-
         #- a/main.tf
         resource "x_y" "a" {
           count = 2
@@ -266,7 +263,6 @@ fn long_values_show_their_differences() {
 #[test]
 fn an_uncertain_value_has_its_reason() {
     let text = indoc! {r#"
-
         #- a/main.tf
         variable "unset" {}
         resource "aws_route53_zone" "x" { name = "Ids.example." }
@@ -302,7 +298,6 @@ fn an_uncertain_value_has_its_reason() {
 #[test]
 fn terragrunt_has_a_value_in_each_unit() {
     let text = indoc! {r#"
-
         #- env.hcl
         locals { stage = "prod" }
         #- root.hcl
@@ -347,7 +342,6 @@ fn terragrunt_has_a_value_in_each_unit() {
 #[test]
 fn references_calls_and_outputs_name_their_objects() {
     let text = indoc! {r#"
-
         #- m/main.tf
         resource "aws_iam_role" "ci" {}
         output "arn" { value = aws_iam_role.ci.arn }
@@ -392,7 +386,6 @@ fn references_calls_and_outputs_name_their_objects() {
 }
 
 const NETWORK: &str = indoc! {r#"
-
     #- m/main.tf
     variable "create" { default = true }
     resource "aws_vpc" "this" {
@@ -476,7 +469,6 @@ fn the_owner_and_the_readers_see_one_id() {
 #[test]
 fn a_secret_is_hidden_at_its_source() {
     let text = indoc! {r#"
-
         #- inner/main.tf
         variable "hidden" { sensitive = true }
         #- outer/main.tf
@@ -544,7 +536,6 @@ fn a_secret_is_hidden_at_its_source() {
 #[test]
 fn an_argument_that_its_provider_calls_sensitive_is_hidden_with_its_sources() {
     let text = indoc! {r#"
-
         #- a/main.tf
         variable "word" {}
         variable "stage" {}

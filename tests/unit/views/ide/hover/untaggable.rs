@@ -32,7 +32,6 @@ fn says_why_the_tag_has_no_effect() {
 #[test]
 fn not_if_the_tag_also_reaches_another_type() {
     let text = indoc! {r#"
-
         #- main.tf
         locals {
           tags = { "gantrycd$0:resource-identity" = "null" }

@@ -12,7 +12,6 @@ const UNKNOWN: (Action, bool) = (Keep, true);
 /// The action on a topic with a recorded name, and whether its row has a doubt.
 fn compare(recorded: &str, body: &str) -> (Action, bool) {
     let text = formatdoc! {r#"
-
         #- a/main.tf
         resource "aws_sns_topic" "t" {{
           {body}

@@ -80,7 +80,7 @@ fn each_type_gives_a_finding_or_a_gap_or_is_harmless() {
             .map(|(at, name)| write_block(name, &format!("value{at}")));
         let code = formatdoc! {r#"
             provider "{provider}" {{
-            {arguments}
+              {arguments}
             }}
             {}"#, String::from_iter(blocks)};
         let text = ["a", "b"].map(|it| {

@@ -6,7 +6,6 @@ use gantrycd_support::fixture::Fixture;
 use indoc::indoc;
 
 const STACKS: &str = indoc! {r#"
-
     #- a/main.tf
     resource "aws_sns_topic" "t" { name = "NAME" }
     #- a/terraform.tfstate

@@ -4,7 +4,6 @@ use indoc::indoc;
 #[test]
 fn missing_and_unknown_codes_are_reported() {
     check(indoc! {r##"
-
         #- main.tf
         # gantrycd-ls: allow -- later
           ^^^^^^^^^^^^^^^^^^ malformed-allow: it doesn't name a check

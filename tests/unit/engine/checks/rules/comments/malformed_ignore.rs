@@ -4,7 +4,6 @@ use indoc::{formatdoc, indoc};
 #[test]
 fn misspelled_comments_in_all_positions() {
     check(indoc! {r#"
-
         #- main.tf
         # gantrycd.resource-identity: ignore=true
           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ malformed-ignore: This comment has no effect: the key must be `gantrycd:resource-identity`, not `gantrycd.resource-identity`. Help: write `gantrycd:resource-identity: ignore=true`.
@@ -23,7 +22,6 @@ fn misspelled_comments_in_all_positions() {
 #[test]
 fn silent_for_prose_strings_and_heredocs() {
     check(indoc! {r#"
-
         #- main.tf
         # The tag gantrycd:resource-identity names the object; see the handbook.
         # "gantrycd:resource-identity" = "null"

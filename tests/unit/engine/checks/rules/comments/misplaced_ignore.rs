@@ -92,7 +92,6 @@ fn only_removal_without_a_target_block() {
 #[test]
 fn at_a_block_of_an_override_file() {
     check(indoc! {r#"
-
         #- main.tf
         resource "aws_vpc" "v" {}
         #- main_override.tf
@@ -105,7 +104,6 @@ fn at_a_block_of_an_override_file() {
 #[test]
 fn silent_in_valid_positions() {
     check(indoc! {r#"
-
         #- main.tf
         # tfsec:ignore:aws-x
         # gantrycd:resource-identity: ignore=true
@@ -130,7 +128,6 @@ fn silent_in_valid_positions() {
 #[test]
 fn reported_in_other_positions() {
     check(indoc! {r#"
-
         #- main.tf
         # gantrycd:resource-identity: ignore=true
           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore: it isn't attached to a `resource` or `data` block

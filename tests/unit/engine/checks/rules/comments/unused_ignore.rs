@@ -5,7 +5,6 @@ use indoc::{formatdoc, indoc};
 #[test]
 fn reported_if_no_instance_has_an_identity() {
     let text = indoc! {r#"
-
         #- a/main.tf
         # gantrycd:resource-identity: ignore=true
           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unused-ignore: This comment has no effect: `aws_security_group_rule.r[0]` has no identity anyway, because it has no ARN in the state. Help: you can remove the comment.
@@ -65,7 +64,6 @@ fn silent_if_one_stack_needs_the_comment() {
 #[test]
 fn silent_if_the_comment_may_have_an_effect() {
     check(indoc! {r#"
-
         #- main.tf
         # gantrycd:resource-identity: ignore=true
         resource "aws_sqs_queue" "used" {}

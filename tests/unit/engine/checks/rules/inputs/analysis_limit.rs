@@ -7,7 +7,6 @@ use indoc::{formatdoc, indoc};
 #[test]
 fn a_limit_in_an_installed_module_is_reported_at_its_call() {
     check(indoc! {r#"
-
         #- main.tf
         module "m" {
         ^^^^^^^^^^ analysis-limit: 50,000 instances

@@ -56,7 +56,6 @@ fn an_invalid_name_is_underlined_at_exactly_that_name() {
         format!(r#"{others}, {{ name: "d", variables: [{{ name: "«1st»", value: "1st" }}] }}"#);
     check_items("environments", &items, "does not accept this variable name");
     check(indoc! {"
-
         #- .github/settings.yml
         environments:
           items:
@@ -136,7 +135,6 @@ fn scopes_have_a_maximum_number_of_variables() {
 #[test]
 fn errors_of_sections_and_files() {
     check(indoc! {r#"
-
         #- .github/settings.hcl
         variables = [{ name = "A", value = var.a }]
                                            ^^^^^ github-settings: must be constant
@@ -186,7 +184,6 @@ fn large_variables_are_a_warning_except_on_enterprise_server() {
 #[test]
 fn a_workflow_must_not_use_an_environment_that_is_pruned() {
     let files = indoc! {"
-
         #- .github/settings.yml
         environments: { prune: true, items: [{ name: live }] }
         #- .github/workflows/deploy.yml

@@ -19,7 +19,7 @@ fn values_that_other_blocks_hide_from_all_stacks_are_reported() {
     for (first, label, second, key) in cases {
         let stack = indoc! {r#"
             terraform {
-            backend "local" {}
+              backend "local" {}
             }
         "#};
         let text = formatdoc! {r#"

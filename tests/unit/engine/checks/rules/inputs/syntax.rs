@@ -4,7 +4,6 @@ use indoc::{formatdoc, indoc};
 #[test]
 fn unclosed_delimiters() {
     check(indoc! {r#"
-
         #- a.tf
         resource "aws_vpc" "quote" {
           cidr_block = "10.0.0.0/16
@@ -50,7 +49,6 @@ fn unclosed_block_is_reported_at_its_brace() {
 #[test]
 fn one_finding_for_each_block() {
     check(indoc! {r#"
-
         #- main.tf
         locals {
           a = )
@@ -79,8 +77,8 @@ fn only_a_hint_for_terraform_0_11() {
         formatdoc! {r#"
             #- {name}/main.tf
             terraform {{
-            required_version = "{version}"
-            backend "s3" {{}}
+              required_version = "{version}"
+              backend "s3" {{}}
             }}
             module "m" {{ source = "../m" }}
         "#}
@@ -146,7 +144,6 @@ fn silent_for_commented_out_blocks() {
 #[test]
 fn silent_for_valid_syntax() {
     check(indoc! {r#"
-
         #- main.tf
         locals {
           twice  = { a = 1, a = 2 }

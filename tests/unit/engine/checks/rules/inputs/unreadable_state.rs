@@ -4,7 +4,6 @@ use indoc::{formatdoc, indoc};
 #[test]
 fn reported_at_the_backend_or_at_the_first_file() {
     check(indoc! {r#"
-
         #- a/main.tf
         terraform {
           backend "local" {

@@ -6,7 +6,6 @@ use indoc::{formatdoc, indoc};
 #[test]
 fn all_valid_settings() {
     check(indoc! {r#"
-
         #- gantrycd.hcl
         checks {
           untaggable-type    = "off"                     # off | hint | information | warning | error
@@ -33,7 +32,6 @@ fn all_valid_settings() {
 #[test]
 fn keys_that_do_not_exist() {
     check(indoc! {r#"
-
         #- gantrycd.hcl
         state {
         ^^^^^ error workspace-file: Unknown block `state`. Note: it is ignored. Help: did you mean `states`?
@@ -56,7 +54,6 @@ fn keys_that_do_not_exist() {
         }
     "#});
     check(indoc! {r#"
-
         #- gantrycd.hcl
         states {
           max-age-days = 7
@@ -70,7 +67,6 @@ fn keys_that_do_not_exist() {
 #[test]
 fn values_of_the_wrong_type() {
     check(indoc! {r#"
-
         #- gantrycd.hcl
         checks {
           malformed-realm      = "warn"
@@ -112,7 +108,6 @@ fn values_of_the_wrong_type() {
         #- a/main.tf
     "#});
     check(indoc! {r#"
-
         #- gantrycd.hcl
         checks = { syntax = "off" }
                  ^^^^^^^^^^^^^^^^^^ workspace-file: `checks` is a block: write it without `=`.
@@ -135,7 +130,6 @@ fn values_of_the_wrong_type() {
 #[test]
 fn invalid_globs() {
     check(indoc! {r#"
-
         #- gantrycd.hcl
         checks {
           syntax = { exclude = ["sand[box/**", "{a,b", "/a/**", "./a/**", "../a/**", "a/", "", 7, "a/{b,c}/*.tf"] }
@@ -158,7 +152,6 @@ fn invalid_globs() {
 #[test]
 fn labels() {
     check(indoc! {r#"
-
         #- gantrycd.hcl
         stack "live/acount" {}
                ^^^^^^^^^^^ workspace-file: There is no stack named "live/acount" in this workspace. Note: it is ignored. Help: did you mean "live/account"?
@@ -200,7 +193,6 @@ fn labels() {
 #[test]
 fn values_that_are_not_constant() {
     check(indoc! {r#"
-
         #- gantrycd.hcl
         variables = {
           who   = var.developer
@@ -226,7 +218,6 @@ fn values_that_are_not_constant() {
 #[test]
 fn syntax_errors_are_reported_once() {
     check(indoc! {r#"
-
         #- gantrycd.hcl
         checks {
           malformed-realm = "off
@@ -253,7 +244,6 @@ fn syntax_errors_are_reported_once() {
 #[test]
 fn only_the_file_at_the_root_is_read() {
     check(indoc! {r#"
-
         #- sub/gantrycd.hcl
         checks {
           syntax = "off"
@@ -457,7 +447,6 @@ fn an_unreadable_file_is_reported() {
 #[test]
 fn blocks_without_an_effect() {
     check(indoc! {r#"
-
         #- gantrycd.hcl
         stack "a" { workspaces = ["dev"] }
         stack "*@dev" {}

@@ -77,8 +77,8 @@ fn a_reader_in_an_unread_module_counts_until_its_call_is_gone() {
         (
             indoc! {"
                 module 'm' {
-                source = 'org/m/aws'
-                count = 0
+                  source = 'org/m/aws'
+                  count = 0
                 }"},
             Quiet,
         ),
@@ -144,8 +144,8 @@ fn a_reader_counts_until_its_block_asks_for_another_object() {
 fn a_reader_with_an_unknown_count_may_be_gone() {
     let data = indoc! {"
         data 'aws_sns_topic' 't' {
-        count = var.n
-        name = 'prod-pages'
+          count = var.n
+          name = 'prod-pages'
         }"};
     let unknown = Warning("the instances of `data.aws_sns_topic.t[0]` are unknown");
     for (variable, expected) in [
@@ -181,7 +181,7 @@ fn a_successor_is_certain_possible_or_excluded() {
         formatdoc! {"
             variable 'env' {{}}
             resource 'aws_sns_topic' 'new' {{
-            {body}
+              {body}
             }}"}
     };
     let by_variable = new("name = '${var.env}-pages'");
@@ -211,8 +211,8 @@ fn a_successor_is_certain_possible_or_excluded() {
         (
             indoc! {"
                 module 'm' {
-                source = 'org/m/aws'
-                count = 0
+                  source = 'org/m/aws'
+                  count = 0
                 }"}
             .to_owned(),
             Error,
@@ -309,7 +309,7 @@ fn a_read_of_an_output_counts_until_terraform_certainly_skips_it() {
         (
             indoc! {"
                 resource 'x' 'y' {
-                a = OUT.old +
+                  a = OUT.old +
                 }"},
             syntax,
         ),
@@ -327,8 +327,8 @@ fn a_read_of_an_output_counts_until_terraform_certainly_skips_it() {
         (
             indoc! {"
                 resource 'x' 'y' {
-                a = OUT.kept +
-                # OUT.old
+                  a = OUT.kept +
+                  # OUT.old
                 }"},
             Quiet,
         ),
@@ -343,23 +343,23 @@ fn a_read_of_an_output_counts_until_terraform_certainly_skips_it() {
         (
             indoc! {"
                 resource 'x' 'y' {
-                a = OUT.never +
+                  a = OUT.never +
                 }"},
             Quiet,
         ),
         (
             indoc! {"
                 resource 'x' 'y' {
-                count = var.on
-                a = OUT.old
+                  count = var.on
+                  a = OUT.old
                 }"},
             unknown,
         ),
         (
             indoc! {"
                 resource 'x' 'y' {
-                count = 0
-                a = OUT.old
+                  count = 0
+                  a = OUT.old
                 }"},
             Quiet,
         ),
@@ -453,8 +453,8 @@ fn an_unread_module_may_need_each_output_that_it_gets() {
     ] {
         let b = formatdoc! {"
             {SOURCE}module 'm' {{
-            source = 'org/m/aws'
-            {arguments}
+              source = 'org/m/aws'
+              {arguments}
             }}"};
         assert_harm(&output_stacks(&b), expected);
     }
@@ -518,7 +518,7 @@ fn an_overlap_with_an_unread_block_is_a_warning() {
     let slot = "aws_s3_bucket_policy.x .bucket=logs";
     let list = indoc! {"
         resource 'aws_route53_zone' 'z' {
-        vpc { vpc_id = 'vpc-1' }
+          vpc { vpc_id = 'vpc-1' }
         }"};
     let unread = Warning("this assumes that stack `b` still needs it: `module.m` is not installed");
     for (a, a_row, b_row, expected) in [
@@ -560,8 +560,8 @@ fn an_overlap_with_an_unread_block_is_a_warning() {
         assert_harm(
             &text(indoc! {"
                 module 'm' {
-                source = 'org/m/aws'
-                count = 0
+                  source = 'org/m/aws'
+                  count = 0
                 }"}),
             if is_parent {
                 Information("Apply stack `b` first")

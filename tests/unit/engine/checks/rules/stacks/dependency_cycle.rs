@@ -73,7 +73,6 @@ fn only_stacks_on_the_cycle_are_reported() {
 #[test]
 fn every_instance_and_module_once() {
     check_without_data_loss(&formatdoc! {r#"
-
         #- a/main.tf
         module "m" {{
           source = "../m"

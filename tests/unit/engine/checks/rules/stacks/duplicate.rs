@@ -84,7 +84,6 @@ fn consequences(main: &str, rows: &str) -> String {
 #[test]
 fn a_deleted_block_is_reported_in_all_stacks() {
     check_without_data_loss(indoc! {r#"
-
         #- a/main.tf
         terraform {
           backend "s3" {}
@@ -191,7 +190,6 @@ fn a_default_predicts_no_name_if_a_file_elsewhere_sets_the_variable() {
 #[test]
 fn in_one_stack_only_the_other_address_has_a_finding() {
     check_without_data_loss(indoc! {r#"
-
         #- main.tf
         locals {}
         resource "aws_s3_bucket" "b" {}
@@ -844,7 +842,6 @@ fn changes_of_the_tool_and_of_listed_files_are_noticed() {
 #[test]
 fn an_import_does_not_blame_a_stack_whose_state_is_unknown() {
     let text = indoc! {r#"
-
         #- old/main.tf
         terraform {
           backend "http" { address = "https://states.example/old" }

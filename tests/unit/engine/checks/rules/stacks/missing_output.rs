@@ -165,10 +165,10 @@ fn blocks_count_only_if_terraform_evaluates_them() {
     let provider = "provider \"aws\" { region = local.net.old }\n";
     let dynamic = indoc! {r#"
         resource "aws_lb" "l" {
-        dynamic "logs" {
-        for_each = EACH
-        content { name = local.net.old }
-        }
+          dynamic "logs" {
+            for_each = EACH
+            content { name = local.net.old }
+          }
         }"#};
     for (reader, count) in [
         (provider.to_owned(), 0),
@@ -206,7 +206,6 @@ fn tfe_outputs_reads_the_workspace_with_equal_host_and_organization() {
         ("", "", 0),
     ] {
         let text = formatdoc! {r#"
-
             #- net/main.tf
             terraform {{
               cloud {{
@@ -239,8 +238,8 @@ fn cycles_long_chains_and_nested_loops_terminate() {
     );
     let reader = formatdoc! {"
         locals {{
-        {chain}l500 = local.l0
-        loops = {loops}
+          {chain}l500 = local.l0
+          loops = {loops}
         }}
         {READ}"};
     assert_eq!(titles(&workspace(&reader, "")), [MISSING]);
@@ -286,8 +285,8 @@ fn no_fix_changes_a_computed_name_or_the_read_of_another_state() {
 fn updated_results_equal_fresh_ones() {
     let calls = indoc! {r#"
         module "m" {
-        source = "../m"
-        net = local.net
+          source = "../m"
+          net = local.net
         }
         module "n" { source = "../n" }
     "#};

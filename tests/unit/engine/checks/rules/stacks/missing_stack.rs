@@ -43,8 +43,8 @@ fn a_path_that_may_be_a_unit_has_no_finding() {
             r#"config_path = "../ecr""#,
             indoc! {r#"
                 exclude {
-                if = true
-                actions = ["all"]
+                  if = true
+                  actions = ["all"]
                 }"#},
         ),
         (r#"config_path = "../ecr""#, "#- ecr/terragrunt.hcl\n"),
@@ -63,15 +63,15 @@ fn a_path_that_may_be_a_unit_has_no_finding() {
             indoc! {r#"
                 #- net/terragrunt.stack.hcl
                 unit "vpc" {
-                source = "../x"
-                path = get_env("A")
-                no_dot_terragrunt_stack = true
+                  source = "../x"
+                  path = get_env("A")
+                  no_dot_terragrunt_stack = true
                 }"#},
         ),
     ] {
         let found = findings(&formatdoc! {r#"
             {WEB}dependency "ecr" {{
-            {arguments}
+              {arguments}
             }}
             {rest}
         "#});
@@ -83,7 +83,7 @@ fn a_path_that_may_be_a_unit_has_no_finding() {
 fn units_that_include_one_dependency_share_a_finding() {
     let unit = indoc! {r#"
         include {
-        path = "../common.hcl"
+          path = "../common.hcl"
         }
         terraform { source = "x" }"#};
     let found = findings(&formatdoc! {r#"
@@ -111,10 +111,10 @@ fn backend(directory: &str, key: &str) -> String {
     formatdoc! {r#"
         #- {directory}/main.tf
         terraform {{
-        backend "s3" {{
-        bucket = "st"
-        key = "{key}"
-        }}
+          backend "s3" {{
+            bucket = "st"
+            key = "{key}"
+          }}
         }}
     "#}
 }

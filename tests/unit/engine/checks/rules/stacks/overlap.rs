@@ -28,7 +28,7 @@ const AZURE_GROUP: &str = "/subscriptions/12345678-1234-1234-1234-123456789012/r
 fn block(resource_type: &str, body: &str) -> String {
     formatdoc! {r#"
         resource "{resource_type}" "x" {{
-        {}
+          {}
         }}
     "#, body.replace(';', "\n")}
 }
@@ -191,7 +191,7 @@ fn only_the_endpoints_of_the_cloud_keep_the_keys() {
         formatdoc! {r#"
             variable "url" {{ default = null }}
             provider "aws" {{
-            {body}
+              {body}
             }}
             {owner}"#}
     };
@@ -220,8 +220,8 @@ fn only_the_endpoints_of_the_cloud_keep_the_keys() {
     }
     let dynamic = with_provider(indoc! {r#"
         dynamic "endpoints" {
-        for_each = [1]
-        content {}
+          for_each = [1]
+          content {}
         }"#});
     assert_harm([&owner, NOTIFICATION], [&dynamic, ""], "");
     let emulated =
@@ -508,7 +508,7 @@ fn the_azure_provider_decides_whether_a_group_is_deleted() {
         (
             indoc! {"
                 resource_group {
-                prevent_deletion_if_contains_resources = false
+                  prevent_deletion_if_contains_resources = false
                 }"},
             "destroys",
         ),
@@ -516,7 +516,7 @@ fn the_azure_provider_decides_whether_a_group_is_deleted() {
         let provider = formatdoc! {r#"
             provider "azurerm" {{
               features {{
-            {features}
+                {features}
               }}
             }}
         "#};
@@ -688,7 +688,6 @@ fn an_azure_setting_with_the_id_of_its_object_is_no_parent() {
 #[test]
 fn ignore_changes_is_advised_only_for_an_applied_list() {
     let text = indoc! {r#"
-
         #- a/main.tf
         terraform {
           backend "gcs" {}

@@ -8,8 +8,8 @@ use indoc::{formatdoc, indoc};
 
 const S3: &str = indoc! {r#"
     backend "s3" {
-    bucket = "states"
-    key = "k"
+      bucket = "states"
+      key = "k"
     }"#};
 const AUDIT: &str = "resource \"aws_s3_bucket\" \"audit\" { bucket = \"audit\" }\n";
 const LOGS: &str = "resource \"aws_s3_bucket\" \"logs\" { bucket = \"logs\" }\n";
@@ -23,7 +23,7 @@ fn stack(directory: &str, backend: &str, blocks: &str) -> String {
     formatdoc! {"
         #- {directory}/main.tf
         terraform {{
-        {backend}
+          {backend}
         }}
         {blocks}"}
 }
@@ -110,15 +110,15 @@ fn the_message_counts_the_resources_that_the_other_stack_keeps() {
 fn only_a_certain_destruction_is_an_error() {
     let moved = indoc! {r#"
         moved {
-        from = aws_s3_bucket.audit
-        to = aws_s3_bucket.new
+          from = aws_s3_bucket.audit
+          to = aws_s3_bucket.new
         }
         resource "aws_s3_bucket" "new" { bucket = "audit" }
     "#};
     let removed = indoc! {"
         removed {
-        from = aws_s3_bucket.audit
-        lifecycle { destroy = false }
+          from = aws_s3_bucket.audit
+          lifecycle { destroy = false }
         }
     "};
     let replaced = AUDIT.replace(r#"= "audit""#, r#"= "copy""#);
@@ -248,13 +248,13 @@ fn a_copy_can_differ_only_in_a_data_file() {
         "resource \"terraform_data\" \"x\" { input = { a = [local.c.x, uuid()] } }\n",
         indoc! {r#"
             resource "aws_instance" "x" {
-            root_block_device { iops = local.c.x }
+              root_block_device { iops = local.c.x }
             }
         "#},
         indoc! {r#"
             module "remote" {
-            source = "a/b/c"
-            x = local.c.x
+              source = "a/b/c"
+              x = local.c.x
             }
         "#},
         "provider \"aws\" { region = local.c.x }\n",
@@ -279,8 +279,8 @@ fn only_used_locals_and_variables_count() {
     let blocks = indoc! {r#"
         variable "v" { default = 1 }
         locals {
-        id = "1-${uuid()}"
-        v = local.id
+          id = "1-${uuid()}"
+          v = local.id
         }
     "#};
     let both = |used: &str| {
@@ -421,8 +421,8 @@ fn a_directory_that_is_made_for_workspaces_needs_a_default_state() {
     }
     let cloud = indoc! {r#"
         cloud {
-        organization = "Shop"
-        workspaces { name = "w" }
+          organization = "Shop"
+          workspaces { name = "w" }
         }"#};
     check(&[&pair(cloud), reference], WARNINGS);
 }
@@ -432,19 +432,19 @@ fn templates_are_quiet() {
     for backend in [
         indoc! {r#"
             backend "s3" {
-            bucket = "NAME"
-            key = "k"
+              bucket = "NAME"
+              key = "k"
             }"#},
         indoc! {r#"
             backend "gcs" {
-            bucket = "NAME"
-            prefix = "p"
+              bucket = "NAME"
+              prefix = "p"
             }"#},
         indoc! {r#"
             backend "azurerm" {
-            storage_account_name = "NAME"
-            container_name = "c"
-            key = "k"
+              storage_account_name = "NAME"
+              container_name = "c"
+              key = "k"
             }"#},
     ] {
         check(&[&pair(&backend.replace("NAME", "states"))], WARNINGS);
@@ -460,8 +460,8 @@ fn templates_are_quiet() {
     check(
         &[&pair(indoc! {r#"
             cloud {
-            organization = "shop"
-            workspaces { name = "<name>" }
+              organization = "shop"
+              workspaces { name = "<name>" }
             }"#})],
         "",
     );

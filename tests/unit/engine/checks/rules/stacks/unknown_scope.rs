@@ -20,14 +20,14 @@ const POLICY_ROW: &str = "aws_iam_policy.p arn=arn:aws:iam::111122223333:policy/
 fn stack(name: &str, blocks: &[&str]) -> String {
     let backend = formatdoc! {r#"
         backend "s3" {{
-        bucket = "states"
-        key = "{name}"
+          bucket = "states"
+          key = "{name}"
         }}"#};
     let blocks = blocks.join("\n");
     formatdoc! {"
         #- {name}/main.tf
         terraform {{
-        {backend}
+          {backend}
         }}
         {blocks}
     "}
@@ -119,8 +119,8 @@ fn an_alias_has_its_own_key() {
     let provider = r#"provider "aws" { alias = "dns" }"#;
     let policy = indoc! {r#"
         resource "aws_iam_policy" "p" {
-        provider = aws.dns
-        name = "uploads"
+          provider = aws.dns
+          name = "uploads"
         }"#};
     let files = stack("a", &[POLICY]) + &stack("b", &[provider, policy]);
     assert_eq!(
@@ -156,7 +156,7 @@ fn another_profile_or_role_is_another_scope() {
     let role = |arn: &str| {
         formatdoc! {r#"
             provider "aws" {{
-            assume_role {{ role_arn = {arn} }}
+              assume_role {{ role_arn = {arn} }}
             }}"#}
     };
     for (one, other, expected) in [
@@ -281,7 +281,7 @@ fn one_name_twice_in_a_stack_needs_no_setting() {
         let blocks = blocks.map(|(name, body)| {
             formatdoc! {r#"
                 resource "{kind}" "{name}" {{
-                {body}
+                  {body}
                 }}"#}
         });
         let rest = indoc! {r#"
@@ -340,8 +340,8 @@ fn equal_expressions_count_only_in_one_module_instance() {
     let call = |name: &str, team: &str| {
         formatdoc! {r#"
             module "{name}" {{
-            source = "../modules/m"
-            team = {team}
+              source = "../modules/m"
+              team = {team}
             }}"#}
     };
     let module = indoc! {r#"
@@ -363,8 +363,8 @@ fn a_host_name_of_azure_needs_no_subscription() {
     let block = |kind: &str, group: &str| {
         formatdoc! {r#"
             resource "{kind}" "x" {{
-            name = "shoplogs"
-            resource_group_name = "{group}"
+              name = "shoplogs"
+              resource_group_name = "{group}"
             }}"#}
     };
     let china = r#"provider "azurerm" { environment = "china" }"#;

@@ -4,7 +4,6 @@ use indoc::{formatdoc, indoc};
 #[test]
 fn reported_at_the_null() {
     check(indoc! {r#"
-
         #- main.tf
         resource "aws_sqs_queue" "q" {
           tags = {
@@ -27,7 +26,6 @@ fn reported_at_the_null() {
 #[test]
 fn through_locals_and_functions_and_once_for_two_stacks() {
     check(indoc! {r#"
-
         #- a/main.tf
         module "m" {
           source = "../m"
@@ -57,7 +55,6 @@ fn through_locals_and_functions_and_once_for_two_stacks() {
 #[test]
 fn in_json() {
     check(indoc! {r#"
-
         #- main.tf.json
         {"resource": {"aws_sqs_queue": {"q": {"tags": {"gantrycd:resource-identity": null}}}}}
                                                                                      ^^^^ bare-null
@@ -67,7 +64,6 @@ fn in_json() {
 #[test]
 fn silent_if_not_literal_or_not_read() {
     check(indoc! {r#"
-
         #- main.tf
         variable "optional" {
           default = null
@@ -129,7 +125,6 @@ fn fix_quotes_the_null_of_an_id() {
 fn fix_removes_the_entry_of_a_null_realm() {
     check_action(
         indoc! {r#"
-
             #- main.tf
             resource "aws_sqs_queue" "q" {
               tags = {
@@ -228,7 +223,6 @@ fn no_entry_is_removed_in_json() {
 #[test]
 fn each_resource_counts_once_if_it_takes_tags() {
     check(indoc! {r#"
-
         #- main.tf
         locals {
           tags = {

@@ -4,7 +4,6 @@ use indoc::{formatdoc, indoc};
 #[test]
 fn reported_at_the_first_local_endpoint() {
     check(indoc! {r#"
-
         #- main.tf
         variable "port" {
           default = 4566
@@ -36,7 +35,6 @@ fn by_account_once_for_a_stack() {
     let state = "aws_sqs_queue.a arn=arn:aws:sqs:us-east-1:000000000000:a\naws_sqs_queue.b \
                  arn=arn:aws:sqs:us-east-1:000000000000:b\n";
     check(&formatdoc! {r#"
-
         #- with_a_block/main.tf
         provider "aws" {{
         ^^^^^^^^^^^^^^ emulator-without-realm: `aws_sqs_queue.a` is in account 000000000000, which every emulator uses. Note: without a realm, it looks like a duplicate of any object with the same ARN elsewhere. Help: choose a name for this emulator, and add `"gantrycd:resource-identity-realm" = "my-emulator"` to `default_tags`.
@@ -71,7 +69,6 @@ fn once_in_a_module_of_two_stacks() {
 #[test]
 fn in_json() {
     check(indoc! {r#"
-
         #- main.tf.json
         {"provider": {"aws": {"endpoints": {"s3": "http://localhost"}}}}
                                                    ^^^^^^^^^^^^^^^^ emulator-without-realm
@@ -98,7 +95,6 @@ fn silent_with_a_realm_an_opt_out_or_unknown_tags() {
         "#});
     }
     check(&formatdoc! {r#"
-
         #- oracle/main.tf
         provider "oracle" {{
           {endpoints}}}

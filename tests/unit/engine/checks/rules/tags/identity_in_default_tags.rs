@@ -4,7 +4,6 @@ use indoc::{formatdoc, indoc};
 #[test]
 fn an_id_names_one_resource_only() {
     check(indoc! {r#"
-
         #- main.tf
         provider "aws" {
           default_tags {
@@ -20,7 +19,6 @@ fn an_id_names_one_resource_only() {
 #[test]
 fn silent_for_an_opt_out() {
     check(indoc! {r#"
-
         #- a/main.tf
         provider "aws" {
           default_tags {
@@ -81,7 +79,6 @@ fn through_evaluation_and_once_for_two_stacks() {
 #[test]
 fn in_json() {
     check(indoc! {r#"
-
         #- main.tf.json
         {"provider": {"aws": {"default_tags": {"tags": {"gantrycd:resource-identity": "net/a"}}}}}
                                                                                        ^^^^^ identity-in-default-tags

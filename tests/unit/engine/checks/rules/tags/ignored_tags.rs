@@ -4,7 +4,6 @@ use indoc::{formatdoc, indoc};
 #[test]
 fn tags_that_the_provider_ignores() {
     let text = indoc! {r#"
-
         #- keys/main.tf
         locals {
           realm = "gantrycd:resource-identity-realm"
@@ -85,7 +84,6 @@ fn in_a_module_that_two_stacks_use() {
 #[test]
 fn in_json() {
     check(indoc! {r#"
-
         #- main.tf.json
         {"provider": {"aws": {"ignore_tags": {"keys": ["gantrycd:resource-identity"]}}}, "resource": {"aws_sqs_queue": {"q": {"tags": {
           "gantrycd:resource-identity": "x"
@@ -104,7 +102,6 @@ fn edits_that_ignore_changes_discards() {
         r#"["tags[\"gantrycd:resource-identity\"]"]"#,
     ] {
         check(&formatdoc! {r#"
-
             #- main.tf
             resource "aws_sqs_queue" "new" {{
               tags = {{ "gantrycd:resource-identity" = "x" }}

@@ -41,7 +41,6 @@ fn fix_writes_a_similar_realm() {
 #[test]
 fn a_realm_in_use_comes_first() {
     let offered = actions(indoc! {r#"
-
         #- a/terraform.tfstate
         aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q realm=local.bob
         #- b/main.tf
@@ -78,7 +77,6 @@ fn no_fix_if_no_valid_realm_is_near() {
 #[test]
 fn in_own_tags() {
     check(indoc! {r#"
-
         #- main.tf
         resource "aws_sqs_queue" "q" {
           tags = {
@@ -115,7 +113,6 @@ fn in_own_tags() {
 #[test]
 fn in_default_tags_with_the_affected_resource() {
     let text = indoc! {r#"
-
         #- a/main.tf
         provider "aws" {
           default_tags {
@@ -153,7 +150,6 @@ fn in_default_tags_with_the_affected_resource() {
 #[test]
 fn silent_if_gantrycd_does_not_read_it() {
     check(indoc! {r#"
-
         #- main.tf
         # gantrycd:resource-identity: ignore=true
         resource "aws_sqs_queue" "ignored" {
@@ -228,7 +224,6 @@ fn silent_if_gantrycd_does_not_read_it() {
 #[test]
 fn a_module_that_two_stacks_use_has_one_finding() {
     check(indoc! {r#"
-
         #- a/main.tf
         module "q" {
           source = "../q"
@@ -248,7 +243,6 @@ fn a_module_that_two_stacks_use_has_one_finding() {
 #[test]
 fn in_a_local_that_reaches_many_resources_of_several_stacks() {
     let text = indoc! {r#"
-
         #- a/main.tf
         module "m" {
           source = "../m"
@@ -341,7 +335,6 @@ fn related_locations_are_limited() {
 #[test]
 fn variable_is_reported_at_the_caller() {
     check(indoc! {r#"
-
         #- a/main.tf
         module "m" {
           source = "../m"
@@ -366,7 +359,6 @@ fn variable_is_reported_at_the_caller() {
 #[test]
 fn in_files_that_give_variables_their_values() {
     let main = indoc! {r#"
-
         #- a/main.tf
         variable "realm" {
           default = "default/ed"
@@ -464,7 +456,6 @@ fn unsaved_text_of_these_files_counts() {
 #[test]
 fn computed_realm_is_reported_at_the_expression() {
     check(indoc! {r#"
-
         #- main.tf
         variable "who" {
           default = "al ice"
@@ -488,7 +479,6 @@ fn computed_realm_is_reported_at_the_expression() {
 #[test]
 fn in_json_configuration() {
     check(indoc! {r#"
-
         #- main.tf.json
         {
           "provider": {
@@ -519,7 +509,6 @@ fn in_json_configuration() {
 #[test]
 fn override_file_wins() {
     check(indoc! {r#"
-
         #- main.tf
         resource "aws_sqs_queue" "q" {
           tags = { "gantrycd:resource-identity-realm" = "a/b" }
@@ -548,7 +537,6 @@ fn override_file_wins() {
 #[test]
 fn the_defaults_of_a_possible_source_of_terragrunt_are_unknown() {
     check(indoc! {r#"
-
         #- live/dns/terragrunt.hcl
         terraform {
           source = get_env("SOURCE")
@@ -577,7 +565,6 @@ fn the_defaults_of_a_possible_source_of_terragrunt_are_unknown() {
 #[test]
 fn span_in_a_json_template() {
     check(indoc! {r#"
-
         #- main.tf.json
         {
           "resource": { "aws_sqs_queue": { "q": {
@@ -598,7 +585,6 @@ fn span_in_a_json_template() {
 #[test]
 fn a_broken_neighbour_does_not_hide_it() {
     check_with_syntax_errors(indoc! {r#"
-
         #- main.tf
         resource "aws_sqs_queue" "broken" {
           name = "unclosed
@@ -621,7 +607,6 @@ fn span_with_crlf_and_byte_order_mark() {
 #[test]
 fn silent_if_an_overriding_file_has_syntax_errors() {
     let main = indoc! {r#"
-
         #- main.tf
         variable "realm" {
           default = "a/b"
@@ -631,7 +616,6 @@ fn silent_if_an_overriding_file_has_syntax_errors() {
         }
     "#};
     let resource = indoc! {r#"
-
         #- main.tf
         resource "aws_sqs_queue" "q" {
           tags = { "gantrycd:resource-identity-realm" = "a/b" }
@@ -727,7 +711,6 @@ fn default_is_unknown_beside_an_unreadable_tfvars_file() {
 #[test]
 fn unknown_tags_hide_it_only_if_they_may_replace_it() {
     check(indoc! {r#"
-
         #- main.tf
         variable "tags" {}
         locals {
@@ -758,7 +741,6 @@ fn unknown_tags_hide_it_only_if_they_may_replace_it() {
 #[test]
 fn a_literal_does_not_depend_on_terragrunt() {
     check(indoc! {r#"
-
         #- modules/dns/terragrunt.hcl
         terraform { source = get_env("SOURCE") }
         #- modules/dns/main.tf

@@ -4,7 +4,6 @@ use indoc::{formatdoc, indoc};
 #[test]
 fn reported_at_the_value() {
     let text = indoc! {r#"
-
         #- main.tf
         variable "secret" {
           sensitive = true
@@ -89,7 +88,6 @@ fn through_modules_once_for_two_stacks() {
 #[test]
 fn resources_are_related_once() {
     let text = indoc! {r#"
-
         #- main.tf
         variable "secret" {
           sensitive = true
@@ -125,7 +123,6 @@ fn resources_are_related_once() {
 #[test]
 fn in_json() {
     check(indoc! {r#"
-
         #- main.tf.json
         {"variable": {"s": {"sensitive": true}}, "resource": {"aws_vpc": {"q": {"tags": {"gantrycd:resource-identity": "${var.s}"}}}}}
                                                                                                                        ^^^^^^^^^^ sensitive-declaration
@@ -155,7 +152,6 @@ fn sensitive_ids_are_still_duplicates() {
 #[test]
 fn silent_if_gantrycd_does_not_read_it() {
     check(indoc! {r#"
-
         #- main.tf
         variable "secret" {
           sensitive = true

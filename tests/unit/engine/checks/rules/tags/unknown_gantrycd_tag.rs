@@ -4,7 +4,6 @@ use indoc::{formatdoc, indoc};
 #[test]
 fn keys_that_gantrycd_does_not_read() {
     check(indoc! {r#"
-
         #- main.tf
         resource "aws_sqs_queue" "q" {
           tags = {
@@ -44,7 +43,6 @@ fn once_in_a_module_of_two_stacks_and_where_it_was_written() {
 #[test]
 fn in_json() {
     check(indoc! {r#"
-
         #- main.tf.json
         {"resource": {"aws_sqs_queue": {"q": {"tags": {"gantrycd:resource.identity": "x"}}}}}
                                                        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unknown-gantrycd-tag
@@ -54,7 +52,6 @@ fn in_json() {
 #[test]
 fn silent_for_other_keys() {
     check(indoc! {r#"
-
         #- main.tf
         locals {
           unused = { "gantrycd:nothing" = 1 }
@@ -79,7 +76,6 @@ fn silent_for_other_keys() {
 fn fix_writes_the_intended_key() {
     check_action(
         indoc! {r#"
-
             #- main.tf
             resource "aws_sqs_queue" "q" {
               tags = {

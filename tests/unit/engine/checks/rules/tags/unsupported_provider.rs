@@ -4,7 +4,6 @@ use indoc::{formatdoc, indoc};
 #[test]
 fn on_other_providers_and_on_mirrors() {
     check(indoc! {r#"
-
         #- main.tf
         terraform {
           required_providers {
@@ -54,7 +53,6 @@ fn reported_at_the_tags_argument_for_a_shared_key() {
 #[test]
 fn in_json() {
     check(indoc! {r#"
-
         #- main.tf.json
         {"resource": {"oracle_thing": {"q": {"tags": {"gantrycd:resource-identity": "x"}}}}}
                                                       ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unsupported-provider
@@ -64,7 +62,6 @@ fn in_json() {
 #[test]
 fn silent_if_the_provider_is_supported_or_unknown() {
     check(indoc! {r#"
-
         #- main.tf
         terraform {
           required_providers {

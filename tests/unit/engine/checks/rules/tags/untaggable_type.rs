@@ -6,7 +6,6 @@ use indoc::{formatdoc, indoc};
 #[test]
 fn tag_without_effect() {
     check(indoc! {r#"
-
         #- main.tf
         resource "aws_kms_alias" "a" {
           tags = {
@@ -39,7 +38,6 @@ fn tag_without_effect() {
 #[test]
 fn state_overrides_the_built_in_table() {
     check(indoc! {r#"
-
         #- main.tf
         resource "aws_kms_alias" "a" {
           tags = { "gantrycd:resource-identity" = "null" }
@@ -58,7 +56,6 @@ fn state_overrides_the_built_in_table() {
 fn a_row_without_tags_all_whose_tags_are_null_takes_tags() {
     // hashicorp/aws before 3.38 wrote such rows.
     check(indoc! {r#"
-
         #- main.tf
         provider "aws" {
           default_tags {
@@ -121,7 +118,6 @@ fn silent_if_the_provider_may_be_a_mirror() {
 #[test]
 fn silent_for_unknown_and_taggable_types() {
     check(indoc! {r#"
-
         #- main.tf
         resource "aws_unheard_of" "x" {
           tags = { "gantrycd:resource-identity" = "null" }
@@ -190,7 +186,6 @@ fn no_comment_for_a_resource_without_identity() {
     check(&format!("#- main.tf\n{block}{state}"));
     // one instance of the block has an identity
     check(indoc! {r#"
-
         #- main.tf
         resource "aws_kms_alias" "a" {
           count = 2
@@ -206,7 +201,6 @@ fn no_comment_for_a_resource_without_identity() {
 #[test]
 fn in_json() {
     check(indoc! {r#"
-
         #- main.tf.json
         {"resource": {"aws_kms_alias": {"é": {"tags": {"gantrycd:resource-identity": "null"}}}}}
                                                        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type

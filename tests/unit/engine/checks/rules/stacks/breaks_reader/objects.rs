@@ -66,8 +66,8 @@ fn only_a_removal_without_a_successor_breaks_the_reader() {
         (
             indoc! {"
                 resource 'aws_sns_topic' 't' {
-                name = 'sales'
-                region = 'eu-west-2'
+                  name = 'sales'
+                  region = 'eu-west-2'
                 }"},
             BREAKS,
         ),
@@ -142,7 +142,7 @@ fn only_a_data_source_that_still_names_the_object_breaks() {
     ] {
         let b = formatdoc! {"
             data 'aws_sns_topic' 't' {{
-            {body}
+              {body}
             }}"};
         assert_eq!(topic("", &b), expected, "{body}");
     }
@@ -192,7 +192,7 @@ fn an_argument_with_the_id_uses_the_object() {
         (
             indoc! {"
                 notify {
-                topic = 'ARN'
+                  topic = 'ARN'
                 }"},
             DANGLES,
         ),
@@ -204,7 +204,7 @@ fn an_argument_with_the_id_uses_the_object() {
         (
             indoc! {"
                 tag {
-                value = 'ARN'
+                  value = 'ARN'
                 }"},
             "",
         ),
@@ -216,20 +216,20 @@ fn an_argument_with_the_id_uses_the_object() {
         (
             indoc! {"
                 dynamic 'notify' {
-                for_each = []
-                content { topic = 'ARN' }
+                  for_each = []
+                  content { topic = 'ARN' }
                 }"},
             "",
         ),
     ] {
         let b = formatdoc! {"
             resource 'aws_x' 'user' {{
-            {body}
+              {body}
             }}
             variable 'topic' {{ default = 'ARN' }}
             locals {{
-            topic = 'ARN'
-            region = 'eu-west-1'
+              topic = 'ARN'
+              region = 'eu-west-1'
             }}"};
         assert_eq!(topic("", &b), expected, "{body}");
     }

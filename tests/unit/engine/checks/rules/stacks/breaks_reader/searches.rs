@@ -27,7 +27,7 @@ fn vpc_row(address: &str, id: &str, tags: &str) -> String {
 fn vpc(name: &str, body: &str) -> String {
     formatdoc! {r#"
         resource "aws_vpc" "{name}" {{
-        {body}
+          {body}
         }}
     "#}
 }
@@ -36,8 +36,8 @@ const MAIN: &str = r#"tags = { Name = "main" }"#;
 const CORE: &str = r#"tags = { Name = "core" }"#;
 const FILTER: &str = indoc! {r#"
     filter {
-    name = "tag:Name"
-    values = ["main"]
+      name = "tag:Name"
+      values = ["main"]
     }"#};
 const HIDES: &str = "After the next apply, stack `b` can't find this VPC";
 const DESTROYS: &str = "The next apply destroys a VPC that stack `b` reads";
@@ -49,7 +49,7 @@ fn single(owner: &str, search: &str, recorded_search: &str) -> String {
         #- b/main.tf
         variable "unset" {{}}
         data "aws_vpc" "x" {{
-        {search}
+          {search}
         }}
         #- b/terraform.tfstate
         {}#- a/main.tf
@@ -78,9 +78,9 @@ fn a_changed_tag_is_reported_at_the_owner() {
 fn a_search_breaks_without_its_object_or_its_tag() {
     let provider = indoc! {r#"
         provider "aws" {
-        default_tags {
-        tags = { Env = "dev" }
-        }
+          default_tags {
+            tags = { Env = "dev" }
+          }
         }
     "#};
     for (owner, search, recorded, title) in [
@@ -110,7 +110,7 @@ fn a_search_breaks_without_its_object_or_its_tag() {
                 &formatdoc! {r#"
                     {CORE}
                     lifecycle {{
-                    ignore_changes = [tags["Owner"]]
+                      ignore_changes = [tags["Owner"]]
                     }}"#},
             ),
             MAIN,
@@ -132,16 +132,16 @@ fn a_search_that_may_still_find_an_object_has_no_finding() {
             &formatdoc! {"
                 {CORE}
                 lifecycle {{
-                ignore_changes = {entry}
+                  ignore_changes = {entry}
                 }}"},
         )
     };
     let removed = indoc! {"
         removed {
-        from = aws_vpc.x
-        lifecycle {
-        destroy = false
-        }
+          from = aws_vpc.x
+          lifecycle {
+            destroy = false
+          }
         }"};
     let unknown_count = vpc("new", &format!("count = var.unset\n{MAIN}"));
     for owner in [
@@ -154,9 +154,9 @@ fn a_search_that_may_still_find_an_object_has_no_finding() {
         vpc("x", "")
             + indoc! {r#"
                 provider "aws" {
-                default_tags {
-                tags = { Name = "main" }
-                }
+                  default_tags {
+                    tags = { Name = "main" }
+                  }
                 }"#},
         ignoring("[tags]"),
         ignoring(r#"[tags["Name"]]"#),
@@ -204,15 +204,15 @@ fn an_object_of_another_stack_takes_the_place_only_in_the_same_account() {
     let kept = vpc_row("aws_vpc.y", "vpc-0000000000000000f", "tag:Name=main");
     let provider = indoc! {r#"
         provider "aws" {
-        region = "eu-west-1"
-        allowed_account_ids = ["111122223333"]
+          region = "eu-west-1"
+          allowed_account_ids = ["111122223333"]
         }"#};
     for other in [
         format!("#- c/terraform.tfstate\n{kept}"),
         formatdoc! {r#"
             #- c/main.tf
             terraform {{
-            backend "s3" {{}}
+              backend "s3" {{}}
             }}
             {provider}
             {}"#, vpc("y", MAIN)},

@@ -8,12 +8,12 @@ fn stack(name: &str, other: &str, rest: &str) -> String {
     formatdoc! {r#"
         #- {name}/main.tf
         terraform {{
-        backend "local" {{}}
+          backend "local" {{}}
         }}
         output "id" {{ value = 1 }}
         data "terraform_remote_state" "{other}" {{
-        backend = "local"
-        config = {{ path = "../{other}/terraform.tfstate" }}
+          backend = "local"
+          config = {{ path = "../{other}/terraform.tfstate" }}
         }}
         {rest}
     "#}
@@ -28,8 +28,8 @@ fn each_finding_of_a_cycle_names_the_unused_block() {
     );
     let second = indoc! {r#"
         data "terraform_remote_state" "c" {
-        backend = "local"
-        config = { path = "../a/terraform.tfstate" }
+          backend = "local"
+          config = { path = "../a/terraform.tfstate" }
         }
         output "c" { value = data.terraform_remote_state.c.outputs.id }"#};
     for (rest, is_unused) in [

@@ -19,8 +19,8 @@ fn stack(name: &str, url: &str, blocks: &str, rows: &str) -> String {
     formatdoc! {r#"
         #- {name}/main.tf
         provider "aws" {{
-        region = "eu-west-1"
-        {endpoints}
+          region = "eu-west-1"
+          {endpoints}
         }}
         {blocks}#- {name}/terraform.tfstate
         {rows}aws_vpc.unrelated
@@ -73,8 +73,8 @@ fn only_the_service_and_the_provider_of_the_resource_count() {
     let other = stack("b", "", BUCKET, ROW);
     let alias = formatdoc! {r#"
         provider "aws" {{
-        alias = "x"
-        endpoints {{ s3 = "{ONE}" }}
+          alias = "x"
+          endpoints {{ s3 = "{ONE}" }}
         }}
     "#};
     let with_alias = BUCKET.replace(r#"bucket = "files""#, "provider = aws.x");
@@ -123,7 +123,7 @@ fn slots_of_one_realm_do_not_meet_across_servers() {
         let block = "resource \"aws_s3_bucket_policy\" \"p\" { bucket = \"files\" }\n";
         let realm = indoc! {r#"
             default_tags {
-            tags = { "gantrycd:resource-identity-realm" = "live" }
+              tags = { "gantrycd:resource-identity-realm" = "live" }
             }
             region"#};
         stack(
@@ -224,8 +224,8 @@ fn a_realm_is_advised_only_for_an_emulator_without_one() {
         r#"{ bucket = "files" }"#,
         indoc! {r#"
             {
-            bucket = "files"
-            tags = { "gantrycd:resource-identity-realm" = "one" }
+              bucket = "files"
+              tags = { "gantrycd:resource-identity-realm" = "one" }
             }"#},
     );
     let with_realm = (&*tagged, &*ROW.replace('\n', " realm=one\n"));

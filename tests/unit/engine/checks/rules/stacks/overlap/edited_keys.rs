@@ -84,7 +84,6 @@ fn a_manifest_is_parsed_once_and_counts_as_steps() {
     let plan = |count: usize, name: &str| {
         let padding = "x".repeat(32_000);
         let fixture = Fixture::new(&formatdoc! {r#"
-
             #- main.tf
             terraform {{
               backend "local" {{}}

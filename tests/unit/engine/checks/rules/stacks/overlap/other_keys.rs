@@ -38,27 +38,27 @@ fn only_a_cname_record_excludes_other_types() {
         &|kind| {
             formatdoc! {r#"
                 resource "aws_route53_record" "{kind}" {{
-                zone_id = "Z1"
-                name = "a.shop.example"
-                type = "{kind}"
+                  zone_id = "Z1"
+                  name = "a.shop.example"
+                  type = "{kind}"
                 }}
             "#}
         },
         &|kind| {
             formatdoc! {r#"
                 resource "google_dns_record_set" "{kind}" {{
-                managed_zone = "shop"
-                name = "a.shop.example."
-                type = "{kind}"
+                  managed_zone = "shop"
+                  name = "a.shop.example."
+                  type = "{kind}"
                 }}
             "#}
         },
         &|kind| {
             formatdoc! {r#"
                 resource "azurerm_dns_{}_record" "r" {{
-                zone_name = "shop.example"
-                resource_group_name = "g"
-                name = "a"
+                  zone_name = "shop.example"
+                  resource_group_name = "g"
+                  name = "a"
                 }}
             "#, kind.to_lowercase()}
         },
@@ -83,11 +83,11 @@ fn a_priority_is_unique_in_each_direction() {
     let rule = |name, direction| {
         formatdoc! {r#"
             resource "azurerm_network_security_rule" "r" {{
-            name = "{name}"
-            priority = 100
-            direction = "{direction}"
-            resource_group_name = "g"
-            network_security_group_name = "web"
+              name = "{name}"
+              priority = 100
+              direction = "{direction}"
+              resource_group_name = "g"
+              network_security_group_name = "web"
             }}
         "#}
     };
@@ -125,7 +125,6 @@ fn the_endpoints_of_one_target_share_a_record_in_one_private_zone() {
 fn a_renamed_repository_still_has_its_old_name_and_its_id() {
     let severities = |row: &str, block: &str| {
         let fixture = Fixture::new(&formatdoc! {r#"
-
             #- a/main.tf
             provider "github" {{ owner = "acme" }}
             resource "github_repository" "r" {{ name = "store" }}

@@ -126,7 +126,7 @@ fn only_a_value_that_the_import_does_not_record_does_harm() {
     let access = |flag: &str| {
         formatdoc! {"
             access_config {{
-            {flag}
+              {flag}
             }}"}
     };
     let creator = |value| {
@@ -145,8 +145,8 @@ fn only_a_value_that_the_import_does_not_record_does_harm() {
     ] {
         let block = formatdoc! {r#"
             resource "aws_eks_cluster" "k" {{
-            name = "k"
-            {lines}
+              name = "k"
+              {lines}
             }}"#};
         let expected = ["error in b: Stack `b` imports this cluster and then destroys it"];
         let text = adopted(&block, "aws_eks_cluster.k", "k");
@@ -159,8 +159,8 @@ fn an_argument_can_need_a_switch_and_a_second_entry() {
     let machine = |lines: &str| {
         let block = formatdoc! {r#"
             resource "aws_instance" "m" {{
-            user_data_base64 = "YQ=="
-            {lines}
+              user_data_base64 = "YQ=="
+              {lines}
             }}"#};
         adopted(&block, "aws_instance.m", "i-0123456789abcdef0")
     };
@@ -233,8 +233,8 @@ fn an_imported_password_is_generated_again_unless_it_allows_all_characters() {
     let password = |line: &str| {
         let block = formatdoc! {r#"
             resource "random_password" "p" {{
-            length = 9
-            {line}
+              length = 9
+              {line}
             }}"#};
         adopted(&block, "random_password.p", "abcdefghi")
     };

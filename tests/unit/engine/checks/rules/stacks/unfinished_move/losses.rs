@@ -52,8 +52,8 @@ fn secrets_and_values_from_outside_are_data() {
     let parameter = |line: &str| {
         let block = formatdoc! {r#"
             resource "aws_ssm_parameter" "p" {{
-            name = "p"
-            {line}
+              name = "p"
+              {line}
             }}"#};
         let row = "aws_ssm_parameter.p arn=arn:aws:ssm:eu-west-1:111122223333:parameter/p";
         pasted(&[&block], &[row])
@@ -157,9 +157,9 @@ fn a_creation_that_adopts_an_object_overwrites_a_value_from_outside() {
     let text = |line: &str| {
         let block = formatdoc! {r#"
             resource "aws_ssm_parameter" "p" {{
-            name = "p"
-            overwrite = true
-            {line}
+              name = "p"
+              overwrite = true
+              {line}
             }}"#};
         let row = "aws_ssm_parameter.p arn=arn:aws:ssm:eu-west-1:111122223333:parameter/p";
         stack("a", &[&forget("aws_ssm_parameter.p")], &[row]) + &stack("b", &[&block], &[])

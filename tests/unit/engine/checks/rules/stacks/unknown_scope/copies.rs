@@ -12,12 +12,12 @@ const SLOT: &str = "a same-slot, b same-slot";
 fn record(zone: &str) -> String {
     formatdoc! {r#"
         data "aws_route53_zone" "z" {{
-        {zone}
+          {zone}
         }}
         resource "aws_route53_record" "r" {{
-        zone_id = data.aws_route53_zone.z.zone_id
-        name = "www"
-        type = "A"
+          zone_id = data.aws_route53_zone.z.zone_id
+          name = "www"
+          type = "A"
         }}"#}
 }
 
@@ -58,8 +58,8 @@ fn each_region_has_its_own_default_network() {
     const GROUP: &str = indoc! {r#"
         data "aws_vpc" "v" { default = true }
         resource "aws_security_group" "g" {
-        name = "web"
-        vpc_id = data.aws_vpc.v.id
+          name = "web"
+          vpc_id = data.aws_vpc.v.id
         }"#};
     let other = REGION.replace("eu-", "us-");
     for ([a, b], expected) in [([REGION; 2], SLOT), ([REGION, &other], ""), ([""; 2], "")] {
@@ -72,8 +72,8 @@ fn each_region_has_its_own_default_network() {
 fn a_lookup_may_find_an_entry_of_a_list() {
     let list = indoc! {r#"
         resource "aws_iam_role_policy_attachments_exclusive" "l" {
-        role_name = "ci"
-        policy_arns = ["arn:aws:iam::aws:policy/ReadOnlyAccess"]
+          role_name = "ci"
+          policy_arns = ["arn:aws:iam::aws:policy/ReadOnlyAccess"]
         }"#};
     for (arn, is_removed) in [
         ("data.aws_iam_policy.p.arn", false),
@@ -82,8 +82,8 @@ fn a_lookup_may_find_an_entry_of_a_list() {
         let child = formatdoc! {r#"
             data "aws_iam_policy" "p" {{ name = "ReadOnlyAccess" }}
             resource "aws_iam_role_policy_attachment" "c" {{
-            role = "ci"
-            policy_arn = {arn}
+              role = "ci"
+              policy_arn = {arn}
             }}"#};
         let files = stack("a", &[REGION, list]) + &stack("b", &[REGION, &child]);
         assert_eq!(
@@ -98,12 +98,12 @@ fn a_lookup_by_name_meets_the_stack_that_creates_the_vault() {
     let secret = |keyword: &str, prefix: &str, vault: &str| {
         formatdoc! {r#"
             {keyword} "azurerm_key_vault" "v" {{
-            name = "{vault}"
-            resource_group_name = "g"
+              name = "{vault}"
+              resource_group_name = "g"
             }}
             resource "azurerm_key_vault_secret" "s" {{
-            name = "key"
-            key_vault_id = {prefix}azurerm_key_vault.v.id
+              name = "key"
+              key_vault_id = {prefix}azurerm_key_vault.v.id
             }}"#}
     };
     let owner = stack("a", &[&secret("resource", "", "shop")]);
@@ -124,11 +124,11 @@ fn environments(name: &str, arguments: &str) -> String {
     formatdoc! {r#"
         #- {name}/main.tf
         terraform {{
-        backend "s3" {{}}
+          backend "s3" {{}}
         }}
         variable "v" {{ default = 1 }}
         resource "aws_iam_policy" "p" {{
-        {arguments}
+          {arguments}
         }}
         {}"#, ["dev", "prod"].map(backend).concat()}
 }
@@ -168,8 +168,8 @@ fn a_copy_with_its_own_workspace_prefix_is_another_stack() {
 fn import(to: &str, id: &str) -> String {
     formatdoc! {r#"
         import {{
-        to = {to}
-        id = "{id}"
+          to = {to}
+          id = "{id}"
         }}"#}
 }
 

@@ -4,7 +4,6 @@ use indoc::indoc;
 #[test]
 fn in_tags_that_no_stack_evaluates() {
     check(indoc! {r#"
-
         #- live/main.tf
         terraform {
           backend "s3" {}
@@ -30,7 +29,6 @@ fn in_tags_that_no_stack_evaluates() {
 #[test]
 fn silent_if_the_value_may_not_become_a_realm() {
     check(indoc! {r#"
-
         #- main.tf
         locals {
           descriptions = { "gantrycd:resource-identity-realm" = "The realm of the resource" }

@@ -67,8 +67,8 @@ const CHANGES: [(&str, &str, Option<&str>); 4] = [
     (
         indoc! {r#"
             module "m" {
-            source = "../m"
-            scales = true
+              source = "../m"
+              scales = true
             }"#},
         "module.m.TYPE.plain[0]",
         Some("to `module.m.aws_dynamodb_table.scaled[0]`"),
@@ -122,8 +122,8 @@ fn a_moved_block_keeps_the_data() {
     let owner = formatdoc! {"
         {owner}
         moved {{
-        from = TYPE.old
-        to = TYPE.new
+          from = TYPE.old
+          to = TYPE.new
         }}"};
     assert_eq!(
         findings(("aws_dynamodb_table", TABLE), &owner, row, READER),

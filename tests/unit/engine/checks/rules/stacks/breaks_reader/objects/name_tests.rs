@@ -132,7 +132,7 @@ fn a_name_counts_in_the_configuration_and_ends_there() {
     let record = |name| {
         formatdoc! {r#"
             resource "aws_route53_record" "www" {{
-            alias {{ name = "{name}" }}
+              alias {{ name = "{name}" }}
             }}"#}
     };
     let codes = |state, name| {
@@ -174,9 +174,9 @@ fn a_new_object_with_the_same_id_serves_no_bound_or_holding_user() {
         &*subnet,
         indoc! {r#"
             resource "azurerm_subnet" "new" {
-            name = "app"
-            resource_group_name = "g"
-            virtual_network_name = "v"
+              name = "app"
+              resource_group_name = "g"
+              virtual_network_name = "v"
             }"#},
     );
     let network = (
@@ -349,7 +349,7 @@ fn a_data_source_needs_the_alias_the_version_or_the_container_that_it_asks_for()
         let data_type = row.split('.').nth(1).unwrap();
         let block = formatdoc! {r#"
             data "{data_type}" "d" {{
-            {arguments}
+              {arguments}
             }}"#};
         let findings = find("", (owner, ""), (row, &block));
         let codes = Vec::from_iter(findings.iter().map(|it| it.code));

@@ -13,7 +13,6 @@ const STREAM: &str = r#"data "aws_kinesis_stream" "s" { name = "jobs" }"#;
 /// `a` deletes all its objects. `b` has these rows and blocks.
 fn stacks(rows: &str, blocks: &str) -> Fixture {
     Fixture::new(&formatdoc! {r#"
-
         #- a/main.tf
         locals {{}}
         #- a/terraform.tfstate
@@ -74,8 +73,8 @@ fn a_block_with_a_known_name_and_scope_is_a_reader() {
         ] {
             let block = formatdoc! {r#"
                 {header} "x" {{
-                {argument} = "{name}{suffix}"
-                {more}
+                  {argument} = "{name}{suffix}"
+                  {more}
                 }}"#};
             assert_eq!(outcome(OWN_ROW, &block), expected, "{block}");
         }

@@ -63,7 +63,7 @@ fn findings(fixture: &Fixture) -> Vec<Finding> {
 fn server(body: &str) -> String {
     formatdoc! {"
         resource 'aws_spot_instance_request' 'web' {{
-        {body}
+          {body}
         }}"}
 }
 
@@ -92,8 +92,8 @@ fn a_recorded_use_lasts_until_the_configuration_ends_it() {
         (
             indoc! {"
                 removed {
-                from = aws_spot_instance_request.web
-                lifecycle { destroy = false }
+                  from = aws_spot_instance_request.web
+                  lifecycle { destroy = false }
                 }"}
             .into(),
             USES,
@@ -132,7 +132,7 @@ fn a_deleted_argument_ends_the_use_unless_the_provider_keeps_it() {
     ] {
         let b = formatdoc! {"
             resource 'aws_cloudwatch_log_group' 'l' {{
-            {body}
+              {body}
             }}"};
         assert_eq!(outcome(&stacks((key, ""), (logs, &b))), expected, "{body}");
     }
@@ -199,8 +199,8 @@ fn only_a_lost_id_harms_its_user() {
         (
             indoc! {"
                 removed {
-                from = aws_iam_role.r
-                lifecycle { destroy = false }
+                  from = aws_iam_role.r
+                  lifecycle { destroy = false }
                 }"},
             "",
         ),
@@ -208,8 +208,8 @@ fn only_a_lost_id_harms_its_user() {
         (
             indoc! {"
                 resource 'aws_iam_role' 'new' {
-                name = 'run'
-                path = '/tasks/'
+                  name = 'run'
+                  path = '/tasks/'
                 }"},
             uses,
         ),
@@ -324,7 +324,7 @@ fn an_echo_counts_only_if_the_configuration_sets_it() {
     ] {
         let b = formatdoc! {"
             resource 'aws_iam_role' 'r' {{
-            {body}
+              {body}
             }}"};
         assert_eq!(
             outcome(&stacks((&policy, ""), (&role, &b))),
@@ -389,8 +389,8 @@ fn an_id_in_the_configuration_needs_no_state() {
         (
             server(indoc! {"
                 dynamic 'network' {
-                for_each = ['subnet-OLD']
-                content { subnet = network.value }
+                  for_each = ['subnet-OLD']
+                  content { subnet = network.value }
                 }"}),
             USES,
         ),
@@ -401,7 +401,7 @@ fn an_id_in_the_configuration_needs_no_state() {
     ] {
         let backend = indoc! {"
             terraform {
-            backend 's3' {}
+              backend 's3' {}
             }"};
         let fixture = Fixture::new(&expand(&format!("{owner}#- b/main.tf\n{backend}\n{b}\n")));
         assert_eq!(outcome(&fixture), expected, "{b}");
@@ -464,8 +464,8 @@ fn a_parent_gets_no_second_finding() {
     let group = "aws_security_group.g arn=EC2:security-group/sg-NEW .name=web .vpc_id=vpc-OLD";
     let b = indoc! {"
         resource 'aws_security_group' 'g' {
-        name = 'web'
-        vpc_id = var.vpc
+          name = 'web'
+          vpc_id = var.vpc
         }"};
     let found = findings(&stacks((vpc, ""), (group, b)));
     assert_eq!(

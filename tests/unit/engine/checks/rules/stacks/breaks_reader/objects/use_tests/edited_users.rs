@@ -139,8 +139,8 @@ fn a_short_name_keeps_the_use_of_the_object_with_that_name() {
             nested,
             indoc! {r#"
                 network_interface {
-                network = "apps"
-                subnetwork = "web"
+                  network = "apps"
+                  subnetwork = "web"
                 }"#},
             "apply-order",
         ),
@@ -150,7 +150,7 @@ fn a_short_name_keeps_the_use_of_the_object_with_that_name() {
         let state = format!("{user}.u .{attribute}=https://www.googleapis.com/compute/v1/{id}");
         let block = formatdoc! {r#"
             resource "{user}" "u" {{
-            {body}
+              {body}
             }}"#};
         assert_eq!(
             codes(&findings(&stacks((&owner, ""), (&state, &block)))),
