@@ -4,8 +4,6 @@
 //! report only the findings that the change introduces, while `affected`, `finish-move` and
 //! `refresh` use it to analyze the older files. If `REV` has newer commits that the checkout lacks,
 //! the workspace is analyzed as if they had been merged.
-//!
-//! A *gap* here is a message about something that couldn't be compared with the base revision.
 
 use std::path::Path;
 use std::thread::{self, JoinHandle};

@@ -2,8 +2,8 @@
 //! not and how to fetch it.
 //!
 //! Cross-stack checks are only as complete as the available state, so this is how users find out
-//! what is left to set up. After the list of stacks, it notes what can't be checked yet (the
-//! *gaps*) and recommends the next step. `explain` reuses the per-stack descriptions.
+//! what is left to set up. After the list of stacks, it notes what can't be checked yet and
+//! recommends the next step. `explain` reuses the per-stack descriptions.
 
 use std::process::ExitCode;
 use std::time::SystemTime;

@@ -1,11 +1,10 @@
 //! The identity rules for `hashicorp/aws`, which decide what ID identifies the object behind an AWS
 //! resource. Comparing these IDs is how we notice that two stacks manage the same object.
 //!
-//! `RULES` is tried in order for each row (a resource instance in the state), and the first rule
-//! that reaches a decision wins. The shared tag rules come first. After that, the ID is usually the
-//! ARN, although some types use Terraform's resource identity or a queue URL instead. A value that
-//! might not be unique, such as the ARN of another object, yields a `NoIdentity` reason rather than
-//! a guess.
+//! `RULES` is tried in order for each [row](crate::StateRow), and the first rule that reaches a
+//! decision wins. The shared tag rules come first. After that, the ID is usually the ARN, although
+//! some types use Terraform's resource identity or a queue URL instead. A value that might not be
+//! unique, such as the ARN of another object, yields a `NoIdentity` reason rather than a guess.
 //!
 //! Facts about individual resource types are data, in the JSON tables under `aws/`.
 

@@ -2,9 +2,9 @@
 //! provider does during an apply, such as which ID a new object will get.
 //!
 //! Many hooks deal with *placement*: where a provider configuration puts its objects, such as an
-//! AWS account and region. The account part is called the *scope*, and a *row* is a resource
-//! instance in the state. Hooks read a resource's arguments through a lookup function, so the
-//! values can come from either the configuration or a real plan.
+//! AWS account and region. The account part is called the *scope*. Hooks read a resource's
+//! arguments through a lookup function, so the values can come from either the configuration or a
+//! real plan.
 
 use std::sync::Arc;
 

@@ -16,9 +16,9 @@
 //! resource "aws_s3_bucket" "shared" {}
 //! ```
 //!
-//! Start with `RULES` in `aws`, which lists the rules in the order they are tried for each row (a
-//! resource instance in the state). `azurerm` and `google` have similar lists. This module contains
-//! the parts that all providers share:
+//! Start with `RULES` in `aws`, which lists the rules in the order they are tried for each
+//! [row](crate::StateRow). `azurerm` and `google` have similar lists. This module contains the
+//! parts that all providers share:
 //!
 //! - `shared_rules` implements the rules for the tags, and `tag_scheme` describes how each provider
 //!   spells them.

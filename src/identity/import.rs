@@ -1,5 +1,5 @@
-//! Builds the `id` for an `import` block from a row (a resource instance in the state), so that a
-//! fix can hand the object over to another stack.
+//! Builds the `id` for an `import` block from a [row](crate::StateRow), so that a fix can hand the
+//! object over to another stack.
 //!
 //! The import ID often differs from the `id` attribute: a route with the `id` `r-rtb-1234567` is
 //! imported as `rtb-1_10.0.0.0/8`. Each resource type therefore needs a template, and we refuse to

@@ -1,11 +1,10 @@
 //! Determines which cloud object a resource manages, and holds our knowledge of providers and
 //! resource types.
 //!
-//! The main entry point is `IdentityRegistry::claim`. It takes a `StateRow` (a *row* is one
-//! resource instance in a state) and returns its `Identity`: an ID such as an ARN, plus an optional
-//! realm that distinguishes equal IDs. A wrong identity would conflate two real objects, so an
-//! uncertain case yields a `NoIdentity` reason instead. To follow the logic, read `contract` and
-//! then `aws`.
+//! The main entry point is `IdentityRegistry::claim`. It takes a [`StateRow`] and returns its
+//! `Identity`: an ID such as an ARN, plus an optional realm that distinguishes equal IDs. A wrong
+//! identity would conflate two real objects, so an uncertain case yields a `NoIdentity` reason
+//! instead. To follow the logic, read `contract` and then `aws`.
 //!
 //! Determining an identity:
 //!

@@ -1,4 +1,4 @@
-//! Defines [`StateRow`], our representation of one resource instance in a state file (a *row*).
+//! Defines [`StateRow`], our representation of one resource instance in a state file.
 //!
 //! State contains secrets, so a row only keeps what is needed to compare stacks: the attributes
 //! that identify its object, the two gantrycd tags, and hashes of other relevant values. Rows are
@@ -20,7 +20,11 @@ use super::{Address, IdHash, IdSource, Mention};
 /// The string that replaces a sensitive value when a state is read.
 pub const SENSITIVE: &str = "(sensitive value)";
 
-/// One resource instance in a state file.
+/// A *row* is one resource instance in a stack, such as `aws_s3_bucket.logs["eu"]`. A block with
+/// `count` or `for_each` has one row per instance, and data sources have rows too.
+///
+/// This type holds what the state says about a row. The planner pairs each row with its next
+/// change, and adds rows for the instances that the next apply creates or imports.
 #[derive(Clone, Debug)]
 pub struct StateRow {
     pub address: Address,

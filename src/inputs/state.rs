@@ -3,9 +3,9 @@
 //! rather than the file name. This module knows nothing about HCL, the workspace or what attributes
 //! mean.
 //!
-//! State contains secrets, so each *row* (a resource instance in the state) keeps only the values
-//! in [`RecordedRow`]. Sensitive values are redacted before they leave this module, and error
-//! messages never quote the file.
+//! State contains secrets, so each [row](gantrycd_identity::StateRow) keeps only the values in
+//! [`RecordedRow`]. Sensitive values are redacted before they leave this module, and error messages
+//! never quote the file.
 //!
 //! serde_json validates each state and plan in full. Skipping unused attributes by matching
 //! brackets would be faster, but could make a corrupt file look valid.

@@ -1,9 +1,8 @@
 //! Gathers the result of `check` into a `CheckReport`, which every output format renders.
 //!
 //! Besides the findings, the report says what couldn't be checked, so that a clean result isn't
-//! mistaken for a complete one. A *gap* is a reason why some resources couldn't be compared, such
-//! as missing state. With `--since`, the report focuses on the gaps that are relevant to the user's
-//! change, and lists the edits that weren't checked.
+//! mistaken for a complete one. With `--since`, the report focuses on the gaps that are relevant to
+//! the user's change, and lists the edits that weren't checked.
 
 use std::collections::HashSet;
 

@@ -2,8 +2,9 @@
 //! so that a clean result isn't mistaken for a complete one.
 //!
 //! For example, the resources of a stack with outdated state aren't compared. Everything left
-//! unchecked for the same reason forms a *gap*. This module is the single source of these numbers.
-//! It works from each stack's outline, and only plans the stacks that the analyses in `harm` need.
+//! unchecked for the same reason forms a [`Gap`]. This module is the single source of these
+//! numbers. It works from each stack's outline, and only plans the stacks that the analyses in
+//! `harm` need.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -34,8 +35,13 @@ pub struct Coverage {
     pub gaps: Vec<Gap>,
 }
 
-/// Everything that couldn't be compared for one reason. A gap may also hide resources that can't be
-/// counted, such as those in an unreadable file.
+/// A *gap* is a part of the workspace that we couldn't check, such as the resources of a stack
+/// without state. Reports call it "not checked". Each gap covers everything that was left out for
+/// one [`GapReason`], and may also hide resources that can't be counted, such as those in an
+/// unreadable file.
+///
+/// Other types whose names end in `Gap`, such as `AddressGap`, likewise say which information is
+/// missing.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Gap {
     pub reason: GapReason,

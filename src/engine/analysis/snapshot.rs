@@ -2,9 +2,9 @@
 //! their parsed files and the indexes that relate stacks to each other.
 //!
 //! Checks and views query it to learn, for example, which stacks use `modules/db/main.tf` or which
-//! block declares `aws_s3_bucket.logs`. Many queries take a *row*, which is one resource instance
-//! in a stack. A row *claims* the cloud object that it manages, both as *recorded* in the state and
-//! as *planned* after the next apply.
+//! block declares `aws_s3_bucket.logs`. Many queries take a [row](gantrycd_identity::StateRow). A
+//! row *claims* the cloud object that it manages, both as *recorded* in the state and as *planned*
+//! after the next apply.
 
 pub(crate) mod bases;
 mod cached_queries;

@@ -3,8 +3,8 @@
 //!
 //! Given a bucket's ARN, the [`ClaimIndex`] returns the resources and data sources that use it.
 //! Given a state address, it returns the stacks that write or read that state. Its input is one
-//! `StackFacts` summary per stack, and its results refer to *rows* (resource instances). A *claim*
-//! is a row that manages an object with a known identity.
+//! `StackFacts` summary per stack, and its results refer to [rows](gantrycd_identity::StateRow). A
+//! *claim* is a row that manages an object with a known identity.
 //!
 //! The index is built from persistent collections, so each snapshot can cheaply keep its own copy.
 

@@ -11,9 +11,9 @@
 //! Stacks may also have to wait for each other over an object, a *slot* (a unique name or setting),
 //! a *list* (a table's routes) or a *parent* (a DNS zone) and its *contents*.
 //!
-//! Each constraint is returned as a `Conflict` whose *cause* is the waiting stack or *row*
-//! (resource instance), here `app`. Its *consumers* are the ones to apply first. Nothing breaks as
-//! long as that order is followed.
+//! Each constraint is returned as a `Conflict` whose *cause* is the waiting stack or
+//! [row](gantrycd_identity::StateRow), here `app`. Its *consumers* are the ones to apply first.
+//! Nothing breaks as long as that order is followed.
 
 use std::collections::BTreeSet;
 

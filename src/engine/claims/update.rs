@@ -2,8 +2,8 @@
 //! that an edit doesn't require comparing every stack from scratch.
 //!
 //! [`update_index`] diffs each stack's old and new facts, and only reexamines the objects used by
-//! *rows* (resource instances) that changed. It returns a `SharedKey` for each object, overlap or
-//! state whose findings the caller has to recompute.
+//! [rows](gantrycd_identity::StateRow) that changed. It returns a `SharedKey` for each object,
+//! overlap or state whose findings the caller has to recompute.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

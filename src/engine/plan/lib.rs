@@ -5,9 +5,9 @@
 //! For example, changing `bucket = "logs"` to `bucket = "audit"` destroys `arn:aws:s3:::logs`. This
 //! crate predicts that, and the crates above it find the other stacks that are affected.
 //!
-//! [`plan_stack`] is the entry point. It matches the *rows* (the resource instances in the state)
-//! with the evaluated configuration, and applies the [`identity`](gantrycd_identity) rules to both.
-//! The resulting [`Stack`] holds a `Change` for each row. `Stacks` is the list of all stacks, and
+//! [`plan_stack`] is the entry point. It matches the [rows](gantrycd_identity::StateRow) with the
+//! evaluated configuration, and applies the [`identity`](gantrycd_identity) rules to both. The
+//! resulting [`Stack`] holds a `Change` for each row. `Stacks` is the list of all stacks, and
 //! defers planning a cached stack until its details are needed.
 //!
 //! Further queries about a stack are functions in the module for their topic, which take the stack

@@ -6,9 +6,9 @@
 //! resource "aws_s3_bucket" "logs" { bucket = "audit" }
 //! ```
 //!
-//! A `Stack` has one *row* per resource instance. In this example, the bucket's `ResolvedRow`
-//! *claims* (manages) the identity `arn:aws:s3:::logs`, and its `Change` is a replacement with the
-//! new identity `arn:aws:s3:::audit`.
+//! A `Stack` has one [row](gantrycd_identity::StateRow) per resource instance. In this example, the
+//! bucket's `ResolvedRow` *claims* (manages) the identity `arn:aws:s3:::logs`, and its `Change` is
+//! a replacement with the new identity `arn:aws:s3:::audit`.
 
 mod change;
 mod configs;

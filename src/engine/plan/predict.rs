@@ -1,5 +1,5 @@
-//! Predicts what the next apply does to each row (resource instance) of a stack, without running
-//! Terraform.
+//! Predicts what the next apply does to each [row](gantrycd_identity::StateRow) of a stack, without
+//! running Terraform.
 //!
 //! ```hcl
 //! # The state contains this bucket, named "acme-logs", and a queue whose block was deleted.

@@ -10,9 +10,9 @@
 //! The new name appears nowhere in the files, but the plan shows that the apply replaces the
 //! bucket.
 //!
-//! The result has the same shape as a prediction: one row (a resource instance) for each entry in
-//! the state or the plan, together with its change. The configuration is still used for source
-//! locations, ignore comments and provider settings.
+//! The result has the same shape as a prediction: one [row](gantrycd_identity::StateRow) for each
+//! entry in the state or the plan, together with its change. The configuration is still used for
+//! source locations, ignore comments and provider settings.
 
 mod evidence;
 mod new_objects;

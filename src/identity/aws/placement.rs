@@ -1,8 +1,8 @@
 //! Determines an AWS *placement*: the partition, region and account that a provider deploys to.
 //!
 //! These are needed to predict a new resource's ARN, and to notice when an existing resource no
-//! longer matches its provider. They are read from the `provider` block, or inferred from a row (a
-//! resource instance in the state) through its ARN or Terraform identity.
+//! longer matches its provider. They are read from the `provider` block, or inferred from a
+//! [row](crate::StateRow) through its ARN or Terraform identity.
 
 use std::sync::Arc;
 

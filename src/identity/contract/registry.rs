@@ -2,8 +2,8 @@
 //! other stacks.
 //!
 //! [`IdentityRegistry`] tracks which providers are enabled in a workspace, since `gantrycd.hcl` can
-//! turn them off and users can add their own provider files. Given a row (a resource instance in
-//! the state), it selects that provider's rules and runs them.
+//! turn them off and users can add their own provider files. Given a [row](crate::StateRow), it
+//! selects that provider's rules and runs them.
 
 use super::rule;
 use crate::{

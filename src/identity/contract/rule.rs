@@ -1,4 +1,4 @@
-//! Runs the rules that determine the identity of a row (a resource instance in the state).
+//! Runs the rules that determine the identity of a [row](crate::StateRow).
 //!
 //! Rules are tried in order until one returns either an identity or the reason why there is none.
 //! [`RuleInput::identity`] returns just that result, while [`RuleInput::trace`] also records each

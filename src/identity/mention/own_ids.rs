@@ -1,9 +1,9 @@
 //! Finds the IDs that belong to a resource's object, and which of them a change invalidates.
 //!
 //! To tell that destroying a subnet breaks another stack, we match the IDs that the other stack
-//! *mentions* in its attributes against the IDs that each row (a resource instance in the state)
-//! *owns*. One object can have several: a subnet has both an ARN and a short ID such as
-//! `subnet-0123abcd`. IDs are normalized and compared as hashes.
+//! *mentions* in its attributes against the IDs that each [row](crate::StateRow) *owns*. One object
+//! can have several: a subnet has both an ARN and a short ID such as `subnet-0123abcd`. IDs are
+//! normalized and compared as hashes.
 
 use gantrycd_language::eval::{Type, Value};
 use serde::Deserialize;

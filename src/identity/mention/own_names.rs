@@ -1,9 +1,9 @@
 //! Finds the plain names by which other resources can refer to a resource's object.
 //!
 //! Stacks often depend on each other by name alone, as in `role = "deploy"`. To detect this, each
-//! row (a resource instance in the state) keeps hashes of its own names, which are matched against
-//! the names that other resources *mention* in their attributes. Equal names can be a coincidence,
-//! so [`NameForm`] rates how distinctive each one is.
+//! [row](crate::StateRow) keeps hashes of its own names, which are matched against the names that
+//! other resources *mention* in their attributes. Equal names can be a coincidence, so [`NameForm`]
+//! rates how distinctive each one is.
 
 use std::borrow::Cow;
 

@@ -1,9 +1,9 @@
 //! A compact binary encoding of a parsed [`State`], which saves memory and lets later runs skip
 //! parsing the JSON. It holds nothing beyond the values in `State`, so it contains no secrets.
 //!
-//! A header is followed by the rows (resource instances) in small chunks that can be decoded
-//! independently. Each chunk has a checksum, but verifying the header is up to the caller. The
-//! encoding isn't stable, so only the build that wrote it can read it.
+//! A header is followed by the [rows](gantrycd_identity::StateRow) in small chunks that can be
+//! decoded independently. Each chunk has a checksum, but verifying the header is up to the caller.
+//! The encoding isn't stable, so only the build that wrote it can read it.
 
 use std::ops::Range;
 use std::sync::Arc;

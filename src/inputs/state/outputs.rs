@@ -2,8 +2,8 @@
 //! `terraform_remote_state`.
 //!
 //! Output values may be secrets, so we keep just each output's name and *shape*: its types, lengths
-//! and hashed keys. A string that is the ID or name of a row (a resource instance in the same
-//! state) is stored as a reference to that row.
+//! and hashed keys. A string that is the ID or name of a [row](gantrycd_identity::StateRow) is
+//! stored as a reference to that row.
 
 mod addresses;
 mod inventory_form;

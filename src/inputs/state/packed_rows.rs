@@ -1,5 +1,5 @@
-//! Keeps a state's rows (resource instances) in their [binary encoding](binary) and decodes them on
-//! demand, so that a large workspace doesn't need all of them in memory.
+//! Keeps a state's [rows](gantrycd_identity::StateRow) in their [binary encoding](binary) and
+//! decodes them on demand, so that a large workspace doesn't need all of them in memory.
 //!
 //! The bytes may live in the on-disk cache. If they turn out to be corrupt, the rows are recovered
 //! by reading the original state file again.

@@ -1,4 +1,4 @@
-//! Containers for a state's *rows* (its resource instances): `ReadRows` during parsing, and
+//! Containers for a state's [rows](gantrycd_identity::StateRow): `ReadRows` during parsing, and
 //! `RecordedRows` afterward.
 //!
 //! To save memory, rows are usually kept *packed* in a compact encoding and unpacked on demand. If

@@ -4,7 +4,7 @@
 //! This lets us analyze a unit with a remote `source` without network access. Copies are stored in
 //! `UNIT_HASH/SOURCE_HASH` below the download directory. We reject a copy of the wrong version, and
 //! filter out the files that Terragrunt added to it during its last run. If no copy is usable, a
-//! *gap* (`UnitGap`) says why.
+//! [`UnitGap`](super::UnitGap) says why.
 
 use std::path::{Path, is_separator};
 use std::sync::Arc;

@@ -6,8 +6,7 @@
 //! recursively and concatenates lists. Finally, `terragrunt.autoinclude.hcl` takes precedence over
 //! the file next to it.
 //!
-//! If a file can't be read or a merge can't be reproduced, we record a *gap*: a reason why the
-//! unit's root module isn't fully known.
+//! If a file can't be read or a merge can't be reproduced, we record a [`UnitGap`](super::UnitGap).
 
 use gantrycd_language::eval::{KeyLookup, Value, ValueData, ValueEntry};
 

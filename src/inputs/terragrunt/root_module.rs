@@ -3,8 +3,8 @@
 //!
 //! It starts with the files of the `source` module, copies the files next to `terragrunt.hcl` over
 //! them, and then applies the `generate` blocks. If a step can't be reproduced, for instance
-//! because the source hasn't been downloaded, we record a *gap* to say that the module may contain
-//! more than we found.
+//! because the source hasn't been downloaded, we record a [`UnitGap`](super::UnitGap) to say that
+//! the module may contain more than we found.
 
 use std::collections::BTreeMap;
 use std::path::Path;

@@ -6,8 +6,7 @@
 //! cached. References to `dependency` are left unknown, because no state is available at this
 //! stage.
 //!
-//! A problem such as an unreadable or unknown include is recorded as a *gap*: a reason why the
-//! unit's root module isn't fully known.
+//! A problem such as an unreadable or unknown include is recorded as a [`UnitGap`](super::UnitGap).
 
 use std::cell::{Cell, OnceCell, RefCell};
 use std::path::{Path, PathBuf};

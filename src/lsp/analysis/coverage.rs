@@ -1,7 +1,6 @@
 //! Computes the *coverage* shown in the editor's status: how many resources could be compared with
 //! other stacks, and why the rest couldn't, for example because state is missing or a module isn't
-//! installed. Each such reason is a *gap*. Without this, a lack of findings could be mistaken for a
-//! clean result.
+//! installed. Without this, a lack of findings could be mistaken for a clean result.
 
 use std::ops::Not;
 use std::sync::Arc;

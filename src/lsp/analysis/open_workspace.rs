@@ -3,8 +3,7 @@
 //!
 //! Each analysis step replans the changed stacks and runs the single-stack checks. It also
 //! schedules a background *job* for the cross-stack checks and the *review*, which compares the
-//! findings with those of the base revision. A later step picks up the job's results. A *gap* here
-//! is a message about something that the review couldn't compare.
+//! findings with those of the base revision. A later step picks up the job's results.
 
 use std::collections::{BTreeSet, HashSet};
 use std::panic::resume_unwind;

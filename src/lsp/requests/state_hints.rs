@@ -3,8 +3,6 @@
 //! Stacks are compared using locally cached copies of their remote state, which can be absent or
 //! predate an apply. This module writes the note about that in a resource's hover, including any
 //! failed fetch, and builds the quick fixes that fetch state or download missing modules.
-//!
-//! A *gap* is a reason why something couldn't be checked, such as a module that isn't installed.
 
 use std::collections::BTreeSet;
 use std::path::Path;

@@ -1,8 +1,8 @@
 //! Converts resources and dependencies into source locations for the editor to jump to.
 //!
 //! Go to definition, find references, code lenses and the call hierarchy all return
-//! [`NavigationTarget`]s. Many rows (resource instances) can come from one block, so lists of
-//! targets are sorted and deduplicated.
+//! [`NavigationTarget`]s. Many [rows](gantrycd_identity::StateRow) can come from one block, so
+//! lists of targets are sorted and deduplicated.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::Span;

@@ -2,7 +2,8 @@
 //!
 //! The top level lists the breaking changes in the next applies (*harms*), objects managed by
 //! several resources (*duplicates*), the stacks, and the resources that couldn't be compared
-//! (*gaps*). Each stack expands into its resources and its dependencies on other stacks.
+//! ([gaps](gantrycd_analysis::Gap)). Each stack expands into its resources and its dependencies on
+//! other stacks.
 //!
 //! The tree isn't stored. When the user expands an entry, the client sends back its [`TreeNode`]
 //! and [`children`] computes the entries from the current snapshot. Long lists are split into

@@ -2,8 +2,8 @@
 //! agree on how the block relates to other stacks.
 //!
 //! A `resource` or `data` block represents its instances, whereas a module call or a Terragrunt
-//! unit represents all the managed resources inside it. Most are identified by a row (a resource
-//! instance in the state or plan). Those without one are only known through links, which record
+//! unit represents all the managed resources inside it. Most are identified by a
+//! [row](gantrycd_identity::StateRow). Those without one are only known through links, which record
 //! that another stack uses their name or ID.
 
 use std::collections::BTreeMap;

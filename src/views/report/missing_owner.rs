@@ -2,8 +2,8 @@
 //!
 //! A `terraform_remote_state` or `tfe_outputs` data source, or a Terragrunt dependency, normally
 //! resolves to an owner: the stack that writes that state. If it doesn't, perhaps because its `key`
-//! is unknown or the state belongs to another repository, the user is shown the reason. A *gap*
-//! (`AddressGap`) means that the state's address itself couldn't be determined.
+//! is unknown or the state belongs to another repository, the user is shown the reason. An
+//! `AddressGap` means that the state's address itself couldn't be determined.
 
 use std::collections::BTreeSet;
 

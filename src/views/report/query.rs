@@ -2,8 +2,8 @@
 //!
 //! A query is tried as a file position (`main.tf:12`), then as an address
 //! (`live/web/aws_s3_bucket.logs`), and finally as an identity such as an ARN, optionally with its
-//! *realm* (a tag value that tells apart objects with equal IDs). A match is usually a row (a
-//! resource instance in the state or plan), but can also be a block that is only declared.
+//! *realm* (a tag value that tells apart objects with equal IDs). A match is usually a
+//! [row](gantrycd_identity::StateRow), but can also be a block that is only declared.
 
 use std::path::{Path, PathBuf};
 

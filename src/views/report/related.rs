@@ -1,11 +1,11 @@
 //! Finds the resources that are related to a given one, for phrases such as "also managed by",
 //! "read by" and "used by" in hovers, code lenses and `explain`.
 //!
-//! A row is a resource instance in the state or plan, and it claims the cloud object that it
-//! manages. Rows are related if they claim the same object, if one looks up the other's object with
-//! a data source, if they overlap, or if one links to the other by containing its ID or name. This
-//! module also finds the stacks whose state a data source reads, and rows that have the same ID in
-//! a different *realm* (an optional tag value that tells such objects apart).
+//! A [row](gantrycd_identity::StateRow) claims the cloud object that it manages. Rows are related
+//! if they claim the same object, if one looks up the other's object with a data source, if they
+//! overlap, or if one links to the other by containing its ID or name. This module also finds the
+//! stacks whose state a data source reads, and rows that have the same ID in a different *realm*
+//! (an optional tag value that tells such objects apart).
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 

@@ -1,10 +1,9 @@
 //! Describes coverage, meaning how many resources could be compared across stacks, and what
 //! prevented the rest.
 //!
-//! A gap is a group of resources that weren't compared for the same reason, such as missing state
-//! or a module that isn't installed. Each is reported with its size, cause and remedy, so that a
-//! lack of findings isn't mistaken for a clean result. The command line, the editor and the graph
-//! share these messages.
+//! Each [gap](gantrycd_analysis::Gap) is reported with its size, cause and remedy, so that a lack
+//! of findings isn't mistaken for a clean result. The command line, the editor and the graph share
+//! these messages.
 
 use std::mem::{Discriminant, discriminant};
 use std::time::SystemTime;

@@ -5,8 +5,7 @@
 //! we can't locate the state ourselves. The [`Advisor`] picks one [`NextStep`] per stack, and
 //! combines them into advice for a summary.
 //!
-//! A *gap* is a reason why something can't be checked, such as missing state, and a `GapRemedy` is
-//! the advice for resolving it.
+//! A `GapRemedy` is the advice for resolving a [gap](gantrycd_analysis::Gap).
 
 use std::cell::OnceCell;
 use std::cmp::Reverse;

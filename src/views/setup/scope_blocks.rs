@@ -1,6 +1,6 @@
 //! Suggests `stack` blocks for stacks whose scope (account, project or subscription) can't be
 //! inferred, since their new resources can't be compared by name without it. Those resources form a
-//! *gap*, a group that is left unchecked for the same reason.
+//! [gap](gantrycd_analysis::Gap).
 //!
 //! Stacks that have the same state bucket and environment probably share an account, so each such
 //! group is given one placeholder, such as `ID_OF_STATES_PROD`. Only the user can confirm that, so

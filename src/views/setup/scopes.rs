@@ -1,6 +1,7 @@
 //! Guesses the `scopes` setting for `gantrycd-ls init`. A scope is the account, project or
 //! subscription that a provider configuration deploys to, and new resources can't be compared by
-//! name without it. Such resources form a *gap* in the coverage, and are reported as not checked.
+//! name without it. Such resources form a [gap](gantrycd_analysis::Gap) in the coverage, and are
+//! reported as not checked.
 //!
 //! From strongest to weakest, a guess is based on:
 //!

@@ -16,8 +16,8 @@
 //! receives an assumed state if the edit removes something or changes a value that other stacks may
 //! read. The consumers of the affected objects then receive theirs.
 //!
-//! The planner treats an assumed row (a resource instance in the state) like a real one, so no rule
-//! has to be implemented twice. A report's summary is still computed from the snapshot without
+//! The planner treats an assumed [row](gantrycd_identity::StateRow) like a real one, so no rule has
+//! to be implemented twice. A report's summary is still computed from the snapshot without
 //! assumptions.
 
 use std::collections::{BTreeMap, BTreeSet};

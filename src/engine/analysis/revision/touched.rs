@@ -14,13 +14,12 @@
 //! one, and otherwise from comparing it with the base revision.
 //!
 //! Edits to a part of an object, such as this rule, are attributed to the object itself. We find
-//! those parts through the stack's *overlap uses*, which record that a *row* (resource instance)
-//! contains others (`Parent`), is inside another (`Content`), is an object's only setting of some
-//! kind (`Slot`), or is one entry in a list (`Child`). Consumers, called *users* here, come from
-//! `claims`, the index of what every stack manages and refers to.
+//! those parts through the stack's *overlap uses*, which record that a
+//! [row](gantrycd_identity::StateRow) contains others (`Parent`), is inside another (`Content`), is
+//! an object's only setting of some kind (`Slot`), or is one entry in a list (`Child`). Consumers,
+//! called *users* here, come from `claims`, the index of what every stack manages and refers to.
 //!
-//! This module also decides which *gaps* (reasons why something wasn't checked, such as missing
-//! state) are relevant to the change.
+//! This module also decides which [gaps](crate::Gap) are relevant to the change.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -253,8 +252,7 @@ struct UserSearch<'a> {
     stack: &'a Stack,
     /// The stacks that read each output.
     readers: BTreeMap<&'a str, BTreeSet<StackId>>,
-    /// The consumers of objects that have no resource instance (row) to look them up by, keyed by
-    /// the object's address.
+    /// The consumers of objects that have no row to look them up by, keyed by the object's address.
     without_row: BTreeMap<String, BTreeSet<StackId>>,
     /// The stack's objects that can contain others, by the key (a hash of identifying values) that
     /// they share with their contents.

@@ -9,8 +9,8 @@
 //! ```
 //!
 //! An edit is listed unless it is irrelevant to other stacks, like the one to `force_destroy`, or
-//! the checks had all the information they need to judge it. A *gap* (`GapReason`) says which
-//! information was missing, such as state or a variable's value.
+//! the checks had all the information they need to judge it. A [`GapReason`] says which information
+//! was missing, such as state or a variable's value.
 
 mod other_stacks;
 mod resources;

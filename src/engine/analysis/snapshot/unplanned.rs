@@ -1,4 +1,4 @@
-//! Looks up the address and source location of a row (a resource instance in the state) without
+//! Looks up the address and source location of a [row](gantrycd_identity::StateRow) without
 //! planning its stack, that is, without predicting the stack's next apply.
 //!
 //! A stack loaded from the cache is only planned on demand. One object can have hundreds of

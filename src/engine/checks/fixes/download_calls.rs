@@ -9,8 +9,8 @@
 //! }
 //! ```
 //!
-//! The comment covers every row (resource instance) in `module.logs`. For a Terragrunt unit with a
-//! remote `source`, the block that sets the source acts as the call.
+//! The comment covers every [row](gantrycd_identity::StateRow) in `module.logs`. For a Terragrunt
+//! unit with a remote `source`, the block that sets the source acts as the call.
 
 use std::sync::Arc;
 

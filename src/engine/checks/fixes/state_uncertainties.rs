@@ -1,6 +1,6 @@
 //! Decides whether a stack's state is reliable enough to generate a fix from. The possible reasons
-//! for distrusting it (*gaps*, such as outdated state) are a subset of those that
-//! `check --require-states` reports.
+//! for distrusting it, such as outdated state, are a subset of those that `check --require-states`
+//! reports.
 //!
 //! For example, a partly unreadable state may list a bucket but not its policy. A fix would then
 //! write a `removed` block for the bucket alone, and the next apply would destroy the policy.

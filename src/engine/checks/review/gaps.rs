@@ -1,5 +1,6 @@
 //! Lists the parts of a change that couldn't be compared with the base revision, so that a clean
-//! result from `check --since` isn't mistaken for a complete one. Each such part is called a *gap*.
+//! result from `check --since` isn't mistaken for a complete one. Each such part is a
+//! [`ComparisonGap`].
 //!
 //! For example, if a branch changes a module's `version` and the old version isn't downloaded, we
 //! can't tell which resources the upgrade removes.

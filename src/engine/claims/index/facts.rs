@@ -1,9 +1,9 @@
 //! Summarizes a planned stack as [`StackFacts`]: everything needed to compare it with other stacks.
 //!
 //! The facts might say that the stack manages the bucket `acme-logs`, that its next apply destroys
-//! the bucket, and that it reads the output `vpc_id` from another state. A *row* is one resource
-//! instance. *Recorded* means in the state, and *planned* means after the next apply. Objects are
-//! matched by type, ID and *realm*, an optional tag value that tells apart objects with equal IDs.
+//! the bucket, and that it reads the output `vpc_id` from another state. *Recorded* means in the
+//! state, and *planned* means after the next apply. Objects are matched by type, ID and *realm*, an
+//! optional tag value that tells apart objects with equal IDs.
 //!
 //! Facts contain no source spans, so most edits leave them unchanged and the cross-stack index
 //! needs no update. Checks go back to the stack itself for locations, wording and fixes.

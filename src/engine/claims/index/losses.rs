@@ -1,5 +1,5 @@
-//! Looks up *losses*: resource instances (rows) whose ID or name ceases to exist with the next
-//! apply.
+//! Looks up *losses*: [rows](gantrycd_identity::StateRow) whose ID or name ceases to exist with the
+//! next apply.
 //!
 //! Deleting a security group, for example, loses its `sg-…` ID, which breaks other stacks that have
 //! the ID in an argument. Findings are computed per `SharedKey`, so this module also maps each loss

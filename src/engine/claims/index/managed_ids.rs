@@ -2,7 +2,7 @@
 //! revision.
 //!
 //! For example, `check --since` uses these queries to find out whether any stack still manages or
-//! reads a bucket whose block was deleted. A *row* is one resource instance.
+//! reads a bucket whose block was deleted.
 
 use gantrycd_identity::Address;
 use gantrycd_inputs::project::StackId;

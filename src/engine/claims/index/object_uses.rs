@@ -2,9 +2,8 @@
 //! and the search for broken data sources both start here.
 //!
 //! For a bucket, the *managers* (or *claimants*) are the instances of `resource "aws_s3_bucket"`
-//! with its identity, and the *readers* are the matching instances of `data "aws_s3_bucket"`. Each
-//! instance is a *row*. The index only stores hashes, so every match is confirmed against the
-//! stack's facts.
+//! with its identity, and the *readers* are the matching instances of `data "aws_s3_bucket"`. The
+//! index only stores hashes, so every match is confirmed against the stack's facts.
 
 use gantrycd_identity::{Address, Server};
 

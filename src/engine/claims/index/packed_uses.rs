@@ -1,8 +1,8 @@
 //! Stores the objects that a stack manages or reads in a compact, serialized form.
 //!
-//! Most objects are used by a single *row* (resource instance), so nothing ever needs their ID or
-//! address. The cross-stack index matches rows by hash, and a row is only deserialized ("unpacked")
-//! on demand, typically because another row has the same hash.
+//! Most objects are used by a single [row](gantrycd_identity::StateRow), so nothing ever needs
+//! their ID or address. The cross-stack index matches rows by hash, and a row is only deserialized
+//! ("unpacked") on demand, typically because another row has the same hash.
 //!
 //! The hash covers the object's type, ID and *realm*, an optional tag value that tells apart
 //! objects with equal IDs, such as those on different emulators.

@@ -11,8 +11,7 @@
 //! within one account and region. Things that are known to differ in their server, account or
 //! region are said to be *apart*.
 //!
-//! A *row* is one resource instance, and `claims` is the index of what every stack manages and
-//! refers to.
+//! The `claims` parameter is the index of what every stack manages and refers to.
 
 use gantrycd_identity::{IdHash, Realm};
 use gantrycd_inputs::project::{RowId, StackId};

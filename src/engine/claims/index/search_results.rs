@@ -1,9 +1,9 @@
 //! Stores the results of *searches*: data sources such as `aws_subnets` that look up objects by
 //! tags or filters.
 //!
-//! A search's state lists the IDs it found, which lead to the *rows* (resource instances) that own
-//! those objects in other stacks. Removing such an object or changing its tags can break the
-//! search. This module holds the data, and `reads::searches` does the matching.
+//! A search's state lists the IDs it found, which lead to the [rows](gantrycd_identity::StateRow)
+//! that own those objects in other stacks. Removing such an object or changing its tags can break
+//! the search. This module holds the data, and `reads::searches` does the matching.
 
 use std::sync::Arc;
 

@@ -9,9 +9,9 @@
 //! }
 //! ```
 //!
-//! A short ID doesn't include the account, so it can't serve as an identity. Instead, the *row*
-//! (resource instance) borrows the identity of the resource that owns the ID in another stack, and
-//! is then compared as usual. In this example, the result is a duplicate.
+//! A short ID doesn't include the account, so it can't serve as an identity. Instead, the
+//! [row](gantrycd_identity::StateRow) borrows the identity of the resource that owns the ID in
+//! another stack, and is then compared as usual. In this example, the result is a duplicate.
 
 use std::sync::Arc;
 

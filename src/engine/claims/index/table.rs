@@ -1,5 +1,5 @@
-//! A multimap from hashes to *rows* (resource instances). The cross-stack index uses it to find,
-//! for example, every resource and data source with a given bucket ARN.
+//! A multimap from hashes to [rows](gantrycd_identity::StateRow). The cross-stack index uses it to
+//! find, for example, every resource and data source with a given bucket ARN.
 //!
 //! Each snapshot has its own copy, so the table must be compact and cheap to clone and update. It
 //! is split into sorted, reference-counted shards, and an update only copies the shards it changes.

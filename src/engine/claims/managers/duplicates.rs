@@ -9,10 +9,10 @@
 //! resource "aws_s3_bucket" "old" { bucket = "acme-logs" }
 //! ```
 //!
-//! Each of these resource instances (*rows*) is a *claim* on the bucket, and together they form a
-//! duplicate. As long as the bucket is in both states, applying either stack overwrites the other's
-//! settings. If `legacy` deletes its block, its next apply destroys the bucket that `account` still
-//! needs. Such effects are called `Harm`.
+//! Each of these [rows](gantrycd_identity::StateRow) is a *claim* on the bucket, and together they
+//! form a duplicate. As long as the bucket is in both states, applying either stack overwrites the
+//! other's settings. If `legacy` deletes its block, its next apply destroys the bucket that
+//! `account` still needs. Such effects are called `Harm`.
 //!
 //! Claims are *recorded* if they are in the state, and *planned* if they will exist after the next
 //! apply. A duplicate can therefore persist, end with the next apply, or begin with it. It stores

@@ -1,7 +1,7 @@
 //! Queries the overlaps that `managers::overlaps` found, and decides which of them are reported.
 //!
-//! An *overlap* is a conflict between *rows* (resource instances) in different stacks that don't
-//! share an identity. They meet under a *key*, which identifies a *slot* (a bucket's only
+//! An *overlap* is a conflict between [rows](gantrycd_identity::StateRow) in different stacks that
+//! don't share an identity. They meet under a *key*, which identifies a *slot* (a bucket's only
 //! notification configuration), a *list* (a table's routes) or a *parent* and its *contents* (a DNS
 //! zone and its records).
 //!

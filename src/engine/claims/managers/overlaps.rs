@@ -20,9 +20,9 @@
 //! - A **parent** has **contents**. Deleting a DNS zone either deletes another stack's records or
 //!   fails because of them.
 //!
-//! Planning produces an `OverlapUse` for each of these roles that a row (a resource instance)
-//! plays. Its **key** is a hash of the attributes that identify the slot, list or parent, in this
-//! case `bucket`. Detection then takes three steps:
+//! Planning produces an `OverlapUse` for each of these roles that a
+//! [row](gantrycd_identity::StateRow) plays. Its **key** is a hash of the attributes that identify
+//! the slot, list or parent, in this case `bucket`. Detection then takes three steps:
 //!
 //! 1. `update_overlaps` selects the changed keys that several stacks use.
 //! 2. `find_overlaps` collects all uses of one key, and tries each of them as the cause.

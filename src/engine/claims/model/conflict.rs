@@ -2,8 +2,8 @@
 //!
 //! If stack `network` destroys a VPC that a data source in `app` reads, the VPC is the conflict's
 //! *subject*, its resource is the *cause*, and the data source is an affected *consumer*. Causes
-//! and consumers are the *parties*, and each is either a *row* (one resource instance) or a whole
-//! stack.
+//! and consumers are the *parties*, and each is either a [row](gantrycd_identity::StateRow) or a
+//! whole stack.
 //!
 //! Baselines, `allow` comments and views must take the consumers from the conflict rather than from
 //! a finding's related locations, which are truncated to 20.

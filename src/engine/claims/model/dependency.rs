@@ -3,7 +3,7 @@
 //! dependency.
 //!
 //! Dependencies aren't problems in themselves, but they determine the apply order and can form
-//! cycles. Each end is either a *row* (one resource instance) or a whole stack.
+//! cycles. Each end is either a [row](gantrycd_identity::StateRow) or a whole stack.
 
 use crate::model::keys::RowOrStack;
 use crate::model::timing::Timing;

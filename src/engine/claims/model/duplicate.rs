@@ -1,9 +1,9 @@
 //! Describes a *duplicate*: a cloud object that several resources manage, such as one bucket
 //! declared in two stacks. `managers::duplicates` finds them.
 //!
-//! Each *row* (resource instance) that manages the object is a *claim* on it. Claims are tracked
-//! both as recorded in the states and as planned, because the next apply can create a duplicate,
-//! resolve it, or destroy the object while another stack still needs it.
+//! Each [row](gantrycd_identity::StateRow) that manages the object is a *claim* on it. Claims are
+//! tracked both as recorded in the states and as planned, because the next apply can create a
+//! duplicate, resolve it, or destroy the object while another stack still needs it.
 
 use gantrycd_identity::{ParentObject, Server};
 use imbl::{OrdMap, OrdSet};

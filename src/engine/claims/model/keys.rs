@@ -1,7 +1,7 @@
 //! The keys that identify resource instances, cloud objects and states across stacks.
 //!
-//! A *row* is one resource instance in a stack, such as `aws_s3_bucket.logs["eu"]`. Its *object* is
-//! the actual bucket in the cloud, which rows in other stacks can manage or read too.
+//! The *object* of a [row](gantrycd_identity::StateRow) such as `aws_s3_bucket.logs` is the actual
+//! bucket in the cloud, which rows in other stacks can manage or read too.
 
 use arcstr::ArcStr;
 use gantrycd_identity::overlap::OverlapKey;

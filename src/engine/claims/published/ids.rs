@@ -5,7 +5,8 @@
 //! *mention*: the subnet's ID appears in its `subnet_ids`. Each then queries the key for the
 //! opposite role. Keys include the *realm* (an optional tag value that separates environments such
 //! as emulators) and, where necessary, the account and region, so that unrelated objects with the
-//! same ID don't match. A *row* is a resource instance, whereas an `IndexRow` is a database record.
+//! same ID don't match. Unlike a [row](gantrycd_identity::StateRow), an `IndexRow` is a database
+//! record.
 
 use std::collections::{BTreeMap, BTreeSet};
 

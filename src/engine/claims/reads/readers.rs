@@ -10,8 +10,7 @@
 //! ```
 //!
 //! The plan for `app` then fails, unless it finds a *successor*: a new topic with the old name. For
-//! objects that hold data, such as buckets, a successor doesn't help because it starts out empty. A
-//! *row* is one resource instance.
+//! objects that hold data, such as buckets, a successor doesn't help because it starts out empty.
 
 use gantrycd_identity::ResourceType;
 use gantrycd_identity::placeholder::has_placeholder;

@@ -9,9 +9,9 @@
 //! data "aws_subnets" "private" { tags = { Tier = "private" } }
 //! ```
 //!
-//! The recorded IDs lead to the *rows* (resource instances) in `network`. A search is at risk if
-//! every object it found is removed or loses a property, such as a tag. The caller then evaluates
-//! the search's criteria to see whether it really breaks.
+//! The recorded IDs lead to the [rows](gantrycd_identity::StateRow) in `network`. A search is at
+//! risk if every object it found is removed or loses a property, such as a tag. The caller then
+//! evaluates the search's criteria to see whether it really breaks.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

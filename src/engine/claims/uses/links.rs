@@ -10,8 +10,8 @@
 //! ```
 //!
 //! The link exists whether or not an apply changes the alias. It establishes neither an identity
-//! nor a dependency, and only determines who is told about a change. Each end is a *row* (resource
-//! instance), or a block that has no row.
+//! nor a dependency, and only determines who is told about a change. Each end is a
+//! [row](gantrycd_identity::StateRow), or a block that has no row.
 
 use std::sync::Arc;
 

@@ -11,7 +11,7 @@
 //!
 //! No data source connects `app` (the *user*) to `network` (the *owner*), so only the ID shows that
 //! the load balancer needs the group. Most users are unaffected if a new object, the *successor*,
-//! takes over the same ID. A *row* is one resource instance.
+//! takes over the same ID.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -1,6 +1,6 @@
-//! Predicts the rows (resource instances in the state) that applying a configuration would write.
-//! They make up the assumed state, which substitutes for real state by supposing that the base
-//! revision was applied. Values that only the provider can compute stay unknown.
+//! Predicts the [rows](gantrycd_identity::StateRow) that applying a configuration would write. They
+//! make up the assumed state, which substitutes for real state by supposing that the base revision
+//! was applied. Values that only the provider can compute stay unknown.
 //!
 //! ```hcl
 //! resource "aws_vpc" "main" {

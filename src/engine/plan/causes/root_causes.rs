@@ -7,7 +7,7 @@
 //! ```
 //!
 //! If another stack depends on the subnet, the edit that breaks it is in the VPC's block, so that
-//! is the row (resource instance) to point the user to.
+//! is the [row](gantrycd_identity::StateRow) to point the user to.
 
 use gantrycd_identity::replacement::ArgumentTrait;
 use gantrycd_identity::template::split_path;

@@ -255,7 +255,7 @@ impl Comparison<'_> {
         self.reached.as_ref().is_none_or(|it| it.contains(&node))
     }
 
-    /// Finds the row (resource instance) for an address that either version declares.
+    /// Finds the row for an address that either version declares.
     ///
     /// The plan may move a row to an address that isn't declared. For example, adding `count` moves
     /// `t` to `t[0]`, even if the count is zero. Such a row is found by its address in the state.

@@ -28,7 +28,7 @@ const TARGET_ARGUMENTS: [&str; 4] = ["allowed_account_ids", "endpoints", "for_ea
 /// One revision of a stack, prepared for comparison with another.
 pub(super) struct StackVersion<'a> {
     pub(super) plan: &'a Stack,
-    /// The rows (resource instances), keyed by their address after the apply.
+    /// The rows, keyed by their address after the apply.
     pub(super) rows: BTreeMap<&'a Address, RowId>,
     /// The rows that the apply moves, keyed by their address in the state.
     pub(super) moved_rows: BTreeMap<&'a Address, RowId>,

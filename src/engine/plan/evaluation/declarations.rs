@@ -1,5 +1,5 @@
 //! Determines whether the configuration declares a resource instance. This decides whether the next
-//! apply keeps a row (a resource instance in the state) or destroys it.
+//! apply keeps a [row](gantrycd_identity::StateRow) or destroys it.
 //!
 //! ```hcl
 //! # The state contains aws_sqs_queue.jobs[0] and aws_sqs_queue.jobs[1].

@@ -1,4 +1,4 @@
-//! Applies `moved` blocks to the addresses of rows (resource instances in the state), so that a
+//! Applies `moved` blocks to the addresses of [rows](gantrycd_identity::StateRow), so that a
 //! renamed resource isn't mistaken for a destroyed one.
 //!
 //! ```hcl

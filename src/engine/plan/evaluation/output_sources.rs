@@ -11,7 +11,7 @@
 //! This stack depends on the one whose backend uses the same bucket and key. If `env` is unknown,
 //! we fall back to a glob: the data source may read any state that matches `*/network.tfstate`.
 //!
-//! When the state's address can't be determined, a *gap* (`AddressGap`) says why: the backend is
+//! When the state's address can't be determined, an `AddressGap` says why: the backend is
 //! unsupported, or an argument is missing or unknown.
 
 use std::path::Path;

@@ -1,6 +1,6 @@
 //! Determines a provider configuration's *placement*: where it creates objects, such as the account
 //! and region. Each part comes from the provider block if possible, and is otherwise inferred from
-//! the rows (resource instances) in the stack's state.
+//! the [rows](gantrycd_identity::StateRow) in the stack's state.
 //!
 //! ```hcl
 //! provider "aws" { region = "eu-west-1" }

@@ -2,8 +2,8 @@
 //!
 //! A [`StackContext`] wraps the stack's modules, variables and state, and lazily determines its
 //! *toolchain*: whether Terraform or OpenTofu applies it, and with which provider versions. It also
-//! caches facts derived from the state's rows (resource instances), so that they survive edits to
-//! the configuration.
+//! caches facts derived from the state's [rows](gantrycd_identity::StateRow), so that they survive
+//! edits to the configuration.
 
 use std::ops::Deref;
 use std::sync::{Arc, OnceLock};

@@ -1,4 +1,4 @@
-//! The reasons why a resource couldn't be compared with other stacks, which we call *gaps*.
+//! The reasons why a resource couldn't be compared with other stacks.
 //!
 //! For example, the resource's module hasn't been downloaded, or its name depends on an unset
 //! variable. `check` reports gaps as "not checked", so that an unchecked resource isn't mistaken

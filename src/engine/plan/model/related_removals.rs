@@ -7,8 +7,8 @@
 //! resource "aws_s3_bucket_policy" "logs" { bucket = aws_s3_bucket.logs.id }
 //! ```
 //!
-//! These two rows (resource instances) form one group, because a fix that saved just the bucket
-//! would still destroy its policy. Rows are linked through containment, through a setting's
+//! These two [rows](gantrycd_identity::StateRow) form one group, because a fix that saved just the
+//! bucket would still destroy its policy. Rows are linked through containment, through a setting's
 //! identity, or because one records the other's ID. The groups are the connected components of
 //! those links.
 

@@ -1,5 +1,5 @@
-//! Stores a planned stack's rows (resource instances such as `aws_subnet.a[0]`) in a compact
-//! *packed* form, and unpacks them on demand to save memory.
+//! Stores a planned stack's [rows](gantrycd_identity::StateRow) in a compact *packed* form, and
+//! unpacks them on demand to save memory.
 //!
 //! Few rows are ever needed again, because few interact with another stack. Nearly every stack has
 //! some that do, though, so discarding whole stacks would mean planning most of them twice.

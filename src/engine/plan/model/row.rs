@@ -1,9 +1,8 @@
 //! Defines [`ResolvedRow`], which pairs a resource instance with its identity, both in the state
 //! (*recorded*) and after the next apply (*planned*). Stacks are compared through these identities.
 //!
-//! A *row* is one instance, such as `aws_s3_bucket.logs["eu"]`. A managed resource *claims* the
-//! identity of its object, here the bucket's ARN, whereas a data source just *looks up* an
-//! identity.
+//! A managed resource *claims* the identity of its object, such as a bucket's ARN, whereas a data
+//! source just *looks up* an identity.
 
 use gantrycd_identity::{
     Address, Identity, IdentityRegistry, IdentityResult, Mode, NoIdentity, RuleInput,

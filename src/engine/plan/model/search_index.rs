@@ -1,8 +1,8 @@
 //! Lists the names that the editor's workspace symbol search can match in a stack.
 //!
-//! A user can find a bucket by its address (`aws_s3_bucket.logs`), its ARN or its realm. Rows
-//! (resource instances) are stored in a packed form, so this index saves each search from unpacking
-//! them.
+//! A user can find a bucket by its address (`aws_s3_bucket.logs`), its ARN or its realm.
+//! [Rows](gantrycd_identity::StateRow) are stored in a packed form, so this index saves each search
+//! from unpacking them.
 
 use gantrycd_inputs::project::RowId;
 

@@ -6,7 +6,7 @@
 //! other facts needed to compare it with other stacks.
 //!
 //! A *realm* is the optional part of an identity: a tag value that tells apart objects with equal
-//! IDs. A *gap* is a reason why a resource can't be compared.
+//! IDs.
 
 use std::collections::{BTreeSet, HashMap};
 use std::ops::Deref;

@@ -7,8 +7,8 @@
 //! We assume that a consumer still exists until its configuration proves otherwise, whereas a new
 //! object only makes up for a removed one if it is certain to be created.
 //!
-//! A *gap* is a related kind of reason: why a resource is reported as not checked (`GapReason`), or
-//! why a Terragrunt unit's files aren't fully known (`UnitGap`).
+//! Two related types say why a resource is reported as not checked (`GapReason`), and why a
+//! Terragrunt unit's files aren't fully known (`UnitGap`).
 
 use std::path::Path;
 

@@ -1,5 +1,5 @@
-//! Finds the objects that move between two stacks, by pairing the resource instances (rows) that
-//! leave one with the new resources in the other.
+//! Finds the objects that move between two stacks, by pairing the
+//! [rows](gantrycd_identity::StateRow) that leave one with the new resources in the other.
 //!
 //! ```hcl
 //! # The user cuts both blocks from stack `app` and pastes them into stack `storage`.

@@ -1,4 +1,4 @@
-//! Lists the resource instances (rows) in the state whose objects survive the next apply.
+//! Lists the [rows](gantrycd_identity::StateRow) in the state whose objects survive the next apply.
 //!
 //! For these, an output such as `value = aws_vpc.main.id` can take the ID from the state. This is
 //! the only part of the plan that outputs need, so storing it lets a cached stack evaluate them

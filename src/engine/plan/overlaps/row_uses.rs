@@ -1,5 +1,5 @@
-//! Applies a resource type's overlap rules to one row (a resource instance), to find out what it
-//! may conflict with in other stacks, before and after the next apply.
+//! Applies a resource type's overlap rules to one [row](gantrycd_identity::StateRow), to find out
+//! what it may conflict with in other stacks, before and after the next apply.
 //!
 //! ```hcl
 //! # Before the edit, the bucket was "acme-logs".

@@ -7,7 +7,7 @@
 //! ```
 //!
 //! This topic's ARN includes the account. If neither the state nor a setting provides it, we record
-//! a *gap* that names the missing setting.
+//! a [gap](crate::GapReason) that names the missing setting.
 //!
 //! This module also clears uncertainty about existing resources' names where the state resolves it.
 

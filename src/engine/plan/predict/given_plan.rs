@@ -1,8 +1,8 @@
 //! Takes a stack's changes from a saved Terraform or OpenTofu plan instead of predicting them.
 //!
-//! With `check --plan`, every action has already been decided. We still match each row (resource
-//! instance) with its `resource`, `removed` or `import` block to locate findings, and evaluate the
-//! configuration for details that the plan lacks.
+//! With `check --plan`, every action has already been decided. We still match each
+//! [row](gantrycd_identity::StateRow) with its `resource`, `removed` or `import` block to locate
+//! findings, and evaluate the configuration for details that the plan lacks.
 
 use gantrycd_identity::{Address, Mode};
 use gantrycd_inputs::state::saved_plan::SavedPlan;

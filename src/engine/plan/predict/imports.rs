@@ -1,5 +1,5 @@
-//! Predicts which existing objects a stack takes over through `import` blocks, and adds a row
-//! (resource instance) for each.
+//! Predicts which existing objects a stack takes over through `import` blocks, and adds a
+//! [row](gantrycd_identity::StateRow) for each.
 //!
 //! ```hcl
 //! import {

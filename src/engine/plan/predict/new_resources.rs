@@ -6,9 +6,9 @@
 //! resource "aws_vpc" "main" { cidr_block = "10.0.0.0/16" }
 //! ```
 //!
-//! The bucket's ARN follows from its name, so we add a *row* (a resource instance) for it as if it
-//! were in the state, and can report a duplicate in another stack before the apply. AWS generates
-//! the VPC's ID, so its identity stays unknown and it is counted as not checked.
+//! The bucket's ARN follows from its name, so we add a [row](gantrycd_identity::StateRow) for it as
+//! if it were in the state, and can report a duplicate in another stack before the apply. AWS
+//! generates the VPC's ID, so its identity stays unknown and it is counted as not checked.
 
 use std::cell::LazyCell;
 use std::sync::Arc;

@@ -11,8 +11,8 @@
 //! ```
 //!
 //! This policy has no identity of its own, but it fills a *slot*, because a bucket has only one
-//! policy. We therefore add a *row* (a resource instance) for it, but only if the apply is certain
-//! to create it.
+//! policy. We therefore add a [row](gantrycd_identity::StateRow) for it, but only if the apply is
+//! certain to create it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -1,5 +1,5 @@
-//! Predicts the change for each row (resource instance) in the state, and recomputes the details
-//! behind a change on demand.
+//! Predicts the change for each [row](gantrycd_identity::StateRow) in the state, and recomputes the
+//! details behind a change on demand.
 //!
 //! ```hcl
 //! # The state contains `aws_sqs_queue.old` and `aws_sqs_queue.mail`.

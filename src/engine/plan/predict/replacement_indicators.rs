@@ -1,4 +1,4 @@
-//! Gathers evidence on whether the next apply replaces a row (a resource instance in the state), by
+//! Gathers evidence on whether the next apply replaces a [row](gantrycd_identity::StateRow), by
 //! comparing each argument with its stored digest and tracking references to other rows.
 //!
 //! ```hcl

@@ -7,9 +7,9 @@
 //! ```
 //!
 //! A changed argument can start a *cascade*: the replaced object gets a new ID, which forces
-//! replacement of the objects that refer to that ID, and so on. We collect evidence for each row (a
-//! resource instance in the state) and follow these references breadth-first. Uncertainty spreads
-//! along the same references.
+//! replacement of the objects that refer to that ID, and so on. We collect evidence for each
+//! [row](gantrycd_identity::StateRow) and follow these references breadth-first. Uncertainty
+//! spreads along the same references.
 
 use std::collections::{BTreeMap, VecDeque};
 

@@ -1,6 +1,6 @@
 //! Counts how many of a stack's resources can be compared with other stacks, and records why the
 //! rest can't, so that reports can say what wasn't checked. The resources skipped for one reason
-//! form a *gap*.
+//! form a [gap](crate::GapReason).
 //!
 //! ```hcl
 //! variable "name" {}
@@ -11,10 +11,10 @@
 //! If `logs` has been applied and `site` is new, only `logs` is compared. `site` could be another
 //! stack's bucket, so it falls into the `unknown-value` gap, with `var.name` as the cause.
 //!
-//! A row (a resource instance) is compared if its next apply can be predicted and it has either an
-//! identity or an overlap key, which matches up resources that write to the same thing, such as one
-//! bucket's policy. For a new resource, the key must also be able to detect a second resource for
-//! the same object, unless a second one would be harmless.
+//! A [row](gantrycd_identity::StateRow) is compared if its next apply can be predicted and it has
+//! either an identity or an overlap key, which matches up resources that write to the same thing,
+//! such as one bucket's policy. For a new resource, the key must also be able to detect a second
+//! resource for the same object, unless a second one would be harmless.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -1,5 +1,5 @@
-//! The entry point for planning a stack: works out what its next apply does to each row (a resource
-//! instance) and output, and what it reads from other stacks.
+//! The entry point for planning a stack: works out what its next apply does to each
+//! [row](gantrycd_identity::StateRow) and output, and what it reads from other stacks.
 //!
 //! The changes come from a saved Terraform plan if the user supplies one, and are otherwise
 //! predicted from the configuration and the state. A stack with state but no `.tf` files keeps the

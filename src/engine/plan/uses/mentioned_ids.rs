@@ -10,8 +10,8 @@
 //! resource "aws_ebs_volume" "db" { kms_key_id = var.key_arn }
 //! ```
 //!
-//! The IDs are read from each row (a resource instance) in the state or a saved plan, so this works
-//! even if the variable's value is unknown.
+//! The IDs are read from each [row](gantrycd_identity::StateRow) in the state or a saved plan, so
+//! this works even if the variable's value is unknown.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -1,9 +1,9 @@
 //! Describes the names by which other stacks can refer to the objects in a state, and decides when
 //! two equal names mean the same object.
 //!
-//! That depends on the object's *place*: its provider, account and region. For example,
-//! `role = "shop-worker"` doesn't refer to a role of that name in another account. This module
-//! therefore also infers the place of each row (a resource instance in the state).
+//! That depends on the object's *place*: its provider, account and region. For example, `role =
+//! "shop-worker"` doesn't refer to a role of that name in another account. This module therefore
+//! also infers the place of each [row](gantrycd_identity::StateRow).
 
 use std::cell::LazyCell;
 

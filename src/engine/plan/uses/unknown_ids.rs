@@ -9,7 +9,7 @@
 //!
 //! Neither the state nor the configuration shows which topic the subscription will use. That only
 //! matters when another stack removes an object that could fit, in which case the argument is
-//! reported as not checked (a *gap*).
+//! reported as not checked.
 
 use arcstr::ArcStr;
 use gantrycd_identity::mention::KeyMeaning;

@@ -11,7 +11,7 @@
 //! provider blocks as well as resources and data sources, and also calls to modules that couldn't
 //! be read.
 //!
-//! An ID or name found in an argument is called a *mention*, and a *row* is one resource instance.
+//! An ID or name found in an argument is called a *mention*.
 
 use std::cell::LazyCell;
 use std::collections::BTreeMap;

@@ -1,6 +1,6 @@
 //! Assesses how much we know about a stack's files, variable values and state, so that checks don't
-//! draw conclusions from missing information. A *gap* is the reason why one of these is only partly
-//! known.
+//! draw conclusions from missing information. [`InputsGap`] and [`RowsGap`] say why one of these is
+//! only partly known.
 //!
 //! For example, a resource's name may depend on a variable's default, but that default proves
 //! nothing if a pipeline passes its own values. This module also decides whether a stack is
@@ -64,8 +64,8 @@ pub enum InputsGap {
     CommandLine,
 }
 
-/// Why the real state may contain rows (resource instances) that we haven't read. If several
-/// reasons apply, the first is used.
+/// Why the real state may contain rows that we haven't read. If several reasons apply, the first is
+/// used.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum RowsGap {
     /// The state is remote and hasn't been fetched.

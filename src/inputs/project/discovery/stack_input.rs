@@ -32,8 +32,8 @@ use super::tool::{StackTool, Toolchain, tool_files};
 use super::tree::{ModuleTree, NodeId, ResourceId};
 
 index_vec::define_index_type! {
-    /// Identifies a row (a resource instance) by its position within its stack. The rows in the
-    /// state come first, in their original order.
+    /// Identifies a row by its position within its stack. The rows in the state come first, in
+    /// their original order.
     pub struct RowId = u32;
 }
 

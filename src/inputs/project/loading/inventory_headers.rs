@@ -1,8 +1,8 @@
 //! Loads cached state lazily, for the `refresh` command.
 //!
 //! An inventory (a cached state file in `.gantrycd/state`) starts with a header that describes the
-//! state, followed by its rows (resource instances). `refresh` rarely needs more than the header,
-//! so parsing the rows is deferred until they are used.
+//! state, followed by its [rows](gantrycd_identity::StateRow). `refresh` rarely needs more than the
+//! header, so parsing the rows is deferred until they are used.
 
 use std::path::Path;
 use std::sync::{Arc, LazyLock};

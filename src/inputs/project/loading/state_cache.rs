@@ -1,8 +1,9 @@
 //! Reads state files through the on-disk cache of results from earlier runs.
 //!
-//! Parsing state JSON is slow, and the parsed rows (resource instances) take a lot of memory. Each
-//! state is therefore *packed* into a compact binary form and stored in the cache. Its rows then
-//! don't need to stay in memory, and the next run only parses the state files that have changed.
+//! Parsing state JSON is slow, and the parsed [rows](gantrycd_identity::StateRow) take a lot of
+//! memory. Each state is therefore *packed* into a compact binary form and stored in the cache. Its
+//! rows then don't need to stay in memory, and the next run only parses the state files that have
+//! changed.
 
 use std::path::Path;
 

@@ -3,8 +3,8 @@
 //!
 //! Reviewing a change requires knowing what is already deployed, but state is often unavailable or
 //! out of date. If the base revision declares a queue named `jobs`, we assume that the queue
-//! exists. This *assumed state* is converted into ordinary rows (resource instances), so the
-//! planner can use it like real state.
+//! exists. This *assumed state* is converted into ordinary [rows](gantrycd_identity::StateRow), so
+//! the planner can use it like real state.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -1,9 +1,9 @@
 //! Rebuilds a stack's output values, so that downstream stacks can be evaluated against them.
 //!
 //! Outputs can contain secrets, so we only keep their *shape*: the structure of the value, plus
-//! references to the rows (resource instances) whose ID or name it contains. When a shape is
-//! converted back, those references become known strings, and other strings, numbers and booleans
-//! become unknown values.
+//! references to the [rows](gantrycd_identity::StateRow) whose ID or name it contains. When a shape
+//! is converted back, those references become known strings, and other strings, numbers and
+//! booleans become unknown values.
 
 use gantrycd_identity::StateRow;
 use gantrycd_language::eval::{Children, Type, Value, ValueData, ValueEntry};

@@ -3,7 +3,8 @@
 //! backend.
 //!
 //! The index holds one `IndexRow` for each fact, such as "this resource manages that object".
-//! Grouping these by resource address produces the rows (resource instances) of a `State`.
+//! Grouping these by resource address produces the [rows](gantrycd_identity::StateRow) of a
+//! `State`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;

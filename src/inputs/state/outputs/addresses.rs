@@ -1,8 +1,8 @@
 //! Matches an output that contains a network address, such as a Kubernetes cluster's endpoint, to
 //! the cluster or server resource in the same state.
 //!
-//! An address can be secret, so rows (resource instances) only hold hashes of their addresses, and
-//! even those are discarded once the state's outputs have been read.
+//! An address can be secret, so [rows](gantrycd_identity::StateRow) only hold hashes of their
+//! addresses, and even those are discarded once the state's outputs have been read.
 
 use gantrycd_identity::{EndpointObject, Mode};
 use rustc_hash::FxHashMap;

@@ -1,5 +1,6 @@
-//! Recognizes strings in outputs that are the ID, ARN or name of a row (a resource instance in the
-//! same state). This tells us which object a downstream stack depends on when it reads the output.
+//! Recognizes strings in outputs that are the ID, ARN or name of a
+//! [row](gantrycd_identity::StateRow). This tells us which object a downstream stack depends on
+//! when it reads the output.
 //!
 //! Instead of the string, we store a reference to an attribute that the row already keeps, or to a
 //! suffix of one, so no additional secret can be stored. The exception is the short ID of a type

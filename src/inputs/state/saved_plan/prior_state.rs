@@ -1,8 +1,8 @@
 //! Reads the `prior_state` section of a JSON plan, which is the state that the plan was made from.
 //!
-//! The module tree is flattened into a list of rows (resource instances), skipping ephemeral
-//! resources. Along the way we collect the sensitive values that appear in IDs, so that they can be
-//! redacted. A malformed resource fails the whole plan.
+//! The module tree is flattened into a list of [rows](gantrycd_identity::StateRow), skipping
+//! ephemeral resources. Along the way we collect the sensitive values that appear in IDs, so that
+//! they can be redacted. A malformed resource fails the whole plan.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,8 +1,8 @@
 //! The text search behind workspace symbols, for queries that aren't a complete ID.
 //!
 //! Each stack provides a search index containing its own name and the addresses, IDs and realms of
-//! its rows (resource instances). We scan these in parallel, rank each match and keep the best. A
-//! query such as `live/web/aws_s3` matches addresses within one stack.
+//! its [rows](gantrycd_identity::StateRow). We scan these in parallel, rank each match and keep the
+//! best. A query such as `live/web/aws_s3` matches addresses within one stack.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_inputs::project::RowId;

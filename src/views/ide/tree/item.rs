@@ -2,8 +2,7 @@
 //! targets.
 //!
 //! The parent module decides which entries a node has, and each `line_of_*` function here builds
-//! one kind of `TreeLine`. In their names, a *harm* is a change that breaks another stack, a *gap*
-//! is a reason why resources couldn't be compared, and a *row* is a resource instance.
+//! one kind of `TreeLine`. In their names, a *harm* is a change that breaks another stack.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{count_noun, join_names};

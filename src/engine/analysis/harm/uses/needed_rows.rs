@@ -1,6 +1,6 @@
-//! Decides whether another stack depends on the object of a row (a resource instance). If we can't
-//! tell whether the next apply replaces an object, that is only worth reporting when someone else
-//! needs it.
+//! Decides whether another stack depends on the object of a [row](gantrycd_identity::StateRow). If
+//! we can't tell whether the next apply replaces an object, that is only worth reporting when
+//! someone else needs it.
 //!
 //! ```hcl
 //! # network: the variable is unknown, and a different CIDR block would force replacement.

@@ -2,7 +2,7 @@
 //!
 //! For example, deleting a queue yields no finding if its consumer has no state and refers to the
 //! queue from a module that isn't installed. These queries name such stacks, so that the edit is
-//! reported as not checked. A *gap* is the reason why we can't tell, here the missing module.
+//! reported as not checked. Here, the [gap](crate::Gap) is the missing module.
 
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};

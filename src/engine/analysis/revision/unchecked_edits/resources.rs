@@ -3,7 +3,7 @@
 //! What we need to know depends on the action. Creating an object requires an identity to compare,
 //! removing one requires knowing all of its consumers, and most in-place updates don't matter to
 //! other stacks at all. Edits that fall short are listed in the report as not checked, usually with
-//! a *gap*: the kind of information that is missing, such as state or a variable's value.
+//! the [gap](crate::Gap) that kept us from judging them.
 
 use gantrycd_claims::RowRef;
 use gantrycd_identity::overlap::{OverlapRole, OverlapType};

@@ -9,10 +9,10 @@
 //! resource "aws_sqs_queue" "work" { name = "jobs" }
 //! ```
 //!
-//! Each resource instance (a *row*) has a *claim* on the queue, because its identity resolves to
-//! that object. An identity is an ID plus an optional *realm*, a tag value that tells apart objects
-//! with equal IDs, such as those on different emulators. Each block gets one finding that points to
-//! the others, no matter how many instances and stacks share the block.
+//! Each [row](gantrycd_identity::StateRow) has a *claim* on the queue, because its identity
+//! resolves to that object. An identity is an ID plus an optional *realm*, a tag value that tells
+//! apart objects with equal IDs, such as those on different emulators. Each block gets one finding
+//! that points to the others, no matter how many instances and stacks share the block.
 
 pub(super) mod ignored_loss;
 pub(crate) mod realm_advice;

@@ -1,11 +1,11 @@
-//! Collects the overlap uses of all rows (resource instances) in a stack, and records why some
-//! can't be compared with other stacks.
+//! Collects the overlap uses of all [rows](gantrycd_identity::StateRow) in a stack, and records why
+//! some can't be compared with other stacks.
 //!
 //! A *use* says that a row fills or reads a slot (a bucket's only policy), or takes part in a list
 //! (a route table's routes) or a parent (a DNS zone). Uses are matched across stacks by a hashed
 //! *key*, which includes the row's *realm* (an optional tag value that separates environments such
 //! as emulators). If the key can't be computed, as for a `kubernetes_namespace` in an unknown
-//! cluster, we record a *gap* so that the resource is reported as not checked.
+//! cluster, we record a [gap](crate::GapReason) so that the resource is reported as not checked.
 
 use std::cell::{Cell, OnceCell, RefCell};
 use std::sync::Arc;

@@ -1,5 +1,5 @@
 //! Chooses the title, label, notes and advice for a duplicate (several resources that manage the
-//! same object), from the point of view of one resource instance, or *row*.
+//! same object), from the point of view of one [row](gantrycd_identity::StateRow).
 //!
 //! The wording depends on the conflict's harm, meaning what the next apply does to the other
 //! resources. If both buckets have been applied, the title is "This bucket is also managed by stack
