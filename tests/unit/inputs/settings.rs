@@ -14,12 +14,14 @@ use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
 use serde_json::json;
 
+/// Parses a stack name such as `a` or `a@dev`.
 pub(super) fn named(full: &str) -> StackName<'_> {
     let directory = label_directory(full);
     StackName { full, directory }
 }
 
-/// The state settings of `gantrycd.hcl`, merged with those of an editor.
+/// Returns the `states` settings after merging `file`, the content of `gantrycd.hcl`, with the
+/// editor's settings.
 fn states(file: &str, editor: &serde_json::Value) -> StateSettings {
     let snapshot = Fixture::new(&format!("#- gantrycd.hcl\n{file}")).snapshot();
     let (editor, _) = read_editor_settings(editor);
@@ -27,7 +29,7 @@ fn states(file: &str, editor: &serde_json::Value) -> StateSettings {
 }
 
 #[test]
-fn the_tool_of_a_stack_wins_over_that_of_its_directory_and_of_all_stacks() {
+fn most_specific_tool_setting_takes_precedence() {
     let file = indoc! {r#"
         states {
           tool = "terraform"
@@ -45,6 +47,7 @@ fn the_tool_of_a_stack_wins_over_that_of_its_directory_and_of_all_stacks() {
     assert_eq!(tool("a@dev"), Some(Tool::Terraform));
     assert_eq!(tool("b"), Some(Tool::Terraform));
     assert_eq!(states("", &json!({})).tool(named("a")), None);
+    // A repository can't name an arbitrary program as its tool.
     let path = indoc! {r#"
         stack "a" {
           tool = "./evil"

@@ -1,8 +1,13 @@
+//! Tests for `AddressIndex`, which finds the blocks that may refer to a resource address.
+
 use gantrycd_identity::{Address, InstanceKey};
 use gantrycd_inputs::config::AddressIndex;
 
+/// An entry is a list of `(name, instance key)` steps, stored with a position that lookups return.
+/// Entries 0 to 999 are resource `b` in `module.m[0]` to `module.m[999]`, entry 1000 is all of
+/// `module.m`, and entry 1001 is its resource `other`.
 #[test]
-fn an_address_finds_only_its_own_among_many_keys() {
+fn lookup_finds_entries_with_the_same_instance_key_or_no_key() {
     let keys: Vec<_> = (0..1000).map(InstanceKey::Index).collect();
     let mut index = AddressIndex::default();
     for (position, key) in keys.iter().enumerate() {
@@ -14,5 +19,6 @@ fn an_address_finds_only_its_own_among_many_keys() {
     assert_eq!(find(r#"module.m[7].aws_s3_bucket.b["k"]"#), [7, 1000]);
     assert_eq!(find("module.m.aws_s3_bucket.other"), [1000, 1001]);
     assert_eq!(find("aws_s3_bucket.b"), [0; 0]);
+    // Here a missing key is a wildcard, so everything but `other` matches.
     assert_eq!(index.find_matching(&[("m", None), ("b", None)]).len(), 1001);
 }

@@ -1,7 +1,9 @@
+//! Tests for recognizing the backend arguments that may contain a secret.
+
 use gantrycd_inputs::config::is_backend_secret;
 
 #[test]
-fn credentials_are_recognised_by_name_and_by_value() {
+fn credentials_are_recognized_by_argument_name_or_value() {
     for (name, value) in [
         ("access_key", "x"),
         ("client_key", "x"),

@@ -1,3 +1,6 @@
+//! Tests that a block remembers which arguments it sets after its parsed body has been dropped to
+//! save memory, so that looking up an unset argument doesn't parse the body again.
+
 use std::path::Path;
 use std::sync::Arc;
 
@@ -6,7 +9,7 @@ use gantrycd_inputs::config::{BlockRef, ConfigFile, MergedBlock};
 use indoc::indoc;
 
 #[test]
-fn a_missing_name_needs_no_body() {
+fn looking_up_an_unset_argument_does_not_reparse_the_body() {
     let text = indoc! {r#"
         resource "t" "n" {
           name = 1
@@ -19,6 +22,7 @@ fn a_missing_name_needs_no_body() {
     ));
     let id = file.block_ids().next().unwrap();
     let block = MergedBlock::new(BlockRef::new(&file, id));
+    // If the file has cached the body, it holds a second reference to it.
     let is_cached = || Arc::strong_count(&file.parse_body_uncached(id)) > 1;
     assert!(block.is_complete());
     file.drop_bodies();

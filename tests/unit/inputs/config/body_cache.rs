@@ -1,3 +1,6 @@
+//! Tests for a file's cache of parsed block bodies, which can be emptied to save memory. A weak
+//! pointer shows whether a body has been freed.
+
 use std::path::Path;
 use std::sync::Arc;
 
@@ -49,15 +52,13 @@ fn dropped_bodies_are_parsed_again() {
 }
 
 #[test]
-fn uncached_bodies_are_dropped() {
-    let file = file(
-        "a.tf",
-        indoc! {"
-            locals {
-              a = 1
-            }
-        "},
-    );
+fn parse_body_uncached_does_not_keep_the_body() {
+    let text = indoc! {"
+        locals {
+          a = 1
+        }
+    "};
+    let file = file("a.tf", text);
     let gone = Arc::downgrade(&file.parse_body_uncached(file.block_ids().next().unwrap()));
     assert!(gone.upgrade().is_none());
 }

@@ -7,8 +7,10 @@ use indoc::formatdoc;
 
 const TERRAMATE: &str = "// TERRAMATE: GENERATED AUTOMATICALLY DO NOT EDIT\n";
 
+/// The result is `None` for a handwritten file, and `Some(None)` for a generated file whose notice
+/// doesn't name a known tool.
 #[test]
-fn only_comments_at_the_top_count() {
+fn generated_file_is_detected_only_by_a_notice_at_the_top() {
     for (text, expected) in [
         (TERRAMATE, Some(Some("Terramate"))),
         (

@@ -1,3 +1,5 @@
+//! Tests for merging override files, such as `override.tf`, into a module's other files.
+
 use std::path::Path;
 use std::sync::Arc;
 
@@ -6,6 +8,7 @@ use gantrycd_identity::Mode;
 use gantrycd_inputs::config::{ConfigFile, Module, is_override};
 use indoc::indoc;
 
+/// Builds a module from pairs of file name and content.
 fn module(files: &[(&str, &str)]) -> Module {
     let read = |(name, text): &(&str, &str)| {
         let path = Path::new("/stack").join(name);
@@ -16,7 +19,7 @@ fn module(files: &[(&str, &str)]) -> Module {
 }
 
 #[test]
-fn override_files_are_recognised_by_name() {
+fn override_files_are_recognized_by_name() {
     for name in [
         "override.tf",
         "override.tf.json",
@@ -40,7 +43,7 @@ fn override_files_are_recognised_by_name() {
 }
 
 #[test]
-fn a_default_provider_configuration_needs_no_block_to_override() {
+fn override_file_can_add_a_default_provider_but_not_an_aliased_one() {
     let module = module(&[
         (
             "main.tf",
@@ -68,12 +71,12 @@ fn a_default_provider_configuration_needs_no_block_to_override() {
     };
     assert_eq!(count(None), 1);
     assert_eq!(count(Some("a")), 1);
-    // Terraform refuses it
+    // Terraform rejects an override for an alias that no other file declares.
     assert_eq!(count(Some("b")), 0);
 }
 
 #[test]
-fn nested_blocks_replace_those_of_their_kind_dynamic_or_not() {
+fn override_replaces_both_static_and_dynamic_nested_blocks_of_the_same_type() {
     let module = module(&[
         (
             "main.tf",

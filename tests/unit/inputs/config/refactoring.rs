@@ -1,4 +1,6 @@
-//! Tests for interpreting the addresses in `moved`, `removed` and `import` blocks.
+//! Tests for interpreting the addresses in `moved`, `removed` and `import` blocks. The addresses
+//! use `x` and `y` as resource types, and `block_module` is the module instance that contains the
+//! block (empty for the root module).
 
 use std::path::Path;
 use std::sync::Arc;
@@ -8,6 +10,7 @@ use gantrycd_identity::{Address, ModulePath};
 use gantrycd_inputs::config::{BlockRef, ConfigFile, MoveEndpoint, MovedBlock};
 use indoc::formatdoc;
 
+/// Parses `text` as a file called `name`, and returns its first block.
 fn block(name: &str, text: &str) -> BlockRef {
     let file = Arc::new(ConfigFile::parse(Path::new(name).into(), Source::new(text)));
     let first = file.block_ids().next().unwrap();
@@ -24,6 +27,7 @@ fn moved(from: &str, to: &str) -> MovedBlock {
     MovedBlock::from_block(&block("main.tf", &text)).unwrap_or_else(|| panic!("{text}"))
 }
 
+/// Parses the address in a `from` or `to` argument.
 fn endpoint(text: &str) -> Option<MoveEndpoint> {
     let block = block(
         "main.tf",
@@ -36,6 +40,7 @@ fn endpoint(text: &str) -> Option<MoveEndpoint> {
     MoveEndpoint::from_expression(block.body().attribute("from")?)
 }
 
+/// Parses the address of a module instance, such as `module.m[0]`.
 fn path(text: &str) -> ModulePath {
     match text {
         "" => ModulePath::default(),
@@ -43,22 +48,24 @@ fn path(text: &str) -> ModulePath {
     }
 }
 
-fn applied(block_module: &str, from: &str, to: &str, address: &str) -> Option<String> {
+/// Returns where a `moved` block in `block_module` moves `address`, or `None` if it doesn't apply.
+fn address_after_move(block_module: &str, from: &str, to: &str, address: &str) -> Option<String> {
     let address = Address::parse(address).unwrap_or_else(|| panic!("{address}"));
     let to = moved(from, to).apply(&path(block_module), &address)?;
     Some(to.to_string())
 }
 
-/// `tests/real/tools/terraform/moved.rs` compares each line with Terraform.
+/// Each case is the block's module, its `from` and `to`, and an address before and after the move.
+/// `tests/real/tools/terraform/moved.rs` compares these moves with Terraform.
 #[test]
-fn moved_blocks_change_addresses() {
+fn moved_block_rewrites_matching_addresses() {
     let moves = [
-        // resources: every instance keeps its key
+        // When a whole resource moves, every instance keeps its key.
         ("", "x.a", "x.b", "x.a", "x.b"),
         ("", "x.a", "x.b", "x.a[1]", "x.b[1]"),
         ("", "x.a", "x.b", r#"x.a["k"]"#, r#"x.b["k"]"#),
         ("", "x.a", "y.b", "x.a[1]", "y.b[1]"),
-        // if one side has a key, the other is one instance
+        // If either side has a key, both sides refer to a single instance.
         ("", "x.a", "x.a[0]", "x.a", "x.a[0]"),
         ("", "x.a[0]", "x.a", "x.a[0]", "x.a"),
         ("", "x.a[0]", r#"x.a["k"]"#, "x.a[0]", r#"x.a["k"]"#),
@@ -69,7 +76,7 @@ fn moved_blocks_change_addresses() {
             r#"x.a["k"]"#,
             r#"x.b["l"]"#,
         ),
-        // into modules, out of them, between them
+        // Resources can move into, out of and between modules.
         ("", "x.a", "module.m.x.a", "x.a[1]", "module.m.x.a[1]"),
         ("", "x.a", "module.m[1].x.b", "x.a", "module.m[1].x.b"),
         ("", "module.m.x.a", "x.b", "module.m.x.a", "x.b"),
@@ -87,7 +94,7 @@ fn moved_blocks_change_addresses() {
             "module.m.x.a",
             "module.n.module.o.x.a",
         ),
-        // modules with all their resources
+        // A module moves with all of its resources.
         (
             "",
             "module.m",
@@ -144,7 +151,7 @@ fn moved_blocks_change_addresses() {
             "module.m.module.o.x.a",
             "module.o.x.a",
         ),
-        // within the instances of a module
+        // A block in a child module is relative to each instance of that module.
         ("module.i", "x.a", "x.b", "module.i.x.a", "module.i.x.b"),
         (
             "module.i[1]",
@@ -162,7 +169,7 @@ fn moved_blocks_change_addresses() {
         ),
     ];
     for (block_module, from, to, address, expected) in moves {
-        let moved = applied(block_module, from, to, address);
+        let moved = address_after_move(block_module, from, to, address);
         assert_eq!(
             moved.as_deref(),
             Some(expected),
@@ -171,6 +178,7 @@ fn moved_blocks_change_addresses() {
     }
 }
 
+/// Each case is the block's module, its `from` and `to`, and an address that stays the same.
 #[test]
 fn moved_blocks_do_not_change_other_addresses() {
     let stays = [
@@ -180,12 +188,13 @@ fn moved_blocks_do_not_change_other_addresses() {
         ("", "x.a", "x.b", "module.m.x.a"),
         ("module.i", "x.a", "x.b", "x.a"),
         ("module.i[0]", "x.a", "x.b", "module.i[1].x.a"),
-        // one instance without a key
+        // If one side has a key, the other side only matches the instance without a key.
         ("", "x.a", "x.a[0]", "x.a[1]"),
         ("", "x.a", r#"x.b["k"]"#, "x.a[0]"),
         ("", "x.a[0]", "x.b", "x.a"),
         ("", "module.m", r#"module.m["k"]"#, "module.m[0].x.a"),
-        // the module of a resource, and all but the last of a module, are one instance
+        // Only the last step of an address can stand for all instances. An earlier `module.m`
+        // doesn't match `module.m[0]`.
         ("", "module.m.x.a", "module.n.x.a", "module.m[0].x.a"),
         ("", "module.m.x.a", "x.a", "module.m[0].x.a"),
         (
@@ -196,12 +205,12 @@ fn moved_blocks_do_not_change_other_addresses() {
         ),
         ("", "module.m", "module.n", "module.mm.x.a"),
         ("", "module.m", "module.n", "x.m"),
-        // Terraform refuses it
+        // Terraform rejects a move from a module to a resource.
         ("", "module.m", "x.a", "module.m.x.a"),
     ];
     for (block_module, from, to, address) in stays {
         assert_eq!(
-            applied(block_module, from, to, address),
+            address_after_move(block_module, from, to, address),
             None,
             "{from} to {to}: {address}"
         );
@@ -209,7 +218,7 @@ fn moved_blocks_do_not_change_other_addresses() {
 }
 
 #[test]
-fn removed_blocks_cover_all_instances_without_a_key() {
+fn removed_block_without_a_key_covers_all_instances() {
     let covers = |from: &str, block_module: &str, address: &str| {
         endpoint(from)
             .unwrap()
@@ -244,7 +253,7 @@ fn removed_blocks_cover_all_instances_without_a_key() {
 }
 
 #[test]
-fn import_blocks_name_one_instance() {
+fn import_target_must_be_a_literal_resource_instance_address() {
     let named = |text: &str, block_module: &str| {
         let address = endpoint(text)?.instance_address(&path(block_module))?;
         Some(address.to_string())
@@ -260,11 +269,11 @@ fn import_blocks_name_one_instance() {
         ),
         ("x.a", "module.i[1]", Some("module.i[1].x.a")),
         ("module.m", "", None),
-        // not a literal
+        // The key isn't a literal.
         ("x.a[each.key]", "", None),
         ("x.a[var.n]", "", None),
         (r#"x.a["k-${var.n}"]"#, "", None),
-        // not an address
+        // The expression isn't a valid address.
         ("x", "", None),
         ("x.a.b", "", None),
         ("x[0].a", "", None),
@@ -319,7 +328,7 @@ fn a_key_that_is_not_a_literal_can_match_any_instance() {
 }
 
 #[test]
-fn addresses_in_json_are_strings() {
+fn moved_block_in_json_syntax_reads_addresses_from_strings() {
     let text = r#"{ "moved": [{ "from": "x.a[0]", "to": "module.m[\"k\"].x.a" }] }"#;
     let moved = MovedBlock::from_block(&block("main.tf.json", text)).unwrap();
     let address = Address::parse("x.a[0]").unwrap();
@@ -328,7 +337,8 @@ fn addresses_in_json_are_strings() {
 }
 
 #[test]
-fn moved_blocks_run_in_the_order_of_terraform() {
+fn chained_and_nested_moves_are_ordered_as_in_terraform() {
+    // Whether move `a` is applied after move `b`. Each is a pair of `from` and `to`.
     let after = |a: (&str, &str), b: (&str, &str)| {
         moved(a.0, a.1)
             .scope(&[])

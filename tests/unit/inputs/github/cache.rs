@@ -1,9 +1,13 @@
+//! Tests for the local cache of a repository's GitHub Actions variables. Variables are grouped by
+//! scope: either the repository or one of its environments.
+
 use std::fs;
 use std::time::{Duration, UNIX_EPOCH};
 
 use gantrycd_inputs::github::cache::GithubCache;
 use gantrycd_inputs::github::scope::SettingScope;
 
+/// Writes `json` to a temporary file and loads it as a cache.
 fn read(json: &[u8]) -> Option<GithubCache> {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("cache.json");
@@ -16,6 +20,7 @@ fn a_missing_scope_is_unknown_and_an_empty_scope_has_no_variables() {
     let now = UNIX_EPOCH + Duration::from_secs(1_766_000_000);
     let environment = |name: &str| SettingScope::Environment(name.to_owned());
     let mut cache = GithubCache::new("acme/infra");
+    // Names are case-insensitive, so the second call replaces the first.
     cache.insert(&environment("Production"), [("realm", "old")], now);
     cache.insert(&environment("production"), [("realm", "live")], now);
     cache.insert(&SettingScope::Repository, [], now);

@@ -15,7 +15,8 @@ fn read(path: &str, text: &str) -> SettingsFile {
     SettingsFile::read(&file.into())
 }
 
-/// The text at a logical path.
+/// Returns the source text of the setting at `path`, such as `environments.0.name`, or that of its
+/// parent if the setting is absent.
 #[track_caller]
 fn text_at<'f>(file: &'f SettingsFile, path: &str) -> &'f str {
     let location = file.location(&SettingPath::new(path));
@@ -23,7 +24,6 @@ fn text_at<'f>(file: &'f SettingsFile, path: &str) -> &'f str {
 }
 
 const HCL_BLOCK: &str = indoc! {r#"
-
     environments {
       prune = true
       items = [
@@ -44,7 +44,6 @@ const HCL_BLOCK: &str = indoc! {r#"
 "#};
 
 const YAML_OBJECT: &str = indoc! {r#"
-
     environments:
       prune: true
       items:
@@ -76,7 +75,7 @@ fn variable(name: &str, value: &str) -> Variable {
 }
 
 #[test]
-fn hcl_and_yaml_declare_the_same() {
+fn hcl_and_yaml_files_parse_to_the_same_settings() {
     let environment = |name: &str| Environment {
         name: name.to_owned(),
         ..Environment::default()
@@ -161,13 +160,19 @@ fn anchors_and_comments_are_not_part_of_a_value() {
     }
 }
 
+/// Only environment `b` and its variable `B` are valid, so they end up at index 0.
 #[test]
-fn items_with_errors_are_left_out() {
+fn invalid_environments_and_variables_are_skipped() {
     for (path, text) in [
         (
             "/settings.hcl",
-            "environments = [{ variables = [{ name = 1 }, { name = \"A\", value = 1 }] }, 7, \
-                 { name = \"b\", variables = [{}, { name = \"B\", value = 2 }] }]\n",
+            indoc! {r#"
+                environments = [
+                  { variables = [{ name = 1 }, { name = "A", value = 1 }] },
+                  7,
+                  { name = "b", variables = [{}, { name = "B", value = 2 }] },
+                ]
+            "#},
         ),
         (
             "/settings.yml",
@@ -192,7 +197,7 @@ fn items_with_errors_are_left_out() {
 }
 
 #[test]
-fn missing_sections_and_keys_are_unmanaged() {
+fn file_without_known_sections_manages_nothing() {
     for (path, text) in [
         ("/settings.hcl", ""),
         ("/settings.yml", ""),

@@ -1,4 +1,7 @@
-//! Tests for the values that GitHub Actions workflows pass to a stack's input variables.
+//! Tests for the values that GitHub Actions workflows pass to a stack's input variables. The stack
+//! uses `var.realm` as its realm tag, and each possible source holds a different invalid realm,
+//! such as `own!` or `default!`. The `malformed-realm` finding therefore shows which value won, and
+//! an empty result (no finding) means that the value is unknown.
 
 use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_checks as checks;
@@ -7,7 +10,9 @@ use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
 
-/// Each source has another malformed realm, so the findings show which one the stack gets.
+/// A workflow that applies the stack `web` in the environment `live`, and sets `TF_VAR_realm` to
+/// the GitHub variable `OWN`. `OWN` is defined for the environments, `SHARED` for the repository,
+/// and `BOTH` at both levels.
 const FILES: &str = indoc! {r#"
     #- .github/settings.yml
     environments:
@@ -41,11 +46,12 @@ const FILES: &str = indoc! {r#"
     other = 1
 "#};
 
+/// Cached data from GitHub, according to which the environment `live` only defines `CACHED`.
 const CACHE: &str = indoc! {r#"
     {"version": 1, "repository": "a/b", "scopes": [
-            {"environment": "live", "read_at": 0, "variables": {"CACHED": "cached!"}}]}"#};
+        {"environment": "live", "read_at": 0, "variables": {"CACHED": "cached!"}}]}"#};
 
-/// The underlined realms.
+/// Returns the text that the `malformed-realm` findings underline, separated by spaces.
 fn realms(snapshot: &Snapshot) -> String {
     let findings = checks::run(snapshot, &Settings::default()).into_iter();
     let locations = findings
@@ -60,7 +66,8 @@ fn realms(snapshot: &Snapshot) -> String {
     Vec::from_iter(texts).join(" ")
 }
 
-/// Replaces texts in [`FILES`]. An empty result means that the realm is unknown.
+/// Applies each `(old, new)` replacement once to [`FILES`], and checks which realm is underlined.
+/// An empty `expected` means that the realm is unknown.
 #[track_caller]
 fn check(replacements: &[(&str, &str)], expected: &str) {
     let files = replacements
@@ -77,7 +84,7 @@ fn check(replacements: &[(&str, &str)], expected: &str) {
 }
 
 #[test]
-fn a_realm_is_underlined_in_the_settings_file_with_workflow_and_tag() {
+fn malformed_realm_is_reported_in_the_settings_file_and_links_to_workflow_and_tag() {
     check(&[], "own!");
     let snapshot = Fixture::new(FILES).snapshot();
     let finding = checks::run(&snapshot, &Settings::default()).remove(0);
@@ -98,7 +105,7 @@ fn a_realm_is_underlined_in_the_settings_file_with_workflow_and_tag() {
 }
 
 #[test]
-fn the_step_must_apply_the_stack() {
+fn tf_var_is_used_only_if_its_step_certainly_applies_the_stack() {
     check(
         &[("tofu apply", "tofu plan -out=x && tofu apply x")],
         "own!",
@@ -116,7 +123,8 @@ fn the_step_must_apply_the_stack() {
 #[test]
 #[rustfmt::skip]
 fn an_unknown_source_hides_only_the_values_that_it_can_override() {
-    // each source of a value is stronger than the one before it
+    // Each source takes precedence over the one before it. The second column is the fixture text
+    // that adds the source.
     let values = [
         ("default!", "other = 1"),
         ("tfvars!", "#- web/terraform.tfvars\nrealm = \"tfvars!\""),
@@ -127,6 +135,8 @@ fn an_unknown_source_hides_only_the_values_that_it_can_override() {
         ("given!", "#- gantrycd.hcl\nvariables = { realm = \"given!\" }"),
     ];
     let (earlier, apply) = ("tofu init", "tofu apply");
+    // Each case is an edit to the workflow, and the number of `values`, counted from the weakest,
+    // that the edit makes unknown.
     for (old, new, hidden_count) in [
         (earlier, "echo IMAGE=$TAG >> $GITHUB_ENV", 0),
         (earlier, "test -f a && echo A=1 >> $GITHUB_ENV", 0),
@@ -161,7 +171,7 @@ fn an_unknown_source_hides_only_the_values_that_it_can_override() {
 }
 
 #[test]
-fn var_files_say_which_file_an_unknown_option_passes() {
+fn var_files_setting_stands_in_for_a_var_file_option_with_an_unknown_path() {
     let var_files = (
         "other = 1",
         indoc! {r#"
@@ -176,7 +186,7 @@ fn var_files_say_which_file_an_unknown_option_passes() {
 }
 
 #[test]
-fn other_commands_can_make_the_entry_unknown() {
+fn tf_var_is_unknown_if_another_command_applies_the_stack_or_may_change_it() {
     for (earlier_step, expected) in [
         ("cd web && tofu apply", ""),
         ("cd api && tofu apply", "own!"),
@@ -199,7 +209,7 @@ fn other_commands_can_make_the_entry_unknown() {
 }
 
 #[test]
-fn a_condition_may_exclude_the_value() {
+fn tf_var_is_unknown_if_an_if_condition_may_exclude_its_value() {
     for (condition, expected) in [
         ("false", ""),
         ("${{ false }}", ""),
@@ -218,7 +228,7 @@ fn a_condition_may_exclude_the_value() {
 }
 
 #[test]
-fn the_entry_must_be_literal() {
+fn tf_var_is_known_only_if_built_from_literals_and_known_github_variables() {
     check(&[("${{ vars.OWN }}", "literal!")], "literal!");
     check(
         &[("${{ vars.OWN }}", "a-${{ vars.own }}")],
@@ -238,7 +248,7 @@ fn the_entry_must_be_literal() {
 }
 
 #[test]
-fn all_jobs_must_pass_the_same_value() {
+fn tf_var_is_known_only_if_all_applies_pass_the_same_value() {
     let matrix = ("environment: live", "environment: ${{ matrix.stage }}");
     check(&[matrix], "");
     check(&[matrix, ("vars.OWN", "vars.BOTH")], "inner!");
@@ -250,7 +260,8 @@ fn all_jobs_must_pass_the_same_value() {
 }
 
 #[test]
-fn two_scopes_with_different_values_need_an_entry_of_the_step() {
+fn conflicting_repository_and_environment_variable_is_known_only_in_step_env() {
+    // `in_job` dedents the `env` key, which moves it from the step to the job.
     let (both, in_job) = (("vars.OWN", "vars.BOTH"), ("        env:", "    env:"));
     check(&[both], "inner!");
     check(&[in_job], "own!");
@@ -272,8 +283,10 @@ fn two_scopes_with_different_values_need_an_entry_of_the_step() {
     );
 }
 
+/// Without `prune: true` or cached data, the environment may have variables on GitHub that the
+/// settings file doesn't list.
 #[test]
-fn a_variable_of_the_repository_counts_if_the_environment_certainly_lacks_it() {
+fn repository_variable_is_used_only_if_the_environment_cannot_override_it() {
     let (shared, prune) = (("vars.OWN", "vars.SHARED"), ("prune: false", "prune: true"));
     let cache = formatdoc! {"
         #- .gantrycd/github.json
@@ -295,7 +308,7 @@ fn a_variable_of_the_repository_counts_if_the_environment_certainly_lacks_it() {
 }
 
 #[test]
-fn an_error_in_the_file_makes_only_its_own_variable_unknown() {
+fn error_in_the_settings_file_makes_only_the_affected_variable_unknown() {
     check(&[("vars.OWN", "vars.BOTH"), ("shared!", "''")], "inner!");
     check(&[("name: BOTH", "name: own")], "");
     check(
@@ -309,7 +322,7 @@ fn an_error_in_the_file_makes_only_its_own_variable_unknown() {
 }
 
 #[test]
-fn a_var_option_makes_a_value_of_var_files_unknown() {
+fn var_option_makes_the_value_from_a_var_file_unknown() {
     let var_files = (
         "other = 1",
         indoc! {r#"
@@ -330,7 +343,7 @@ fn a_var_option_makes_a_value_of_var_files_unknown() {
 }
 
 #[test]
-fn files_and_options_override_the_entry() {
+fn tfvars_files_and_options_override_tf_var() {
     let tfvars = (
         "other.tfvars\nother = 1",
         "web/terraform.tfvars\nrealm = \"tfvars!\"",
@@ -345,7 +358,7 @@ fn files_and_options_override_the_entry() {
 }
 
 #[test]
-fn one_of_several_workspaces_must_be_selected() {
+fn tf_var_is_unknown_if_the_applied_terraform_workspace_is_ambiguous() {
     let blue = (
         "#- other",
         indoc! {"
@@ -363,7 +376,7 @@ fn one_of_several_workspaces_must_be_selected() {
 }
 
 #[test]
-fn the_text_is_an_expression_for_other_types_than_primitive_ones() {
+fn tf_var_is_parsed_as_an_expression_for_non_primitive_types() {
     let default = r#"default = "default!""#;
     check(&[(default, "type = string")], "own!");
     check(&[(default, "type = any")], "");
@@ -378,8 +391,10 @@ fn the_text_is_an_expression_for_other_types_than_primitive_ones() {
     );
 }
 
+/// The edits accumulate. Each names a file, the text to replace, its replacement, and the realm
+/// that is underlined afterwards. A file that becomes empty is deleted.
 #[test]
-fn updates_equal_a_fresh_analysis() {
+fn incremental_updates_match_a_fresh_analysis() {
     let fixture = Fixture::new(FILES);
     let (mut workspace, mut analyzer, editor) = (
         fixture.workspace(),

@@ -14,8 +14,15 @@ use gantrycd_inputs::github::workflows::{
 use gantrycd_language::syntax::parse_yaml;
 use indoc::{formatdoc, indoc};
 
-/// `directory[@workspace] [in environment] NAME=value …` for each step that applies a stack.
-/// `?` is unknown.
+/// Describes each step that applies a stack, as in `live/web@dev in prod a=<REALM> -var=b any`. All
+/// parts are optional, and `?` stands for an unknown value:
+///
+/// - The directory comes first, and is empty for the repository root. It ends in `/**` if the stack
+///   may be anywhere below it, or in `?` if the command may run elsewhere.
+/// - `@dev` is the Terraform workspace, and `in prod` is the GitHub environment.
+/// - `a=…` is the value of `TF_VAR_a`, in which `<REALM>` stands for `vars.REALM`.
+/// - `-var=b` is a variable set on the command line. Any `-var-file` paths follow it.
+/// - `any` means that other variables may be set too.
 fn applies(workflow: &str) -> Vec<String> {
     let source = Source::new(workflow);
     let (_, error) = parse_yaml(&source);
@@ -68,23 +75,23 @@ fn applies(workflow: &str) -> Vec<String> {
     applies.iter().map(describe).collect()
 }
 
-/// The stacks that a job with these keys applies.
-fn of_job(job: &str) -> Vec<String> {
+/// Like [`applies`], for a workflow with a single job whose YAML is `job`.
+fn job_applies(job: &str) -> Vec<String> {
     let job = job.trim().replace('\n', "\n    ");
     applies(&format!("jobs:\n  deploy:\n    {job}\n"))
 }
 
-/// The stacks that one step applies.
-fn of_step(step: &str) -> Vec<String> {
+/// Like [`applies`], for a workflow with a single step whose YAML is `step`.
+fn step_applies(step: &str) -> Vec<String> {
     let step = step.trim().replace('\n', "\n    ");
-    of_job(&format!("steps:\n  - {step}"))
+    job_applies(&format!("steps:\n  - {step}"))
 }
 
 #[test]
-fn the_directory_is_that_of_the_step_the_job_or_the_workflow() {
-    assert_eq!(of_step("run: tofu apply"), [""]);
+fn working_directory_of_the_step_overrides_job_and_workflow_defaults() {
+    assert_eq!(step_applies("run: tofu apply"), [""]);
     assert_eq!(
-        of_step("run: tofu -chdir=../web apply\nworking-directory: ./live/api/"),
+        step_applies("run: tofu -chdir=../web apply\nworking-directory: ./live/api/"),
         ["live/web"]
     );
     let with_defaults = |step: &str, job: &str| {
@@ -130,7 +137,7 @@ fn a_directory_that_is_not_constant_is_unknown() {
         ),
         ("run: cd live && cd web && tofu apply", "/**"),
     ] {
-        assert_eq!(of_step(step).join(" "), expected, "{step}");
+        assert_eq!(step_applies(step).join(" "), expected, "{step}");
     }
     for step in [
         "run: tofu apply\nworking-directory: ../elsewhere",
@@ -138,18 +145,18 @@ fn a_directory_that_is_not_constant_is_unknown() {
         "run: ./deploy.sh",
         "uses: acme/tofu-apply@v1\nwith: { directory: live/web }",
     ] {
-        assert_eq!(of_step(step), [""; 0], "{step}");
+        assert_eq!(step_applies(step), [""; 0], "{step}");
     }
     assert_eq!(
-        of_job("uses: ./.github/workflows/apply.yml\nwith: { directory: a }"),
+        job_applies("uses: ./.github/workflows/apply.yml\nwith: { directory: a }"),
         [""; 0]
     );
 }
 
 #[test]
-fn another_repository_is_not_this_one() {
+fn applies_outside_the_checkout_of_this_repository_are_ignored() {
     let checkout = |inputs: &str| {
-        of_job(&formatdoc! {"
+        job_applies(&formatdoc! {"
             steps:
               - uses: actions/checkout@v5
                 with: {{ {inputs} }}
@@ -164,10 +171,9 @@ fn another_repository_is_not_this_one() {
 }
 
 #[test]
-fn entries_of_the_step_override_those_of_the_job_and_the_workflow() {
+fn step_env_overrides_job_env_which_overrides_workflow_env() {
     assert_eq!(
         applies(indoc! {"
-
             env: { TF_VAR_a: workflow, TF_VAR_b: workflow, TF_VAR_c: workflow, AWS_REGION: x }
             jobs:
               deploy:
@@ -181,7 +187,7 @@ fn entries_of_the_step_override_those_of_the_job_and_the_workflow() {
 }
 
 #[test]
-fn values_are_literals_and_variables_of_github() {
+fn only_literals_and_github_variables_are_resolved_in_env_values() {
     for (value, expected) in [
         ("live", "live"),
         ("'1.10'", "1.10"),
@@ -208,14 +214,14 @@ fn values_are_literals_and_variables_of_github() {
             "env:\n  OUTER: ${{{{ vars.OUTER }}}}\nsteps:\n  - {}",
             step.replace('\n', "\n    ")
         );
-        assert_eq!(of_job(&job), [format!(" x={expected}")], "{value}");
+        assert_eq!(job_applies(&job), [format!(" x={expected}")], "{value}");
     }
 }
 
 #[test]
-fn earlier_steps_can_override_entries_of_the_job() {
+fn earlier_step_can_override_job_env_but_not_step_env() {
     let after = |step: &str| {
-        of_job(&formatdoc! {"
+        job_applies(&formatdoc! {"
             env: {{ TF_VAR_a: a, TF_VAR_b: b }}
             steps:
               - {step}
@@ -239,9 +245,9 @@ fn earlier_steps_can_override_entries_of_the_job() {
 }
 
 #[test]
-fn options_override_entries() {
+fn var_and_var_file_options_are_recorded_as_overriding_tf_vars() {
     let with = |options: &str| {
-        of_step(&format!(
+        step_applies(&format!(
             "run: tofu -chdir=live apply {options}\nenv: {{ TF_VAR_a: a, TF_VAR_b: b }}"
         ))
     };
@@ -250,15 +256,18 @@ fn options_override_entries() {
     assert_eq!(with("-var-file=$X"), ["live a=a b=b any"]);
     assert_eq!(with("$OPTIONS"), ["live a=a b=b any"]);
     let with_arguments = "run: tofu apply\nenv: { TF_CLI_ARGS_apply: -var=a=b, TF_VAR_a: a }";
-    assert_eq!(of_step(with_arguments), [" a=a any"]);
+    assert_eq!(step_applies(with_arguments), [" a=a any"]);
 }
 
 #[test]
-fn the_step_that_wrote_a_plan_file_counts() {
+fn saved_plan_takes_its_inputs_from_the_step_that_created_it() {
     let plan = "- run: tofu plan -out=x.tfplan\n    env: { TF_VAR_a: plan }";
     let apply = "- run: tofu apply x.tfplan\n    env: { TF_VAR_a: apply }";
-    assert_eq!(of_job(&format!("steps:\n  {plan}\n  {apply}")), [" a=plan"]);
-    assert_eq!(of_job(&format!("steps:\n  {apply}")), [" a=apply any"]);
+    assert_eq!(
+        job_applies(&format!("steps:\n  {plan}\n  {apply}")),
+        [" a=plan"]
+    );
+    assert_eq!(job_applies(&format!("steps:\n  {apply}")), [" a=apply any"]);
     let in_two_jobs = formatdoc! {"
         jobs:
           plan:
@@ -274,10 +283,10 @@ fn the_step_that_wrote_a_plan_file_counts() {
 }
 
 #[test]
-fn environment_of_the_job() {
+fn job_environment_is_known_only_if_its_name_is_a_literal() {
     let environment = |environment: &str| {
         let job = format!("environment: {environment}\nsteps:\n  - run: tofu apply");
-        of_job(&job).join("")
+        job_applies(&job).join("")
     };
     assert_eq!(environment("live"), " in live");
     assert_eq!(environment("{ name: live, url: x }"), " in live");
@@ -287,9 +296,9 @@ fn environment_of_the_job() {
 }
 
 #[test]
-fn each_run_of_a_matrix_counts() {
+fn each_matrix_combination_is_a_separate_apply() {
     let with_matrix = |matrix: &str| {
-        of_job(&formatdoc! {"
+        job_applies(&formatdoc! {"
             strategy:
               matrix: {matrix}
             environment: ${{{{ matrix.stage }}}}
@@ -307,11 +316,9 @@ fn each_run_of_a_matrix_counts() {
         with_matrix("{ include: [{ stage: a, stack: c, x: 1 }, { stage: b, stack: d }] }"),
         ["live/c in a x=1", "live/d in b x=?"]
     );
+    let include = "[{ stage: a, x: 1 }, { x: 2, stage: b, stack: e }]";
     assert_eq!(
-        with_matrix(
-            "{ stage: [a], stack: [c], include: [{ stage: a, x: 1 }, { x: 2, stage: b, stack: e }] \
-             }"
-        ),
+        with_matrix(&format!("{{ stage: [a], stack: [c], include: {include} }}")),
         ["live/c in a x=1", "live/e in b x=2"]
     );
     for unknown in [
@@ -324,9 +331,9 @@ fn each_run_of_a_matrix_counts() {
 }
 
 #[test]
-fn workspace_of_terraform() {
+fn terraform_workspace_comes_from_tf_workspace_or_else_workspace_select() {
     let workspace = |env: &str, before: &str| {
-        of_job(&formatdoc! {"
+        job_applies(&formatdoc! {"
             env: {{ {env} }}
             steps:
               - run: tofu -chdir=a {before}

@@ -1,9 +1,13 @@
+//! Tests for parsing module sources. A remote source consists of a package (one download, such as a
+//! Git repository at some ref) and a subdirectory within it.
+
 use std::path::Path;
 
 use gantrycd_inputs::internals::UnitSource;
 use gantrycd_inputs::packages::RemoteSource;
 
-/// A source can end with a space and a version.
+/// Parses a remote source in Terraform's or Terragrunt's syntax. A version constraint may follow
+/// after a space, as in `acme/m/aws ~> 1.0`.
 fn read(text: &str) -> RemoteSource {
     match (text.split_once(' '), read_unit(text)) {
         (Some((source, version)), _) => RemoteSource::from_call(source, Some(version)),
@@ -12,12 +16,13 @@ fn read(text: &str) -> RemoteSource {
     }
 }
 
+/// Parses the `source` of a Terragrunt unit in `/live/unit`.
 fn read_unit(text: &str) -> UnitSource<'_> {
     UnitSource::parse(text, Path::new("/live/unit"))
 }
 
 #[test]
-fn sources_of_units_are_local_or_remote() {
+fn terragrunt_source_is_parsed_as_a_local_path_or_a_remote_package() {
     for (text, path) in [
         ("../modules//queue?ref=v1", "/live/modules/queue"),
         ("modules/queue/aws", "/live/unit/modules/queue/aws"),
@@ -44,8 +49,9 @@ fn sources_of_units_are_local_or_remote() {
     }
 }
 
+/// Each inner list holds different ways to write one package.
 #[test]
-fn only_spellings_of_one_package_share_a_key() {
+fn sources_share_a_cache_key_only_if_they_name_the_same_package() {
     let packages: [&[&str]; 11] = [
         &[
             "github.com/acme/m?ref=v1",
@@ -83,7 +89,7 @@ fn only_spellings_of_one_package_share_a_key() {
 }
 
 #[test]
-fn released_keys_stay() {
+fn package_cache_keys_are_stable_across_releases() {
     assert_eq!(
         read("acme/m/aws 1.0.0").package.key().0,
         "aa198b5889df4b22bd1559afbf2b1502"
@@ -95,7 +101,7 @@ fn released_keys_stay() {
 }
 
 #[test]
-fn sources_are_split_and_shown_without_a_login() {
+fn source_is_split_into_package_and_subdirectory_and_shown_without_credentials() {
     for (source, shown, subdirectory) in [
         ("acme/m/aws//a/./b/ ~> 1.0", "acme/m/aws ~> 1.0", "a/b"),
         ("github.com/acme/m/a//b", "github.com/acme/m", "a/b"),
@@ -121,7 +127,7 @@ fn sources_are_split_and_shown_without_a_login() {
 }
 
 #[test]
-fn ranges_and_plain_archives_can_change() {
+fn only_exact_versions_and_versioned_or_checksummed_urls_are_pinned() {
     for (source, expected) in [
         ("acme/m/aws 1.0.0", true),
         ("acme/m/aws = 1.0.0-rc1", true),

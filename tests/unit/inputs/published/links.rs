@@ -1,7 +1,10 @@
+//! Tests for building a web link to a line in another repository. `fill` takes a URL template, a
+//! commit, a file path and a line number.
+
 use gantrycd_inputs::published::links::{default_template, fill};
 
 #[test]
-fn known_hosts_need_no_template() {
+fn github_gitlab_and_bitbucket_have_default_link_templates() {
     for (repository, expected) in [
         ("github.com/a/b", Some("blob/c0/x/a%20b.tf#L7")),
         ("gitlab.com/a/b", Some("-/blob/c0/x/a%20b.tf#L7")),
@@ -17,7 +20,7 @@ fn known_hosts_need_no_template() {
 }
 
 #[test]
-fn only_web_links_are_made() {
+fn templates_that_are_not_plain_web_urls_are_rejected() {
     for template in [
         "javascript:alert(1)",
         "file:///{relative}",

@@ -1,3 +1,7 @@
+//! Tests for the `backend_config` setting in `gantrycd.hcl`, which supplies the backend arguments
+//! that would otherwise be passed to `init -backend-config`. Its values can contain placeholders
+//! such as `{directory}` and `{environment}`.
+
 use gantrycd_support::fixture::{Fixture, check};
 use indoc::{formatdoc, indoc};
 
@@ -8,7 +12,9 @@ const PARTIAL: &str = indoc! {r#"
     resource "aws_vpc" "v" {}
 "#};
 
-/// `STACK ADDRESS` for each stack. `live/a` and `live/b` have an empty backend.
+/// Returns `STACK STATE_ADDRESS` for each stack, with `?` for an unknown address. The workspace has
+/// two stacks with an empty S3 backend, `live/a` and `live/b`. `settings` is the content of
+/// `gantrycd.hcl`, and may be followed by more fixture files.
 fn addresses(settings: &str) -> Vec<String> {
     let files = formatdoc! {"
         #- live/a/main.tf
@@ -24,7 +30,7 @@ fn addresses(settings: &str) -> Vec<String> {
 }
 
 #[test]
-fn one_block_locates_all_states() {
+fn glob_block_configures_every_partial_backend() {
     let settings = indoc! {r#"
         stack "**" {
           backend_config = { bucket = "st", key = "{directory:2..}/terraform.tfstate" }
@@ -47,7 +53,7 @@ fn one_block_locates_all_states() {
 }
 
 #[test]
-fn blocks_merge_and_the_exact_label_wins() {
+fn matching_stack_blocks_are_merged_and_an_exact_label_takes_precedence() {
     let settings = indoc! {r#"
         stack "live/a" { backend_config = { key = "old" } }
         stack "live/*" { backend_config = { bucket = "st", key = "{directory}" } }
@@ -82,7 +88,7 @@ fn each_environment_is_a_stack() {
 }
 
 #[test]
-fn arguments_win_over_backend_files() {
+fn backend_config_overrides_backend_files() {
     let settings = indoc! {r#"
         stack "live/a" { backend_config = { key = "a/{environment}" } }
         #- live/a/dev.tfbackend
@@ -102,7 +108,7 @@ fn a_placeholder_without_a_value_leaves_the_address_unknown() {
 }
 
 #[test]
-fn mistakes_and_secrets_are_refused() {
+fn invalid_arguments_and_secrets_are_reported_and_ignored() {
     check(indoc! {r#"
         #- gantrycd.hcl
         stack "." {
@@ -128,7 +134,9 @@ fn mistakes_and_secrets_are_refused() {
     assert_eq!(addresses(settings), ["live/a ?", "live/b ?"]);
 }
 
-/// Two stacks whose workflow passes `key`. The second reads an output of the first.
+/// Returns a fixture with two stacks whose state key is the template `key`, where `prod/net` reads
+/// an output of `dev/net`. `marks` holds the `^^^` lines to put under the backend blocks and under
+/// the output reference.
 fn two_stacks(key: &str, marks: [&str; 2]) -> String {
     let [backend, output] = marks;
     formatdoc! {r#"
@@ -159,9 +167,11 @@ fn two_stacks(key: &str, marks: [&str; 2]) -> String {
 }
 
 #[test]
-fn checks_use_the_arguments() {
+fn missing_output_and_shared_state_checks_use_backend_config() {
+    // The mark is indented to sit under the output name `vpc`.
     let output = format!("{:51}^^^ missing-output", "");
     check(&two_stacks("{directory}", ["", &output]));
+    // `{directory:-1}` is `net` for both stacks, so they use the same state.
     let shared = "  ^^^^^^^^^^^^ shared-state: part of the backend configuration comes from \
         `backend_config` in gantrycd.hcl";
     check(&two_stacks("{directory:-1}", [shared, ""]));

@@ -1,8 +1,12 @@
+//! Tests for the `{directory}` and `{environment}` placeholders in the `backend_config` setting.
+//! `{directory:N}` selects one segment of the stack's path, counting from 1 or backwards from -1,
+//! and `{directory:N..M}` selects an inclusive range.
+
 use gantrycd_inputs::internals::find_invalid_placeholder;
 use gantrycd_inputs::settings::fill_placeholders;
 
 #[test]
-fn steps_count_from_both_ends() {
+fn directory_segments_can_be_selected_from_either_end() {
     for (text, expected) in [
         ("plain", Some("plain")),
         (
@@ -25,7 +29,7 @@ fn steps_count_from_both_ends() {
 }
 
 #[test]
-fn other_braces_are_invalid() {
+fn unknown_placeholders_and_unbalanced_braces_are_invalid() {
     for invalid in [
         "{dir}",
         "{}",

@@ -1,24 +1,33 @@
+//! Tests for parsing `gantrycd.hcl` and the editor's JSON settings. A mistake should be reported
+//! without affecting the remaining settings.
+
 use gantrycd_checks::read_editor_settings;
 use gantrycd_inputs::settings::{Settings, SeveritySetting, Tool, keys};
 use gantrycd_support::fixture::Fixture;
-use indoc::indoc;
+use indoc::{formatdoc, indoc};
 use serde_json::{Value as Json, json};
 
 use super::named;
 
 #[test]
 fn a_syntax_error_disables_only_its_own_block() {
-    let before = "# é\nchecks {\n  syntax = \"off\"\n}\nstates {\n  parallelism = ";
-    let after = indoc! {r#"
-
-          timeout_seconds = 5
-        }
-        stack "a" {
-          tool = "tofu"
-        }
-    "#};
+    // Sets `parallelism` to `value`, checks that the other blocks still apply, and returns the
+    // timeout, which is set in the same block.
     let read = |value: &str| {
-        let text = format!("#- gantrycd.hcl\n{before}{value}{after}");
+        let text = formatdoc! {r#"
+            #- gantrycd.hcl
+            # é
+            checks {{
+              syntax = "off"
+            }}
+            states {{
+              parallelism = {value}
+              timeout_seconds = 5
+            }}
+            stack "a" {{
+              tool = "tofu"
+            }}
+        "#};
         let snapshot = Fixture::new(&text).snapshot();
         let settings = snapshot.merged_settings(&Settings::default());
         let severity = settings.check("syntax").and_then(|it| it.severity);
@@ -49,7 +58,7 @@ fn a_syntax_error_disables_only_its_own_block() {
 }
 
 #[test]
-fn a_repeated_key_of_an_object_is_reported() {
+fn duplicate_key_in_a_check_setting_is_reported() {
     let text = indoc! {r#"
         #- gantrycd.hcl
         checks {
@@ -67,7 +76,7 @@ fn a_repeated_key_of_an_object_is_reported() {
 }
 
 #[test]
-fn a_repeated_environment_variable_is_no_mistake() {
+fn duplicate_environment_variable_is_allowed_and_the_last_value_wins() {
     let text = indoc! {r#"
         #- gantrycd.hcl
         environment = { A = "1", A = "2" }
@@ -78,7 +87,7 @@ fn a_repeated_environment_variable_is_no_mistake() {
 }
 
 #[test]
-fn escapes_in_labels_and_texts_are_decoded() {
+fn escapes_in_labels_and_strings_are_decoded() {
     let text = indoc! {r#"
         #- gantrycd.hcl
         environment = { A = "$${b} \u00e9\n" }
@@ -92,8 +101,9 @@ fn escapes_in_labels_and_texts_are_decoded() {
     assert!(settings.location("stack.a\\[é.tool").is_some());
 }
 
+/// Neovim sends an empty Lua table as `[]`.
 #[test]
-fn empty_tables_of_lua_are_valid() {
+fn empty_array_is_accepted_as_an_empty_object() {
     for json in [
         json!([]),
         json!({ "checks": [], "states": [], "variables": [], "codeLens": [], "inlayHints": [] }),

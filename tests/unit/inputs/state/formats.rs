@@ -1,4 +1,6 @@
-//! Tests for reading state in supported formats, and for handling unsupported or corrupt files.
+//! Tests for reading state files, `show -json` output, plans and our own cached state (called an
+//! inventory in the code), and for handling unsupported or corrupt files. A row is one resource
+//! instance in the state.
 
 use std::io::{self, Cursor, Read};
 use std::sync::Arc;
@@ -14,12 +16,14 @@ use serde_json::{Value, json};
 
 const AWS: &str = "registry.terraform.io/hashicorp/aws";
 
+/// Reads a file from `tests/data/cases`.
 fn case(path: &str) -> Vec<u8> {
     let path = paths::repository().join("tests/data/cases").join(path);
     std::fs::read(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 
-/// A row as one line of text.
+/// Describes a row as its address and provider, followed by `name=value` for each field that is
+/// set. `tags` and `tags_all` show the identity tag and then the realm tag.
 fn line(record: &RecordedRow) -> String {
     let row = &record.row;
     let mut line = format!("{} {}", row.address, row.provider);
@@ -62,21 +66,21 @@ fn state(json: &Value) -> State {
     read(json.to_string().as_bytes()).unwrap()
 }
 
-/// The error for a file that cannot be read.
+/// Returns the error message for a file that can't be read.
 #[track_caller]
-fn problem(bytes: impl AsRef<[u8]>) -> String {
+fn read_error(bytes: impl AsRef<[u8]>) -> String {
     match read(bytes.as_ref()) {
         Err(ReadError::FileFault(problem)) => problem.to_string(),
         other => panic!("{other:?}"),
     }
 }
 
-/// A state with these resources.
+/// Returns a state file in Terraform's format version 4 with these resources.
 fn v4(resources: Value) -> Value {
     json!({"version": 4, "serial": 7, "lineage": "l", "resources": resources})
 }
 
-/// A resource with this instance.
+/// Returns the resource `aws_s3_bucket.b` with a single instance.
 fn bucket(instance: Value) -> Value {
     json!({
         "mode": "managed", "type": "aws_s3_bucket", "name": "b",
@@ -84,7 +88,7 @@ fn bucket(instance: Value) -> Value {
     })
 }
 
-/// The row of a state with one instance.
+/// Reads a state that contains just this instance of a bucket, and returns its row.
 #[track_caller]
 fn row(instance: Value) -> RecordedRow {
     let records = state(&v4(json!([bucket(instance)]))).rows;
@@ -92,11 +96,13 @@ fn row(instance: Value) -> RecordedRow {
     records.unpack_all()[0].clone()
 }
 
+/// Returns the output of `show -json` for a state with one resource.
 fn show(resource: Value) -> Value {
     json!({"format_version": "1.0", "values": {"root_module": {"resources": [resource]}}})
 }
 
-/// A state with everything that is read: modules, keys, deposed instances, tags, sensitive values.
+/// Returns a state with everything that we read: modules, keys, deposed instances, tags and
+/// sensitive values.
 fn full_v4() -> Value {
     let provider = format!(r#"module.net.provider["{AWS}"].west"#);
     let tags = json!({"Name": "x", IDENTITY_TAG: "declared", REALM_TAG: "alice"});
@@ -207,7 +213,7 @@ fn all_formats() -> [Value; 4] {
     [full_v4(), full_show(), full_plan(), full_inventory()]
 }
 
-/// A pseudo-random number, the same in every run.
+/// A xorshift generator, which produces the same numbers in every run.
 struct Random(u64);
 
 impl Random {
@@ -220,7 +226,7 @@ impl Random {
 }
 
 #[test]
-fn all_cases_are_read_as_expected() {
+fn sample_files_yield_the_expected_format_and_row_count_or_error() {
     let expected = [
         (
             "backend-record-v3.tfstate",
@@ -269,7 +275,7 @@ fn all_cases_are_read_as_expected() {
 }
 
 #[test]
-fn a_state_and_the_output_of_show_give_the_same_rows() {
+fn state_file_show_json_and_plan_contain_the_same_resource_instances() {
     let [state, show, plan] = ["terraform.tfstate", "show.json", "plan.json"]
         .map(|file| read(&case(&format!("formats/terraform-1.11/{file}"))).unwrap());
     assert_eq!((state.serial, show.serial), (Some(20), None));
@@ -318,7 +324,7 @@ fn a_state_is_read_completely() {
 }
 
 #[test]
-fn the_output_of_show_is_read_completely() {
+fn show_json_output_is_read_completely() {
     let hidden = r#"tags=Some("(sensitive value)") None complete=yes"#;
     let expected = [
         format!("aws_sqs_queue.a {AWS} arn=arn:a {hidden}"),
@@ -385,6 +391,7 @@ fn a_cached_state_is_read_completely() {
 
 #[test]
 fn invalid_entries_of_a_cached_state_are_skipped() {
+    // Changes some fields of a valid entry, and returns 1 if it is still read or 0 if it's skipped.
     let entry = |changes: &[(&str, Value)]| {
         let mut entry = full_inventory()["resources"][0].take();
         for (key, value) in changes {
@@ -449,7 +456,7 @@ fn invalid_entries_of_a_cached_state_are_skipped() {
     }
 }
 
-/// The JSON with reordered keys.
+/// Serializes `json` with the keys of each object in random order.
 fn shuffled(json: &Value, random: &mut Random) -> String {
     match json {
         Value::Object(map) => {
@@ -483,23 +490,23 @@ fn the_order_of_keys_does_not_matter() {
 }
 
 #[test]
-fn the_last_of_two_equal_keys_is_used() {
+fn last_duplicate_json_key_wins() {
     let json = formatdoc! {r#"
         {{"version": 1, "resources": [{{}}], "resources": [{{
-                    "mode": "data", "mode": "managed", "type": "x", "type": "a_b", "name": "c",
-                    "instances": 5, "instances": [{{
-                        "index_key": true, "index_key": 1,
-                        "attributes": {{"arn": "x", "arn": "y", "tags": {{"{REALM_TAG}": "a"}},
-                            "tags": {{"{IDENTITY_TAG}": "a", "{IDENTITY_TAG}": null, "{REALM_TAG}": "b"}}}}
-                    }}]
-                }}], "serial": 1, "serial": 2, "version": 4}}"#};
+            "mode": "data", "mode": "managed", "type": "x", "type": "a_b", "name": "c",
+            "instances": 5, "instances": [{{
+                "index_key": true, "index_key": 1,
+                "attributes": {{"arn": "x", "arn": "y", "tags": {{"{REALM_TAG}": "a"}},
+                    "tags": {{"{IDENTITY_TAG}": "a", "{IDENTITY_TAG}": null, "{REALM_TAG}": "b"}}}}
+            }}]
+        }}], "serial": 1, "serial": 2, "version": 4}}"#};
     let read = read(json.as_bytes()).unwrap();
     assert_eq!(read.serial, Some(2));
     assert_eq!(lines(&read), [r#"a_b.c[1]  arn=y tags=None Some("b")"#]);
 }
 
 #[test]
-fn the_source_of_a_provider_is_read() {
+fn provider_source_is_extracted_from_the_provider_address() {
     for (provider, source) in [
         (r#"provider["registry.terraform.io/hashicorp/aws"]"#, AWS),
         (
@@ -532,7 +539,7 @@ fn the_source_of_a_provider_is_read() {
             source,
             "{provider}"
         );
-        // the provider of an instance overrides that of the resource
+        // An instance's provider overrides the resource's.
         let mut resource = bucket(json!({"provider": provider}));
         resource["provider"] = json!("provider.other");
         let read = state(&v4(json!([resource])));
@@ -544,8 +551,10 @@ fn the_source_of_a_provider_is_read() {
     }
 }
 
+/// Each case is an `index_key` in JSON and the resulting address, or `None` if the instance is
+/// skipped.
 #[test]
-fn each_instance_has_its_key() {
+fn index_key_must_be_null_an_integer_or_a_string() {
     for (key, address) in [
         ("null", Some("aws_s3_bucket.b")),
         ("0", Some("aws_s3_bucket.b[0]")),
@@ -572,8 +581,9 @@ fn each_instance_has_its_key() {
     }
 }
 
+/// The expected pair holds the identity tag and the realm tag.
 #[test]
-fn tags_that_are_no_map_are_ignored() {
+fn tags_are_read_only_from_a_map_with_primitive_values() {
     for (tags, expected) in [
         (json!({}), Some((None, None))),
         (
@@ -615,8 +625,10 @@ fn tags_that_are_no_map_are_ignored() {
     }
 }
 
+/// A null shows that the provider writes out unset attributes, so any that are missing aren't in
+/// its schema.
 #[test]
-fn a_row_with_a_null_attribute_is_complete() {
+fn null_attribute_marks_the_attribute_list_as_complete() {
     for (attributes, complete) in [
         (
             json!({"arn": null, "catalog_id": null, "tags": null, "tags_all": null}),
@@ -637,7 +649,7 @@ fn a_row_with_a_null_attribute_is_complete() {
 }
 
 #[test]
-fn flat_attributes_are_read_if_there_are_no_others() {
+fn attributes_flat_is_read_only_if_attributes_is_missing() {
     let flat = json!({
         "id": "x", "arn": "arn:flat", "catalog_id": "1", "tags.%": "2", "tags.Name": "x",
         format!("tags.{IDENTITY_TAG}"): "i", "triggers.#": "0",
@@ -661,8 +673,9 @@ fn flat_attributes_are_read_if_there_are_no_others() {
     assert_eq!(marked.row.attributes.arn.as_deref(), Some(SENSITIVE));
 }
 
-/// The hidden attributes: `arn`, `catalog`, and the identity and realm in both maps of tags.
-fn hidden(record: &RecordedRow) -> String {
+/// Lists which of these were redacted as sensitive: `arn`, `catalog` (for `catalog_id`), `identity`
+/// and `realm` (in `tags`), and `all-identity` and `all-realm` (in `tags_all`).
+fn redacted_fields(record: &RecordedRow) -> String {
     let attributes = &record.row.attributes;
     let (tags, all) = (&attributes.tags, &attributes.tags_all);
     let (tags, all) = (tags.as_ref().unwrap(), all.as_ref().unwrap());
@@ -684,19 +697,20 @@ fn hidden(record: &RecordedRow) -> String {
     .join(" ")
 }
 
-/// A type that keeps its `catalog_id`.
+/// A resource type whose `catalog_id` we keep.
 const CATALOG_TYPE: &str = "aws_glue_connection";
 
 const ALL_TAGS: &str = "identity realm all-identity all-realm";
 const EVERYTHING: &str = "arn catalog identity realm all-identity all-realm";
 
-fn all_leaves() -> Value {
+/// Returns attributes that set every field checked by [`redacted_fields`].
+fn redactable_attributes() -> Value {
     let tags = json!({IDENTITY_TAG: "i", REALM_TAG: "r"});
     json!({"arn": "a", "catalog_id": "c", "tags": tags, "tags_all": tags})
 }
 
 #[test]
-fn sensitive_paths_hide_all_attributes_that_they_may_cover() {
+fn sensitive_attributes_in_state_redact_everything_they_may_cover() {
     let attr = |name: &str| json!({"type": "get_attr", "value": name});
     let raw = |name: &str| json!({"type": "index", "value": name});
     let typed = |name: &str| json!({"type": "index", "value": {"value": name, "type": "string"}});
@@ -725,7 +739,7 @@ fn sensitive_paths_hide_all_attributes_that_they_may_cover() {
         (json!([[attr("tags"), raw("Name")], [attr("policy")]]), ""),
         (json!([[attr("grant"), number, attr("arn")]]), ""),
         (json!([[attr("arn"), number]]), "arn"),
-        // the rest of the path is invalid
+        // If part of a path is invalid, everything below its valid prefix is redacted.
         (json!([[attr("tags"), number]]), ALL_TAGS),
         (json!([[attr("tags"), {"type": "splat"}]]), ALL_TAGS),
         (json!([[attr("tags"), null]]), ALL_TAGS),
@@ -740,16 +754,21 @@ fn sensitive_paths_hide_all_attributes_that_they_may_cover() {
         (json!("tags"), EVERYTHING),
         (json!(true), EVERYTHING),
     ] {
-        let instance = json!({"attributes": all_leaves(), "sensitive_attributes": paths});
+        let instance =
+            json!({"attributes": redactable_attributes(), "sensitive_attributes": paths});
         let mut resource = bucket(instance);
         resource["type"] = json!(CATALOG_TYPE);
         let read = state(&v4(json!([resource])));
-        assert_eq!(hidden(&read.rows.unpack_all()[0]), expected, "{paths}");
+        assert_eq!(
+            redacted_fields(&read.rows.unpack_all()[0]),
+            expected,
+            "{paths}"
+        );
     }
 }
 
 #[test]
-fn sensitive_marks_hide_all_attributes_that_they_may_cover() {
+fn sensitive_values_in_show_json_redact_everything_they_may_cover() {
     for (marks, expected) in [
         (json!(null), ""),
         (json!({}), ""),
@@ -770,7 +789,7 @@ fn sensitive_marks_hide_all_attributes_that_they_may_cover() {
             "all-realm",
         ),
         (json!({"tags": false, "tags_all": null}), ""),
-        // the rest of the path is invalid
+        // If part of a path is invalid, everything below its valid prefix is redacted.
         (
             json!({"tags": {IDENTITY_TAG: {}}, "arn": [true]}),
             "arn identity all-identity",
@@ -782,14 +801,18 @@ fn sensitive_marks_hide_all_attributes_that_they_may_cover() {
     ] {
         let read = state(&show(json!({
             "mode": "managed", "type": CATALOG_TYPE, "name": "c",
-            "values": all_leaves(), "sensitive_values": marks,
+            "values": redactable_attributes(), "sensitive_values": marks,
         })));
-        assert_eq!(hidden(&read.rows.unpack_all()[0]), expected, "{marks}");
+        assert_eq!(
+            redacted_fields(&read.rows.unpack_all()[0]),
+            expected,
+            "{marks}"
+        );
     }
     let unmarked = state(&show(json!({
-        "mode": "data", "type": "a_b", "name": "c", "values": all_leaves(),
+        "mode": "data", "type": "a_b", "name": "c", "values": redactable_attributes(),
     })));
-    assert_eq!(hidden(&unmarked.rows.unpack_all()[0]), "");
+    assert_eq!(redacted_fields(&unmarked.rows.unpack_all()[0]), "");
 }
 
 #[test]
@@ -840,7 +863,7 @@ fn invalid_entries_do_not_affect_the_others() {
 }
 
 #[test]
-fn missing_parts_are_no_error() {
+fn file_without_resources_is_read_as_empty_state() {
     for (json, format) in [
         (json!({"version": 4}), StateFormat::StateV4),
         (
@@ -980,7 +1003,7 @@ fn unsupported_formats_have_a_clear_error() {
         (json!("text"), no_object),
         (json!(4), no_object),
     ] {
-        assert_eq!(problem(json.to_string()), expected, "{json}");
+        assert_eq!(read_error(json.to_string()), expected, "{json}");
     }
     for (text, expected) in [
         (
@@ -1012,7 +1035,7 @@ fn unsupported_formats_have_a_clear_error() {
             "the file is only a Git LFS pointer: run `git lfs pull`",
         ),
     ] {
-        assert_eq!(problem(text), expected, "{text}");
+        assert_eq!(read_error(text), expected, "{text}");
     }
     for empty in ["", " ", "\r\n\t \n", "\u{feff}", "\u{feff}\n"] {
         assert_eq!(read(empty.as_bytes()).unwrap_err(), ReadError::Empty);
@@ -1037,7 +1060,7 @@ fn a_byte_order_mark_and_windows_line_ends_are_ignored() {
 }
 
 #[test]
-fn a_truncated_file_has_no_rows() {
+fn file_cut_off_at_any_byte_is_reported_as_truncated() {
     for json in all_formats() {
         let text = serde_json::to_string_pretty(&json).unwrap();
         for end in 0..text.len() {
@@ -1066,11 +1089,11 @@ fn deeply_nested_json_does_not_overflow_the_stack() {
     );
     let attributes = indoc! {r#"
         {"version":4,"resources":[{"mode":"managed","type":"a_b","name":"c",
-                "instances":[{"attributes":{"policy":DEEP,"arn":"x"}}]}]}"#};
+            "instances":[{"attributes":{"policy":DEEP,"arn":"x"}}]}]}"#};
     for deep in [&lists, &objects] {
         let read = read(nest(attributes, deep).as_bytes()).unwrap();
         assert_eq!(lines(&read), ["a_b.c  arn=x"]);
-        assert!(problem(deep).contains("a state"));
+        assert!(read_error(deep).contains("a state"));
         for text in [
             r#"{"version":DEEP}"#,
             r#"{"version":4,"resources":DEEP}"#,
@@ -1084,10 +1107,10 @@ fn deeply_nested_json_does_not_overflow_the_stack() {
         r#"{"format_version":"1.0","values":{"root_module":DEEP}}"#,
         &modules,
     );
-    assert!(problem(deep).starts_with("invalid JSON: recursion limit exceeded"));
+    assert!(read_error(deep).starts_with("invalid JSON: recursion limit exceeded"));
 }
 
-/// The debug output of everything that was read.
+/// Reads a file, and returns the debug output of the resulting state or error.
 fn read_debug(bytes: &[u8]) -> String {
     match read(bytes) {
         Ok(state) => format!("{state:?} {:?}", lines(&state)),
@@ -1126,9 +1149,9 @@ fn secrets_are_not_kept() {
     for json in [&state, &shown] {
         let text = json.to_string();
         let read = read(text.as_bytes()).unwrap();
-        assert_eq!(hidden(&read.rows.unpack_all()[0]), EVERYTHING);
+        assert_eq!(redacted_fields(&read.rows.unpack_all()[0]), EVERYTHING);
         assert!(!read_debug(text.as_bytes()).contains(secret));
-        // also not from a damaged file
+        // The error for a corrupted file must not quote the secret either.
         for at in 0..text.len() {
             for broken in [
                 text.as_bytes()[..at].to_vec(),
@@ -1188,7 +1211,7 @@ fn damaged_files_do_not_panic() {
     }
 }
 
-/// A pipe that gives fewer bytes than asked for.
+/// A reader that returns a random number of bytes at a time, up to `most`.
 struct Trickle<'a> {
     bytes: &'a [u8],
     random: Random,
@@ -1227,7 +1250,7 @@ fn a_stream_reads_the_same_in_pieces_of_any_size() {
 }
 
 #[test]
-fn texts_can_be_long() {
+fn very_long_strings_are_read_intact() {
     let long = "a\"\\é".repeat(20_000);
     let arn = format!("arn:{long}");
     for before in [0, 1, 31, 63] {
@@ -1242,19 +1265,19 @@ fn texts_can_be_long() {
         let tags = attributes.tags.as_ref().unwrap();
         assert_eq!(tags.identity.as_deref(), Some(&*arn));
         assert!(attributes.is_complete);
-        // a string without an end
+        // Cut the file off in the middle of a long string.
         let end = text.len() - arn.len();
         assert_eq!(
-            problem(&text.as_bytes()[..end]),
+            read_error(&text.as_bytes()[..end]),
             FileFault::Truncated.to_string()
         );
     }
 }
 
-/// No value of a wrong type may stop the parser: its errors would quote the value.
+/// A value of the wrong type must not stop the parser, because its error would quote the value.
 #[test]
 #[ignore = "slow"]
-fn only_syntax_errors_refuse_a_damaged_file() {
+fn corrupted_file_is_reported_as_invalid_json_exactly_if_serde_json_rejects_it() {
     let mut random = Random(4);
     let bytes = b"\"{}[],:0-e.+n tx\n\t\x01\x0c";
     for json in all_formats() {
@@ -1268,7 +1291,7 @@ fn only_syntax_errors_refuse_a_damaged_file() {
                 _ => damaged.insert(at, bytes[random.below(bytes.len())]),
             }
             if std::str::from_utf8(&damaged).is_err() {
-                continue; // not checked in values that are skipped
+                continue; // We don't validate UTF-8 in the values that we skip.
             }
             let expected = serde_json::from_slice::<Value>(&damaged).err();
             let is_truncated = match read(&damaged) {
@@ -1300,6 +1323,7 @@ fn the_error_of_an_interrupted_stream_is_reported() {
     }
 
     let file = v4(json!([bucket(json!({}))])).to_string().into_bytes();
+    // The stream fails partway through the JSON.
     let error = read_stream(Broken(Cursor::new(file[..90].to_vec()))).unwrap_err();
     let ReadError::FileFault(problem) = error else {
         panic!("{error:?}");

@@ -1,3 +1,7 @@
+//! Tests for writing cached state (called an inventory in the code) and reading it back. It stores
+//! the attributes that we need for each resource instance, or row, along with a verdict: the
+//! instance's identity, or the reason why it has none.
+
 use std::time::{Duration, UNIX_EPOCH};
 
 use gantrycd_identity::IdentityRegistry;
@@ -7,33 +11,34 @@ use gantrycd_inputs::state::{
 };
 use indoc::indoc;
 
+/// A state in which every value that must not be cached is `not-a-real-secret`.
 const STATE: &str = indoc! {r#"
     {"version": 4, "serial": 7, "lineage": "l",
-            "outputs": {"password": {"value": "not-a-real-secret"}}, "resources": [
-            {"module": "module.net[\"a.b\"]", "mode": "managed", "type": "aws_s3_bucket", "name": "b",
-             "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]", "instances": [
-                {"index_key": "b.c\"d", "attributes": {"arn": "arn:aws:s3:::é", "acl": null,
-                 "password": "not-a-real-secret",
-                 "tags": {"gantrycd:resource-identity": "x", "Name": "not-a-real-secret"},
-                 "tags_all": {"gantrycd:resource-identity": "x", "gantrycd:resource-identity-realm": "r"}},
-                 "sensitive_attributes": [[{"type": "get_attr", "value": "arn"}]]},
-                {"index_key": 3, "deposed": "745ba0c6", "status": "tainted", "skip_destroy": true,
-                 "attributes": {"arn": "arn:f", "tags": {}}}]},
-            {"mode": "managed", "type": "aws_glue_connection", "name": "g",
-             "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
-             "instances": [{"attributes": {"skip_destroy": true, "catalog_id": "1", "arn": ""}}]},
-            {"mode": "managed", "type": "aws_route", "name": "r",
-             "instances": [{"attributes": {}, "identity": {"route_table_id": "t", "region": null}}]},
-            {"mode": "managed", "type": "google_container_cluster", "name": "c", "instances": [
-                {"attributes": {"id": "i", "self_link": "s", "terraform_labels": {},
-                 "resource_labels": {"gantrycd_resource-identity-realm": "r"}}}]},
-            {"mode": "managed", "type": "azurerm_resource_group", "name": "g",
-             "instances": [{"attributes": {"id": "i", "tags": null}}]},
-            {"mode": "data", "type": "aws_vpc", "name": "v", "provider": "provider.aws",
-             "instances": [{"attributes": {"tags": {"Name": "not-a-real-secret"},
-                 "filter": [{"name": "tag:Team", "values": ["not-a-real-secret"]}]}}]}]}"#};
+     "outputs": {"password": {"value": "not-a-real-secret"}}, "resources": [
+     {"module": "module.net[\"a.b\"]", "mode": "managed", "type": "aws_s3_bucket", "name": "b",
+      "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]", "instances": [
+         {"index_key": "b.c\"d", "attributes": {"arn": "arn:aws:s3:::é", "acl": null,
+          "password": "not-a-real-secret",
+          "tags": {"gantrycd:resource-identity": "x", "Name": "not-a-real-secret"},
+          "tags_all": {"gantrycd:resource-identity": "x", "gantrycd:resource-identity-realm": "r"}},
+          "sensitive_attributes": [[{"type": "get_attr", "value": "arn"}]]},
+         {"index_key": 3, "deposed": "745ba0c6", "status": "tainted", "skip_destroy": true,
+          "attributes": {"arn": "arn:f", "tags": {}}}]},
+     {"mode": "managed", "type": "aws_glue_connection", "name": "g",
+      "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+      "instances": [{"attributes": {"skip_destroy": true, "catalog_id": "1", "arn": ""}}]},
+     {"mode": "managed", "type": "aws_route", "name": "r",
+      "instances": [{"attributes": {}, "identity": {"route_table_id": "t", "region": null}}]},
+     {"mode": "managed", "type": "google_container_cluster", "name": "c", "instances": [
+         {"attributes": {"id": "i", "self_link": "s", "terraform_labels": {},
+          "resource_labels": {"gantrycd_resource-identity-realm": "r"}}}]},
+     {"mode": "managed", "type": "azurerm_resource_group", "name": "g",
+      "instances": [{"attributes": {"id": "i", "tags": null}}]},
+     {"mode": "data", "type": "aws_vpc", "name": "v", "provider": "provider.aws",
+      "instances": [{"attributes": {"tags": {"Name": "not-a-real-secret"},
+          "filter": [{"name": "tag:Team", "values": ["not-a-real-secret"]}]}}]}]}"#};
 
-/// The inventory of a state. Ignore comments opt the addresses in `ignored` out.
+/// Writes `state` as cached state, as if the addresses in `ignored` had an ignore comment.
 fn inventory_bytes(state: &State, ignored: &[&str]) -> Vec<u8> {
     let registry = IdentityRegistry::built_in();
     let verdicts = state.rows.unpack_all().iter().map(|row| {
@@ -58,7 +63,7 @@ fn inventory_bytes(state: &State, ignored: &[&str]) -> Vec<u8> {
 }
 
 #[test]
-fn an_inventory_has_the_rows_of_its_state() {
+fn cached_state_keeps_every_resource_instance_but_no_secrets() {
     let state = read(STATE.as_bytes()).unwrap();
     let bytes = inventory_bytes(&state, &[]);
     assert!(!String::from_utf8_lossy(&bytes).contains("not-a-real-secret"));
@@ -90,7 +95,7 @@ fn an_inventory_has_the_rows_of_its_state() {
 }
 
 #[test]
-fn ignore_comments_are_stored_in_the_inventory() {
+fn ignore_comments_are_stored_in_cached_state() {
     let state = read(STATE.as_bytes()).unwrap();
     let address = "aws_glue_connection.g";
     let again = read(&inventory_bytes(&state, &[address])).unwrap();
@@ -106,7 +111,7 @@ fn ignore_comments_are_stored_in_the_inventory() {
 }
 
 #[test]
-fn without_attributes_the_stored_verdict_is_read() {
+fn stored_identity_is_used_if_an_entry_has_no_attributes() {
     let state = read(STATE.as_bytes()).unwrap();
     let mut inventory: serde_json::Value =
         serde_json::from_slice(&inventory_bytes(&state, &[])).unwrap();
@@ -127,6 +132,7 @@ fn without_attributes_the_stored_verdict_is_read() {
 
 #[test]
 fn an_entry_whose_attributes_are_malformed_is_left_out() {
+    // Returns 1 if an entry with these fields is read, or 0 if it's skipped.
     let entry = |changes: &str| {
         let text =
             format!(r#"{{"version": 1, "resources": [{{"address": "aws_vpc.v", {changes}}}]}}"#);
@@ -134,7 +140,7 @@ fn an_entry_whose_attributes_are_malformed_is_left_out() {
     };
     assert_eq!(entry(r#""attributes": {"arn": "a"}"#), 1);
     assert_eq!(entry(r#""attributes": {}, "complete": true"#), 1);
-    // with attributes, the reason does not matter
+    // An unknown reason is harmless, because the identity is derived from the attributes.
     assert_eq!(
         entry(r#""attributes": {}, "no_identity": {"reason": "new"}"#),
         1
@@ -146,7 +152,7 @@ fn an_entry_whose_attributes_are_malformed_is_left_out() {
 }
 
 #[test]
-fn a_stream_gives_the_same_rows_as_a_file() {
+fn reading_from_a_stream_matches_reading_from_a_file() {
     let read_both = |text: &[u8]| {
         let (stream, file) = (read_stream(text), read(text));
         (
@@ -173,6 +179,7 @@ fn a_stream_gives_the_same_rows_as_a_file() {
         assert_eq!(stream, file, "{end}");
         assert_eq!(stream, Err(ReadError::FileFault(FileFault::Truncated)));
     }
+    // The exception is cached state, which can't be read from a stream.
     let inventory = br#"{"version": 1, "resources": []}"#;
     assert_eq!(
         read_stream(&inventory[..]).unwrap_err(),
@@ -180,8 +187,9 @@ fn a_stream_gives_the_same_rows_as_a_file() {
     );
 }
 
+/// Dropping the last byte breaks the checksum, which goes unnoticed only if it isn't verified.
 #[test]
-fn only_a_known_header_saves_the_comparison_of_the_checksum() {
+fn checksum_is_skipped_only_if_the_header_was_seen_before() {
     let json = inventory_bytes(&read(STATE.as_bytes()).unwrap(), &[]);
     let known = InventoryHeader::read(&json).unwrap().state.header_digest;
     let other = inventory_bytes(&State::absent(), &[]);

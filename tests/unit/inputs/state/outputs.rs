@@ -1,3 +1,7 @@
+//! Tests for what we keep of a state's outputs. To avoid storing secrets, that is only their names
+//! and shapes: the type, length and hashed keys. A string stays known only if it is the ID or name
+//! of a resource in the same state.
+
 use gantrycd_base::text::KeyHash;
 use gantrycd_inputs::state::saved_plan::read_plan;
 use gantrycd_inputs::state::{OutputShapes, State, binary, read};
@@ -6,8 +10,8 @@ use gantrycd_support::fixture::state_json;
 use indoc::{formatdoc, indoc};
 use serde_json::{Value as Json, json};
 
+/// The resource instances in the test state, in the fixture format.
 const ROWS: &str = indoc! {"
-
     aws_subnet.a arn=arn:aws:ec2:eu-west-1:111122223333:subnet/subnet-0123456789abcdef0
     aws_ssm_parameter.p arn=arn:aws:ssm:eu-west-1:111122223333:parameter/app/url .value=hunter2
     aws_ecs_task_definition.t arn=arn:aws:ecs:eu-west-1:111122223333:task-definition/web:7
@@ -18,19 +22,21 @@ const ROWS: &str = indoc! {"
     github_membership.m .id=acme:alice .name=alice untaggable
 "};
 
+/// Reads a state with the resources in [`ROWS`] and the given outputs.
 fn state_with(outputs: Json) -> State {
     let mut state: Json = state_json("", ROWS).parse().unwrap();
     state["outputs"] = outputs;
     read(state.to_string().as_bytes()).unwrap()
 }
 
+/// Rebuilds an output's value from its shape, with unknowns for the parts that weren't kept.
 fn output(state: &State, name: &str) -> Option<Value> {
     let outputs = state.output_shapes.to_value(&state.rows, true);
     outputs.entry_value(name).cloned()
 }
 
 #[test]
-fn only_the_ids_and_names_of_rows_stay_known() {
+fn output_string_is_kept_only_if_it_is_a_resource_id_or_name() {
     for (text, is_known) in [
         ("arn:aws:s3:::logs", true),
         ("logs", true),
@@ -63,7 +69,7 @@ fn a_sensitive_output_has_no_shape() {
 }
 
 #[test]
-fn stored_shapes_have_no_key_and_no_value_and_can_be_read_again() {
+fn stored_shapes_round_trip_without_revealing_keys_or_values() {
     let value = json!({ "alice@example.com": {
         "password": "hunter2", "pin": 987654321, "on": true, "none": null,
         "ids": ["logs", "pcx-0123456789abcdef0"],
@@ -108,6 +114,7 @@ fn a_damaged_shape_is_unknown() {
         );
         assert!(shapes.is_empty(), "{shape}");
     }
+    // `start` is an offset into the ARN, and this one is past its end.
     let beyond = json!({ "x": { "resource": "aws_subnet.a", "attribute": "arn", "start": 999 } });
     let outputs =
         OutputShapes::from_json(&beyond, state.rows.unpack_all().iter().map(|it| &it.row))
@@ -121,7 +128,7 @@ fn a_huge_or_deep_output_leaves_the_others_known() {
     let huge = Json::from(vec![0; 20_000]);
     let state = formatdoc! {r#"
         {{"version": 4, "outputs": {{"deep": {{"value": {deep}}}, "huge": {{"value": {huge}}},
-                    "small": {{"value": [1]}}}}}}"#};
+            "small": {{"value": [1]}}}}}}"#};
     let state = read(state.as_bytes()).unwrap();
     assert!(output(&state, "huge").is_none());
     assert_eq!(output(&state, "small").unwrap().elements().len(), 1);
@@ -133,7 +140,7 @@ fn a_huge_or_deep_output_leaves_the_others_known() {
 }
 
 #[test]
-fn a_value_that_rust_cannot_hold_is_unknown() {
+fn invalid_utf8_and_out_of_range_numbers_are_unknown() {
     let state =
         b"{\"version\": 4, \"outputs\": {\"x\": {\"value\": [\"\xe9\", 1e999, {\"\xe9\": 1}]}}}";
     let value = output(&read(state).unwrap(), "x").unwrap();
@@ -141,7 +148,7 @@ fn a_value_that_rust_cannot_hold_is_unknown() {
 }
 
 #[test]
-fn a_plan_has_unknown_parts_and_nothing_of_a_sensitive_output() {
+fn planned_output_keeps_its_shape_unless_it_is_sensitive() {
     let change = |is_sensitive: bool| {
         json!({
             "actions": ["update"],
@@ -169,37 +176,38 @@ fn a_plan_has_unknown_parts_and_nothing_of_a_sensitive_output() {
     assert!(list[0] == Value::unknown() && list[1].is_primitive());
 }
 
-fn names(json: &str) -> Option<String> {
+/// Returns the names of a state's outputs, separated by spaces, or `None` if they are unknown.
+fn output_names(json: &str) -> Option<String> {
     Some(read(json.as_bytes()).unwrap().outputs?.join(" "))
 }
 
 #[test]
-fn states_and_inventories_have_sorted_names() {
+fn output_names_are_sorted_in_every_format() {
     for json in [
         r#"{"version": 4, "outputs": {"b": {"value": {"c": 1}}, "a": {"value": 2}}}"#,
         r#"{"format_version": "1.0", "values": {"outputs": {"b": {}, "\u0061": {}}}}"#,
         r#"{"version": 1, "resources": [], "outputs": ["b", "a", "b"]}"#,
     ] {
-        assert_eq!(names(json).as_deref(), Some("a b"), "{json}");
+        assert_eq!(output_names(json).as_deref(), Some("a b"), "{json}");
     }
 }
 
 #[test]
-fn a_state_without_the_key_has_no_outputs() {
+fn state_without_an_outputs_field_has_no_outputs() {
     for json in [r#"{"version": 4}"#, r#"{"format_version": "1.0"}"#] {
-        assert_eq!(names(json).as_deref(), Some(""), "{json}");
+        assert_eq!(output_names(json).as_deref(), Some(""), "{json}");
     }
 }
 
 #[test]
-fn names_are_unknown_if_the_file_does_not_prove_them() {
+fn output_names_are_unknown_if_the_file_does_not_list_them_reliably() {
     for json in [
         r#"{"version": 1, "resources": []}"#,
         r#"{"version": 1, "resources": [], "outputs": ["a", 7]}"#,
         r#"{"version": 4, "outputs": 7}"#,
         r#"{"format_version": "1.2", "prior_state": {"values": {"outputs": {"a": {}}}}}"#,
     ] {
-        assert_eq!(names(json), None, "{json}");
+        assert_eq!(output_names(json), None, "{json}");
     }
 }
 

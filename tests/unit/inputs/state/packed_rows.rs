@@ -1,9 +1,14 @@
+//! Tests for keeping a state's rows (resource instances) packed in their binary encoding, and
+//! unpacking them on demand. If the packed bytes are corrupt, the state file is read again.
+
 use gantrycd_inputs::state::binary::{self, ROWS_PER_CHUNK};
 use gantrycd_inputs::state::{LostRows, State, read};
 use serde_json::json;
 
+/// Enough rows to span several chunks of the encoding.
 const ROW_COUNT: usize = 3 * ROWS_PER_CHUNK + 1;
 
+/// Returns a state with [`ROW_COUNT`] queues whose names start with `name`.
 fn state(name: &str) -> State {
     let resources = (0..ROW_COUNT).map(|number| {
         let arn = format!("arn:aws:sqs:eu-west-1:111122223333:{name}{number}");
@@ -21,7 +26,8 @@ fn state(name: &str) -> State {
     read(state.to_string().as_bytes()).unwrap()
 }
 
-/// The packed state of `old`, whose file now has the state of `new`.
+/// Packs `state(old)`, as if its file now contained `state(new)`. If `is_damaged` is set, the last
+/// packed byte is corrupted.
 fn pack(old: &str, new: &'static str, is_damaged: bool) -> State {
     let store = |mut bytes: Vec<u8>| {
         *bytes.last_mut().unwrap() ^= u8::from(is_damaged);

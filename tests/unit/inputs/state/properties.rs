@@ -5,7 +5,8 @@ use gantrycd_inputs::state::read;
 use serde_json::json;
 
 #[test]
-fn only_a_row_without_a_sensitive_tag_has_hashes() {
+fn lookup_hashes_are_dropped_if_the_tags_are_sensitive() {
+    // Marks one attribute as sensitive, and returns the number of hashes that are kept.
     let properties = |marked: &str| {
         let instance = json!({
             "attributes": { "vpc_id": "vpc-1", "tags": { "Owner": "hunter2" } },

@@ -3,7 +3,7 @@
 use gantrycd_inputs::internals::may_be_show_output;
 
 #[test]
-fn the_output_is_recognised_in_any_order_and_also_if_it_is_cut_off() {
+fn show_json_is_recognized_even_if_reordered_truncated_or_prefixed() {
     for text in [
         r#"{"format_version":"1.0"}"#,
         r#"{"applyable": tr"#,
@@ -18,7 +18,7 @@ fn the_output_is_recognised_in_any_order_and_also_if_it_is_cut_off() {
 }
 
 #[test]
-fn other_files_are_not() {
+fn other_json_is_not_mistaken_for_show_json() {
     for text in [
         "",
         "[1, 2]",

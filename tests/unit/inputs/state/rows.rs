@@ -5,7 +5,9 @@ use std::sync::Arc;
 use gantrycd_inputs::state::{LostRows, RecordedRow, RecordedRows};
 
 #[test]
-fn rows_that_cannot_be_loaded_are_no_empty_state() {
+fn failure_to_load_resource_instances_is_not_treated_as_empty_state() {
+    // Expects `count` rows from a loader that returns `rows`. The result is `None` if loading
+    // fails, and otherwise whether there is a first row and how many there are.
     let load = |count, rows: Option<Vec<RecordedRow>>| {
         let rows = RecordedRows::new(count, Arc::new(move || rows.clone()));
         LostRows::catch(|| (rows.get(0).is_some(), rows.unpack_all().to_vec().len())).ok()

@@ -1,3 +1,6 @@
+//! Tests for reading a saved plan from the output of `show -json`. The result is the prior state
+//! and a list of changes, each of which points to its row (resource instance) in that state.
+
 use std::io::Read;
 
 use gantrycd_inputs::state::saved_plan::{PlanFileError, ResourceAction, SavedPlan, read_plan};
@@ -15,6 +18,7 @@ impl Read for SlowPipe<'_> {
     }
 }
 
+/// Reads a plan, keeping only the `name` argument of each changed resource.
 fn read(mut input: impl Read) -> Result<(State, SavedPlan), PlanFileError> {
     read_plan(&mut input, |_, name| name == "name")
 }
@@ -23,7 +27,8 @@ fn describe(input: impl Read) -> String {
     format!("{:?}", read(input).unwrap())
 }
 
-/// A plan that deletes every second queue. Its keys are sorted, unlike those of Terraform.
+/// Returns a plan that deletes every other queue, starting with the first. Unlike in Terraform's
+/// output, its keys are sorted.
 fn plan(queues: usize) -> Value {
     let provider = "registry.terraform.io/hashicorp/aws";
     let (mut resources, mut changes) = (Vec::new(), Vec::new());
@@ -51,7 +56,7 @@ fn plan(queues: usize) -> Value {
 }
 
 #[test]
-fn each_change_of_a_plan_has_its_row() {
+fn each_change_points_to_its_instance_in_the_prior_state() {
     let mut json = plan(30);
     json["resource_changes"][0]["change"]["before"]["policy"] = "x".repeat(400_000).into();
     let (state, plan) = read(json.to_string().as_bytes()).unwrap();
@@ -69,7 +74,7 @@ fn each_change_of_a_plan_has_its_row() {
 }
 
 #[test]
-fn layout_encoding_and_the_size_of_reads_change_nothing() {
+fn plan_reads_the_same_regardless_of_formatting_encoding_and_chunk_size() {
     let compact = plan(3).to_string();
     let expected = describe(compact.as_bytes());
     assert!(expected.contains(":q2") && !expected.contains("top-secret"));
@@ -119,9 +124,10 @@ fn a_stray_bracket_or_quote_never_hides_a_change() {
     }
 }
 
+/// Each case is a JSON pointer into a valid plan, and the invalid value to put there.
 #[test]
 fn malformed_entries_are_refused() {
-    for (target_types, value) in [
+    for (pointer, value) in [
         ("/resource_changes", json!({})),
         ("/resource_changes/0", json!(null)),
         ("/resource_changes/0/address", json!("?")),
@@ -138,15 +144,15 @@ fn malformed_entries_are_refused() {
         ),
     ] {
         let mut json = plan(1);
-        *json.pointer_mut(target_types).unwrap() = value;
-        assert!(read(json.to_string().as_bytes()).is_err(), "{target_types}");
+        *json.pointer_mut(pointer).unwrap() = value;
+        assert!(read(json.to_string().as_bytes()).is_err(), "{pointer}");
     }
     let deep = r#"{"configuration":"#.to_owned() + &r#"{"module":"#.repeat(100_000);
     assert!(read(deep.as_bytes()).is_err());
 }
 
 #[test]
-fn an_error_names_the_byte_of_the_damage() {
+fn error_reports_the_byte_offset_of_unexpected_content() {
     for text in [
         indoc! {r#"
             {
@@ -166,7 +172,7 @@ fn an_error_names_the_byte_of_the_damage() {
 }
 
 #[test]
-fn a_deleted_object_needs_no_prior_state() {
+fn deletion_is_read_even_if_the_plan_has_no_prior_state() {
     let mut json = plan(2);
     json["prior_state"].take();
     let (state, plan) = read(json.to_string().as_bytes()).unwrap();
@@ -174,7 +180,7 @@ fn a_deleted_object_needs_no_prior_state() {
 }
 
 #[test]
-fn the_prior_state_of_real_plans_equals_that_of_the_state_reader() {
+fn plan_reader_and_state_reader_agree_on_the_prior_state_of_real_plans() {
     for case in [
         "deposed",
         "destroy-option",

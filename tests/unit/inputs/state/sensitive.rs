@@ -1,3 +1,6 @@
+//! Tests that a sensitive value is also redacted where the provider copies it without marking it:
+//! from `tags` to `tags_all`, and from an argument to the resource's `identity`.
+
 use gantrycd_identity::{IDENTITY_TAG, REALM_TAG};
 use gantrycd_inputs::state;
 use serde_json::json;

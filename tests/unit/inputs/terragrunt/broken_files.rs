@@ -17,6 +17,8 @@ fn each_file_that_terragrunt_parses_is_checked() {
         locals {}
         #- a/terragrunt.hcl
     "};
+    // Each case ends in the file that `BROKEN` is appended to, starting with `terragrunt.hcl`
+    // itself.
     for before in [
         "",
         "include { path = \"../root.hcl\" }\n#- root.hcl\n",

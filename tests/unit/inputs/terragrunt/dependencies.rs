@@ -3,6 +3,8 @@
 use gantrycd_support::fixture::{Fixture, check, describe_targets};
 use indoc::{formatdoc, indoc};
 
+/// The upstream unit `network`, which only declares the output `subnet_id`, and the module of the
+/// downstream unit `app`.
 const NETWORK: &str = indoc! {r#"
     #- modules/network/main.tf
     output "subnet_id" { value = "s" }
@@ -14,17 +16,31 @@ const NETWORK: &str = indoc! {r#"
     variable "vpc" {}
 "#};
 
-const RECORDED: &str = indoc! {"
+/// The state of `network`. It still contains `vpc_id`, so the next apply removes that output.
+const NETWORK_STATE: &str = indoc! {"
     #- network/terraform.tfstate
     output.vpc_id
     output.subnet_id
 "};
 
+/// Returns [`NETWORK`] with a `^^^` mark that expects `finding` at the unit's module source.
+fn network_with_finding(finding: &str) -> String {
+    let source = "  source = \"../modules/network\"\n";
+    let marked = formatdoc! {r#"
+        source = "../modules/network"
+                  ^^^^^^^^^^^^^^^^^^ {finding}
+    "#};
+    NETWORK.replace(source, &marked)
+}
+
+/// Returns the code of each finding in the fixture.
 fn codes(text: &str) -> Vec<&'static str> {
     let findings = gantrycd_checks::run(&Fixture::new(text).snapshot(), &Default::default());
     findings.iter().map(|it| it.code).collect()
 }
 
+/// Returns the unit `app`, which depends on `network`. `arguments` go in its `dependency` block,
+/// and `value` is the expression for its input.
 fn reader(arguments: &str, value: &str) -> String {
     formatdoc! {r#"
         #- app/terragrunt.hcl
@@ -38,13 +54,9 @@ fn reader(arguments: &str, value: &str) -> String {
 
 #[test]
 fn a_removed_output_breaks_the_unit_that_reads_it() {
-    let owner = NETWORK.replace(
-        "\"../modules/network\"\n",
-        "\"../modules/network\"\n            ^^^^^^^^^^^^^^^^^^ error breaks-reader: breaks stack \
-         `app`\n",
-    );
+    let owner = network_with_finding("error breaks-reader: breaks stack `app`");
     check(&formatdoc! {r#"
-        {owner}{RECORDED}#- app/terragrunt.hcl
+        {owner}{NETWORK_STATE}#- app/terragrunt.hcl
         dependency "net" {{
           config_path = "../network"
         }}
@@ -53,8 +65,9 @@ fn a_removed_output_breaks_the_unit_that_reads_it() {
     "#});
 }
 
+/// A removed output produces two findings, one in each unit.
 #[test]
-fn a_fallback_or_a_mock_that_counts_in_an_apply_means_no_finding() {
+fn removed_output_is_not_reported_if_a_fallback_or_mock_covers_the_apply() {
     let read = "dependency.net.outputs.vpc_id";
     let mock = "mock_outputs = { vpc_id = \"m\" }\n";
     let merged = format!("{mock}mock_outputs_merge_strategy_with_state = \"shallow\"\n");
@@ -67,13 +80,13 @@ fn a_fallback_or_a_mock_that_counts_in_an_apply_means_no_finding() {
         ("skip_outputs = true", read, false),
         ("enabled = false", read, false),
         (r#"enabled = get_env("A") == """#, read, true),
-        // Terragrunt uses mocks only for a state without any output.
+        // By default, Terragrunt only uses mocks if the state has no outputs at all.
         (mock, read, true),
         (&merged, read, false),
         (&merged.replace("vpc_id", "other"), read, true),
         (&only_plan, read, true),
     ] {
-        let found = codes(&[NETWORK, RECORDED, &reader(arguments, value)].concat());
+        let found = codes(&[NETWORK, NETWORK_STATE, &reader(arguments, value)].concat());
         assert_eq!(
             found.len(),
             2 * usize::from(is_reported),
@@ -81,26 +94,22 @@ fn a_fallback_or_a_mock_that_counts_in_an_apply_means_no_finding() {
         );
     }
     let without_outputs = NETWORK.replace(r#"output "subnet_id""#, "locals");
-    assert!(codes(&[&without_outputs, RECORDED, &reader(mock, read)].concat()).is_empty());
+    assert!(codes(&[&without_outputs, NETWORK_STATE, &reader(mock, read)].concat()).is_empty());
 }
 
 #[test]
-fn an_unknown_branch_is_only_a_doubt_about_a_recorded_output() {
+fn output_read_under_an_unknown_condition_warns_only_if_it_is_being_removed() {
     let reader = reader(
         "",
         r#"get_env("A") == "" ? dependency.net.outputs.vpc_id : """#,
     );
     assert!(codes(&[NETWORK, &reader].concat()).is_empty());
-    let owner = NETWORK.replace(
-        "\"../modules/network\"\n",
-        "\"../modules/network\"\n            ^^^^^^^^^^^^^^^^^^ warning breaks-reader: may break \
-         stack `app`\n",
-    );
-    check(&[&owner, RECORDED, &reader].concat());
+    let owner = network_with_finding("warning breaks-reader: may break stack `app`");
+    check(&[&owner, NETWORK_STATE, &reader].concat());
 }
 
 #[test]
-fn an_owner_with_an_unknown_module_may_have_any_output() {
+fn missing_output_is_not_reported_if_the_upstream_module_is_not_downloaded() {
     let remote = NETWORK.replace(
         "../modules/network",
         "tfr:///shop/network/aws?version=1.0.0",
@@ -111,7 +120,7 @@ fn an_owner_with_an_unknown_module_may_have_any_output() {
 }
 
 #[test]
-fn declared_dependencies_can_form_a_cycle() {
+fn cycle_of_dependency_blocks_is_reported_in_both_units() {
     let back = NETWORK.replace(
         "#- app/main.tf",
         "dependencies { paths = [\"../app\"] }\n#- app/main.tf",
@@ -126,7 +135,7 @@ fn declared_dependencies_can_form_a_cycle() {
 }
 
 #[test]
-fn a_reference_leads_to_the_output_and_a_block_to_the_unit() {
+fn go_to_definition_jumps_to_the_upstream_output_or_unit() {
     let definition = |text: &str| {
         let fixture = Fixture::new(&[NETWORK, text].concat());
         let (snapshot, (path, offset)) = (fixture.snapshot(), fixture.cursor());
@@ -140,7 +149,7 @@ fn a_reference_leads_to_the_output_and_a_block_to_the_unit() {
 }
 
 #[test]
-fn a_remote_state_block_is_the_address_for_other_readers() {
+fn terraform_remote_state_finds_a_unit_by_its_remote_state_block() {
     let backend = indoc! {r#"
         remote_state {
           backend = "s3"

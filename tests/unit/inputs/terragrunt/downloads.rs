@@ -11,7 +11,7 @@ use gantrycd_support::fixture::Fixture;
 use indoc::formatdoc;
 
 #[test]
-fn a_copy_of_a_unit_is_no_stack() {
+fn downloaded_copy_of_a_unit_is_not_a_stack() {
     let unit = |directory: &str| {
         formatdoc! {r#"
             #- {directory}/terragrunt.hcl
@@ -21,6 +21,7 @@ fn a_copy_of_a_unit_is_no_stack() {
             aws_vpc.v id=x
         "#}
     };
+    // This file marks `.cache/x/y` and everything below it as a download.
     let marker = "#- .cache/x/y/.terragrunt-source-version\n";
     let text = ["a", ".cache/x/y", ".cache/x/y/sub", ".cache/x/yz"]
         .map(unit)
@@ -30,6 +31,9 @@ fn a_copy_of_a_unit_is_no_stack() {
     assert_eq!(Vec::from_iter(names), [".cache/x/yz", "a"]);
 }
 
+/// Each case is the `download_dir` of unit `a`, the unit that the download belongs to, and the
+/// outcome: why `a` can't be evaluated, if so, and the predicted action. The downloaded module no
+/// longer declares the VPC, so finding it predicts a destroy.
 #[test]
 fn a_remote_module_is_found_in_the_download_directory_of_its_unit() {
     let found = (None, Action::Destroy);
@@ -52,6 +56,7 @@ fn a_remote_module_is_found_in_the_download_directory_of_its_unit() {
             terraform {{ source = "git::https://example.com/m?ref=v1" }}
             download_dir = {directory}
         "#});
+        // Terragrunt downloads to a path made of the hashes of the unit's directory and its source.
         let unit = hash_text(fixture.path(owner).to_str().unwrap());
         let copy = fixture.path(&format!(".cache/{unit}/{}", hash_text("source")));
         fs::create_dir_all(copy.join("inner")).unwrap();
@@ -70,8 +75,10 @@ fn a_remote_module_is_found_in_the_download_directory_of_its_unit() {
     }
 }
 
+/// A download lives in two directly nested directories named by hashes. `name` is merely as long as
+/// a hash, and the real hashes aren't adjacent.
 #[test]
-fn long_names_of_the_user_are_no_hashes() {
+fn paths_that_only_resemble_download_directories_stay_editable() {
     let name = "customer-portal-eu-west-1-0";
     assert!(is_editable(format!("/{name}/{name}/main.tf").as_ref()));
     assert!(is_editable(

@@ -10,6 +10,8 @@ use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::{Fixture, completions, hover};
 use indoc::indoc;
 
+/// Two units that create a bucket from the same module and include `root.hcl`, which generates
+/// their provider. `live/b` depends on `live/a`.
 const WORKSPACE: &str = indoc! {r#"
     #- root.hcl
     locals {
@@ -64,7 +66,7 @@ const WORKSPACE: &str = indoc! {r#"
 "#};
 
 #[test]
-fn each_update_gives_the_findings_of_a_fresh_analysis() {
+fn incremental_updates_match_a_fresh_analysis() {
     let fixture = Fixture::new(WORKSPACE);
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let settings = Settings::default();
@@ -80,7 +82,8 @@ fn each_update_gives_the_findings_of_a_fresh_analysis() {
           path = "../d"
         }
     "#};
-    // A file, the old and the new text, whether it is saved, and the number of findings afterwards.
+    // The edits accumulate. Each names a file, the text to replace, its replacement, whether the
+    // file is saved, and the number of findings afterwards.
     for (name, old, new, is_saved, count) in [
         ("env.hcl", "live", "a/b", false, 1),
         ("root.hcl", "locals {", "\n\nlocals {", false, 1),
@@ -166,8 +169,10 @@ fn an_edit_of_one_unit_plans_only_that_unit_again() {
     assert!(analyzer.update(&mut workspace).1.stacks.is_empty());
 }
 
+/// Each case is the text to replace, its replacement with the cursor, and the number of
+/// completions. A resource's tags offer the identity and realm keys, and default tags only one.
 #[test]
-fn tags_are_completed_where_they_reach_a_resource() {
+fn tag_keys_are_completed_only_in_maps_that_end_up_as_resource_tags() {
     for (old, new, count) in [
         (r#"{ name = "a" }"#, "{ tags = { gan$0 } }", 2),
         (
@@ -198,7 +203,7 @@ fn the_outputs_of_a_dependency_are_completed() {
 }
 
 #[test]
-fn the_terraform_block_lists_the_objects_of_the_unit() {
+fn hover_on_the_terraform_block_lists_the_objects_of_the_unit() {
     let text = WORKSPACE.replacen("terraform { source", "terra$0form { source", 1);
     let markdown = hover(&text).unwrap();
     assert!(

@@ -1,9 +1,11 @@
 //! Tests that findings in Terragrunt units point at the source that the user wrote rather than at
-//! generated code, and are only reported when proven.
+//! generated code, and are only reported when proven. Most tests provoke a finding with a realm tag
+//! that contains `/`, which isn't allowed.
 
 use gantrycd_support::fixture::{Fixture, actions, check, check_action};
 use indoc::{formatdoc, indoc};
 
+/// A module that uses `var.realm` as its queue's realm tag.
 const QUEUE: &str = indoc! {r#"
     #- modules/queue/main.tf
     variable "realm" {
@@ -30,7 +32,8 @@ const TWO_UNITS: &str = indoc! {r#"
     resource "aws_sqs_queue" "invoices" {}
 "#};
 
-/// Two units with a generated provider. `tags` are the lines in its `default_tags`.
+/// Returns [`TWO_UNITS`] with a `root.hcl` that starts with `locals` and generates a provider.
+/// `tags` holds the lines of the provider's default tags, starting with a newline.
 fn with_provider(locals: &str, tags: &str) -> String {
     formatdoc! {r#"
         {TWO_UNITS}#- root.hcl
@@ -51,7 +54,7 @@ fn with_provider(locals: &str, tags: &str) -> String {
 }
 
 #[test]
-fn an_input_replaces_the_default_and_has_the_finding() {
+fn malformed_realm_is_reported_at_the_input_that_sets_it() {
     check(&formatdoc! {r#"
         {QUEUE}#- live/orders/terragrunt.hcl
         terraform {{
@@ -65,7 +68,7 @@ fn an_input_replaces_the_default_and_has_the_finding() {
 }
 
 #[test]
-fn a_heredoc_has_one_finding_for_all_units() {
+fn finding_in_a_shared_heredoc_is_reported_once_for_all_units() {
     let tags = r#"
           "gantrycd:resource-identity-realm" = "team/a"
                                                 ^^^^^^ malformed-realm"#;
@@ -85,7 +88,7 @@ fn a_heredoc_has_one_finding_for_all_units() {
 }
 
 #[test]
-fn an_interpolated_literal_has_the_finding_and_a_composed_text_has_it_whole() {
+fn interpolated_realm_is_reported_at_its_literal_or_else_at_the_whole_string() {
     let locals = indoc! {r#"
         locals {
           realm = "team/a"
@@ -96,17 +99,15 @@ fn an_interpolated_literal_has_the_finding_and_a_composed_text_has_it_whole() {
     let tags = r#"
           "gantrycd:resource-identity-realm" = "${local.team}/${ local.team }"
                                                 ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ malformed-realm: "a/a""#;
-    check(&with_provider(
-        indoc! {r#"
-            locals {
-              team = "a"
-            }"#},
-        tags,
-    ));
+    let locals = indoc! {r#"
+        locals {
+          team = "a"
+        }"#};
+    check(&with_provider(locals, tags));
 }
 
 #[test]
-fn code_from_a_template_or_a_quoted_text_has_its_findings_there() {
+fn finding_in_generated_code_points_to_its_template_file_or_string() {
     check(&formatdoc! {r#"
         {TWO_UNITS}#- root.hcl
         generate "template" {{
@@ -138,8 +139,10 @@ fn code_from_a_template_or_a_quoted_text_has_its_findings_there() {
     "#});
 }
 
+/// Each `piece` is a line that follows the malformed realm tag. If it could add a key, it might
+/// override that tag.
 #[test]
-fn an_unknown_piece_hides_only_what_it_may_change() {
+fn unknown_interpolation_suppresses_a_finding_only_if_it_may_change_the_tag() {
     let realm = "\n\"gantrycd:resource-identity-realm\" = \"a/b\"\n";
     for (piece, is_reported) in [
         (r#"Team = "x-${get_env("A")}""#, true),
@@ -154,18 +157,21 @@ fn an_unknown_piece_hides_only_what_it_may_change() {
             false,
         ),
     ] {
+        // The mark sits under `a/b`.
         let mark = format!("{}^^^ malformed-realm\n", " ".repeat(38));
         let mark = if is_reported { &mark } else { "" };
         check(&with_provider("", &format!("{realm}{mark}{piece}")));
     }
     let realm = "\n\"gantrycd:resource-identity-realm\" = \"a/${get_env(\"A\")}\"";
+    // This mark spans the whole string. The known `/` makes it malformed whatever follows.
     let mark = format!("\n{}{} malformed-realm", " ".repeat(37), "^".repeat(19));
     check(&with_provider("", &format!("{realm}{mark}")));
     check(&with_provider("", &realm.replace("a/", "a-")));
 }
 
+/// The absolute path depends on the machine, so it must not appear in a finding.
 #[test]
-fn the_path_of_the_workspace_is_in_no_finding() {
+fn realm_from_get_terragrunt_dir_is_not_reported() {
     let tags = "\n\"gantrycd:resource-identity-realm\" = \"${get_terragrunt_dir()}\"";
     check(&with_provider("", tags));
     check(&formatdoc! {r#"
@@ -176,7 +182,7 @@ fn the_path_of_the_workspace_is_in_no_finding() {
 }
 
 #[test]
-fn text_that_reaches_no_unit_has_no_findings() {
+fn malformed_realm_in_an_unused_local_is_not_reported() {
     check(&formatdoc! {r#"
         {TWO_UNITS}#- root.hcl
         locals {{
@@ -186,7 +192,7 @@ fn text_that_reaches_no_unit_has_no_findings() {
 }
 
 #[test]
-fn a_fix_edits_the_heredoc_and_adds_no_line() {
+fn quick_fix_edits_the_realm_inside_the_heredoc() {
     let line = |realm: &str| format!("\n\"gantrycd:resource-identity-realm\" = \"{realm}\"");
     let before = with_provider("", &line("te$0am/a"));
     let after = with_provider("", &line("team-a"));
@@ -200,7 +206,7 @@ fn a_fix_edits_the_heredoc_and_adds_no_line() {
 }
 
 #[test]
-fn a_remote_module_has_its_findings_at_the_source() {
+fn finding_in_a_remote_module_is_reported_at_the_source_or_include() {
     check(indoc! {r#"
         #- prod/uploads/terragrunt.hcl
         terraform {
@@ -224,7 +230,7 @@ fn a_remote_module_has_its_findings_at_the_source() {
 }
 
 #[test]
-fn a_value_of_a_stack_file_has_the_finding() {
+fn malformed_realm_is_reported_at_the_value_in_the_stack_file() {
     check(&formatdoc! {r#"
         {QUEUE}#- live/terragrunt.stack.hcl
         unit "orders" {{
@@ -246,7 +252,7 @@ fn a_value_of_a_stack_file_has_the_finding() {
 }
 
 #[test]
-fn the_settings_give_get_env_its_values() {
+fn get_env_reads_the_environment_setting() {
     let units = formatdoc! {r#"
         {QUEUE}#- root.hcl
         terraform {{ source = "../modules/queue" }}
@@ -256,6 +262,7 @@ fn the_settings_give_get_env_its_values() {
         #- b/terragrunt.hcl
         include {{ path = "../root.hcl" }}
     "#};
+    // Without the setting, the variable is unknown, so its malformed default isn't reported.
     check(&units);
     let settings = indoc! {r#"
         environment = { REALM = "one" }
@@ -271,8 +278,10 @@ fn the_settings_give_get_env_its_values() {
 }
 
 #[test]
-fn units_with_one_state_and_other_inputs_conflict() {
+fn units_with_the_same_state_key_but_different_inputs_report_shared_state() {
     for source in ["../modules/queue", "tfr:///shop/queue/aws?version=1.0.0"] {
+        // Counts the `shared-state` findings, given the state key and realm of unit `b`. Unit `a`
+        // uses `a` for both.
         let codes = |other_key: &str, other_realm: &str| {
             let unit = |name: &str, key: &str, realm: &str| {
                 formatdoc! {r#"

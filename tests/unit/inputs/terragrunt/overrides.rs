@@ -5,6 +5,7 @@ use gantrycd_plan::Action;
 use gantrycd_support::fixture::{Fixture, check};
 use indoc::{formatdoc, indoc};
 
+/// A module whose bucket exists in the state of `live/a`, and is destroyed if `is_on` is false.
 const MODULE: &str = indoc! {r#"
     #- modules/bucket/main.tf
     variable "is_on" { type = bool }
@@ -16,7 +17,8 @@ const MODULE: &str = indoc! {r#"
 const OFF: &str = "inputs = { is_on = false }\n";
 const FEATURE: &str = "feature \"q\" { default = false }\n";
 
-/// `blocks` are in the `terraform` block of the unit. `rest` follows it, and can begin more files.
+/// Checks the predicted action for the bucket. `blocks` goes inside the unit's `terraform` block.
+/// `rest` follows that block, and may start more fixture files.
 #[track_caller]
 fn assert_action(blocks: &str, rest: &str, expected: Action) {
     let snapshot = Fixture::new(&formatdoc! {r#"
@@ -32,12 +34,13 @@ fn assert_action(blocks: &str, rest: &str, expected: Action) {
     assert_eq!(stack.rows[0].change.action, expected, "{blocks}{rest}");
 }
 
+/// Returns the fixture text for a `gantrycd.hcl` that sets these environment variables.
 fn settings(environment: &str) -> String {
     format!("\n#- gantrycd.hcl\nenvironment = {{ {environment} }}\n")
 }
 
 #[test]
-fn the_default_of_a_feature_destroys_nothing_on_any_path() {
+fn feature_flag_default_never_proves_a_destroy() {
     for rest in [
         "inputs = { is_on = feature.q.value }",
         "inputs = feature.q.value ? { is_on = true } : { is_on = false }",
@@ -63,6 +66,7 @@ fn the_default_of_a_feature_destroys_nothing_on_any_path() {
           arguments = ["-var=is_on=${feature.q.value}"]
         }"#};
     assert_action(option, FEATURE, Action::Unknown);
+    // The destroy is still predicted if the flag can't affect `is_on`.
     let other_input = "inputs = { is_on = false, other = feature.q.value }";
     assert_action("", &format!("{FEATURE}{other_input}"), Action::Destroy);
     let stronger_file = indoc! {"
@@ -73,7 +77,7 @@ fn the_default_of_a_feature_destroys_nothing_on_any_path() {
 }
 
 #[test]
-fn the_environment_makes_a_feature_certain() {
+fn tg_feature_variable_makes_a_feature_flag_known() {
     for (list, expected) in [
         ("q=true", Action::Keep),
         ("q=true, q = F", Action::Destroy),
@@ -87,7 +91,7 @@ fn the_environment_makes_a_feature_certain() {
 }
 
 #[test]
-fn the_default_of_a_feature_counts_for_a_new_object() {
+fn feature_flag_default_is_used_to_detect_a_new_duplicate() {
     check(indoc! {r#"
         #- a/terragrunt.hcl
         feature "name" { default = "files" }
@@ -136,7 +140,7 @@ fn an_autoinclude_file_overrides_the_file_beside_it() {
 }
 
 #[test]
-fn a_stack_file_with_an_autoinclude_file_is_named_as_unread() {
+fn stack_file_with_an_autoinclude_file_is_listed_as_unread() {
     let stack = indoc! {r#"
         #- s/terragrunt.stack.hcl
         unit "a" {
@@ -149,7 +153,7 @@ fn a_stack_file_with_an_autoinclude_file_is_named_as_unread() {
 }
 
 #[test]
-fn a_unit_that_may_be_disabled_may_never_be_applied() {
+fn unit_is_marked_excluded_unless_enabled_is_known_to_be_true() {
     for (enabled, is_excluded) in [("true", false), ("false", true), (r#"get_env("X")"#, true)] {
         for (keyword, source) in [("unit", "unit"), ("stack", "inner")] {
             let text = formatdoc! {r#"
@@ -177,8 +181,9 @@ fn a_unit_that_may_be_disabled_may_never_be_applied() {
     }
 }
 
+/// `UNKNOWN` stands for an argument whose value we can't evaluate.
 #[test]
-fn a_hook_that_may_download_files_or_edit_the_state_hides_the_next_apply() {
+fn hook_that_may_download_files_or_edit_state_makes_the_prediction_unknown() {
     for (command, is_harmless) in [
         ("aws s3 cp s3://c/a.auto.tfvars .", false),
         ("aws --profile UNKNOWN s3 sync s3://c .", false),

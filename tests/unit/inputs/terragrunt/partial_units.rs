@@ -1,5 +1,6 @@
-//! Tests for Terragrunt units that can only be partially evaluated. The cases without state are in
-//! `tests/real/tools/terraform/unit_readers.txt`.
+//! Tests for Terragrunt units that can only be partially evaluated. In most of them, unit `app`
+//! reads the output `subnet_id` of unit `net`, which is in the state but no longer in the module.
+//! The cases without state are in `tests/real/tools/terraform/unit_readers.txt`.
 
 use gantrycd_checks::run;
 use gantrycd_support::fixture::Fixture;
@@ -15,12 +16,15 @@ const FILES: &str = indoc! {r#"
     variable "subnet" {}
 "#};
 
+/// A hook that runs an unknown script, which could change the module's files.
 const HOOK: &str = indoc! {r#"
     before_hook "lint" {
-    commands = ["apply"]
-    execute = ["./lint.sh"]
+      commands = ["apply"]
+      execute = ["./lint.sh"]
     }"#};
 
+/// Returns the upstream unit `net`. `settings` goes inside its `terraform` block, and `rest`
+/// follows that block.
 fn owner(source: &str, settings: &str, rest: &str) -> String {
     formatdoc! {"
         #- net/terragrunt.hcl
@@ -32,6 +36,7 @@ fn owner(source: &str, settings: &str, rest: &str) -> String {
     "}
 }
 
+/// Returns the downstream unit `app`, with extra `arguments` in its `dependency` block.
 fn reader(arguments: &str) -> String {
     formatdoc! {r#"
         #- app/terragrunt.hcl
@@ -43,6 +48,7 @@ fn reader(arguments: &str) -> String {
     "#}
 }
 
+/// Returns `SEVERITY CODE` for each finding, separated by commas.
 fn findings(text: &str) -> String {
     let findings = run(&Fixture::new(text).snapshot(), &Default::default());
     let lines = findings
@@ -51,13 +57,15 @@ fn findings(text: &str) -> String {
     Vec::from_iter(lines).join(", ")
 }
 
+/// Returns the upstream stack of each dependency.
 fn owners(text: &str) -> Vec<String> {
     let snapshot = Fixture::new(text).snapshot();
     Vec::from_iter(snapshot.dependencies().map(|it| it.owner.stack.label()))
 }
 
+/// Each case is the upstream unit, the arguments of the `dependency` block, and the findings.
 #[test]
-fn only_a_proven_removal_is_an_error() {
+fn removed_output_is_an_error_only_if_the_removal_and_the_read_are_certain() {
     let local = "\"../modules/net\"";
     let either = format!(r#"get_env("E") == "" ? {local} : "tfr:///shop/net/aws""#);
     let generate = |code: &str| {
@@ -88,23 +96,24 @@ fn only_a_proven_removal_is_an_error() {
 }
 
 #[test]
-fn a_read_file_is_a_dependency_only_if_an_output_is_read() {
+fn dependency_in_read_terragrunt_config_applies_only_if_its_outputs_are_used() {
+    let net = owner("\"../modules/net\"", "", "");
     let text = |value: &str| {
         formatdoc! {r#"
-            {FILES}{}#- common.hcl
+            {FILES}{net}#- common.hcl
             locals {{ a = 1 }}
             dependency "net" {{ config_path = "net" }}
             #- app/terragrunt.hcl
             locals {{ c = read_terragrunt_config("../common.hcl") }}
             inputs = {{ subnet = {value} }}
-        "#, owner("\"../modules/net\"", "", "")}
+        "#}
     };
     assert_eq!(owners(&text("local.c.dependency.net.outputs.id")), ["net"]);
     assert!(owners(&text("local.c.locals.a")).is_empty());
 }
 
 #[test]
-fn a_dependency_on_a_stack_file_is_one_on_each_unit() {
+fn dependency_on_a_stack_file_depends_on_each_of_its_units() {
     let unit = |name| {
         formatdoc! {r#"
             unit "{name}" {{
@@ -113,18 +122,18 @@ fn a_dependency_on_a_stack_file_is_one_on_each_unit() {
             }}
         "#}
     };
+    let units = unit("a") + &unit("b");
     let text = formatdoc! {r#"
         #- unit/terragrunt.hcl
         #- unit/main.tf
         output "id" {{ value = 1 }}
         #- base/terragrunt.stack.hcl
-        {}{}#- app/main.tf
+        {units}#- app/main.tf
         variable "id" {{}}
         #- app/terragrunt.hcl
         dependency "base" {{ config_path = "../base" }}
         inputs = {{ id = dependency.base.outputs.a.id }}
-    "#, unit("a"),
-    unit("b")};
+    "#};
     assert_eq!(
         owners(&text),
         ["base/.terragrunt-stack/a", "base/.terragrunt-stack/b"]
@@ -132,8 +141,9 @@ fn a_dependency_on_a_stack_file_is_one_on_each_unit() {
     assert_eq!(findings(&text), "");
 }
 
+/// `values` is normally supplied by the stack file that generates a unit from a template.
 #[test]
-fn only_a_file_that_fails_without_values_is_a_template() {
+fn terragrunt_file_that_requires_values_is_a_template_rather_than_a_unit() {
     for (value, is_unit) in [
         (r#"try(values.n, "a")"#, true),
         (r#"try(values["n"], "a")"#, true),
@@ -159,9 +169,9 @@ fn only_a_file_that_fails_without_values_is_a_template() {
     }
 }
 
-/// Each local doubles the number of branches.
+/// Each local doubles the number of possible contents, any of which might declare the output.
 #[test]
-fn too_many_branches_are_unknown() {
+fn generated_file_with_too_many_possible_contents_suppresses_findings() {
     let local = |n: usize| {
         format!(
             "l{} = get_env(\"E\") == \"\" ? local.l{n} : local.l{n}\n",
@@ -171,11 +181,11 @@ fn too_many_branches_are_unknown() {
     let locals = String::from_iter((0..12).map(local));
     let rest = formatdoc! {r#"
         locals {{
-        l0 = get_env("E") == "" ? "" : " "
+          l0 = get_env("E") == "" ? "" : " "
         {locals}}}
         generate "g" {{
-        path = "g.tf"
-        contents = local.l12
+          path = "g.tf"
+          contents = local.l12
         }}"#};
     let owner = owner("\"../modules/net\"", "", &rest);
     assert_eq!(findings(&[FILES, &owner, &reader("")].concat()), "");

@@ -19,10 +19,11 @@ use gantrycd_support::fixture::Fixture;
 use gantrycd_support::paths;
 use serde_json::{Value as Json, json};
 
-/// The recorded values that are unknown here: from the environment, a program, a mock, a function
-/// that the evaluator lacks, a remote module, or an object that arrives as text.
+/// The number of recorded values that we can't evaluate, because they come from the environment, a
+/// program, a mock, an unsupported function, a remote module, or an object passed as a string.
 const UNKNOWN_VALUES: usize = 17;
 
+/// The running result of comparing our values with the recorded ones.
 #[derive(Default)]
 struct Comparison {
     known: usize,
@@ -31,6 +32,7 @@ struct Comparison {
 }
 
 impl Comparison {
+    /// Compares two values recursively. `path` names the value in messages.
     fn compare(&mut self, path: &str, ours: Option<&Value>, recorded: &Json) {
         match (ours, recorded) {
             (None, Json::Bool(false)) if path.ends_with(".disable") => {}
@@ -70,7 +72,7 @@ impl Comparison {
 }
 
 #[test]
-fn known_values_equal_those_of_terragrunt_and_opentofu() {
+fn evaluated_units_match_recordings_of_terragrunt_and_opentofu() {
     let directory = paths::repository().join("tests/data/cases/terragrunt");
     let cases = Vec::from_iter(
         fs::read_dir(directory)
@@ -102,6 +104,8 @@ fn known_values_equal_those_of_terragrunt_and_opentofu() {
     );
 }
 
+/// Compares one case file. After its first line, it holds a fixture and then a `#- RECORDED UNIT`
+/// section of JSON for each unit.
 fn compare_case(case: &Path, comparison: &mut Comparison) {
     let text = fs::read_to_string(case).unwrap();
     let mut parts = text.split_once('\n').unwrap().1.split("#- RECORDED ");
@@ -136,7 +140,8 @@ fn compare_case(case: &Path, comparison: &mut Comparison) {
     assert_eq!(stacks, expected_stacks, "{}", case.display());
 }
 
-/// Evaluates the unit again, because a `Unit` keeps only a part of its configuration.
+/// Compares a unit's configuration with the one that Terragrunt rendered. The unit has to be
+/// evaluated again, because a `Unit` only keeps part of its configuration.
 fn compare_render(
     path: &str,
     snapshot: &Snapshot,
@@ -162,7 +167,7 @@ fn compare_render(
     let sections = scope.unit_sections(placement.autoinclude.clone());
     let mut recorded = recorded.clone();
     if placement.autoinclude.is_some() {
-        // Terragrunt makes this path relative. The dependencies of the stack show it too.
+        // Terragrunt makes the dependency's path relative. `compare_stack` checks it instead.
         recorded.as_object_mut().unwrap().remove("dependency");
     }
     if let Some(paths) = recorded.as_object_mut().unwrap().remove("dependencies") {
@@ -173,6 +178,7 @@ fn compare_render(
     comparison.compare(path, Some(&sections.to_value(&scope)), &recorded);
 }
 
+/// Compares a unit's dependencies, files, variable values and outputs with the recording.
 fn compare_stack(
     path: &str,
     snapshot: &Snapshot,
@@ -199,7 +205,7 @@ fn compare_stack(
     for (name, recorded) in answer["files"].as_object().unwrap() {
         let origin = match files.get(&**name) {
             Some(file) if snapshot.is_generated_in_memory(&file.path) => "generated".into(),
-            // The stack file copies it.
+            // The stack file copies this file from the catalog into the unit's directory.
             Some(file) if snapshot.relative(&file.path).starts_with("catalog") => {
                 format!("{}/{name}", stack.name).into()
             }

@@ -6,6 +6,7 @@ use gantrycd_plan::Action;
 use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
 
+/// A module whose bucket only exists if `is_on` is true, which it isn't by default.
 const MODULE: &str = indoc! {r#"
     #- modules/bucket/main.tf
     terraform {
@@ -26,6 +27,7 @@ const SOURCE: &str = indoc! {r#"
     }
 "#};
 
+/// Returns the names of the fixture's stacks.
 fn names(text: &str) -> Vec<String> {
     let snapshot = Fixture::new(text).snapshot();
     snapshot
@@ -35,7 +37,8 @@ fn names(text: &str) -> Vec<String> {
         .collect()
 }
 
-/// The gap of `live/a`, and the action on its first row.
+/// Returns the reason why `live/a` can't be fully evaluated, if any, and the predicted action for
+/// its first resource.
 fn outcome(fixture: &Fixture) -> (Option<UnitGap>, Action) {
     let snapshot = fixture.snapshot();
     let stack = snapshot.stacks.plan(snapshot.stack_id("live/a").unwrap());
@@ -46,7 +49,7 @@ fn outcome(fixture: &Fixture) -> (Option<UnitGap>, Action) {
 }
 
 #[test]
-fn a_source_is_a_stack_only_with_a_state_and_then_proves_nothing() {
+fn source_module_is_a_stack_only_if_it_has_state_and_its_changes_are_unknown() {
     let text = format!("{MODULE}#- live/a/terragrunt.hcl\n{SOURCE}");
     assert_eq!(names(&text), ["live/a"]);
     let state = STATE.replace("live/a", "modules/bucket");
@@ -59,7 +62,7 @@ fn a_source_is_a_stack_only_with_a_state_and_then_proves_nothing() {
 }
 
 #[test]
-fn parents_and_templates_are_no_stacks() {
+fn included_parents_templates_and_generated_copies_are_not_stacks() {
     let parent = indoc! {r#"
         #- live/terragrunt.hcl
         terraform { source = "../../modules/bucket" }
@@ -125,7 +128,7 @@ fn a_missing_file_selects_the_fallback_unless_its_path_is_unknown() {
 }
 
 #[test]
-fn plain_stacks_stay_beside_units() {
+fn plain_terraform_stacks_are_found_alongside_terragrunt_units() {
     let plain = indoc! {r#"
         #- plain/main.tf
         terraform {
@@ -141,7 +144,7 @@ fn plain_stacks_stay_beside_units() {
 }
 
 #[test]
-fn an_inventory_keeps_its_stack() {
+fn cached_state_is_attached_to_the_unit_or_module_that_it_names() {
     let inventory = |name: &str| {
         formatdoc! {r#"
             #- .gantrycd/state/{name}.json
@@ -157,6 +160,7 @@ fn an_inventory_keeps_its_stack() {
         .stacks
         .plan_all()
         .map(|it| (&*it.name, it.state.is_some(), it.unit.is_some()));
+    // Each stack is listed with whether it has state and whether it is a unit.
     let expected = [
         ("live/a", true, true),
         ("live/a@dev", true, true),
@@ -165,15 +169,17 @@ fn an_inventory_keeps_its_stack() {
     assert_eq!(Vec::from_iter(stacks), expected);
 }
 
+/// Terragrunt runs in its download directory, so a relative path doesn't start at the unit. The
+/// state file then becomes a second stack.
 #[test]
-fn a_local_state_needs_an_absolute_path() {
+fn local_backend_state_is_found_only_with_an_absolute_path() {
     let generated = indoc! {r#"
         generate "b" {
-        path = "b.tf"
-        if_exists = "overwrite"
-        contents = <<E
+          path = "b.tf"
+          if_exists = "overwrite"
+          contents = <<E
         terraform {
-        backend "local" { path = "PATH" }
+          backend "local" { path = "PATH" }
         }
         E
         }
@@ -204,8 +210,9 @@ fn a_local_state_needs_an_absolute_path() {
     }
 }
 
+/// Each case is the content of `terragrunt.hcl` and the expected [`outcome`].
 #[test]
-fn a_destruction_is_predicted_only_from_a_complete_unit() {
+fn destroy_is_predicted_only_if_the_unit_can_be_fully_evaluated() {
     let generate = |path: &str, rest: &str| {
         formatdoc! {r#"
             generate "g" {{
@@ -214,24 +221,20 @@ fn a_destruction_is_predicted_only_from_a_complete_unit() {
             }}
         "#}
     };
+    let in_terraform_block = |block: &str| SOURCE.replace('}', &format!("{block}\n}}"));
     let hook = |program: &str| {
         let hook = formatdoc! {r#"
             before_hook "h" {{
-            commands = ["plan"]
-            execute = ["{program}"]
-            }}
+              commands = ["plan"]
+              execute = ["{program}"]
             }}"#};
-        SOURCE.replace('}', &hook)
+        in_terraform_block(&hook)
     };
-    let unknown_file = SOURCE.replace(
-        '}',
-        indoc! {r#"
-            extra_arguments "a" {
-            commands = ["plan"]
-            optional_var_files = [get_env("F")]
-            }
-            }"#},
-    );
+    let unknown_file = in_terraform_block(indoc! {r#"
+        extra_arguments "a" {
+          commands = ["plan"]
+          optional_var_files = [get_env("F")]
+        }"#});
     let off = "inputs = { is_on = false }\n";
     #[rustfmt::skip]
     let cases = [
@@ -258,9 +261,9 @@ fn a_destruction_is_predicted_only_from_a_complete_unit() {
     }
 }
 
-/// Terragrunt 1.0.6 wrote this hash for `?ref=v1`.
+/// The hash in `.terragrunt-source-version` is the one that Terragrunt 1.0.6 wrote for `?ref=v1`.
 #[test]
-fn a_download_counts_if_it_is_the_only_one_and_has_the_right_version() {
+fn downloaded_module_is_used_only_if_it_is_unique_and_has_the_right_version() {
     let download = |name: &str| {
         let directory = format!("#- live/a/.terragrunt-cache/x/{name}");
         formatdoc! {r#"
@@ -304,8 +307,10 @@ fn a_download_counts_if_it_is_the_only_one_and_has_the_right_version() {
     }
 }
 
+/// `live/a` reads a file that reads it back, `live/b` doubles a string 60 times, and `loop` uses a
+/// stack file that includes itself.
 #[test]
-fn files_that_read_each_other_or_grow_without_end_do_no_harm() {
+fn cyclic_reads_and_exponential_strings_do_not_hang_evaluation() {
     let doubling: String = (0..60)
         .map(|it| {
             formatdoc! {"
@@ -322,18 +327,18 @@ fn files_that_read_each_other_or_grow_without_end_do_no_harm() {
         inputs = read_terragrunt_config("terragrunt.hcl").inputs
         #- live/b/terragrunt.hcl
         {SOURCE}locals {{
-        a0 = get_env("A")
+          a0 = get_env("A")
         {doubling}}}
         inputs = {{ a = local.a60 }}
         #- loop/terragrunt.stack.hcl
         stack "s" {{
-        source = "${{get_repo_root()}}/inner"
-        path = "s"
+          source = "${{get_repo_root()}}/inner"
+          path = "s"
         }}
         #- inner/terragrunt.stack.hcl
         stack "s" {{
-        source = "${{get_repo_root()}}/inner"
-        path = "s"
+          source = "${{get_repo_root()}}/inner"
+          path = "s"
         }}
         #- .git/HEAD
     "#};

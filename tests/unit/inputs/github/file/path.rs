@@ -1,8 +1,12 @@
+//! Tests for `Provenance`, which maps a setting's logical path in the parsed GitHub settings to the
+//! path where it is written in the file. The two differ if a list is nested under `items`, or if
+//! invalid entries were skipped.
+
 use gantrycd_inputs::github::file::SettingPath;
 use gantrycd_inputs::internals::Provenance;
 
 #[test]
-fn the_longest_recorded_prefix_is_replaced() {
+fn setting_path_is_resolved_by_its_longest_recorded_prefix() {
     let path = |text: &str| SettingPath::new(text);
     let mut provenance = Provenance::default();
     provenance.record(&path("environments.1"), &path("environments.items.2"));

@@ -1,9 +1,12 @@
-//! Tests for detecting variables that a workflow may set in ways that we can't follow.
+//! Tests for detecting variables that a workflow may set in ways that we can't follow. Stack `a`
+//! names a bucket after `var.n`, whose default matches a bucket in stack `b`. The duplicate is only
+//! reported while the value of `n` is known, that is, if the workflow can't have changed it.
 
 use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
 
-/// Whether the stack `a` certainly creates the bucket of another stack.
+/// Whether the duplicate is reported for a job with these `steps`. The first step has no leading
+/// dash, and `files` is appended to the fixture.
 fn has_duplicate(steps: &str, files: &str) -> bool {
     let steps = steps.replace('\n', "\n      ");
     let fixture = Fixture::new(&formatdoc! {r#"
@@ -25,11 +28,12 @@ fn has_duplicate(steps: &str, files: &str) -> bool {
 }
 
 #[test]
-fn a_call_that_is_not_followed_may_set_the_variables_that_it_names() {
+fn unrecognized_command_makes_only_the_variables_that_it_names_unknown() {
     for steps in [
         "run: terraform -chdir=a ${{ inputs.action }} -var NAME=x",
-        "{ uses: actions/checkout@v5, with: { path: src } }\n- run: tofu -chdir=src/a apply -var \
-         NAME=x",
+        indoc! {"
+            { uses: actions/checkout@v5, with: { path: src } }
+            - run: tofu -chdir=src/a apply -var NAME=x"},
         "run: timeout 30m terraform -chdir=a apply --var='NAME=x'",
         "run: terraform -chdir=a plan -var NAME=x -out p\n- run: ./apply.sh",
         "run: |\n    ./apply.sh -var a=b -var \\\n      \"NAME=$X\"",
@@ -58,7 +62,7 @@ fn a_call_that_is_not_followed_may_set_the_variables_that_it_names() {
 }
 
 #[test]
-fn a_comment_sets_no_variable() {
+fn variable_named_only_in_a_comment_stays_known() {
     for steps in [
         "run: ./apply.sh # -var n=x TF_VAR_n",
         "run: |\n    # TF_VAR_n=x -var-file=x.json\n    tofu -chdir=a apply",
@@ -89,7 +93,7 @@ fn computed_names_and_unknown_files_may_set_any_variable() {
 }
 
 #[test]
-fn a_job_concerns_only_the_directories_in_which_it_may_run_terraform() {
+fn job_affects_only_the_directories_where_it_may_run_terraform() {
     let is_known = |step: &str| {
         let steps = format!("run: echo \"TF_VAR_n=$STAGE\" >> $GITHUB_ENV\n- {step}");
         has_duplicate(&steps, "#- c.sh\ntofu -chdir=c apply\n")
@@ -118,7 +122,9 @@ fn a_job_concerns_only_the_directories_in_which_it_may_run_terraform() {
 }
 
 #[test]
-fn jobs_share_only_the_inputs_of_their_workflow() {
+fn workflow_env_applies_to_every_job_but_job_env_only_to_its_own() {
+    // The arguments are the `env` of the workflow, of a job that only applies stack `c`, and of a
+    // job that may apply any stack.
     let is_known = |[shared, first, second]: [&str; 3]| {
         let workflow = formatdoc! {"
             #- .github/workflows/two.yml

@@ -1,3 +1,7 @@
+//! Tests for reading the scripts and local actions that a workflow runs before an apply, to find
+//! out which input variables they may set. The stack's `var.realm` starts out invalid, so a
+//! `malformed-realm` finding shows that its value is still known.
+
 use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_checks as checks;
 use gantrycd_inputs::settings::Settings;
@@ -7,7 +11,8 @@ use indoc::{formatdoc, indoc};
 const SETS_REALM: &str = r#"echo "TF_VAR_realm=live" >> "$GITHUB_ENV""#;
 const SETS_OTHER: &str = r#"echo "IMAGE=1" >> "$GITHUB_ENV""#;
 
-/// A job with one step before the apply. The realm is malformed unless that step replaces it.
+/// Builds a workspace whose job runs `step` and then applies the stack. `job_env` is the job's
+/// `env`, and `files` is appended to the fixture.
 fn fixture(job_env: &str, step: &str, files: &str) -> Fixture {
     Fixture::new(&formatdoc! {r#"
         #- .github/workflows/deploy.yml
@@ -30,20 +35,26 @@ fn fixture(job_env: &str, step: &str, files: &str) -> Fixture {
     "#})
 }
 
-fn has_finding(snapshot: &Snapshot) -> bool {
+fn is_realm_known(snapshot: &Snapshot) -> bool {
     let findings = checks::run(snapshot, &Settings::default());
     findings.iter().any(|it| it.code == "malformed-realm")
 }
 
-/// Checks a default, and an entry of the job.
+/// Checks whether the realm is still known after `step`, both when it comes from the variable's
+/// default and when it comes from the job's `env`.
 #[track_caller]
 fn check(step: &str, files: &str, is_known: bool) {
     for job_env in ["", "TF_VAR_realm: job!"] {
         let snapshot = fixture(job_env, step, files).snapshot();
-        assert_eq!(has_finding(&snapshot), is_known, "{job_env} {step} {files}");
+        assert_eq!(
+            is_realm_known(&snapshot),
+            is_known,
+            "{job_env} {step} {files}"
+        );
     }
 }
 
+/// Returns the fixture text for a composite action in `setup` with a single step.
 fn composite(step: &str) -> String {
     formatdoc! {"
         #- setup/action.yml
@@ -54,8 +65,9 @@ fn composite(step: &str) -> String {
     "}
 }
 
+/// Each case is a step and the files that it runs, in which `LINE` stands for the line under test.
 #[test]
-fn a_shell_script_hides_only_the_variables_that_it_sets() {
+fn shell_script_makes_only_the_variables_that_it_sets_unknown() {
     let inner = indoc! {"
         #- ci/inner
         #!/usr/bin/env bash
@@ -89,7 +101,7 @@ fn a_shell_script_hides_only_the_variables_that_it_sets() {
 }
 
 #[test]
-fn code_that_is_not_read_may_set_any_variable() {
+fn script_or_action_that_cannot_be_analyzed_may_set_any_variable() {
     for (step, files) in [
         ("run: ./downloaded.sh", ""),
         ("run: ./$NAME.sh", ""),
@@ -112,6 +124,7 @@ fn code_that_is_not_read_may_set_any_variable() {
     ] {
         check(step, files, false);
     }
+    // Third-party tools are assumed to leave input variables alone.
     for installed in [
         "run: /usr/bin/tflint ./web",
         "run: curl https://x.test/install.sh | bash",
@@ -122,7 +135,7 @@ fn code_that_is_not_read_may_set_any_variable() {
 }
 
 #[test]
-fn a_script_can_generate_a_variables_file() {
+fn script_that_writes_an_auto_tfvars_file_makes_variables_unknown() {
     check(
         "run: ./a.sh",
         "#- a.sh\n./values > web/a.auto.tfvars",
@@ -142,12 +155,12 @@ fn a_script_can_generate_a_variables_file() {
 }
 
 #[test]
-fn a_script_counts_if_an_action_applies_the_stack() {
+fn script_can_set_variables_for_an_apply_run_by_an_action() {
     for (line, is_known) in [(SETS_REALM, false), (SETS_OTHER, true)] {
         let fixture = fixture("", "run: ./a.sh", &format!("#- a.sh\n{line}"));
         let workflow = "jobs: { a: { steps: [{ run: ./a.sh }, { uses: acme/apply@v1 }] } }";
         std::fs::write(fixture.path(".github/workflows/deploy.yml"), workflow).unwrap();
-        assert_eq!(has_finding(&fixture.snapshot()), is_known);
+        assert_eq!(is_realm_known(&fixture.snapshot()), is_known);
     }
 }
 
@@ -155,10 +168,10 @@ fn a_script_counts_if_an_action_applies_the_stack() {
 fn a_changed_script_is_read_again() {
     let fixture = fixture("", "run: ./a.sh", "");
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
-    assert!(!has_finding(&analyzer.update(&mut workspace).0));
+    assert!(!is_realm_known(&analyzer.update(&mut workspace).0));
     for (line, is_known) in [(SETS_OTHER, true), (SETS_REALM, false)] {
         std::fs::write(fixture.path("a.sh"), line).unwrap();
         workspace.reload_paths(&[fixture.path("a.sh")].into());
-        assert_eq!(has_finding(&analyzer.update(&mut workspace).0), is_known);
+        assert_eq!(is_realm_known(&analyzer.update(&mut workspace).0), is_known);
     }
 }

@@ -1,7 +1,10 @@
+//! Tests for splitting the shell script of a workflow's `run` step into commands and words.
+
 use gantrycd_inputs::github::workflows::split_commands;
 use gantrycd_inputs::internals::UNKNOWN;
 
-/// The commands with `?` for unknown text, and `|` between words.
+/// Checks the commands in `script`. In `expected`, `|` separates a command's words, and `?` stands
+/// for text that is only known at run time.
 #[track_caller]
 fn check(script: &str, expected: &[&str]) {
     let commands = split_commands(script);
@@ -12,7 +15,7 @@ fn check(script: &str, expected: &[&str]) {
 }
 
 #[test]
-fn commands_end_at_operators_and_lines() {
+fn commands_are_split_at_operators_and_newlines() {
     check("a b\nc", &["a|b", "c"]);
     check("a && b || c; d | e & f", &["a", "b", "c", "d", "e", "f"]);
     check("a \\\n  -b \\\n  -c", &["a|-b|-c"]);
@@ -21,7 +24,7 @@ fn commands_end_at_operators_and_lines() {
 }
 
 #[test]
-fn a_backslash_continues_only_commands() {
+fn backslash_continues_a_line_except_in_comments_heredocs_and_single_quotes() {
     check("a\\\nb \"c\\\nd\"", &["ab|cd"]);
     check("a # b \\\nc", &["a", "c"]);
     check("a b\\\\\nc", &["a|b\\", "c"]);
@@ -46,7 +49,7 @@ fn expansions_are_unknown() {
 }
 
 #[test]
-fn keywords_and_assignments_are_no_commands() {
+fn leading_keywords_and_assignments_are_skipped() {
     check("if ! a; then b; else c; fi", &["a", "b", "c", "fi"]);
     check("X=1 Y='2 3' a b=c", &["a|b=c"]);
     check("X=1", &[]);
@@ -61,7 +64,7 @@ fn redirections_and_heredocs_are_skipped() {
 }
 
 #[test]
-fn unclosed_text_ends_with_the_script() {
+fn command_is_still_found_if_the_script_ends_mid_token() {
     for script in [
         "a 'b", "a \"b", "a $(b", "a `b", "a \\", "a <<X\nb", "a $", "a >",
     ] {

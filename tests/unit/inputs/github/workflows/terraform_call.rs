@@ -1,9 +1,14 @@
+//! Tests for finding the `terraform` and `tofu` commands in a shell script, along with the plan
+//! files and input variables that they use.
+
 use gantrycd_inputs::internals::{
     InputOptions, TerraformCall, TerraformCommand, UNKNOWN, find_terraform_calls,
 };
 use indoc::{formatdoc, indoc};
 
-/// `directory: command` of each call.
+/// Describes each command as `DIRECTORY: SUBCOMMAND "PLAN_FILE" INPUTS`, so a plain apply is `:
+/// apply ""`. The directory is the value of `-chdir`. The inputs are variable names and `-var-file`
+/// paths, followed by `any` if other variables may be set. `?` is unknown text.
 fn calls(script: &str) -> Vec<String> {
     let describe = |call: TerraformCall| {
         let text = match call.command {
@@ -34,7 +39,7 @@ fn calls(script: &str) -> Vec<String> {
 }
 
 #[test]
-fn apply_with_options_before_and_after_it() {
+fn apply_is_recognized_among_other_options_and_commands() {
     for script in [
         "tofu apply",
         "terraform apply -auto-approve -input=false",
@@ -57,7 +62,7 @@ fn apply_with_options_before_and_after_it() {
 }
 
 #[test]
-fn plan_files() {
+fn plan_file_name_is_read_from_plan_out_and_apply() {
     assert_eq!(
         calls("terraform plan -out=x.tfplan\nterraform apply -input=false x.tfplan"),
         [r#": plan "x.tfplan""#, r#": apply "x.tfplan""#]
@@ -67,7 +72,7 @@ fn plan_files() {
 }
 
 #[test]
-fn options_that_set_variables() {
+fn variables_set_by_options_or_the_environment_are_collected() {
     assert_eq!(
         calls(r#"terraform apply -var 'a=b c' -var="d=$D" -var-file=../x.tfvars"#),
         [r#": apply "" a d ../x.tfvars"#]
@@ -96,7 +101,7 @@ fn options_that_set_variables() {
 }
 
 #[test]
-fn workspaces() {
+fn workspace_select_and_new_switch_the_workspace_but_list_does_not() {
     assert_eq!(
         calls("terraform workspace select -or-create dev\ntofu workspace new $X"),
         [": workspace dev", ": workspace ?"]
@@ -105,7 +110,7 @@ fn workspaces() {
 }
 
 #[test]
-fn other_commands_are_no_calls() {
+fn quoted_wrapped_and_destroy_commands_are_not_treated_as_applies() {
     for script in [
         "echo 'terraform apply'",
         r#"echo "Run terraform apply" && exit 1"#,

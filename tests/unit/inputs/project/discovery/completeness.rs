@@ -4,8 +4,10 @@
 use gantrycd_support::fixture::Fixture;
 use indoc::indoc;
 
+/// Each case is two pieces of fixture text to append to `a/main.tf`, followed by the completeness
+/// of the stack's files, input variables and state, in that order.
 #[test]
-fn each_gap_has_its_reason() {
+fn partially_known_files_inputs_and_state_each_report_a_reason() {
     let state = "#- a/terraform.tfstate\naws_vpc.v id=x\n";
     let partial = indoc! {r#"
         terraform {

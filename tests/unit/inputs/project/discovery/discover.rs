@@ -1,8 +1,12 @@
+//! Tests for finding the stacks in a workspace, and for pairing each with its state file. A stack
+//! in a non-default Terraform workspace is named `DIRECTORY@WORKSPACE`, and the files in
+//! `.gantrycd/state` are cached state, which the code calls an inventory.
+
 use gantrycd_base::text::Source;
 use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
 
-/// `name: state format` for each stack, with `-` for none.
+/// Returns `NAME: STATE_PATH` for each stack in the fixture, or `NAME: -` if it has no state.
 fn stacks(text: &str) -> Vec<String> {
     let snapshot = Fixture::new(text).snapshot();
     let lines = snapshot.stacks.plan_all().map(|stack| match &stack.state {
@@ -12,8 +16,16 @@ fn stacks(text: &str) -> Vec<String> {
     lines.collect()
 }
 
+/// Returns the fixture text for a state file without resources.
+fn state_file(path: &str, lineage: &str, serial: u32) -> String {
+    formatdoc! {r#"
+        #- {path}
+        {{"version": 4, "lineage": "{lineage}", "serial": {serial}, "resources": []}}
+    "#}
+}
+
 #[test]
-fn workspaces_and_named_states() {
+fn each_terraform_workspace_and_standalone_state_file_is_a_stack() {
     assert_eq!(
         stacks(indoc! {"
             #- main.tf
@@ -43,7 +55,7 @@ fn workspaces_and_named_states() {
 }
 
 #[test]
-fn the_file_that_a_local_backend_names() {
+fn local_backend_path_selects_the_state_file() {
     assert_eq!(
         stacks(indoc! {r#"
             #- live/net/main.tf
@@ -73,69 +85,45 @@ fn the_file_that_a_local_backend_names() {
 }
 
 #[test]
-fn an_older_state_is_not_a_stack() {
-    let state = |serial| {
-        format!(r#"{{"version": 4, "lineage": "l", "serial": {serial}, "resources": []}}"#)
-    };
+fn older_serial_of_the_same_state_is_not_a_separate_stack() {
+    let files = [
+        state_file("a-old.tfstate", "l", 3),
+        state_file("a.tfstate", "l", 4),
+        state_file("b/a.tfstate", "l", 3),
+    ];
     assert_eq!(
-        stacks(&formatdoc! {"
-            #- a-old.tfstate
-            {}
-            #- a.tfstate
-            {}
-            #- b/a.tfstate
-            {}
-        ", state(3),
-        state(4),
-        state(3)}),
+        stacks(&files.concat()),
         ["a: a.tfstate", "b/a: b/a.tfstate"]
     );
-    // The same for a copy in another directory.
+    // A copy of a root module's state isn't a stack either, even in another directory.
+    let files = [
+        "#- a/main.tf\n",
+        &state_file("a/terraform.tfstate", "l", 4),
+        &state_file("backup/a/terraform.tfstate", "l", 3),
+        "#- c/main.tf\n",
+        &state_file("c/terraform.tfstate", "l", 4),
+        &state_file("old.tfstate", "l", 5),
+    ];
     assert_eq!(
-        stacks(&formatdoc! {"
-            #- a/main.tf
-            #- a/terraform.tfstate
-            {}
-            #- backup/a/terraform.tfstate
-            {}
-            #- c/main.tf
-            #- c/terraform.tfstate
-            {}
-            #- old.tfstate
-            {}
-        ", state(4),
-        state(3),
-        state(4),
-        state(5)}),
+        stacks(&files.concat()),
         ["a: a/terraform.tfstate", "c: c/terraform.tfstate"]
     );
 }
 
 #[test]
 fn a_copy_of_a_state_is_not_a_stack() {
-    let state = |lineage, serial| {
-        format!(r#"{{"version": 4, "lineage": "{lineage}", "serial": {serial}, "resources": []}}"#)
-    };
-    let nameless = r#"{"version": 4, "lineage": "", "serial": 1, "resources": []}"#;
+    // Copies are recognized by their lineage, which the files in `c` don't have.
+    let files: [&str; _] = [
+        &state_file("a/before.tfstate", "a", 3),
+        "#- a/main.tf\n",
+        &state_file("a/terraform.tfstate", "a", 4),
+        &state_file("b/before.tfstate", "b", 9),
+        &state_file("b/terraform.tfstate.d/dev/terraform.tfstate", "b", 4),
+        &state_file("c/x.tfstate", "", 1),
+        &state_file("c/y.tfstate", "", 1),
+    ];
     assert_eq!(
-        stacks(&formatdoc! {"
-            #- a/before.tfstate
-            {}
-            #- a/main.tf
-            #- a/terraform.tfstate
-            {}
-            #- b/before.tfstate
-            {}
-            #- b/terraform.tfstate.d/dev/terraform.tfstate
-            {}
-            #- c/x.tfstate
-            {nameless}
-            #- c/y.tfstate
-            {nameless}
-        ", state("a", 3),
-        state("a", 4),
-        state("b", 9),
-        state("b", 4)}),
+        stacks(&files.concat()),
         [
             "a: a/terraform.tfstate",
             "b@dev: b/terraform.tfstate.d/dev/terraform.tfstate",
@@ -145,45 +133,29 @@ fn a_copy_of_a_state_is_not_a_stack() {
     );
 }
 
+/// Terraform writes `errored.tfstate` when it fails to save state. The file replaces the state with
+/// the same lineage if it has a higher serial.
 #[test]
 fn an_errored_state_belongs_to_the_workspace_of_its_lineage() {
-    let state = |lineage, serial| {
-        format!(r#"{{"version": 4, "lineage": "{lineage}", "serial": {serial}, "resources": []}}"#)
-    };
-    let inventory = |name| {
-        format!(
-            r#"{{"version": 1, "name": "{name}", "state": {{"serial": 4, "lineage": "remote"}}, "resources": []}}"#
-        )
-    };
+    let cached_state = indoc! {r#"
+        #- .gantrycd/state/c.json
+        {"version": 1, "name": "c@prod", "state": {"serial": 4, "lineage": "remote"}, "resources": []}
+    "#};
+    let files = [
+        "#- a/main.tf\n",
+        &state_file("a/errored.tfstate", "dev", 5),
+        &state_file("a/terraform.tfstate", "default", 9),
+        &state_file("a/terraform.tfstate.d/dev/terraform.tfstate", "dev", 4),
+        "#- b/main.tf\n",
+        &state_file("b/errored.tfstate", "dev", 3),
+        &state_file("b/terraform.tfstate.d/dev/terraform.tfstate", "dev", 4),
+        "#- c/main.tf\n",
+        &state_file("c/errored.tfstate", "remote", 5),
+        cached_state,
+        &state_file("d/errored.tfstate", "d", 1),
+    ];
     assert_eq!(
-        stacks(&formatdoc! {"
-            #- a/main.tf
-            #- a/errored.tfstate
-            {}
-            #- a/terraform.tfstate
-            {}
-            #- a/terraform.tfstate.d/dev/terraform.tfstate
-            {}
-            #- b/main.tf
-            #- b/errored.tfstate
-            {}
-            #- b/terraform.tfstate.d/dev/terraform.tfstate
-            {}
-            #- c/main.tf
-            #- c/errored.tfstate
-            {}
-            #- .gantrycd/state/c.json
-            {}
-            #- d/errored.tfstate
-            {}
-        ", state("dev", 5),
-        state("default", 9),
-        state("dev", 4),
-        state("dev", 3),
-        state("dev", 4),
-        state("remote", 5),
-        inventory("c@prod"),
-        state("d", 1)}),
+        stacks(&files.concat()),
         [
             "a: a/terraform.tfstate",
             "a@dev: a/errored.tfstate",
@@ -194,8 +166,10 @@ fn an_errored_state_belongs_to_the_workspace_of_its_lineage() {
     );
 }
 
+/// Only stack `a` gets its workspaces. `b` and `c` name the same directory, `d` names an unknown
+/// one, and `e` uses another backend, so those state files become stacks of their own.
 #[test]
-fn workspace_dir_of_a_local_backend() {
+fn workspace_dir_is_used_only_if_constant_unshared_and_in_a_local_backend() {
     let backend = |named: &str| {
         formatdoc! {r#"
             terraform {{
@@ -205,29 +179,35 @@ fn workspace_dir_of_a_local_backend() {
             }}
         "#}
     };
+    let own = backend(r#""ws""#);
+    let shared = backend(r#""../states/b""#);
+    let unknown = backend("var.x");
+    let in_s3 = backend(r#""../states/e/""#).replace(r#""local""#, r#""s3""#);
     assert_eq!(
         stacks(&formatdoc! {"
             #- a/main.tf
-            {}#- a/terraform.tfstate
+            {own}
+            #- a/terraform.tfstate
             aws_vpc.v id=a
             #- a/ws/dev/terraform.tfstate
             aws_vpc.v id=b
             #- b/main.tf
-            {}#- states/b/dev/terraform.tfstate
+            {shared}
+            #- states/b/dev/terraform.tfstate
             aws_vpc.v id=c
             #- c/main.tf
-            {1}#- states/b/prod/terraform.tfstate
+            {shared}
+            #- states/b/prod/terraform.tfstate
             aws_vpc.v id=d
             #- d/main.tf
-            {}#- d/ws/dev/terraform.tfstate
+            {unknown}
+            #- d/ws/dev/terraform.tfstate
             aws_vpc.v id=e
             #- e/main.tf
-            {}#- states/e/dev/terraform.tfstate
+            {in_s3}
+            #- states/e/dev/terraform.tfstate
             aws_vpc.v id=f
-        ", backend("\"ws\""),
-        backend("\"../states/b\""),
-        backend("var.x"),
-        backend("\"../states/e/\"").replace("\"local\"", "\"s3\"")}),
+        "}),
         [
             "a: a/terraform.tfstate",
             "a@dev: a/ws/dev/terraform.tfstate",
@@ -256,7 +236,8 @@ fn an_edit_of_workspace_dir_is_detected() {
     };
     let fixture = Fixture::new(&formatdoc! {"
         #- a/main.tf
-        {}#- a/ws/dev/terraform.tfstate
+        {}
+        #- a/ws/dev/terraform.tfstate
         aws_vpc.v id=a
     ", backend("other")});
     let mut workspace = fixture.workspace();
@@ -272,7 +253,7 @@ fn an_edit_of_workspace_dir_is_detected() {
 }
 
 #[test]
-fn show_json_beside_configuration_is_a_state() {
+fn show_json_output_next_to_configuration_is_used_as_state() {
     let show = r#"{"format_version": "1.0", "values": {"root_module": {}}}"#;
     let plan = r#"{"format_version": "1.2", "planned_values": {}}"#;
     assert_eq!(
@@ -295,7 +276,7 @@ fn show_json_beside_configuration_is_a_state() {
         "#}),
         ["a: a/show.json", "b: b/plan.json", "d: d/terraform.tfstate"]
     );
-    // The output does not name its workspace.
+    // The output doesn't say which workspace it came from, so it's ignored here.
     assert_eq!(
         stacks(&formatdoc! {"
             #- main.tf
@@ -326,12 +307,15 @@ fn show_json_beside_a_called_module_is_ignored() {
 }
 
 #[test]
-fn inventories_belong_to_the_stacks_that_they_name() {
+fn cached_state_is_matched_to_a_stack_by_its_name_field() {
     let inventory = |name: &str, serial: u32| {
         format!(
             r#"{{"version": 1, "name": "{name}", "directory": "x", "workspace": "default", "state": {{"path": "p", "format": "state-v4", "serial": {serial}, "lineage": "{name}/terraform.tfstate"}}, "resources": []}}"#
         )
     };
+    let older_than_local = inventory("a", 0);
+    let for_b = inventory("b", 7);
+    let without_directory = inventory("elsewhere@prod", 7);
     assert_eq!(
         stacks(&formatdoc! {"
             #- a/main.tf
@@ -339,14 +323,12 @@ fn inventories_belong_to_the_stacks_that_they_name() {
             aws_vpc.v id=x
             #- b/main.tf
             #- .gantrycd/state/a.json
-            {}
+            {older_than_local}
             #- .gantrycd/state/deep/b.json
-            {}
+            {for_b}
             #- .gantrycd/state/c.json
-            {}
-        ", inventory("a", 0),
-        inventory("b", 7),
-        inventory("elsewhere@prod", 7)}),
+            {without_directory}
+        "}),
         [
             "a: a/terraform.tfstate",
             "b: .gantrycd/state/deep/b.json",
@@ -356,7 +338,7 @@ fn inventories_belong_to_the_stacks_that_they_name() {
 }
 
 #[test]
-fn rows_find_the_block_that_declares_them() {
+fn resource_instances_in_state_are_linked_to_their_blocks() {
     let fixture = Fixture::new(indoc! {r#"
         #- a/main.tf
         module "one" {
@@ -392,6 +374,7 @@ fn rows_find_the_block_that_declares_them() {
     "#});
     let snapshot = fixture.snapshot();
     let stack = snapshot.stacks.plan_at(0);
+    // Each instance is listed with the file and line of its block, or `-` if it has none.
     let lines: Vec<_> = stack
         .rows
         .indices()

@@ -1,9 +1,14 @@
+//! Tests for module calls whose `source` depends on a variable, as OpenTofu allows, and for telling
+//! shared or unused modules from stacks.
+
 use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_base::text::Source;
 use gantrycd_plan::Action;
 use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
 
+/// Two alternatives for `module.m`: `kept` declares the bucket in [`STATE`], and `emptied` would
+/// destroy it.
 const MODULES: &str = indoc! {r#"
     #- modules/kept/main.tf
     resource "aws_s3_bucket" "b" { bucket = "files" }
@@ -16,6 +21,7 @@ const MODULES: &str = indoc! {r#"
 
 const STATE: &str = "#- app/terraform.tfstate\nmodule.m.aws_s3_bucket.b arn=arn:aws:s3:::files\n";
 
+/// Returns a root module that calls `source`. `variable` is the body of `variable "kind"`.
 fn app(source: &str, variable: &str) -> String {
     formatdoc! {r#"
         variable "kind" {{ {variable} }}
@@ -27,6 +33,7 @@ fn workspace(main: &str, other_files: &str) -> Fixture {
     Fixture::new(&format!("#- app/main.tf\n{main}{other_files}{MODULES}"))
 }
 
+/// Returns the fixture text for a manifest in which `init` resolved `module.m` to `modules/NAME`.
 fn installed(name: &str) -> String {
     formatdoc! {r#"
         #- app/.terraform/modules/modules.json
@@ -34,12 +41,15 @@ fn installed(name: &str) -> String {
     "#}
 }
 
+/// Returns what the next apply is predicted to do to the bucket.
 fn first_action(snapshot: &Snapshot) -> Action {
     snapshot.stacks.plan_at(0).rows[0].change.action
 }
 
+/// A value from a `.tfvars` file is certain. A default is only trusted if `init` installed the same
+/// module.
 #[test]
-fn only_a_certain_source_predicts_a_destruction() {
+fn destroy_is_predicted_only_if_the_module_source_is_certain() {
     let given = "#- app/terraform.tfvars\nkind = \"emptied\"\n";
     let default = r#"default = "emptied""#;
     for (variable, files, is_destroyed) in [
@@ -62,7 +72,7 @@ fn only_a_certain_source_predicts_a_destruction() {
 }
 
 #[test]
-fn a_new_value_selects_another_module() {
+fn editing_a_variable_in_the_source_switches_the_module() {
     let files = format!("{STATE}#- app/terraform.tfvars\nkind = \"kept\"\n");
     let fixture = workspace(&app("\"../modules/${var.kind}\"", ""), &files);
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
@@ -79,7 +89,7 @@ fn a_new_value_selects_another_module() {
 }
 
 #[test]
-fn an_unknown_source_may_name_each_directory_that_fits_its_known_ends() {
+fn partly_unknown_source_matches_directories_by_its_known_prefix_and_suffix() {
     let locals = indoc! {r#"
         locals {
           start = "../modules/${var.kind}"
@@ -127,7 +137,7 @@ fn an_unknown_source_may_name_each_directory_that_fits_its_known_ends() {
 }
 
 #[test]
-fn shared_files_and_unused_modules_are_no_stacks() {
+fn unused_modules_and_symlinked_shared_files_are_not_stacks() {
     let unused = indoc! {r#"
         provider "aws" { region = "r" }
         data "aws_vpc" "v" {}

@@ -1,8 +1,12 @@
+//! Tests for choosing which provider version to assume, given a stack's version constraints.
+
 use gantrycd_identity::replacement::ProviderVersion;
 use gantrycd_inputs::internals::choose_version;
 
+/// The newest known release is 6.46.0, and a later major version is only chosen if a constraint
+/// requires it. Results are `[major, minor, patch]`, where `ANY` is the highest possible number.
 #[test]
-fn the_newest_allowed_version_counts() {
+fn newest_version_allowed_by_the_constraints_is_chosen() {
     const ANY: u64 = u64::MAX;
     for (constraints, expected) in [
         (&[][..], [6, ANY, ANY]),

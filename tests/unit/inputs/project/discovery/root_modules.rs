@@ -1,8 +1,13 @@
+//! Tests for deciding whether a directory that nothing calls is a root module, and therefore a
+//! stack, or just a reusable module or an example.
+
 use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
 
+/// Each case is a directory with one resource, the fixture text to append to its `main.tf`, and
+/// whether it is a stack.
 #[test]
-fn examples_and_modules_of_a_library_are_no_stacks() {
+fn examples_and_reusable_modules_are_not_stacks() {
     let provider = "provider \"aws\" {}\n";
     let standard = "#- vpc/variables.tf\n#- vpc/outputs.tf\n";
     #[rustfmt::skip]

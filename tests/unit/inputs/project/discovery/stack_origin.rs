@@ -1,10 +1,13 @@
+//! Tests for splitting a stack name such as `app@dev` into a directory and a Terraform workspace,
+//! particularly when the directory's own name contains an `@`.
+
 use gantrycd_inputs::project::StackOrigin;
 use gantrycd_inputs::settings::{Settings, Tool};
 use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
 
 #[test]
-fn the_name_of_a_folder_does_not_change_findings() {
+fn duplicate_is_found_even_if_the_directory_name_contains_an_at_sign_or_colon() {
     for folder in ["app", "app@eu", "app:eu", "@scope/app"] {
         let fixture = Fixture::new(&formatdoc! {r#"
             #- {folder}/main.tf
@@ -52,7 +55,7 @@ fn a_folder_with_an_at_sign_has_its_own_settings_and_workspaces() {
 }
 
 #[test]
-fn known_directories_decide_where_a_name_is_split() {
+fn stack_name_is_split_after_the_longest_existing_directory() {
     for (name, directory, workspace) in [
         ("app", "app", "default"),
         ("app@dev", "app", "dev"),

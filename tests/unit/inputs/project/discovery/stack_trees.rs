@@ -1,3 +1,6 @@
+//! Tests that a stack can take its configuration from one directory and its variable values and
+//! state from another, as a Terragrunt unit does.
+
 use std::collections::HashMap;
 use std::sync::Arc;
 
@@ -21,6 +24,7 @@ fn the_root_module_can_be_in_another_directory() {
     "#});
     let mut workspace = fixture.workspace();
     let snapshot = analyze(&mut workspace);
+    // `module` and `unit` are discovered as separate stacks, so combine them by hand.
     let module = snapshot.stacks.plan_at(0).module().unwrap();
     let mut unit = snapshot.stacks.plan_at(1).definition.clone();
     Arc::make_mut(&mut unit).root_module = Some(module.directory.clone());
@@ -28,6 +32,7 @@ fn the_root_module_can_be_in_another_directory() {
     let tree = StackTrees::new(&workspace, &modules).get(&unit);
     let input = InputSources::new(&workspace, Arc::default()).resolve(&workspace, unit, tree);
     let stack = plan_stack(input, &workspace.registry, None);
+    // `n = 1` in the unit's directory keeps the first bucket and destroys the second.
     let actions = stack.rows.unpack_all().iter().map(|row| row.change.action);
     assert_eq!(Vec::from_iter(actions), [Action::Keep, Action::Destroy]);
 }

@@ -1,7 +1,12 @@
+//! Tests for unused directories, which contain resources but are neither recognized as a stack nor
+//! called as a module. We guess whether each one is really a stack or a module.
+
 use gantrycd_inputs::project::LikelyRole::{Module, Stack, Unclear};
 use gantrycd_support::fixture::Fixture;
 use indoc::indoc;
 
+/// A stack with a backend. Once a workspace has one, directories without a backend are no longer
+/// assumed to be stacks.
 const BOOTSTRAP: &str = indoc! {r#"
     #- bootstrap/main.tf
     terraform {
@@ -10,8 +15,10 @@ const BOOTSTRAP: &str = indoc! {r#"
 "#};
 const VPC: &str = "resource \"aws_vpc\" \"v\" {}\n";
 
+/// Each case is a directory with one resource, the fixture text to append to its `main.tf`, and the
+/// guessed role. `None` means that the directory isn't listed as unused.
 #[test]
-fn a_directory_with_resources_is_a_stack_a_module_or_unused() {
+fn role_of_an_unused_directory_is_guessed_from_its_path_and_variables() {
     let (needs_value, call) = (
         "variable \"v\" {}\n",
         "module \"m\" { source = \"../stacks/a\" }\n",
@@ -48,8 +55,10 @@ fn a_directory_with_resources_is_a_stack_a_module_or_unused() {
     }
 }
 
+/// `**` also matches `bootstrap`, so it's taken to complete that stack's backend rather than to
+/// declare `stacks/a` a stack.
 #[test]
-fn a_glob_with_backend_arguments_names_stacks_unless_it_completes_a_backend() {
+fn backend_config_glob_declares_stacks_unless_it_matches_an_existing_backend() {
     for (label, stacks) in [("stacks/*", 2), ("**", 1)] {
         let block = format!("stack \"{label}\" {{ backend_config = {{ bucket = \"b\" }} }}\n");
         let text = format!("{BOOTSTRAP}#- stacks/a/main.tf\n{VPC}#- gantrycd.hcl\n{block}");

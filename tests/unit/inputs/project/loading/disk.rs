@@ -1,3 +1,5 @@
+//! Tests for how the walk over a workspace's files handles I/O errors and special files.
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io::ErrorKind;
@@ -27,7 +29,7 @@ fn unreadable_directories_are_recorded_and_removed_ones_are_not() {
 }
 
 #[test]
-fn pipes_and_sockets_are_skipped() {
+fn sockets_named_like_configuration_or_state_are_skipped() {
     let root = tempfile::tempdir().unwrap();
     let names = ["x.tf", "x.tfstate", "x.json"];
     let sockets: Vec<_> = names

@@ -1,5 +1,6 @@
 //! Tests how the repository layout, and settings such as `exclude`, `backend_files` and
-//! `var_files`, determine the stacks and their variable values.
+//! `var_files`, determine the stacks and their variable values. The uppercase words in the fixtures
+//! are shorthand for common blocks (see `expand`).
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -9,7 +10,8 @@ use gantrycd_base::text::Source;
 use gantrycd_support::fixture::{Fixture, check};
 use indoc::{formatdoc, indoc};
 
-/// A fixture with short forms of common blocks.
+/// Expands `BACKEND`, `PROVIDER`, `RESOURCE` and `VARIABLE` to blocks, and `ENCRYPTED` to the start
+/// of a file encrypted with git-crypt.
 fn expand(text: &str) -> String {
     text.replace(
         "BACKEND",
@@ -32,7 +34,8 @@ fn expand(text: &str) -> String {
     .replace("ENCRYPTED", "\0GITCRYPT\0{\"")
 }
 
-/// Each stack's name, the `key` of its backend, and the value that it passes to the variable `v`.
+/// Describes each stack as `NAME key=KEY v=VALUE`: its backend's `key`, and the value passed for
+/// the variable `v`. Either is omitted if there is no backend or no value, and `?` means unknown.
 fn describe(snapshot: &Snapshot) -> Vec<String> {
     let lines = snapshot.stacks.plan_all().map(|stack| {
         let mut line = stack.name.to_string();
@@ -52,13 +55,14 @@ fn stacks(text: &str) -> Vec<String> {
     describe(&Fixture::new(&expand(text)).snapshot())
 }
 
+/// Returns the fixture text for the empty cached state of the stack `name`.
 fn inventory(name: &str, lineage: &str) -> String {
     let state = serde_json::json!({ "version": 1, "name": name, "state": { "lineage": lineage }, "resources": [] });
     format!("#- .gantrycd/state/{name}.json\n{state}\n")
 }
 
 #[test]
-fn a_called_module_is_a_stack_only_with_proof() {
+fn called_module_is_a_stack_only_with_state_a_backend_or_a_locked_provider() {
     let is_stack = |module: &str| {
         let caller = indoc! {r#"
             #- a/main.tf
@@ -101,7 +105,7 @@ fn a_folder_of_shared_files_is_not_a_stack() {
 }
 
 #[test]
-fn beside_backends_an_unused_module_is_not_a_stack() {
+fn uncalled_module_is_not_a_stack_by_default_if_other_stacks_have_backends() {
     let with = |more: &str| {
         stacks(&formatdoc! {"
             #- a/main.tf
@@ -193,7 +197,7 @@ fn each_backend_file_beside_a_remote_backend_is_a_stack() {
 }
 
 #[test]
-fn a_directory_with_backend_files_is_a_stack_only_with_a_state_of_its_own() {
+fn directory_with_backend_files_is_an_extra_stack_only_if_it_has_separate_state() {
     let with_lineage = |lineage| {
         let states = inventory("a@dev", "dev") + &inventory("a", lineage);
         stacks(&formatdoc! {"
@@ -207,7 +211,7 @@ fn a_directory_with_backend_files_is_a_stack_only_with_a_state_of_its_own() {
 }
 
 #[test]
-fn a_glob_names_the_files_of_many_stacks_and_an_exact_block_replaces_it() {
+fn exact_stack_block_overrides_the_backend_files_of_a_glob_block() {
     let text = indoc! {r#"
         #- gantrycd.hcl
         stack "live/us/api" {
@@ -243,8 +247,10 @@ fn a_glob_names_the_files_of_many_stacks_and_an_exact_block_replaces_it() {
     );
 }
 
+/// Each case is a top-level setting in `gantrycd.hcl`, a setting in its `stack` block, and the
+/// resulting value of `v`.
 #[test]
-fn var_files_win_over_automatic_files_and_lose_against_variables() {
+fn var_files_override_auto_tfvars_but_not_the_variables_setting() {
     let files = indoc! {r#"
         #- a/main.tf
         RESOURCE
@@ -309,8 +315,10 @@ fn mistakes_are_underlined_in_var_files_and_in_the_settings() {
     "#});
 }
 
+/// Each environment may be applied with its own `-var-file`, unless `var_files = []` rules that
+/// out.
 #[test]
-fn defaults_do_not_prove_that_two_backend_files_create_one_object() {
+fn variable_default_alone_does_not_prove_a_duplicate_between_backend_files() {
     let duplicates = |settings: &str| {
         let text = indoc! {r#"
             #- a/main.tf
@@ -367,8 +375,9 @@ fn an_encrypted_file_has_no_finding_and_unknown_values() {
     }
 }
 
+/// The edits accumulate. Each names a file, its new unsaved content, and the stacks afterwards.
 #[test]
-fn unsaved_settings_and_new_files_change_the_stacks() {
+fn unsaved_edits_and_new_backend_files_update_the_stacks() {
     let text = indoc! {"
         #- a/main.tf
         BACKEND
@@ -414,8 +423,9 @@ fn unsaved_settings_and_new_files_change_the_stacks() {
     );
 }
 
+/// Both state files contain the same object, which is only a duplicate if they are separate states.
 #[test]
-fn stacks_share_a_state_while_their_backend_files_are_equal() {
+fn stacks_share_state_only_while_their_backend_keys_are_equal() {
     let state = gantrycd_support::fixture::state_json("one lineage", "aws_vpc.v id=x\n");
     let text = formatdoc! {r#"
         #- gantrycd.hcl

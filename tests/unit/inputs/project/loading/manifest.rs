@@ -1,3 +1,7 @@
+//! Tests for reading `.terraform/modules/modules.json`, in which `terraform init` lists the modules
+//! that it installed. An installed module is only used if it still matches the call's `source` and
+//! `version`.
+
 use std::path::PathBuf;
 
 use gantrycd_inputs::internals::{InstalledModule, satisfies};
@@ -5,8 +9,10 @@ use gantrycd_plan::IdentityAfter;
 use gantrycd_support::fixture::Fixture;
 use indoc::formatdoc;
 
+/// The installed module adds a realm tag, so the queue's identity is predicted to change exactly
+/// when the module is used.
 #[test]
-fn a_new_init_is_detected() {
+fn installed_module_is_used_only_while_the_manifest_has_the_requested_version() {
     let manifest = |version| {
         format!(
             r#"{{"Modules": [{{"Key": "m", "Source": "registry.terraform.io/acme/m/aws", "Version": "{version}", "Dir": ".terraform/modules/m"}}]}}"#
@@ -42,8 +48,9 @@ fn a_new_init_is_detected() {
     }
 }
 
+/// `None` means that the constraint or the version can't be parsed, which includes pre-releases.
 #[test]
-fn version_constraints() {
+fn version_constraints_accept_only_matching_versions() {
     for (constraint, version, expected) in [
         ("5.1.0", "5.1.0", Some(true)),
         ("5.1.0", "5.1.1", Some(false)),
@@ -74,8 +81,9 @@ fn version_constraints() {
     }
 }
 
+/// Each case is the source in the module call, the source in the manifest, and whether they match.
 #[test]
-fn sources_match_what_init_records() {
+fn module_source_matches_the_normalized_source_that_init_records() {
     let vpc = "registry.terraform.io/terraform-aws-modules/vpc/aws";
     let git = "git::https://github.com/acme/modules.git//vpc?ref=v1.2.0";
     for (written, installed, expected) in [

@@ -1,3 +1,5 @@
+//! Tests that a state file is reloaded if it changed while it was being read.
+
 use std::fs;
 use std::path::Path;
 use std::sync::Arc;
@@ -7,6 +9,7 @@ use gantrycd_inputs::internals::{load_state, reload_state, reload_state_with};
 use gantrycd_inputs::state;
 use serde_json::json;
 
+/// Returns a state with one VPC for each name.
 fn state_json(names: &[&str]) -> String {
     let resources = Vec::from_iter(names.iter().map(|name| {
         json!({
@@ -27,6 +30,7 @@ fn a_state_that_is_replaced_during_the_read_is_read_again() {
     fs::write(&path, state_json(&["a"])).unwrap();
     let (old, _) = reload_state_with(&path, None, |_, previous| {
         let loaded = load_state(state::read(&fs::read(&path).unwrap()), previous.clone());
+        // Simulate an apply that finishes just after the content was read.
         fs::write(&path, state_json(&["a", "b"])).unwrap();
         loaded
     });

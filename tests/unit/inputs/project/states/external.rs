@@ -1,10 +1,13 @@
+//! Tests for the `external` blocks in `gantrycd.hcl`, which load state from outside the workspace,
+//! such as another repository's cached state. Those stacks are named `LABEL:STACK`.
+
 use std::path::Path;
 
 use gantrycd_inputs::internals::ExternalBlock;
 use gantrycd_support::fixture::{Fixture, check};
 use indoc::{formatdoc, indoc};
 
-/// The stacks of the workspace `here`, which has another repository beside it.
+/// Opens the fixture's `here` directory as the workspace, and returns the names of its stacks.
 fn stacks(text: &str) -> Vec<String> {
     let fixture = Fixture::new(text);
     let registry = std::sync::Arc::new(gantrycd_identity::IdentityRegistry::built_in());
@@ -17,6 +20,7 @@ fn stacks(text: &str) -> Vec<String> {
         .collect()
 }
 
+/// Returns the JSON for the empty cached state of the stack `name`.
 fn inventory(name: &str, lineage: &str, serial: u32) -> String {
     format!(
         r#"{{"version": 1, "name": "{name}", "state": {{"lineage": "{lineage}", "serial": {serial}}}, "resources": []}}"#
@@ -58,8 +62,13 @@ fn external_states_are_prefixed_with_their_block_name() {
     );
 }
 
+/// The workspace's own copy is preferred, and then the highest serial. The state in `e` is a
+/// different one whose name is taken, so it is named after its path.
 #[test]
-fn the_same_state_is_never_two_stacks() {
+fn copies_of_a_state_with_the_same_lineage_are_one_stack() {
+    let (ours, copy_of_ours) = (inventory("a", "ours", 1), inventory("a", "ours", 2));
+    let (older, newer) = (inventory("old", "theirs", 1), inventory("new", "theirs", 3));
+    let same_name = inventory("new", "another", 3);
     let text = formatdoc! {r#"
         #- here/gantrycd.hcl
         states {{
@@ -68,25 +77,21 @@ fn the_same_state_is_never_two_stacks() {
           }}
         }}
         #- here/.gantrycd/state/a.json
-        {}
+        {ours}
         #- b/.gantrycd/state/a.json
-        {}
+        {copy_of_ours}
         #- c/.gantrycd/state/same.json
-        {}
+        {older}
         #- d/.gantrycd/state/same.json
-        {}
+        {newer}
         #- e/.gantrycd/state/same.json
-        {}
-    "#, inventory("a", "ours", 1),
-    inventory("a", "ours", 2),
-    inventory("old", "theirs", 1),
-    inventory("new", "theirs", 3),
-    inventory("new", "another", 3)};
+        {same_name}
+    "#};
     assert_eq!(stacks(&text), ["a", "x:e/.gantrycd/state/same", "x:new"]);
 }
 
 #[test]
-fn a_duplicate_in_another_workspace_is_reported() {
+fn duplicate_of_an_object_in_external_state_is_reported() {
     check(indoc! {r#"
         #- gantrycd.hcl
         states {
@@ -102,16 +107,23 @@ fn a_duplicate_in_another_workspace_is_reported() {
         aws_s3_bucket.b arn=arn:aws:s3:::x
         aws_s3_bucket.ignored arn=arn:aws:s3:::y
         #- elsewhere/.gantrycd/state/live.json
-        {"version": 1, "name": "live", "resources": [{"address": "aws_s3_bucket.theirs", "provider": "registry.terraform.io/hashicorp/aws", "attributes": {"arn": "arn:aws:s3:::x"}}, {"address": "aws_s3_bucket.ignored", "provider": "registry.terraform.io/hashicorp/aws", "no_identity": {"reason": "opted-out-by-comment", "detail": null}, "attributes": {"arn": "arn:aws:s3:::y"}}]}
+        {"version": 1, "name": "live", "resources": [
+          {"address": "aws_s3_bucket.theirs", "provider": "registry.terraform.io/hashicorp/aws",
+           "attributes": {"arn": "arn:aws:s3:::x"}},
+          {"address": "aws_s3_bucket.ignored", "provider": "registry.terraform.io/hashicorp/aws",
+           "no_identity": {"reason": "opted-out-by-comment", "detail": null},
+           "attributes": {"arn": "arn:aws:s3:::y"}}
+        ]}
     "#});
 }
 
 #[test]
-fn only_matching_directories_are_visited() {
+fn only_directories_that_can_match_the_glob_are_visited() {
     let root = Path::new("/w/here");
     let external = |path: &str| ExternalBlock::new(root, "x", path).unwrap();
     let beside = external("../*-infra/.gantrycd/state/**/*.json");
     assert_eq!(beside.base, Path::new("/w"));
+    // Each case is a directory name, its depth below `base`, and whether it may contain a match.
     for (name, depth, expected) in [
         ("w", 0, true),
         ("net-infra", 1, true),

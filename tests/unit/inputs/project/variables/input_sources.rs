@@ -1,9 +1,14 @@
+//! Tests that `.tfvars` files aren't trusted when a stack runs in a remote service such as HCP
+//! Terraform, whose workspace variables can override them.
+
 use gantrycd_plan::Action;
 use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
 
+/// Each case is the backend, the file that turns the bucket off, any settings in `gantrycd.hcl`,
+/// and whether the bucket is predicted to be destroyed.
 #[test]
-fn a_service_may_override_the_files_that_terraform_reads_by_itself() {
+fn auto_loaded_tfvars_do_not_prove_a_destroy_with_a_cloud_or_remote_backend() {
     let passed = indoc! {r#"
         #- gantrycd.hcl
         stack "a" { var_files = ["x.tfvars"] }
