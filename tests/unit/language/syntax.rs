@@ -1,5 +1,6 @@
 //! Tests our HCL parser against Terraform and hcl-rs, and on deeply nested, corrupted and random
-//! input.
+//! input. Syntax trees are written in the notation of the `form` module: operators come first, as
+//! in `(+ a b)`, and `UNREADABLE` is an expression with a syntax error.
 
 mod corpus;
 mod form;
@@ -18,7 +19,7 @@ fn file(text: &str) -> HclFile {
     HclFile::from_source(Source::new(text))
 }
 
-/// The value of `a` as text, or the first syntax error.
+/// Returns the syntax tree of the attribute `a`, or the file's first syntax error.
 fn read(text: &str) -> Result<String, SyntaxError> {
     let file = file(text);
     if let Some(fault) = file.syntax_errors().into_iter().next() {
@@ -33,26 +34,26 @@ fn cases() -> PathBuf {
 }
 
 #[test]
-fn recorded_verdicts_of_terraform_are_followed() {
+fn parser_agrees_with_terraform_on_which_sample_files_are_valid() {
     let verdicts = std::fs::read_to_string(cases().join("verdict.tsv")).unwrap();
     let mut count = 0;
     for line in verdicts.lines().filter(|it| !it.starts_with('#')) {
         let (name, verdict) = line.split_once('\t').unwrap();
         let bytes = std::fs::read(cases().join(name)).unwrap();
-        let faults = HclFile::from_source(Source::from_bytes(&bytes).unwrap()).syntax_errors();
+        let errors = HclFile::from_source(Source::from_bytes(&bytes).unwrap()).syntax_errors();
         assert_eq!(
-            faults.is_empty(),
+            errors.is_empty(),
             verdict == "valid",
-            "{name} is {verdict}: {faults:?}"
+            "{name} is {verdict}: {errors:?}"
         );
         count += 1;
     }
     assert!(count >= 36);
 }
 
-/// Expressions, and their trees as text.
+/// Pairs of an expression and its syntax tree.
 const TABLE: &[(&str, &str)] = &[
-    // numbers, names, keywords
+    // Numbers, names and keywords.
     ("0", "0.0"),
     ("00", "0.0"),
     ("1.5e-3", "0.0015"),
@@ -62,7 +63,7 @@ const TABLE: &[(&str, &str)] = &[
     ("a-b_9", "a-b_9"),
     ("été", "été"),
     ("truer", "truer"),
-    // operators
+    // Operators.
     ("1 + 2 * 3 - 4", "(- (+ 1.0 (* 2.0 3.0)) 4.0)"),
     (
         "a || b && c == d < e + f * g",
@@ -86,7 +87,7 @@ const TABLE: &[(&str, &str)] = &[
     ("(a + b) * c", "(* ((+ a b)) c)"),
     ("(a\n+\nb\n? c\n: d)", "((? (+ a b) c d))"),
     ("a /* x */ + /* y\n */ b # z", "(+ a b)"),
-    // references
+    // References. `(* a _.b)` is a splat over `a`, in which `_` is each element.
     (r#"a.b.c[0].d["e"]"#, r#"a.b.c[0.0].d["e"]"#),
     ("a . b [ 0 ]", "a.b[0.0]"),
     ("a.0.b", "a[0.0].b"),
@@ -109,7 +110,7 @@ const TABLE: &[(&str, &str)] = &[
     ("{}.b", "{}.b"),
     ("a[-1]", "a[(- 1.0)]"),
     ("-a[*].b", "(- (* a _.b))"),
-    // calls
+    // Function calls.
     ("f()", "f()"),
     ("f(a, b,)", "f(a b)"),
     ("f(a, b...)", "f(a b...)"),
@@ -118,7 +119,7 @@ const TABLE: &[(&str, &str)] = &[
     ("provider::aws::arn_parse(a)", "provider::aws::arn_parse(a)"),
     ("provider :: aws :: f (a)", "provider::aws::f(a)"),
     ("(f\n(a))", "(f(a))"),
-    // tuples and objects
+    // Tuples and objects.
     ("[]", "[]"),
     ("[1, 2,]", "[1.0 2.0]"),
     ("[\n1\n,\n2\n]", "[1.0 2.0]"),
@@ -148,7 +149,7 @@ const TABLE: &[(&str, &str)] = &[
     ("{ a = 1, a = 2 }", "{a=1.0 a=2.0}"),
     ("{ a = [\n1\n] }", "{a=[1.0]}"),
     ("{ a = (\n1\n) }", "{a=(1.0)}"),
-    // for
+    // `for` expressions.
     ("[for a in b : a.c]", "(for a in b : a.c)"),
     (
         "[\nfor\na\n,\nb\nin\nc\n:\nb\nif\na\n]",
@@ -169,7 +170,7 @@ const TABLE: &[(&str, &str)] = &[
         "[for a in [for c in d : c] : a]",
         "(for a in (for c in d : c) : a)",
     ),
-    // quoted texts
+    // Quoted strings.
     ("\"\"", "\"\""),
     (r#""\n\r\t\"\\""#, r#""\n\r\t\"\\""#),
     (r#""\u00e9\U0001F600""#, "\"é😀\""),
@@ -201,7 +202,7 @@ const TABLE: &[(&str, &str)] = &[
         "\"%{if a}%{if b}1%{else}2%{endif}%{for c in d}3%{endfor}%{endif}\"",
         r#""%{if a {%{if b {"1"} {"2"}} %{for c in d {"3"}}} {}}""#,
     ),
-    // heredocs
+    // Heredocs.
     ("<<E\na\n b\nE", "\"a\\n b\\n\""),
     ("<<E\nE", "\"\""),
     (
@@ -319,6 +320,7 @@ fn deeply_nested_text_does_not_overflow_the_stack() {
             assert_eq!(b.as_deref(), Some("1.0"), "{start}");
         }
     }
+    // Excessive nesting is a syntax error, but any realistic depth is accepted.
     let blocks = "a {\n".repeat(10_000) + &"}\n".repeat(10_000);
     assert!(!file(&blocks).syntax_errors().is_empty());
     assert!(
@@ -328,24 +330,26 @@ fn deeply_nested_text_does_not_overflow_the_stack() {
     );
 }
 
-/// The body of a block as text without locations, and the number of syntax errors.
+/// Returns the syntax tree of the first block's body, without spans, and the number of syntax
+/// errors in the file.
 fn body_of(text: &str) -> (String, usize) {
     let file = file(text);
     let (id, _) = file.blocks().next().expect("a block");
     let form = form::body(&file.parse_body(id));
-    let mut placeless = String::new();
+    let mut without_spans = String::new();
     for line in form.lines() {
         match line.split_once('@') {
             Some((name, rest)) => {
                 let rest = rest.split_once(' ').unwrap_or_default().1;
-                placeless += &format!("{name} {rest}\n");
+                without_spans += &format!("{name} {rest}\n");
             }
-            None => placeless += &format!("{line}\n"),
+            None => without_spans += &format!("{line}\n"),
         }
     }
-    (placeless, file.syntax_errors().len())
+    (without_spans, file.syntax_errors().len())
 }
 
+/// Each case is a block body with a mistake, and the tree that the parser recovers from it.
 #[test]
 fn a_syntax_error_affects_only_its_own_expression() {
     for (text, form) in [
@@ -384,23 +388,15 @@ fn a_syntax_error_affects_only_its_own_expression() {
             "a = {x={y=1.0 UNREADABLE=UNREADABLE} z=2.0}\nb = 1.0\n",
         ),
         ("a = (1\n b = 1\n", "a = (UNREADABLE)\nb = 1.0\n"),
-        (
-            "a {\n  x = 1\n b = 1\n",
-            indoc! {"
-                b = 1.0
-                a {
-                x = 1.0
-                }
-            "},
-        ),
+        ("a {\n  x = 1\n b = 1\n", "b = 1.0\na {\nx = 1.0\n}\n"),
         ("a \"x\" =\n b = 1\n", "b = 1.0\n"),
         ("] = 2\n b = 1\n", "b = 1.0\n"),
         ("a = <<X\n foo\n b = 1\n", "a = UNREADABLE\nb = 1.0\n"),
         ("a = 1 b = 1\n", "a = 1.0\nb = 1.0\n"),
         ("a = 1\n a = 2\n", "a = 1.0\na = 2.0\n"),
     ] {
-        let (read, faults) = body_of(&format!("x \"y\" {{\n {text}}}\n"));
+        let (read, errors) = body_of(&format!("x \"y\" {{\n {text}}}\n"));
         assert_eq!(read, form, "{text}");
-        assert!(faults > 0, "{text}");
+        assert!(errors > 0, "{text}");
     }
 }

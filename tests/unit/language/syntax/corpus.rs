@@ -18,8 +18,9 @@ use hcl::edit::expr::{self as other, BinaryOperator, ObjectKey, TraversalOperato
 use hcl::edit::structure::BlockLabel;
 use hcl::edit::template::{self, Directive, Element};
 
-use crate::language::syntax::form::{self, Form, list, number, takes_blanks};
+use crate::language::syntax::form::{self, Form, list, number, strips_whitespace};
 
+/// Returns the path and content of every HCL file in the corpus.
 pub fn corpus() -> Vec<(PathBuf, Source)> {
     let own = paths::repository().join("tests");
     let root = std::env::var_os("GANTRYCD_HCL_CORPUS").map_or(own, PathBuf::from);
@@ -42,18 +43,19 @@ pub fn corpus() -> Vec<(PathBuf, Source)> {
     files
 }
 
+/// Returns the number of inputs to try: `GANTRYCD_HCL_TRIALS`, or else `default`.
 pub fn trials(default: usize) -> usize {
     std::env::var("GANTRYCD_HCL_TRIALS").map_or(default, |it| it.parse().unwrap())
 }
 
-/// The tree of hcl-rs in the same text form.
-struct Other<'a> {
+/// Renders a syntax tree from hcl-rs in the notation that [`Form`] uses for ours.
+struct HclRsRenderer<'a> {
     source: &'a Source,
     /// The start of the parsed text in the file.
     offset: u32,
 }
 
-impl Other<'_> {
+impl HclRsRenderer<'_> {
     fn span(&self, node: &impl hcl::edit::Span) -> Span {
         let range = node.span().expect("a parsed node has a span");
         Span::new(range.start, range.end).shifted(self.offset)
@@ -199,7 +201,7 @@ impl Other<'_> {
 
     fn template(&self, whole: &other::Expression, template: &template::Template) -> String {
         let text = self.source.slice(self.span(whole));
-        if takes_blanks(text) {
+        if strips_whitespace(text) {
             return format!("\"~{}\"", self.elements(template, false));
         }
         match template.iter().collect::<Vec<_>>()[..] {
@@ -241,7 +243,7 @@ impl Other<'_> {
 }
 
 #[test]
-fn hcl_rs_reads_the_same_trees_from_real_files() {
+fn parser_produces_the_same_trees_as_hcl_rs_for_real_files() {
     let (mut files, mut blocks, mut refused, mut unread, mut bytes) = (0, 0, 0, 0, 0);
     let mut differences = Vec::new();
     let mut only_here = Vec::new();
@@ -252,15 +254,15 @@ fn hcl_rs_reads_the_same_trees_from_real_files() {
             blocks += 1;
             bytes += file.block_span(id).len();
             let body = file.parse_body(id);
-            check_places(&file, &body);
-            let mut faults = Vec::new();
-            collect(&body, &mut faults);
+            check_spans(&file, &body);
+            let mut errors = Vec::new();
+            collect_errors(&body, &mut errors);
             let span = file.block_span(id);
             let parsed = match hcl::edit::parser::parse_body(file.source().slice(span)) {
                 Ok(parsed) => parsed.into_blocks().next().expect("a block"),
                 Err(error) => {
                     refused += 1;
-                    if faults.is_empty() && block.error.is_none() {
+                    if errors.is_empty() && block.error.is_none() {
                         only_here.push(format!("{}: {error}", path.display()))
                     } else {
                         unread += 1
@@ -268,15 +270,15 @@ fn hcl_rs_reads_the_same_trees_from_real_files() {
                     continue;
                 }
             };
-            let other = Other {
+            let other = HclRsRenderer {
                 source: file.source(),
                 offset: span.start,
             };
             let theirs = other.body(&parsed.body);
             let ours = Form(Some(file.source())).body(&body);
-            if !faults.is_empty() || theirs != ours {
+            if !errors.is_empty() || theirs != ours {
                 let line = theirs.lines().zip(ours.lines()).find(|(a, b)| a != b);
-                differences.push(format!("{}: {faults:?}\n  {line:#?}", path.display()));
+                differences.push(format!("{}: {errors:?}\n  {line:#?}", path.display()));
             }
         }
     }
@@ -296,17 +298,19 @@ fn hcl_rs_reads_the_same_trees_from_real_files() {
     assert!(differences.is_empty());
 }
 
-fn collect(body: &Body, faults: &mut Vec<gantrycd_language::syntax::SyntaxError>) {
-    faults.extend(&body.errors);
+/// Collects the syntax errors in a body and its nested blocks.
+fn collect_errors(body: &Body, errors: &mut Vec<gantrycd_language::syntax::SyntaxError>) {
+    errors.extend(&body.errors);
     for block in &body.blocks {
-        collect(&block.body, faults);
+        collect_errors(&block.body, errors);
     }
 }
 
-/// The attributes with name, location and value.
-type Kept = (String, Span, Span, String);
+/// An attribute's name, the spans of its name and value, and its rendered value.
+type AttributeSummary = (String, Span, Span, String);
 
-fn attributes(body: &Body, kept: &mut Vec<Kept>) {
+/// Collects the attributes in a body and its nested blocks.
+fn collect_attributes(body: &Body, kept: &mut Vec<AttributeSummary>) {
     for it in &body.attributes {
         kept.push((
             it.name.text.to_string(),
@@ -316,12 +320,14 @@ fn attributes(body: &Body, kept: &mut Vec<Kept>) {
         ));
     }
     for block in &body.blocks {
-        attributes(&block.body, kept);
+        collect_attributes(&block.body, kept);
     }
 }
 
+/// Deletes a random byte from a valid block many times. At least 95% of the block's other
+/// attributes must still parse as before.
 #[test]
-fn a_deleted_byte_affects_only_its_own_attribute() {
+fn deleting_a_byte_rarely_affects_other_attributes() {
     let mut random = Random(3);
     let mut blocks = Vec::new();
     for (_, source) in corpus() {
@@ -329,10 +335,10 @@ fn a_deleted_byte_affects_only_its_own_attribute() {
         for (id, _) in file.blocks() {
             let mut before = Vec::new();
             let body = file.parse_body(id);
-            attributes(&body, &mut before);
-            let mut faults = Vec::new();
-            collect(&body, &mut faults);
-            if before.len() > 1 && faults.is_empty() {
+            collect_attributes(&body, &mut before);
+            let mut errors = Vec::new();
+            collect_errors(&body, &mut errors);
+            if before.len() > 1 && errors.is_empty() {
                 blocks.push(file.source().slice(file.block_span(id)).to_owned());
             }
         }
@@ -352,15 +358,15 @@ fn a_deleted_byte_affects_only_its_own_attribute() {
             continue;
         }
         let mut before = Vec::new();
-        attributes(&whole.parse_body(id), &mut before);
+        collect_attributes(&whole.parse_body(id), &mut before);
         let mut damaged = whole.source().text().to_owned();
         damaged.remove(lost);
         let file = HclFile::from_source(Source::new(&damaged));
         let mut after = Vec::new();
         if let Some((id, _)) = file.blocks().next() {
             let body = file.parse_body(id);
-            check_places(&file, &body);
-            attributes(&body, &mut after);
+            check_spans(&file, &body);
+            collect_attributes(&body, &mut after);
         }
         let after: HashSet<_> = after.into_iter().collect();
         let moved = |it: Span| {
@@ -372,7 +378,7 @@ fn a_deleted_byte_affects_only_its_own_attribute() {
         };
         let mut gone = 0;
         for (name, place, value, form) in before {
-            // including the newline at its end
+            // Skip the attribute that lost the byte, which may be its trailing newline.
             if (place.start as usize..=value.end as usize).contains(&lost) {
                 continue;
             }
@@ -397,15 +403,15 @@ fn a_deleted_byte_affects_only_its_own_attribute() {
     assert!(kept * 100 >= others * 95, "{kept} of {others}");
 }
 
-/// Checks that every span is inside of its parent's span, and does not divide a character.
-fn check_places(file: &HclFile, body: &Body) {
+/// Checks that every span lies within its parent's span and doesn't split a character.
+fn check_spans(file: &HclFile, body: &Body) {
     let whole = Span::new(0, file.source().text().len());
-    Places(file.source().text()).body(body, whole);
+    SpanChecker(file.source().text()).body(body, whole);
 }
 
-struct Places<'a>(&'a str);
+struct SpanChecker<'a>(&'a str);
 
-impl Places<'_> {
+impl SpanChecker<'_> {
     fn span(&self, span: Span, within: Span) {
         assert!(
             within.contains(span),
@@ -514,13 +520,13 @@ impl Places<'_> {
     }
 }
 
-/// Parses everything in a text.
+/// Parses every part of `text`, and checks the resulting spans.
 fn read_all(text: &str) {
     let file = HclFile::from_source(Source::new(text));
     for (id, _) in file.blocks() {
-        check_places(&file, &file.parse_body(id));
+        check_spans(&file, &file.parse_body(id));
     }
-    check_places(&file, &file.top_level());
+    check_spans(&file, &file.top_level());
     file.syntax_errors();
 }
 

@@ -1,5 +1,6 @@
 //! Renders syntax trees as compact strings, so that tests can compare them with another parser's
-//! output or with an expected value.
+//! output or with an expected value. Operators come first and lists are separated by spaces, so
+//! `f(a + 1, b[*].c)` becomes `f((+ a 1.0) (* b _.c))`.
 
 use std::fmt::Write as _;
 
@@ -9,6 +10,7 @@ use gantrycd_language::syntax::{
     UnaryOperator,
 };
 
+/// Joins words with spaces.
 pub fn list(words: impl IntoIterator<Item = String>) -> String {
     words.into_iter().collect::<Vec<_>>().join(" ")
 }
@@ -22,12 +24,12 @@ pub fn value(expression: &Expression) -> String {
     Form(None).value(expression)
 }
 
-/// Writes trees as text. With a source, it leaves out the text of templates whose blanks are
-/// trimmed, because hcl-rs does not trim them correctly.
+/// Renders syntax trees. If it is given the source, it omits the literal text of templates that
+/// strip whitespace, because hcl-rs doesn't strip it correctly.
 pub struct Form<'a>(pub Option<&'a Source>);
 
-/// Whether strip markers or the indentation of a heredoc remove blanks from a template.
-pub fn takes_blanks(text: &str) -> bool {
+/// Whether a template strips whitespace, either with `~` markers or as an indented heredoc.
+pub fn strips_whitespace(text: &str) -> bool {
     text.starts_with("<<-") || ["{~", "~}"].iter().any(|it| text.contains(it))
 }
 
@@ -60,7 +62,7 @@ impl Form<'_> {
             Template(template)
                 if self
                     .0
-                    .is_some_and(|it| takes_blanks(it.slice(expression.span))) =>
+                    .is_some_and(|it| strips_whitespace(it.slice(expression.span))) =>
             {
                 format!("\"~{}\"", self.parts(&template.parts, false))
             }
@@ -124,6 +126,7 @@ impl Form<'_> {
         }
     }
 
+    /// Renders a template's parts, including its literal text only if `literals` is set.
     fn parts(&self, parts: &[TemplatePart], literals: bool) -> String {
         list(parts.iter().filter_map(|it| {
             Some(match it {
@@ -147,7 +150,8 @@ impl Form<'_> {
     }
 }
 
-/// The same text for equal numbers. In hcl-rs, the sign is part of a number.
+/// Renders a number in a canonical form. hcl-rs treats a minus sign as part of the number, so that
+/// is rendered as a negation to match our parser.
 pub fn number(text: &str) -> String {
     if let Some(number) = text.strip_prefix('-') {
         return format!("(- {})", self::number(number));
@@ -177,6 +181,7 @@ pub fn sign(operator: BinaryOperator) -> &'static str {
     }
 }
 
+/// Renders the variables of a `for` expression or directive.
 fn names(key: &Option<Name>, value: &Name) -> String {
     match key {
         Some(key) => format!("{},{}", key.text, value.text),

@@ -1,8 +1,7 @@
-//! Tests for splitting a file into top-level blocks, using real files, corrupted files and random
-//! input.
-//!
-//! Set `GANTRYCD_HCL_CORPUS` to a directory of repositories to use instead of `tests/data/hcl`.
-//! `GANTRYCD_HCL_TRIALS` sets how many corrupted inputs are tried.
+//! Tests for splitting a file into chunks (top-level blocks, attributes and the space between
+//! them), using real files, corrupted files and random input. `GANTRYCD_HCL_CORPUS` names a
+//! directory of repositories to use instead of `tests/data/hcl`, and `GANTRYCD_HCL_TRIALS` sets how
+//! many corrupted inputs are tried.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -17,6 +16,7 @@ use hcl::edit::Span as _;
 use hcl::edit::structure::{BlockLabel, Structure};
 use indoc::indoc;
 
+/// Returns the path and content of every HCL file in the corpus.
 fn corpus() -> Vec<(PathBuf, Source)> {
     let own = paths::repository().join("tests/data/hcl");
     let root = match std::env::var_os("GANTRYCD_HCL_CORPUS") {
@@ -50,6 +50,8 @@ fn corpus() -> Vec<(PathBuf, Source)> {
     files
 }
 
+/// Checks that the chunks cover the whole file without gaps or overlaps. `what` names the file in
+/// failure messages.
 fn assert_covers(file: &HclFile, what: &dyn std::fmt::Display) {
     let mut end = 0;
     for chunk in file.chunks() {
@@ -159,10 +161,11 @@ fn random_text_does_not_panic() {
     }
 }
 
-/// Keyword, labels and span of a block.
+/// A block's keyword, labels and span.
 type Outline = (String, Vec<String>, std::ops::Range<usize>);
 
-fn parsed_whole(text: &str) -> Option<Vec<Outline>> {
+/// Returns the top-level blocks that hcl-rs finds, or `None` if it rejects the file.
+fn blocks_from_hcl_rs(text: &str) -> Option<Vec<Outline>> {
     let body = hcl::edit::parser::parse_body(text).ok()?;
     let blocks = body.iter().filter_map(|it| match it {
         Structure::Block(block) => Some(block),
@@ -191,7 +194,7 @@ fn parsed_whole(text: &str) -> Option<Vec<Outline>> {
 fn every_block_of_a_valid_file_is_found() {
     let (mut whole, mut blocks) = (0, 0);
     for (path, source) in corpus() {
-        let Some(expected) = parsed_whole(source.text()) else {
+        let Some(expected) = blocks_from_hcl_rs(source.text()) else {
             continue;
         };
         let file = HclFile::from_source(source);
@@ -221,6 +224,7 @@ fn every_block_of_a_valid_file_is_found() {
     println!("{blocks} blocks in {whole} files that the parser reads whole");
 }
 
+/// A way to corrupt a file at some position.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 enum Damage {
     Drop,
@@ -228,8 +232,8 @@ enum Damage {
     Truncate,
 }
 
-/// What must stay the same about a block: its text and its location.
-fn survivors(file: &HclFile) -> Vec<(Span, Span, String)> {
+/// Returns the span, body span and header of each block that was split off without an error.
+fn intact_blocks(file: &HclFile) -> Vec<(Span, Span, String)> {
     file.blocks()
         .filter(|(_, it)| it.error.is_none())
         .filter_map(|(id, it)| Some((file.block_span(id), it.body?, it)))
@@ -241,8 +245,10 @@ fn survivors(file: &HclFile) -> Vec<(Span, Span, String)> {
         .collect()
 }
 
+/// Corrupts a valid file at a random position many times. In at least 99.9% of the trials, all
+/// other blocks must still be found in the right place.
 #[test]
-fn damage_affects_only_its_own_block() {
+fn corrupting_one_block_almost_never_affects_other_blocks() {
     let nasty = [
         "\"", "{", "}", "[", "]", "(", ")", "\n", "<", "/", "*", "#", "$", "%", "\\", "=", "x",
         "E", "-", " ", "${", "/*", "*/", "<<EOF\n", " {\n",
@@ -264,16 +270,17 @@ fn damage_affects_only_its_own_block() {
         })
         .filter(|(_, file)| file.blocks().count() > 1)
         .map(|(path, file)| {
-            let it = survivors(&file);
+            let it = intact_blocks(&file);
             (path, file, it)
         })
         .collect();
-    // each byte of the corpus has the same probability
+    // Weight the files by size, so that every byte of the corpus is equally likely to be hit.
     let mut ends = Vec::new();
     for (_, file, _) in &files {
         ends.push(ends.last().unwrap_or(&0) + file.source().text().len());
     }
     let mut random = Random(7);
+    // For each kind of damage, the number of trials and how many of them lost another block.
     let mut tally: BTreeMap<Damage, (usize, usize)> = BTreeMap::new();
     let mut shown = 0;
     for _ in 0..trials {
@@ -291,6 +298,7 @@ fn damage_affects_only_its_own_block() {
             _ => Damage::Truncate,
         };
         let next = at + text[at..].chars().next().map_or(0, char::len_utf8);
+        // The original text is intact again from offset `resumed`, and has moved `by` bytes.
         let (damaged, mut resumed, by) = match damage {
             Damage::Drop => (
                 format!("{}{}", &text[..at], &text[next..]),
@@ -304,8 +312,8 @@ fn damage_affects_only_its_own_block() {
             ),
             Damage::Truncate => (text[..at].to_owned(), text.len() + 1, 0),
         };
-        // a comment that the damage opens or keeps open ends at the next `*/`, as in Terraform, and
-        // hides the blocks inside of it
+        // If the damage opens a comment or keeps one open, the comment runs to the next `*/`, as it
+        // does in Terraform, and hides any blocks on the way.
         let opens = matches!(damage, Damage::Insert("/*"));
         let closed = [at.saturating_sub(1), at].map(|it| text.get(it..it + 2));
         let was_closed = matches!(damage, Damage::Drop) && closed.contains(&Some("*/"));
@@ -316,7 +324,7 @@ fn damage_affects_only_its_own_block() {
             resumed = next + end + 2;
         }
         let mut touched = None;
-        let after = survivors(&HclFile::from_source(Source::new(&damaged)));
+        let after = intact_blocks(&HclFile::from_source(Source::new(&damaged)));
         let mut lost = Vec::new();
         for (span, body, outline) in before {
             let shift = if span.end as usize <= at {
@@ -342,7 +350,7 @@ fn damage_affects_only_its_own_block() {
         }
         let tally = tally.entry(damage).or_default();
         tally.0 += 1;
-        // outside of blocks: the damaged line, and a block on the same line
+        // Damage between blocks is allowed to affect one block on the same line.
         if touched.is_none() && lost.len() == 1 {
             let (from, to) = (lost[0].0.start as usize, lost[0].0.end as usize);
             let first = at <= from && !text[next.min(from)..from].contains('\n');
@@ -381,14 +389,14 @@ fn damage_affects_only_its_own_block() {
         failed += lost;
     }
     println!(
-        "{failed} of {all} damaged texts cost another block ({} files)",
+        "{failed} of {all} corrupted inputs lost another block ({} files)",
         files.len()
     );
     assert!(failed * 1000 <= all, "less than 99.9 % survive");
 }
 
-/// The comments of a text, each with its placement.
-fn places(text: &str) -> Vec<String> {
+/// Describes each comment as `COMMENT → POSITION BLOCK`, naming the block by its last label.
+fn comment_positions(text: &str) -> Vec<String> {
     let file = HclFile::from_source(Source::new(text));
     let name = |id| {
         let labels = &file.block(id).labels;
@@ -410,9 +418,9 @@ fn places(text: &str) -> Vec<String> {
 }
 
 #[test]
-fn comments_have_a_placement() {
+fn comments_are_attached_to_the_right_block_and_position() {
     for (text, expected) in [
-        // above: complete lines directly before the line with the keyword
+        // Comments on their own lines, directly above the block.
         ("# x\nm \"a\" {}", &["# x → above a"][..]),
         ("// x\nm \"a\" {}", &["// x → above a"]),
         ("/* x */\nm \"a\" {}", &["/* x */ → above a"]),
@@ -470,7 +478,7 @@ fn comments_have_a_placement() {
             "m \"a\" {} # x\nm \"b\" {} # y",
             &["# x → header line of a", "# y → header line of b"],
         ),
-        // on the line of the header
+        // Comments on the header line.
         ("m \"a\" { # x\n}", &["# x → header line of a"]),
         ("m \"a\" { // x\r\n}", &["// x → header line of a"]),
         ("m \"a\" {/* x */\n}", &["/* x */ → header line of a"]),
@@ -483,7 +491,7 @@ fn comments_have_a_placement() {
             r#"m "a" {} /* x */ # y"#,
             &["/* x */ → header line of a", "# y → header line of a"],
         ),
-        // directly in the body
+        // Comments directly in the body.
         ("m \"a\" {\n  # x\n}", &["# x → body of a"]),
         ("m \"a\" {\n  b = 1 # x\n}", &["# x → body of a"]),
         ("m \"a\" {\n  /* x */ b = 1\n}", &["/* x */ → body of a"]),
@@ -515,7 +523,7 @@ fn comments_have_a_placement() {
                 }"#},
             &["# x → body of a", "# y → body of a"],
         ),
-        // inside of a nested block
+        // Comments in a nested block, a value or the header.
         (
             indoc! {r#"
                 m "a" {
@@ -577,7 +585,7 @@ fn comments_have_a_placement() {
             r#"m /* x */ "a" /* y */ {}"#,
             &["/* x */ → within a", "/* y */ → within a"],
         ),
-        // no comments
+        // Comment markers in strings and heredocs, which aren't comments.
         (
             indoc! {r##"
                 m "a" {
@@ -598,12 +606,12 @@ fn comments_have_a_placement() {
         ),
         ("m \"a\" {\n  b = \"${\"# x\"}\"\n}", &[]),
     ] {
-        assert_eq!(places(text), expected, "{text}");
+        assert_eq!(comment_positions(text), expected, "{text}");
     }
 }
 
 #[test]
-fn all_cases_are_split_as_expected() {
+fn each_valid_sample_file_is_split_into_exactly_one_item() {
     let cases = paths::repository().join("tests/data/cases/hcl");
     let verdicts = std::fs::read_to_string(cases.join("verdict.tsv")).expect("the verdicts");
     for line in verdicts.lines().filter(|it| !it.starts_with('#')) {
@@ -625,8 +633,8 @@ fn all_cases_are_split_as_expected() {
     }
 }
 
-/// The syntax errors of a text, in order.
-fn faults(text: &str) -> Vec<(SyntaxError, String)> {
+/// Returns the syntax errors found while splitting, each with the text that it underlines.
+fn split_errors(text: &str) -> Vec<(SyntaxError, String)> {
     let file = HclFile::from_source(Source::new(text));
     let faults = file.chunks().into_iter().filter_map(|it| match it.kind {
         ChunkKind::Block(block) => block.error,
@@ -638,9 +646,14 @@ fn faults(text: &str) -> Vec<(SyntaxError, String)> {
         .collect()
 }
 
+/// Each case is the start of a broken block, the error message and the underlined text. The valid
+/// block that follows must be unaffected.
 #[test]
 fn syntax_errors_have_a_message_and_a_location() {
-    let rest = "\n}\nresource \"c\" \"d\" {\n  e = 1\n}\n";
+    let valid_block = indoc! {r#"
+        resource "c" "d" {
+          e = 1
+        }"#};
     for (broken, fault, at) in [
         (
             "resource \"a\" \"b\" {\n  x = \"y",
@@ -699,8 +712,8 @@ fn syntax_errors_have_a_message_and_a_location() {
         ),
         ("hello, world", "expected a block or an argument", "hello"),
     ] {
-        let text = format!("{broken}{rest}");
-        let found = faults(&text);
+        let text = format!("{broken}\n}}\n{valid_block}\n");
+        let found = split_errors(&text);
         let (first, place) = found.first().expect("a fault");
         assert_eq!(
             (first.to_string().as_str(), place.as_str()),
@@ -710,29 +723,29 @@ fn syntax_errors_have_a_message_and_a_location() {
         let file = HclFile::from_source(Source::new(&text));
         let (last, block) = file.blocks().last().expect("a block");
         assert_eq!(block.error, None, "{text}");
-        assert_eq!(
-            file.source().slice(file.block_span(last)),
-            &rest[3..rest.len() - 1]
-        );
+        assert_eq!(file.source().slice(file.block_span(last)), valid_block);
     }
 }
 
 #[test]
 fn a_cursor_at_either_end_of_a_block_belongs_to_it() {
-    let file = HclFile::from_source(Source::new("a {} b {}\n\nc {}"));
+    let text = "a {} b {}\n\nc {}";
+    let file = HclFile::from_source(Source::new(text));
     let keyword = |offset| {
         let id = file.block_at(offset)?;
         Some(file.source().slice(file.block(id).keyword))
     };
+    let start = |block| text.find(block).unwrap() as u32;
+    let end = |block| start(block) + str::len(block) as u32;
     for (offset, expected) in [
-        (0, Some("a")),
-        (4, Some("a")),
-        (5, Some("b")),
-        (9, Some("b")),
-        (10, None),
-        (11, Some("c")),
-        (15, Some("c")),
-        (16, None),
+        (start("a {}"), Some("a")),
+        (end("a {}"), Some("a")),
+        (start("b {}"), Some("b")),
+        (end("b {}"), Some("b")),
+        (end("b {}") + 1, None),
+        (start("c {}"), Some("c")),
+        (end("c {}"), Some("c")),
+        (end("c {}") + 1, None),
     ] {
         assert_eq!(keyword(offset), expected, "at {offset}");
     }
@@ -787,6 +800,7 @@ fn deep_and_large_files_are_split_quickly() {
         file.comments();
         assert_ne!(file.syntax_errors(), [], "{what}: the parser has a limit");
     }
+    // Each fragment is repeated to fill a large file.
     for unit in [
         "resource \"a\" \"b\" {\n",
         "resource \"a\" \"b\" { x = <<E\n",
@@ -829,7 +843,7 @@ fn deep_and_large_files_are_split_quickly() {
         let file = HclFile::from_source(Source::new(&text));
         assert_covers(&file, &unit);
         file.comments();
-        // a quadratic algorithm would need minutes
+        // A quadratic algorithm would take minutes.
         let took = thread_clock() - start;
         assert!(took.as_secs() < 5, "{unit:?} took {took:?}");
     }

@@ -13,11 +13,12 @@ use gantrycd_support::paths;
 use gantrycd_support::programs::Tool;
 use gantrycd_support::random::Random;
 use gantrycd_support::terraform;
+use indoc::indoc;
 
 use crate::language::syntax::corpus::corpus;
 use crate::language::syntax::{file, form};
 
-/// Runs a command, and returns its output and error messages.
+/// Runs Terraform with `input` on stdin, and returns its stdout followed by its stderr.
 fn run(folder: &Path, arguments: &[&str], input: &str) -> String {
     let mut terraform = Tool::Terraform
         .command(folder)
@@ -35,7 +36,7 @@ fn run(folder: &Path, arguments: &[&str], input: &str) -> String {
     text + &String::from_utf8_lossy(&output.stderr)
 }
 
-/// The indices of the texts that are invalid for Terraform.
+/// Returns the indices of the files that `terraform fmt` rejects.
 fn find_invalid(texts: &[impl AsRef<[u8]>]) -> BTreeSet<usize> {
     let mut invalid = BTreeSet::new();
     for (batch, texts) in texts.chunks(1_000).enumerate() {
@@ -54,22 +55,26 @@ fn find_invalid(texts: &[impl AsRef<[u8]>]) -> BTreeSet<usize> {
     invalid
 }
 
-/// Random texts, valid and invalid.
+/// Generates random HCL in `text`, with occasional deliberate mistakes. The recorded results depend
+/// on the exact sequence of random choices.
 struct Grammar {
     random: Random,
     text: String,
 }
 
 impl Grammar {
+    /// Appends one of the given strings.
     fn words(&mut self, of: &[&str]) {
         let word = self.random.pick(of);
         self.text += word;
     }
 
+    /// Appends whitespace, a comment or nothing.
     fn gap(&mut self) {
         self.words(&["", " ", " ", " ", "", "\n", " /* */ ", "# c\n"]);
     }
 
+    /// Appends an expression that is nested at most `depth` levels deep.
     fn value(&mut self, depth: usize) {
         let choice = self.random.below(if depth == 0 { 4 } else { 20 });
         let inner = depth.saturating_sub(1);
@@ -184,6 +189,8 @@ impl Grammar {
         }
     }
 
+    /// Appends expressions between brackets: exactly one if `count` is 1, and otherwise fewer than
+    /// `count`.
     fn enclosed(&mut self, open: &str, close: &str, count: usize, depth: usize) {
         self.text += open;
         self.gap();
@@ -254,7 +261,7 @@ impl Grammar {
 }
 
 #[test]
-fn terraform_accepts_the_same_texts() {
+fn parser_agrees_with_terraform_on_which_random_inputs_are_valid() {
     const TRIALS: usize = 400;
     let mut grammar = Grammar {
         random: Random(5),
@@ -290,10 +297,10 @@ fn terraform_accepts_the_same_texts() {
     };
     let mut wrong = String::new();
     for (index, text) in texts.iter().enumerate() {
-        let faults = file(text).syntax_errors();
+        let errors = file(text).syntax_errors();
         let is_valid = !invalid.contains(&index);
-        if faults.is_empty() != is_valid {
-            let _ = writeln!(wrong, "{text:?}\n  Terraform: {is_valid}; {faults:?}");
+        if errors.is_empty() != is_valid {
+            let _ = writeln!(wrong, "{text:?}\n  Terraform: {is_valid}; {errors:?}");
         }
     }
     let valid = texts.len() - invalid.len();
@@ -302,7 +309,7 @@ fn terraform_accepts_the_same_texts() {
 }
 
 /// Renders a template in which `local.x` is `X`, `local.t` is true, and `local.l` is a list of `1`
-/// and `2`.
+/// and `2`. `v` is the current value of the loop variable.
 fn rendered(parts: &[TemplatePart], v: &str) -> String {
     let value = |it: &Expression| match form::value(it).as_str() {
         "local.x" => "X".to_owned(),
@@ -328,6 +335,8 @@ fn rendered(parts: &[TemplatePart], v: &str) -> String {
     text
 }
 
+/// Appends the content of a random, valid template to `text`. A dot is inserted after a trailing
+/// `$` or `%`, which could otherwise escape the next interpolation or directive.
 fn template(random: &mut Random, depth: usize, heredoc: bool, text: &mut String) {
     let literals = [
         "a", " ", "  ", "\t", "$", "%", "$$", "$${a}", "%%{b", "E", "\\n", "é", "\u{a0}", "}",
@@ -400,7 +409,12 @@ fn terraform_renders_templates_the_same_way() {
         }
         texts.push(text);
     }
-    let mut module = "locals {\n  x = \"X\"\n  t = true\n  l = [\"1\", \"2\"]\n".to_owned();
+    let mut module = String::from(indoc! {r#"
+        locals {
+          x = "X"
+          t = true
+          l = ["1", "2"]
+    "#});
     for (index, text) in texts.iter().enumerate() {
         let _ = writeln!(module, "  t{index} = {text}");
     }
@@ -438,7 +452,7 @@ fn terraform_renders_templates_the_same_way() {
 }
 
 #[test]
-fn terraform_accepts_the_same_real_files() {
+fn parser_agrees_with_terraform_on_which_real_files_are_valid() {
     let files = corpus();
     let name = |path: &Path| {
         let path = path.strip_prefix(paths::repository()).unwrap_or(path);
@@ -462,10 +476,10 @@ fn terraform_accepts_the_same_real_files() {
     };
     let mut wrong = String::new();
     for (path, source) in &files {
-        let faults = HclFile::from_source(source.clone()).syntax_errors();
+        let errors = HclFile::from_source(source.clone()).syntax_errors();
         let is_valid = !invalid.contains(&name(path));
-        if faults.is_empty() != is_valid {
-            let _ = writeln!(wrong, "{}: {is_valid}; {faults:?}", path.display());
+        if errors.is_empty() != is_valid {
+            let _ = writeln!(wrong, "{}: {is_valid}; {errors:?}", path.display());
         }
     }
     assert!(wrong.is_empty(), "{wrong}");
