@@ -1,3 +1,6 @@
+//! Tests for parsing and printing resource instance addresses, such as
+//! `module.m["a"].aws_s3_bucket.b[0]`.
+
 use gantrycd_identity::{Address, InstanceKey, ModulePath};
 
 #[test]

@@ -1,4 +1,7 @@
-//! Tests for deriving the identity of AWS resources from their ARNs and tags.
+//! Tests for deriving the identity of AWS resources from their ARNs and tags. An identity is an
+//! object's ID plus an optional realm, a tag that keeps equal IDs apart. A series of rules is tried
+//! for each resource instance (a row), until one finds its identity or a reason why it has none. An
+//! ID is *unanchored* if it may not be unique, and *foreign* if it belongs to another object.
 
 mod arn;
 mod parents;
@@ -9,37 +12,40 @@ use gantrycd_identity::{
     SectionValue, StateRow,
 };
 use gantrycd_support::fixture::check_identities;
+use indoc::indoc;
 
+/// Each line is a resource instance in the fixture format, and then its identity or `REASON by
+/// RULE`. `HERE` sets the account and region, and `PREFIX` is how they appear in an ID.
 #[test]
-fn types_without_their_own_arn() {
-    let table = "
-aws_s3_bucket_policy.x HERE @bucket=a&b=c%d␣é\u{7}/*      => PREFIX:bucket=a%26b%3Dc%25d%20é%07/*
-aws_lambda_permission.x HERE @statement_id=s @qualifier= @function_name=f => PREFIX:function_name=f&statement_id=s
-aws_cloudwatch_log_resource_policy.x HERE @policy_name=p => PREFIX:policy_name=p
-aws_cloudwatch_log_resource_policy.x HERE @policy_name=  => unanchored-identity by terraform-identity
-aws_nat_gateway.x HERE @id=nat-1 all-realm=r             => PREFIX:id=nat-1 in realm r
-aws_s3_bucket_policy.x HERE                              => unanchored-identity by terraform-identity
-aws_s3_bucket_policy.x HERE @bucket=b @region=elasticmq  => unanchored-identity by terraform-identity
-aws_s3_bucket_policy.x HERE @bucket=b @account_id=1      => unanchored-identity by terraform-identity
-aws_s3_bucket_policy.x HERE @bucket=b @new=              => unanchored-identity by terraform-identity
-aws_iam_role_policy.x HERE @role=r @name=n               => unanchored-identity by terraform-identity
-aws_s3_bucket_policy.x arn=arn:aws:s3:::b                => no-recorded-identity by terraform-identity
-data.aws_s3_bucket_policy.x HERE @bucket=b               => no-arn by arn
-aws_s3_bucket.x HERE @bucket=b arn=b                     => unanchored-arn by arn
-aws_iam_access_key.x @account_id=111122223333 @id=k      => no-arn by arn
-aws_secretsmanager_secret_version.x HERE @secret_id=s @version_id=v => PREFIX:secret_id=s&version_id=v
-aws_route53_zone_association.x @account_id=111122223333 @zone_id=Z @vpc_id=v => aws:111122223333::vpc_id=v&zone_id=Z
-data.aws_secretsmanager_secret_rotation.x .secret_id=arn:aws:s3:::s => arn:aws:s3:::s
-aws_iam_policy_attachment.x .policy_arn=arn:aws:iam::aws:policy/P   => unanchored-arn by arn-attribute
-aws_iam_policy_attachment.x arn=arn:aws:s3:::b                      => no-arn by arn-attribute
-aws_sqs_queue_policy.x                                              => no-id by queue-url
-";
+fn types_without_their_own_arn_are_identified_by_other_attributes() {
+    let table = indoc! {"
+        aws_s3_bucket_policy.x HERE @bucket=a&b=c%d␣é\u{7}/*      => PREFIX:bucket=a%26b%3Dc%25d%20é%07/*
+        aws_lambda_permission.x HERE @statement_id=s @qualifier= @function_name=f => PREFIX:function_name=f&statement_id=s
+        aws_cloudwatch_log_resource_policy.x HERE @policy_name=p => PREFIX:policy_name=p
+        aws_cloudwatch_log_resource_policy.x HERE @policy_name=  => unanchored-identity by terraform-identity
+        aws_nat_gateway.x HERE @id=nat-1 all-realm=r             => PREFIX:id=nat-1 in realm r
+        aws_s3_bucket_policy.x HERE                              => unanchored-identity by terraform-identity
+        aws_s3_bucket_policy.x HERE @bucket=b @region=elasticmq  => unanchored-identity by terraform-identity
+        aws_s3_bucket_policy.x HERE @bucket=b @account_id=1      => unanchored-identity by terraform-identity
+        aws_s3_bucket_policy.x HERE @bucket=b @new=              => unanchored-identity by terraform-identity
+        aws_iam_role_policy.x HERE @role=r @name=n               => unanchored-identity by terraform-identity
+        aws_s3_bucket_policy.x arn=arn:aws:s3:::b                => no-recorded-identity by terraform-identity
+        data.aws_s3_bucket_policy.x HERE @bucket=b               => no-arn by arn
+        aws_s3_bucket.x HERE @bucket=b arn=b                     => unanchored-arn by arn
+        aws_iam_access_key.x @account_id=111122223333 @id=k      => no-arn by arn
+        aws_secretsmanager_secret_version.x HERE @secret_id=s @version_id=v => PREFIX:secret_id=s&version_id=v
+        aws_route53_zone_association.x @account_id=111122223333 @zone_id=Z @vpc_id=v => aws:111122223333::vpc_id=v&zone_id=Z
+        data.aws_secretsmanager_secret_rotation.x .secret_id=arn:aws:s3:::s => arn:aws:s3:::s
+        aws_iam_policy_attachment.x .policy_arn=arn:aws:iam::aws:policy/P   => unanchored-arn by arn-attribute
+        aws_iam_policy_attachment.x arn=arn:aws:s3:::b                      => no-arn by arn-attribute
+        aws_sqs_queue_policy.x                                              => no-id by queue-url
+    "};
     let table = table.replace("HERE", "@account_id=111122223333 @region=eu-west-1");
     check_identities(&table.replace("PREFIX", "aws:111122223333:eu-west-1"));
 }
 
 #[test]
-fn queue_urls() {
+fn queue_policy_is_identified_only_by_a_valid_sqs_url() {
     for (url, is_accepted) in [
         (
             "https://sqs.eu-west-1.amazonaws.com/111122223333/q.fifo",
@@ -76,6 +82,7 @@ fn queue_urls() {
 const AWS: &str = "registry.terraform.io/hashicorp/aws";
 const ROLE: &str = "arn:aws:iam::111122223333:role/r";
 
+/// Returns tags with these values for the identity tag and the realm tag.
 fn tags(identity: Option<&str>, realm: Option<&str>) -> RowTags {
     RowTags {
         identity: identity.map(Into::into),
@@ -83,6 +90,7 @@ fn tags(identity: Option<&str>, realm: Option<&str>) -> RowTags {
     }
 }
 
+/// Returns a resource instance whose `tags` are `own` and whose `tags_all` are `all`.
 fn row(address: &str, arn: Option<&str>, own: Option<RowTags>, all: Option<RowTags>) -> StateRow {
     let attributes = RowAttributes {
         arn: arn.map(Into::into),
@@ -93,7 +101,9 @@ fn row(address: &str, arn: Option<&str>, own: Option<RowTags>, all: Option<RowTa
     StateRow::new(Address::parse(address).unwrap(), AWS.into(), attributes)
 }
 
-/// `id`, `id@realm`, or the name of the reason. Also checks that the trace has the same result.
+/// Returns the identity as `ID` or `ID@REALM`, or else the reason why there is none. `ignored` says
+/// whether the block has an ignore comment. Also checks that tracing the rules gives the same
+/// result.
 fn outcome(row: &StateRow, ignored: bool) -> String {
     let registry = IdentityRegistry::built_in();
     let trace = registry.rule_input(row, ignored).trace();
@@ -111,11 +121,13 @@ fn outcome(row: &StateRow, ignored: bool) -> String {
     }
 }
 
+/// Each case is the resource's own tags, the provider's default tags, and the outcome. Tags are
+/// written as `[identity, realm]`.
 #[test]
-fn tags_declare_identities() {
+fn identity_and_realm_tags_override_the_arn_or_opt_out() {
     let role = |own: [Option<&str>; 2], default: [Option<&str>; 2]| {
         let own = tags(own[0], own[1]);
-        // as the provider does: the resource's own tags win over the default ones
+        // As in the provider, the resource's own tags override the default tags.
         let all = RowTags {
             identity: own.identity.clone().or(default[0].map(Into::into)),
             realm: own.realm.clone().or(default[1].map(Into::into)),
@@ -128,14 +140,14 @@ fn tags_declare_identities() {
     let none = [None, None];
     for (own, default, expected) in [
         (none, none, ROLE),
-        // the resource's own id
+        // The resource's own identity tag replaces its ARN.
         ([Some("net/a"), None], none, "net/a"),
         ([Some("any text: *?${}"), None], none, "any text: *?${}"),
         ([Some(SENSITIVE), None], none, SENSITIVE),
         ([Some("net/a"), Some("r1")], none, "net/a@r1"),
         ([Some("net/a"), None], [Some("net/b"), None], "net/a"),
         ([Some("net/a"), None], [Some("null"), None], "net/a"),
-        // opt-outs
+        // An identity tag of `null` or an empty string opts out.
         ([Some("null"), None], none, "opted-out-by-tag"),
         ([Some(""), None], none, "opted-out-by-tag"),
         ([Some("null"), Some("bad realm")], none, "opted-out-by-tag"),
@@ -146,14 +158,14 @@ fn tags_declare_identities() {
         ),
         (none, [Some("null"), None], "opted-out-by-tag"),
         (none, [Some(""), None], "opted-out-by-tag"),
-        // an id in default tags
+        // An ID in the default tags would be shared by every resource.
         (none, [Some("net/b"), None], "identity-in-default-tags"),
         (
             none,
             [Some("net/b"), Some("bad realm")],
             "identity-in-default-tags",
         ),
-        // realms
+        // Realms can come from either set of tags, and must be valid.
         (
             [None, Some("r1")],
             none,
@@ -191,7 +203,7 @@ fn tags_declare_identities() {
 }
 
 #[test]
-fn the_first_rule_that_applies_decides() {
+fn first_matching_identity_rule_takes_precedence() {
     let optout = tags(Some("null"), Some("bad realm"));
     let mut row = row("aws_cloudwatch_event_target.t", None, Some(optout), None);
     row.provider = "registry.example.com/hashicorp/aws".into();
@@ -216,7 +228,7 @@ fn the_first_rule_that_applies_decides() {
 }
 
 #[test]
-fn each_step_lists_its_sections() {
+fn rule_trace_lists_the_values_that_each_rule_consulted() {
     let mut row = row(
         "aws_glue_connection.c",
         Some("arn:aws:glue:eu-west-1:111122223333:connection/c"),
@@ -224,18 +236,20 @@ fn each_step_lists_its_sections() {
         Some(tags(None, Some("default"))),
     );
     row.attributes.others = [("catalog_id", "111122223333")].into_iter().collect();
+    // Describes each rule as `RULE: SOURCE VALUE, …`, with `!` after a source that was decisive.
+    // Rules that weren't reached are listed by name only.
     let shown = |row: &StateRow, ignored| {
         let trace = IdentityRegistry::built_in()
             .rule_input(row, ignored)
             .trace();
         let step = |rule_step: &RuleStep| {
             let consulted = rule_step.consulted.iter().map(|section| {
-                let heard = match &section.value {
+                let value = match &section.value {
                     SectionValue::Text(text) => text,
                     SectionValue::Absent(how) => how,
                 };
-                let counts = if section.is_decisive { "!" } else { "" };
-                format!("{}{counts} {heard}", section.section)
+                let mark = if section.is_decisive { "!" } else { "" };
+                format!("{}{mark} {value}", section.section)
             });
             format!(
                 "{}: {}",
@@ -301,7 +315,7 @@ fn each_step_lists_its_sections() {
 }
 
 #[test]
-fn mirrors_are_not_supported() {
+fn only_the_official_aws_provider_source_is_supported() {
     for (source, expected) in [
         ("registry.terraform.io/hashicorp/aws", ROLE),
         ("registry.opentofu.org/hashicorp/aws", ROLE),
@@ -323,7 +337,7 @@ fn mirrors_are_not_supported() {
 }
 
 #[test]
-fn foreign_arns_are_refused() {
+fn types_whose_arn_names_another_object_have_no_identity() {
     for resource_type in [
         "aws_cloudwatch_event_target",
         "aws_notifications_channel_association",
@@ -352,7 +366,7 @@ fn foreign_arns_are_refused() {
 }
 
 #[test]
-fn objects_in_other_catalogs_are_refused() {
+fn glue_object_has_an_identity_only_if_its_catalog_matches_the_arn_account() {
     let arn = "arn:aws:glue:eu-west-1:111122223333:database/d";
     for (resource_type, catalog, expected) in [
         ("aws_glue_catalog_database", Some("111122223333"), arn),
@@ -388,7 +402,7 @@ fn objects_in_other_catalogs_are_refused() {
 }
 
 #[test]
-fn missing_and_invalid_arns() {
+fn missing_or_invalid_arn_yields_no_identity() {
     for (arn, expected) in [
         (None, "no-arn"),
         (Some(""), "no-arn"),
@@ -402,8 +416,9 @@ fn missing_and_invalid_arns() {
     }
 }
 
+/// This type's `tags` argument selects EC2 instances instead of tagging the group itself.
 #[test]
-fn tags_that_select_other_objects_are_not_read() {
+fn inspector_resource_group_tags_do_not_affect_its_identity() {
     let arn = "arn:aws:inspector:eu-west-1:111122223333:resourcegroup/0-a";
     let selector = tags(Some("null"), Some("r"));
     let group = row(
@@ -416,7 +431,7 @@ fn tags_that_select_other_objects_are_not_read() {
 }
 
 #[test]
-fn data_sources_have_an_identity_but_no_claim() {
+fn data_source_looks_up_an_identity_but_does_not_manage_the_object() {
     let registry = IdentityRegistry::built_in();
     let read = tags(None, Some("emu"));
     let data = row("data.aws_iam_role.r", Some(ROLE), Some(read), None);

@@ -1,10 +1,16 @@
+//! Tests for deriving the identity of Azure resources from their IDs and tags. An ID is
+//! *unanchored* if it isn't known to name exactly one object, and *foreign* if it belongs to
+//! another object.
+
 use gantrycd_support::fixture::check_identities;
 use indoc::indoc;
 
+/// Each line is a resource instance in the fixture format, and then its identity or `REASON by
+/// RULE`. `.id` is the ID attribute, `id` and `realm` are our tags, and `SUB` is a subscription's
+/// path.
 #[test]
-fn ids_and_tags() {
+fn identity_comes_from_the_normalized_resource_id_or_the_tags() {
     let table = indoc! {"
-
         azurerm_x.x .id=/Subscriptions/AAAAAAAA-2222-3333-4444-555555555555/resourceGroups/RG => SUB/resourcegroups/rg
         azurerm_x.x .id=SUB/providers/A.B/Topics/T/Subscriptions/Billing => SUB/providers/a.b/topics/T/subscriptions/Billing
         azurerm_x.x .id=SUB/providers/A.B/Vms/V/providers/C.D/Locks/My␣L => SUB/providers/a.b/vms/V/providers/c.d/locks/My L

@@ -1,15 +1,18 @@
-//! Tests for recognizing the ignore comment, including misspelled attempts at it.
+//! Tests for recognizing the ignore comment, `# gantrycd:resource-identity: ignore=true`. A near
+//! miss is a misspelled attempt at it, which has no effect.
 
 use gantrycd_identity::comment::{IGNORE_TRUE, IgnoreDirective, parse_directives};
 
-fn only(comment: &str) -> Option<IgnoreDirective> {
+/// Returns the directive in a comment that contains at most one.
+fn parse_single(comment: &str) -> Option<IgnoreDirective> {
     let mut found = parse_directives(comment);
     assert!(found.len() < 2, "{comment}: {found:?}");
     found.pop()
 }
 
+/// Each case is a comment, the value of `ignore`, and the text that the directive spans.
 #[test]
-fn well_formed() {
+fn valid_ignore_comments_are_parsed_with_their_value_and_span() {
     for (comment, ignore, covered) in [
         (
             "# gantrycd:resource-identity: ignore=true",
@@ -62,7 +65,7 @@ fn well_formed() {
             IGNORE_TRUE,
         ),
     ] {
-        match only(comment) {
+        match parse_single(comment) {
             Some(IgnoreDirective::Ignore {
                 ignore: found,
                 span,
@@ -75,7 +78,7 @@ fn well_formed() {
 }
 
 #[test]
-fn near_misses() {
+fn misspelled_ignore_comments_explain_the_mistake() {
     for (comment, error) in [
         (
             "# gantrycd.resource-identity: ignore=true",
@@ -138,7 +141,7 @@ fn near_misses() {
             "the only parameter is `ignore`, not `skip`",
         ),
     ] {
-        match only(comment) {
+        match parse_single(comment) {
             Some(IgnoreDirective::NearMiss { error: found, .. }) => {
                 assert!(found.contains(error), "{comment}: {found}");
             }
@@ -148,7 +151,7 @@ fn near_misses() {
 }
 
 #[test]
-fn near_misses_show_the_intended_value() {
+fn misspelled_ignore_comments_report_the_intended_value_if_it_is_clear() {
     for (comment, expected) in [
         ("# gantrycd.resource-identity: ignore=true", Some(true)),
         (
@@ -172,7 +175,7 @@ fn near_misses_show_the_intended_value() {
         ("# gantrycd:resource-identity: ignore: on staging", None),
         ("# gantrycd:resource-identity: skip=true", None),
     ] {
-        match only(comment) {
+        match parse_single(comment) {
             Some(IgnoreDirective::NearMiss { intended, .. }) => {
                 assert_eq!(intended, expected, "{comment}");
             }
@@ -181,8 +184,10 @@ fn near_misses_show_the_intended_value() {
     }
 }
 
+/// Each case is a comment, split into the directive and the text around it, and the intended value
+/// of `ignore`.
 #[test]
-fn short_forms_are_near_misses() {
+fn abbreviated_ignore_comments_are_reported_as_misspelled() {
     for (before, form, after, expected) in [
         ("# ", "gantrycd: ignore", "", Some(true)),
         ("#", "gantrycd:ignore", "\r", Some(true)),
@@ -205,7 +210,7 @@ fn short_forms_are_near_misses() {
         ("# ", "gantrycd-ls: ignore duplicate-identity", "", None),
     ] {
         let comment = format!("{before}{form}{after}");
-        match only(&comment) {
+        match parse_single(&comment) {
             Some(IgnoreDirective::NearMiss { intended, span, .. }) => {
                 assert_eq!((&comment[span.range()], intended), (form, expected));
             }
@@ -215,7 +220,7 @@ fn short_forms_are_near_misses() {
 }
 
 #[test]
-fn prose_and_other_tools_are_ignored() {
+fn prose_and_directives_for_other_tools_are_not_ignore_comments() {
     for comment in [
         "# gantrycd ignores this",
         "# gantrycd: ignore the next one",
@@ -235,12 +240,12 @@ fn prose_and_other_tools_are_ignored() {
         "#",
         "",
     ] {
-        assert_eq!(only(comment), None, "{comment}");
+        assert_eq!(parse_single(comment), None, "{comment}");
     }
 }
 
 #[test]
-fn two_in_one_comment_are_both_found() {
+fn two_directives_in_one_comment_are_both_found() {
     let block =
         "/* gantrycd:resource-identity: ignore=false\n gantrycd:resource-identity: ignore=true */";
     let ignores: Vec<_> = parse_directives(block)

@@ -2,8 +2,9 @@
 
 use gantrycd_identity::{IDENTITY_TAG, LookalikeKey, REALM_TAG, TagScheme};
 
+/// `None` means that the key looks like one of ours, but not close enough to suggest a correction.
 #[test]
-fn lookalike_keys() {
+fn misspelled_tag_keys_are_detected_with_the_intended_key() {
     for (key, intended) in [
         ("gantrycd:resource-identiy", Some(IDENTITY_TAG)),
         ("gantrycd.resource-identity", Some(IDENTITY_TAG)),
@@ -26,7 +27,7 @@ fn lookalike_keys() {
 }
 
 #[test]
-fn unrelated_keys() {
+fn correct_and_unrelated_tag_keys_are_not_flagged() {
     for key in [
         IDENTITY_TAG,
         REALM_TAG,

@@ -1,8 +1,12 @@
+//! Tests for objects that the provider doesn't really delete. Destroying such a resource only
+//! removes it from the state, so the predicted action is `Forget` rather than `Destroy`.
+
 use gantrycd_plan::Action;
 use gantrycd_support::fixture::{Fixture, check};
 use indoc::formatdoc;
 
-/// The action on the first row after its block was deleted.
+/// Checks the predicted action for the resource named `x` once its block has been deleted. `rows`
+/// is the state, in the fixture format.
 #[track_caller]
 fn assert_removal(rows: &str, expected: Action) {
     let text = formatdoc! {"
@@ -21,7 +25,7 @@ fn assert_removal(rows: &str, expected: Action) {
 }
 
 #[test]
-fn several_stacks_may_ask_for_one_service_agent() {
+fn google_service_identity_can_be_shared_and_removed_without_findings() {
     let stack = |name: &str, block: &str| {
         formatdoc! {"
             #- {name}/main.tf
@@ -77,8 +81,10 @@ fn types_and_names_that_the_provider_does_not_delete_are_forgotten() {
     }
 }
 
+/// Each case is a record's name and type, and the action with and without its zone in the state.
+/// Without the zone, we can't tell whether an NS record is at the apex.
 #[test]
-fn the_records_of_an_apex_are_forgotten_and_a_delegation_is_destroyed() {
+fn apex_soa_and_ns_records_are_forgotten_but_other_records_are_destroyed() {
     let google = |name: &str, kind: &str| {
         let zone = "projects/shop-prod/managedZones/z";
         [

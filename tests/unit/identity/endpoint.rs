@@ -1,7 +1,10 @@
+//! Tests for recognizing provider endpoints on the local machine or a private network, which
+//! suggest an emulator such as LocalStack.
+
 use gantrycd_identity::internals::{host, is_local};
 
 #[test]
-fn which_endpoints_are_local() {
+fn only_loopback_private_and_internal_hosts_are_local() {
     for local in [
         "http://localhost:4566",
         "http://127.0.0.1:4566/x",

@@ -1,8 +1,13 @@
+//! Tests for deriving the identity of Google Cloud resources from their IDs and labels. Each table
+//! line is a resource instance in the fixture format, and then its identity or `REASON by RULE`. An
+//! ID is *unanchored* if it isn't known to name exactly one object, and *foreign* if it belongs to
+//! another object. Another *universe* is an emulator or a separate Google cloud.
+
 use gantrycd_support::fixture::{Fixture, check_identities};
 use indoc::{formatdoc, indoc};
 
 #[test]
-fn an_import_in_another_universe_is_no_duplicate() {
+fn import_through_another_universe_domain_or_an_emulator_is_not_a_duplicate() {
     let network = r#"resource "google_compute_network" "n" {}"#;
     for (argument, is_duplicate) in [
         ("", true),
@@ -16,7 +21,7 @@ fn an_import_in_another_universe_is_no_duplicate() {
         ("universe_domain = var.domain", false),
         (r#"compute_custom_endpoint = "http://localhost:1/""#, false),
     ] {
-        // without a block, `-generate-config-out` writes one
+        // The `resource` block is optional, because `-generate-config-out` can write it.
         for resource in [network, ""] {
             let fixture = Fixture::new(&formatdoc! {r#"
                 #- a/main.tf
@@ -44,9 +49,8 @@ fn an_import_in_another_universe_is_no_duplicate() {
 }
 
 #[test]
-fn ids() {
+fn only_well_formed_ids_that_name_the_resource_itself_are_identities() {
     check_identities(indoc! {r#"
-
         google_pubsub_topic.x .id=projects/acme-prod/topics/Orders => projects/acme-prod/topics/Orders
         google_pubsub_topic.x .id=projects/42/topics/t             => projects/42/topics/t
         google_apigee_envgroup.x .id=organizations/acme-prod/e/g   => organizations/acme-prod/e/g
@@ -84,11 +88,12 @@ fn ids() {
     "#});
 }
 
+/// `id` and `realm` set the resource's own labels, and the `all-` forms set the provider's
+/// defaults.
 #[test]
-fn labels() {
+fn identity_and_realm_labels_override_the_id_or_opt_out() {
     let longest = "r".repeat(63);
     check_identities(&formatdoc! {"
-
         google_pubsub_topic.x id=t realm=own all-realm=default => t in realm own
         google_pubsub_topic.x id=t realm={longest}             => t in realm {longest}
         google_pubsub_topic.x id=t realm={longest}r            => malformed-realm by realm

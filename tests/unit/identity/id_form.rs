@@ -1,5 +1,6 @@
 //! Tests for building an object's ID from a resource's arguments, both to predict a new resource's
-//! ID and to detect edits that replace an existing object.
+//! ID and to detect edits that replace an existing object. A type's *ID form* is the pattern for
+//! its IDs. In the fixtures, `var.x` is always unknown.
 
 use gantrycd_identity::internals::{IdForm, NormalForm, RecordedNames};
 use gantrycd_identity::replacement::ComparedArgument;
@@ -14,10 +15,13 @@ use crate::identity::tables::types_with_generated_form;
 
 const SUBSCRIPTION: &str = "aaaaaaaa-2222-3333-4444-555555555555";
 
+/// The default arguments for the Google provider block.
 const GOOGLE: &str = r#"project = "acme-prod"; region = "eu1"; zone = "eu1-b""#;
+/// The default arguments for the Azure provider block.
 const AZURE: &str = r#"subscription_id = "GUID""#;
 
-/// Writes `;` for a line break, and abbreviates the start of an Azure id.
+/// Expands the shorthand in fixtures. `; ` is a line break, `GUID` is a subscription ID, `SUB` is
+/// that subscription's path, and `RG/` is the start of an ID in the resource group `rg`.
 fn expand(text: &str) -> String {
     text.replace("; ", "\n")
         .replace("RG/", "SUB/resourceGroups/rg/providers/Microsoft.")
@@ -25,7 +29,7 @@ fn expand(text: &str) -> String {
         .replace("GUID", SUBSCRIPTION)
 }
 
-/// The ids that the first stack will newly claim.
+/// Returns the IDs predicted for the first stack's new objects.
 fn new_ids(text: &str) -> Vec<String> {
     let fixture = Fixture::new(&expand(text));
     let snapshot = fixture.snapshot();
@@ -37,6 +41,8 @@ fn new_ids(text: &str) -> Vec<String> {
     ids.collect()
 }
 
+/// Returns the fixture text for a stack with `settings` in its provider block, followed by
+/// `blocks`.
 fn stack(provider: &str, settings: &str, blocks: &str) -> String {
     formatdoc! {r#"
         #- a/main.tf
@@ -54,7 +60,8 @@ fn stack(provider: &str, settings: &str, blocks: &str) -> String {
     "#}
 }
 
-/// Checks lines `TYPE ARGUMENTS => ID`. The id is `-` if there is none.
+/// Checks the predicted ID for each line of the form `TYPE ARGUMENTS => ID`. The type omits the
+/// provider's prefix, and `-` means that no ID can be predicted.
 #[track_caller]
 fn check_ids(provider: &str, settings: &str, table: &str) {
     for line in table.trim().lines() {
@@ -77,9 +84,8 @@ fn check_ids(provider: &str, settings: &str, table: &str) {
 }
 
 #[test]
-fn google_ids_follow_from_the_arguments() {
+fn google_ids_are_predicted_from_arguments() {
     let table = indoc! {r#"
-
         storage_bucket name = "shop" => https://www.googleapis.com/storage/v1/b/shop
         storage_bucket name = "UPDATE_ME" => -
         storage_bucket name = var.x => -
@@ -107,7 +113,7 @@ fn google_ids_follow_from_the_arguments() {
 }
 
 #[test]
-fn a_missing_or_uncertain_placement_gives_no_id() {
+fn no_id_is_predicted_without_a_known_project_region_or_subscription() {
     let subnet = r#"compute_subnetwork name = "s" => -"#;
     for settings in [
         "",
@@ -132,9 +138,8 @@ fn a_missing_or_uncertain_placement_gives_no_id() {
 }
 
 #[test]
-fn azure_ids_follow_from_the_arguments() {
+fn azure_ids_are_predicted_from_arguments() {
     let table = indoc! {r#"
-
         resource_group name = "Shop" => SUB/resourceGroups/shop
         subnet name = "s"; resource_group_name = "rg"; virtual_network_name = "n" => RG/Network/virtualNetworks/n/subnets/s
         subnet name = "s"; resource_group_name = var.x; virtual_network_name = "n" => -
@@ -152,10 +157,11 @@ fn azure_ids_follow_from_the_arguments() {
     check_ids("azurerm", AZURE, table);
 }
 
+/// These ID forms come from `ids.json`. They apply whether or not the type also has a handwritten
+/// table entry.
 #[test]
-fn generated_forms_give_ids_with_and_without_a_written_row() {
+fn ids_are_predicted_for_types_in_the_generated_tables() {
     let azure = indoc! {r#"
-
         eventgrid_system_topic name = "t"; resource_group_name = "rg" => RG/EventGrid/systemTopics/t
         eventgrid_system_topic name = "t"; resource_group_name = var.x => -
         mssql_firewall_rule name = "r"; server_id = "RG/Sql/servers/s" => RG/Sql/servers/s/firewallRules/r
@@ -163,7 +169,6 @@ fn generated_forms_give_ids_with_and_without_a_written_row() {
     "#};
     check_ids("azurerm", AZURE, azure);
     let google = indoc! {r#"
-
         compute_region_disk name = "d" => projects/acme-prod/regions/eu1/disks/d
         pubsub_schema name = "s" => projects/acme-prod/schemas/s
         monitoring_alert_policy display_name = "p" => -
@@ -172,9 +177,8 @@ fn generated_forms_give_ids_with_and_without_a_written_row() {
 }
 
 #[test]
-fn recorded_rows_give_the_subscription_if_they_agree() {
+fn subscription_is_inferred_from_state_only_if_all_resources_agree() {
     let blocks = indoc! {r#"
-
         resource "azurerm_resource_group" "new" { name = "new" }
         resource "azurerm_resource_group" "a" { name = "a" }
         resource "azurerm_resource_group" "b" { name = "b" }
@@ -190,7 +194,7 @@ fn recorded_rows_give_the_subscription_if_they_agree() {
 }
 
 #[test]
-fn defaults_do_not_count_if_a_recorded_id_contradicts_them() {
+fn variable_defaults_are_not_used_if_an_id_in_state_contradicts_them() {
     for (recorded, count) in [("dev", 1), ("prod", 0)] {
         let text = formatdoc! {r#"
             #- a/main.tf
@@ -205,7 +209,7 @@ fn defaults_do_not_count_if_a_recorded_id_contradicts_them() {
 }
 
 #[test]
-fn a_confirmed_name_does_not_hide_that_the_region_contradicts_the_defaults() {
+fn variable_defaults_are_not_used_if_a_region_in_state_contradicts_them() {
     for (recorded, count) in [("eu-west-1", 1), ("us-east-1", 0)] {
         let text = formatdoc! {r#"
             #- a/main.tf
@@ -221,7 +225,7 @@ fn a_confirmed_name_does_not_hide_that_the_region_contradicts_the_defaults() {
 }
 
 #[test]
-fn two_stacks_without_states_have_one_bucket() {
+fn duplicate_bucket_name_is_reported_even_without_state() {
     check(indoc! {r#"
         #- a/main.tf
         terraform {
@@ -252,9 +256,8 @@ fn two_stacks_without_states_have_one_bucket() {
 }
 
 #[test]
-fn modules_for_each_and_references_lead_to_ids() {
+fn ids_are_predicted_through_modules_for_each_and_references() {
     let blocks = indoc! {r#"
-
         provider "azurerm" {
           alias           = "hub"
           subscription_id = "GUID"
@@ -284,7 +287,8 @@ fn modules_for_each_and_references_lead_to_ids() {
     assert_eq!(ids, expected.map(expand));
 }
 
-/// Checks lines `TYPE RECORDED_ID ARGUMENTS => replaces`, or `=> keeps`.
+/// Checks the predicted action for each line of the form `TYPE ID_IN_STATE ARGUMENTS => replaces`
+/// or `… => keeps`. `var.d` has only a default value, which doesn't prove a replacement.
 #[track_caller]
 fn check_replacements(provider: &str, settings: &str, table: &str) {
     for line in table.trim().lines() {
@@ -310,9 +314,8 @@ fn check_replacements(provider: &str, settings: &str, table: &str) {
 }
 
 #[test]
-fn a_new_name_replaces_an_object_of_google() {
+fn renaming_a_google_resource_forces_replacement() {
     let table = indoc! {r#"
-
         pubsub_topic P/topics/t name = "new" => replaces
         pubsub_topic P/topics/t name = "${var.x}-new" => replaces
         pubsub_topic P/topics/t name = "t" => keeps
@@ -347,9 +350,8 @@ fn a_new_name_replaces_an_object_of_google() {
 }
 
 #[test]
-fn a_new_name_replaces_an_object_of_azure() {
+fn renaming_an_azure_resource_forces_replacement() {
     let table = indoc! {r#"
-
         resource_group SUB/resourceGroups/shop name = "new" => replaces
         resource_group SUB/resourceGroups/shop name = "Shop" => keeps
         resource_group SUB/resourcegroups/SHOP name = "sh${var.x}" => keeps
@@ -368,7 +370,7 @@ fn a_new_name_replaces_an_object_of_azure() {
 }
 
 #[test]
-fn a_generated_form_has_replacing_arguments_and_known_parents() {
+fn generated_id_patterns_use_only_force_new_arguments_and_known_parent_types() {
     for name in types_with_generated_form() {
         let known = ResourceType::find(name);
         assert!(known.has_predictable_id(), "{name}");
@@ -385,8 +387,9 @@ fn a_generated_form_has_replacing_arguments_and_known_parents() {
     }
 }
 
+/// The expected value is the last field of the ARN.
 #[test]
-fn aws_names_follow_from_arguments() {
+fn aws_arns_are_predicted_from_arguments() {
     for (resource_type, arguments, expected) in [
         ("aws_iam_role", "name=a", Some("role/a")),
         ("aws_iam_role", "name=a path=/b/", Some("role/b/a")),
@@ -432,7 +435,7 @@ fn aws_names_follow_from_arguments() {
 }
 
 #[test]
-fn a_form_reads_nested_blocks() {
+fn id_pattern_can_read_arguments_in_nested_blocks() {
     let form = IdForm::try_from("things/{metadata.namespace, =default}/{metadata.name}").unwrap();
     let form = Box::leak(Box::new(form));
     let blocks = |name| {
@@ -447,6 +450,7 @@ fn a_form_reads_nested_blocks() {
     });
     assert_eq!(id.unwrap(), "things/default/a");
 
+    // Matching an existing ID against the pattern recovers its name, so that a rename is detected.
     let mut names = RecordedNames::new();
     form.add_names("things/default/a", &mut names);
     assert!(names.iter().all(|name| name.argument == "metadata"));

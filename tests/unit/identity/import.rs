@@ -1,3 +1,7 @@
+//! Tests for building the ID that an `import` block needs from a resource instance in the state,
+//! and for refusing to when the ID is unknown, secret or unsafe to import. An inventory is our
+//! cached copy of a state.
+
 use std::time::UNIX_EPOCH;
 
 use gantrycd_identity::internals::load_all_rows;
@@ -16,7 +20,7 @@ fn parse(file: &Json) -> State {
     state::read(file.to_string().as_bytes()).unwrap()
 }
 
-/// A state with one resource, whose attribute `marked` is sensitive.
+/// Reads a state with one resource, whose attribute `marked` is sensitive.
 fn read_state(resource_type: &str, attributes: &Json, marked: &str) -> State {
     let marks = json!([[{ "type": "get_attr", "value": marked }]]);
     let instance = json!({ "attributes": attributes, "sensitive_attributes": marks });
@@ -25,6 +29,7 @@ fn read_state(resource_type: &str, attributes: &Json, marked: &str) -> State {
     ] }))
 }
 
+/// Converts a state with one resource to cached state.
 fn write_inventory(state: &State) -> Json {
     let verdict = RowVerdict {
         identity: IdentityRegistry::built_in().claim(&state.rows.unpack_all()[0].row, false),
@@ -42,12 +47,13 @@ fn write_inventory(state: &State) -> Json {
         verdicts: &[verdict],
     };
     let mut inventory: Json = serde_json::from_slice(&writer.write().unwrap()).unwrap();
-    // The keys get another order.
+    // Parsing reorders the keys, which would invalidate the checksum.
     inventory["checksum"].take();
     inventory
 }
 
-/// The id that each format of the state gives. No format may keep a text with `hunter2`.
+/// Returns the import ID of a resource whose attribute `marked` is sensitive. Also checks that
+/// every state format yields the same ID, and that none of them keeps the secret `hunter2`.
 #[track_caller]
 fn marked_id(
     resource_type: &str,
@@ -81,12 +87,14 @@ fn marked_id(
     id
 }
 
+/// Like [`marked_id`], but without a sensitive attribute.
 #[track_caller]
 fn id(resource_type: &str, attributes: &Json) -> Result<String, ImportRefusal> {
     marked_id(resource_type, attributes, "unused")
 }
 
-/// The row as a release without import values stored it.
+/// Returns the resource instance as cached by an older release, which didn't store the attributes
+/// that are only needed for imports.
 fn older_row(resource_type: &str, attributes: &Json) -> StateRow {
     let mut inventory = write_inventory(&read_state(resource_type, attributes, "unused"));
     let resource = inventory["resources"][0].as_object_mut().unwrap();
@@ -97,7 +105,7 @@ fn older_row(resource_type: &str, attributes: &Json) -> StateRow {
 }
 
 #[test]
-fn an_id_has_the_recorded_spelling() {
+fn import_id_preserves_the_spelling_in_the_state() {
     let group = "/subscriptions/s/resourceGroups/Shop";
     let queue = "https://sqs.cn-north-1.amazonaws.com.cn/111122223333/Jobs";
     for (resource_type, attributes, expected) in [
@@ -171,7 +179,7 @@ fn a_type_without_a_safe_import_is_refused() {
 }
 
 #[test]
-fn another_provider_with_the_same_type_has_no_template() {
+fn same_type_name_from_another_provider_has_no_import_id() {
     let mut row = older_row("postgresql_database", &json!({ "name": "shop" }));
     assert_eq!(row.import_id().unwrap(), "shop");
     row.provider = "registry.terraform.io/acme/postgresql".into();
@@ -179,7 +187,7 @@ fn another_provider_with_the_same_type_has_no_template() {
 }
 
 #[test]
-fn an_argument_that_the_import_does_not_use_is_refused() {
+fn import_is_refused_if_the_block_sets_an_argument_that_import_ignores() {
     let row = older_row("vault_policy", &json!({ "name": "read" }));
     let id = |namespace: Option<&'static str>| {
         row.import_id_for_block(&|name| known(namespace.filter(|_| name == "namespace")))
@@ -189,7 +197,7 @@ fn an_argument_that_the_import_does_not_use_is_refused() {
 }
 
 #[test]
-fn a_service_has_one_id_for_both_spellings_of_its_cluster() {
+fn ecs_service_import_id_is_the_same_for_a_cluster_name_or_arn() {
     for cluster in ["main", "arn:aws:ecs:r:1:cluster/main"] {
         let service = json!({ "arn": "arn:aws:ecs:r:1:service/main/shop", "cluster": cluster });
         assert_eq!(id("aws_ecs_service", &service).unwrap(), "main/shop");
@@ -197,7 +205,7 @@ fn a_service_has_one_id_for_both_spellings_of_its_cluster() {
 }
 
 #[test]
-fn a_sensitive_value_is_in_no_id() {
+fn import_is_refused_if_the_id_would_contain_a_sensitive_value() {
     for (resource_type, attributes, marked) in [
         ("aws_dynamodb_table", json!({ "arn": TABLE_ARN }), "name"),
         (
@@ -215,8 +223,9 @@ fn a_sensitive_value_is_in_no_id() {
     assert_eq!(group.unwrap(), "sg-1");
 }
 
+/// Values that may identify a person are only kept as hashes, so the state alone isn't enough.
 #[test]
-fn only_the_new_block_can_supply_the_name_behind_a_hash() {
+fn import_id_with_a_hashed_personal_name_needs_the_name_from_the_new_block() {
     let member = "user:hunter2@Example.com";
     let grant = json!({ "project": "p", "role": "r", "member": member });
     let refusal = Err(ImportRefusal::Personal("member"));
@@ -239,13 +248,15 @@ fn only_the_new_block_can_supply_the_name_behind_a_hash() {
 }
 
 #[test]
-fn an_older_inventory_gives_an_id_only_if_it_has_the_values() {
+fn older_cached_state_yields_an_import_id_only_if_it_has_the_needed_attributes() {
     let route = json!({ "route_table_id": "rtb-1", "destination_ipv6_cidr_block": "::/0" });
     let mut route = older_row("aws_route", &route);
     assert_eq!(route.import_id().unwrap(), "rtb-1_::/0");
     route.attributes.missing.overlaps = true;
     assert_eq!(route.import_id(), Err(ImportRefusal::NotStored));
 
+    // The last column is the result for a new block that sets no arguments, which makes a missing
+    // optional attribute irrelevant.
     for (resource_type, attributes, for_plain_block) in [
         (
             "aws_s3_bucket_versioning",
@@ -266,14 +277,14 @@ fn an_older_inventory_gives_an_id_only_if_it_has_the_values() {
 }
 
 #[test]
-fn each_line_of_the_generated_tables_can_be_read() {
+fn every_entry_in_the_generated_import_tables_can_be_loaded() {
     for name in types_with_import_effects() {
         assert!(ImportEffects::find(name).is_some(), "{name}");
     }
 }
 
 #[test]
-fn each_key_and_each_type_that_holds_data_has_a_template_or_a_reason() {
+fn every_key_or_data_store_type_has_an_import_id_or_a_reason_to_refuse() {
     let rows = load_all_rows().filter(|(_, row)| row.holds_data || row.is_key);
     for (name, row) in rows {
         let mut rules = row.import.iter();

@@ -1,5 +1,5 @@
 //! Tests for finding mentions: IDs and names in a resource's attributes that suggest it uses
-//! another object.
+//! another object. Mentions are only kept as hashes. A row is one resource instance in the state.
 
 mod keys;
 mod names;
@@ -18,25 +18,29 @@ const TABLE: &str = "arn:aws:dynamodb:eu-west-1:111122223333:table/orders";
 const AZURE_SUBNET: &str = "/subscriptions/12345678-1234-1234-1234-123456789abc/resourceGroups/Net\
     /providers/Microsoft.Network/virtualNetworks/main/subnets/web";
 
-fn found(text: &str) -> Vec<(IdHash, MentionKind)> {
+/// Returns the hash and kind of each ID in `text`.
+fn find_mentions(text: &str) -> Vec<(IdHash, MentionKind)> {
     let mut ids = Vec::new();
     find_ids(text, &mut |id, kind| ids.push((id, kind)));
     ids
 }
 
 fn hashes(text: &str) -> Vec<IdHash> {
-    found(text).into_iter().map(|(id, _)| id).collect()
+    find_mentions(text).into_iter().map(|(id, _)| id).collect()
 }
 
+/// Returns the hash of an ID. If the ID also mentions its parent, that hash is skipped.
 fn hash(text: &str) -> IdHash {
     *hashes(text).last().unwrap_or_else(|| panic!("{text}"))
 }
 
+/// Reads a resource instance from a line in the fixture format.
 fn read_row(line: &str) -> StateRow {
     let state = state::read(state_json("", line).as_bytes()).unwrap();
     state.rows.unpack_all()[0].row.clone()
 }
 
+/// Reads a resource instance from its JSON in a state file.
 fn read_instance(mode: &str, resource_type: &str, instance: Value) -> StateRow {
     let resource =
         json!({"mode": mode, "type": resource_type, "name": "x", "instances": [instance]});
@@ -46,8 +50,8 @@ fn read_instance(mode: &str, resource_type: &str, instance: Value) -> StateRow {
         .clone()
 }
 
-/// The attributes that have a mention.
-fn mentioning(resource_type: &str, attributes: Value) -> Vec<String> {
+/// Returns the sorted names of the attributes that mention another object.
+fn attributes_with_mentions(resource_type: &str, attributes: Value) -> Vec<String> {
     let row = read_instance(
         "managed",
         resource_type,
@@ -60,16 +64,17 @@ fn mentioning(resource_type: &str, attributes: Value) -> Vec<String> {
 }
 
 #[test]
-fn hashes_never_change() {
+fn id_hashes_are_stable_across_releases() {
     assert_eq!(hash(ROLE).to_string(), "04edbaf6cd5276bc");
     assert_eq!(hash("subnet-0123abcd").to_string(), "8897203bf268d179");
     assert_eq!(IdHash::parse(&hash(ROLE).to_string()), Some(hash(ROLE)));
+    // A short ID is only unique within one account and region.
     assert!(hash("subnet-0123abcd").is_regional());
     assert!(!hash(SUBNET).is_regional() && !hash(ROLE).is_regional());
 }
 
 #[test]
-fn a_text_without_the_form_of_an_id_is_not_hashed() {
+fn strings_that_do_not_name_one_object_are_not_mentions() {
     for text in [
         "correct-horse-battery",
         "password-0123abcd",
@@ -95,12 +100,13 @@ fn a_text_without_the_form_of_an_id_is_not_hashed() {
         "{\"Resource\": \"arn:aws:s3:::cut-off",
         r#"["arn:aws:s3:::logs"] and more"#,
     ] {
-        assert_eq!(found(text), [], "{text}");
+        assert_eq!(find_mentions(text), [], "{text}");
     }
 }
 
+/// Each line lists several ways to refer to one object.
 #[test]
-fn spellings_of_one_object_have_one_hash() {
+fn all_spellings_of_an_id_have_the_same_hash() {
     let table = "
         arn:aws:s3:::logs arn:aws:s3:::logs/* arn:aws:s3:::logs/a/${aws:username}
         arn:aws:logs:r:1:log-group:/a/b arn:aws:logs:r:1:log-group:/a/b:* arn:aws:logs:r:1:log-group:/a/b:log-stream:*
@@ -126,14 +132,16 @@ fn spellings_of_one_object_have_one_hash() {
 }
 
 #[test]
-fn a_stream_mentions_its_table_too() {
+fn dynamodb_stream_arn_also_mentions_its_table() {
     let stream = format!("{TABLE}/stream/2026-01-01T00:00:00.000");
     assert_eq!(hashes(&stream), [hash(TABLE), hash(&stream)]);
     assert_ne!(hash(TABLE), hash(&stream));
 }
 
+/// The kind says how strongly the resource depends on the role: a `Permission` stays valid without
+/// it, a `Use` needs it, and a `Binding` breaks even if it is recreated.
 #[test]
-fn only_statements_that_allow_count() {
+fn ids_in_json_documents_are_mentions_unless_denied_negated_or_descriptive() {
     use MentionKind::{Permission, Use};
     let condition = |operator: &str| json!({ operator: {"aws:SourceArn": ROLE} });
     for (statement, expected) in [
@@ -173,13 +181,20 @@ fn only_statements_that_allow_count() {
     ] {
         let document = json!({ "Statement": [statement, {"Effect": "Deny"}] });
         let expected = Vec::from_iter(expected.map(|kind| (hash(ROLE), kind)));
-        assert_eq!(found(&format!("\n{document:#}")), expected, "{document}");
-        assert_eq!(found(&json!([document.to_string()]).to_string()), expected);
+        assert_eq!(
+            find_mentions(&format!("\n{document:#}")),
+            expected,
+            "{document}"
+        );
+        assert_eq!(
+            find_mentions(&json!([document.to_string()]).to_string()),
+            expected
+        );
     }
 }
 
 #[test]
-fn only_arguments_that_need_their_object_count() {
+fn own_ids_and_ids_in_tags_or_descriptions_are_not_mentions() {
     let function = "arn:aws:lambda:eu-west-1:111122223333:function:f";
     let attributes = json!({
         "id": ROLE, "arn": function, "role": ROLE, "description": ROLE, "signing_job_arn": ROLE,
@@ -188,24 +203,30 @@ fn only_arguments_that_need_their_object_count() {
         "vpc_config": [{"subnet_ids": [SUBNET], "vpc_id": "vpc-0123abcd"}],
     });
     assert_eq!(
-        mentioning("aws_lambda_function", attributes),
+        attributes_with_mentions("aws_lambda_function", attributes),
         ["environment", "role", "vpc_config", "vpc_config.vpc_id"]
     );
     let network = json!({"vpc_id": "vpc-0123abcd", "subnet_id": SUBNET});
     assert_eq!(
-        mentioning("aws_lb", network.clone()),
+        attributes_with_mentions("aws_lb", network.clone()),
         ["subnet_id", "vpc_id"]
     );
-    assert_eq!(mentioning("other_thing", network.clone()).len(), 2);
-    assert_eq!(mentioning("terraform_data", network), [""; 0]);
+    assert_eq!(
+        attributes_with_mentions("other_thing", network.clone()).len(),
+        2
+    );
+    assert_eq!(attributes_with_mentions("terraform_data", network), [""; 0]);
     let zone = json!({"vpc": [{"vpc_id": "vpc-0123abcd", "description": ROLE}]});
-    assert_eq!(mentioning("aws_route53_zone", zone), ["vpc"]);
+    assert_eq!(attributes_with_mentions("aws_route53_zone", zone), ["vpc"]);
     let assignment = json!({"scope": AZURE_SUBNET, "not_scopes": [AZURE_SUBNET]});
-    assert_eq!(mentioning("azurerm_role_assignment", assignment), ["scope"]);
+    assert_eq!(
+        attributes_with_mentions("azurerm_role_assignment", assignment),
+        ["scope"]
+    );
 }
 
 #[test]
-fn a_value_that_rust_cannot_hold_hides_no_mention() {
+fn mention_is_found_next_to_invalid_utf8_and_out_of_range_numbers() {
     let line = format!("aws_lambda_function.a .layers[]=LATIN,HUGE,{ROLE}");
     let text = state_json("", &line).replace("\"HUGE\"", "1e999");
     let (before, after) = text.split_once("LATIN").unwrap();
@@ -219,7 +240,7 @@ fn a_value_that_rust_cannot_hold_hides_no_mention() {
 }
 
 #[test]
-fn flat_attributes_have_mentions() {
+fn mentions_are_found_in_legacy_flat_attributes() {
     let flat = json!({
         "vpc_config.0.subnet_ids.4711": SUBNET, "tags.a": ROLE,
     });
@@ -241,7 +262,7 @@ fn flat_attributes_have_mentions() {
 }
 
 #[test]
-fn a_data_source_mentions_only_what_it_found() {
+fn data_source_mentions_its_results_but_not_its_filters() {
     let attributes =
         json!({"id": "eu-west-1", "ids": [SUBNET], "filter": [{"values": ["vpc-0123abcd"]}]});
     let row = read_instance("data", "aws_subnets", json!({ "attributes": attributes }));
@@ -255,8 +276,10 @@ fn a_data_source_mentions_only_what_it_found() {
     );
 }
 
+/// Each line is a resource instance in the fixture format, followed by the IDs that it owns. A
+/// policy or association that reuses its parent's ID owns none.
 #[test]
-fn a_row_owns_the_ids_of_its_object() {
+fn resource_owns_its_own_ids_but_not_those_borrowed_from_another_object() {
     let table = format!(
         "aws_subnet.a arn=arn:aws:ec2:r:1:subnet/{SUBNET} => arn:aws:ec2:r:1:subnet/{SUBNET} {SUBNET}
         aws_nat_gateway.a .id=nat-0123abcd => nat-0123abcd
@@ -286,7 +309,7 @@ fn a_row_owns_the_ids_of_its_object() {
 }
 
 #[test]
-fn sensitive_ids_count_as_hashes() {
+fn sensitive_ids_are_still_matched_but_kept_only_as_hashes() {
     let marks =
         ["arn", "permissions_boundary"].map(|it| json!([{"type": "get_attr", "value": it}]));
     let attributes = json!({"arn": ROLE, "permissions_boundary": TABLE});
@@ -297,7 +320,7 @@ fn sensitive_ids_count_as_hashes() {
     assert!(!format!("{row:?}").contains("arn:aws"));
 }
 
-/// The plan of one resource, whose prior state has `before`.
+/// Reads a plan with a single change, and returns the resource's prior state and that change.
 fn read_change(
     resource_type: &str,
     change: Value,
@@ -318,7 +341,7 @@ fn read_change(
 }
 
 #[test]
-fn a_plan_has_the_mentions_before_and_after() {
+fn plan_records_mentions_before_and_after_a_change() {
     let (recorded, change) = read_change(
         "aws_lambda_function",
         json!({
@@ -335,7 +358,7 @@ fn a_plan_has_the_mentions_before_and_after() {
 }
 
 #[test]
-fn a_plan_shows_the_ids_that_an_object_loses() {
+fn plan_lists_the_ids_that_stop_existing_after_a_change() {
     let lost = |resource_type: &str, actions: &[&str], before: &Value, after: Value| {
         let change = json!({"actions": actions, "before": before, "after": after});
         read_change(resource_type, change).1.lost_ids
@@ -368,8 +391,10 @@ fn a_plan_shows_the_ids_that_an_object_loses() {
     assert_eq!(replace(json!({"family": "shop"})).len(), 2);
 }
 
+/// An echo is an attribute that the provider populates from other resources, such as a security
+/// group's separately managed rules.
 #[test]
-fn lists_and_some_policies_are_echoes() {
+fn attributes_filled_in_from_other_resources_are_recognized() {
     assert!(is_echo("aws_security_group", "ingress") && is_echo("aws_sqs_queue", "policy"));
     assert!(!is_echo("aws_security_group", "vpc_id") && !is_echo("aws_sqs_queue_policy", "policy"));
 }

@@ -1,7 +1,10 @@
+//! Tests for finding the argument that holds a resource's own name, and for checking whether an ID
+//! ends in that name.
+
 use gantrycd_identity::naming::{id_has_name, is_name_argument};
 
 #[test]
-fn only_the_own_noun_of_a_type_makes_a_name() {
+fn name_argument_must_refer_to_the_resource_itself() {
     for (resource_type, argument, expected) in [
         ("aws_lambda_function", "function_name", true),
         ("aws_s3_bucket", "bucket", true),
@@ -21,7 +24,7 @@ fn only_the_own_noun_of_a_type_makes_a_name() {
 }
 
 #[test]
-fn a_name_starts_after_a_separator() {
+fn name_matches_the_end_of_an_id_only_after_a_separator() {
     assert!(id_has_name("arn:aws:ssm:r:1:parameter/app/db", "/app/db"));
     assert!(id_has_name("/subscriptions/s/resourcegroups/shop", "Shop"));
     assert!(id_has_name("shop.test", "shop.test."));

@@ -1,13 +1,18 @@
+//! Tests for the placeholders that stand for unknown parts of an ID, as in
+//! `arn:aws:iam::‹prod›:role/ci`. The empty placeholder `‹›` is an unknown account or project.
+
 use gantrycd_identity::placeholder::{UNKNOWN_PART, find_unknown_part, last_name, placeholder};
 
 #[test]
-fn a_stand_in_is_one_part_of_an_id() {
+fn placeholder_percent_encodes_id_separators() {
     assert_eq!(placeholder("live/a:b ›"), "‹live%2Fa%3Ab%20%E2%80%BA›");
     assert_eq!(placeholder(""), UNKNOWN_PART);
 }
 
+/// Each case is an ID with placeholders, a complete ID, and the value that makes them equal, if
+/// there is one.
 #[test]
-fn only_the_unknown_part_may_differ() {
+fn id_with_a_placeholder_matches_only_if_everything_else_is_equal() {
     let account = "projects/‹›/serviceAccounts/ci@‹›.test";
     for (unknown, other, expected) in [
         ("arn:a:b::‹›:role/ci", "arn:a:b::12:role/ci", Some("12")),

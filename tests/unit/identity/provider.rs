@@ -1,3 +1,6 @@
+//! Tests for finding a resource type's provider, and for a provider configuration's placement: the
+//! account, region or similar location where it puts its objects.
+
 use gantrycd_identity::{Mode, PlacementPart, ProviderBehavior, ProviderRules, ResourceType};
 use gantrycd_language::eval::Value;
 
@@ -23,13 +26,14 @@ fn an_unknown_type_has_no_provider() {
 }
 
 #[test]
-fn a_provider_can_add_a_part_to_the_placement() {
+fn provider_can_define_a_custom_location_such_as_a_cluster() {
     struct Clusters;
     impl ProviderBehavior for Clusters {
         fn placement_settings(&self) -> &'static [(PlacementPart, &'static str)] {
             &[(PlacementPart::Other("cluster"), "host")]
         }
     }
+    // Every provider argument evaluates to its own name here.
     let placement = Clusters.configured_placement(&|name| Value::text(name));
     assert_eq!(**placement.get("cluster".into()).unwrap(), *"host");
     assert_eq!(placement.get(PlacementPart::Account), None);

@@ -1,7 +1,11 @@
+//! Tests for validating provider files: JSON files, built in or supplied by the user, that describe
+//! which resources of a provider conflict. See `docs/reference/provider-files.md`.
+
 use gantrycd_identity::UserFile;
 use gantrycd_identity::internals::ProviderFile;
 use indoc::indoc;
 
+/// A valid file for an imaginary feature flag provider.
 const VALID: &str = indoc! {r#"
     {"provider": "flags", "sources": ["acme/flags"],
     "endpoint": {"kind": "flag-server", "argument": "url"},
@@ -11,7 +15,7 @@ const VALID: &str = indoc! {r#"
       {"type": ["flags_switch"], "role": "reader", "scope": "server", "key": ["name|lower"], "effect": "fails"}
     ]}"#};
 
-/// The underlined text and the message for the last file.
+/// Validates the files together, and returns the last one's mistake as `UNDERLINED_TEXT: MESSAGE`.
 fn mistake(texts: &[&str]) -> Option<String> {
     let found = UserFile::find_mistakes(texts.iter().copied()).last()??;
     Some(format!(
@@ -22,7 +26,7 @@ fn mistake(texts: &[&str]) -> Option<String> {
 }
 
 #[test]
-fn the_built_in_files_have_no_mistake() {
+fn built_in_provider_files_are_valid() {
     let mistakes = ProviderFile::built_in_providers().filter_map(|(provider, text)| {
         let file = ProviderFile::parse_built_in(text);
         let has_endpoint = provider.endpoint().is_some();
@@ -37,7 +41,7 @@ fn the_built_in_files_have_no_mistake() {
 }
 
 #[test]
-fn each_built_in_rule_was_run_or_names_its_source() {
+fn every_built_in_rule_is_confirmed_by_a_run_or_cites_a_source() {
     for (_, text) in ProviderFile::built_in_providers() {
         let file: serde_json::Value = serde_json::from_str(text).unwrap();
         for rule in file["rules"].as_array().unwrap() {
@@ -50,7 +54,7 @@ fn each_built_in_rule_was_run_or_names_its_source() {
 }
 
 #[test]
-fn a_text_can_have_escapes() {
+fn json_escapes_are_decoded_and_do_not_misplace_errors() {
     let note = r#""note": "Ask \"platform\" in the caf\u00e9 \\", "role": "slot""#;
     let escaped = VALID
         .replace(r#""role": "slot""#, note)
@@ -76,8 +80,9 @@ fn a_text_can_have_escapes() {
     }
 }
 
+/// Each case replaces some text in [`VALID`], and gives part of the expected [`mistake`].
 #[test]
-fn each_mistake_is_underlined() {
+fn each_mistake_is_reported_at_the_offending_text() {
     assert_eq!(mistake(&[VALID]), None);
     assert_eq!(
         mistake(&[VALID, VALID]).unwrap(),

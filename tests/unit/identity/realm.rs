@@ -1,7 +1,10 @@
+//! Tests for validating realms. A realm is an optional tag that distinguishes objects with the same
+//! ID, for example in separate emulators.
+
 use gantrycd_identity::Realm;
 
 #[test]
-fn realms_are_accepted_or_refused() {
+fn valid_realms_are_accepted_and_invalid_ones_are_rejected_with_a_reason() {
     for valid in ["a", "localstack-alice", "A.b_c-9", "null", &"x".repeat(64)] {
         let realm = Realm::parse(valid).map(|realm| realm.to_string());
         assert_eq!(realm.as_deref(), Ok(valid));

@@ -1,3 +1,7 @@
+//! Tests for predicting whether a changed argument forces replacement. We keep only a short digest
+//! of each value in the state, and compare it with the configured value. Generated tables describe
+//! how each argument behaves.
+
 use gantrycd_identity::replacement::ArgumentChange::{MayReplace, Replaces, Same, Unknown};
 use gantrycd_identity::replacement::{
     ArgumentChange, ArgumentList, ComparedArgument, ConfiguredArgument, ProviderVersion,
@@ -7,9 +11,9 @@ use gantrycd_identity::{CLOUDS, Mode};
 use gantrycd_inputs::state::read;
 use serde_json::{Value as Json, json};
 
-/// The digests that the state reader keeps of one argument of an EC2 instance.
+/// Reads an EC2 instance from state, and returns the digests kept for the argument at `path`.
 fn recorded(instance: Json, path: &str) -> Vec<ValueDigest> {
-    // The type follows the attributes, as after `jq --sort-keys`.
+    // The type comes after the attributes, as it does after `jq --sort-keys`.
     let state = json!({ "version": 4, "resources": [
         { "instances": [instance], "mode": "managed", "name": "web", "type": "aws_instance" },
     ] });
@@ -23,7 +27,7 @@ fn recorded(instance: Json, path: &str) -> Vec<ValueDigest> {
 }
 
 #[test]
-fn a_state_keeps_false_no_block_and_unknown_apart() {
+fn digests_distinguish_false_null_missing_block_and_unknown() {
     use ValueDigest::{False, NoBlock};
     let encrypted = |attributes| {
         recorded(
@@ -44,7 +48,7 @@ fn a_state_keeps_false_no_block_and_unknown_apart() {
 }
 
 #[test]
-fn a_sensitive_value_and_a_document_leave_no_hash() {
+fn sensitive_values_scripts_and_documents_are_not_hashed() {
     let marked = json!({
         "attributes": { "key_name": "hunter2" },
         "sensitive_attributes": [[{ "type": "get_attr", "value": "key_name" }]],
@@ -60,14 +64,23 @@ fn a_sensitive_value_and_a_document_leave_no_hash() {
     }
 }
 
-/// `facts` is the list of a table, without its brackets.
+/// Builds an argument from its entry in a replacement table, without the enclosing brackets. By
+/// default, any new value forces replacement. The `facts` refine that:
+///
+/// - `may`: only some new values force replacement.
+/// - `removed`, `new_block` and `lost_element`: removing the argument, adding its block or removing
+///   a list element forces replacement.
+/// - `computed` and `default`: the provider chooses the value if it's omitted, or uses this one.
+/// - `ignorable`: some objects ignore the argument, and record no value for it.
+/// - `switch`, `list` and `dynamic`: the value is a Boolean, a list or of any type.
 fn argument(facts: &str) -> ComparedArgument {
     let line = format!(r#"{{"a": [{facts}]}}"#).leak();
     let arguments: ArgumentList = serde_json::from_str(line).unwrap();
     arguments.0[0].clone()
 }
 
-/// `?` is unknown, `-` no block, and `null` no value. `|` separates the blocks, `,` the elements.
+/// Compares a value in the state with a configured one. In both, `?` is unknown, `-` is a missing
+/// block and `null` is an unset argument. `|` separates blocks, and `,` separates list elements.
 fn compare(facts: &str, recorded: &str, configured: &str) -> ArgumentChange {
     let digests = |text: &str| {
         let values = text.split(['|', ',']).filter(|value| *value != "null");
@@ -89,6 +102,8 @@ fn compare(facts: &str, recorded: &str, configured: &str) -> ArgumentChange {
     argument(facts).compare(&digests(recorded), &configured)
 }
 
+/// Checks cases of the form `(facts, value in state, configured value, result)`. See [`argument`]
+/// and [`compare`] for the notation.
 #[track_caller]
 fn check(cases: &[(&str, &str, &str, ArgumentChange)]) {
     for &(facts, recorded, configured, expected) in cases {
@@ -98,7 +113,7 @@ fn check(cases: &[(&str, &str, &str, ArgumentChange)]) {
 }
 
 #[test]
-fn only_another_value_of_the_same_form_replaces() {
+fn changed_value_forces_replacement_but_a_different_spelling_does_not() {
     let key = "arn:aws:kms:eu-west-1:111122223333:key/1234";
     let group = "arn:aws:logs:eu-west-1:111122223333:log-group:app";
     check(&[
@@ -132,7 +147,7 @@ fn only_another_value_of_the_same_form_replaces() {
 }
 
 #[test]
-fn a_default_counts_only_if_the_state_has_another_value() {
+fn default_value_forces_replacement_only_if_the_state_has_another_value() {
     let text = r#""removed", {"default": "gp2"}"#;
     let switch = r#""switch", "removed", {"default": true}"#;
     check(&[
@@ -153,7 +168,7 @@ fn a_default_counts_only_if_the_state_has_another_value() {
 }
 
 #[test]
-fn a_switch_replaces_in_both_directions() {
+fn toggling_a_boolean_forces_replacement_in_both_directions() {
     check(&[
         (r#""switch""#, "false", "true", Replaces),
         (r#""switch", "computed""#, "true", "false", Replaces),
@@ -161,13 +176,13 @@ fn a_switch_replaces_in_both_directions() {
         (r#""switch", "computed""#, "true", "null", Same),
         (r#""switch", "removed""#, "false", "null", Same),
         (r#""switch""#, "null", "false", Same),
-        // Another block of the state has the `true`.
+        // The `true` belongs to another block in the state.
         (r#""switch""#, "false|true", "false", MayReplace),
     ]);
 }
 
 #[test]
-fn lists_and_blocks_follow_the_table() {
+fn list_and_block_changes_force_replacement_as_the_table_specifies() {
     let list = r#""list", "lost_element""#;
     check(&[
         (list, "a,b", "b,a", Same),
@@ -191,8 +206,9 @@ fn lists_and_blocks_follow_the_table() {
     ]);
 }
 
+/// The state also stores the value's type, so type names such as `tuple` aren't parts.
 #[test]
-fn a_value_of_any_type_changes_if_it_loses_a_part() {
+fn removing_part_of_a_dynamically_typed_value_forces_replacement() {
     let any = r#""dynamic""#;
     check(&[
         (any, "a,b,tuple,string", "a,b", Same),
@@ -203,8 +219,10 @@ fn a_value_of_any_type_changes_if_it_loses_a_part() {
     ]);
 }
 
+/// The stored text has one comma-separated field of digests for each path in `stored`. `b` wasn't
+/// stored, so it becomes `?`, and `cc` is no longer compared, so its `=3` is dropped.
 #[test]
-fn an_argument_that_the_writer_of_an_inventory_lacked_is_unknown() {
+fn argument_missing_from_older_cached_state_is_unknown() {
     let arguments: ArgumentList =
         serde_json::from_str(r#"{"a": [], "b": [], "c": [], "d": []}"#).unwrap();
     let stored = ["a", "c", "cc", "d"].map(String::from);
@@ -213,7 +231,7 @@ fn an_argument_that_the_writer_of_an_inventory_lacked_is_unknown() {
 }
 
 #[test]
-fn each_line_of_each_table_is_valid_and_has_no_secret() {
+fn replacement_tables_load_and_compare_no_secret_arguments() {
     const SECRETS: [&str; 7] = [
         "password",
         "private_key",
@@ -242,6 +260,7 @@ fn each_line_of_each_table_is_valid_and_has_no_secret() {
             let paths = ComparedArgument::list(Mode::Managed, name).iter();
             let paths = Vec::from_iter(paths.map(|argument| argument.path));
             assert_eq!(paths, Vec::from_iter(arguments.as_object().unwrap().keys()));
+            // An argument with a secret-sounding name is only allowed if it's a Boolean (`switch`).
             let is_secret = |path: &&&str| {
                 **path != "creation_token" && SECRETS.iter().any(|word| path.ends_with(word))
             };

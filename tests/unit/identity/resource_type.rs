@@ -1,3 +1,5 @@
+//! Tests for the nouns that messages use for objects, such as "bucket" for `aws_s3_bucket`.
+
 use gantrycd_identity::internals::{load_all_rows, load_all_rules};
 use gantrycd_identity::object_noun;
 
@@ -24,8 +26,10 @@ fn each_type_has_a_singular_noun() {
     }
 }
 
+/// A conflict over a whole object uses the type's noun. A rule only needs its own if the conflict
+/// is over one part, such as a listener's port.
 #[test]
-fn a_rule_of_a_cloud_has_a_noun_only_for_a_part_of_its_object() {
+fn cloud_overlap_rules_define_nouns_only_for_parts_of_an_object() {
     let rules =
         load_all_rules().filter(|rule| rule.list.is_none() && rule.types.names().is_empty());
     let mut nouns = Vec::from_iter(rules.filter_map(|rule| rule.noun));

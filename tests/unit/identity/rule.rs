@@ -5,15 +5,17 @@ use gantrycd_identity::{
 };
 
 #[test]
-fn ignore_comments_win_over_inventories() {
+fn ignore_comment_overrides_the_identity_in_cached_state() {
     let address = Address::parse("aws_vpc.v").unwrap();
-    // the inventory needs no rules for a provider
+    // The provider can be empty, because cached state (an inventory) supplies the identity.
     let row = StateRow::new(address, "".into(), RowAttributes::default());
     let identity = Identity {
         id: "net/a".into(),
         realm: None,
         origin: IdOrigin::Inventory,
     };
+    // Takes whether the block has an ignore comment, and the cached identity or the reason why
+    // there is none. Returns the names of the rules that ran, and their result.
     let outcome = |is_ignored, verdict| {
         let input = RuleInput::from_inventory(&row, is_ignored, verdict);
         let trace = input.trace();

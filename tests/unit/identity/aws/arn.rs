@@ -1,9 +1,12 @@
+//! Tests for which ARNs can serve as an identity. They must be well formed and name exactly one
+//! object.
+
 use gantrycd_identity::Arn;
 
 #[test]
-fn accepted_arns() {
+fn arns_that_name_exactly_one_object_are_accepted() {
     for arn in [
-        // every partition, in its own region
+        // Each partition, with its own regions.
         "arn:aws:sqs:eu-west-1:111122223333:q",
         "arn:aws:sqs:us-east-1:111122223333:q",
         "arn:aws:sqs:ap-southeast-2:111122223333:q",
@@ -20,11 +23,11 @@ fn accepted_arns() {
         "arn:aws-iso-e:sqs:eu-isoe-west-1:111122223333:q",
         "arn:aws-iso-f:sqs:us-isof-south-1:111122223333:q",
         "arn:aws-eusc:sqs:eusc-de-east-1:111122223333:q",
-        // global services
+        // Global services have no region.
         "arn:aws:iam::111122223333:role/path/r",
         "arn:aws:iam::000000000000:role/emulated",
         "arn:aws:organizations::111122223333:account/o-abcde12345/222233334444",
-        // unique without an account
+        // These are unique even without an account ID.
         "arn:aws:s3:::bucket",
         "arn:aws-us-gov:s3:::bucket",
         "arn:aws:route53:::hostedzone/Z1",
@@ -42,7 +45,7 @@ fn accepted_arns() {
         "arn:aws:apigateway:eu-west-1::/restapis/a1b2c3d4e5",
         "arn:aws:apigateway:eu-west-1::/apis/a1b2c3d4e5",
         "arn:aws:apigateway:eu-west-1::/domainnames/example.com",
-        // legal within RESOURCE
+        // The resource part may contain `$`, `:` and spaces.
         "arn:aws:lambda:eu-west-1:111122223333:function:f:$LATEST",
         "arn:aws:apigateway:eu-west-1::/apis/a/stages/$default",
         "arn:aws:dlm:eu-west-1:111122223333:policy/a b",
@@ -53,7 +56,7 @@ fn accepted_arns() {
 }
 
 #[test]
-fn refused_arns() {
+fn malformed_or_ambiguous_arns_are_rejected_with_a_reason() {
     for (reason, arns) in [
         ("its value is sensitive", &["(sensitive value)"][..]),
         (

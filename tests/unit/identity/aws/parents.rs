@@ -1,9 +1,12 @@
+//! Tests for linking a setting, such as an IAM role's inline policy, to its parent object, such as
+//! the role. The setting's ID names the parent in one of its keys, as in `name=n&role=r`.
+
 use gantrycd_identity::ParentObject;
 use gantrycd_identity::internals::{find_parent, find_reference, has_key, load_all_rows};
 use indoc::indoc;
 
 #[test]
-fn each_setting_has_the_key_of_its_parent() {
+fn every_setting_type_has_an_id_key_that_names_its_parent() {
     for (setting, row) in load_all_rows() {
         if let Some((parent, key)) = find_parent(row) {
             assert!(has_key(row, key), "{setting}");
@@ -16,10 +19,11 @@ fn each_setting_has_the_key_of_its_parent() {
     }
 }
 
+/// Each line is a setting's type and ID, then `==` or `!=`, and then a possible parent's type and
+/// ID.
 #[test]
-fn settings_name_their_parents() {
+fn setting_is_matched_to_its_parent_by_name_account_and_region() {
     let table = indoc! {"
-
         aws_iam_role_policy aws:ACCOUNT::name=n&role=a%3Db == aws_iam_role arn:aws:iam::ACCOUNT:role/path/a=b
         aws_iam_role_policy aws:444455556666::name=n&role=r != aws_iam_role arn:aws:iam::ACCOUNT:role/r
         aws_route53_record aws:ACCOUNT::name=n&type=A&zone_id=Z == aws_route53_zone arn:aws:route53:::hostedzone/Z
@@ -36,7 +40,11 @@ fn settings_name_their_parents() {
         .replace("REGION", "eu-west-1");
     for line in table.trim().lines() {
         let words: Vec<_> = line.split(' ').collect();
-        let parent = |at: usize| ParentObject::for_claim(words[at], words[at + 1]).unwrap();
-        assert_eq!(parent(0) == parent(3), words[2] == "==", "{line}");
+        let [setting_type, setting_id, operator, parent_type, parent_id] = words[..] else {
+            panic!("{line}");
+        };
+        let of_setting = ParentObject::for_claim(setting_type, setting_id).unwrap();
+        let parent = ParentObject::for_claim(parent_type, parent_id).unwrap();
+        assert_eq!(of_setting == parent, operator == "==", "{line}");
     }
 }

@@ -2,8 +2,9 @@
 
 use gantrycd_identity::mention::KeyMeaning;
 
+/// The nouns are the key's last word and its last two words.
 #[test]
-fn each_spelling_of_a_key_has_the_same_nouns() {
+fn key_nouns_ignore_case_separators_plurals_and_id_suffixes() {
     for key in ["vpc_security_group_ids", "SecurityGroups", "SECURITY-GROUP"] {
         assert_eq!(KeyMeaning::find(key).nouns(), ["group", "security_group"]);
     }

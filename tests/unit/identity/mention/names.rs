@@ -1,3 +1,6 @@
+//! Tests for recognizing host names, image repositories, service accounts and bucket URLs that
+//! refer to a cloud object. Each is normalized and hashed, so that it can be matched to the object.
+
 use gantrycd_identity::IdHash;
 use gantrycd_identity::internals::Name;
 
@@ -6,7 +9,7 @@ fn hash(text: &str) -> Option<IdHash> {
 }
 
 #[test]
-fn each_spelling_of_a_name_has_one_hash() {
+fn all_spellings_of_a_name_have_the_same_hash() {
     for (name, spellings) in [
         (
             "web-12.eu-west-1.elb.amazonaws.com",
@@ -51,7 +54,7 @@ fn each_spelling_of_a_name_has_one_hash() {
 }
 
 #[test]
-fn other_texts_are_never_hashed() {
+fn personal_emails_service_hosts_and_patterns_are_not_treated_as_names() {
     for text in [
         "al@shop.example",
         "user:al@shop.example",

@@ -1,8 +1,12 @@
+//! Tests for plain names: strings such as `orders` that aren't IDs, but may still name another
+//! stack's object. A name's shape rates how distinctive it is, from `Common` to `Random`.
+
 use gantrycd_identity::internals::NameShape;
 use gantrycd_identity::mention::PlainName;
 
+/// `None` means that the string isn't treated as a name at all.
 #[test]
-fn a_name_has_a_shape() {
+fn names_are_classified_by_how_distinctive_they_are() {
     for (text, shape) in [
         ("Default", Some(NameShape::Common)),
         ("orders", Some(NameShape::Word)),

@@ -1,4 +1,5 @@
-//! Tests that every entry in `references.json` can be loaded.
+//! Tests that every entry in `references.json` can be loaded. That table lists the resource types
+//! that each attribute can refer to.
 
 use std::fs;
 
@@ -8,7 +9,7 @@ use gantrycd_support::paths;
 use crate::identity::tables::list_types;
 
 #[test]
-fn each_line_of_the_table_can_be_read() {
+fn every_entry_in_the_reference_table_can_be_loaded() {
     let path = paths::repository().join("src/identity/mention/references.json");
     let text = fs::read_to_string(path).unwrap();
     assert!(list_types(&text).count() > 1000);

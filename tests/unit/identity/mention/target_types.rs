@@ -1,7 +1,11 @@
+//! Tests for rating how well a resource type fits an attribute that refers to an object by name.
+//! The attribute's targets are either a list of types, in which `*` allows others too, or are
+//! guessed from the last words of its key.
+
 use gantrycd_identity::mention::{Fit, KeyMeaning, TargetTypes, TypeWords};
 
 #[test]
-fn a_pointer_fits_by_its_types_or_by_its_nouns() {
+fn resource_type_is_matched_by_listed_types_or_by_the_last_words_of_the_key() {
     let by_key = |key| TargetTypes::to_nouns(&KeyMeaning::find(key));
     let key = TargetTypes::to_types(&["aws_kms_key"]);
     for (target_types, resource_type, fit) in [
@@ -24,5 +28,6 @@ fn a_pointer_fits_by_its_types_or_by_its_nouns() {
             Some(target_types)
         );
     }
+    // The stored form lists a hash of each type in hexadecimal.
     assert_eq!(key.to_string(), "2211,");
 }

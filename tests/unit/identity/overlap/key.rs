@@ -1,3 +1,6 @@
+//! Tests for overlap keys: hashes of the arguments that make two resources conflict, such as the
+//! bucket that two notification configurations both target.
+
 use gantrycd_identity::Realm;
 use gantrycd_identity::internals::{key_value, stored_value};
 use gantrycd_identity::overlap::{
@@ -6,14 +9,16 @@ use gantrycd_identity::overlap::{
 use gantrycd_identity::template::{ValueTemplate, known};
 use serde_json::json;
 
+/// Returns the type's first overlap rule with the given role.
 fn first_rule(resource_type: &str, role: OverlapRole) -> RuleId {
     let mut rules = OverlapType::find(resource_type).unwrap().rules.iter();
     *rules.find(|id| id.rule().role == role).unwrap()
 }
 
-/// Repositories that publish with different releases must still meet.
+/// Repositories may publish to the organization index with different releases, and their keys must
+/// still match.
 #[test]
-fn the_published_hashes_never_change() {
+fn published_key_hashes_are_stable_across_releases() {
     let source = |input| match input {
         KeyInput::Attribute("bucket") => known(Some("logs")),
         KeyInput::Attribute("route_table_id") => known(Some("rtb-1")),
@@ -39,8 +44,11 @@ fn the_published_hashes_never_change() {
     assert_eq!(list.stable_id(), 0x6b94a8a2);
 }
 
+/// Each case is a template, the value of the attribute `a`, and the results, with `?` for unknown.
+/// In a template, `|` applies a normalization, `,` separates alternatives, `+` collects several
+/// values, and `=` starts a constant.
 #[test]
-fn a_part_has_the_normal_values_of_its_first_alternative() {
+fn key_template_yields_the_normalized_values_of_its_first_set_alternative() {
     let group = "/subscriptions/s/resourcegroups/g";
     let network = "/subscriptions/s/resourcegroups/g/providers/n/networks/v";
     let subnet = "/subscriptions/S/resourceGroups/G/providers/N/networks/V/subnets/a|/other";

@@ -1,9 +1,13 @@
+//! Tests for looking up overlap rules, which describe how different resources can conflict. For
+//! example, a route table's inline `route` list conflicts with separate route resources, its
+//! children.
+
 use gantrycd_identity::ResourceType;
 use gantrycd_identity::internals::TABLES;
 use gantrycd_identity::overlap::RuleId;
 
 #[test]
-fn the_children_of_a_list_are_from_its_provider() {
+fn child_types_of_an_inline_list_come_from_the_same_provider() {
     for (list, child) in [
         ("aws_route_table", "aws_route"),
         ("azurerm_route_table", "azurerm_route"),
@@ -15,7 +19,7 @@ fn the_children_of_a_list_are_from_its_provider() {
 }
 
 #[test]
-fn each_id_leads_to_a_rule_of_the_same_type_and_role() {
+fn every_stable_rule_id_resolves_to_a_rule_of_the_same_type_and_role() {
     for id in TABLES.iter().flat_map(|table| table.load_rules()) {
         let (rule, found) = (id.rule(), RuleId::from_stable_id(id.stable_id()));
         let found = found.unwrap().rule();

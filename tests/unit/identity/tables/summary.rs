@@ -1,5 +1,6 @@
-//! Tests that `src/identity/tables/summary.json` matches the provider tables. Set
-//! `GANTRYCD_REGENERATE=1` to rewrite it.
+//! Tests that `src/identity/tables/summary.json` matches the provider tables. The summary lists the
+//! attributes that any resource type needs, so that the state reader knows what to keep before it
+//! has seen a resource's type. Set `GANTRYCD_REGENERATE=1` to rewrite it.
 
 use std::collections::BTreeSet;
 use std::{env, fs};
@@ -8,6 +9,7 @@ use gantrycd_identity::internals::{ENDPOINT_OBJECTS, find_parent, load_all_rows}
 use gantrycd_identity::{Mode, ResourceType, TableSummary};
 use gantrycd_support::paths;
 
+/// Calls `names` for every resource type, and returns the results sorted and deduplicated.
 fn collect<I: IntoIterator<Item = &'static str>>(
     names: impl Fn(&'static ResourceType) -> I,
 ) -> Vec<&'static str> {
@@ -15,6 +17,7 @@ fn collect<I: IntoIterator<Item = &'static str>>(
     Vec::from_iter(BTreeSet::from_iter(all))
 }
 
+/// Returns the paths of the attributes that a type's rules read from the state.
 fn list_paths(row: &'static ResourceType) -> Vec<&'static str> {
     let mut paths = row.names.clone();
     paths.extend(row.keys.stored_attributes(Mode::Managed));

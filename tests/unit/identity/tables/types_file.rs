@@ -1,9 +1,12 @@
+//! Tests for `cut_out_rows`, which splits a cloud's type table into one piece of JSON per resource
+//! type by relying on its line layout instead of parsing it.
+
 use gantrycd_identity::CLOUDS;
 use gantrycd_identity::internals::cut_out_rows;
 use serde_json::Value as Json;
 
 #[test]
-fn the_parts_of_each_table_are_its_whole_json() {
+fn splitting_a_type_table_into_entries_loses_nothing() {
     for cloud in CLOUDS {
         for text in [cloud.types, &cloud.types.replace('\n', "\r\n")] {
             let (rest, rows) = cut_out_rows(text).unwrap();
