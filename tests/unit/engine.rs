@@ -1,4 +1,6 @@
-//! Unit tests for the four engine crates.
+//! Unit tests for the four engine crates: `plan` predicts one stack's next apply, `claims` finds
+//! the objects that stacks share, `analysis` combines both into a snapshot, and `checks` reports
+//! findings.
 
 mod analysis;
 mod checks;

@@ -1,4 +1,4 @@
-//! Tests for building and updating a `Snapshot`.
+//! Tests for building and updating a `Snapshot`, the result of analyzing all stacks in a workspace.
 
 mod incremental;
 mod line_diff;

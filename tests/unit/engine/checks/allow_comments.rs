@@ -4,7 +4,7 @@ use gantrycd_support::fixture::check;
 use indoc::indoc;
 
 #[test]
-fn a_comment_covers_its_line_or_the_item_below_it() {
+fn allow_comment_suppresses_findings_on_its_line_or_in_the_item_below() {
     check(indoc! {r#"
         #- main.tf
         # gantrycd-ls: allow syntax, bare-null -- a block
@@ -43,7 +43,7 @@ fn a_comment_covers_its_line_or_the_item_below_it() {
 }
 
 #[test]
-fn another_code_or_a_blank_line_hides_nothing() {
+fn allow_comment_has_no_effect_on_other_codes_or_across_a_blank_line() {
     check(indoc! {r#"
         #- main.tf
         # gantrycd-ls: allow bare-null
@@ -57,7 +57,7 @@ fn another_code_or_a_blank_line_hides_nothing() {
 }
 
 #[test]
-fn an_allowed_duplicate_keeps_its_identity() {
+fn duplicate_allowed_in_one_stack_is_still_reported_in_the_other() {
     check(indoc! {r#"
         #- a/main.tf
         # gantrycd-ls: allow duplicate-identity

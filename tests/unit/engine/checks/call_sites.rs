@@ -7,6 +7,7 @@ use gantrycd_support::fixture::{Fixture, show_file};
 use gantrycd_views::ide;
 use indoc::{formatdoc, indoc};
 
+/// The module `m` declares a topic, and `outer` wraps `m`.
 const MODULES: &str = indoc! {r#"
     #- m/main.tf
     variable "name" {}
@@ -21,13 +22,14 @@ const MODULES: &str = indoc! {r#"
     }
 "#};
 
-const LOCAL: &str = "../m";
-const REMOTE: &str = "acme/topic/aws";
-const BOTH: [&str; 2] = [
+const LOCAL_SOURCE: &str = "../m";
+const REMOTE_SOURCE: &str = "acme/topic/aws";
+const BOTH_ERRORS: [&str; 2] = [
     "a/main.tf: This topic is also managed by stack `b`",
     "b/main.tf: This topic is also managed by stack `a`",
 ];
 
+/// Returns a stack that has applied a module call, which created the topic `name`.
 fn caller(stack: &str, source: &str, name: &str) -> String {
     formatdoc! {r#"
         #- {stack}/main.tf
@@ -40,12 +42,14 @@ fn caller(stack: &str, source: &str, name: &str) -> String {
     "#}
 }
 
+/// Returns the stacks `a` and `b`, which both manage the topic `news`.
 fn two_callers(source: &str) -> String {
     caller("a", source, "news") + &caller("b", source, "news")
 }
 
-/// The errors of an editor and the actions at all its findings, each as `FILE: TITLE`.
-fn show(stacks: &str) -> (Vec<String>, Vec<String>) {
+/// Returns the errors that an editor shows, and the code actions for all findings. Each is
+/// formatted as `FILE: TITLE`.
+fn errors_and_actions(stacks: &str) -> (Vec<String>, Vec<String>) {
     let fixture = Fixture::new(&format!("{MODULES}{stacks}"));
     let snapshot = fixture.snapshot();
     let findings = CheckRunner::new(&snapshot, &Settings::default());
@@ -69,27 +73,31 @@ fn show(stacks: &str) -> (Vec<String>, Vec<String>) {
 }
 
 #[test]
-fn each_call_names_the_other_stack() {
+fn error_at_each_module_call_names_the_other_stack() {
     for stacks in [
-        two_callers(LOCAL),
-        two_callers(REMOTE),
+        two_callers(LOCAL_SOURCE),
+        two_callers(REMOTE_SOURCE),
         two_callers("../outer").replace("module.m.", "module.m.module.inner."),
-        caller("a", REMOTE, "news") + &caller("b", LOCAL, "news"),
+        caller("a", REMOTE_SOURCE, "news") + &caller("b", LOCAL_SOURCE, "news"),
     ] {
-        assert_eq!(show(&(stacks + &caller("c", LOCAL, "sport"))).0, BOTH);
+        assert_eq!(
+            errors_and_actions(&(stacks + &caller("c", LOCAL_SOURCE, "sport"))).0,
+            BOTH_ERRORS
+        );
     }
 }
 
 #[test]
-fn with_a_correct_caller_only_the_ignore_comment_is_offered() {
-    let (_, actions) = show(&two_callers(LOCAL));
+fn only_the_ignore_comment_is_offered_if_the_module_also_has_an_unaffected_caller() {
+    let (_, actions) = errors_and_actions(&two_callers(LOCAL_SOURCE));
     let ignore = "b/main.tf: Ignore aws_sns_topic.t with a comment in all";
     assert!(
         actions.iter().any(|title| title.starts_with(ignore)),
         "{actions:#?}"
     );
 
-    let (_, actions) = show(&(two_callers(LOCAL) + &caller("c", LOCAL, "sport")));
+    let (_, actions) =
+        errors_and_actions(&(two_callers(LOCAL_SOURCE) + &caller("c", LOCAL_SOURCE, "sport")));
     assert_eq!(actions.len(), 3, "{actions:#?}");
     let is_comment = |it: &String| it.ends_with("with a comment in all 4 stacks that use it");
     assert!(actions.iter().all(is_comment), "{actions:#?}");
@@ -99,16 +107,17 @@ fn with_a_correct_caller_only_the_ignore_comment_is_offered() {
 fn each_call_of_a_remote_module_has_its_own_fix() {
     let expected = ["a", "b"]
         .map(|stack| format!("{stack}/main.tf: Ignore duplicates for all resources in module.m"));
-    assert_eq!(show(&two_callers(REMOTE)).1, expected);
+    assert_eq!(errors_and_actions(&two_callers(REMOTE_SOURCE)).1, expected);
 }
 
 #[test]
-fn a_comment_allows_only_its_own_call() {
+fn allow_comment_suppresses_the_error_only_at_its_own_module_call() {
     let allowed = "# gantrycd-ls: allow duplicate-identity\nmodule ";
-    for source in [LOCAL, REMOTE] {
+    for source in [LOCAL_SOURCE, REMOTE_SOURCE] {
+        // Add the comment to the call in `a`, and then to both calls.
         for count in [1, 2] {
             let stacks = two_callers(source).replacen("module ", allowed, count);
-            assert_eq!(show(&stacks).0, BOTH[count..]);
+            assert_eq!(errors_and_actions(&stacks).0, BOTH_ERRORS[count..]);
         }
     }
 }

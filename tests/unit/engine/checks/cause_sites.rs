@@ -1,5 +1,8 @@
 //! Tests that a breaking change is reported at the module call, variable file or input that causes
 //! it.
+//!
+//! Stack `a` created the bucket `shop-files` by passing the name `shop` to a module, and stack `c`
+//! reads that bucket. Most tests change the name and check where the finding appears.
 
 use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_base::text::Source;
@@ -9,8 +12,8 @@ use gantrycd_support::fixture::{Fixture, show_file};
 use gantrycd_views::ide;
 use indoc::{formatdoc, indoc};
 
-/// `c` reads a bucket of the module.
-const SHARED: &str = indoc! {r#"
+/// The module `m`, which declares two buckets, and the stack `c`, which reads one of them.
+const MODULE_AND_READER: &str = indoc! {r#"
     #- m/main.tf
     variable "name" {}
     variable "size" { default = 1 }
@@ -26,6 +29,7 @@ const SHARED: &str = indoc! {r#"
     data.aws_s3_bucket.files arn=arn:aws:s3:::shop-files .bucket=shop-files
 "#};
 
+/// The state of `a`, after it was applied with the name `shop`.
 const STATE: &str = indoc! {"
     #- a/terraform.tfstate
     module.m.aws_s3_bucket.files[0] arn=arn:aws:s3:::shop-files .bucket=shop-files
@@ -36,6 +40,7 @@ const SHOP: &str = r#"name = "shop""#;
 const MARKET: &str = r#"name = "market""#;
 const DESTROYS: &str = "The next apply destroys a bucket that stack `c` reads";
 
+/// Returns a stack without state that calls the module with `arguments`.
 fn call(stack: &str, arguments: &str) -> String {
     formatdoc! {r#"
         #- {stack}/main.tf
@@ -50,16 +55,18 @@ fn call(stack: &str, arguments: &str) -> String {
     "#}
 }
 
+/// Returns the whole fixture, in which `a` has its state and now calls the module with `arguments`.
 fn applied(arguments: &str) -> String {
     let owner = call("a", arguments).replace(r#""gcs" { bucket = "a" }"#, r#""local" {}"#);
-    [SHARED, STATE, &owner].concat()
+    [MODULE_AND_READER, STATE, &owner].concat()
 }
 
-/// `FILE <UNDERLINED> TITLE` for each error and warning of an editor.
+/// Formats each error and warning that an editor shows as `FILE <UNDERLINED TEXT> TITLE`.
 fn describe(snapshot: &Snapshot, findings: &CheckRunner) -> Vec<String> {
     describe_if(snapshot, findings, |severity| severity >= Severity::Warning)
 }
 
+/// Like [`describe`], for the severities that `is_shown` accepts.
 fn describe_if(
     snapshot: &Snapshot,
     findings: &CheckRunner,
@@ -81,6 +88,7 @@ fn describe_if(
     lines
 }
 
+/// Analyzes a fixture and [describes](describe) its errors and warnings.
 fn problems(text: &str) -> Vec<String> {
     let snapshot = Fixture::new(text).snapshot();
     describe(
@@ -91,7 +99,8 @@ fn problems(text: &str) -> Vec<String> {
 
 #[test]
 fn a_copied_call_has_one_finding_that_names_the_other_stack() {
-    // The words of the module's finding depend on the order of the stacks.
+    // The wording depends on the order of the stacks, so try a copy that sorts before `a` and one
+    // that sorts after it.
     for copy in ["0", "b"] {
         let title = "The next apply creates 2 buckets that stack `a` already has";
         assert_eq!(
@@ -101,8 +110,9 @@ fn a_copied_call_has_one_finding_that_names_the_other_stack() {
     }
 }
 
+/// If `var.other` is `shop`, the edit may have been to switch the resource from it to `var.name`.
 #[test]
-fn a_block_that_may_have_switched_its_variable_keeps_the_finding() {
+fn finding_stays_in_the_module_if_another_variable_holds_the_old_name() {
     for (other, is_at_block) in [("shop", true), ("web", false)] {
         let text = applied(&format!("{MARKET}\nother = \"{other}\""))
             + "#- m/other.tf\nvariable \"other\" {}\n";
@@ -116,7 +126,7 @@ fn a_block_that_may_have_switched_its_variable_keeps_the_finding() {
 }
 
 #[test]
-fn two_new_calls_name_each_other() {
+fn findings_at_two_conflicting_new_module_calls_name_each_other() {
     let slot = indoc! {r#"
         #- m/main.tf
         resource "aws_s3_bucket_notification" "n" { bucket = "x" }
@@ -125,7 +135,7 @@ fn two_new_calls_name_each_other() {
         line.contains(&format!("also created by stack `{stack}`"))
             || line.ends_with(&format!("that stack `{stack}` also creates"))
     };
-    for module in [SHARED, slot] {
+    for module in [MODULE_AND_READER, slot] {
         let found = problems(&[module, &call("a", MARKET), &call("b", MARKET)].concat());
         assert_eq!(found.len(), 2, "{found:#?}");
         assert!(
@@ -140,19 +150,22 @@ fn two_new_calls_name_each_other() {
 }
 
 #[test]
-fn a_new_name_is_reported_where_it_is_written() {
+fn changed_name_is_reported_in_the_file_that_sets_it() {
     let variables = "#- a/terraform.tfvars\nprefix = \"market\"\n";
     for (text, file) in [
         (applied(MARKET), "main.tf"),
         (applied("name = var.prefix") + variables, "terraform.tfvars"),
-        (unit(r#"inputs = { name = "market" }"#), "terragrunt.hcl"),
+        (
+            terragrunt_unit(r#"inputs = { name = "market" }"#),
+            "terragrunt.hcl",
+        ),
     ] {
         assert_eq!(problems(&text), [format!("a/{file} <market> {DESTROYS}")]);
     }
 }
 
 #[test]
-fn an_edit_of_a_shared_module_stays_there_and_names_its_stack() {
+fn edit_of_a_shared_module_is_reported_in_the_module_and_names_the_stack() {
     let text = applied(SHOP).replace("}-files", "}-data") + &call("b", MARKET);
     assert_eq!(
         problems(&text),
@@ -163,7 +176,7 @@ fn an_edit_of_a_shared_module_stays_there_and_names_its_stack() {
 }
 
 #[test]
-fn a_call_without_its_instance_is_the_cause() {
+fn module_call_with_count_zero_is_reported_as_the_cause() {
     let text = applied(&format!("{SHOP}\ncount = 0")).replace("module.m.", "module.m[0].");
     assert_eq!(
         problems(&text),
@@ -172,7 +185,7 @@ fn a_call_without_its_instance_is_the_cause() {
 }
 
 #[test]
-fn both_texts_are_reported_if_either_can_be_the_cause() {
+fn input_and_resource_are_both_reported_if_either_could_be_the_cause() {
     let with_function = applied(MARKET).replace("{var.name}", "{lower(var.name)}");
     for (text, input) in [
         (applied(&format!("{SHOP}\nsize = 0")), "0"),
@@ -189,19 +202,20 @@ fn both_texts_are_reported_if_either_can_be_the_cause() {
     }
 }
 
-/// `FILE <UNDERLINED>` for each error and warning in the stack `a`.
-fn fingerprints(text: &str) -> Vec<String> {
+/// Returns `FILE <UNDERLINED TEXT>` for each error and warning in stack `a`, after checking that
+/// the destruction of the bucket is reported at all.
+fn locations_in_a(text: &str) -> Vec<String> {
     let all = problems(text);
     assert!(all.iter().any(|line| line.ends_with(DESTROYS)), "{text}");
     let own = all.iter().filter_map(|line| line.strip_prefix("a/"));
     Vec::from_iter(own.map(|line| line[..=line.rfind('>').unwrap()].to_owned()))
 }
 
-const HEADER: &str = r#"main.tf <module "m">"#;
+const AT_MODULE_CALL: &str = r#"main.tf <module "m">"#;
 
 const NAMES: &str = r#"locals { names = { live = "shop", test = "trial" } }"#;
 
-/// Each gives `shop` if `ENV` is `live`.
+/// Expressions that evaluate to `shop` if `ENV` is `"live"`, and to another name otherwise.
 const SELECTIONS: [&str; 6] = [
     r#"ENV == "live" ? "shop" : "trial""#,
     r#"ENV != "live" ? local.names.test : local.names.live"#,
@@ -211,11 +225,11 @@ const SELECTIONS: [&str; 6] = [
     r#"contains(["live"], ENV) ? "shop" : "${ENV}-shop""#,
 ];
 
-/// The stack `a` as a unit of the module.
-fn unit(code: &str) -> String {
+/// Like [`applied`], but `a` is a Terragrunt unit whose `terragrunt.hcl` ends with `code`.
+fn terragrunt_unit(code: &str) -> String {
     let rows = STATE.replace("module.m.", "");
     formatdoc! {r#"
-        {SHARED}{rows}#- a/terragrunt.hcl
+        {MODULE_AND_READER}{rows}#- a/terragrunt.hcl
         terraform {{ source = "../m" }}
         remote_state {{
           backend = "local"
@@ -225,14 +239,15 @@ fn unit(code: &str) -> String {
     "#}
 }
 
-/// Gives the module another expression in place of `var.name`, and further blocks.
+/// Replaces `var.name` in the module's bucket names with the expression `name`, and adds `blocks`
+/// to the module.
 fn with_name(text: &str, name: &str, blocks: &str) -> String {
     let text = text.replace("${var.name}", &format!("${{{name}}}"));
     format!("{text}#- m/more.tf\n{blocks}\n")
 }
 
 #[test]
-fn an_input_that_selects_the_name_is_the_cause() {
+fn input_that_selects_a_different_name_is_reported_as_the_cause() {
     let variables = "#- a/terraform.tfvars\nprefix = \"test\"\n";
     for selection in SELECTIONS {
         let in_module = |text: &str| with_name(text, &selection.replace("ENV", "var.name"), NAMES);
@@ -243,7 +258,7 @@ fn an_input_that_selects_the_name_is_the_cause() {
         for (text, expected) in [
             (in_module(&applied(r#"name = "test""#)), "main.tf <test>"),
             (
-                in_module(&unit(r#"inputs = { name = "test" }"#)),
+                in_module(&terragrunt_unit(r#"inputs = { name = "test" }"#)),
                 "terragrunt.hcl <test>",
             ),
             (
@@ -255,13 +270,13 @@ fn an_input_that_selects_the_name_is_the_cause() {
                 "terraform.tfvars <test>",
             ),
         ] {
-            assert_eq!(fingerprints(&text), [expected], "{text}");
+            assert_eq!(locations_in_a(&text), [expected], "{text}");
         }
     }
 }
 
 #[test]
-fn an_input_is_innocent_if_no_value_of_it_gives_the_recorded_name() {
+fn input_is_not_blamed_if_none_of_its_values_would_produce_the_old_name() {
     for selection in SELECTIONS {
         let name = selection
             .replace("ENV", "var.name")
@@ -271,34 +286,34 @@ fn an_input_is_innocent_if_no_value_of_it_gives_the_recorded_name() {
             &name,
             &NAMES.replace("shop", "market"),
         );
-        let fingerprints = fingerprints(&text);
+        let locations = locations_in_a(&text);
         assert!(
-            fingerprints.iter().all(|fingerprint| fingerprint == HEADER),
-            "{fingerprints:?}{text}"
+            locations.iter().all(|location| location == AT_MODULE_CALL),
+            "{locations:?}{text}"
         );
     }
 }
 
 #[test]
-fn a_selected_literal_is_not_the_edit() {
+fn map_entry_is_blamed_only_if_no_other_entry_holds_the_old_name() {
     let names = format!("#- a/names.tf\n{NAMES}\n");
     assert_eq!(
-        fingerprints(&(applied(r#"name = local.names["test"]"#) + &names)),
-        [HEADER]
+        locations_in_a(&(applied(r#"name = local.names["test"]"#) + &names)),
+        [AT_MODULE_CALL]
     );
     let inputs = format!("{NAMES}\ninputs = {{ name = local.names.test }}");
-    let found = fingerprints(&unit(&inputs));
+    let found = locations_in_a(&terragrunt_unit(&inputs));
     assert!(
         matches!(&found[..], [only] if only.contains("../m")),
         "{found:?}"
     );
 
     let edited = applied(r#"name = local.names["live"]"#) + &names.replace("shop", "market");
-    assert_eq!(fingerprints(&edited), ["names.tf <market>"]);
+    assert_eq!(locations_in_a(&edited), ["names.tf <market>"]);
 }
 
 #[test]
-fn the_call_stands_for_a_deleted_argument() {
+fn deleted_module_argument_is_reported_at_the_call() {
     for (name, default) in [
         ("var.other", r#""market""#),
         (r#""${var.name}${var.other}""#, r#""""#),
@@ -308,19 +323,21 @@ fn the_call_stands_for_a_deleted_argument() {
     ] {
         let variable = format!(r#"variable "other" {{ default = {default} }}"#);
         let text = with_name(&applied(r#"name = "sh""#), name, &variable);
-        assert_eq!(fingerprints(&text), [HEADER], "{name}");
+        assert_eq!(locations_in_a(&text), [AT_MODULE_CALL], "{name}");
     }
     let without_instance = applied(SHOP).replace("default = 1", "default = 0");
-    assert_eq!(fingerprints(&without_instance), [HEADER]);
+    assert_eq!(locations_in_a(&without_instance), [AT_MODULE_CALL]);
 }
 
 #[test]
-fn a_variable_file_that_excludes_an_instance_is_the_cause() {
+fn tfvars_value_that_removes_an_instance_is_reported_as_the_cause() {
     let declarations = indoc! {r#"
         #- a/more.tf
         variable "on" {}
         variable "keys" {}
     "#};
+    // Each case is a `count` or `for_each`, the variable file, and the text underlined in that
+    // file.
     for (repetition, values, expected) in [
         (
             "for_each = toset(var.keys)",
@@ -368,25 +385,22 @@ fn a_variable_file_that_excludes_an_instance_is_the_cause() {
         };
         let of_call = applied(&format!("{name}\n{repetition}"))
             .replace("module.m.", &format!("module.m{key}."));
-        let of_resource = applied(&formatdoc! {"
-            {SHOP}
-            on = var.on
-            keys = var.keys"})
-        .replace("count  = var.size", repetition)
-        .replace(
-            "${var.name}-files",
-            if key == "[0]" {
-                "shop-files"
-            } else {
-                "${each.key}-files"
-            },
-        )
-        .replace("files[0]", &format!("files{key}"))
+        let of_resource = applied(&format!("{SHOP}\non = var.on\nkeys = var.keys"))
+            .replace("count  = var.size", repetition)
+            .replace(
+                "${var.name}-files",
+                if key == "[0]" {
+                    "shop-files"
+                } else {
+                    "${each.key}-files"
+                },
+            )
+            .replace("files[0]", &format!("files{key}"))
             + &declarations.replace("a/more", "m/more");
         for text in [of_call, of_resource] {
             let text = text + &files;
             assert_eq!(
-                fingerprints(&text),
+                locations_in_a(&text),
                 [format!("terraform.tfvars <{expected}>")],
                 "{text}"
             );
@@ -395,7 +409,7 @@ fn a_variable_file_that_excludes_an_instance_is_the_cause() {
 }
 
 #[test]
-fn a_new_key_in_a_variable_file_is_the_cause() {
+fn new_for_each_key_in_tfvars_is_reported_as_the_cause_of_a_duplicate() {
     let copy = call("b", "name = each.key\nfor_each = toset(var.keys)")
         .replace(r#""gcs" { bucket = "b" }"#, r#""local" {}"#);
     let files = indoc! {r#"
@@ -413,7 +427,7 @@ fn a_new_key_in_a_variable_file_is_the_cause() {
 }
 
 #[test]
-fn a_call_whose_module_lacks_the_block_has_the_finding_and_its_fix() {
+fn switching_to_a_module_without_the_resource_is_reported_at_the_call_with_a_fix() {
     let call = indoc! {r#"
         #- a/call.tf
         module "m" { source = "../n" }
@@ -426,7 +440,7 @@ fn a_call_whose_module_lacks_the_block_has_the_finding_and_its_fix() {
           backend "local" {}
         }
     "#};
-    let fixture = Fixture::new(&[SHARED, STATE, call, backend].concat());
+    let fixture = Fixture::new(&[MODULE_AND_READER, STATE, call, backend].concat());
     let snapshot = fixture.snapshot();
     let findings = CheckRunner::new(&snapshot, &Settings::default());
     assert_eq!(
@@ -440,7 +454,7 @@ fn a_call_whose_module_lacks_the_block_has_the_finding_and_its_fix() {
 }
 
 #[test]
-fn a_call_shows_nothing_if_its_module_gives_another_name() {
+fn name_changed_inside_the_module_is_not_reported_at_the_call() {
     let snapshot = Fixture::new(&applied(SHOP).replace("}-files", "}-data")).snapshot();
     let findings = CheckRunner::new(&snapshot, &Settings::default());
     let shown = describe_if(&snapshot, &findings, |_| true);
@@ -459,7 +473,7 @@ fn a_call_shows_nothing_if_its_module_gives_another_name() {
 }
 
 #[test]
-fn the_cause_has_no_reverting_fix_and_follows_edits_and_comments() {
+fn finding_at_the_cause_offers_no_revert_and_updates_after_edits() {
     let fixture = Fixture::new(&applied(MARKET));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let (snapshot, settings) = (analyzer.update(&mut workspace).0, Settings::default());
@@ -469,6 +483,8 @@ fn the_cause_has_no_reverting_fix_and_follows_edits_and_comments() {
     let actions = ide::actions(&snapshot, &file, file.problems[0].location.span, &[]);
     assert!(actions.is_empty());
 
+    // A comment above the unrelated variable only moves the finding. One above the resource
+    // suppresses it.
     for (file, keyword, expected) in [
         (
             "a/main.tf",

@@ -1,4 +1,6 @@
 //! Tests that a half-typed argument neither hides a breaking change nor causes a false positive.
+//!
+//! Stack `b` reads the topic `orders`, so it breaks if stack `a` renames or removes that topic.
 
 use gantrycd_checks as checks;
 use gantrycd_checks::Severity;
@@ -14,7 +16,8 @@ const READER: &str = indoc! {r#"
     data.aws_sns_topic.t arn=arn:aws:sns:eu-west-1:111122223333:orders .name=orders
 "#};
 
-const ROW: &str = "aws_sns_topic.t arn=arn:aws:sns:eu-west-1:111122223333:orders .name=orders";
+const TOPIC_STATE: &str =
+    "aws_sns_topic.t arn=arn:aws:sns:eu-west-1:111122223333:orders .name=orders";
 
 const MODULE: &str = indoc! {r#"
     #- m/main.tf
@@ -26,6 +29,7 @@ const MODULE: &str = indoc! {r#"
     }
 "#};
 
+/// Incomplete lines that are unrelated to the topic's name.
 const HALF_TYPED: [&str; 8] = [
     "d",
     "c",
@@ -37,7 +41,8 @@ const HALF_TYPED: [&str; 8] = [
     "x = [",
 ];
 
-fn has_harm(stack: &str) -> bool {
+/// Returns whether `stack` is reported to break `b`. If so, the finding must be an error.
+fn breaks_reader(stack: &str) -> bool {
     let snapshot = Fixture::new(&format!("{READER}{stack}")).snapshot();
     let findings = checks::run(&snapshot, &Default::default());
     let harm = findings.iter().find(|it| it.code == "breaks-reader");
@@ -54,7 +59,7 @@ fn in_resource(lines: &str) -> String {
 
         locals {{}}
         #- a/terraform.tfstate
-        {ROW}
+        {TOPIC_STATE}
     "#}
 }
 
@@ -66,11 +71,12 @@ fn in_call(lines: &str) -> String {
           {lines}
         }}
         #- a/terraform.tfstate
-        module.m.{ROW}
+        module.m.{TOPIC_STATE}
     "#}
 }
 
 fn in_locals(lines: &str) -> String {
+    // This closes the resource, so that its own closing brace ends the `locals` block instead.
     in_resource(&formatdoc! {"
         name = local.name
         }}
@@ -93,38 +99,39 @@ fn in_inputs(lines: &str) -> String {
           config = {{ path = "${{get_terragrunt_dir()}}/terraform.tfstate" }}
         }}
         #- a/terraform.tfstate
-        {ROW}
+        {TOPIC_STATE}
     "#}
 }
 
+/// Each builds stack `a` with the given lines in a different place that can set the topic's name.
 const FORMS: [fn(&str) -> String; 4] = [in_resource, in_call, in_locals, in_inputs];
 
 #[test]
-fn a_complete_neighbor_decides() {
+fn complete_name_is_still_checked_next_to_a_half_typed_argument() {
     for form in FORMS {
         for typed in HALF_TYPED {
-            for (name, is_harm) in [("new", true), ("orders", false)] {
+            for (name, is_reported) in [("new", true), ("orders", false)] {
                 let stack = form(&format!("name = \"{name}\"\n  {typed}"));
-                assert_eq!(has_harm(&stack), is_harm, "{stack}");
+                assert_eq!(breaks_reader(&stack), is_reported, "{stack}");
             }
             let stack = form(&format!("{typed}\n  name = \"new\""));
-            assert!(has_harm(&stack), "{stack}");
+            assert!(breaks_reader(&stack), "{stack}");
         }
     }
 }
 
 #[test]
-fn a_half_typed_or_missing_name_is_unknown() {
+fn half_typed_name_is_not_reported_as_a_rename() {
     for form in FORMS {
         for typed in ["na", "name", "name =", "name = \"ord", "name = \"x${var."] {
-            assert!(!has_harm(&form(typed)), "{}", form(typed));
+            assert!(!breaks_reader(&form(typed)), "{}", form(typed));
         }
     }
 }
 
 #[test]
-fn a_half_typed_nested_block_hides_only_what_it_may_set() {
-    for (typed, is_harm) in [
+fn half_typed_block_hides_a_rename_only_if_it_could_be_ignore_changes() {
+    for (typed, is_reported) in [
         ("rule {", true),
         ("lifecycle {\n    create_before\n  }", true),
         ("dynamic \"rule\" {\n    for_each = []\n  }\n  d", true),
@@ -139,12 +146,12 @@ fn a_half_typed_nested_block_hides_only_what_it_may_set() {
         ),
     ] {
         let stack = in_resource(&format!("name = \"new\"\n  {typed}"));
-        assert_eq!(has_harm(&stack), is_harm, "{stack}");
+        assert_eq!(breaks_reader(&stack), is_reported, "{stack}");
     }
 }
 
 #[test]
-fn a_half_typed_count_removes_no_instance() {
+fn half_typed_count_is_not_reported_as_removing_an_instance() {
     for typed in [
         "c",
         "coun",
@@ -155,13 +162,16 @@ fn a_half_typed_count_removes_no_instance() {
         "x = \"a count = 2",
     ] {
         let stack = in_resource(&format!("name = \"orders\"\n  {typed}"));
-        assert!(!has_harm(&stack.replace(".t arn", ".t[1] arn")), "{stack}");
+        assert!(
+            !breaks_reader(&stack.replace(".t arn", ".t[1] arn")),
+            "{stack}"
+        );
     }
 }
 
 #[test]
-fn a_deleted_block_stays_deleted_unless_broken_text_may_have_it() {
-    for (text, is_harm) in [
+fn deleted_resource_is_reported_unless_a_syntax_error_could_be_hiding_it() {
+    for (text, is_reported) in [
         (
             indoc! {r#"
                 locals {
@@ -191,8 +201,8 @@ fn a_deleted_block_stays_deleted_unless_broken_text_may_have_it() {
             #- a/main.tf
             {text}
             #- a/terraform.tfstate
-            {ROW}
+            {TOPIC_STATE}
         "};
-        assert_eq!(has_harm(&stack), is_harm, "{stack}");
+        assert_eq!(breaks_reader(&stack), is_reported, "{stack}");
     }
 }

@@ -1,5 +1,5 @@
 //! Tests that neither a quick fix nor opting out of identity makes `check` pass while the apply
-//! would still break another stack.
+//! would still break another stack. Such a breaking change is called *harm*.
 
 mod keep;
 mod opt_outs;
@@ -11,7 +11,9 @@ use gantrycd_claims::Harm;
 use gantrycd_support::fixture::{Fixture, apply_edits};
 use indoc::{formatdoc, indoc};
 
+/// The region and account in an ARN. [`workspace`] substitutes it for the word `ACCOUNT`.
 const ACCOUNT: &str = "eu-west-1:111122223333";
+/// A bucket, as a line of a fixture's state.
 const BUCKET: &str = "aws_s3_bucket.b arn=arn:aws:s3:::shop-files";
 
 /// The stack `b`, which also manages [`BUCKET`].
@@ -22,7 +24,8 @@ const SHARES_BUCKET: &str = indoc! {"
     aws_s3_bucket.b arn=arn:aws:s3:::shop-files
 "};
 
-/// The stack `a` with its rows, and further files. `'` stands for `"`.
+/// Builds a fixture from the configuration and state of stack `a`, followed by the files in
+/// `others`. In all three, `'` stands for `"`.
 fn workspace(main: &str, rows: &str, others: &str) -> String {
     let text = formatdoc! {"
         #- a/terraform.tfstate
@@ -34,7 +37,7 @@ fn workspace(main: &str, rows: &str, others: &str) -> String {
     text.replace('\'', "\"").replace("ACCOUNT", ACCOUNT)
 }
 
-/// The findings with more harm than overwritten settings, and the fixes of each.
+/// Returns the findings whose effect is worse than overwritten settings, each with its fixes.
 fn find_harm(fixture: &Fixture) -> Vec<(Finding, Vec<Fix>)> {
     let snapshot = fixture.snapshot();
     let findings = checks::run(&snapshot, &Default::default()).into_iter();
@@ -47,8 +50,8 @@ fn find_harm(fixture: &Fixture) -> Vec<(Finding, Vec<Fix>)> {
         .collect()
 }
 
-/// Applies the only fix of the first harm, after which no harm may remain. Returns the edited file
-/// on one line. `None` if the harm has no fix.
+/// Applies the only fix for the first breaking change, and asserts that none remain. Returns the
+/// edited file on one line, or `None` if no fix is offered.
 #[track_caller]
 fn fix_harm(text: &str) -> Option<String> {
     let fixture = Fixture::new(text);
@@ -67,7 +70,7 @@ fn fix_harm(text: &str) -> Option<String> {
 }
 
 #[test]
-fn the_readers_of_a_deleted_output_get_no_unrelated_output() {
+fn fix_for_a_deleted_output_never_switches_consumers_to_an_unrelated_output() {
     let reader = indoc! {"
         #- b/main.tf
         terraform {
@@ -79,6 +82,8 @@ fn the_readers_of_a_deleted_output_get_no_unrelated_output() {
         }
         output 'x' { value = data.terraform_remote_state.a.outputs.files_id }
     "};
+    // The output `files_id` was deleted. Each case is its value in the state, the name and value of
+    // a new output, and whether the fix accepts that as its replacement.
     let (bucket, text) = ("arn:aws:s3:::shop-files", "text");
     for (recorded, name, value, has_fix) in [
         (bucket, "shop", "aws_s3_bucket.b.arn", true),

@@ -20,7 +20,7 @@ use gantrycd_support::fixture::{Fixture, check_without_data_loss};
 use gantrycd_support::paths;
 use gantrycd_support::review::{review_branch, review_for_editor};
 
-/// The folders of the checks, and their titles in the manual.
+/// Each folder under `src/engine/checks/rules`, and the title of its section in the manual.
 const GROUPS: [(&str, &str); 4] = [
     ("stacks", "Between stacks"),
     ("tags", "Tags and identities"),
@@ -32,7 +32,7 @@ fn repository_path(path: &str) -> PathBuf {
     paths::repository().join(path)
 }
 
-/// The doc comment of a check.
+/// A check's module header, split into its sections.
 struct CheckDoc {
     folder: &'static str,
     meaning: Vec<String>,
@@ -40,10 +40,10 @@ struct CheckDoc {
     fixed: DocSection,
 }
 
-/// The text under a heading.
+/// The prose and the fixture under one heading.
 struct DocSection {
     prose: Vec<String>,
-    /// Paths and texts of the fixture's files.
+    /// The path and content of each file in the fixture.
     files: Vec<(String, String)>,
 }
 
@@ -79,8 +79,10 @@ impl CheckDoc {
         }
     }
 
+    /// Runs all checks on the example. Three checks only report anything when comparing two
+    /// revisions, so they are given a second one.
     fn find_all(&self, check: &Check, example: &Fixture) -> Vec<Finding> {
-        // The other revision has the fixed files.
+        // The files under `# Fixed` serve as the other revision.
         let files = self.fixed.files.iter();
         let other = files.map(|(path, text)| {
             (
@@ -104,7 +106,7 @@ impl CheckDoc {
         join_files(&self.example.files)
     }
 
-    /// The example with the files of `# Fixed`.
+    /// Returns the example without its `^^^` marks, and with the files under `# Fixed` swapped in.
     fn fixed_fixture(&self) -> String {
         let fixed = &self.fixed.files;
         let is_fixed = |path: &String| fixed.iter().any(|(fixed, _)| fixed == path);
@@ -131,8 +133,8 @@ impl DocSection {
     }
 }
 
-/// Splits prose into paragraphs and joins the lines of each. Items of lists and rows of tables keep
-/// their own lines.
+/// Splits prose into paragraphs and unwraps each one. List items and table rows keep their own
+/// lines.
 fn paragraphs(text: &str) -> Vec<String> {
     let paragraphs = text.trim().split("\n\n").filter(|it| !it.is_empty());
     let paragraphs = paragraphs.map(|paragraph| {
@@ -152,7 +154,7 @@ fn join_files(files: &[(String, String)]) -> String {
     files.collect()
 }
 
-/// Replaces each line of `^^^` marks in a file, or removes it.
+/// Replaces each line of `^^^` marks with the result of `mark`, or deletes it if that is `None`.
 fn replace_marks(text: &str, mark: impl Fn(&str) -> Option<String>) -> String {
     let lines = text.lines().filter_map(|line| {
         let is_mark = line.trim_start().starts_with('^');
@@ -192,7 +194,7 @@ fn render_page(check: &Check, doc: &CheckDoc) -> String {
     parts.join("\n\n") + "\n"
 }
 
-/// Writes the title and the label of a finding. Its notes and its help would repeat the page.
+/// Renders a finding's title and label. Its notes and help text would only repeat the page.
 fn render_message(finding: &Finding) -> String {
     let severity = finding.severity.as_str();
     let mut lines = vec![format!(
@@ -203,7 +205,7 @@ fn render_message(finding: &Finding) -> String {
     format!("```text\n{}\n```", lines.join("\n  "))
 }
 
-/// Writes the prose of a section and its files, without the states in our own notations.
+/// Renders a section's prose and files, omitting cached state and state in the fixture shorthand.
 fn render_section(section: &DocSection) -> Vec<String> {
     let mut parts = section.prose.clone();
     for (path, text) in &section.files {
@@ -222,7 +224,7 @@ fn render_section(section: &DocSection) -> Vec<String> {
     parts
 }
 
-/// The default severity, and the one in editors if it differs.
+/// Returns the default severity, followed by the severity in editors if that differs.
 fn describe_severity(check: &Check) -> String {
     let (severity, in_editor) = (check.severity, check.severity_in_editor());
     if severity == in_editor {
@@ -232,7 +234,7 @@ fn describe_severity(check: &Check) -> String {
     }
 }
 
-/// One table of codes for each group.
+/// Renders one table of finding codes for each of the [`GROUPS`].
 fn render_tables(docs: &[CheckDoc]) -> String {
     let tables = GROUPS.map(|(folder, title)| {
         let checks = ALL.iter().zip(docs).filter(|(_, doc)| doc.folder == folder);
@@ -298,7 +300,7 @@ fn generated_pages_are_up_to_date() {
 }
 
 #[test]
-fn examples_match_their_marks() {
+fn examples_produce_exactly_their_marked_findings_before_and_after_the_fix() {
     for check in ALL {
         let doc = CheckDoc::from_check(check);
         let (before, after) = (doc.example_fixture(), doc.fixed_fixture());

@@ -1,4 +1,5 @@
-//! Tests for an ignore comment placed on the call to a downloaded module.
+//! Tests for an ignore comment placed on the call to a downloaded module, whose own files can't be
+//! edited. In most tests, two stacks manage the same KMS alias through that module.
 
 use gantrycd_checks as checks;
 use gantrycd_support::fixture::{Fixture, actions, check_action, hover};
@@ -6,9 +7,10 @@ use indoc::formatdoc;
 
 const COMMENT: &str = "# gantrycd:resource-identity: ignore=true\n";
 const SOURCE: &str = "git::https://example.com/m.git?ref=v1";
-const ALIAS: &str =
+const ALIAS_STATE: &str =
     "aws_kms_alias.app arn=arn:aws:kms:eu-west-1:111122223333:alias/app .name=alias/app untaggable";
 
+/// Returns a call to the downloaded module, preceded by `comment`.
 fn call(comment: &str, arguments: &str) -> String {
     formatdoc! {r#"
         {comment}module "m" {{
@@ -17,7 +19,8 @@ fn call(comment: &str, arguments: &str) -> String {
     "#}
 }
 
-/// A stack whose module is installed under this key.
+/// Returns a stack with the configuration `main` and the state `rows`. `key` is the path of the
+/// module call in `modules.json`.
 fn stack(name: &str, main: &str, key: &str, rows: &str) -> String {
     formatdoc! {r#"
         #- {name}/main.tf
@@ -35,15 +38,23 @@ fn stack(name: &str, main: &str, key: &str, rows: &str) -> String {
     "#}
 }
 
+/// Returns a stack that calls the module directly. The next four functions are variations on it.
 fn plain(name: &str, comment: &str) -> String {
-    stack(name, &call(comment, ""), "m", &format!("module.m.{ALIAS}"))
+    stack(
+        name,
+        &call(comment, ""),
+        "m",
+        &format!("module.m.{ALIAS_STATE}"),
+    )
 }
 
+/// Calls the module with `count`.
 fn repeated(name: &str, comment: &str) -> String {
     let main = call(comment, "  count = 1\n");
-    stack(name, &main, "m", &format!("module.m[0].{ALIAS}"))
+    stack(name, &main, "m", &format!("module.m[0].{ALIAS_STATE}"))
 }
 
+/// Calls the module from inside a local module.
 fn nested(name: &str, comment: &str) -> String {
     let main = formatdoc! {r#"
         module "w" {{
@@ -51,19 +62,21 @@ fn nested(name: &str, comment: &str) -> String {
         }}
         #- {name}/w/main.tf
     "#};
-    let rows = format!("module.w.module.m.{ALIAS}");
+    let rows = format!("module.w.module.m.{ALIAS_STATE}");
     stack(name, &(main + &call(comment, "")), "w.m", &rows)
 }
 
+/// Calls the module without having downloaded it.
 fn not_installed(name: &str, comment: &str) -> String {
     let main = call(comment, "");
     formatdoc! {"
         #- {name}/main.tf
         {main}#- {name}/terraform.tfstate
-        module.m.{ALIAS}
+        module.m.{ALIAS_STATE}
     "}
 }
 
+/// Uses the module as the `source` of a Terragrunt unit.
 fn unit(name: &str, comment: &str) -> String {
     formatdoc! {r#"
         #- {name}/terragrunt.hcl
@@ -76,10 +89,11 @@ fn unit(name: &str, comment: &str) -> String {
           config   = {{ path = "${{get_terragrunt_dir()}}/terraform.tfstate" }}
         }}
         #- {name}/terraform.tfstate
-        {ALIAS}
+        {ALIAS_STATE}
     "#}
 }
 
+/// Returns the distinct finding codes for a fixture, sorted.
 fn codes(text: &str) -> Vec<&'static str> {
     let findings = checks::run(&Fixture::new(text).snapshot(), &Default::default());
     let mut codes = Vec::from_iter(findings.iter().map(|it| it.code));
@@ -95,7 +109,7 @@ fn one_comment_hides_the_duplicate_of_two_stacks_but_not_of_three() {
         assert_eq!(codes(&without), ["duplicate-identity"], "{without}");
         let with = form("a", COMMENT) + &form("b", "");
         assert_eq!(codes(&with), [""; 0], "{with}");
-        // gantrycd itself still sees both claims
+        // The comment only hides the finding. The analysis still sees the duplicate.
         assert_eq!(Fixture::new(&with).snapshot().duplicates().count(), 1);
         let three = with + &form("c", "");
         assert_eq!(codes(&three), ["duplicate-identity"], "{three}");
@@ -103,10 +117,10 @@ fn one_comment_hides_the_duplicate_of_two_stacks_but_not_of_three() {
 }
 
 #[test]
-fn a_removal_is_still_reported_and_gets_no_comment() {
+fn comment_neither_hides_nor_is_offered_for_a_destroyed_object() {
     for arguments in ["  name = \"alias/new\"\n", "  count = 0\n"] {
         let workspace = |comment| {
-            let (main, rows) = (call(comment, arguments), format!("module.m.{ALIAS}"));
+            let (main, rows) = (call(comment, arguments), format!("module.m.{ALIAS_STATE}"));
             stack("a", &main, "m", &rows) + &plain("b", COMMENT)
         };
         assert_eq!(codes(&workspace(COMMENT)), ["duplicate-identity"]);
@@ -131,14 +145,14 @@ fn the_fix_writes_the_comment_above_the_call() {
 }
 
 #[test]
-fn a_comment_at_an_own_module_or_at_another_call_hides_nothing() {
+fn comment_on_a_local_module_or_an_unrelated_call_has_no_effect() {
     let outer = nested("a", "").replace(r#"module "w""#, &format!(r#"{COMMENT}module "w""#));
     assert_eq!(
         codes(&(outer + &plain("b", ""))),
         ["duplicate-identity", "misplaced-ignore"]
     );
     let main = call(COMMENT, "").replace("\"m\"", "\"other\"") + &call("", "");
-    let other = stack("a", &main, "m", &format!("module.m.{ALIAS}"));
+    let other = stack("a", &main, "m", &format!("module.m.{ALIAS_STATE}"));
     assert_eq!(codes(&(other + &plain("b", ""))), ["duplicate-identity"]);
 }
 
@@ -150,7 +164,7 @@ fn the_comment_is_unused_if_no_resource_has_an_identity() {
 }
 
 #[test]
-fn the_hover_says_that_the_identities_stay() {
+fn hover_on_the_comment_says_that_resources_keep_their_identities() {
     let text = hover(&plain("a", &COMMENT.replace("ignore", "$0ignore"))).unwrap();
     assert!(
         text.contains("The module's resources keep their identities"),

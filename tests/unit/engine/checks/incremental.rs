@@ -14,8 +14,8 @@ use gantrycd_support::tools::{are_slow_tests_on, full_or};
 use indoc::indoc;
 use serde_json::json;
 
-/// Eight stacks. Three share a module, two a state, and three depend on each other in a cycle. One
-/// more is in another repository.
+/// The initial workspace. Some of its stacks share a module or a state, three depend on each other
+/// in a cycle, and one is in another repository.
 const STACKS: &str = indoc! {r#"
     #- gantrycd.hcl
     #- .github/settings.hcl
@@ -131,14 +131,15 @@ const STACKS: &str = indoc! {r#"
     }
 "#};
 
-/// Blocks that are written into files. Each causes a finding, alone or together with another.
+/// Snippets that the random edits insert. Each causes a finding, alone or together with another.
 const BLOCKS: &[&str] = &[
     "",
     "}",
     "\"",
     "# gantrycd:resource-identity: ignore=true",
-    "# gantrycd:resource-identity: ignore=yes\n# gantrycd-ls: allow duplicate-identity, bare-null, \
-     typo",
+    indoc! {"
+        # gantrycd:resource-identity: ignore=yes
+        # gantrycd-ls: allow duplicate-identity, bare-null, typo"},
     indoc! {r#"
         # gantrycd:resource-identity: ignore=true
         resource "aws_vpc" "v" {}"#},
@@ -235,7 +236,7 @@ const BLOCKS: &[&str] = &[
         module "m" {
           source = "../m"
         }"#},
-    // new names, and objects that are destroyed or forgotten
+    // New names, and objects that are destroyed or forgotten.
     indoc! {r#"
         resource "aws_s3_bucket" "new" {
           bucket = "one"
@@ -260,7 +261,7 @@ const BLOCKS: &[&str] = &[
             destroy = false
           }
         }"},
-    // slots, lists and parents
+    // Resources that overlap with a different resource in another stack.
     indoc! {r#"
         resource "aws_s3_bucket_policy" "p" {
           bucket = "one"
@@ -275,7 +276,7 @@ const BLOCKS: &[&str] = &[
           role = "r"
           members = []
         }"#},
-    // an output and its reader
+    // An output and its consumer.
     indoc! {r#"
         output "id" {
           value = 1
@@ -288,7 +289,7 @@ const BLOCKS: &[&str] = &[
         locals {
           id = data.terraform_remote_state.a.outputs.id
         }"#},
-    // data sources in the state and new ones
+    // Data sources, some of which are already in the state.
     indoc! {r#"
         data "aws_vpc" "v" {
           arn = "arn:aws:ec2:eu-west-1:111122223333:vpc/a"
@@ -317,6 +318,7 @@ const BLOCKS: &[&str] = &[
         data "aws_vpc" "v" {}"#},
 ];
 
+/// Random contents for `gantrycd.hcl`.
 const SETTINGS: &[&str] = &[
     "",
     indoc! {r#"
@@ -332,12 +334,21 @@ const SETTINGS: &[&str] = &[
     r#"variables = { secret = "y" }"#,
 ];
 
+/// Random contents for a state file.
 const STATES: &[&str] = &[
-    "aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q\naws_autoscaling_group.g \
-     arn=arn:aws:autoscaling:eu-west-1:000000000000:g untaggable",
-    "aws_iam_policy_attachment.p untaggable\naws_sqs_queue.n id=n\naws_vpc.v id=v realm=devs",
-    "data.aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/b\naws_sqs_queue.q \
-     arn=arn:aws:sqs:eu-west-1:000000000000:q",
+    indoc! {"
+        aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
+        aws_autoscaling_group.g arn=arn:aws:autoscaling:eu-west-1:000000000000:g untaggable
+    "},
+    indoc! {"
+        aws_iam_policy_attachment.p untaggable
+        aws_sqs_queue.n id=n
+        aws_vpc.v id=v realm=devs
+    "},
+    indoc! {"
+        data.aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/b
+        aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:000000000000:q
+    "},
 ];
 
 /// A random number generator with a fixed seed.
@@ -357,7 +368,7 @@ impl SeededRandom {
     }
 }
 
-/// A workspace with random edits.
+/// A workspace that is edited at random and analyzed incrementally.
 struct EditedWorkspace {
     fixture: Fixture,
     workspace: Workspace,
@@ -421,6 +432,8 @@ impl EditedWorkspace {
         std::fs::write(path, text).unwrap();
     }
 
+    /// Returns `text` with a random snippet added, a line removed or replaced, or its end cut off.
+    /// Sometimes it returns only new snippets.
     fn random_edit(&mut self, text: &str) -> String {
         let mut lines: Vec<&str> = text.split_inclusive('\n').collect();
         let new = format!("{}\n", self.random.pick(BLOCKS));
@@ -439,7 +452,7 @@ impl EditedWorkspace {
                 let at = at.min(lines.len() - 1);
                 lines[at] = &new;
             }
-            // half-typed
+            // Cut the file off, as if it were still being typed.
             (4, _) => return text[..self.random.below(text.len() + 1)].to_owned(),
             _ => lines.insert(at, &new),
         }
@@ -451,12 +464,14 @@ fn is_cross_stack(finding: &Finding) -> bool {
     Check::by_code(finding.code).is_some_and(Check::is_cross_stack)
 }
 
-/// A duplicate replaces the first kind, and the searches between stacks add to the second.
+/// Whether a single-stack finding can still change in the cross-stack update. A duplicate can
+/// supersede `declaration-does-not-reach`, and comparing stacks can add to `analysis-limit`.
 fn waits_for_all_stacks(finding: &Finding) -> bool {
     ["declaration-does-not-reach", "analysis-limit"].contains(&finding.code)
 }
 
-/// The files whose findings differ, or have a place in an edited file.
+/// Returns the files whose diagnostics must be published again, because their findings differ or
+/// also appear in an edited file.
 fn changed_files(
     before: &FindingsByFile,
     after: &FindingsByFile,
@@ -529,7 +544,7 @@ fn incremental_findings_equal_a_full_run() {
             "single stack, step {step}"
         );
 
-        // Only every third edit is followed by a pause, after which this update runs.
+        // The cross-stack update waits for a pause in typing, which follows every third edit here.
         if step % 3 > 0 {
             continue;
         }
@@ -548,6 +563,6 @@ fn incremental_findings_equal_a_full_run() {
         .map(|it| it.code)
         .filter(|it| !seen.contains(it) && !only_in_reviews.contains(it))
         .collect();
-    // The short form has too few edits to reach each check.
+    // Without the slow tests, there are too few edits to trigger every check.
     assert!(unseen.is_empty() || !are_slow_tests_on(), "{unseen:?}");
 }

@@ -8,6 +8,8 @@ use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
 
+/// The number of stacks, which exceeds limits such as `MAX_ACTIVE_STACKS` that enable the
+/// optimizations.
 const COUNT: usize = 70;
 
 const NOTIFICATION: &str = indoc! {r#"
@@ -15,32 +17,34 @@ const NOTIFICATION: &str = indoc! {r#"
       bucket = "uploads"
     }
 "#};
-const RECORDED: &str = "aws_s3_bucket_notification.n .bucket=uploads\n";
+const NOTIFICATION_STATE: &str = "aws_s3_bucket_notification.n .bucket=uploads\n";
 
-/// The files of the stacks `s00`, `s01`, …, in which `NAME` stands for the stack.
+/// Repeats `files` for the stacks `s00`, `s01` and so on, replacing `NAME` with each stack's name.
 fn stacks(files: &str) -> String {
     Vec::from_iter((0..COUNT).map(|it| files.replace("NAME", &format!("s{it:02}")))).concat()
 }
 
+/// Returns stacks that all conflict, because a bucket can only have one notification configuration.
 fn notifications() -> String {
     stacks(&formatdoc! {"
         #- NAME/main.tf
         {NOTIFICATION}#- NAME/terraform.tfstate
-        {RECORDED}"})
+        {NOTIFICATION_STATE}"})
 }
 
 fn findings(snapshot: &Snapshot) -> Vec<Finding> {
     run(snapshot, &Settings::default())
 }
 
-struct Typing {
+/// A workspace whose findings are updated incrementally, as they are in an editor.
+struct EditSession {
     fixture: Fixture,
     workspace: Workspace,
     analyzer: Analyzer,
     findings: CheckRunner,
 }
 
-impl Typing {
+impl EditSession {
     fn new(files: &str) -> Self {
         let fixture = Fixture::new(files);
         let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
@@ -53,8 +57,8 @@ impl Typing {
         }
     }
 
-    /// Returns the underlined texts of the file at once, and the number of all findings after a
-    /// pause. These must be the findings of a fresh analysis.
+    /// Replaces a file's content. Returns the text that is underlined in it right away, and the
+    /// total number of findings once the user pauses. Those findings must match a fresh analysis.
     fn edit(&mut self, file: &str, text: &str) -> (Vec<String>, usize) {
         let path = self.fixture.path(file);
         self.workspace.open_document(&path, Source::new(text));
@@ -85,7 +89,7 @@ impl Typing {
 }
 
 #[test]
-fn each_stack_in_one_slot_names_all_others() {
+fn conflict_among_many_stacks_lists_all_the_others_in_each_finding() {
     let fixture = Fixture::new(&notifications());
     let found = findings(&fixture.snapshot());
 
@@ -106,14 +110,14 @@ fn each_stack_in_one_slot_names_all_others() {
 }
 
 #[test]
-fn a_module_that_fills_one_slot_in_many_stacks_has_one_finding() {
+fn conflict_in_a_module_shared_by_many_stacks_is_reported_once() {
     let callers = stacks(&formatdoc! {r#"
         #- NAME/main.tf
         module "m" {{
           source = "../m"
         }}
         #- NAME/terraform.tfstate
-        module.m.{RECORDED}"#});
+        module.m.{NOTIFICATION_STATE}"#});
     let fixture = Fixture::new(&format!("{callers}#- m/main.tf\n{NOTIFICATION}"));
 
     let parties = Vec::from_iter(
@@ -125,20 +129,20 @@ fn a_module_that_fills_one_slot_in_many_stacks_has_one_finding() {
 }
 
 #[test]
-fn a_finding_of_many_stacks_moves_with_the_text_until_the_pause() {
-    let mut typing = Typing::new(&notifications());
+fn large_finding_moves_with_edits_and_is_recomputed_when_typing_pauses() {
+    let mut session = EditSession::new(&notifications());
     let header = vec![r#"resource "aws_s3_bucket_notification" "n""#.to_owned()];
 
     assert_eq!(
-        typing.edit("s03/main.tf", &format!("# ä\n{NOTIFICATION}")),
+        session.edit("s03/main.tf", &format!("# ä\n{NOTIFICATION}")),
         (header.clone(), COUNT)
     );
     let ignored = format!("# gantrycd:resource-identity: ignore=true\n{NOTIFICATION}");
-    assert_eq!(typing.edit("s03/main.tf", &ignored), (header, COUNT - 1));
+    assert_eq!(session.edit("s03/main.tf", &ignored), (header, COUNT - 1));
 }
 
 #[test]
-fn the_fix_for_all_readers_is_listed_at_the_owner_and_the_first_reader() {
+fn report_lists_the_fix_for_all_consumers_only_at_the_output_and_first_consumer() {
     let readers = stacks(indoc! {r#"
         #- NAME/main.tf
         terraform {
@@ -170,11 +174,13 @@ fn the_fix_for_all_readers_is_listed_at_the_owner_and_the_first_reader() {
             .iter()
             .map(|it| it[0].edits.len()),
     );
+    // The first two fixes edit every consumer, and each of the rest only edits its own.
     assert_eq!(edits, [&[COUNT; 2][..], &[1; COUNT - 1]].concat());
-    // An editor offers it at each reader.
+    // An editor offers the full fix even at the last consumer.
     assert_eq!(found[COUNT].fixes(&snapshot)[0].edits.len(), COUNT);
 }
 
+/// A stack whose realm tag is set to the expression `VALUE`.
 const REALM_FROM: &str = indoc! {r#"
     terraform {
       backend "local" {}
@@ -185,7 +191,8 @@ const REALM_FROM: &str = indoc! {r#"
 "#};
 
 #[test]
-fn a_large_data_file_has_its_own_locations_and_its_current_text() {
+fn findings_in_identical_large_yaml_files_stay_separate_and_up_to_date() {
+    // Only the realm of `s07` is malformed, because it contains a space.
     let table = stacks("NAME:\n  realm: shared-by-all\n")
         .replace("s07:\n  realm: shared-", "s07:\n  realm: shared ");
     let reader = |file: &str| {
@@ -194,11 +201,8 @@ fn a_large_data_file_has_its_own_locations_and_its_current_text() {
             &format!(r#"yamldecode(file("../{file}")).NAME.realm"#),
         )
     };
-    let readers = stacks(&formatdoc! {"
-        #- NAME/main.tf
-        {}#- NAME-copy/main.tf
-        {}", reader("a.yaml"),
-    reader("b.yaml")});
+    let [a, b] = ["a.yaml", "b.yaml"].map(reader);
+    let readers = stacks(&format!("#- NAME/main.tf\n{a}#- NAME-copy/main.tf\n{b}"));
     let fixture = Fixture::new(&format!("{readers}#- a.yaml\n{table}#- b.yaml\n{table}"));
     let paths = || {
         Vec::from_iter(
@@ -214,7 +218,7 @@ fn a_large_data_file_has_its_own_locations_and_its_current_text() {
 }
 
 #[test]
-fn an_edited_variable_file_reaches_each_stack_that_may_get_it() {
+fn editing_a_tfvars_file_updates_every_stack_that_may_use_it() {
     let stack = indoc! {r#"
         terraform {
           backend "s3" {
@@ -233,7 +237,7 @@ fn an_edited_variable_file_reaches_each_stack_that_may_get_it() {
         }
     "#};
     let [a, b] = ["a", "b"].map(|name| stack.replace("NAME", name));
-    let mut typing = Typing::new(&formatdoc! {"
+    let mut session = EditSession::new(&formatdoc! {"
         #- a/main.tf
         {a}#- a/terraform.tfvars
         #- b/main.tf
@@ -246,11 +250,12 @@ fn an_edited_variable_file_reaches_each_stack_that_may_get_it() {
         ("values/prod.tfvars", "name = \"other\"\n", 0),
         ("values/prod.tfvars", "names = \"other\"\n", 2),
     ] {
-        assert_eq!(typing.edit(file, text).1, duplicates, "{file}: {text}");
+        assert_eq!(session.edit(file, text).1, duplicates, "{file}: {text}");
     }
 }
 
-/// The names of the stacks that have unpacked rows, each with their number.
+/// Lists the stacks that hold unpacked resource instances (rows), with the number for each. To save
+/// memory, all other rows are kept in a compact encoding.
 fn unpacked_rows(snapshot: &Snapshot) -> Vec<(&str, usize)> {
     let stacks = snapshot.stacks.iter_lazy();
     let counts = stacks.map(|stack| (&*stack.name, stack.unpacked_row_count()));
@@ -258,7 +263,7 @@ fn unpacked_rows(snapshot: &Snapshot) -> Vec<(&str, usize)> {
 }
 
 #[test]
-fn only_rows_that_meet_another_stack_or_are_edited_stay_unpacked() {
+fn only_duplicated_resources_and_the_last_edited_stack_stay_unpacked_in_memory() {
     const CODE: &str = indoc! {r#"
 
         resource "aws_sqs_queue" "own" { count = 19 }
@@ -272,27 +277,27 @@ fn only_rows_that_meet_another_stack_or_are_edited_stay_unpacked() {
         "#- NAME/main.tf{CODE}#- NAME/terraform.tfstate\n{rows}"
     ));
     let files = files.replace("s01-shared", "s00-shared") + "#- m/main.tf\nlocals {}\n";
-    let mut typing = Typing::new(&files);
-    let snapshot = |typing: &mut Typing| typing.analyzer.update(&mut typing.workspace).0;
+    let mut session = EditSession::new(&files);
+    let snapshot = |session: &mut EditSession| session.analyzer.update(&mut session.workspace).0;
     let shared = [("s00", 1), ("s01", 1)];
 
-    let first = snapshot(&mut typing);
+    let first = snapshot(&mut session);
     assert_eq!(findings(&first).len(), 2);
     assert_eq!(unpacked_rows(&first), shared);
 
     for stack in ["s05", "s06"] {
-        typing.edit(&format!("{stack}/main.tf"), &format!("# edited{CODE}"));
+        session.edit(&format!("{stack}/main.tf"), &format!("# edited{CODE}"));
         let expected = [&shared[..], &[(stack, 20)]].concat();
-        assert_eq!(unpacked_rows(&snapshot(&mut typing)), expected);
+        assert_eq!(unpacked_rows(&snapshot(&mut session)), expected);
     }
-    typing.edit("m/main.tf", "locals { a = 1 }\n");
-    assert_eq!(unpacked_rows(&snapshot(&mut typing)), shared);
+    session.edit("m/main.tf", "locals { a = 1 }\n");
+    assert_eq!(unpacked_rows(&snapshot(&mut session)), shared);
 }
 
 const TOPIC: &str = "arn:aws:sns:eu-west-1:111122223333:";
 
-/// Each stack destroys a topic.
-fn lost_topics() -> String {
+/// Returns stacks that each destroy a topic named after the stack.
+fn destroyed_topics() -> String {
     stacks(&formatdoc! {"
         #- NAME/main.tf
         locals {{}}
@@ -302,26 +307,26 @@ fn lost_topics() -> String {
 }
 
 #[test]
-fn one_of_many_lost_ids_is_found_in_an_edited_argument() {
+fn typing_the_arn_of_one_of_many_destroyed_topics_is_reported() {
     let user = indoc! {"
         #- user/main.tf
         locals {}
         #- user/terraform.tfstate
         aws_x.old untaggable
     "};
-    let mut typing = Typing::new(&(lost_topics() + user));
+    let mut session = EditSession::new(&(destroyed_topics() + user));
     for (name, count) in [("s4", 0), ("s42", 1), ("s43", 1), ("s431", 0)] {
         let text = format!(r#"resource "aws_x" "n" {{ topic_arn = "{TOPIC}{name}" }}"#);
-        assert_eq!(typing.edit("user/main.tf", &text).1, count, "{name}");
+        assert_eq!(session.edit("user/main.tf", &text).1, count, "{name}");
     }
 }
 
 #[test]
-fn an_alias_among_many_losses_is_found_in_an_edited_reader() {
+fn lookup_of_a_destroyed_kms_alias_is_reported_among_many_destroyed_objects() {
     const KMS: &str = "arn:aws:kms:eu-west-1:111122223333";
     const READER: &str = r#"data "aws_kms_key" "k" { key_id = "alias/app" }"#;
     let key = format!("arn={KMS}:key/1234abcd-12ab-34cd-56ef-1234567890ab");
-    let mut typing = Typing::new(&formatdoc! {r#"
+    let mut session = EditSession::new(&formatdoc! {r#"
         {}
         #- owner/main.tf
         resource "aws_kms_key" "k" {{}}
@@ -332,14 +337,14 @@ fn an_alias_among_many_losses_is_found_in_an_edited_reader() {
         {READER}
         #- reader/terraform.tfstate
         data.aws_kms_key.k {key} .key_id=alias/app
-    "#, lost_topics()});
+    "#, destroyed_topics()});
     for (text, count) in [("locals {}", 0), (READER, 1)] {
-        assert_eq!(typing.edit("reader/main.tf", text).1, count, "{text}");
+        assert_eq!(session.edit("reader/main.tf", text).1, count, "{text}");
     }
 }
 
 #[test]
-fn a_toolchain_that_a_temporary_copy_has_read_is_watched() {
+fn new_version_file_invalidates_a_stack_whose_temporary_copy_looked_for_one() {
     let fixture = Fixture::new(indoc! {"
         #- a/main.tf
         locals {}

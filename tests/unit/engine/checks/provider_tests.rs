@@ -1,5 +1,8 @@
 //! Tests checks, fixes, hover and completion for Google Cloud, Azure, and the AWS resource types
 //! that have no ARN.
+//!
+//! Google Cloud calls tags *labels*, and doesn't allow `:` in them, so our keys start with
+//! `gantrycd_` there instead of `gantrycd:`.
 
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
@@ -11,13 +14,14 @@ use gantrycd_support::fixture::{
 use indoc::{formatdoc, indoc};
 
 const SUBSCRIPTION: &str = "/subscriptions/11111111-2222-3333-4444-555555555555";
+/// This and the next two constants are lines of a fixture's state.
 const TOPIC: &str = "google_pubsub_topic.t .id=projects/acme-prod/topics/t";
 const BUCKET: &str = "aws_s3_bucket.b arn=arn:aws:s3:::logs";
 const POLICY: &str =
     "aws_s3_bucket_policy.p untaggable @account_id=111122223333 @region=eu-west-1 @bucket=logs";
 
 #[test]
-fn mistakes_in_labels() {
+fn mistakes_in_google_labels_are_reported() {
     check(indoc! {r#"
         #- main.tf
         provider "google-beta" {
@@ -64,7 +68,7 @@ fn mistakes_in_labels() {
 }
 
 #[test]
-fn default_labels() {
+fn realm_in_google_default_labels_is_checked_and_shown_in_the_hover() {
     let provider = indoc! {r#"
         provider "google" {
           default_labels = { gantrycd_resource-identity-realm = "blue" }
@@ -96,9 +100,9 @@ fn default_labels() {
     );
 }
 
-/// The expectations are the results of hashicorp/google 7.33.0.
+/// The expected realms are what `hashicorp/google` 7.33.0 produces.
 #[test]
-fn labels_after_the_next_apply() {
+fn ignore_changes_decides_whether_a_changed_google_label_is_applied() {
     for (ignored, realm, codes) in [
         ("labels", "old", &["ignored-tags"][..]),
         ("effective_labels", "old", &["ignored-tags"]),
@@ -136,7 +140,7 @@ fn labels_after_the_next_apply() {
 }
 
 #[test]
-fn mistakes_in_tags_of_azure() {
+fn mistakes_in_azure_tags_are_reported() {
     check(indoc! {r#"
         #- main.tf
         resource "azurerm_resource_group" "a" {
@@ -168,7 +172,7 @@ fn mistakes_in_tags_of_azure() {
 }
 
 #[test]
-fn an_entry_for_two_providers_needs_the_spelling_of_one() {
+fn tag_map_shared_by_aws_and_google_may_use_either_key_spelling() {
     let text = |key: &str| {
         formatdoc! {r#"
             #- main.tf
@@ -199,7 +203,7 @@ fn topic_with_label(entry: &str) -> String {
 }
 
 #[test]
-fn fixes_write_labels() {
+fn quick_fixes_write_valid_labels_for_google_resources() {
     let fixed = topic_with_label(r#""gantrycd_resource-identity-realm" = "live-a""#);
     for (entry, title) in [
         (
@@ -247,7 +251,7 @@ fn fixes_write_labels() {
 }
 
 #[test]
-fn completion_has_the_spelling_and_the_realms_of_the_provider() {
+fn completion_offers_only_keys_and_realms_that_the_provider_accepts() {
     let names = |block: &str| -> Vec<_> {
         let state = "aws_vpc.a id=a realm=blue\naws_vpc.b id=b realm=Green";
         let found = completions(&formatdoc! {"
@@ -294,7 +298,7 @@ fn completion_has_the_spelling_and_the_realms_of_the_provider() {
 }
 
 #[test]
-fn imports_claim_only_complete_ids() {
+fn import_is_a_duplicate_only_if_its_id_is_fully_qualified() {
     let group = format!("azurerm_resource_group.g .id={SUBSCRIPTION}/resourcegroups/rg");
     let identity =
         |more: &str| format!(r#"identity = {{ bucket = "logs", region = "eu-west-1"{more} }}"#);
@@ -336,7 +340,8 @@ fn imports_claim_only_complete_ids() {
     }
 }
 
-/// The messages after each edit of a file. Incremental results must equal those of a new analysis.
+/// Sets `file` to each of `edits` in turn, and returns the messages of the findings after each.
+/// Also asserts that the incremental results match a fresh analysis.
 fn messages_after_edits<const N: usize>(
     text: &str,
     file: &str,
@@ -358,7 +363,7 @@ fn messages_after_edits<const N: usize>(
 }
 
 #[test]
-fn the_workspace_file_turns_a_provider_off() {
+fn identity_can_be_turned_off_for_one_provider_in_gantrycd_hcl() {
     let text = formatdoc! {"
         #- gantrycd.hcl
         #- a/main.tf
@@ -389,7 +394,7 @@ fn the_workspace_file_turns_a_provider_off() {
 }
 
 #[test]
-fn the_finding_of_an_object_lists_the_settings_of_the_same_stacks() {
+fn duplicate_bucket_finding_absorbs_settings_duplicated_by_the_same_stacks() {
     let rows = [BUCKET, POLICY, &POLICY.replace("policy", "versioning")].join("\n");
     let text = formatdoc! {"
         #- a/terraform.tfstate
@@ -414,7 +419,7 @@ fn the_finding_of_an_object_lists_the_settings_of_the_same_stacks() {
 }
 
 #[test]
-fn a_setting_that_the_next_apply_destroys_has_its_own_finding() {
+fn duplicate_bucket_policy_is_reported_separately_if_it_will_be_destroyed() {
     check(&formatdoc! {r#"
         #- a/main.tf
         resource "aws_s3_bucket" "b" {{}}
@@ -431,7 +436,7 @@ fn a_setting_that_the_next_apply_destroys_has_its_own_finding() {
 }
 
 #[test]
-fn an_ignore_comment_is_needed_before_the_terraform_identity_is_recorded() {
+fn ignore_comment_is_not_unused_just_because_state_lacks_the_resource_identity() {
     check(indoc! {r#"
         #- main.tf
         # gantrycd:resource-identity: ignore=true

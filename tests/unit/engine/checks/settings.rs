@@ -1,3 +1,6 @@
+//! Tests how the settings in `gantrycd.hcl` and in the editor change a check's severity, exclude
+//! files and set variables.
+
 use gantrycd_base::text::Source;
 use gantrycd_checks::{CHECK_CODES, Severity};
 use gantrycd_inputs::settings::Settings;
@@ -5,7 +8,8 @@ use gantrycd_support::fixture::{Fixture, check, check_with};
 use indoc::{formatdoc, indoc};
 use serde_json::json;
 
-/// Two stacks that manage one bucket, with these settings.
+/// Builds a fixture in which two stacks manage the same bucket. `settings` is the content of
+/// `gantrycd.hcl`, and `marks` is the `^^^` line expected in each stack, or `""` for no finding.
 fn duplicate(settings: &str, marks: [&str; 2]) -> String {
     let [a, b] = marks;
     formatdoc! {r#"
@@ -29,7 +33,7 @@ const WARNING: &str = "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ warning duplicate-identity";
 const HINT: &str = "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ hint duplicate-identity";
 
 #[test]
-fn a_half_typed_code_changes_no_check() {
+fn half_typed_check_name_does_not_change_the_effective_settings() {
     let read = |checks: &str| {
         let fixture = Fixture::new(&formatdoc! {"
             #- gantrycd.hcl
@@ -45,7 +49,7 @@ fn a_half_typed_code_changes_no_check() {
 }
 
 #[test]
-fn a_severity_replaces_the_default() {
+fn configured_severity_overrides_the_default() {
     let check_set = |value: &str, mark: &str| {
         let settings = formatdoc! {"
             checks {{
@@ -78,7 +82,7 @@ fn excluded_files_have_no_findings_but_take_part_in_duplicates() {
     check_exclude("\"**/main.tf\"", ["", ""]);
     check_exclude("\"sandbox/deep/b/main.tf\"", [ERROR, ""]);
     check_exclude(r#""nowhere/**", "{live,test}/**""#, ["", ERROR]);
-    // `*` stays within one directory, and a glob for a directory does not match its files
+    // `*` doesn't cross directories, and a glob that matches a directory doesn't match its files.
     check_exclude("\"sandbox/*\"", [ERROR, ERROR]);
     check_exclude("\"sandbox\"", [ERROR, ERROR]);
     check_exclude("\"*\"", [ERROR, ERROR]);
@@ -86,7 +90,7 @@ fn excluded_files_have_no_findings_but_take_part_in_duplicates() {
 }
 
 #[test]
-fn settings_beside_a_mistake_apply() {
+fn valid_settings_still_apply_next_to_invalid_ones() {
     check(&duplicate(
         indoc! {r#"
             nothing {}
@@ -108,7 +112,7 @@ fn settings_beside_a_mistake_apply() {
 }
 
 #[test]
-fn the_last_of_two_values_applies() {
+fn last_valid_checks_block_takes_precedence() {
     check(&duplicate(
         indoc! {r#"
             checks {
@@ -128,33 +132,33 @@ fn the_last_of_two_values_applies() {
 }
 
 #[test]
-fn the_editor_wins_key_by_key() {
+fn editor_settings_override_the_file_key_by_key() {
     let file = indoc! {r#"
         checks {
           duplicate-identity = { severity = "hint", exclude = ["sandbox/**"] }
         }"#};
-    let over = |of_check, marks| {
-        let editor = json!({ "checks": { "duplicate-identity": of_check } });
+    let check_override = |setting, marks| {
+        let editor = json!({ "checks": { "duplicate-identity": setting } });
         check_with(&editor, &duplicate(file, marks));
     };
-    over(json!("warning"), [WARNING, ""]);
-    over(json!({ "severity": "warning" }), [WARNING, ""]);
-    over(json!({ "exclude": [] }), [HINT, HINT]);
-    over(json!({ "exclude": ["live/**"] }), ["", HINT]);
-    over(
+    check_override(json!("warning"), [WARNING, ""]);
+    check_override(json!({ "severity": "warning" }), [WARNING, ""]);
+    check_override(json!({ "exclude": [] }), [HINT, HINT]);
+    check_override(json!({ "exclude": ["live/**"] }), ["", HINT]);
+    check_override(
         json!({ "severity": "error", "exclude": ["live/**"] }),
         ["", ERROR],
     );
-    over(json!("off"), ["", ""]);
-    over(json!({}), [HINT, ""]);
-    over(json!(null), [HINT, ""]);
+    check_override(json!("off"), ["", ""]);
+    check_override(json!({}), [HINT, ""]);
+    check_override(json!(null), [HINT, ""]);
     let other = json!({ "checks": { "syntax": "off" } });
     check_with(&other, &duplicate(file, [HINT, ""]));
     check_with(&json!({}), &duplicate(file, [HINT, ""]));
 }
 
 #[test]
-fn findings_that_the_next_apply_resolves_do_not_get_more_severe() {
+fn configured_severity_cannot_raise_a_finding_that_the_next_apply_resolves() {
     let text = |severity: &str, shown: &str| {
         let mark = format!(
             "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ {shown} duplicate-identity: the next apply resolves the \
@@ -206,7 +210,7 @@ fn syntax_errors_are_hints_in_editors_by_default() {
 }
 
 #[test]
-fn unsaved_text_of_the_settings_file_applies() {
+fn unsaved_edits_to_the_settings_file_take_effect() {
     let fixture = Fixture::new(&duplicate("", ["", ""]));
     let mut workspace = fixture.workspace();
     let mut analyzer = gantrycd_analysis::Analyzer::default();
@@ -226,6 +230,7 @@ fn unsaved_text_of_the_settings_file_applies() {
     assert_eq!(severities(&mut workspace), [Severity::Hint; 2]);
     workspace.close_document(&path);
     assert_eq!(severities(&mut workspace), [Severity::Error; 2]);
+    // Only the settings file at the root of the workspace is used.
     let below = fixture.path("live/gantrycd.hcl");
     assert!(!workspace.open_document(&below, Source::new(text)));
     assert_eq!(severities(&mut workspace), [Severity::Error; 2]);
@@ -234,6 +239,7 @@ fn unsaved_text_of_the_settings_file_applies() {
 #[test]
 fn an_editor_can_set_variables() {
     let editor = json!({ "variables": { "who": "c/d" } });
+    // `a` and `b` are the malformed realms expected in each stack, or `""` for no finding.
     let text = |settings: &str, a: &str, b: &str| {
         let stack = |mark: &str| {
             let mark = match mark {
@@ -261,7 +267,7 @@ fn an_editor_can_set_variables() {
     };
     check_with(&json!({}), &text("", "", ""));
     check_with(&editor, &text("", "c/d", "c/d"));
-    // they override the file's variables for all stacks, but not those for one stack
+    // The editor's variables override the file's global variables, but not those for one stack.
     check_with(
         &editor,
         &text(r#"variables = { who = "fine" }"#, "c/d", "c/d"),

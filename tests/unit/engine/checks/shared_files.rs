@@ -11,7 +11,7 @@ use gantrycd_views::ide;
 use indoc::indoc;
 
 #[test]
-fn a_shared_file_has_the_findings_and_fixes_of_its_links() {
+fn symlink_target_shows_the_findings_and_fixes_of_stacks_that_link_to_it() {
     let fixture = Fixture::new(indoc! {r#"
         #- shared/provider.tf
         #- a/main.tf
@@ -29,6 +29,7 @@ fn a_shared_file_has_the_findings_and_fixes_of_its_links() {
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let settings = Settings::default();
     let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &settings);
+    // Returns the code of each finding in the shared file, and the file that its fix edits.
     let mut update = |workspace: &mut Workspace| {
         let (snapshot, diff) = analyzer.update(workspace);
         findings.update_single_stack(&snapshot, &diff, &settings);

@@ -1,4 +1,5 @@
-//! Tests how a check's manual page is adapted for display outside the manual.
+//! Tests how the manual's pages are adapted for display in a terminal or an editor. There is one
+//! for each check, and one for each *recipe*, which is a procedure that findings can refer to.
 
 use gantrycd_checks::steps::Recipe;
 use gantrycd_checks::{ALL, Check, Medium, list_page_names, standalone_page};
@@ -13,7 +14,7 @@ fn the_description_leaves_out_the_example_and_the_severity() {
 }
 
 #[test]
-fn no_page_refers_to_a_file_that_the_user_lacks() {
+fn pages_link_only_to_other_bundled_pages() {
     let names = Vec::from_iter(list_page_names());
     for name in &names {
         let printed = standalone_page(name, Medium::Report).unwrap();
@@ -31,7 +32,7 @@ fn no_page_refers_to_a_file_that_the_user_lacks() {
 }
 
 #[test]
-fn every_recipe_has_a_page_that_says_what_to_check() {
+fn every_recipe_has_its_own_nonempty_page() {
     use Recipe::*;
     for recipe in [
         ChooseOwner,

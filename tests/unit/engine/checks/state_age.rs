@@ -1,3 +1,5 @@
+//! Tests that findings and hovers mention when cached state is older than `states.max_age_days`.
+
 use gantrycd_checks::{read_editor_settings, run};
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::{Fixture, hover};
@@ -6,7 +8,7 @@ use serde_json::{Value, json};
 
 const DAY: u64 = 24 * 60 * 60;
 
-/// A stack with a bucket and a stored state of this age.
+/// Returns a stack with a bucket, whose state was cached `age_seconds` ago.
 fn stack(name: &str, age_seconds: u64) -> String {
     let now = std::time::SystemTime::UNIX_EPOCH.elapsed().unwrap();
     let inventory = json!({
@@ -25,7 +27,8 @@ fn stack(name: &str, age_seconds: u64) -> String {
     "#}
 }
 
-/// The sentence about old states in the findings of two stacks with the same bucket.
+/// Returns the note about old state on a duplicate between stacks `a` and `b`, or `""` if there is
+/// none. `ago` is the age of each state in seconds, and `settings` the content of `gantrycd.hcl`.
 fn age_note(ago: [u64; 2], settings: &str, editor: &Value) -> String {
     let file = format!("#- gantrycd.hcl\n{settings}\n");
     let text = [file, stack("a", ago[0]), stack("b", ago[1])].concat();
@@ -42,21 +45,21 @@ fn age_note(ago: [u64; 2], settings: &str, editor: &Value) -> String {
     notes[0].to_owned()
 }
 
-const WEEK: &str = indoc! {"
+const ONE_WEEK_LIMIT: &str = indoc! {"
     states {
       max_age_days = 7
     }"};
 
 #[test]
-fn finding_names_old_states() {
+fn finding_names_the_stacks_whose_cached_state_is_too_old() {
     let none = json!({});
-    assert_eq!(age_note([0, 7 * DAY - 60], WEEK, &none), "");
+    assert_eq!(age_note([0, 7 * DAY - 60], ONE_WEEK_LIMIT, &none), "");
     assert_eq!(
-        age_note([0, 8 * DAY + 60], WEEK, &none),
+        age_note([0, 8 * DAY + 60], ONE_WEEK_LIMIT, &none),
         "the cached state of stack `b` is 8 days old"
     );
     assert_eq!(
-        age_note([9 * DAY + 60, 8 * DAY], WEEK, &none),
+        age_note([9 * DAY + 60, 8 * DAY], ONE_WEEK_LIMIT, &none),
         "the cached state of stacks `a` and `b` is up to 9 days old"
     );
     assert_eq!(age_note([9 * DAY, 8 * DAY], "", &none), "");
@@ -71,16 +74,16 @@ fn finding_names_old_states() {
 fn editor_limit_overrides_workspace_file() {
     let editor = |days: u64| json!({ "states": { "max_age_days": days } });
     assert_eq!(
-        age_note([0, 2 * DAY + 60], WEEK, &editor(1)),
+        age_note([0, 2 * DAY + 60], ONE_WEEK_LIMIT, &editor(1)),
         "the cached state of stack `b` is 2 days old"
     );
-    assert_eq!(age_note([0, 20 * DAY], WEEK, &editor(30)), "");
+    assert_eq!(age_note([0, 20 * DAY], ONE_WEEK_LIMIT, &editor(30)), "");
 }
 
 #[test]
-fn configuration_findings_have_no_state_age() {
+fn findings_that_do_not_depend_on_state_omit_its_age() {
     let text = [
-        format!("#- gantrycd.hcl\n{WEEK}\n"),
+        format!("#- gantrycd.hcl\n{ONE_WEEK_LIMIT}\n"),
         stack("a", 30 * DAY).replace(
             "\"b\" {}",
             "\"b\" {\n  tags = { \"gantrycd:resource-identity-realm\" = \"é\" }\n}",
@@ -100,7 +103,7 @@ fn hover_shows_the_age_of_the_state() {
     let hover = |ago| {
         let text = formatdoc! {"
             #- gantrycd.hcl
-            {WEEK}
+            {ONE_WEEK_LIMIT}
             {}", stack("a", ago)};
         let text = text.replace("resource \"aws", "$0resource \"aws");
         let hover = hover(&text).unwrap();

@@ -1,5 +1,6 @@
 //! Tests that the editor groups all breaking changes caused by one edit into a single diagnostic.
 
+use gantrycd_base::text::Span;
 use gantrycd_checks as checks;
 use gantrycd_checks::{CheckRunner, Severity};
 use gantrycd_inputs::settings::Settings;
@@ -13,7 +14,8 @@ const BACKEND: &str = indoc! {r#"
     }
 "#};
 
-/// `RANGE` stands for the expression of its range.
+/// A VPC whose CIDR block is the expression `RANGE`, and two subnets. The state has `10.0.0.0/16`,
+/// so any other range replaces all three.
 const NETWORK: &str = indoc! {r#"
     resource "aws_vpc" "main" {
       cidr_block = RANGE
@@ -28,7 +30,8 @@ const NETWORK: &str = indoc! {r#"
     }
 "#};
 
-/// Four stacks need the VPC of `net`, whose resources have addresses that start with `module`.
+/// Returns the state of stack `net`, and four stacks that use its VPC or subnets. `module` is the
+/// prefix of the resource addresses in that state.
 fn users_and_state(module: &str) -> String {
     let mut text = formatdoc! {"
         #- net/terraform.tfstate
@@ -54,6 +57,7 @@ fn users_and_state(module: &str) -> String {
     text
 }
 
+/// Builds a fixture in which `net` declares the network in its root module.
 fn root_network(range: &str) -> String {
     format!(
         "#- net/main.tf\n{}{}",
@@ -62,8 +66,11 @@ fn root_network(range: &str) -> String {
     )
 }
 
-/// The call passes `range` to a module in `directory`.
+/// Builds a fixture in which `net` passes `range` to a module in `directory`. `call` is the
+/// `source` line of the module call.
 fn called_network(range: &str, call: &str, directory: &str) -> String {
+    let network = NETWORK.replace("RANGE", "var.is_pooled ? null : var.range");
+    let users = users_and_state("module.vpc.");
     formatdoc! {r#"
         #- net/main.tf
         module "vpc" {{
@@ -73,11 +80,11 @@ fn called_network(range: &str, call: &str, directory: &str) -> String {
         #- {directory}/main.tf
         variable "range" {{}}
         variable "is_pooled" {{ default = false }}
-        {}{}"#, NETWORK.replace("RANGE", "var.is_pooled ? null : var.range"),
-    users_and_state("module.vpc.")}
+        {network}{users}"#}
 }
 
-/// Each diagnostic as `SEVERITY FILE <UNDERLINED>`, followed by the lines of its message.
+/// Returns each diagnostic as `SEVERITY FILE <UNDERLINED TEXT>`, followed by the lines of its
+/// message.
 fn diagnostics(text: &str) -> Vec<Vec<String>> {
     let snapshot = Fixture::new(text).snapshot();
     let findings = CheckRunner::new(&snapshot, &Settings::default());
@@ -94,6 +101,7 @@ fn diagnostics(text: &str) -> Vec<Vec<String>> {
     all
 }
 
+/// Returns only the first line of each of the [`diagnostics`].
 fn places(text: &str) -> Vec<String> {
     diagnostics(text)
         .into_iter()
@@ -102,7 +110,7 @@ fn places(text: &str) -> Vec<String> {
 }
 
 #[test]
-fn the_new_range_of_a_vpc_is_one_diagnostic_that_counts_the_stacks() {
+fn changed_vpc_cidr_is_one_diagnostic_that_counts_the_affected_stacks() {
     assert_eq!(places(&root_network(r#""10.0.0.0/16""#)), [""; 0]);
     let [lines] = &diagnostics(&root_network(r#""10.9.0.0/16""#))[..] else {
         panic!("expected one diagnostic");
@@ -123,12 +131,13 @@ fn the_new_range_of_a_vpc_is_one_diagnostic_that_counts_the_stacks() {
 }
 
 #[test]
-fn an_action_suppresses_a_summarized_problem() {
+fn suppress_action_covers_all_findings_in_a_grouped_diagnostic() {
     let fixture = Fixture::new(&root_network(r#""10.9.0.0/16""#));
     let (snapshot, path) = (fixture.snapshot(), fixture.path("net/main.tf"));
     let findings = CheckRunner::new(&snapshot, &Settings::default());
     let in_file = show_file(&findings, &path);
-    let actions = gantrycd_views::ide::actions(&snapshot, &in_file, (35u32..35).into(), &[]);
+    let cursor = Span::empty_at(NETWORK.find("_block = RANGE").unwrap());
+    let actions = gantrycd_views::ide::actions(&snapshot, &in_file, cursor, &[]);
     let fix = &actions.last().unwrap().fix;
     assert_eq!(
         (&*fix.title, fix.is_safe),
@@ -143,7 +152,7 @@ fn an_action_suppresses_a_summarized_problem() {
 }
 
 #[test]
-fn the_summary_is_at_the_value_that_reaches_the_vpc() {
+fn grouped_diagnostic_is_shown_at_the_local_or_module_argument_that_changed() {
     let local =
         root_network("local.range") + "#- net/values.tf\nlocals { range = \"10.9.0.0/16\" }\n";
     assert_eq!(
@@ -173,7 +182,7 @@ fn the_summary_is_at_the_value_that_reaches_the_vpc() {
 }
 
 #[test]
-fn a_subnet_with_its_own_edit_is_no_follower_of_a_vpc_that_stays() {
+fn separately_edited_subnets_of_an_unchanged_vpc_are_not_grouped() {
     let text = root_network(r#""10.0.0.0/16""#)
         .replace("8, 1)", "8, 7)")
         .replace("\"10.0.2.0", "\"10.0.8.0");
@@ -182,12 +191,14 @@ fn a_subnet_with_its_own_edit_is_no_follower_of_a_vpc_that_stays() {
 }
 
 #[test]
-fn one_comment_at_the_cause_accepts_all_its_findings_and_no_others() {
+fn allow_comment_at_the_cause_suppresses_all_its_findings_and_no_others() {
     let comment = "# gantrycd-ls: allow breaks-reader, destroys-parent";
     let count =
         |text: &str| checks::run(&Fixture::new(text).snapshot(), &Settings::default()).len();
     let root = root_network(r#""10.9.0.0/16""#);
     let called = called_network(r#""10.9.0.0/16""#, r#"source = "../vpc""#, "vpc");
+    // Each case puts the comment above `line`, and expects that many of the three findings to
+    // remain.
     for (text, line, expected) in [
         (&root, "  cidr_block = \"10.9", 0),
         (&root, r#"resource "aws_vpc""#, 0),
@@ -205,7 +216,8 @@ fn one_comment_at_the_cause_accepts_all_its_findings_and_no_others() {
     }
 }
 
-/// `a` has the topics `one` and `two` with a prefix. `b` reads the first, and `c` the second.
+/// Builds a fixture in which stack `a` has the configuration `code`, and the topics `shop-one` and
+/// `shop-two` in its state under the prefix `module`. `b` reads the first, and `c` the second.
 fn topics(code: &str, module: &str) -> String {
     let mut text = formatdoc! {"
         #- a/main.tf
@@ -230,7 +242,7 @@ fn topics(code: &str, module: &str) -> String {
 }
 
 #[test]
-fn a_local_that_renames_several_objects_is_their_cause() {
+fn local_that_renames_several_objects_is_reported_once() {
     let blocks = ["one", "two"].map(|name| {
         format!("resource \"aws_sns_topic\" \"{name}\" {{ name = \"${{local.prefix}}-{name}\" }}\n")
     });
@@ -247,7 +259,7 @@ fn a_local_that_renames_several_objects_is_their_cause() {
         ]
     );
 
-    // The blocks may have switched to another local.
+    // If another local holds the old value, the edits may have been to the resources instead.
     let code = blocks.concat()
         + indoc! {r#"
             locals {
@@ -258,7 +270,7 @@ fn a_local_that_renames_several_objects_is_their_cause() {
 }
 
 #[test]
-fn a_deleted_call_is_one_cause_and_two_deleted_blocks_are_two() {
+fn deleted_module_call_is_one_diagnostic_but_two_deleted_resources_are_two() {
     let found = diagnostics(&topics("", "module.events."));
     assert_eq!(found.len(), 1, "{found:#?}");
     assert_eq!(
@@ -272,7 +284,8 @@ fn a_deleted_call_is_one_cause_and_two_deleted_blocks_are_two() {
     assert_eq!(places(&topics("", "")).len(), 2);
 }
 
-/// The output `arns` of `a` has a bucket for each element of `buckets`, and `b` reads that of `tickets`.
+/// Builds a fixture in which `a` has a bucket for each name in `values`, and sets its output `arns`
+/// to `output`. Stack `b` reads the key `tickets` from that output.
 fn buckets(values: &str, output: &str) -> String {
     formatdoc! {r#"
         #- a/main.tf
@@ -322,7 +335,7 @@ fn an_output_that_loses_a_key_is_reported_at_the_edited_value() {
 }
 
 #[test]
-fn the_loss_of_own_data_needs_no_other_stack_and_can_be_raised() {
+fn data_loss_is_reported_within_one_stack_and_can_be_raised_to_an_error() {
     let table = |code: &str, row: &str| {
         formatdoc! {"
             #- a/main.tf
@@ -359,6 +372,7 @@ fn the_loss_of_own_data_needs_no_other_stack_and_can_be_raised() {
           from = aws_dynamodb_table.t
           lifecycle { destroy = false }
         }"};
+    // None of these is known to destroy the current table.
     for (code, row) in [
         (block(r#"hash_key = "id""#), ""),
         (block("hash_key = var.unknown"), ""),

@@ -1,9 +1,11 @@
-//! Tests for problems that users reported for similar tools, one fixture for each.
+//! Tests for edge cases that users have reported against similar linters: where a suppression
+//! comment may appear, and unusual ways of setting tags.
 
 use gantrycd_support::fixture::{actions, check, check_action, check_without_data_loss};
 use indoc::{formatdoc, indoc};
 
-/// Two stacks that manage one bucket. `block` is the configuration of the first.
+/// Builds a fixture in which two stacks manage the same bucket. `block` is the configuration of the
+/// first, which has a finding unless an ignore comment applies to it.
 fn duplicate_buckets(block: &str) -> String {
     formatdoc! {"
         #- a/main.tf
@@ -17,7 +19,7 @@ fn duplicate_buckets(block: &str) -> String {
 const IGNORE: &str = "gantrycd:resource-identity: ignore=true";
 
 #[test]
-fn comments_of_other_tools_stand_above_or_below_or_on_the_line() {
+fn ignore_comment_works_next_to_the_comments_of_other_linters() {
     for other in [
         "# tflint-ignore: aws_s3_bucket_name",
         "# checkov:skip=CKV_AWS_18: no logs here",
@@ -50,7 +52,7 @@ fn comments_of_other_tools_stand_above_or_below_or_on_the_line() {
 }
 
 #[test]
-fn ignore_comment_at_header_in_body_and_after_prose() {
+fn ignore_comment_works_on_the_header_in_the_body_and_within_prose() {
     for block in [
         format!("resource \"aws_s3_bucket\" \"x\" {{ # {IGNORE}\n}}\n"),
         formatdoc! {r#"
@@ -75,7 +77,7 @@ fn ignore_comment_at_header_in_body_and_after_prose() {
             # shared with team b, so {IGNORE}, see the handbook
             resource "aws_s3_bucket" "x" {{}}
         "#},
-        // blocks without a blank line between them
+        // There are no blank lines between the blocks.
         formatdoc! {r#"
             locals {{}}
             # {IGNORE}
@@ -88,8 +90,9 @@ fn ignore_comment_at_header_in_body_and_after_prose() {
 }
 
 #[test]
-fn ignore_text_outside_of_valid_comments() {
+fn ignore_directive_has_no_effect_in_strings_or_misplaced_comments() {
     let header = r#"resource "aws_s3_bucket" "x" {"#;
+    // The finding underlines the header without its trailing ` {`.
     let mark = format!("{} duplicate-identity", "^".repeat(header.len() - 2));
     for (before, body, mark_below) in [
         ("", format!("  bucket = \"# {IGNORE}\"\n"), ""),
@@ -153,7 +156,7 @@ fn fix_adds_its_comment_before_those_of_other_tools() {
 }
 
 #[test]
-fn a_realm_in_tags_and_the_same_in_default_tags() {
+fn same_realm_in_tags_and_default_tags_is_reported_only_if_malformed() {
     check(indoc! {r#"
         #- main.tf
         provider "aws" {
@@ -181,7 +184,7 @@ fn a_realm_in_tags_and_the_same_in_default_tags() {
 }
 
 #[test]
-fn tag_blocks_of_autoscaling_groups() {
+fn gantrycd_tags_in_autoscaling_tag_blocks_are_reported_as_unsupported() {
     check(indoc! {r#"
         #- main.tf
         locals {
@@ -225,7 +228,7 @@ fn tag_blocks_of_autoscaling_groups() {
 }
 
 #[test]
-fn null_maps_and_null_values() {
+fn null_tag_maps_and_variables_neither_cause_nor_hide_findings() {
     check(indoc! {r#"
         #- main.tf
         variable "tags" {
@@ -257,7 +260,7 @@ fn null_maps_and_null_values() {
 }
 
 #[test]
-fn provider_aliases_and_inherited_providers() {
+fn default_tags_are_checked_for_aliased_and_inherited_providers() {
     check(indoc! {r#"
         #- main.tf
         provider "aws" {
@@ -289,7 +292,7 @@ fn provider_aliases_and_inherited_providers() {
 }
 
 #[test]
-fn one_unknown_value_beside_known_ones() {
+fn unknown_tags_do_not_hide_a_malformed_realm_in_the_same_map() {
     check(indoc! {r#"
         #- main.tf
         data "aws_caller_identity" "me" {}
@@ -314,7 +317,7 @@ fn one_unknown_value_beside_known_ones() {
 }
 
 #[test]
-fn quick_fixes_of_a_duplicate() {
+fn duplicate_offers_a_data_source_an_ignore_comment_and_an_opt_out_tag() {
     assert_eq!(
         actions(&duplicate_buckets(
             "resource \"aws_s3_bucket\" \"x$0\" {}\n"

@@ -14,13 +14,15 @@ const AWS: &str = indoc! {r#"
 "#};
 const ORDERS: &str = r#"resource "aws_dynamodb_table" "orders" { name = "orders" }"#;
 
-fn row(address: &str, name: &str) -> String {
+/// Returns the state line for a DynamoDB table called `name`, at `aws_dynamodb_table.ADDRESS`.
+fn table_state(address: &str, name: &str) -> String {
     format!(
         "aws_dynamodb_table.{address} .id={name} .name={name} \
          arn=arn:aws:dynamodb:eu-west-1:111122223333:table/{name}\n"
     )
 }
 
+/// Returns an applied stack with the configuration `blocks` and the state `rows`.
 fn stack(name: &str, blocks: &str, rows: &str) -> String {
     formatdoc! {"
         #- {name}/main.tf
@@ -38,7 +40,7 @@ fn tables(arguments: &str) -> String {
     "#}
 }
 
-/// The message and the titles of the fixes of the first finding.
+/// Returns the first finding's message, followed by the titles of its fixes.
 fn describe(text: &str) -> String {
     let fixture = Fixture::new(text);
     let snapshot = fixture.snapshot();
@@ -48,13 +50,17 @@ fn describe(text: &str) -> String {
     format!("{} {:?}", finding.message(), Vec::from_iter(titles))
 }
 
+/// A `removed` block needs Terraform 1.7, and can't target a single instance.
 #[test]
-fn the_help_for_a_shared_object_fits_its_key_and_its_version() {
-    let keeper = stack("b", ORDERS, &row("orders", "orders"));
-    let by_key = row(r#"all["orders"]"#, "orders");
-    let by_position = row("all[0]", "orders") + &row("all[1]", "stock");
+fn help_suggests_a_removed_block_only_if_the_version_and_address_allow_it() {
+    let keeper = stack("b", ORDERS, &table_state("orders", "orders"));
+    let by_key = table_state(r#"all["orders"]"#, "orders");
+    let by_position = table_state("all[0]", "orders") + &table_state("all[1]", "stock");
     for (old, help) in [
-        (stack("a", "", &row("x", "orders")), "use a `removed` block"),
+        (
+            stack("a", "", &table_state("x", "orders")),
+            "use a `removed` block",
+        ),
         (
             stack("a", "", &by_key) + "#- a/.terraform-version\n1.6.0\n",
             Recipe::ForgetByHand.name(),
@@ -74,8 +80,8 @@ fn the_help_for_a_shared_object_fits_its_key_and_its_version() {
 }
 
 #[test]
-fn a_position_of_count_moves_after_a_change_to_for_each() {
-    let rows = row("all[0]", "orders") + &row("all[1]", "stock");
+fn moving_one_count_instance_to_another_stack_requires_for_each_first() {
+    let rows = table_state("all[0]", "orders") + &table_state("all[1]", "stock");
     let describe = |blocks: &str| describe(&(stack("a", blocks, &rows) + &stack("b", ORDERS, "")));
     let shifted = describe(&tables("count = 1\nname = [\"stock\"][count.index]"));
     assert!(
@@ -94,7 +100,7 @@ fn a_position_of_count_moves_after_a_change_to_for_each() {
 }
 
 #[test]
-fn no_fix_comes_from_an_outdated_copy() {
+fn outdated_cached_state_suggests_a_refresh_instead_of_a_fix() {
     let describe = |blocks: &str, is_outdated: bool| {
         let copy = serde_json::json!({
             "version": 1, "name": "a", "outdated": is_outdated, "facts": ["ids", "lifecycle"],

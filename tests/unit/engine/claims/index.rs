@@ -1,3 +1,6 @@
+//! Tests for `ClaimIndex`, which records the objects that each stack manages or reads, and finds
+//! the duplicates and dependencies between stacks.
+
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
 use gantrycd_claims::{ClaimIndex, Harm, broken_readers, readers_of, update_index};
@@ -21,8 +24,10 @@ const WORKSPACE: &str = indoc! {r#"
     data.aws_s3_bucket.x arn=arn:aws:s3:::logs
 "#};
 
+/// A stack's *facts* are its entries in the index. They are cached, so they must not contain
+/// secrets.
 #[test]
-fn stored_facts_give_the_same_harm_without_their_stacks() {
+fn index_rebuilt_from_serialized_facts_finds_the_same_conflicts() {
     let snapshot = Fixture::new(WORKSPACE).snapshot();
     let mut index = ClaimIndex::default();
     for stack in snapshot.stacks.plan_all().rev() {
@@ -53,7 +58,7 @@ fn stored_facts_give_the_same_harm_without_their_stacks() {
 }
 
 #[test]
-fn a_new_stack_and_a_comment_leave_other_results_alone() {
+fn adding_an_unrelated_stack_or_comment_does_not_recompute_duplicates() {
     let fixture = Fixture::new(WORKSPACE);
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let (before, _) = analyzer.update(&mut workspace);

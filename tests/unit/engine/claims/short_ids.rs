@@ -13,7 +13,10 @@ const SUBNET_ARN: &str = "arn:aws:ec2:eu-west-1:111122223333:subnet/subnet-01234
 const KEY: &str = "1234abcd-12ab-34cd-56ef-1234567890ab";
 const ACCOUNT: &str = r#"allowed_account_ids = ["111122223333"]"#;
 
-/// `b` was never applied. `a` has the object, and the configuration `owner`.
+/// Builds a fixture in which `a` has an object in its state and the configuration `owner`. Stack
+/// `b` was never applied, and has the blocks in `user` and the extra provider argument `provider`.
+///
+/// `TYPE` stands for the object's resource type throughout.
 fn workspace(
     (resource_type, arn): (&str, &str),
     owner: &str,
@@ -28,29 +31,30 @@ fn workspace(
         #- m/main.tf
         variable "ids" {{}}
         resource "TYPE" "x" {{
-        for_each = var.ids
+          for_each = var.ids
         }}
         #- b/main.tf
         terraform {{
-        backend "s3" {{}}
+          backend "s3" {{}}
         }}
         provider "aws" {{
-        region = "eu-west-1"
-        {provider}
+          region = "eu-west-1"
+          {provider}
         }}
         {user}
     "#}
     .replace("TYPE", resource_type)
 }
 
-/// The worst harm if `a` keeps, destroys or forgets the object.
-fn harms(object: (&str, &str), provider: &str, user: &str) -> [Option<Harm>; 3] {
+/// Returns the worst reported effect in each of three cases: `a` keeps the object, destroys it, or
+/// forgets it with a `removed` block. `object` is a resource type and an ARN.
+fn worst_effects(object: (&str, &str), provider: &str, user: &str) -> [Option<Harm>; 3] {
     let removed = indoc! {"
         removed {
-        from = TYPE.x
-        lifecycle {
-        destroy = false
-        }
+          from = TYPE.x
+          lifecycle {
+            destroy = false
+          }
         }"};
     [r#"resource "TYPE" "x" {}"#, "locals {}", removed].map(|owner| {
         let snapshot = Fixture::new(&workspace(object, owner, provider, user)).snapshot();
@@ -66,22 +70,23 @@ fn harms(object: (&str, &str), provider: &str, user: &str) -> [Option<Harm>; 3] 
     })
 }
 
+/// Returns blocks that import `id` into a resource of the module at `source`.
 fn import(id: &str, source: &str) -> String {
     formatdoc! {r#"
         locals {{ ids = {{ one = "{id}" }} }}
         module "m" {{
-        source = "{source}"
-        ids = local.ids
+          source = "{source}"
+          ids = local.ids
         }}
         import {{
-        for_each = local.ids
-        to = module.m.TYPE.x[each.key]
-        id = each.value
+          for_each = local.ids
+          to = module.m.TYPE.x[each.key]
+          id = each.value
         }}"#}
 }
 
 #[test]
-fn an_import_meets_its_owner_by_each_form_of_id() {
+fn import_is_matched_with_the_owning_stack_by_any_form_of_id() {
     let key = format!("arn:aws:kms:eu-west-1:111122223333:key/{KEY}");
     for (object, id, provider) in [
         (("aws_subnet", SUBNET_ARN), SUBNET, ""),
@@ -101,7 +106,7 @@ fn an_import_meets_its_owner_by_each_form_of_id() {
     ] {
         for source in ["../m", "acme/net/aws"] {
             assert_eq!(
-                harms(object, provider, &import(id, source)),
+                worst_effects(object, provider, &import(id, source)),
                 [Some(Harm::TakesOver), Some(Harm::Destroys), None],
                 "{id} {source}"
             );
@@ -110,7 +115,7 @@ fn an_import_meets_its_owner_by_each_form_of_id() {
 }
 
 #[test]
-fn an_import_of_another_object_is_quiet() {
+fn import_is_not_reported_if_opted_out_or_possibly_of_another_object() {
     let (subnet, role) = (
         ("aws_subnet", SUBNET_ARN),
         ("aws_iam_role", "arn:aws:iam::111122223333:role/run"),
@@ -118,11 +123,11 @@ fn an_import_of_another_object_is_quiet() {
     let in_root = |body| {
         formatdoc! {r#"
             resource "TYPE" "y" {{
-            {body}
+              {body}
             }}
             import {{
-            to = TYPE.y
-            id = "{SUBNET}"
+              to = TYPE.y
+              id = "{SUBNET}"
             }}"#}
     };
     let with_providers = import("run", "acme/net/aws")
@@ -153,7 +158,7 @@ fn an_import_of_another_object_is_quiet() {
         (role, ACCOUNT, with_providers),
     ] {
         assert_eq!(
-            harms(object, provider, &user),
+            worst_effects(object, provider, &user),
             [None; 3],
             "{provider} {user}"
         );
@@ -161,30 +166,33 @@ fn an_import_of_another_object_is_quiet() {
 }
 
 #[test]
-fn a_new_data_source_meets_the_owner_of_its_short_id() {
+fn destroying_an_object_breaks_a_new_data_source_that_uses_its_short_id() {
     let subnet = ("aws_subnet", SUBNET_ARN);
     let data = |body: &str| {
         formatdoc! {r#"
             data "TYPE" "x" {{
-            id = "{SUBNET}"
-            {body}
+              id = "{SUBNET}"
+              {body}
             }}"#}
     };
     assert_eq!(
-        harms(subnet, "", &data("")),
+        worst_effects(subnet, "", &data("")),
         [None, Some(Harm::Breaks), None]
     );
-    assert_eq!(harms(subnet, "", &data("count = 0")), [None; 3]);
+    assert_eq!(worst_effects(subnet, "", &data("count = 0")), [None; 3]);
     let edited = data("")
         + indoc! {"
 
             #- b/terraform.tfstate
             data.TYPE.x arn=arn:aws:ec2:eu-west-1:111122223333:subnet/subnet-0000000000000000f"};
-    assert_eq!(harms(subnet, "", &edited), [None, Some(Harm::Breaks), None]);
+    assert_eq!(
+        worst_effects(subnet, "", &edited),
+        [None, Some(Harm::Breaks), None]
+    );
 }
 
 #[test]
-fn an_edit_of_either_stack_updates_the_result() {
+fn import_conflict_is_updated_when_either_stack_is_edited() {
     let (owner, user) = (r#"resource "TYPE" "x" {}"#, import(SUBNET, "../m"));
     let fixture = Fixture::new(&workspace(("aws_subnet", SUBNET_ARN), owner, "", &user));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
@@ -208,7 +216,7 @@ fn an_edit_of_either_stack_updates_the_result() {
             "b/main.tf",
             indoc! {r#"
                 terraform {
-                backend "s3" {}
+                  backend "s3" {}
                 }
             "#}
         ),

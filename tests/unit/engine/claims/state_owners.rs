@@ -1,4 +1,7 @@
 //! Tests for finding the stack whose state a `terraform_remote_state` data source reads.
+//!
+//! Stack `web` tries to read the state of `net`. The result `net Always` means that it depends on
+//! `net` both now and after the next apply, and `""` that no stack matches.
 
 use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_base::text::Source;
@@ -7,7 +10,8 @@ use indoc::{formatdoc, indoc};
 
 const S3: &str = r#"bucket = "b", key = "k""#;
 
-/// A `terraform` block. Commas separate the arguments.
+/// Returns a `terraform` block with a backend. `arguments` are separated by commas, so that the
+/// same string can be passed to [`data`].
 fn backend(kind: &str, arguments: &str) -> String {
     let arguments = arguments.replace(", ", "\n").replace("= {", "{");
     formatdoc! {r#"
@@ -19,6 +23,7 @@ fn backend(kind: &str, arguments: &str) -> String {
     "#}
 }
 
+/// Returns a `terraform_remote_state` data source. `more` is an extra line for its body.
 fn data(kind: &str, config: &str, more: &str) -> String {
     formatdoc! {r#"
         data "terraform_remote_state" "x" {{
@@ -29,7 +34,7 @@ fn data(kind: &str, config: &str, more: &str) -> String {
     "#}
 }
 
-/// The stacks `net` and `web`. Further files can follow the text of each.
+/// Builds the stacks `net` and `web` from their blocks, which may be followed by more files.
 fn workspace(net: &str, web: &str) -> Fixture {
     Fixture::new(&formatdoc! {r#"
         #- net/main.tf
@@ -42,6 +47,7 @@ fn workspace(net: &str, web: &str) -> Fixture {
         {web}"#})
 }
 
+/// Formats each dependency as the name of the stack being read, followed by its `Timing`.
 fn describe(snapshot: &Snapshot) -> String {
     let lines = snapshot.dependencies().map(|dependency| {
         format!(
@@ -53,12 +59,13 @@ fn describe(snapshot: &Snapshot) -> String {
     lines.collect::<Vec<_>>().join(", ")
 }
 
+/// Builds a [`workspace`] and [describes](describe) its dependencies.
 fn owners(net: &str, web: &str) -> String {
     describe(&workspace(net, web).snapshot())
 }
 
 #[test]
-fn each_locating_argument_must_be_equal_and_known() {
+fn remote_state_matches_only_if_every_location_argument_is_known_and_equal() {
     for (kind, arguments) in [
         ("s3", S3),
         ("gcs", r#"bucket = "b", prefix = "p""#),
@@ -108,6 +115,8 @@ fn each_locating_argument_must_be_equal_and_known() {
             "net Always",
             "{kind}"
         );
+        // Append to each string in turn, just before its closing quote, to make it different or
+        // unknown.
         for (end, _) in arguments.match_indices('"').skip(1).step_by(2) {
             let append = |suffix| [&arguments[..end], suffix, &arguments[end..]].concat();
             let (other, unknown) = (append("2"), append("${var.unknown}"));
@@ -125,7 +134,7 @@ fn each_locating_argument_must_be_equal_and_known() {
 }
 
 #[test]
-fn equal_names_are_one_state_only_on_the_same_server() {
+fn same_bucket_and_key_match_only_on_the_same_server() {
     let kubeconfig = r#"secret_suffix = "s", config_path = "kubeconfig""#;
     for (kind, owner, reader, expected) in [
         (
@@ -182,7 +191,7 @@ fn equal_names_are_one_state_only_on_the_same_server() {
 }
 
 #[test]
-fn one_state_can_be_written_in_several_ways() {
+fn equivalent_spellings_of_a_backend_match_the_same_stack() {
     let cloud = r#"organization = "o", workspaces = { name = "n" }"#;
     for (net, web) in [
         (
@@ -212,6 +221,7 @@ fn one_state_can_be_written_in_several_ways() {
     ] {
         assert_eq!(owners(&net, &web), "net Always", "{web}");
     }
+    // The same relative path refers to a different file in each stack.
     let relative = r#"path = "x""#;
     assert_eq!(
         owners(&backend("local", relative), &data("local", relative, "")),
@@ -220,7 +230,7 @@ fn one_state_can_be_written_in_several_ways() {
 }
 
 #[test]
-fn the_workspace_selects_the_stack() {
+fn workspace_argument_selects_the_stack_of_that_terraform_workspace() {
     let net = backend("s3", S3) + "#- net/terraform.tfstate.d/blue/terraform.tfstate\naws_vpc.v\n";
     for (config, workspace, expected) in [
         (S3, r#"workspace = "blue""#, "net@blue Always"),
@@ -241,7 +251,7 @@ fn the_workspace_selects_the_stack() {
 }
 
 #[test]
-fn a_reader_can_name_the_stored_object_of_a_workspace() {
+fn remote_state_can_select_a_workspace_by_its_full_storage_key() {
     let blue = "#- net/terraform.tfstate.d/blue/terraform.tfstate\naws_vpc.v\n";
     let azure = r#"storage_account_name = "a", container_name = "c""#;
     for (kind, common, owner, reader) in [
@@ -290,7 +300,7 @@ fn a_reader_can_name_the_stored_object_of_a_workspace() {
 }
 
 #[test]
-fn another_workspace_proves_no_cycle_and_needs_one_owner() {
+fn reading_an_unknown_workspace_reports_no_cycle_and_needs_a_unique_match() {
     let (other, in_prod) = (r#"bucket = "b", key = "web""#, r#"workspace = "prod""#);
     let net = backend("s3", S3) + &data("s3", other, "");
     let web = backend("s3", other) + &data("s3", S3, in_prod);
@@ -364,13 +374,13 @@ fn a_backend_file_completes_the_backend_block() {
     "#};
     let net = backend("s3", r#"key = "k""#) + files;
     assert_eq!(owners(&net, &data("s3", S3, "")), "net@prod Always");
-    // The name of a backend file is no Terraform workspace.
+    // `dev` is the name of a backend file, not of a Terraform workspace.
     let in_dev = data("s3", S3, r#"workspace = "dev""#);
     assert_eq!(owners(&net, &in_dev), "net@prod Always");
 }
 
 #[test]
-fn instances_and_the_state_decide_when_it_exists() {
+fn count_and_state_decide_whether_a_dependency_exists_before_or_after_apply() {
     let recorded = "#- web/terraform.tfstate\ndata.terraform_remote_state.x[0]\n";
     for (more, rest, expected) in [
         ("count = 1", recorded, "net Always"),
@@ -380,7 +390,7 @@ fn instances_and_the_state_decide_when_it_exists() {
         ("count = var.unknown", "", ""),
         ("count = 0", "", ""),
         ("# gantrycd:resource-identity: ignore=true", "", ""),
-        // its own state
+        // `web` reads its own state.
         ("", &backend("s3", S3), ""),
     ] {
         assert_eq!(
@@ -392,7 +402,7 @@ fn instances_and_the_state_decide_when_it_exists() {
 }
 
 #[test]
-fn edits_of_reader_and_owner_update_it() {
+fn dependency_is_updated_when_the_data_source_or_the_backend_is_edited() {
     let other = r#"bucket = "b", key = "other""#;
     let calls = indoc! {r#"
         module "m" {
@@ -409,6 +419,7 @@ fn edits_of_reader_and_owner_update_it() {
     let fixture = workspace(&backend("s3", S3), &web);
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     analyzer.update(&mut workspace);
+    // The last column is the number of resource instances in `web`.
     for (file, text, expected, row_count) in [
         (
             "n/main.tf",
@@ -434,7 +445,7 @@ fn edits_of_reader_and_owner_update_it() {
 }
 
 #[test]
-fn a_cycle_can_have_both_kinds_of_dependencies() {
+fn cycle_through_remote_state_and_an_ordinary_data_source_is_reported() {
     check(indoc! {r#"
         #- net/main.tf
         data "aws_s3_bucket" "b" {}

@@ -12,7 +12,8 @@ use gantrycd_identity::Address;
 use gantrycd_support::fixture::Fixture;
 use indoc::formatdoc;
 
-/// The value of an argument in the only stack. `None` if a part of it is unknown.
+/// Evaluates an argument of the resource at `address` in the fixture's only stack. Returns `None`
+/// unless the value is a known string.
 pub(super) fn text(fixture: &str, address: &str, argument: &str) -> Option<String> {
     let fixture = Fixture::new(fixture);
     let snapshot = fixture.snapshot();
@@ -22,7 +23,7 @@ pub(super) fn text(fixture: &str, address: &str, argument: &str) -> Option<Strin
 }
 
 #[test]
-fn cycles_and_long_chains_terminate() {
+fn reference_cycles_and_very_long_chains_evaluate_to_unknown() {
     let mut chain = String::new();
     for at in 0..10_000 {
         chain += &formatdoc! {"
@@ -31,7 +32,7 @@ fn cycles_and_long_chains_terminate() {
             }}
         ", at + 1};
     }
-    let circles = formatdoc! {r#"
+    let fixture = formatdoc! {r#"
         #- main.tf
         locals {{
           a = local.b
@@ -71,8 +72,8 @@ fn cycles_and_long_chains_terminate() {
         }}
     "#};
     for argument in ["name", "a", "self", "m", "n", "chain"] {
-        assert_eq!(text(&circles, "aws_x.t", argument), None, "{argument}");
+        assert_eq!(text(&fixture, "aws_x.t", argument), None, "{argument}");
     }
-    assert_eq!(text(&circles, r#"aws_x.r["a"]"#, "name"), None);
-    assert_eq!(text(&circles, "aws_x.t", "fine").as_deref(), Some("v"));
+    assert_eq!(text(&fixture, r#"aws_x.r["a"]"#, "name"), None);
+    assert_eq!(text(&fixture, "aws_x.t", "fine").as_deref(), Some("v"));
 }

@@ -1,5 +1,5 @@
-//! Tests for predicting what the next apply changes. Each rule is tested with cases where it
-//! applies and cases where it doesn't.
+//! Tests for predicting what the next apply changes. To keep the tables compact, `;` stands for a
+//! line break in the fixtures, and `HERE` for the region and account in an ARN.
 
 mod data_sources;
 mod edits;
@@ -10,12 +10,13 @@ use gantrycd_identity::OnConflict;
 use gantrycd_plan::Action::{Create, Destroy, Forget, Import, Keep, Rename, Replace, Unknown};
 use gantrycd_plan::{Action, Change, IdentityAfter, PlanReason};
 use gantrycd_support::fixture::Fixture;
-use indoc::formatdoc;
+use indoc::{formatdoc, indoc};
 
 const PROVIDER: &str = "provider \"aws\" { region = \"eu-west-1\" }\n";
+/// The log group `/shop/app`, as a line of a fixture's state.
 const LOGS: &str = "aws_cloudwatch_log_group.x arn=arn:aws:logs:HERE:log-group:/shop/app";
 
-/// The changes of a stack. `;` ends a line, and `HERE` is the region and the account of an ARN.
+/// Returns the predicted change for each resource instance in a stack whose state is `rows`.
 fn changes(configuration: &str, rows: &str) -> Vec<Change> {
     let text = formatdoc! {"
         #- terraform.tfstate
@@ -37,7 +38,8 @@ fn changes(configuration: &str, rows: &str) -> Vec<Change> {
         .collect()
 }
 
-/// The change of a row whose block has these arguments. `more` follows the block.
+/// Returns the predicted change for the resource in the state line `row`, if its block contains
+/// `arguments` and is followed by `more`.
 fn change(row: &str, arguments: &str, more: &str) -> Change {
     let (resource_type, _) = row.split_once('.').unwrap();
     changes(
@@ -47,6 +49,7 @@ fn change(row: &str, arguments: &str, more: &str) -> Change {
     .remove(0)
 }
 
+/// Returns the resource's ID after the apply, if it changes to a known one.
 fn planned_id(change: &Change) -> Option<&str> {
     match &change.identity_after {
         IdentityAfter::Changed(Ok(identity)) => Some(&identity.id),
@@ -54,6 +57,8 @@ fn planned_id(change: &Change) -> Option<&str> {
     }
 }
 
+/// Checks predictions for the resource in the state line `row`. Each case is the block's arguments,
+/// the expected action, and the explanation given for it.
 #[track_caller]
 fn check_causes(row: &str, cases: &[(&str, Action, &str)]) {
     for (arguments, action, cause) in cases {
@@ -64,7 +69,7 @@ fn check_causes(row: &str, cases: &[(&str, Action, &str)]) {
 }
 
 #[test]
-fn the_cause_names_the_argument() {
+fn replacement_or_destruction_names_the_argument_that_causes_it() {
     check_causes(
         "aws_s3_object.x[1] arn=arn:aws:s3:::a/b/c",
         &[
@@ -112,7 +117,7 @@ fn the_cause_names_the_argument() {
 }
 
 #[test]
-fn some_types_are_renamed_in_place() {
+fn iam_user_is_renamed_in_place_but_a_role_is_replaced() {
     let user = "aws_iam_user.x arn=arn:aws:iam::111122223333:user/a/b/ci";
     check_causes(
         user,
@@ -135,7 +140,7 @@ fn some_types_are_renamed_in_place() {
 }
 
 #[test]
-fn an_unset_argument_that_the_provider_computes_is_no_change() {
+fn omitting_an_argument_that_the_provider_computes_is_not_a_change() {
     check_causes(
         "aws_ecs_service.x arn=arn:aws:ecs:HERE:service/shop/web",
         &[
@@ -150,7 +155,7 @@ fn an_unset_argument_that_the_provider_computes_is_no_change() {
 }
 
 #[test]
-fn a_name_is_found_beside_a_generated_part() {
+fn name_is_compared_even_if_the_id_also_has_generated_parts() {
     for row in [
         "aws_secretsmanager_secret.x arn=arn:aws:secretsmanager:HERE:secret:shop-db-Ab12Cd",
         "aws_lb.x arn=arn:aws:elasticloadbalancing:HERE:loadbalancer/app/shop-db/50dc6c49",
@@ -169,13 +174,13 @@ fn a_name_is_found_beside_a_generated_part() {
 }
 
 #[test]
-fn the_end_of_a_name_is_not_taken_for_a_generated_part() {
+fn end_of_a_secret_name_is_not_mistaken_for_its_random_suffix() {
     let row = "aws_secretsmanager_secret.x arn=arn:aws:secretsmanager:HERE:secret:shop-db";
     check_causes(row, &[(r#"name = "shop-db""#, Keep, "")]);
 }
 
 #[test]
-fn spellings_of_one_domain_are_no_new_name() {
+fn equivalent_spellings_of_a_dns_name_do_not_force_replacement() {
     for recorded in ["www", "www.shop.test"] {
         let row = format!(
             "aws_route53_record.x @account_id=111122223333 @zone_id=Z @type=A @name={recorded}"
@@ -193,8 +198,15 @@ fn spellings_of_one_domain_are_no_new_name() {
 }
 
 #[test]
-fn known_parts_of_a_name_prove_a_replacement() {
-    let more = r#"variable "p" { default = "other" };locals {;web = "${var.p}/web";loop = "${local.loop}${local.loop}";}"#;
+fn partly_unknown_name_forces_replacement_if_its_known_parts_differ() {
+    let more = indoc! {r#"
+        variable "p" { default = "other" }
+        locals {
+          web  = "${var.p}/web"
+          loop = "${local.loop}${local.loop}"
+        }
+    "#};
+    // The name in the state is `/shop/app`, and `var.p` may be overridden with any value.
     for (name, expected) in [
         (r#""/${var.p}/web""#, Replace),
         (r#""/${local.web}""#, Replace),
@@ -224,12 +236,17 @@ fn known_parts_of_a_name_prove_a_replacement() {
 }
 
 #[test]
-fn known_parts_pass_through_module_inputs() {
+fn partly_unknown_name_is_still_compared_after_passing_into_a_module() {
     for (suffix, expected) in [("web", Replace), ("app", Keep)] {
         let files = formatdoc! {r#"
-            variable "p" {{}};module "m" {{;source = "./m";name = "${{var.p}}/{suffix}";}}
+            variable "p" {{}}
+            module "m" {{
+              source = "./m"
+              name   = "${{var.p}}/{suffix}"
+            }}
             #- m/main.tf
-            variable "name" {{ type = string }};resource "aws_cloudwatch_log_group" "x" {{ name = var.name }}"#};
+            variable "name" {{ type = string }}
+            resource "aws_cloudwatch_log_group" "x" {{ name = var.name }}"#};
         assert_eq!(
             changes(&files, &format!("module.m.{LOGS}"))[0].action,
             expected
@@ -238,7 +255,7 @@ fn known_parts_pass_through_module_inputs() {
 }
 
 #[test]
-fn another_placement_of_the_provider_proves_nothing() {
+fn action_is_unknown_if_the_provider_region_or_account_differs_from_the_state() {
     for (provider, arguments, expected) in [
         (r#"region = "eu-north-1""#, r#"name = "/shop/app""#, Unknown),
         (r#"region = "eu-north-1""#, r#"name = "/new""#, Unknown),
@@ -256,7 +273,7 @@ fn another_placement_of_the_provider_proves_nothing() {
 }
 
 #[test]
-fn a_region_from_the_environment_is_taken_from_the_state() {
+fn unset_provider_region_is_inferred_from_resources_in_the_state() {
     let logs = r#"resource "aws_cloudwatch_log_group" "x" {}"#;
     let alias = r#"provider "aws" {;alias = "us";region = "us-east-1";}"#;
     let two_regions = format!("{LOGS};aws_vpc.v arn=arn:aws:ec2:us-east-1:111122223333:vpc/v");
@@ -306,7 +323,7 @@ fn a_region_from_the_environment_is_taken_from_the_state() {
 }
 
 #[test]
-fn the_result_of_a_conflict_depends_on_the_type() {
+fn creating_an_existing_object_fails_or_adopts_it_depending_on_the_type() {
     for (resource_type, more, expected) in [
         ("sqs_queue", "", Some(OnConflict::AdoptsIfEqual)),
         ("cloudwatch_event_rule", "", Some(OnConflict::Adopts)),
@@ -335,7 +352,7 @@ fn prevent_destroy_is_the_reason_only_if_the_plan_fails() {
 }
 
 #[test]
-fn the_identity_stays_unless_the_action_on_the_object_is_certain() {
+fn removed_resource_keeps_its_identity_only_if_the_action_is_unknown() {
     for (resource_type, action, identity) in [
         ("aws_default_security_group", Forget, IdentityAfter::Gone),
         ("aws_default_vpc", Unknown, IdentityAfter::Unchanged),
@@ -351,7 +368,7 @@ fn the_identity_stays_unless_the_action_on_the_object_is_certain() {
 }
 
 #[test]
-fn the_type_of_an_output_converts_its_value() {
+fn type_constraint_on_a_module_output_converts_its_value() {
     for (constraint, value, arguments, without_type) in [
         (
             r#"object({ n = optional(string, "/shop/app") })"#,
@@ -376,9 +393,14 @@ fn the_type_of_an_output_converts_its_value() {
             (format!("type = {constraint}"), Keep),
             (String::new(), without_type),
         ] {
-            let module = format!(
-                r#"module "m" {{ source = "./m" }};#- m/main.tf;output "o" {{;{line};value = {value};}}"#
-            );
+            let module = formatdoc! {r#"
+                module "m" {{ source = "./m" }}
+                #- m/main.tf
+                output "o" {{
+                  {line}
+                  value = {value}
+                }}
+            "#};
             assert_eq!(
                 change(LOGS, arguments, &module).action,
                 expected,
@@ -404,9 +426,18 @@ fn a_module_can_import_its_own_resources() {
         ),
     ] {
         let files = formatdoc! {r#"
-            module "m" {{;source = "./m";for_each = toset(["logs"]);name = each.key;}}
+            module "m" {{
+              source   = "./m"
+              for_each = toset(["logs"])
+              name     = each.key
+            }}
             #- m/main.tf
-            variable "name" {{}};resource "aws_s3_bucket" "b" {{ bucket = var.name }};import {{;to = {to};id = {id};}}"#};
+            variable "name" {{}}
+            resource "aws_s3_bucket" "b" {{ bucket = var.name }}
+            import {{
+              to = {to}
+              id = {id}
+            }}"#};
         let [_, change] = changes(&files, LOGS).try_into().unwrap();
         assert_eq!((change.action, change.on_conflict), expected, "{to} {id}");
         assert_eq!(planned_id(&change), Some("arn:aws:s3:::logs"));
@@ -414,7 +445,7 @@ fn a_module_can_import_its_own_resources() {
 }
 
 #[test]
-fn the_arn_of_a_dashboard_counts_without_a_terraform_identity() {
+fn dashboard_is_identified_by_its_arn_if_state_has_no_resource_identity() {
     let arn = "arn:aws:cloudwatch::111122223333:dashboard/d";
     let identity = "@account_id=111122223333 @region=eu-west-1 @dashboard_name=d";
     for (columns, expected) in [

@@ -1,4 +1,5 @@
-//! Tests which resources are reported as compared, and the reasons given for the rest.
+//! Tests the coverage report, which counts the resources that were compared with other stacks and
+//! lists a *gap*, with a reason, for those that couldn't be checked.
 
 mod names;
 mod removed_inputs;
@@ -15,13 +16,16 @@ const BACKEND: &str = indoc! {r#"
       backend "s3" {}
     }
 "#};
-const ACCOUNT: &str = indoc! {r#"
+/// A provider block whose account and region are known without state.
+const PROVIDER: &str = indoc! {r#"
     provider "aws" {
       region = "eu-west-1"
       allowed_account_ids = ["111122223333"]
     }
 "#};
+/// The queue `jobs`, as a line of a fixture's state.
 const QUEUE_ROW: &str = "aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:jobs";
+/// A resource without a cloud object, for a state that exists but has nothing to compare.
 const RANDOM_ROW: &str = "random_id.a provider=registry.terraform.io/hashicorp/random";
 
 fn queue(arguments: &str) -> String {
@@ -32,8 +36,12 @@ fn queue(arguments: &str) -> String {
     "#}
 }
 
-/// The coverage of one stack, as `COMPARED/TOTAL; REASON RESOURCES CAUSES`.
-fn describe(configuration: &str, rows: Option<&str>) -> String {
+/// Describes the coverage of a stack with the given configuration and state, if any.
+///
+/// The result is `COMPARED/TOTAL`, followed by `; REASON COUNT CAUSES` for each gap. For example,
+/// `0/1; unknown-value 1 var.v` means that the only resource wasn't compared, because `var.v` is
+/// unknown.
+fn describe_coverage(configuration: &str, rows: Option<&str>) -> String {
     let text = match rows {
         Some(rows) => formatdoc! {"
             #- a/main.tf
@@ -63,7 +71,7 @@ fn describe(configuration: &str, rows: Option<&str>) -> String {
 }
 
 #[test]
-fn a_recorded_resource_is_compared_if_its_next_apply_is_predicted() {
+fn existing_resource_is_compared_only_if_its_next_apply_is_predictable() {
     let variable = |default: &str| {
         formatdoc! {r#"
             variable "v" {{
@@ -88,7 +96,7 @@ fn a_recorded_resource_is_compared_if_its_next_apply_is_predicted() {
             queue("name = \"jobs\"\n  delay_seconds = var.v") + &variable(""),
             "1/1",
         ),
-        // The user may have edited the default, or may override it.
+        // The default differs from the state, so it was either edited or is overridden.
         (
             queue("name = var.v") + &variable(r#"default = "new""#),
             "0/1; unknown-value 1",
@@ -104,7 +112,7 @@ fn a_recorded_resource_is_compared_if_its_next_apply_is_predicted() {
         ),
     ] {
         assert_eq!(
-            describe(&configuration, Some(QUEUE_ROW)),
+            describe_coverage(&configuration, Some(QUEUE_ROW)),
             expected,
             "{configuration}"
         );
@@ -117,7 +125,7 @@ fn a_recorded_resource_is_compared_if_its_next_apply_is_predicted() {
         ("", "0/1; unknown-value 1 var.v"),
     ] {
         assert_eq!(
-            describe(&(variable(default) + &counted), Some(&row)),
+            describe_coverage(&(variable(default) + &counted), Some(&row)),
             expected,
             "{default}"
         );
@@ -125,7 +133,7 @@ fn a_recorded_resource_is_compared_if_its_next_apply_is_predicted() {
 }
 
 #[test]
-fn a_new_resource_has_the_reason_that_its_remedy_needs() {
+fn unchecked_new_resource_reports_which_information_is_missing() {
     let jobs = queue(r#"name = "jobs""#);
     let vpc = indoc! {r#"
         resource "aws_vpc" "v" {
@@ -133,19 +141,20 @@ fn a_new_resource_has_the_reason_that_its_remedy_needs() {
         }
     "#};
     for (configuration, expected) in [
-        (format!("{ACCOUNT}{jobs}"), "1/1; no-state 0"),
+        (format!("{PROVIDER}{jobs}"), "1/1; no-state 0"),
         (jobs.clone(), "0/1; unknown-scope 1 aws; no-state 0"),
         (
-            format!("{ACCOUNT}variable \"v\" {{}}\n{}", queue("name = var.v")),
+            format!("{PROVIDER}variable \"v\" {{}}\n{}", queue("name = var.v")),
             "0/1; unknown-value 1 var.v; no-state 0",
         ),
-        // No scope helps without a region, or with an emulator.
+        // The gap names no provider, because setting its scope wouldn't help if the region is
+        // missing or the provider uses an emulator.
         (
-            ACCOUNT.replace(r#"region = "eu-west-1""#, "") + &jobs,
+            PROVIDER.replace(r#"region = "eu-west-1""#, "") + &jobs,
             "0/1; unknown-scope 1; no-state 0",
         ),
         (
-            ACCOUNT.replace(
+            PROVIDER.replace(
                 "region",
                 "endpoints { sqs = \"http://localhost:4566\" }\nregion",
             ) + &jobs,
@@ -153,7 +162,7 @@ fn a_new_resource_has_the_reason_that_its_remedy_needs() {
         ),
         (
             format!(
-                "{ACCOUNT}variable \"v\" {{ default = 1 }}\n{}",
+                "{PROVIDER}variable \"v\" {{ default = 1 }}\n{}",
                 queue("count = var.v\nname = \"jobs\"")
             ),
             "0/1; unknown-value 1 var.v; no-state 0",
@@ -176,12 +185,16 @@ fn a_new_resource_has_the_reason_that_its_remedy_needs() {
             "0/1; unsupported-provider 1 okta; no-state 0",
         ),
     ] {
-        assert_eq!(describe(&configuration, None), expected, "{configuration}");
+        assert_eq!(
+            describe_coverage(&configuration, None),
+            expected,
+            "{configuration}"
+        );
     }
-    assert_eq!(describe(&(jobs + vpc), Some(QUEUE_ROW)), "3/3");
+    assert_eq!(describe_coverage(&(jobs + vpc), Some(QUEUE_ROW)), "3/3");
     let zone = "resource \"aws_route53_zone\" \"z\" { name = \"shop.example\" }\n";
     assert_eq!(
-        describe(zone, Some(RANDOM_ROW)),
+        describe_coverage(zone, Some(RANDOM_ROW)),
         "0/1; no-rule 1 aws_route53_zone"
     );
 }
@@ -196,11 +209,11 @@ fn resources_with_nothing_to_compare_are_left_out() {
         # gantrycd:resource-identity: ignore=true
         resource "aws_vpc" "e" {}
     "#};
-    assert_eq!(describe(configuration, Some(RANDOM_ROW)), "0/0");
+    assert_eq!(describe_coverage(configuration, Some(RANDOM_ROW)), "0/0");
 }
 
 #[test]
-fn an_unread_module_counts_with_its_recorded_resources_or_else_as_one() {
+fn missing_module_counts_as_its_resources_in_state_or_else_as_one() {
     let call = |name, source| {
         formatdoc! {r#"
             module "{name}" {{
@@ -208,10 +221,11 @@ fn an_unread_module_counts_with_its_recorded_resources_or_else_as_one() {
             }}
         "#}
     };
+    // `m` has two cloud resources in the state, while `n` and `o` have none.
     let calls = call("m", "acme/m/aws") + &call("n", "acme/n/aws") + &call("o", "./gone");
     let rows = format!("module.m.{QUEUE_ROW}\nmodule.m.aws_vpc.v\nmodule.m.{RANDOM_ROW}");
     assert_eq!(
-        describe(&calls, Some(&rows)),
+        describe_coverage(&calls, Some(&rows)),
         "0/4; module-not-installed 3; module-not-found 1"
     );
 }

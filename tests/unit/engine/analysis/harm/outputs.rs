@@ -1,6 +1,7 @@
 //! Tests how changes to the outputs of stack `a` affect the downstream stack `b`.
 //!
-//! In the fixtures, `'` stands for `"`, and `remote` for the outputs of `a`.
+//! In the fixtures, `'` stands for `"`, and `remote` for the outputs of `a`. A state of just
+//! `output.y` belongs to a stack that has been applied but has no resources yet.
 //! `tests/real/tools/terraform/output_shapes.rs` compares many more output shapes with real plans.
 
 use std::collections::BTreeSet;
@@ -14,7 +15,7 @@ use gantrycd_inputs::project::StackId;
 use gantrycd_support::fixture::{Fixture, state_json};
 use indoc::{formatdoc, indoc};
 
-/// The ways in which a stack reads outputs.
+/// The ways in which one stack can read another's outputs.
 #[derive(Clone, Copy, Debug)]
 enum Wiring {
     RemoteState,
@@ -24,14 +25,15 @@ enum Wiring {
 
 const WIRINGS: [Wiring; 3] = [Wiring::RemoteState, Wiring::TfeOutputs, Wiring::Terragrunt];
 
-const UNIT: &str = indoc! {"
+const TERRAGRUNT_BACKEND: &str = indoc! {"
     remote_state {
       backend = 'local'
       config = { path = '${get_terragrunt_dir()}/terraform.tfstate' }
     }
 "};
 
-/// Each stack has a configuration and a state. In `b`, `local.x` has the value of `read`.
+/// Builds a fixture with the stacks `a` and `b`, each given as `[configuration, state]`. In `b`,
+/// `local.x` is set to the expression `read`.
 fn stacks(wiring: Wiring, [a, a_state]: [&str; 2], read: &str, [b, b_state]: [&str; 2]) -> String {
     let (outputs, files) = match wiring {
         Wiring::RemoteState => (
@@ -73,11 +75,11 @@ fn stacks(wiring: Wiring, [a, a_state]: [&str; 2], read: &str, [b, b_state]: [&s
             "dependency.a.outputs",
             formatdoc! {"
                 #- a/terragrunt.hcl
-                {UNIT}#- b/read.tf
+                {TERRAGRUNT_BACKEND}#- b/read.tf
                 variable 'x' {{}}
                 locals {{ x = var.x }}
                 #- b/terragrunt.hcl
-                {UNIT}dependency 'a' {{ config_path = '../a' }}
+                {TERRAGRUNT_BACKEND}dependency 'a' {{ config_path = '../a' }}
                 locals {{ key = 'k' }}
                 inputs = {{ x = READ }}"},
         ),
@@ -97,7 +99,8 @@ fn stacks(wiring: Wiring, [a, a_state]: [&str; 2], read: &str, [b, b_state]: [&s
     .replace('\'', "\"")
 }
 
-/// Compares the most severe finding with `SEVERITY CODE: TEXT`. Information counts as none.
+/// Asserts that the most severe finding matches `expected`, which is `SEVERITY CODE`, optionally
+/// followed by `: ` and part of the message. An empty string expects no warning or error.
 #[track_caller]
 fn assert_worst(text: &str, expected: &str) {
     let (kind, part) = expected.split_once(": ").unwrap_or((expected, ""));
@@ -115,13 +118,14 @@ fn assert_worst(text: &str, expected: &str) {
     }
 }
 
-const GROUPS: &str = "\
-aws_security_group.old arn=arn:aws:ec2:eu-west-1:111122223333:security-group/sg-0000000000000000a .id=sg-0000000000000000a
-aws_security_group.new arn=arn:aws:ec2:eu-west-1:111122223333:security-group/sg-0000000000000000b .id=sg-0000000000000000b
-output.groups={'old':'sg-0000000000000000a','new':'sg-0000000000000000b'}";
+/// A state with two security groups, whose IDs are both in the output `groups`.
+const GROUPS_STATE: &str = indoc! {"
+    aws_security_group.old arn=arn:aws:ec2:eu-west-1:111122223333:security-group/sg-0000000000000000a .id=sg-0000000000000000a
+    aws_security_group.new arn=arn:aws:ec2:eu-west-1:111122223333:security-group/sg-0000000000000000b .id=sg-0000000000000000b
+    output.groups={'old':'sg-0000000000000000a','new':'sg-0000000000000000b'}"};
 
 #[test]
-fn a_rule_that_moves_to_another_group_is_no_victim() {
+fn destroying_a_security_group_spares_a_rule_that_switches_to_another() {
     let a = indoc! {"
         resource 'aws_security_group' 'new' {}
         output 'groups' { value = { old = aws_security_group.new.id, new = aws_security_group.new.id } }"};
@@ -130,17 +134,22 @@ fn a_rule_that_moves_to_another_group_is_no_victim() {
         "aws_security_group_rule.r .security_group_id=sg-0000000000000000a untaggable",
     ];
     for wiring in WIRINGS {
-        assert_worst(&stacks(wiring, [a, GROUPS], "remote.groups.new", b), "");
-        let stays = stacks(wiring, [a, GROUPS], "remote.groups.old", b);
+        assert_worst(
+            &stacks(wiring, [a, GROUPS_STATE], "remote.groups.new", b),
+            "",
+        );
+        let stays = stacks(wiring, [a, GROUPS_STATE], "remote.groups.old", b);
         assert_worst(&stays, "error destroys-parent");
     }
 }
 
 #[test]
-fn a_rule_that_a_default_turns_off_is_no_victim() {
+fn destroying_a_security_group_spares_a_rule_disabled_by_a_default() {
     let a = "resource 'aws_security_group' 'new' {}\noutput 'groups' { value = { old = '' } }";
-    let state = "aws_security_group_rule.r[0] .security_group_id=sg-0000000000000000a untaggable\n\
-                 aws_s3_bucket.b arn=arn:aws:s3:::passed";
+    let state = indoc! {"
+        aws_security_group_rule.r[0] .security_group_id=sg-0000000000000000a untaggable
+        aws_s3_bucket.b arn=arn:aws:s3:::passed"};
+    // The bucket in the state has another name, which shows that defaults are being overridden.
     let contradicted =
         "variable 'name' { default = 'x' }\nresource 'aws_s3_bucket' 'b' { bucket = var.name }";
     for (default, further, expected) in [
@@ -162,7 +171,7 @@ fn a_rule_that_a_default_turns_off_is_no_victim() {
             {further}"};
         let text = stacks(
             Wiring::RemoteState,
-            [a, GROUPS],
+            [a, GROUPS_STATE],
             "remote.groups.old",
             [&b, state],
         );
@@ -171,7 +180,7 @@ fn a_rule_that_a_default_turns_off_is_no_victim() {
 }
 
 #[test]
-fn a_subscription_that_moves_to_another_topic_is_no_victim() {
+fn destroying_a_topic_spares_a_subscription_that_switches_to_another() {
     let a = [
         indoc! {"
             resource 'aws_sns_topic' 'new' { name = 'new' }
@@ -192,35 +201,42 @@ fn a_subscription_that_moves_to_another_topic_is_no_victim() {
     }
 }
 
+/// Two buckets. `logs` has a notification configuration, and a bucket can only have one, so a
+/// second is reported as `same-slot`.
 const BUCKETS: &str = indoc! {"
     resource 'aws_s3_bucket' 'logs' { bucket = 'logs' }
     resource 'aws_s3_bucket' 'other' { bucket = 'other' }
     resource 'aws_s3_bucket_notification' 'n' { bucket = 'logs' }
 "};
-const BUCKET_ROWS: &str = "\
-aws_s3_bucket.logs arn=arn:aws:s3:::logs .bucket=logs
-aws_s3_bucket.other arn=arn:aws:s3:::other .bucket=other
-aws_s3_bucket_notification.n .bucket=logs untaggable
-output.buckets={'k':'logs','l':'other'}";
+const BUCKET_ROWS: &str = indoc! {"
+    aws_s3_bucket.logs arn=arn:aws:s3:::logs .bucket=logs
+    aws_s3_bucket.other arn=arn:aws:s3:::other .bucket=other
+    aws_s3_bucket_notification.n .bucket=logs untaggable
+    output.buckets={'k':'logs','l':'other'}"};
+/// A stack that adds a notification configuration to the bucket `local.x`.
 const NEW_NOTIFICATION: [&str; 2] = [
     "resource 'aws_s3_bucket_notification' 'n' { bucket = local.x }",
     "output.y",
 ];
 
+/// Returns the configuration of `a`, whose output `buckets` is set to `value`.
 fn bucket_owner(value: &str) -> String {
     format!("{BUCKETS}output 'buckets' {{ value = {value} }}")
 }
 
+/// Builds a fixture in which `a` outputs `value`, and `b` adds a notification to the bucket `read`.
 fn bucket_stacks(wiring: Wiring, value: &str, read: &str) -> String {
     let owner = bucket_owner(value);
     stacks(wiring, [&owner, BUCKET_ROWS], read, NEW_NOTIFICATION)
 }
 
+/// A value for the output `buckets` that matches the state.
 const SAME_BUCKETS: &str = "{ k = aws_s3_bucket.logs.id, l = 'other' }";
-const UNSTABLE: &str = "warning same-slot: an output that the next apply of stack `a` may change";
+/// The finding is only a warning if it relies on an output that may be about to change.
+const MAY_CHANGE: &str = "warning same-slot: an output that the next apply of stack `a` may change";
 
 #[test]
-fn a_new_resource_has_the_key_from_an_output_unless_the_output_may_change() {
+fn conflict_through_an_output_is_only_a_warning_if_the_output_may_change() {
     for wiring in WIRINGS {
         for (value, read, expected) in [
             (SAME_BUCKETS, "remote.buckets.k", "error same-slot"),
@@ -230,11 +246,15 @@ fn a_new_resource_has_the_key_from_an_output_unless_the_output_may_change() {
                 "remote.buckets.k",
                 "error same-slot",
             ),
-            ("{ k = 'other', l = 'other' }", "remote.buckets.k", UNSTABLE),
+            (
+                "{ k = 'other', l = 'other' }",
+                "remote.buckets.k",
+                MAY_CHANGE,
+            ),
             (
                 "timestamp() == '' ? {} : null",
                 "remote.buckets.k",
-                UNSTABLE,
+                MAY_CHANGE,
             ),
             ("{ k = 'other', l = 'other' }", "'logs'", "error same-slot"),
         ] {
@@ -244,7 +264,7 @@ fn a_new_resource_has_the_key_from_an_output_unless_the_output_may_change() {
 }
 
 #[test]
-fn a_new_resource_follows_a_replaced_parent() {
+fn new_resource_follows_the_output_of_a_replaced_bucket() {
     let a = indoc! {"
         resource 'aws_s3_bucket' 'logs' { bucket = 'renamed' }
         resource 'aws_s3_bucket' 'other' { bucket = 'other' }
@@ -257,14 +277,14 @@ fn a_new_resource_follows_a_replaced_parent() {
             "remote.buckets.k",
             NEW_NOTIFICATION,
         );
-        assert_worst(&text, UNSTABLE);
+        assert_worst(&text, MAY_CHANGE);
         let without_own = text.replacen(r#"resource "aws_s3_bucket_notification""#, "# ", 1);
         assert_worst(&without_own, "");
     }
 }
 
 #[test]
-fn a_new_reader_follows_the_output_of_a_replaced_object() {
+fn replacement_breaks_a_new_consumer_that_hardcodes_the_name_but_not_one_using_the_output() {
     let a = indoc! {r#"
         resource "aws_s3_bucket" "logs" { bucket = "renamed" }
         output "id" { value = aws_s3_bucket.logs.id }"#};
@@ -301,7 +321,7 @@ fn a_new_reader_follows_the_output_of_a_replaced_object() {
 }
 
 #[test]
-fn a_new_resource_does_not_use_the_old_id_of_an_output() {
+fn new_resource_is_not_assumed_to_use_the_old_id_in_a_changing_output() {
     let a = indoc! {"
         resource 'aws_security_group' 'new' {}
         output 'groups' { value = { old = aws_security_group.new.id } }"};
@@ -311,14 +331,19 @@ fn a_new_resource_does_not_use_the_old_id_of_an_output() {
         ("'sg-0000000000000000a'", "warning breaks-reader"),
     ] {
         assert_worst(
-            &stacks(Wiring::RemoteState, [a, GROUPS], read, [b, "output.y"]),
+            &stacks(
+                Wiring::RemoteState,
+                [a, GROUPS_STATE],
+                read,
+                [b, "output.y"],
+            ),
             expected,
         );
     }
 }
 
 #[test]
-fn an_output_passes_through_a_typed_variable() {
+fn output_value_is_traced_through_a_typed_module_variable() {
     for ty in [
         "map(string)",
         "object({ k = string, m = optional(bool) })",
@@ -345,7 +370,7 @@ fn an_output_passes_through_a_typed_variable() {
 }
 
 #[test]
-fn a_unit_gets_the_output_only_if_nothing_replaces_it() {
+fn terragrunt_input_uses_the_dependency_output_unless_it_may_be_overridden() {
     let text = bucket_stacks(
         Wiring::Terragrunt,
         SAME_BUCKETS,
@@ -373,7 +398,7 @@ fn a_unit_gets_the_output_only_if_nothing_replaces_it() {
 }
 
 #[test]
-fn another_shape_breaks_only_a_reader_that_needs_the_old_one() {
+fn changed_output_shape_only_breaks_consumers_that_rely_on_the_old_shape() {
     let state = "output.db={'name':'t','ips':['x']}";
     let renamed = "{ table_name = 't', ips = ['x'] }";
     for wiring in WIRINGS {
@@ -403,8 +428,10 @@ fn another_shape_breaks_only_a_reader_that_needs_the_old_one() {
     }
 }
 
+/// For example, `role_arn` must be a string and `subnet_ids` a list. This is only assumed for
+/// providers that we know.
 #[test]
-fn the_name_of_an_argument_shows_its_type() {
+fn changed_output_type_breaks_an_argument_whose_name_implies_the_old_type() {
     let (text, list, map) = ("'x'", "['x']", "{ a = 'x' }");
     for (before, after, line, is_broken) in [
         (text, list, "role_arn = local.x", true),
@@ -446,7 +473,7 @@ fn the_name_of_an_argument_shows_its_type() {
 }
 
 #[test]
-fn a_unit_passes_a_collection_as_text_to_a_variable_for_texts() {
+fn terragrunt_can_pass_any_collection_to_a_string_variable() {
     let a = ["output 'id' { value = { a = 'x' } }", "output.id=['x']"];
     let text = stacks(Wiring::Terragrunt, a, "remote.id", ["", "output.y"]);
     for (ty, expected) in [("list(string)", "error breaks-reader"), ("string", "")] {
@@ -456,7 +483,7 @@ fn a_unit_passes_a_collection_as_text_to_a_variable_for_texts() {
 }
 
 #[test]
-fn outputs_that_change_together_break_no_reader() {
+fn list_outputs_that_shrink_together_do_not_break_a_consumer() {
     let state = "output.names=['a','b']\noutput.ids=['x','y']";
     let b = [
         indoc! {"
@@ -480,7 +507,7 @@ fn outputs_that_change_together_break_no_reader() {
 }
 
 #[test]
-fn a_teardown_does_not_harm_a_reader_with_an_empty_state() {
+fn emptying_an_output_is_not_reported_if_the_consumer_is_already_destroyed() {
     for (value, expected) in [
         ("[]", ""),
         ("'x'", "warning breaks-reader: its state is empty"),
@@ -498,7 +525,7 @@ fn a_teardown_does_not_harm_a_reader_with_an_empty_state() {
 }
 
 #[test]
-fn only_a_new_state_of_the_owner_plans_the_reader_again() {
+fn downstream_stack_is_replanned_when_upstream_state_changes_but_not_on_edits() {
     let fixture = Fixture::new(&bucket_stacks(
         Wiring::RemoteState,
         SAME_BUCKETS,
@@ -506,6 +533,7 @@ fn only_a_new_state_of_the_owner_plans_the_reader_again() {
     ));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let (settings, mut findings) = (Default::default(), None);
+    // Returns whether `b` was planned again, and the severities of all findings.
     let mut step = |workspace: &mut _| {
         let (snapshot, diff) = analyzer.update(workspace);
         let findings = findings.get_or_insert_with(|| CheckRunner::new(&snapshot, &settings));
@@ -529,8 +557,8 @@ fn only_a_new_state_of_the_owner_plans_the_reader_again() {
 }
 
 #[test]
-fn an_edited_reader_must_fit_the_next_outputs() {
-    const MISFIT: &str = "warning missing-output: doesn't match the outputs of stack `a`";
+fn downstream_reads_are_checked_against_outputs_that_are_not_applied_yet() {
+    const MISMATCH: &str = "warning missing-output: doesn't match the outputs of stack `a`";
     let a = [
         indoc! {r#"
             output "new" { value = { host = "h" } }
@@ -539,9 +567,9 @@ fn an_edited_reader_must_fit_the_next_outputs() {
     ];
     for wiring in WIRINGS {
         for (read, expected) in [
-            ("remote.new.port", MISFIT),
-            ("remote.off", MISFIT),
-            ("merge(remote, {}).nwe", MISFIT),
+            ("remote.new.port", MISMATCH),
+            ("remote.off", MISMATCH),
+            ("merge(remote, {}).nwe", MISMATCH),
             ("remote.nwe", "warning missing-output: has no output named"),
             ("remote.new.host", ""),
             ("try(remote.new.port, remote.off, 80)", ""),
@@ -550,7 +578,7 @@ fn an_edited_reader_must_fit_the_next_outputs() {
             assert_worst(&stacks(wiring, a, read, ["", "output.y"]), expected);
         }
     }
-    // Neither another mistake of the reader nor a guess about a type counts.
+    // Neither an unrelated error in `b` nor a type guessed from an argument's name is reported.
     for b in [
         "locals { y = [][0] }",
         r#"resource "aws_x" "r" { key_id = local.x }"#,
@@ -562,8 +590,9 @@ fn an_edited_reader_must_fit_the_next_outputs() {
     }
 }
 
+/// `b` forwards an output of `a` as its own output `y`, which `c` reads.
 #[test]
-fn a_stack_behind_a_relay_gets_a_gap() {
+fn change_forwarded_through_another_stack_is_listed_as_unchecked() {
     let relay = indoc! {r#"
         output "y" { value = local.x }
         output "z" { value = "z" }
@@ -603,8 +632,9 @@ fn a_stack_behind_a_relay_gets_a_gap() {
     }
 }
 
+/// If the default can't be trusted, the read is listed as unchecked instead of being reported.
 #[test]
-fn a_default_of_the_reader_decides_only_if_the_recorded_output_fits_it() {
+fn default_that_selects_an_output_key_is_trusted_only_if_the_state_has_that_key() {
     let b = [r#"variable "env" { default = "dev" }"#, "output.y"];
     let (plain, secret) = (
         r#"output "s" { value = { prod = 1 } }"#,
@@ -647,7 +677,7 @@ fn a_default_of_the_reader_decides_only_if_the_recorded_output_fits_it() {
 }
 
 #[test]
-fn a_reader_needs_a_key_in_a_document() {
+fn removing_a_key_from_a_json_or_yaml_output_breaks_consumers_that_decode_it() {
     let breaks = "error breaks-reader: doesn't match how downstream stacks use it";
     for wiring in WIRINGS {
         for (value, read, expected) in [

@@ -18,28 +18,30 @@ use gantrycd_support::random::Random;
 use gantrycd_support::tools::full_or;
 use indoc::indoc;
 
-/// The number of edits.
+/// The number of random edits per seed when the slow tests are enabled.
 const STEPS: usize = 120;
 
 #[test]
 fn incremental_results_equal_those_of_a_new_analysis() {
     for seed in 1..=full_or(3, 1) {
-        Run::new(seed).all();
+        EditSession::new(seed).run();
     }
 }
 
-/// A workspace with random edits, and its open documents.
-struct Run {
+/// A copy of the example workspace that is edited at random and updated incrementally.
+struct EditSession {
     seed: u64,
     random: Random,
     example: Example,
+    /// The unsaved content of each open document.
     open: BTreeMap<PathBuf, String>,
     workspace: Workspace,
     analyzer: Analyzer,
+    /// The snapshot before the latest edit.
     before: Snapshot,
 }
 
-impl Run {
+impl EditSession {
     fn new(seed: u64) -> Self {
         let example = Example::copy();
         example.write("live/web/local.auto.tfvars", "unused = 1\n");
@@ -58,7 +60,7 @@ impl Run {
         "#};
         let web = example.read("live/web/artifacts.tf");
         example.write("live/web/artifacts.tf", web + reads);
-        let mut workspace = opened(example.root());
+        let mut workspace = open_workspace(example.root());
         let mut analyzer = Analyzer::default();
         let before = analyzer.update(&mut workspace).0;
         Self {
@@ -72,11 +74,12 @@ impl Run {
         }
     }
 
-    fn all(mut self) {
+    /// Makes random edits, and compares the snapshot with a fresh analysis after each one.
+    fn run(mut self) {
         for step in 0..full_or(STEPS, 10) {
             let edit = self.edit();
             let (snapshot, change) = self.analyzer.update(&mut self.workspace);
-            let mut fresh = opened(self.example.root());
+            let mut fresh = open_workspace(self.example.root());
             for (path, text) in &self.open {
                 fresh.open_document(path, Source::new(text));
             }
@@ -88,7 +91,7 @@ impl Run {
         }
     }
 
-    /// Checks that everything outside of the reported change is the same.
+    /// Checks that `change` accounts for every difference between the previous snapshot and `now`.
     fn compare(&self, now: &Snapshot, change: &SnapshotDiff, context: &str) {
         let names = |of: &Snapshot| {
             of.stacks
@@ -127,9 +130,10 @@ impl Run {
         );
     }
 
+    /// Makes one random change to the workspace, and describes it for failure messages.
     fn edit(&mut self) -> String {
-        let files = files(self.example.root());
-        let configuration: Vec<_> = files.iter().filter(|it| is_text(it)).collect();
+        let files = list_files(self.example.root());
+        let configuration: Vec<_> = files.iter().filter(|it| is_configuration(it)).collect();
         let states: Vec<_> = files.iter().filter(|it| is_state(it)).collect();
         let path = configuration[self.random.below(configuration.len())].clone();
         let name = path
@@ -141,7 +145,7 @@ impl Run {
             0..=5 => {
                 let text = self.open.get(&path).cloned();
                 let text = text.unwrap_or_else(|| fs::read_to_string(&path).unwrap());
-                let text = changed(&mut self.random, &text);
+                let text = edit_randomly(&mut self.random, &text);
                 self.workspace.open_document(&path, Source::new(&text));
                 self.open.insert(path, text);
                 format!("typing in {name}")
@@ -159,7 +163,7 @@ impl Run {
             }
             7 => {
                 let text = fs::read_to_string(&path).unwrap();
-                let text = changed(&mut self.random, &text);
+                let text = edit_randomly(&mut self.random, &text);
                 self.write(&path, &text);
                 format!("writing {name}")
             }
@@ -184,8 +188,8 @@ impl Run {
                 let to = states[self.random.below(states.len())].clone();
                 let text = fs::read_to_string(from).unwrap();
                 if self.random.below(4) == 0 {
-                    // the updated workspace still has the resources of the last readable state,
-                    // unlike a new one
+                    // Truncate the state first. That step isn't compared, because an updated
+                    // workspace keeps the last readable state, which a fresh one has never seen.
                     self.write(&to, &text[..text.len() / 2]);
                     self.before = self.analyzer.update(&mut self.workspace).0;
                 }
@@ -219,6 +223,7 @@ impl Run {
         }
     }
 
+    /// Writes a file and tells the workspace, unless the file's directory has been moved away.
     fn write(&mut self, path: &Path, text: &str) {
         if path.parent().is_some_and(Path::is_dir) {
             fs::write(path, text).unwrap();
@@ -228,16 +233,17 @@ impl Run {
     }
 }
 
-fn opened(root: &Path) -> Workspace {
+fn open_workspace(root: &Path) -> Workspace {
     Workspace::open(root, Arc::new(IdentityRegistry::built_in()))
 }
 
-fn files(root: &Path) -> Vec<PathBuf> {
+/// Lists all files under `root`, sorted.
+fn list_files(root: &Path) -> Vec<PathBuf> {
     let mut all = Vec::new();
     for entry in fs::read_dir(root).unwrap() {
         let path = entry.unwrap().path();
         if path.is_dir() {
-            all.extend(files(&path))
+            all.extend(list_files(&path))
         } else {
             all.push(path)
         }
@@ -246,7 +252,7 @@ fn files(root: &Path) -> Vec<PathBuf> {
     all
 }
 
-fn is_text(path: &Path) -> bool {
+fn is_configuration(path: &Path) -> bool {
     path.extension()
         .is_some_and(|it| ["tf", "tfvars"].iter().any(|known| it == *known))
 }
@@ -255,7 +261,7 @@ fn is_state(path: &Path) -> bool {
     path.extension().is_some_and(|it| it == "tfstate")
 }
 
-/// A snapshot as text.
+/// Renders a snapshot as text, so that two can be compared.
 fn dump(snapshot: &Snapshot) -> String {
     let mut out = String::new();
     for stack in snapshot.stacks.plan_all() {
@@ -294,7 +300,7 @@ fn dump_stack(out: &mut String, snapshot: &Snapshot, stack: &Stack) {
             stack: stack.id,
             row,
         };
-        let instead = it
+        let refactoring = it
             .extras
             .refactoring_block
             .as_ref()
@@ -310,16 +316,16 @@ fn dump_stack(out: &mut String, snapshot: &Snapshot, stack: &Stack) {
         let address = snapshot.address(row);
         _ = writeln!(
             out,
-            "  {address} {claims:?} {instead:?} {place:?} {group:?}"
+            "  {address} {claims:?} {refactoring:?} {place:?} {group:?}"
         );
         _ = writeln!(out, "    {:?}", snapshot.dependencies_on(row));
     }
     for it in &stack.resource_configs {
-        let served = it.provider.block.as_ref().map(|it| it.block().header);
+        let provider_block = it.provider.block.as_ref().map(|it| it.block().header);
         _ = writeln!(
             out,
             "  {:?} {:?} {:?} {:?}",
-            it.resource_id, it.own_tags, it.provider.default_tags, served
+            it.resource_id, it.own_tags, it.provider.default_tags, provider_block
         );
     }
     for it in &stack.provider_configs {
@@ -327,8 +333,8 @@ fn dump_stack(out: &mut String, snapshot: &Snapshot, stack: &Stack) {
     }
 }
 
-/// A text after a random edit.
-fn changed(random: &mut Random, text: &str) -> String {
+/// Returns `text` with one random line deleted, shortened or changed, or with a snippet inserted.
+fn edit_randomly(random: &mut Random, text: &str) -> String {
     let lines: Vec<&str> = text.split_inclusive('\n').collect();
     let at = random.below(lines.len().max(1));
     let mut lines: Vec<String> = lines.into_iter().map(Into::into).collect();

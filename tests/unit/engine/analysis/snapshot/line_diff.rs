@@ -1,14 +1,20 @@
+//! Tests for `find_changed_lines`, which diffs two versions of a file. Beyond 2,000 deleted and
+//! added lines, it gives up and returns one range from the first difference to the last.
+
 use gantrycd_analysis::internals::find_changed_lines;
 use gantrycd_base::versions::Versions;
 
+/// Returns the lines `0`, `1`, `2` and so on.
 fn number_lines(count: usize) -> Vec<String> {
     (0..count).map(|number| number.to_string()).collect()
 }
 
 #[test]
-fn a_large_file_has_exact_changes_up_to_the_bound() {
+fn diff_is_exact_up_to_the_edit_limit_and_one_range_beyond_it() {
     let old = number_lines(20_000);
     let mut new = old.clone();
+    // Change lines 5, 15, 25 and so on. Each is a deletion and an addition, so this just reaches
+    // the limit.
     for line in new.iter_mut().skip(5).step_by(10).take(1000) {
         line.push('x');
     }
@@ -22,6 +28,7 @@ fn a_large_file_has_exact_changes_up_to_the_bound() {
         }
     );
 
+    // One more edit exceeds it.
     new.remove(15_000);
     assert_eq!(
         find_changed_lines(&old, &new),

@@ -8,7 +8,7 @@ use gantrycd_support::tools::wait_until_cacheable;
 use indoc::indoc;
 
 #[test]
-fn the_later_plan_of_a_cached_stack_lists_the_files_of_its_first_one() {
+fn cached_stack_keeps_its_original_fileset_result_when_planned_later() {
     let fixture = Fixture::new(indoc! {r#"
         #- a/main.tf
         terraform {

@@ -8,7 +8,7 @@ use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
 
 #[test]
-fn only_the_files_that_the_tool_reads_have_findings() {
+fn findings_are_in_the_tf_or_tofu_file_depending_on_which_one_is_read() {
     let hcl = indoc! {r#"
         resource "aws_vpc" "v" {
           tags = { "gantrycd:resource-identity-realm" = "a/b" }
@@ -32,6 +32,8 @@ fn only_the_files_that_the_tool_reads_have_findings() {
             Settings::default(),
         );
         let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &editor);
+        // Each step adds a file, and expects findings in the `.tf` or the `.tofu` file, in that
+        // order.
         for (new_file, content, expected) in [
             (tofu, text, [false, true]),
             (".terraform-version", "1.11.0", [true, false]),

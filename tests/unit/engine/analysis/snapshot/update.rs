@@ -1,3 +1,6 @@
+//! Tests for updating the analysis after a change, and for the `Draft`, which answers editor
+//! requests in the meantime by planning only the stacks that it needs.
+
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -12,6 +15,7 @@ use gantrycd_support::fixture::Fixture;
 use gantrycd_views::ide;
 use indoc::{formatdoc, indoc};
 
+/// Two stacks that manage the same queue and call the same module.
 const STACKS: &str = indoc! {r#"
     #- a/main.tf
     module "m" {
@@ -32,7 +36,7 @@ const STACKS: &str = indoc! {r#"
 "#};
 
 #[test]
-fn a_partial_snapshot_has_only_final_results() {
+fn partial_snapshot_contains_only_the_requested_stack_and_reflects_edits() {
     let fixture = Fixture::new(STACKS);
     let registry = Arc::new(IdentityRegistry::built_in());
     let root = fixture.path("");
@@ -46,7 +50,7 @@ fn a_partial_snapshot_has_only_final_results() {
     assert_eq!(snapshot.duplicates().count(), 0);
     assert!(draft.is_called(&fixture.path("m")) && !draft.is_called(&fixture.path("b")));
 
-    // Edits count during the first analysis.
+    // The draft picks up edits even though the first full analysis hasn't finished.
     let text = "data \"aws_sqs_queue\" \"q\" {}\n";
     let path = fixture.path("b/main.tf");
     draft.workspace.open_document(&path, Source::new(text));
@@ -63,7 +67,7 @@ fn a_partial_snapshot_has_only_final_results() {
 }
 
 #[test]
-fn completion_and_values_in_a_draft_plan_no_stack() {
+fn completion_and_value_hover_in_a_draft_do_not_plan_any_stack() {
     let stack = |number| {
         formatdoc! {r#"
             #- s{number}/main.tf
@@ -112,7 +116,7 @@ fn completion_and_values_in_a_draft_plan_no_stack() {
 }
 
 #[test]
-fn a_stopped_update_loses_no_change() {
+fn interrupted_update_reports_its_changes_in_the_next_update() {
     let fixture = Fixture::new(STACKS);
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     analyzer.update(&mut workspace);

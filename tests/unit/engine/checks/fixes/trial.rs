@@ -12,7 +12,7 @@ use gantrycd_language::eval::Location;
 use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
 
-/// Replaces the first occurrence of a text.
+/// Builds an edit that replaces the first occurrence of `old` in the file `path` with `new`.
 fn edit(snapshot: &Snapshot, [path, old, new]: [&str; 3]) -> Edit {
     let path: Arc<Path> = snapshot.root.join(path).into();
     let start = snapshot.source(&path).unwrap().text().find(old).unwrap();
@@ -22,7 +22,8 @@ fn edit(snapshot: &Snapshot, [path, old, new]: [&str; 3]) -> Edit {
     )
 }
 
-/// The failure, or else the actions of all rows. These must equal those of a fresh analysis.
+/// Validates a `[path, old, new]` edit. Returns the reason if it is rejected, and otherwise the
+/// predicted action for every resource, after checking that a fresh analysis agrees.
 fn outcome(fixture: &Fixture, change: [&str; 3]) -> String {
     let actions = |snapshot: &Snapshot| {
         let rows = snapshot
@@ -42,6 +43,7 @@ fn outcome(fixture: &Fixture, change: [&str; 3]) -> String {
     actions(&after)
 }
 
+/// Two applied stacks with one bucket each. Tests add blocks to `b` by replacing `# end`.
 const STACKS: &str = indoc! {r#"
     #- m/main.tf
     variable "name" {}
@@ -64,7 +66,7 @@ const STACKS: &str = indoc! {r#"
 "#};
 
 #[test]
-fn an_edit_fails_with_its_consequence() {
+fn harmful_edit_is_rejected_with_a_description_of_its_effect() {
     let replaced = "the next apply in stack `a` would replace `module.m.aws_s3_bucket.b`";
     let second = r#"resource "aws_s3_bucket" "new" { bucket = "shop-files" }"#;
     for (change, expected) in [
@@ -97,7 +99,7 @@ fn an_edit_fails_with_its_consequence() {
 }
 
 #[test]
-fn an_edit_fails_if_terraform_refuses_it() {
+fn edit_is_rejected_if_terraform_would_refuse_the_result() {
     let moved = |from: &str, to: &str| {
         formatdoc! {"
             moved {{
@@ -151,14 +153,14 @@ fn an_edit_fails_if_terraform_refuses_it() {
 }
 
 #[test]
-fn a_module_call_can_become_a_removed_block() {
+fn replacing_a_module_call_with_a_removed_block_is_accepted() {
     let call = &STACKS[STACKS.find("module ").unwrap()..STACKS.find("\n#- a/terraform").unwrap()];
     let change = ["a/main.tf", call, &removed_block("module.m")];
     assert_eq!(outcome(&Fixture::new(STACKS), change), "[Forget, Keep]");
 }
 
 #[test]
-fn a_unit_is_evaluated_again() {
+fn validation_reevaluates_an_edited_terragrunt_unit() {
     let unit = indoc! {r#"
         #- m/main.tf
         variable "name" {}
@@ -196,7 +198,7 @@ fn a_unit_is_evaluated_again() {
 
 #[test]
 #[cfg(unix)]
-fn an_edit_reaches_the_links_to_its_file() {
+fn validation_covers_stacks_that_symlink_the_edited_file() {
     let fixture = Fixture::new(&STACKS.replace("a/terraform.tfvars", "b/terraform.tfvars"));
     let [target, link] = ["b/terraform.tfvars", "a/terraform.tfvars"].map(|it| fixture.path(it));
     std::os::unix::fs::symlink(target, link).unwrap();
@@ -207,7 +209,7 @@ fn an_edit_reaches_the_links_to_its_file() {
 }
 
 #[test]
-fn a_prediction_replaces_the_real_plan_of_an_edited_stack() {
+fn validation_ignores_the_saved_plan_of_an_edited_stack() {
     let values = serde_json::json!({ "arn": "arn:aws:s3:::own", "bucket": "own" });
     let resource = serde_json::json!({
         "address": "aws_s3_bucket.own", "mode": "managed", "type": "aws_s3_bucket", "name": "own",
@@ -227,8 +229,10 @@ fn a_prediction_replaces_the_real_plan_of_an_edited_stack() {
     );
 }
 
+/// An edit is self-contained if it only changes comments or one resource's gantrycd tags, or
+/// replaces an unreferenced resource with a data source and a `removed` block.
 #[test]
-fn only_an_edit_that_reaches_nothing_else_needs_no_plan() {
+fn only_self_contained_edits_can_be_validated_without_planning() {
     let main = indoc! {r#"
         #- main.tf
         # note
@@ -275,7 +279,7 @@ fn only_an_edit_that_reaches_nothing_else_needs_no_plan() {
 }
 
 #[test]
-fn a_new_tag_needs_a_plan_if_a_search_can_find_its_resource() {
+fn new_tag_is_not_self_contained_if_a_data_source_looks_up_the_resource_by_tags() {
     let vpc = "arn=arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-0a0a0a0a .id=vpc-0a0a0a0a";
     let fixture = Fixture::new(&formatdoc! {r#"
         #- a/main.tf

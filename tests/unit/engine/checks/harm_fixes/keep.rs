@@ -1,5 +1,5 @@
-//! Tests for the fixes that add a `moved` or `removed` block to keep an object that another stack
-//! needs.
+//! Tests for the fixes that add a `moved` or `removed` block, so that stack `a` doesn't destroy an
+//! object that stack `b` needs. In the fixtures, `'` stands for `"`.
 
 use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
@@ -14,15 +14,15 @@ const KEY_MODULE: &str = indoc! {"
     resource 'aws_kms_alias' 'k' { name = 'alias/${var.name}' }
 "};
 
-/// A key and its alias below a module instance.
+/// Returns the state of a KMS key and its alias `alias/app`, with `module` as their address prefix.
 fn key_rows(module: &str) -> String {
-    format!(
-        "{module}aws_kms_key.k arn=arn:aws:kms:ACCOUNT:key/{KEY_ID}\n{module}aws_kms_alias.k \
-         arn=arn:aws:kms:ACCOUNT:alias/app .target_key_id={KEY_ID} untaggable\n"
-    )
+    formatdoc! {"
+        {module}aws_kms_key.k arn=arn:aws:kms:ACCOUNT:key/{KEY_ID}
+        {module}aws_kms_alias.k arn=arn:aws:kms:ACCOUNT:alias/app .target_key_id={KEY_ID} untaggable
+    "}
 }
 
-/// The stack `b`, which reads the key.
+/// Returns the key's module, and the stack `b`, which looks up the key by `name`.
 fn key_reader(name: &str) -> String {
     formatdoc! {"
         {KEY_MODULE}#- b/main.tf
@@ -41,9 +41,12 @@ fn call(name: &str, arguments: &str) -> String {
     "}
 }
 
-/// The addresses in the `moved` and `removed` blocks after the fix.
+/// Applies the fix, and lists the blocks in the edited file: `FROM > TO` for `moved`, and `FROM`
+/// for `removed`. Returns `None` if no fix is offered.
+///
+/// The arguments are the configuration of `a`, its state, and the other files.
 #[track_caller]
-fn kept(main: &str, rows: &str, others: &str) -> Option<String> {
+fn blocks_after_fix(main: &str, rows: &str, others: &str) -> Option<String> {
     let fixed = fix_harm(&workspace(main, rows, others))?;
     let blocks = fixed.split("from = ").skip(1);
     let addresses = blocks.map(|block| {
@@ -57,13 +60,14 @@ fn kept(main: &str, rows: &str, others: &str) -> Option<String> {
     Some(Vec::from_iter(addresses).join(", "))
 }
 
+/// Like [`blocks_after_fix`], for a key that is in the state under `module` and that `b` reads.
 #[track_caller]
-fn kept_key(main: &str, module: &str) -> Option<String> {
-    kept(main, &key_rows(module), &key_reader("alias/app"))
+fn key_blocks_after_fix(main: &str, module: &str) -> Option<String> {
+    blocks_after_fix(main, &key_rows(module), &key_reader("alias/app"))
 }
 
 #[test]
-fn a_call_that_is_gone_is_forgotten_whole() {
+fn fix_adds_one_removed_block_for_a_whole_deleted_module_call() {
     let outer = indoc! {"
         module 'outer' {
           source = './outer'
@@ -80,27 +84,31 @@ fn a_call_that_is_gone_is_forgotten_whole() {
             "module.outer.module.key",
         ),
         (&call("key", "count = 0"), "module.key[0].", "module.key"),
-        // Its alias shows that the new call is another key.
+        // The different alias shows that the new call isn't a rename of the old one.
         (
             &call("other", "name = 'other'"),
             "module.key.",
             "module.key",
         ),
     ] {
-        assert_eq!(kept_key(main, module).as_deref(), Some(expected), "{main}");
+        assert_eq!(
+            key_blocks_after_fix(main, module).as_deref(),
+            Some(expected),
+            "{main}"
+        );
     }
 }
 
 #[test]
-fn a_call_that_cannot_be_forgotten_has_no_fix() {
+fn no_removed_block_is_offered_for_a_module_call_that_is_still_needed() {
     let used = call("key", "count = 0") + "output 'o' { value = module.key }";
     let other_key = call("key", "for_each = toset(['y'])\nname = 'other'");
-    assert_eq!(kept_key(&used, "module.key[0]."), None);
-    assert_eq!(kept_key(&other_key, "module.key['x']."), None);
+    assert_eq!(key_blocks_after_fix(&used, "module.key[0]."), None);
+    assert_eq!(key_blocks_after_fix(&other_key, "module.key['x']."), None);
 }
 
 #[test]
-fn a_renamed_call_is_moved() {
+fn fix_adds_a_moved_block_for_a_renamed_module_call() {
     let each = |name, key| call(name, &format!("for_each = toset(['{key}'])\nname = 'app'"));
     let beside_other = call("new", "name = 'app'") + &call("other", "name = 'other'");
     for (main, module, expected) in [
@@ -126,44 +134,52 @@ fn a_renamed_call_is_moved() {
             "module.key > module.new['y']",
         ),
     ] {
-        assert_eq!(kept_key(&main, module).as_deref(), Some(expected), "{main}");
+        assert_eq!(
+            key_blocks_after_fix(&main, module).as_deref(),
+            Some(expected),
+            "{main}"
+        );
     }
 }
 
 #[test]
-fn a_call_that_may_be_renamed_gets_no_removed_block() {
+fn no_removed_block_is_offered_if_the_module_call_may_have_been_renamed() {
     for main in [
         "module 'new' { source = 'org/key/aws' }",
         &call("new", "name = random_pet.p.id"),
     ] {
-        assert_eq!(kept_key(main, "module.key."), None, "{main}");
+        assert_eq!(key_blocks_after_fix(main, "module.key."), None, "{main}");
     }
 }
 
 #[test]
-fn an_unread_call_with_rows_is_not_the_renamed_one() {
+fn uninstalled_module_that_is_already_in_state_is_not_mistaken_for_a_rename() {
     let rows = key_rows("module.key.") + "module.old.aws_kms_key.k";
     let main = "module 'old' { source = 'org/key/aws' }";
     assert_eq!(
-        kept(main, &rows, &key_reader("alias/app")).unwrap(),
+        blocks_after_fix(main, &rows, &key_reader("alias/app")).unwrap(),
         "module.key"
     );
 }
 
 #[test]
-fn a_resource_that_leaves_a_deleted_call_is_moved_out_of_it() {
+fn fix_moves_a_redeclared_resource_out_of_a_deleted_module_call() {
     let rows = format!("module.key.{BUCKET}\n{}", key_rows("module.key."));
     let main = "resource 'aws_s3_bucket' 'new' { bucket = 'shop-files' }";
     assert_eq!(
-        kept(main, &rows, &key_reader("alias/app")).unwrap(),
+        blocks_after_fix(main, &rows, &key_reader("alias/app")).unwrap(),
         "module.key.aws_s3_bucket.b > aws_s3_bucket.new, module.key"
     );
 }
 
 #[test]
-fn a_plain_block_keeps_its_settings_parts_and_parents() {
-    assert_eq!(kept_key("", "").unwrap(), "aws_kms_key.k, aws_kms_alias.k");
+fn fix_also_keeps_the_resources_that_belong_with_the_object() {
+    assert_eq!(
+        key_blocks_after_fix("", "").unwrap(),
+        "aws_kms_key.k, aws_kms_alias.k"
+    );
 
+    // `b` only uses a subnet, but its VPC, and the NAT gateway with its IP address, are kept too.
     let rows = indoc! {"
         aws_subnet.s[0] arn=arn:aws:ec2:ACCOUNT:subnet/subnet-0123abcd .vpc_id=vpc-1
         aws_subnet.s[1] arn=arn:aws:ec2:ACCOUNT:subnet/subnet-2 .vpc_id=vpc-1
@@ -177,25 +193,25 @@ fn a_plain_block_keeps_its_settings_parts_and_parents() {
         #- b/terraform.tfstate
         aws_instance.i .subnet_id=subnet-2"};
     assert_eq!(
-        kept("", rows, user).unwrap(),
+        blocks_after_fix("", rows, user).unwrap(),
         "aws_subnet.s, aws_vpc.v, aws_nat_gateway.n, aws_eip.e"
     );
 }
 
 #[test]
-fn no_fix_keeps_an_object_without_one_of_its_settings() {
+fn no_fix_is_offered_if_it_would_keep_a_bucket_but_not_its_contents() {
     let rows =
         format!("{BUCKET} .bucket=shop-files\naws_s3_object.o['x'] .bucket=shop-files .key=x");
     let declared = "resource 'aws_s3_object' 'o' { for_each = toset([]) }";
     assert_eq!(
-        kept("", &rows, SHARES_BUCKET).unwrap(),
+        blocks_after_fix("", &rows, SHARES_BUCKET).unwrap(),
         "aws_s3_bucket.b, aws_s3_object.o"
     );
-    assert_eq!(kept(declared, &rows, SHARES_BUCKET), None);
+    assert_eq!(blocks_after_fix(declared, &rows, SHARES_BUCKET), None);
 }
 
 #[test]
-fn a_renamed_resource_is_moved_unless_an_argument_differs() {
+fn fix_adds_a_moved_block_for_a_renamed_resource_unless_its_arguments_differ() {
     let rows = "aws_vpc.v arn=arn:aws:ec2:ACCOUNT:vpc/vpc-1 .cidr_block=10.0.0.0/16";
     let user = indoc! {"
         #- b/main.tf
@@ -214,24 +230,28 @@ fn a_renamed_resource_is_moved_unless_an_argument_differs() {
         (vpc("other", 1), Some("aws_vpc.v")),
         (vpc("one", 0) + &vpc("two", 0), None),
     ] {
-        assert_eq!(kept(&main, rows, user).as_deref(), expected, "{main}");
+        assert_eq!(
+            blocks_after_fix(&main, rows, user).as_deref(),
+            expected,
+            "{main}"
+        );
     }
 
     let key =
         "resource 'aws_kms_key' 'new' {}\nresource 'aws_kms_alias' 'new' { name = 'alias/app' }";
     assert_eq!(
-        kept_key(key, "").unwrap(),
+        key_blocks_after_fix(key, "").unwrap(),
         "aws_kms_key.k > aws_kms_key.new, aws_kms_alias.k > aws_kms_alias.new"
     );
     let other_key = key.replace("alias/app", "alias/other");
     assert_eq!(
-        kept_key(&other_key, "").unwrap(),
+        key_blocks_after_fix(&other_key, "").unwrap(),
         "aws_kms_key.k, aws_kms_alias.k"
     );
 }
 
 #[test]
-fn a_kept_key_without_its_alias_breaks_the_reader_of_that_alias() {
+fn keeping_a_kms_key_but_not_its_alias_breaks_readers_of_the_alias() {
     let partial = indoc! {"
         removed {
           from = module.key.aws_kms_key.k
@@ -264,7 +284,7 @@ fn a_kept_key_without_its_alias_breaks_the_reader_of_that_alias() {
         assert_eq!(titles(main, name), [""; 0], "{main} {name}");
     }
     assert_eq!(
-        kept_key(partial, "module.key.").unwrap(),
+        key_blocks_after_fix(partial, "module.key.").unwrap(),
         "module.key.aws_kms_key.k, module.key"
     );
 }

@@ -1,5 +1,7 @@
 //! Tests that opting a resource out of identity, with the ignore comment or a tag, can't be used to
 //! hide a breaking change.
+//!
+//! Stack `b` shares or reads the bucket `shop-files`. In the fixtures, `'` stands for `"`.
 
 use gantrycd_support::fixture::{Fixture, actions};
 use indoc::{formatdoc, indoc};
@@ -27,14 +29,15 @@ fn bucket(body: &str) -> String {
     "}
 }
 
+/// Returns a bucket that is renamed and given the tag `gantrycd:KEY` in the same edit.
 fn tagged_bucket(key: &str, value: &str) -> String {
     bucket(&format!(
         "bucket = 'new'\ntags = {{ 'gantrycd:{key}' = {value} }}"
     ))
 }
 
-/// The codes of the findings that blame `a`.
-fn blame(text: &str) -> Vec<&'static str> {
+/// Returns the codes of the breaking changes that are reported in the stack that causes them.
+fn codes_at_cause(text: &str) -> Vec<&'static str> {
     let findings = find_harm(&Fixture::new(text)).into_iter();
     let caused = findings.filter(|(finding, _)| finding.is_cause());
     caused.map(|(finding, _)| finding.code).collect()
@@ -69,7 +72,7 @@ fn no_opt_out_is_offered_at_the_new_block_of_an_unfinished_move() {
 }
 
 #[test]
-fn neither_a_reader_nor_its_owner_is_offered_an_opt_out() {
+fn no_opt_out_is_offered_in_either_stack_while_an_apply_breaks_a_data_source() {
     let renamed = bucket("bucket = 'new'");
     let in_owner = actions(&workspace(&format!("$0{renamed}"), BUCKET, READS_BUCKET));
     assert!(in_owner.is_empty(), "{in_owner:?}");
@@ -82,7 +85,7 @@ fn neither_a_reader_nor_its_owner_is_offered_an_opt_out() {
 }
 
 #[test]
-fn an_apply_that_fails_gets_the_ignore_comment_but_no_tag() {
+fn new_duplicate_that_would_fail_to_apply_is_offered_a_comment_but_not_a_tag() {
     let new = format!("$0{}", bucket("bucket = 'shop-files'"));
     let offered = actions(&workspace(&new, "output.x", SHARES_BUCKET));
     assert_eq!(
@@ -103,7 +106,7 @@ fn an_apply_that_fails_gets_the_ignore_comment_but_no_tag() {
 }
 
 #[test]
-fn no_safe_fix_completes_an_opt_out_that_would_hide_harm() {
+fn mistyped_opt_out_is_not_corrected_if_that_would_hide_a_breaking_change() {
     let near_miss = IGNORE.replace("gantrycd:", "$0gantrycd.");
     for block in [
         near_miss + &bucket(""),
@@ -125,7 +128,7 @@ fn no_safe_fix_completes_an_opt_out_that_would_hide_harm() {
 }
 
 #[test]
-fn an_opt_out_in_the_same_edit_hides_no_removal() {
+fn opt_out_added_in_the_same_edit_does_not_hide_a_destroyed_object() {
     let content = indoc! {"
         #- b/terraform.tfstate
         aws_s3_bucket_notification.n .bucket=shop-files
@@ -144,16 +147,24 @@ fn an_opt_out_in_the_same_edit_hides_no_removal() {
             (READS_BUCKET, "breaks-reader"),
             (content, "destroys-parent"),
         ] {
-            assert_eq!(blame(&workspace(&edited, &row, other)), [code], "{edited}");
+            assert_eq!(
+                codes_at_cause(&workspace(&edited, &row, other)),
+                [code],
+                "{edited}"
+            );
         }
     }
     let slot = format!("{IGNORE}resource 'aws_s3_bucket_notification' 'n' {{ bucket = 'new' }}");
     let row = "aws_s3_bucket_notification.n .bucket=shop-files";
-    assert_eq!(blame(&workspace(&slot, row, content)), ["same-slot"]);
+    assert_eq!(
+        codes_at_cause(&workspace(&slot, row, content)),
+        ["same-slot"]
+    );
 }
 
+/// An emulator or a realm suggests that the two buckets really are different objects.
 #[test]
-fn an_opt_out_holds_if_it_is_recorded_or_may_stand_for_a_realm() {
+fn opt_out_is_honored_if_already_applied_or_if_the_stack_may_use_an_emulator() {
     let ignored = IGNORE.to_owned() + &bucket("bucket = 'new'");
     for (main, rows) in [
         (
@@ -172,7 +183,7 @@ fn an_opt_out_holds_if_it_is_recorded_or_may_stand_for_a_realm() {
         ),
     ] {
         assert_eq!(
-            blame(&workspace(&main, &rows, SHARES_BUCKET)),
+            codes_at_cause(&workspace(&main, &rows, SHARES_BUCKET)),
             [""; 0],
             "{main}"
         );

@@ -1,5 +1,5 @@
 //! Tests that fixes account for the surrounding code, such as existing `moved` and `import` blocks
-//! and other uses of a value.
+//! and other uses of a value. In fixtures passed to `workspace`, `'` stands for `"`.
 
 use gantrycd_support::fixture::{actions, check_action};
 use indoc::{formatdoc, indoc};
@@ -16,7 +16,7 @@ fn moved(from: &str, to: &str) -> String {
 }
 
 #[test]
-fn keeping_an_object_corrects_older_blocks() {
+fn fix_that_keeps_an_object_corrects_existing_moved_and_import_blocks() {
     let import = indoc! {"
         import {
           to = aws_s3_bucket.b
@@ -46,7 +46,7 @@ fn keeping_an_object_corrects_older_blocks() {
 }
 
 #[test]
-fn a_forgotten_module_call_loses_all_its_imports() {
+fn fix_that_adds_a_removed_block_for_a_module_deletes_its_import_blocks() {
     let import = indoc! {"
         import {
           to = module.m[0].aws_vpc.v
@@ -65,7 +65,7 @@ fn a_forgotten_module_call_loses_all_its_imports() {
 }
 
 #[test]
-fn a_realm_with_another_use_is_corrected_in_its_tag() {
+fn realm_fix_edits_the_tag_instead_of_a_local_that_is_used_elsewhere() {
     let main = indoc! {r#"
         locals { team = "shop$0/web" }
         resource "aws_sqs_queue" "q" {
@@ -98,7 +98,7 @@ fn a_realm_with_another_use_is_corrected_in_its_tag() {
 }
 
 #[test]
-fn the_tag_of_a_module_keeps_the_realms_of_other_callers() {
+fn realm_fix_does_not_edit_a_module_tag_that_other_callers_rely_on() {
     let text = indoc! {r#"
         #- a/terraform.tfvars
         team = "shop$0/web"
@@ -132,7 +132,7 @@ fn the_tag_of_a_module_keeps_the_realms_of_other_callers() {
 }
 
 #[test]
-fn a_fix_that_fails_the_trial_is_not_offered() {
+fn realm_fix_is_not_offered_if_it_would_force_a_replacement() {
     let text = indoc! {r#"
         #- main.tf
         locals { tags = { "gantrycd:resource-identity-realm" = "shop$0/web" } }
@@ -151,7 +151,7 @@ fn a_fix_that_fails_the_trial_is_not_offered() {
 }
 
 #[test]
-fn a_tag_stays_if_other_code_selects_it() {
+fn tag_is_not_fixed_if_other_code_reads_it_by_key() {
     for (key, value, title) in [
         (
             "gantrycd:resource-identity-realm",
@@ -182,7 +182,7 @@ fn a_tag_stays_if_other_code_selects_it() {
 }
 
 #[test]
-fn deleted_tags_are_no_longer_ignored() {
+fn fix_that_deletes_tags_also_removes_them_from_ignore_changes() {
     let before = indoc! {r#"
         #- main.tf
         resource "aws_kms_alias" "a" {
@@ -199,7 +199,7 @@ fn deleted_tags_are_no_longer_ignored() {
 }
 
 #[test]
-fn a_block_stays_if_another_workspace_may_need_it() {
+fn fix_does_not_delete_a_block_that_another_terraform_workspace_may_need() {
     let block = "resource 'aws_s3_bucket' 'b' { count = terraform.workspace == 'prod' ? 1 : 0 }\n";
     assert_eq!(fix_harm(&workspace(block, BUCKET, SHARES_BUCKET)), None);
 }

@@ -4,7 +4,8 @@
 use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
 
-/// The codes of the findings if `a` adds a resource with the slot that `b` has.
+/// Returns the finding codes when stack `a` has `configuration` and the state `own_row`, and stack
+/// `b` has the state `other_row`. The two only conflict if the data source in `a` can be evaluated.
 fn codes(configuration: &str, own_row: &str, other_row: &str) -> Vec<&'static str> {
     let snapshot = Fixture::new(&formatdoc! {r#"
         #- a/main.tf
@@ -27,7 +28,7 @@ fn codes(configuration: &str, own_row: &str, other_row: &str) -> Vec<&'static st
 }
 
 #[test]
-fn a_null_argument_of_a_data_source_is_not_set() {
+fn null_data_source_argument_is_treated_as_unset() {
     let record = indoc! {r#"
         resource "aws_route53_record" "r" {
           zone_id = data.aws_route53_zone.z.zone_id
@@ -63,7 +64,7 @@ fn a_null_argument_of_a_data_source_is_not_set() {
 }
 
 #[test]
-fn a_null_argument_selects_no_other_region() {
+fn aws_region_with_a_null_name_resolves_to_the_provider_region() {
     let bucket = r#"resource "aws_s3_bucket" "b" { bucket = "files-${data.aws_region.r.name}" }"#;
     let other = "aws_s3_bucket.b arn=arn:aws:s3:::files-eu-west-1";
     for (value, expected) in [("null", &["duplicate-identity"][..]), ("timestamp()", &[])] {

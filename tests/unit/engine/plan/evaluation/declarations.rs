@@ -21,12 +21,16 @@ use serde_json::{Map, Value as Json, json};
 const IDENTITY: &str = "gantrycd:resource-identity";
 const REALM: &str = "gantrycd:resource-identity-realm";
 
-/// Rows are the resource's own tag, columns the default tag.
+/// The expected identity for each value of the resource's own identity tag (rows) and of the
+/// provider's default tag (columns).
 ///
-/// - `arn`: discovered, `own`: the id of the own tag, `hidden`: the id `(sensitive value)`
-/// - `out`: opted out by tag, `refused`: an id in default tags, `?`: unknown
+/// - `arn`: the resource's ARN
+/// - `own`: the ID in the resource's own tag
+/// - `hidden`: the literal ID `(sensitive value)`
+/// - `out`: none, because the tag opts the resource out
+/// - `refused`: none, because an ID in `default_tags` isn't unique
+/// - `?`: unknown
 const IDENTITIES: &str = indoc! {r#"
-
                  absent   text     "null"   ""       null     unknown  sensitive
     absent       arn      refused  out      out      arn      ?        refused
     text         own      own      own      own      own      own      own
@@ -37,12 +41,15 @@ const IDENTITIES: &str = indoc! {r#"
     sensitive    hidden   hidden   hidden   hidden   hidden   hidden   hidden
 "#};
 
-/// The same for the realm.
+/// The expected realm, laid out like [`IDENTITIES`]. `words` is a value that contains a space.
 ///
-/// - `none`: no realm, `own` and `default`: the realm of that tag, `called`: the realm `null`
-/// - `bad`: the realm is malformed, `secret`: the sensitive value as plain text, `?`: unknown
+/// - `none`: no realm
+/// - `own`, `default`: the realm in that tag
+/// - `called`: a realm that is literally called `null`
+/// - `bad`: a malformed realm
+/// - `secret`: the sensitive value, in plain text
+/// - `?`: unknown
 const REALMS: &str = indoc! {r#"
-
                  absent   text     "null"   ""       words    null     unknown  sensitive
     absent       none     default  called   bad      bad      none     ?        secret
     text         own      own      own      own      own      own      own      own
@@ -54,7 +61,8 @@ const REALMS: &str = indoc! {r#"
     sensitive    bad      bad      bad      bad      bad      bad      bad      bad
 "#};
 
-/// A cell: the values of both tags, and the expected identity.
+/// One cell of a grid: the kind of value in each tag, and the expected result. `name` identifies
+/// the cell, and is also the name of its stack.
 struct Cell<'a> {
     name: String,
     own: &'a str,
@@ -87,7 +95,8 @@ impl Cell<'_> {
         format!("arn:aws:sqs:eu-west-1:111122223333:{}", self.name)
     }
 
-    /// The value of a tag. Each cell has its own id, so that there are no duplicates.
+    /// Returns the string for a `kind` of value, or `None` if it has none. `section` is `own` or
+    /// `default`. Each cell uses a different ID, so that there are no duplicates.
     fn text(&self, kind: &str, section: &str, key: &str) -> Option<String> {
         match kind {
             "absent" | "null" | "unknown" => None,
@@ -99,6 +108,7 @@ impl Cell<'_> {
         }
     }
 
+    /// Returns the tag as a line of HCL.
     fn entry(&self, kind: &str, section: &str, key: &str) -> String {
         let value = match kind {
             "absent" => return String::new(),
@@ -110,6 +120,7 @@ impl Cell<'_> {
         format!("{key:?} = {value}")
     }
 
+    /// Returns the stack's configuration. `more` is an extra line for the resource's tags.
     fn configuration(&self, key: &str, more: &str) -> String {
         let own = self.entry(self.own, "own", key);
         let default = self.entry(self.default, "default", key);
@@ -137,7 +148,7 @@ impl Cell<'_> {
         "#}
     }
 
-    /// A state with these tags, or without tags if there are none.
+    /// Returns a state in which the queue has these tags and sensitive paths.
     fn state(&self, tags: Json, tags_all: Json, sensitive: Json) -> String {
         let attributes = json!({"arn": self.arn(), "tags": tags, "tags_all": tags_all});
         let instance = json!({"attributes": attributes, "sensitive_attributes": sensitive});
@@ -150,7 +161,7 @@ impl Cell<'_> {
         json!({"version": 4, "serial": 1, "lineage": lineage, "resources": [resource]}).to_string()
     }
 
-    /// The state after an apply of the configuration.
+    /// Returns the state that applying the configuration would produce.
     fn applied(&self, key: &str, more: Option<(&str, String)>) -> String {
         let mut own = Map::from_iter([("Name".to_owned(), json!("q"))]);
         own.extend(more.map(|(key, value)| (key.to_owned(), value.into())));
@@ -188,7 +199,7 @@ fn open(root: &Path) -> Snapshot {
     ))
 }
 
-/// The row of each stack, by the stack's name.
+/// Maps the name of each stack to its only resource instance.
 fn rows(snapshot: &Snapshot) -> BTreeMap<&str, &ResolvedRow> {
     let row = |it: &gantrycd_plan::Stack| it.rows.len() == 1;
     let stacks = snapshot.stacks.plan_all();
@@ -198,7 +209,7 @@ fn rows(snapshot: &Snapshot) -> BTreeMap<&str, &ResolvedRow> {
         .collect()
 }
 
-/// An identity as a word of [`IDENTITIES`].
+/// Translates an identity into the notation of [`IDENTITIES`].
 fn identity_word(cell: &Cell, claim: &Result<Identity, NoIdentity>) -> &'static str {
     match claim {
         Ok(it) if *it.id == *cell.arn() && it.origin == IdOrigin::Discovered => "arn",
@@ -210,7 +221,7 @@ fn identity_word(cell: &Cell, claim: &Result<Identity, NoIdentity>) -> &'static 
     }
 }
 
-/// An identity as a word of [`REALMS`].
+/// Translates an identity's realm into the notation of [`REALMS`].
 fn realm_word(cell: &Cell, claim: &Result<Identity, NoIdentity>) -> &'static str {
     match claim {
         Ok(it) => match it.realm.as_ref().map(|it| it.as_str()) {
@@ -228,32 +239,32 @@ fn realm_word(cell: &Cell, claim: &Result<Identity, NoIdentity>) -> &'static str
 
 type Word = fn(&Cell, &Result<Identity, NoIdentity>) -> &'static str;
 
-/// Compares a grid with the recorded and the planned identities. `more` is another own tag of each
-/// resource.
+/// Compares a grid for the tag `key` with the identities read from state and those predicted from
+/// the configuration. `more` is the key of an extra tag to set on each resource.
 fn check(grid: &str, key: &str, more: Option<&str>, word: Word) {
     let cells = cells(grid);
     let more_tag = |cell: &Cell| more.map(|key| (key, format!("own/{}", cell.name)));
     let in_state = tempfile::tempdir().unwrap();
-    let on_screen = tempfile::tempdir().unwrap();
+    let in_configuration = tempfile::tempdir().unwrap();
     for cell in &cells {
         let directory = in_state.path().join(&cell.name);
         if cell.own != "unknown" && cell.default != "unknown" {
             let state = cell.applied(key, more_tag(cell));
             write(&directory.join("terraform.tfstate"), &state);
         }
-        let directory = on_screen.path().join(&cell.name);
+        let directory = in_configuration.path().join(&cell.name);
         let more = more_tag(cell).map(|(key, value)| format!("{key:?} = {value:?}"));
         let configuration = cell.configuration(key, &more.unwrap_or_default());
         write(&directory.join("main.tf"), &configuration);
-        let silent = cell.state(json!({}), json!({}), json!([]));
-        write(&directory.join("terraform.tfstate"), &silent);
+        let untagged = cell.state(json!({}), json!({}), json!([]));
+        write(&directory.join("terraform.tfstate"), &untagged);
     }
-    let (recorded, planned) = (open(in_state.path()), open(on_screen.path()));
+    let (recorded, planned) = (open(in_state.path()), open(in_configuration.path()));
     let (recorded, planned) = (rows(&recorded), rows(&planned));
     let mut wrong = Vec::new();
     for cell in &cells {
         let place = format!("own {} over default {}", cell.own, cell.default);
-        // a state has no unknown values
+        // State can't contain unknown values.
         if cell.own != "unknown" && cell.default != "unknown" {
             let found = word(cell, recorded[&*cell.name].claim.as_ref().unwrap());
             if found != cell.expected {
@@ -263,7 +274,7 @@ fn check(grid: &str, key: &str, more: Option<&str>, word: Word) {
         let row = planned[&*cell.name];
         let found = match &row.change.identity_after {
             IdentityAfter::Changed(claim) => word(cell, claim),
-            // unknown, or the same as in the state without tags
+            // The identity is either unknown, or the same as in the untagged state.
             IdentityAfter::Unchanged => match cell.expected {
                 "?" => "?",
                 _ => word(cell, row.claim.as_ref().unwrap()),
@@ -280,23 +291,22 @@ fn check(grid: &str, key: &str, more: Option<&str>, word: Word) {
 }
 
 #[test]
-fn all_combinations_of_the_identity_tag() {
+fn own_identity_tag_takes_precedence_over_default_tags() {
     check(IDENTITIES, IDENTITY, None, identity_word);
 }
 
 #[test]
-fn all_combinations_of_the_realm_tag_with_a_discovered_id() {
+fn own_realm_tag_takes_precedence_over_default_tags_when_the_id_is_an_arn() {
     check(REALMS, REALM, None, realm_word);
 }
 
 #[test]
-fn all_combinations_of_the_realm_tag_with_a_declared_id() {
+fn own_realm_tag_takes_precedence_over_default_tags_when_the_id_is_a_tag() {
     check(REALMS, REALM, Some(IDENTITY), realm_word);
 }
 
-/// A resource without a state has a planned identity only if it declares an id.
 #[test]
-fn resources_without_a_state_claim_only_declared_ids() {
+fn resource_without_state_has_an_identity_only_if_its_own_tag_declares_one() {
     let cells = cells(IDENTITIES);
     let root = tempfile::tempdir().unwrap();
     for cell in &cells {
@@ -318,17 +328,16 @@ fn resources_without_a_state_claim_only_declared_ids() {
     }
 }
 
-/// An id in default tags is always reported, and a malformed realm only if a resource uses it.
 #[test]
-fn each_combination_has_the_expected_findings() {
+fn ids_in_default_tags_and_malformed_realms_are_reported_on_their_lines() {
     for (grid, key) in [(IDENTITIES, IDENTITY), (REALMS, REALM)] {
         let cells = cells(grid);
         let root = tempfile::tempdir().unwrap();
         for cell in &cells {
             let directory = root.path().join(&cell.name);
             write(&directory.join("main.tf"), &cell.configuration(key, ""));
-            let silent = cell.state(json!({}), json!({}), json!([]));
-            write(&directory.join("terraform.tfstate"), &silent);
+            let untagged = cell.state(json!({}), json!({}), json!([]));
+            write(&directory.join("terraform.tfstate"), &untagged);
         }
         let snapshot = open(root.path());
         let mut found: BTreeMap<String, Vec<(&str, u32)>> = BTreeMap::new();
@@ -344,6 +353,8 @@ fn each_combination_has_the_expected_findings() {
             }
         }
         for cell in &cells {
+            // These are zero-based lines in `Cell::configuration`: the default of `var.secret`, the
+            // tag in `default_tags`, and the resource's own tag.
             let (of_variable, of_default, of_own) = (2, 9, 17);
             let malformed = |it: &str| ["\"\"", "words"].contains(&it);
             let mut expected = Vec::new();

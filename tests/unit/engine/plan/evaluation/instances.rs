@@ -1,9 +1,13 @@
+//! Tests whether an existing instance is kept or destroyed when its `count` or `for_each` involves
+//! unknown values, which here come from the data source `aws_x.y`.
+
 use gantrycd_plan::Action;
 use gantrycd_support::fixture::Fixture;
 use indoc::formatdoc;
 
 #[test]
-fn a_branch_that_is_not_taken_may_be_unknown() {
+fn unknown_value_in_an_untaken_branch_does_not_make_count_or_for_each_unknown() {
+    // `key` is the instance's key in the state.
     for (argument, key, expected) in [
         (
             "count = false ? length(local.zones) : 0",

@@ -1,11 +1,14 @@
+//! Tests when a reference to another resource or module can be evaluated from the configuration
+//! alone.
+
 use indoc::formatdoc;
 
 use super::text;
 
 #[test]
-fn values_that_a_provider_may_change_are_unknown() {
+fn references_to_attributes_that_the_provider_may_change_are_unknown() {
     let value_of = |argument: &str| {
-        let text_of = formatdoc! {r#"
+        let fixture = formatdoc! {r#"
             #- main.tf
             resource "aws_x" "a" {{
               name    = "n"
@@ -23,11 +26,12 @@ fn values_that_a_provider_may_change_are_unknown() {
               it = {argument}
             }}
         "#};
-        text(&text_of, "aws_x.b", "it")
+        text(&fixture, "aws_x.b", "it")
     };
     assert_eq!(value_of("aws_x.a.name").as_deref(), Some("n"));
     assert_eq!(value_of("aws_x.a.tags.Team").as_deref(), Some("t"));
     assert_eq!(value_of(r#"aws_x.a.tags["Team"]"#).as_deref(), Some("t"));
+    // The provider may convert, reorder or compute these values, or keep an old one.
     for unknown in [
         "aws_x.a.port",
         "aws_x.a.on",
@@ -47,9 +51,9 @@ fn values_that_a_provider_may_change_are_unknown() {
 }
 
 #[test]
-fn values_of_blocks_that_may_be_disabled_are_unknown() {
+fn references_to_blocks_that_may_be_disabled_are_unknown() {
     let value_of = |enabled: &str, argument: &str| {
-        let text_of = formatdoc! {r#"
+        let fixture = formatdoc! {r#"
             #- main.tf
             variable "on" {{}}
             locals {{
@@ -75,7 +79,7 @@ fn values_of_blocks_that_may_be_disabled_are_unknown() {
               value = "n"
             }}
         "#};
-        text(&text_of, "aws_x.b", "it")
+        text(&fixture, "aws_x.b", "it")
     };
     for argument in ["aws_x.a.name", "module.m.name"] {
         for enabled in ["true", "\"true\"", "\"1\"", "local.on", "!false"] {

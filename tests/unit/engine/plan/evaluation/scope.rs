@@ -6,7 +6,7 @@ use indoc::formatdoc;
 use super::text;
 
 #[test]
-fn only_files_of_the_configuration_are_read() {
+fn file_function_only_reads_existing_files_inside_the_workspace() {
     let text_of = |argument: &str| {
         let fixture = formatdoc! {r#"
             #- a/main.tf
@@ -35,10 +35,11 @@ fn only_files_of_the_configuration_are_read() {
     assert_eq!(text_of(r#"try(file("/etc/hostname"), "none")"#), None);
 }
 
-/// Sources of nested calls, and the `path.module` that Terraform gives them.
+/// Each case is the caller's `path.module`, the `source` of a call, and the `path.module` that
+/// Terraform gives the called module.
 #[test]
-fn module_paths_are_built_from_sources() {
-    for (base, way, expected) in [
+fn path_module_joins_the_callers_path_with_the_source() {
+    for (base, source, expected) in [
         (".", "./m", "m"),
         (".", "../m", "../m"),
         (".", "../stack/m", "../stack/m"),
@@ -49,6 +50,6 @@ fn module_paths_are_built_from_sources() {
         ("m", "./././a//b/", "m/a/b"),
         (".terraform/modules/x", "./y", ".terraform/modules/x/y"),
     ] {
-        assert_eq!(join_module_path(base, way), expected, "{base} {way}");
+        assert_eq!(join_module_path(base, source), expected, "{base} {source}");
     }
 }

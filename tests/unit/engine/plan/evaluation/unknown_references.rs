@@ -1,7 +1,11 @@
+//! Tests that when a realm tag can't be evaluated, we can say which references make it unknown, and
+//! why.
+
 use gantrycd_identity::Address;
 use gantrycd_support::fixture::Fixture;
 use indoc::indoc;
 
+/// A stack with many kinds of unknown values. Each test replaces `TAGS` with an expression.
 const WORKSPACE: &str = indoc! {r#"
     #- main.tf
     terraform {
@@ -43,8 +47,8 @@ const WORKSPACE: &str = indoc! {r#"
     }
 "#};
 
-/// `reference reason` for each unknown reference in the realm tag.
-fn unknown(tags: &str) -> Vec<String> {
+/// Returns `REFERENCE REASON` for each reference that makes the realm in `tags` unknown.
+fn unknown_references(tags: &str) -> Vec<String> {
     let fixture = Fixture::new(&WORKSPACE.replace("TAGS", tags));
     let snapshot = fixture.snapshot();
     let address = Address::parse("aws_x.r").unwrap();
@@ -90,18 +94,22 @@ fn references_are_traced_to_their_unknown_source() {
             &["each.value UnknownInstances"],
         ),
     ] {
-        assert_eq!(unknown(tags), expected, "{tags}");
+        assert_eq!(unknown_references(tags), expected, "{tags}");
     }
 }
 
 #[test]
-fn known_or_untraceable_values_have_no_reason() {
+fn known_absent_or_cyclic_realm_lists_no_unknown_references() {
     for tags in [
         r#"{ "gantrycd:resource-identity-realm" = var.known, Name = var.none }"#,
         r#"{ Name = var.none }"#,
         "local.circle",
         "null",
     ] {
-        assert!(unknown(tags).is_empty(), "{tags}: {:?}", unknown(tags));
+        assert!(
+            unknown_references(tags).is_empty(),
+            "{tags}: {:?}",
+            unknown_references(tags)
+        );
     }
 }

@@ -16,7 +16,7 @@ use gantrycd_language::syntax::{Expression, HclFile, parse_expression};
 use gantrycd_support::process::thread_clock;
 use indoc::indoc;
 
-/// A scope in which the attributes of a text are `local.…`.
+/// An evaluation scope in which each top-level attribute of a file is available as `local.NAME`.
 struct Locals {
     text: String,
     path: Arc<Path>,
@@ -47,6 +47,7 @@ impl Locals {
         evaluate(&self.expressions[name], self, &self.path)
     }
 
+    /// Whether evaluating a local is known to be an error, as opposed to unknown.
     fn fails(&self, name: &str) -> bool {
         let expression = &self.text[self.expressions[name].span.range()];
         let source = Source::new(&format!("can({expression})"));
@@ -54,8 +55,8 @@ impl Locals {
         evaluate(&can, self, &self.path).as_bool() == Some(false)
     }
 
-    /// The text at the origin of a value, the references that lead there, and whether the value is
-    /// computed.
+    /// Returns the source text that a value came from, the references it passed through, and
+    /// whether it was computed instead of written literally.
     fn origin(&self, value: &Value) -> (&str, Vec<String>, bool) {
         let origin = value.origin.as_ref().expect("an origin");
         assert_eq!(origin.location.path, self.path);
@@ -103,9 +104,8 @@ fn entry<'a>(value: &'a Value, key: &str) -> &'a Value {
 }
 
 #[test]
-fn values_have_the_location_of_their_origin() {
+fn values_are_traced_to_the_source_text_they_came_from() {
     let locals = Locals::read(indoc! {r#"
-
         realm  = "alice"
         empty  = ""
         number = 12
@@ -151,7 +151,7 @@ fn values_have_the_location_of_their_origin() {
     expect(&at("truth"), "true", &[], false);
     expect(&at("null_"), "null", &[], false);
     expect(&at("heredoc"), "two\nlines\n", &[], false);
-    // functions that return an argument keep its origin
+    // References, and functions that return one of their arguments, preserve the origin.
     expect(&at("text"), "alice", &["local.realm"], false);
     expect(&at("same"), "alice", &["local.realm"], false);
     expect(&at("choice"), "alice", &["local.realm"], false);
@@ -178,7 +178,7 @@ fn values_have_the_location_of_their_origin() {
         &["local.list", "local.realm"],
         false,
     );
-    // the first of two equal elements is kept
+    // A set keeps the first of two equal elements.
     let set = at("set");
     assert_eq!(
         set.elements()[1]
@@ -190,7 +190,7 @@ fn values_have_the_location_of_their_origin() {
             .start as usize,
         locals.text.find("z\"").unwrap()
     );
-    // the origin of a computed value is the expression
+    // The origin of a computed value is the whole expression.
     expect(&at("joined"), "\"${local.realm}-x\"", &[], true);
     expect(&at("upper"), "upper(local.realm)", &[], true);
     expect(&at("sum"), "1 + 2", &[], true);
@@ -213,9 +213,8 @@ fn values_have_the_location_of_their_origin() {
 }
 
 #[test]
-fn an_unknown_entry_does_not_affect_the_others() {
+fn unknown_map_entry_does_not_make_the_other_entries_unknown() {
     let locals = Locals::read(indoc! {r#"
-
         before   = merge({ a = "1", b = "2" }, var.unknown, { b = "3" })
         after    = merge(var.unknown, { a = "1" })
         entry    = { a = "1", b = var.unknown }
@@ -241,6 +240,8 @@ fn an_unknown_entry_does_not_affect_the_others() {
         list     = [var.unknown, "b"][1]
         logic    = false && var.unknown
     "#});
+    // `?` means that the key exists but its value is unknown, and `unknown` that the key may or may
+    // not exist.
     let text = |name: &str, key: &str| match locals.get(name).get(key) {
         KeyLookup::Entry(entry) => entry.value.as_text().unwrap_or("?").to_owned(),
         KeyLookup::Absent => "absent".into(),
@@ -302,9 +303,9 @@ fn an_unknown_entry_does_not_affect_the_others() {
 }
 
 #[test]
-fn too_large_values_are_unknown() {
+fn values_that_exceed_the_evaluation_limits_are_unknown() {
     let mut text = String::new();
-    // a string and a list that double thirty times, a long chain of references, and a cycle
+    // `a` is a string and `b` a list that each double 40 times. `c` is a long chain of references.
     text.push_str(indoc! {r#"
         a0 = "xxxxxxxx"
         b0 = [1]
@@ -355,7 +356,7 @@ fn too_large_values_are_unknown() {
     ] {
         assert!(!locals.get(name).is_wholly_known(), "{name}");
     }
-    // Together, these values have used up the steps of the stack.
+    // Those values used up the evaluation budget, so start again with a new one.
     let locals = Locals::read(&text);
     assert_eq!(locals.get("calls").as_text(), Some("X"));
     assert_eq!(locals.get("c30").as_text(), Some("C"));
@@ -366,7 +367,7 @@ fn too_large_values_are_unknown() {
 
 #[test]
 fn deeply_nested_expressions_do_not_overflow_the_stack() {
-    // the greatest depth that the parser accepts, and the same through references
+    // Nest each construct 150 levels deep, and double that through a reference.
     for (open, close) in [
         ("[", "]"),
         ("{ a = ", " }"),
@@ -396,7 +397,6 @@ fn deeply_nested_expressions_do_not_overflow_the_stack() {
 #[test]
 fn locals_are_evaluated_once() {
     let locals = Locals::read(indoc! {r#"
-
         common = { Team = "core", Env = "prod" }
         tags   = merge(local.common, { Name = "web-${local.common.Env}" })
     "#});

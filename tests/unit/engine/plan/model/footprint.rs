@@ -4,6 +4,7 @@ use gantrycd_analysis::Analyzer;
 use gantrycd_support::fixture::{Fixture, check, check_no_action};
 use indoc::{formatdoc, indoc};
 
+/// A queue that takes its tags from `config.yaml`. Each test appends the content of that file.
 const MAIN: &str = indoc! {r#"
     #- live/main.tf
     resource "aws_sqs_queue" "q" {
@@ -29,16 +30,19 @@ fn findings_are_located_in_the_yaml_file() {
 }
 
 #[test]
-fn a_file_that_terraform_refuses_has_no_findings() {
+fn yaml_file_that_terraform_cannot_decode_has_no_findings() {
     for rest in ["broken: [", "---\nsecond: document", "tagged: !secret x"] {
-        check(&format!(
-            "{MAIN}tags:\n  gantrycd:resource-identity-realm: a/b\nother: 1\n{rest}\n"
-        ));
+        check(&formatdoc! {"
+            {MAIN}tags:
+              gantrycd:resource-identity-realm: a/b
+            other: 1
+            {rest}
+        "});
     }
 }
 
 #[test]
-fn a_tag_from_a_json_file_is_planned() {
+fn realm_tag_from_a_json_file_is_part_of_the_predicted_identity() {
     let tags = r#"{"tags": {"gantrycd:resource-identity-realm": "blue"}}"#;
     let state =
         "#- live/terraform.tfstate\naws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q";
@@ -51,16 +55,16 @@ fn a_tag_from_a_json_file_is_planned() {
     assert_eq!(planned.realm.as_ref().unwrap().as_str(), "blue");
 }
 
-/// The editor may have a newer text of the file.
+/// We read the file from disk, so a fix could clash with unsaved changes in the editor.
 #[test]
-fn a_data_file_gets_no_fixes() {
+fn no_quick_fix_is_offered_in_a_yaml_file() {
     check_no_action(&format!(
         "{MAIN}tags:\n  gantrycd:resource-identity-realm: \"a$0/b\"\n"
     ));
 }
 
 #[test]
-fn a_saved_change_is_read() {
+fn saving_the_yaml_file_updates_the_findings() {
     let fixture = Fixture::new(&format!("{MAIN}tags: {{}}\n"));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     analyzer.update(&mut workspace);

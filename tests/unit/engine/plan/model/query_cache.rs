@@ -1,7 +1,9 @@
+//! Tests for `QueryCache`, which memoizes one value per result type.
+
 use gantrycd_plan::QueryCache;
 
 #[test]
-fn each_type_is_computed_once_and_may_need_another() {
+fn value_is_computed_once_per_type_and_queries_can_nest() {
     let query_cache = QueryCache::default();
     assert_eq!(query_cache.get::<u32>(), None);
     let outer = query_cache.get_or_init(|| query_cache.get_or_init(|| 7_u32).to_string());

@@ -1,10 +1,11 @@
-//! Tests the reasons reported for a resource's predicted identity after the next apply.
+//! Tests the reasons reported for a resource's predicted identity after the next apply. The
+//! expected strings are the names of `PlanReason` variants, as returned by `PlanReason::name`.
 
 use gantrycd_claims::RowRef;
 use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
 
-/// The reason for the planned identity of the first row of stack `a`.
+/// Returns the reason for the predicted identity of `row`, the only resource in a stack's state.
 fn reason_name(configuration: &str, row: &str) -> &'static str {
     let text = formatdoc! {"
         #- a/main.tf
@@ -25,7 +26,7 @@ fn reason_name(configuration: &str, row: &str) -> &'static str {
 }
 
 #[test]
-fn reasons_of_planned_outcomes() {
+fn predicted_identity_reports_the_reason_behind_it() {
     let queue = "aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q";
     let tagged = |tags: &str| {
         formatdoc! {r#"
@@ -63,6 +64,7 @@ fn reasons_of_planned_outcomes() {
             "defaults-only",
         ),
         (tagged(&realm("var.x")), queue.to_owned(), "not-known"),
+        // The configuration has no gantrycd tags at all.
         (tagged(""), queue.to_owned(), "unspoken"),
         (own.clone(), with("untaggable"), "takes-no-tags"),
         (

@@ -1,8 +1,10 @@
+//! Tests the index of names by which a stack and its resources can be searched.
+
 use gantrycd_support::fixture::Fixture;
 use indoc::indoc;
 
 #[test]
-fn each_row_has_its_recorded_and_planned_names() {
+fn index_lists_addresses_and_current_and_predicted_identities_in_lowercase() {
     let text = indoc! {r#"
         #- A/main.tf
         resource "aws_sns_topic" "t" {
@@ -17,6 +19,7 @@ fn each_row_has_its_recorded_and_planned_names() {
     let names = index
         .iter()
         .map(|name| format!("{:?} {:?} {}", name.row, name.kind, name.text));
+    // Each line is the position of the resource in the state, the kind of name, and the name.
     let expected = [
         "None Stack a",
         "Some(0) Address aws_sns_topic.t",

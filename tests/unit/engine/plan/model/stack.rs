@@ -5,7 +5,7 @@ use gantrycd_support::fixture::Fixture;
 use indoc::formatdoc;
 
 #[test]
-fn the_workspace_is_known_unless_a_service_keeps_the_state() {
+fn terraform_workspace_is_known_unless_a_cloud_or_remote_backend_selects_it() {
     let is_known = |settings: &str, name: &str| {
         let text = formatdoc! {r#"
             #- a/main.tf
@@ -26,6 +26,7 @@ fn the_workspace_is_known_unless_a_service_keeps_the_state() {
     };
     assert!(is_known(r#"backend "s3""#, "a"));
     assert!(is_known(r#"backend "local""#, "a"));
+    // The name of the cached state, `a@dev`, reveals the workspace.
     assert!(is_known("cloud", "a@dev"));
     assert!(!is_known("cloud", "a"));
     assert!(!is_known(r#"backend "remote""#, "a"));

@@ -1,10 +1,15 @@
+//! Tests when a data source makes its stack depend on the stack that manages the object.
+//!
+//! In most tests, stack `web` reads a load balancer of stack `net`, and `LB` stands for its ARN. A
+//! dependency exists `Always`, only `UntilApply`, or only `AfterApply`.
+
 use gantrycd_analysis::Snapshot;
 use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
 
 const LB: &str = "arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/web/1";
 
-/// Each dependency as `reader > owner timing`, in order.
+/// Formats each dependency as `STACK/DATA_SOURCE > STACK/RESOURCE TIMING`.
 fn dependency_lines(snapshot: &Snapshot) -> Vec<String> {
     let name = |row| format!("{}/{}", snapshot.stack(row).name, snapshot.address(row));
     let dependencies = snapshot.dependencies();
@@ -24,9 +29,8 @@ fn dependencies(text: &str) -> Vec<String> {
     dependency_lines(&Fixture::new(text).snapshot())
 }
 
-/// The dependencies if the stack `net` owns a load balancer without any recorded reader.
-/// `reads` has the files of `web` and other stacks, where `LB` stands for the ARN. `owner`
-/// completes the owner's row.
+/// Returns the dependencies in a fixture where `net` manages the load balancer. `reads` contains
+/// the other files, and `owner` is appended to the load balancer's line in the state.
 fn dependencies_on_net(reads: &str, owner: &str) -> Vec<String> {
     let text = formatdoc! {r#"
         #- net/terraform.tfstate
@@ -42,6 +46,7 @@ fn dependencies_on_net(reads: &str, owner: &str) -> Vec<String> {
 
 const DEPENDENCY: &str = "web/data.aws_lb.web > net/aws_lb.web AfterApply";
 
+/// Returns a provider block that sets the default tag `gantrycd:KEY` to the expression `value`.
 fn default_tags(key: &str, value: &str) -> String {
     formatdoc! {r#"
         provider "aws" {{
@@ -53,7 +58,7 @@ fn default_tags(key: &str, value: &str) -> String {
 }
 
 #[test]
-fn an_arn_that_is_known_has_its_owner_before_the_first_apply() {
+fn new_data_source_with_a_known_arn_depends_on_the_owning_stack() {
     for reads in [
         indoc! {r#"
             #- web/main.tf
@@ -87,7 +92,7 @@ fn an_arn_that_is_known_has_its_owner_before_the_first_apply() {
         indoc! {r#"
             #- web/main.tf.json
             {"data": {"aws_lb": {"web": {"arn": "LB"}}}}"#},
-        // A state with other rows.
+        // The stack has state, but the data source isn't in it yet.
         indoc! {r#"
             #- web/main.tf
             data "aws_lb" "web" {
@@ -101,7 +106,7 @@ fn an_arn_that_is_known_has_its_owner_before_the_first_apply() {
 }
 
 #[test]
-fn every_instance_of_every_module_is_planned() {
+fn each_data_source_and_module_instance_is_resolved_separately() {
     let found = dependencies_on_net(
         indoc! {r#"
             #- web/main.tf
@@ -216,7 +221,7 @@ fn uncertain_data_sources_have_no_dependency() {
 }
 
 #[test]
-fn an_opted_out_owner_has_no_dependency() {
+fn reading_an_opted_out_resource_creates_no_dependency() {
     let data = indoc! {r#"
         #- web/main.tf
         data "aws_lb" "web" {
@@ -234,7 +239,7 @@ fn an_opted_out_owner_has_no_dependency() {
         dependencies_on_net(&format!("{data}{ignored}"), ""),
         [""; 0]
     );
-    // Not applied yet.
+    // The opt-out or the deletion hasn't been applied yet.
     let until = |it: &str| format!("{data}#- net/main.tf\n{it}");
     let out = default_tags("resource-identity", "\"null\"");
     let out = until(&format!("{out}resource \"aws_lb\" \"web\" {{}}\n"));
@@ -243,7 +248,7 @@ fn an_opted_out_owner_has_no_dependency() {
 }
 
 #[test]
-fn an_owner_is_read_from_its_own_realm() {
+fn new_data_source_only_depends_on_a_resource_in_the_same_realm() {
     let data = indoc! {r#"
         #- web/main.tf
         data "aws_lb" "web" {
@@ -260,7 +265,7 @@ fn an_owner_is_read_from_its_own_realm() {
     assert_eq!(applied("all-realm=other"), [""; 0]);
     assert_eq!(applied(""), [""; 0]);
     assert_eq!(dependencies_on_net(data, "all-realm=live"), [""; 0]);
-    // The tags of a data source are its filter.
+    // A data source's own tags filter the lookup, so they take precedence over `default_tags`.
     let own = data.replace(
         "arn =",
         "tags = { \"gantrycd:resource-identity-realm\" = \"mine\" }\n  arn =",
@@ -273,7 +278,7 @@ fn an_owner_is_read_from_its_own_realm() {
         dependencies_on_net(&format!("{own}{live}"), "realm=live"),
         [""; 0]
     );
-    // A row without tags never shows a realm.
+    // With `ignore_tags`, the data source would never see the realm.
     let ignoring = live.replace(
         "  default_tags",
         "  ignore_tags {\n    key_prefixes = [\"gantrycd:\"]\n  }\n  default_tags",
@@ -282,6 +287,7 @@ fn an_owner_is_read_from_its_own_realm() {
         dependencies_on_net(&format!("{data}{ignoring}"), "realm=live"),
         [""; 0]
     );
+    // Not every type of data source exposes tags, so the realm can't be assumed.
     let activity = |row: &str| {
         dependencies(&formatdoc! {r#"
             #- a/terraform.tfstate
@@ -298,12 +304,12 @@ fn an_owner_is_read_from_its_own_realm() {
     let b = "data.aws_sfn_activity.b arn=arn:aws:states:eu-west-1:111122223333:activity:b";
     assert!(activity(&format!("{b} untaggable")).is_empty());
     assert!(activity("").is_empty());
-    // A recorded row proves that the type shows tags.
+    // Another data source in the state proves that this type does expose them.
     assert_eq!(activity(b).len(), 1);
 }
 
 #[test]
-fn the_realm_is_that_of_the_serving_provider() {
+fn data_source_takes_its_realm_from_the_provider_configuration_it_uses() {
     let live = indoc! {r#"
         provider "aws" {
           alias = "live"
@@ -348,11 +354,13 @@ fn the_realm_is_that_of_the_serving_provider() {
     assert_eq!(dependencies_on_net(&mapped(""), "realm=live"), [""; 0]);
 }
 
-/// The dependencies of two stacks whose data source `web` was read before.
+/// Returns the dependencies in a fixture where the data source is already in the state. `data` is
+/// the configuration of `web`, and `row` the ARN and tags that it read. `owner` is the
+/// configuration of `net`, and `rows` its state.
 fn dependencies_of_web(data: &str, row: &str, owner: &str, rows: &str) -> Vec<String> {
     let data = data.replace("LB", LB);
     let (row, rows) = (row.replace("LB", LB), rows.replace("LB", LB));
-    // Without configuration, only the state counts.
+    // If `net` has no configuration, only its state is used.
     let owner = match owner {
         "" => String::new(),
         owner => format!("#- net/main.tf\n{owner}\n"),
@@ -368,7 +376,7 @@ fn dependencies_of_web(data: &str, row: &str, owner: &str, rows: &str) -> Vec<St
 }
 
 #[test]
-fn a_recorded_dependency_lasts_until_another_object_is_read() {
+fn existing_dependency_remains_unless_the_data_source_is_removed_or_retargeted() {
     let owners = indoc! {r#"
         resource "aws_lb" "web" {}
         resource "aws_lb" "other" {}
@@ -396,7 +404,7 @@ fn a_recorded_dependency_lasts_until_another_object_is_read() {
         ["web UntilApply"]
     );
     assert_eq!(dependencies_with("count = 0"), ["web UntilApply"]);
-    // A short form of some ARN.
+    // These aren't complete ARNs, so they may still refer to the same object.
     let short = &LB[..LB.len() - 2];
     assert_eq!(
         dependencies_with(&format!(r#"arn = "{short}""#)),
@@ -436,7 +444,7 @@ fn a_recorded_dependency_lasts_until_another_object_is_read() {
 }
 
 #[test]
-fn a_dependency_changes_with_its_owner() {
+fn dependency_reflects_pending_changes_to_the_resource_being_read() {
     let data = r#"data "aws_lb" "web" {}"#;
     let dependencies_with =
         |row: &str, owner: &str, rows: &str| dependencies_of_web(data, row, owner, rows);
@@ -485,7 +493,7 @@ fn a_dependency_changes_with_its_owner() {
 }
 
 #[test]
-fn realms_must_be_equal() {
+fn data_source_in_state_matches_only_a_resource_with_the_same_id_and_realm() {
     let data = r#"data "aws_lb" "web" {}"#;
     for (row, rows, count) in [
         ("LB realm=live", "aws_lb.web arn=LB all-realm=live", 1),
@@ -505,7 +513,7 @@ fn realms_must_be_equal() {
 }
 
 #[test]
-fn a_planned_reader_has_a_dependency_and_no_claim() {
+fn new_data_source_depends_on_an_object_without_managing_it() {
     let text = formatdoc! {r#"
         #- net/terraform.tfstate
         aws_lb.web arn={LB}

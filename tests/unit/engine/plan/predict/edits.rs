@@ -9,6 +9,9 @@ use gantrycd_plan::{Stack, Stacks, takes_tags};
 use gantrycd_support::fixture::Fixture;
 use indoc::indoc;
 
+/// A stack that calls the modules `team` (which calls `inner`) and `speaker`, but only uses the
+/// output of `speaker`. The stack `other` has objects that the edits start or stop conflicting
+/// with.
 const STACK: &str = indoc! {r#"
     #- stack/main.tf
     provider "aws" {
@@ -87,6 +90,7 @@ const STACK: &str = indoc! {r#"
     }
 "#};
 
+/// Renders a stack's plan as text, so that two can be compared.
 fn dump(stack: &Stack) -> String {
     let mut out = String::new();
     for (at, row) in stack.rows.unpack_all().iter_enumerated() {
@@ -138,11 +142,13 @@ fn dump(stack: &Stack) -> String {
     out
 }
 
+/// Runs [`check_edit`] on a fresh copy of [`STACK`] for each edit.
 fn check_edits(edits: &[(&str, &str, &str)]) {
     edits.iter().for_each(|edit| check_edit(STACK, *edit));
 }
 
-/// Replaces a text in a file and compares the result with a fresh analysis.
+/// Replaces the first `from` in `file` with `to`, and asserts that the incremental update matches a
+/// fresh analysis.
 fn check_edit(fixture: &str, (file, from, to): (&str, &str, &str)) {
     let fixture = Fixture::new(fixture);
     let mut workspace = fixture.workspace();
@@ -176,7 +182,7 @@ fn check_edit(fixture: &str, (file, from, to): (&str, &str, &str)) {
 }
 
 #[test]
-fn a_new_provider_block_is_followed() {
+fn adding_a_provider_block_to_a_module_matches_a_fresh_analysis() {
     check_edits(&[(
         "team/main.tf",
         r#"variable "name" {}"#,
@@ -185,7 +191,7 @@ fn a_new_provider_block_is_followed() {
 }
 
 #[test]
-fn an_edit_within_a_module_is_followed() {
+fn edit_that_only_affects_its_module_matches_a_fresh_analysis() {
     let edits = [
         ("team/main.tf", "of-", "by-"),
         // Only the planned identity changes.
@@ -215,7 +221,7 @@ fn an_edit_within_a_module_is_followed() {
 }
 
 #[test]
-fn an_edit_with_wider_effects_is_followed() {
+fn edit_that_affects_other_modules_matches_a_fresh_analysis() {
     let edits = [
         ("inner/main.tf", "var.realm }", "\"fixed\" }"),
         ("inner/main.tf", "value = var.realm", r#"value = "fixed""#),
@@ -244,14 +250,14 @@ fn an_edit_with_wider_effects_is_followed() {
         ("stack/main.tf", "\"default\"", "\"another\""),
     ];
     check_edits(&edits);
-    // From now on, a file is read.
+    // The same applies to a module that reads a file.
     let reads = STACK.replacen("var.name }", r#"file("name.txt") }"#, 1);
     let edit = ("team/main.tf", "of-", "by-");
     check_edit(&reads, edit);
 }
 
 #[test]
-fn the_first_gantrycd_tag_is_followed() {
+fn adding_the_first_gantrycd_tag_matches_a_fresh_analysis() {
     const UNTAGGED: &str = indoc! {r#"
         #- stack/main.tf
         module "m" {

@@ -1,3 +1,7 @@
+//! Tests whether the next apply keeps, replaces, destroys or forgets an existing object. To
+//! *forget* is to remove it from the state without destroying it. OpenTofu and Terraform sometimes
+//! differ.
+
 use gantrycd_plan::Action;
 use gantrycd_plan::Action::{Destroy, Forget, Keep, Replace, Unknown};
 use gantrycd_support::fixture::Fixture;
@@ -7,8 +11,9 @@ const TOFU: &str = "#- .opentofu-version\n1.12.6\n";
 const TERRAFORM: &str = "#- .terraform-version\n1.11.4\n";
 const QUEUE: &str = "aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q";
 
-/// The effect on the first row of a stack, if OpenTofu, Terraform or an unknown tool applies it.
-fn effects(configuration: &str, row: &str) -> [Action; 3] {
+/// Returns the predicted action for the first resource in the state `row`, under OpenTofu, under
+/// Terraform, and when it isn't known which of them is used.
+fn actions_by_tool(configuration: &str, row: &str) -> [Action; 3] {
     [TOFU, TERRAFORM, ""].map(|tool| {
         let stack = formatdoc! {"
             #- main.tf
@@ -37,23 +42,23 @@ fn removed(lifecycle: &str) -> String {
         }}"}
 }
 
-const PREVENT: &str = "lifecycle {\n    prevent_destroy = true\n  }";
-const KEEP: &str = "lifecycle {\n    destroy = false\n  }";
-const DESTROY: &str = "lifecycle {\n    destroy = true\n  }";
+const PREVENT_DESTROY: &str = "lifecycle {\n    prevent_destroy = true\n  }";
+const DESTROY_FALSE: &str = "lifecycle {\n    destroy = false\n  }";
+const DESTROY_TRUE: &str = "lifecycle {\n    destroy = true\n  }";
 
 #[test]
-fn declared_resources_are_kept_or_replaced() {
+fn tainted_resource_is_replaced_unless_its_lifecycle_protects_it() {
     let tainted = format!("{QUEUE} tainted");
     for (configuration, row, expected) in [
         (queue(""), QUEUE, Keep),
         (queue(""), &tainted, Replace),
-        (queue(PREVENT), &tainted, Keep),
-        (queue(KEEP), &tainted, Forget),
+        (queue(PREVENT_DESTROY), &tainted, Keep),
+        (queue(DESTROY_FALSE), &tainted, Forget),
         // The block no longer has `destroy = false`.
         (queue(""), &format!("{tainted} skip_destroy"), Replace),
     ] {
         assert_eq!(
-            effects(&configuration, row),
+            actions_by_tool(&configuration, row),
             [expected; 3],
             "{configuration}\n{row}"
         );
@@ -80,12 +85,20 @@ fn objects_of_removed_instances_are_destroyed_unless_protected() {
         (queue("count = 0"), QUEUE, Destroy),
         (queue(r#"for_each = toset(["a"])"#), keyed, Destroy),
         (queue("for_each = var.unknown"), keyed, Unknown),
-        (queue(&format!("count = 0\n  {PREVENT}")), QUEUE, Keep),
-        (queue(&format!("count = 0\n  {KEEP}")), QUEUE, Forget),
+        (
+            queue(&format!("count = 0\n  {PREVENT_DESTROY}")),
+            QUEUE,
+            Keep,
+        ),
+        (
+            queue(&format!("count = 0\n  {DESTROY_FALSE}")),
+            QUEUE,
+            Forget,
+        ),
         (r#"resource "aws_sqs_queue" {"#.to_owned(), QUEUE, Unknown),
     ] {
         assert_eq!(
-            effects(&configuration, row),
+            actions_by_tool(&configuration, row),
             [expected; 3],
             "{configuration}\n{row}"
         );
@@ -93,25 +106,30 @@ fn objects_of_removed_instances_are_destroyed_unless_protected() {
 }
 
 #[test]
-fn of_two_removed_blocks_opentofu_follows_the_last() {
-    let module = removed(DESTROY).replace("aws_sqs_queue.q", "module.m");
-    let resource = removed(KEEP).replace("aws_", "module.m.aws_");
+fn opentofu_follows_the_last_of_two_conflicting_removed_blocks() {
+    let module = removed(DESTROY_TRUE).replace("aws_sqs_queue.q", "module.m");
+    let resource = removed(DESTROY_FALSE).replace("aws_", "module.m.aws_");
     let row = format!("module.m.{QUEUE}");
-    assert_eq!(effects(&format!("{module}\n{resource}"), &row), [Forget; 3]);
     assert_eq!(
-        effects(&format!("{resource}\n{module}"), &row),
+        actions_by_tool(&format!("{module}\n{resource}"), &row),
+        [Forget; 3]
+    );
+    assert_eq!(
+        actions_by_tool(&format!("{resource}\n{module}"), &row),
         [Destroy, Forget, Forget]
     );
 }
 
 #[test]
-fn a_file_elsewhere_may_override_an_automatic_value() {
+fn no_replacement_is_predicted_if_another_tfvars_file_may_override_the_name() {
     let stack = queue("name = var.name")
         + indoc! {r#"
 
             variable "name" {}
             #- a/terraform.tfvars
             name = "new""#};
+    // `more` is the content of `prod.tfvars`, which could be passed to any stack with `-var-file`,
+    // unless `gantrycd.hcl` settles the matter.
     for (more, expected) in [
         ("other = 1", Replace),
         ("name = 1", Keep),
@@ -149,28 +167,28 @@ fn a_file_elsewhere_may_override_an_automatic_value() {
 }
 
 #[test]
-fn the_provider_may_turn_a_tag_into_text() {
+fn count_is_unknown_if_it_reads_a_tag_that_the_provider_converts_to_a_string() {
     for (tag, expected) in [("true", Unknown), ("\"no\"", Destroy)] {
         let vpc = format!("\nresource \"aws_vpc\" \"v\" {{ tags = {{ on = {tag} }} }}");
         let configuration = queue(r#"count = aws_vpc.v.tags.on == "true" ? 1 : 0"#) + &vpc;
-        assert_eq!(effects(&configuration, QUEUE), [expected; 3]);
+        assert_eq!(actions_by_tool(&configuration, QUEUE), [expected; 3]);
     }
 }
 
 #[test]
-fn an_arn_of_another_form_proves_no_new_name() {
+fn arn_in_an_unexpected_format_is_not_evidence_of_a_rename() {
     let trail = indoc! {r#"
         resource "aws_cloudtrail" "t" {
           name = "new"
         }"#};
     for (name, expected) in [("trail/old", Replace), ("cloudtrail/new", Keep)] {
         let row = format!("aws_cloudtrail.t arn=arn:aws:cloudtrail:eu-west-1:111122223333:{name}");
-        assert_eq!(effects(trail, &row), [expected; 3]);
+        assert_eq!(actions_by_tool(trail, &row), [expected; 3]);
     }
 }
 
 #[test]
-fn a_recorded_argument_can_make_the_provider_keep_the_object() {
+fn skip_destroy_and_similar_arguments_in_state_forget_instead_of_destroying() {
     for (argument, expected) in [
         ("skip_destroy=true", Forget),
         ("skip_destroy=false", Destroy),
@@ -180,7 +198,7 @@ fn a_recorded_argument_can_make_the_provider_keep_the_object() {
         ("disable_on_destroy=true", Destroy),
     ] {
         assert_eq!(
-            effects("", &format!("{QUEUE} .{argument}")),
+            actions_by_tool("", &format!("{QUEUE} .{argument}")),
             [expected; 3],
             "{argument}"
         );
@@ -188,17 +206,17 @@ fn a_recorded_argument_can_make_the_provider_keep_the_object() {
 }
 
 #[test]
-fn an_encrypted_file_may_declare_or_move_the_resource() {
+fn action_is_unknown_if_an_encrypted_file_could_declare_the_resource() {
     for configuration in [queue("count = 0"), String::new()] {
         let configuration = configuration + "\n#- secret.tf\n\0GITCRYPT\0";
-        assert_eq!(effects(&configuration, QUEUE), [Unknown; 3]);
+        assert_eq!(actions_by_tool(&configuration, QUEUE), [Unknown; 3]);
     }
 }
 
 #[test]
 #[cfg(unix)]
-fn the_missing_target_of_a_link_may_declare_the_resource() {
-    // Emacs locks a file with a link, which Terraform ignores.
+fn action_is_unknown_if_a_broken_symlink_could_declare_the_resource() {
+    // `.#main.tf` is an Emacs lock file, which Terraform ignores.
     for (link, expected) in [("shared.tf", Unknown), (".#main.tf", Destroy)] {
         let fixture = Fixture::new(&formatdoc! {"
             #- main.tf
@@ -214,7 +232,7 @@ fn the_missing_target_of_a_link_may_declare_the_resource() {
 }
 
 #[test]
-fn opentofu_moves_a_counted_module_only_if_it_has_rows_of_its_own() {
+fn opentofu_moves_a_module_to_index_zero_only_if_it_has_resources_of_its_own() {
     let calls = indoc! {r#"
         module "outer" {
           source = "./outer"
@@ -225,9 +243,12 @@ fn opentofu_moves_a_counted_module_only_if_it_has_rows_of_its_own() {
           source = "../m"
         }"#};
     let inner = format!("module.outer.module.m.{QUEUE}");
-    assert_eq!(effects(calls, &inner), [Destroy; 3]);
+    assert_eq!(actions_by_tool(calls, &inner), [Destroy; 3]);
     let with_own_row = format!("{inner}\nmodule.outer.data.aws_region.r");
-    assert_eq!(effects(calls, &with_own_row), [Keep, Destroy, Unknown]);
+    assert_eq!(
+        actions_by_tool(calls, &with_own_row),
+        [Keep, Destroy, Unknown]
+    );
 }
 
 #[test]
@@ -235,13 +256,13 @@ fn deposed_objects_are_destroyed_even_with_prevent_destroy() {
     let deposed = format!("{QUEUE} deposed=abcd1234");
     for (configuration, expected) in [
         (queue(""), Destroy),
-        (queue(PREVENT), Destroy),
-        (queue(KEEP), Forget),
-        (removed(KEEP), Forget),
+        (queue(PREVENT_DESTROY), Destroy),
+        (queue(DESTROY_FALSE), Forget),
+        (removed(DESTROY_FALSE), Forget),
         ("locals {}".to_owned(), Destroy),
     ] {
         assert_eq!(
-            effects(&configuration, &deposed),
+            actions_by_tool(&configuration, &deposed),
             [expected; 3],
             "{configuration}"
         );
@@ -249,13 +270,13 @@ fn deposed_objects_are_destroyed_even_with_prevent_destroy() {
 }
 
 #[test]
-fn removed_blocks_and_recorded_protection_depend_on_the_tool() {
+fn opentofu_and_terraform_differ_on_bare_removed_blocks_and_skip_destroy() {
     let protected = format!("{QUEUE} skip_destroy");
     for (configuration, row, expected) in [
         (removed(""), QUEUE, [Forget, Destroy, Unknown]),
-        (removed(KEEP), QUEUE, [Forget; 3]),
-        (removed(DESTROY), QUEUE, [Destroy; 3]),
-        (removed(DESTROY), &protected, [Destroy; 3]),
+        (removed(DESTROY_FALSE), QUEUE, [Forget; 3]),
+        (removed(DESTROY_TRUE), QUEUE, [Destroy; 3]),
+        (removed(DESTROY_TRUE), &protected, [Destroy; 3]),
         (
             "locals {}".to_owned(),
             &protected,
@@ -264,7 +285,7 @@ fn removed_blocks_and_recorded_protection_depend_on_the_tool() {
         (queue("count = 0"), &protected, [Forget, Destroy, Unknown]),
     ] {
         assert_eq!(
-            effects(&configuration, row),
+            actions_by_tool(&configuration, row),
             expected,
             "{configuration}\n{row}"
         );
@@ -272,7 +293,7 @@ fn removed_blocks_and_recorded_protection_depend_on_the_tool() {
 }
 
 #[test]
-fn the_workspace_file_and_the_lock_file_also_tell_the_tool() {
+fn opentofu_or_terraform_is_detected_from_settings_and_the_lock_file() {
     let stack = formatdoc! {"
         #- main.tf
         {}
@@ -326,5 +347,8 @@ fn terraform_ignores_destroy_in_an_override_file() {
         {block}lifecycle {{ destroy = false }}
         }}"};
     let row = QUEUE.replacen(".q ", ".q[0] ", 1);
-    assert_eq!(effects(&configuration, &row), [Forget, Destroy, Unknown]);
+    assert_eq!(
+        actions_by_tool(&configuration, &row),
+        [Forget, Destroy, Unknown]
+    );
 }

@@ -1,3 +1,7 @@
+//! Tests which edits force a resource to be replaced, and how a replacement cascades to the
+//! resources that refer to it. In the results, `ADDRESS: …` is a certain replacement, and `ADDRESS?
+//! …` a possible one.
+
 use gantrycd_analysis::{Analyzer, count_coverage};
 use gantrycd_identity::IdentityRegistry;
 use gantrycd_inputs::project::Workspace;
@@ -7,7 +11,7 @@ use indoc::{formatdoc, indoc};
 
 const EC2: &str = "arn=arn:aws:ec2:eu-west-1:111122223333";
 
-/// A VPC with two subnets, and an instance in the first.
+/// Returns the state of a VPC with two subnets, and an instance in the first.
 fn network_state() -> String {
     let subnet = |index, id, range, zone| {
         format!(
@@ -26,8 +30,9 @@ fn network_state() -> String {
     .join("\n")
 }
 
+/// The configuration that matches [`network_state`]. Sets are sorted, so the instance's index 1
+/// selects `subnet-0f0f0f0f`, which is `aws_subnet.s[0]`.
 const NETWORK: &str = indoc! {r#"
-
     data "aws_availability_zones" "z" { state = "available" }
     data "aws_ami" "latest" {}
     locals { vpc = try(aws_vpc.v.id, "") }
@@ -46,7 +51,7 @@ const NETWORK: &str = indoc! {r#"
     }
 "#};
 
-/// `ADDRESS: CAUSE` for a replaced row, and `ADDRESS? DOUBT` for one in doubt.
+/// Returns `ADDRESS: CAUSE` if a resource will be replaced, and `ADDRESS? REASON` if it may be.
 fn describe(row: &ResolvedRow) -> Option<String> {
     let address = &row.address;
     Some(match row.change.action {
@@ -58,6 +63,7 @@ fn describe(row: &ResolvedRow) -> Option<String> {
     })
 }
 
+/// [Describes](describe) every certain or possible replacement in a stack.
 fn predict(configuration: &str, state: &str) -> Vec<String> {
     let files = formatdoc! {"
         #- terraform.tfstate
@@ -76,6 +82,7 @@ fn predict(configuration: &str, state: &str) -> Vec<String> {
     )
 }
 
+/// Predicts the replacements after changing the first `old` in [`NETWORK`] to `new`.
 #[track_caller]
 fn edit_network(old: &str, new: &str) -> Vec<String> {
     assert!(NETWORK.contains(old), "{old}");
@@ -86,12 +93,12 @@ const RANGE: &str = r#"cidr_block = "10.0.0.0/16""#;
 const NEW_RANGE: &str = r#"cidr_block = "10.9.0.0/16""#;
 
 #[test]
-fn unedited_code_has_neither_a_replacement_nor_a_doubt() {
+fn unchanged_configuration_predicts_no_certain_or_possible_replacement() {
     assert_eq!(predict(NETWORK, &network_state()), [""; 0]);
 }
 
 #[test]
-fn a_new_id_replaces_the_rows_that_have_it() {
+fn replacement_cascades_to_resources_that_use_the_id() {
     let cascade = "`cidr_block` changes in `aws_vpc.v`, which changes";
     assert_eq!(
         edit_network(RANGE, NEW_RANGE),
@@ -124,7 +131,7 @@ fn a_cascade_reaches_only_the_instance_that_an_argument_selects() {
 }
 
 #[test]
-fn a_reference_to_another_object_replaces() {
+fn pointing_an_argument_at_another_object_forces_replacement() {
     assert_eq!(
         edit_network("id))[1]", "id))[0]"),
         ["aws_instance.i: `subnet_id` changes"]
@@ -161,7 +168,7 @@ fn the_lifecycle_block_can_prevent_a_replacement() {
 }
 
 #[test]
-fn a_moved_row_is_compared_with_its_new_block() {
+fn moved_resource_is_compared_with_its_new_block() {
     let renamed = NETWORK
         .replace("\"v\"", "\"main\"")
         .replace("aws_vpc.v.", "aws_vpc.main.");
@@ -179,7 +186,7 @@ fn a_moved_row_is_compared_with_its_new_block() {
 }
 
 #[test]
-fn recorded_zones_count_while_their_data_source_has_no_edit() {
+fn availability_zones_in_state_are_trusted_until_the_data_source_is_edited() {
     assert_eq!(
         edit_network("names[count.index]", "names[0]")[0],
         "aws_subnet.s[1]: `availability_zone` changes"
@@ -195,7 +202,7 @@ fn recorded_zones_count_while_their_data_source_has_no_edit() {
 }
 
 #[test]
-fn an_unknown_value_is_a_doubt_that_spreads() {
+fn unknown_value_cascades_as_a_possible_replacement() {
     let with_variable = |variable: &str| {
         let configuration = NETWORK.replacen(RANGE, "cidr_block = var.range", 1);
         predict(
@@ -224,7 +231,7 @@ fn an_unknown_value_is_a_doubt_that_spreads() {
 }
 
 #[test]
-fn a_data_source_leaves_no_doubt_unless_it_is_new_or_its_result_is_changed() {
+fn new_or_transformed_data_source_result_is_a_possible_replacement() {
     let uncertainty = ["aws_instance.i? `ami` may differ from the value in the state"];
     assert_eq!(
         edit_network("data.aws_ami.latest.id", "lower(data.aws_ami.latest.id)"),
@@ -240,11 +247,11 @@ fn a_data_source_leaves_no_doubt_unless_it_is_new_or_its_result_is_changed() {
 }
 
 #[test]
-fn an_argument_is_in_doubt_if_the_plan_cannot_know_it_before_another_replacement() {
+fn argument_made_unknown_by_another_replacement_is_a_possible_replacement() {
     let state = network_state() + "\ndata.aws_subnet.second .id=subnet-01010101";
     let read = r#"data "aws_subnet" "second" { id = aws_subnet.s[1].id }"#;
     let (ami, subnet) = ("data.aws_ami.latest.id", "aws_subnet.s[0].id");
-    for (ami, subnet, doubted) in [
+    for (ami, subnet, uncertain_argument) in [
         (ami, subnet, None),
         (ami, "concat(aws_subnet.s[*].id)[0]", None),
         (ami, "compact(aws_subnet.s[*].id)[0]", Some("subnet_id")),
@@ -260,7 +267,7 @@ fn an_argument_is_in_doubt_if_the_plan_cannot_know_it_before_another_replacement
             &unedited.replace("8, count.index", "8, 5 * count.index"),
             &state,
         );
-        let uncertainty = doubted
+        let uncertainty = uncertain_argument
             .map(|it| format!("aws_instance.i? `{it}` may differ from the value in the state"));
         assert_eq!(found[0], "aws_subnet.s[1]: `cidr_block` changes");
         assert_eq!(found.get(1), uncertainty.as_ref(), "{ami}, {subnet}");
@@ -268,7 +275,7 @@ fn an_argument_is_in_doubt_if_the_plan_cannot_know_it_before_another_replacement
 }
 
 #[test]
-fn a_newer_major_version_of_the_provider_only_may_replace() {
+fn replacement_is_uncertain_if_the_lock_file_has_an_unknown_major_version() {
     for (version, expected) in [
         ("5.100.0", "aws_vpc.v: `cidr_block` changes"),
         (
@@ -297,7 +304,7 @@ fn require(provider: &str, constraint: &str) -> String {
 }
 
 #[test]
-fn the_version_in_use_decides_whether_an_argument_replaces() {
+fn provider_version_decides_whether_an_argument_forces_replacement() {
     let state = "aws_cognito_user_pool.p \
                  arn=arn:aws:cognito-idp:eu-west-1:111122223333:userpool/p1 .name=shop";
     for (constraint, expected) in [
@@ -319,8 +326,9 @@ fn the_version_in_use_decides_whether_an_argument_replaces() {
     }
 }
 
+/// `disk_type` stopped forcing replacement in version 7.44 of the provider.
 #[test]
-fn a_release_decides_for_all_its_patches() {
+fn version_constraint_uses_the_replacement_rules_of_the_release_it_allows() {
     let state = "google_sql_database_instance.d .name=shop .settings.disk_type=PD_HDD";
     let block = indoc! {r#"
         resource "google_sql_database_instance" "d" {
@@ -336,7 +344,7 @@ fn a_release_decides_for_all_its_patches() {
 }
 
 #[test]
-fn a_certificate_records_its_domain_among_its_further_names() {
+fn certificate_is_not_replaced_for_omitting_its_domain_from_alternative_names() {
     let state = "aws_acm_certificate.c .domain_name=a.test \
                  .subject_alternative_names[]=a.test,b.test,c.test";
     for (names, is_replaced) in [
@@ -360,7 +368,7 @@ fn a_certificate_records_its_domain_among_its_further_names() {
 }
 
 #[test]
-fn both_spellings_of_the_workspace_are_known() {
+fn terraform_workspace_and_tofu_workspace_are_both_evaluated() {
     for tool in ["terraform", "tofu"] {
         let block =
             format!(r#"resource "aws_ebs_volume" "e" {{ availability_zone = {tool}.workspace }}"#);
@@ -379,14 +387,14 @@ fn both_spellings_of_the_workspace_are_known() {
 }
 
 #[test]
-fn a_constraint_can_demand_a_newer_major_version() {
+fn replacement_is_uncertain_if_the_constraint_requires_an_unknown_major_version() {
     let configuration = NETWORK.replacen(RANGE, NEW_RANGE, 1) + &require("aws", "~> 99.0");
     let expected = "aws_vpc.v? `cidr_block` differs from the value in the state";
     assert_eq!(predict(&configuration, &network_state())[0], expected);
 }
 
 #[test]
-fn a_type_that_the_newest_version_lacks_is_compared() {
+fn replacement_is_predicted_for_a_type_that_the_latest_provider_dropped() {
     let state = "azurerm_sql_server.s \
                  .id=/subscriptions/s/resourceGroups/g/providers/Microsoft.Sql/servers/shop \
                  .name=shop";
@@ -429,11 +437,13 @@ fn nested_and_dynamic_blocks_are_compared() {
 }
 
 #[test]
-fn a_trigger_follows_a_replacement_or_a_new_input() {
+fn replace_triggered_by_fires_on_a_replacement_or_a_changed_input() {
     let state = formatdoc! {"
         aws_vpc.v {EC2}:vpc/vpc-0a0a0a0a .cidr_block=10.0.0.0/16
         terraform_data.d .input.value=v1 .input.type=string .triggers_replace.value=a
         aws_ebs_volume.e {EC2}:volume/vol-0e0e0e0e"};
+    // Returns the prediction for the volume, without its address. `data` is the body of the
+    // `terraform_data` block, and `range` that of the VPC.
     let volume = |trigger: &str, data: &str, range: &str| {
         let configuration = formatdoc! {r#"
             resource "aws_vpc" "v" {{ {range} }}
@@ -472,7 +482,7 @@ fn a_trigger_follows_a_replacement_or_a_new_input() {
         volume("aws_vpc.v", same, NEW_RANGE),
         cause("`cidr_block` changes in `aws_vpc.v`")
     );
-    // Any update of the VPC would set it off.
+    // Any in-place update of the VPC would trigger it too.
     assert_eq!(
         volume("aws_vpc.v", same, RANGE),
         "? a resource in `replace_triggered_by` may change"
@@ -480,7 +490,7 @@ fn a_trigger_follows_a_replacement_or_a_new_input() {
 }
 
 #[test]
-fn the_finding_is_a_warning_at_the_argument() {
+fn replacement_that_breaks_another_stack_is_a_warning_at_the_changed_argument() {
     check_without_data_loss(&formatdoc! {r#"
         #- a/main.tf
         resource "aws_security_group" "g" {{
@@ -503,7 +513,7 @@ fn the_finding_is_a_warning_at_the_argument() {
 }
 
 #[test]
-fn a_data_source_reads_the_database_in_its_arn_attribute() {
+fn replacing_a_database_breaks_a_data_source_matched_by_db_instance_arn() {
     let arn = "arn:aws:rds:eu-west-1:111122223333:db:shop";
     check_without_data_loss(&formatdoc! {r#"
         #- a/main.tf
@@ -524,7 +534,7 @@ fn a_data_source_reads_the_database_in_its_arn_attribute() {
 }
 
 #[test]
-fn a_doubt_is_a_gap_only_if_another_stack_needs_the_object() {
+fn possible_replacement_is_listed_as_unchecked_only_if_another_stack_uses_it() {
     let network = NETWORK.replacen(RANGE, "cidr_block = uuid()", 1);
     let gaps = |used: &str| {
         let snapshot = Fixture::new(&formatdoc! {"
@@ -552,10 +562,11 @@ fn a_doubt_is_a_gap_only_if_another_stack_needs_the_object() {
     assert_eq!(gaps("subnet-02020202"), [""; 0]);
 }
 
-/// `GANTRYCD_WORKSPACES` is a directory of workspaces. In applied code, each listed row is false.
+/// Prints the predictions for each workspace in the directory `GANTRYCD_WORKSPACES`. If they have
+/// been fully applied, every printed replacement is a false positive.
 #[test]
 #[ignore = "manual: needs workspaces with real states"]
-fn list_the_replacements_of_workspaces() {
+fn print_predicted_replacements_in_real_workspaces() {
     let directory = std::env::var_os("GANTRYCD_WORKSPACES").expect("GANTRYCD_WORKSPACES");
     let mut compared = 0;
     for entry in std::fs::read_dir(directory).unwrap() {

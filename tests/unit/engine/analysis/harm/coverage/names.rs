@@ -1,15 +1,20 @@
-//! Tests that a name in the state is only considered unchanged when there is proof.
+//! Tests that a resource's name is only assumed to match the state when there is proof. Otherwise,
+//! the prediction is marked as uncertain.
 
 use gantrycd_plan::Action;
 use gantrycd_plan::Action::{Keep, Replace};
 use gantrycd_support::fixture::Fixture;
 use indoc::formatdoc;
 
+/// The name is known to be unchanged.
 const SAME: (Action, bool) = (Keep, false);
+/// The name is known to change, which forces replacement.
 const DIFFERS: (Action, bool) = (Replace, false);
+/// The name may have changed.
 const UNKNOWN: (Action, bool) = (Keep, true);
 
-/// The action on a topic with a recorded name, and whether its row has a doubt.
+/// Returns the predicted action for a topic with the arguments in `body`, and whether that
+/// prediction is uncertain. `recorded` is the topic's name in the state.
 fn compare(recorded: &str, body: &str) -> (Action, bool) {
     let text = formatdoc! {r#"
         #- a/main.tf
@@ -58,7 +63,7 @@ fn compare(recorded: &str, body: &str) -> (Action, bool) {
 }
 
 #[test]
-fn an_unknown_name_is_a_doubt_unless_the_state_confirms_its_source() {
+fn computed_name_is_uncertain_unless_the_state_confirms_its_value() {
     for (recorded, name, expected) in [
         ("orders", "var.name", SAME),
         ("orders", "null", SAME),
@@ -83,7 +88,7 @@ fn an_unknown_name_is_a_doubt_unless_the_state_confirms_its_source() {
 }
 
 #[test]
-fn a_prefix_keeps_only_a_name_that_was_generated_from_it() {
+fn name_prefix_forces_replacement_unless_the_name_was_generated_from_it() {
     let generated = "orders-20260101120000000000000001";
     for (recorded, prefix, expected) in [
         (generated, r#""orders-""#, SAME),
@@ -109,7 +114,7 @@ fn a_prefix_keeps_only_a_name_that_was_generated_from_it() {
 }
 
 #[test]
-fn an_unknown_placement_hides_no_new_name() {
+fn changed_name_is_detected_despite_an_unknown_provider_or_region() {
     for (name, placement, expected) in [
         ("orders", "provider = aws.each[var.unset]", SAME),
         ("sales", "provider = aws.each[var.unset]", DIFFERS),

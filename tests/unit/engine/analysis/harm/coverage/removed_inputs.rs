@@ -1,5 +1,5 @@
-//! Removes one input at a time from a workspace with a breaking change, and tests that either the
-//! finding remains or a coverage gap explains what is missing.
+//! Deletes or corrupts one file at a time in a workspace with a breaking change. Either the finding
+//! must remain, or the coverage report must list a gap that explains what couldn't be checked.
 
 use std::collections::BTreeMap;
 use std::time::SystemTime;
@@ -12,10 +12,11 @@ use gantrycd_support::fixture::Fixture;
 use gantrycd_support::tools::full_or;
 use indoc::{formatdoc, indoc};
 
+/// The contents of a workspace's files, by path.
 type Files = BTreeMap<String, String>;
 
-/// A block that uses `var.name`, the value of that variable, and the recorded rows.
-type Party = (&'static str, &'static str, &'static str);
+/// One stack: a block that uses `var.name`, the value of that variable, and the stack's state.
+type StackSpec = (&'static str, &'static str, &'static str);
 
 const TOPIC: &str = indoc! {r#"
     resource "aws_sns_topic" "x" {
@@ -25,8 +26,9 @@ const TOPIC: &str = indoc! {r#"
 const TOPIC_ROW: &str = "aws_sns_topic.x arn=arn:aws:sns:eu-west-1:111122223333:pages";
 const ZONE_ROW: &str = "aws_route53_zone.x[0] arn=arn:aws:route53:::hostedzone/Z01";
 
-/// The code of a finding, the stack `a` that causes it, and its victim `b`.
-const HARMS: &[(&str, Party, Party)] = &[
+/// Each case is the expected finding code, the stack `a` that causes it, and the affected stack
+/// `b`.
+const BREAKING_CHANGES: &[(&str, StackSpec, StackSpec)] = &[
     (
         "breaks-reader",
         (TOPIC, "alerts", TOPIC_ROW),
@@ -124,15 +126,20 @@ const HARMS: &[(&str, Party, Party)] = &[
     ),
 ];
 
-/// The module that has the block of a stack.
+/// Where a stack's block is declared: in the root module, a local module or a downloaded module.
 #[derive(Clone, Copy, PartialEq, Debug)]
-enum Home {
+enum BlockLocation {
     Root,
     Local,
     Installed,
 }
 
-fn add_stack(files: &mut Files, stack: &str, (block, value, rows): Party, home: Home) {
+fn add_stack(
+    files: &mut Files,
+    stack: &str,
+    (block, value, rows): StackSpec,
+    location: BlockLocation,
+) {
     let variable = "variable \"name\" {}\n";
     let call = |source| {
         formatdoc! {r#"
@@ -143,10 +150,10 @@ fn add_stack(files: &mut Files, stack: &str, (block, value, rows): Party, home: 
         "#}
     };
     let mut add = |path: &str, text: String| files.insert(format!("{stack}/{path}"), text);
-    let (root, module) = match home {
-        Home::Root => (block.to_owned(), None),
-        Home::Local => (call("./m"), Some("m")),
-        Home::Installed => (
+    let (root, module) = match location {
+        BlockLocation::Root => (block.to_owned(), None),
+        BlockLocation::Local => (call("./m"), Some("m")),
+        BlockLocation::Installed => (
             call("git::https://example.com/m.git"),
             Some(".terraform/modules/m"),
         ),
@@ -177,7 +184,7 @@ fn add_stack(files: &mut Files, stack: &str, (block, value, rows): Party, home: 
     if let Some(module) = module {
         add(&format!("{module}/main.tf"), format!("{block}{variable}"));
     }
-    if home == Home::Installed {
+    if location == BlockLocation::Installed {
         let entry = r#"{"Key": "m", "Source": "git::https://example.com/m.git", "Dir": ".terraform/modules/m"}"#;
         add(
             ".terraform/modules/modules.json",
@@ -186,8 +193,9 @@ fn add_stack(files: &mut Files, stack: &str, (block, value, rows): Party, home: 
     }
 }
 
-/// Each way to lose one input, with the reasons that may name it.
-fn list_losses(files: &Files) -> Vec<(&str, Option<String>, &'static [GapReason])> {
+/// Lists the ways to damage one file. Each is the file's path, its new content (`None` to delete
+/// it), and the reasons that the coverage report may give for the resulting gap.
+fn list_damaged_files(files: &Files) -> Vec<(&str, Option<String>, &'static [GapReason])> {
     use GapReason::*;
     let mut losses: Vec<(_, _, &[_])> = Vec::new();
     for (path, text) in files {
@@ -212,7 +220,7 @@ fn list_losses(files: &Files) -> Vec<(&str, Option<String>, &'static [GapReason]
     losses
 }
 
-/// Whether the finding fails a check, and the coverage.
+/// Returns whether `code` is reported as a warning or error, along with the coverage report.
 fn analyze(files: &Files, code: &str) -> (bool, Coverage) {
     let text = String::from_iter(
         files
@@ -230,10 +238,14 @@ fn analyze(files: &Files, code: &str) -> (bool, Coverage) {
 }
 
 #[test]
-fn a_finding_stays_or_the_coverage_names_the_gap() {
+fn missing_or_broken_file_never_hides_a_finding_silently() {
     let (mut silent, mut gaps) = (Vec::new(), 0);
-    for &(code, cause, consumer) in HARMS.iter().step_by(full_or(1, 8)) {
-        for home in [Home::Root, Home::Local, Home::Installed] {
+    for &(code, cause, consumer) in BREAKING_CHANGES.iter().step_by(full_or(1, 8)) {
+        for location in [
+            BlockLocation::Root,
+            BlockLocation::Local,
+            BlockLocation::Installed,
+        ] {
             let mut files = Files::new();
             // Only the outputs of a root module are in the state.
             let is_output = cause.0.starts_with("output");
@@ -241,28 +253,38 @@ fn a_finding_stays_or_the_coverage_names_the_gap() {
                 &mut files,
                 "a",
                 cause,
-                if is_output { Home::Root } else { home },
+                if is_output {
+                    BlockLocation::Root
+                } else {
+                    location
+                },
             );
-            add_stack(&mut files, "b", consumer, home);
+            add_stack(&mut files, "b", consumer, location);
             let (is_found, coverage) = analyze(&files, code);
             assert!(is_found, "{code} in {files:#?}");
             assert_eq!(coverage.gaps, [], "{files:#?}");
-            for (path, text, reasons) in list_losses(&files) {
+            for (path, text, reasons) in list_damaged_files(&files) {
                 let mut rest = files.clone();
                 rest.remove(path);
                 rest.extend(text.clone().map(|text| (path.to_owned(), text)));
                 let (is_found, coverage) = analyze(&rest, code);
+                // The first letter of the path is the name of the file's stack.
                 let is_named = coverage.gaps.iter().any(|gap| {
                     reasons.contains(&gap.reason)
                         && gap.stacks.iter().any(|it| it.name() == &path[..1])
                 });
                 gaps += usize::from(!is_found);
                 if !is_found && !is_named {
-                    silent.push(format!("{code}, {home:?}: {path} = {text:?}: {coverage:?}"));
+                    silent.push(format!(
+                        "{code}, {location:?}: {path} = {text:?}: {coverage:?}"
+                    ));
                 }
             }
         }
     }
     assert!(silent.is_empty(), "{}", silent.join("\n"));
-    assert!(gaps > full_or(100, 0), "only {gaps} losses ended a finding");
+    assert!(
+        gaps > full_or(100, 0),
+        "only {gaps} damaged files hid a finding"
+    );
 }

@@ -14,6 +14,7 @@ use gantrycd_support::fixture::Fixture;
 use gantrycd_support::paths;
 use indoc::{formatdoc, indoc};
 
+/// Each provider's name, and the arguments that make its account and region known.
 const PROVIDERS: [(&str, &str); 3] = [
     (
         "aws",
@@ -34,10 +35,10 @@ const PROVIDERS: [(&str, &str); 3] = [
     ),
 ];
 
-/// The provider gives these attributes.
-const UNWRITTEN: [&str; 5] = ["arn", "id", "project", "region", "zone"];
+/// Attributes that come from the provider, so the generated blocks leave them out.
+const SET_BY_PROVIDER: [&str; 5] = ["arn", "id", "project", "region", "zone"];
 
-/// The types that the real provider has named, and those with a row.
+/// Lists every resource type in the provider's tables in `src/identity`.
 fn list_types(provider: &str) -> BTreeSet<String> {
     let directory = paths::repository().join("src/identity").join(provider);
     let text = ["replaces.json", "replaces_by_version.json", "types.json"]
@@ -51,7 +52,7 @@ fn list_types(provider: &str) -> BTreeSet<String> {
         .collect()
 }
 
-/// Sets each argument that an id or a key reads.
+/// Returns a resource block that sets every argument that identifies the object to `value`.
 fn write_block(resource_type: &str, value: &str) -> String {
     let in_keys = OverlapType::find(resource_type)
         .into_iter()
@@ -60,7 +61,7 @@ fn write_block(resource_type: &str, value: &str) -> String {
         .used_arguments()
         .chain(in_keys);
     let mut lines = BTreeMap::new();
-    for path in paths.filter(|path| !UNWRITTEN.contains(path)) {
+    for path in paths.filter(|path| !SET_BY_PROVIDER.contains(path)) {
         let mut names = path.rsplit('.');
         let innermost = format!("{} = \"{value}\"\n", names.next().unwrap());
         let line = names.fold(innermost, |body, block| format!("{block} {{\n{body}}}\n"));
@@ -71,7 +72,7 @@ fn write_block(resource_type: &str, value: &str) -> String {
 }
 
 #[test]
-fn each_type_gives_a_finding_or_a_gap_or_is_harmless() {
+fn duplicate_of_any_resource_type_is_reported_unless_harmless_or_unchecked() {
     for (provider, arguments) in PROVIDERS {
         let types = list_types(provider);
         let blocks = types
@@ -83,6 +84,7 @@ fn each_type_gives_a_finding_or_a_gap_or_is_harmless() {
               {arguments}
             }}
             {}"#, String::from_iter(blocks)};
+        // The output only serves to give each stack a state.
         let text = ["a", "b"].map(|it| {
             formatdoc! {"
                 #- {it}/terraform.tfstate
@@ -105,7 +107,8 @@ fn each_type_gives_a_finding_or_a_gap_or_is_harmless() {
         let (stack, mut silent) = (snapshot.stacks.plan_at(1), Vec::new());
         for row in stack.rows.indices() {
             let resource_type = &stack.address(row).resource_type;
-            // Equal lists do not fight, and a shared slot does no harm until one stack leaves it.
+            // Identical authoritative lists don't conflict, and a shared setting is harmless until
+            // one stack removes it.
             let has_reason = ResourceType::find(resource_type).second_resource.is_some()
                 || overlap_uses_of_row(&stack.overlap_uses, row)
                     .iter()

@@ -1,10 +1,13 @@
-//! Tests when an unknown value in a new block may refer to an object that another stack removes.
+//! Tests when an unknown value in a new block is listed as unchecked, because it could refer to an
+//! object that another stack is about to remove.
 
 use gantrycd_analysis::internals::find_unknown_uses;
 use gantrycd_inputs::project::StackId;
 use gantrycd_support::fixture::Fixture;
 use indoc::indoc;
 
+/// Stack `a` has the topic `sales`, which is replaced if `NAME` is anything else. The test appends
+/// a block to `b/main.tf`.
 const STACKS: &str = indoc! {r#"
     #- a/main.tf
     resource "aws_sns_topic" "t" { name = "NAME" }
@@ -20,8 +23,8 @@ const STACKS: &str = indoc! {r#"
 "#};
 
 #[test]
-fn a_new_block_may_get_a_removed_object_from_outside() {
-    for (block, is_gap) in [
+fn unknown_argument_that_could_name_a_removed_object_is_listed_as_unchecked() {
+    for (block, is_unchecked) in [
         (r#"resource "aws_x" "n" { topic = var.x }"#, true),
         (
             r#"resource "aws_x" "n" { topic = "arn:aws:sns:${var.x}" }"#,
@@ -48,7 +51,7 @@ fn a_new_block_may_get_a_removed_object_from_outside() {
         (r#"resource "aws_x" "n" { location = var.x }"#, false),
         (r#"resource "google_x" "n" { topic = var.x }"#, false),
     ] {
-        for (name, expected) in [("other", is_gap), ("sales", false)] {
+        for (name, expected) in [("other", is_unchecked), ("sales", false)] {
             let fixture = Fixture::new(&format!("{}{block}\n", STACKS.replace("NAME", name)));
             let count = find_unknown_uses(&fixture.snapshot(), StackId::new("b")).len();
             assert_eq!(count, usize::from(expected), "{name}: {block}");
