@@ -1,4 +1,4 @@
-//! Tests for the optional features that need the shared test helpers.
+//! Tests for three optional features: fetching state, drawing the stack graph and renaming symbols.
 
 mod fetch;
 mod graph;

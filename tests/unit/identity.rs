@@ -27,14 +27,14 @@ mod tables;
 use gantrycd_identity::{IdentityRegistry, NoIdentity, TagScheme};
 
 #[test]
-fn each_source_belongs_to_one_provider() {
+fn no_source_address_is_registered_for_two_providers() {
     let mut sources = IdentityRegistry::sources();
     sources.sort_unstable();
     assert!(sources.is_sorted_by(|a, b| a < b), "{sources:?}");
 }
 
 #[test]
-fn reason_names_round_trip() {
+fn no_identity_reasons_round_trip_through_their_names() {
     let scheme = TagScheme::for_provider("google");
     for reason in [
         NoIdentity::UnsupportedProvider,

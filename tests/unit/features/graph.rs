@@ -11,7 +11,8 @@ fn arn(name: &str) -> String {
     format!("arn=arn:aws:sqs:eu-west-1:111122223333:{name}")
 }
 
-/// A stack with a queue of the same name that reads the queues of other stacks.
+/// Returns a stack that manages a queue named after itself, and reads the queues of the stacks in
+/// `reads`. An empty `realm` means none.
 pub(super) fn stack(name: &str, realm: &str, reads: &[&str]) -> String {
     let mut configuration = formatdoc! {r#"
         #- {name}/main.tf
@@ -30,7 +31,7 @@ pub(super) fn stack(name: &str, realm: &str, reads: &[&str]) -> String {
     configuration + &state
 }
 
-/// A stack with a bucket. Several stacks can have the same bucket.
+/// Returns a stack that manages `bucket`. Using the same bucket twice creates a duplicate.
 pub(super) fn stack_with_bucket(name: &str, bucket: &str) -> String {
     formatdoc! {r#"
         #- {name}/main.tf
@@ -40,7 +41,8 @@ pub(super) fn stack_with_bucket(name: &str, bucket: &str) -> String {
     "#}
 }
 
-/// `a` ← `b` ← `c` ← `d`, `x` ⇄ `y`, and `z` by itself.
+/// Returns stacks in which `b` reads from `a`, `c` from `b`, and `d` from `c` and `a`. `x` and `y`
+/// form a cycle, and `z` is unconnected.
 fn chain() -> String {
     [
         stack("a", "", &[]),
@@ -54,7 +56,11 @@ fn chain() -> String {
     .concat()
 }
 
-/// The selected stacks and lines as text.
+/// Describes the selected part of a graph as `STACKS: EDGES`, followed by `without N` if N stacks
+/// are left out.
+///
+/// - `b→a` means that `b` depends on `a`, and `in 0` that the edge is part of cycle 0.
+/// - `a=b of [0]` means that `a` and `b` share duplicate 0.
 #[track_caller]
 fn describe_selection(text: &str, selection: &Selection) -> Result<String, SelectionError> {
     let snapshot = Fixture::new(text).snapshot();
@@ -87,6 +93,7 @@ fn describe_selection(text: &str, selection: &Selection) -> Result<String, Selec
     ))
 }
 
+/// Selects the stacks that match the globs in `stacks`, and those up to `depth` edges away.
 fn selection_near(stacks: &[&str], depth: usize) -> Selection {
     let stacks: Vec<_> = stacks.iter().map(ToString::to_string).collect();
     Selection::new(&stacks, depth, None).unwrap()
@@ -117,7 +124,7 @@ fn depth_limits_the_distance_from_a_stack() {
 }
 
 #[test]
-fn a_cycle_is_marked_if_parts_of_it_are_hidden() {
+fn cycle_is_still_marked_when_some_of_its_stacks_are_hidden() {
     let snapshot = Fixture::new(&chain()).snapshot();
     let graph = Graph::new(&snapshot, &selection_near(&["x"], 0)).unwrap();
     assert_eq!(graph.cycles, [["x", "y"]]);
@@ -137,7 +144,7 @@ fn a_glob_without_a_match_is_an_error() {
 }
 
 #[test]
-fn a_star_stays_within_a_directory() {
+fn single_star_in_a_stack_glob_does_not_cross_directories() {
     let text = [stack("live/a", "", &[]), stack("live/b/c", "", &[])].concat();
     assert_eq!(
         describe_selection(&text, &selection_near(&["live/*"], 0)).unwrap(),
@@ -150,7 +157,7 @@ fn a_star_stays_within_a_directory() {
 }
 
 #[test]
-fn lines_about_objects_of_one_realm() {
+fn realm_filter_keeps_only_edges_for_objects_in_that_realm() {
     let text = [
         stack("a", "", &[]),
         stack("b", "", &["a"]),
@@ -182,7 +189,7 @@ fn lines_about_objects_of_one_realm() {
 }
 
 #[test]
-fn duplicates_are_lines_of_their_own() {
+fn duplicates_are_drawn_as_edges_between_their_stacks() {
     let text = ["a", "b", "c"]
         .map(|it| stack_with_bucket(it, "logs"))
         .concat();
@@ -195,7 +202,7 @@ fn duplicates_are_lines_of_their_own() {
         describe_selection(&text, &selection_near(&["b"], 1)).unwrap(),
         describe_selection(&text, &all).unwrap()
     );
-    // a duplicate within one stack is no line
+    // A duplicate within one stack has no edge.
     let one = indoc! {"
         #- a/terraform.tfstate
         aws_s3_bucket.x arn=arn:aws:s3:::logs
@@ -203,7 +210,7 @@ fn duplicates_are_lines_of_their_own() {
         #- a/main.tf
     "};
     assert_eq!(describe_selection(one, &all).unwrap(), "a: ");
-    // larger groups only have lines from the first stack
+    // In a large group, only the first stack is connected to the others.
     let many: Vec<_> = ('a'..='g')
         .map(|name| stack_with_bucket(&name.to_string(), "logs"))
         .collect();
@@ -213,7 +220,7 @@ fn duplicates_are_lines_of_their_own() {
 }
 
 #[test]
-fn duplicates_have_a_timing() {
+fn json_marks_a_duplicate_that_the_next_apply_resolves() {
     let realm = "\n  tags = { \"gantrycd:resource-identity-realm\" = \"mine\" }\n";
     let text = formatdoc! {r#"
         #- a/main.tf
@@ -235,7 +242,7 @@ fn duplicates_have_a_timing() {
 }
 
 #[test]
-fn planned_dependencies_are_marked() {
+fn dependency_that_starts_with_the_next_apply_is_marked() {
     let arn = "arn:aws:s3:::logs";
     let text = formatdoc! {r#"
         #- a/main.tf
@@ -259,7 +266,7 @@ fn planned_dependencies_are_marked() {
 }
 
 #[test]
-fn a_cycle_needs_dependencies_of_the_same_time() {
+fn dependencies_form_a_cycle_only_if_they_exist_at_the_same_time() {
     let reads = "data \"aws_s3_bucket\" \"b\" {}\n";
     let cycles = |reads: &str| {
         let text = formatdoc! {r#"
@@ -282,7 +289,7 @@ fn a_cycle_needs_dependencies_of_the_same_time() {
         document["cycles"].clone()
     };
     assert_eq!(cycles(reads), serde_json::json!([["a", "b"]]));
-    // one dependency ends with the apply that starts the other
+    // The dependency of `a` only exists before the next apply, and that of `b` only after it.
     assert_eq!(cycles(""), serde_json::json!([]));
 }
 
@@ -294,14 +301,17 @@ fn render(text: &str, format: GraphFormat) -> String {
 }
 
 #[test]
-fn json_has_the_objects_of_a_dependency() {
+fn json_lists_the_objects_behind_each_dependency() {
     let text = [stack("a", "one", &[]), stack("b", "one", &["a"])].concat();
     let document: serde_json::Value =
         serde_json::from_str(&render(&text, GraphFormat::Json)).unwrap();
-    let range = |line: u32, end: u32| {
-        let position = |character: u32| serde_json::json!({ "line": line, "character": character });
-        serde_json::json!({ "start": position(0), "end": position(end) })
+    let range = |line: u32, header: &str| {
+        let position =
+            |character: usize| serde_json::json!({ "line": line, "character": character });
+        serde_json::json!({ "start": position(0), "end": position(header.len()) })
     };
+    let resource_header = range(0, r#"resource "aws_sqs_queue" "q""#);
+    let data_header = range(1, r#"data "aws_sqs_queue" "r0""#);
     let expected = serde_json::json!([{
         "reader": "b",
         "owner": "a",
@@ -314,11 +324,11 @@ fn json_has_the_objects_of_a_dependency() {
             "kind": "inferred",
             "reader": {
                 "address": "data.aws_sqs_queue.r0",
-                "source": { "path": "b/main.tf", "range": range(1, 25) },
+                "source": { "path": "b/main.tf", "range": data_header },
             },
             "owner": {
                 "address": "aws_sqs_queue.q",
-                "source": { "path": "a/main.tf", "range": range(0, 28) },
+                "source": { "path": "a/main.tf", "range": resource_header },
             },
         }],
     }]);
@@ -331,18 +341,19 @@ fn json_has_the_objects_of_a_dependency() {
     assert_eq!(stack["source"]["path"], "b/main.tf");
 }
 
-/// A name and an id with characters that are special in all formats.
+/// A stack name with characters that need escaping in every output format.
 const ODD_NAME: &str = r#"a"b\c<d>&e`f#g;'h<∕script><!--"#;
+/// An object ID that needs escaping too.
 const ODD_ID: &str = r#"</script><!--"&"#;
 
-/// The stack with the odd name and `b` manage the same object.
+/// Returns a fixture in which the stacks [`ODD_NAME`] and `b` both manage the object [`ODD_ID`].
 fn odd_workspace() -> String {
     let text = stack_with_bucket(ODD_NAME, "logs") + &stack_with_bucket("b", "logs");
     text.replace("arn=arn:aws:s3:::logs", &format!("id={ODD_ID}"))
 }
 
 #[test]
-fn dot_output() {
+fn dot_output_lists_stacks_and_edges_with_names_escaped() {
     let text = [
         stack("live/a", "one", &[]),
         stack("live/b", "one", &["live/a"]),
@@ -373,7 +384,7 @@ fn dot_output() {
 }
 
 #[test]
-fn mermaid_output() {
+fn mermaid_output_lists_stacks_and_edges_with_names_escaped() {
     let text = chain() + &stack_with_bucket("m", "logs") + &stack_with_bucket("n", "logs");
     assert_eq!(
         render(&text, GraphFormat::Mermaid),
@@ -409,7 +420,7 @@ fn mermaid_output() {
 }
 
 #[test]
-fn svg_output_has_every_stack_and_line() {
+fn svg_output_contains_every_stack_and_edge() {
     let text = chain()
         + &stack_with_bucket("m", "logs")
         + &stack_with_bucket("n", "logs")
@@ -437,7 +448,8 @@ fn names_cannot_close_html_elements() {
     let count = |what: &str| page.matches(what).count();
     assert_eq!((count("<script"), count("</script")), (2, 2));
     assert_eq!(count("<!--"), 0);
-    // browsers read carriage returns as line feeds, and then the hashes of the policy do not match
+    // Browsers normalize carriage returns, which would invalidate the hashes in the page's Content
+    // Security Policy.
     assert!(!page.contains('\r'));
     assert!(
         page.contains(r#""cloud_identity_id":"\u003c/script>\u003c!--\"&""#),
@@ -450,7 +462,7 @@ fn names_cannot_close_html_elements() {
 }
 
 #[test]
-fn a_page_has_the_root_only_if_links_need_it() {
+fn html_contains_the_workspace_path_only_if_its_links_need_it() {
     let fixture = Fixture::new(&chain());
     let snapshot = fixture.snapshot();
     let graph = Graph::new(&snapshot, &Selection::default()).unwrap();

@@ -13,12 +13,14 @@ use gantrycd_support::fixture::{Fixture, apply_edits};
 use indoc::formatdoc;
 use regex::Regex;
 
+/// Renames the symbol at the fixture's `$0` marker to `new`.
 fn run(fixture: &Fixture, new: &str) -> Result<Option<Rename>, RenameRefusal> {
     let (path, offset) = fixture.cursor();
     rename(&fixture.snapshot(), &path, offset, new)
 }
 
-/// Starts the rename at each marked name, with both kinds of line endings.
+/// Renames the marked symbol to `new`, and asserts that exactly the marked edits are made. This is
+/// repeated from each `«…»` occurrence, with both Unix and Windows line endings.
 #[track_caller]
 fn check_to(new: &str, text: &str) {
     let [name, edit] = ["«(.*?)»", "(?s)‹(.*?)→(.*?)›"].map(|it| Regex::new(it).unwrap());
@@ -45,11 +47,13 @@ fn check_to(new: &str, text: &str) {
     }
 }
 
+/// Like [`check_to`], with the name `new`.
 #[track_caller]
 fn check(text: &str) {
     check_to("new", text);
 }
 
+/// Asserts that renaming the symbol at `$0` is refused with a message that contains `reason`.
 #[track_caller]
 fn check_refusal(reason: &str, text: &str) {
     let refusal = run(&Fixture::new(text), "new").expect_err(text).to_string();
@@ -57,7 +61,7 @@ fn check_refusal(reason: &str, text: &str) {
 }
 
 #[test]
-fn the_new_name_must_be_valid() {
+fn invalid_or_reserved_new_name_is_refused() {
     let fixture = Fixture::new("#- modules/m/main.tf\nvariable \"$0old\" {}\n");
     for name in ["", "1a", "a b", "a.b", "a\"", "${a}", "count", "for"] {
         assert!(run(&fixture, name).is_err(), "{name}");
@@ -67,7 +71,8 @@ fn the_new_name_must_be_valid() {
 }
 
 #[test]
-fn preparing_gives_the_name_or_the_refusal() {
+fn prepare_rename_returns_the_range_of_the_name_or_the_reason_for_refusing() {
+    // Returns the length of the name at `$0`, or `None` if there is no symbol to rename.
     let prepare = |code: &str| {
         let fixture = Fixture::new(&formatdoc! {"
             #- main.tf

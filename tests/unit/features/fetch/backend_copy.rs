@@ -1,7 +1,11 @@
+//! Tests for copying a stack's backend configuration, so that its state can be fetched from another
+//! directory.
+
 use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
 
-/// The copied files of the first stack, on one line.
+/// Returns the files copied for the first stack on one line, each as `NAME: CONTENT`, with `ROOT`
+/// for the workspace's path. Returns `None` if the backend only works in the stack's own directory.
 fn copy(text: &str) -> Option<String> {
     let fixture = Fixture::new(text);
     let snapshot = fixture.snapshot();
@@ -34,7 +38,7 @@ fn only_arguments_that_name_files_become_absolute() {
 }
 
 #[test]
-fn an_override_file_stays_one() {
+fn copy_of_an_override_file_is_still_an_override_file() {
     let text = indoc! {r#"
         #- override.tf
         terraform {
@@ -49,7 +53,7 @@ fn an_override_file_stays_one() {
 }
 
 #[test]
-fn json_stays_json() {
+fn json_backend_is_copied_as_json() {
     let text = indoc! {r#"
         #- a.tf.json
         {"terraform": {"required_version": "0.1", "backend": {"gcs": {"credentials": "x"}}}}
@@ -61,7 +65,7 @@ fn json_stays_json() {
 }
 
 #[test]
-fn the_variables_of_encryption_are_copied_unless_a_file_sets_them() {
+fn variables_used_by_encryption_are_copied_unless_a_tfvars_file_sets_them() {
     let text = indoc! {r#"
         #- a.tf
         terraform {
@@ -85,7 +89,7 @@ fn the_variables_of_encryption_are_copied_unless_a_file_sets_them() {
 }
 
 #[test]
-fn encryption_is_copied_unless_it_needs_the_module() {
+fn encryption_block_is_copied_unless_it_depends_on_the_stack_directory() {
     let with = |argument: &str| {
         copy(&formatdoc! {"
             #- a.tf

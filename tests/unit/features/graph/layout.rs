@@ -1,4 +1,7 @@
 //! Tests the invariants of the graph layout, for example that stacks don't overlap.
+//!
+//! `stack(name, realm, reads)` builds a stack that depends on those in `reads`. A layout lists its
+//! stacks in alphabetical order.
 
 use std::collections::BTreeSet;
 
@@ -8,8 +11,8 @@ use gantrycd_support::fixture::Fixture;
 
 use super::{stack, stack_with_bucket};
 
-/// Stacks that each read from `reads` earlier ones, others with duplicates, and others without a
-/// line.
+/// Builds a fixture with `stacks` stacks that each read from `reads` random earlier ones,
+/// optionally with cycles. It also adds some unconnected stacks, and some pairs with a duplicate.
 fn workspace(stacks: usize, reads: usize, cycles: bool) -> String {
     let mut seed = 11;
     let mut text = String::new();
@@ -29,8 +32,10 @@ fn workspace(stacks: usize, reads: usize, cycles: bool) -> String {
     text
 }
 
+/// Lays out a fixture's graph, and asserts that the boxes are in bounds and don't overlap, and that
+/// each edge connects the right boxes.
 #[track_caller]
-fn check(text: &str) -> Layout {
+fn lay_out_and_check(text: &str) -> Layout {
     let snapshot = Fixture::new(text).snapshot();
     let graph = Graph::new(&snapshot, &Selection::default()).unwrap();
     let layout = Layout::new(&graph);
@@ -57,7 +62,7 @@ fn check(text: &str) -> Layout {
             );
         }
     }
-    // the same graph gives the same layout
+    // The layout is deterministic.
     assert_eq!(format!("{:?}", Layout::new(&graph)), format!("{layout:?}"));
     layout
 }
@@ -67,13 +72,13 @@ fn stacks_do_not_overlap() {
     for (stacks, reads) in [(1, 0), (2, 1), (12, 1), (12, 3), (30, 2), (90, 3)] {
         for cycles in [false, true] {
             let text = workspace(stacks, reads, cycles && stacks > 2);
-            let layout = check(&text);
+            let layout = lay_out_and_check(&text);
             assert!(layout.dependencies.iter().all(|route| route.len() >= 2));
         }
     }
 }
 
-/// A pseudo-random number.
+/// Returns a pseudo-random number less than `below`, and advances `seed`.
 fn random(seed: &mut usize, below: usize) -> usize {
     let next = seed.wrapping_mul(6_364_136_223_846_793_005);
     *seed = next.wrapping_add(1_442_695_040_888_963_407);
@@ -81,7 +86,7 @@ fn random(seed: &mut usize, below: usize) -> usize {
 }
 
 #[test]
-fn any_columns_can_be_laid_out() {
+fn random_columns_are_laid_out_without_overlap() {
     for seed in 0..60 {
         let mut seed = seed;
         let mut columns: Vec<Vec<usize>> = Vec::new();
@@ -123,15 +128,15 @@ fn any_columns_can_be_laid_out() {
 }
 
 #[test]
-fn a_line_passes_between_the_stacks_of_a_column() {
+fn long_edge_is_routed_around_the_stacks_in_between() {
     let text = [
         stack("a", "", &[]),
         stack("b", "", &["a"]),
         stack("c", "", &["b", "a"]),
     ]
     .concat();
-    let layout = check(&text);
-    // b→a, c→a, c→b
+    let layout = lay_out_and_check(&text);
+    // The edges are b→a, c→a and c→b. The second one has to get past `b`.
     let route = &layout.dependencies[1];
     assert_eq!(route.len(), 4);
     let beside = layout.stacks[1];
@@ -146,7 +151,7 @@ fn a_line_passes_between_the_stacks_of_a_column() {
 }
 
 #[test]
-fn an_owner_stands_next_to_its_first_reader() {
+fn upstream_stack_is_placed_in_the_column_next_to_its_consumer() {
     let text = [
         stack("a", "", &[]),
         stack("b", "", &["a"]),
@@ -154,33 +159,33 @@ fn an_owner_stands_next_to_its_first_reader() {
         stack("late", "", &[]),
     ]
     .concat();
-    let layout = check(&text);
-    // a b c late
+    let layout = lay_out_and_check(&text);
+    // `late` is in the same column as `b`, rather than in the first one with `a`.
     assert_eq!(layout.stacks[3].x, layout.stacks[1].x);
 }
 
 #[test]
-fn many_readers_are_laid_out_as_lists() {
+fn many_consumers_of_one_stack_wrap_into_sorted_columns() {
     let mut text = stack("hub", "", &[]);
     for at in 0..120 {
         text += &stack(&format!("reader/{at:03}"), "", &["hub"]);
     }
-    let layout = check(&text);
+    let layout = lay_out_and_check(&text);
     let ratio = layout.size.x / layout.size.y;
     assert!((1.0..2.5).contains(&ratio), "{:?}", layout.size);
-    // sorted by name: down, then to the right
+    // They are sorted by name, from top to bottom and then from left to right.
     let readers = &layout.stacks[1..];
     let in_order = |pair: &[Point]| (pair[0].x, pair[0].y) < (pair[1].x, pair[1].y);
     assert!(readers.windows(2).all(in_order));
 }
 
 #[test]
-fn stacks_without_a_line_stand_below_all_others() {
+fn unconnected_stacks_are_placed_below_all_others() {
     let names = ["a", "m", "z"];
     let text: String = names.iter().map(|it| stack(it, "", &[])).collect();
     let text = text + &stack("x", "", &["y"]) + &stack("y", "", &[]);
-    let layout = check(&text);
-    // a m x y z
+    let layout = lay_out_and_check(&text);
+    // The order is `a`, `m`, `x`, `y`, `z`, so 2 and 3 are the connected stacks.
     let lowest = layout.stacks[2].y.max(layout.stacks[3].y) + BOX_HEIGHT;
     let (title, text) = layout.title.unwrap();
     assert_eq!(text, "3 stacks with no connections");
@@ -191,18 +196,19 @@ fn stacks_without_a_line_stand_below_all_others() {
 }
 
 #[test]
-fn duplicates_are_laid_out_together() {
+fn stacks_that_share_a_duplicate_are_laid_out_as_connected() {
     let pairs = |from: usize| {
         stack_with_bucket(&format!("s{from}"), "one")
             + &stack_with_bucket(&format!("s{}", from + 1), "one")
     };
-    let layout = check(&(pairs(0) + &pairs(2) + &stack("t", "", &[])));
+    let layout = lay_out_and_check(&(pairs(0) + &pairs(2) + &stack("t", "", &[])));
+    // Four stacks share one bucket, which makes six pairs.
     assert_eq!(layout.lines.len(), 6);
     assert_eq!(layout.title.unwrap().1, "1 stack with no connections");
 }
 
 #[test]
-fn a_hundred_stacks_are_labelled_groups_that_fit_on_a_screen() {
+fn hundred_stacks_are_split_into_labeled_groups_that_fit_on_a_screen() {
     let stages = ["dev", "production", "sandbox", "staging"];
     for pattern in ["STAGE/*", "*/STAGE"] {
         let labels = stages.map(|stage| pattern.replace("STAGE", stage));
@@ -218,7 +224,7 @@ fn a_hundred_stacks_are_labelled_groups_that_fit_on_a_screen() {
                 );
             }
         }
-        let layout = check(&text);
+        let layout = lay_out_and_check(&text);
         assert!(
             layout.size.x < 1280.0 && layout.size.y < 700.0,
             "{:?}",
@@ -229,7 +235,7 @@ fn a_hundred_stacks_are_labelled_groups_that_fit_on_a_screen() {
         assert_eq!(found, labels);
         assert!(corners.iter().all(|corner| corner.y == corners[0].y));
         assert!(layout.captions.iter().all(|it| !it.name.contains('/')));
-        // Each line leads up to the owner.
+        // Each edge points up to its group's `vpc` stack.
         assert_eq!(layout.dependencies.len(), 96);
         assert!(
             layout
@@ -247,5 +253,7 @@ fn stacks_are_grouped_by_their_backend_file() {
     let names = Vec::from_iter(names);
     let groups = group_names(&Vec::from_iter(names.iter().map(String::as_str)));
     assert_eq!(groups.len(), 2);
+    // A group's key is its common prefix and suffix. Each member is an index into `names`, and the
+    // rest of that name.
     assert_eq!(groups[&("", "@staging")][0], (1, "é0"));
 }

@@ -1,5 +1,7 @@
 //! Tests for renaming symbols within a module, and variables and outputs across a module and its
 //! callers.
+//!
+//! `«old»` marks each occurrence that must be renamed, so an unmarked `old` must stay as it is.
 
 use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
@@ -7,7 +9,7 @@ use indoc::{formatdoc, indoc};
 use super::{check, check_refusal, run};
 
 #[test]
-fn a_local_changes_in_every_kind_of_file_and_expression() {
+fn local_is_renamed_in_every_kind_of_file_and_expression() {
     check(indoc! {r#"
         #- main.tf
         locals {
@@ -52,7 +54,7 @@ fn a_local_changes_in_every_kind_of_file_and_expression() {
 }
 
 #[test]
-fn a_data_source_needs_no_move() {
+fn data_source_is_renamed_without_a_moved_block() {
     check(indoc! {r#"
         #- main.tf
         data "aws_vpc" "«old»" {}
@@ -66,7 +68,7 @@ fn a_data_source_needs_no_move() {
 }
 
 #[test]
-fn a_name_in_use_and_a_syntax_error_are_refused() {
+fn rename_is_refused_for_a_taken_name_a_syntax_error_or_generated_code() {
     for (reason, more) in [
         ("already in use. See main.tf:2", "locals { new = 1 }"),
         ("already in use", "#- a.tofu\nlocals { new = 1 }"),
@@ -92,7 +94,7 @@ fn a_name_in_use_and_a_syntax_error_are_refused() {
 }
 
 #[test]
-fn a_variable_changes_in_all_calls_and_tests() {
+fn module_variable_is_renamed_in_all_calls_and_test_files() {
     check(indoc! {r#"
         #- modules/m/main.tf
         variable "«old»" {
@@ -124,7 +126,7 @@ fn a_variable_changes_in_all_calls_and_tests() {
 }
 
 #[test]
-fn an_unknown_call_or_a_shared_test_value_is_refused() {
+fn variable_rename_is_refused_if_a_call_is_unresolved_or_a_test_value_is_shared() {
     let module = "#- modules/m/main.tf\nvariable \"$0old\" {}\n";
     for (reason, more) in [
         (
@@ -167,6 +169,7 @@ fn an_unknown_call_or_a_shared_test_value_is_refused() {
     check_refusal("not in this workspace", call);
 }
 
+/// Calls the module `m` once on its own, once with `count` and once with `for_each`.
 const CALLS: &str = indoc! {r#"
     #- main.tf
     module "one" { source = "./modules/m" }
@@ -181,7 +184,7 @@ const CALLS: &str = indoc! {r#"
 "#};
 
 #[test]
-fn an_output_is_followed_through_instances_loops_and_locals() {
+fn module_output_is_renamed_through_instances_loops_and_locals() {
     let uses = indoc! {r#"
 
         locals {
@@ -222,7 +225,7 @@ fn an_output_is_followed_through_instances_loops_and_locals() {
 }
 
 #[test]
-fn an_output_is_refused_if_its_name_has_another_effect() {
+fn output_rename_is_refused_if_it_could_change_the_value_of_an_expression() {
     for (reason, value) in [
         ("as a whole", "jsonencode(module.one)"),
         ("as a whole", "module.map"),
@@ -255,7 +258,7 @@ fn an_output_is_refused_if_its_name_has_another_effect() {
 
 #[cfg(unix)]
 #[test]
-fn a_linked_file_is_edited_once_and_for_all_its_modules() {
+fn symlinked_file_is_edited_once_and_the_rename_covers_every_module_using_it() {
     let link = |text: &str| {
         let fixture = Fixture::new(text);
         for stack in ["a", "b"] {
@@ -278,6 +281,7 @@ fn a_linked_file_is_edited_once_and_for_all_its_modules() {
         ["a/main.tf", "b/main.tf", "shared/x.tf"].map(|it| fixture.path(it))
     );
 
+    // Here the shared call resolves to a different module in each stack.
     let fixture = link(indoc! {r#"
         #- shared/x.tf
         module "m" {

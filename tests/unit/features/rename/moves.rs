@@ -1,10 +1,14 @@
 //! Tests for renaming resources and module calls, which needs a `moved` block to preserve their
 //! objects.
+//!
+//! `«old»` marks each occurrence that must be renamed, and `‹before→after›` any other expected
+//! edit.
 
 use indoc::{formatdoc, indoc};
 
 use super::{check, check_refusal, check_to};
 
+/// Returns a `moved` block as the rename inserts it, preceded by a blank line.
 fn moved(from: &str, to: &str) -> String {
     formatdoc! {"
 
@@ -16,7 +20,7 @@ fn moved(from: &str, to: &str) -> String {
 }
 
 #[test]
-fn a_resource_gets_a_move_and_changes_in_all_addresses() {
+fn renaming_a_resource_adds_a_moved_block_and_updates_all_addresses() {
     let text = indoc! {r#"
         #- m/main.tf
         resource "aws_vpc" "«old»" {} # stays‹→MOVED›
@@ -43,7 +47,7 @@ fn a_resource_gets_a_move_and_changes_in_all_addresses() {
 }
 
 #[test]
-fn removed_blocks_and_outgoing_moves_follow_a_call() {
+fn renaming_a_module_call_updates_removed_moved_and_import_blocks() {
     let text = indoc! {r#"
         #- main.tf
         module "«old»" { source = "acme/m/aws" }‹→MOVED›
@@ -59,7 +63,9 @@ fn removed_blocks_and_outgoing_moves_follow_a_call() {
 }
 
 #[test]
-fn an_earlier_name_moves_to_the_end_of_its_chain() {
+fn renaming_back_to_an_earlier_name_rewrites_the_chain_of_moved_blocks() {
+    // Renames `c` to `new`. `first` and `second` are the `[from, to]` of two existing `moved`
+    // blocks, and `added` is the block that the rename should insert.
     let check_chain = |new: &str, first: [&str; 2], second: [&str; 2], added: &str| {
         let blocks =
             [first, second].map(|[from, to]| moved(&format!("x_y.{from}"), &format!("x_y.{to}")));
@@ -77,7 +83,7 @@ fn an_earlier_name_moves_to_the_end_of_its_chain() {
 }
 
 #[test]
-fn json_gets_its_move_in_json() {
+fn moved_block_is_written_as_json_in_a_json_file() {
     for start in [
         r#"‹→"moved": [NEW],›"#,
         r#""moved": [OTHER‹→, NEW›],"#,
@@ -130,8 +136,9 @@ fn a_move_that_could_lose_an_object_is_refused() {
     }
 }
 
+/// Renaming the call changes the directory that the module is downloaded to, and so `path.module`.
 #[test]
-fn an_installed_module_keeps_its_names_and_its_path() {
+fn rename_is_refused_inside_a_downloaded_module_or_if_its_path_matters() {
     let text = indoc! {r#"
         #- main.tf
         module "CALL" { source = "acme/m/aws" }MOVED
@@ -154,7 +161,7 @@ fn an_installed_module_keeps_its_names_and_its_path() {
 }
 
 #[test]
-fn a_downloaded_module_may_only_use_its_path_to_read_files() {
+fn downloaded_module_call_is_renamed_only_if_path_module_just_reads_files() {
     let text = indoc! {r#"
         #- main.tf
         module "CALL" { source = "acme/m/aws" }MOVED
@@ -184,7 +191,7 @@ fn a_downloaded_module_may_only_use_its_path_to_read_files() {
 }
 
 #[test]
-fn a_call_is_refused_while_a_resource_in_it_waits_for_its_index() {
+fn module_rename_is_refused_until_a_newly_added_count_inside_it_is_applied() {
     let text = indoc! {r#"
         #- a/main.tf
         module "CALL" { source = "../m" }MOVED

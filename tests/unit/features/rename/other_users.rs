@@ -1,11 +1,14 @@
 //! Tests for renaming symbols that are used through a symlinked directory, in workflows, or in a
 //! downstream stack's test files.
+//!
+//! `«old»` marks the symbol to rename, and `‹before→after›` any other expected edit.
 
 use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
 
 use super::{check, check_refusal, run};
 
+/// Stack `b` reads the state of `a`. Each test appends the content of a test file in `b`.
 const READER: &str = indoc! {r#"
     #- a/main.tf
     terraform {
@@ -24,7 +27,7 @@ const READER: &str = indoc! {r#"
 "#};
 
 #[test]
-fn an_overridden_state_gets_the_new_output() {
+fn output_is_renamed_in_a_downstream_override_data_block() {
     let test = indoc! {r#"
 
         override_data {
@@ -42,7 +45,7 @@ fn an_overridden_state_gets_the_new_output() {
 }
 
 #[test]
-fn a_computed_or_shared_mock_of_a_state_is_refused() {
+fn output_rename_is_refused_if_a_remote_state_mock_is_computed_or_shared() {
     let computed = indoc! {"
         override_data {
           target = data.terraform_remote_state.a
@@ -63,7 +66,7 @@ fn a_computed_or_shared_mock_of_a_state_is_refused() {
 }
 
 #[test]
-fn the_lines_of_workflows_are_named() {
+fn rename_points_out_the_workflow_lines_that_use_the_old_name() {
     let text = indoc! {r#"
         #- .git/HEAD
         #- main.tf
@@ -91,7 +94,7 @@ fn the_lines_of_workflows_are_named() {
 
 #[cfg(unix)]
 #[test]
-fn a_call_through_a_linked_directory_is_edited_and_a_unit_is_refused() {
+fn rename_through_a_symlinked_directory_edits_calls_but_refuses_terragrunt() {
     let rename = |user: &str| {
         let fixture = Fixture::new(&formatdoc! {r#"
             #- modules/m/main.tf

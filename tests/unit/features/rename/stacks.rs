@@ -1,10 +1,14 @@
 //! Tests for renaming a stack's input variables and outputs, with and without Terragrunt.
+//!
+//! `«old»` marks each occurrence that must be renamed, and `‹before→after›` any other expected
+//! edit.
 
 use indoc::indoc;
 
 use super::{check, check_refusal};
 
-/// `BACKEND(a)` stores a state, and `STATE(a)` has the arguments that read it.
+/// Expands `BACKEND(key)` into an S3 backend, and `STATE(key)` into the `terraform_remote_state`
+/// arguments that read it.
 fn with_backends(text: &str) -> String {
     let [backend, state] =
         [r"BACKEND\((.*)\)", r"STATE\((.*)\)"].map(|it| regex::Regex::new(it).unwrap());
@@ -27,7 +31,7 @@ fn with_backends(text: &str) -> String {
 }
 
 #[test]
-fn a_root_variable_changes_in_all_files_that_set_it() {
+fn root_variable_is_renamed_in_all_files_that_set_it() {
     check(&with_backends(indoc! {r#"
         #- gantrycd.hcl
         stack "a" {
@@ -52,7 +56,7 @@ fn a_root_variable_changes_in_all_files_that_set_it() {
 }
 
 #[test]
-fn a_root_variable_is_refused_if_a_value_could_be_lost() {
+fn root_variable_rename_is_refused_if_a_value_could_be_lost() {
     let set = "#- a/terraform.tfvars\nold = 1\n";
     for (reason, set, more) in [
         ("no known file sets it for stack `a`", "", ""),
@@ -123,6 +127,7 @@ fn a_root_variable_is_refused_if_a_value_could_be_lost() {
     }
 }
 
+/// The stack `app` reads the state of `net`, of `other`, and of stacks that can't be determined.
 const READER: &str = indoc! {r#"
     #- other/main.tf
     BACKEND(other)
@@ -146,7 +151,7 @@ const READER: &str = indoc! {r#"
 "#};
 
 #[test]
-fn an_output_changes_in_the_readers_of_its_state() {
+fn root_output_is_renamed_in_downstream_stacks() {
     let uses = indoc! {r#"
 
         locals {
@@ -170,7 +175,7 @@ fn an_output_changes_in_the_readers_of_its_state() {
 }
 
 #[test]
-fn an_output_is_refused_for_a_fallback_and_for_an_uncertain_reader() {
+fn output_rename_is_refused_if_a_consumer_has_a_fallback_or_is_ambiguous() {
     let owner = indoc! {r#"
         #- net/main.tf
         BACKEND(net)
@@ -213,6 +218,7 @@ fn an_output_is_refused_for_a_fallback_and_for_an_uncertain_reader() {
     check_refusal("fallback", &with_backends(&(defaults + owner)));
 }
 
+/// Two Terragrunt units. Each uppercase word is a symbol that the tests rename in turn.
 const UNITS: &str = indoc! {r#"
     #- root.hcl
     locals { INCLUDED = "eu" }
@@ -241,7 +247,7 @@ const UNITS: &str = indoc! {r#"
 "#};
 
 #[test]
-fn terragrunt_follows_inputs_outputs_and_locals() {
+fn inputs_outputs_and_locals_are_renamed_in_terragrunt_files() {
     let names = ["OUTPUT", "INPUT", "LOCAL", "INCLUDED"];
     for renamed in names {
         let text = UNITS.replace(renamed, "«old»");
@@ -254,7 +260,7 @@ fn terragrunt_follows_inputs_outputs_and_locals() {
 }
 
 #[test]
-fn terragrunt_refuses_shared_computed_and_generated_names() {
+fn terragrunt_rename_is_refused_for_shared_computed_or_generated_names() {
     let merged = "mock_outputs_merge_strategy_with_state = \"shallow\"\n  mock_outputs";
     let generate = indoc! {r#"
         generate "a" {
@@ -264,6 +270,7 @@ fn terragrunt_refuses_shared_computed_and_generated_names() {
         }
         dependency"#};
     let disabled = generate.replace("path", "disable = true\n  path");
+    // Each case replaces `from` with `to` in the fixture, and then tries to rename `name`.
     for (reason, name, [from, to]) in [
         ("a file shared with", "region", ["", ""]),
         ("fallback", "OUTPUT", ["mock_outputs", merged]),
