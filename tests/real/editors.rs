@@ -1,7 +1,6 @@
-//! Tests the language server in real editors, and the graph page in a real browser.
-//!
-//! Each editor is configured as described in `docs/guide/editors.md`, and the server runs with its
-//! real timers.
+//! Tests the language server in real editors, and the graph page in a real browser. Each editor is
+//! configured as the manual describes, and the server runs with its real timers. An `Example` is a
+//! temporary directory, and "the example" is a copy of the workspace in `tests/example`.
 
 #![cfg(unix)]
 
@@ -30,10 +29,10 @@ use gantrycd_support::organization::DATABASE_TIMEOUTS;
 use gantrycd_support::{example::Example, states::StateServer, tools};
 use indoc::{formatdoc, indoc};
 
-/// Longer than any scenario takes, on the slowest machine.
+/// How long an editor may run. No scenario takes this long, even on a slow machine.
 const TIMEOUT: Duration = Duration::from_secs(600);
 
-/// The code blocks in one language, from the page that sets the editor up.
+/// Returns an editor's configuration by joining the `language` code blocks in its setup guide.
 fn configuration(language: &str) -> String {
     let path = match language {
         "lua" => "editors/neovim/without-plugin.md",
@@ -48,15 +47,16 @@ fn configuration(language: &str) -> String {
     blocks.concat()
 }
 
-/// The example, in which `live/web` reads the recorded output `deploy_role_arn` of `live/account`.
+/// Returns the example, with `live/web` reading the output `deploy_role_arn` of `live/account`.
 fn with_output_reader() -> Example {
     let (example, file) = (Example::with_remote_state(), "live/web/remote.tf");
     example.write(file, example.read(file).replace("shop", "deploy_role_arn"));
     example
 }
 
-/// Like [`with_output_reader`]. `live/web` also uses the first of two subnets of `live/account`.
-fn with_reader_and_user() -> Example {
+/// Like [`with_output_reader`], but `live/account` also manages two subnets, and `live/web` refers
+/// to the first one by its ID.
+fn with_output_and_subnet_consumer() -> Example {
     let (example, id) = (with_output_reader(), "subnet-0123456789abcdef0");
     example.write(
         "live/account/subnets.tf",
@@ -95,7 +95,7 @@ fn with_reader_and_user() -> Example {
     example
 }
 
-/// The `PATH` with the server that is tested at its start.
+/// Returns `PATH` with the directory of the server under test prepended.
 fn path_with_server() -> OsString {
     let server = Path::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
     let mut path = OsString::from(server.parent().unwrap());
@@ -104,7 +104,7 @@ fn path_with_server() -> OsString {
     path
 }
 
-/// The path of a file beside this one.
+/// Returns the path of a file in `tests/real/editors`.
 fn script(name: &str) -> String {
     let scripts = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/real/editors");
     scripts.join(name).display().to_string()
@@ -112,8 +112,8 @@ fn script(name: &str) -> String {
 
 const SIGPIPE: i32 = 13;
 
-/// Runs an editor in a workspace until it ends, and returns its standard output. `home` gets its
-/// configuration and caches.
+/// Runs an editor in `workspace`, asserts that it succeeds, and returns its standard output. The
+/// editor's configuration and caches go in `home`.
 fn run_editor(
     editor: &mut Command,
     workspace: &Example,
@@ -121,7 +121,7 @@ fn run_editor(
     configuration: &str,
 ) -> String {
     home.write("configuration", configuration);
-    // editors look for it to find the root of a workspace
+    // Editors look for `.git` to find the workspace root.
     fs::create_dir_all(workspace.path(".git")).unwrap();
     let output = |name| File::create(home.path(name)).unwrap();
     let mut editor = editor
@@ -144,7 +144,7 @@ fn run_editor(
     let status = tools::wait_or_kill(&mut editor, Instant::now() + TIMEOUT);
     let log = fs::read_to_string(home.path("nvim/lsp.log")).unwrap_or_default();
     let (stdout, stderr) = (home.read("stdout"), home.read("stderr"));
-    // While Neovim 0.10 quits, it can write to a server that has ended already.
+    // Neovim 0.10 can die of SIGPIPE while quitting, by writing to a server that has exited.
     let has_passed = status.signal() == Some(SIGPIPE) && stdout.ends_with("passed\n");
     assert!(
         status.success() || has_passed,
@@ -153,14 +153,15 @@ fn run_editor(
     stdout
 }
 
-/// The example with `split/old`, which has a table and a key pair, and the empty stack `split/new`.
+/// Returns the example with two more stacks for testing moves: `split/old`, which manages a table
+/// and an access key, and the empty `split/new`.
 fn with_stack_to_split() -> Example {
     let example = Example::copy();
     gantrycd_support::terraform::write_files(example.root(), include_str!("editors/move.txt"));
     example
 }
 
-/// Two folders that declare the same bucket, and nothing else.
+/// Returns a workspace with nothing but two folders that declare the same bucket.
 fn scratch_folder() -> Example {
     let workspace = Example::empty();
     let bucket = indoc! {r#"

@@ -1,5 +1,6 @@
 //! Tests the organization index, the database that repositories publish their stacks to, against a
-//! real PostgreSQL server.
+//! real PostgreSQL server. This file has the helpers that the submodules share. The server and the
+//! repositories come from `gantrycd_support::organization`.
 
 #![cfg(unix)]
 
@@ -26,16 +27,17 @@ mod uses;
 use gantrycd_support::organization::{Index, Repository, topic, topic_attributes};
 use serde_json::Value;
 
-/// `severity code: title` of each finding in the JSON of `check`.
+/// Returns each finding in a JSON report from `check` as `SEVERITY CODE: TITLE`.
 fn titles(report: &Value) -> Vec<String> {
     let findings = report["findings"].as_array().unwrap().iter();
-    // It needs no other repository.
+    // Leave out `data-loss`, which has nothing to do with other repositories.
     let findings = findings.filter(|it| it["code"] != "data-loss");
     let title = |it: &Value| format!("{} {}: {}", it["severity"], it["code"], it["title"]);
     findings.map(|it| title(it).replace('"', "")).collect()
 }
 
-/// A repository whose stack `live/NAME` manages one topic.
+/// Creates the repository `github.com/acme/{name}`, whose stack `live/{name}` manages one SNS
+/// topic.
 fn with_topic(name: &str, topic_name: &str) -> Repository {
     let row = (
         &*format!("aws_sns_topic.{topic_name}"),
@@ -44,12 +46,13 @@ fn with_topic(name: &str, topic_name: &str) -> Repository {
     Repository::with_stack(name, &topic("resource", topic_name), &[row])
 }
 
+/// Renames a repository by pointing its `origin` at `github.com/acme/{name}`.
 fn rename(repository: &Repository, name: &str) {
     let url = format!("https://github.com/acme/{name}");
     repository.git(&["remote", "set-url", "origin", &url]);
 }
 
-/// Moves the state file of a directory into the inventory of a stack.
+/// Imports the state file in `directory` as the cached state of `stack`, and deletes the file.
 fn store_state(repository: &Repository, directory: &str, stack: &str) {
     let file = format!("{directory}/terraform.tfstate");
     repository.write(".git/state.json", repository.read(&file));
@@ -58,7 +61,8 @@ fn store_state(repository: &Repository, directory: &str, stack: &str) {
     assert_eq!(outcome.code, 0, "{outcome:?}");
 }
 
-/// The names of the published stacks that `live/sales` of `events` harms by deleting its topic.
+/// Deletes the topic `sales` in a fresh clone of `events`, and returns the sorted names of the
+/// published stacks that `check` says this would break.
 fn readers_of_sales(index: &Index, events: &Repository) -> Vec<String> {
     let clone = events.fresh_clone();
     clone.write_blocks("live/sales", "output \"arn\" { value = 1 }\n");

@@ -15,10 +15,12 @@ mod yaml;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+/// Resolves a path relative to the root of this repository.
 fn in_repository(path: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join(path)
 }
 
+/// Reads a file from this repository.
 fn read(path: &str) -> String {
     fs::read_to_string(in_repository(path)).unwrap()
 }

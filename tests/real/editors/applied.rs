@@ -9,7 +9,7 @@ use crate::tools::provider::cloud::{self, Cloud};
 
 const FILES: &str = include_str!("applied.txt");
 
-/// The path and the text of each state. All editors share the applies.
+/// The path and contents of each stack's state file. Applying is slow, so all tests share them.
 static STATES: LazyLock<[(String, String); 2]> = LazyLock::new(|| {
     let (workspace, cloud) = (Example::empty(), Cloud::start(Tool::OpenTofu));
     write_files(workspace.root(), FILES);
@@ -21,7 +21,7 @@ static STATES: LazyLock<[(String, String); 2]> = LazyLock::new(|| {
     })
 });
 
-/// Adds the stacks to a workspace.
+/// Adds the stacks `applied/a` and `applied/b`, along with their state, to `workspace`.
 pub(super) fn with_applied_stacks(workspace: Example) -> Example {
     Tool::OpenTofu.require();
     cloud::require();

@@ -1,6 +1,8 @@
-;; Emacs with eglot, set up as docs/guide/editors.md says: diagnostics, hover, a fix and a definition.
+;; Tests diagnostics, hover, a quick fix and go to definition in Emacs with Eglot, configured as in
+;; docs/guide/editors.md.
 ;;
-;; The real `terraform-mode' is in an archive that tests do not use. Only its name matters.
+;; The real `terraform-mode' is in a package archive that the tests don't use. Only its name
+;; matters, so define a stand-in.
 (define-derived-mode terraform-mode prog-mode "Terraform")
 (add-to-list 'auto-mode-alist '("\\.tf\\'" . terraform-mode))
 (require 'package)
@@ -30,7 +32,7 @@
       eglot-confirm-server-initiated-edits nil)
 (find-file (concat (getenv "GANTRYCD_EXAMPLE") "/emulators/bob/providers.tf"))
 (check (eq major-mode 'terraform-mode) "the mode is terraform-mode")
-;; the hook does this when Emacs is idle, which never happens in a script
+;; Start Eglot explicitly. The hook waits until Emacs is idle, which never happens in a script.
 (apply #'eglot (eglot--guess-contact))
 (check (wait-for #'eglot-current-server) "a server runs")
 (unless eglot--managed-mode (eglot--maybe-activate-editing-mode))
@@ -57,7 +59,7 @@
                      (not (diagnostics))))
          "there are no diagnostics"))
 
-;; the definition is in another stack
+;; Go to definition leads from a data source to the resource in another stack.
 (find-file (concat (getenv "GANTRYCD_EXAMPLE") "/live/web/data.tf"))
 (unless eglot--managed-mode (eglot--maybe-activate-editing-mode))
 (goto-char (point-min))

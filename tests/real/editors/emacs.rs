@@ -1,4 +1,5 @@
-//! Tests the language server in Emacs with Eglot.
+//! Tests the language server in Emacs with Eglot, configured as in `docs/guide/editors.md`. The
+//! steps and assertions are in `emacs.el`.
 
 use std::process::Command;
 
@@ -11,7 +12,7 @@ use crate::editors::{configuration, run_editor, script};
 #[ignore = "needs Emacs"]
 fn diagnostics_hover_fixes_and_definitions_work() {
     tools::require(&["emacs-nox", "elpa-eglot"]);
-    // with -Q, Emacs would not find Debian's packages
+    // Don't pass `-Q`, or Emacs won't find Debian's packages.
     let mut emacs = Command::new("emacs");
     emacs.args(["--batch", "-l", &script("emacs.el")]);
     let configuration = configuration("elisp");

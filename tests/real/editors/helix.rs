@@ -15,11 +15,11 @@ fn diagnostics_hover_fixes_and_definitions_work() {
     tools::require(&["tmux"]);
     let helix = tools::from_debian_13("hx", "usr/lib/hx/hx", runtime);
     let workspace = Example::copy();
-    // Helix looks for it to find the root of a workspace
+    // Helix looks for `.git` to find the workspace root.
     fs::create_dir(workspace.path(".git")).unwrap();
     let home = Example::empty();
     home.write(".config/helix/languages.toml", configuration("toml"));
-    // without the configuration, Helix does not know this extension
+    // Helix only recognizes the `.tofu` extension if it has loaded our configuration.
     let file = "live/legacy/main.tofu";
     fs::rename(workspace.path("live/legacy/main.tf"), workspace.path(file)).unwrap();
     let environment = [("HOME", home.root().into()), ("PATH", path_with_server())];
@@ -30,6 +30,8 @@ fn diagnostics_hover_fixes_and_definitions_work() {
         &[helix.to_str().unwrap(), file],
     );
 
+    // Wait until the status line counts one diagnostic, then view it and the hover on line 4, which
+    // declares the duplicate bucket.
     editor.wait_for("● 1 ");
     editor.press(&["4", "G"]);
     editor.wait_for("This bucket is also managed by stack `live/account`");
@@ -40,6 +42,7 @@ fn diagnostics_hover_fixes_and_definitions_work() {
         !screen.contains("Identity arn:aws:s3")
     });
 
+    // Apply the quick fix that inserts the ignore comment, and save.
     let before = workspace.read(file);
     let header = r#"resource "aws_s3_bucket" "customer_uploads" {"#;
     let comment = "# gantrycd:resource-identity: ignore=true";
@@ -55,6 +58,7 @@ fn diagnostics_hover_fixes_and_definitions_work() {
     let after = before.replace(header, &format!("{comment}\n{header}"));
     assert_eq!(workspace.read(file), after);
 
+    // Go from the data source on line 2 to the resource in another stack that it reads.
     editor.press(&[":o live/web/data.tf", "Enter"]);
     editor.wait_for(r#"data "aws_acm_certificate" "wildcard""#);
     editor.press(&["2", "G", "g", "d"]);

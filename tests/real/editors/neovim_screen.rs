@@ -1,5 +1,5 @@
-//! Tests what Neovim displays with the plugin and default settings, in a terminal 100 or 80 columns
-//! wide.
+//! Tests what Neovim displays with the plugin and default settings. Neovim runs in tmux, 100 or 80
+//! columns wide, and the tests press keys and wait for text to appear on the screen.
 
 use std::path::Path;
 
@@ -8,20 +8,20 @@ use indoc::indoc;
 
 use crate::editors::neovim::{neovims, newest_neovim};
 use crate::editors::working_day::{FIRST_FILE, Screen, WorkingDay};
-use crate::editors::{path_with_server, with_reader_and_user, with_stack_to_split};
+use crate::editors::{path_with_server, with_output_and_subnet_consumer, with_stack_to_split};
 
 #[test]
 #[ignore = "needs Neovim and tmux"]
-fn the_harm_and_the_other_stack_are_readable_without_a_hover() {
+fn breaking_change_and_affected_stack_are_visible_without_hovering() {
     tools::require(&["tmux"]);
     for neovim in neovims() {
-        check_harm_on_screen(&neovim);
+        check_breaking_changes_on_screen(&neovim);
     }
 }
 
 #[test]
 #[ignore = "needs Neovim and tmux"]
-fn every_title_is_readable_in_80_columns() {
+fn finding_titles_are_fully_visible_in_80_columns() {
     tools::require(&["tmux"]);
     let other = "a-stack-with-a-name-that-is-so-long-that-the-title-needs-a-second-line";
     for neovim in neovims() {
@@ -48,7 +48,8 @@ fn every_title_is_readable_in_80_columns() {
     }
 }
 
-/// `options` is a command that runs before the plugin is loaded.
+/// Starts Neovim with the plugin in a 100-column terminal, and opens `file`. `options` is an Ex
+/// command that runs before the plugin is loaded.
 fn start(neovim: &Path, [workspace, home]: [&Example; 2], options: &str, file: &str) -> Terminal {
     let setup = format!(
         "set number runtimepath^={}/editors/neovim",
@@ -73,21 +74,26 @@ fn start(neovim: &Path, [workspace, home]: [&Example; 2], options: &str, file: &
     editor
 }
 
-fn check_harm_on_screen(neovim: &Path) {
-    let (workspace, home) = (with_reader_and_user(), Example::empty());
+/// Makes several breaking edits to `tests/example`, and checks that the screen describes each one.
+fn check_breaking_changes_on_screen(neovim: &Path) {
+    let (workspace, home) = (with_output_and_subnet_consumer(), Example::empty());
     workspace.write("gantrycd.hcl", "");
     let editor = start(neovim, [&workspace, &home], "", "live/legacy/main.tf");
     editor.wait_for("also managed by live/account");
     editor.press(&[":echo 'columns:' &columns", "Enter"]);
     editor.wait_for("columns: 100");
 
-    // The line after the deleted bucket is long.
+    // Delete the bucket and its versioning. The warning lands on a long comment line, where text at
+    // the end of the line wouldn't fit.
     let destroys = "The next apply destroys a bucket managed by stack `live/account`";
     editor.press(&[":4,19delete", "Enter"]);
     editor.wait_for(destroys);
     editor.press(&["u"]);
-    editor.wait_until("the harm is undone", |screen| !screen.contains(destroys));
+    editor.wait_until("the warning disappears", |screen| {
+        !screen.contains(destroys)
+    });
 
+    // Delete the output `deploy_role_arn`.
     editor.press(&[":edit live/account/outputs.tf", "Enter"]);
     editor.wait_for("read by live/web");
     editor.press(&[":6,10delete", "Enter"]);
@@ -95,25 +101,28 @@ fn check_harm_on_screen(neovim: &Path) {
         "The next apply breaks stack `live/web` by removing the output `deploy_role_arn`",
     );
 
+    // Delete the subnet `old`. Its consumer must be listed as a reference both before and after.
     editor.press(&[":edit live/account/subnets.tf", "Enter"]);
     editor.wait_for("used by live/web");
-    find_the_user(&editor);
+    check_references_list_the_consumer(&editor);
     editor.press(&[":1,3delete", "Enter"]);
     editor.wait_for("The next apply destroys a subnet that stack `live/web` uses");
-    find_the_user(&editor);
+    check_references_list_the_consumer(&editor);
 
+    // Change the bucket's name, which forces replacement. The message must appear only once, even
+    // with the hover open or with Neovim's own virtual lines enabled.
     editor.press(&[
         ":edit live/account/storage.tf",
         "Enter",
         ":3s/uploads/files/",
         "Enter",
     ]);
-    let harm = "destroys a bucket managed by stack `live/legacy`";
-    editor.wait_for(&format!("The next apply {harm}"));
+    let message = "destroys a bucket managed by stack `live/legacy`";
+    editor.wait_for(&format!("The next apply {message}"));
     editor.press(&["2GK"]);
     editor.wait_for("Also managed by");
-    editor.wait_until("the hover does not repeat the harm", |screen| {
-        screen.matches(harm).count() == 1
+    editor.wait_until("the hover does not repeat the message", |screen| {
+        screen.matches(message).count() == 1
     });
 
     editor.press(&[
@@ -121,28 +130,29 @@ fn check_harm_on_screen(neovim: &Path) {
         "Enter",
         "u",
     ]);
-    editor.wait_until("the harm is undone", |screen| {
+    editor.wait_until("the warning disappears", |screen| {
         !screen.contains("destroys a bucket")
     });
     editor.press(&[":3s/uploads/files/", "Enter"]);
-    editor.wait_until("virtual lines do not repeat the harm", |screen| {
-        screen.contains("help: ") && screen.matches(harm).count() == 1
+    editor.wait_until("virtual lines do not repeat the message", |screen| {
+        screen.contains("help: ") && screen.matches(message).count() == 1
     });
 }
 
-/// Lists the references at the cursor, and closes the list.
-fn find_the_user(editor: &Terminal) {
-    let user = "live/web/interface.tf|1 col 1";
+/// Lists the references at the cursor, waits for the subnet's consumer, and closes the list.
+fn check_references_list_the_consumer(editor: &Terminal) {
+    let consumer = "live/web/interface.tf|1 col 1";
     editor.press(&["grr"]);
-    editor.wait_for(user);
+    editor.wait_for(consumer);
     editor.press(&[":cclose", "Enter"]);
-    editor.wait_until("the list is closed", |screen| !screen.contains(user));
+    editor.wait_until("the list is closed", |screen| !screen.contains(consumer));
 }
 
 const OLD: &str = "split/old/main.tf";
 const NEW: &str = "split/new/main.tf";
 
-/// Takes "Finish the move" in 80 columns. Neovim then logs each write in the file `writes`.
+/// Moves a table from [`OLD`] to [`NEW`] and applies the "Finish the move" quick fix, without
+/// saving. Neovim appends the name of every file that it saves to the file `writes`.
 fn finish_move(neovim: &Path, [workspace, home]: [&Example; 2]) -> Terminal {
     let table = "resource \"aws_dynamodb_table\" \"carts\" { name = \"carts\" }\n";
     workspace.write("gantrycd.hcl", "");
@@ -159,7 +169,8 @@ fn finish_move(neovim: &Path, [workspace, home]: [&Example; 2]) -> Terminal {
     editor
 }
 
-/// Saves `file`. The same command line logs its end, so a later write cannot pass the test.
+/// Saves `file`, and checks that this writes [`OLD`] and then [`NEW`]. The same command line logs
+/// `returned` after `:w`, which proves that neither file was written later.
 fn check_one_save(editor: &mut Terminal, workspace: &Example, file: &str) {
     editor.press(&[&format!(":buffer {file}"), "Enter"]);
     editor.press(&[":w | call writefile(['returned'], 'writes', 'a')", "Enter"]);
@@ -177,7 +188,7 @@ fn check_one_save(editor: &mut Terminal, workspace: &Example, file: &str) {
 
 #[test]
 #[ignore = "needs Neovim and tmux"]
-fn one_save_writes_the_removed_block_first_without_a_prompt() {
+fn saving_either_file_of_a_move_writes_both_with_the_removed_block_first() {
     tools::require(&["tmux"]);
     for neovim in neovims() {
         for file in [NEW, OLD] {
@@ -190,7 +201,7 @@ fn one_save_writes_the_removed_block_first_without_a_prompt() {
 
 #[test]
 #[ignore = "needs Neovim and tmux"]
-fn one_save_writes_nothing_while_the_removed_block_is_read_only() {
+fn import_block_is_not_saved_while_the_removed_block_is_read_only() {
     tools::require(&["tmux"]);
     for neovim in neovims() {
         let (workspace, home) = (with_stack_to_split(), Example::empty());
@@ -207,9 +218,10 @@ fn one_save_writes_nothing_while_the_removed_block_is_read_only() {
 
 const STATUS_LINE: &str = "%{v:lua.require'gantrycd'.status()}";
 
+/// The steps are in [`WorkingDay::play`].
 #[test]
 #[ignore = "needs Neovim, tmux, OpenTofu and moto"]
-fn the_screen_is_right_all_day() {
+fn screen_stays_up_to_date_through_edits_applies_pulls_and_expired_credentials() {
     tools::require(&["tmux"]);
     let neovim = newest_neovim();
     let day = WorkingDay::new();
@@ -254,7 +266,7 @@ impl Screen for Terminal {
         self.press(&[":lua vim.lsp.buf.code_action(o)", "Enter"]);
     }
 
-    /// No message may take the keyboard.
+    /// Also requires that no "Press ENTER" prompt is blocking the keyboard.
     fn wait_for(&mut self, text: &str) {
         self.wait_until(text, |screen| {
             screen.contains(text) && !screen.contains("Press ENTER")

@@ -8,11 +8,13 @@ use gantrycd_support::test_editor::TestEditor;
 use gantrycd_support::{example::Example, git, random::Random, terraform::write_files};
 use serde_json::{Value, json};
 
+/// The files that the session edits. `session.txt` contains the initial workspace.
 const FILES: [&str; 3] = ["a/bucket.tf", "a/store.tf", "b/store.tf"];
 
 const EMPTY: &str = "# no blocks\n";
 
-/// Each starts with an open file, and ends without an unsaved edit.
+/// Short sequences of actions on one file. Each starts with the file open, and leaves no unsaved
+/// edits. `empty` deletes all blocks from the file, and `switch` checks out the other branch.
 const EPISODES: [&[&str]; 7] = [
     &["edit", "close"],
     &["switch"],
@@ -23,14 +25,19 @@ const EPISODES: [&[&str]; 7] = [
     &["close", "delete", "switch"],
 ];
 
-/// A repository with the steps in `.git/steps.json`. Each round has all episodes.
+/// Returns a repository with the steps to replay in `.git/steps.json`. Each round runs every
+/// episode once, in random order.
+///
+/// A step has an `action`, a `target` file or branch, the `text` for an edit, and usually the
+/// `expected` diagnostics.
 pub(super) fn generate(rounds: usize) -> Example {
     let mut random = Random(std::env::var("GANTRYCD_SEED").map_or(1, |it| it.parse().unwrap()));
-    // In this copy, unsaved edits are on disk too.
+    // The expected diagnostics come from this second repository, where even unsaved edits are
+    // written to disk so that a fresh server sees them.
     let model = create_repository();
     let mut branches = ["other", "main"].into_iter().cycle();
-    let mut steps = edit_and_undo_a_range(&model);
-    let mut known = HashMap::new();
+    let mut steps = edit_and_undo_cidr_block(&model);
+    let mut diagnostics_by_contents = HashMap::new();
     for _ in 0..rounds {
         let mut episodes = EPISODES.to_vec();
         while !episodes.is_empty() {
@@ -53,11 +60,12 @@ pub(super) fn generate(rounds: usize) -> Example {
                     _ => {}
                 }
                 let texts = FILES.map(|file| std::fs::read(model.path(file)).ok());
-                let expected = known
+                let expected = diagnostics_by_contents
                     .entry(texts)
                     .or_insert_with(|| list_fresh_diagnostics(&model));
                 steps.push(match action {
-                    // Only the server that saw the unsaved edit knows where the block was.
+                    // Don't compare diagnostics, because a fresh server can't know where the
+                    // deleted block was.
                     "empty" => json!({ "action": "edit", "target": target, "text": EMPTY }),
                     _ => json!({ "action": action, "target": target, "text": edited, "expected": expected }),
                 });
@@ -72,8 +80,9 @@ pub(super) fn generate(rounds: usize) -> Example {
     workspace
 }
 
-/// A new range in a variable file replaces a subnet that another stack uses.
-fn edit_and_undo_a_range(model: &Example) -> Vec<Value> {
+/// Returns the steps that change a CIDR block in a variable file and then undo the edit. The change
+/// forces replacement of a subnet that another stack uses.
+fn edit_and_undo_cidr_block(model: &Example) -> Vec<Value> {
     let file = "a/terraform.tfvars";
     let (saved, unedited) = (model.read(file), list_fresh_diagnostics(model));
     let text = saved.replace("10.0.1.", "10.0.2.");
@@ -100,6 +109,7 @@ fn edit_and_undo_a_range(model: &Example) -> Vec<Value> {
     }))
 }
 
+/// Toggles the bucket names in `text` between `shop` and `market`.
 fn swap_name(text: &str) -> String {
     if text.contains("shop") {
         text.replace("shop", "market")
@@ -108,7 +118,8 @@ fn swap_name(text: &str) -> String {
     }
 }
 
-/// The branch `other` deletes one file, changes one, and adds one.
+/// Creates the repository on branch `main`, plus a branch `other` that deletes one of [`FILES`],
+/// changes one and adds one.
 fn create_repository() -> Example {
     let workspace = Example::empty();
     write_files(workspace.root(), include_str!("session.txt"));
@@ -130,14 +141,15 @@ fn create_repository() -> Example {
     workspace
 }
 
-/// Sorted lines `FILE:LINE MESSAGE`.
+/// Starts a new server, and returns its diagnostics as sorted `FILE:LINE MESSAGE` strings.
 fn list_fresh_diagnostics(workspace: &Example) -> Vec<String> {
     let mut editor = TestEditor::start(workspace.root());
     let mut lines = Vec::new();
     for (path, diagnostics) in editor.all_diagnostics() {
         for diagnostic in &diagnostics.list {
             let message = diagnostic["message"].as_str().unwrap();
-            // The notes are in the message only for a client without related information.
+            // Drop the notes, which are only in the message if the client doesn't support related
+            // information.
             let message = message.split("\nnote: ").next().unwrap();
             lines.push(format!(
                 "{path}:{} {message}",

@@ -8,13 +8,15 @@ use indoc::formatdoc;
 
 pub(super) struct Upgrade {
     pub(super) workspace: Example,
-    /// The directory of `tofu`.
+    /// The directory that contains `tofu`, to be added to `PATH`.
     pub(super) tools: String,
+    /// Keeps the module's Git repository alive.
     _module: Example,
 }
 
 impl Upgrade {
-    /// The call has `v1`. `v2` is harmless, and `v3` renames the topic.
+    /// Tags three versions of the module, and calls `v1`. Upgrading to `v2` is harmless, whereas
+    /// `v3` renames the topic.
     pub(super) fn new() -> Self {
         Tool::OpenTofu.require();
         let module = Example::empty();

@@ -1,4 +1,5 @@
-//! Tests the language server in Vim with ALE.
+//! Tests the language server in Vim with ALE, configured as in `docs/guide/editors.md`. The steps
+//! and assertions are in `vim.vim`.
 
 use std::process::Command;
 
@@ -12,6 +13,7 @@ use crate::editors::{configuration, run_editor, script};
 fn diagnostics_hover_and_fixes_work() {
     tools::require(&["vim-nox", "vim-ale"]);
     let mut vim = Command::new("vim");
+    // Run the script in silent batch mode, without any user configuration or swap files.
     vim.args("-N -u NONE -i NONE -n -es --not-a-term -S".split(' '))
         .arg(script("vim.vim"));
     let configuration = configuration("vim");

@@ -1,4 +1,4 @@
-" Vim with ALE, set up as docs/guide/editors.md says: diagnostics, hover and a fix.
+" Tests diagnostics, hover and a quick fix in Vim with ALE, configured as in docs/guide/editors.md.
 set nocompatible hidden
 let g:ale_disable_lsp = 0
 let g:ale_hover_to_preview = 1
@@ -26,10 +26,12 @@ function! WaitFor(expression) abort
   return 0
 endfunction
 
+" Returns the diagnostics of the current buffer.
 function! Found() abort
   return ale#engine#GetLoclist(bufnr(''))
 endfunction
 
+" Returns the numbers of the preview windows, which is where ALE shows hovers.
 function! Previews() abort
   return filter(range(1, winnr('$')), {_, it -> getwinvar(it, '&previewwindow')})
 endfunction
@@ -39,6 +41,7 @@ set filetype=terraform
 ALELint
 call Check(WaitFor('len(Found()) == 1'), 'there is one diagnostic: ' . string(Found()))
 let s:found = Found()[0]
+" Line 22, column 45 is the start of the malformed realm `localstack/bob`.
 call Check(s:found.lnum == 22 && s:found.col == 45, string(s:found))
 call Check(s:found.text =~# 'realm', string(s:found))
 
@@ -50,14 +53,14 @@ call Check(s:text =~# 'removes the identity', s:text)
 pclose
 
 call cursor(22, 45)
-" ALE asks for the number of the fix, even if there is only one
+" ALE prompts for the number of the fix even if there is only one, so stub out the prompt.
 runtime autoload/ale/util.vim
 function! ale#util#Input(message, value, ...) abort
   return '1'
 endfunction
 ALECodeAction
 call Check(WaitFor('getline(22) =~# "\"localstack-bob\""'), getline(22))
-" autocommands do not run during a script
+" Lint explicitly, because autocommands don't run during a script.
 ALELint
 call Check(WaitFor('len(Found()) == 0'), 'there are no diagnostics: ' . string(Found()))
 ALEStopAllLSPs

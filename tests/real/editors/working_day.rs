@@ -1,5 +1,6 @@
-//! Scripts a user's working day in a real editor, using OpenTofu, the real AWS provider and an S3
-//! backend on the loopback interface.
+//! Scripts a user's working day, which the Neovim and VS Code tests both replay: editing, fetching
+//! state, applying in a terminal, pulling, switching branches and renewing expired credentials. It
+//! uses OpenTofu, the real AWS provider and an S3 backend on the loopback interface.
 
 use std::io::{self, BufRead as _, BufReader, Write as _};
 use std::net::{TcpListener, TcpStream};
@@ -17,44 +18,46 @@ use parking_lot::Mutex;
 
 use crate::tools::provider::cloud::{self, Cloud};
 
-/// The things that a user sees and does in an editor.
+/// What a user can see and do in an editor.
 pub(super) trait Screen {
     fn open(&mut self, file: &str);
     fn delete_first_lines(&mut self, count: usize);
     fn undo(&mut self);
-    /// Takes the action that a message offers. Each editor needs one of the two names.
+    /// Accepts an action offered by a message. VS Code clicks `button`, and Neovim runs `command`.
     fn choose(&mut self, button: &str, command: &str);
-    /// Clicks the status bar. Neovim needs a command instead.
+    /// Clicks the status bar item in VS Code, or runs `command` in Neovim.
     fn click_status(&mut self, command: &str);
-    /// Waits until the hover of the first block has a text.
+    /// Waits until the hover for the first block contains `text`.
     fn read_hover(&mut self, text: &str);
-    /// Takes the quick fix of the first block whose title starts like this.
+    /// Applies the first block's quick fix whose title starts with `title`.
     fn take_fix(&mut self, title: &str);
     fn wait_for(&mut self, text: &str);
     fn wait_until_gone(&mut self, text: &str);
     fn restart(&mut self);
 }
 
-/// A user's fresh clone, and the clone of a colleague who has applied both stacks.
+/// A user's fresh clone (`own`), and the clone of a colleague who has applied both stacks.
 pub(super) struct WorkingDay {
     pub(super) own: Example,
     colleague: Example,
-    /// Has the repository `other`, which the user refuses.
+    /// Contains an untrusted repository, `other`, for which the user declines to fetch state.
     downloads: Example,
     _origin: Example,
     home: Example,
     cloud: Cloud,
-    gate: Gate,
+    proxy: AwsProxy,
 }
 
-const QUESTION: &str = "2 stacks have no cached state.";
+const FETCH_PROMPT: &str = "2 stacks have no cached state.";
 const DUPLICATE: &str = "also managed by ";
-/// Beside a second repository, the name of the stack starts with that of its own.
-const HARM: &str = "live/billing` reads";
+/// The end of the warning about destroying a topic that `live/billing` reads. The start is left out
+/// because the stack's name gains a repository prefix once a second repository is open.
+const BREAKS_BILLING: &str = "live/billing` reads";
 
-/// The file that the editor shows at its start.
+/// The file that the editor opens at startup.
 pub(super) const FIRST_FILE: &str = "live/alerts/events.tf";
 
+/// Returns a file whose first four lines are a `resource` or `data` block and a blank line.
 fn topic(keyword: &str, name: &str) -> String {
     formatdoc! {r#"
         {keyword} "aws_sns_topic" "{name}" {{
@@ -65,7 +68,7 @@ fn topic(keyword: &str, name: &str) -> String {
     "#}
 }
 
-fn setup(bucket: &str, stack: &str) -> String {
+fn backend_and_provider(bucket: &str, stack: &str) -> String {
     formatdoc! {r#"
         terraform {{
           backend "s3" {{
@@ -86,14 +89,15 @@ fn push(clone: &Example) {
     git::run(clone.root(), "push origin HEAD");
 }
 
-/// A fetch of that repository would ask S3, and run the `terragrunt` in `bin`, which leaves the file `ran`.
+/// Creates the untrusted repository `other`. Fetching its state would leave traces: requests for
+/// the bucket `stranger`, and the file `ran`, which the fake `bin/terragrunt` creates.
 fn download_other_repository() -> Example {
     let downloads = Example::empty();
     git::run(downloads.root(), "init other");
     for stack in ["a", "b"] {
         downloads.write(
             &format!("other/{stack}/stranger.tf"),
-            setup("stranger", stack),
+            backend_and_provider("stranger", stack),
         );
     }
     downloads.write("other/unit/terragrunt.hcl", "");
@@ -131,7 +135,10 @@ impl WorkingDay {
         git::run(colleague.root(), "checkout -B main");
         colleague.write(".gitignore", ".terraform*\n");
         for (stack, keyword) in [("live/alerts", "resource"), ("live/billing", "data")] {
-            colleague.write(&format!("{stack}/setup.tf"), setup("states", stack));
+            colleague.write(
+                &format!("{stack}/setup.tf"),
+                backend_and_provider("states", stack),
+            );
             colleague.write(&format!("{stack}/events.tf"), topic(keyword, "events"));
             cloud.run(&colleague.path(stack), &["init"]);
         }
@@ -141,7 +148,7 @@ impl WorkingDay {
             "keys",
             "[dev]\naws_access_key_id = test\naws_secret_access_key = test\n",
         );
-        let gate = Gate::start(cloud.address());
+        let proxy = AwsProxy::start(cloud.address());
         let day = Self {
             own,
             colleague,
@@ -149,7 +156,7 @@ impl WorkingDay {
             _origin: origin,
             home,
             cloud,
-            gate,
+            proxy,
         };
         day.let_colleague_apply();
         git::run(day.own.root(), &clone);
@@ -163,7 +170,7 @@ impl WorkingDay {
         push(&self.colleague);
     }
 
-    /// The value of the editor's setting for the environment of the server.
+    /// Returns the environment variables that the editor should pass to the server.
     pub(super) fn variables(&self) -> serde_json::Value {
         let directories = [
             self.downloads.path("bin").into_os_string(),
@@ -175,26 +182,29 @@ impl WorkingDay {
             "PATH": path,
             "AWS_PROFILE": "dev",
             "AWS_SHARED_CREDENTIALS_FILE": self.home.path("keys"),
-            "AWS_ENDPOINT_URL": self.gate.address,
+            "AWS_ENDPOINT_URL": self.proxy.address,
             "AWS_EC2_METADATA_DISABLED": "true",
             "XDG_STATE_HOME": self.home.root(),
         })
     }
 
+    /// Performs every step of the day in an editor, and checks what the screen shows.
     pub(super) fn play(&self, screen: &mut impl Screen) {
-        // An edit without a login.
-        screen.wait_for(QUESTION);
+        // Deleting a topic is reported before any state is fetched, without contacting AWS.
+        screen.wait_for(FETCH_PROMPT);
         screen.delete_first_lines(4);
-        screen.wait_for(HARM);
+        screen.wait_for(BREAKS_BILLING);
         screen.undo();
-        screen.wait_until_gone(HARM);
-        assert_eq!(*self.gate.requests.lock(), [""; 0]);
+        screen.wait_until_gone(BREAKS_BILLING);
+        assert_eq!(*self.proxy.requests.lock(), [""; 0]);
 
+        // The user declines to fetch state for the untrusted repository.
         screen.open(self.downloads.path("other/a/stranger.tf").to_str().unwrap());
         screen.wait_for("In other, 3 stacks have no cached state.");
         screen.choose("Not for this repository", ":GantrycdFetch never");
         screen.wait_for("fetching is turned off for other");
 
+        // Fetching state for the user's own repository reveals a duplicate.
         screen.open(FIRST_FILE);
         screen.choose("Fetch and keep current", ":GantrycdFetch keep");
         screen.wait_for("2 of 2 stacks refreshed");
@@ -206,23 +216,26 @@ impl WorkingDay {
         screen.undo();
         screen.wait_for(DUPLICATE);
 
-        self.end_the_duplicate_in_a_terminal(screen);
+        self.resolve_duplicate_in_a_terminal(screen);
         self.pull_an_applied_change(screen);
-        self.visit_the_branch_of_a_stranger(screen);
+        self.check_out_branch_with_unknown_backend(screen);
 
-        self.gate.has_expired.store(true, Ordering::SeqCst);
+        // The credentials expire, and the user retries after renewing them.
+        self.proxy.has_expired.store(true, Ordering::SeqCst);
         screen.wait_for("fetch failed");
         screen.click_status(":GantrycdRetry");
         screen.wait_for("Your AWS credentials have expired.");
-        self.gate.has_expired.store(false, Ordering::SeqCst);
+        self.proxy.has_expired.store(false, Ordering::SeqCst);
         screen.choose("Retry", ":GantrycdRetry");
         screen.wait_until_gone("fetch failed");
 
+        // After a restart, missing state is fetched without asking again.
         std::fs::remove_dir_all(self.own.path(".gantrycd/state/live")).unwrap();
         screen.restart();
-        self.wait_for_stored("billing", "sales");
-        screen.wait_until_gone(QUESTION);
-        let requests = self.gate.requests.lock();
+        self.wait_for_cached_state("billing", "sales");
+        screen.wait_until_gone(FETCH_PROMPT);
+        // Nothing was fetched from the unknown bucket, and the user's refusal was saved.
+        let requests = self.proxy.requests.lock();
         assert!(
             !requests.iter().any(|it| it.contains("stranger")),
             "{requests:?}"
@@ -239,7 +252,8 @@ impl WorkingDay {
         assert!(answers.contains(r#"/other","answer":"never""#), "{answers}");
     }
 
-    fn end_the_duplicate_in_a_terminal(&self, screen: &mut impl Screen) {
+    /// Applies a `removed` block outside the editor, which must notice the new state by itself.
+    fn resolve_duplicate_in_a_terminal(&self, screen: &mut impl Screen) {
         let billing = self.own.path("live/billing");
         self.cloud.run(&billing, &["init"]);
         let removed = indoc! {"
@@ -252,16 +266,18 @@ impl WorkingDay {
         "};
         self.own.write("live/billing/paging.tf", removed);
         self.cloud.apply(&billing);
-        // With the old state, the next apply would now destroy the topic.
+        // If the editor kept using the old state, it would now warn that the topic is destroyed.
         self.own.remove("live/billing/paging.tf");
-        let stored = || self.own.read(".gantrycd/state/live/billing.json");
-        wait_until("the apply shows up", || !stored().contains("oncall"));
+        let cached = || self.own.read(".gantrycd/state/live/billing.json");
+        wait_until("the apply shows up", || !cached().contains("oncall"));
         screen.wait_until_gone(DUPLICATE);
         screen.wait_until_gone("The next apply");
         screen.wait_until_gone("Applying stack");
         push(&self.own);
     }
 
+    /// Pulls a topic and its consumer, which the colleague has applied. Their state must be
+    /// fetched.
     fn pull_an_applied_change(&self, screen: &mut impl Screen) {
         git::run(self.colleague.root(), "pull --ff-only origin main");
         self.colleague
@@ -270,21 +286,23 @@ impl WorkingDay {
             .write("live/billing/report.tf", topic("data", "sales"));
         self.let_colleague_apply();
         git::run(self.own.root(), "pull --ff-only");
-        self.wait_for_stored("alerts", "sales");
-        self.wait_for_stored("billing", "sales");
+        self.wait_for_cached_state("alerts", "sales");
+        self.wait_for_cached_state("billing", "sales");
         screen.open("live/alerts/sales.tf");
         let repository = self.own.root().file_name().unwrap().display();
         screen.wait_for(&format!("by {repository}/live/billing"));
         screen.delete_first_lines(4);
-        screen.wait_for(HARM);
+        screen.wait_for(BREAKS_BILLING);
         screen.undo();
-        screen.wait_until_gone(HARM);
+        screen.wait_until_gone(BREAKS_BILLING);
     }
 
-    fn visit_the_branch_of_a_stranger(&self, screen: &mut impl Screen) {
+    /// Checks out a branch that adds a stack in another bucket, whose state must not be fetched
+    /// automatically.
+    fn check_out_branch_with_unknown_backend(&self, screen: &mut impl Screen) {
         git::run(self.colleague.root(), "checkout -b stranger");
         self.colleague
-            .write("live/new/setup.tf", setup("stranger", "new"));
+            .write("live/new/setup.tf", backend_and_provider("stranger", "new"));
         push(&self.colleague);
         git::run(self.own.root(), "fetch");
         git::run(self.own.root(), "checkout stranger");
@@ -293,29 +311,31 @@ impl WorkingDay {
         screen.wait_until_gone("not kept current");
     }
 
-    fn wait_for_stored(&self, stack: &str, text: &str) {
+    /// Waits until the cached state of `live/{stack}` contains `text`.
+    fn wait_for_cached_state(&self, stack: &str, text: &str) {
         let path = self.own.path(&format!(".gantrycd/state/live/{stack}.json"));
         let has_text = || std::fs::read_to_string(&path).is_ok_and(|it| it.contains(text));
         wait_until(&format!("the state of {stack} has {text}"), has_text);
     }
 }
 
-/// Stands between the language server and S3. It logs each request, and can refuse the login.
-struct Gate {
+/// An HTTP proxy between the language server and the AWS emulator. It records each request line,
+/// and rejects the credentials while `has_expired` is set.
+struct AwsProxy {
     address: String,
     requests: Arc<Mutex<Vec<String>>>,
     has_expired: Arc<AtomicBool>,
 }
 
-impl Gate {
+impl AwsProxy {
     fn start(service: &str) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let gate = Self {
+        let proxy = Self {
             address: format!("http://{}", listener.local_addr().unwrap()),
             requests: Arc::default(),
             has_expired: Arc::default(),
         };
-        let (requests, has_expired) = (gate.requests.clone(), gate.has_expired.clone());
+        let (requests, has_expired) = (proxy.requests.clone(), proxy.has_expired.clone());
         let service = service.trim_start_matches("http://").to_owned();
         let pass_on = move |mut stream: TcpStream| -> io::Result<()> {
             let (mut reader, mut head) = (BufReader::new(stream.try_clone()?), String::new());
@@ -326,7 +346,7 @@ impl Gate {
             if has_expired.load(Ordering::SeqCst) {
                 let error = "<Error><Code>ExpiredToken</Code><Message>The provided token has \
                              expired.</Message></Error>";
-                // OpenTofu first asks STS, whose errors have another form.
+                // OpenTofu calls STS first, which wraps its errors differently from S3.
                 let body = if head.starts_with("POST") {
                     format!("<ErrorResponse>{error}</ErrorResponse>")
                 } else {
@@ -354,6 +374,6 @@ impl Gate {
                 thread::spawn(move || pass_on(stream));
             }
         });
-        gate
+        proxy
     }
 }

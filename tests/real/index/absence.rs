@@ -1,5 +1,6 @@
-//! Tests how the language server copes with an index database that is down or unresponsive, and
-//! that it closes an idle connection.
+//! Tests how the language server copes when the organization index's database is down or
+//! unresponsive, and that it closes an idle connection. The server runs on a test clock, which
+//! `advance` moves forward.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -17,13 +18,15 @@ use crate::index::editor::{EDIT_DELAY, IndexEditor, SALES, message};
 
 const PUBLISH: &str = "textDocument/publishDiagnostics";
 
+/// How long the server keeps an unused connection open.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
+/// How long the server waits before reconnecting after a failure.
 const FIRST_RETRY: Duration = Duration::from_secs(30);
 const MOMENT: Duration = Duration::from_millis(1);
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn an_editor_holds_one_connection_until_it_is_idle() {
+fn connection_is_closed_after_the_idle_timeout() {
     let index = Index::new();
     let checkout = Repository::events(Example::empty());
     let mut editor = IndexEditor::start(&checkout, &index.url("reader"), SALES);
@@ -33,13 +36,13 @@ fn an_editor_holds_one_connection_until_it_is_idle() {
     editor.advance(IDLE_TIMEOUT - MOMENT);
     assert_eq!(index.sql(count), "1");
     editor.advance(MOMENT);
-    // PostgreSQL does not confirm the end of a connection.
+    // PostgreSQL doesn't acknowledge a disconnect, so poll for it.
     wait_until("the connection is closed", || index.sql(count) == "0");
 }
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn answers_outlive_the_database_and_the_session() {
+fn cached_responses_are_used_while_the_database_is_down_even_after_a_restart() {
     let mut postgres = Postgres::started();
     set_up(&postgres, "own");
     let (events, orders) = (Repository::events(Example::empty()), Repository::orders());
@@ -48,6 +51,7 @@ fn answers_outlive_the_database_and_the_session() {
         postgres.url("publisher", "own"),
     );
     assert_eq!(orders.run(&publisher, &["publish"]).code, 0);
+    // Delete the topic that `orders` reads.
     events.write_blocks("live/sales", "output \"arn\" { value = 1 }\n");
     let is_outdated =
         |it: &[Value]| message(it).contains("its last response is less than a minute old");
@@ -57,6 +61,7 @@ fn answers_outlive_the_database_and_the_session() {
     first.expect_state("answered");
     first.take(PUBLISH);
     postgres.stop();
+    // Append an output, so that the server has something new to look up.
     first.replace_lines(7, 7, "output \"new\" { value = 1 }\n");
     first.advance(EDIT_DELAY);
     assert!(first.expect_state("unreachable")["answered_at"].is_u64());
@@ -67,6 +72,7 @@ fn answers_outlive_the_database_and_the_session() {
         assert!(!is_cleared, "the finding was cleared");
     }
 
+    // A new server uses the responses cached on disk, in a file that only its owner can read.
     let mut second = IndexEditor::start(&events, &reader, SALES);
     assert!(is_outdated(&second.expect_diagnostics()));
     let file = fs::read_dir(events.path(".git/cache/gantrycd-ls/index"))
@@ -84,6 +90,7 @@ fn answers_outlive_the_database_and_the_session() {
     );
     drop(second);
 
+    // The first server reconnects by itself. It logs the outage, but never shows a notification.
     postgres.start();
     first.advance(FIRST_RETRY - MOMENT);
     first.expect_state("unreachable");
@@ -97,8 +104,9 @@ fn answers_outlive_the_database_and_the_session() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn no_request_waits_for_a_database_that_never_answers() {
+fn lsp_requests_are_answered_while_the_database_hangs() {
     let (index, events, _) = Index::with_two_repositories();
+    // The proxy lets the login through, and then never responds.
     let proxy = PostgresProxy::start(index.postgres.port, 0);
     let url = format!(
         "postgres://reader@127.0.0.1:{}/{}",
@@ -109,12 +117,14 @@ fn no_request_waits_for_a_database_that_never_answers() {
         .hold(Hold::Network);
     let mut editor = IndexEditor::start_from(builder, SALES);
     editor.wait_until("the editor asks", |_| proxy.round_trips() > 0);
+    // Insert a stray brace above the topic, which moves it to zero-based line 7.
     editor.replace_lines(6, 6, "}\n");
     editor.expect_diagnostics();
     assert!(editor.hover_line(7).contains("Identity"));
-    // All these answers came while the query was still waiting.
+    // The query was still pending throughout.
     editor.expect_state("waiting");
 
+    // With a short timeout, the server gives up and reports the index as unreachable.
     let mut command = events.command(&url);
     command.env("GANTRYCD_LS_TEST_ANSWER_MS", "100");
     let mut impatient = IndexEditor::start_with(command, &events, json!({}), SALES);

@@ -1,5 +1,6 @@
-//! Tests the index's database roles, hidden repositories, and the handling of untrusted strings
-//! from the index.
+//! Tests the organization index's database roles, hidden repositories, and the handling of
+//! untrusted strings from the index. The stacks of a repository published with `hidden = true` are
+//! still compared, but users with the `reader` role mustn't learn their names.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::organization::{FIRST_COMMIT, Index, Repository, topic};
@@ -7,12 +8,12 @@ use gantrycd_support::postgres::psql;
 use indoc::indoc;
 use serde_json::json;
 
-use crate::index::editor::IndexEditor;
+use crate::index::editor::{FIRST_BLOCK_LINE, IndexEditor};
 use crate::index::{titles, with_topic};
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn each_role_can_do_only_its_job() {
+fn each_database_role_has_only_the_privileges_it_needs() {
     let (index, events, _) = Index::with_two_repositories();
     let may = |user: &str, statement: &str| match psql(&index.url(user), statement) {
         Ok(_) => true,
@@ -30,6 +31,7 @@ fn each_role_can_do_only_its_job() {
         "located_stack",
         "current_stack",
     ];
+    // Each statement is paired with whether the reader, publisher and auditor may run it.
     let reads = tables.map(|table| (format!("table gantrycd_index.{table}"), [false, true, true]));
     let others = [
         ("table gantrycd_index.visible_resource", [true; 3]),
@@ -63,7 +65,8 @@ fn each_role_can_do_only_its_job() {
     }
 }
 
-/// Everything that a reader gets to see for `live/sales/main.tf`.
+/// Returns everything that the `reader` role gets to see about the topic `sales`: the output of
+/// each command below, followed by the editor's diagnostics, code lenses and hover.
 fn all_output(index: &Index, events: &Repository) -> Vec<String> {
     let commands: [&[&str]; _] = [
         &["check"],
@@ -88,7 +91,7 @@ fn all_output(index: &Index, events: &Repository) -> Vec<String> {
     let in_editor = [
         json!(diagnostics).to_string(),
         json!(editor.lenses()).to_string(),
-        editor.hover_line(6),
+        editor.hover_line(FIRST_BLOCK_LINE),
     ];
     [&outputs[..], &in_editor].concat()
 }
@@ -111,7 +114,7 @@ fn a_hidden_repository_shows_only_its_contact() {
         "#},
     );
     index.publish(&vault, &[]);
-    // An old branch lacks the setting.
+    // Publishing from an old branch that lacks the setting must not expose the repository.
     vault.write(
         "gantrycd.hcl",
         indoc! {r#"
@@ -156,6 +159,7 @@ fn a_hidden_repository_shows_only_its_contact() {
         "{visible}"
     );
     assert_eq!(
+        // Even the repository's own clone can't use its published resources instead of state.
         index.check(&vault.fresh_clone(), &[])["summary"]["stacks_without_state"],
         1
     );
@@ -167,6 +171,7 @@ fn a_hidden_repository_shows_only_its_contact() {
             .to_string()
             .contains("ask the index administrator")
     );
+    // Only `index forget` makes the repository visible again.
     vault.run(
         &index.url("publisher"),
         &["index", "forget", "github.com/acme/vault"],
@@ -177,7 +182,7 @@ fn a_hidden_repository_shows_only_its_contact() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn a_hidden_reader_is_protected_too() {
+fn breaking_a_consumer_in_a_hidden_repository_is_still_reported() {
     let (index, events, orders) = Index::with_two_repositories();
     orders.write(
         "gantrycd.hcl",
@@ -189,6 +194,7 @@ fn a_hidden_reader_is_protected_too() {
     );
     orders.commit(FIRST_COMMIT);
     index.publish(&orders, &[]);
+    // Remove both the topic and the output that `orders` reads.
     events.write_blocks("live/sales", &topic("data", "other"));
     let titles = titles(&index.check(&events, &[]));
     assert!(
@@ -199,7 +205,7 @@ fn a_hidden_reader_is_protected_too() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn texts_from_the_index_stay_text() {
+fn strings_from_the_index_cannot_inject_markup_links_or_terminal_escapes() {
     let index = Index::new();
     let events = Repository::events(Example::empty());
     index.publish(&with_topic("other", "sales"), &[]);
@@ -219,7 +225,8 @@ fn texts_from_the_index_stay_text() {
         );
         assert!(!output.contains(&"x".repeat(301)), "{output}");
     }
-    assert!(!outputs[9].contains("<img") && !outputs[10].contains("<img"));
+    let (svg, html) = (&outputs[9], &outputs[10]);
+    assert!(!svg.contains("<img") && !html.contains("<img"));
     let hover = pulldown_cmark::Parser::new(outputs.last().unwrap());
     let markup = hover.filter(|event| {
         use pulldown_cmark::{Event, Tag};

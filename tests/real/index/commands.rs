@@ -1,5 +1,6 @@
 //! Tests `index init`, `index status`, `index duplicates`, `explain` and `graph --index` against a
-//! real index.
+//! real organization index. In `Index::with_two_repositories`, the repository `events` manages the
+//! topics `sales` and `alerts`, and `orders` reads both, as well as an output of `live/sales`.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +16,7 @@ use crate::index::with_topic;
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn init_can_run_again_and_prints_the_same_schema() {
+fn init_is_idempotent_and_its_printed_sql_creates_a_working_index() {
     let index = Index::new();
     let web = with_topic("web", "a");
     let init = |database: &str| {
@@ -36,7 +37,7 @@ fn init_can_run_again_and_prints_the_same_schema() {
             .contains("needs a newer gantrycd-ls")
     );
 
-    // This server has the roles already.
+    // Run only the schema part of the script, because this server already has the roles.
     let script = web.run("", &["index", "init", "--print"]).stdout;
     let (roles, schema) = script.split_once("begin;").unwrap();
     assert_eq!(roles.matches("create role").count(), 3);
@@ -52,7 +53,7 @@ fn init_can_run_again_and_prints_the_same_schema() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn an_auditor_lists_stacks_and_duplicates() {
+fn status_and_duplicates_show_an_auditor_even_hidden_stacks() {
     let (index, events, _) = Index::with_two_repositories();
     let web = with_topic("web", "sales");
     web.write(
@@ -88,22 +89,25 @@ fn an_auditor_lists_stacks_and_duplicates() {
               live/web (blue)  published 3 days ago
         "}
     );
+    // In both repositories, the topic is on line 7, after the backend.
+    let arn = topic_arn("sales");
+    let link = events.link("events", "live/sales/main.tf", 7);
+    let commit = web.git(&["rev-parse", "HEAD"]);
     let expected = formatdoc! {"
-        {} (aws_sns_topic, no realm)
-          `aws_sns_topic.sales` in stack `live/sales in github.com/acme/events` (published 3 days ago) {}
-          `aws_sns_topic.sales` in stack `live/web (blue) in github.com/acme/web` (published 3 days ago) https://git.example/live/web/main.tf?at={}#7
+        {arn} (aws_sns_topic, no realm)
+          `aws_sns_topic.sales` in stack `live/sales in github.com/acme/events` (published 3 days ago) {link}
+          `aws_sns_topic.sales` in stack `live/web (blue) in github.com/acme/web` (published 3 days ago) https://git.example/live/web/main.tf?at={commit}#7
 
         1 duplicate
-    ", topic_arn("sales"),
-    events.link("events", "live/sales/main.tf", 7),
-    web.git(&["rev-parse", "HEAD"])};
+    "};
     assert_eq!(audit("duplicates"), expected);
 }
 
-/// `GANTRYCD_REPOSITORIES` sets their number.
+/// Publishes each directory of one workspace as its own repository, so that `export` can find the
+/// same duplicates without the index. `GANTRYCD_REPOSITORIES` sets the number of repositories.
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn the_duplicates_of_generated_repositories_are_those_of_export() {
+fn index_duplicates_agrees_with_export_on_random_repositories() {
     let index = Index::new();
     let count = std::env::var("GANTRYCD_REPOSITORIES").map_or(30, |it| it.parse().unwrap());
     let (all, mut random) = (Repository::new("all", Example::empty()), Random(29));
@@ -116,7 +120,7 @@ fn the_duplicates_of_generated_repositories_are_those_of_export() {
     ];
     for number in 0..count {
         let rows = addresses.iter().enumerate().map(|(position, address)| {
-            // One state has no object twice.
+            // Alternate even and odd names, so that no state manages the same object twice.
             let mut attributes =
                 topic_attributes(&format!("t{}", random.below(count) * 2 + position % 2));
             if random.below(3) == 0 {
@@ -165,7 +169,7 @@ fn the_duplicates_of_generated_repositories_are_those_of_export() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn explain_finds_the_owner_also_outside_of_a_checkout() {
+fn explain_finds_the_stack_that_manages_an_arn_from_any_directory() {
     let (index, events, orders) = Index::with_two_repositories();
     let owner = format!(
         "  owned by `aws_sns_topic.sales` in stack `live/sales in github.com/acme/events` \
@@ -211,7 +215,7 @@ fn explain_finds_the_owner_also_outside_of_a_checkout() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn the_graph_has_the_direct_neighbours_with_and_without_states() {
+fn graph_includes_adjacent_stacks_from_other_repositories_even_without_state() {
     let (index, events, orders) = Index::with_two_repositories();
     for name in ["one", "two"] {
         let hidden = with_topic(name, "alerts");
@@ -232,6 +236,8 @@ fn the_graph_has_the_direct_neighbours_with_and_without_states() {
             &[&["graph", "--format"], arguments].concat(),
         )
     };
+    // Describes each dependency as `CONSUMER reads OBJECT_COUNT of OWNER`, each duplicate as
+    // `[STACK,STACK]`, and each data source without a known owner as `unowned`.
     let lines = |checkout: &Repository, arguments: &[&str]| {
         let graph = graph(checkout, &[&["json"], arguments].concat()).json();
         let reads = graph["dependencies"].as_array().unwrap().iter();
@@ -284,6 +290,7 @@ fn the_graph_has_the_direct_neighbours_with_and_without_states() {
             "live/orders reads 2 of live/sales in github.com/acme/events"
         ]
     );
+    // Every format links to the consumer's file, whatever the line number.
     let link = orders.link("orders", "live/orders/main.tf", 7);
     for format in ["dot", "mermaid", "svg", "html"] {
         let outcome = graph(&events, &[format, "--index"]);

@@ -1,5 +1,6 @@
-//! Tests that the index stays consistent when publishers arrive out of order, run concurrently or
-//! are killed.
+//! Tests that the organization index stays consistent when publishers arrive out of order, run
+//! concurrently or are killed, and how many round trips a lookup takes. `Index::sql` returns one
+//! line per row, with `|` between the columns.
 
 use std::process::Stdio;
 use std::sync::Barrier;
@@ -13,8 +14,9 @@ use gantrycd_support::tools::wait_until;
 
 use crate::index::with_topic;
 
-/// Each serial has one queue of its own, and one that all share.
-fn version(name: &str, serial: u32) -> StackToPublish {
+/// Returns a stack that manages two queues: `{name}-{serial}` and `{name}`. Their line number is
+/// set to `serial`, which reveals which publication a row came from.
+fn stack_at_serial(name: &str, serial: u32) -> StackToPublish {
     stack_with_queues(name, serial, [format!("{name}-{serial}"), name.to_owned()])
 }
 
@@ -32,18 +34,23 @@ fn permutations<T: Copy>(items: &[T]) -> Vec<Vec<T>> {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn the_order_of_arrival_does_not_matter() {
+fn highest_serial_and_newest_commit_win_in_any_publishing_order() {
     let index = Index::new();
     let client = IndexClient::open(&index.url("publisher"));
-    // Pairs of serial and commit. The last one is a rollback.
+    // Each entry is a state serial and a commit time. The last one applies an older commit again.
     let history = [(3, 30), (4, 40), (4, 41), (5, 50), (6, 10)];
+    // Each permutation gets its own stack with two queues, so there are 2 × 5! and 2 × 3! rows.
     for (name, versions, expected) in [
         ("all", &history[..], "6|10|6|240"),
         ("tie", &history[..3], "4|41|4|12"),
     ] {
         for (number, order) in permutations(versions).into_iter().enumerate() {
             for (serial, commit) in order {
-                client.publish(name, commit, &[version(&number.to_string(), serial)]);
+                client.publish(
+                    name,
+                    commit,
+                    &[stack_at_serial(&number.to_string(), serial)],
+                );
             }
         }
         let result = "select serial, commit_id, line, count(*) from resource_index \
@@ -59,7 +66,7 @@ fn the_order_of_arrival_does_not_matter() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn eight_publishers_of_one_stack_leave_the_highest_serial() {
+fn highest_serial_wins_when_eight_publishers_race_for_one_stack() {
     let index = Index::new();
     let (url, start) = (index.url("publisher"), Barrier::new(8));
     thread::scope(|scope| {
@@ -71,7 +78,10 @@ fn eight_publishers_of_one_stack_leave_the_highest_serial() {
                     client.publish(
                         "a",
                         1,
-                        &[version(&format!("s{round}"), 1 + (publisher + round) % 8)],
+                        &[stack_at_serial(
+                            &format!("s{round}"),
+                            1 + (publisher + round) % 8,
+                        )],
                     );
                 }
             });
@@ -84,16 +94,17 @@ fn eight_publishers_of_one_stack_leave_the_highest_serial() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn checkouts_with_different_orders_do_not_deadlock() {
+fn publishing_the_same_stacks_in_opposite_orders_does_not_deadlock() {
     let index = Index::new();
     thread::scope(|scope| {
         for is_reversed in [false, true] {
             let client = IndexClient::open(&index.url("publisher"));
             scope.spawn(move || {
-                // Every second round finds all stacks unchanged.
+                // Each serial is published twice, so every other round finds the stacks unchanged.
                 for round in 0..20 {
-                    let mut stacks =
-                        Vec::from_iter((0..10).map(|it| version(&format!("s{it}"), round / 2)));
+                    let mut stacks = Vec::from_iter(
+                        (0..10).map(|it| stack_at_serial(&format!("s{it}"), round / 2)),
+                    );
                     if is_reversed {
                         stacks.reverse();
                     }
@@ -115,7 +126,7 @@ fn checkouts_with_different_orders_do_not_deadlock() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn a_killed_publisher_leaves_the_old_rows() {
+fn killed_publisher_leaves_the_index_unchanged() {
     let index = Index::new();
     let web = with_topic("web", "old");
     index.publish(&web, &[]);
@@ -128,6 +139,7 @@ fn a_killed_publisher_leaves_the_old_rows() {
         2,
         &[("aws_sns_topic.new", topic_attributes("new"))],
     );
+    // Stall and kill the publisher one statement later each time, until it manages to finish.
     for statements in 0.. {
         let proxy = PostgresProxy::start(index.postgres.port, statements);
         let url = format!(
@@ -157,7 +169,7 @@ fn a_killed_publisher_leaves_the_old_rows() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn a_look_up_is_one_round_trip_unless_its_answer_is_too_long() {
+fn lookup_takes_one_round_trip_unless_the_result_exceeds_the_row_limit() {
     let index = Index::new();
     let ids = || (0..2000).map(|number| number.to_string());
     IndexClient::open(&index.url("publisher")).publish("a", 1, &[stack_with_queues("a", 1, ids())]);
@@ -178,6 +190,8 @@ fn a_look_up_is_one_round_trip_unless_its_answer_is_too_long() {
         Vec::from_iter(answers.by_key.values().map(|answer| answer.rows.len()))
     };
     assert_eq!((row_counts(), proxy.round_trips()), (vec![1; 2000], 1));
+    // 22,000 rows exceed the limit of 20,000, so the lookup is repeated for each half of the keys.
+    // That adds three round trips to the one above.
     index.sql(
         "insert into resource_index select identity_key, stack_id, n, line, type, \
          cloud_identity_id, null, address from resource_index, generate_series(1, 10) n",

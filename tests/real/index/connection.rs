@@ -1,5 +1,5 @@
-//! Tests connecting to the index, including TLS, passwords, a connection pooler and unresponsive
-//! servers.
+//! Tests connecting to the organization index's database, including TLS, passwords, a connection
+//! pooler and unresponsive servers.
 
 use std::fs;
 use std::net::TcpListener;
@@ -18,9 +18,9 @@ use crate::index::{titles, with_topic};
 
 const PASSWORD: &str = "not-a-real-password";
 
-/// Creates a root certificate `root.pem`, and a certificate for `localhost` in the data directory.
+/// A shell script that creates the root certificate `root.pem`, and uses it to sign a server
+/// certificate for `localhost`.
 const CERTIFICATES: &str = indoc! {"
-
     key='-newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes'
     openssl req -x509 $key -subj /CN=root -keyout root.key -out root.pem
     openssl req -x509 $key -subj /CN=localhost -keyout data/server.key -out data/server.crt -CA root.pem -CAkey root.key -addext subjectAltName=DNS:localhost -addext basicConstraints=CA:false
@@ -28,7 +28,7 @@ const CERTIFICATES: &str = indoc! {"
 
 #[test]
 #[ignore = "needs PostgreSQL and OpenSSL"]
-fn tls_checks_the_certificate_and_its_name() {
+fn tls_verifies_the_certificate_and_the_hostname() {
     tools::require(&["openssl"]);
     let without_tls = Index::new();
     let mut postgres = Postgres::create(&["ssl=on"]);
@@ -56,7 +56,7 @@ fn tls_checks_the_certificate_and_its_name() {
         );
         assert!(error(&mut check("localhost", mode)).contains("UnknownIssuer"));
     }
-    // On Linux, this variable names the roots of the system.
+    // On Linux, `SSL_CERT_FILE` overrides the system's root certificates.
     if cfg!(target_os = "linux") {
         assert_eq!(
             error(check("localhost", "sslmode=require").env("SSL_CERT_FILE", &root)),
@@ -77,11 +77,13 @@ fn tls_checks_the_certificate_and_its_name() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn the_password_has_three_sources_and_appears_nowhere() {
+fn password_is_read_from_url_then_environment_then_pgpass_and_never_leaks() {
     let (index, events, _) = Index::with_two_repositories();
     index.sql(&format!(
         "create role guarded login password '{PASSWORD}' in role gantrycd_reader"
     ));
+    // Runs `check` as `login` (`USER` or `USER:PASSWORD`), with `variable` as the password in the
+    // environment, and returns the index status from its report.
     let state = |login: &str, variable: &str| {
         let mut command = events.command(&index.url(login));
         let command = command.env("GANTRYCD_LS_INDEX_PASSWORD", variable);
@@ -98,6 +100,7 @@ fn the_password_has_three_sources_and_appears_nowhere() {
     assert_eq!(state(&wrong, PASSWORD), "denied");
     assert_eq!(state("guarded", PASSWORD), "answered");
     events.write(".git/pgpass", format!("127.0.0.1:*:*:guarded:{PASSWORD}\n"));
+    // A password file that others can read is ignored.
     for (mode, expected) in [(0o644, "denied"), (0o600, "answered")] {
         fs::set_permissions(events.path(".git/pgpass"), fs::Permissions::from_mode(mode)).unwrap();
         assert_eq!(state("guarded", ""), expected);
@@ -105,6 +108,8 @@ fn the_password_has_three_sources_and_appears_nowhere() {
     assert_eq!(state("guarded", "wrong"), "denied");
     events.remove(".git/pgpass");
 
+    // The language server must keep the password out of its messages, logs and recordings, even
+    // when it complains about an invalid URL.
     let mut command = events.command("");
     command.args(["--log", ".git/lsp.log", "--record", ".git/lsp.json"]);
     let setting = |url: String| json!({ "index": { "server": url } });
@@ -142,9 +147,10 @@ fn the_password_has_three_sources_and_appears_nowhere() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn no_child_process_inherits_the_login() {
+fn child_processes_do_not_inherit_the_index_url_or_password() {
     let index = Index::new();
     let web = with_topic("web", "a");
+    // Replace both programs with scripts that record their environment.
     for program in ["git", "tofu"] {
         let (path, log) = (
             format!(".git/bin/{program}"),
@@ -170,7 +176,7 @@ fn no_child_process_inherits_the_login() {
 }
 
 #[test]
-fn a_repository_cannot_choose_the_server() {
+fn index_server_in_gantrycd_hcl_is_rejected_and_never_contacted() {
     let (web, listener) = (
         with_topic("web", "a"),
         TcpListener::bind("127.0.0.1:0").unwrap(),
@@ -202,7 +208,7 @@ fn a_repository_cannot_choose_the_server() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn check_says_that_it_could_not_ask() {
+fn unavailable_index_is_a_warning_by_default_and_an_error_with_require_index() {
     let index = Index::new();
     let (web, silent) = (
         with_topic("web", "a"),
@@ -210,6 +216,7 @@ fn check_says_that_it_could_not_ask() {
     );
     let on_port = |port| format!("postgres://reader@127.0.0.1:{port}/a");
     let mut check = web.command(&on_port(silent.local_addr().unwrap().port()));
+    // Use the real connection timeout instead of the long one for tests.
     check.env_remove("GANTRYCD_LS_TEST_CONNECT_MS");
     let outcome = Outcome::new(check.args(["check", "--format", "json"]));
     assert_eq!(
@@ -253,13 +260,14 @@ fn check_says_that_it_could_not_ask() {
 
 #[test]
 #[ignore = "needs PostgreSQL and PgBouncer"]
-fn a_pooler_in_transaction_mode_works() {
+fn publish_and_check_work_through_pgbouncer_in_transaction_mode() {
     tools::require(&["pgbouncer"]);
     let index = Index::new();
     let (postgres, port) = (&index.postgres, free_port());
+    let postgres_port = postgres.port;
     let settings = formatdoc! {"
         [databases]
-        * = host=127.0.0.1 port={}
+        * = host=127.0.0.1 port={postgres_port}
         [pgbouncer]
         listen_addr = 127.0.0.1
         listen_port = {port}
@@ -269,7 +277,7 @@ fn a_pooler_in_transaction_mode_works() {
         pool_mode = transaction
         server_reset_query = discard all
         server_reset_query_always = 1
-    ", postgres.port};
+    "};
     fs::write(postgres.path("pgbouncer.ini"), settings).unwrap();
     fs::write(
         postgres.path("users.txt"),

@@ -1,4 +1,7 @@
-//! Tests the language server with an organization index, using real LSP messages.
+//! Tests the language server with an organization index, and provides [`IndexEditor`] for other
+//! tests. In `Index::with_two_repositories`, the repository `events` manages the topics `sales` and
+//! `alerts`. The repository `orders` reads them on lines 7 and 10, and an output of `live/sales` on
+//! line 17.
 
 use std::ops::{Deref, DerefMut};
 use std::process::Command;
@@ -10,7 +13,10 @@ use serde_json::{Value, json};
 
 pub(crate) const SALES: &str = "live/sales/main.tf";
 
-/// After this time, the server asks the index for the keys of an edit.
+/// The zero-based line of a stack's first block, which follows six lines of backend configuration.
+pub(crate) const FIRST_BLOCK_LINE: u32 = 6;
+
+/// How long the server waits after an edit before it queries the index.
 pub(crate) const EDIT_DELAY: Duration = Duration::from_secs(2);
 
 /// An editor with one open file.
@@ -34,7 +40,7 @@ impl DerefMut for IndexEditor {
 }
 
 impl IndexEditor {
-    /// The server of the index is a setting.
+    /// Starts the server with `url` in the `index.server` setting, and opens `file`.
     pub(crate) fn start(repository: &Repository, url: &str, file: &'static str) -> Self {
         Self::start_with(
             repository.command(""),
@@ -44,6 +50,7 @@ impl IndexEditor {
         )
     }
 
+    /// Starts the server with a custom command and settings, and opens `file`.
     pub(crate) fn start_with(
         command: Command,
         repository: &Repository,
@@ -67,7 +74,7 @@ impl IndexEditor {
         Self { editor, file }
     }
 
-    /// The diagnostics of the file, which must have some.
+    /// Returns the open file's diagnostics, and asserts that there are some.
     #[track_caller]
     pub(crate) fn expect_diagnostics(&mut self) -> Vec<Value> {
         let list = self.editor.diagnostics(self.file).list.clone();
@@ -75,7 +82,7 @@ impl IndexEditor {
         list
     }
 
-    /// The status of the index, which must have this state.
+    /// Asserts that the index connection is in `state`, such as `answered`, and returns its status.
     #[track_caller]
     pub(crate) fn expect_state(&mut self, state: &str) -> Value {
         let status = self.editor.status()["index"].take();
@@ -83,16 +90,17 @@ impl IndexEditor {
         status
     }
 
-    /// Replaces the lines from `start` to before `end`, counted from 0.
+    /// Replaces the zero-based lines `start..end`.
     pub(crate) fn replace_lines(&mut self, start: u32, end: u32, text: &str) {
         self.editor.edit(self.file, &[([start, 0, end, 0], text)]);
     }
 
+    /// Returns the hover for the first word on a zero-based line.
     pub(crate) fn hover_line(&mut self, line: u32) -> String {
         self.editor.hover(self.file, line, 1).unwrap().0
     }
 
-    /// The commands of all lenses.
+    /// Resolves all code lenses, and returns their commands.
     pub(crate) fn lenses(&mut self) -> Vec<Value> {
         let params = self.editor.document_params(self.file);
         let lenses = self.editor.request("textDocument/codeLens", params);
@@ -110,7 +118,7 @@ impl IndexEditor {
         lenses
     }
 
-    /// Runs a command, and returns the link that the server then wants to open.
+    /// Runs a command, and returns the URL that the server asks the editor to open.
     fn opened_link(&mut self, command: &Value) -> Value {
         self.editor
             .request("workspace/executeCommand", command.clone());
@@ -122,6 +130,7 @@ impl IndexEditor {
     }
 }
 
+/// Returns the first diagnostic's message, or an empty string if there is none.
 pub(crate) fn message(diagnostics: &[Value]) -> &str {
     diagnostics
         .first()
@@ -130,32 +139,40 @@ pub(crate) fn message(diagnostics: &[Value]) -> &str {
 
 const READ_BY: &str = "read by live/orders in github.com/acme/orders";
 
+/// LSP's `DiagnosticSeverity.Warning`.
+const WARNING: i32 = 2;
+
+/// The JSON-RPC error code for invalid parameters.
+const INVALID_PARAMS: i32 = -32602;
+
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn a_deleted_topic_names_its_reader_with_and_without_states() {
+fn deleting_a_topic_warns_about_its_consumer_in_another_repository() {
     let (index, events, orders) = Index::with_two_repositories();
     let link = |line| orders.link("orders", "live/orders/main.tf", line);
+    let (topic_line, output_line) = (FIRST_BLOCK_LINE, FIRST_BLOCK_LINE + 3);
+    // The fresh clone has no state, so it relies on what `events` has published.
     for checkout in [&events, &events.fresh_clone()] {
         let mut editor = IndexEditor::start(checkout, &index.url("reader"), SALES);
         let lenses = editor.expect_lenses(&[READ_BY, READ_BY]);
         assert_eq!(editor.opened_link(&lenses[0]), link(7));
         assert!(
             editor
-                .hover_line(6)
+                .hover_line(topic_line)
                 .contains(&format!("`live/orders/main.tf:7`]({})", link(7)))
         );
-        assert!(editor.hover_line(9).contains(&link(17)));
+        assert!(editor.hover_line(output_line).contains(&link(17)));
 
-        editor.replace_lines(6, 9, "");
+        editor.replace_lines(topic_line, output_line, "");
         let found = editor.expect_diagnostics();
         let title = "The next apply destroys a topic that stack \
                      `live/orders in github.com/acme/orders` reads (`aws_sns_topic.";
         assert!(message(&found).starts_with(title), "{found:?}");
         assert_eq!(
             (&found[0]["severity"], &found[0]["range"]["start"]["line"]),
-            (&json!(2), &json!(6))
+            (&json!(WARNING), &json!(topic_line))
         );
-        let actions = editor.code_actions(SALES, [6, 0, 6, 0], None);
+        let actions = editor.code_actions(SALES, [topic_line, 0, topic_line, 0], None);
         assert!(
             actions[0]["title"]
                 .as_str()
@@ -166,22 +183,26 @@ fn a_deleted_topic_names_its_reader_with_and_without_states() {
         let open = actions.iter().find(opens).unwrap();
         assert_eq!(editor.opened_link(&open["command"]), link(7));
 
+        // Turning the index off clears the finding.
         editor.configure(json!({ "index": { "server": "" } }));
         assert_eq!(editor.problems(SALES), [""; 0]);
+        // The command that opens links rejects a local file.
         let refusal = editor.execute("gantrycd.openLink", json!([{ "url": "file:///a" }]));
-        assert_eq!(refusal.unwrap_err()["code"], -32602);
+        assert_eq!(refusal.unwrap_err()["code"], INVALID_PARAMS);
     }
 }
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn a_reader_sees_its_owners_and_asks_for_what_is_typed() {
+fn consumer_links_to_upstream_stacks_and_checks_a_newly_typed_output() {
     let (index, events, orders) = Index::with_two_repositories();
-    // Without a setting, the environment names the server.
+    // Without an editor setting, the index's URL comes from the environment.
     let command = orders.command(&index.url("reader"));
     let mut editor = IndexEditor::start_with(command, &orders, json!({}), "live/orders/main.tf");
     let [sales, alerts] =
         ["sales", "alerts"].map(|it| format!("owned by live/{it} in github.com/acme/events"));
+    // The third lens is on the `terraform_remote_state` block (zero-based line 12), and links to
+    // the upstream stack's backend.
     let lenses = editor.expect_lenses(&[&sales, &alerts, &sales]);
     assert_eq!(
         editor.opened_link(&lenses[2]),
@@ -193,6 +214,7 @@ fn a_reader_sees_its_owners_and_asks_for_what_is_typed() {
             .contains("can't be linked to an upstream stack")
     );
 
+    // Replace the last line with a reference to an output that `live/sales` doesn't have.
     editor.replace_lines(
         16,
         17,
@@ -205,7 +227,7 @@ fn a_reader_sees_its_owners_and_asks_for_what_is_typed() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn a_lens_counts_the_readers_of_both_kinds() {
+fn code_lens_counts_consumers_inside_and_outside_the_workspace() {
     let (index, events, _) = Index::with_two_repositories();
     events.write_blocks("live/mail", &topic("data", "sales"));
     events.write_state(
@@ -221,9 +243,10 @@ fn a_lens_counts_the_readers_of_both_kinds() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn the_rename_of_an_output_asks_for_its_readers_although_its_file_is_closed() {
+fn renaming_an_output_checks_the_index_for_consumers_even_in_a_closed_file() {
     let (index, events, _) = Index::with_two_repositories();
     let alerts = "live/alerts/main.tf";
+    // Renames the output in `file` while only `alerts` is open, and returns the result or error.
     let rename = |role: &str, file: &str| {
         let line = events
             .read(file)
@@ -238,6 +261,7 @@ fn the_rename_of_an_output_asks_for_its_readers_although_its_file_is_closed() {
         let (Ok(answer) | Err(answer)) = editor.try_request("textDocument/rename", params);
         answer.to_string()
     };
+    // Only the output of `live/sales` has a consumer. The database has no role `stranger`.
     for (role, file, expected) in [
         (
             "reader",

@@ -1,5 +1,7 @@
-//! Tests what `check` finds across repositories: with state, in a fresh clone, and with a real
-//! plan.
+//! Tests what `check` finds across repositories through the organization index: with state, in a
+//! fresh clone, and with a saved plan. In `Index::with_two_repositories`, the repository `events`
+//! manages the topics `sales` and `alerts`. The repository `orders` reads them on lines 7 and 10,
+//! and an output of `live/sales` on line 17.
 
 use gantrycd_support::organization::{Index, Repository, topic, topic_attributes};
 use indoc::{formatdoc, indoc};
@@ -8,9 +10,11 @@ use serde_json::{Value, json};
 use crate::index::{NO_FINDINGS, titles, with_topic};
 
 const ORDERS: &str = "stack `live/orders in github.com/acme/orders`";
+/// The output of `live/sales`, for edits that should keep it.
 const OUTPUT: &str = "output \"arn\" { value = 1 }\n";
 
-/// Gives a stack other blocks, and returns the report. A fresh clone must have the same findings.
+/// Replaces a stack's blocks and returns the report from `check`. Also asserts that a fresh clone,
+/// which has no state, gets the same findings from the same edit.
 #[track_caller]
 fn check_edit(index: &Index, repository: &Repository, stack: &str, blocks: &str) -> Value {
     let clone = repository.fresh_clone();
@@ -62,10 +66,12 @@ fn removing_a_topic_breaks_its_reader_in_another_repository() {
     assert_eq!(report["summary"]["index"]["state"], "answered");
     let text = events.run(&index.url("reader"), &["check"]);
     assert!(text.code == 1 && text.stdout.contains(&link), "{text:?}");
-    // Other paths ask for nothing, and without an index nothing is known.
+    // Nothing is reported when checking only another stack, or without the index.
     assert_eq!(titles(&index.check(&events, &["live/alerts"])), NO_FINDINGS);
     assert_eq!(events.run("", &["check"]).code, 0);
 
+    // Changing the topic's name destroys it too. Forgetting it, or recreating it under another
+    // resource name, leaves the consumer working.
     let renamed = topic("resource", "sales").replace(r#"= "sales""#, r#"= "sold""#);
     assert_eq!(titles(&check(&renamed)), expected);
     let forgotten = indoc! {"
@@ -83,7 +89,7 @@ fn removing_a_topic_breaks_its_reader_in_another_repository() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn a_real_plan_needs_no_state() {
+fn saved_plan_that_deletes_a_consumed_topic_is_reported_without_state() {
     let (index, events, orders) = Index::with_two_repositories();
     let clone = events.fresh_clone();
     let check = |actions: Value, after: Value| {
@@ -120,7 +126,7 @@ fn a_real_plan_needs_no_state() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn outputs_are_compared_in_both_directions() {
+fn removing_a_consumed_output_and_reading_a_missing_one_are_both_reported() {
     let (index, events, orders) = Index::with_two_repositories();
     let report = check_edit(&index, &events, "live/sales", &topic("resource", "sales"));
     assert_eq!(
@@ -135,6 +141,7 @@ fn outputs_are_compared_in_both_directions() {
     let unread = check_edit(&index, &events, "live/alerts", &topic("resource", "alerts"));
     assert_eq!(titles(&unread), NO_FINDINGS);
 
+    // Now edit the consumer. Skip its six lines of backend, which `check_edit` writes again.
     let blocks = orders
         .read("live/orders/main.tf")
         .split_inclusive('\n')
@@ -158,7 +165,7 @@ fn outputs_are_compared_in_both_directions() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn a_recorded_duplicate_is_information_and_new_harm_is_a_warning() {
+fn existing_duplicate_is_a_note_but_destroying_or_taking_it_over_is_a_warning() {
     let index = Index::new();
     let (web, orders) = (with_topic("web", "sales"), with_topic("orders", "sales"));
     index.publish(&web, &[]);
@@ -187,6 +194,7 @@ fn a_recorded_duplicate_is_information_and_new_harm_is_a_warning() {
     let with_baseline = || titles(&index.check(&web, &["--baseline", baseline[1]]));
     assert_eq!(with_baseline(), NO_FINDINGS);
 
+    // A baseline that contains the duplicate doesn't suppress its destruction.
     let loss = [format!(
         "warning duplicate-elsewhere: The next apply destroys a topic managed by {ORDERS}"
     )];
@@ -198,6 +206,7 @@ fn a_recorded_duplicate_is_information_and_new_harm_is_a_warning() {
     );
     assert_eq!(titles(&check(&ignored)), NO_FINDINGS);
 
+    // A third repository declares the topic, which both of the others already manage.
     let other = with_topic("other", "own");
     index.publish(&other, &[]);
     let blocks = topic("resource", "own") + &topic("resource", "sales");
@@ -224,7 +233,7 @@ fn findings_within_the_workspace_do_not_depend_on_the_index() {
     index.publish(&events, &[]);
     let report = check_edit(&index, &events, "live/sales", OUTPUT);
     let mut alone = events.run("", &["check", "--format", "json"]).json();
-    // The group also counts the victims in other repositories.
+    // Only `group` may differ, because it also counts the affected stacks in other repositories.
     alone["findings"][0]["group"] = report["findings"][0]["group"].clone();
     assert_eq!(alone["findings"], json!([report["findings"][0]]));
     assert_eq!(
@@ -235,7 +244,8 @@ fn findings_within_the_workspace_do_not_depend_on_the_index() {
             format!("warning breaks-reader: The next apply destroys a topic that {ORDERS} reads")
         ]
     );
-    // The reader has no state here and is not checked, but its own edit counts.
+    // In a fresh clone, `live/mail` has no state and isn't being checked. It's still reported as a
+    // consumer, until its data source is deleted too.
     let clone = events.fresh_clone();
     clone.write_blocks("live/sales", OUTPUT);
     assert_eq!(
@@ -251,7 +261,7 @@ fn findings_within_the_workspace_do_not_depend_on_the_index() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn a_reader_finds_a_successor_by_a_name_that_the_id_lacks() {
+fn recreating_an_object_with_the_name_that_a_consumer_looks_up_is_not_reported() {
     let index = Index::new();
     let group = |keyword: &str, label: &str, name: &str| {
         formatdoc! {r#"
@@ -260,6 +270,7 @@ fn a_reader_finds_a_successor_by_a_name_that_the_id_lacks() {
             }}
         "#}
     };
+    // A security group's ARN doesn't contain its name, and the name isn't published in plain text.
     let arn = "arn:aws:ec2:eu-west-1:111122223333:security-group/sg-1";
     let attributes = json!({ "arn": arn, "name": "not-in-the-id" });
     let row = |address| [(address, attributes.clone())];
@@ -292,9 +303,11 @@ fn a_reader_finds_a_successor_by_a_name_that_the_id_lacks() {
     assert_eq!(check("other").len(), 1);
 }
 
+/// `orders` manages a bucket's notification configuration, which only one resource can own (a
+/// slot), and a record in a DNS zone that `network` manages (its parent).
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn slots_and_parents_are_compared() {
+fn same_slot_and_destroys_parent_are_reported_across_repositories() {
     let index = Index::new();
     let notification = |bucket: &str| {
         formatdoc! {r#"
@@ -339,6 +352,7 @@ fn slots_and_parents_are_compared() {
         "{parent:?}"
     );
 
+    // Once both stacks have applied the notification, the conflict is only a note.
     network.write_blocks("live/network", &(notification("uploads") + zone));
     network.write_state(
         "live/network",
@@ -363,7 +377,7 @@ fn slots_and_parents_are_compared() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn a_list_and_its_child_both_get_a_finding() {
+fn authoritative_iam_binding_and_the_member_it_removes_are_both_reported() {
     let index = Index::new();
     let grant = |kind: &str, argument: &str| {
         formatdoc! {r#"
@@ -402,6 +416,7 @@ fn a_list_and_its_child_both_get_a_finding() {
                    removes this grant";
     assert_eq!(check(member(dba)), NO_FINDINGS);
     assert_eq!(check(member(team)), [format!("warning {removes}")]);
+    // Once the member has been applied, the conflict is only a note on its side.
     let row = json!({ "project": "shop", "role": "roles/sql", "member": team.trim_matches('"') });
     orders.write_state(
         "live/orders",

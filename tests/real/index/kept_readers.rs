@@ -1,5 +1,6 @@
-//! Tests that `publish` keeps a previously published consumer that it can't evaluate, for example
-//! because its module isn't installed.
+//! Tests that `publish` keeps a previously published consumer in the organization index when it
+//! can't evaluate that consumer, for example because its module isn't installed. In each test, the
+//! repository `web` reads both a topic and an output of `live/sales` in the repository `events`.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::organization::{FIRST_COMMIT, Index, Repository, topic, topic_attributes};
@@ -10,6 +11,8 @@ use crate::index::{readers_of_sales, rename};
 
 const MODULES: &str = "live/web/.terraform/modules/modules.json";
 
+/// Returns a `terraform_remote_state` block whose state key is the expression `key`, and an output
+/// that reads its attribute `reference`.
 fn output_reader(key: &str, reference: &str) -> String {
     formatdoc! {r#"
         data "terraform_remote_state" "sales" {{
@@ -20,11 +23,12 @@ fn output_reader(key: &str, reference: &str) -> String {
     "#}
 }
 
-/// Reads the topic and the output of `live/sales`.
+/// Returns blocks that read the topic and the output of `live/sales`.
 fn readers() -> String {
     topic("data", "sales") + &output_reader("\"live/sales\"", "outputs.arn")
 }
 
+/// Writes a state that contains both data sources of [`readers`], optionally inside a module.
 fn write_state(web: &Repository, serial: u64, module: Option<&str>) {
     let rows = [
         ("data.aws_sns_topic.sales", topic_attributes("sales")),
@@ -46,6 +50,7 @@ struct Organization {
 }
 
 impl Organization {
+    /// Publishes `events`, and creates `web` with these blocks without publishing it.
     fn new(blocks: &str) -> Self {
         let index = Index::new();
         let events = Repository::events(Example::empty());
@@ -55,7 +60,7 @@ impl Organization {
         Self { index, events, web }
     }
 
-    /// Whether `events` is warned before it removes the topic, and before it removes the output.
+    /// Returns whether `events` gets a warning for removing the topic, and for removing the output.
     fn warnings(&self) -> [bool; 2] {
         let clone = self.events.fresh_clone();
         clone.write_blocks("live/sales", &topic("resource", "sales"));
@@ -66,7 +71,8 @@ impl Organization {
         ]
     }
 
-    /// Publishes before and after `lose_input`.
+    /// Publishes `web` before and after `lose_input` makes its consumers impossible to evaluate.
+    /// Asserts that they stay in the index unchanged, and that `publish` prints `reason`.
     #[track_caller]
     fn assert_kept(&self, lose_input: impl Fn(&Repository), reason: &str) {
         let rows = "select distinct address, identity_key, details, path, line from \
@@ -90,7 +96,7 @@ impl Organization {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn the_readers_in_a_module_that_is_not_installed_stay() {
+fn consumers_in_a_module_that_is_not_installed_stay_published() {
     let source = "git::https://git.acme.example/shop.git";
     let call = formatdoc! {r#"
         module "shop" {{
@@ -110,12 +116,14 @@ fn the_readers_in_a_module_that_is_not_installed_stay() {
     write_state(web, 1, Some("module.shop"));
     organization.assert_kept(uninstall, "`module.shop` is not installed");
 
+    // They also survive a rename of the repository.
     rename(web, "renamed");
     write_state(web, 2, Some("module.shop"));
     index.publish(web, &["--prune"]);
     assert_eq!(organization.warnings(), [true; 2]);
 
-    // The state proves that a data source is gone, and only the module that an output is not read.
+    // The state is enough to prove that the data source is gone, but only the module's source can
+    // prove that the output is no longer read.
     web.write_state(
         "live/web",
         "web",
@@ -131,7 +139,7 @@ fn the_readers_in_a_module_that_is_not_installed_stay() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn the_readers_of_a_unit_that_is_not_downloaded_stay() {
+fn consumers_in_a_terragrunt_unit_that_is_not_downloaded_stay_published() {
     let organization = Organization::new("");
     let write_unit = |web: &Repository, source: &str| {
         let unit = formatdoc! {r#"
@@ -149,7 +157,7 @@ fn the_readers_of_a_unit_that_is_not_downloaded_stay() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn the_readers_in_a_file_with_a_syntax_error_stay() {
+fn consumers_in_a_file_with_a_syntax_error_stay_published() {
     for (valid, broken) in [
         ("outputs.arn }", "outputs.arn + }"),
         ("outputs.arn }", "outp"),
@@ -167,7 +175,7 @@ fn the_readers_in_a_file_with_a_syntax_error_stay() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn the_readers_that_depend_on_an_unknown_variable_stay() {
+fn consumers_that_depend_on_an_unknown_variable_stay_published() {
     let object = indoc! {r#"
         data "aws_sns_topic" "sales" {
           name = var.name
@@ -190,7 +198,8 @@ fn the_readers_that_depend_on_an_unknown_variable_stay() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn an_unknown_state_keeps_no_reader_of_a_known_one() {
+fn removed_output_reference_is_unpublished_despite_an_unrelated_unknown_state_key() {
+    // A second `terraform_remote_state` block, whose key can never be evaluated.
     let unknown = output_reader("var.key", "outputs.a")
         .replace("sales", "other")
         .replace("topic", "other");

@@ -1,26 +1,29 @@
-//! Tests that an account ID in `scopes` matches across repositories, whereas a label doesn't.
+//! Tests how the `scopes` setting affects comparisons through the organization index. A scope says
+//! which AWS account a provider uses. An account ID means the same in every repository, whereas a
+//! label such as `prod` only has a meaning within one.
 
 use gantrycd_support::organization::{Index, Repository};
 use serde_json::json;
 
 use crate::index::titles;
 
-const SETTING: &str = "resource \"aws_iam_account_password_policy\" \"p\" {}\n";
+/// An account has only one password policy, so two of these conflict if their scopes match.
+const PASSWORD_POLICY: &str = "resource \"aws_iam_account_password_policy\" \"p\" {}\n";
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn repositories_meet_in_an_account_but_not_in_a_label() {
-    for (scope, expected) in [("prod", 0), ("111122223333", 1)] {
+fn repositories_conflict_if_they_share_an_account_id_but_not_a_scope_label() {
+    for (scope, finding_count) in [("prod", 0), ("111122223333", 1)] {
         let index = Index::new();
         let row = ("aws_iam_account_password_policy.p", json!({ "id": "iam" }));
-        let owner = Repository::with_stack("owner", SETTING, &[row]);
-        let other = Repository::with_stack("other", SETTING, &[]);
+        let owner = Repository::with_stack("owner", PASSWORD_POLICY, &[row]);
+        let other = Repository::with_stack("other", PASSWORD_POLICY, &[]);
         for repository in [&owner, &other] {
             let settings = format!("scopes = {{ aws = \"{scope}\" }}\n");
             repository.write("gantrycd.hcl", settings);
         }
         index.publish(&owner, &[]);
         let found = titles(&index.check(&other, &[]));
-        assert_eq!(found.len(), expected, "{found:?}");
+        assert_eq!(found.len(), finding_count, "{found:?}");
     }
 }

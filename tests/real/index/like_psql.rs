@@ -1,5 +1,6 @@
-//! Tests that gantrycd-ls handles certificates, connection URLs and environment variables the way
-//! the real `psql` does.
+//! Tests that when gantrycd-ls connects to the organization index, it handles certificates,
+//! connection URLs and environment variables the way the real `psql` does, apart from a few
+//! deliberate differences.
 
 use std::fs;
 use std::io;
@@ -19,9 +20,11 @@ use crate::index::with_topic;
 
 const PASSWORD: &str = "not-a-real-password";
 
-/// `sign NAME ISSUER HOST [EXTENSION]…` writes `NAME.crt` with its chain. All share one key, except
-/// for `other` and `forger`. Without an extension, OpenSSL 3.0 writes version 1, as in the manual of
-/// PostgreSQL.
+/// A shell script that creates the certificates for these tests.
+///
+/// `sign NAME ISSUER HOST [EXTENSION]…` writes `NAME.crt` with its chain. All certificates share
+/// one key, except for `other`, `forger` and `p521`. Without an extension, OpenSSL 3.0 writes a
+/// version 1 certificate, which is what you get by following the PostgreSQL manual.
 const CERTIFICATES: &str = r#"
 openssl genpkey -algorithm RSA -out data/server.key 2>/dev/null
 chmod 600 data/server.key
@@ -59,7 +62,7 @@ sign outside limited db.test subjectAltName=DNS:localhost
 sign bymiddle middle localhost subjectAltName=DNS:localhost
 sign unfit root unfit basicConstraints=CA:true keyUsage=digitalSignature
 sign byunfit unfit localhost subjectAltName=DNS:localhost
-# Without `host`, the result has the name and the key of `root`.
+# Unless `host` is set, the certificate has the same name and key as `root`.
 self_sign() {
   name=$1; shift
   printf '%s\n' "$@" > extensions
@@ -81,6 +84,8 @@ chmod 600 p521.key
 cp self.crt data/server.crt
 "#;
 
+/// A PostgreSQL server with TLS, and a repository to run `check` in. The user `reader` needs no
+/// password, `guarded` authenticates with SCRAM, and `clear` sends its password in plain text.
 struct TlsServer {
     postgres: Postgres,
     web: Repository,
@@ -105,7 +110,7 @@ impl TlsServer {
         Self { postgres, web }
     }
 
-    /// Waits until the server uses the new value.
+    /// Changes a PostgreSQL setting, and waits until it takes effect.
     fn set(&self, setting: &str, value: &str) {
         let sql = |statement: &str| self.postgres.sql("tls", statement);
         sql(&format!(
@@ -116,12 +121,13 @@ impl TlsServer {
         });
     }
 
+    /// Makes the server present one of the [`CERTIFICATES`].
     fn present(&self, certificate: &str) {
         self.set("ssl_cert_file", &format!("../{certificate}.crt"));
     }
 
-    /// Whether `psql` connects, and whether gantrycd-ls does. `login` is `USER@HOST`. In the query and
-    /// the variables, `~` is the directory of the certificates.
+    /// Returns whether `psql` and gantrycd-ls can connect, in that order. `login` is `USER@HOST`.
+    /// In `query` and `variables`, `~` stands for the directory that contains the certificates.
     fn connects(&self, login: &str, query: &str, variables: &[(&str, &str)]) -> [bool; 2] {
         let expand = |text: &str| text.replace('~', self.postgres.path("").to_str().unwrap());
         let url = format!(
@@ -144,8 +150,10 @@ impl TlsServer {
 
 #[test]
 #[ignore = "needs PostgreSQL and OpenSSL"]
-fn certificates_are_accepted_and_refused_as_by_psql() {
+fn certificates_are_accepted_or_rejected_like_in_psql() {
     let server = TlsServer::start();
+    // The columns are the server's certificate, the host to connect to, `sslmode`, the certificate
+    // to trust, and whether connecting succeeds.
     #[rustfmt::skip]
     let cases = [
         ("self", "localhost", "verify-full", "self", true),
@@ -198,6 +206,7 @@ fn certificates_are_accepted_and_refused_as_by_psql() {
         }
     }
     assert!(wrong.is_empty(), "{wrong:?}");
+    // A pinned certificate works on a system without any root certificates.
     server.present("pinned");
     let no_system_roots = [("SSL_CERT_FILE", "/dev/null"), ("SSL_CERT_DIR", "~none")];
     let query = "sslmode=verify-full&sslrootcert=~pinned.crt";
@@ -207,11 +216,13 @@ fn certificates_are_accepted_and_refused_as_by_psql() {
             [expected; 2]
         );
     }
+    // TLS 1.2 is supported.
     server.present("plain");
     server.set("ssl_max_protocol_version", "TLSv1.2");
     let query = "sslmode=verify-full&sslrootcert=~root.crt";
     assert_eq!(server.connects("reader@localhost", query, &[]), [true; 2]);
 
+    // P-521 keys aren't supported, which has to produce a clear error.
     server.set("ssl_max_protocol_version", "TLSv1.3");
     server.set("ssl_key_file", "../p521.key");
     server.present("p521");
@@ -229,11 +240,12 @@ fn certificates_are_accepted_and_refused_as_by_psql() {
 
 #[test]
 #[ignore = "needs PostgreSQL and OpenSSL"]
-fn parameters_and_variables_work_as_in_psql() {
+fn url_parameters_and_environment_variables_work_like_in_psql() {
     let server = TlsServer::start();
     server.present("named");
     let (root, password) = (("PGSSLROOTCERT", "~root.crt"), ("PGPASSWORD", PASSWORD));
     let system = ("SSL_CERT_FILE", "~root.crt");
+    // The columns are the user, the URL's query, the environment, and whether connecting succeeds.
     #[rustfmt::skip]
     let cases: [(_, _, &[_], _); _] = [
         ("reader", "sslmode=verify-full", &[root], true),
@@ -257,7 +269,8 @@ fn parameters_and_variables_work_as_in_psql() {
         assert_eq!(result, [expected; 2], "{user} {query} {variables:?}");
     }
 
-    // Only `psql` 16 and later know `system`. On Linux, `SSL_CERT_FILE` has the system's roots.
+    // `sslrootcert=system` needs `psql` 16 or later, so only gantrycd-ls is checked. On Linux,
+    // `SSL_CERT_FILE` overrides the system's root certificates.
     let by_system = |host, variables| server.connects(host, "sslrootcert=system", variables)[1];
     let (with_system, with_root) = ([system], [root]);
     assert_eq!(
@@ -269,7 +282,7 @@ fn parameters_and_variables_work_as_in_psql() {
     let weak = "sslmode=require&sslrootcert=system";
     assert!(!server.connects("reader@localhost", weak, &with_system)[1]);
 
-    // Here `psql` would send the password to a server that has not proven its name.
+    // Unlike `psql`, gantrycd-ls won't log in to a server that hasn't proven its identity.
     for (login, variables) in [
         ("clear@localhost", &[password][..]),
         ("clear@127.0.0.1", &[password, root]),
@@ -281,6 +294,7 @@ fn parameters_and_variables_work_as_in_psql() {
         );
     }
 
+    // The CA file defaults to `~/.postgresql/root.crt`.
     let certificate = fs::read(server.postgres.path("root.crt")).unwrap();
     server.web.write(".git/.postgresql/root.crt", certificate);
     assert_eq!(
@@ -288,7 +302,8 @@ fn parameters_and_variables_work_as_in_psql() {
         [true; 2]
     );
 
-    // `PGPASSWORD` may be that of a `pg` backend, so it does not turn off the password file.
+    // `psql` ignores the password file when `PGPASSWORD` is set. gantrycd-ls connects if either one
+    // is right, because `PGPASSWORD` may be meant for a `pg` backend.
     for (in_file, variable, expected) in [("wrong", PASSWORD, true), (PASSWORD, "wrong", false)] {
         server
             .web
@@ -300,16 +315,17 @@ fn parameters_and_variables_work_as_in_psql() {
     }
 }
 
-/// Some editors read their settings from the repository.
+/// Some editors load settings from the repository, whose author could otherwise steal the password.
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn the_server_of_an_editor_setting_never_gets_pgpassword() {
+fn pgpassword_is_never_sent_to_a_server_configured_in_the_editor() {
     let index = Index::new();
     let web = with_topic("web", "a");
     index.sql(&format!(
         "create role editing login password '{PASSWORD}' in role gantrycd_reader"
     ));
     let url = index.url("editing");
+    // The URL comes from the editor's setting first, and then from the environment.
     for (variable, setting, state) in [("", json!(url), "denied"), (&url, json!(null), "answered")]
     {
         let mut command = web.command(variable);
@@ -321,7 +337,7 @@ fn the_server_of_an_editor_setting_never_gets_pgpassword() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn a_required_index_may_take_longer_to_accept() {
+fn require_index_waits_longer_than_the_default_connect_timeout() {
     let index = Index::new();
     let (web, listener) = (
         with_topic("web", "a"),
@@ -333,6 +349,7 @@ fn a_required_index_may_take_longer_to_accept() {
         index.database
     );
     let port = index.postgres.port;
+    // Delay the connection beyond the default timeout of 3 seconds.
     thread::spawn(move || {
         let (client, _) = listener.accept().unwrap();
         thread::sleep(Duration::from_secs(4));
@@ -349,6 +366,7 @@ fn a_required_index_may_take_longer_to_accept() {
     };
     let outcome = check(&url);
     assert_eq!(outcome.code, 0, "{outcome:?}");
+    // An explicit `connect_timeout` still applies.
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!(
         "postgres://a@{}/a?connect_timeout=1",

@@ -1,5 +1,6 @@
-//! Tests that renamed and deleted stacks leave no stale rows in the index, and that publishing old
-//! state doesn't make it look current.
+//! Tests that renamed and deleted stacks leave no stale rows in the organization index, and that
+//! publishing old state doesn't make it look current. Terraform identifies a state by its lineage
+//! and numbers its versions with a serial, which `write_state` takes after the stack's directory.
 
 use std::fs;
 
@@ -16,6 +17,8 @@ const PARTIAL_BACKEND: &str = indoc! {r#"
     }
 "#};
 
+/// Lists the published stacks as `REPOSITORY:STACK`, leaving out the repository `events` and the
+/// prefix `github.com/acme/`.
 fn stack_names(index: &Index) -> String {
     index.sql(
         "select string_agg(substr(r.name, 17) || ':' || s.name, ' ' order by r.name, s.name) \
@@ -23,14 +26,15 @@ fn stack_names(index: &Index) -> String {
     )
 }
 
-fn reading_rows() -> [(&'static str, Value); 1] {
+/// Returns the state entry of a data source that reads the topic `sales`.
+fn sales_data_source() -> [(&'static str, Value); 1] {
     [("data.aws_sns_topic.sales", topic_attributes("sales"))]
 }
 
-/// `events`, and `web`, whose stack reads the topic `sales`. Both are published.
+/// Publishes and returns `events`, which manages the topic `sales`, and `web`, which reads it.
 fn owner_and_reader(index: &Index) -> (Repository, Repository) {
     let events = Repository::events(Example::empty());
-    let web = Repository::with_stack("web", &topic("data", "sales"), &reading_rows());
+    let web = Repository::with_stack("web", &topic("data", "sales"), &sales_data_source());
     index.publish(&events, &[]);
     index.publish(&web, &[]);
     (events, web)
@@ -38,7 +42,7 @@ fn owner_and_reader(index: &Index) -> (Repository, Repository) {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn of_two_names_of_a_state_only_the_higher_serial_counts() {
+fn newer_state_under_a_new_repository_name_supersedes_the_old_name() {
     let index = Index::new();
     let (events, web) = owner_and_reader(&index);
     assert_eq!(readers_of_sales(&index, &events), ["live/web"]);
@@ -55,7 +59,7 @@ fn of_two_names_of_a_state_only_the_higher_serial_counts() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn a_moved_directory_replaces_its_old_name_whatever_its_backend_is() {
+fn moved_stack_replaces_its_old_name_even_with_a_partial_backend() {
     let index = Index::new();
     let (events, web) = owner_and_reader(&index);
     fs::rename(web.path("live/web"), web.path("live/shop")).unwrap();
@@ -68,7 +72,7 @@ fn a_moved_directory_replaces_its_old_name_whatever_its_backend_is() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn a_copied_state_with_another_address_stays_a_stack() {
+fn states_with_the_same_lineage_in_different_backends_stay_separate_stacks() {
     let index = Index::new();
     let (events, web) = owner_and_reader(&index);
     let copy = Repository::with_stack("copy", "", &[]);
@@ -76,11 +80,11 @@ fn a_copied_state_with_another_address_stays_a_stack() {
     for (name, serial) in [("live/partial", 3), ("live/later", 4)] {
         let blocks = [PARTIAL_BACKEND, &topic("data", "sales")].concat();
         copy.write(&format!("{name}/main.tf"), blocks);
-        copy.write_state(name, "live/web", serial, &reading_rows());
+        copy.write_state(name, "live/web", serial, &sales_data_source());
     }
-    // The owner's own lineage hides no copy either.
+    // This copy has the lineage of the stack that manages the topic, and is still a consumer.
     copy.write_blocks("live/split", &topic("data", "sales"));
-    copy.write_state("live/split", "live/sales", 1, &reading_rows());
+    copy.write_state("live/split", "live/sales", 1, &sales_data_source());
     for repository in [&copy, &web] {
         assert!(!index.publish(repository, &["--prune"]).contains("pruned"));
     }
@@ -88,12 +92,12 @@ fn a_copied_state_with_another_address_stays_a_stack() {
         readers_of_sales(&index, &events),
         ["live/later", "live/partial", "live/split", "live/web"]
     );
-    // A branch lacks the directory of a copy.
+    // A branch that lacks one copy's directory doesn't remove that copy.
     fs::remove_dir_all(copy.path("live/partial")).unwrap();
-    copy.write_state("live/later", "live/web", 10, &reading_rows());
+    copy.write_state("live/later", "live/web", 10, &sales_data_source());
     assert!(!index.publish(&copy, &[]).contains("pruned"));
 
-    // The higher serial of a copy gives no warning about an outdated state.
+    // A copy's higher serial doesn't make the original's state look outdated.
     let check = web.run(&index.url("reader"), &["check"]);
     assert_eq!((check.code, &*check.stderr), (0, ""));
     let status = web.run(&index.url("auditor"), &["index", "status"]).stdout;
@@ -105,7 +109,7 @@ fn a_copied_state_with_another_address_stays_a_stack() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn a_copied_state_has_duplicates() {
+fn object_in_a_copied_state_is_reported_as_a_duplicate() {
     let index = Index::new();
     let (web, copy) = (with_topic("web", "a"), with_topic("copy", "a"));
     let rows = [("aws_sns_topic.a", topic_attributes("a"))];
@@ -119,7 +123,7 @@ fn a_copied_state_has_duplicates() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn a_deleted_directory_is_pruned_although_its_inventory_stays() {
+fn deleted_stack_is_pruned_even_if_its_cached_state_remains() {
     let index = Index::new();
     let web = with_topic("web", "a");
     web.write_applied_stack("live/old", "", &[]);
@@ -131,13 +135,14 @@ fn a_deleted_directory_is_pruned_although_its_inventory_stays() {
     let output = index.publish(&web, &[]);
     assert!(output.starts_with("live/old  skipped"), "{output}");
     assert_eq!(stack_names(&index), "web:live/web");
+    // Naming the stack publishes it anyway.
     index.publish(&web, &["live/old", "--prune"]);
     assert_eq!(stack_names(&index), "web:live/old web:live/web");
 }
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn a_stack_is_pruned_with_its_backend_file() {
+fn deleting_a_tracked_backend_file_prunes_its_stack() {
     let index = Index::new();
     let web = Repository::new("web", Example::empty());
     web.write(".gitignore", ".gantrycd\ngenerated.*\n");
@@ -155,7 +160,7 @@ fn a_stack_is_pruned_with_its_backend_file() {
         index.publish(&web, &["--prune"]);
         assert_eq!(stack_names(&index), "web:a@generated web:a@prod");
     }
-    // No clone has a generated file, so its absence proves nothing.
+    // Git ignores `generated.tfbackend`, so its absence from a clone proves nothing.
     let clone = web.fresh_clone();
     clone.remove("a/dev.tfbackend");
     clone.remove("a/prod.tfbackend");
@@ -165,13 +170,14 @@ fn a_stack_is_pruned_with_its_backend_file() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn the_last_stack_is_pruned_unless_git_has_not_checked_it_out() {
+fn last_stack_is_pruned_only_if_it_was_deleted_rather_than_not_checked_out() {
     let index = Index::new();
     let web = with_topic("web", "a");
     index.publish(&web, &[]);
     fs::remove_dir_all(web.path("live")).unwrap();
     assert_eq!(web.run(&index.url("publisher"), &["publish"]).code, 2);
 
+    // Nothing is pruned in a clone without a checkout, or in an uninitialized submodule.
     web.remove(".git/index");
     let outcome = web.run(&index.url("publisher"), &["publish", "--prune"]);
     assert!(outcome.stderr.contains("aren't checked out"), "{outcome:?}");
@@ -184,7 +190,7 @@ fn the_last_stack_is_pruned_unless_git_has_not_checked_it_out() {
     assert_eq!(index.publish(&web, &["--prune"]), "live/web  pruned\n");
 }
 
-/// Changes the time at which the inventory of `live/web` was fetched.
+/// Makes the cached state of `live/web` look as if it was fetched `seconds` ago.
 fn set_age(web: &Repository, seconds: u64) {
     let path = ".gantrycd/state/live/web.json";
     let mut inventory: Value = serde_json::from_str(&web.read(path)).unwrap();
@@ -196,7 +202,7 @@ fn set_age(web: &Repository, seconds: u64) {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn a_publication_is_as_old_as_its_state() {
+fn published_age_reflects_when_the_state_was_fetched() {
     let index = Index::new();
     let web = with_topic("web", "a");
     web.write(
@@ -228,7 +234,7 @@ fn a_publication_is_as_old_as_its_state() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn the_file_of_a_local_backend_is_current_at_any_age() {
+fn local_state_file_is_published_as_current_however_old_it_is() {
     let index = Index::new();
     let web = with_topic("web", "a");
     web.write("live/web/main.tf", topic("resource", "a"));
@@ -240,9 +246,11 @@ fn the_file_of_a_local_backend_is_current_at_any_age() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn a_state_without_a_lineage_is_not_another_state() {
+fn most_recently_fetched_state_wins_if_one_has_no_lineage() {
     let index = Index::new();
     let web = with_topic("web", "a");
+    // Publishes a state with one topic, fetched `minutes_ago`. Without a lineage, the state has the
+    // format of `show -json`. Returns the result of `publish`, and the topic now in the index.
     let publish = |lineage: Option<&str>, topic: &str, minutes_ago: u64| {
         let rows = [("aws_sns_topic.a", topic_attributes(topic))];
         web.write_state("live/web", lineage.unwrap_or_default(), 1, &rows);
@@ -269,7 +277,7 @@ fn a_state_without_a_lineage_is_not_another_state() {
     assert_eq!(publish(Some("one"), "a", 9), "kept b");
     assert_eq!(publish(Some("one"), "c", 7), "published c");
     assert_eq!(publish(None, "d", 6), "published d");
-    // Two real lineages still may not take turns.
+    // Two known lineages still can't take turns under one stack name.
     assert_eq!(publish(Some("two"), "e", 5), "published e");
     assert_eq!(publish(Some("one"), "f", 4), "refused e");
 }

@@ -1,19 +1,21 @@
-//! Tests that a checkout finds its own stacks in the index, and that the `--require-*` flags fail
-//! the check when it can't.
+//! Tests that a checkout without state finds its own stacks in the organization index, and that
+//! `--require-index` and `--require-states` fail the check when it can't. `check` exits with 1 if
+//! it finds a problem, and with 2 if it's incomplete.
 
 use gantrycd_support::organization::{FIRST_COMMIT, Index, Outcome, Repository, topic_attributes};
 use indoc::indoc;
 
 use crate::index::{rename, store_state, titles, with_topic};
 
-fn gate(index: &Index, repository: &Repository, arguments: &[&str]) -> Outcome {
+/// Runs `check --require-index` with additional arguments.
+fn check_requiring_index(index: &Index, repository: &Repository, arguments: &[&str]) -> Outcome {
     let arguments = [&["check", "--require-index"], arguments].concat();
     repository.run(&index.url("reader"), &arguments)
 }
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn a_stack_finds_its_rows_by_its_backend_address() {
+fn moved_or_renamed_stack_is_found_in_the_index_by_its_backend() {
     let (index, events, _) = Index::with_two_repositories();
     let changes: [fn(&Repository); _] = [
         |clone| _ = clone.git(&["mv", "live/sales", "live/moved"]),
@@ -22,12 +24,13 @@ fn a_stack_finds_its_rows_by_its_backend_address() {
     ];
     for change in changes {
         let (unchanged, deleted) = (events.fresh_clone(), events.fresh_clone());
+        // Delete the topic that the other repository reads.
         deleted.write_blocks("live/sales", "output \"arn\" { value = 1 }\n");
         change(&unchanged);
         change(&deleted);
-        let outcome = gate(&index, &unchanged, &["--require-states"]);
+        let outcome = check_requiring_index(&index, &unchanged, &["--require-states"]);
         assert_eq!(outcome.code, 0, "{outcome:?}");
-        let outcome = gate(&index, &deleted, &[]);
+        let outcome = check_requiring_index(&index, &deleted, &[]);
         assert!(
             outcome.code == 1 && outcome.stdout.contains("breaks-reader"),
             "{outcome:?}"
@@ -37,35 +40,37 @@ fn a_stack_finds_its_rows_by_its_backend_address() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn the_index_must_know_a_stack_of_a_checkout_without_states() {
+fn require_index_fails_if_no_stack_has_state_or_is_published() {
     let index = Index::new();
     let web = with_topic("web", "a");
     let clone = web.fresh_clone();
-    let outcome = gate(&index, &clone, &[]);
+    let outcome = check_requiring_index(&index, &clone, &[]);
     assert!(
         outcome.code == 2 && outcome.stderr.contains("no stack with state"),
         "{outcome:?}"
     );
     assert_eq!(
-        gate(&index, &clone, &["--write-baseline", "b.json"]).code,
+        check_requiring_index(&index, &clone, &["--write-baseline", "b.json"]).code,
         2
     );
     assert_eq!(clone.run(&index.url("reader"), &["check"]).code, 0);
-    assert_eq!(gate(&index, &web, &[]).code, 0);
+    assert_eq!(check_requiring_index(&index, &web, &[]).code, 0);
 
+    // One published stack is enough, even if it isn't among those being checked.
     index.publish(&web, &[]);
     for name in ["live/a", "live/b", "live/c", "live/d"] {
         clone.write_blocks(name, "");
     }
-    let outcome = gate(&index, &clone, &["live/a"]);
+    let outcome = check_requiring_index(&index, &clone, &["live/a"]);
     assert_eq!(outcome.code, 0, "{outcome:?}");
 }
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn rows_from_another_address_prove_nothing() {
+fn stack_with_an_edited_backend_key_does_not_use_its_old_published_state() {
     let (index, events, _) = Index::with_two_repositories();
     let clone = events.fresh_clone();
+    // Point `live/alerts` at the state of `live/sales`.
     let text = clone.read("live/alerts/main.tf");
     clone.write(
         "live/alerts/main.tf",
@@ -81,8 +86,9 @@ fn rows_from_another_address_prove_nothing() {
         "{found}"
     );
 
+    // With a key that nobody has published, the stack has no state.
     clone.write("live/alerts/main.tf", text.replace("live/alerts", "unused"));
-    let outcome = gate(&index, &clone, &["--require-states"]);
+    let outcome = check_requiring_index(&index, &clone, &["--require-states"]);
     assert!(
         outcome.code == 2 && outcome.stderr.contains("live/alerts"),
         "{outcome:?}"
@@ -91,7 +97,7 @@ fn rows_from_another_address_prove_nothing() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn an_inventory_that_is_older_than_the_index_is_not_current() {
+fn cached_state_older_than_the_index_warns_and_fails_require_states() {
     let index = Index::new();
     for backend in [
         None,
@@ -117,7 +123,7 @@ fn an_inventory_that_is_older_than_the_index_is_not_current() {
         let check_with = |serial, arguments: &[&str]| {
             clone.write_state(stack, stack, serial, &[]);
             store_state(&clone, stack, stack);
-            gate(&index, &clone, arguments)
+            check_requiring_index(&index, &clone, arguments)
         };
         let outcome = check_with(2, &[]);
         let warning = format!("stack `{stack}` has serial 2, but the index has serial 5");

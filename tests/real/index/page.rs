@@ -1,4 +1,5 @@
-//! Tests the commands in `docs/guide/organization-index.md` by running them.
+//! Follows the setup guide in `docs/guide/organization-index.md` by running its code blocks against
+//! a real PostgreSQL server.
 
 use std::path::Path;
 use std::process::Command;
@@ -19,12 +20,13 @@ use crate::index::titles;
 
 const PAGE: &str = include_str!("../../../docs/guide/organization-index.md");
 
+/// Returns the guide's code blocks in one language.
 fn code_blocks(language: &str) -> Vec<&'static str> {
     let blocks = manual::code_blocks(PAGE).filter(|block| block.language == language);
     blocks.map(|block| block.code).collect()
 }
 
-/// Moves the state of `live/sales` to a backend, from which `refresh` fetches it.
+/// Creates the stack `live/sales` with its state in a remote backend, for `refresh` to fetch.
 fn use_backend(events: &Repository, backend: &StateServer) {
     events.write("live/sales/main.tf", backend.backend("sales"));
     events.write_state(
@@ -47,7 +49,7 @@ fn use_backend(events: &Repository, backend: &StateServer) {
 
 #[test]
 #[ignore = "needs PostgreSQL and OpenTofu"]
-fn the_commands_of_the_page_set_everything_up() {
+fn following_the_setup_guide_produces_a_working_index() {
     Tool::OpenTofu.require();
     let (postgres, backend, home) = (Postgres::started(), StateServer::start(), Example::empty());
     postgres.sql(
@@ -58,6 +60,7 @@ fn the_commands_of_the_page_set_everything_up() {
     events.write("gantrycd.hcl", code_blocks("hcl")[0]);
     use_backend(&events, &backend);
 
+    // Run all the guide's shell commands, with its hostname replaced by the test server's address.
     let localize = |text: &str| {
         let text = text.replace("@db.acme.example", &format!("@127.0.0.1:{}", postgres.port));
         text.replace("db.acme.example", "127.0.0.1")
@@ -93,6 +96,7 @@ fn the_commands_of_the_page_set_everything_up() {
         assert!(outcome.stdout.contains(line), "{outcome:#?}");
     }
 
+    // Deleting a topic that another repository reads produces the warning shown in the guide.
     let orders = Repository::orders();
     let publisher = postgres.url("pipeline:two", "gantrycd");
     assert_eq!(orders.run(&publisher, &["publish"]).code, 0);
@@ -114,6 +118,7 @@ fn the_commands_of_the_page_set_everything_up() {
         [format!("warning breaks-reader: {title}")]
     );
 
+    // The editor reports it too, using the guide's setting and the password file that it created.
     let setting: Value = serde_json::from_str(&localize(code_blocks("json")[0])).unwrap();
     let mut server = clone.command("");
     server.env_remove("PGPASSFILE").env("HOME", home.root());

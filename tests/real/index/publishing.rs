@@ -1,4 +1,4 @@
-//! Tests what `publish` writes, keeps, refuses and prunes.
+//! Tests what `publish` writes to the organization index, and what it keeps, refuses and prunes.
 
 use std::fs;
 use std::time::{Duration, SystemTime};
@@ -10,6 +10,7 @@ use serde_json::json;
 
 use crate::index::with_topic;
 
+/// Writes a state for `live/web` that contains one topic for each name.
 fn write_topics(repository: &Repository, lineage: &str, serial: u64, names: &[&str]) {
     let addresses = Vec::from_iter(names.iter().map(|name| format!("aws_sns_topic.{name}")));
     let rows = addresses
@@ -29,7 +30,7 @@ fn only_changed_rows_are_written() {
         index.publish(&web, &[]),
         "live/web  published  3 objects: 3 new, 0 removed\n"
     );
-    // A row gets another `xmin` when it is written, and an `xmax` when it is locked.
+    // PostgreSQL changes a row's `xmin` when it's written, and its `xmax` when it's locked.
     let versions = |condition: &str| {
         index.sql(&format!(
             "select xmin, xmax, address from resource_index where {condition} order by 3"
@@ -51,6 +52,7 @@ fn only_changed_rows_are_written() {
     );
     assert_eq!(versions("address < 'aws_sns_topic.d'"), kept);
 
+    // Moving a block down, from line 7 to line 8, updates its location.
     web.write_blocks("live/web", &format!("\n{}", topic("resource", "a")));
     assert_eq!(
         index.publish(&web, &[]),
@@ -70,9 +72,10 @@ fn only_changed_rows_are_written() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn an_older_state_is_kept_out_and_a_replaced_one_is_refused() {
+fn older_state_is_not_published_and_a_superseded_lineage_is_refused() {
     let index = Index::new();
     let web = with_topic("web", "a");
+    // Publishes a state that was written `minutes_ago`, and returns the exit code and the output.
     let publish = |lineage, serial, minutes_ago: u64| {
         write_topics(&web, lineage, serial, &[lineage]);
         let file = fs::File::open(web.path("live/web/terraform.tfstate")).unwrap();
@@ -96,6 +99,7 @@ fn an_older_state_is_kept_out_and_a_replaced_one_is_refused() {
     );
     let refused = "1 live/web  refused    Two different states are being published";
     assert!(publish("old", 42, 6).starts_with(refused));
+    // After `index forget`, the old lineage can be published again.
     let forget = ["index", "forget", "git@github.com:Acme/Web.git", "live/web"];
     assert_eq!(
         web.run(&index.url("publisher"), &forget).stdout,
@@ -107,7 +111,7 @@ fn an_older_state_is_kept_out_and_a_replaced_one_is_refused() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn arguments_select_stacks_and_decide_the_exit_code() {
+fn publish_selects_stacks_by_argument_and_fails_on_missing_state_or_bad_setup() {
     let index = Index::new();
     let events = Repository::events(Example::empty());
     events.remove("live/alerts/terraform.tfstate");
@@ -121,6 +125,7 @@ fn arguments_select_stacks_and_decide_the_exit_code() {
         index.publish(&events, &["live/s*"]),
         "live/sales  unchanged  1 object\n"
     );
+    // A selected stack without state exits with 1, and an argument that matches nothing with 2.
     for (argument, code) in [
         ("./live/sales/", 0),
         ("live/alerts", 1),
@@ -164,7 +169,7 @@ fn arguments_select_stacks_and_decide_the_exit_code() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn no_value_of_a_state_is_published() {
+fn attribute_tag_and_output_values_are_never_published() {
     let index = Index::new();
     let tags = json!({ "owner": "not-a-real-secret" });
     let rows = [
@@ -197,7 +202,7 @@ fn no_value_of_a_state_is_published() {
     );
 }
 
-/// The keys and details are a stored format: other releases must compute the same ones.
+/// The keys and details are a stored format, so every release must compute the same ones.
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn the_published_format_stays_the_same() {
@@ -207,6 +212,7 @@ fn the_published_format_stays_the_same() {
         &Repository::with_stack("access", "", &[("google_project_iam_member.sql", row)]),
         &[],
     );
+    // The key is the first 16 bytes of a SHA-256 hash of the type and the ID, as documented.
     let documented = "select bool_and(identity_key = encode(substr(sha256(convert_to(type, 'UTF8') \
                       || '\\x0000' || convert_to(cloud_identity_id, 'UTF8')), 1, 16), \
                       'hex')::uuid) from resource_index";
@@ -216,7 +222,7 @@ fn the_published_format_stays_the_same() {
          1; select address, identity_key, details from visible_resource where stack <> \
          'live/alerts' order by stack, address, identity_key",
     );
-    // A new rule for overlaps can add rows.
+    // Extra rows are allowed, because a new overlap rule can add some.
     for expected in include_str!("published_rows.txt").lines() {
         assert!(
             rows.lines().any(|row| row == expected),
@@ -227,9 +233,11 @@ fn the_published_format_stays_the_same() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn pruning_removes_only_what_is_certainly_gone() {
+fn prune_removes_only_deleted_and_excluded_stacks() {
     let index = Index::new();
     let repository = Repository::new("all", Example::empty());
+    // Only the first two will be pruned. The other published stacks still exist, or belong to
+    // another root, Terraform workspace, `--instance` or newer commit.
     let stacks = ["a/gone", "a/excluded", "a/kept", "a/nested/own", "b/other"];
     stacks
         .iter()

@@ -1,5 +1,6 @@
-//! Tests that a state published under several names, as after a rename or a fork, isn't reported as
-//! a duplicate of itself.
+//! Tests that a state published to the organization index under several names, as after a rename or
+//! a fork, isn't reported as a duplicate of itself. The same goes for objects in separate
+//! emulators, which have identical IDs unless a realm tag tells them apart.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::organization::{FIRST_COMMIT, Index, Repository, topic, topic_attributes};
@@ -8,7 +9,7 @@ use serde_json::json;
 
 use crate::index::{NO_FINDINGS, rename, titles, with_topic};
 
-/// With a provider, the ids of new resources are known without a state.
+/// Provides the region and account, so that a new resource's ID can be predicted without state.
 const PROVIDER: &str = indoc! {r#"
     provider "aws" {
       region = "eu-west-1"
@@ -18,7 +19,7 @@ const PROVIDER: &str = indoc! {r#"
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn a_renamed_repository_a_fork_and_a_moved_directory_have_no_duplicates() {
+fn renamed_forked_or_moved_stack_is_not_a_duplicate_of_itself() {
     let index = Index::new();
     let web = with_topic("web", "sales");
     web.write("live/web/provider.tf", PROVIDER);
@@ -31,6 +32,7 @@ fn a_renamed_repository_a_fork_and_a_moved_directory_have_no_duplicates() {
     assert_eq!(audit("duplicates"), "0 duplicates\n");
     let pair = "  live/web in github.com/acme/shop, live/web in github.com/acme/web\n";
     assert!(audit("status").ends_with(pair), "{}", audit("status"));
+    // A real duplicate lists the stack once, although it's published under two names.
     let report = index.check(&with_topic("orders", "sales"), &[]);
     assert_eq!(
         report["findings"][0]["elsewhere"].as_array().unwrap().len(),
@@ -40,9 +42,10 @@ fn a_renamed_repository_a_fork_and_a_moved_directory_have_no_duplicates() {
     let fork = web.fresh_clone();
     rename(&fork, "fork");
     assert_eq!(titles(&index.check(&fork, &[])), NO_FINDINGS);
-    // Only the backend shows that this is the published stack.
+    // After the move, only the backend identifies this as the published stack.
     fork.git(&["mv", "live/web", "live/moved"]);
     assert_eq!(titles(&index.check(&fork, &[])), NO_FINDINGS);
+    // This also changes the backend's key to `live/moved`.
     fork.write_blocks("live/moved", &topic("resource", "sales"));
     assert_eq!(
         titles(&index.check(&fork, &[])).len(),
@@ -53,7 +56,7 @@ fn a_renamed_repository_a_fork_and_a_moved_directory_have_no_duplicates() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn a_partial_backend_without_a_state_may_be_the_published_stack() {
+fn partial_backend_is_a_duplicate_only_if_both_repository_and_directory_differ() {
     let index = Index::new();
     let web = with_topic("web", "sales");
     let blocks = [
@@ -86,10 +89,11 @@ fn a_partial_backend_without_a_state_may_be_the_published_stack() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn a_state_without_lineage_and_its_instances_are_not_their_own_duplicates() {
+fn state_without_lineage_is_not_a_duplicate_of_its_own_published_instances() {
     let index = Index::new();
     let web = with_topic("web", "sales");
     web.remove("live/web/terraform.tfstate");
+    // The output of `show -json` has no lineage.
     let resource = json!({
         "address": "aws_sns_topic.sales", "mode": "managed", "type": "aws_sns_topic", "name": "sales",
         "provider_name": "registry.terraform.io/hashicorp/aws", "values": topic_attributes("sales"),
@@ -109,7 +113,7 @@ fn a_state_without_lineage_and_its_instances_are_not_their_own_duplicates() {
 
     index.publish(&web, &["--instance", "blue"]);
     assert_eq!(titles(&index.check(&web, &[])), NO_FINDINGS);
-    // A fresh clone cannot choose between two instances.
+    // A fresh clone can't tell which of the two instances it is, so it has no state.
     let report = index.check(&web.fresh_clone(), &[]);
     assert_eq!(titles(&report), NO_FINDINGS);
     assert_eq!(report["summary"]["stacks_without_state"], 1);
@@ -120,6 +124,7 @@ fn a_state_without_lineage_and_its_instances_are_not_their_own_duplicates() {
 fn objects_of_emulators_are_published_only_with_a_realm() {
     let index = Index::new();
     let repository = Repository::new("app", Example::empty());
+    // LocalStack uses the account `000000000000`. Ten repositories publish the same three objects.
     let realm = json!({ "gantrycd:resource-identity-realm": "shared" });
     let arn = |name| format!("arn:aws:sns:eu-west-1:000000000000:{name}");
     let rows = [
@@ -143,7 +148,7 @@ fn objects_of_emulators_are_published_only_with_a_realm() {
         "select address, count(*) from visible_resource where type is not null group by 1";
     assert_eq!(index.sql(addresses), "aws_sns_topic.shared|10");
 
-    // Nor does an emulator ask for them.
+    // The emulator's bucket isn't looked up either, so it doesn't conflict with a real one.
     let real = Repository::with_stack("real", "", &rows[1..2]);
     index.publish(&real, &[]);
     let report = index.check(&repository, &["--only", "duplicate-elsewhere"]);

@@ -1,17 +1,18 @@
-//! Tests that a name marked as sensitive in the state is still compared, but is neither printed nor
-//! published.
+//! Tests that a resource name marked as sensitive in the state is still compared with other stacks,
+//! but is neither printed nor published to the organization index.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::organization::{FIRST_COMMIT, Index, Repository, topic_attributes};
 use indoc::formatdoc;
 use serde_json::{Value, json};
 
-use crate::index::editor::IndexEditor;
+use crate::index::editor::{FIRST_BLOCK_LINE, IndexEditor};
 use crate::index::{NO_FINDINGS, store_state, titles};
 
+/// The sensitive name of the topic.
 const SECRET: &str = "hidden-heron";
 
-/// Starts in line 7.
+/// Returns a `resource` or `data` block for a topic whose name comes from a sensitive variable.
 fn secret_topic(keyword: &str) -> String {
     formatdoc! {r#"
         {keyword} "aws_sns_topic" "t" {{
@@ -23,7 +24,8 @@ fn secret_topic(keyword: &str) -> String {
     "#}
 }
 
-/// Writes a stack whose state marks one attribute of the topic.
+/// Writes a stack with [`secret_topic`], whose state marks the attribute `marked` as sensitive.
+/// Marking `policy` instead of `name` leaves the name visible in that state.
 fn write_marked_topic(repository: &Repository, stack: &str, keyword: &str, marked: &str) {
     let prefix = if keyword == "data" { "data." } else { "" };
     let row = (
@@ -38,6 +40,7 @@ fn write_marked_topic(repository: &Repository, stack: &str, keyword: &str, marke
     repository.write(&path, state.to_string());
 }
 
+/// Creates a repository with one stack, whose state marks the topic's name as sensitive.
 fn repository(name: &str, keyword: &str) -> Repository {
     let repository = Repository::new(name, Example::empty());
     write_marked_topic(&repository, &format!("live/{name}"), keyword, "name");
@@ -47,7 +50,7 @@ fn repository(name: &str, keyword: &str) -> Repository {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn no_output_has_the_name_although_only_one_state_marks_it() {
+fn name_marked_sensitive_in_one_state_is_hidden_from_all_output() {
     let index = Index::new();
     let web = repository("web", "resource");
     write_marked_topic(&web, "live/twin", "resource", "policy");
@@ -69,8 +72,8 @@ fn no_output_has_the_name_although_only_one_state_marks_it() {
         formats("graph", "html svg dot mermaid json"),
         formats("status", "text json"),
     ];
-    for is_stored in [false, true] {
-        if is_stored {
+    for is_cached in [false, true] {
+        if is_cached {
             store_state(&web, "live/web", "live/web");
         }
         for command in commands.iter().flatten() {
@@ -90,13 +93,13 @@ fn no_output_has_the_name_although_only_one_state_marks_it() {
     let diagnostics = json!(editor.expect_diagnostics());
     for text in [
         diagnostics.to_string(),
-        editor.hover_line(6),
+        editor.hover_line(FIRST_BLOCK_LINE),
         json!(editor.lenses()).to_string(),
     ] {
         assert!(!text.contains(SECRET), "{text}");
     }
 
-    // Another sensitive attribute hides no id.
+    // If only another attribute is sensitive, the name is shown.
     web.remove(".gantrycd/state/live/web.json");
     write_marked_topic(&web, "live/web", "resource", "policy");
     assert!(web.run("", &["check"]).stdout.contains(SECRET));
@@ -104,7 +107,7 @@ fn no_output_has_the_name_although_only_one_state_marks_it() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn the_index_gets_only_a_hash_and_still_finds_the_harm() {
+fn sensitive_name_is_published_as_a_hash_and_breaking_changes_are_still_found() {
     let index = Index::new();
     let (web, orders) = (repository("web", "resource"), repository("orders", "data"));
     let published = || index.sql("table visible_resource");
@@ -113,7 +116,7 @@ fn the_index_gets_only_a_hash_and_still_finds_the_harm() {
     assert!(published().contains(SECRET));
     write_marked_topic(&web, "live/web", "resource", "name");
     index.publish(&web, &[]);
-    // A hidden name in the state does not contradict the name in the block.
+    // The consumer spells out the name, which must match the redacted one in its state.
     let reader = secret_topic("data").replace("var.name", &format!("{SECRET:?}"));
     orders.write_blocks("live/orders", &reader);
     index.publish(&orders, &[]);
@@ -141,20 +144,21 @@ fn the_index_gets_only_a_hash_and_still_finds_the_harm() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn published_rows_with_a_hash_meet_the_states_of_the_checkout() {
+fn hashed_id_in_the_index_is_a_duplicate_of_the_plain_id_in_local_state() {
     let index = Index::new();
     let web = repository("web", "resource");
     index.publish(&web, &[]);
     let clone = web.fresh_clone();
     write_marked_topic(&clone, "live/twin", "resource", "policy");
     let report = index.check(&clone, &["--only", "duplicate-identity"]);
+    // The duplicate is reported in both stacks.
     assert_eq!(titles(&report).len(), 2, "{report:#}");
     assert!(!report.to_string().contains(SECRET));
 }
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn a_fresh_clone_finds_its_own_reader_of_a_hidden_id() {
+fn fresh_clone_finds_a_consumer_of_a_sensitive_name_in_its_own_repository() {
     let index = Index::new();
     let web = repository("web", "resource");
     write_marked_topic(&web, "live/reader", "data", "policy");

@@ -1,4 +1,6 @@
-//! Tests the `shared-state` check for a copied repository that still uses the original's backend.
+//! Tests the `shared-state` check through the organization index. If a repository is copied without
+//! changing its backend, the copy writes to the original's state, and its next apply destroys every
+//! resource that it doesn't declare.
 
 use std::fs;
 
@@ -10,7 +12,8 @@ use crate::index::{NO_FINDINGS, rename, titles, with_topic};
 const DESTROYS: &str = "warning shared-state: The next apply destroys 1 resource managed by \
                         stack `live/web in github.com/acme/web`";
 
-/// The published repository `web`, and a copy that has replaced its topic.
+/// Returns the published repository `web`, and a copy of it that declares the topic `search`
+/// instead of `sales`. The copy has no state.
 fn original_and_copy(index: &Index) -> (Repository, Repository) {
     let web = with_topic("web", "sales");
     index.publish(&web, &[]);
@@ -20,6 +23,7 @@ fn original_and_copy(index: &Index) -> (Repository, Repository) {
     (web, copy)
 }
 
+/// Writes a state for `live/web` that contains the topic `name`.
 fn write_state(repository: &Repository, lineage: &str, serial: u64, name: &str) {
     let row = (&*format!("aws_sns_topic.{name}"), topic_attributes(name));
     repository.write_state("live/web", lineage, serial, &[row]);
@@ -27,13 +31,14 @@ fn write_state(repository: &Repository, lineage: &str, serial: u64, name: &str) 
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn a_copy_destroys_the_resources_of_the_original() {
+fn copy_with_the_same_backend_is_warned_that_it_destroys_the_originals_resources() {
     let index = Index::new();
     let (web, copy) = original_and_copy(&index);
     assert_eq!(titles(&index.check(&copy, &[])), [DESTROYS]);
     write_state(&copy, "live/web", 1, "sales");
     let report = index.check(&copy, &[]);
     assert_eq!(titles(&report), [DESTROYS]);
+    // Line 2 is the original's `backend` block.
     let link = web.link("web", "live/web/main.tf", 2);
     assert_eq!(report["findings"][0]["elsewhere"][0]["url"], link);
     for command in [
@@ -52,7 +57,7 @@ fn a_copy_destroys_the_resources_of_the_original() {
     let accepted = index.check(&copy, &["--baseline", baseline]);
     assert_eq!(titles(&accepted), NO_FINDINGS);
 
-    // After the apply of the copy, the original would destroy its resources.
+    // Once the copy has been applied, it's the original that would destroy resources.
     for repository in [&copy, &web] {
         write_state(repository, "live/web", 2, "search");
     }
@@ -65,7 +70,7 @@ fn a_copy_destroys_the_resources_of_the_original() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn a_copy_that_only_adds_resources_is_information() {
+fn copy_that_only_adds_resources_is_reported_as_a_note() {
     let index = Index::new();
     let (_, copy) = original_and_copy(&index);
     let bucket = indoc! {r#"
@@ -88,7 +93,7 @@ fn a_copy_that_only_adds_resources_is_information() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn a_clone_a_fork_and_another_lineage_are_no_copies() {
+fn shared_state_is_not_reported_for_a_clone_a_fork_or_a_different_lineage() {
     let index = Index::new();
     let (_, copy) = original_and_copy(&index);
     let check = || titles(&index.check(&copy, &["--only", "shared-state"]));
@@ -96,10 +101,12 @@ fn a_clone_a_fork_and_another_lineage_are_no_copies() {
     assert_eq!(check(), NO_FINDINGS);
     copy.remove("live/web/terraform.tfstate");
 
+    // A fork has the original as one of its remotes.
     copy.git(&["remote", "add", "upstream", "git@github.com:acme/web.git"]);
     assert_eq!(check(), NO_FINDINGS);
     copy.git(&["remote", "remove", "upstream"]);
 
+    // A plain clone isn't a copy, even after moving the stack or removing the remote.
     rename(&copy, "web");
     assert_eq!(check(), NO_FINDINGS);
     copy.git(&["mv", "live/web", "live/moved"]);
@@ -110,7 +117,9 @@ fn a_clone_a_fork_and_another_lineage_are_no_copies() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn a_stack_that_has_moved_is_no_copy_once_its_old_name_is_gone() {
+fn stack_moved_to_another_repository_is_not_reported_once_the_old_entry_is_gone() {
+    // There are three ways to retire the old entry: prune it, publish a newer state from the new
+    // repository, or run the command that the finding suggests.
     let removals: [fn(&Index, &Repository, &Repository); _] = [
         |index, old, _| {
             fs::remove_dir_all(old.path("live")).unwrap();
@@ -137,7 +146,7 @@ fn a_stack_that_has_moved_is_no_copy_once_its_old_name_is_gone() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn the_settings_can_give_the_address() {
+fn shared_state_uses_the_backend_config_from_gantrycd_hcl() {
     let index = Index::new();
     let (_, copy) = original_and_copy(&index);
     let backend = indoc! {r#"

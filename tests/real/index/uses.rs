@@ -1,4 +1,6 @@
-//! Tests for stacks that use the ID of an object managed in another repository.
+//! Tests that the organization index protects an object whose ID or name appears in an attribute of
+//! another repository's resource, without any data source. In most tests, `network` manages a
+//! subnet, and a Lambda function in `web` refers to it by ID.
 
 use gantrycd_support::organization::{FIRST_COMMIT, Index, Repository};
 use indoc::{formatdoc, indoc};
@@ -11,10 +13,11 @@ const NETWORK: &str = indoc! {r#"
     resource "aws_subnet" "a" {}
     resource "aws_nat_gateway" "a" {}
 "#};
+/// Replaces a stack's blocks to delete all of its resources.
 const EMPTY: &str = "output \"a\" { value = 1 }\n";
 const WEB: &str = "stack `live/web in github.com/acme/web`";
 
-/// The gateway has no identity.
+/// Returns the state entries for [`NETWORK`]. The gateway has an ID, but no ARN and so no identity.
 fn network_rows(subnet: &str) -> Vec<(&'static str, Value)> {
     let arn = format!("arn:aws:ec2:eu-west-1:111122223333:subnet/{subnet}");
     vec![
@@ -26,6 +29,7 @@ fn network_rows(subnet: &str) -> Vec<(&'static str, Value)> {
     ]
 }
 
+/// Returns the state entry of a Lambda function in `account` that uses `subnet`.
 fn function_row(account: &str, subnet: &str) -> (&'static str, Value) {
     let attributes = json!({
         "arn": format!("arn:aws:lambda:eu-west-1:{account}:function:web"),
@@ -34,6 +38,7 @@ fn function_row(account: &str, subnet: &str) -> (&'static str, Value) {
     ("aws_lambda_function.web", attributes)
 }
 
+/// Returns the block of a Lambda function that uses `subnet`, with the lines in `more` appended.
 fn function_block(subnet: &str, more: &str) -> String {
     formatdoc! {r#"
         resource "aws_lambda_function" "web" {{
@@ -42,12 +47,13 @@ fn function_block(subnet: &str, more: &str) -> String {
     "#}
 }
 
+/// Creates the unpublished repository `web`, which contains [`function_block`] and its state.
 fn web(subnet: &str, more: &str) -> Repository {
     let rows = [function_row("111122223333", subnet)];
     Repository::with_stack("web", &function_block(subnet, more), &rows)
 }
 
-/// A published repository whose checkout deletes all blocks.
+/// Publishes the repository `network`, and then deletes its resources in the working tree.
 fn deleted_network(index: &Index, subnet: &str) -> Repository {
     let network = Repository::with_stack("network", NETWORK, &network_rows(subnet));
     index.publish(&network, &[]);
@@ -55,13 +61,14 @@ fn deleted_network(index: &Index, subnet: &str) -> Repository {
     network
 }
 
+/// Returns the expected finding for destroying an `object` that the stack `user` depends on.
 fn destroys(severity: &str, object: &str, user: &str) -> String {
     format!("{severity} breaks-reader: The next apply destroys a {object} that {user} uses")
 }
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn a_used_object_is_protected_with_a_state_and_in_a_fresh_clone() {
+fn destroying_an_object_whose_id_another_repository_uses_is_reported() {
     let index = Index::new();
     let route = json!({ "nat_gateway_id": "nat-0123456789abcdef0" });
     let (web, network) = (web(SUBNET, ""), deleted_network(&index, SUBNET));
@@ -99,6 +106,7 @@ fn a_used_object_is_protected_with_a_state_and_in_a_fresh_clone() {
     );
     assert_eq!(titles(&index.check(&web, &[])), NO_FINDINGS);
 
+    // The warning disappears once the consumer is gone.
     web.write_state("live/web", "live/web", 2, &[]);
     index.publish(&web, &[]);
     assert_eq!(titles(&index.check(&network, &[])), NO_FINDINGS);
@@ -106,7 +114,7 @@ fn a_used_object_is_protected_with_a_state_and_in_a_fresh_clone() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn a_grant_of_another_repository_is_bound_to_the_old_principal() {
+fn recreating_a_service_account_breaks_its_grant_in_another_repository() {
     let index = Index::new();
     let address = "api@shop-4821.iam.gserviceaccount.com";
     let account = |label| {
@@ -133,6 +141,7 @@ fn a_grant_of_another_repository_is_bound_to_the_old_principal() {
         format!("warning breaks-reader: The next apply replaces a service account that {WEB} uses");
     for checkout in [&accounts.fresh_clone(), &accounts] {
         assert_eq!(titles(&index.check(checkout, &[])), NO_FINDINGS);
+        // The new account gets the same email address, but the grant is bound to the old one.
         checkout.write_blocks("live/network", &account("new"));
         assert_eq!(titles(&index.check(checkout, &[])), [title.as_str()]);
     }
@@ -140,9 +149,10 @@ fn a_grant_of_another_repository_is_bound_to_the_old_principal() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn a_fresh_clone_knows_the_uses_between_its_own_stacks() {
+fn fresh_clone_finds_id_references_between_its_own_stacks_in_the_index() {
     let index = Index::new();
     let all = Repository::with_stack("network", NETWORK, &network_rows(SUBNET));
+    // The subnet's ID is only in the state, which the clone doesn't have.
     let block = function_block("${data.aws_ssm_parameter.subnet.value}", "");
     all.write_applied_stack("live/web", &block, &[function_row("111122223333", SUBNET)]);
     all.commit(FIRST_COMMIT);
@@ -156,7 +166,7 @@ fn a_fresh_clone_knows_the_uses_between_its_own_stacks() {
     );
     assert!(!report.to_string().contains("unknown-uses"));
 
-    // An older release publishes no ids.
+    // Older releases didn't publish these IDs, so the report has to say that they weren't checked.
     index.sql("delete from resource_use where details like '%-id\"%'");
     assert!(
         index
@@ -168,7 +178,7 @@ fn a_fresh_clone_knows_the_uses_between_its_own_stacks() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn an_ignored_argument_and_a_permission_are_only_information() {
+fn id_used_only_in_an_ignored_argument_or_a_policy_is_reported_as_a_note() {
     let index = Index::new();
     let network = deleted_network(&index, SUBNET);
     let web = web(SUBNET, "  lifecycle { ignore_changes = [vpc_config] }\n");
@@ -190,12 +200,13 @@ fn an_ignored_argument_and_a_permission_are_only_information() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn a_short_id_meets_only_within_its_account_and_realm() {
+fn short_id_only_matches_within_the_same_account_and_realm() {
     let index = Index::new();
     let short = "subnet-0123abcd";
     let (web, network) = (web(short, ""), deleted_network(&index, short));
     let mut with_realm = function_row("111122223333", short);
     with_realm.1["tags_all"] = json!({ "gantrycd:resource-identity-realm": "test" });
+    // The columns are the state's serial, the consumer, and the expected number of findings.
     for (serial, row, count) in [
         (2, function_row("444455556666", short), 0),
         (3, function_row("111122223333", short), 1),
@@ -205,6 +216,7 @@ fn a_short_id_meets_only_within_its_account_and_realm() {
         index.publish(&web, &[]);
         assert_eq!(titles(&index.check(&network, &[])).len(), count, "{serial}");
     }
+    // With the subnet in the consumer's realm, they match again.
     let mut rows = network_rows(short);
     rows[0].1["tags_all"] = with_realm.1["tags_all"].take();
     network.write_state("live/network", "live/network", 2, &rows);
@@ -213,7 +225,7 @@ fn a_short_id_meets_only_within_its_account_and_realm() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn only_hashes_of_mentions_are_published() {
+fn ids_and_names_found_in_attributes_are_published_only_as_hashes() {
     let index = Index::new();
     let (web, mut function) = (web(SUBNET, ""), function_row("111122223333", SUBNET));
     let user = "arn:aws:iam::111122223333:user/name-of-a-person";
@@ -259,11 +271,12 @@ fn only_hashes_of_mentions_are_published() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn an_inventory_without_mentions_is_published_with_a_warning() {
+fn publishing_cached_state_from_an_older_release_warns_about_missing_dependencies() {
     let index = Index::new();
     let web = web(SUBNET, "");
     store_state(&web, "live/web", "live/web");
     let path = ".gantrycd/state/live/web.json";
+    // Imitate an older release's file by renaming the fields that list referenced IDs and names.
     let without_checksum = web.read(path).replacen("\"checksum\"", "\"unused\"", 1);
     web.write(
         path,
@@ -283,7 +296,7 @@ fn an_inventory_without_mentions_is_published_with_a_warning() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn a_name_is_protected_within_its_account_also_in_a_fresh_clone() {
+fn destroying_an_object_used_by_name_warns_only_about_consumers_in_its_account() {
     let index = Index::new();
     let alias =
         json!({ "arn": "arn:aws:kms:eu-west-1:111122223333:alias/data", "name": "alias/data" });

@@ -1,4 +1,5 @@
-//! Tests the GitHub Action by running the steps in `action.yml`.
+//! Tests the GitHub Action by running the steps in `action.yml` on an emulated runner. The action
+//! exits with 1 if it finds a problem, and with 2 if it can't complete the check.
 
 use std::fs;
 use std::process::Command;
@@ -13,7 +14,8 @@ use crate::packaging::runner::Job;
 use crate::packaging::yaml::{self, members};
 use crate::packaging::{in_repository, read};
 
-/// The saved plan of `live/b` replaces an object that `live/a` manages too.
+/// Returns a workspace in which `live/a` and `live/b` manage the same object. The baseline
+/// `known.json` contains that duplicate, and `plan.json` is a plan for `live/b` that replaces it.
 fn planned_replacement() -> Example {
     let workspace = Example::copy_of(&in_repository("tests/data/cases/plans/replace-option"));
     let mut check = Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
@@ -24,6 +26,7 @@ fn planned_replacement() -> Example {
     workspace
 }
 
+/// Runs the action with `inputs` in a new job, and asserts that it exits with `code`.
 #[track_caller]
 fn run<'a>(workspace: &'a Example, inputs: Value, code: i32) -> Job<'a> {
     let mut job = Job::new(workspace);
@@ -33,7 +36,7 @@ fn run<'a>(workspace: &'a Example, inputs: Value, code: i32) -> Job<'a> {
 
 #[test]
 #[ignore = "needs binutils, curl and jq"]
-fn a_known_duplicate_passes_and_its_replacement_fails_the_job() {
+fn baselined_duplicate_passes_but_a_plan_that_replaces_it_fails_the_job() {
     let workspace = planned_replacement();
     let job = run(
         &workspace,
@@ -61,7 +64,7 @@ fn a_known_duplicate_passes_and_its_replacement_fails_the_job() {
 
 #[test]
 #[ignore = "needs binutils, curl and jq"]
-fn inputs_stay_text() {
+fn shell_metacharacters_in_inputs_are_not_interpreted() {
     let name = "-a \"'$(touch ran)`touch ran`; * \\n";
     let workspace = Example::empty();
     planned_replacement().copy_to(&workspace.path(name));
@@ -86,6 +89,7 @@ fn inputs_stay_text() {
     assert!(in_directory(&format!("{name}.sarif")).exists());
     assert!(!in_directory("ran").exists());
 
+    // An expression inside a script would be expanded before the shell parses it.
     let steps = &yaml::parse(&read("action.yml"))["runs"]["steps"];
     assert!(
         yaml::items(steps)
@@ -96,8 +100,8 @@ fn inputs_stay_text() {
 
 #[test]
 #[ignore = "needs binutils, curl and jq"]
-fn an_incomplete_check_fails_the_job_whatever_the_severity() {
-    // the backend lacks its address
+fn incomplete_check_fails_the_job_even_with_fail_on_never() {
+    // The backend has no address, so its state can't be fetched.
     let workspace = Example::empty();
     workspace.write(
         "a/main.tf",
@@ -151,6 +155,7 @@ fn only_an_archive_with_the_right_checksum_is_installed() {
     mirror.write("SHA256SUMS", &sums);
     assert_refused(json!({ "release-url": url }), "unexpected checksum");
 
+    // The `sha256` input is case-insensitive. The hash is the first 64 characters of `SHA256SUMS`.
     let local = format!("file://{}/", release().display());
     let inputs =
         json!({ "release-url": local, "sha256": sums[..64].to_uppercase(), "check": "false" });
@@ -163,7 +168,7 @@ fn only_an_archive_with_the_right_checksum_is_installed() {
 }
 
 #[test]
-fn the_docs_name_all_inputs_and_outputs() {
+fn ci_guide_documents_every_input_and_output() {
     let (action, page) = (yaml::parse(&read("action.yml")), read("docs/guide/ci.md"));
     for (name, _) in members(&action["inputs"]).chain(members(&action["outputs"])) {
         assert!(page.contains(&format!("`{name}`")), "{name}");

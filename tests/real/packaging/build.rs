@@ -15,7 +15,7 @@ use crate::packaging::release::{VERSION, archive_name, serve};
 use crate::packaging::runner::Job;
 use crate::packaging::{in_repository, read};
 
-/// Records its call, and installs a script that starts the binary of the tests.
+/// A fake `cargo` that records its arguments, and installs a wrapper for the binary under test.
 const CARGO: &str = indoc! {r#"
     #!/bin/sh
     set -e
@@ -28,10 +28,11 @@ const CARGO: &str = indoc! {r#"
     chmod +x "$root/bin/gantrycd-ls"
 "#};
 
-/// A workspace with errors, a copy of the action, and the things that outlast a job.
+/// A workspace with findings, a copy of the action, and everything that persists between jobs.
 struct Project {
     workspace: Example,
-    /// Has the directories `action`, `bin`, `cache` and `server`.
+    /// Contains the action's copy in `action`, the fake Cargo in `bin`, GitHub's cache in `cache`,
+    /// and the files available for download in `server`.
     outside: Example,
 }
 
@@ -44,6 +45,7 @@ impl Project {
         for directory in ["action", "cache", "server"] {
             fs::create_dir(outside.path(directory)).unwrap();
         }
+        // The exceptions in `.dockerignore` are the inputs of a build.
         let listed = read(".dockerignore");
         let mut copy = Command::new("cp");
         copy.args(["-R", "--parents", ".dockerignore", ".github/action"])
@@ -54,7 +56,7 @@ impl Project {
         Self { workspace, outside }
     }
 
-    /// A job whose action is in a repository without releases.
+    /// Returns a job that gets the action from a repository without releases.
     fn job(&self) -> Job<'_> {
         let mut job = Job::new(&self.workspace);
         let path = |name| self.outside.path(name).display().to_string();
@@ -72,14 +74,14 @@ impl Project {
         job
     }
 
-    /// A job with `uses: ./PATH`.
+    /// Returns a job that uses a local copy of the action, as with `uses: ./PATH`.
     fn local_job(&self) -> Job<'_> {
         let mut job = self.job();
         job.context["github"]["action_repository"] = "".into();
         job
     }
 
-    /// Runs the action, and returns whether it has called cargo.
+    /// Runs the action, asserts that it exits with `code`, and returns whether it called Cargo.
     #[track_caller]
     fn builds(&self, job: &mut Job, inputs: Value, code: i32) -> bool {
         self.outside.write("calls", "");
@@ -99,7 +101,7 @@ fn install_only() -> Value {
 
 #[test]
 #[ignore = "needs binutils, curl and jq"]
-fn a_local_copy_is_built_once_although_its_check_fails() {
+fn built_binary_is_cached_even_if_the_check_fails() {
     let project = Project::new();
     for should_build in [true, false] {
         let mut job = project.local_job();
@@ -124,21 +126,22 @@ fn a_pull_request_reuses_the_build_of_a_push() {
 
 #[test]
 #[ignore = "needs binutils, curl and jq"]
-fn a_cached_binary_counts_only_for_its_own_sources() {
+fn cached_binary_is_rebuilt_when_its_sources_change() {
     let project = Project::new();
     let (outside, builds) = (&project.outside, || {
         project.builds(&mut project.local_job(), install_only(), 0)
     });
     assert!(builds());
     let [first]: [String; 1] = project.cache_keys().try_into().unwrap();
-    outside.write("action/docs/guide/ci.md", "no input of the build");
+    outside.write("action/docs/guide/ci.md", "not an input of the build");
     assert!(!builds());
     for file in ["Cargo.lock", "docs/checks/syntax.md", "src/new.rs"] {
         outside.write(&format!("action/{file}"), "changed");
         assert!(builds(), "{file}");
     }
 
-    // Each key now finds the intact entry of the first sources.
+    // Give the other entries the first one's stamp, as if GitHub had restored the wrong entry. The
+    // stamp is the file that ties a binary to its cache key.
     for key in project.cache_keys().iter().filter(|key| **key != first) {
         outside.write(
             &format!("cache/{key}/stamp"),
@@ -152,7 +155,7 @@ fn a_cached_binary_counts_only_for_its_own_sources() {
 
 #[test]
 #[ignore = "needs binutils, curl and jq"]
-fn a_damaged_binary_never_runs() {
+fn corrupted_binary_in_the_cache_is_rebuilt_instead_of_run() {
     let project = Project::new();
     assert!(project.builds(&mut project.local_job(), install_only(), 0));
     let binary = format!("cache/{}/bin/gantrycd-ls", project.cache_keys()[0]);
@@ -164,7 +167,7 @@ fn a_damaged_binary_never_runs() {
 
 #[test]
 #[ignore = "needs binutils, curl and jq"]
-fn a_build_is_not_saved_without_permission() {
+fn build_is_not_cached_if_caching_is_off_or_on_pull_request_target() {
     let project = Project::new();
     for (event, cache) in [("push", "false"), ("pull_request_target", "auto")] {
         let mut job = project.local_job();
@@ -174,7 +177,7 @@ fn a_build_is_not_saved_without_permission() {
         assert!(project.builds(&mut job, inputs.clone(), 0));
         assert!(
             !project.builds(&mut job, inputs, 0),
-            "the job has the binary"
+            "a second run in the same job reuses the binary"
         );
         assert!(project.cache_keys().is_empty(), "{event}");
     }
@@ -198,7 +201,7 @@ fn a_failed_build_fails_the_job_and_saves_nothing() {
 
 #[test]
 #[ignore = "needs binutils, curl and jq"]
-fn a_failed_download_never_leads_to_a_build() {
+fn failed_download_does_not_fall_back_to_building_from_source() {
     let project = Project::new();
     let outside = &project.outside;
     let assert_refused = |inputs: Value, message: &str| {
@@ -207,7 +210,7 @@ fn a_failed_download_never_leads_to_a_build() {
         assert!(job.log.contains(message), "{}", job.log);
     };
     let no_archive = "Cannot download gantrycd-ls-v";
-    // Each of these inputs asks for a release.
+    // Each of these inputs explicitly asks for a release.
     for (input, value) in [
         ("version", VERSION.to_owned()),
         ("sha256", "0".repeat(64)),
@@ -217,7 +220,8 @@ fn a_failed_download_never_leads_to_a_build() {
     }
     let release = format!("server/OWNER/gantrycd-ls/releases/download/v{VERSION}");
     let [archive, sums] = [&archive_name(), "SHA256SUMS"].map(|it| format!("{release}/{it}"));
-    // The server denies a directory.
+    // The test server responds with 403 for a directory, which doesn't prove that there's no
+    // release.
     for denied in [&archive, &sums] {
         fs::create_dir_all(outside.path(denied)).unwrap();
         assert_refused(json!({}), no_archive);

@@ -1,4 +1,6 @@
-//! Tests how the GitHub Action and the CI recipes use the cache provided by GitHub or GitLab.
+//! Tests how the GitHub Action and the CI recipes in the manual use the cache provided by GitHub or
+//! GitLab. The cache holds fetched state and analysis results, so that a pull request only has to
+//! analyze the stacks that it affects.
 
 use std::fs;
 
@@ -13,13 +15,15 @@ use crate::packaging::yaml::{items, text};
 
 #[test]
 #[ignore = "needs binutils, curl and jq"]
-fn a_restored_copy_counts_only_if_its_backend_confirms_it() {
+fn state_restored_from_the_cache_is_used_only_if_its_backend_confirms_it() {
     let bucket = StateBucket::start(["a", "b", "c"].map(|key| (key, state(key, 1))).into());
     let (workspace, cache) = (Example::empty(), Example::empty());
     workspace.write("gantrycd.hcl", "");
     for name in ["a", "b", "c"] {
         workspace.write(&format!("{name}/main.tf"), bucket.backend(name));
     }
+    // Runs the action without any local state, asserts that it exits with `code`, and returns its
+    // log.
     let run = |event: &str, is_private: bool, mut inputs: Value, code: i32| {
         _ = fs::remove_dir_all(workspace.path(".gantrycd"));
         let mut job = Job::new(&workspace);
@@ -34,6 +38,7 @@ fn a_restored_copy_counts_only_if_its_backend_confirms_it() {
         job.log
     };
     let refresh = || json!({ "refresh": "true" });
+    // Nothing is saved in a public repository, with caching off, or on `pull_request_target`.
     run("push", false, refresh(), 0);
     run("push", true, json!({ "cache": "false" }), 0);
     run("pull_request_target", true, refresh(), 0);
@@ -42,9 +47,11 @@ fn a_restored_copy_counts_only_if_its_backend_confirms_it() {
 
     run("push", true, refresh(), 0);
     assert!(saved("analysis/gantrycd-ls").exists());
+    // Without a refresh, the saved state isn't used.
     run("push", true, json!({ "require-states": "true" }), 2);
     assert!(!workspace.path(".gantrycd/state").exists());
 
+    // Now `b` can't be fetched and `c` is deleted, so only the state of `a` may remain.
     workspace.write(
         "b/main.tf",
         indoc! {r#"
@@ -67,10 +74,11 @@ fn a_restored_copy_counts_only_if_its_backend_confirms_it() {
     }
 }
 
-/// The number of stacks that no pull request of these tests affects.
+/// The number of extra stacks, which no pull request in these tests affects.
 const OTHER_STACKS: usize = 10;
 
-/// Each of the other stacks has an old warning.
+/// Returns a repository with [`OTHER_STACKS`] extra stacks, each with an existing warning about a
+/// misspelled ignore comment.
 fn repository_with_old_findings() -> Repository {
     let repository = Repository::new();
     let names = Vec::from_iter((0..OTHER_STACKS).map(|number| format!("other{number}")));
@@ -88,13 +96,14 @@ fn repository_with_old_findings() -> Repository {
     repository
 }
 
+/// Runs a shell script in the repository, and asserts that it succeeds.
 fn run_in(repository: &Repository, script: &str) {
     let mut job = Job::new(&repository.files);
     let code = job.run_script(&json!({ "run": script }));
     assert_eq!(code, 0, "{}", job.log);
 }
 
-/// Commits all files, with a harmless edit of `live/web`.
+/// Makes a harmless edit to `live/web`, and commits all files.
 fn commit_edit(repository: &Repository) {
     let script = "echo \"locals { n$(git rev-list --count HEAD) = 1 }\" >> live/web/main.tf
         git add -A
@@ -102,16 +111,18 @@ fn commit_edit(repository: &Repository) {
     run_in(repository, script);
 }
 
-/// A job in a new checkout of a further commit.
+/// Returns a job in a clean checkout of a new commit. Unless `keep` is true, the plan for
+/// `live/web` removes an output that another stack reads.
 fn next_job(repository: &Repository, keep: bool) -> Job<'_> {
     run_in(repository, "git clean -fdx; rm -r live; git checkout .");
     commit_edit(repository);
     repository.job_with_binary(keep)
 }
 
-/// Reads the output of `--stats`.
+/// Asserts whether the job started with a warm cache, in which case `--stats` shows that it planned
+/// fewer stacks than [`OTHER_STACKS`].
 #[track_caller]
-fn assert_start(job: &Job, is_warm: bool) {
+fn assert_cache_use(job: &Job, is_warm: bool) {
     let mut lines = job.log.lines();
     let count = lines.find_map(|line| line.strip_prefix("plans "));
     let count: usize = count.expect(&job.log).trim().parse().unwrap();
@@ -120,9 +131,10 @@ fn assert_start(job: &Job, is_warm: bool) {
 
 #[test]
 #[ignore = "needs OpenTofu, binutils, curl and jq"]
-fn each_workflow_starts_a_pull_request_with_the_cache_of_a_push() {
+fn github_workflows_reuse_the_cache_of_a_push_in_a_pull_request() {
     let repository = repository_with_old_findings();
-    // Each job downloads the file `name` just before the check.
+    // Each job downloads this module again, including the file `name` that it reads. That must not
+    // invalidate the cache.
     let module = Example::empty();
     module.write("name", "jobs");
     let queue = r#"resource "aws_sqs_queue" "q" { name = file("${path.module}/name") }"#;
@@ -134,7 +146,8 @@ fn each_workflow_starts_a_pull_request_with_the_cache_of_a_push() {
         repository.files.write(&path, &call);
     }
     commit_edit(&repository);
-    // Only code scanning reports the old findings.
+    // The columns are the workflow for the push, the exit code, the workflow and job for the pull
+    // request, and the final number of cache entries. Only code scanning reports existing findings.
     for (pushed, code, heading, name, entries) in [
         (FIRST_WORKFLOW, 0, FIRST_WORKFLOW, "check", 2),
         (STATE_WORKFLOW, 0, STATE_WORKFLOW, "check", 2),
@@ -161,7 +174,7 @@ fn each_workflow_starts_a_pull_request_with_the_cache_of_a_push() {
             }
             let steps = &workflow["jobs"][name]["steps"];
             assert_eq!(job.run_steps(steps), code, "{}", job.log);
-            assert_start(&job, event == "pull_request");
+            assert_cache_use(&job, event == "pull_request");
         }
         assert_eq!(fs::read_dir(cache.root()).unwrap().count(), entries);
     }
@@ -169,10 +182,10 @@ fn each_workflow_starts_a_pull_request_with_the_cache_of_a_push() {
 
 #[test]
 #[ignore = "needs OpenTofu, binutils, curl and jq"]
-fn a_merge_request_starts_with_the_cache_of_the_default_branch() {
+fn gitlab_merge_request_reuses_the_cache_of_the_default_branch() {
     let repository = repository_with_old_findings();
     let recipe = &recipe("GitLab")["gantrycd"];
-    // Without this rule, GitLab sets no variable of the merge request.
+    // Without this rule, GitLab doesn't set the merge request variables.
     assert!(text(&recipe["rules"][0]["if"]).contains("merge_request_event"));
     assert!(text(&recipe["rules"][1]["if"]).contains("$CI_DEFAULT_BRANCH"));
     let cache = &recipe["cache"];
@@ -185,7 +198,7 @@ fn a_merge_request_starts_with_the_cache_of_the_default_branch() {
 
     let mut push = next_job(&repository, true);
     assert_eq!(push.run_script(&step), 0, "{}", push.log);
-    assert_start(&push, false);
+    assert_cache_use(&push, false);
     let saved = Example::copy_of(&directory);
 
     for keep in [true, false] {
@@ -193,6 +206,6 @@ fn a_merge_request_starts_with_the_cache_of_the_default_branch() {
         saved.copy_to(&directory);
         crate::packaging::recipes::open_merge_request(&mut job);
         assert_eq!(job.run_script(&step), i32::from(!keep), "{}", job.log);
-        assert_start(&job, true);
+        assert_cache_use(&job, true);
     }
 }

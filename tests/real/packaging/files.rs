@@ -1,4 +1,5 @@
-//! Tests that the file lists in the Dockerfile, the crate and the pre-commit hook are complete.
+//! Tests that the file lists in `Dockerfile`, `.dockerignore` and the pre-commit hook are complete.
+//! `.dockerignore` excludes everything by default, so its `!` lines list the inputs of a build.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -10,7 +11,8 @@ use regex::Regex;
 
 use crate::packaging::{in_repository, read};
 
-/// Finds the files outside of `src` that sources include.
+/// Adds to `found` every file outside `src` that the code in `directory` embeds with `include_str!`
+/// or `include_bytes!`.
 fn find_included(directory: &Path, found: &mut BTreeSet<PathBuf>) {
     for entry in fs::read_dir(directory).unwrap() {
         let path = entry.unwrap().path();
@@ -25,19 +27,19 @@ fn find_included(directory: &Path, found: &mut BTreeSet<PathBuf>) {
             .match_indices("include_")
             .map(|(at, _)| text.split_at(at))
         {
-            let Some((mark, rest)) = rest.split_once("!(\"") else {
+            let Some((macro_name, rest)) = rest.split_once("!(\"") else {
                 continue;
             };
-            if matches!(mark, "include_str" | "include_bytes") {
+            if matches!(macro_name, "include_str" | "include_bytes") {
                 let (name, _) = rest.split_once('"').unwrap();
-                let mut plain = PathBuf::new();
+                let mut normalized = PathBuf::new();
                 for part in directory.join(name).components() {
                     match part {
-                        Component::ParentDir => assert!(plain.pop()),
-                        part => plain.push(part),
+                        Component::ParentDir => assert!(normalized.pop()),
+                        part => normalized.push(part),
                     }
                 }
-                let relative = plain.strip_prefix(in_repository("")).unwrap();
+                let relative = normalized.strip_prefix(in_repository("")).unwrap();
                 if !relative.starts_with("src") {
                     found.insert(relative.to_owned());
                 }
@@ -47,7 +49,7 @@ fn find_included(directory: &Path, found: &mut BTreeSet<PathBuf>) {
 }
 
 #[test]
-fn the_dockerfile_copies_all_included_files() {
+fn dockerfile_copies_every_file_embedded_in_the_binary() {
     let mut wanted = BTreeSet::from(["Cargo.toml", "Cargo.lock", "src"].map(PathBuf::from));
     find_included(&in_repository("src"), &mut wanted);
     let (file, ignored) = (read("Dockerfile"), read(".dockerignore"));
@@ -74,9 +76,9 @@ fn the_dockerfile_copies_all_included_files() {
     }
 }
 
-/// The image and the action build from such a copy.
+/// Both the container image and the GitHub Action build from only these files.
 #[test]
-fn cargo_accepts_a_copy_of_only_the_inputs_of_a_build() {
+fn cargo_resolves_the_workspace_from_only_the_listed_build_inputs() {
     let copy = tempfile::tempdir().unwrap();
     let listed = read(".dockerignore");
     for path in listed.lines().filter_map(|it| it.strip_prefix('!')) {
@@ -95,7 +97,7 @@ fn cargo_accepts_a_copy_of_only_the_inputs_of_a_build() {
 }
 
 #[test]
-fn the_pre_commit_hook_covers_all_files_that_are_read() {
+fn pre_commit_hook_matches_every_file_type_that_is_analyzed() {
     let hook = read(".pre-commit-hooks.yaml");
     let pattern = hook
         .lines()

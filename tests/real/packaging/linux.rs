@@ -1,4 +1,5 @@
-//! Tests for the Linux packages and the container image.
+//! Tests the Linux packages that `.ci/package` builds (the archive, the Python wheels and the VS
+//! Code extensions), and the Git configuration of the container image.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -19,13 +20,14 @@ fn copy_example() -> Example {
     Example::copy_of(&in_repository("tests/example"))
 }
 
+/// Returns a `.ci/package` command that writes to `out`.
 fn package(out: &Example) -> Command {
     let mut package = Command::new(in_repository(".ci/package"));
     package.arg("--out").arg(out.root());
     package
 }
 
-/// Installs the wheel as pip does on this platform, and returns the binary.
+/// Installs the wheel that pip selects for `platform`, and returns the path of its binary.
 fn install_wheel(out: &Example, platform: &str) -> PathBuf {
     let script = format!(
         "venv/bin/pip install --no-index --find-links . --only-binary :all: \
@@ -35,7 +37,7 @@ fn install_wheel(out: &Example, platform: &str) -> PathBuf {
     out.path(&format!("{platform}/bin/gantrycd-ls"))
 }
 
-/// Unpacks the extension for this platform, and returns the binary.
+/// Unpacks the VS Code extension for `platform`, and returns the path of its binary.
 fn unpack_extension(out: &Example, platform: &str) -> PathBuf {
     let script = format!("unzip -q gantrycd-{platform}-{VERSION}.vsix -d {platform}");
     tools::run(&mut shell(out, &script));
@@ -51,13 +53,14 @@ fn unpack_archive(out: &Example, target: &str) -> PathBuf {
     out.path(&format!("{name}/gantrycd-ls"))
 }
 
-/// A static binary names neither a loader nor a shared library.
+/// Returns whether `binary` needs neither a dynamic loader nor a shared library.
 fn is_static(binary: &Path) -> bool {
     let mut readelf = Command::new("readelf");
     let headers = tools::run(readelf.args(["--program-headers", "--dynamic"]).arg(binary));
     !headers.contains("INTERP") && !headers.contains("(NEEDED)")
 }
 
+/// Asserts that `binary` prints the expected report for `tests/example`.
 fn assert_checks_example(binary: &Path) {
     let example = copy_example();
     let output = Command::new(binary)
@@ -74,11 +77,12 @@ fn assert_checks_example(binary: &Path) {
 
 #[test]
 #[ignore = "needs Rust's target for musl, musl-gcc, binutils, unzip, Node.js and Python"]
-fn each_package_has_a_static_binary_that_checks_the_example() {
+fn each_package_contains_a_working_static_binary() {
     tools::require(&["binutils", "musl-gcc", "nodejs", "python3-venv", "unzip"]);
+    // Make sure that `is_static` can fail, using the dynamically linked binary under test.
     assert!(!is_static(Path::new(env!("CARGO_BIN_EXE_gantrycd-ls"))));
     let out = Example::empty();
-    // The profile `dist` links the same libraries, and takes much longer.
+    // The `dist` profile links the same libraries, but takes much longer to build.
     tools::run(package(&out).args(["--profile", "dev"]));
     let archived = unpack_archive(&out, "x86_64-unknown-linux-gnu");
     let for_alpine = ["vscode", "--target", "x86_64-unknown-linux-musl"];
@@ -91,7 +95,7 @@ fn each_package_has_a_static_binary_that_checks_the_example() {
     tools::run(&mut shell(&out, "python3 -m venv venv"));
     for binary in [
         archived,
-        // glibc 2.17
+        // This platform has glibc 2.17.
         install_wheel(&out, "manylinux2014_x86_64"),
         install_wheel(&out, "musllinux_1_2_x86_64"),
         unpack_extension(&out, "linux-x64"),
@@ -102,9 +106,9 @@ fn each_package_has_a_static_binary_that_checks_the_example() {
     }
 }
 
-/// Runs the git commands of the Dockerfile on this machine, so it needs no Docker engine.
+/// Runs the Dockerfile's `git` commands on this machine, so that the test doesn't need Docker.
 #[test]
-fn the_settings_of_the_image_let_since_read_a_repository_of_another_owner() {
+fn image_git_config_lets_check_since_read_a_repository_owned_by_another_user() {
     let (workspace, system) = (copy_example(), Example::empty());
     let in_image = |script: &str| {
         let mut command = shell(&workspace, script);
@@ -119,7 +123,7 @@ fn the_settings_of_the_image_let_since_read_a_repository_of_another_owner() {
     let commit = "git init -q; git add -A; git -c user.name=a -c user.email=a commit -qm a";
     tools::run(&mut in_image(commit));
     let mut check = in_image("\"$BINARY\" check --since HEAD");
-    // Only root could give the files to another user.
+    // Only root can change the files' owner, so make Git pretend instead.
     check.env("GIT_TEST_ASSUME_DIFFERENT_OWNER", "1");
     let refused = check.output().unwrap();
     assert_eq!(refused.status.code(), Some(2), "{refused:?}");

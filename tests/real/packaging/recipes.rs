@@ -1,4 +1,6 @@
-//! Lints this repository's workflows, and runs the CI recipes from the docs.
+//! Lints this repository's workflows and dependencies, and runs the CI recipes from the manual on
+//! an emulated runner. A recipe is the workflow or job below a heading, such as "GitLab". Most
+//! tests check that it fails when stack `live/web` removes an output that `live/reader` reads.
 
 use std::fs;
 use std::process::Command;
@@ -16,7 +18,9 @@ use crate::packaging::yaml::{self, items, text};
 use crate::packaging::{in_repository, read};
 
 const FINDING: &str = "The next apply breaks stack `live/reader` by removing the output `queue`";
+/// The heading of the introductory workflow, which needs no state.
 pub const FIRST_WORKFLOW: &str = "Protect your pull requests";
+/// The heading of the workflow that also fetches state.
 pub const STATE_WORKFLOW: &str = "Add state";
 const TARGET_BRANCH: &str = "CI_MERGE_REQUEST_TARGET_BRANCH_NAME";
 const FIRST_WORKFLOW_PAGE: &str = "docs/guide/protect-pull-requests.md";
@@ -26,7 +30,7 @@ fn yaml_blocks(page: &str) -> impl Iterator<Item = &str> {
     blocks.map(|block| block.code)
 }
 
-/// The first block of YAML below a heading of the two pages about CI.
+/// Parses the first YAML block below `heading` in the manual's two pages about CI.
 pub fn recipe(heading: &str) -> Value {
     let page = read(FIRST_WORKFLOW_PAGE) + &read("docs/guide/ci.md");
     let (_, section) = page.split_once(&format!("# {heading}\n")).unwrap();
@@ -50,7 +54,7 @@ fn actionlint_accepts_all_workflows() {
         .collect();
     assert!(workflows.len() >= 4);
     for (number, workflow) in workflows.iter().enumerate() {
-        // actionlint knows the inputs of a local action
+        // Refer to the action by path, because actionlint can check the inputs of a local action.
         project.write(
             &format!(".github/workflows/docs-{number}.yml"),
             workflow.replace(ACTION, "./"),
@@ -58,7 +62,7 @@ fn actionlint_accepts_all_workflows() {
     }
     let actionlint = programs::directory("actionlint").join("bin/actionlint");
     let mut actionlint = Command::new(actionlint);
-    // This key is newer than actionlint.
+    // actionlint doesn't know this newer key yet.
     actionlint.args(["-ignore", r#"^unexpected key "queue" for "concurrency""#]);
     assert_eq!(tools::run(actionlint.current_dir(project.root())), "");
 }
@@ -73,7 +77,7 @@ fn zizmor_finds_no_weakness_in_our_workflows_or_the_action() {
     assert_eq!(findings.trim(), "[]");
 }
 
-/// The advisories are left to the audit workflow, because they change without a commit.
+/// Security advisories are left to the audit workflow, because they can appear without a commit.
 #[test]
 #[ignore = "needs cargo-deny"]
 fn every_dependency_has_an_allowed_license_and_source() {
@@ -84,7 +88,8 @@ fn every_dependency_has_an_allowed_license_and_source() {
     assert_eq!(summary.trim(), "bans ok, licenses ok, sources ok");
 }
 
-/// `live/reader` reads an output of `live/web`. Their states are on a server.
+/// A Git repository in which `live/reader` reads the output `queue` of `live/web`. Both stacks have
+/// their state on a local HTTP server.
 pub struct Repository {
     pub files: Example,
     _states: Example,
@@ -142,7 +147,8 @@ impl Repository {
         }
     }
 
-    /// Adds `live/new`, which was never applied, and `live/named`, which has only the workspace `prod`.
+    /// Adds two stacks without state in the `default` workspace: `live/new` was never applied, and
+    /// `live/named` only has the workspace `prod`.
     fn with_unapplied_defaults(self) -> Self {
         let states = StateBucket::start(vec![("env:/prod/named", state("prod", 1))]);
         for name in ["new", "named"] {
@@ -152,7 +158,8 @@ impl Repository {
         self
     }
 
-    /// A job on a runner that has the binary. Only the real plan shows the effect of `keep`.
+    /// Returns a job on a runner that already has the binary. If `keep` is false, the output
+    /// `queue` becomes null, which only a real plan reveals.
     pub fn job_with_binary(&self, keep: bool) -> Job<'_> {
         let mut job = Job::new(&self.files);
         let directory = std::path::Path::new(env!("CARGO_BIN_EXE_gantrycd-ls"))
@@ -165,8 +172,9 @@ impl Repository {
     }
 }
 
+/// Asserts that the job passed if the change is harmless, or else exited with 1 and [`FINDING`].
 #[track_caller]
-fn assert_gate(job: &Job, code: i32, is_harmless: bool) {
+fn assert_job_result(job: &Job, code: i32, is_harmless: bool) {
     assert_eq!(
         (code, job.log.contains(FINDING)),
         (i32::from(!is_harmless), !is_harmless),
@@ -177,18 +185,18 @@ fn assert_gate(job: &Job, code: i32, is_harmless: bool) {
 
 #[test]
 #[ignore = "needs OpenTofu, binutils, curl and jq"]
-fn the_first_steps_lead_to_a_protected_pull_request() {
+fn getting_started_guide_produces_a_workflow_that_blocks_a_breaking_change() {
     let repository = Repository::new();
     let files = &repository.files;
     let pages = read("docs/guide/start.md") + &read(FIRST_WORKFLOW_PAGE);
-    // `tools::provider::guide` runs the rest, which needs a cloud.
+    // The rest needs a cloud, so `tools::provider::guide` runs it.
     let (page, _) = pages.split_once("## When the check fails").unwrap();
     let blocks = manual::code_blocks(page).filter(|block| block.language == "sh");
     let blocks = blocks.map(|block| json!({ "run": block.code }));
     let [version, history, set_up, try_edit, commit] = &Vec::from_iter(blocks)[..] else {
-        panic!("the page has other commands than this test runs");
+        panic!("the guide's commands no longer match the ones that this test runs");
     };
-    // only `init` finds this backend file
+    // Move the backend's `address` line to a file that only `gantrycd-ls init` will discover.
     let backend = files.read("live/reader/backend.tf");
     let address = backend.lines().nth(2).unwrap();
     files.write("live/reader/backend.tf", backend.replace(address, ""));
@@ -203,7 +211,7 @@ fn the_first_steps_lead_to_a_protected_pull_request() {
     let original = files.read("live/web/main.tf");
     files.write("live/web/main.tf", "");
     let code = user.run_script(try_edit);
-    assert_gate(&user, code, false);
+    assert_job_result(&user, code, false);
     assert!(page.contains(FINDING));
     files.write("live/web/main.tf", original);
 
@@ -212,7 +220,7 @@ fn the_first_steps_lead_to_a_protected_pull_request() {
         assert_eq!(job.run_script(&json!({ "run": "git clean -fdx" })), 0);
         let workflow = yaml::parse(&files.read(".github/workflows/gantrycd.yml"));
         let code = job.run_steps(&workflow["jobs"]["check"]["steps"]);
-        assert_gate(&job, code, is_harmless);
+        assert_job_result(&job, code, is_harmless);
     };
     files.write(
         ".github/workflows/gantrycd.yml",
@@ -224,7 +232,7 @@ fn the_first_steps_lead_to_a_protected_pull_request() {
     assert_eq!(user.run_script(&commit_all), 0);
     check_fresh_checkout(false);
 
-    // Only the last commit does harm.
+    // The guide's command for checking the history finds only the last commit's breaking change.
     let mut user = repository.job_with_binary(true);
     assert_eq!(user.run_script(history), 0, "{}", user.log);
     assert_eq!(user.log.matches(FINDING).count(), 1, "{}", user.log);
@@ -232,25 +240,25 @@ fn the_first_steps_lead_to_a_protected_pull_request() {
 
 #[test]
 #[ignore = "needs OpenTofu, binutils, curl and jq"]
-fn the_workflows_without_plans_fail_for_a_deleted_block() {
+fn workflows_without_plans_fail_when_a_consumed_output_is_deleted() {
     let repository = Repository::new();
     repository.files.write("live/web/main.tf", "");
     for heading in [FIRST_WORKFLOW, STATE_WORKFLOW, "Code scanning"] {
         let mut job = Job::new(&repository.files);
         let code = job.run_steps(&recipe(heading)["jobs"]["check"]["steps"]);
-        assert_gate(&job, code, false);
+        assert_job_result(&job, code, false);
     }
     assert!(repository.files.read("gantrycd.sarif").contains(FINDING));
 }
 
 #[test]
 #[ignore = "needs OpenTofu, binutils, curl and jq"]
-fn the_action_needs_no_state_with_since() {
+fn action_with_since_finds_a_breaking_change_without_state() {
     let Repository { files, .. } = Repository::new();
     files.write("live/web/main.tf", "");
     let mut job = Job::new(&files);
     let code = job.run_action(&json!({ "since": "HEAD^" }));
-    assert_gate(&job, code, false);
+    assert_job_result(&job, code, false);
     let summary = job.summary();
     assert!(summary.contains("is deployed"), "{summary}");
 }
@@ -278,6 +286,7 @@ fn the_action_downloads_modules_and_fails_only_if_they_are_required() {
     let summary = job.summary();
     assert!(summary.contains("module not downloaded"), "{summary}");
 
+    // Every documented workflow requires the modules.
     for (heading, job) in [
         (FIRST_WORKFLOW, "check"),
         (STATE_WORKFLOW, "check"),
@@ -306,8 +315,9 @@ fn the_action_downloads_modules_and_fails_only_if_they_are_required() {
 
 #[test]
 #[ignore = "needs OpenTofu, binutils, curl and jq"]
-fn the_workflow_with_plans_plans_and_checks_the_affected_environment() {
+fn plan_workflow_checks_the_stack_affected_by_a_changed_var_file() {
     let Repository { files, _states } = Repository::new();
+    // Move the backend's `address` line to a backend file, which defines the stack `live/web@prod`.
     let backend = files.read("live/web/backend.tf");
     let address = backend.lines().nth(2).unwrap();
     files.write("live/web/backend.tf", backend.replace(address, ""));
@@ -334,7 +344,7 @@ fn the_workflow_with_plans_plans_and_checks_the_affected_environment() {
     let mut job = Job::new(&files);
     job.context["matrix"]["stack"] = stack;
     let code = job.run_steps(&jobs["plan"]["steps"]);
-    assert_gate(&job, code, false);
+    assert_job_result(&job, code, false);
     assert!(
         job.summary()
             .contains("the plan for stack `live/web@prod` removes"),
@@ -345,7 +355,7 @@ fn the_workflow_with_plans_plans_and_checks_the_affected_environment() {
 
 #[test]
 #[ignore = "needs OpenTofu, binutils, curl and jq"]
-fn the_job_for_gitlab_fails_only_for_a_harmful_plan() {
+fn gitlab_job_fails_only_if_the_plan_breaks_another_stack() {
     let repository = Repository::new();
     let recipe = &recipe("GitLab")["gantrycd"];
     let script = Vec::from_iter(items(&recipe["script"]).iter().map(text)).join("\n");
@@ -353,7 +363,7 @@ fn the_job_for_gitlab_fails_only_for_a_harmful_plan() {
         let mut job = repository.job_with_binary(keep);
         open_merge_request(&mut job);
         let code = job.run_script(&json!({ "run": script, "env": recipe["variables"] }));
-        assert_gate(&job, code, keep);
+        assert_job_result(&job, code, keep);
         let report = repository
             .files
             .read(text(&recipe["artifacts"]["reports"]["codequality"]));
@@ -361,7 +371,7 @@ fn the_job_for_gitlab_fails_only_for_a_harmful_plan() {
     }
 }
 
-/// Makes the last commit a merge request. The repository is its own remote.
+/// Turns the last commit into a merge request, with the repository acting as its own remote.
 pub fn open_merge_request(job: &mut Job) {
     let script = "git config remote.origin.url . && git branch -f target HEAD^";
     assert_eq!(job.run_script(&json!({ "run": script })), 0, "{}", job.log);
@@ -369,7 +379,8 @@ pub fn open_merge_request(job: &mut Job) {
         .insert(TARGET_BRANCH.to_owned(), "target".to_owned());
 }
 
-/// The first of two commits of `change` edits `live/web`. Meanwhile, `target` starts to read its output.
+/// Returns a repository on the branch `change`, whose first of two commits edits the output of
+/// `live/web`. Meanwhile, the branch `target` has started reading that output.
 fn with_branch_behind(is_harmless: bool) -> Repository {
     let repository = Repository::new();
     let files = &repository.files;
@@ -391,7 +402,8 @@ fn with_branch_behind(is_harmless: bool) -> Repository {
     repository
 }
 
-/// Both services fetch into an empty repository. This one gets no other branch than `change`.
+/// Checks out `change` the way GitHub and GitLab do, by fetching into an empty repository. No other
+/// branch is fetched, and a `depth` of 0 means the full history.
 fn check_out(clone: &Example, origin: &Example, depth: &str) {
     let mut fetch = "fetch origin change".to_owned();
     if depth != "0" {
@@ -405,7 +417,7 @@ fn check_out(clone: &Example, origin: &Example, depth: &str) {
 
 #[test]
 #[ignore = "needs OpenTofu, binutils, curl and jq"]
-fn the_job_for_gitlab_sees_a_new_reader_in_the_target_branch() {
+fn gitlab_job_finds_a_consumer_that_was_added_on_the_target_branch() {
     let recipe = &recipe("GitLab")["gantrycd"];
     let script: Vec<_> = items(&recipe["script"]).iter().map(text).collect();
     for is_harmless in [true, false] {
@@ -421,7 +433,7 @@ fn the_job_for_gitlab_sees_a_new_reader_in_the_target_branch() {
         job.environment
             .insert(TARGET_BRANCH.to_owned(), "target".to_owned());
         let code = job.run_script(&json!({ "run": script.join("\n"), "env": recipe["variables"] }));
-        assert_gate(&job, code, is_harmless);
+        assert_job_result(&job, code, is_harmless);
     }
 }
 
@@ -446,18 +458,18 @@ fn assert_checks_merge_queue(workflow: &Value) {
         let depth = job.expand(text(&steps[0]["with"]["fetch-depth"]));
         check_out(&clone, &origin.files, &depth);
         let code = job.run_steps(steps);
-        assert_gate(&job, code, is_harmless);
+        assert_job_result(&job, code, is_harmless);
     }
 }
 
-/// The steps of a stage as Atlantis runs them for one project.
+/// Converts an Atlantis stage into runner steps that do what Atlantis would for one project.
 fn atlantis_steps(stage: &Value, directory: &str, workspace: &str) -> Value {
     let to_step = |step: &Value| {
         let script = match step.as_str() {
             Some("init") => "tofu init -input=false",
             Some("plan") => "tofu plan -input=false -out=$WORKSPACE.tfplan",
             Some("show") => r#"tofu show -json $WORKSPACE.tfplan > "$SHOWFILE""#,
-            // the server of the states refuses writes
+            // The state server is read-only, so only log that the apply would have run.
             Some("apply") => "echo reached the apply",
             _ => text(&step["run"]),
         };
@@ -470,14 +482,14 @@ fn atlantis_steps(stage: &Value, directory: &str, workspace: &str) -> Value {
 
 #[test]
 #[ignore = "needs OpenTofu, binutils, curl and jq"]
-fn the_workflow_for_atlantis_applies_only_a_harmless_plan() {
+fn atlantis_workflow_applies_only_a_harmless_plan() {
     let repository = Repository::new();
     let workflow = &recipe("Atlantis")["workflows"]["gantrycd"];
     for keep in [true, false] {
         for stage in ["plan", "apply"] {
             let mut job = repository.job_with_binary(keep);
             let code = job.run_steps(&atlantis_steps(&workflow[stage], "live/web", "default"));
-            assert_gate(&job, code, keep);
+            assert_job_result(&job, code, keep);
             assert_eq!(
                 job.log.contains("reached the apply"),
                 keep && stage == "apply"
@@ -486,7 +498,8 @@ fn the_workflow_for_atlantis_applies_only_a_harmless_plan() {
     }
 }
 
-/// `reader` has a local state, and starts to read a new output of `web`.
+/// Returns two stacks with empty local state, where `live/reader` reads an output of `live/web`
+/// that hasn't been applied yet.
 fn unapplied_output() -> Example {
     let Repository { files, .. } = Repository::new();
     let state =
@@ -515,7 +528,7 @@ fn unapplied_output() -> Example {
 
 #[test]
 #[ignore = "needs OpenTofu, binutils, curl and jq"]
-fn the_workflow_for_applies_follows_the_waves() {
+fn apply_workflow_applies_an_upstream_stack_before_its_consumer() {
     let files = unapplied_output();
     let mut job = Job::new(&files);
     let commit = "git -c user.name=a -c user.email=a commit -qm a --allow-empty";
@@ -533,7 +546,7 @@ fn the_workflow_for_applies_follows_the_waves() {
 
 #[test]
 #[ignore = "needs OpenTofu, binutils, curl and jq"]
-fn the_action_stops_an_apply_that_must_wait() {
+fn before_apply_input_fails_the_job_if_another_stack_must_be_applied_first() {
     let files = unapplied_output();
     let plan = json!({ "format_version": "1.2", "planned_values": {}, "resource_changes": [] });
     files.write("reader.plan", plan.to_string());
@@ -552,13 +565,13 @@ fn commit_base(files: &Example) {
     git::run(files.root(), "update-ref refs/remotes/origin/main HEAD");
 }
 
-/// The steps of a recipe that plans and applies `live/web`.
+/// Returns the steps of the recipe under `heading`, which plans and applies `live/web`.
 fn apply_steps(heading: &str) -> Value {
     match heading {
         "Apply in waves" => recipe(heading)["jobs"]["apply"]["steps"].clone(),
         "Atlantis" => {
             let workflow = &recipe(heading)["workflows"]["gantrycd"];
-            // Leaves out the check of the plan stage, so that the apply stage decides.
+            // Leave out the plan stage's check, so that the result depends on the apply stage.
             let mut steps = vec![json!("init"), json!("plan"), json!("show")];
             steps.extend(items(&workflow["apply"]["steps"]).iter().cloned());
             atlantis_steps(&json!({ "steps": steps }), "live/web", "default")
@@ -587,14 +600,14 @@ fn the_apply_jobs_pass_a_deletion_only_if_the_pull_request_suppressed_it() {
             files.write("live/web/main.tf", comment);
             git::commit_all(files.root());
             let code = job.run_steps(&apply_steps(heading));
-            assert_gate(&job, code, !comment.is_empty());
+            assert_job_result(&job, code, !comment.is_empty());
         }
     }
 }
 
 #[test]
 #[ignore = "needs OpenTofu, binutils, curl and jq"]
-fn an_apply_must_wait_even_if_the_base_has_the_same_finding() {
+fn apply_order_blocks_an_apply_even_if_the_base_branch_has_the_same_finding() {
     let files = unapplied_output();
     commit_base(&files);
     let plan = json!({ "format_version": "1.2", "planned_values": {}, "resource_changes": [] });
@@ -607,7 +620,8 @@ fn an_apply_must_wait_even_if_the_base_has_the_same_finding() {
     assert!(job.log.contains("[apply-order]"), "{}", job.log);
 }
 
-/// Runs a recipe in a repository with a new stack, and one that has only a named workspace.
+/// Asserts that a recipe passes in a repository with a stack that was never applied, and one that
+/// only has a named Terraform workspace.
 fn assert_passes_without_defaults(run: impl Fn(&mut Job) -> i32) {
     let repository = Repository::new().with_unapplied_defaults();
     let mut job = repository.job_with_binary(true);
@@ -628,7 +642,7 @@ fn the_workflows_without_plans_pass_for_new_stacks_and_named_workspaces() {
 
 #[test]
 #[ignore = "needs OpenTofu, binutils, curl and jq"]
-fn the_workflow_with_plans_passes_for_new_stacks_and_named_workspaces() {
+fn plan_workflow_passes_for_new_stacks_and_named_workspaces() {
     for (name, is_planned) in [("live/new", true), ("live/named", false)] {
         assert_passes_without_defaults(|job| {
             job.context["matrix"]["stack"] =
@@ -642,7 +656,7 @@ fn the_workflow_with_plans_passes_for_new_stacks_and_named_workspaces() {
 
 #[test]
 #[ignore = "needs OpenTofu, binutils, curl and jq"]
-fn the_job_for_gitlab_passes_for_new_stacks_and_named_workspaces() {
+fn gitlab_job_passes_for_new_stacks_and_named_workspaces() {
     let recipe = &recipe("GitLab")["gantrycd"];
     let script = Vec::from_iter(items(&recipe["script"]).iter().map(text)).join("\n");
     let variables = json!({ "STACK": "live/named", "TF_WORKSPACE": "prod" });
@@ -652,7 +666,7 @@ fn the_job_for_gitlab_passes_for_new_stacks_and_named_workspaces() {
 
 #[test]
 #[ignore = "needs OpenTofu, binutils, curl and jq"]
-fn the_workflow_for_atlantis_passes_for_new_stacks_and_named_workspaces() {
+fn atlantis_workflow_passes_for_new_stacks_and_named_workspaces() {
     let stage = &recipe("Atlantis")["workflows"]["gantrycd"]["plan"];
     for (directory, workspace) in [("live/new", "default"), ("live/named", "prod")] {
         let steps = atlantis_steps(stage, directory, workspace);

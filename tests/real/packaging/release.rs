@@ -1,5 +1,5 @@
-//! Builds a release with `.ci/package` and serves it locally for other tests. Also checks that the
-//! release's version numbers agree.
+//! Builds a release with `.ci/package` and serves it locally for other tests. Also tests that the
+//! script rejects bad arguments, and that the release's version numbers agree.
 
 use std::fs;
 use std::io::{BufRead as _, BufReader, ErrorKind, Write as _};
@@ -16,19 +16,19 @@ use crate::packaging::{in_repository, read};
 
 pub const VERSION: &str = env!("CARGO_PKG_VERSION");
 
-/// The platform that the action asks for on Linux. The binary of the tests stands in for it.
+/// The target that the action downloads on Linux. The binary under test stands in for it.
 const TARGET: &str = "x86_64-unknown-linux-musl";
 
 pub fn archive_name() -> String {
     format!("gantrycd-ls-v{VERSION}-{TARGET}.tar.gz")
 }
 
-/// The directory with the archive and `SHA256SUMS`.
+/// Returns the directory that contains the archive and `SHA256SUMS`, building them on first use.
 pub fn release() -> &'static Path {
     static RELEASE: LazyLock<PathBuf> = LazyLock::new(|| {
         let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join("release");
         _ = fs::remove_dir_all(&directory);
-        // without its debug information, the binary is much smaller
+        // Stripping the debug information makes the archive much smaller.
         let binary = directory.with_extension("stripped");
         tools::run(
             Command::new("strip")
@@ -44,7 +44,7 @@ pub fn release() -> &'static Path {
     &RELEASE
 }
 
-/// Serves the files of a directory on the loopback interface, and returns its URL.
+/// Serves a directory over HTTP on the loopback interface, and returns its URL.
 pub fn serve(directory: &Path) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
@@ -57,6 +57,7 @@ pub fn serve(directory: &Path) -> String {
     url
 }
 
+/// Responds to one request with the file's contents, 403 for a directory, or 404.
 fn answer(mut stream: &TcpStream, directory: &Path) -> std::io::Result<()> {
     let (mut reader, mut head) = (BufReader::new(stream), String::new());
     while reader.read_line(&mut head)? > "\r\n".len() {}
@@ -77,8 +78,9 @@ fn answer(mut stream: &TcpStream, directory: &Path) -> std::io::Result<()> {
 }
 
 #[test]
-fn the_script_refuses_a_wrong_tag_and_a_wrong_binary() {
+fn package_script_rejects_a_wrong_tag_binary_or_argument() {
     let (out, programs) = (Example::empty(), Example::empty());
+    // A fake binary that prints the right version, but does nothing else.
     let script = format!("#!/bin/sh\necho gantrycd-ls {VERSION}\n");
     programs.write("version-only", script);
     let version_only = programs.path("version-only");
@@ -113,7 +115,7 @@ fn the_script_refuses_a_wrong_tag_and_a_wrong_binary() {
 }
 
 #[test]
-fn the_extension_and_the_changelog_have_the_version_of_the_binary() {
+fn extension_and_changelog_versions_match_the_binary() {
     let extension: serde_json::Value =
         serde_json::from_str(&read("editors/vscode/package.json")).unwrap();
     assert_eq!(extension["version"], VERSION);

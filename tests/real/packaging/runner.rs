@@ -17,10 +17,10 @@ use crate::packaging::release::{VERSION, release, serve};
 use crate::packaging::yaml::{self, items, members, text};
 use crate::packaging::{in_repository, read};
 
-/// The name of our action in the docs.
+/// How the manual's workflows refer to our action.
 pub const ACTION: &str = "OWNER/gantrycd-ls@COMMIT";
 
-/// The last entry of [`Job::cache`] whose key starts with `prefix`.
+/// Returns the most recent entry in [`Job::cache`] whose key starts with `prefix`.
 pub fn newest_entry(cache: &Path, prefix: &str) -> Option<PathBuf> {
     let entries = fs::read_dir(cache).unwrap();
     let names = entries.map(|entry| entry.unwrap().file_name().into_string().unwrap());
@@ -28,17 +28,17 @@ pub fn newest_entry(cache: &Path, prefix: &str) -> Option<PathBuf> {
     names.max().map(|name| cache.join(name))
 }
 
-/// One job. The binary is not on its `PATH` until the action has installed it.
+/// A workflow job. The binary isn't on its `PATH` until the action has installed it.
 pub struct Job<'a> {
     workspace: &'a Example,
-    /// `RUNNER_TEMP`, the files of the steps, and those of the server.
+    /// Serves as `RUNNER_TEMP`, and contains the steps' output files and the releases to download.
     pub scratch: Example,
     pub environment: BTreeMap<String, String>,
-    /// The values of expressions.
+    /// The contexts that `${{ … }}` expressions can read, such as `github` and `inputs`.
     pub context: Value,
-    /// Standard output and standard error of all steps.
+    /// The standard output and standard error of all steps so far.
     pub log: String,
-    /// GitHub's cache. The name of each entry is a rising number, a space, and its key.
+    /// The directory that emulates GitHub's cache. Each entry is named `SEQUENCE_NUMBER KEY`.
     pub cache: Option<PathBuf>,
     is_installed: bool,
 }
@@ -88,7 +88,7 @@ impl<'a> Job<'a> {
         }
     }
 
-    /// Puts the binary on the `PATH`, so that the action need not unpack it.
+    /// Puts the binary on `PATH`, and skips the action's installation step to save time.
     pub fn skip_installation(&mut self) {
         let directory = Path::new(env!("CARGO_BIN_EXE_gantrycd-ls"))
             .parent()
@@ -100,7 +100,8 @@ impl<'a> Job<'a> {
         self.is_installed = true;
     }
 
-    /// Runs steps until one fails, and returns its exit code. Other actions than ours are skipped.
+    /// Runs steps until one fails, and returns its exit code, or 0. Third-party actions are
+    /// skipped.
     pub fn run_steps(&mut self, steps: &Value) -> i32 {
         let mut codes = items(steps).iter().map(|step| match step["uses"].as_str() {
             Some(ACTION) => self.run_action(&step["with"]),
@@ -110,6 +111,7 @@ impl<'a> Job<'a> {
         codes.find(|code| *code != 0).unwrap_or(0)
     }
 
+    /// Runs `action.yml` with the inputs in `with`, and returns the exit code of its last script.
     pub fn run_action(&mut self, with: &Value) -> i32 {
         let action = yaml::parse(&read("action.yml"));
         for (name, input) in members(&action["inputs"]) {
@@ -135,7 +137,8 @@ impl<'a> Job<'a> {
         code
     }
 
-    /// Knows conditions such as `always() && a.b`.
+    /// Evaluates a step's `if`, given the previous exit code. Only conditions of the form `always()
+    /// && a.b` are supported.
     fn should_run(&self, step: &Value, code: i32) -> bool {
         let Some(condition) = step["if"].as_str() else {
             return code == 0;
@@ -145,6 +148,7 @@ impl<'a> Job<'a> {
             && names.all(|name| !self.expand(&format!("${{{{ {name} }}}}")).is_empty())
     }
 
+    /// Emulates `actions/cache/restore` and `actions/cache/save`.
     fn run_cache_action(&self, name: &str, with: &Value) {
         let key = self.expand(text(&with["key"]));
         let cache = self.cache.as_ref().unwrap();
@@ -168,6 +172,8 @@ impl<'a> Job<'a> {
         }
     }
 
+    /// Runs a `run` step in Bash, applies what it wrote to `GITHUB_OUTPUT` and `GITHUB_PATH`, and
+    /// returns its exit code.
     pub fn run_script(&mut self, step: &Value) -> i32 {
         let directory = self.expand(step["working-directory"].as_str().unwrap_or("."));
         let variables = members(&step["env"]).map(|(name, value)| (name, self.expand(text(value))));
@@ -193,11 +199,13 @@ impl<'a> Job<'a> {
         output.status.code().unwrap()
     }
 
+    /// Returns what the steps wrote to `GITHUB_STEP_SUMMARY`.
     pub fn summary(&self) -> String {
         self.scratch.read("summary")
     }
 
-    /// Replaces each `${{ a.b }}`, `${{ toJSON(a.b) }}` and `${{ a.b && 'c' || 'd' }}`.
+    /// Evaluates the expressions in `template`. The supported forms are `${{ a.b }}`, `${{
+    /// toJSON(a.b) }}` and `${{ a.b && 'c' || 'd' }}`.
     pub fn expand(&self, template: &str) -> String {
         let expression =
             Regex::new(r"\$\{\{ (toJSON\()?([\w.-]+)\)?(?: && '(.+?)')?(?: \|\| '(.+?)')? \}\}")
@@ -206,6 +214,7 @@ impl<'a> Job<'a> {
             let value = found[2]
                 .split('.')
                 .fold(&self.context, |value, key| &value[key]);
+            // Groups 3 and 4 are the strings after `&&` and `||`.
             if let Some(literal) = found.get(if value.is_null() { 4 } else { 3 }) {
                 return literal.as_str().to_owned();
             }
@@ -217,6 +226,7 @@ impl<'a> Job<'a> {
         expression.replace_all(template, evaluate).into_owned()
     }
 
+    /// Reads a file in [`Self::scratch`], and empties it.
     fn take(&self, file: &str) -> String {
         let content = self.scratch.read(file);
         self.scratch.write(file, "");

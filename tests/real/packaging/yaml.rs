@@ -8,11 +8,11 @@ use serde_json::Value;
 
 pub fn parse(text: &str) -> Value {
     let events = Parser::new_from_str(text).map(|event| event.unwrap().0);
-    // the starts of the stream and of the document
+    // Skip the events that start the stream and the document.
     next_value(&mut events.skip(2), &mut HashMap::new()).unwrap()
 }
 
-/// `None` at the end of a sequence or a mapping.
+/// Parses the next value, or returns `None` at the end of a sequence or mapping.
 fn next_value<'a>(
     events: &mut impl Iterator<Item = Event<'a>>,
     anchors: &mut HashMap<usize, Value>,
@@ -36,6 +36,7 @@ fn next_value<'a>(
     Some(value)
 }
 
+/// Iterates over a mapping's entries. A missing mapping is treated as empty.
 pub fn members(mapping: &Value) -> impl Iterator<Item = (&String, &Value)> {
     mapping.as_object().into_iter().flatten()
 }

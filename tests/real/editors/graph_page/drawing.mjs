@@ -1,4 +1,4 @@
-// The page shows all stacks, dependencies and duplicates.
+// Tests that the page draws all stacks, dependencies and duplicates.
 
 import assert from 'node:assert/strict';
 import { graph, scenario, stack } from './browser.mjs';
@@ -15,7 +15,7 @@ await scenario(async (page) => {
   const titles = await page.$$eval('.stack > title', (all) => all.map((it) => it.textContent));
   assert.deepEqual(titles, graph.stacks.map((it) => it.name));
 
-  // all stacks are visible, and those that must be applied first are on the left
+  // All stacks fit in the window, and those that must be applied first are on the left.
   const window = await page.locator('#picture').boundingBox();
   for (const { name } of graph.stacks) {
     const box = await stack(page, name).locator('rect').boundingBox();
@@ -25,7 +25,7 @@ await scenario(async (page) => {
   const left = async (name) => (await stack(page, name).boundingBox()).x;
   assert.ok(await left('network') < await left('shop/web'));
 
-  // lines differ in more than their colour
+  // Each kind of line can be told apart without relying on color.
   const style = (selector) => page.locator(`#picture ${selector}`).first().evaluate((it) => {
     const { stroke, strokeDasharray, strokeWidth } = getComputedStyle(it);
     return { stroke, strokeDasharray, strokeWidth };

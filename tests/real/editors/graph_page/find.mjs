@@ -1,4 +1,4 @@
-// The search finds stacks by name, address, id and realm.
+// Tests that the search finds stacks by name, resource address, ID and realm.
 
 import assert from 'node:assert/strict';
 import { focused, highlighted, scenario, panelText } from './browser.mjs';
@@ -31,7 +31,7 @@ await scenario(async (page) => {
   assert.equal(await page.locator('#status').textContent(), '0 stacks found');
   assert.equal(await search.getAttribute('aria-expanded'), 'false');
 
-  // select the second result with the keyboard
+  // Select the second result with the keyboard.
   await searchFor('shared/');
   assert.equal(await search.getAttribute('aria-expanded'), 'true');
   assert.equal(await search.getAttribute('aria-activedescendant'), 'found-0');
@@ -42,13 +42,13 @@ await scenario(async (page) => {
   assert.equal(await focused(page), 'shared/b');
   assert.equal(await page.locator('#found').isVisible(), false);
 
-  // select with the mouse
+  // Select a result with the mouse.
   await searchFor('ring/b');
   await page.locator('#found li').first().click();
   assert.match(await panelText(page), /ring\/b/);
   assert.equal(await focused(page), 'ring/b');
 
-  // Escape clears the search and keeps the selected stack
+  // Escape clears the search, but keeps the selected stack.
   await page.keyboard.press('/');
   await searchFor('network');
   await page.keyboard.press('Escape');

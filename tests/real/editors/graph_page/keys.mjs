@@ -1,10 +1,10 @@
-// The page works with the keyboard and with screen readers.
+// Tests that the page works with the keyboard and with screen readers.
 
 import assert from 'node:assert/strict';
 import { focused, graph, scale, scenario, stack, panelText } from './browser.mjs';
 
 await scenario(async (page) => {
-  // the controls before the graph, then a single stop for all stacks
+  // Tab visits each control, and then the graph as a single stop.
   const stops = [];
   for (let stop = 0; stop < 5; stop += 1) {
     await page.keyboard.press('Tab');
@@ -17,26 +17,26 @@ await scenario(async (page) => {
     await page.keyboard.press(key);
     return focused(page);
   };
-  // left and right follow the arrows
+  // The left and right keys follow dependencies.
   assert.equal(await press('ArrowRight'), 'shop/web');
   assert.equal(await press('ArrowRight'), 'shop/orders');
   assert.equal(await press('ArrowLeft'), 'shop/web');
   assert.equal(await press('ArrowLeft'), 'network');
-  // also around a cycle
+  // They also go around a cycle.
   await stack(page, 'ring/a').focus();
   for (const key of ['ArrowLeft', 'ArrowRight']) {
     assert.equal(await press(key), 'ring/b');
     assert.equal(await press(key), 'ring/a');
   }
   await stack(page, 'network').focus();
-  // up and down reach all stacks, also those without arrows
+  // The up and down keys reach even the stacks without dependencies.
   const seen = new Set();
   for (let step = 0; step < graph.stacks.length; step += 1) seen.add(await press('ArrowDown'));
   assert.ok(seen.has('Alone'), [...seen].join());
   assert.notEqual(await press('ArrowUp'), 'Alone');
 
   await stack(page, 'shop/web').focus();
-  // the focus is visible
+  // The focused stack has a visible outline.
   await press('ArrowLeft');
   await press('ArrowRight');
   const width = () => stack(page, 'shop/web').locator('rect').evaluate((it) => getComputedStyle(it).strokeWidth);
@@ -44,7 +44,7 @@ await scenario(async (page) => {
 
   assert.equal(await press('Enter'), 'chosen');
   assert.match(await panelText(page), /shop\/web/);
-  // Tab continues in the panel
+  // Tab continues inside the panel.
   await page.keyboard.press('Tab');
   assert.equal(await page.evaluate(() => document.activeElement.localName), 'a');
   assert.equal(await press('Escape'), 'shop/web');
@@ -53,6 +53,7 @@ await scenario(async (page) => {
   assert.match(await panelText(page), /shop\/web/);
   await page.keyboard.press('Escape');
 
+  // `+` and `-` zoom by a factor of 1.4, and `0` fits the graph to the window.
   const fitting = await scale(page);
   await page.keyboard.press('+');
   assert.ok(Math.abs(await scale(page) / fitting - 1.4) < 0.01);
@@ -62,12 +63,12 @@ await scenario(async (page) => {
   await page.keyboard.press('0');
   assert.equal(await scale(page), fitting);
 
-  // the shortcuts of the browser still work
+  // The page leaves the browser's own shortcuts alone.
   await page.keyboard.press('+');
   await page.keyboard.press('Control+0');
   assert.notEqual(await scale(page), fitting);
 
-  // the graph fits into a resized window, unless the user has zoomed
+  // Resizing the window refits the graph, unless the user has zoomed.
   const resized = async (width, height) => {
     await page.setViewportSize({ width, height });
     await page.evaluate(() => new Promise((go) => requestAnimationFrame(() => requestAnimationFrame(go))));
@@ -81,6 +82,7 @@ await scenario(async (page) => {
   assert.equal(await resized(640, 400), closer);
   await resized(1280, 800);
 
+  // Screen readers get a summary of each stack.
   const label = (name) => stack(page, name).getAttribute('aria-label');
   assert.equal(await label('shop/web'), 'shop/web, 1 known object, reads from 1 stack, read by 1 stack');
   assert.equal(
@@ -93,7 +95,7 @@ await scenario(async (page) => {
   assert.equal(await page.locator('.stack[tabindex="0"]').count(), 1);
 });
 
-// the wheel zooms at the position of the mouse
+// The mouse wheel zooms around the pointer.
 await scenario(async (page) => {
   const before = await stack(page, 'network').locator('rect').boundingBox();
   await page.mouse.move(before.x, before.y);

@@ -1,8 +1,9 @@
-// The page uses the light or dark theme of the system, or that of the editor.
+// Tests that the page follows the system's light or dark theme, or the editor's theme in VS Code.
 
 import assert from 'node:assert/strict';
 import { scenario } from './browser.mjs';
 
+/** Returns the brightness of the background and of the text, each from 0 to 1. */
 const luminance = (page) => page.evaluate(() => {
   const [, ...parts] = /rgba?\((\d+), (\d+), (\d+)/.exec(getComputedStyle(document.body).backgroundColor);
   const [, ...ink] = /rgba?\((\d+), (\d+), (\d+)/.exec(getComputedStyle(document.querySelector('.stack .name')).fill);
@@ -20,7 +21,7 @@ for (const colorScheme of ['light', 'dark']) {
       await page.evaluate((it) => { document.body.className = it; }, name);
       await is(scheme);
     }
-    // the colours of the editor's theme
+    // The colors of the editor's theme take precedence.
     await page.evaluate(() => {
       document.documentElement.style.setProperty('--vscode-editor-background', 'rgb(1, 2, 3)');
     });

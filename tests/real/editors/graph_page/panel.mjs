@@ -1,4 +1,4 @@
-// A click on a stack shows its details, and highlights its neighbours.
+// Tests that clicking a stack shows its details in a panel, and highlights its neighbors.
 
 import assert from 'node:assert/strict';
 import { graph, highlighted, scenario, stack, panelText } from './browser.mjs';
@@ -25,12 +25,12 @@ await scenario(async (page) => {
   assert.match(text, /State written .+ ago/);
   assert.ok(!text.includes('also managed elsewhere'), text);
 
-  // links lead to other stacks
+  // Links in the panel lead to other stacks.
   await page.locator('#panel .other', { hasText: 'network' }).click();
   assert.match(await panelText(page), /^×?\s*network\n/);
   assert.equal(await page.evaluate(() => document.activeElement.id), 'chosen');
 
-  // duplicates and realms
+  // The panel lists duplicates with their realms.
   await stack(page, 'shared/a').click();
   const shared = await panelText(page);
   for (const part of [
@@ -42,7 +42,7 @@ await scenario(async (page) => {
   assert.deepEqual(await highlighted(page), ['shared/a', 'shared/b']);
   assert.equal(await page.locator('.duplicate.near').count(), 1);
 
-  // harm comes first, and resolves nothing
+  // Breaking changes come first, and destroying a duplicate isn't presented as resolving it.
   assert.match(await page.locator('#summary').textContent(), /^Next apply: 1 deletion\./);
   await stack(page, 'loss/b').click();
   const loss = await panelText(page);
@@ -55,13 +55,13 @@ await scenario(async (page) => {
   await stack(page, 'ring/a').click();
   assert.match(await panelText(page), /Part of a dependency cycle, so these stacks have no apply order: ring\/a, ring\/b/);
 
-  // names are escaped
+  // Stack names are escaped.
   const odd = graph.stacks.find((it) => it.name.startsWith('odd')).name;
   await stack(page, odd).click();
   assert.equal(await page.locator('#chosen').textContent(), odd);
   assert.equal(await page.locator('#panel img').count(), 0);
 
-  // dragging is not a click
+  // Dragging pans the graph without selecting a stack.
   const box = await stack(page, 'network').boundingBox();
   await page.mouse.move(box.x + 10, box.y + 10);
   await page.mouse.down();
@@ -71,13 +71,13 @@ await scenario(async (page) => {
   assert.deepEqual([moved.x - box.x, moved.y - box.y].map(Math.round), [50, 30]);
   assert.ok((await panelText(page)).includes(odd));
 
-  // a click on the background closes the panel
+  // Clicking the background closes the panel.
   const { x, y } = await page.locator('#picture').boundingBox();
   await page.mouse.click(x + 5, y + 5);
   assert.equal(await panelText(page), null);
   assert.deepEqual(await highlighted(page), []);
 
-  // a source is a link to its file
+  // A resource address links to its source file.
   await stack(page, 'shop/web').click();
   const link = page.locator('#panel a', { hasText: /^aws_vpc.main$/ });
   const href = await link.getAttribute('href');

@@ -1,4 +1,4 @@
-// The page's Content Security Policy blocks injected scripts and all requests.
+// Tests that the page's Content Security Policy blocks injected scripts and all network requests.
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -24,10 +24,11 @@ await scenario(async (page, { messages, requests }) => {
     await fetch(from).catch(() => {});
   }, elsewhere);
   assert.equal(await page.evaluate(() => globalThis.ran), undefined);
-  // the browser reports two scripts, an image, an event handler and a request
+  // The browser reports five violations: two scripts, an image, an event handler and a request.
   assert.ok(messages.length >= 5, messages.join('\n'));
   const isPolicy = (it) => it.includes('Content Security Policy');
   assert.ok(messages.every(isPolicy), messages.join('\n'));
+  // These were expected, so keep `scenario` from failing on them.
   messages.length = 0;
   requests.length = 0;
 });

@@ -1,4 +1,4 @@
-// In a webview of VS Code, the editor opens the source.
+// Tests that inside a VS Code webview, the page asks the editor to open files and fetch state.
 
 import assert from 'node:assert/strict';
 import { graph, scenario, stack } from './browser.mjs';
@@ -17,7 +17,8 @@ await scenario(async (page) => {
     character: source.range.start.character,
   }]);
 
-  // the harm comes first and leads to its stack; a gap has its remedy
+  // The overview first lists breaking changes, which link to their stack, and then what wasn't
+  // checked, with a button that fetches the missing state.
   const [harm, gaps] = await page.locator('#overview details').all();
   await harm.locator('summary').click();
   await harm.locator('button').click();

@@ -1,10 +1,12 @@
--- Realms, tags, duplicates and the ignore comment, on the states of real applies. No file is saved.
+-- Tests the checks for realms, tags and duplicates, and the ignore comment, against the state from real applies. The
+-- workspace is in ../applied.txt, and no file is saved.
 local editor = dofile(vim.env.GANTRYCD_SCENARIOS .. '/editor.lua')
 
 local OWN = 'applied/a/own.tf'
 
+--- Waits until `file` has exactly these diagnostics.
 ---@param file string
----@param expected string[] the severity and the code of each diagnostic
+---@param expected string[] the severity and code of each diagnostic
 local function expect(file, expected)
   local buffer = vim.fn.bufadd(editor.root .. '/' .. file)
   editor.becomes(function()
@@ -14,7 +16,7 @@ local function expect(file, expected)
   end, expected, file)
 end
 
---- Types a new line below another one, and deletes it after its diagnostic has appeared.
+--- Types `text` below line `line` (counted from 1), waits for the `expected` diagnostic, and deletes the text again.
 ---@param line integer
 ---@param text string
 ---@param expected string
@@ -33,10 +35,12 @@ editor.run(function()
   local hover = editor.hover(client)
   assert(hover:find('arn:aws:sns:eu-west-1:123456789012:billing', 1, true), hover)
 
+  -- Line 2 is inside a topic, line 5 is inside a dashboard (which has no tags), and line 3 is between the two.
   try_line(2, 'tags = { "gantrycd:resource-identity-realm" = "a/b" }', 'ERROR malformed-realm')
   try_line(5, 'tags = { "gantrycd:resource-identity-realm" = "a" }', 'WARN untaggable-type')
   try_line(3, 'resource "aws_sns_topic" "new" { name = "shipping" }', duplicate)
 
+  -- Ignoring one side of a duplicate clears the finding on both.
   editor.open('applied/b/main.tf')
   vim.cmd.vsplit()
   editor.open('applied/a/main.tf')

@@ -1,4 +1,4 @@
--- A `.tfbackend` file, on disk and in a buffer.
+-- Tests that a syntax error in a `.tfbackend` file is reported from disk, and cleared by an unsaved fix in its buffer.
 local editor = dofile(vim.env.GANTRYCD_SCENARIOS .. '/editor.lua')
 
 local FILE = 'a/prod.tfbackend'

@@ -1,10 +1,10 @@
--- With another server for the same files, the editor shows the answers of both.
+-- Tests that when another language server handles the same files, Neovim shows the results of both.
 local editor = dofile(vim.env.GANTRYCD_SCENARIOS .. '/editor.lua')
 
 local FILE = 'emulators/bob/providers.tf'
 
---- A server inside Neovim. It reports and fixes a problem in the first line of every file, and answers
---- every hover.
+--- A fake server that runs inside Neovim. It reports a problem on the first line of every file, and answers every hover
+--- and code action request.
 local function other(dispatchers)
   local closing = false
   local function publish(uri)
@@ -40,6 +40,7 @@ local function other(dispatchers)
   }
 end
 
+--- Returns the zero-based line and the source of each diagnostic in the current buffer.
 local function diagnostics()
   local lines = vim.tbl_map(function(it)
     return ('%d %s'):format(it.lnum, it.source)
@@ -58,6 +59,7 @@ editor.run(function()
   local client = editor.open(FILE)
   editor.becomes(diagnostics, { '0 other', '21 gantrycd' }, 'the diagnostics of both servers')
 
+  -- On the malformed realm, both servers offer a fix.
   editor.go(21, 46)
   local function titles()
     local params = vim.lsp.util.make_range_params(0, client.offset_encoding)
@@ -77,7 +79,7 @@ editor.run(function()
   editor.equal(#all > 1 and vim.startswith(all[1], 'gantrycd: '), true, vim.inspect(all))
   editor.equal(#vim.lsp.get_clients({ bufnr = 0, method = 'textDocument/hover' }), 2, 'the number of servers with hovers')
 
-  -- an edit that fixes one problem keeps the other
+  -- Fixing the realm leaves the other server's diagnostic in place.
   vim.api.nvim_buf_set_lines(0, 21, 22, true, { '      "gantrycd:resource-identity-realm" = "bob"' })
   editor.becomes(diagnostics, { '0 other' }, 'the diagnostics of the other server')
 end)

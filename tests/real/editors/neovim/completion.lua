@@ -1,7 +1,7 @@
--- Completes tag names and realms in a local value that is merged into tags, and only there.
+-- Tests that tag names and realms are completed in a local value, but only if it's merged into a resource's tags.
 local editor = dofile(vim.env.GANTRYCD_SCENARIOS .. '/editor.lua')
 
---- Keys that open the menu, wait for it, and accept its first item.
+--- The keys that open the completion menu, wait for it, and accept its first item.
 local COMPLETE = '<C-x><C-o><Cmd>lua MenuIsShown()<CR><C-y>'
 
 editor.run(function()
@@ -17,6 +17,7 @@ editor.run(function()
     return vim.api.nvim_get_current_line()
   end
 
+  -- Add an empty `local.common` above the first queue, merge it into the queue's tags, and complete inside it.
   editor.go(0, 0)
   editor.type('Olocals {<CR>common = {<CR>}<CR>}<Esc>')
   editor.go(4, 0)
@@ -28,7 +29,7 @@ editor.run(function()
   editor.type('iloc' .. COMPLETE .. '<Esc>')
   editor.becomes(line, '"gantrycd:resource-identity-realm" = "localstack-alice"', 'the realm')
 
-  -- the same map without the merge
+  -- Once the map is no longer merged into tags, nothing is offered.
   local params = function() return vim.lsp.util.make_position_params(0, client.offset_encoding) end
   editor.go(2, #line() - 1)
   local function count_items()

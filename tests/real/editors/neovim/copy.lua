@@ -1,4 +1,5 @@
--- In a repository without settings, one fix and one `:w` decide a copied block.
+-- Tests a resource that is copied to another stack whose account is unknown. The "same account" quick fix turns the
+-- note into a duplicate, and a single `:w` creates `gantrycd.hcl`.
 local editor = dofile(vim.env.GANTRYCD_SCENARIOS .. '/editor.lua')
 
 editor.run(function()

@@ -1,4 +1,4 @@
--- The editor gets all diagnostics of the example, also for files that are not open.
+-- Tests that Neovim receives all diagnostics for the example workspace, even for files that aren't open.
 local editor = dofile(vim.env.GANTRYCD_SCENARIOS .. '/editor.lua')
 
 editor.run(function()
@@ -6,14 +6,14 @@ editor.run(function()
   editor.equal(client.offset_encoding, 'utf-8', 'the unit of positions')
   editor.becomes(editor.diagnostics, editor.example, 'the diagnostics')
 
-  -- Neovim drops the diagnostics of a file that it reloads
+  -- Neovim drops a file's diagnostics when reloading it, so the server has to send them again.
   vim.cmd('edit!')
   editor.becomes(editor.diagnostics, editor.example, 'the diagnostics of a reloaded file')
   vim.cmd('bdelete')
   editor.open('emulators/alice/main.tf')
   editor.becomes(editor.diagnostics, editor.example, 'the diagnostics of a file opened again')
 
-  -- a new file has diagnostics before it is written, and none after its buffer is deleted
+  -- A new file is checked before it's saved, and its diagnostics disappear along with its buffer.
   editor.open('emulators/bob/locals.tofu')
   editor.type('i# gantrycd:resource-identity: ignore=true<CR>locals {}<Esc>')
   local with = editor.example_but('nothing', {

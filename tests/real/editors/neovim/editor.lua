@@ -1,15 +1,17 @@
--- Helpers for the scenarios. Each runs in its own Neovim, on its own copy of the example workspace.
+-- Helpers for the scenarios in this folder, which ../neovim.rs runs. Each scenario has its own Neovim and its own
+-- workspace, usually a copy of tests/example.
 local M = { root = vim.env.GANTRYCD_EXAMPLE }
 
 local DEADLINE = 300000 -- ms
 
---- The questions of the server. Neovim's own handler would wait for a key.
+--- The prompts that the server has sent. They are only recorded, because Neovim's own handler would wait for a key.
 M.questions = {}
 vim.lsp.handlers['window/showMessageRequest'] = function(_, question)
   table.insert(M.questions, question.message)
   return vim.NIL
 end
 
+--- Asserts that two values are deeply equal. `what` describes them in the failure message.
 function M.equal(actual, expected, what)
   if not vim.deep_equal(actual, expected) then
     error(('%s:\n%s\nexpected:\n%s'):format(what, vim.inspect(actual), vim.inspect(expected)), 2)
@@ -24,7 +26,7 @@ function M.becomes(get, expected, what)
   end
 end
 
---- The running child processes of Neovim.
+--- Returns the IDs of Neovim's child processes.
 function M.processes()
   return vim.api.nvim_get_proc_children(vim.fn.getpid())
 end
@@ -36,14 +38,14 @@ function M.open(file, filetype)
   local clients = function() return vim.lsp.get_clients({ bufnr = 0, name = 'gantrycd' }) end
   M.becomes(function() return #clients() end, 1, 'servers of ' .. file)
   M.equal(#M.processes(), 1, 'processes')
-  -- After a second, other requests would get an early answer that knows only one stack.
+  -- This request waits for the whole analysis. Others give up after a second, and answer from a single stack.
   assert(vim.lsp.buf_request_sync(0, 'workspace/symbol', { query = 'none' }, DEADLINE))
   return clients()[1]
 end
 
 local SEVERITIES = { 'error', 'warning', 'information', 'hint' }
 
---- All diagnostics as sorted lines. Lines and columns count from 0, columns in bytes.
+--- Returns all diagnostics as sorted `FILE RANGE SEVERITY CODE` strings. Positions are zero-based and in bytes.
 function M.diagnostics()
   local lines = {}
   for _, it in ipairs(vim.diagnostic.get()) do
@@ -57,7 +59,7 @@ function M.diagnostics()
   return lines
 end
 
---- The diagnostics of the example.
+--- The diagnostics of the unmodified example workspace.
 M.example = {
   'emulators/alice/main.tf 5:0-5:30 error duplicate-identity',
   'emulators/alice/workers.tf 6:0-6:42 information declaration-does-not-reach',
@@ -67,7 +69,7 @@ M.example = {
   'live/legacy/main.tf 3:0-3:43 error duplicate-identity',
 }
 
---- The example's diagnostics, without those that match the pattern `without` and with those in `with`.
+--- Returns `M.example` without the entries that match the pattern `without`, and with the entries in `with` added.
 function M.example_but(without, with)
   local lines = vim.tbl_filter(function(it) return not it:match(without) end, M.example)
   vim.list_extend(lines, with or {})
@@ -75,12 +77,12 @@ function M.example_but(without, with)
   return lines
 end
 
---- Moves the cursor to a line and a byte, both counted from 0.
+--- Moves the cursor to a zero-based line and byte column.
 function M.go(line, column)
   vim.api.nvim_win_set_cursor(0, { line + 1, column })
 end
 
---- The position of the cursor as `FILE LINE:BYTE`, counted from 0.
+--- Returns the cursor's zero-based position as `FILE LINE:BYTE`.
 function M.here()
   local at = vim.api.nvim_win_get_cursor(0)
   return ('%s %d:%d'):format(vim.api.nvim_buf_get_name(0):sub(#M.root + 2), at[1] - 1, at[2])
@@ -94,14 +96,14 @@ local function request(client, method, params)
   return answers[client.id].result
 end
 
---- The Markdown of the hover at the cursor.
+--- Returns the Markdown of the hover at the cursor.
 function M.hover(client)
   local params = vim.lsp.util.make_position_params(0, client.offset_encoding)
   local hover = request(client, 'textDocument/hover', params)
   return hover and hover.contents.value
 end
 
---- The titles of the code actions at the cursor.
+--- Returns the titles of the code actions at the cursor.
 function M.action_titles(client)
   local params = vim.lsp.util.make_range_params(0, client.offset_encoding)
   params.context = { diagnostics = {} }
@@ -109,13 +111,13 @@ function M.action_titles(client)
   return vim.tbl_map(function(it) return it.title end, actions or {})
 end
 
---- The code lenses of the buffer, from top to bottom.
+--- Returns the current buffer's code lenses, from top to bottom.
 ---@return lsp.CodeLens[]
 function M.lenses()
   if vim.fn.has('nvim-0.12') == 0 then
     return vim.lsp.codelens.get(0)
   end
-  -- Neovim resolves a lens when it draws its line.
+  -- Neovim only resolves a lens when it draws its line.
   vim.cmd.redraw()
   local lenses = vim.tbl_map(function(it) return it.lens end, vim.lsp.codelens.get({ bufnr = 0 }))
   table.sort(lenses, function(a, b) return a.range.start.line < b.range.start.line end)
@@ -134,7 +136,7 @@ function M.read(file)
   return text
 end
 
---- Replaces a file as Terraform replaces its states: by renaming a new file.
+--- Replaces a file on disk by renaming a new one over it, as Terraform does with state files.
 function M.replace(file, text)
   local path = M.root .. '/' .. file
   local new = assert(io.open(path .. '.new', 'wb'))
@@ -152,7 +154,7 @@ function M.run(scenario)
     scenario()
     M.equal(deprecated, {}, 'the calls of deprecated functions')
   end, debug.traceback)
-  -- the test checks that these processes end with Neovim
+  -- The Rust test checks that these processes exit along with Neovim.
   for _, process in ipairs(M.processes()) do
     io.stdout:write(('left %d\n'):format(process))
   end

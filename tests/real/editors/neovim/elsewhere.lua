@@ -1,4 +1,5 @@
--- Deleting a topic that another repository reads names that repository, and links to its line.
+-- Tests that deleting a topic that another repository reads produces a warning that names the repository, and links to
+-- its data source.
 local editor = dofile(vim.env.GANTRYCD_SCENARIOS .. '/editor.lua')
 
 local expected = vim.json.decode(editor.read('.git/expected.json'))
@@ -11,6 +12,7 @@ end
 
 editor.run(function()
   local client = editor.open('live/sales/main.tf')
+  -- The topic is on lines 7 to 9.
   editor.go(6, 0)
   local has_link = function() return (editor.hover(client) or ''):find(expected.link, 1, true) ~= nil end
   editor.becomes(has_link, true, 'the link in the hover')

@@ -1,4 +1,4 @@
--- The ignore fix inserts its comment and removes the finding. Then the server no longer offers it.
+-- Tests that the ignore quick fix inserts its comment and clears the finding, and isn't offered again afterwards.
 local editor = dofile(vim.env.GANTRYCD_SCENARIOS .. '/editor.lua')
 
 local FILE = 'emulators/alice/main.tf'
@@ -14,6 +14,7 @@ editor.run(function()
   editor.becomes(editor.diagnostics, editor.example, 'the diagnostics')
   local before = editor.read(FILE)
 
+  -- Zero-based line 5 is the header of the duplicate alias.
   editor.go(5, 3)
   editor.equal(editor.action_titles(client), { 'Ignore aws_kms_alias.app with a comment' }, 'the fixes')
   vim.lsp.buf.code_action({ apply = true })
@@ -30,7 +31,7 @@ editor.run(function()
   local after = before:gsub(vim.pesc(HEADER), function(it) return COMMENT .. '\n' .. it end)
   editor.equal(editor.read(FILE), after, 'the file after it was written')
 
-  -- after an undo, the fix is available again, and keeps the indentation
+  -- After an undo, the fix is available again. It also matches the block's indentation.
   vim.cmd('undo')
   editor.becomes(editor.diagnostics, editor.example, 'the diagnostics after the undo')
   editor.go(5, 0)
@@ -45,7 +46,7 @@ editor.run(function()
   editor.becomes(function() return lines(5, 7) end, expected, 'the indented text')
   editor.becomes(editor.diagnostics, without_alias, 'the diagnostics after the second fix')
 
-  -- the queue has no problem, so only a refactoring is available
+  -- The queue has no finding, so the comment is only offered as a refactoring.
   editor.go(11, 0)
   vim.lsp.buf.code_action({ apply = true, context = { only = { 'quickfix' } } })
   vim.lsp.buf.code_action({ apply = true, context = { only = { 'refactor.rewrite' } } })

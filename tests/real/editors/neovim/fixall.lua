@@ -1,4 +1,4 @@
--- One action applies all safe fixes of a file. Severities follow edits of the workspace file.
+-- Tests that the "fix all" action applies every safe fix in a file, and that severities follow edits to `gantrycd.hcl`.
 local editor = dofile(vim.env.GANTRYCD_SCENARIOS .. '/editor.lua')
 
 local FILE = 'live/legacy/mistakes.tf'
@@ -7,6 +7,7 @@ local function lines()
   return vim.api.nvim_buf_get_lines(0, 0, -1, false)
 end
 
+--- Returns the zero-based line, code and severity of each diagnostic in the current buffer.
 local function diagnostics()
   local all = vim.tbl_map(function(diagnostic)
     return ('%d %s %s'):format(diagnostic.lnum, diagnostic.code, diagnostic.severity)
@@ -67,7 +68,7 @@ editor.run(function()
   local written = editor.read(FILE)
   editor.equal(select(2, written:gsub('\r\n', '')), 14, 'the number of CRLF line ends')
 
-  -- the workspace file is not saved
+  -- A new severity takes effect even before `gantrycd.hcl` is saved.
   local mistakes_buffer = vim.api.nvim_get_current_buf()
   vim.cmd.edit(editor.root .. '/gantrycd.hcl')
   vim.api.nvim_buf_set_lines(0, 0, -1, false, { 'checks {', '  malformed-realm = "hint"', '}' })

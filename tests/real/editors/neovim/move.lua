@@ -1,8 +1,10 @@
--- One fix finishes the move of a table in both stacks. The move of an access key is refused.
+-- Tests moving a resource between stacks by cut and paste. For a table, one quick fix finishes the move in both stacks.
+-- For an access key, the fix isn't offered, because importing the key would lose its secret.
 local editor = dofile(vim.env.GANTRYCD_SCENARIOS .. '/editor.lua')
 
 local OLD, NEW = 'split/old/main.tf', 'split/new/main.tf'
 
+--- Returns the diagnostics with this code, in all buffers.
 local function find(code)
   return vim.tbl_filter(function(it) return it.code == code end, vim.diagnostic.get())
 end
@@ -14,6 +16,7 @@ local function text(file)
   return table.concat(vim.api.nvim_buf_get_lines(buffer, 0, -1, false), '\n')
 end
 
+--- Moves the one-line resource of this type from `OLD` to `NEW`, and waits for the finding in both files.
 local function cut_and_paste(type)
   editor.open(OLD)
   vim.cmd(('/^resource "%s"/delete'):format(type))
@@ -22,7 +25,7 @@ local function cut_and_paste(type)
   editor.becomes(function() return #find('unfinished-move') end, 2, 'the findings of the move')
 end
 
---- Goes to the finding in a file. Returns its message, and the number of fixes that finish the move.
+--- Moves the cursor to the finding in `file`. Returns its message and the number of "Finish the move" fixes.
 local function visit(file)
   local client = editor.open(file)
   local is_here = function(it) return it.bufnr == vim.api.nvim_get_current_buf() end

@@ -1,4 +1,5 @@
--- Navigation between stacks: definitions, references, code lenses, symbols, calls and inlay hints.
+-- Tests navigation between stacks: definitions, references, code lenses, symbols, call hierarchy and inlay hints.
+-- `DATA` reads a certificate and a zone that `OWNER` manages. Positions are zero-based.
 local editor = dofile(vim.env.GANTRYCD_SCENARIOS .. '/editor.lua')
 
 local DATA = 'live/web/data.tf'
@@ -7,7 +8,7 @@ local ARN = 'arn:aws:acm:eu-west-1:111122223333:certificate/06298432-e806-4b29-a
 
 local here = editor.here
 
---- The locations that a request puts into its list.
+--- Calls `request` with an `on_list` callback, and returns the locations it receives as `FILE LINE:BYTE`.
 local function list_locations(request)
   local items
   request(function(list) items = list.items end)
@@ -17,6 +18,7 @@ local function list_locations(request)
   end, items)
 end
 
+--- Refreshes the current buffer's code lenses, and returns them as `LINE TITLE`.
 local function lenses()
   vim.cmd.doautocmd('InsertLeave')
   local titles = vim.tbl_map(function(it)
@@ -31,18 +33,18 @@ editor.run(function()
   local unapplied = 'live/web/remote.tf 0:60-0:64 information apply-order'
   editor.becomes(editor.diagnostics, editor.example_but('^$', { unapplied }), 'the diagnostics')
 
-  -- a definition in another stack's file
+  -- Go to definition leads from the data source to the certificate in the other stack.
   editor.go(1, 10)
   vim.lsp.buf.definition()
   editor.becomes(here, OWNER .. ' 6:0', 'the definition')
 
-  -- its references lead back
+  -- The certificate's references lead back.
   local references = list_locations(function(on_list)
     vim.lsp.buf.references({ includeDeclaration = false }, { on_list = on_list })
   end)
   editor.equal(references, { DATA .. ' 1:0', 'live/web/loadbalancer.tf 23:0' }, 'the references')
 
-  -- a code lens lists the reader first
+  -- The zone's code lens lists its consumers, starting with the data source.
   editor.becomes(lenses, {
     '0 read and used by live/web',
     '6 read and used by live/web',
@@ -58,19 +60,19 @@ editor.run(function()
     '7 owned by live/account → aws_route53_zone.public',
   }, 'the lenses of the reader')
 
-  -- a search for an ARN
+  -- Searching for the ARN finds both the resource and the data source.
   local symbols = list_locations(function(on_list)
     vim.lsp.buf.workspace_symbol(ARN, { on_list = on_list })
   end)
   editor.equal(symbols, { OWNER .. ' 6:0', DATA .. ' 1:0' }, 'the symbols')
 
-  -- an output of a remote state
+  -- Go to definition leads from a remote state's output to its `output` block.
   editor.open('live/web/remote.tf')
   editor.go(0, 62)
   vim.lsp.buf.definition()
   editor.becomes(here, 'live/account/remote.tf 1:0', 'the output block')
 
-  -- the stacks that read from this one
+  -- The incoming calls are the places where other stacks read from this one.
   editor.open(OWNER)
   editor.go(6, 0)
   vim.lsp.buf.incoming_calls()
@@ -88,7 +90,7 @@ editor.run(function()
   }, 'the incoming calls')
   vim.cmd.cclose()
 
-  -- identities after headers, if the setting is on
+  -- Once enabled, inlay hints show each resource's identity after its header.
   local hints = function()
     return vim.tbl_map(function(it)
       local at = it.inlay_hint.position

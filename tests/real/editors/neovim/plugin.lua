@@ -1,4 +1,4 @@
--- The plugin with its default options.
+-- Tests the plugin's status, code lenses, commands, health check and help, with its default options.
 local editor = dofile(vim.env.GANTRYCD_SCENARIOS .. '/editor.lua')
 
 local DATA = 'live/web/data.tf'
@@ -39,15 +39,15 @@ editor.run(function()
   editor.equal(gantrycd.status(), 'gantrycd: analysis failed', 'the status after a failure')
   server.status.failure = nil
 
-  -- the status names harm first
+  -- The status puts breaking changes first. This edit changes the name of a shared bucket.
   editor.open('live/legacy/main.tf')
   vim.api.nvim_buf_set_text(0, 4, 12, 4, 12, { 'new-' })
   local function harm() return gantrycd.status():match('^[^,]*') end
-  editor.becomes(harm, 'next apply: 1 deletion', 'the harm')
+  editor.becomes(harm, 'next apply: 1 deletion', 'the status with a breaking change')
   vim.cmd.edit({ bang = true })
-  editor.becomes(harm, '8 stacks', 'the status without harm')
+  editor.becomes(harm, '8 stacks', 'the status after reverting')
 
-  -- a lens follows the state of another stack, without a key
+  -- Code lenses follow changes to another stack's state, without a keystroke.
   local function first_lens() return lenses()[1] end
   local state = editor.root .. '/live/account/terraform.tfstate'
   local recorded = vim.fn.readfile(state)
@@ -57,12 +57,12 @@ editor.run(function()
     local headlines = vim.api.nvim_buf_get_extmarks(0, vim.api.nvim_create_namespace('gantrycd.harm'), 0, -1, {})
     return { #lenses(), #headlines }
   end
-  editor.becomes(count_lenses_and_headlines, { 0, 1 }, 'the harm in place of the lens')
+  editor.becomes(count_lenses_and_headlines, { 0, 1 }, 'the headline that replaces the lens')
   vim.fn.writefile(recorded, state)
   editor.becomes(first_lens, 'also managed by live/account', 'the lens for the old state')
   editor.open(DATA)
 
-  -- code lenses appear, and open the owner
+  -- Running a data source's code lens opens the resource that it reads.
   editor.becomes(function() return #lenses() end, 2, 'the lenses')
   editor.go(1, 0)
   editor.becomes(lenses, {
@@ -72,7 +72,7 @@ editor.run(function()
   vim.lsp.codelens.run()
   editor.becomes(here, OWNER .. ' 6:0', 'where the owner is')
 
-  -- an explanation opens in a new window
+  -- An explanation opens in a new, read-only window.
   vim.cmd.GantrycdExplain('aws_sqs_queue.orders')
   editor.becomes(function() return vim.bo.buftype end, 'nofile', 'the kind of the window')
   local text = table.concat(vim.api.nvim_buf_get_lines(0, 0, -1, false), '\n')
@@ -83,7 +83,7 @@ editor.run(function()
   vim.cmd.GantrycdExplain('aws_sqs_queue.nowhere')
   editor.becomes(function() return #messages end, 2, 'the number of messages after an unknown resource')
 
-  -- the graph opens in the browser
+  -- The graph opens in the browser.
   local opened = ''
   vim.ui.open = function(uri)
     opened = uri
@@ -92,7 +92,7 @@ editor.run(function()
   vim.cmd.GantrycdGraph()
   editor.becomes(function() return vim.endswith(opened, '.html') end, true, 'whether the graph opens')
 
-  -- a command ignores all resources that default_tags do not reach
+  -- `:GantrycdIgnoreAll` ignores every resource that `default_tags` don't reach.
   editor.open(WORKERS)
   local unreached = function()
     return #vim.diagnostic.get(0, { severity = vim.diagnostic.severity.INFO })
@@ -103,9 +103,9 @@ editor.run(function()
   local lines = table.concat(vim.api.nvim_buf_get_lines(0, 0, -1, false), '\n')
   editor.equal(lines:find('# gantrycd:resource-identity: ignore=true', 1, true) ~= nil, true, 'the comment')
   vim.cmd.GantrycdIgnoreAll()
-  editor.equal(messages[3], 'gantrycd: default_tags reach every resource in this file', 'the message')
+  editor.equal(messages[3], 'gantrycd: found no resource to ignore in this file', 'the message')
 
-  -- a killed server can be restarted
+  -- A killed server can be restarted.
   local first = editor.processes()[1]
   vim.uv.kill(first, 'sigkill')
   editor.becomes(function() return #vim.lsp.get_clients({ name = 'gantrycd' }) end, 0, 'the killed server')
@@ -118,7 +118,7 @@ editor.run(function()
   end, true, 'whether a new server runs')
   editor.becomes(function() return #gantrycd.status() > 0 end, true, 'the status')
 
-  -- the server does not start for other HCL files
+  -- The server doesn't attach to other HCL files.
   vim.cmd.edit(editor.root .. '/other.hcl')
   vim.bo.filetype = 'hcl'
   editor.equal(#vim.lsp.get_clients({ bufnr = 0 }), 0, 'servers of another HCL file')
@@ -129,7 +129,7 @@ editor.run(function()
   editor.equal(health:find('ERROR', 1, true), nil, health)
   vim.cmd.GantrycdLog()
   editor.equal(vim.fn.expand('%:t'), 'lsp.log', 'the log')
-  -- the help has these tags
+  -- `:help` fails if one of these tags is missing.
   for _, name in ipairs({ 'gantrycd', ':GantrycdRefresh', ':GantrycdIgnoreAll', 'gantrycd-status' }) do
     vim.cmd.help(name)
   end

@@ -1,4 +1,4 @@
--- After the refresh command, diagnostics and hovers use the fetched states.
+-- Tests that diagnostics and hovers use the fetched state after the refresh command.
 local editor = dofile(vim.env.GANTRYCD_SCENARIOS .. '/editor.lua')
 
 editor.run(function()
@@ -7,6 +7,7 @@ editor.run(function()
   local function has_advice() return vim.fn.execute('messages'):match('use quick fix') ~= nil end
   editor.becomes(has_advice, true, 'the advice to fetch')
   editor.equal(editor.questions, {}, 'the questions, which would wait for a key')
+  -- Go to the bucket's header.
   editor.go(8, 12)
   local hover = editor.hover(client)
   local advice = 'Identity unknown  \nIts ID comes from the state, which hasn\'t been fetched. Quick fix: "Fetch state"'

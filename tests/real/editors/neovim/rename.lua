@@ -1,4 +1,5 @@
--- A hover shows a value. A rename edits closed files too, and a refusal gives its reason.
+-- Tests that a hover shows an argument's value, that a rename also edits files that aren't open, and that a rejected
+-- rename says why.
 local editor = dofile(vim.env.GANTRYCD_SCENARIOS .. '/editor.lua')
 
 local function has_text(file, text)
@@ -10,11 +11,13 @@ end
 editor.run(function()
   local client = editor.open('live/account/dns.tf')
   editor.becomes(editor.diagnostics, editor.example, 'the diagnostics')
+  -- Go to the argument `domain_name`.
   editor.go(7, 4)
   local hover = editor.hover(client)
   editor.equal(hover:match('^`domain_name`%s+`"%*%.[%w.-]+"` in `live/account`, from') ~= nil, true, hover)
 
   editor.open('live/orders/queues.tf')
+  -- Go to the resource name `orders`.
   editor.go(0, 28)
   vim.cmd('GantrycdRename incoming')
   local moved = 'moved {\n  from = aws_sqs_queue.orders\n  to   = aws_sqs_queue.incoming\n}'

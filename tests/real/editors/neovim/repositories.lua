@@ -1,4 +1,5 @@
--- An unsaved edit warns of harm to another open repository, but not to a second checkout.
+-- Tests that an unsaved edit warns about breaking another open repository. `fix` and `platform-clone` are other
+-- checkouts of `platform`, so they must not be reported as duplicates of it.
 local editor = dofile(vim.env.GANTRYCD_SCENARIOS .. '/editor.lua')
 
 local function list_warnings()
@@ -12,7 +13,7 @@ editor.run(function()
   end
   vim.fn.setline(2, '  name = "sales"')
   local harm = { vim.fn.bufnr(), 1, 'The next apply destroys a topic that stack `shop/orders` reads' }
-  editor.becomes(list_warnings, { harm }, 'the harm')
+  editor.becomes(list_warnings, { harm }, 'the warnings after the rename')
   vim.fn.setline(2, '  name = "events"')
   editor.becomes(list_warnings, {}, 'the warnings with the old name')
 end)

@@ -1,4 +1,4 @@
--- Two folders that declare the same bucket, with no Git, backend or state.
+-- Tests that the diagnostic, hover and quick fix for a duplicate work without Git, a backend or state.
 local editor = dofile(vim.env.GANTRYCD_SCENARIOS .. '/editor.lua')
 
 editor.run(function()
@@ -15,6 +15,7 @@ editor.run(function()
   editor.becomes(editor.diagnostics, {}, 'the diagnostics after the fix')
   editor.equal(vim.fn.getline(1), '# gantrycd:resource-identity: ignore=true', 'the first line')
 
+  -- Without Git, the root is the working directory, as long as it contains the file but not the home directory.
   local function find_root()
     local found
     require('gantrycd.server').config().root_dir(0, function(root) found = root end)

@@ -1,4 +1,4 @@
--- Diagnostics follow changes of state files on disk.
+-- Tests that diagnostics follow changes to a state file on disk.
 local editor = dofile(vim.env.GANTRYCD_SCENARIOS .. '/editor.lua')
 
 local STATE = 'live/legacy/terraform.tfstate'
@@ -8,6 +8,7 @@ editor.run(function()
   editor.becomes(editor.diagnostics, editor.example, 'the diagnostics')
   local state = editor.read(STATE)
 
+  -- In another partition, the bucket is no longer a duplicate.
   editor.replace(STATE, (state:gsub('arn:aws:s3:', 'arn:aws-cn:s3:')))
   local without = editor.example_but('live/')
   editor.becomes(editor.diagnostics, without, 'the diagnostics of another bucket')
@@ -15,6 +16,7 @@ editor.run(function()
   editor.replace(STATE, state)
   editor.becomes(editor.diagnostics, editor.example, 'the diagnostics of the old state')
 
+  -- A truncated state is reported, and the last readable one stays in use.
   editor.replace(STATE, state:sub(1, #state / 2))
   local unreadable = { 'live/legacy/alerts.tf 0:0-0:35 warning unreadable-state' }
   local with = editor.example_but('nothing', unreadable)
@@ -28,7 +30,7 @@ editor.run(function()
   editor.replace(STATE, state)
   editor.becomes(editor.diagnostics, editor.example, 'the diagnostics of the whole state')
 
-  -- the server stops when it is disabled
+  -- Disabling the server stops it.
   vim.lsp.enable('gantrycd', false)
   editor.becomes(function() return #vim.lsp.get_clients() end, 0, 'servers')
   editor.becomes(editor.processes, {}, 'processes')

@@ -1,10 +1,11 @@
--- An unfinished line does not change the findings in other blocks.
+-- Tests that an unfinished line doesn't affect the findings in other blocks.
 local editor = dofile(vim.env.GANTRYCD_SCENARIOS .. '/editor.lua')
 
 editor.run(function()
   editor.open('emulators/alice/main.tf')
   editor.becomes(editor.diagnostics, editor.example, 'the diagnostics')
 
+  -- Each entry maps an unfinished line to the range of its syntax error.
   for broken, place in pairs({
     ['description = "no end'] = '1:16-1:23',
     ['tags = {'] = '1:9-1:10',
@@ -13,7 +14,7 @@ editor.run(function()
   }) do
     editor.go(0, 0)
     editor.type('o' .. broken .. '<Esc>')
-    -- Neovim can send the empty line before its text, so both diagnostics need one wait.
+    -- Neovim may send the empty line before its text, so wait for both diagnostics together.
     local expected = editor.example_but('alice/main.tf', {
       'emulators/alice/main.tf 6:0-6:30 error duplicate-identity',
       'emulators/alice/main.tf ' .. place .. ' hint syntax',
@@ -23,7 +24,7 @@ editor.run(function()
     editor.becomes(editor.diagnostics, editor.example, 'the diagnostics without ' .. broken)
   end
 
-  -- Neovim counts columns in bytes, also after non-ASCII characters
+  -- Neovim counts columns in bytes, so the range must be right even after non-ASCII characters.
   editor.open('emulators/bob/providers.tf')
   editor.go(21, 6)
   editor.type('i/* é😀 */ <Esc>')

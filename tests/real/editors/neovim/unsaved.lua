@@ -1,5 +1,5 @@
--- A fix and a rename change hidden buffers. After one save, the plugin has saved them too. Without the
--- plugin, a message names them.
+-- Tests a quick fix and a rename that also change hidden buffers. With the plugin, a single save writes those buffers
+-- too. Without it, a warning names them.
 local editor = dofile(vim.env.GANTRYCD_SCENARIOS .. '/editor.lua')
 
 local OLD, NEW = 'split/old/main.tf', 'split/new/main.tf'
@@ -15,7 +15,7 @@ local function expect_warning(file)
   messages = {}
 end
 
---- Saves the current buffer after an edit that has also changed `hidden`.
+--- Saves the current buffer after an edit that also added `text` to the file `hidden`, and checks that it reaches disk.
 local function save(hidden, text)
   if vim.g.has_plugin then
     editor.becomes(function() return vim.fn.getbufvar(hidden, '&modified') end, 1, 'the change of ' .. hidden)
@@ -49,6 +49,7 @@ editor.run(function()
   editor.equal(has_text(NEW, 'import {'), true, 'the import is saved')
 
   editor.open('live/orders/queues.tf')
+  -- Go to the resource name `orders`.
   editor.go(0, 28)
   vim.lsp.buf.rename('incoming')
   save('live/orders/outputs.tf', 'aws_sqs_queue.incoming.')
