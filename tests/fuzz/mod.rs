@@ -9,13 +9,14 @@ use gantrycd_support::random::Random;
 use gantrycd_support::tools::full_or;
 use targets::Target;
 
-/// Characters with a meaning in one of the languages, and characters of several bytes.
+/// Strings that are significant in one of the languages, and some multibyte characters.
 const TOKENS: &[&str] = &[
     "\"", "'", "\\", "{", "}", "[", "]", "(", ")", "${", "%{", "#", "/*", "<<E\n", ":", ",", "=",
     "-", "*", "&", "\n", "\r\n", "\r", " ", "\0", "0", "null", "é", "😀", "\u{feff}",
 ];
 
-/// Replaces a few short parts of a seed: with nothing, a token, a byte, or a part of another seed.
+/// Picks a seed, and replaces up to three short ranges in it with nothing, a token, a random byte
+/// or part of another seed.
 fn mutate(seeds: &[Vec<u8>], random: &mut Random) -> Vec<u8> {
     let pick_part = |input: &[u8], random: &mut Random| {
         let (start, longest) = (random.below(input.len() + 1), 1 << random.below(6));
@@ -35,6 +36,8 @@ fn mutate(seeds: &[Vec<u8>], random: &mut Random) -> Vec<u8> {
     input
 }
 
+/// Checks a target against its seeds and `mutation_count` mutations, or a tenth as many unless slow
+/// tests are enabled.
 fn run(target: &Target, mutation_count: usize) {
     let seeds = target.seeds();
     assert!(!seeds.is_empty());
@@ -48,46 +51,46 @@ fn run(target: &Target, mutation_count: usize) {
 }
 
 #[test]
-fn caches() {
+fn mutated_cache_files_round_trip_or_are_rejected() {
     run(&targets::cache::TARGET, 2000);
 }
 
 #[test]
-fn evaluator() {
+fn evaluating_mutated_expressions_never_guesses_unknowns_or_leaks_secrets() {
     run(&targets::eval::TARGET, 3000);
 }
 
 #[test]
-fn hcl() {
+fn mutated_hcl_parses_with_valid_spans() {
     run(&targets::hcl::TARGET, 1000);
 }
 
 #[test]
-fn json_configuration() {
+fn mutated_json_configuration_parses_with_valid_spans() {
     run(&targets::json_config::TARGET, 300);
 }
 
 #[test]
-fn lsp_framing() {
+fn lsp_message_reader_recovers_from_mutated_input() {
     run(&targets::lsp_framing::TARGET, 500);
 }
 
 #[test]
-fn plans() {
+fn mutated_plans_read_the_same_when_streamed_or_utf16_encoded() {
     run(&targets::plan::TARGET, 100);
 }
 
 #[test]
-fn workflow_shell() {
+fn quoting_and_comments_in_mutated_shell_scripts_are_respected() {
     run(&targets::shell::TARGET, 300);
 }
 
 #[test]
-fn states() {
+fn mutated_state_reads_the_same_when_streamed_cached_or_utf16_encoded() {
     run(&targets::state::TARGET, 300);
 }
 
 #[test]
-fn yaml() {
+fn mutated_yaml_parses_with_valid_spans() {
     run(&targets::yaml::TARGET, 300);
 }

@@ -34,7 +34,7 @@ use gantrycd_support::tools::{are_slow_tests_on, full_or};
 use script::Script;
 use serde_json::Value;
 
-/// The memory check needs this many comparisons: three for each third of the session.
+/// The memory check needs this many samples: three for each third of the session.
 const MEMORY_SAMPLES: usize = 9;
 
 #[test]
@@ -45,16 +45,19 @@ fn after_a_long_session_diagnostics_equal_those_of_a_new_server() {
 
 #[test]
 #[ignore = "slow"]
-fn the_same_for_a_client_that_requests_diagnostics() {
+fn after_a_long_session_pulled_diagnostics_equal_those_of_a_new_server() {
     let seed = number_from_environment("GANTRYCD_SOAK_SEED", 1);
+    // A seed that is divisible by three selects pull diagnostics.
     run_session(3 * seed, false);
 }
 
 #[test]
-fn the_same_with_a_base() {
+fn after_a_long_session_in_a_git_repository_diagnostics_equal_those_of_a_new_server() {
     run_session(number_from_environment("GANTRYCD_SOAK_SEED", 1), true);
 }
 
+/// Runs one session. With `has_base`, one folder is a Git repository, so the server also compares
+/// the edits with a base revision.
 fn run_session(seed: usize, has_base: bool) {
     let interval = number_from_environment("GANTRYCD_SOAK_EVERY", 50);
     let step_limit = number_from_environment(
@@ -62,28 +65,28 @@ fn run_session(seed: usize, has_base: bool) {
         full_or(MEMORY_SAMPLES * interval, 20),
     );
     let mut script = Script::begin(seed as u64, has_base);
-    let mut last = Last {
+    let mut recent = RecentSteps {
         seed,
         step: 0,
         steps: VecDeque::new(),
     };
     let mut memory = Vec::new();
-    while last.step < step_limit {
-        last.step += 1;
-        last.steps.push_back(script.step());
-        if last.steps.len() > interval {
-            last.steps.pop_front();
+    while recent.step < step_limit {
+        recent.step += 1;
+        recent.steps.push_back(script.step());
+        if recent.steps.len() > interval {
+            recent.steps.pop_front();
         }
-        if last.step.is_multiple_of(interval) || last.step == step_limit {
+        if recent.step.is_multiple_of(interval) || recent.step == step_limit {
             compare(&mut script);
             memory.push(gantrycd_support::process::memory(
                 script.editor.connection.process_id(),
             ));
             let megabytes = memory[memory.len() - 1] as f64 / 1e6;
-            println!("{} steps, {megabytes:.1} MB", last.step);
+            println!("{} steps, {megabytes:.1} MB", recent.step);
         }
     }
-    // With a base, the change under review grows all the time, so more memory need not be a leak.
+    // The difference from a base revision keeps growing, so more memory wouldn't prove a leak.
     if are_slow_tests_on() && !has_base {
         check_memory(&memory);
     }
@@ -105,7 +108,8 @@ fn compare(script: &mut Script) {
     let found = all_diagnostics(&mut script.editor);
     if found != expected {
         let difference = difference(&found, &expected);
-        // Only an event of the watcher can still be on its way.
+        // A difference is only acceptable while a real file watcher may still have events to
+        // deliver.
         assert!(
             script.file_events == FileEvents::RealWatcher,
             "{difference}"
@@ -120,8 +124,8 @@ fn compare(script: &mut Script) {
 
 type Diagnostics = BTreeMap<String, Vec<Value>>;
 
-/// All diagnostics, sorted. Only the server that saw an edit knows where a deleted block was, so
-/// findings about such blocks are compared by their titles.
+/// Returns the sorted diagnostics of each file. Only the server that saw an edit knows where a
+/// deleted block was, so findings about such blocks are reduced to their titles.
 fn all_diagnostics(editor: &mut TestEditor) -> Diagnostics {
     let mut all = Diagnostics::new();
     let mut deletions = BTreeSet::new();
@@ -151,6 +155,7 @@ fn all_diagnostics(editor: &mut TestEditor) -> Diagnostics {
     all
 }
 
+/// Describes the diagnostics that only one of the two servers reports.
 fn difference(warm: &Diagnostics, fresh: &Diagnostics) -> String {
     let mut text = String::from("the diagnostics differ from those of a new server:\n");
     let mut files: Vec<_> = warm.keys().chain(fresh.keys()).collect();
@@ -170,7 +175,8 @@ fn difference(warm: &Diagnostics, fresh: &Diagnostics) -> String {
     text
 }
 
-/// Checks that the server does not use more memory at the end than at the beginning.
+/// Asserts that the server doesn't use much more memory in the last third of the session than in
+/// the first.
 fn check_memory(memory: &[u64]) {
     assert!(
         memory.len() >= MEMORY_SAMPLES,
@@ -187,18 +193,19 @@ fn check_memory(memory: &[u64]) {
         median(&memory[memory.len() - third..]),
     );
     println!("{first} bytes of memory in the first third, {last} in the last");
-    // at the beginning the server still fills its caches, and the allocator keeps some memory
+    // Allow 20% plus 8 MB, because the server is still filling its caches at first, and the
+    // allocator holds on to some memory.
     assert!(last < first + first / 5 + 8_000_000, "the memory grows");
 }
 
 /// Prints the last steps after a failure.
-struct Last {
+struct RecentSteps {
     seed: usize,
     step: usize,
     steps: VecDeque<String>,
 }
 
-impl Drop for Last {
+impl Drop for RecentSteps {
     fn drop(&mut self) {
         if panicking() {
             println!("the last steps:");

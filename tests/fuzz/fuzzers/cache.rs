@@ -1,3 +1,6 @@
+//! The libFuzzer entry point for the cache formats. It writes the seed inputs to the corpus, and
+//! then checks the invariants in `targets/cache.rs` for each input.
+
 #![no_main]
 
 use targets::cache::TARGET;

@@ -1,3 +1,6 @@
+//! The libFuzzer entry point for the expression evaluator. It writes the seed inputs to the corpus,
+//! and then checks the invariants in `targets/eval.rs` for each input.
+
 #![no_main]
 
 use targets::eval::TARGET;

@@ -1,3 +1,6 @@
+//! The libFuzzer entry point for the HCL parser. It writes the seed inputs to the corpus, and then
+//! checks the invariants in `targets/hcl.rs` for each input.
+
 #![no_main]
 
 use targets::hcl::TARGET;

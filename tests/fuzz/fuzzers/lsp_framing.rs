@@ -1,3 +1,6 @@
+//! The libFuzzer entry point for the LSP message reader. It writes the seed inputs to the corpus,
+//! and then checks the invariants in `targets/lsp_framing.rs` for each input.
+
 #![no_main]
 
 use targets::lsp_framing::TARGET;

@@ -1,3 +1,6 @@
+//! The libFuzzer entry point for the plan reader. It writes the seed inputs to the corpus, and then
+//! checks the invariants in `targets/plan.rs` for each input.
+
 #![no_main]
 
 use targets::plan::TARGET;

@@ -1,3 +1,6 @@
+//! The libFuzzer entry point for the YAML parser. It writes the seed inputs to the corpus, and then
+//! checks the invariants in `targets/yaml.rs` for each input.
+
 #![no_main]
 
 use targets::yaml::TARGET;

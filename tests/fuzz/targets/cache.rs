@@ -17,6 +17,7 @@ pub const TARGET: Target = Target {
     fixtures,
 };
 
+/// Returns the seeds of the state target in the binary cache format.
 fn fixtures() -> Vec<Vec<u8>> {
     let files = super::state::fixtures();
     let states = files.iter().filter_map(|file| state::read(file).ok());
@@ -30,15 +31,16 @@ fn check(input: &[u8]) {
         let again = binary::decode(&encoded).unwrap();
         assert_eq!(format!("{again:?}"), format!("{state:?}"));
     }
-    read_json_twice::<ProviderSchema>(input);
-    if let Some(cache) = read_json_twice::<GithubCache>(input) {
+    round_trip_json::<ProviderSchema>(input);
+    if let Some(cache) = round_trip_json::<GithubCache>(input) {
         for scope in cache.scopes() {
             cache.scope(&scope).unwrap().read_at();
         }
     }
 }
 
-fn read_json_twice<T: Serialize + DeserializeOwned + PartialEq + Debug>(input: &[u8]) -> Option<T> {
+/// Parses `input` as a `T` if possible, and asserts that the value survives a round trip.
+fn round_trip_json<T: Serialize + DeserializeOwned + PartialEq + Debug>(input: &[u8]) -> Option<T> {
     let value: T = serde_json::from_slice(input).ok()?;
     let written = serde_json::to_vec(&value).unwrap();
     assert_eq!(serde_json::from_slice::<T>(&written).unwrap(), value);

@@ -23,7 +23,7 @@ pub const TARGET: Target = Target {
 
 const SECRET: &str = "7e3a91c5d04b";
 
-/// Each line of these files is an expression.
+/// Returns the expressions that other tests compare with Terraform, which are stored one per line.
 fn fixtures() -> Vec<Vec<u8>> {
     let files = ["functions.txt", "operators.txt", "values.txt", "yaml.txt"];
     let texts = files.map(|name| read_files("real/tools/terraform/expressions", name).concat());
@@ -32,7 +32,8 @@ fn fixtures() -> Vec<Vec<u8>> {
     expressions.map(Vec::from).collect()
 }
 
-/// The references of the fixtures. `var.unset` and `var.unset_text` have the given value.
+/// Resolves the references that the fixtures use. `var.unset` and `var.unset_text` resolve to the
+/// wrapped value.
 struct FixtureScope(Value);
 
 impl Scope for FixtureScope {
@@ -65,9 +66,10 @@ fn check(input: &[u8]) {
     if !may_reveal("nonsensitive") && !may_reveal(SECRET) {
         assert_hides_secret(&value);
     }
+    // If the result is known despite the unknown variable, no actual value may change it.
     if let Some(claimed) = value_to_json(&value) {
         for unset in [json!("a"), json!(true), json!([1]), json!({"a": "b"})] {
-            // An error of Terraform is unknown here, and contradicts nothing.
+            // What Terraform would reject evaluates to unknown here, which isn't a contradiction.
             if let Some(real) = value_to_json(&evaluate_with(json_to_value(&unset))) {
                 assert_eq!(claimed, real, "the unknown value may be {unset}");
             }
@@ -82,6 +84,7 @@ fn parse(source: &Source) -> Expression {
     parse_expression(source, Span::new(0, source.text().len()))
 }
 
+/// Asserts that the value's origins are valid spans, and that its keys are sorted and unique.
 fn assert_well_formed(source: &Source, value: &Value) {
     if let Some(origin) = &value.origin {
         assert_span(source, origin.location.span);
@@ -93,6 +96,7 @@ fn assert_well_formed(source: &Source, value: &Value) {
     }
 }
 
+/// Asserts that the secret only appears inside values that are marked as sensitive.
 fn assert_hides_secret(value: &Value) {
     if value.is_sensitive() {
         return;

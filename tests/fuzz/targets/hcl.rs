@@ -34,11 +34,13 @@ fn check(input: &[u8]) {
     }
     assert!(file.is_complete() || !file.syntax_errors().is_empty());
     assert_github_settings(&SettingsFile::read(&file));
+    // Building a module from the file must not panic.
     Module::new(Path::new("/stack").into(), vec![file.clone()], None);
 
     let text = file.source().text();
-    let mut borders = (0..=pick_below(text.len() + 1, input)).rev();
-    let cursor = borders.find(|at| text.is_char_boundary(*at)).unwrap();
+    // Put the cursor on an arbitrary character boundary.
+    let mut offsets = (0..=pick_below(text.len() + 1, input)).rev();
+    let cursor = offsets.find(|at| text.is_char_boundary(*at)).unwrap();
     if let Some(context) = syntax.cursor_context(cursor as u32) {
         assert_span(file.source(), context.word.span);
     }

@@ -24,6 +24,7 @@ fn check(input: &[u8]) {
         if object.is_ok() {
             assert_eq!(file.syntax_errors(), []);
         }
+        // Building a module from the file must not panic.
         Module::new(Path::new("/stack").into(), vec![file], None);
     }
 }

@@ -23,7 +23,7 @@ fn check(input: &[u8]) {
     let message = json!({"method": "a", "params": String::from_utf8_lossy(input)});
     assert_eq!(read(&frame(&message), small_read), [Some(message)]);
 
-    // An unfinished message can take the header of the next one with it.
+    // A truncated message can swallow the next one's header, so append two and expect the last.
     let next = json!({"method": "next"});
     let continued = [input, &frame(&next), &frame(&next)].concat();
     assert_eq!(read(&continued, LARGE_READ).pop(), Some(Some(next)));
@@ -34,7 +34,7 @@ fn frame(message: &Value) -> Vec<u8> {
     format!("Content-Length: {}\r\n\r\n{body}", body.len()).into()
 }
 
-/// All messages. An invalid one is `None`.
+/// Reads all messages, `read_size` bytes at a time. Invalid messages are returned as `None`.
 fn read(input: &[u8], read_size: usize) -> Vec<Option<Value>> {
     let mut reader = MessageReader::new(BufReader::with_capacity(read_size, input));
     let next = || reader.read_message().now_or_never().unwrap().ok();

@@ -22,7 +22,7 @@ use gantrycd_inputs::config::ConfigFile;
 
 /// One parser and its inputs.
 pub struct Target {
-    /// Also the name of its folders in `seeds`, `failed` and `corpus`.
+    /// The target's name, which is also that of its folders in `seeds`, `failed` and `corpus`.
     pub name: &'static str,
     /// Panics if the parser violates a property for this input.
     pub check: fn(&[u8]),
@@ -55,14 +55,14 @@ impl Target {
     }
 }
 
-/// `tests/`, from both crates that compile this file.
+/// Locates the repository's `tests` folder, from either of the crates that compile this file.
 fn tests_folder() -> PathBuf {
     let crate_root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let mut candidates = crate_root.ancestors().map(|folder| folder.join("tests"));
     candidates.find(|tests| tests.is_dir()).unwrap()
 }
 
-/// The files at or below a path in `tests/` whose names end with `suffix`, ordered by path.
+/// Reads the files at or below `tests/PATH` whose names end with `suffix`, ordered by path.
 fn read_files(path: &str, suffix: &str) -> Vec<Vec<u8>> {
     let entries = ignore::WalkBuilder::new(tests_folder().join(path))
         .standard_filters(false)
@@ -75,13 +75,14 @@ fn read_files(path: &str, suffix: &str) -> Vec<Vec<u8>> {
         .collect()
 }
 
-/// Parses an input as the file with this path. `None` if the input is no text.
+/// Parses `input` as the file at `path`. Returns `None` if it can't be decoded as text.
 fn parse_file(path: &str, input: &[u8]) -> Option<Arc<ConfigFile>> {
     let source = Source::from_bytes(input).ok()?;
     Some(ConfigFile::parse(Path::new(path).into(), source).into())
 }
 
-/// A number below `bound` that depends on the whole input, such as an offset to cut at.
+/// Derives a number below `bound` from a hash of the input, for reproducible choices such as where
+/// to truncate it.
 fn pick_below(bound: usize, input: &[u8]) -> usize {
     let mix = |hash: usize, byte: &u8| hash.wrapping_mul(31).wrapping_add(usize::from(*byte));
     input.iter().fold(0, mix) % bound

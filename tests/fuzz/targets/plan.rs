@@ -27,11 +27,12 @@ fn check(input: &[u8]) {
     }
     assert_error_quotes_nothing(input, |mut input| {
         let error = read_whole_plan(&mut input).err()?.to_string();
-        // This error names an address.
+        // This error deliberately quotes a resource address.
         Some(error).filter(|error| !error.contains("unrecognized action"))
     });
 }
 
+/// Reads a plan and returns its `Debug` output, or `None` if it is rejected.
 fn describe(mut input: impl Read) -> Option<String> {
     Some(format!("{:?}", read_whole_plan(&mut input).ok()?))
 }

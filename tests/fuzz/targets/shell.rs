@@ -36,6 +36,7 @@ fn check(input: &[u8]) {
     }
 }
 
+/// Asserts that `command` splits into `words`, and that a command on the next line is still found.
 #[track_caller]
 fn assert_words(command: &str, words: &[&str]) {
     let commands = split_commands(&format!("{command}\nnext"));

@@ -6,11 +6,11 @@ use gantrycd_inputs::config::ConfigFile;
 use gantrycd_inputs::github::file::SettingsFile;
 use gantrycd_language::syntax::{Body, Expression};
 
-/// The span is within the text, and starts and ends between characters.
+/// Asserts that the span lies within the source, and starts and ends on character boundaries.
 #[track_caller]
 pub fn assert_span(source: &Source, span: Span) {
     let is_valid = source.text().get(span.range()).is_some();
-    assert!(is_valid, "{span:?} is no part of the text");
+    assert!(is_valid, "{span:?} is not a valid range of the source");
 }
 
 pub fn assert_expression(source: &Source, expression: &Expression) {
@@ -38,7 +38,7 @@ pub fn assert_body(source: &Source, body: &Body) {
     }
 }
 
-/// Covers headers, bodies, ignore comments and syntax errors.
+/// Checks the spans of a file's block headers, bodies, ignore comments and syntax errors.
 pub fn assert_file(file: &ConfigFile) {
     let source = file.source();
     for block in file.blocks() {
@@ -61,7 +61,7 @@ pub fn assert_file(file: &ConfigFile) {
     }
 }
 
-/// Covers the problems of a file with GitHub settings, and their fixes.
+/// Checks the spans of the problems in a GitHub settings file, and of their fixes.
 pub fn assert_github_settings(settings: &SettingsFile) {
     let source = settings.file.source();
     for problem in &settings.problems {
@@ -70,6 +70,6 @@ pub fn assert_github_settings(settings: &SettingsFile) {
             assert_span(source, fix.span);
         }
     }
-    // A half-read file must never be applied.
+    // A syntax error must be reported as an error, so that a partly parsed file is never applied.
     assert!(settings.has_errors() || settings.file.syntax_errors().is_empty());
 }

@@ -34,6 +34,8 @@ fn check(input: &[u8]) {
     }
     let from_stream = state::read_stream(SmallReads::new(input)).ok();
     match &from_file {
+        // Streams only accept Terraform's own formats, not the cached state that gantrycd-ls
+        // writes.
         Ok(state) if state.format == StateFormat::Inventory => assert!(from_stream.is_none()),
         _ => assert_eq!(describe(from_stream.as_ref()), expected),
     }

@@ -29,6 +29,7 @@ fn check(input: &[u8]) {
     if let Some((_, span)) = find_ignored_yaml(source) {
         assert_span(source, span);
     }
+    // This only has to not panic.
     yaml_key_path(source.text());
     assert_github_settings(&SettingsFile::read(&file));
     assert_workflow_spans(&file);
@@ -38,8 +39,10 @@ fn check(input: &[u8]) {
     assert_eq!(written.literal().unwrap().0, source.text());
 }
 
+/// Reads the file as a GitHub workflow, and checks the spans of its jobs and apply steps.
 pub(super) fn assert_workflow_spans(file: &Arc<ConfigFile>) {
-    // The input must not make the reader open a real script.
+    // Use a repository that doesn't exist, so that the input can't make the reader open a real
+    // script.
     let workflow = Workflow::read(file, Path::new("/nonexistent/repository"));
     let source = file.source();
     for job in &workflow.jobs {

@@ -18,6 +18,7 @@ use versions::{EMPTY_STACKS, FIXED_FILES, Version, changing_files, state};
 use crate::soak::generate::Random;
 use crate::soak::number_from_environment;
 
+/// A temporary directory that holds the workspace and the user's cache.
 struct Workspace(tempfile::TempDir);
 
 impl Workspace {
@@ -25,7 +26,8 @@ impl Workspace {
         self.0.path().join("workspace")
     }
 
-    /// Every version of a file has the same time, as if `cp -p` had restored it.
+    /// Switches a file to `version`. All versions get the same modification time, as if `cp -p` had
+    /// restored them.
     fn write(&self, file: &str, version: &Version) {
         let path = self.root().join(file);
         fs::create_dir_all(path.parent().unwrap()).unwrap();
@@ -44,7 +46,8 @@ impl Workspace {
         }
     }
 
-    /// Returns the output, and the number of stacks that the cached run has planned.
+    /// Runs `check` with and without the cache, and asserts that the output is the same. Returns
+    /// that output, and how many stacks the cached run had to plan (predict the next apply of).
     fn compare(&self, format: &str, step: &str) -> (String, usize) {
         let cached = check(&self.root(), Some(&self.0.path().join("cache")), format);
         let fresh = check(&self.root(), None, format);
@@ -64,12 +67,13 @@ fn link(target: &str, path: &Path) {
     std::os::unix::fs::symlink(target, path).unwrap();
 }
 
-/// Links need a privilege on Windows.
+/// Copies the file instead, because creating a symlink requires a privilege on Windows.
 #[cfg(not(unix))]
 fn link(target: &str, path: &Path) {
     fs::copy(path.parent().unwrap().join(target), path).unwrap();
 }
 
+/// Runs `check --stats` with the given cache directory, or with caching turned off.
 pub fn check(root: &Path, cache: Option<&Path>, format: &str) -> Output {
     let mut command = Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
     command
@@ -98,7 +102,8 @@ fn the_output_is_the_same_with_and_without_the_cache() {
     }
     wait_until_cacheable();
     let (mut last, all_stacks) = workspace.compare("json", "first check");
-    // Two stacks have a duplicate. The other formats also plan the stacks of their fixes.
+    // Only the two stacks with a duplicate are planned again. The other formats would also plan the
+    // stacks that their fixes affect.
     assert_eq!(workspace.compare("text", "second check").1, 2);
     workspace.compare("sarif", "third check");
 

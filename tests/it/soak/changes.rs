@@ -1,4 +1,5 @@
-//! Implements the soak test's steps that change files on disk.
+//! Implements the soak test's steps that change files on disk. Each step returns a description of
+//! what it did for the failure log, or `None` if there was nothing to do.
 
 use std::fs;
 
@@ -8,6 +9,7 @@ use crate::soak::disk::Disk;
 use crate::soak::edits::SNIPPETS;
 use crate::soak::script::{Script, is_state};
 
+/// Contents for `gantrycd.hcl`, some of them deliberately invalid.
 const SETTINGS: [&str; 6] = [
     indoc! {r#"
         checks {
@@ -29,6 +31,7 @@ const SETTINGS: [&str; 6] = [
     "",
 ];
 
+/// Contents that aren't valid state.
 const GARBAGE: [&[u8]; 5] = [
     b"",
     b"{",
@@ -38,7 +41,8 @@ const GARBAGE: [&[u8]; 5] = [
 ];
 
 impl Script {
-    /// Replaces a state, or breaks it.
+    /// Overwrites a state file with its original, another stack's state, a truncated state or
+    /// garbage.
     pub(super) fn state(&mut self) -> Option<String> {
         let states: Vec<_> = self.disk.original.keys().cloned().collect();
         let states: Vec<_> = states.into_iter().filter(|it| is_state(it)).collect();
@@ -103,7 +107,7 @@ impl Script {
         let within = within
             .iter()
             .filter(|it| it.starts_with(&format!("{directory}/")));
-        // some clients report the files, others only the directory
+        // Some clients report each file, and others only the directory.
         let mut changes: Vec<_> = match self.random.below(2) {
             0 => vec![directory],
             _ => within.map(String::as_str).collect(),
@@ -152,6 +156,7 @@ impl Script {
         Some(format!("put back {directory}"))
     }
 
+    /// Replaces or deletes a `gantrycd.hcl`, in the editor if it is open and otherwise on disk.
     pub(super) fn settings(&mut self) -> Option<String> {
         let file = ["one/gantrycd.hcl", "two/gantrycd.hcl"][self.random.below(2)];
         let text = SETTINGS[self.random.below(SETTINGS.len())];

@@ -12,9 +12,10 @@ use crate::soak::generate::{Shape, generate};
 /// The folders that the editor may open. The last one is inside the first.
 pub const FOLDERS: [&str; 3] = ["one", "two", "one/live"];
 
-/// A directory with two workspaces.
+/// A temporary directory with two generated workspaces, `one` and `two`.
 pub struct Disk {
     root: PathBuf,
+    /// The initial contents of each file, by relative path.
     pub original: BTreeMap<String, Vec<u8>>,
     directory: TempDir,
 }
@@ -22,7 +23,7 @@ pub struct Disk {
 impl Disk {
     pub fn new(seed: u64) -> Self {
         let directory = tempfile::tempdir().unwrap();
-        // the server resolves links, and the temporary directory may be one
+        // The server resolves symlinks, and the temporary directory may be one.
         let root = canonical_path(directory.path()).unwrap().join("workspace");
         for (folder, stacks) in [("one", 40), ("two", 10)] {
             let shape = Shape {
@@ -54,7 +55,7 @@ impl Disk {
         &self.root
     }
 
-    /// A cache directory, which the script does not change.
+    /// Returns the path of a cache directory outside the workspaces, where no step changes it.
     pub fn cache(&self, name: &str) -> PathBuf {
         self.directory.path().join(name)
     }
@@ -63,15 +64,16 @@ impl Disk {
         self.root.join(file)
     }
 
-    /// The files with this end of their name, sorted.
-    pub fn files(&self, end: &str) -> Vec<String> {
+    /// Lists the relative paths that end with `suffix`, sorted.
+    pub fn files(&self, suffix: &str) -> Vec<String> {
         let mut directories = vec![self.root.clone()];
         let mut files = Vec::new();
         while let Some(directory) = directories.pop() {
             for entry in fs::read_dir(directory).unwrap() {
                 let path = entry.unwrap().path();
                 if path.ends_with(".git") {
-                    // The names of its objects differ in each run.
+                    // Git's object names differ between runs, which would make the steps differ
+                    // too.
                     continue;
                 }
                 if path.is_dir() {
@@ -82,12 +84,12 @@ impl Disk {
                 files.push(file.to_str().unwrap().to_owned());
             }
         }
-        files.retain(|it| it.ends_with(end));
+        files.retain(|it| it.ends_with(suffix));
         files.sort();
         files
     }
 
-    /// The content of a text file, or nothing if it is not one.
+    /// Reads a file, or returns an empty string if it is missing or isn't UTF-8.
     pub fn text(&self, file: &str) -> String {
         let bytes = fs::read(self.path(file)).unwrap_or_default();
         String::from_utf8(bytes).unwrap_or_default()
@@ -100,7 +102,7 @@ impl Disk {
         fs::write(path, content).unwrap();
     }
 
-    /// Replaces a file by renaming a new one.
+    /// Replaces a file atomically, by renaming a new file over it.
     pub fn replace(&self, file: &str, content: &[u8]) {
         let new = format!("{file}.new");
         self.write(&new, content);

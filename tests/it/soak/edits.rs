@@ -1,10 +1,11 @@
-//! Implements the soak test's steps that edit open documents.
+//! Implements the soak test's steps that edit open documents. Each step returns a description of
+//! what it did for the failure log, or `None` if there was nothing to do.
 
 use indoc::indoc;
 
 use crate::soak::script::Script;
 
-/// Texts to insert, most of them at a place where they have a meaning.
+/// Text to insert at the start of a line: ignore comments, tags, blocks and broken syntax.
 pub const SNIPPETS: [&str; 18] = [
     "# gantrycd:resource-identity: ignore=true\n",
     "# gantrycd:resource-identity: ignore=yes\n",
@@ -53,6 +54,7 @@ pub const SNIPPETS: [&str; 18] = [
 ];
 
 impl Script {
+    /// Types a few random characters, one keystroke at a time.
     pub(super) fn typing(&mut self) -> Option<String> {
         let file = self.document()?;
         let text = self.editor.text(&file).to_owned();
@@ -67,7 +69,7 @@ impl Script {
             at += letter.len();
             typed += letter;
         }
-        // most users remove what they broke
+        // Usually delete them again, as a user would after a typo.
         if self.random.below(3) > 0 {
             self.editor.replace_bytes(&file, at - typed.len()..at, "");
             typed += " and removed it";
@@ -75,6 +77,7 @@ impl Script {
         Some(format!("typed {typed:?} at {at} of {file}"))
     }
 
+    /// Inserts one of the [`SNIPPETS`].
     pub(super) fn snippet(&mut self) -> Option<String> {
         let file = self.document()?;
         let text = self.editor.text(&file).to_owned();
@@ -84,7 +87,7 @@ impl Script {
         Some(format!("inserted {snippet:?} at {at} of {file}"))
     }
 
-    /// Inserts a block of another file.
+    /// Inserts a block copied from a random file.
     pub(super) fn paste(&mut self) -> Option<String> {
         let file = self.document()?;
         let from = self.one_of(&self.disk.files(".tf"))?;
@@ -100,6 +103,7 @@ impl Script {
         Some(format!("pasted {block:?} of {from} at {at} of {file}"))
     }
 
+    /// Deletes a random range of up to about 400 bytes.
     pub(super) fn delete(&mut self) -> Option<String> {
         let file = self.document()?;
         let text = self.editor.text(&file).to_owned();
@@ -115,11 +119,11 @@ impl Script {
     }
 
     /// Restores the original text of a file.
-    pub(super) fn take_back(&mut self) -> Option<String> {
+    pub(super) fn revert(&mut self) -> Option<String> {
         let file = self.document()?;
         let first = self.disk.original.get(&file)?;
         let first = String::from_utf8(first.clone()).unwrap();
         self.editor.set_text(&file, &first);
-        Some(format!("took back all of {file}"))
+        Some(format!("reverted {file}"))
     }
 }

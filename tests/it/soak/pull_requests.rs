@@ -1,5 +1,5 @@
-//! Tests that with a cache from the base revision, checking a pull request only plans the stacks
-//! that it affects.
+//! Tests that with a cache from the base revision, checking a pull request only plans (predicts the
+//! next apply of) the stacks that it affects. The work is measured with the counters of `--stats`.
 
 use std::path::Path;
 use std::process::{Command, Output};
@@ -12,13 +12,14 @@ use super::generate::pull_requests::{
 };
 use super::generate::saved_workspace::SavedWorkspace;
 
+/// Runs `check --stats` with the given cache directory, or with caching turned off.
 fn check(workspace: &SavedWorkspace, cache: Option<&Path>, arguments: &[&str]) -> Output {
     let mut command = Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
     command
         .args(["check", "--stats"])
         .args(arguments)
         .arg(workspace.root());
-    // Two threads can do one piece of work twice.
+    // Two threads may duplicate a piece of work, which would make the counters vary.
     command
         .env("RAYON_NUM_THREADS", "1")
         .env_remove("GANTRYCD_LS_NO_CACHE");
@@ -29,13 +30,14 @@ fn check(workspace: &SavedWorkspace, cache: Option<&Path>, arguments: &[&str]) -
     command.output().unwrap()
 }
 
+/// Reads one of the `--stats` counters.
 fn count(output: &Output, name: &str) -> usize {
     read_stat(&output.stderr, name).unwrap() as usize
 }
 
 #[test]
 #[ignore = "slow"]
-fn a_pull_request_plans_only_the_stacks_that_it_concerns() {
+fn cached_check_of_a_pull_request_plans_only_the_affected_stacks() {
     let stacks = full_or(100, 20);
     let shape = Shape {
         rows_per_stack: 30,
@@ -48,6 +50,7 @@ fn a_pull_request_plans_only_the_stacks_that_it_concerns() {
     commit_all(workspace.root()).unwrap();
     let base = workspace.beside("cache").unwrap();
     let first = check(&workspace, Some(&base), &[]);
+    // Even with an empty cache, each resource is unpacked at most 1.5 times on average.
     assert!(
         2 * count(&first, "resources unpacked") <= 3 * count(&first, "resources"),
         "{first:?}"
@@ -71,7 +74,9 @@ fn a_pull_request_plans_only_the_stacks_that_it_concerns() {
             Some(request.is_harmful().into()),
             "{request:?}: {cached:?}"
         );
-        let (name, most) = match request {
+        // Pick the counter to check and its limit, which grows with the number of stacks that the
+        // change reaches.
+        let (name, limit) = match request {
             PullRequest::OwnerArgument | PullRequest::ReaderArgument | PullRequest::NewOutput => {
                 let unpacked = count(&cached, "resources unpacked");
                 assert!(
@@ -90,6 +95,9 @@ fn a_pull_request_plans_only_the_stacks_that_it_concerns() {
             ),
         };
         let counted = count(&cached, name);
-        assert!(counted <= most, "{request:?}: {counted} {name}, not {most}");
+        assert!(
+            counted <= limit,
+            "{request:?}: {counted} {name}, not {limit}"
+        );
     }
 }

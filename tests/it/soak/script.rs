@@ -13,27 +13,29 @@ use crate::soak::cached_check::check;
 use crate::soak::disk::{Disk, FOLDERS};
 use crate::soak::generate::Random;
 
-/// The highest number of open documents.
+/// The maximum number of open documents.
 const MAX_OPEN: usize = 6;
 
-/// Longer than the server's patience, and than the time between its looks at the branches.
+/// Longer than the server delays an analysis, and than its interval for polling Git.
 const MAX_PAUSE_MILLISECONDS: usize = 1500;
 
-/// Codes of the protocol.
+// LSP error codes, and the `MessageType` of an error.
 const CANCELLED: i64 = -32800;
 const CONTENT_MODIFIED: i64 = -32801;
 const ERROR_MESSAGE: i64 = 1;
 
-/// A session with a server.
+/// A simulated editing session with one language server.
 pub struct Script {
     pub(super) random: Random,
     pub(super) disk: Disk,
     folders: BTreeSet<&'static str>,
     pub file_events: FileEvents,
+    /// Whether the server's background job, which compares stacks, is paused.
     is_job_held: bool,
-    /// The ids of the cancelled requests.
+    /// The IDs of the canceled requests.
     cancelled: BTreeSet<i64>,
-    /// Never reused, so that diagnostics for an earlier document can be recognised.
+    /// The version of the document opened last. Versions are never reused, so that diagnostics for
+    /// an earlier document can be recognized.
     version: i64,
     pub editor: TestEditor,
 }
@@ -43,7 +45,7 @@ impl Script {
         let disk = Disk::new(seed);
         let folders = BTreeSet::from(["one", "two"]);
         if has_base {
-            // The other repository has none.
+            // Only `one` gets a base revision, so that the session covers both cases.
             git::run(&disk.path("one"), "init --initial-branch=main");
             git::commit_all(&disk.path("one"));
         }
@@ -55,7 +57,8 @@ impl Script {
         };
         let mut builder = build_editor(&disk, &folders, "cache").file_events(file_events);
         if seed.is_multiple_of(3) {
-            // The server would publish them to a client that supports both ways.
+            // Drop the `publishDiagnostics` capability, because the server prefers pushing if a
+            // client supports both.
             let capabilities = json!({ "workspace": { "workspaceFolders": true } });
             builder = builder.capabilities(capabilities).pull_diagnostics();
         }
@@ -73,7 +76,7 @@ impl Script {
 
     /// Starts a new server for the same files, folders and documents.
     pub fn fresh(&self) -> TestEditor {
-        // without the cache of another server
+        // Don't reuse the cache of an earlier server.
         let cache = "empty-cache";
         _ = fs::remove_dir_all(self.disk.cache(cache));
         let builder = build_editor(&self.disk, &self.folders, cache);
@@ -82,7 +85,7 @@ impl Script {
             if self.disk.path(file).exists() {
                 fresh.open_version(file, version, text);
             } else {
-                // A document without a file counts only after an edit.
+                // The server ignores a document that has no file until it is edited.
                 fresh.open_version(file, version - 1, "");
                 fresh.replace_bytes(file, 0..0, text);
             }
@@ -97,7 +100,7 @@ impl Script {
             25..=36 => self.snippet(),
             37..=41 => self.paste(),
             42..=46 => self.delete(),
-            47..=49 => self.take_back(),
+            47..=49 => self.revert(),
             50..=57 => self.open(),
             58..=61 => self.close(),
             62..=66 => self.save(),
@@ -119,7 +122,8 @@ impl Script {
         did.unwrap_or_else(|| "nothing to do".into())
     }
 
-    /// Ends a burst of steps. The job of each second burst runs beside the next burst.
+    /// Ends a burst of steps by letting time pass. Every other pause holds back the server's
+    /// background job, so that it overlaps with the next burst.
     fn pause(&mut self) {
         let milliseconds = self.random.below(MAX_PAUSE_MILLISECONDS);
         self.editor
@@ -138,7 +142,7 @@ impl Script {
         }
     }
 
-    /// Checks that each request has an answer, and that the server has reported no error.
+    /// Asserts that every request was answered, and that the server reported no errors.
     pub fn check_messages(&mut self) {
         for (id, answer) in self.editor.take_answers() {
             let is_cancelled = self.cancelled.remove(&id);
@@ -155,8 +159,8 @@ impl Script {
         }
     }
 
-    /// Repairs all states. A server that has read a state before its damage knows more than a new
-    /// one.
+    /// Restores all damaged state files. Otherwise, the long-running server would know more than a
+    /// new one, because it read them before they were damaged.
     pub fn repair_states(&mut self) {
         for file in self.disk.files(".tfstate") {
             let state = serde_json::from_str::<Value>(&self.disk.text(&file));
@@ -172,8 +176,8 @@ impl Script {
         }
     }
 
-    /// Gives an unsaved edit to each document that differs from its file. A new server cannot know
-    /// that such a document is only outdated.
+    /// Makes an unsaved edit in each document that differs from its file, because a new server
+    /// can't tell a document that is merely stale from one that was edited.
     pub fn edit_differing_documents(&mut self) {
         let documents = self.editor.documents();
         let differing = documents.filter(|(file, _, text)| {
@@ -186,7 +190,7 @@ impl Script {
         }
     }
 
-    /// An open document. Opens one if there is none.
+    /// Picks a random open document, opening one first if necessary.
     pub(super) fn document(&mut self) -> Option<String> {
         if self.editor.documents().next().is_none() {
             self.open();
@@ -202,7 +206,7 @@ impl Script {
         }
     }
 
-    /// A random offset in a text.
+    /// Picks a random character boundary in `text`.
     pub(super) fn random_offset(&mut self, text: &str) -> usize {
         let mut at = self.random.below(text.len() + 1);
         while !text.is_char_boundary(at) {
@@ -211,7 +215,7 @@ impl Script {
         at
     }
 
-    /// The start of a random line, often of one inside of `tags`.
+    /// Picks the offset of a random line, often the first one inside `tags` or a `terraform` block.
     pub(super) fn random_line(&mut self, text: &str) -> usize {
         let starts = |wanted: &[&str]| -> Vec<usize> {
             let ends = text.match_indices('\n').map(|(at, _)| at);
@@ -259,6 +263,7 @@ impl Script {
         Some(format!("saved {file}"))
     }
 
+    /// Adds or removes a workspace folder.
     fn folder(&mut self) -> Option<String> {
         let folder = FOLDERS[self.random.below(FOLDERS.len())];
         if !self.disk.path(folder).exists() {
@@ -283,6 +288,7 @@ impl Script {
         Some(format!("touched {file}"))
     }
 
+    /// Sends a request at a random position, and cancels it half of the time.
     fn request(&mut self) -> Option<String> {
         const METHODS: [&str; 3] = [
             "textDocument/hover",
@@ -306,7 +312,8 @@ pub fn is_state(file: &str) -> bool {
     file.ends_with(".tfstate")
 }
 
-/// The session then begins with stacks that are planned only when they are needed.
+/// Runs `check` to warm the cache, so that the server starts with stacks that it only analyzes on
+/// demand.
 fn fill_cache(disk: &Disk) {
     wait_until_cacheable();
     for folder in ["one", "two"] {
@@ -329,7 +336,7 @@ fn build_editor(disk: &Disk, folders: &BTreeSet<&str>, cache: &str) -> EditorBui
         .check_ranges()
 }
 
-/// The first changes then meet the first analysis.
+/// Starts a server without waiting for its first analysis, so that the first steps race with it.
 fn start_without_waiting(builder: EditorBuilder) -> TestEditor {
     let mut editor = builder.spawn();
     editor.initialize(editor.initialize_params());

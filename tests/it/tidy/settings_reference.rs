@@ -56,7 +56,7 @@ fn editor_example() -> Value {
 }
 
 #[test]
-fn the_page_says_what_can_be_set() {
+fn settings_page_is_up_to_date() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference/settings.md");
     let page = page();
     if std::env::var_os("GANTRYCD_REGENERATE").is_some() {
@@ -66,7 +66,7 @@ fn the_page_says_what_can_be_set() {
 }
 
 #[test]
-fn the_page_about_github_ends_with_all_keys() {
+fn key_table_in_the_github_guide_is_up_to_date() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/guide/github.md");
     let old = std::fs::read_to_string(&path).unwrap();
     let (text, _) = old.split_once("-->\n").unwrap();
@@ -78,7 +78,7 @@ fn the_page_about_github_ends_with_all_keys() {
     assert_eq!(std::fs::read_to_string(path).unwrap(), page);
 }
 
-/// One row for each key, and for each key within it.
+/// Renders a Markdown table row for each key, including nested ones.
 fn table_rows(keys: SettingsKeys, prefix: &str) -> String {
     let mut rows = String::new();
     for (name, key) in keys.iter() {
@@ -97,7 +97,7 @@ fn table_rows(keys: SettingsKeys, prefix: &str) -> String {
 }
 
 #[test]
-fn its_examples_have_no_fault() {
+fn examples_on_the_settings_page_are_valid() {
     let example = Example::empty();
     example.write("gantrycd.hcl", FILE_EXAMPLE);
     example.write("live/account/main.tf", "");
@@ -109,14 +109,14 @@ fn its_examples_have_no_fault() {
 }
 
 #[test]
-fn the_extension_says_what_can_be_set() {
+fn vscode_extension_settings_are_up_to_date() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("editors/vscode/package.json");
     let package = std::fs::read_to_string(&path).unwrap();
     let (before, rest) = package
         .split_once("    \"configuration\": {\n")
         .expect("package.json contributes a configuration");
     let (_, after) = rest.split_once("\n    }").expect("the configuration ends");
-    let configuration = written(&configuration()).replace('\n', "\n    ");
+    let configuration = format_json(&configuration()).replace('\n', "\n    ");
     let new = format!(r#"{before}    "configuration": {configuration}{after}"#);
     if std::env::var_os("GANTRYCD_REGENERATE").is_some() {
         std::fs::write(&path, &new).unwrap();
@@ -125,8 +125,8 @@ fn the_extension_says_what_can_be_set() {
     serde_json::from_str::<Value>(&new).expect("package.json is JSON");
 }
 
-/// JSON with alternatives on one line each: they are the same for every check.
-fn written(json: &Value) -> String {
+/// Pretty-prints JSON, but keeps each `anyOf` on one line, because it is repeated for every check.
+fn format_json(json: &Value) -> String {
     let pretty = serde_json::to_string_pretty(json).unwrap();
     let mut lines = String::new();
     let mut rest = &*pretty;
@@ -139,7 +139,8 @@ fn written(json: &Value) -> String {
     lines + rest
 }
 
-/// What the extension contributes: what an editor can set, and what concerns its own client alone.
+/// Builds the extension's `contributes.configuration`: the server's editor settings, plus those
+/// that only the VS Code client uses.
 fn configuration() -> Value {
     let mut properties = json!({
         "gantrycd.server.extraEnv": {
@@ -169,23 +170,23 @@ fn configuration() -> Value {
     let keys = editor_keys();
     for (name, key) in keys.iter() {
         let inner = keys.within(key);
-        // VS Code shows a checkbox for each flag
-        // and a field for each text
-        let is_flag =
+        // Flatten a section that has only booleans and strings, so that VS Code shows a checkbox or
+        // text field for each.
+        let is_scalar =
             |key: &SettingsKey| matches!(key.value, SettingsValue::Bool(_) | SettingsValue::Text);
-        if inner.iter().count() > 0 && inner.iter().all(|(_, key)| is_flag(key)) {
+        if inner.iter().count() > 0 && inner.iter().all(|(_, key)| is_scalar(key)) {
             for (flag, key) in inner.iter() {
                 properties[format!("gantrycd.{name}.{flag}")] = schema(inner, key, key.about);
             }
             continue;
         }
         let mut schema = schema(keys, key, key.about);
-        schema["default"] = if is_flag(key) { json!("") } else { json!({}) };
+        schema["default"] = if is_scalar(key) { json!("") } else { json!({}) };
         properties[format!("gantrycd.{name}")] = schema;
     }
     for (name, property) in properties.as_object_mut().expect("it is one") {
         if name == "gantrycd.index.server" {
-            // a repository must not choose where the user's password is sent
+            // A repository must not be able to choose where the user's password is sent.
             property["scope"] = json!("machine");
         } else if !name.starts_with("gantrycd.server.") {
             property["scope"] = json!("window");
@@ -194,7 +195,7 @@ fn configuration() -> Value {
     json!({ "title": "gantrycd", "properties": properties })
 }
 
-/// The JSON schema of a key in this section.
+/// Builds the JSON Schema for `key`, which is one of `keys`, with the description `about`.
 fn schema(keys: SettingsKeys, key: &SettingsKey, about: &str) -> Value {
     let word = |words: &[SettingsWord]| {
         json!({
@@ -230,7 +231,7 @@ fn schema(keys: SettingsKeys, key: &SettingsKey, about: &str) -> Value {
     schema
 }
 
-/// What a key does. For the code of a check, what the check finds.
+/// Describes a key. If the key is a check's code, describes the check and its default severity.
 fn about_key(name: &str, key: &SettingsKey) -> String {
     match Check::by_code(name) {
         Some(check) => {
@@ -241,6 +242,7 @@ fn about_key(name: &str, key: &SettingsKey) -> String {
     }
 }
 
+/// Renders `docs/reference/settings.md`.
 fn page() -> String {
     let head = "| key | takes | meaning |\n|---|---|---|\n";
     let in_file = setting_rows(file_keys(), "");
@@ -281,10 +283,10 @@ fn page() -> String {
         {head}{only_in_editor}"}
 }
 
-/// One row with an anchor for each setting, and for each setting within it.
+/// Renders a Markdown table row with an anchor for each setting, including nested ones.
 fn setting_rows(keys: SettingsKeys, prefix: &str) -> Vec<String> {
     let mut distinct = Vec::from_iter(keys.iter().map(|(_, key)| key));
-    // all codes of checks share one key
+    // All check codes share one key, which should only be listed once.
     distinct.dedup_by_key(|key| key.name);
     let mut rows = Vec::new();
     for key in distinct {

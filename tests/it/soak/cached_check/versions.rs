@@ -4,12 +4,14 @@
 use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
 
+/// What a path contains at one step of the test.
 pub enum Version {
     Missing,
     Text(String),
     Link(&'static str),
 }
 
+/// The path and contents of each file that never changes.
 pub const FIXED_FILES: &[(&str, &str)] = &[
     (".git/HEAD", ""),
     (
@@ -118,7 +120,8 @@ pub const FIXED_FILES: &[(&str, &str)] = &[
     ),
 ];
 
-/// Only a stack with a state gets a prediction.
+/// The stacks that are given an empty state, because the next apply is only predicted for stacks
+/// that have one.
 pub const EMPTY_STACKS: &[&str] = &[
     "follower",
     "linked",
@@ -172,17 +175,17 @@ const NOTIFICATION: &str = indoc! {r#"
     }
 "#};
 
-/// Each file with its versions.
+/// Returns the path of each changing file and its versions, starting with the initial one.
 pub fn changing_files() -> Vec<(&'static str, Vec<Version>)> {
     let bucket = |name: &str| {
-        row(
+        resource_state(
             "aws_s3_bucket.logs",
             json!({ "arn": bucket_arn(name), "bucket": name }),
         )
     };
-    let policy = row("aws_s3_bucket_policy.logs", json!({ "bucket": "logs" }));
-    let notification = row("aws_s3_bucket_notification.n", json!({ "bucket": "logs" }));
-    let mut queue = row(
+    let policy = resource_state("aws_s3_bucket_policy.logs", json!({ "bucket": "logs" }));
+    let notification = resource_state("aws_s3_bucket_notification.n", json!({ "bucket": "logs" }));
+    let mut queue = resource_state(
         "aws_sqs_queue.q",
         json!({ "arn": "arn:aws:sqs:eu-west-1:111122223333:jobs" }),
     );
@@ -220,7 +223,7 @@ pub fn changing_files() -> Vec<(&'static str, Vec<Version>)> {
                 ]),
             ],
         ),
-        // The versions have one size.
+        // These versions all have the same size, so the size can't reveal the change.
         (
             "b/terraform.tfstate",
             vec![
@@ -316,23 +319,28 @@ pub fn changing_files() -> Vec<(&'static str, Vec<Version>)> {
     ]
 }
 
-pub fn state(lineage: &str, rows: &[&Value]) -> Version {
+/// Builds a state with the given resources and the output `url`.
+pub fn state(lineage: &str, resources: &[&Value]) -> Version {
     let outputs = json!({ "url": { "value": 1 } });
-    let state = json!({ "version": 4, "serial": 1, "lineage": lineage, "outputs": outputs, "resources": rows });
+    let state = json!({
+        "version": 4, "serial": 1, "lineage": lineage, "outputs": outputs, "resources": resources,
+    });
     Version::Text(state.to_string())
 }
 
-/// The output of this state names a bucket for the notification of `follower`.
+/// Builds the state of `owner`, whose output tells `follower` which bucket to add a notification
+/// to.
 fn owner_state(output: &str) -> Version {
     let attributes = json!({ "arn": bucket_arn("owned"), "bucket": "owned" });
-    let rows = [
-        row("aws_s3_bucket.b", attributes),
-        row("aws_s3_bucket_notification.n", json!({ "bucket": "owned" })),
+    let resources = [
+        resource_state("aws_s3_bucket.b", attributes),
+        resource_state("aws_s3_bucket_notification.n", json!({ "bucket": "owned" })),
     ];
     let outputs = json!({ "buckets": { "value": { "main": output } } });
-    Version::Text(json!({ "version": 4, "outputs": outputs, "resources": rows }).to_string())
+    Version::Text(json!({ "version": 4, "outputs": outputs, "resources": resources }).to_string())
 }
 
+/// Builds the configuration of `owner`, with `entry` as the only entry in its `buckets` output.
 fn owner(entry: &str) -> Version {
     Version::Text(formatdoc! {r#"
         resource "aws_s3_bucket" "b" {{}}
@@ -351,6 +359,7 @@ fn bucket_arn(name: &str) -> String {
     format!("arn:aws:s3:::{name}")
 }
 
+/// Returns a resource whose realm tag is the HCL expression `value`.
 fn realm(value: &str) -> String {
     formatdoc! {r#"
         resource "aws_vpc" "v" {{
@@ -359,18 +368,18 @@ fn realm(value: &str) -> String {
     "#}
 }
 
+/// Builds a Terragrunt `root.hcl` that sets the input `name`.
 fn inputs(name: &str) -> Version {
-    Version::Text(format!(
-        "inputs = {{ name = \"{name}\" }}\n{}",
-        indoc! {r#"
-            remote_state {
-              backend = "local"
-              config = { path = "${get_terragrunt_dir()}/terraform.tfstate" }
-            }
-        "#}
-    ))
+    Version::Text(formatdoc! {r#"
+        inputs = {{ name = "{name}" }}
+        remote_state {{
+          backend = "local"
+          config = {{ path = "${{get_terragrunt_dir()}}/terraform.tfstate" }}
+        }}
+    "#})
 }
 
+/// Builds a GitHub workflow that applies the stack `variables` with the given `realm`.
 fn workflow(realm: &str) -> Version {
     Version::Text(formatdoc! {r#"
         on: push
@@ -383,6 +392,7 @@ fn workflow(realm: &str) -> Version {
     "#})
 }
 
+/// Builds the cached state of the stack `remote`, which manages `bucket`.
 fn inventory(bucket: &str) -> Version {
     let resource = json!({
         "address": "aws_s3_bucket.b",
@@ -392,7 +402,8 @@ fn inventory(bucket: &str) -> Version {
     Version::Text(json!({ "version": 1, "name": "remote", "resources": [resource] }).to_string())
 }
 
-fn row(address: &str, mut attributes: Value) -> Value {
+/// Builds an entry for a state's `resources`, with a single instance.
+fn resource_state(address: &str, mut attributes: Value) -> Value {
     let (resource_type, name) = address.split_once('.').unwrap();
     if attributes["arn"].is_string() {
         (attributes["tags"], attributes["tags_all"]) = (json!({}), json!({}));

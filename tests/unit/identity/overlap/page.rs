@@ -1,5 +1,6 @@
 //! Generates `docs/reference/types.md`, which lists what is compared for each resource type, and
-//! tests that the committed page is up to date. Set `GANTRYCD_REGENERATE=1` to rewrite it.
+//! tests that the committed page is up to date. Set `GANTRYCD_REGENERATE=1` to rewrite it. The
+//! introduction below explains slots, lists and parents, the kinds of overlap rules.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -90,9 +91,10 @@ fn the_page_of_types_is_up_to_date() {
 }
 
 #[test]
-fn each_list_and_parent_has_a_counterpart() {
+fn list_and_parent_rules_have_a_counterpart_with_the_same_key_shape() {
     for rule in load_all_rules().filter(|rule| rule.role != OverlapRole::Slot) {
-        // Two lists that clear their entries harm each other.
+        // A list that removes all children when destroyed needs no counterpart, because two such
+        // lists already conflict with each other.
         assert!(
             counterparts(rule).next().is_some() || rule.clears,
             "{rule:?}"
@@ -111,14 +113,14 @@ fn each_list_and_parent_has_a_counterpart() {
 }
 
 #[test]
-fn each_type_that_can_be_an_endpoint_is_a_parent() {
+fn each_type_that_can_be_a_provider_endpoint_has_a_parent_rule() {
     for name in ENDPOINT_OBJECTS.keys() {
         let mut rules = own_rules(name, ResourceType::find(name));
         assert!(rules.any(OverlapRule::is_for_host), "{name}");
     }
 }
 
-/// The rules of a type, without those for all types.
+/// Returns a type's own overlap rules, leaving out those that apply to all types.
 fn own_rules(name: &str, row: &ResourceType) -> impl Iterator<Item = &'static OverlapRule> {
     let rules = row
         .keys
@@ -129,10 +131,12 @@ fn own_rules(name: &str, row: &ResourceType) -> impl Iterator<Item = &'static Ov
     rules.filter(move |rule| *rule.resource_type == *name && !rule.is_for_larger_ranges())
 }
 
+/// Returns the rules on the other side of a relationship, such as the children of a list.
 fn counterparts(rule: &OverlapRule) -> impl Iterator<Item = &'static OverlapRule> {
     rule.related_rules().filter(|other| other.role != rule.role)
 }
 
+/// Renders a type's row in the table. The name `*` stands for all types of a provider.
 fn describe_type(name: &str, row: &ResourceType) -> String {
     let cell = |roles: &[OverlapRole]| {
         let rules = own_rules(name, row).filter(|rule| roles.contains(&rule.role));
@@ -163,7 +167,7 @@ fn describe_type(name: &str, row: &ResourceType) -> String {
     )
 }
 
-/// Empty if the object is deleted.
+/// Renders the "survives" cell, which is empty if destroying the resource deletes the object.
 fn describe_deletion(deletion: &Deletion) -> String {
     match deletion {
         Deletion::Deletes => String::new(),
@@ -174,7 +178,8 @@ fn describe_deletion(deletion: &Deletion) -> String {
     }
 }
 
-/// Shows each template by its attributes, without their normal forms.
+/// Renders an import ID format, with `{name}` for an attribute and `{from name}` for a value
+/// derived from one.
 fn describe_form(form: &IdForm) -> String {
     let parts = form.parts.iter().map(|(prefix, template)| {
         let mut names: Vec<_> = template.attributes().map(|(name, _)| name).collect();
@@ -186,10 +191,12 @@ fn describe_form(form: &IdForm) -> String {
     parts.collect::<String>() + form.end
 }
 
+/// Whether a type's import ID differs from `general`, the default for its provider.
 fn has_own_import(row: &ResourceType, general: &ResourceType) -> bool {
     describe_import(row) != describe_import(general)
 }
 
+/// Renders the "import ID" cell.
 fn describe_import(row: &ResourceType) -> String {
     let Some(rule) = &row.import else {
         return String::new();
@@ -220,6 +227,7 @@ const IMPORT_EFFECTS: &str = indoc! {"
     |---|---|---|---|
 "};
 
+/// Renders the section on arguments that an import doesn't read.
 fn describe_import_effects() -> String {
     let written = load_all_rows().map(|(name, _)| name);
     let mut table = IMPORT_EFFECTS.to_owned();
@@ -249,6 +257,7 @@ fn describe_import_effects() -> String {
     table
 }
 
+/// Renders one rule for the "slot", "list" or "parent" cell.
 fn describe_rule(rule: &OverlapRule) -> String {
     let owners =
         BTreeSet::from_iter(counterparts(rule).map(|it| format!("`{}`", it.resource_type)));
