@@ -1,5 +1,6 @@
-//! Tests for downloading state, both with real Terraform and OpenTofu and with a fake `tofu` that
-//! can fail in many ways.
+//! Tests for `gantrycd-ls refresh`, which downloads each stack's state and caches a subset of it in
+//! `.gantrycd/state`. Some tests use real Terraform and OpenTofu. This file provides [`World`],
+//! whose fake `tofu` can fail in many ways.
 
 #![cfg(unix)]
 
@@ -42,13 +43,14 @@ use gantrycd_support::tools::wait_until;
 use indoc::indoc;
 use serde_json::Value;
 
-/// A workspace with a fake `tofu`, and a user's cache.
+/// A test workspace whose state is served by a fake `tofu`.
 struct World {
     workspace: Example,
+    /// Everything that isn't in the repository: the fake `tofu`, its inputs and the user's cache.
     outside: Example,
 }
 
-/// The result of a run.
+/// The exit code, stdout and stderr of one `gantrycd-ls` command.
 #[derive(Debug)]
 struct Run {
     code: Option<i32>,
@@ -56,9 +58,9 @@ struct Run {
     err: String,
 }
 
-/// A fake `tofu`. It records its calls, and behaves as the file `does/STACK` says, with `_` for
-/// `/`.
-const TOOL: &str = r#"#!/bin/sh
+/// A fake `tofu` that logs its calls and prints the stack's state. The file `does/STACK`, with `_`
+/// in place of `/`, selects one of the other behaviors in the second `case`.
+const FAKE_TOFU: &str = r#"#!/bin/sh
 world=WORLD
 name=$(printf '%s' "${PWD#"$world_root"}" | sed 's|^/||; s|/|_|g')
 echo "$name|$*|$TF_WORKSPACE|$TF_IN_AUTOMATION|$TF_INPUT" >> "$world/asked"
@@ -91,13 +93,14 @@ esac
 "#;
 
 impl World {
-    /// Creates stacks with a remote backend and a bucket.
+    /// Creates the given stacks, each with an `s3` backend and a bucket of its own. The fake `tofu`
+    /// lists the Terraform workspaces `default` and `dev` until a test rewrites `workspaces`.
     fn new(stacks: &[&str]) -> Self {
         let world = Self {
             workspace: Example::empty(),
             outside: Example::empty(),
         };
-        let tool = TOOL
+        let tool = FAKE_TOFU
             .replace("WORLD", world.outside.root().to_str().unwrap())
             .replace("$world_root", world.workspace.root().to_str().unwrap());
         world.outside.write("bin/tofu", tool);
@@ -113,6 +116,7 @@ impl World {
         world
     }
 
+    /// Writes a stack's configuration.
     fn stack(&self, stack: &str) {
         let text = indoc! {r#"
             terraform {
@@ -123,35 +127,36 @@ impl World {
         self.workspace.write(&format!("{stack}/main.tf"), text);
     }
 
-    /// Sets the remote state of a stack.
+    /// Sets the state that the fake `tofu` prints for a stack.
     fn state(&self, stack: &str, state: &Value) {
         let name = stack.replace('/', "_");
         self.outside
             .write(&format!("states/{name}.json"), state.to_string());
     }
 
-    /// Makes the tool misbehave for a stack.
-    fn set_behaviour(&self, stack: &str, what: &str) {
+    /// Selects one of the behaviors in [`FAKE_TOFU`] for a stack.
+    fn set_behavior(&self, stack: &str, what: &str) {
         let name = stack.replace('/', "_");
         self.outside.write(&format!("does/{name}"), what);
     }
 
-    /// The calls since the last time: stack, arguments, workspace, and two more environment
-    /// variables.
+    /// Takes the logged `tofu` calls, sorted and formatted as
+    /// `STACK|ARGUMENTS|TF_WORKSPACE|TF_IN_AUTOMATION|TF_INPUT`.
     fn take_calls(&self) -> Vec<String> {
-        let take_calls = fs::read_to_string(self.outside.path("asked")).unwrap_or_default();
+        let log = fs::read_to_string(self.outside.path("asked")).unwrap_or_default();
         _ = fs::remove_file(self.outside.path("asked"));
-        let mut take_calls: Vec<_> = take_calls.lines().map(str::to_owned).collect();
-        take_calls.sort();
-        take_calls
+        let mut calls: Vec<_> = log.lines().map(str::to_owned).collect();
+        calls.sort();
+        calls
     }
 
-    /// The number of calls.
+    /// Counts the logged `tofu` calls without taking them.
     fn call_count(&self) -> usize {
-        let take_calls = fs::read_to_string(self.outside.path("asked")).unwrap_or_default();
-        take_calls.lines().count()
+        let log = fs::read_to_string(self.outside.path("asked")).unwrap_or_default();
+        log.lines().count()
     }
 
+    /// Returns a `PATH` that starts with the fake `tofu`.
     fn path(&self) -> OsString {
         let mut path = self.outside.path("bin").into_os_string();
         path.push(":");
@@ -159,14 +164,15 @@ impl World {
         path
     }
 
-    /// The command of the binary, with the fake tool on the `PATH`.
+    /// Builds a `gantrycd-ls` command with the fake `tofu` on its `PATH`.
     fn command(&self, arguments: &[&str]) -> Command {
         let mut command = Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
         command
             .current_dir(self.workspace.root())
             .args(arguments)
             .stdin(Stdio::null())
-            // Without a region, an `s3` backend is left to the fake tool, whatever login the user has.
+            // Without a region, an `s3` backend can't be read directly, so the fake `tofu` runs
+            // whatever credentials the developer has.
             .env_remove("AWS_REGION")
             .env_remove("AWS_DEFAULT_REGION")
             .env("AWS_EC2_METADATA_DISABLED", "true")
@@ -180,41 +186,41 @@ impl World {
         run_binary(&mut self.command(arguments))
     }
 
-    /// The stored state of a stack.
+    /// Reads a stack's cached state, if it has any.
     fn cached(&self, stack: &str) -> Option<Vec<u8>> {
-        fs::read(self.inventory(stack)).ok()
+        fs::read(self.cached_path(stack)).ok()
     }
 
-    /// The path of the stored state of a stack.
-    fn inventory(&self, stack: &str) -> PathBuf {
+    /// Returns the path of a stack's cached state.
+    fn cached_path(&self, stack: &str) -> PathBuf {
         self.workspace
             .path(&format!(".gantrycd/state/{stack}.json"))
     }
 
-    /// Fails if processes still run in the workspace.
+    /// Fails if any process keeps running in the workspace.
     fn expect_no_processes(&self) {
         wait_until("no process is left", || {
             processes_in(self.workspace.root()).is_empty()
         });
     }
 
-    /// Fails if the workspace or the cache contains a secret of a state.
+    /// Fails if a secret from the state was written to the workspace or the user's cache.
     fn expect_no_secrets(&self) {
-        let mut scanned = search_secrets(self.workspace.root());
+        let mut scanned = scan_for_secrets(self.workspace.root());
         let cache = self.outside.path("cache");
         if cache.exists() {
-            scanned += search_secrets(&cache);
+            scanned += scan_for_secrets(&cache);
         }
         assert!(scanned > 2, "only {scanned} files were there to be scanned");
     }
 }
 
-/// The ARN of a stack's own bucket.
+/// Returns the ARN of a stack's own bucket.
 fn arn(stack: &str) -> String {
     format!("arn:aws:s3:::{}", stack.replace('/', "-"))
 }
 
-/// Runs a command, and checks that it prints no secret.
+/// Runs a command, and asserts that it neither panics nor prints a secret.
 fn run_binary(command: &mut Command) -> Run {
     let Output {
         status,
@@ -234,7 +240,7 @@ fn run_binary(command: &mut Command) -> Run {
 }
 
 impl Run {
-    /// The sorted messages about stacks, without the progress numbers.
+    /// Returns the `STACK: RESULT` lines on stderr, sorted and without their `[1/3]` prefix.
     fn stack_messages(&self) -> Vec<String> {
         let lines = self.err.lines().filter_map(|it| it.strip_prefix('['));
         let stack_messages = lines.filter_map(|it| Some(it.split_once("] ")?.1.to_owned()));
@@ -245,15 +251,16 @@ impl Run {
     }
 }
 
-/// Searches all files of a directory for secrets, and returns their number.
-fn search_secrets(directory: &Path) -> usize {
+/// Asserts that no file below `directory` contains a secret, and returns how many were scanned.
+fn scan_for_secrets(directory: &Path) -> usize {
     let mut scanned = 0;
     for entry in fs::read_dir(directory).unwrap() {
         let path = entry.unwrap().path();
         if path.is_dir() {
-            scanned += search_secrets(&path);
+            scanned += scan_for_secrets(&path);
         } else {
             let bytes = fs::read(&path).unwrap();
+            // The second one is from the Base64-encoded `private` field of `states::bucket`.
             let secrets = [SECRET.as_bytes(), b"bm90LWEtcmVhbC1zZWNyZXQ"];
             for secret in secrets {
                 let found = bytes.windows(secret.len()).any(|it| it == secret);
@@ -265,7 +272,8 @@ fn search_secrets(directory: &Path) -> usize {
     scanned
 }
 
-/// The processes in a directory, except the server. Always empty on systems other than Linux.
+/// Lists the command lines of the processes running in `directory`, other than `gantrycd-ls`
+/// itself. The list is always empty on systems other than Linux.
 fn processes_in(directory: &Path) -> Vec<String> {
     let processes = fs::read_dir("/proc").into_iter().flatten().flatten();
     let here = processes.filter(|it| {

@@ -9,12 +9,12 @@ use serde_json::Value;
 
 use crate::refresh::run_binary;
 
-/// The file replaces the first `bucket`, and the last `key` replaces that of the file.
+/// The pipeline's `init` options. Later ones take precedence, so `common.hcl` overrides the first
+/// `bucket`, and the last option overrides the `key` in that file.
 const OPTIONS: &str = "-backend-config=bucket=replaced -backend-config=../common.hcl \
                        -backend-config=key=${{ matrix.env }}/${{ matrix.dir }}.tfstate";
 
 const WORKFLOW: &str = indoc! {"
-
     jobs:
       apply:
         strategy: { matrix: { dir: [app, net], env: [dev, prod] } }
@@ -26,10 +26,12 @@ const WORKFLOW: &str = indoc! {"
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn the_settings_of_init_fetch_the_states_of_the_pipeline() {
+fn settings_generated_by_init_fetch_the_same_state_as_the_pipeline() {
     with_each_tool(compare_with_pipeline);
 }
 
+/// Runs `gantrycd-ls init` and `refresh` in one copy of a repository and the workflow's `terraform
+/// init` in another, and asserts that both arrive at the same bucket and key.
 fn compare_with_pipeline(tool: Tool) {
     let keys = ["dev/app.tfstate", "prod/net.tfstate", "file", "block"];
     let bucket = StateBucket::start(keys.map(|key| (key, state(key, 1))).into());

@@ -16,7 +16,8 @@ fn lineage(stack: &str) -> String {
     format!("lineage-of-{stack}")
 }
 
-/// Starts a server with state for `a` and `b`. Neither needs a provider, which `init` would download.
+/// Starts an `http` backend with state for the stacks `a` and `b`. Neither needs a provider, which
+/// `init` would download.
 fn start_server(tool: Tool) -> StateServer {
     tool.require();
     let (pipeline, server) = (Example::empty(), StateServer::start());
@@ -38,6 +39,7 @@ fn http_backend(arguments: &str) -> String {
     "#}
 }
 
+/// Runs `gantrycd-ls refresh` with extra environment `variables`, and returns each stack's result.
 fn refresh(
     tool: Tool,
     clone: &Example,
@@ -50,11 +52,13 @@ fn refresh(
     run_binary(command.envs(variables.iter().copied())).stack_messages()
 }
 
+/// Runs the real `terraform init` or `tofu init` in a stack.
 fn init(tool: Tool, clone: &Example, stack: &str, variables: &[(&str, &str)]) {
     let variables = [&StateServer::credentials()[..], variables].concat();
     tool.run(&clone.path(stack), &["init", "-input=false"], &variables);
 }
 
+/// Whether the state cached for `stack` is its own rather than the other stack's.
 fn has_own_state(clone: &Example, stack: &str) -> bool {
     let inventory = clone.read(&format!(".gantrycd/state/{stack}.json"));
     inventory.contains(&lineage(stack))
@@ -74,6 +78,7 @@ fn gitlab_managed_state_is_never_cached_for_another_stack() {
                 &[("TF_HTTP_ADDRESS", &server.address(name))],
             );
         }
+        // The variable points to the state of `b`, but it would apply to both stacks.
         let variables = [("TF_HTTP_ADDRESS", &*server.address("b"))];
         for arguments in ["--all", "a b"] {
             let messages = refresh(tool, &clone, arguments, &variables);
@@ -186,7 +191,7 @@ fn a_backend_with_known_locals_and_variables_is_fetched() {
 
 #[test]
 #[ignore = "needs OpenTofu"]
-fn a_variable_that_only_init_received_has_advice_that_works() {
+fn backend_variable_passed_only_to_init_is_refused_until_set_in_variables() {
     let tool = Tool::OpenTofu;
     let server = start_server(tool);
     let backend = http_backend(&format!(r#"address = "{}""#, server.address("${var.name}")));
@@ -212,7 +217,7 @@ fn a_variable_that_only_init_received_has_advice_that_works() {
 
 #[test]
 #[ignore = "needs OpenTofu"]
-fn an_old_init_only_blocks_a_refresh_if_it_may_lead_to_another_state() {
+fn backend_edit_after_init_blocks_refresh_only_if_it_may_select_other_state() {
     let tool = Tool::OpenTofu;
     tool.require();
     let bucket = StateBucket::start(["a", "b"].map(|key| (key, state(key, 1))).into());
@@ -228,10 +233,7 @@ fn an_old_init_only_blocks_a_refresh_if_it_may_lead_to_another_state() {
         for (old, new, is_fetched) in [
             (
                 "max_retries",
-                indoc! {"
-                    use_lockfile = true
-                    encrypt = true
-                    max_retries"},
+                "use_lockfile = true\nencrypt = true\nmax_retries",
                 true,
             ),
             ("max_retries = 1", "max_retries = 2", true),

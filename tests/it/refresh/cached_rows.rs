@@ -7,7 +7,8 @@ use gantrycd_support::states;
 
 use crate::refresh::{World, arn, run_binary};
 
-/// Whether `check` finds a duplicate. It must print the same without the cache.
+/// Whether `check` reports a duplicate. Also asserts that the user's cache doesn't affect the
+/// output.
 fn has_duplicate(world: &World) -> bool {
     let arguments = ["check", "--format", "json"];
     let fresh = run_binary(world.command(&arguments).env("GANTRYCD_LS_NO_CACHE", "1"));
@@ -16,21 +17,22 @@ fn has_duplicate(world: &World) -> bool {
 }
 
 #[test]
-fn check_sees_each_new_state_and_each_edit_of_an_inventory() {
+fn check_notices_when_cached_state_is_refreshed_or_edited() {
     let world = World::new(&["a", "b"]);
     world.run(&["refresh", "--all"]);
     assert!(!has_duplicate(&world));
     assert!(world.outside.path("cache/gantrycd-ls/states").is_dir());
 
-    // The serial and the length stay the same.
+    // Now `b` manages the bucket of `a`, but its state has the same serial and length as before.
     world.state("b", &states::bucket(&arn("a"), 1));
     world.run(&["refresh", "--all", "--force"]);
     assert!(has_duplicate(&world));
 
-    let inventory = fs::read_to_string(world.inventory("b")).unwrap();
+    // A manual edit invalidates the file's checksum.
+    let inventory = fs::read_to_string(world.cached_path("b")).unwrap();
     let (header, rows) = inventory.split_once('\n').unwrap();
     let edited = format!("{header}\n{}", rows.replace(&arn("a"), &arn("c")));
-    fs::write(world.inventory("b"), edited).unwrap();
+    fs::write(world.cached_path("b"), edited).unwrap();
     assert!(world.run(&["check"]).out.contains("[unreadable-state]"));
     assert!(!has_duplicate(&world));
     world.expect_no_secrets();

@@ -1,4 +1,5 @@
-//! Tests for refreshing HCP Terraform workspaces with real Terraform and OpenTofu.
+//! Tests for refreshing HCP Terraform workspaces, using real Terraform and OpenTofu and a mock API.
+//! The stack for workspace `NAME` of the directory `DIR` is called `DIR@NAME`.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::mock::{ReadOnlyServer, init, isolated_command, state};
@@ -8,7 +9,7 @@ use serde_json::{Value, json};
 
 use crate::refresh::{Run, run_binary};
 
-/// Name and tag of each workspace. The position is the serial of its state.
+/// The name and tag of each workspace. A workspace's index is also the serial of its state.
 const WORKSPACES: [(&str, &str); 3] = [("solo", "one"), ("app-dev", "two"), ("app-prod", "two")];
 
 fn workspace_json((name, tag): &(&str, &str)) -> Value {
@@ -16,6 +17,7 @@ fn workspace_json((name, tag): &(&str, &str)) -> Value {
     json!({ "type": "workspaces", "id": name, "attributes": attributes })
 }
 
+/// Answers a `GET` request to the mock HCP Terraform API. `None` means "not found".
 fn read_api(host: &str, path: &str, query: &str) -> Option<String> {
     let position = |name: &str| WORKSPACES.iter().position(|it| it.0 == name);
     let data = match Vec::from_iter(path.split('/').skip(1))[..] {
@@ -37,7 +39,8 @@ fn read_api(host: &str, path: &str, query: &str) -> Option<String> {
         }
         ["api", "workspaces", name, "current-state-version"] => {
             let url = format!("http://{host}/states/{name}");
-            json!({ "type": "state-versions", "id": "s", "attributes": { "hosted-state-download-url": url } })
+            let attributes = json!({ "hosted-state-download-url": url });
+            json!({ "type": "state-versions", "id": "s", "attributes": attributes })
         }
         ["states", name] => return Some(state(name, position(name)? as u64)),
         _ => return None,
@@ -46,6 +49,7 @@ fn read_api(host: &str, path: &str, query: &str) -> Option<String> {
     Some(json!({ "data": data, "meta": { "pagination": pagination } }).to_string())
 }
 
+/// A repository whose stacks store their state in the mock API.
 struct Service {
     tool: Tool,
     world: Example,
@@ -56,7 +60,7 @@ impl Service {
     fn start(tool: Tool) -> Self {
         let (world, server) = (Example::empty(), ReadOnlyServer::start(read_api));
         let host = &server.host;
-        // replaces the discovery, which needs TLS
+        // Bypass service discovery, which requires TLS.
         let settings = formatdoc! {r#"
             host "{host}" {{
               services = {{
@@ -74,12 +78,15 @@ impl Service {
         }
     }
 
-    /// Adds a setting in a syntax that only the tools read, so no state is read directly any more.
-    fn require_tool(&self) {
+    /// Forces `refresh` to run `state pull` instead of calling the API itself, by adding a CLI
+    /// setting in a syntax that only Terraform and OpenTofu can read.
+    fn force_state_pull(&self) {
         let settings = self.world.read("tool.tfrc") + "\"disable_checkpoint\" = true\n";
         self.world.write("tool.tfrc", settings);
     }
 
+    /// Writes a stack with a `cloud` or `backend "remote"` block that contains `workspaces`, and
+    /// initializes it with the workspace `selected`.
     fn add_stack(&self, stack: &str, block: &str, workspaces: &str, selected: &str) {
         let text = formatdoc! {r#"
             terraform {{
@@ -95,6 +102,8 @@ impl Service {
         init(self.tool, &self.world, stack, selected);
     }
 
+    /// Runs `refresh` with `TF_WORKSPACE` set to `variable`, and asserts that it wrote nothing to
+    /// the API.
     fn refresh(&self, arguments: &str, variable: Option<&str>) -> Run {
         let mut command = isolated_command(self.tool, &self.world, &format!("refresh {arguments}"));
         let run = run_binary(command.envs(variable.map(|name| ("TF_WORKSPACE", name))));
@@ -105,7 +114,7 @@ impl Service {
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn tags_and_prefixes_stand_for_the_listed_workspaces() {
+fn tags_or_prefix_fetch_every_matching_workspace_as_its_own_stack() {
     with_each_tool(|tool| {
         let service = Service::start(tool);
         let remote = r#"backend "remote""#;
@@ -125,14 +134,14 @@ fn tags_and_prefixes_stand_for_the_listed_workspaces() {
             ))
         };
         assert_eq!(check().code, Some(2));
-        // the later runs find stored states
-        for (arguments, needs_tool) in [
+        // The second and third runs start with cached state.
+        for (arguments, uses_state_pull) in [
             ("--all", false),
             ("--all", true),
             ("--all --all-workspaces", true),
         ] {
-            if needs_tool {
-                service.require_tool();
+            if uses_state_pull {
+                service.force_state_pull();
             }
             assert_eq!(
                 service.refresh(arguments, None).stack_messages(),
@@ -148,7 +157,8 @@ fn tags_and_prefixes_stand_for_the_listed_workspaces() {
         }
         assert!(!check().err.contains("no readable state"));
 
-        // A state that is cached for `default` goes only if it was fetched under its real name.
+        // State imported under the plain stack name is deleted only if the same lineage has been
+        // fetched under a workspace's name.
         for (lineage, stays) in [("solo", false), ("other", true)] {
             let world = &service.world;
             world.write("old.json", state(lineage, 0));
@@ -170,10 +180,10 @@ fn tags_and_prefixes_stand_for_the_listed_workspaces() {
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn a_name_stands_for_the_stack_itself() {
+fn workspace_selected_by_name_is_cached_under_the_plain_stack_name() {
     with_each_tool(|tool| {
         let service = Service::start(tool);
-        service.require_tool();
+        service.force_state_pull();
         let named = r#"workspaces { name = "solo" }"#;
         service.add_stack("cloud", "cloud", named, "solo");
         service.add_stack("remote", r#"backend "remote""#, named, "default");
@@ -186,7 +196,7 @@ fn a_name_stands_for_the_stack_itself() {
                 ]
             );
         }
-        // a workspace that was deleted after `init` is not created again
+        // A workspace that was deleted after `init` isn't recreated.
         for file in ["main.tf", ".terraform/terraform.tfstate"] {
             let path = format!("cloud/{file}");
             let text = service.world.read(&path).replace("solo", "gone");
@@ -200,10 +210,10 @@ fn a_name_stands_for_the_stack_itself() {
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn without_a_workspaces_block_the_user_names_the_workspace() {
+fn cloud_block_without_workspaces_requires_an_explicit_workspace() {
     with_each_tool(|tool| {
         let service = Service::start(tool);
-        service.require_tool();
+        service.force_state_pull();
         service.add_stack("a", "cloud", "", "solo");
         let unnamed = |name: &str| {
             format!(
@@ -226,7 +236,8 @@ fn without_a_workspaces_block_the_user_names_the_workspace() {
         }
         assert_eq!(service.refresh("a@misspelt", None).code, Some(1));
 
-        // one variable cannot name the states of two directories
+        // `TF_WORKSPACE` is ignored if two directories need it, since both would receive the same
+        // state.
         service
             .world
             .write("b/main.tf", service.world.read("a/main.tf"));

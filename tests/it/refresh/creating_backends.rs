@@ -1,8 +1,6 @@
-//! Tests that `refresh` doesn't create state in backends where Terraform or OpenTofu would do so
-//! just by reading a missing one.
-//!
-//! These tests exercise those programs instead of direct reading, because the endpoint comes from
-//! the repository while the token belongs to the user.
+//! Tests that `refresh` doesn't create state in backends such as `gcs`, where `state pull` creates
+//! a missing `default` state just by reading it. The endpoint here comes from the repository, so
+//! `refresh` doesn't read the backend itself and falls back to Terraform or OpenTofu.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::mock::{ReadOnlyServer, init, isolated_command, state};
@@ -19,7 +17,7 @@ const OBJECTS: [&str; 4] = [
     "plain/default.tfstate",
 ];
 
-/// The bucket `bk` in Cloud Storage.
+/// Starts a mock of the Cloud Storage bucket `bk`, which contains [`OBJECTS`].
 fn start_bucket() -> ReadOnlyServer {
     ReadOnlyServer::start(|_, path, query| {
         if path == "/storage/v1/b/bk/o" {
@@ -37,6 +35,7 @@ fn start_bucket() -> ReadOnlyServer {
     })
 }
 
+/// Writes a stack with a `gcs` backend. `prefix` is the whole argument, or empty to omit it.
 fn add_gcs_stack(world: &Example, bucket: &ReadOnlyServer, stack: &str, prefix: &str) {
     let endpoint = format!(
         r#"storage_custom_endpoint = "http://{}/storage/v1/""#,
@@ -53,7 +52,7 @@ const NOT_READ: &str = "the `default` workspace wasn't read, because reading it 
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn gcs_gets_no_state_in_the_default_workspace() {
+fn refresh_does_not_create_default_state_in_gcs() {
     with_each_tool(refresh_initialized);
 }
 
@@ -84,7 +83,7 @@ fn refresh_initialized(tool: Tool) {
 
     let requested = refresh("refresh both --workspace default");
     assert_eq!(requested.stack_messages(), [fetched("both")]);
-    // the stored state shows that `default` exists
+    // The cached state of `both` now proves that its `default` workspace exists.
     let all = refresh("refresh both net --all-workspaces");
     assert_eq!(
         all.stack_messages(),
@@ -99,7 +98,7 @@ fn refresh_initialized(tool: Tool) {
     assert!(all.err.contains(&format!("note: net: {NOT_READ}")));
     assert_eq!(refresh("refresh --all").code, Some(0));
 
-    // The server does see the write that the guard prevents.
+    // Asking for `default` explicitly does cause a write, so the mock is able to detect one.
     let arguments = "refresh net --workspace default";
     run_binary(&mut isolated_command(tool, &world, arguments));
     assert!(bucket.take_writes()[0].contains("net/default.tflock"));
@@ -136,7 +135,7 @@ fn refresh_fresh_clone(tool: Tool) {
 }
 
 #[test]
-fn only_backends_that_create_a_state_are_listed_first() {
+fn workspaces_are_listed_first_only_if_state_pull_could_create_state() {
     for (kind, command) in [
         ("azurerm", "workspace list"),
         ("kubernetes", "workspace list"),
@@ -149,7 +148,8 @@ fn only_backends_that_create_a_state_are_listed_first() {
             }}
         "#};
         world.workspace.write("a/main.tf", backend);
-        // such an import can come from any workspace
+        // The output of `show -json` can come from any workspace, so importing it doesn't prove
+        // that `default` exists.
         let shown = r#"{"format_version":"1.0","values":{"root_module":{}}}"#;
         world.outside.write("shown.json", shown);
         let file = world.outside.path("shown.json");

@@ -28,7 +28,8 @@ use indoc::formatdoc;
 
 use crate::refresh::{Run, run_binary};
 
-/// A fresh clone on a machine without `terraform` and `tofu`.
+/// An uninitialized repository on a machine without `terraform` or `tofu`. All HTTP requests go to
+/// `gateway`, a proxy that plays the part of the cloud.
 struct FreshClone<'a> {
     files: Example,
     home: Example,
@@ -46,7 +47,7 @@ impl<'a> FreshClone<'a> {
         }
     }
 
-    /// `block` is a `backend` or `cloud` block. A semicolon stands for a line break.
+    /// Writes a stack with the given `backend` or `cloud` block, in which `;` stands for a newline.
     fn add_stack(&self, stack: &str, block: &str) {
         let text = formatdoc! {"
             terraform {{
@@ -56,10 +57,13 @@ impl<'a> FreshClone<'a> {
         self.files.write(&format!("{stack}/main.tf"), text);
     }
 
+    /// Builds a `gantrycd-ls refresh` command.
     fn command(&self, arguments: &str, variables: &[(&str, &str)]) -> Command {
         self.binary(&format!("refresh {arguments}"), variables)
     }
 
+    /// Builds a `gantrycd-ls` command whose environment has only `HOME`, `PATH`, the proxy settings
+    /// and `variables`.
     fn binary(&self, arguments: &str, variables: &[(&str, &str)]) -> Command {
         let mut command = Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
         command
@@ -78,11 +82,12 @@ impl<'a> FreshClone<'a> {
         run_binary(&mut self.command(arguments, variables))
     }
 
+    /// Runs `check --require-states`, which exits with 2 if any state is missing or outdated.
     fn require_states(&self) -> Run {
         run_binary(&mut self.binary("check --require-states", &[]))
     }
 
-    /// The message about the only stack.
+    /// Force-refreshes a repository with a single stack, and returns that stack's result.
     fn message(&self, variables: &[(&str, &str)]) -> String {
         let run = self.refresh("--all --force", variables);
         let [message] = &run.stack_messages()[..] else {
@@ -91,7 +96,7 @@ impl<'a> FreshClone<'a> {
         message.clone()
     }
 
-    /// Runs a real tool in a stack, as the pipeline does.
+    /// Runs real Terraform or OpenTofu in a stack, as a pipeline would.
     fn run_tool(&self, tool: Tool, stack: &str, arguments: &str, variables: &[(&str, &str)]) {
         let mut command = tool.command(&self.files.path(stack));
         command
@@ -101,7 +106,8 @@ impl<'a> FreshClone<'a> {
         gantrycd_support::tools::run(&mut command);
     }
 
-    /// Lets a real tool write a state with this number of resources.
+    /// Applies `count` resources to `name`, which is `STACK` or `STACK@WORKSPACE`, and then leaves
+    /// the directory uninitialized again.
     fn apply(&self, tool: Tool, name: &str, count: usize, variables: &[(&str, &str)]) {
         let (stack, workspace) = name.split_once('@').unwrap_or((name, "default"));
         let resources = formatdoc! {r#"
@@ -120,11 +126,11 @@ impl<'a> FreshClone<'a> {
     }
 }
 
-/// The messages about stacks, without serials.
-fn counts(run: &Run) -> Vec<String> {
+/// Returns each stack's result without its serial, such as `a: 2 resources`.
+fn without_serials(run: &Run) -> Vec<String> {
     let messages = run.stack_messages();
-    let counts = messages
+    messages
         .iter()
-        .map(|it| it.split(", serial").next().unwrap());
-    counts.map(str::to_owned).collect()
+        .map(|it| it.split(", serial").next().unwrap().to_owned())
+        .collect()
 }

@@ -10,12 +10,16 @@ use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
 
 use crate::refresh::World;
-use crate::refresh::editor_steps::{assert_no_message, refresh, take_message};
+use crate::refresh::editor_steps::{assert_no_message, position_of, refresh, take_message};
 
 const EXECUTE: &str = "workspace/executeCommand";
 
-/// Starts a server that writes a log and a recording. It gets no file events, so it must reload the
-/// fetched states by itself.
+// LSP error codes.
+const INVALID_PARAMS: i64 = -32602;
+const REQUEST_CANCELLED: i64 = -32800;
+
+/// Starts a server that writes a log and a recording. It receives no file events, so it must reload
+/// the state that it fetches by itself.
 fn start(world: &World, options: &Value) -> TestEditor {
     let log = world.outside.path("log");
     let record = world.outside.path("record");
@@ -29,13 +33,14 @@ fn start(world: &World, options: &Value) -> TestEditor {
         .start()
 }
 
-/// The states have a queue without a block, which is not the subject here.
+/// Turns off the `data-loss` check, which would report the queue that is in each test state but not
+/// in the configuration.
 fn without_data_loss(mut settings: Value) -> Value {
     settings["checks"]["data-loss"] = json!("off");
     settings
 }
 
-/// Takes the token of the only new progress report.
+/// Returns the token of the progress report that the server has just created.
 fn take_token(editor: &mut TestEditor) -> Value {
     let created = editor.take("window/workDoneProgress/create");
     assert_eq!(created.len(), 1, "{created:?}");
@@ -53,8 +58,15 @@ fn take_progress(editor: &mut TestEditor, token: &Value) -> Vec<Value> {
     messages
 }
 
+/// Returns the stacks that the `gantrycd.status` command reports.
 fn list_stacks(editor: &mut TestEditor) -> Value {
     editor.execute("gantrycd.status", json!([])).unwrap()["stacks"].take()
+}
+
+/// Returns the hover text for the bucket in stack `a`.
+fn hover_bucket(editor: &mut TestEditor) -> String {
+    let (line, column) = position_of(editor, "a/main.tf", "aws_s3_bucket");
+    editor.hover("a/main.tf", line, column).unwrap().0
 }
 
 #[test]
@@ -63,10 +75,10 @@ fn refreshed_states_are_used_immediately() {
     for stack in ["a", "b"] {
         world.state(stack, &bucket("arn:aws:s3:::shared", 5));
     }
-    world.set_behaviour("c", "uninitialised");
+    world.set_behavior("c", "uninitialised");
     let mut editor = start(&world, &json!(null));
     editor.open("a/main.tf");
-    let (before, _) = editor.hover("a/main.tf", 3, 12).unwrap();
+    let before = hover_bucket(&mut editor);
     assert!(
         before.starts_with("Identity unknown") && before.contains("`gantrycd-ls init`"),
         "{before}"
@@ -106,7 +118,7 @@ fn refreshed_states_are_used_immediately() {
     assert_eq!(result["failed"][0]["stack"], "c");
     assert_eq!(result["failed"][0]["kind"], "not initialised");
 
-    let (hover, _) = editor.hover("a/main.tf", 3, 12).unwrap();
+    let hover = hover_bucket(&mut editor);
     assert!(hover.contains("Identity `arn:aws:s3:::shared`"), "{hover}");
     assert!(
         hover.contains("Also managed by [`aws_s3_bucket.b` in stack `b`]"),
@@ -115,6 +127,7 @@ fn refreshed_states_are_used_immediately() {
     let recorded = "cached less than a minute ago";
     assert!(hover.contains(recorded), "{hover}");
     for file in ["a/main.tf", "b/main.tf"] {
+        // The range is that of `resource "aws_s3_bucket" "b"`.
         let found = editor.diagnostics(file).to_string();
         assert!(
             found.contains("error duplicate-identity 3:0-3:28"),
@@ -150,7 +163,7 @@ fn a_cancelled_refresh_stops_all_its_processes() {
     "};
     world.workspace.write("gantrycd.hcl", settings);
     for stack in ["a", "b", "c"] {
-        world.set_behaviour(stack, "fork-and-hang");
+        world.set_behavior(stack, "fork-and-hang");
     }
     let mut editor = start(&world, &json!(null));
     for cancels_request in [false, true] {
@@ -169,19 +182,19 @@ fn a_cancelled_refresh_stops_all_its_processes() {
         );
         let answer = editor.answer(id);
         if cancels_request {
-            assert_eq!(answer.unwrap_err()["code"], -32800);
+            assert_eq!(answer.unwrap_err()["code"], REQUEST_CANCELLED);
         } else {
             assert_eq!(answer.unwrap()["cancelled"], true);
         }
         world.expect_no_processes();
     }
-    // the server exits during a refresh
+    // The processes are also stopped if the server exits during a refresh.
     start_hanging_refresh(&mut editor, &world, &["a"]);
     editor.connection.close_input();
     world.expect_no_processes();
 }
 
-/// Returns the id of the request, when the tool runs for each stack.
+/// Requests a refresh, waits until `tofu` is running for every stack, and returns the request ID.
 fn start_hanging_refresh(editor: &mut TestEditor, world: &World, stacks: &[&str]) -> i64 {
     editor.hold(Hold::Network);
     let params = json!({ "command": "gantrycd.refresh", "arguments": [{ "stacks": stacks }] });
@@ -194,7 +207,7 @@ fn start_hanging_refresh(editor: &mut TestEditor, world: &World, stacks: &[&str]
 }
 
 #[test]
-fn an_untrusted_workspace_runs_no_tools() {
+fn untrusted_workspace_never_runs_tofu() {
     let world = World::new(&["a"]);
     let on = json!({
         "trusted": false,
@@ -218,7 +231,7 @@ fn an_untrusted_workspace_runs_no_tools() {
 #[test]
 fn states_are_refreshed_on_save_only_if_the_user_enables_it() {
     let world = World::new(&["a", "b"]);
-    // a repository cannot enable it
+    // A repository can't enable it.
     let file = indoc! {"
         states {
           refresh_on_save = true
@@ -246,9 +259,9 @@ fn states_are_refreshed_on_save_only_if_the_user_enables_it() {
     assert_eq!(
         asked,
         ["a|state pull -no-color|default|1|0"],
-        "of its stack alone"
+        "only the stack of the saved file is fetched"
     );
-    let (hover, _) = editor.hover("a/main.tf", 3, 12).unwrap();
+    let hover = hover_bucket(&mut editor);
     assert!(hover.contains("Identity `arn:aws:s3:::a`"), "{hover}");
     assert_no_message(&mut editor);
     editor.finish();
@@ -264,9 +277,9 @@ fn invalid_commands_and_arguments_are_refused() {
         ("gantrycd.nothing", json!(null)),
     ] {
         let refusal = editor.execute(command, json!([argument])).unwrap_err();
-        assert_eq!(refusal["code"], -32602);
+        assert_eq!(refusal["code"], INVALID_PARAMS);
     }
-    // with the client's own progress token, and without arguments
+    // A request without arguments is valid, and may bring its own progress token.
     let params = json!({ "command": "gantrycd.refresh", "workDoneToken": "mine" });
     assert_eq!(editor.request(EXECUTE, params)["refreshed"], 1);
     assert!(editor.take("window/workDoneProgress/create").is_empty());
@@ -280,9 +293,9 @@ fn invalid_commands_and_arguments_are_refused() {
 }
 
 #[test]
-fn a_stack_without_a_state_is_recorded_and_its_workspaces_are_named() {
+fn stack_is_recorded_as_never_applied_only_after_fetching_all_workspaces() {
     let world = World::new(&["a"]);
-    world.set_behaviour("a", "nothing");
+    world.set_behavior("a", "nothing");
     let mut editor = start(&world, &json!(null));
     let mut fetch = |argument: Value| {
         let result = refresh(&mut editor, argument);
@@ -300,7 +313,7 @@ fn a_stack_without_a_state_is_recorded_and_its_workspaces_are_named() {
 }
 
 #[test]
-fn a_state_counts_again_when_the_edit_of_its_key_is_undone() {
+fn cached_state_is_used_again_when_a_backend_edit_is_undone() {
     let world = World::new(&["a"]);
     let text = |key: &str| {
         formatdoc! {r#"

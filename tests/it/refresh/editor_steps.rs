@@ -5,17 +5,19 @@ use std::time::Duration;
 use gantrycd_support::test_editor::TestEditor;
 use serde_json::{Value, json};
 
+/// The LSP method for a message with buttons.
 pub const QUESTION: &str = "window/showMessageRequest";
 
-/// After this time, a new server asks its question or runs its first round.
-pub const FIRST_ROUND: Duration = Duration::from_millis(500);
+/// How long a new server waits before it asks for consent or first polls for newer state.
+pub const FIRST_POLL_DELAY: Duration = Duration::from_millis(500);
 
-/// The time between two rounds.
-pub const ROUND: Duration = Duration::from_secs(30);
+/// The time between background polls for the stacks of open files.
+pub const POLL_INTERVAL: Duration = Duration::from_secs(30);
 
-/// The time between two rounds for a state that no open file needs.
-pub const UNWATCHED_ROUND: Duration = Duration::from_secs(5 * 60);
+/// The time between background polls for all other stacks.
+pub const SLOW_POLL_INTERVAL: Duration = Duration::from_secs(5 * 60);
 
+/// Executes the `gantrycd.refresh` command, and returns its result.
 #[track_caller]
 pub fn refresh(editor: &mut TestEditor, argument: Value) -> Value {
     editor
@@ -23,13 +25,25 @@ pub fn refresh(editor: &mut TestEditor, argument: Value) -> Value {
         .unwrap()
 }
 
-/// Clicks a button of the oldest open question, and returns its text.
+/// The ID and title of each button. Editor plugins rely on the IDs, and older ones on the titles.
+const BUTTONS: [(&str, &str); 7] = [
+    ("keep", "Fetch and keep current"),
+    ("once", "Fetch once"),
+    ("never", "Not for this repository"),
+    ("retry", "Retry"),
+    ("replace", "Replace the outdated states"),
+    ("fetch-again", "Fetch again"),
+    ("show-log", "Show Log"),
+];
+
+/// Clicks the button `title` on the oldest unanswered prompt, and returns the prompt's text.
 #[track_caller]
 pub fn choose(editor: &mut TestEditor, title: &str) -> String {
-    // The user has seen these, so they no longer count as new messages.
+    // The user has now seen the prompts, so `take_message` shouldn't return them.
     editor.take(QUESTION);
-    let button = json!({ "title": title });
-    let question = editor.answer_question(QUESTION, button.clone());
+    let question = editor.answer_question(QUESTION, json!({ "title": title }));
+    let (id, _) = BUTTONS.iter().find(|(_, it)| *it == title).expect(title);
+    let button = json!({ "id": id, "title": title });
     let buttons = question["actions"].as_array().unwrap();
     assert!(buttons.contains(&button), "{question}");
     question["message"].as_str().unwrap().to_owned()
@@ -46,6 +60,12 @@ pub fn take_message(editor: &mut TestEditor) -> String {
 #[track_caller]
 pub fn assert_no_message(editor: &mut TestEditor) {
     assert_eq!(take_messages(editor), [""; 0]);
+}
+
+/// Returns the line and column where `text` first occurs in an open file.
+#[track_caller]
+pub fn position_of(editor: &TestEditor, file: &str, text: &str) -> (u32, u32) {
+    editor.find_position(file, editor.text(file).find(text).unwrap())
 }
 
 fn take_messages(editor: &mut TestEditor) -> Vec<String> {

@@ -1,5 +1,6 @@
-//! Tests for failures of `tofu` during a refresh. Each one must produce a clear message, preserve
-//! the cached state, leave no process running and not affect other stacks.
+//! Tests how `refresh` selects stacks and runs a fake `tofu`, and what happens when that fails.
+//! Each failure must produce a clear message, preserve the cached state, leave no process running
+//! and not affect other stacks.
 
 use std::ffi::OsStr;
 use std::fs;
@@ -12,7 +13,8 @@ use indoc::indoc;
 use crate::refresh::{World, arn};
 
 #[test]
-fn each_error_has_its_message_and_affects_one_stack() {
+fn each_tofu_failure_is_reported_and_affects_only_its_own_stack() {
+    // Each stack is named after the behavior that the fake `tofu` shows for it in the later runs.
     let failing = [
         ("deaf", "`tofu` timed out after 1 s and was stopped"),
         (
@@ -50,8 +52,8 @@ fn each_error_has_its_message_and_affects_one_stack() {
              \"tofu init\"",
         ),
     ];
-    let well = ["fork", "good", "nothing"];
-    let names: Vec<_> = failing.iter().map(|it| it.0).chain(well).collect();
+    let succeeding = ["fork", "good", "nothing"];
+    let names: Vec<_> = failing.iter().map(|it| it.0).chain(succeeding).collect();
     let world = World::new(&names);
     world.outside.write("workspaces", "* default\n");
     let first = world.run(&["refresh", "--all"]);
@@ -59,11 +61,12 @@ fn each_error_has_its_message_and_affects_one_stack() {
     assert_eq!(first.out, "14 of 14 stacks refreshed\n");
 
     for name in &names {
-        world.set_behaviour(name, name);
+        world.set_behavior(name, name);
         world.state(name, &bucket(&arn(name), 2));
     }
     let before: Vec<_> = failing.iter().map(|it| world.cached(it.0)).collect();
-    // Only tools that never end get a short time limit. On a busy machine, others would reach it too.
+    // Only the stacks that hang get a short timeout, because on a busy machine the others could
+    // reach it too.
     let hanging = ["deaf", "fork-and-hang", "hang"];
     let mut ending = names.clone();
     ending.retain(|name| !hanging.contains(name));
@@ -97,14 +100,14 @@ fn each_error_has_its_message_and_affects_one_stack() {
         "0 of 3 stacks refreshed, 3 failed (3 timed out)\n"
     );
     let after: Vec<_> = failing.iter().map(|it| world.cached(it.0)).collect();
-    assert!(before == after, "an error changed a stored state");
+    assert!(before == after, "an error changed the cached state");
     assert!(world.cached("nothing").is_some());
     world.expect_no_processes();
     world.expect_no_secrets();
 }
 
 #[test]
-fn only_reading_commands_are_run() {
+fn only_read_only_tofu_commands_are_run() {
     let world = World::new(&["a"]);
     world.workspace.write("a/.terraform.lock.hcl", "");
     world.state("a", &bucket(&arn("a"), 1));
@@ -121,6 +124,7 @@ fn only_reading_commands_are_run() {
     for command in commands {
         world.run(command);
     }
+    // Each call is logged as `STACK|ARGUMENTS|TF_WORKSPACE|TF_IN_AUTOMATION|TF_INPUT`.
     let mut asked = world.take_calls();
     asked.dedup();
     assert_eq!(
@@ -137,7 +141,7 @@ fn only_reading_commands_are_run() {
         none.stack_messages(),
         ["a@nope: there is no workspace `nope` in a: the backend has `default` and `dev`"]
     );
-    // `state pull` would have created the workspace
+    // `state pull` must not run, because it would create the workspace.
     assert_eq!(
         world.take_calls(),
         ["a|workspace list -no-color|default|1|0"]
@@ -152,7 +156,7 @@ fn only_reading_commands_are_run() {
 }
 
 #[test]
-fn a_missing_tool_is_reported() {
+fn missing_tofu_or_terraform_binary_is_reported() {
     let world = World::new(&["a", "b"]);
     world.workspace.write("b/.terraform-version", "1.11.4\n");
     let empty = world.workspace.path("empty");
@@ -172,6 +176,7 @@ fn a_missing_tool_is_reported() {
         none.out,
         "0 of 2 stacks refreshed, 2 failed (2 missing a required program)\n"
     );
+    // Add the fake `tofu` and the programs that it needs, but still no `terraform`.
     let system = |name: &str| world.workspace.path(&format!("empty/{name}"));
     for name in ["sh", "cat", "sed", "printf"] {
         let there = ["/bin", "/usr/bin"].map(|it| format!("{it}/{name}"));
@@ -185,9 +190,9 @@ fn a_missing_tool_is_reported() {
 }
 
 #[test]
-fn only_the_user_can_read_cached_states() {
+fn cached_state_is_readable_only_by_its_owner() {
     let world = World::new(&["live/a"]);
-    // the directory exists already, and others can read it
+    // The directory already exists and is world-readable.
     fs::create_dir_all(world.workspace.path(".gantrycd/state/live")).unwrap();
     fs::set_permissions(
         world.workspace.path(".gantrycd/state"),
@@ -205,11 +210,12 @@ fn only_the_user_can_read_cached_states() {
     assert_eq!(mode(".gantrycd/state/live/a.json"), 0o600);
     let ignored = world.workspace.read(".gantrycd/.gitignore");
     assert!(ignored.lines().any(|it| it == "*"), "{ignored}");
-    // a user may want to commit the cache
+    // An edited `.gitignore` is left alone, since the user may want to commit the cache.
     world.workspace.write(".gantrycd/.gitignore", "");
     assert_eq!(world.run(&["refresh", "--all"]).code, Some(0));
     assert_eq!(world.workspace.read(".gantrycd/.gitignore"), "");
 
+    // A symlink can't redirect the cache to another directory.
     let elsewhere = world.outside.path("elsewhere");
     fs::create_dir(&elsewhere).unwrap();
     fs::remove_dir_all(world.workspace.path(".gantrycd")).unwrap();
@@ -249,13 +255,18 @@ fn an_older_state_replaces_a_newer_one_only_with_force() {
 }
 
 #[test]
-fn a_deleted_file_is_a_change() {
+fn deleting_a_file_marks_its_stack_as_changed() {
     let world = World::new(&["a", "b"]);
     world.workspace.write("a/table.tf", "");
     world.run(&["refresh", "--all"]);
     world.workspace.remove("a/table.tf");
-    // The clock of a file system can be too coarse to tell the two steps apart.
-    let cached_at = world.inventory("a").metadata().unwrap().modified().unwrap();
+    // File timestamps can be too coarse to show that the deletion came after the refresh.
+    let cached_at = world
+        .cached_path("a")
+        .metadata()
+        .unwrap()
+        .modified()
+        .unwrap();
     let directory = fs::File::open(world.workspace.path("a")).unwrap();
     directory
         .set_modified(cached_at + std::time::Duration::from_secs(1))
@@ -296,7 +307,7 @@ fn stacks_can_be_selected_by_name_glob_and_change() {
     );
     assert_eq!(names(&["--changed"]), [""; 0]);
     let stored_at = world
-        .inventory("live/b")
+        .cached_path("live/b")
         .metadata()
         .unwrap()
         .modified()
@@ -305,14 +316,14 @@ fn stacks_can_be_selected_by_name_glob_and_change() {
     edited
         .set_modified(stored_at + std::time::Duration::from_secs(1))
         .unwrap();
-    fs::remove_file(world.inventory("test/a")).unwrap();
+    fs::remove_file(world.cached_path("test/a")).unwrap();
     assert_eq!(names(&["--changed"]), ["live/b", "test/a"]);
     assert_eq!(
         names(&["live/a", "--workspace", "dev", "--workspace", "default"]),
         ["live/a", "live/a@dev"]
     );
     assert_eq!(names(&["live/a@dev"]), ["live/a@dev"]);
-    // cached workspaces are refreshed from now on
+    // Once a workspace is cached, `--all` includes it.
     assert_eq!(
         names(&["--all"]),
         ["live/a", "live/a@dev", "live/b", "test/a"]
@@ -353,10 +364,10 @@ fn without_a_selection_only_changed_stacks_are_fetched() {
 }
 
 #[test]
-fn only_force_deletes_the_cache_of_a_state_that_is_gone() {
+fn cached_state_missing_from_the_backend_is_only_deleted_with_force() {
     let world = World::new(&["a"]);
     world.run(&["refresh", "a"]);
-    world.set_behaviour("a", "nothing");
+    world.set_behavior("a", "nothing");
     world.outside.write("workspaces", "* default\n");
     let run = world.run(&["refresh", "a"]);
     assert!(
@@ -373,7 +384,7 @@ fn only_force_deletes_the_cache_of_a_state_that_is_gone() {
 }
 
 #[test]
-fn the_environment_need_not_be_utf_8() {
+fn refresh_succeeds_with_a_non_utf8_environment_variable() {
     let world = World::new(&["a"]);
     let mut command = world.command(&["refresh", "a"]);
     let run = crate::refresh::run_binary(command.env("A_TOKEN", OsStr::from_bytes(b"\xff")));

@@ -12,7 +12,7 @@ use crate::refresh::{World, arn};
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn each_backend_file_is_fetched_without_a_write() {
+fn uninitialized_stacks_are_fetched_once_per_backend_file_without_writing() {
     with_each_tool(refresh_fresh_clone);
 }
 
@@ -41,6 +41,7 @@ fn refresh_fresh_clone(tool: Tool) {
         let arguments: Vec<_> = backend.lines().filter(|it| it.contains('=')).collect();
         clone.write(&format!("api/{name}.http.tfbackend"), arguments.join("\n"));
     }
+    // Discard the requests made so far.
     server.requests();
 
     let refreshed = run(tool, &clone, &["refresh", "--all", "--all-workspaces"]);
@@ -62,12 +63,13 @@ fn refresh_fresh_clone(tool: Tool) {
         requests.iter().all(|it| it.starts_with("GET ")),
         "{requests:?}"
     );
+    // `refresh` leaves nothing next to `main.tf`.
     assert_eq!(std::fs::read_dir(clone.path("web")).unwrap().count(), 1);
 }
 
 #[test]
 #[ignore = "needs OpenTofu"]
-fn a_passphrase_from_a_variable_needs_no_init() {
+fn state_encrypted_with_a_passphrase_variable_is_fetched_without_manual_init() {
     let tool = Tool::OpenTofu;
     tool.require();
     let (clone, server) = (Example::empty(), StateServer::start());
@@ -103,7 +105,7 @@ fn a_passphrase_from_a_variable_needs_no_init() {
     assert_eq!(run.stack_messages(), ["a: 1 resource, serial 1"]);
 }
 
-/// The stack `a` with this backend and its `key`.
+/// Creates the stack `a` with a backend of type `kind`, whose `key` is the given HCL expression.
 fn world_with_backend(kind: &str, key: &str) -> World {
     let world = World::new(&["a"]);
     let text = formatdoc! {r#"
@@ -119,6 +121,7 @@ fn world_with_backend(kind: &str, key: &str) -> World {
     world
 }
 
+/// Writes the backend configuration that `init` would have recorded for stack `a`.
 fn record_init(world: &World, kind: &str, key: &str) {
     let record = json!({ "backend": { "type": kind, "config": { "key": key, "unset": null } } });
     world
@@ -127,7 +130,8 @@ fn record_init(world: &World, kind: &str, key: &str) {
 }
 
 #[test]
-fn init_runs_only_if_the_backend_is_complete_and_is_not_written() {
+fn init_runs_only_if_the_backend_is_fully_configured_and_would_not_be_modified() {
+    // `recorded` is the key that the last `init` used, and `option` is passed to `refresh`.
     for (kind, key, recorded, option, runs_init) in [
         ("s3", "\"k\"", None, None, true),
         ("s3", "\"k\"", Some("k"), None, true),
@@ -153,6 +157,8 @@ fn init_runs_only_if_the_backend_is_complete_and_is_not_written() {
             "{kind} {key} {calls:?}"
         );
         if runs_init {
+            // `init` runs in a temporary directory. The call is logged as
+            // `STACK|ARGUMENTS|TF_WORKSPACE|TF_IN_AUTOMATION|TF_INPUT`.
             let (directory, command) = calls[0]
                 .strip_prefix("a|-chdir=")
                 .unwrap()
@@ -169,7 +175,7 @@ fn init_runs_only_if_the_backend_is_complete_and_is_not_written() {
 }
 
 #[test]
-fn an_initialised_directory_serves_only_its_own_backend_file() {
+fn initialized_directory_is_only_used_for_the_matching_backend_file() {
     let world = world_with_backend("gcs", "\"\"");
     world.workspace.write("a/dev.tfbackend", "key = \"dev\"\n");
     world
@@ -211,11 +217,11 @@ fn a_path_selects_the_stacks_below_it() {
 }
 
 #[test]
-fn another_lineage_replaces_a_cached_state_only_by_force() {
+fn different_lineage_replaces_cached_state_only_with_force() {
     let world = World::new(&["a"]);
     world.run(&["refresh", "a"]);
-    let read_copy = || world.workspace.read(".gantrycd/state/a.json");
-    let marked = read_copy().replace("\"outdated\":false", "\"outdated\":true ");
+    let read_cached = || world.workspace.read(".gantrycd/state/a.json");
+    let marked = read_cached().replace("\"outdated\":false", "\"outdated\":true ");
     let mut other = bucket(&arn("other"), 9);
     other["lineage"] = json!("another");
     world.state("a", &other);
@@ -230,7 +236,7 @@ fn another_lineage_replaces_a_cached_state_only_by_force() {
     );
     assert_eq!(import("a").err, format!("error: {reason}\n"));
     assert_eq!(import("a@prod").code, Some(0));
-    assert_eq!(read_copy(), marked);
+    assert_eq!(read_cached(), marked);
     assert_eq!(
         world.run(&["refresh", "a", "--force"]).stack_messages(),
         ["a: 2 resources, serial 9"]

@@ -9,6 +9,7 @@ use serde_json::json;
 
 use crate::refresh::{Run, World, arn};
 
+/// Runs `import-state STACK -` with `text` on stdin.
 fn import_from_a_pipe(world: &World, stack: &str, text: &str) -> Run {
     let mut command = world.command(&["import-state", stack, "-"]);
     let command = command
@@ -16,7 +17,7 @@ fn import_from_a_pipe(world: &World, stack: &str, text: &str) -> Run {
         .stdout(Stdio::piped())
         .stderr(Stdio::piped());
     let mut child = command.spawn().unwrap();
-    // writing fails if the command stops reading early
+    // Writing fails if the command stops reading early.
     _ = child.stdin.take().unwrap().write_all(text.as_bytes());
     let output = child.wait_with_output().unwrap();
     Run {
@@ -26,7 +27,7 @@ fn import_from_a_pipe(world: &World, stack: &str, text: &str) -> Run {
     }
 }
 
-/// The output of `terraform show -json` for a bucket.
+/// Builds the output of `terraform show -json` for a bucket with sensitive attributes.
 fn show_output() -> String {
     let values = json!({
         "arn": arn("a"), "bucket": format!("{SECRET}-1"), "tags": {},
@@ -136,7 +137,7 @@ fn an_invalid_state_is_refused_and_the_cached_one_stays() {
         assert!(refused.err.contains(why), "{why}: {refused:?}");
         assert!(world.cached("a") == before, "{why}");
     }
-    let file = world.inventory("a");
+    let file = world.cached_path("a");
     let refused = world.run(&["import-state", "a", file.to_str().unwrap()]);
     let copy = "this file is already gantrycd-ls cached state: copy it to .gantrycd/state";
     assert!(refused.err.contains(copy), "{refused:?}");
@@ -184,7 +185,7 @@ fn a_cached_state_gives_the_same_findings_as_the_original() {
         })
         .to_string()
     });
-    // findings for the next apply, first with the original states, then with the cached ones
+    // Compare the findings for the original state files with those for the cached state.
     for (stack, state) in ["a", "b"].iter().zip(&states) {
         world
             .workspace
@@ -204,7 +205,7 @@ fn a_cached_state_gives_the_same_findings_as_the_original() {
         assert_eq!(import_from_a_pipe(&world, stack, state).code, Some(0));
     }
     assert_eq!(world.run(&["check"]).out, raw.out);
-    // removing an ignore comment works, although it was there when the state was cached
+    // Turning off an ignore comment takes effect, even though it was on when the state was cached.
     for stack in ["a", "b"] {
         let text = queue.replace("ignore=true", "ignore=false");
         world.workspace.write(&format!("{stack}/main.tf"), text);
@@ -214,7 +215,7 @@ fn a_cached_state_gives_the_same_findings_as_the_original() {
 }
 
 #[test]
-fn a_renamed_stack_is_no_duplicate_of_its_old_name() {
+fn renamed_stack_is_not_reported_as_a_duplicate_of_its_old_name() {
     let world = World::new(&[]);
     let main = indoc! {r#"
         terraform {
@@ -238,7 +239,7 @@ fn a_renamed_stack_is_no_duplicate_of_its_old_name() {
 }
 
 #[test]
-fn an_old_copy_is_mentioned_only_while_it_counts() {
+fn leftover_state_of_a_renamed_stack_is_mentioned_only_if_its_lineage_differs() {
     for (lineage, is_mentioned) in [("first", false), ("second", true)] {
         let world = World::new(&["old"]);
         let mut state = bucket("arn:aws:s3:::shop", 1);

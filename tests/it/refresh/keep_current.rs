@@ -12,27 +12,30 @@ use serde_json::{Value, json};
 
 use super::World;
 use super::editor_steps::{
-    FIRST_ROUND, QUESTION, ROUND, UNWATCHED_ROUND, assert_no_message, choose, refresh, take_message,
+    FIRST_POLL_DELAY, POLL_INTERVAL, QUESTION, SLOW_POLL_INTERVAL, assert_no_message, choose,
+    refresh, take_message,
 };
 
-/// After this long without an edit or a request, the user counts as away.
+/// After this long without an edit or a request, the server considers the user to be away.
 const AWAY_AFTER: Duration = Duration::from_secs(10 * 60);
 
-/// The paths of the list of workspaces, and of both states.
+// The request paths for listing workspaces and for downloading the state of each stack.
 const LIST: &str = "/states";
 const A: &str = "/states/a";
 const B: &str = "/states/b";
 
-/// A workspace with the stacks `a` and `b` in one bucket, and a user.
-struct Day {
+/// The stacks `a` and `b` with state in one mock S3 bucket, and a home directory in which the
+/// user's answer survives server restarts.
+struct Fixture {
     world: World,
     bucket: StateBucket,
     /// The path of each request.
     requests: Arc<Mutex<Vec<String>>>,
+    /// The serial of every state in the bucket.
     serial: Arc<Mutex<u64>>,
 }
 
-impl Day {
+impl Fixture {
     fn new() -> Self {
         let (requests, serial) = (
             Arc::<Mutex<Vec<String>>>::default(),
@@ -60,7 +63,7 @@ impl Day {
         }
     }
 
-    /// Also lets the time of the first round pass.
+    /// Starts a language server, and advances its clock to the first prompt or background poll.
     fn start_with(&self, settings: Value) -> TestEditor {
         let capabilities = json!({
             "window": { "showMessage": {} },
@@ -76,7 +79,7 @@ impl Day {
             .settings(settings)
             .file_events(FileEvents::Manual)
             .start();
-        editor.advance(FIRST_ROUND);
+        editor.advance(FIRST_POLL_DELAY);
         editor
     }
 
@@ -84,7 +87,7 @@ impl Day {
         self.start_with(json!(null))
     }
 
-    /// Answers the question of a first session.
+    /// Starts a first session, and clicks the button `title` on its prompt.
     fn answer(&self, title: &str) {
         let mut editor = self.start();
         let question = choose(&mut editor, title);
@@ -98,7 +101,7 @@ impl Day {
         }
     }
 
-    /// The sorted paths since the last call.
+    /// Takes the paths requested since the last call, sorted.
     fn take_requests(&self) -> Vec<String> {
         let mut paths = std::mem::take(&mut *self.requests.lock());
         paths.sort();
@@ -107,81 +110,82 @@ impl Day {
 
     #[track_caller]
     fn assert_serial(&self, stack: &str, serial: u64) {
-        let stored = std::fs::read_to_string(self.world.inventory(stack)).unwrap();
+        let stored = std::fs::read_to_string(self.world.cached_path(stack)).unwrap();
         assert!(
             stored.contains(&format!("\"serial\":{serial}}}")),
             "{stored}"
         );
     }
 
-    /// Lets the time of ten rounds pass, with an open file.
+    /// Opens a file, waits for ten poll intervals, and asserts that nothing was fetched or shown.
     #[track_caller]
     fn assert_no_request(&self, mut editor: TestEditor) {
         editor.open("a/main.tf");
-        editor.advance(10 * ROUND);
+        editor.advance(10 * POLL_INTERVAL);
         assert_no_message(&mut editor);
         assert_eq!(self.take_requests(), [""; 0]);
     }
 }
 
 #[test]
-fn nothing_is_fetched_without_the_answer_of_this_user() {
-    let day = Day::new();
-    day.assert_no_request(day.start_with(json!({ "trusted": false })));
-    // A closed question comes again.
-    let mut editor = day.start();
+fn nothing_is_fetched_without_the_users_consent() {
+    let fixture = Fixture::new();
+    fixture.assert_no_request(fixture.start_with(json!({ "trusted": false })));
+    // A dismissed prompt is shown again in the next session.
+    let mut editor = fixture.start();
     take_message(&mut editor);
     editor.answer_question(QUESTION, Value::Null);
-    day.assert_no_request(editor);
-    day.answer("Not for this repository");
-    assert_eq!(day.take_requests(), [""; 0]);
-    day.assert_no_request(day.start());
+    fixture.assert_no_request(editor);
+    fixture.answer("Not for this repository");
+    assert_eq!(fixture.take_requests(), [""; 0]);
+    fixture.assert_no_request(fixture.start());
 }
 
 #[test]
-fn one_fetch_is_not_repeated() {
-    let day = Day::new();
-    day.answer("Fetch once");
-    day.assert_serial("b", 1);
-    day.assert_no_request(day.start());
+fn fetch_once_does_not_enable_background_polling() {
+    let fixture = Fixture::new();
+    fixture.answer("Fetch once");
+    fixture.assert_serial("b", 1);
+    fixture.assert_no_request(fixture.start());
 }
 
 #[test]
-fn all_states_are_fetched_at_the_start_and_later_those_of_open_files() {
-    let day = Day::new();
-    day.answer("Fetch and keep current");
-    *day.serial.lock() = 2;
-    let mut editor = day.start();
-    day.assert_serial("a", 2);
-    day.assert_serial("b", 2);
-    assert_eq!(day.take_requests(), [LIST, A, B]);
+fn all_state_is_fetched_at_startup_and_open_stacks_are_polled_more_often() {
+    let fixture = Fixture::new();
+    fixture.answer("Fetch and keep current");
+    *fixture.serial.lock() = 2;
+    let mut editor = fixture.start();
+    fixture.assert_serial("a", 2);
+    fixture.assert_serial("b", 2);
+    assert_eq!(fixture.take_requests(), [LIST, A, B]);
     editor.open("a/main.tf");
     for serial in [3, 4] {
-        *day.serial.lock() = serial;
-        editor.advance(ROUND);
-        assert_eq!(day.take_requests(), [LIST, A]);
-        day.assert_serial("a", serial);
+        *fixture.serial.lock() = serial;
+        editor.advance(POLL_INTERVAL);
+        assert_eq!(fixture.take_requests(), [LIST, A]);
+        fixture.assert_serial("a", serial);
     }
-    editor.advance(UNWATCHED_ROUND - 3 * ROUND);
-    day.assert_serial("b", 2);
-    editor.advance(ROUND);
-    day.assert_serial("b", 4);
+    // Two intervals have passed, so this stops one interval before `b` is due.
+    editor.advance(SLOW_POLL_INTERVAL - 3 * POLL_INTERVAL);
+    fixture.assert_serial("b", 2);
+    editor.advance(POLL_INTERVAL);
+    fixture.assert_serial("b", 4);
 
-    // The rounds stop while the user is away.
-    editor.advance(AWAY_AFTER - UNWATCHED_ROUND);
-    day.take_requests();
-    editor.advance(10 * ROUND);
-    assert_eq!(day.take_requests(), [""; 0]);
+    // Polling stops while the user is away, and resumes after any request.
+    editor.advance(AWAY_AFTER - SLOW_POLL_INTERVAL);
+    fixture.take_requests();
+    editor.advance(10 * POLL_INTERVAL);
+    assert_eq!(fixture.take_requests(), [""; 0]);
     editor.hover("a/main.tf", 0, 0);
-    editor.advance(ROUND);
-    assert_eq!(day.take_requests(), [LIST, A, B]);
+    editor.advance(POLL_INTERVAL);
+    assert_eq!(fixture.take_requests(), [LIST, A, B]);
 }
 
 #[test]
-fn a_new_address_a_new_login_and_a_backend_for_the_tool_wait_for_the_user() {
-    let day = Day::new();
-    day.answer("Fetch and keep current");
-    let (workspace, backend) = (&day.world.workspace, day.bucket.backend("b"));
+fn polling_skips_new_buckets_new_credentials_and_backends_that_need_tofu() {
+    let fixture = Fixture::new();
+    fixture.answer("Fetch and keep current");
+    let (workspace, backend) = (&fixture.world.workspace, fixture.bucket.backend("b"));
     workspace.write(
         "b/main.tf",
         backend.replace(r#"access_key = "dummy""#, r#"access_key = "other""#),
@@ -197,21 +201,21 @@ fn a_new_address_a_new_login_and_a_backend_for_the_tool_wait_for_the_user() {
             }
         "#},
     );
-    let mut editor = day.start();
+    let mut editor = fixture.start();
     for stack in ["a", "b", "c", "d"] {
         editor.open(&format!("{stack}/main.tf"));
     }
-    assert_eq!(day.take_requests(), [LIST, A]);
+    assert_eq!(fixture.take_requests(), [LIST, A]);
     for serial in [2, 3] {
-        *day.serial.lock() = serial;
-        editor.advance(ROUND);
-        assert_eq!(day.take_requests(), [LIST, A]);
-        day.assert_serial("a", serial);
+        *fixture.serial.lock() = serial;
+        editor.advance(POLL_INTERVAL);
+        assert_eq!(fixture.take_requests(), [LIST, A]);
+        fixture.assert_serial("a", serial);
     }
-    assert!(day.world.take_calls().is_empty());
+    assert!(fixture.world.take_calls().is_empty());
 
     let status = editor.status();
     assert_eq!(status["notKeptCurrent"]["stacks"], 3);
     refresh(&mut editor, status["refresh"].clone());
-    assert!(day.take_requests().contains(&"/stranger/b".to_owned()));
+    assert!(fixture.take_requests().contains(&"/stranger/b".to_owned()));
 }

@@ -9,13 +9,14 @@ use indoc::formatdoc;
 
 use crate::refresh::World;
 
-/// The first downloads wait for each other, so that a busy machine reaches the parallelism too.
+/// Creates 200 stacks whose fake `tofu` logs `begin` and `end` to the file `work`. The first
+/// downloads wait for each other, so that even a busy machine reaches the `parallelism` limit.
 fn world(parallelism: usize) -> World {
     let names: Vec<_> = (0..200).map(|it| format!("s/{it:03}")).collect();
     let names: Vec<_> = names.iter().map(|it| &**it).collect();
     let world = World::new(&names);
     for name in names {
-        world.set_behaviour(name, "slow");
+        world.set_behavior(name, "slow");
     }
     world.outside.write("parallelism", parallelism.to_string());
     let settings = formatdoc! {"
@@ -45,22 +46,22 @@ fn the_number_of_parallel_downloads_is_limited() {
     let expected: Vec<_> = (1..=200).map(|it| format!("[{it}/200")).collect();
     assert_eq!(counts, expected);
     let work = fs::read_to_string(world.outside.path("work")).unwrap();
-    let (mut now, mut most) = (0, 0);
+    let (mut running, mut peak) = (0, 0);
     for line in work.lines() {
         match line {
-            "begin" => now += 1,
-            _ => now -= 1,
+            "begin" => running += 1,
+            _ => running -= 1,
         }
-        most = most.max(now);
+        peak = peak.max(running);
     }
-    assert_eq!((now, most), (0, 6));
+    assert_eq!((running, peak), (0, 6));
     world.expect_no_processes();
 }
 
 #[test]
-fn an_interrupted_refresh_does_not_wait_for_its_tools() {
+fn interrupted_refresh_stops_tofu_and_keeps_finished_downloads() {
     let world = world(4);
-    world.set_behaviour("s/100", "hang");
+    world.set_behavior("s/100", "hang");
     let mut refresh = world.command(&["refresh", "--all"]);
     let mut refresh = refresh
         .stdout(Stdio::piped())
@@ -70,7 +71,7 @@ fn an_interrupted_refresh_does_not_wait_for_its_tools() {
     let mut lines = BufReader::new(refresh.stderr.take().unwrap()).lines();
     let half = lines.find(|it| it.as_ref().is_ok_and(|it| it.starts_with("[100/200]")));
     assert!(half.is_some());
-    // `kill` is part of every shell, but not a program on every system
+    // Every shell has a `kill` builtin, but not every system has the program.
     let interrupt = format!("kill -INT {}", refresh.id());
     assert!(
         Command::new("sh")
@@ -92,7 +93,7 @@ fn an_interrupted_refresh_does_not_wait_for_its_tools() {
     );
     assert!(!out.contains("failed"), "{out}");
     world.expect_no_processes();
-    // finished downloads are kept
+    // Finished downloads are kept.
     assert!(
         fs::read_dir(world.workspace.path(".gantrycd/state/s"))
             .unwrap()

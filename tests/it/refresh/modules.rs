@@ -1,5 +1,6 @@
-//! Tests for `refresh --modules` with real Terraform and OpenTofu. All module packages come from
-//! `file://` URLs or from servers on loopback.
+//! Tests for `refresh --modules`, which uses real Terraform or OpenTofu to download remote modules
+//! into the *store*, `.gantrycd/modules`. A *package* is the contents of one download. All packages
+//! come from `file://` URLs or from servers on loopback.
 
 mod copies;
 mod editor;
@@ -25,21 +26,21 @@ use serde_json::Value;
 
 use crate::refresh::{Run, run_binary};
 
-/// A module whose bucket has the name of an input.
+/// A module that creates a bucket named after its `name` variable.
 const BUCKET: &str = indoc! {r#"
     variable "name" {}
     resource "aws_s3_bucket" "b" { bucket = var.name }
 "#};
 
-/// A workspace, and the repositories and archives of its modules.
-struct Shop {
+/// A workspace, plus the Git repositories and archives that its remote modules come from.
+struct Fixture {
     tool: Tool,
     workspace: Example,
     outside: Example,
     server: PackageHost,
 }
 
-impl Shop {
+impl Fixture {
     fn new(tool: Tool) -> Self {
         let (workspace, outside) = (Example::empty(), Example::empty());
         let server = PackageHost::start(outside.path("served"));
@@ -66,13 +67,14 @@ impl Shop {
         }
     }
 
-    /// A shop for a test that does not depend on the tool.
+    /// Creates the fixture for a test that doesn't need to run with both Terraform and OpenTofu.
     fn with_opentofu() -> Self {
         Tool::OpenTofu.require();
         Self::new(Tool::OpenTofu)
     }
 
-    /// A command without the user's credentials. Git can reach no host.
+    /// Builds a command that has none of the user's credentials, and whose Git can't reach any
+    /// host.
     fn command(&self, program: &str, directory: &Path) -> Command {
         let mut command = Command::new(program);
         let mut path = self.tool.search_path().into_os_string();
@@ -119,7 +121,8 @@ impl Shop {
         self.shell(&self.outside.path(&format!("git/{name}.git")), &script);
     }
 
-    /// Serves files as `NAME.tgz`, in the directory `top`. Returns the address of the archive.
+    /// Serves `files` as `NAME.tgz`, inside a directory called `top`, and returns the archive's
+    /// URL.
     fn archive(&self, name: &str, files: &[(&str, &str)]) -> String {
         for (file, text) in files {
             self.outside.write(&format!("{name}/top/{file}"), text);
@@ -129,7 +132,7 @@ impl Shop {
         format!("http://{}/{name}.tgz", self.server.host)
     }
 
-    /// Writes a stack with the call `m`. Its backend has no state.
+    /// Writes a stack that calls `source` as `module "m"`. Its backend has no state.
     fn stack(&self, name: &str, source: &str, arguments: &str) {
         let (host, call) = (&self.server.host, call(source, arguments));
         let text = formatdoc! {r#"
@@ -141,7 +144,7 @@ impl Shop {
         self.workspace.write(&format!("{name}/main.tf"), text);
     }
 
-    /// Writes an applied stack that reads the bucket `extra`.
+    /// Writes an applied stack with a data source that reads the bucket `extra`.
     fn reader(&self) {
         let text = "data \"aws_s3_bucket\" \"b\" { bucket = \"extra\" }\n";
         self.workspace.write("reader/main.tf", text);
@@ -149,13 +152,14 @@ impl Shop {
         (self.workspace).write("reader/terraform.tfstate", state.replace("owner", "reader"));
     }
 
+    /// Runs `check`, and returns its JSON report.
     fn check(&self) -> Value {
         let run = self.run("check --format=json --exclude=data-loss");
         serde_json::from_str(&run.out).expect(&run.err)
     }
 
-    /// The stacks with a gap for this reason.
-    fn stacks_with_gap(&self, reason: &str) -> Vec<String> {
+    /// Returns the stacks that `check` couldn't fully check for the given `reason`.
+    fn unchecked_stacks(&self, reason: &str) -> Vec<String> {
         let report = self.check();
         let gaps = report["summary"]["coverage"]["gaps"].as_array().unwrap();
         let gaps = gaps.iter().filter(|gap| gap["reason"] == reason);
@@ -163,7 +167,7 @@ impl Shop {
         names.map(|it| it.as_str().unwrap().to_owned()).collect()
     }
 
-    /// The path and the code of each finding.
+    /// Runs `check`, and returns each finding as `PATH CODE`.
     fn findings(&self) -> Vec<String> {
         let report = self.check();
         let findings = report["findings"].as_array().unwrap().iter();
@@ -171,7 +175,7 @@ impl Shop {
         findings.map(describe).collect()
     }
 
-    /// The names of the directories in the store, without their hashes.
+    /// Returns the sorted directory names in the store, without their hash suffixes.
     fn stored_packages(&self) -> Vec<String> {
         let entries = fs::read_dir(self.workspace.path(".gantrycd/modules")).unwrap();
         let directories = entries.flatten().filter(|it| it.path().is_dir());
@@ -182,6 +186,7 @@ impl Shop {
     }
 }
 
+/// Returns a `module "m"` block.
 fn call(source: &str, arguments: &str) -> String {
     formatdoc! {r#"
         module "m" {{
@@ -191,7 +196,7 @@ fn call(source: &str, arguments: &str) -> String {
     "#}
 }
 
-/// A state with buckets, each with the address of its module and its name.
+/// Builds a state from pairs of a module address and the name of the bucket in that module.
 fn state(buckets: &[(&str, &str)]) -> String {
     let resources = buckets.iter().map(|(module, name)| {
         let attributes =

@@ -1,5 +1,6 @@
-//! Tests that following the help text of `abandoned-state` resolves the finding, using real
-//! Terragrunt and OpenTofu.
+//! Moving a Terragrunt unit changes where its state is stored, which `abandoned-state` reports.
+//! This tests that following the finding's help text resolves it, using real Terragrunt and
+//! OpenTofu.
 
 use gantrycd_support::organization::Outcome;
 use gantrycd_support::terragrunt::AppliedUnits;
@@ -19,7 +20,7 @@ fn a_moved_unit_is_reported_until_its_state_is_pushed() {
                 .args(["check", "--since=HEAD", "live/web"]),
         )
     };
-    // The hook and `run_cmd` would print into the pulled state.
+    // Keep only `remote_state`, because the hook and `run_cmd` would print into the pulled state.
     let root = units.workspace.read("root.hcl");
     units
         .workspace
@@ -39,6 +40,7 @@ fn a_moved_unit_is_reported_until_its_state_is_pushed() {
         "{checked:?}"
     );
 
+    // Pull the state at the old path, and push it at the new one.
     git::run(units.workspace.root(), "mv live/web live/app");
     terragrunt("live/app", &["init", "-reconfigure"]);
     units

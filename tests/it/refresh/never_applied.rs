@@ -1,4 +1,5 @@
-//! Tests for stacks whose backend has no state, or only has state in other Terraform workspaces.
+//! Tests for stacks whose backend has no state, or only has state in other Terraform workspaces. If
+//! there is none at all, `refresh` caches a record that the stack was never applied.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::mock::{StateBucket, isolated_command, state};
@@ -9,6 +10,7 @@ use serde_json::{Value, json};
 
 use crate::refresh::{World, arn, run_binary};
 
+/// Exits with 2 unless every stack has current cached state or is known to have none.
 const REQUIRE: [&str; 2] = ["check", "--require-states"];
 
 #[test]
@@ -43,23 +45,20 @@ fn an_empty_default_workspace_does_not_hide_the_others() {
     });
 }
 
+/// Sets the `key` in the backend of stack `a`.
 fn set_key(world: &World, key: &str) {
     let backend = formatdoc! {r#"
-        backend "s3" {{
-          bucket = "b"
-          key = "{key}"
-        }}"#};
-    (world.workspace).write(
-        "a/main.tf",
-        formatdoc! {"
-            terraform {{
-              {backend}
-            }}
-        "},
-    );
+        terraform {{
+          backend "s3" {{
+            bucket = "b"
+            key = "{key}"
+          }}
+        }}
+    "#};
+    world.workspace.write("a/main.tf", backend);
 }
 
-/// The stack `a` after a `refresh` that found no state.
+/// Creates the stack `a`, and runs a `refresh` that finds no state.
 fn never_applied() -> World {
     let world = World::new(&["a"]);
     set_key(&world, "a");
@@ -71,7 +70,7 @@ fn never_applied() -> World {
 }
 
 #[test]
-fn the_record_of_a_missing_state_ages_like_a_state() {
+fn never_applied_record_expires_after_max_age_days() {
     let world = never_applied();
     assert_eq!(world.run(&REQUIRE).code, Some(0));
     let status = world.run(&["status"]).out;
@@ -84,9 +83,10 @@ fn the_record_of_a_missing_state_ages_like_a_state() {
     assert_eq!(record["backend"]["address"], "s3:b/a");
     // Older releases refuse this version.
     assert_eq!(record["version"], 2);
+    // Backdate the record, and drop the checksum that this invalidates.
     record["cached_at"] = json!(1);
     record["checksum"].take();
-    std::fs::write(world.inventory("a"), record.to_string()).unwrap();
+    std::fs::write(world.cached_path("a"), record.to_string()).unwrap();
     (world.workspace).write(
         "gantrycd.hcl",
         indoc! {"
@@ -101,7 +101,7 @@ fn the_record_of_a_missing_state_ages_like_a_state() {
 }
 
 #[test]
-fn the_record_holds_only_for_its_address_and_hides_no_state() {
+fn never_applied_record_is_ignored_if_the_key_changes_or_state_appears() {
     let world = never_applied();
     set_key(&world, "other");
     assert_eq!(world.run(&REQUIRE).code, Some(2));
@@ -125,7 +125,7 @@ fn the_record_holds_only_for_its_address_and_hides_no_state() {
 }
 
 #[test]
-fn a_new_key_without_a_state_needs_force_and_one_with_a_state_does_not() {
+fn changed_backend_key_requires_force_only_if_the_new_key_has_no_state() {
     let world = never_applied();
     world.state("a", &bucket(&arn("a"), 5));
     world.run(&["refresh", "a"]);
@@ -149,7 +149,7 @@ fn a_new_key_without_a_state_needs_force_and_one_with_a_state_does_not() {
 }
 
 #[test]
-fn correcting_a_pasted_key_drops_the_copy_of_the_other_state() {
+fn correcting_a_copy_pasted_key_drops_the_other_stacks_state_without_force() {
     let world = World::new(&["a", "b"]);
     world.outside.write("workspaces", "* default\n");
     set_key(&world, "shared");
@@ -167,7 +167,7 @@ fn correcting_a_pasted_key_drops_the_copy_of_the_other_state() {
 }
 
 #[test]
-fn the_copy_of_a_deleted_workspace_is_named_and_deleted_by_force() {
+fn cached_state_of_a_deleted_workspace_is_reported_and_removed_with_force() {
     for selection in ["--all-workspaces", "--workspace=dev"] {
         let world = World::new(&["a"]);
         world.run(&["refresh", "a@dev"]);

@@ -9,8 +9,9 @@ use gantrycd_support::programs::{Tool, with_each_tool};
 use gantrycd_support::states::{SECRET, bucket};
 use indoc::formatdoc;
 
-use crate::refresh::{run_binary, search_secrets};
+use crate::refresh::{run_binary, scan_for_secrets};
 
+/// Uploads `state` with `state push`.
 fn push(tool: Tool, directory: &Path, environment: &[(&str, &str)], state: &serde_json::Value) {
     let file = Example::empty();
     file.write("state.json", state.to_string());
@@ -21,7 +22,7 @@ fn push(tool: Tool, directory: &Path, environment: &[(&str, &str)], state: &serd
 
 #[test]
 #[ignore = "needs PostgreSQL, OpenTofu and Terraform"]
-fn a_pg_backend_with_workspaces() {
+fn all_workspaces_of_a_pg_backend_are_fetched_without_leaking_the_password() {
     with_each_tool(refresh_pg_backend);
 }
 
@@ -56,7 +57,8 @@ fn refresh_pg_backend(tool: Tool) {
             &environment,
             &bucket("arn:aws:s3:::shared", 3),
         );
-        // `state pull` does not need the provider
+        // Add the resource after `init`, which would download its provider. `state pull` doesn't
+        // need it.
         let own = "resource \"aws_s3_bucket\" \"b\" {}\n";
         world.write(&main, backend(stack) + own);
     }
@@ -100,5 +102,5 @@ fn refresh_pg_backend(tool: Tool) {
         "{refused:?}"
     );
     assert!(!refused.err.contains("wrong-password"), "{}", refused.err);
-    assert!(search_secrets(world.root()) > 5);
+    assert!(scan_for_secrets(world.root()) > 5);
 }

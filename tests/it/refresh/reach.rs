@@ -10,14 +10,14 @@ use indoc::indoc;
 
 use crate::refresh::{World, run_binary};
 
-/// The manual warns of this. `check` must stay free of it.
+/// The manual warns that `refresh` can run programs named in the configuration. `check` and
+/// `status` must never do so.
 #[test]
 #[ignore = "needs OpenTofu"]
-fn the_tool_runs_a_program_that_the_configuration_names() {
+fn only_refresh_lets_tofu_run_an_external_key_provider() {
     Tool::OpenTofu.require();
     let (world, server) = (Example::empty(), ReadOnlyServer::start(|_, _, _| None));
     let configuration = indoc! {r#"
-
         terraform {
           backend "http" { address = "http://HOST/a" }
           encryption {
@@ -35,10 +35,11 @@ fn the_tool_runs_a_program_that_the_configuration_names() {
     }
 }
 
-/// Direct reading refuses both arguments, so the note must say that the tool does not.
+/// When `refresh` reads a backend itself, it refuses an endpoint or AWS config file that only the
+/// repository names. It then falls back to `tofu`, which has no such safeguard.
 #[test]
 #[ignore = "needs OpenTofu"]
-fn the_tool_uses_the_server_and_the_profile_that_the_repository_names() {
+fn fallback_note_warns_that_tofu_uses_the_repositorys_endpoint_and_profile() {
     Tool::OpenTofu.require();
     let (world, bucket) = (
         Example::empty(),
@@ -69,7 +70,7 @@ fn the_tool_uses_the_server_and_the_profile_that_the_repository_names() {
     assert!(note.contains(warning), "{note}");
 
     let profile = format!("profile = \"p\"\nshared_config_files = [{config:?}]");
-    // The tool starts the process with `sh`.
+    // OpenTofu needs `sh` to start the process.
     let path = format!("{}:/bin", Tool::OpenTofu.search_path().display());
     let note = refresh(&profile, &[("PATH", &path)]);
     assert!(note.contains("it runs any `credential_process`"), "{note}");
@@ -77,7 +78,7 @@ fn the_tool_uses_the_server_and_the_profile_that_the_repository_names() {
 }
 
 #[test]
-fn the_environment_adds_no_argument_and_selects_no_other_workspace() {
+fn tf_cli_args_tf_log_and_tf_workspace_are_not_passed_on_to_tofu() {
     let world = World::new(&["a"]);
     let script = "#!/bin/sh\nenv | grep ^TF_ | sort > ../seen\n";
     fs::write(world.outside.path("bin/tofu"), script).unwrap();
@@ -108,7 +109,7 @@ fn the_environment_adds_no_argument_and_selects_no_other_workspace() {
 }
 
 #[test]
-fn the_name_of_a_workspace_cannot_leave_the_cache() {
+fn workspace_name_cannot_escape_the_cache_directory() {
     let world = World::new(&["a"]);
     let list = "  ..\n  ../../../x\n  /x\n  a\u{1b}[2J\n";
     world.outside.write("workspaces", list);

@@ -8,7 +8,7 @@ use gantrycd_support::programs::{Tool, with_each_tool};
 use gantrycd_support::states::{SECRET, StateServer, bucket};
 use indoc::{formatdoc, indoc};
 
-use crate::refresh::{Run, run_binary, search_secrets};
+use crate::refresh::{Run, run_binary, scan_for_secrets};
 
 const DATA: &str = indoc! {r#"
     resource "terraform_data" "d" {
@@ -17,7 +17,7 @@ const DATA: &str = indoc! {r#"
 "#};
 const BUCKET: &str = "resource \"aws_s3_bucket\" \"b\" {}\n";
 
-/// Runs the binary in a workspace, with credentials for the server.
+/// Runs `gantrycd-ls` with `tool` on the `PATH` and credentials for the `http` backend.
 pub(crate) fn run(tool: Tool, world: &Example, arguments: &[&str]) -> Run {
     let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
     command
@@ -35,7 +35,7 @@ fn run_tool(tool: Tool, directory: &Path, arguments: &[&str]) {
     tool.run(directory, arguments, &StateServer::credentials());
 }
 
-/// Initializes a stack, and pushes a state.
+/// Initializes a stack if necessary, and uploads `state` with `state push`.
 pub(crate) fn push(tool: Tool, world: &Example, stack: &str, state: &serde_json::Value) {
     let directory = world.path(stack);
     if !directory.join(".terraform").exists() {
@@ -49,7 +49,7 @@ pub(crate) fn push(tool: Tool, world: &Example, stack: &str, state: &serde_json:
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn a_local_backend_with_a_path_and_several_workspaces() {
+fn local_backend_is_fetched_from_a_custom_path_and_from_all_workspaces() {
     with_each_tool(refresh_local_backend);
 }
 
@@ -86,14 +86,14 @@ fn refresh_local_backend(tool: Tool) {
             &["apply", "-auto-approve", "-input=false"],
         );
     }
-    let uninitialised = formatdoc! {r#"
+    let uninitialized = formatdoc! {r#"
         terraform {{
           backend "local" {{}}
         }}
         {BUCKET}"#};
-    world.write("new/main.tf", uninitialised);
+    world.write("new/main.tf", uninitialized);
 
-    // `prod` is selected, but refresh always uses the default workspace
+    // `prod` is the selected workspace, but `refresh` still reads `default`.
     let refreshed = run(tool, &world, &["refresh", "named", "spaces", "new"]);
     assert_eq!(refreshed.code, Some(1));
     let messages = refreshed.stack_messages();
@@ -108,10 +108,14 @@ fn refresh_local_backend(tool: Tool) {
         "{messages:#?}"
     );
     let all = run(tool, &world, &["refresh", "spaces", "--all-workspaces"]);
-    let rows = |name: &str| format!("{name}: 1 resource, serial 1");
+    let fetched = |name: &str| format!("{name}: 1 resource, serial 1");
     assert_eq!(
         all.stack_messages(),
-        [rows("spaces"), rows("spaces@dev"), rows("spaces@prod")]
+        [
+            fetched("spaces"),
+            fetched("spaces@dev"),
+            fetched("spaces@prod")
+        ]
     );
     let lineage = |name: &str| {
         let inventory = fs::read(world.path(&format!(".gantrycd/state/{name}.json"))).unwrap();
@@ -135,7 +139,7 @@ fn refresh_local_backend(tool: Tool) {
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn an_http_backend_with_locking_and_authentication() {
+fn http_backend_is_fetched_while_locked_but_not_with_a_wrong_password() {
     with_each_tool(refresh_http_backend);
 }
 
@@ -148,7 +152,8 @@ fn refresh_http_backend(tool: Tool) {
     }
     for stack in ["a", "b"] {
         push(tool, &world, stack, &bucket("arn:aws:s3:::shared", 4));
-        // `state pull` does not need the provider
+        // Add the resource after `init`, which would download its provider. `state pull` doesn't
+        // need it.
         world.write(&format!("{stack}/main.tf"), server.backend(stack) + BUCKET);
     }
     for stack in ["applied", "empty"] {
@@ -156,9 +161,10 @@ fn refresh_http_backend(tool: Tool) {
     }
     let apply = ["apply", "-auto-approve", "-input=false"];
     run_tool(tool, &world.path("applied"), &apply);
+    // Discard the requests made so far.
     server.requests();
 
-    // a lock does not prevent reading
+    // A lock doesn't prevent reading.
     server.lock("b");
     let refreshed = run(tool, &world, &["refresh", "--all", "--all-workspaces"]);
     assert_eq!(
@@ -184,9 +190,9 @@ fn refresh_http_backend(tool: Tool) {
     let status = run(tool, &world, &["status"]);
     let line = "a: .gantrycd/state/a.json, serial 1, cached less than a minute ago";
     assert!(status.out.lines().any(|it| it == line), "{}", status.out);
-    assert!(search_secrets(world.root()) > 8);
+    assert!(scan_for_secrets(world.root()) > 8);
 
-    // a wrong password
+    // A wrong password is reported as missing credentials.
     let mut other = std::process::Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
     other.current_dir(world.root()).args(["refresh", "a"]);
     other

@@ -1,5 +1,6 @@
-//! Follows each remedy that the coverage summary can suggest, and tests that less remains unchecked
-//! afterward.
+//! The summary of `check` lists *gaps*, things that it couldn't check, and suggests a remedy for
+//! each. This test follows every possible remedy, and asserts that less remains unchecked
+//! afterward. In the strings below, a `#- PATH` line starts a new file.
 
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -28,14 +29,14 @@ const NAMESPACE: &str = indoc! {r#"
     }
 "#};
 
-/// A user who reads the summary.
+/// A simulated user who runs `check` and follows the advice in its summary.
 struct User {
     files: Example,
     home: Example,
     bucket: StateBucket,
-    /// Further options of `check`.
+    /// Extra options for `check`.
     options: &'static str,
-    /// The messages that the user has followed in any workspace.
+    /// The gap messages whose advice the user has followed so far.
     followed: Vec<String>,
 }
 
@@ -51,13 +52,14 @@ impl User {
         }
     }
 
-    /// Starts again in a new workspace.
+    /// Switches to a new workspace that contains `files`.
     fn open(&mut self, files: &str) {
         (self.files, self.options) = (Example::empty(), "");
         self.write(&format!("#- gantrycd.hcl\n{files}"));
     }
 
-    /// Starts again with the stack `a`, whose state is not fetched.
+    /// Switches to a new workspace with the stack `a`, whose state hasn't been fetched. `blocks` is
+    /// its `main.tf`, optionally followed by more files.
     fn open_stack(&mut self, blocks: &str) {
         self.open(&formatdoc! {"
             #- a/backend.tf
@@ -69,6 +71,7 @@ impl User {
         write_files(self.files.root(), files);
     }
 
+    /// Runs a shell script in the workspace, and returns its output.
     fn shell(&self, script: &str) -> String {
         let binary = Path::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
         let [own, tool] = [binary.parent().unwrap(), &Tool::Terraform.search_path()]
@@ -87,6 +90,7 @@ impl User {
         tools::run(&mut command)
     }
 
+    /// Runs `check`, and returns the gaps in its summary.
     fn gaps(&self) -> Vec<Value> {
         let check = format!(
             "gantrycd-ls check --format json --fail-on never {}",
@@ -96,7 +100,8 @@ impl User {
         serde_json::from_value(report["summary"]["coverage"]["gaps"].take()).unwrap()
     }
 
-    /// `step` gets the message that has the text `advice`.
+    /// Finds the gap whose message contains `advice`, calls `step` with that message, and asserts
+    /// that the gaps with the same reason have shrunk.
     #[track_caller]
     fn follow(&mut self, advice: &str, step: impl FnOnce(&mut Self, &str)) {
         let before = self.gaps();
@@ -121,7 +126,7 @@ impl User {
         self.followed.push(message(gap));
     }
 
-    /// Runs the command that the message has.
+    /// Follows the advice to run the command that begins with `start`.
     #[track_caller]
     fn run_command(&mut self, start: &str) {
         self.follow(&format!("`{start}"), |user, message| {
@@ -129,7 +134,7 @@ impl User {
         });
     }
 
-    /// Pastes the settings that the message has.
+    /// Follows the advice to paste the settings that begin with `start` into `gantrycd.hcl`.
     #[track_caller]
     fn paste(&mut self, start: &str) {
         self.follow(&format!("`{start}"), |user, message| {
@@ -137,6 +142,7 @@ impl User {
         });
     }
 
+    /// Follows `advice` by writing `files`.
     #[track_caller]
     fn edit(&mut self, advice: &str, files: &str) {
         self.follow(advice, |user, _| user.write(files));
@@ -147,7 +153,7 @@ impl User {
         self.shell(&format!("gantrycd-ls import-state {stack} ~/state.json"));
     }
 
-    /// Makes a repository in the home directory, and returns its URL.
+    /// Creates a Git repository in the home directory, and returns its URL.
     fn publish(&self, name: &str, files: &str) -> String {
         write_files(&self.home.path(name), files);
         self.shell(&format!("cd ~/{name}; {COMMIT}"));
@@ -158,6 +164,7 @@ impl User {
 const COMMIT: &str =
     "git init -q; git add -A; git -c user.name=test -c user.email=test@example.test commit -qm all";
 
+/// Returns the text between backticks in `message` that begins with `start`.
 fn find_code<'a>(message: &'a str, start: &str) -> &'a str {
     let mut spans = message.split('`').skip(1).step_by(2);
     spans.find(|span| span.starts_with(start)).unwrap()
@@ -167,7 +174,8 @@ fn logs_state() -> Value {
     states::bucket("arn:aws:s3:::logs", 1)
 }
 
-fn get_states(user: &mut User) {
+/// Follows the remedies for missing, outdated or unusable state.
+fn fix_missing_state(user: &mut User) {
     user.open_stack(BUCKET);
     user.run_command("gantrycd-ls refresh --all");
 
@@ -252,7 +260,7 @@ fn get_states(user: &mut User) {
         ));
     });
 
-    // Each group of stacks gets the step that helps it.
+    // Stacks that need different remedies each get their own, in one message.
     user.open_stack(&format!("{BUCKET}#- b/main.tf\n{REGION}{QUEUE}"));
     user.follow(
         "for 1 stack, run `gantrycd-ls refresh --all`; for 1 stack, ",
@@ -263,7 +271,8 @@ fn get_states(user: &mut User) {
     );
 }
 
-fn get_files(user: &mut User) {
+/// Follows the remedies for modules and files that are missing, unreadable or not part of a stack.
+fn fix_missing_files(user: &mut User) {
     let url = user.publish(
         "lib",
         &formatdoc! {"
@@ -308,7 +317,7 @@ fn get_files(user: &mut User) {
             .write("gantrycd.hcl", find_code(message, r#"stack "b""#));
     });
 
-    // The command replaces the file by its plain text.
+    // Simulate `git-crypt unlock`, which replaces the file with its plain text.
     user.open_stack("\0GITCRYPT\0");
     user.edit("git-crypt unlock", &format!("#- a/main.tf\n{BUCKET}"));
 
@@ -322,7 +331,8 @@ fn get_files(user: &mut User) {
     user.run_command("git submodule update");
 }
 
-fn complete_units(user: &mut User) {
+/// Follows the remedies for Terragrunt units that can't be fully evaluated.
+fn fix_terragrunt_units(user: &mut User) {
     let open = |user: &mut User, unit: &str| {
         user.open(&formatdoc! {"
             #- m/main.tf
@@ -335,18 +345,16 @@ fn complete_units(user: &mut User) {
         "#- gantrycd.hcl\nenvironment = { KIND = \"m\" }\n",
     );
 
-    let hook = indoc! {r#"
-        before_hook "lint" {
-        commands = ["apply"]
-        execute = ["./lint.sh"]
-        }"#};
     open(
         user,
-        &formatdoc! {r#"
-            terraform {{
+        indoc! {r#"
+            terraform {
               source = "../m"
-              {hook}
-            }}
+              before_hook "lint" {
+                commands = ["apply"]
+                execute = ["./lint.sh"]
+              }
+            }
         "#},
     );
     user.paste("harmless_hooks");
@@ -381,11 +389,12 @@ fn complete_units(user: &mut User) {
     );
 }
 
-fn name_scopes(user: &mut User) {
+/// Follows the remedies for an unknown account, region, zone or cluster.
+fn fix_unknown_scopes(user: &mut User) {
     user.open_stack(&format!("{REGION}{QUEUE}"));
     user.paste(r#"stack "a""#);
 
-    // One block reaches all Terraform workspaces of a directory.
+    // One `stack` block covers all Terraform workspaces of a directory.
     user.open_stack(&format!("{REGION}{QUEUE}"));
     for stack in ["a", "a@sandbox"] {
         user.import(
@@ -455,7 +464,8 @@ fn name_scopes(user: &mut User) {
     );
 }
 
-fn give_values(user: &mut User) {
+/// Follows the remedies for values that are unknown or sensitive.
+fn fix_unknown_values(user: &mut User) {
     let settings = "#- gantrycd.hcl\nvariables = { v = \"eu-west-1\" }\n";
     let provider = ACCOUNT.replace("\"eu-west-1\"", "var.v");
     user.open_stack(&format!("variable \"v\" {{}}\n{provider}{QUEUE}"));
@@ -481,7 +491,7 @@ fn give_values(user: &mut User) {
         "#},
     );
 
-    // HCP Terraform usually sets variables, so no default counts.
+    // HCP Terraform usually sets variables itself, so their defaults can't be relied on.
     user.open(&formatdoc! {r#"
         #- a/main.tf
         terraform {{
@@ -510,7 +520,8 @@ fn give_values(user: &mut User) {
     });
 
     let empty = |lineage| json!({ "version": 4, "serial": 1, "lineage": lineage, "resources": [] });
-    let open_user = |user: &mut User, owner: &str, state: &Value, blocks: &str| {
+    // Creates stack `a` from `owner` and `state`, and a downstream stack `b` from `blocks`.
+    let open_two_stacks = |user: &mut User, owner: &str, state: &Value, blocks: &str| {
         let backend = user.bucket.backend("b");
         user.open_stack(&format!(
             "{owner}#- b/main.tf\n{backend}variable \"v\" {{}}\n{blocks}"
@@ -519,13 +530,13 @@ fn give_values(user: &mut User) {
         user.import("b", &empty("b"));
     };
     let policy = "resource \"aws_iam_role_policy\" \"p\" { policy = var.v }\n";
-    open_user(user, "", &logs_state(), policy);
+    open_two_stacks(user, "", &logs_state(), policy);
     user.edit(
         "set the value in the configuration",
         "#- b/terraform.tfvars\nv = \"{}\"\n",
     );
 
-    let one_row = |lineage, resource_type, instance| {
+    let state_with_instance = |lineage, resource_type, instance| {
         let mut state = empty(lineage);
         state["resources"] = json!([{
             "mode": "managed", "type": resource_type, "name": "r", "instances": [instance],
@@ -538,12 +549,18 @@ fn give_values(user: &mut User) {
     instance["sensitive_attributes"] = json!([[{ "type": "get_attr", "value": "bucket" }]]);
     let mut logs = logs_state();
     logs["resources"][0]["instances"][0]["attributes"]["bucket"] = "logs".into();
-    open_user(user, "", &logs, &policy);
-    user.import("b", &one_row("b", "aws_s3_bucket_policy", instance.clone()));
-    // After such an apply, the state no longer marks the attribute.
+    open_two_stacks(user, "", &logs, &policy);
+    user.import(
+        "b",
+        &state_with_instance("b", "aws_s3_bucket_policy", instance.clone()),
+    );
+    // After an apply with `nonsensitive()`, the state no longer marks the attribute as sensitive.
     user.follow("`nonsensitive()`", |user, _| {
         instance["sensitive_attributes"] = json!([]);
-        user.import("b", &one_row("b", "aws_s3_bucket_policy", instance));
+        user.import(
+            "b",
+            &state_with_instance("b", "aws_s3_bucket_policy", instance),
+        );
     });
 
     let mut state = empty("a");
@@ -556,7 +573,7 @@ fn give_values(user: &mut User) {
         }}
         output "id" {{ value = data.terraform_remote_state.a.outputs.ids[var.v] }}
     "#};
-    open_user(
+    open_two_stacks(
         user,
         "output \"ids\" { value = { kept = 1 } }\n",
         &state,
@@ -568,7 +585,8 @@ fn give_values(user: &mut User) {
     );
 }
 
-/// A pattern for the end of a message with each variant of `GapRemedy`.
+/// Extracts the text of each `GapRemedy` variant from its source file, as a pattern that matches
+/// the end of a gap's message.
 fn read_remedies() -> Vec<Regex> {
     let source = include_str!("../../../src/views/setup/remedy.rs");
     let [attribute, line_break, field] =
@@ -589,14 +607,14 @@ fn read_remedies() -> Vec<Regex> {
 
 #[test]
 #[ignore = "needs Terraform"]
-fn each_remedy_shrinks_its_gap() {
+fn following_each_suggested_remedy_leaves_less_unchecked() {
     Tool::Terraform.require();
     let groups: [fn(&mut User); 5] = [
-        get_states,
-        get_files,
-        complete_units,
-        name_scopes,
-        give_values,
+        fix_missing_state,
+        fix_missing_files,
+        fix_terragrunt_units,
+        fix_unknown_scopes,
+        fix_unknown_values,
     ];
     let threads = groups.map(|cases| {
         std::thread::spawn(move || {

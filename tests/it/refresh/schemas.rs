@@ -13,9 +13,14 @@ const LOCK: &str = indoc! {r#"
     }
 "#};
 
-/// The output of `terraform providers schema -json` for three types.
+/// Builds the output of `terraform providers schema -json` for three resource types.
 fn schemas() -> Value {
-    let block = |attributes: Value, block_types: Value| json!({ "version": 0, "block": { "attributes": attributes, "block_types": block_types } });
+    let block = |attributes: Value, block_types: Value| {
+        json!({
+            "version": 0,
+            "block": { "attributes": attributes, "block_types": block_types },
+        })
+    };
     let text = json!({ "type": "string", "computed": true });
     let map = json!({ "type": ["map", "string"], "optional": true });
     json!({
@@ -23,7 +28,7 @@ fn schemas() -> Value {
         "provider_schemas": { "registry.opentofu.org/hashicorp/aws": {
             "provider": {},
             "resource_schemas": {
-                // the opposite of the bundled table
+                // The bundled table says the opposite about the first two types.
                 "aws_kms_alias": block(json!({ "arn": text, "tags": map, "tags_all": map }), json!({})),
                 "aws_iam_role": block(json!({ "arn": text }), json!({})),
                 "aws_new_group": block(json!({ "arn": text }), json!({ "tag": { "block": {} } })),
@@ -33,6 +38,7 @@ fn schemas() -> Value {
     })
 }
 
+/// Returns a configuration that sets the identity tag on a resource of the given type.
 fn stack(resource_type: &str) -> String {
     formatdoc! {r#"
         terraform {{
@@ -65,6 +71,7 @@ fn the_schema_of_an_installed_provider_overrides_the_bundled_table() {
         world.workspace.write(&provider, "");
         world.state(name, &bucket(&crate::refresh::arn(name), 1));
     }
+    // Returns the part of each `untaggable-type` message that says why the type can't be tagged.
     let untaggable = || -> Vec<String> {
         let checked = world.run(&["check", "--only", "untaggable-type", "--format", "json"]);
         let report: Value = serde_json::from_str(&checked.out).unwrap();
@@ -101,17 +108,21 @@ fn the_schema_of_an_installed_provider_overrides_the_bundled_table() {
             format!("`aws_new_group` defines tags as blocks, which gantrycd doesn't read {by}"),
         ]
     );
-    let asked = |world: &World| {
-        let asked = world.take_calls();
-        asked
+    let count_schema_calls = |world: &World| {
+        world
+            .take_calls()
             .iter()
             .filter(|it| it.contains("providers schema -json"))
             .count()
     };
-    assert_eq!(asked(&world), 1, "once for a version");
+    assert_eq!(
+        count_schema_calls(&world),
+        1,
+        "the schema is read once per provider version"
+    );
     world.run(&["refresh", "--all"]);
-    assert_eq!(asked(&world), 0);
-    // the schema is only for its own version
+    assert_eq!(count_schema_calls(&world), 0);
+    // A cached schema doesn't apply to another version of the provider.
     let lock = LOCK.replace("9.9.9", "9.9.10");
     world
         .workspace

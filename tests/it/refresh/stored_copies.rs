@@ -8,10 +8,12 @@ use serde_json::{Value, json};
 
 use crate::refresh::{World, arn};
 
+/// Exits with 2 if any cached state is missing, outdated or unreadable.
 const REQUIRE: [&str; 2] = ["check", "--require-states"];
 
-const COPY: &str = ".gantrycd/state/a.json";
+const CACHED_STATE: &str = ".gantrycd/state/a.json";
 
+/// Creates the stack `a`, and caches its state at serial 7.
 fn refreshed() -> World {
     let world = World::new(&["a"]);
     world.outside.write("workspaces", "* default\n");
@@ -32,13 +34,14 @@ fn expect_outdated(world: &World, stack: &str) {
 }
 
 #[test]
-fn a_contradicted_copy_stays_but_is_outdated_until_a_refresh_succeeds() {
+fn cached_state_that_the_backend_contradicts_is_kept_but_marked_outdated() {
     let world = refreshed();
     let mut other_lineage = bucket(&arn("other"), 9);
     other_lineage["lineage"] = json!("another");
     let older = bucket(&arn("other"), 6)
         .to_string()
         .replace("of arn:aws:s3:::other", "of arn:aws:s3:::a");
+    // The backend returns an older serial, another lineage, or no state at all.
     for contradiction in [older, other_lineage.to_string(), String::new()] {
         world.outside.write("states/a.json", contradiction);
         world.run(&["refresh", "a"]);
@@ -49,20 +52,20 @@ fn a_contradicted_copy_stays_but_is_outdated_until_a_refresh_succeeds() {
         assert_eq!(world.run(&["refresh"]).out, "1 of 1 stack refreshed\n");
         assert_eq!(world.run(&REQUIRE).code, Some(0));
     }
-    // An error says nothing about the state.
-    world.set_behaviour("a", "fail");
+    // A failed fetch says nothing about the state, so the cache stays current.
+    world.set_behavior("a", "fail");
     assert_eq!(world.run(&["refresh", "a"]).code, Some(1));
     assert_eq!(world.run(&REQUIRE).code, Some(0));
 }
 
 #[test]
-fn the_copy_of_an_older_release_is_marked_too() {
+fn state_cached_by_an_older_release_can_be_marked_outdated() {
     let world = refreshed();
     let without_flag = world
         .workspace
-        .read(COPY)
+        .read(CACHED_STATE)
         .replace("\"outdated\":false,", "");
-    world.workspace.write(COPY, without_flag);
+    world.workspace.write(CACHED_STATE, without_flag);
     assert_eq!(world.run(&REQUIRE).code, Some(0));
     world.state("a", &bucket(&arn("a"), 6));
     world.run(&["refresh", "a"]);
@@ -77,12 +80,12 @@ fn the_copy_of_an_older_release_is_marked_too() {
 }
 
 #[test]
-fn a_copy_is_outdated_if_the_newer_state_cannot_be_written() {
+fn cached_state_is_marked_outdated_if_newer_state_cannot_be_saved() {
     let world = refreshed();
     let mut newer = bucket(&arn("a"), 8);
     newer["outputs"]["x".repeat(4096)] = json!({ "value": 1, "type": "number" });
     world.state("a", &newer);
-    // As on a full disk, a write beyond the first block of a file fails.
+    // Simulate a full disk, by making any write beyond a file's first block fail.
     let script = r#"trap '' XFSZ; ulimit -f 1; exec "$0" refresh a"#;
     let mut shell = std::process::Command::new("sh");
     shell
@@ -97,15 +100,16 @@ fn a_copy_is_outdated_if_the_newer_state_cannot_be_written() {
 }
 
 #[test]
-fn a_deleted_workspace_and_a_first_apply_elsewhere_outdate_their_records() {
+fn deleted_workspace_or_first_apply_in_a_new_one_marks_the_cache_outdated() {
     let world = World::new(&["a"]);
     world.run(&["refresh", "a", "--all-workspaces"]);
     world.outside.write("workspaces", "* default\n");
     world.run(&["refresh", "a", "--all-workspaces"]);
     expect_outdated(&world, "a@dev");
 
+    // Start over with a stack that was never applied, and then gains a `prod` workspace.
     fs::remove_dir_all(world.workspace.path(".gantrycd")).unwrap();
-    world.set_behaviour("a", "nothing");
+    world.set_behavior("a", "nothing");
     world.run(&["refresh", "a"]);
     assert_eq!(world.run(&REQUIRE).code, Some(0));
     world.outside.write("workspaces", "* default\n  prod\n");
@@ -114,13 +118,13 @@ fn a_deleted_workspace_and_a_first_apply_elsewhere_outdate_their_records() {
 }
 
 #[test]
-fn a_copy_with_a_wrong_checksum_is_unreadable_and_is_fetched_again() {
+fn cached_state_with_a_wrong_checksum_is_rejected_and_fetched_again() {
     let world = refreshed();
-    let stored = world.workspace.read(COPY);
+    let stored = world.workspace.read(CACHED_STATE);
     let mut emptied: Value = stored.parse().unwrap();
     emptied["resources"] = json!([]);
     for damaged in [stored.replace(":::a\"", ":::z\""), emptied.to_string()] {
-        world.workspace.write(COPY, damaged);
+        world.workspace.write(CACHED_STATE, damaged);
         let checked = world.run(&REQUIRE);
         assert!(
             checked.code == Some(2) && checked.out.contains("its `checksum` doesn't match"),
@@ -129,10 +133,11 @@ fn a_copy_with_a_wrong_checksum_is_unreadable_and_is_fetched_again() {
         assert_eq!(world.run(&["refresh"]).out, "1 of 1 stack refreshed\n");
         assert_eq!(world.run(&REQUIRE).code, Some(0));
     }
+    // The checksum is optional, and isn't affected by whitespace.
     emptied.as_object_mut().unwrap().remove("checksum");
     let reformatted = stored.replace('\n', "\r\n").replace("\":", "\": ") + "\n";
     for valid in [emptied.to_string(), reformatted] {
-        world.workspace.write(COPY, valid);
+        world.workspace.write(CACHED_STATE, valid);
         assert_eq!(world.run(&REQUIRE).code, Some(0));
     }
 }

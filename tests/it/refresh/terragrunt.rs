@@ -1,5 +1,6 @@
 //! Tests for refreshing Terragrunt units, both with real Terragrunt and OpenTofu and with a fake
-//! `terragrunt`.
+//! `terragrunt`. In `AppliedUnits`, the unit `live/app` depends on the output `vpc_id` of
+//! `live/network`.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -12,6 +13,7 @@ use serde_json::Value;
 
 use crate::refresh::{Run, World, run_binary};
 
+/// Returns each finding in a JSON report as `PATH CODE`.
 fn codes(checked: &Run) -> Vec<String> {
     let report: Value = serde_json::from_str(&checked.out).expect(&checked.err);
     let findings = report["findings"].as_array().unwrap().iter();
@@ -19,6 +21,7 @@ fn codes(checked: &Run) -> Vec<String> {
     findings.map(describe).collect()
 }
 
+/// The findings when `live/network` loses the output that `live/app` uses.
 const BROKEN_READER: [&str; 2] = [
     "live/app/terragrunt.hcl missing-output",
     "live/network/terragrunt.hcl breaks-reader",
@@ -26,7 +29,7 @@ const BROKEN_READER: [&str; 2] = [
 
 #[test]
 #[ignore = "needs Terragrunt and OpenTofu"]
-fn a_fresh_clone_gets_its_states_and_terragrunt_confirms_the_harm() {
+fn renamed_output_is_reported_after_refresh_and_really_breaks_terragrunt_plan() {
     let units = AppliedUnits::create();
     let refreshed = run_binary(units.gantrycd_ls("").args(["refresh", "--all"]));
     assert_eq!(refreshed.code, Some(0), "{refreshed:?}");
@@ -66,11 +69,11 @@ fn a_fresh_clone_gets_its_states_and_terragrunt_confirms_the_harm() {
             .terragrunt("live/network")
             .args(["show", "-json", "plan.bin"]),
     );
-    // The first line is the JSON of `run_cmd`.
+    // Skip the first line, which `run_cmd` printed.
     units
         .workspace
         .write("live/network/shown.txt", plan.split_once('\n').unwrap().1);
-    // Only the plan shows the harm now.
+    // Restore the output, so that only the saved plan shows the breaking change.
     let edited = units.workspace.read(module);
     units.workspace.write(
         module,
@@ -92,7 +95,7 @@ fn a_fresh_clone_gets_its_states_and_terragrunt_confirms_the_harm() {
 
 #[test]
 #[ignore = "needs Terragrunt and OpenTofu"]
-fn all_workspaces_are_fetched_from_a_backend_that_has_only_the_default() {
+fn all_workspaces_flag_succeeds_on_a_backend_without_workspaces() {
     let units = AppliedUnits::create();
     let arguments = ["refresh", "--all", "--all-workspaces"];
     let refreshed = run_binary(units.gantrycd_ls("").args(arguments));
@@ -100,10 +103,10 @@ fn all_workspaces_are_fetched_from_a_backend_that_has_only_the_default() {
     assert!(refreshed.out.contains("2 of 2 stacks"), "{refreshed:?}");
 }
 
-/// Each form of a mock, with an owner that has other outputs.
+/// The dependency has outputs, but not the one that is mocked.
 #[test]
 #[ignore = "needs Terragrunt and OpenTofu"]
-fn a_mock_counts_exactly_when_terragrunt_uses_it() {
+fn mock_outputs_prevent_a_finding_exactly_when_terragrunt_would_use_them() {
     let units = AppliedUnits::refreshed();
     let (path, mock) = (
         "live/app/terragrunt.hcl",
@@ -139,7 +142,7 @@ fn a_mock_counts_exactly_when_terragrunt_uses_it() {
 
 #[test]
 #[ignore = "needs Terragrunt and OpenTofu"]
-fn a_downloaded_module_counts_until_its_version_changes() {
+fn module_in_the_terragrunt_cache_is_used_until_its_version_changes() {
     let units = AppliedUnits::create();
     let workspace = &units.workspace;
     let catalog = crate::refresh::Example::empty();
@@ -163,7 +166,7 @@ fn a_downloaded_module_counts_until_its_version_changes() {
     let check = || run_binary(units.gantrycd_ls("").args(["check", "--format=json"]));
     assert_eq!(codes(&check()), [""; 0]);
 
-    // Terragrunt's copy of this file does not count.
+    // Terragrunt's cache still has a copy of the deleted file, which must be ignored.
     workspace.remove("live/network/own.tf");
     assert_eq!(codes(&check()), BROKEN_READER);
     workspace.write(path, workspace.read(path).replace("/v1", "/v2"));
@@ -175,7 +178,8 @@ fn a_downloaded_module_counts_until_its_version_changes() {
     );
 }
 
-/// A workspace with the unit `a`. The fake prints its version, or runs a script.
+/// Creates the unit `a` and a fake `terragrunt` that reports `version` and runs `script` for `state
+/// pull`. In the script, `STATE` stands for the path of a valid state file.
 fn with_fake(version: &str, script: &str) -> World {
     let world = World::new(&[]);
     let unit = indoc! {r#"
@@ -203,7 +207,7 @@ fn with_fake(version: &str, script: &str) -> World {
 }
 
 #[test]
-fn an_old_terragrunt_is_refused() {
+fn terragrunt_older_than_0_87_is_refused() {
     for (version, is_refused) in [
         ("v0.86.2", true),
         ("v0.87.0", false),
@@ -223,7 +227,7 @@ fn an_old_terragrunt_is_refused() {
 }
 
 #[test]
-fn only_one_whole_state_in_the_output_counts() {
+fn terragrunt_output_is_accepted_only_if_it_has_exactly_one_complete_state() {
     for (script, expected) in [
         (
             r#"printf '{"version": 1}'; cat STATE; echo '}'"#,

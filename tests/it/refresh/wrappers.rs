@@ -6,9 +6,10 @@ use std::fs;
 use crate::refresh::World;
 
 #[test]
-fn a_wrapper_leaves_no_state_in_the_files_of_a_step_or_in_a_log() {
+fn ci_wrapper_cannot_copy_state_to_github_step_files_or_logs() {
     let world = World::new(&["a"]);
-    world.set_behaviour("a", "wrapper");
+    // The fake `tofu` appends the state to every file that the variables below point to.
+    world.set_behavior("a", "wrapper");
     world.outside.write("kept", "");
     let mut command = world.command(&["refresh", "a"]);
     for name in [
@@ -28,7 +29,7 @@ fn a_wrapper_leaves_no_state_in_the_files_of_a_step_or_in_a_log() {
 }
 
 #[test]
-fn the_wrapper_of_a_setup_action_is_passed_over() {
+fn setup_action_wrapper_is_bypassed_in_favor_of_the_real_binary() {
     let world = World::new(&["a"]);
     let [wrapper, wrapped] = ["bin/tofu", "bin/tofu-bin"].map(|it| world.outside.path(it));
     fs::copy(&wrapper, wrapped).unwrap();

@@ -1,5 +1,6 @@
-//! Tests that cached state only changes after a valid response from the backend. Each test runs
-//! against all four backends that can be read directly.
+//! Tests that cached state only changes after a valid response from the backend. The tests run
+//! against all four backends that `refresh` reads directly, without Terraform or OpenTofu, and
+//! cover both the command line and the language server's background polls.
 
 use std::sync::Arc;
 
@@ -12,11 +13,14 @@ use super::editor::keep_current;
 use super::faults::{LOGINS, Services, list_backends, name_request};
 use super::gateway::{Gateway, Request, respond};
 use super::{FreshClone, aws};
-use crate::refresh::editor_steps::{UNWATCHED_ROUND, refresh};
+use crate::refresh::editor_steps::{SLOW_POLL_INTERVAL, refresh};
 use crate::refresh::{Run, run_binary};
 
+/// The login page of a captive portal.
 const PAGE: &str = "\n<!DOCTYPE html><html><body>Log in to this network</body></html>";
 
+/// A short-lived workspace of stack `b`. It manages the same stream as stack `a`, so there is a
+/// duplicate for as long as it exists.
 const PREVIEW: &str = "b@pr-7";
 
 /// Turns the correct response into the one that arrives.
@@ -39,22 +43,25 @@ const FAILURES: [(&str, Failure); 10] = [
     }),
 ];
 
+/// The mock backends, behind a network that can corrupt their responses.
 #[derive(Default)]
 struct Network {
     services: Services,
-    of_lists: Option<Failure>,
-    of_states: Option<Failure>,
+    /// How requests to list workspaces fail.
+    list_failure: Option<Failure>,
+    /// How state downloads fail.
+    state_failure: Option<Failure>,
 }
 
 fn is_list(request: &Request) -> bool {
-    !request.field("prefix").is_empty() || request.place().ends_with("/workspaces")
+    !request.field("prefix").is_empty() || request.host_and_path().ends_with("/workspaces")
 }
 
 impl Network {
     fn answer(&self, request: &Request) -> Vec<u8> {
         let response = self.services.answer_correctly(request);
         let is_state = String::from_utf8_lossy(&response).contains("lineage");
-        match (self.of_lists, self.of_states) {
+        match (self.list_failure, self.state_failure) {
             (Some(fail), _) if is_list(request) => fail(&response),
             (_, Some(fail)) if is_state => fail(&response),
             _ => response,
@@ -62,7 +69,7 @@ impl Network {
     }
 }
 
-/// Runs a first round for all states, if the user has answered.
+/// Starts a language server, which polls all state once if the user has consented earlier.
 fn start(clone: &FreshClone) -> TestEditor {
     clone.start_editor(&[""], &[aws::LOGGED_IN, &LOGINS].concat())
 }
@@ -71,10 +78,11 @@ fn fetch(clone: &FreshClone, arguments: &str) -> Run {
     clone.refresh(arguments, &[aws::LOGGED_IN, &LOGINS].concat())
 }
 
-/// The user keeps `a`, `b@prod` and `b@pr-7` current.
+/// Runs `test` for each backend type, after the user has chosen to keep the stacks `a`, `b@prod`
+/// and `b@pr-7` current.
 fn for_each_backend(test: impl Fn(&FreshClone, &Mutex<Network>)) {
     for kind in ["s3", "gcs", "azurerm", "remote"] {
-        // The output of a failed test then names the backend.
+        // Name the backend in the output, in case the test fails.
         println!("{kind}");
         let mut network = Network::default();
         network.services.serial = 1;
@@ -93,19 +101,20 @@ fn for_each_backend(test: impl Fn(&FreshClone, &Mutex<Network>)) {
 }
 
 #[test]
-fn only_an_answer_of_the_backend_changes_a_stored_state() {
+fn failed_or_corrupt_response_does_not_replace_cached_state() {
     for_each_backend(|clone, network| {
         let stacks = ["a", "b@prod", PREVIEW];
-        let before = stacks.map(|stack| clone.stored("", stack));
+        let before = stacks.map(|stack| clone.cached_state("", stack));
         network.lock().services.serial = 2;
         for (name, failure) in FAILURES {
-            for of_lists in [Some(failure), None] {
-                network.lock().of_lists = of_lists;
-                network.lock().of_states = Some(failure);
+            for list_failure in [Some(failure), None] {
+                network.lock().list_failure = list_failure;
+                network.lock().state_failure = Some(failure);
                 let assert_unchanged = || {
                     for (stack, before) in stacks.iter().zip(&before) {
-                        let mut stored = clone.stored("", stack);
-                        // The head is an answer: it names a newer version.
+                        let mut stored = clone.cached_state("", stack);
+                        // The headers did arrive and announce a newer version, so the cached state
+                        // may be marked as outdated.
                         if name == "cut off in the body" {
                             stored = stored.replace("\"outdated\":true ", "\"outdated\":false");
                         }
@@ -119,15 +128,16 @@ fn only_an_answer_of_the_backend_changes_a_stored_state() {
                 assert_unchanged();
             }
         }
-        network.lock().of_states = None;
+        network.lock().state_failure = None;
         assert!(start(clone).status()["fetchFailure"].is_null());
         assert!(stacks.iter().all(|stack| clone.has_serial(stack, 2)));
     });
 }
 
 #[test]
-fn a_deleted_workspace_stops_counting_until_it_returns() {
+fn deleted_workspace_is_no_longer_checked_until_it_is_recreated() {
     for_each_backend(|clone, network| {
+        // `None` stands for a background poll instead of the `refresh` command.
         for arguments in [None, Some("--all"), Some("--all --all-workspaces")] {
             network.lock().services.has_preview = true;
             let mut editor = start(clone);
@@ -138,7 +148,7 @@ fn a_deleted_workspace_stops_counting_until_it_returns() {
                 let is_dropped = run.err.contains("deleted, so it is no longer checked");
                 assert!(run.code == Some(0) && is_dropped, "{run:?}");
             } else {
-                editor.advance(UNWATCHED_ROUND);
+                editor.advance(SLOW_POLL_INTERVAL);
                 let status = editor.status();
                 assert!(
                     status["duplicates"] == 0 && status["fetchFailure"].is_null(),
@@ -158,7 +168,7 @@ fn a_deleted_workspace_stops_counting_until_it_returns() {
 }
 
 #[test]
-fn a_declared_or_imported_workspace_stays_although_the_list_lacks_it() {
+fn declared_or_imported_workspace_is_kept_when_the_backend_does_not_list_it() {
     for_each_backend(|clone, network| {
         clone.files.write(
             "gantrycd.hcl",
@@ -175,12 +185,12 @@ fn a_declared_or_imported_workspace_stays_although_the_list_lacks_it() {
 
         let result = refresh(&mut editor, json!({ "stacks": "outdated", "force": true }));
         assert_eq!(result["failed"], json!([]));
-        assert_eq!(clone.stored("", "b@other"), "");
+        assert_eq!(clone.cached_state("", "b@other"), "");
     });
 }
 
 #[test]
-fn the_list_at_a_new_address_deletes_no_workspace() {
+fn changing_the_backend_key_does_not_delete_cached_workspaces() {
     let (gateway, _) = aws::start(&["a", "env:/prod/a"]);
     let clone = FreshClone::new(&gateway);
     for key in ["a", "moved"] {
@@ -191,7 +201,7 @@ fn the_list_at_a_new_address_deletes_no_workspace() {
 }
 
 #[test]
-fn a_round_reads_each_list_once() {
+fn background_poll_requests_each_workspace_list_only_once() {
     for_each_backend(|clone, _| {
         clone.gateway.take_requests();
         start(clone);

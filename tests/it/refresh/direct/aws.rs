@@ -11,7 +11,8 @@ use serde_json::json;
 use super::gateway::{Gateway, Request, respond};
 use crate::refresh::SECRET;
 
-pub const SERVERS: [(&str, &str); 5] = [
+/// Environment variables that point the AWS endpoints at the mock, without any credentials.
+pub const ENDPOINTS: [(&str, &str); 5] = [
     ("AWS_ENDPOINT_URL_SSO", "https://login.cloud.test"),
     ("AWS_ENDPOINT_URL_STS", "https://login.cloud.test"),
     ("AWS_ENDPOINT_URL", "https://login.cloud.test"),
@@ -19,18 +20,21 @@ pub const SERVERS: [(&str, &str); 5] = [
     ("AWS_EC2_METADATA_DISABLED", "true"),
 ];
 
+/// [`ENDPOINTS`] plus an access key.
 pub const LOGGED_IN: &[(&str, &str)] = &[
-    SERVERS[0],
-    SERVERS[1],
-    SERVERS[2],
-    SERVERS[3],
-    SERVERS[4],
+    ENDPOINTS[0],
+    ENDPOINTS[1],
+    ENDPOINTS[2],
+    ENDPOINTS[3],
+    ENDPOINTS[4],
     ("AWS_ACCESS_KEY_ID", "environment"),
     ("AWS_SECRET_ACCESS_KEY", "dummy"),
 ];
 
+/// The access key ID of all temporary credentials.
 const SESSION_KEY: &str = "DUMMYSESSIONKEY00";
 
+/// The number of objects on one page of a bucket listing.
 const PAGE_SIZE: usize = 20;
 
 /// The bucket `states` in eu-west-1.
@@ -38,11 +42,13 @@ const PAGE_SIZE: usize = 20;
 pub struct Bucket {
     /// The serial of the state at each key.
     pub serials: BTreeMap<String, u64>,
+    /// Whether listing the bucket fails with `AccessDenied`.
     pub refuses_lists: bool,
-    /// The next responses for objects, from the last to the first.
+    /// Responses that replace those to the next object requests. The last one is used first.
     pub faults: Vec<Vec<u8>>,
 }
 
+/// Starts the mock with a state of serial 1 at each key, and returns a handle to change the bucket.
 pub fn start(keys: &[&str]) -> (Gateway, Arc<Mutex<Bucket>>) {
     let serials = keys.iter().map(|key| (key.to_string(), 1)).collect();
     let bucket = Arc::new(Mutex::new(Bucket {
@@ -50,24 +56,28 @@ pub fn start(keys: &[&str]) -> (Gateway, Arc<Mutex<Bucket>>) {
         ..Bucket::default()
     }));
     let served = bucket.clone();
-    let gateway = Gateway::start(
-        move |request| match request.place().split_once('/').unwrap() {
-            ("login.cloud.test", _) => log_in(request),
-            ("states.blob.cloud.test", key) => served.lock().answer(request, key),
-            _ => error("404", "NoSuchBucket"),
-        },
-    );
+    let gateway =
+        Gateway::start(
+            move |request| match request.host_and_path().split_once('/').unwrap() {
+                ("login.cloud.test", _) => log_in(request),
+                ("states.blob.cloud.test", key) => served.lock().answer(request, key),
+                _ => error("404", "NoSuchBucket"),
+            },
+        );
     (gateway, bucket)
 }
 
+/// Returns the backend arguments for `key`, with `;` in place of newlines.
 pub fn arguments(key: &str) -> String {
     format!(r#"bucket = "states";key = "{key}";region = "eu-west-1""#)
 }
 
+/// Returns an `s3` backend block with `more` arguments, for `FreshClone::add_stack`.
 pub fn backend(key: &str, more: &str) -> String {
     format!(r#"backend "s3" {{;{};{more};}}"#, arguments(key))
 }
 
+/// Builds an AWS error response. It contains a secret, so that tests notice if it is printed.
 pub fn error(status: &str, code: &str) -> Vec<u8> {
     respond(
         status,
@@ -75,7 +85,7 @@ pub fn error(status: &str, code: &str) -> Vec<u8> {
     )
 }
 
-/// The access key and the session token of a request.
+/// Describes who signed a request: its access key, unless that is temporary, and its session token.
 pub fn identity(request: &Request) -> String {
     let key = request
         .header("authorization")
@@ -85,6 +95,8 @@ pub fn identity(request: &Request) -> String {
     key.replace(SESSION_KEY, "") + request.header("x-amz-security-token")
 }
 
+/// Answers an STS or SSO request with a session token that joins the caller's identity and the
+/// request's parameters with `+`. Requests that contain `forbidden` are denied.
 fn log_in(request: &Request) -> Vec<u8> {
     let fields = [
         "account_id",
@@ -107,6 +119,7 @@ fn log_in(request: &Request) -> Vec<u8> {
     if token.contains("forbidden") {
         return error("403", "AccessDenied");
     }
+    // Only STS requests have an action, so this one is for SSO.
     if action.is_empty() {
         let keys = json!({
             "accessKeyId": SESSION_KEY, "secretAccessKey": "dummy", "sessionToken": token,

@@ -1,5 +1,6 @@
-//! Tests that the binary authenticates to S3 with the same AWS identity as real Terraform and
-//! OpenTofu.
+//! Tests that `refresh` authenticates to S3 with the same AWS identity as real Terraform and
+//! OpenTofu, and sends nothing when it can't be sure of that. In the strings below, `'` stands for
+//! `"`, `;` for a newline, `~` for the home directory and `ROLE/` for the start of a role's ARN.
 
 use std::collections::BTreeSet;
 
@@ -9,15 +10,15 @@ use serde_json::json;
 use sha1::{Digest as _, Sha1};
 
 use super::FreshClone;
-use super::aws::{self, SERVERS, backend, identity};
+use super::aws::{self, ENDPOINTS, backend, identity};
 use super::gateway::{Gateway, authority_file};
 
+/// The contents of `~/.aws/config`.
 const CONFIG: &str = indoc! {r#"
-
     [default]
     s3 =
       max_concurrent_requests = 2
-    # The other file wins.
+    # `~/.aws/credentials` overrides these keys.
     [profile named]
     aws_access_key_id = config
     aws_secret_access_key = dummy
@@ -62,12 +63,16 @@ const CONFIG: &str = indoc! {r#"
     role_arn = ROLE/a # b
 "#};
 
+/// Environment variables for an access key.
 const KEYS: &str = "AWS_ACCESS_KEY_ID=environment AWS_SECRET_ACCESS_KEY=dummy AWS_SESSION_TOKEN=+t";
 
+/// Environment variables for a web identity.
 const WEB: &str =
     "AWS_WEB_IDENTITY_TOKEN_FILE=~/token AWS_ROLE_ARN=ROLE/job AWS_ROLE_SESSION_NAME=s1";
 
-/// The arguments of the backend, the environment, and the identity.
+/// Each case has the backend's arguments, the environment, and the expected identity. The mock
+/// builds an identity by joining the steps of the authentication with `+`: `jwt1+job+s1` means that
+/// the token `jwt1` assumed the role `job` with the session name `s1`.
 const LOGINS: &[(&str, &[&str], &str)] = &[
     ("allowed_account_ids = ['111122223333']", &[], "default"),
     (
@@ -111,7 +116,8 @@ const LOGINS: &[(&str, &[&str], &str)] = &[
     ),
 ];
 
-/// A clone with the stack `a` and all profiles, and the text for [`variables`].
+/// Creates the stack `a` and a home directory with all profiles. Also returns the environment as
+/// `NAME=VALUE` lines, for [`variables`].
 fn prepare<'a>(
     gateway: &'a Gateway,
     arguments: &str,
@@ -146,17 +152,19 @@ fn prepare<'a>(
     (clone, environment)
 }
 
+/// Parses `NAME=VALUE` lines, and adds them to the variables that select the mock's endpoints.
 fn variables(text: &str) -> Vec<(&str, &str)> {
     let own = text.lines().filter_map(|it| it.split_once('='));
-    SERVERS.into_iter().chain(own).collect()
+    ENDPOINTS.into_iter().chain(own).collect()
 }
 
-/// The identities, with their customer keys, that have asked for the state since the last call.
+/// Returns the identities that have requested the state since the last call, each followed by its
+/// SSE-C headers, if any.
 fn take_readers(gateway: &Gateway) -> Vec<String> {
     let requests = gateway.take_requests();
     let reads = requests
         .iter()
-        .filter(|it| it.place() == "states.blob.cloud.test/a");
+        .filter(|it| it.host_and_path() == "states.blob.cloud.test/a");
     let readers = reads.map(|request| {
         let header =
             |name| request.header(&format!("x-amz-server-side-encryption-customer-{name}"));
@@ -167,7 +175,7 @@ fn take_readers(gateway: &Gateway) -> Vec<String> {
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn each_login_for_aws_is_that_of_the_tool() {
+fn refresh_uses_the_same_aws_identity_as_terraform_and_opentofu() {
     with_each_tool(|tool| {
         let (gateway, _) = aws::start(&["a"]);
         let mut differences = Vec::new();
@@ -178,7 +186,7 @@ fn each_login_for_aws_is_that_of_the_tool() {
             let own = take_readers(&gateway);
             clone.run_tool(tool, "a", "init -input=false", &variables);
             let real = take_readers(&gateway);
-            // The record of `init` has all arguments, with the types of the schema.
+            // Refresh again, because `init` has now recorded all arguments with their schema types.
             let again = clone.refresh("a", &variables);
             if [&own, &real, &take_readers(&gateway)] != [&[*expected]; 3] || again.code != Some(0)
             {
@@ -190,7 +198,7 @@ fn each_login_for_aws_is_that_of_the_tool() {
 }
 
 #[test]
-fn an_untrusted_or_uncertain_login_for_aws_sends_nothing() {
+fn no_request_is_sent_with_untrusted_or_ambiguous_aws_credentials() {
     let (gateway, _) = aws::start(&["a"]);
     for (arguments, environment, reason) in [
         (
@@ -280,7 +288,7 @@ fn an_untrusted_or_uncertain_login_for_aws_sends_nothing() {
 }
 
 #[test]
-fn a_refused_login_for_aws_names_its_cause_and_is_tried_once() {
+fn failed_aws_authentication_reports_its_cause_and_is_not_retried_per_stack() {
     let (gateway, _) = aws::start(&["a"]);
     for (arguments, cause, requests) in [
         (

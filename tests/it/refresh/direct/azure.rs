@@ -1,4 +1,5 @@
-//! Tests the ways of authenticating to Azure, using a mock.
+//! Tests how `refresh` authenticates to Azure when it reads an `azurerm` backend itself, using a
+//! mock. In backend arguments, `;` stands for a newline.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -10,17 +11,21 @@ use serde_json::json;
 use super::FreshClone;
 use super::editor::keep_current;
 use super::gateway::{Gateway, Request, respond};
-use crate::refresh::editor_steps::ROUND;
+use crate::refresh::editor_steps::POLL_INTERVAL;
 
+/// The environment variable that selects the mock cloud.
 pub const CLOUD: (&str, &str) = ("ARM_METADATA_HOST", "manager.cloud.test");
 
 const FETCHED: &str = "a: 1 resource, serial 1";
 
+/// The endpoint that issues tokens.
 const LOGIN: &str = "login.cloud.test/tenant/oauth2/v2.0/token";
 
+/// The endpoint that lists the storage account's keys.
 const KEYS: &str = "manager.cloud.test/subscriptions/sub/resourceGroups/group/providers/\
                     Microsoft.Storage/storageAccounts/account/listKeys";
 
+/// The environment of a service principal, without its secret.
 const PRINCIPAL: [(&str, &str); 4] = [
     CLOUD,
     ("ARM_TENANT_ID", "tenant"),
@@ -28,7 +33,7 @@ const PRINCIPAL: [(&str, &str); 4] = [
     ("ARM_SUBSCRIPTION_ID", "sub"),
 ];
 
-/// A fake of the Azure CLI. Its token is the scope.
+/// A fake `az` that logs its calls and returns the requested scope as the token.
 const CLI: &str = indoc! {r#"
     #!/bin/sh
     echo "$*" >> "$HOME/calls"
@@ -36,7 +41,7 @@ const CLI: &str = indoc! {r#"
     echo "{\"accessToken\": \"${4#--scope=}\", \"subscription\": \"sub\"}"
 "#};
 
-/// The answer to a request for the addresses of the cloud.
+/// Builds the metadata response that lists the cloud's endpoints.
 pub fn describe_cloud() -> Vec<u8> {
     let cloud = json!({
         "name": "test",
@@ -53,7 +58,8 @@ pub fn describe_cloud() -> Vec<u8> {
     respond("200", cloud)
 }
 
-/// A token is its own scope, so each service can refuse the token of another one.
+/// Implements the mock. Each token is simply its OAuth scope, so a service can reject tokens that
+/// were issued for another.
 fn answer(request: &Request) -> Vec<u8> {
     let is_assertion = request
         .field("client_assertion_type")
@@ -64,7 +70,7 @@ fn answer(request: &Request) -> Vec<u8> {
         || request
             .header("authorization")
             .starts_with("SharedKey account:");
-    match &*request.place() {
+    match &*request.host_and_path() {
         "manager.cloud.test/metadata/endpoints" => describe_cloud(),
         "pipeline.cloud.test/" if request.bearer() == "runner" => {
             assert_eq!(request.field("audience"), "api://AzureADTokenExchange");
@@ -101,7 +107,7 @@ fn add_stack(clone: &FreshClone, stack: &str, arguments: &str) {
 }
 
 #[test]
-fn each_login_of_a_service_principal_gives_a_token_or_the_key() {
+fn service_principal_authenticates_with_a_client_secret_or_oidc() {
     let gateway = Gateway::start(answer);
     let clone = FreshClone::new(&gateway);
     clone.home.write("job", "job\n");
@@ -119,6 +125,7 @@ fn each_login_of_a_service_principal_gives_a_token_or_the_key() {
             ("ACTIONS_ID_TOKEN_REQUEST_TOKEN", "runner"),
         ],
     ] {
+        // Without `use_azuread_auth`, the token is used to fetch the account key.
         for (arguments, posts) in [
             ("use_azuread_auth = true", &[LOGIN][..]),
             ("", &[LOGIN, KEYS]),
@@ -145,7 +152,7 @@ fn each_login_of_a_service_principal_gives_a_token_or_the_key() {
 }
 
 #[test]
-fn the_azure_cli_is_asked_once_for_all_stacks() {
+fn azure_cli_runs_once_per_token_instead_of_once_per_stack() {
     let gateway = Gateway::start(answer);
     let clone = FreshClone::new(&gateway);
     add_stack(&clone, "a", "");
@@ -185,7 +192,7 @@ fn the_azure_cli_is_asked_once_for_all_stacks() {
 }
 
 #[test]
-fn a_repository_cannot_redirect_direct_reading_for_azure() {
+fn repository_cannot_redirect_azure_credentials_to_another_host() {
     let gateway = Gateway::start(answer);
     let clone = FreshClone::new(&gateway);
     let login = [
@@ -197,7 +204,10 @@ fn a_repository_cannot_redirect_direct_reading_for_azure() {
         let run = clone.refresh("a", &variables);
         assert!(run.err.contains(reason), "{run:?}");
         for request in gateway.take_requests() {
-            assert_eq!(request.place(), "manager.cloud.test/metadata/endpoints");
+            assert_eq!(
+                request.host_and_path(),
+                "manager.cloud.test/metadata/endpoints"
+            );
         }
     };
     for (arguments, reason) in [
@@ -236,9 +246,9 @@ fn a_repository_cannot_redirect_direct_reading_for_azure() {
 }
 
 #[test]
-fn a_round_forgets_only_a_refused_token() {
+fn background_poll_renews_a_rejected_token_and_reuses_a_valid_one() {
     let gateway = Gateway::start(|request| {
-        if request.place().ends_with("r&d") {
+        if request.host_and_path().ends_with("r&d") {
             return respond("200", state("other", 1));
         }
         answer(request)
@@ -254,7 +264,7 @@ fn a_round_forgets_only_a_refused_token() {
     assert!(keep_current(&mut editor).contains("log in again"));
     clone.take_calls();
     clone.home.write("bin/az", CLI);
-    editor.advance(3 * ROUND);
+    editor.advance(3 * POLL_INTERVAL);
     assert!(clone.has_serial("a", 1));
     assert!(editor.status()["fetchFailure"].is_null());
     assert_eq!(clone.take_calls().len(), 1);

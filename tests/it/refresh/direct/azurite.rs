@@ -15,13 +15,14 @@ use ring::hmac;
 
 use super::azure::{CLOUD, describe_cloud};
 use super::gateway::Gateway;
-use super::{FreshClone, counts};
+use super::{FreshClone, without_serials};
 
 /// `dummy` in Base64.
 const KEY: &str = "ZHVtbXk=";
 
 const WITH_KEY: &[(&str, &str)] = &[CLOUD, ("ARM_ACCESS_KEY", KEY)];
 
+/// OpenTofu's state encryption. It starts with a newline, so that it can follow a backend block.
 const ENCRYPTION: &str = indoc! {r#"
 
     encryption {
@@ -44,7 +45,7 @@ fn start_azurite() -> Server {
     Server::start(&mut command, r"listens on http://(127\.0\.0\.1:\d+)\s")
 }
 
-/// A shared access signature for the whole account.
+/// Builds a shared access signature (SAS) for the whole account, as a query string.
 fn signature(permissions: &str) -> String {
     let text = format!("account\n{permissions}\nb\nco\n\n2099-01-01\n\n\n2019-07-07\n");
     let key = hmac::Key::new(hmac::HMAC_SHA256, b"dummy");
@@ -65,6 +66,7 @@ fn create_container(azurite: &Server, name: &str) {
     assert!(response.starts_with("HTTP/1.1 201"), "{response}");
 }
 
+/// Returns an `azurerm` backend block, with `;` in place of newlines.
 fn backend(container: &str, key: &str) -> String {
     format!(
         "backend \"azurerm\" {{;storage_account_name = \"account\";\
@@ -74,7 +76,7 @@ fn backend(container: &str, key: &str) -> String {
 
 #[test]
 #[ignore = "needs Azurite, OpenTofu and Terraform"]
-fn states_that_the_tools_wrote_to_azure_are_read_without_a_write() {
+fn state_written_to_azurite_is_fetched_with_read_requests_only() {
     programs::require(&["azurite"]);
     let azurite = start_azurite();
     with_each_tool(|tool| write_and_read(tool, &azurite));
@@ -88,7 +90,7 @@ fn write_and_read(tool: Tool, azurite: &Server) {
     });
     let (clone, container) = (FreshClone::new(&gateway), tool.name());
     create_container(azurite, container);
-    // One key is the start of another.
+    // The key of `net` is a prefix of the key of `both`, which must not mix up their workspaces.
     for (stack, key) in [
         ("both", "live/a b.tfstate"),
         ("net", "live/a"),
@@ -118,7 +120,7 @@ fn write_and_read(tool: Tool, azurite: &Server) {
     let read_only = signature("rl");
     for variables in [WITH_KEY, &[CLOUD, ("ARM_SAS_TOKEN", &read_only)]] {
         assert_eq!(
-            counts(&clone.refresh("both net new --all-workspaces --init", variables)),
+            without_serials(&clone.refresh("both net new --all-workspaces --init", variables)),
             [
                 "both: 1 resource",
                 "both@dev: 2 resources",
@@ -128,7 +130,8 @@ fn write_and_read(tool: Tool, azurite: &Server) {
             ]
         );
     }
-    // The list has the version. Without a list, the request has a condition.
+    // Detecting unchanged state takes one request: either the listing, which includes each blob's
+    // version, or a conditional download.
     for arguments in ["both", "both --workspace default"] {
         gateway.take_requests();
         let run = clone.refresh(arguments, WITH_KEY);
@@ -137,7 +140,7 @@ fn write_and_read(tool: Tool, azurite: &Server) {
         assert_eq!(
             requests
                 .iter()
-                .filter(|it| it.place().starts_with("account."))
+                .filter(|it| it.host_and_path().starts_with("account."))
                 .count(),
             1
         );
@@ -152,7 +155,7 @@ fn write_and_read(tool: Tool, azurite: &Server) {
         let variables = [WITH_KEY, &[("PATH", path.to_str().unwrap())]].concat();
         let run = clone.refresh("secret --all-workspaces", &variables);
         assert_eq!(
-            counts(&run),
+            without_serials(&run),
             ["secret: no state yet", "secret@prod: 4 resources"]
         );
         assert!(
@@ -161,5 +164,5 @@ fn write_and_read(tool: Tool, azurite: &Server) {
         );
     }
     assert_eq!(writes(), writes_before, "{}", azurite.log());
-    crate::refresh::search_secrets(clone.files.root());
+    crate::refresh::scan_for_secrets(clone.files.root());
 }

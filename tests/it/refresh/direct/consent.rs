@@ -1,10 +1,10 @@
 //! Tests that the user's consent to fetch state applies to a single repository, no matter how the
-//! fetch is started.
+//! fetch is started. The answer is `keep` (fetch and keep current), `once` or `never`.
 
 use std::fs;
 
 use gantrycd_base::files::canonical_path;
-use gantrycd_support::released::{RELEASES_WITH_EDITORS, released};
+use gantrycd_support::released::Release;
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
@@ -12,11 +12,17 @@ use super::FreshClone;
 use super::aws::{self, LOGGED_IN};
 use super::editor::{HTTP, keep_current, list_commands};
 use super::gateway::Gateway;
-use crate::refresh::editor_steps::{ROUND, assert_no_message, choose, refresh, take_message};
+use crate::refresh::editor_steps::{
+    POLL_INTERVAL, assert_no_message, choose, refresh, take_message,
+};
 
 const BOTH: &[&str] = &["own", "other"];
 
-/// The repositories `own` and `other`. A fetch of `other` sends a request, and runs the tool.
+/// An LSP error code.
+const INVALID_PARAMS: i64 = -32602;
+
+/// Creates the repositories `own` and `other`. Fetching `other` would both send a request and run
+/// the fake `tofu`, so that tests can detect either.
 fn two_repositories(gateway: &Gateway) -> FreshClone<'_> {
     let clone = FreshClone::new(gateway);
     clone.files.remove("gantrycd.hcl");
@@ -29,7 +35,7 @@ fn two_repositories(gateway: &Gateway) -> FreshClone<'_> {
     clone
 }
 
-/// Relative to the home directory.
+/// Returns the path of the file that stores a repository's answer, relative to the home directory.
 fn consent_file(clone: &FreshClone, repository: &str) -> String {
     let root = canonical_path(clone.files.path(repository)).unwrap();
     let digest = Sha256::digest(root.to_str().unwrap());
@@ -42,6 +48,7 @@ fn stored_answer(clone: &FreshClone, repository: &str) -> Value {
     serde_json::from_slice::<Value>(&text).unwrap_or_default()["answer"].take()
 }
 
+/// Answers `never` for the repository `other`, in a session of its own.
 fn refuse_other(clone: &FreshClone) {
     refresh(
         &mut clone.start_editor(&["other"], LOGGED_IN),
@@ -49,18 +56,21 @@ fn refuse_other(clone: &FreshClone) {
     );
 }
 
+/// Asserts that no state of `other` was requested, and that `tofu` didn't run.
 #[track_caller]
 fn assert_other_is_untouched(clone: &FreshClone) {
     let requests = clone.gateway.take_requests();
     assert!(
-        !requests.iter().any(|it| it.place().contains("other")),
+        !requests
+            .iter()
+            .any(|it| it.host_and_path().contains("other")),
         "{requests:?}"
     );
     assert_eq!(clone.take_calls(), [""; 0]);
 }
 
 #[test]
-fn no_command_fetches_a_refused_repository_beside_another_one() {
+fn refresh_command_skips_a_refused_repository_in_a_multi_root_workspace() {
     let (gateway, _) = aws::start(&["own/a", "other/a"]);
     let clone = two_repositories(&gateway);
     refuse_other(&clone);
@@ -69,6 +79,8 @@ fn no_command_fetches_a_refused_repository_beside_another_one() {
     let quick_fix = list_commands(&mut editor, "own/a/topic.tf")[0]["arguments"][0].clone();
     editor.open("other/a/topic.tf");
     let other = editor.uri("other");
+    // Each case has the command's argument, the number of stacks that it fetches, and the
+    // repositories that it reports as refused.
     for (argument, refreshed, refused) in [
         (quick_fix, 1, json!(null)),
         (json!({ "workspaces": "all" }), 1, json!([other])),
@@ -83,12 +95,13 @@ fn no_command_fetches_a_refused_repository_beside_another_one() {
             [&json!(refreshed), &refused],
             "{argument}"
         );
-        editor.advance(ROUND);
+        editor.advance(POLL_INTERVAL);
         assert_other_is_untouched(&clone);
     }
     assert_eq!(stored_answer(&clone, "own"), "keep");
     assert_eq!(stored_answer(&clone, "other"), "never");
 
+    // Only a new answer for `other` itself lifts the refusal.
     let result = refresh(&mut editor, json!({ "uri": other, "answer": "once" }));
     assert_eq!(result["refreshed"], 2, "{result}");
     assert!(!clone.take_calls().is_empty());
@@ -96,7 +109,7 @@ fn no_command_fetches_a_refused_repository_beside_another_one() {
 }
 
 #[test]
-fn a_refusal_holds_for_the_settings_and_below_an_open_directory() {
+fn refusal_also_applies_to_refresh_on_save_and_when_a_parent_folder_is_open() {
     let (gateway, _) = aws::start(&["own/a", "other/a"]);
     let clone = two_repositories(&gateway);
     refuse_other(&clone);
@@ -108,7 +121,7 @@ fn a_refusal_holds_for_the_settings_and_below_an_open_directory() {
         editor.save(file);
     }
     editor.settle();
-    assert!(!clone.stored("own", "a").is_empty());
+    assert!(!clone.cached_state("own", "a").is_empty());
     assert_other_is_untouched(&clone);
 
     let message = keep_current(&mut clone.start_editor(&[""], LOGGED_IN));
@@ -120,7 +133,7 @@ fn a_refusal_holds_for_the_settings_and_below_an_open_directory() {
 }
 
 #[test]
-fn a_nested_repository_is_refused_and_allowed_alone() {
+fn answer_for_a_nested_repository_does_not_affect_its_parent_folder() {
     let (gateway, _) = aws::start(&["own/a", "other/a"]);
     let clone = two_repositories(&gateway);
     let mut editor = clone.start_editor(&[""], LOGGED_IN);
@@ -134,24 +147,24 @@ fn a_nested_repository_is_refused_and_allowed_alone() {
 }
 
 #[test]
-fn an_answer_without_a_uri_is_for_the_file_in_use() {
+fn answer_without_a_uri_applies_to_the_repository_of_the_active_file() {
     let (gateway, _) = aws::start(&["own/a", "other/a"]);
     let clone = two_repositories(&gateway);
     let mut editor = clone.start_editor(BOTH, LOGGED_IN);
     let refusal = editor.execute("gantrycd.refresh", json!([{ "answer": "keep" }]));
-    assert_eq!(refusal.unwrap_err()["code"], -32602);
+    assert_eq!(refusal.unwrap_err()["code"], INVALID_PARAMS);
     editor.open("own/a/topic.tf");
     assert_eq!(
         refresh(&mut editor, json!({ "answer": "keep" }))["refreshed"],
         1
     );
-    editor.advance(ROUND);
+    editor.advance(POLL_INTERVAL);
     assert_other_is_untouched(&clone);
     assert_eq!(stored_answer(&clone, "other"), json!(null));
 }
 
 #[test]
-fn a_retry_repeats_only_what_has_failed() {
+fn retry_fetches_only_the_stacks_that_failed() {
     let (gateway, bucket) = aws::start(&["a"]);
     let clone = FreshClone::new(&gateway);
     clone.add_s3_stack("a", "");
@@ -171,7 +184,7 @@ fn a_retry_repeats_only_what_has_failed() {
 }
 
 #[test]
-fn a_newer_file_gives_no_consent_and_an_unstored_answer_holds() {
+fn consent_file_in_a_newer_format_is_neither_trusted_nor_overwritten() {
     let (gateway, _) = aws::start(&["own/a", "other/a"]);
     let clone = two_repositories(&gateway);
     let newer = r#"{"version":9,"root":"","answer":"keep","backends":[]}"#;
@@ -181,33 +194,33 @@ fn a_newer_file_gives_no_consent_and_an_unstored_answer_holds() {
     assert!(take_message(&mut editor).contains("only applies until the server stops"));
     editor.change_folders(&["own"], &[]);
     assert_eq!(refresh(&mut editor, json!({}))["refreshed"], 1);
-    editor.advance(ROUND);
+    editor.advance(POLL_INTERVAL);
     assert_other_is_untouched(&clone);
     assert_eq!(clone.home.read(&consent_file(&clone, "other")), newer);
 }
 
 #[test]
-fn the_answers_of_a_release_still_count() {
-    for release in RELEASES_WITH_EDITORS {
-        assert_answers_count(release);
+fn consent_files_from_earlier_releases_are_still_honored() {
+    for release in Release::that_changed(&["consent"]) {
+        assert_answers_are_honored(release);
     }
 }
 
-fn assert_answers_count(release: &str) {
+fn assert_answers_are_honored(release: Release) {
     let (gateway, _) = aws::start(&["a"]);
     let clone = FreshClone::new(&gateway);
     clone.files.remove("gantrycd.hcl");
     let answers = ["keep", "never", "once"];
     for answer in answers {
         clone.add_stack(&format!("{answer}/a"), &aws::backend("a", ""));
-        let stored = fs::read(released(&format!("{release}/consent/{answer}.json"))).unwrap();
+        let stored = release.read(&format!("consent/{answer}.json"));
         clone.home.write(&consent_file(&clone, answer), stored);
     }
-    let list_fetched = || answers.map(|answer| !clone.stored(answer, "a").is_empty());
+    let list_fetched = || answers.map(|answer| !clone.cached_state(answer, "a").is_empty());
     let mut editor = clone.start_editor(&answers, LOGGED_IN);
-    editor.advance(10 * ROUND);
+    editor.advance(10 * POLL_INTERVAL);
     assert_no_message(&mut editor);
-    assert_eq!(list_fetched(), [true, false, false], "{release}");
+    assert_eq!(list_fetched(), [true, false, false], "{release:?}");
     refresh(&mut editor, json!({ "workspaces": "all" }));
-    assert_eq!(list_fetched(), [true, false, true], "{release}");
+    assert_eq!(list_fetched(), [true, false, true], "{release:?}");
 }

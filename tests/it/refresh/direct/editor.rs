@@ -10,12 +10,13 @@ use serde_json::{Value, json};
 
 use super::FreshClone;
 use super::aws::backend;
-use crate::refresh::editor_steps::{FIRST_ROUND, choose, take_message};
+use crate::refresh::editor_steps::{FIRST_POLL_DELAY, choose, position_of, take_message};
 
+/// A backend that only Terraform or OpenTofu can read. `;` stands for a newline.
 pub const HTTP: &str = r#"backend "http" {;address = "https://http.cloud.test/state";}"#;
 
-/// It logs its calls, and runs the file `hook` of the home directory.
-const TOOL: &str = indoc! {r#"
+/// A fake `tofu` that logs each subcommand to `~/calls`, and sources `~/hook` if it exists.
+const FAKE_TOFU: &str = indoc! {r#"
     #!/bin/sh
     case $1 in -chdir=*) shift ;; esac
     echo "$1" >> "$HOME/calls"
@@ -27,7 +28,7 @@ const TOOL: &str = indoc! {r#"
 "#};
 
 impl FreshClone<'_> {
-    /// The key of its state is its name, and `topic.tf` has a block for the hover.
+    /// Writes a stack whose state key is its name. Its `topic.tf` has a resource to hover over.
     pub(super) fn add_s3_stack(&self, stack: &str, arguments: &str) {
         self.add_stack(stack, &backend(stack, arguments));
         let topic = formatdoc! {r#"
@@ -39,7 +40,7 @@ impl FreshClone<'_> {
     }
 
     pub(super) fn install_fake_tool(&self) {
-        self.home.write("bin/tofu", TOOL);
+        self.home.write("bin/tofu", FAKE_TOFU);
         self.home.write("state", state("a", 1));
         fs::set_permissions(
             self.home.path("bin/tofu"),
@@ -49,15 +50,15 @@ impl FreshClone<'_> {
         symlink("/bin/sh", self.home.path("bin/sh")).unwrap();
     }
 
-    /// The programs that have run since the last call.
+    /// Takes the lines that fake programs have logged to `~/calls`.
     pub(super) fn take_calls(&self) -> Vec<String> {
         let calls = fs::read_to_string(self.home.path("calls")).unwrap_or_default();
         self.home.write("calls", "");
         calls.lines().map(str::to_owned).collect()
     }
 
-    /// Also lets the time of the first round pass. The server gets no file events, so it must reload the
-    /// fetched states by itself.
+    /// Starts a language server for `folders`, and advances its clock to the first background poll.
+    /// It receives no file events, so it must reload the state that it fetches by itself.
     pub(super) fn start_editor(&self, folders: &[&str], variables: &[(&str, &str)]) -> TestEditor {
         let mut server = self.binary("--log", variables);
         server.arg(self.home.path("log"));
@@ -72,12 +73,12 @@ impl FreshClone<'_> {
             .capabilities(capabilities)
             .file_events(FileEvents::Manual)
             .start();
-        editor.advance(FIRST_ROUND);
+        editor.advance(FIRST_POLL_DELAY);
         editor
     }
 
-    /// Empty if the state is not stored.
-    pub(super) fn stored(&self, root: &str, stack: &str) -> String {
+    /// Reads a stack's cached state in the repository at `root`, or returns `""` if there is none.
+    pub(super) fn cached_state(&self, root: &str, stack: &str) -> String {
         let path = self
             .files
             .path(root)
@@ -87,19 +88,20 @@ impl FreshClone<'_> {
 
     pub(super) fn has_serial(&self, stack: &str, serial: u64) -> bool {
         let field = format!("\"serial\":{serial}}}");
-        self.stored("", stack).contains(&field)
+        self.cached_state("", stack).contains(&field)
     }
 }
 
-/// Answers the question of the only workspace, and returns the message after the fetch.
+/// Answers the consent prompt with "Fetch and keep current", and returns the message that follows.
 pub fn keep_current(editor: &mut TestEditor) -> String {
     choose(editor, "Fetch and keep current");
     take_message(editor)
 }
 
-/// The commands among the quick fixes at the first block of a file.
+/// Returns the commands offered as quick fixes on the topic in an open `topic.tf`.
 pub fn list_commands(editor: &mut TestEditor, file: &str) -> Vec<Value> {
-    let actions = editor.code_actions(file, [0, 12, 0, 12], None);
+    let (line, column) = position_of(editor, file, "aws_sns_topic");
+    let actions = editor.code_actions(file, [line, column, line, column], None);
     actions
         .iter()
         .filter_map(|it| it.get("command").cloned())

@@ -17,6 +17,7 @@ use serde_json::{Value, json};
 use super::gateway::{Gateway, Request, respond};
 use super::{FreshClone, aws, azure};
 
+/// Endpoints and credentials for the Google Cloud, Azure and HCP Terraform mocks.
 pub(super) const LOGINS: [(&str, &str); 5] = [
     (
         "GOOGLE_STORAGE_CUSTOM_ENDPOINT",
@@ -30,7 +31,8 @@ pub(super) const LOGINS: [(&str, &str); 5] = [
 
 const REFRESH: &str = "--all --all-workspaces";
 
-const COPIES: [&str; 2] = [".gantrycd/state/a.json", ".gantrycd/state/b@prod.json"];
+/// The cached state of both stacks.
+const CACHED_STATES: [&str; 2] = [".gantrycd/state/a.json", ".gantrycd/state/b@prod.json"];
 
 const READER: &str = indoc! {r#"
     data "aws_kinesis_stream" "s" {
@@ -55,35 +57,39 @@ const FAULTS: [Fault; 5] = [
     Fault::Throttled,
 ];
 
+/// A fault, and the request that it affects.
 #[derive(Clone, Debug)]
 struct Injection {
-    /// A result of [`name_request`].
+    /// The request, as named by [`name_request`].
     request: String,
     fault: Fault,
-    /// Whether each repetition of the request fails too.
+    /// Whether retries of the request fail too.
     lasts: bool,
-    /// Whether a short body has a header with the real length.
+    /// Whether a shortened response has a `Content-Length` header.
     has_length: bool,
-    /// The part of a body that arrives before it is cut off.
+    /// How much of the body arrives before it is cut off.
     percent: usize,
 }
 
+/// Mocks of S3, Cloud Storage, Azure Storage and HCP Terraform that all serve the same state.
 #[derive(Default)]
 pub(super) struct Services {
-    /// `b` gets its reader with serial 2.
+    /// The serial of every state. From serial 2 on, the state of `b` contains the data source.
     pub(super) serial: u64,
     /// Whether `b` also has the workspace `pr-7`.
     pub(super) has_preview: bool,
     injection: Option<Injection>,
+    /// How many requests have matched the injection.
     hits: usize,
 }
 
+/// Identifies a request by its host, its path and the prefix that it lists, if any.
 pub(super) fn name_request(request: &Request) -> String {
-    format!("{} {}", request.place(), request.field("prefix"))
+    format!("{} {}", request.host_and_path(), request.field("prefix"))
 }
 
 fn not_found(request: &Request) -> Vec<u8> {
-    if request.place().starts_with("states.") {
+    if request.host_and_path().starts_with("states.") {
         return aws::error("404", "NoSuchKey");
     }
     respond("404\nx-ms-error-code: BlobNotFound", "")
@@ -132,7 +138,7 @@ impl Services {
             let version = json!({ "current-state-version": { "data": { "id": "1" } } });
             json!({ "id": name, "attributes": { "name": name }, "relationships": version })
         };
-        let body = match Vec::from_iter(request.place().split('/'))[..] {
+        let body = match Vec::from_iter(request.host_and_path().split('/'))[..] {
             ["states.blob.cloud.test", ""] => {
                 let keys = list(["a", "env:/prod/b", "env:/pr-7/b"]);
                 let keys = keys.map(|key| format!("<Contents><Key>{key}</Key></Contents>"));
@@ -168,7 +174,7 @@ impl Services {
             [.., "prod", "b"] | [.., "prod.tfstate" | "benv:prod" | "b-prod"] => {
                 self.state("b", "data")
             }
-            _ if self.has_preview && request.place().contains("pr-7") => {
+            _ if self.has_preview && request.host_and_path().contains("pr-7") => {
                 self.state("preview", "managed")
             }
             _ => return not_found(request),
@@ -180,6 +186,7 @@ impl Services {
         )
     }
 
+    /// Builds a state that has the stream as a resource or a data source, depending on `mode`.
     fn state(&self, lineage: &str, mode: &str) -> String {
         let arn = "arn:aws:kinesis:eu-west-1:111122223333:stream/jobs";
         let stream = json!({
@@ -193,7 +200,8 @@ impl Services {
     }
 }
 
-/// `backends` are those of `a` and `b`.
+/// Simulates the CI job with one fault at a time, and asserts that `refresh` or `check` fails.
+/// `backends` has the backend blocks of `a` and `b`.
 fn inject_faults(backends: [String; 2]) {
     let services = Arc::<Mutex<Services>>::default();
     let served = services.clone();
@@ -207,9 +215,9 @@ fn inject_faults(backends: [String; 2]) {
         services.lock().serial = serial;
         let run = clone.refresh(REFRESH, &variables);
         assert_eq!(run.code, Some(0), "{run:?}");
-        COPIES.map(|path| files.read(path))
+        CACHED_STATES.map(|path| files.read(path))
     };
-    let old_copies = refresh_at(1);
+    let old_states = refresh_at(1);
     gateway.take_requests();
     refresh_at(2);
     let requests = BTreeSet::from_iter(gateway.take_requests().iter().map(name_request));
@@ -220,12 +228,12 @@ fn inject_faults(backends: [String; 2]) {
     let given_seed = std::env::var("GANTRYCD_SEED").ok();
     let seed = given_seed.as_ref().map_or(1, |it| it.parse().unwrap());
     let mut random = Random(seed);
-    // The pauses between the repetitions take seconds, so only one request is throttled to the end.
+    // Retries back off for seconds, so only one request stays throttled for all its attempts.
     let throttled = random.below(requests.len());
     let offset = random.below(FAULTS.len());
     for (position, request) in requests.iter().enumerate() {
         use Fault::*;
-        // With two faults for the last request, four requests are enough to see all faults.
+        // Giving the last request two faults lets four requests cover all five.
         let count = match given_seed {
             Some(_) => FAULTS.len(),
             None => 1 + usize::from(position + 1 == requests.len()),
@@ -248,13 +256,13 @@ fn inject_faults(backends: [String; 2]) {
             };
             fs::remove_dir_all(files.path(".gantrycd")).unwrap();
             fs::create_dir(files.path(".gantrycd")).unwrap();
-            let has_copies = random.below(2) == 0;
-            if has_copies {
-                for (path, text) in COPIES.iter().zip(&old_copies) {
+            let is_cached = random.below(2) == 0;
+            if is_cached {
+                for (path, text) in CACHED_STATES.iter().zip(&old_states) {
                     files.write(path, text);
                 }
             }
-            let case = format!("seed {seed}, copies: {has_copies}, {injection:?}");
+            let case = format!("seed {seed}, cached: {is_cached}, {injection:?}");
             *services.lock() = Services {
                 serial: 2,
                 injection: Some(injection),
@@ -262,8 +270,8 @@ fn inject_faults(backends: [String; 2]) {
             };
             let refreshed = clone.refresh(REFRESH, &variables);
             assert!(services.lock().hits > 0, "{case}");
-            if has_copies {
-                for path in COPIES {
+            if is_cached {
+                for path in CACHED_STATES {
                     let copy: Value = files.read(path).parse().unwrap();
                     assert!(copy["state"]["serial"].is_u64(), "{case}: {copy}");
                 }
@@ -273,10 +281,11 @@ fn inject_faults(backends: [String; 2]) {
                 continue;
             }
             let checked = clone.require_states();
-            let is_named = match checked.code {
-                // No request can tell this answer of S3 from the truth.
+            let is_reported = match checked.code {
+                // With nothing cached, a false `NoSuchKey` from S3 looks exactly like a stack that
+                // was never applied, so the output must at least say so.
                 Some(0) => {
-                    (fault, has_copies) == (Missing, false)
+                    (fault, is_cached) == (Missing, false)
                         && request.trim() == "states.blob.cloud.test/a"
                         && refreshed.err.contains("a: no state yet")
                         && checked.out.contains("2 never applied")
@@ -286,12 +295,12 @@ fn inject_faults(backends: [String; 2]) {
                     .err
                     .contains("the cached state of stack `a` is outdated"),
             };
-            assert!(is_named, "{case}: {refreshed:?} {checked:?}");
+            assert!(is_reported, "{case}: {refreshed:?} {checked:?}");
         }
     }
 }
 
-/// The backends of `a` and `b`.
+/// Returns the backend blocks of `a` and `b` for a backend type, with `;` in place of newlines.
 pub(super) fn list_backends(kind: &str) -> [String; 2] {
     let container = r#"storage_account_name = "account";container_name = "states""#;
     let location = r#"hostname = "app.cloud.test";organization = "acme""#;
@@ -308,21 +317,21 @@ pub(super) fn list_backends(kind: &str) -> [String; 2] {
 }
 
 #[test]
-fn no_fault_of_s3_passes_the_gate_unnamed() {
+fn s3_fault_cannot_silently_hide_a_breaking_change() {
     inject_faults(list_backends("s3"));
 }
 
 #[test]
-fn no_fault_of_gcs_passes_the_gate() {
+fn gcs_fault_cannot_hide_a_breaking_change() {
     inject_faults(list_backends("gcs"));
 }
 
 #[test]
-fn no_fault_of_azurerm_passes_the_gate() {
+fn azurerm_fault_cannot_hide_a_breaking_change() {
     inject_faults(list_backends("azurerm"));
 }
 
 #[test]
-fn no_fault_of_hcp_terraform_passes_the_gate() {
+fn hcp_terraform_fault_cannot_hide_a_breaking_change() {
     inject_faults(list_backends("remote"));
 }

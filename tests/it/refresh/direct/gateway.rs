@@ -15,15 +15,16 @@ use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::{ServerConfig, ServerConnection, StreamOwned};
 
-/// The header of an Ed25519 key in PKCS #8. The gateway's key is all zeros, because it protects nothing.
+/// The PKCS #8 header of an Ed25519 key. The gateway's key is all zeros, since it protects nothing.
 const KEY_HEADER: &[u8] = b"\x30\x2e\x02\x01\x00\x30\x05\x06\x03\x2b\x65\x70\x04\x22\x04\x20";
 
+/// An HTTP request that the gateway has intercepted.
 #[derive(Clone, Debug)]
 pub struct Request {
     pub method: String,
     /// The path and the query, as sent.
     target: String,
-    /// The names are in lower case.
+    /// The headers, with lowercase names.
     headers: BTreeMap<String, String>,
     pub body: Vec<u8>,
 }
@@ -51,17 +52,18 @@ impl Request {
         Some(request)
     }
 
+    /// Returns the value of a header, or `""` if it is missing.
     pub fn header(&self, name: &str) -> &str {
         self.headers.get(name).map_or("", |value| value)
     }
 
-    /// The host and the decoded path.
-    pub fn place(&self) -> String {
+    /// Returns the host and the percent-decoded path, such as `login.cloud.test/token`.
+    pub fn host_and_path(&self) -> String {
         let path = self.target.split('?').next().unwrap();
         format!("{}{}", self.header("host"), decode(path))
     }
 
-    /// A field of the query or of a form.
+    /// Returns a parameter from the query string or a form body, or `""` if it is missing.
     pub fn field(&self, name: &str) -> String {
         let body = String::from_utf8_lossy(&self.body);
         let fields = self.target.split(['?', '&']).chain(body.split('&'));
@@ -74,7 +76,7 @@ impl Request {
         self.header("authorization").trim_start_matches("Bearer ")
     }
 
-    /// The response of a server without TLS.
+    /// Sends the request to a plain HTTP server at `address`, and returns the raw response.
     pub fn forward(&self, address: &str) -> Vec<u8> {
         let mut head = format!("{} {} HTTP/1.1\r\n", self.method, self.target);
         for (name, value) in self.headers.iter().filter(|it| it.0 != "connection") {
@@ -90,6 +92,7 @@ impl Request {
     }
 }
 
+/// Reads a body with chunked transfer encoding.
 fn read_chunks(mut reader: impl BufRead) -> Option<Vec<u8>> {
     let mut body = Vec::new();
     loop {
@@ -108,7 +111,8 @@ fn decode(text: &str) -> String {
     percent_decode_str(text).decode_utf8_lossy().into_owned()
 }
 
-/// `status` can have lines with headers after the number.
+/// Builds a raw HTTP response. `status` is the status code, optionally followed by headers on lines
+/// of their own, as in `"302\nLocation: /other"`.
 pub fn respond(status: &str, body: impl ToString) -> Vec<u8> {
     let (code, headers) = status.split_at(3);
     let body = body.to_string();
@@ -121,12 +125,14 @@ pub fn respond(status: &str, body: impl ToString) -> Vec<u8> {
     response.into_bytes()
 }
 
+/// The proxy, which records every request.
 pub struct Gateway {
     address: String,
     requests: Arc<Mutex<Vec<Request>>>,
 }
 
 impl Gateway {
+    /// Starts a proxy that calls `answer` to get the raw response to each request.
     pub fn start(answer: impl Fn(&Request) -> Vec<u8> + Send + Sync + 'static) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let gateway = Self {
@@ -148,7 +154,7 @@ impl Gateway {
         gateway
     }
 
-    /// The environment that sends all requests here.
+    /// Returns the environment variables that make a client use and trust this proxy.
     pub fn variables(&self) -> [(&str, String); 3] {
         let proxy = format!("http://{}", self.address);
         let authority = authority_file().display().to_string();
@@ -159,19 +165,20 @@ impl Gateway {
         ]
     }
 
-    /// The requests since the last call.
+    /// Takes the requests received since the last call.
     pub fn take_requests(&self) -> Vec<Request> {
         std::mem::take(&mut self.requests.lock())
     }
 
-    /// The places of the requests since the last call that were not a `GET`.
+    /// Takes all recorded requests, and returns the host and path of those that weren't a `GET`.
     pub fn take_posts(&self) -> Vec<String> {
         let requests = self.take_requests().into_iter();
         let posts = requests.filter(|request| request.method != "GET");
-        posts.map(|request| request.place()).collect()
+        posts.map(|request| request.host_and_path()).collect()
     }
 }
 
+/// Handles one connection, which carries either a plain request or a TLS tunnel with one request.
 fn serve(
     mut stream: TcpStream,
     tls: Arc<ServerConfig>,
@@ -189,7 +196,7 @@ fn serve(
     stream.flush().ok()
 }
 
-/// The certificate that a client must trust.
+/// Returns the path of the CA certificate that clients must trust.
 pub fn authority_file() -> PathBuf {
     paths::repository().join("tests/it/refresh/direct/certificates/authority.pem")
 }
@@ -198,7 +205,7 @@ fn configure_tls() -> Arc<ServerConfig> {
     let certificate =
         CertificateDer::from_pem_slice(include_bytes!("certificates/host.pem")).unwrap();
     let key = PrivateKeyDer::Pkcs8([KEY_HEADER, &[0; 32]].concat().into());
-    #[allow(deprecated)] // as in the product
+    #[allow(deprecated)] // uses ring, like `src/base/https.rs`
     let config = ServerConfig::builder().with_no_client_auth();
     Arc::new(config.with_single_cert(vec![certificate], key).unwrap())
 }

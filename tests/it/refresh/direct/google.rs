@@ -1,4 +1,5 @@
-//! Tests the `gcs` backend and the ways of authenticating to Google Cloud, using a mock.
+//! Tests how `refresh` authenticates to Google Cloud and reads a `gcs` backend without Terraform or
+//! OpenTofu, using a mock. In backend arguments, `;` stands for a newline.
 
 use std::process::Stdio;
 use std::time::{Duration, Instant};
@@ -13,8 +14,8 @@ use indoc::indoc;
 use serde_json::{Value, json};
 
 use super::gateway::{Gateway, Request, respond};
-use super::{FreshClone, counts};
-use crate::refresh::{SECRET, search_secrets};
+use super::{FreshClone, without_serials};
+use crate::refresh::{SECRET, scan_for_secrets};
 
 const ENDPOINT: (&str, &str) = (
     "GOOGLE_STORAGE_CUSTOM_ENDPOINT",
@@ -25,6 +26,7 @@ const LOGGED_IN: &[(&str, &str)] = &[ENDPOINT, ("GOOGLE_OAUTH_ACCESS_TOKEN", "re
 
 const FETCHED: &str = "a: 1 resource, serial 1";
 
+/// The objects in the bucket `bk`. State is stored at `PREFIX/WORKSPACE.tfstate`.
 const OBJECTS: [&str; 8] = [
     "a/default.tfstate",
     "both/default.tfstate",
@@ -36,10 +38,11 @@ const OBJECTS: [&str; 8] = [
     "net/prod.tfstate",
 ];
 
-/// The bucket `bk`, with one object on each page of a list, and Google's logins.
+/// Mocks Google's token endpoints and the bucket, which lists one object per page. The token
+/// `reader` can read the bucket, and `source` can only impersonate the account that does.
 fn answer(request: &Request) -> Vec<u8> {
     let token = |token: &str| respond("200", json!({ "access_token": token }));
-    let place = request.place();
+    let place = request.host_and_path();
     match &*place {
         "login.cloud.test/token" if request.field("refresh_token") == "user" => token("reader"),
         "login.cloud.test/token" if request.field("refresh_token") == "admin" => token("source"),
@@ -78,12 +81,14 @@ fn backend(arguments: &str) -> String {
     format!(r#"backend "gcs" {{;bucket = "bk";{arguments};}}"#)
 }
 
+/// Creates a repository with the stack `a`, whose backend has these extra `arguments`.
 fn clone_with_stack<'a>(gateway: &'a Gateway, arguments: &str) -> FreshClone<'a> {
     let clone = FreshClone::new(gateway);
     clone.add_stack("a", &backend(&format!(r#"prefix = "a";{arguments}"#)));
     clone
 }
 
+/// Builds the credentials that `gcloud auth application-default login` would save.
 fn user(refresh_token: &str) -> Value {
     json!({
         "type": "authorized_user", "client_id": "c", "client_secret": "s",
@@ -91,6 +96,7 @@ fn user(refresh_token: &str) -> Value {
     })
 }
 
+/// Builds credentials for workload identity federation that get their token from `source`.
 fn external_account(source: Value) -> Value {
     json!({
         "type": "external_account", "audience": "pool", "subject_token_type": "jwt",
@@ -100,7 +106,7 @@ fn external_account(source: Value) -> Value {
 }
 
 #[test]
-fn gcs_is_read_without_a_write_and_other_workspaces_are_named() {
+fn gcs_is_read_without_writing_and_unfetched_workspaces_are_mentioned() {
     let gateway = Gateway::start(answer);
     let clone = FreshClone::new(&gateway);
     for (stack, prefix) in [("both", "/x/../both//"), ("net", "net"), ("new", "new")] {
@@ -109,7 +115,7 @@ fn gcs_is_read_without_a_write_and_other_workspaces_are_named() {
     let advice = "fetch them with `--workspace NAME` or `--all-workspaces`";
     let first = clone.refresh("--all", LOGGED_IN);
     assert_eq!(
-        counts(&first),
+        without_serials(&first),
         [
             "both: 1 resource",
             &format!(
@@ -125,7 +131,7 @@ fn gcs_is_read_without_a_write_and_other_workspaces_are_named() {
 
     let named = clone.refresh("both@prod net@prod net@prd", LOGGED_IN);
     assert_eq!(
-        counts(&named),
+        without_serials(&named),
         [
             "both@prod: 1 resource",
             "net@prd: there is no workspace `prd` in net: the backend has `prod`",
@@ -136,20 +142,24 @@ fn gcs_is_read_without_a_write_and_other_workspaces_are_named() {
     assert!(known.err.contains(&note("`dev`")), "{known:?}");
     assert_eq!(known.code, Some(0));
 
-    // The tool would create the state with each of these options.
+    // With either of these options, Terraform or OpenTofu would create the missing state.
     let forced = clone.refresh("net new --init --workspace default", LOGGED_IN);
-    assert_eq!(counts(&forced), ["net: no state yet", "new: no state yet"]);
+    assert_eq!(
+        without_serials(&forced),
+        ["net: no state yet", "new: no state yet"]
+    );
     let all = clone.refresh("--all --all-workspaces", LOGGED_IN);
     assert_eq!(all.out, "4 of 6 stacks refreshed, 2 without state yet\n");
     assert!(!all.err.contains("note"), "{all:?}");
     assert_eq!(gateway.take_posts(), [""; 0]);
-    assert!(search_secrets(clone.files.root()) > 4);
+    assert!(scan_for_secrets(clone.files.root()) > 4);
 }
 
 #[test]
-fn the_location_comes_from_backend_files_or_from_the_last_init() {
+fn state_location_comes_from_backend_files_or_the_last_init() {
     let gateway = Gateway::start(answer);
     let clone = FreshClone::new(&gateway);
+    // Writes the backend configuration that `init` would have recorded.
     let record = |stack: &str, prefix: Value| {
         let config = json!({ "bucket": "bk", "prefix": prefix, "future": null });
         let record = json!({ "backend": { "type": "gcs", "config": config } });
@@ -196,11 +206,10 @@ fn the_location_comes_from_backend_files_or_from_the_last_init() {
 }
 
 #[test]
-fn a_unit_is_read_without_terragrunt() {
+fn terragrunt_unit_is_fetched_without_running_terragrunt() {
     let gateway = Gateway::start(answer);
     let clone = FreshClone::new(&gateway);
     let root = indoc! {r#"
-
         remote_state {
           backend = "gcs"
           config = {
@@ -223,7 +232,7 @@ fn a_unit_is_read_without_terragrunt() {
 }
 
 #[test]
-fn each_login_of_google_cloud_gives_a_token() {
+fn each_supported_type_of_google_credentials_can_fetch_state() {
     let gateway = Gateway::start(answer);
     let clone = clone_with_stack(&gateway, "");
     let missing =
@@ -234,7 +243,7 @@ fn each_login_of_google_cloud_gives_a_token() {
     let default_file = ".config/gcloud/application_default_credentials.json";
     clone.home.write(default_file, user("user").to_string());
     assert_eq!(clone.message(&[ENDPOINT]), FETCHED);
-    // The list and the state share one token.
+    // Listing the workspaces and downloading the state share one token.
     assert_eq!(gateway.take_posts(), ["login.cloud.test/token"]);
     clone.home.write(default_file, user("expired").to_string());
     assert_eq!(
@@ -305,7 +314,7 @@ fn openssl_accepts_the_signature_of_a_service_account() {
 }
 
 #[test]
-fn a_repository_cannot_redirect_direct_reading_for_google_cloud() {
+fn repository_cannot_redirect_google_credentials_to_another_host() {
     let gateway = Gateway::start(answer);
     let endpoint = format!(r#"storage_custom_endpoint = "{}""#, ENDPOINT.1);
     let own_token = format!(r#"{endpoint};access_token = "reader""#);
@@ -334,6 +343,7 @@ fn a_repository_cannot_redirect_direct_reading_for_google_cloud() {
         assert!(message.contains(refusal), "{message}");
         assert!(gateway.take_requests().is_empty());
     }
+    // The endpoint is accepted if the environment confirms it, or the token is the repository's.
     assert_eq!(
         clone_with_stack(&gateway, &endpoint).message(LOGGED_IN),
         FETCHED
@@ -342,7 +352,7 @@ fn a_repository_cannot_redirect_direct_reading_for_google_cloud() {
 }
 
 #[test]
-fn a_customer_supplied_key_goes_with_the_download() {
+fn customer_supplied_encryption_key_is_sent_with_the_download() {
     let gateway = Gateway::start(answer);
     let clone = clone_with_stack(&gateway, r#"encryption_key = "key""#);
     clone.files.write("a/key", "YWJj\n");
@@ -353,10 +363,10 @@ fn a_customer_supplied_key_goes_with_the_download() {
     assert_eq!(download.header("x-goog-encryption-key-sha256"), hash);
 }
 
-/// Each bucket fails in the way that its name says.
+/// Mocks buckets that each fail in the way that their name describes.
 fn misbehave(request: &Request) -> Vec<u8> {
     static BUSY: std::sync::Once = std::sync::Once::new();
-    let place = request.place();
+    let place = request.host_and_path();
     let (is_list, mut is_busy) = (place.ends_with("/o"), false);
     match place.split('/').nth(4).unwrap() {
         "denied" => return respond("403", SECRET),
@@ -376,13 +386,14 @@ fn misbehave(request: &Request) -> Vec<u8> {
     respond(if is_busy { "429" } else { "200" }, state("a", 1))
 }
 
+/// Writes a stack that uses the [`misbehave`] bucket of the same name.
 fn add_failing_stack(clone: &FreshClone, name: &str) {
     let block = format!(r#"backend "gcs" {{;bucket = "{name}";prefix = "a";}}"#);
     clone.add_stack(name, &block);
 }
 
 #[test]
-fn a_failure_of_a_service_is_never_an_empty_state() {
+fn gcs_failure_is_never_mistaken_for_empty_state() {
     let gateway = Gateway::start(misbehave);
     let clone = FreshClone::new(&gateway);
     let expected = [
@@ -409,11 +420,15 @@ fn a_failure_of_a_service_is_never_an_empty_state() {
         assert_eq!(has_note, arguments == "--all");
     }
     let requests = gateway.take_requests();
-    assert!(requests.iter().all(|it| it.place().starts_with("storage.")));
+    assert!(
+        requests
+            .iter()
+            .all(|it| it.host_and_path().starts_with("storage."))
+    );
 }
 
 #[test]
-fn a_silent_service_ends_at_the_time_limit_or_at_an_interrupt() {
+fn request_to_an_unresponsive_backend_ends_on_timeout_or_interrupt() {
     let gateway = Gateway::start(misbehave);
     let clone = FreshClone::new(&gateway);
     add_failing_stack(&clone, "silent");
@@ -441,9 +456,9 @@ fn a_silent_service_ends_at_the_time_limit_or_at_an_interrupt() {
 
 #[test]
 #[ignore = "needs OpenTofu"]
-fn the_tool_runs_for_an_encrypted_state_and_the_note_says_so() {
+fn encrypted_state_falls_back_to_tofu_with_a_note() {
     let encrypted = json!({ "serial": 1, "encrypted_data": "eA==", "encryption_version": "v0" });
-    let gateway = Gateway::start(move |request| match request.place() {
+    let gateway = Gateway::start(move |request| match request.host_and_path() {
         place if place.ends_with(".tfstate") => respond("200", &encrypted),
         _ => answer(request),
     });
@@ -468,6 +483,7 @@ fn the_tool_runs_for_an_encrypted_state_and_the_note_says_so() {
 #[test]
 fn an_unchanged_generation_is_not_downloaded() {
     let gateway = Gateway::start(|request| {
+        // The test chooses the object's generation by passing it as the access token.
         let generation = request.bearer();
         if request.field("alt").is_empty() {
             let object = json!({ "name": "a/default.tfstate", "generation": generation });
@@ -482,6 +498,7 @@ fn an_unchanged_generation_is_not_downloaded() {
         }
     });
     let clone = clone_with_stack(&gateway, "");
+    // `expected` is whether the state is reported as unchanged, and the number of requests.
     for (arguments, generation, expected) in [
         ("a", "1", (false, 2)),
         ("a", "1", (true, 1)),
@@ -501,15 +518,17 @@ fn an_unchanged_generation_is_not_downloaded() {
 }
 
 #[test]
-fn the_proxy_the_universe_and_the_token_of_a_unit_count_as_for_the_tool() {
+fn direct_read_respects_proxy_universe_domain_and_terragrunt_token_settings() {
     let gateway = Gateway::start(answer);
     let other = Gateway::start(answer);
     let clone = clone_with_stack(&gateway, "");
     let refresh = |more: &[(&str, &str)]| clone.refresh("a", &[LOGGED_IN, more].concat()).err;
+    // As in Terraform, only `HTTPS_PROXY` applies to an HTTPS endpoint.
     let [(_, proxy), ..] = other.variables();
     assert!(refresh(&[("ALL_PROXY", &proxy), ("HTTP_PROXY", &proxy)]).contains(FETCHED));
     assert!(other.take_requests().is_empty());
     gateway.take_requests();
+    // Another universe domain or a token set by Terragrunt rules out a direct read.
     let universe = "GOOGLE_BACKEND_UNIVERSE_DOMAIN";
     assert!(refresh(&[(universe, "cloud.test")]).contains(universe));
     let unit = indoc! {r#"

@@ -8,7 +8,7 @@ use gantrycd_support::programs::with_each_tool;
 use gantrycd_support::server::Server;
 
 use super::gateway::Gateway;
-use super::{FreshClone, counts};
+use super::{FreshClone, without_serials};
 
 const VARIABLES: &[(&str, &str)] = &[
     (
@@ -34,13 +34,15 @@ fn start_emulator(data: &Example) -> Server {
 
 #[test]
 #[ignore = "manual: needs fake-gcs-server on the PATH, which takes minutes to build"]
-fn states_that_the_tools_wrote_to_cloud_storage_are_read_without_a_write() {
+fn state_written_to_the_gcs_emulator_is_fetched_with_read_requests_only() {
     with_each_tool(|tool| {
         let data = Example::empty();
         let emulator = start_emulator(&data);
         let address = emulator.address.clone();
         let gateway = Gateway::start(move |request| request.forward(&address));
         let clone = FreshClone::new(&gateway);
+        // `both` gets state in `default` and `dev`, `net` only in `prod`, and `new` is never
+        // applied.
         for (stack, prefix) in [
             ("both", "/live/a b+é/"),
             ("net", "live"),
@@ -57,7 +59,7 @@ fn states_that_the_tools_wrote_to_cloud_storage_are_read_without_a_write() {
         let (reads_before, writes_before) = (count("GET"), writes());
         assert_ne!(writes_before, [0; 4]);
         assert_eq!(
-            counts(&clone.refresh("--all --all-workspaces --init", VARIABLES)),
+            without_serials(&clone.refresh("--all --all-workspaces --init", VARIABLES)),
             [
                 "both: 1 resource",
                 "both@dev: 2 resources",

@@ -1,5 +1,5 @@
-//! Tests for reading state from HCP Terraform, using a mock that real Terraform and OpenTofu also
-//! accept.
+//! Tests for reading state from HCP Terraform's API, using a mock that real Terraform and OpenTofu
+//! also accept. In backend arguments, `;` stands for a newline.
 
 use gantrycd_support::mock::state;
 use gantrycd_support::programs::with_each_tool;
@@ -7,13 +7,16 @@ use indoc::formatdoc;
 use serde_json::{Value, json};
 
 use super::gateway::{Gateway, Request, respond};
-use super::{FreshClone, counts};
+use super::{FreshClone, without_serials};
 
 const HOST: &str = "my-app.cloud.test";
 
 const TOKEN: (&str, &str) = ("TF_TOKEN_my__app_cloud_test", "mine");
 
-/// The name, the value of the tag `team`, and the project. The position is the serial of the state.
+/// Each workspace's name, `team` tag and project. Its index is also the serial of its state.
+///
+/// `empty` has no state, and the token can't read that of `hidden`. The download of `plain`
+/// redirects to an `http://` URL, and that of `signed` points straight to another host.
 const WORKSPACES: [(&str, &str, &str); 8] = [
     ("solo", "", "main"),
     ("app-dev", "web", "main"),
@@ -35,7 +38,7 @@ fn workspace((name, team, _): &(&str, &str, &str)) -> Value {
     })
 }
 
-/// One workspace on each page.
+/// Lists the workspaces that match the request's filters, one per page.
 fn list_workspaces(request: &Request) -> Value {
     let matches = |field: &str, value: &str| ["", value].contains(&&*request.field(field));
     let matching = WORKSPACES.iter().filter(|(name, team, project)| {
@@ -51,9 +54,10 @@ fn list_workspaces(request: &Request) -> Value {
     json!({ "data": Vec::from_iter(all.get(page - 1)), "meta": { "pagination": pagination } })
 }
 
+/// Mocks the API on [`HOST`], and the host `archive.cloud.test` that stores the state files.
 fn answer(request: &Request) -> Vec<u8> {
     let position = |name: &str| WORKSPACES.iter().position(|it| it.0 == name);
-    let place = request.place();
+    let place = request.host_and_path();
     let data = match Vec::from_iter(place.split('/'))[..] {
         [host, ".well-known", "terraform.json"] => {
             let foreign = "https://other.cloud.test/api/v2/";
@@ -97,6 +101,8 @@ fn answer(request: &Request) -> Vec<u8> {
     respond("200\nTFP-API-Version: 2.6", document)
 }
 
+/// Writes a stack with a `cloud` or `backend "remote"` block. `workspaces` is the body of its
+/// `workspaces` block.
 fn add_stack(clone: &FreshClone, stack: &str, block: &str, workspaces: &str) {
     let location = format!(r#"hostname = "{HOST}";organization = "acme""#);
     clone.add_stack(
@@ -107,7 +113,7 @@ fn add_stack(clone: &FreshClone, stack: &str, block: &str, workspaces: &str) {
 
 const REMOTE: &str = r#"backend "remote""#;
 
-/// The stack, its block, and the arguments of `workspaces`.
+/// The ways to select several workspaces, as arguments for [`add_stack`].
 const SELECTIONS: [(&str, &str, &str); 4] = [
     ("prefix", REMOTE, r#"prefix = "app-""#),
     ("project", "cloud", r#"tags = ["team"];project = "live""#),
@@ -116,7 +122,7 @@ const SELECTIONS: [(&str, &str, &str); 4] = [
 ];
 
 #[test]
-fn hcp_terraform_is_read_without_a_write() {
+fn selected_workspaces_are_fetched_with_get_requests_only() {
     let gateway = Gateway::start(answer);
     let clone = FreshClone::new(&gateway);
     for (stack, block, workspaces) in SELECTIONS {
@@ -162,18 +168,18 @@ fn hcp_terraform_is_read_without_a_write() {
         ["values@solo: there is no workspace `solo` in values: the backend has `my-app-db`"]
     );
     assert_eq!(gateway.take_posts(), [""; 0]);
-    assert!(crate::refresh::search_secrets(clone.files.root()) > 10);
+    assert!(crate::refresh::scan_for_secrets(clone.files.root()) > 10);
 }
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn the_tools_list_the_same_workspaces() {
+fn refresh_finds_the_same_workspaces_as_terraform_workspace_list() {
     with_each_tool(|tool| {
         let gateway = Gateway::start(answer);
         let clone = FreshClone::new(&gateway);
         for (stack, block, workspaces) in &SELECTIONS[..3] {
             add_stack(&clone, stack, block, workspaces);
-            let fresh = counts(&clone.refresh(stack, &[TOKEN]));
+            let fresh = without_serials(&clone.refresh(stack, &[TOKEN]));
             let selected = if *block == REMOTE { "prod" } else { "app-prod" };
             clone.run_tool(tool, stack, "init", &[TOKEN, ("TF_WORKSPACE", selected)]);
             let mut list = tool.command(&clone.files.path(stack));
@@ -182,14 +188,14 @@ fn the_tools_list_the_same_workspaces() {
             let names = list.split_whitespace().filter(|name| *name != "*");
             let expected = Vec::from_iter(names.map(|name| format!("{stack}@{name}: 1 resource")));
             assert_eq!(fresh, expected);
-            // The record of `init` agrees with the block.
-            assert_eq!(counts(&clone.refresh(stack, &[TOKEN])), expected);
+            // The result is the same now that `init` has recorded the backend.
+            assert_eq!(without_serials(&clone.refresh(stack, &[TOKEN])), expected);
         }
     });
 }
 
 #[test]
-fn the_token_of_hcp_terraform_reaches_no_other_host() {
+fn hcp_terraform_token_is_never_sent_to_another_host() {
     let gateway = Gateway::start(answer);
     let clone = FreshClone::new(&gateway);
     for name in ["solo", "signed", "plain"] {
@@ -200,7 +206,7 @@ fn the_token_of_hcp_terraform_reaches_no_other_host() {
         clone.files.write(&format!("{host}/main.tf"), text);
     }
     let run = clone.refresh("--all", &[TOKEN, ("TF_TOKEN_relay_cloud_test", "relayed")]);
-    let messages = counts(&run);
+    let messages = without_serials(&run);
     assert!(messages[0].starts_with("other: no token was found for other.cloud.test"));
     assert_eq!(
         messages[1],
@@ -212,7 +218,8 @@ fn the_token_of_hcp_terraform_reaches_no_other_host() {
     assert_eq!(messages[3..], ["signed: 1 resource", "solo: 1 resource"]);
     let requests = gateway.take_requests();
     let elsewhere = requests.iter().filter(|it| it.header("host") != HOST);
-    let mut elsewhere = Vec::from_iter(elsewhere.map(|it| it.place() + it.header("authorization")));
+    let mut elsewhere =
+        Vec::from_iter(elsewhere.map(|it| it.host_and_path() + it.header("authorization")));
     elsewhere.sort();
     assert_eq!(
         elsewhere,
@@ -225,7 +232,7 @@ fn the_token_of_hcp_terraform_reaches_no_other_host() {
 }
 
 #[test]
-fn the_token_comes_from_the_settings_of_the_tools() {
+fn token_is_read_from_terraform_and_opentofu_cli_configuration() {
     let gateway = Gateway::start(answer);
     let clone = FreshClone::new(&gateway);
     add_stack(&clone, "a", "cloud", r#"name = "solo""#);
@@ -280,7 +287,9 @@ fn an_unchanged_state_version_is_not_downloaded() {
         assert_eq!(clone.refresh("a", &[TOKEN]).code, Some(0));
         let requests = gateway.take_requests();
         assert_eq!(
-            requests.iter().any(|it| it.place().starts_with("archive.")),
+            requests
+                .iter()
+                .any(|it| it.host_and_path().starts_with("archive.")),
             is_downloaded
         );
     }

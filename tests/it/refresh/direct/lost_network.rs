@@ -1,4 +1,5 @@
-//! Tests for fetching state when a connection breaks or the server never responds.
+//! Tests how the language server fetches state when a connection breaks or the backend never
+//! responds.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -11,12 +12,12 @@ use serde_json::json;
 use sha1::{Digest as _, Sha1};
 
 use super::FreshClone;
-use super::aws::{LOGGED_IN, SERVERS};
+use super::aws::{ENDPOINTS, LOGGED_IN};
 use super::editor::keep_current;
 use super::gateway::{Gateway, respond};
-use crate::refresh::editor_steps::{UNWATCHED_ROUND, choose, refresh, take_message};
+use crate::refresh::editor_steps::{SLOW_POLL_INTERVAL, choose, refresh, take_message};
 
-/// A bucket that never answers a request which arrives while the flag is set.
+/// Starts a mock S3 bucket. Requests that arrive while the returned flag is set hang forever.
 fn start_bucket() -> (Gateway, Arc<AtomicBool>) {
     let flag = Arc::<AtomicBool>::default();
     let is_silent = flag.clone();
@@ -26,7 +27,7 @@ fn start_bucket() -> (Gateway, Arc<AtomicBool>) {
                 std::thread::park();
             }
         }
-        match request.place().split_once('/').unwrap() {
+        match request.host_and_path().split_once('/').unwrap() {
             (_, "") => respond("200", "<ListBucketResult></ListBucketResult>"),
             (_, key) => respond("200", state(key, 1)),
         }
@@ -41,7 +42,7 @@ fn start_editor(clone: &FreshClone) -> TestEditor {
 }
 
 #[test]
-fn a_fetch_of_the_user_cancels_a_waiting_round() {
+fn manual_fetch_cancels_a_hanging_background_poll() {
     let (gateway, is_silent) = start_bucket();
     let clone = FreshClone::new(&gateway);
     let mut editor = start_editor(&clone);
@@ -49,20 +50,22 @@ fn a_fetch_of_the_user_cancels_a_waiting_round() {
     gateway.take_requests();
     is_silent.store(true, Ordering::SeqCst);
     editor.hold(Hold::Network);
-    editor.advance(UNWATCHED_ROUND);
-    wait_until("the round asks", || !gateway.take_requests().is_empty());
+    editor.advance(SLOW_POLL_INTERVAL);
+    wait_until("the poll sends a request", || {
+        !gateway.take_requests().is_empty()
+    });
     is_silent.store(false, Ordering::SeqCst);
     let params = json!({ "command": "gantrycd.refresh", "arguments": [{ "stacks": ["a"] }] });
     let id = editor.send_request("workspace/executeCommand", params);
     editor.release(Hold::Network);
     assert_eq!(editor.answer(id).unwrap()["refreshed"], 1);
-    // A round that had waited to its end would have left a failure of `b`.
+    // If the poll had run until its timeout, it would have recorded a failure for `b`.
     assert!(editor.status()["fetchFailure"].is_null());
 }
 
 #[test]
 #[ignore = "waits for 15 seconds"]
-fn a_round_waits_only_once_for_a_silent_server() {
+fn background_poll_waits_only_once_for_an_unresponsive_backend() {
     let (gateway, is_silent) = start_bucket();
     let clone = FreshClone::new(&gateway);
     keep_current(&mut start_editor(&clone));
@@ -74,14 +77,16 @@ fn a_round_waits_only_once_for_a_silent_server() {
 }
 
 #[test]
-fn a_refusal_cancels_the_running_fetch() {
+fn withdrawing_consent_cancels_the_running_fetch() {
     let (gateway, is_silent) = start_bucket();
     let clone = FreshClone::new(&gateway);
     let mut editor = start_editor(&clone);
     is_silent.store(true, Ordering::SeqCst);
     editor.hold(Hold::Network);
     choose(&mut editor, "Fetch and keep current");
-    wait_until("the fetch asks", || !gateway.take_requests().is_empty());
+    wait_until("the fetch sends a request", || {
+        !gateway.take_requests().is_empty()
+    });
     refresh(&mut editor, json!({ "answer": "never" }));
     editor.release(Hold::Network);
     assert_eq!(
@@ -92,7 +97,7 @@ fn a_refusal_cancels_the_running_fetch() {
 }
 
 #[test]
-fn only_a_refusal_of_sso_asks_for_a_login() {
+fn aws_sso_login_is_suggested_only_when_the_token_is_rejected() {
     for (response, cause, needs_login) in [
         (Vec::new(), "the request to login.cloud.test failed", false),
         (respond("503", ""), "returned 503", false),
@@ -114,6 +119,7 @@ fn only_a_refusal_of_sso_asks_for_a_login() {
                 sso_region = eu-west-1
             "},
         );
+        // AWS caches the token under the SHA-1 hash of the session name.
         let name: String = Sha1::digest("corp")
             .iter()
             .map(|byte| format!("{byte:02x}"))
@@ -122,7 +128,7 @@ fn only_a_refusal_of_sso_asks_for_a_login() {
         clone
             .home
             .write(&format!(".aws/sso/cache/{name}.json"), token.to_string());
-        let message = keep_current(&mut clone.start_editor(&[""], &SERVERS));
+        let message = keep_current(&mut clone.start_editor(&[""], &ENDPOINTS));
         assert!(message.contains(cause), "{message}");
         for advice in ["Your AWS credentials", "aws sso login"] {
             assert_eq!(message.contains(advice), needs_login, "{message}");

@@ -1,4 +1,6 @@
-//! Tests that failing to find a state in S3 isn't taken as proof that the stack was never applied.
+//! Tests that failing to find state in S3 isn't taken as proof that the stack was never applied.
+//! `check --require-states` exits with 2 unless every stack has current cached state or is known to
+//! have none. The bucket stores workspace `NAME` of stack `a` at `env:/NAME/a`.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -13,7 +15,7 @@ use super::aws::{self, LOGGED_IN, backend};
 use super::gateway::{Gateway, respond};
 
 #[test]
-fn a_denied_list_gets_a_note_and_deletes_no_copy() {
+fn denied_workspace_listing_prints_a_note_and_keeps_cached_workspaces() {
     let (gateway, bucket) = aws::start(&["a", "env:/prod/a"]);
     let clone = FreshClone::new(&gateway);
     clone.add_stack("a", &backend("a", ""));
@@ -31,10 +33,10 @@ fn a_denied_list_gets_a_note_and_deletes_no_copy() {
     );
 }
 
-/// The real tool hides the denial, and lists only `default`.
+/// OpenTofu hides the denial and lists only `default`.
 #[test]
 #[ignore = "needs OpenTofu"]
-fn a_denied_list_deletes_no_copy_with_the_tool_either() {
+fn denied_workspace_listing_keeps_cached_state_when_falling_back_to_tofu() {
     Tool::OpenTofu.require();
     let (gateway, bucket) = aws::start(&["a", "env:/prod/a"]);
     let clone = FreshClone::new(&gateway);
@@ -43,9 +45,9 @@ fn a_denied_list_deletes_no_copy_with_the_tool_either() {
     bucket.lock().refuses_lists = true;
     let path = Tool::OpenTofu.search_path();
     let variables = [LOGGED_IN, &[("PATH", path.to_str().unwrap())]].concat();
-    let copies =
+    let read_cached =
         || ["a", "a@prod"].map(|it| clone.files.read(&format!(".gantrycd/state/{it}.json")));
-    let before = copies();
+    let before = read_cached();
     bucket.lock().serials.clear();
     let run = clone.refresh("a --all-workspaces --force", &variables);
     let messages = run.stack_messages();
@@ -55,22 +57,22 @@ fn a_denied_list_deletes_no_copy_with_the_tool_either() {
         ) && messages[1].starts_with("a@prod: your credentials don't have permission to list"),
         "{run:?}"
     );
-    assert_eq!((run.code, copies()), (Some(1), before));
+    assert_eq!((run.code, read_cached()), (Some(1), before));
 }
 
 #[test]
-fn a_missing_state_proves_nothing_without_the_list_of_workspaces() {
+fn missing_state_is_not_taken_as_never_applied_if_listing_is_denied() {
     let (gateway, bucket) = aws::start(&[]);
     let clone = FreshClone::new(&gateway);
     clone.add_stack("a", &backend("a", ""));
     bucket.lock().refuses_lists = true;
-    let gate = |arguments| {
+    let check_after_refresh = |arguments| {
         assert_eq!(clone.refresh(arguments, LOGGED_IN).code, Some(0));
         clone.require_states().code
     };
-    assert_eq!(gate("--all"), Some(2));
-    assert_eq!(gate("--all --workspace default"), Some(0));
-    assert_eq!(gate("--all"), Some(2));
+    assert_eq!(check_after_refresh("--all"), Some(2));
+    assert_eq!(check_after_refresh("--all --workspace default"), Some(0));
+    assert_eq!(check_after_refresh("--all"), Some(2));
 }
 
 #[test]
@@ -86,7 +88,7 @@ fn a_state_without_resources_does_not_hide_other_workspaces() {
 }
 
 #[test]
-fn a_blank_body_is_a_damaged_state() {
+fn blank_response_fails_and_marks_cached_state_as_outdated() {
     let (gateway, bucket) = aws::start(&["a"]);
     let clone = FreshClone::new(&gateway);
     clone.add_stack("a", &backend("a", ""));
@@ -109,13 +111,13 @@ fn a_blank_body_is_a_damaged_state() {
                 .contains("cached state of stack `a` is outdated")
         );
     }
-    // The state is unchanged, so only the header of its copy is written.
+    // The state hasn't changed after all, so the next refresh only clears the mark.
     assert!(clone.refresh("a", LOGGED_IN).out.contains("1 unchanged"));
     assert_eq!(clone.require_states().code, Some(0));
 }
 
 #[test]
-fn an_address_from_the_environment_must_be_in_the_files_too() {
+fn state_location_changed_only_by_environment_variables_is_refused() {
     let (gateway, _) = aws::start(&["prod/a"]);
     let clone = FreshClone::new(&gateway);
     let files = &clone.files;
@@ -128,7 +130,7 @@ fn an_address_from_the_environment_must_be_in_the_files_too() {
         ("TF_VAR_env", "prod"),
         ("TF_CLI_ARGS_init", "-upgrade -backend-config=key=prod/a"),
     );
-    for moving in [
+    for redirect in [
         variable,
         option,
         ("TF_CLI_ARGS_init", "-backend-config '../prod.conf'"),
@@ -139,9 +141,9 @@ fn an_address_from_the_environment_must_be_in_the_files_too() {
         let expected = format!(
             "a: its configuration stores state at s3:states/dev/a, but with {} from your \
              environment the location is s3:states/prod/a:",
-            moving.0
+            redirect.0
         );
-        let message = message(moving);
+        let message = message(redirect);
         assert!(message.starts_with(&expected), "{message}");
     }
     assert!(gateway.take_requests().is_empty());
@@ -163,17 +165,18 @@ fn an_address_from_the_environment_must_be_in_the_files_too() {
     assert_eq!(with_both(dev, prod), "a: no state yet");
     assert!(with_both(prod, dev).contains("the location is s3:states/prod/a"));
 
+    // The fetch succeeds once the settings name the same location.
     let arguments = indoc! {r#"
         stack "a" {
           backend_config = { key = "prod/a" }
         }
     "#};
-    for (settings, moving) in [
+    for (settings, redirect) in [
         ("variables = { env = \"prod\" }\n", variable),
         (arguments, option),
     ] {
         files.write("gantrycd.hcl", settings);
-        assert_eq!(message(moving), "a: 1 resource, serial 1");
+        assert_eq!(message(redirect), "a: 1 resource, serial 1");
     }
     // A variable file wins over the environment.
     files.write("gantrycd.hcl", "");
@@ -182,7 +185,7 @@ fn an_address_from_the_environment_must_be_in_the_files_too() {
 }
 
 #[test]
-fn only_one_stack_of_a_silent_server_waits_for_the_tool() {
+fn stacks_sharing_an_unresponsive_backend_wait_for_tofu_only_once() {
     let gateway = Gateway::start(|_| {
         std::thread::sleep(Duration::from_secs(3600));
         Vec::new()
@@ -210,6 +213,7 @@ fn only_one_stack_of_a_silent_server_waits_for_the_tool() {
         run.out,
         "0 of 10 stacks refreshed, 10 failed (10 timed out)\n"
     );
+    // `tofu` runs once for each set of credentials, and the other eight stacks don't wait for it.
     let count = |text| run.err.matches(text).count();
     assert_eq!(
         [count("`tofu` timed out"), count("for another stack")],

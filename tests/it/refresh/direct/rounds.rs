@@ -11,24 +11,28 @@ use serde_json::json;
 use sha1::{Digest as _, Sha1};
 
 use super::FreshClone;
-use super::aws::{self, LOGGED_IN, SERVERS, backend};
+use super::aws::{self, ENDPOINTS, LOGGED_IN, backend};
 use super::editor::{HTTP, keep_current, list_commands};
 use super::gateway::{Request, respond};
 use crate::refresh::editor_steps::{
-    ROUND, UNWATCHED_ROUND, assert_no_message, choose, refresh, take_message,
+    POLL_INTERVAL, SLOW_POLL_INTERVAL, assert_no_message, choose, position_of, refresh,
+    take_message,
 };
 
 const TOPIC: &str = "a/topic.tf";
 
+/// An AWS profile whose `credential_process` logs `login` and prints the file `~/keys`.
 const PROCESS: &str =
     "[default]\ncredential_process = echo login >> $HOME/calls && /bin/cat $HOME/keys\n";
 
+/// Starts a language server with [`TOPIC`] open, so that stack `a` is polled frequently.
 fn start(clone: &FreshClone, variables: &[(&str, &str)]) -> TestEditor {
     let mut editor = clone.start_editor(&[""], variables);
     editor.open(TOPIC);
     editor
 }
 
+/// Makes the default AWS profile get credentials that expire at `expiration` from [`PROCESS`].
 fn use_process(clone: &FreshClone, expiration: &str) {
     clone.home.write(".aws/config", PROCESS);
     let keys =
@@ -36,15 +40,17 @@ fn use_process(clone: &FreshClone, expiration: &str) {
     clone.home.write("keys", keys.to_string());
 }
 
-/// After a round, the status and the hover give the reason, without a message or a program.
+/// Runs a poll, and asserts that the status and the hover give `reason` and that a quick fix offers
+/// to fetch. The poll must neither show a message nor run a program.
 fn assert_not_kept_current(clone: &FreshClone, editor: &mut TestEditor, reason: &str) {
-    editor.advance(ROUND);
+    editor.advance(POLL_INTERVAL);
     let status = editor.status();
     assert!(
         status["notKeptCurrent"].to_string().contains(reason),
         "{status}"
     );
-    let (hover, _) = editor.hover(TOPIC, 0, 12).unwrap();
+    let (line, column) = position_of(editor, TOPIC, "aws_sns_topic");
+    let (hover, _) = editor.hover(TOPIC, line, column).unwrap();
     assert!(
         hover.contains(reason) && hover.contains("The cached state of stack `a` is "),
         "{hover}"
@@ -58,20 +64,20 @@ fn assert_not_kept_current(clone: &FreshClone, editor: &mut TestEditor, reason: 
 }
 
 #[test]
-fn a_login_is_kept_until_it_expires() {
+fn polls_reuse_credentials_until_they_expire() {
     let (gateway, bucket) = aws::start(&["a"]);
     let clone = FreshClone::new(&gateway);
     clone.install_fake_tool();
     use_process(&clone, "2099-01-01T00:00:00Z");
     clone.add_s3_stack("a", r#"role_arn = "arn:aws:iam::111122223333:role/r""#);
-    let mut editor = start(&clone, &SERVERS);
+    let mut editor = start(&clone, &ENDPOINTS);
     assert_eq!(
         keep_current(&mut editor),
         "gantrycd: 1 of 1 stack refreshed"
     );
     for serial in [2, 3] {
         bucket.lock().serials.insert("a".into(), serial);
-        editor.advance(ROUND);
+        editor.advance(POLL_INTERVAL);
         assert!(clone.has_serial("a", serial));
     }
     assert_eq!(clone.take_calls(), ["login"]);
@@ -79,20 +85,20 @@ fn a_login_is_kept_until_it_expires() {
     assert_eq!(
         requests
             .iter()
-            .filter(|it| it.place().starts_with("login"))
+            .filter(|it| it.host_and_path().starts_with("login"))
             .count(),
         1
     );
     drop(editor);
     assert_not_kept_current(
         &clone,
-        &mut start(&clone, &SERVERS),
+        &mut start(&clone, &ENDPOINTS),
         "would run `credential_process`",
     );
 
     clone.add_s3_stack("a", "");
     use_process(&clone, "2001-01-01T00:00:00Z");
-    let mut editor = start(&clone, &SERVERS);
+    let mut editor = start(&clone, &ENDPOINTS);
     assert_not_kept_current(&clone, &mut editor, "its backend is new");
     refresh(&mut editor, json!({}));
     take_message(&mut editor);
@@ -101,7 +107,7 @@ fn a_login_is_kept_until_it_expires() {
 }
 
 #[test]
-fn the_first_fetch_names_a_stack_that_no_round_can_follow() {
+fn first_fetch_warns_about_a_stack_that_polling_cannot_keep_current() {
     let (gateway, _) = aws::start(&["a"]);
     for (block, reason) in [
         (
@@ -141,7 +147,7 @@ fn the_first_fetch_names_a_stack_that_no_round_can_follow() {
 }
 
 #[test]
-fn one_run_of_the_tool_renews_an_expired_token_of_sso() {
+fn expired_sso_token_is_renewed_by_one_tofu_run_but_never_by_a_poll() {
     let stacks = ["a", "b", "c"];
     let (gateway, bucket) = aws::start(&stacks);
     let clone = FreshClone::new(&gateway);
@@ -172,26 +178,26 @@ fn one_run_of_the_tool_renews_an_expired_token_of_sso() {
         .home
         .write("hook", format!("echo '{}' > $HOME/{file}", token(2099)));
     assert_eq!(
-        keep_current(&mut start(&clone, &SERVERS)),
+        keep_current(&mut start(&clone, &ENDPOINTS)),
         "gantrycd: 3 of 3 stacks refreshed"
     );
     assert_eq!(clone.take_calls(), ["init", "workspace"]);
 
     clone.home.write(&file, token(2001));
-    let mut editor = start(&clone, &SERVERS);
+    let mut editor = start(&clone, &ENDPOINTS);
     assert_not_kept_current(&clone, &mut editor, "its AWS SSO token has expired");
     assert_eq!(clone.home.read(&file), token(2001));
 
-    // An apply in a terminal renews it too.
+    // Polling resumes once something else renews the token, such as an apply in a terminal.
     clone.home.write(&file, token(2099));
     bucket.lock().serials.insert("b".into(), 2);
-    editor.advance(ROUND);
+    editor.advance(POLL_INTERVAL);
     assert!(clone.has_serial("b", 2));
     assert!(editor.status()["notKeptCurrent"].is_null());
 }
 
 #[test]
-fn a_failed_login_or_read_names_its_cause_and_changes_no_stored_state() {
+fn failed_poll_reports_its_cause_and_leaves_cached_state_unchanged() {
     let (gateway, bucket) = aws::start(&["a", "env:/prod/a"]);
     let clone = FreshClone::new(&gateway);
     clone.add_s3_stack("a", "");
@@ -201,7 +207,7 @@ fn a_failed_login_or_read_names_its_cause_and_changes_no_stored_state() {
         "gantrycd.hcl",
         r#"stack "a" { workspaces = ["default", "prod", "test"] }"#,
     );
-    let read_all = || ["a", "a@prod", "a@test"].map(|stack| clone.stored("", stack));
+    let read_all = || ["a", "a@prod", "a@test"].map(|stack| clone.cached_state("", stack));
     let before = read_all();
     let assert_unchanged = |variables: &[(&str, &str)], problem: &str| {
         let mut editor = start(&clone, variables);
@@ -214,9 +220,9 @@ fn a_failed_login_or_read_names_its_cause_and_changes_no_stored_state() {
         assert_eq!(read_all(), before, "{problem}");
         assert_eq!(clone.require_states().code, Some(2));
     };
-    assert_unchanged(&SERVERS, "no AWS access key, profile or web identity");
+    assert_unchanged(&ENDPOINTS, "no AWS access key, profile or web identity");
     use_process(&clone, "2099-01-01T00:00:00Z");
-    assert_unchanged(&SERVERS, "would run `credential_process`");
+    assert_unchanged(&ENDPOINTS, "would run `credential_process`");
     bucket.lock().refuses_lists = true;
     for (fault, problem) in [
         (aws::error("403", "AccessDenied"), "lack a permission"),
@@ -237,7 +243,7 @@ fn a_failed_login_or_read_names_its_cause_and_changes_no_stored_state() {
 }
 
 #[test]
-fn deleted_states_come_back_with_their_workspaces() {
+fn polling_restores_all_workspaces_after_the_cache_directory_is_deleted() {
     let (gateway, bucket) = aws::start(&["a", "env:/prod/b"]);
     let clone = FreshClone::new(&gateway);
     clone.add_s3_stack("a", "");
@@ -247,53 +253,58 @@ fn deleted_states_come_back_with_their_workspaces() {
     bucket.lock().faults = vec![aws::error("403", "AccessDenied")];
     fs::rename(clone.files.path(".gantrycd"), clone.home.path("deleted")).unwrap();
     editor.report_files(&[".gantrycd"]);
-    editor.advance(ROUND);
+    editor.advance(POLL_INTERVAL);
     assert!(clone.has_serial("a", 1));
-    // A named workspace is read first, so it has got the refusal.
-    assert_eq!(clone.stored("", "b@prod"), "");
-    editor.advance(ROUND);
+    // Named workspaces are read first, so `b@prod` received the injected error.
+    assert_eq!(clone.cached_state("", "b@prod"), "");
+    editor.advance(POLL_INTERVAL);
     assert!(clone.has_serial("b@prod", 1));
     assert_eq!(clone.require_states().code, Some(0));
     assert_no_message(&mut editor);
 }
 
-/// Lets a round read the closed stacks, while the user is not away.
-fn run_unwatched_round(editor: &mut TestEditor) {
+/// Advances to the next poll of the stacks without open files. The hover keeps the server from
+/// concluding that the user is away.
+fn poll_closed_stacks(editor: &mut TestEditor) {
     editor.hover("gantrycd.hcl", 0, 0);
-    editor.advance(UNWATCHED_ROUND);
+    editor.advance(SLOW_POLL_INTERVAL);
 }
 
 #[test]
-fn a_new_and_a_deleted_workspace_show_up_also_in_a_closed_stack() {
+fn polling_notices_new_and_deleted_workspaces_of_a_stack_without_open_files() {
     let (gateway, bucket) = aws::start(&["a"]);
     let clone = FreshClone::new(&gateway);
     clone.add_s3_stack("a", "");
     let mut editor = clone.start_editor(&[""], LOGGED_IN);
     keep_current(&mut editor);
     bucket.lock().serials.insert("env:/blue/a".into(), 1);
-    run_unwatched_round(&mut editor);
+    poll_closed_stacks(&mut editor);
     assert!(clone.has_serial("a@blue", 1));
 
     bucket.lock().serials.remove("env:/blue/a");
-    run_unwatched_round(&mut editor);
+    poll_closed_stacks(&mut editor);
     assert!(editor.status()["fetchFailure"].is_null());
-    assert_eq!(clone.stored("", "a@blue"), "");
+    assert_eq!(clone.cached_state("", "a@blue"), "");
 
-    // A denied list is not repeated in each round.
+    // Once listing has been denied, later polls don't try it again.
     bucket.lock().refuses_lists = true;
     gateway.take_requests();
     for serial in [2, 3, 4] {
         bucket.lock().serials.insert("a".into(), serial);
-        run_unwatched_round(&mut editor);
+        poll_closed_stacks(&mut editor);
         assert!(clone.has_serial("a", serial));
     }
-    let places: Vec<_> = gateway.take_requests().iter().map(Request::place).collect();
+    let places: Vec<_> = gateway
+        .take_requests()
+        .iter()
+        .map(Request::host_and_path)
+        .collect();
     let expected = ["", "a", "a", "a"].map(|key| format!("states.blob.cloud.test/{key}"));
     assert_eq!(places, expected);
 }
 
 #[test]
-fn a_restored_or_deleted_state_can_replace_the_stored_one() {
+fn editor_offers_to_replace_cached_state_that_was_rolled_back_or_deleted() {
     let (gateway, bucket) = aws::start(&[]);
     let clone = FreshClone::new(&gateway);
     clone.add_s3_stack("a", "");
@@ -301,11 +312,11 @@ fn a_restored_or_deleted_state_can_replace_the_stored_one() {
     let mut editor = start(&clone, LOGGED_IN);
     keep_current(&mut editor);
     bucket.lock().serials.insert("a".into(), 4);
-    editor.advance(ROUND);
+    editor.advance(POLL_INTERVAL);
     let status = editor.status();
     assert!(status["fetchFailure"].is_string(), "{status}");
     refresh(&mut editor, status["refresh"].clone());
-    assert!(clone.stored("", "a").contains("\"serial\":5"));
+    assert!(clone.cached_state("", "a").contains("\"serial\":5"));
     let message = choose(&mut editor, "Replace the outdated states");
     assert!(
         !format!("{message} {status}").contains("--force"),
@@ -318,17 +329,17 @@ fn a_restored_or_deleted_state_can_replace_the_stored_one() {
     assert!(clone.has_serial("a", 4));
 
     bucket.lock().serials.clear();
-    editor.advance(ROUND);
+    editor.advance(POLL_INTERVAL);
     let status = editor.status().to_string();
     assert!(status.contains("no longer has the state"), "{status}");
     let replace = list_commands(&mut editor, TOPIC).remove(1);
     assert_eq!(replace["title"], "Replace the outdated states (a)");
     refresh(&mut editor, replace["arguments"][0].clone());
-    assert!(clone.stored("", "a").contains("no_state"));
+    assert!(clone.cached_state("", "a").contains("no_state"));
 }
 
 #[test]
-fn the_stacks_of_open_modules_take_turns_and_open_settings_add_none() {
+fn only_stacks_that_call_an_open_module_are_polled_and_in_batches() {
     let names = Vec::from_iter((0..40).map(|number| format!("s{number:02}")));
     let mut stacks = Vec::from_iter(names.iter().map(String::as_str));
     stacks.push("closed");
@@ -346,6 +357,7 @@ fn the_stacks_of_open_modules_take_turns_and_open_settings_add_none() {
     clone.files.write("m/main.tf", "");
     let mut editor = clone.start_editor(&[""], LOGGED_IN);
     keep_current(&mut editor);
+    // The settings apply to every stack, but opening them must not cause `closed` to be polled.
     editor.open("gantrycd.hcl");
     editor.open("m/main.tf");
     for serial in [2, 3] {
@@ -354,8 +366,9 @@ fn the_stacks_of_open_modules_take_turns_and_open_settings_add_none() {
             .serials
             .values_mut()
             .for_each(|it| *it = serial);
+        // One poll covers at most 32 stacks, so it takes two to update all 40.
         for expected in [32, 40] {
-            editor.advance(ROUND);
+            editor.advance(POLL_INTERVAL);
             let current = names.iter().filter(|name| clone.has_serial(name, serial));
             assert_eq!(current.count(), expected);
         }
@@ -363,9 +376,11 @@ fn the_stacks_of_open_modules_take_turns_and_open_settings_add_none() {
     assert!(clone.has_serial("closed", 1));
 }
 
-/// The number of plans that the server has made, after it has seen two new dates of each state.
-fn count_plans_after_rounds(clone: &FreshClone, editor: &mut TestEditor) -> u64 {
-    // A round writes the real date in seconds, which may be the stored one.
+/// Changes each cached state's timestamp twice, first on disk and then through a poll, and returns
+/// how many times the server has planned a stack (predicted its next apply) since it started.
+fn count_plans_after_poll(clone: &FreshClone, editor: &mut TestEditor) -> u64 {
+    // A poll writes the real time in seconds, which might equal the cached timestamp, so backdate
+    // that first.
     const OLD_DATE: u64 = 1_700_000_000;
     let date = Regex::new(r#""cached_at":\d+"#).unwrap();
     for stack in ["a", "b", "c"] {
@@ -376,10 +391,10 @@ fn count_plans_after_rounds(clone: &FreshClone, editor: &mut TestEditor) -> u64 
         editor.report_files(&[&file]);
     }
     assert_eq!(editor.status()["oldestState"], OLD_DATE);
-    editor.advance(ROUND);
+    editor.advance(POLL_INTERVAL);
     assert!(editor.status()["oldestState"].as_u64() > Some(OLD_DATE));
     assert_no_message(editor);
-    // The server logs the number with each answer.
+    // The server logs the count whenever it answers this request.
     editor.request("workspace/diagnostic", json!({ "previousResultIds": [] }));
     let log = clone.home.read("log");
     let mut counts = log
@@ -389,7 +404,7 @@ fn count_plans_after_rounds(clone: &FreshClone, editor: &mut TestEditor) -> u64 
 }
 
 #[test]
-fn an_unchanged_state_is_not_planned_after_a_round_or_a_restart() {
+fn unchanged_state_is_not_reanalyzed_after_a_poll_or_a_restart() {
     const MODULE: &str = "m/main.tf";
     let stacks = ["a", "b", "c"];
     let (gateway, bucket) = aws::start(&stacks);
@@ -410,18 +425,18 @@ fn an_unchanged_state_is_not_planned_after_a_round_or_a_restart() {
     let mut editor = clone.start_editor(&[""], &variables);
     editor.open(MODULE);
     keep_current(&mut editor);
-    let first = count_plans_after_rounds(&clone, &mut editor);
+    let first = count_plans_after_poll(&clone, &mut editor);
     bucket.lock().serials.insert("b".into(), 2);
-    editor.advance(ROUND);
+    editor.advance(POLL_INTERVAL);
     assert!(clone.has_serial("b", 2));
-    assert_eq!(count_plans_after_rounds(&clone, &mut editor), first + 1);
+    assert_eq!(count_plans_after_poll(&clone, &mut editor), first + 1);
 
     editor.edit(MODULE, &[([0, 0, 0, 0], "locals { a = 1 }\n")]);
-    let edited = count_plans_after_rounds(&clone, &mut editor);
-    assert_eq!(count_plans_after_rounds(&clone, &mut editor), edited);
+    let edited = count_plans_after_poll(&clone, &mut editor);
+    assert_eq!(count_plans_after_poll(&clone, &mut editor), edited);
     drop(editor);
 
     let mut editor = clone.start_editor(&[""], &variables);
     editor.open(MODULE);
-    assert_eq!(count_plans_after_rounds(&clone, &mut editor), 0);
+    assert_eq!(count_plans_after_poll(&clone, &mut editor), 0);
 }

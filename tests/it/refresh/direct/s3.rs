@@ -1,5 +1,6 @@
-//! Tests the `s3` backend against a mock, covering unchanged state, workspaces, errors and
-//! Terragrunt units.
+//! Tests how `refresh` reads an `s3` backend itself, using a mock: unchanged state, workspaces,
+//! errors and Terragrunt units. The bucket stores workspace `NAME` at `env:/NAME/KEY`. In HCL
+//! strings, `;` stands for a newline.
 
 use gantrycd_support::mock::state;
 use gantrycd_support::programs::{self, Tool};
@@ -12,10 +13,10 @@ use super::gateway::respond;
 
 const FETCHED: &str = "a: 1 resource, serial 1";
 
-const INVENTORY: &str = ".gantrycd/state/a.json";
+const CACHED_STATE: &str = ".gantrycd/state/a.json";
 
 #[test]
-fn many_stacks_share_one_login_and_one_list() {
+fn stacks_in_one_bucket_share_one_sts_request_and_workspace_listing() {
     let (gateway, bucket) = aws::start(&["env:/dev/live/0", "env:/dev/x/live/1"]);
     let clone = FreshClone::new(&gateway);
     let role = r#"assume_role = { role_arn = "arn:aws:iam::111122223333:role/r" }"#;
@@ -23,12 +24,17 @@ fn many_stacks_share_one_login_and_one_list() {
         clone.add_stack(&key, &backend(&key, role));
         bucket.lock().serials.insert(key, 1);
     }
-    // The numbers of logins, pages of lists, and requests for objects.
+    // `expected` counts the STS requests, the pages of listings and the object requests.
     let expect = |arguments, summary: &str, expected: [usize; 3]| {
         let run = clone.refresh(arguments, LOGGED_IN);
         assert_eq!(run.out.trim(), summary, "{run:?}");
         let requests = gateway.take_requests();
-        let count = |place| requests.iter().filter(|it| it.place() == place).count();
+        let count = |place| {
+            requests
+                .iter()
+                .filter(|it| it.host_and_path() == place)
+                .count()
+        };
         let [logins, pages] = ["login.cloud.test/", "states.blob.cloud.test/"].map(count);
         assert_eq!([logins, pages, requests.len() - logins - pages], expected);
         run.err
@@ -56,30 +62,32 @@ fn many_stacks_share_one_login_and_one_list() {
 }
 
 #[test]
-fn only_a_whole_copy_with_the_same_inputs_is_current_again() {
+fn download_is_skipped_only_if_cached_state_is_intact_and_settings_are_unchanged() {
     let (gateway, bucket) = aws::start(&["a", "b"]);
     let clone = FreshClone::new(&gateway);
     let files = &clone.files;
     clone.add_stack("a", &backend("a", ""));
-    let is_kept = || {
+    let is_unchanged = || {
         let run = clone.refresh("a", LOGGED_IN);
         assert_eq!(run.stack_messages(), [FETCHED]);
         run.out.contains("unchanged")
     };
-    let date = || files.read(INVENTORY).parse::<Value>().unwrap()["cached_at"].to_string();
-    assert!(!is_kept());
-    let old = files.read(INVENTORY).replace(&date(), "1000000000");
-    files.write(INVENTORY, &old);
-    assert!(is_kept() && date() != "1000000000");
-    assert_eq!(files.read(INVENTORY).replace(&date(), "1000000000"), old);
+    let date = || files.read(CACHED_STATE).parse::<Value>().unwrap()["cached_at"].to_string();
+    assert!(!is_unchanged());
+    let old = files.read(CACHED_STATE).replace(&date(), "1000000000");
+    files.write(CACHED_STATE, &old);
+    assert!(is_unchanged() && date() != "1000000000");
+    assert_eq!(files.read(CACHED_STATE).replace(&date(), "1000000000"), old);
 
     let comment = indoc! {r#"
         # gantrycd:resource-identity: ignore=true
         resource "aws_vpc" "v" {}
     "#};
+    // Each change forces one download: a truncated cache file, one that lacks a kind of data, a new
+    // ignore comment, new identity settings and a different key.
     for (path, text) in [
-        (INVENTORY, &old[..old.len() - 9]),
-        (INVENTORY, &old.replace("\"mentions\",", "")),
+        (CACHED_STATE, &old[..old.len() - 9]),
+        (CACHED_STATE, &old.replace("\"mentions\",", "")),
         ("a/vpc.tf", comment),
         (
             "gantrycd.hcl",
@@ -96,14 +104,14 @@ fn only_a_whole_copy_with_the_same_inputs_is_current_again() {
         ),
     ] {
         files.write(path, text);
-        assert_eq!([is_kept(), is_kept()], [false, true], "{text}");
+        assert_eq!([is_unchanged(), is_unchanged()], [false, true], "{text}");
     }
     bucket.lock().serials.clear();
     assert_eq!(clone.message(LOGGED_IN), "a: no state yet");
 }
 
 #[test]
-fn temporary_errors_are_retried_and_others_keep_the_copy() {
+fn transient_errors_are_retried_and_lasting_ones_keep_cached_state() {
     let (gateway, bucket) = aws::start(&["a"]);
     let clone = FreshClone::new(&gateway);
     clone.add_stack("a", &backend("a", "").replace("eu-west-1", "us-east-2"));
@@ -114,7 +122,7 @@ fn temporary_errors_are_retried_and_others_keep_the_copy() {
         error("503", "SlowDown"),
     ];
     assert_eq!(clone.message(LOGGED_IN), FETCHED);
-    let stored = clone.files.read(INVENTORY);
+    let stored = clone.files.read(CACHED_STATE);
     for (fault, cause) in [
         (error("403", "AccessDenied"), "403 Forbidden (AccessDenied)"),
         (error("404", "NoSuchBucket"), "404 Not Found (NoSuchBucket)"),
@@ -131,16 +139,17 @@ fn temporary_errors_are_retried_and_others_keep_the_copy() {
         bucket.lock().faults = vec![fault; 3];
         let message = clone.message(LOGGED_IN);
         assert!(message.contains(cause), "{message}");
-        // S3 sends a body only if the state has changed.
+        // S3 only sends a body if the state has changed, so even a bad one shows that the cached
+        // state is outdated.
         let is_outdated =
             cause == "didn't return valid state" || cause.ends_with("was interrupted");
         let mark = format!("\"outdated\":{is_outdated:<5}");
         assert_eq!(
-            clone.files.read(INVENTORY),
+            clone.files.read(CACHED_STATE),
             stored.replace("\"outdated\":false", &mark)
         );
     }
-    // It is too long for the buffer.
+    // A state padded to 9 MiB doesn't fit in the download buffer, but is still read.
     let long = state("a", 2).replacen(',', &format!(",{}", " ".repeat(9 << 20)), 1);
     bucket.lock().faults = vec![respond("200", long)];
     assert_eq!(clone.message(LOGGED_IN), "a: 1 resource, serial 2");
@@ -148,7 +157,7 @@ fn temporary_errors_are_retried_and_others_keep_the_copy() {
 
 #[test]
 #[ignore = "needs OpenTofu"]
-fn the_tool_reads_a_state_that_s3_has_refused() {
+fn denied_direct_read_falls_back_to_tofu() {
     Tool::OpenTofu.require();
     let (gateway, bucket) = aws::start(&["a"]);
     let clone = FreshClone::new(&gateway);
@@ -186,7 +195,7 @@ fn a_missing_object_does_not_hide_other_workspaces() {
 }
 
 #[test]
-fn declared_workspaces_are_fetched_with_default() {
+fn declared_workspaces_are_fetched_along_with_default() {
     let (gateway, _bucket) = aws::start(&["env:/prod/a", "env:/prod/b", "b"]);
     let declare = |names: &str| {
         let clone = FreshClone::new(&gateway);
@@ -210,7 +219,7 @@ fn declared_workspaces_are_fetched_with_default() {
                 .contains("lineage")
         );
     }
-    // The name may be a mistake for `prod`, so it does not count as never applied.
+    // `prd` may be a typo for `prod`, so it isn't recorded as never applied.
     let clone = declare(r#""prd""#);
     assert!(
         clone
@@ -221,16 +230,34 @@ fn declared_workspaces_are_fetched_with_default() {
     assert_eq!(clone.require_states().code, Some(2));
 }
 
+/// A dependency on a unit that was never applied, with mock outputs that `state pull` may not use.
 const MOCKS: &str = indoc! {r#"
-    dependency "new" {;config_path = "../new";mock_outputs = { id = "m" }
-    mock_outputs_allowed_terraform_commands = ["init", "plan"];};inputs = { id = dependency.new.outputs.id }"#};
+    dependency "new" {
+      config_path = "../new"
+      mock_outputs = { id = "m" }
+      mock_outputs_allowed_terraform_commands = ["init", "plan"]
+    }
+    inputs = { id = dependency.new.outputs.id }
+"#};
 
-const EXCLUDE: &str = r#"exclude {;if = true;actions = ["all_except_output"];no_run = true;}"#;
+const EXCLUDE: &str = indoc! {r#"
+    exclude {
+      if = true
+      actions = ["all_except_output"]
+      no_run = true
+    }
+"#};
 
 const OWN_KEY: &str = indoc! {r#"
-    terraform {;extra_arguments "login" {;commands = ["init", "state"]
-    env_vars = { AWS_ACCESS_KEY_ID = "unit" };};}"#};
+    terraform {
+      extra_arguments "login" {
+        commands = ["init", "state"]
+        env_vars = { AWS_ACCESS_KEY_ID = "unit" }
+      }
+    }
+"#};
 
+/// Writes a Terragrunt unit with an `s3` backend, and appends `more` to its `terragrunt.hcl`.
 fn add_unit(clone: &FreshClone, name: &str, more: &str) {
     let config = aws::arguments(name) + ";skip_bucket_versioning = true";
     let unit = format!(r#"remote_state {{;backend = "s3";config = {{;{config};}};}};{more};"#);
@@ -242,7 +269,7 @@ fn add_unit(clone: &FreshClone, name: &str, more: &str) {
 
 #[test]
 #[ignore = "needs Terragrunt and OpenTofu"]
-fn a_unit_needs_terragrunt_only_for_a_login_of_its_own() {
+fn terragrunt_is_only_needed_for_a_unit_that_sets_its_own_credentials() {
     programs::require(&["terragrunt", "opentofu"]);
     let (gateway, _) = aws::start(&["a"]);
     let clone = FreshClone::new(&gateway);
@@ -277,12 +304,12 @@ fn a_unit_needs_terragrunt_only_for_a_login_of_its_own() {
     };
     assert_eq!(with_terragrunt(""), [FETCHED]);
     assert_eq!(identity(gateway.take_requests().last().unwrap()), "unit");
-    let stored = clone.files.read(INVENTORY);
+    let stored = clone.files.read(CACHED_STATE);
     assert_eq!(with_terragrunt(EXCLUDE), ["a: skipped"]);
     let failure = with_terragrunt(MOCKS);
     assert!(
         failure[0].contains("allow its `mock_outputs`"),
         "{failure:?}"
     );
-    assert_eq!(clone.files.read(INVENTORY), stored);
+    assert_eq!(clone.files.read(CACHED_STATE), stored);
 }

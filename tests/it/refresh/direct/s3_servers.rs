@@ -8,11 +8,11 @@ use gantrycd_support::programs::{self, Tool};
 use gantrycd_support::server::Server;
 
 use super::gateway::{Gateway, respond};
-use super::{FreshClone, counts};
+use super::{FreshClone, without_serials};
 
 #[test]
 #[ignore = "needs rclone and OpenTofu"]
-fn states_in_rclone_are_read_with_a_valid_signature() {
+fn state_is_fetched_from_an_s3_server_that_verifies_signatures() {
     programs::require(&["rclone", "opentofu"]);
     let disk = Example::empty();
     disk.write("states/other", "");
@@ -27,7 +27,7 @@ fn states_in_rclone_are_read_with_a_valid_signature() {
 
 #[test]
 #[ignore = "needs moto and Terraform"]
-fn states_in_moto_are_read_with_a_role() {
+fn state_is_fetched_from_moto_with_an_assumed_role() {
     programs::require(&["moto", "terraform"]);
     let mut command = Command::new(programs::directory("moto").join("bin/moto_server"));
     command.env_clear().args(["-H", "127.0.0.1", "-p", "0"]);
@@ -39,6 +39,8 @@ fn states_in_moto_are_read_with_a_role() {
     write_and_read(Tool::Terraform, &server, arguments);
 }
 
+/// Applies stacks with `tool`, and asserts that `refresh` reads their state from `server` without
+/// contacting any other host. `arguments` are extra backend arguments, separated by `;`.
 fn write_and_read(tool: Tool, server: &Server, arguments: &str) {
     let gateway = Gateway::start(|_| respond("403", ""));
     let variables = &[
@@ -57,7 +59,7 @@ fn write_and_read(tool: Tool, server: &Server, arguments: &str) {
         let run = clone.refresh("--all --all-workspaces", variables);
         let default = format!("both: {count} resources");
         assert_eq!(
-            counts(&run),
+            without_serials(&run),
             [&*default, "both@dev: 4 resources", "new: no state yet"],
             "{run:?}"
         );
@@ -70,5 +72,5 @@ fn write_and_read(tool: Tool, server: &Server, arguments: &str) {
             .contains("(2 unchanged)")
     );
     assert!(gateway.take_requests().is_empty());
-    crate::refresh::search_secrets(clone.files.root());
+    crate::refresh::scan_for_secrets(clone.files.root());
 }

@@ -4,27 +4,29 @@
 use gantrycd_support::test_editor::{FileEvents, TestEditor};
 use serde_json::json;
 
-use super::{BUCKET, Shop};
-use crate::refresh::editor_steps::{FIRST_ROUND, assert_no_message, take_message};
+use super::{BUCKET, Fixture};
+use crate::refresh::editor_steps::{FIRST_POLL_DELAY, assert_no_message, take_message};
 
-/// Two stacks create one bucket through a remote module.
-fn start(file_events: FileEvents) -> (Shop, TestEditor) {
-    let shop = Shop::with_opentofu();
-    shop.publish("m", "v1", &[("main.tf", BUCKET)]);
+/// Starts a language server for two stacks that create the same bucket through a remote module,
+/// which hasn't been downloaded yet.
+fn start(file_events: FileEvents) -> (Fixture, TestEditor) {
+    let fixture = Fixture::with_opentofu();
+    fixture.publish("m", "v1", &[("main.tf", BUCKET)]);
     for name in ["a", "b"] {
-        shop.stack(name, "github.com/acme/m?ref=v1", r#"name = "logs""#);
+        fixture.stack(name, "github.com/acme/m?ref=v1", r#"name = "logs""#);
     }
-    let mut editor = TestEditor::builder(shop.workspace.root())
-        .command(shop.gantrycd_ls())
+    let mut editor = TestEditor::builder(fixture.workspace.root())
+        .command(fixture.gantrycd_ls())
         .file_events(file_events)
         .start();
     editor.open("a/main.tf");
-    editor.advance(FIRST_ROUND);
+    editor.advance(FIRST_POLL_DELAY);
     assert!(take_message(&mut editor).starts_with("gantrycd needs state: use quick fix"));
     assert!(!has_duplicate(&mut editor));
-    (shop, editor)
+    (fixture, editor)
 }
 
+/// Whether both stacks report the duplicate on `module "m"`, at the start of their `main.tf`.
 fn has_duplicate(editor: &mut TestEditor) -> bool {
     ["a/main.tf", "b/main.tf"].iter().all(|file| {
         let found = editor.diagnostics(file).to_string();
@@ -34,8 +36,8 @@ fn has_duplicate(editor: &mut TestEditor) -> bool {
 
 #[test]
 #[ignore = "needs OpenTofu"]
-fn the_refresh_of_an_editor_downloads_modules() {
-    let (_shop, mut editor) = start(FileEvents::Manual);
+fn refresh_command_in_the_editor_downloads_modules() {
+    let (_fixture, mut editor) = start(FileEvents::Manual);
     let result = editor.execute("gantrycd.refresh", json!([])).unwrap();
     let summary = "0 of 2 stacks refreshed, 2 without state yet; 1 module package downloaded";
     assert_eq!(result["summary"], summary);
@@ -47,9 +49,9 @@ fn the_refresh_of_an_editor_downloads_modules() {
 
 #[test]
 #[ignore = "needs OpenTofu"]
-fn the_server_notices_the_packages_of_another_process() {
-    let (shop, mut editor) = start(FileEvents::RealWatcher);
-    shop.refresh("1 module package downloaded");
+fn language_server_notices_modules_downloaded_by_another_process() {
+    let (fixture, mut editor) = start(FileEvents::RealWatcher);
+    fixture.refresh("1 module package downloaded");
     editor.wait_until("both stacks have the duplicate", has_duplicate);
     assert_no_message(&mut editor);
     editor.finish();

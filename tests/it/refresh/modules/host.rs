@@ -10,8 +10,9 @@ use std::thread;
 use parking_lot::Mutex;
 use serde_json::json;
 
-/// Serves the files of a directory. Its file `NAME-VERSION.tgz` is also a version of the module
-/// `acme/NAME/aws`, whose files are in the directory `top` of the archive.
+/// Serves the files in a directory over HTTP. Each `NAME-VERSION.tgz` is also published as a
+/// version of the registry module `acme/NAME/aws`, whose files are in the archive's `top`
+/// directory.
 pub struct PackageHost {
     /// `127.0.0.1:PORT`
     pub host: String,
@@ -34,7 +35,8 @@ impl PackageHost {
         server
     }
 
-    /// The settings that make this the default registry of both tools.
+    /// Returns a CLI configuration that makes this server the default registry of Terraform and
+    /// OpenTofu.
     pub fn tool_settings(&self) -> String {
         let services = format!(
             r#"services = {{ "modules.v1" = "http://{}/v1/" }}"#,
@@ -45,7 +47,7 @@ impl PackageHost {
             .concat()
     }
 
-    /// The files that were downloaded since the last call, sorted.
+    /// Takes the names of the files downloaded since the last call, sorted.
     pub fn take_downloads(&self) -> Vec<String> {
         let mut downloads = std::mem::take(&mut *self.downloads.lock());
         downloads.sort();
@@ -53,6 +55,7 @@ impl PackageHost {
     }
 }
 
+/// Answers one request, either for the module registry protocol or for a file.
 fn answer(mut stream: &TcpStream, directory: &Path, downloads: &Mutex<Vec<String>>) -> Option<()> {
     let (mut reader, mut head) = (BufReader::new(stream), String::new());
     while reader.read_line(&mut head).ok()? > "\r\n".len() {}

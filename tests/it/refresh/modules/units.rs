@@ -2,9 +2,10 @@
 
 use indoc::formatdoc;
 
-use super::{BUCKET, Shop, call, state};
+use super::{BUCKET, Fixture, call, state};
 
-pub(super) fn write_unit(shop: &Shop, name: &str, source: &str) {
+/// Writes a unit that deploys the module at `source` with the input `name = "logs"`.
+pub(super) fn write_unit(fixture: &Fixture, name: &str, source: &str) {
     let text = formatdoc! {r#"
         terraform {{
           source = "{source}"
@@ -20,53 +21,57 @@ pub(super) fn write_unit(shop: &Shop, name: &str, source: &str) {
           contents = "provider \"aws\" {{ region = \"eu-west-1\" }}"
         }}
     "#};
-    shop.workspace
+    fixture
+        .workspace
         .write(&format!("{name}/terragrunt.hcl"), text);
 }
 
 #[test]
 #[ignore = "needs OpenTofu"]
-fn units_get_their_modules_without_terragrunt() {
-    let shop = Shop::with_opentofu();
-    shop.archive("bucket-1.0.0", &[("main.tf", BUCKET)]);
+fn unit_sources_are_downloaded_without_running_terragrunt() {
+    let fixture = Fixture::with_opentofu();
+    fixture.archive("bucket-1.0.0", &[("main.tf", BUCKET)]);
     let nested = call("acme/bucket/aws", "version = \"1.0.0\"\n  name = var.name");
     let nested = format!("variable \"name\" {{}}\n{nested}");
     let root = format!(
         "variable \"name\" {{}}\n{}",
         call("../inner", "name = var.name")
     );
-    shop.publish(
+    fixture.publish(
         "m",
         "v1",
         &[("root/main.tf", &root), ("inner/main.tf", &nested)],
     );
     write_unit(
-        &shop,
+        &fixture,
         "a",
         "git::https://github.com/acme/m.git//root?ref=v1",
     );
-    write_unit(&shop, "b", "tfr:///acme/bucket/aws?version=1.0.0");
-    assert_eq!(shop.stacks_with_gap("module-not-installed"), ["a", "b"]);
-    shop.refresh("2 module packages downloaded");
-    assert_eq!(shop.server.take_downloads(), ["bucket-1.0.0.tgz"]);
+    write_unit(&fixture, "b", "tfr:///acme/bucket/aws?version=1.0.0");
+    assert_eq!(fixture.unchecked_stacks("module-not-installed"), ["a", "b"]);
+    fixture.refresh("2 module packages downloaded");
+    assert_eq!(fixture.server.take_downloads(), ["bucket-1.0.0.tgz"]);
     let duplicates = ["a", "b"].map(|it| format!("{it}/terragrunt.hcl duplicate-identity"));
-    assert_eq!(shop.findings(), duplicates);
-    assert!(shop.run("check").out.contains("arn:aws:s3:::logs"));
-    assert!(!shop.workspace.path("a/.terragrunt-cache").exists());
+    assert_eq!(fixture.findings(), duplicates);
+    assert!(fixture.run("check").out.contains("arn:aws:s3:::logs"));
+    assert!(!fixture.workspace.path("a/.terragrunt-cache").exists());
 }
 
 #[test]
 #[ignore = "needs OpenTofu"]
-fn a_unit_predicts_no_deletion_from_a_copy_that_is_older_than_its_state() {
-    let shop = Shop::with_opentofu();
-    shop.publish("m", "v1", &[("main.tf", BUCKET)]);
-    write_unit(&shop, "a", "github.com/acme/m");
-    shop.reader();
-    shop.refresh("1 module package downloaded");
-    shop.workspace
+fn no_deletion_is_predicted_from_a_download_older_than_the_units_state() {
+    let fixture = Fixture::with_opentofu();
+    fixture.publish("m", "v1", &[("main.tf", BUCKET)]);
+    write_unit(&fixture, "a", "github.com/acme/m");
+    fixture.reader();
+    fixture.refresh("1 module package downloaded");
+    // The state has a bucket that the download lacks. The branch may have gained it since, so only
+    // a new download shows that the bucket, which another stack reads, would be destroyed.
+    fixture
+        .workspace
         .write("a/terraform.tfstate", state(&[("module.new", "extra")]));
-    assert_eq!(shop.findings(), [""; 0]);
-    assert_eq!(shop.stacks_with_gap("module-not-installed"), ["a"]);
-    shop.refresh("1 module package downloaded");
-    assert_eq!(shop.findings(), ["a/terragrunt.hcl breaks-reader"]);
+    assert_eq!(fixture.findings(), [""; 0]);
+    assert_eq!(fixture.unchecked_stacks("module-not-installed"), ["a"]);
+    fixture.refresh("1 module package downloaded");
+    assert_eq!(fixture.findings(), ["a/terragrunt.hcl breaks-reader"]);
 }

@@ -1,5 +1,5 @@
-//! Tests for the note shown on an edited module `source` or `version`, and for downloading modules
-//! without fetching state.
+//! Tests for the `unchecked-module` note, which appears when a module's `source` or `version` is
+//! changed to one that hasn't been downloaded, and for downloading modules without fetching state.
 
 use gantrycd_support::git;
 use gantrycd_support::programs::Tool;
@@ -7,16 +7,17 @@ use gantrycd_support::test_editor::{FileEvents, TestEditor};
 use indoc::indoc;
 use serde_json::{Value, json};
 
-use super::since::{TOPIC, clone, edit_owner};
+use super::since::{TOPIC, edit_owner, fresh_clone};
 use super::units::write_unit;
-use super::{Shop, call};
-use crate::refresh::editor_steps::{ROUND, refresh};
+use super::{Fixture, call};
+use crate::refresh::editor_steps::{POLL_INTERVAL, refresh};
 
+/// The file whose module call creates a topic that another stack reads.
 const OWNER: &str = "orders/main.tf";
 
-/// The file and the line of each note.
-fn list_notes(shop: &Shop) -> Vec<String> {
-    let run = shop.run("check --since HEAD --format concise");
+/// Returns the `FILE:LINE` of each `unchecked-module` note.
+fn list_notes(fixture: &Fixture) -> Vec<String> {
+    let run = fixture.run("check --since HEAD --format concise");
     assert_eq!(run.code, Some(0), "{run:?}");
     let notes = run
         .out
@@ -27,9 +28,9 @@ fn list_notes(shop: &Shop) -> Vec<String> {
         .collect()
 }
 
-fn start(shop: &Shop, is_trusted: bool) -> TestEditor {
-    let mut editor = TestEditor::builder(shop.workspace.root())
-        .command(shop.gantrycd_ls())
+fn start(fixture: &Fixture, is_trusted: bool) -> TestEditor {
+    let mut editor = TestEditor::builder(fixture.workspace.root())
+        .command(fixture.gantrycd_ls())
         .capabilities(json!({ "experimental": { "gantrycd": { "status": true } } }))
         .settings(json!({ "trusted": is_trusted }))
         .file_events(FileEvents::Manual)
@@ -38,8 +39,9 @@ fn start(shop: &Shop, is_trusted: bool) -> TestEditor {
     editor
 }
 
-/// The argument of the action at the `source` in the second line.
+/// Returns the command argument of the "Download the modules" quick fix, if it is offered.
 fn find_download(editor: &mut TestEditor, file: &str) -> Option<Value> {
+    // In all of these files, the second line sets the module's source or its tag.
     let actions = editor.code_actions(file, [1, 14, 1, 14], None);
     let action = actions
         .iter()
@@ -48,10 +50,10 @@ fn find_download(editor: &mut TestEditor, file: &str) -> Option<Value> {
 }
 
 #[test]
-fn only_an_edited_version_gets_one_note_at_its_line() {
-    let shop = Shop::new(Tool::OpenTofu);
-    let files = &shop.workspace;
-    shop.stack("orders", "github.com/acme/m?ref=v1", r#"name = "a""#);
+fn unchecked_module_note_appears_once_and_only_on_an_edited_version() {
+    let fixture = Fixture::new(Tool::OpenTofu);
+    let files = &fixture.workspace;
+    fixture.stack("orders", "github.com/acme/m?ref=v1", r#"name = "a""#);
     files.write("shared/main.tf", call("acme/m/aws", r#"version = "1.0.0""#));
     files.write(
         "versions.hcl",
@@ -61,15 +63,16 @@ fn only_an_edited_version_gets_one_note_at_its_line() {
             }
         "#},
     );
-    write_unit(&shop, "unit", "github.com/acme/m?ref=v1");
+    write_unit(&fixture, "unit", "github.com/acme/m?ref=v1");
     for name in ["a", "b"] {
-        shop.stack(name, "../shared", "");
+        fixture.stack(name, "../shared", "");
         let source =
             r#"github.com/acme/m?ref=${read_terragrunt_config("../versions.hcl").locals.tag}"#;
-        write_unit(&shop, &format!("unit-{name}"), source);
+        write_unit(&fixture, &format!("unit-{name}"), source);
     }
     git::run(files.root(), "init");
     git::commit_all(files.root());
+    // `line` is where the edit should cause a note, if it should cause one.
     for (file, old, new, line) in [
         (OWNER, "v1", "v2", Some(2)),
         (OWNER, "\"a\"", "\"b\"", None),
@@ -82,8 +85,8 @@ fn only_an_edited_version_gets_one_note_at_its_line() {
         let text = files.read(file);
         files.write(file, text.replace(old, new));
         let expected: Vec<_> = line.iter().map(|line| format!("{file}:{line}")).collect();
-        assert_eq!(list_notes(&shop), expected, "{new}");
-        let mut editor = start(&shop, true);
+        assert_eq!(list_notes(&fixture), expected, "{new}");
+        let mut editor = start(&fixture, true);
         editor.open(file);
         assert_eq!(editor.problems(file).len(), expected.len(), "{file}");
         assert!(find_download(&mut editor, file).is_some(), "{file}");
@@ -93,19 +96,19 @@ fn only_an_edited_version_gets_one_note_at_its_line() {
 
 #[test]
 #[ignore = "needs OpenTofu"]
-fn the_action_downloads_both_versions_and_no_state() {
-    let shop = clone();
-    // Only the base calls v2.
-    shop.publish("topic", "v2", &[("README.md", "harmless")]);
-    shop.publish(
+fn quick_fix_downloads_the_old_and_new_module_versions_but_no_state() {
+    let fixture = fresh_clone();
+    // Once the editor switches to `v3`, only the base revision refers to `v2`.
+    fixture.publish("topic", "v2", &[("README.md", "harmless")]);
+    fixture.publish(
         "topic",
         "v3",
         &[("main.tf", &TOPIC.replace("var.name", "\"sales\""))],
     );
-    edit_owner(&shop, "v1", "v2");
-    git::commit_all(shop.workspace.root());
-    git::run(shop.workspace.root(), "remote remove origin");
-    let status = shop.run("status");
+    edit_owner(&fixture, "v1", "v2");
+    git::commit_all(fixture.workspace.root());
+    git::run(fixture.workspace.root(), "remote remove origin");
+    let status = fixture.run("status");
     assert!(
         status
             .err
@@ -113,7 +116,7 @@ fn the_action_downloads_both_versions_and_no_state() {
         "{status:?}"
     );
 
-    let mut untrusted = start(&shop, false);
+    let mut untrusted = start(&fixture, false);
     assert_eq!(find_download(&mut untrusted, OWNER), None);
     assert!(
         untrusted
@@ -121,7 +124,7 @@ fn the_action_downloads_both_versions_and_no_state() {
             .is_err()
     );
 
-    let mut editor = start(&shop, true);
+    let mut editor = start(&fixture, true);
     assert_eq!(editor.status()["coverage"]["lacksModules"], true);
     editor.replace(OWNER, "v2", "v3");
     assert_eq!(editor.problems(OWNER), ["2 information unchecked-module"]);
@@ -132,28 +135,29 @@ fn the_action_downloads_both_versions_and_no_state() {
     );
     assert_eq!(editor.problems(OWNER), ["2 warning breaks-reader"]);
     assert_eq!(find_download(&mut editor, OWNER), None);
-    assert!(!shop.workspace.path(".gantrycd/state").exists());
+    assert!(!fixture.workspace.path(".gantrycd/state").exists());
 }
 
 #[test]
 #[ignore = "needs OpenTofu"]
-fn a_round_downloads_no_module() {
-    let shop = clone();
-    shop.publish("topic", "v2", &[("README.md", "harmless")]);
-    let mut editor = start(&shop, true);
+fn background_poll_does_not_download_modules() {
+    let fixture = fresh_clone();
+    fixture.publish("topic", "v2", &[("README.md", "harmless")]);
+    let mut editor = start(&fixture, true);
     refresh(&mut editor, json!({ "answer": "keep" }));
     editor.replace(OWNER, "v1", "v2");
     editor.save(OWNER);
-    editor.advance(3 * ROUND);
+    editor.advance(3 * POLL_INTERVAL);
     assert_eq!(editor.problems(OWNER), ["2 information unchecked-module"]);
-    assert_eq!(shop.stored_packages().len(), 1);
+    assert_eq!(fixture.stored_packages().len(), 1);
 }
 
 #[test]
 #[ignore = "needs OpenTofu"]
-fn a_failed_login_does_not_prevent_the_download() {
-    let shop = clone();
-    // Without a login and without `init`, this fails before any request.
+fn missing_backend_credentials_do_not_prevent_module_downloads() {
+    let fixture = fresh_clone();
+    // Without credentials or an earlier `init`, fetching this stack fails before any request is
+    // sent.
     let backend = indoc! {r#"
         terraform {
           backend "azurerm" {
@@ -164,14 +168,14 @@ fn a_failed_login_does_not_prevent_the_download() {
           }
         }
     "#};
-    shop.workspace.write("locked/main.tf", backend);
-    let run = shop.run("refresh --all --modules");
+    fixture.workspace.write("locked/main.tf", backend);
+    let run = fixture.run("refresh --all --modules");
     assert!(
         run.out
             .ends_with("(1 without credentials)\n1 module package downloaded\n"),
         "{run:?}"
     );
-    let result = refresh(&mut start(&shop, true), json!({ "force": true }));
+    let result = refresh(&mut start(&fixture, true), json!({ "force": true }));
     assert_eq!(result["failed"][0]["kind"], "no credentials");
     assert_eq!(result["modules"]["downloaded"], 1);
 }
