@@ -1,5 +1,7 @@
-//! Tests for `--since`, which compares the working tree with a base revision. They run in real Git
-//! repositories.
+//! Tests for `--since`, which compares the working tree with a base revision.
+//!
+//! A typical test commits a few stacks with [`Repository::new`], edits them, and checks the edit
+//! against `HEAD`. Stacks have no state until the test calls [`Repository::import_state`].
 
 mod accepted;
 mod assumed_scopes;
@@ -62,7 +64,8 @@ const TOPIC: &str = indoc! {r#"
       name = "sales"
     }
 "#};
-const READER: &str = indoc! {r#"
+/// A data source that reads [`TOPIC`].
+const TOPIC_LOOKUP: &str = indoc! {r#"
     data "aws_sns_topic" "sales" {
       name = "sales"
     }
@@ -75,6 +78,11 @@ const BUCKET: &str = indoc! {r#"
 const TOPIC_ARN: &str = "arn:aws:sns:eu-west-1:111122223333:sales";
 const NOTHING: [&str; 0] = [];
 
+/// Editor ranges, as `[line, character, end_line, end_character]`.
+const FILE_START: [u32; 4] = [0; 4];
+const WHOLE_FILE: [u32; 4] = [0, 0, 99, 0];
+
+/// A temporary Git repository.
 struct Repository(Example);
 
 impl Deref for Repository {
@@ -86,7 +94,8 @@ impl Deref for Repository {
 }
 
 impl Repository {
-    /// A repository with one commit that has these stacks.
+    /// Creates a repository whose only commit contains these stacks, each given as its directory
+    /// and the contents of its `main.tf`.
     fn new(stacks: &[(&str, &str)]) -> Self {
         let repository = Self(Example::empty());
         repository.git("init --initial-branch=main");
@@ -106,6 +115,8 @@ impl Repository {
         gantrycd_support::git::commit_all(self.root());
     }
 
+    /// Writes `content` to the stack's `main.tf`. Its `setup.tf` declares an S3 backend whose key
+    /// is the stack's name, and an AWS provider with a known account and region.
     fn add_stack(&self, name: &str, content: &str) {
         let setup = formatdoc! {r#"
             terraform {{
@@ -124,6 +135,7 @@ impl Repository {
         self.write(&format!("{name}/main.tf"), content);
     }
 
+    /// Replaces every occurrence of `old` in a file, which must contain at least one.
     fn edit(&self, file: &str, old: &str, new: &str) {
         let text = self.read(file);
         assert!(text.contains(old), "{file} lacks {old}");
@@ -139,7 +151,8 @@ impl Repository {
         fs::remove_dir_all(self.path(name)).unwrap();
     }
 
-    /// Stores a state with these addresses and attributes.
+    /// Caches a state for `stack`, as if it had been applied. Each entry is a resource address with
+    /// its attributes, or `output.NAME` with its value.
     fn import_state(&self, stack: &str, rows: &[(&str, Value)]) {
         let (outputs, rows): (Vec<_>, Vec<_>) =
             rows.iter().partition(|it| it.0.starts_with("output."));
@@ -171,8 +184,10 @@ impl Repository {
             })
         });
         let resources = Vec::from_iter(resources);
-        let state = json!({ "version": 4, "serial": 1, "lineage": stack, "outputs": outputs, "resources": resources });
-        // In the workspace, a running server could find this file.
+        let state = json!({
+            "version": 4, "serial": 1, "lineage": stack, "outputs": outputs, "resources": resources,
+        });
+        // Write the file outside the workspace, where a running server can't pick it up.
         let outside = Example::empty();
         outside.write("imported.tfstate", state.to_string());
         let file = outside.path("imported.tfstate");
@@ -180,12 +195,13 @@ impl Repository {
         assert_eq!(imported.code, Some(0), "{imported:?}");
     }
 
-    /// Each change that a test checks is also a case for the editor.
+    /// Runs gantrycd-ls with space-separated arguments. In a sample of the tests, `check --since=…`
+    /// also asserts that the editor shows the same problems.
     fn run(&self, arguments: &str) -> Run {
         let arguments = Vec::from_iter(arguments.split(' '));
         let result = run(self.root(), &arguments);
         let revision = arguments.iter().find_map(|it| it.strip_prefix("--since="));
-        // The thread has the name of its test.
+        // The test harness names each thread after its test.
         if let Some(revision) = revision
             && arguments[0] == "check"
             && result.code != Some(2)
@@ -196,7 +212,7 @@ impl Repository {
         result
     }
 
-    /// The severity, code and stack of each finding of `check`.
+    /// Runs `check` with these options, and lists its findings as `SEVERITY CODE STACK`.
     fn findings(&self, options: &str) -> Vec<String> {
         let report = json(&self.run(format!("check --format=json {options}").trim_end()));
         let findings = report["findings"].as_array().unwrap().iter();
@@ -207,21 +223,22 @@ impl Repository {
         findings.map(describe).collect()
     }
 
-    /// The report of `check --since`, and the problems of the editor.
-    fn advice(&self) -> [String; 2] {
+    /// Returns the text report of `check --since=HEAD`, and the text of all the editor's
+    /// diagnostics.
+    fn report_and_diagnostics(&self) -> [String; 2] {
         [
             self.run("check --since=HEAD").out,
             TestEditor::start(self.root()).all_problems().concat(),
         ]
     }
 
-    /// The titles of all actions in a file.
-    fn actions(&self, file: &str) -> String {
-        let actions = TestEditor::start(self.root()).code_actions(file, [0, 0, 99, 0], None);
+    /// Returns the titles of all code actions in a file, as a JSON array.
+    fn action_titles(&self, file: &str) -> String {
+        let actions = TestEditor::start(self.root()).code_actions(file, WHOLE_FILE, None);
         Value::from_iter(actions.iter().map(|it| it["title"].clone())).to_string()
     }
 
-    /// Replaces the account of a stack.
+    /// Replaces a stack's account ID with an AWS profile, which makes its account unknown.
     fn use_profile(&self, stack: &str, profile: &str) {
         self.edit(
             &format!("{stack}/setup.tf"),
@@ -230,12 +247,14 @@ impl Repository {
         );
     }
 
-    /// Most changes delete an object, so the loss of its data has tests of its own.
+    /// Lists the findings that the uncommitted edits introduce. It leaves out `data-loss`, which
+    /// most deletions would trigger and which has its own tests.
     fn new_findings(&self) -> Vec<String> {
         self.findings("--since=HEAD --exclude=data-loss")
     }
 }
 
+/// Returns the code of a stack that reads the output `id` from the state with this backend key.
 fn remote_state(key: &str) -> String {
     formatdoc! {r#"
         data "terraform_remote_state" "other" {{
@@ -249,8 +268,8 @@ fn remote_state(key: &str) -> String {
 }
 
 #[test]
-fn affected_takes_the_files_from_git_and_lists_deleted_stacks() {
-    let stacks = [("a", TOPIC), ("b", BUCKET), ("c", READER), ("d", "")];
+fn affected_since_lists_changed_moved_new_and_deleted_stacks() {
+    let stacks = [("a", TOPIC), ("b", BUCKET), ("c", TOPIC_LOOKUP), ("d", "")];
     let repository = Repository::new(&stacks);
     assert_eq!(repository.run("affected --since=HEAD").out, "");
     repository.edit("a/main.tf", r#"= "sales""#, r#"= "orders""#);
@@ -268,7 +287,8 @@ fn affected_takes_the_files_from_git_and_lists_deleted_stacks() {
     assert_eq!(report["deleted_stacks"], json!(["b"]));
 }
 
+/// Asserts that `text` contains `wanted` and doesn't contain `unwanted`.
 #[track_caller]
-fn assert_says(text: &str, wanted: &str, unwanted: &str) {
+fn assert_contains_but_not(text: &str, wanted: &str, unwanted: &str) {
     assert!(text.contains(wanted) && !text.contains(unwanted), "{text}");
 }

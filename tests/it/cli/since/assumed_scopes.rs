@@ -1,5 +1,6 @@
 //! Tests for stacks that are assumed to share an account because their provider blocks don't name
-//! one but authenticate in the same way.
+//! one but use the same credentials, such as an AWS profile. The assumption is weak evidence, so it
+//! can produce a warning but never an error.
 
 use indoc::{formatdoc, indoc};
 
@@ -7,7 +8,7 @@ use super::*;
 
 const ASSUMPTION: &str = "assumes that these stacks use the same account";
 
-/// Each stack comes with its profile and its code.
+/// Commits stacks whose accounts are unknown, each given as its name, AWS profile and code.
 fn with_profiles(stacks: &[(&str, &str, &str)]) -> Repository {
     let repository = Repository::new(&[]);
     for (name, profile, code) in stacks {
@@ -18,8 +19,9 @@ fn with_profiles(stacks: &[(&str, &str, &str)]) -> Repository {
     repository
 }
 
-/// Pairs of an owner and a consumer that breaks if the owner replaces `shop-x`.
-fn list_uses() -> Vec<[String; 2]> {
+/// Returns the code of owner and consumer stacks, one pair for each kind of dependency. The
+/// consumer breaks if the owner renames `shop-x`.
+fn owners_and_consumers() -> Vec<[String; 2]> {
     let lookup = |kind: &str, body: &str| {
         ["resource", "data"].map(|mode| {
             formatdoc! {r#"
@@ -56,8 +58,8 @@ fn list_uses() -> Vec<[String; 2]> {
 }
 
 #[test]
-fn every_kind_of_use_warns_and_leaves_out_the_other_environment() {
-    for [owner, consumer] in &list_uses() {
+fn each_kind_of_dependency_warns_only_about_the_consumer_with_the_same_profile() {
+    for [owner, consumer] in &owners_and_consumers() {
         let repository = with_profiles(&[
             ("prod/a", "prod", owner),
             ("prod/b", "prod", consumer),
@@ -70,16 +72,16 @@ fn every_kind_of_use_warns_and_leaves_out_the_other_environment() {
             ["warning breaks-reader prod/a"],
             "{owner}"
         );
-        let [report, editor] = repository.advice();
-        assert_says(&report, ASSUMPTION, "dev/");
-        assert_says(&report, "set `scopes`", "aws of");
-        assert_says(&editor, "prod/b", "dev/");
+        let [report, editor] = repository.report_and_diagnostics();
+        assert_contains_but_not(&report, ASSUMPTION, "dev/");
+        assert_contains_but_not(&report, "set `scopes`", "aws of");
+        assert_contains_but_not(&editor, "prod/b", "dev/");
     }
 }
 
 #[test]
-fn nothing_is_assumed_for_another_login_or_a_second_owner() {
-    for [owner, consumer] in &list_uses() {
+fn no_account_is_assumed_with_different_profiles_or_a_second_possible_owner() {
+    for [owner, consumer] in &owners_and_consumers() {
         for stacks in [
             [
                 ("a", "prod", &**owner),
@@ -102,14 +104,14 @@ fn nothing_is_assumed_for_another_login_or_a_second_owner() {
 }
 
 #[test]
-fn an_alias_that_all_environments_share_does_not_join_them() {
+fn shared_provider_alias_does_not_put_all_environments_in_one_account() {
     let alias = indoc! {r#"
         provider "aws" {
           alias   = "dns"
           profile = "dns"
         }
     "#};
-    let [owner, consumer] = &[TOPIC, READER].map(|code| format!("{alias}{code}"));
+    let [owner, consumer] = &[TOPIC, TOPIC_LOOKUP].map(|code| format!("{alias}{code}"));
     let repository = with_profiles(&[
         ("prod/a", "prod", owner),
         ("prod/b", "prod", consumer),
@@ -117,7 +119,7 @@ fn an_alias_that_all_environments_share_does_not_join_them() {
         ("dev/b", "dev", consumer),
     ]);
     repository.write("prod/a/main.tf", alias);
-    assert_says(
+    assert_contains_but_not(
         &repository.run("check --since=HEAD").out,
         ASSUMPTION,
         "dev/b",
@@ -125,14 +127,14 @@ fn an_alias_that_all_environments_share_does_not_join_them() {
 }
 
 #[test]
-fn an_assumed_account_proves_no_duplicate() {
+fn assumed_account_does_not_turn_equal_names_into_duplicates() {
     let shared = indoc! {r#"
         resource "aws_sqs_queue" "q" { name = "jobs" }
         resource "aws_iam_account_password_policy" "p" {}
     "#};
     let repository = with_profiles(&[
         ("a", "prod", TOPIC),
-        ("b", "prod", &format!("{READER}{shared}")),
+        ("b", "prod", &format!("{TOPIC_LOOKUP}{shared}")),
     ]);
     repository.write("a/main.tf", shared);
     let mut findings = repository.new_findings();
@@ -145,14 +147,14 @@ fn an_assumed_account_proves_no_duplicate() {
 }
 
 #[test]
-fn a_new_resource_stays_unchecked_in_an_assumed_account() {
-    let repository = with_profiles(&[("a", "prod", TOPIC), ("b", "prod", READER)]);
+fn new_resource_in_an_assumed_account_is_listed_as_not_checked() {
+    let repository = with_profiles(&[("a", "prod", TOPIC), ("b", "prod", TOPIC_LOOKUP)]);
     repository.write(
         "a/main.tf",
         "resource \"aws_sqs_queue\" \"q\" { name = \"jobs\" }\n",
     );
     let report = json(&repository.run("check --since=HEAD --format=json"));
-    assert_says(
+    assert_contains_but_not(
         &report["summary"]["since"]["unchecked"].to_string(),
         "aws_sqs_queue.q",
         "aws_sns_topic",
@@ -160,34 +162,35 @@ fn a_new_resource_stays_unchecked_in_an_assumed_account() {
 }
 
 #[test]
-fn an_account_from_the_owners_state_gives_no_error_and_no_state_change() {
-    let repository = with_profiles(&[("a", "prod", TOPIC), ("b", "prod", READER)]);
+fn error_and_keep_object_fix_require_the_state_of_both_stacks() {
+    let repository = with_profiles(&[("a", "prod", TOPIC), ("b", "prod", TOPIC_LOOKUP)]);
     let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
     repository.import_state("a", &[("aws_sns_topic.sales", topic.clone())]);
     repository.write("a/main.tf", "\n");
     assert_eq!(repository.new_findings(), ["warning breaks-reader a"]);
-    assert_says(
+    assert_contains_but_not(
         &repository.run("check --since=HEAD").out,
         ASSUMPTION,
         "`removed`",
     );
-    assert!(!repository.actions("a/main.tf").contains("Keep"));
+    assert!(!repository.action_titles("a/main.tf").contains("Keep"));
 
+    // The consumer's state proves that it reads the same topic.
     repository.import_state("b", &[("data.aws_sns_topic.sales", topic)]);
-    assert_says(
+    assert_contains_but_not(
         &repository.run("check --since=HEAD").out,
         "error[",
         ASSUMPTION,
     );
-    assert!(repository.actions("a/main.tf").contains("Keep"));
+    assert!(repository.action_titles("a/main.tf").contains("Keep"));
 }
 
 #[test]
-fn naming_the_account_in_the_same_change_replaces_nothing() {
+fn adding_the_account_id_in_the_same_change_causes_no_extra_finding() {
     let other = |code: &str| code.replace("sales", "other");
     let repository = with_profiles(&[
         ("a", "prod", &(other(TOPIC) + TOPIC)),
-        ("b", "prod", &(other(READER) + READER)),
+        ("b", "prod", &(other(TOPIC_LOOKUP) + TOPIC_LOOKUP)),
     ]);
     repository.write("a/main.tf", TOPIC);
     repository.edit(
@@ -199,7 +202,7 @@ fn naming_the_account_in_the_same_change_replaces_nothing() {
 }
 
 #[test]
-fn the_state_of_the_consumer_keeps_the_warning_about_a_recreated_table() {
+fn replaced_table_still_warns_when_only_the_consumer_has_state() {
     let table = indoc! {r#"
         resource "aws_dynamodb_table" "t" {
           name = "orders"
@@ -223,12 +226,13 @@ fn the_state_of_the_consumer_keeps_the_warning_about_a_recreated_table() {
 }
 
 #[test]
-fn a_copy_in_another_environment_does_not_hide_an_applied_edit() {
+fn applied_rename_still_warns_when_another_environment_uses_the_old_name() {
     let id = "vpc-0123456789abcdef0";
     let secret = json!({ "arn": "arn:aws:secretsmanager:eu-west-1:111122223333:secret:shop-y-AbCdEf", "name": "shop-y" });
     let vpc = json!({ "arn": format!("arn:aws:ec2:eu-west-1:111122223333:vpc/{id}"), "id": id, "tags": { "Name": "shop-y" }, "tags_all": { "Name": "shop-y" } });
     let applied = [("aws_secretsmanager_secret.x", secret), ("aws_vpc.x", vpc)];
-    for ([owner, consumer], row) in list_uses()[1..].iter().zip(applied) {
+    // The second and third pairs are the secret and the VPC.
+    for ([owner, consumer], row) in owners_and_consumers()[1..].iter().zip(applied) {
         let repository = with_profiles(&[
             ("prod/a", "prod", owner),
             ("prod/b", "prod", consumer),
@@ -242,7 +246,7 @@ fn a_copy_in_another_environment_does_not_hide_an_applied_edit() {
             ["warning breaks-reader prod/a"],
             "{owner}"
         );
-        assert_says(
+        assert_contains_but_not(
             &repository.run("check --since=HEAD").out,
             ASSUMPTION,
             "dev/",
@@ -251,7 +255,7 @@ fn a_copy_in_another_environment_does_not_hide_an_applied_edit() {
 }
 
 #[test]
-fn a_parameter_with_unmatched_readers_is_listed_as_not_checked() {
+fn parameter_edit_is_listed_as_not_checked_if_either_account_is_unknown() {
     let owner = indoc! {r#"
         resource "aws_ssm_parameter" "p" {
           name = "/db"
@@ -276,7 +280,7 @@ fn a_parameter_with_unmatched_readers_is_listed_as_not_checked() {
 }
 
 #[test]
-fn a_resource_group_names_the_assumed_subscription() {
+fn deleted_azure_resource_group_finding_mentions_the_assumed_subscription() {
     let group = "resource \"azurerm_resource_group\" \"g\" { name = \"shop-shared\" }\n";
     let identity = indoc! {r#"
         resource "azurerm_user_assigned_identity" "i" {
@@ -286,7 +290,7 @@ fn a_resource_group_names_the_assumed_subscription() {
     "#};
     let repository = Repository::new(&[("a", group), ("b", identity)]);
     repository.write("a/main.tf", "");
-    assert_says(
+    assert_contains_but_not(
         &repository.run("check --since=HEAD").out,
         "use the same subscription",
         "error[",

@@ -1,19 +1,26 @@
-//! Tests for assumed state, where the configuration at the base revision substitutes for state that
-//! isn't available.
+//! Tests for assumed state. When a stack's real state isn't available, `--since` assumes that the
+//! base revision is deployed, and checks the change against the state that it would have produced.
+//! Findings that rely on this assumption are at most warnings.
 
 use indoc::{formatdoc, indoc};
 
 use super::*;
 
-const BREAKS: [&str; 1] = ["warning breaks-reader events"];
+const BREAKS_READER: [&str; 1] = ["warning breaks-reader events"];
 const OUTPUT: &str = indoc! {r#"
     output "id" {
       value = 1
     }
 "#};
 
+/// Commits stack `events` with this code, stack `orders` that looks up the topic `sales`, and an
+/// unrelated stack.
 fn with_reader(events: &str) -> Repository {
-    Repository::new(&[("events", events), ("orders", READER), ("other", BUCKET)])
+    Repository::new(&[
+        ("events", events),
+        ("orders", TOPIC_LOOKUP),
+        ("other", BUCKET),
+    ])
 }
 
 #[test]
@@ -23,7 +30,7 @@ fn a_deleted_or_renamed_topic_breaks_its_reader() {
         let repository = with_reader(TOPIC);
         repository.write("events/main.tf", content);
         assert_eq!(repository.findings(""), NOTHING);
-        assert_eq!(repository.new_findings(), BREAKS, "{content}");
+        assert_eq!(repository.new_findings(), BREAKS_READER, "{content}");
         let text = repository.run("check --since=main").out;
         assert!(text.contains("a topic that stack `orders` reads"), "{text}");
         assert!(text.contains("assumes that `main` is deployed"), "{text}");
@@ -31,7 +38,7 @@ fn a_deleted_or_renamed_topic_breaks_its_reader() {
 }
 
 #[test]
-fn an_ignore_comment_hides_no_removal_in_another_stack() {
+fn removing_a_duplicate_warns_even_if_an_ignore_comment_opts_it_out() {
     let ignored = format!(
         "# gantrycd:resource-identity: ignore=true\n{}",
         TOPIC.trim_start()
@@ -52,7 +59,7 @@ fn an_ignore_comment_hides_no_removal_in_another_stack() {
 }
 
 #[test]
-fn changes_that_keep_the_topic_are_quiet() {
+fn changes_that_keep_the_topic_are_not_reported() {
     let other_address = TOPIC.replace("\"sales\" {", "\"new\" {");
     let moved = indoc! {"
         moved {
@@ -92,7 +99,7 @@ fn changes_that_keep_the_topic_are_quiet() {
 }
 
 #[test]
-fn a_reader_in_another_account_or_region_is_not_harmed() {
+fn consumer_in_another_account_or_region_is_not_reported() {
     for (old, new) in [("111122223333", "444455556666"), ("eu-west-1", "us-east-1")] {
         let repository = with_reader(TOPIC);
         repository.edit("orders/setup.tf", old, new);
@@ -103,8 +110,10 @@ fn a_reader_in_another_account_or_region_is_not_harmed() {
 }
 
 #[test]
-fn without_a_scope_the_name_must_be_unique_and_the_login_equal() {
+fn unknown_account_warns_only_with_matching_credentials_and_a_single_owner() {
     let account = r#"allowed_account_ids = ["111122223333"]"#;
+    // Each case is the provider arguments of the owner and the consumer, whether a third stack
+    // without credentials declares the same topic, and whether a warning is expected.
     for (logins, has_twin, is_found) in [
         (["", ""], false, true),
         ([account, ""], false, true),
@@ -114,7 +123,8 @@ fn without_a_scope_the_name_must_be_unique_and_the_login_equal() {
         (["", ""], true, false),
     ] {
         let twin = if has_twin { TOPIC } else { "" };
-        let repository = Repository::new(&[("events", TOPIC), ("orders", READER), ("twin", twin)]);
+        let repository =
+            Repository::new(&[("events", TOPIC), ("orders", TOPIC_LOOKUP), ("twin", twin)]);
         for (stack, login) in ["events", "orders", "twin"]
             .iter()
             .zip([logins[0], logins[1], ""])
@@ -134,7 +144,7 @@ fn without_a_scope_the_name_must_be_unique_and_the_login_equal() {
 }
 
 #[test]
-fn a_deleted_stack_leaves_the_readers_of_its_objects_without_an_owner() {
+fn deleted_stack_warns_its_consumers_unless_another_stack_declares_the_object() {
     let repository = with_reader(TOPIC);
     repository.delete_directory("events");
     assert_eq!(repository.new_findings(), ["warning missing-stack orders"]);
@@ -142,6 +152,7 @@ fn a_deleted_stack_leaves_the_readers_of_its_objects_without_an_owner() {
     assert_eq!(repository.new_findings(), NOTHING);
 }
 
+/// Returns an alarm that notifies the topic `arn`, with an `extra` argument.
 fn alarm(extra: &str, arn: &str) -> String {
     formatdoc! {r#"
         resource "aws_cloudwatch_metric_alarm" "x" {{
@@ -151,8 +162,8 @@ fn alarm(extra: &str, arn: &str) -> String {
     "#}
 }
 
-/// Blocks that need the topic in different ways.
-fn list_users() -> [String; 6] {
+/// Returns configurations that each depend on the topic in a different way.
+fn topic_consumers() -> [String; 6] {
     let region = indoc! {r#"
         variable "region" {
           default = "eu-west-1"
@@ -161,8 +172,8 @@ fn list_users() -> [String; 6] {
     let count = "count = length(data.external.on.result)";
     let subscription = r#"resource "aws_sns_topic_subscription" "s""#;
     [
-        READER.to_owned(),
-        READER.replace("{\n", &format!("{{\n{count}\n")),
+        TOPIC_LOOKUP.to_owned(),
+        TOPIC_LOOKUP.replace("{\n", &format!("{{\n{count}\n")),
         alarm("", TOPIC_ARN),
         alarm(count, TOPIC_ARN),
         alarm("", &TOPIC_ARN.replace("eu-west-1", "${var.region}")) + region,
@@ -176,8 +187,8 @@ fn list_users() -> [String; 6] {
 
 #[test]
 #[ignore = "slow"]
-fn each_kind_of_user_counts_for_a_deleted_block_and_a_deleted_stack() {
-    for user in list_users() {
+fn every_kind_of_consumer_is_reported_for_a_deleted_block_or_stack() {
+    for user in topic_consumers() {
         for (name, count) in [("sales", 1), ("other", 0)] {
             let user = user.replace("sales", name);
             let repository = Repository::new(&[("events", TOPIC), ("orders", &user)]);
@@ -191,7 +202,7 @@ fn each_kind_of_user_counts_for_a_deleted_block_and_a_deleted_stack() {
 }
 
 #[test]
-fn a_recorded_id_of_a_deleted_stack_counts_until_its_block_gives_it_up() {
+fn arn_from_a_deleted_stack_warns_until_the_consumer_stops_using_it() {
     let repository = Repository::new(&[("events", TOPIC), ("orders", &alarm("", TOPIC_ARN))]);
     let attributes = json!({ "alarm_actions": [TOPIC_ARN] });
     repository.import_state("orders", &[("aws_cloudwatch_metric_alarm.x", attributes)]);
@@ -210,7 +221,7 @@ fn a_recorded_id_of_a_deleted_stack_counts_until_its_block_gives_it_up() {
 }
 
 #[test]
-fn a_deleted_stack_with_unknown_ids_is_a_gap() {
+fn deleted_stack_with_unknown_generated_ids_is_listed_as_not_checked() {
     let network = "resource \"aws_vpc\" \"main\" {}\n";
     for (content, has_state, is_gap) in [
         (network, false, true),
@@ -237,7 +248,7 @@ fn a_deleted_stack_with_unknown_ids_is_a_gap() {
 }
 
 #[test]
-fn the_older_version_of_each_input_counts() {
+fn assumed_state_uses_the_base_version_of_every_input_file() {
     let with_name = |name: &str| TOPIC.replace(r#"= "sales""#, &format!("= {name}"));
     let variable = with_name("var.name") + "variable \"name\" {}\n";
     let call = indoc! {r#"
@@ -253,6 +264,8 @@ fn the_older_version_of_each_input_counts() {
           default = "sales"
         }
     "#};
+    // Each case is the owner's `main.tf`, and the path and contents of the file that names the
+    // topic.
     for (content, file, text) in [
         (&variable, "events/terraform.tfvars", "name = \"sales\"\n"),
         (&with_name("var.name"), "events/variables.tf", default),
@@ -268,26 +281,26 @@ fn the_older_version_of_each_input_counts() {
             .replace("sales\"\n", "orders\"\n")
             .replace(": sales", ": orders");
         repository.write(&file.replace("sales", "orders"), text);
-        assert_eq!(repository.new_findings(), BREAKS, "{file}");
+        assert_eq!(repository.new_findings(), BREAKS_READER, "{file}");
     }
 }
 
 #[cfg(unix)]
 #[test]
-fn a_link_has_the_older_text_of_its_target() {
+fn assumed_state_uses_the_base_version_of_a_symlinked_file() {
     let repository = with_reader("");
     repository.write("shared/topic.txt", TOPIC);
     std::os::unix::fs::symlink("../shared/topic.txt", repository.path("events/topic.tf")).unwrap();
     repository.commit();
     repository.write("shared/topic.txt", "");
-    assert_eq!(repository.new_findings(), BREAKS);
+    assert_eq!(repository.new_findings(), BREAKS_READER);
     repository.write("shared/topic.txt", TOPIC);
     repository.remove("events/topic.tf");
-    assert_eq!(repository.new_findings(), BREAKS);
+    assert_eq!(repository.new_findings(), BREAKS_READER);
 }
 
 #[test]
-fn a_unit_has_the_older_version_of_its_files() {
+fn assumed_state_uses_the_base_version_of_a_file_that_terragrunt_reads() {
     let module = TOPIC.replace(r#"= "sales""#, "= var.name") + "variable \"name\" {}\n";
     let repository = with_reader(&module);
     let unit = "inputs = yamldecode(file(\"names.yaml\"))\n";
@@ -295,11 +308,11 @@ fn a_unit_has_the_older_version_of_its_files() {
     repository.write("events/names.yaml", "name: sales\n");
     repository.commit();
     repository.write("events/names.yaml", "name: orders\n");
-    assert_eq!(repository.new_findings(), BREAKS);
+    assert_eq!(repository.new_findings(), BREAKS_READER);
 }
 
 #[test]
-fn other_kinds_of_harm_need_no_state_either() {
+fn duplicates_child_resources_arns_and_outputs_are_checked_without_state() {
     let policy = indoc! {r#"
         resource "aws_s3_bucket_policy" "p" {
           bucket = "shop-logs"
@@ -330,10 +343,14 @@ fn other_kinds_of_harm_need_no_state_either() {
 #[test]
 fn a_finding_that_needs_no_assumption_stays_an_error() {
     let other = TOPIC.replace(r#"= "sales""#, r#"= "orders""#);
-    let repository = Repository::new(&[("events", TOPIC), ("orders", READER), ("other", &other)]);
+    let repository = Repository::new(&[
+        ("events", TOPIC),
+        ("orders", TOPIC_LOOKUP),
+        ("other", &other),
+    ]);
     repository.write("events/main.tf", other);
     let new = repository.new_findings();
-    assert!(new.contains(&BREAKS[0].to_owned()), "{new:?}");
+    assert!(new.contains(&BREAKS_READER[0].to_owned()), "{new:?}");
     assert!(
         new.iter()
             .any(|it| it.starts_with("error duplicate-identity")),
@@ -342,13 +359,14 @@ fn a_finding_that_needs_no_assumption_stays_an_error() {
 }
 
 #[test]
-fn a_deleted_stack_or_a_new_key_leaves_its_reader_without_a_state() {
+fn deleting_a_stack_or_changing_its_key_warns_about_its_remote_state_consumer() {
     let repository = Repository::new(&[("net", OUTPUT), ("web", &remote_state("net"))]);
     repository.rename("net", "live/net");
     assert_eq!(repository.new_findings(), NOTHING);
     repository.edit("live/net/setup.tf", r#"key    = "net""#, "");
     assert_eq!(repository.new_findings(), NOTHING);
 
+    // Rewriting the stack changes its backend key from `net` to `live/net`.
     repository.add_stack("live/net", OUTPUT);
     let text = repository.run("check --since=main").out;
     assert!(text.contains("`live/net` is at its new address"), "{text}");
@@ -361,7 +379,7 @@ fn a_deleted_stack_or_a_new_key_leaves_its_reader_without_a_state() {
 }
 
 #[test]
-fn assumed_rows_are_no_state() {
+fn assumed_state_never_satisfies_require_states_or_leaks_into_a_plain_check() {
     let repository = with_reader(TOPIC);
     repository.write("events/main.tf", "");
     let summary = |options: &str| {
@@ -380,6 +398,7 @@ fn assumed_rows_are_no_state() {
         "{required:?}"
     );
 
+    // With the cache enabled, a plain `check` must not pick up the assumed state.
     let cache = tempfile::tempdir().unwrap();
     for (arguments, code) in [(&["check", "--since=HEAD"][..], 1), (&["check"], 0)].repeat(2) {
         let mut command = crate::cli::binary(repository.root(), arguments);
@@ -393,7 +412,7 @@ fn assumed_rows_are_no_state() {
 }
 
 #[test]
-fn a_real_state_wins() {
+fn real_state_takes_precedence_over_assumed_state() {
     let repository = with_reader(TOPIC);
     repository.write("events/main.tf", "");
     repository.import_state("events", &[]);
@@ -406,13 +425,14 @@ fn a_real_state_wins() {
         "events --force",
         &[("aws_sns_topic.sales", json!({ "arn": TOPIC_ARN }))],
     );
-    // The state of the owner proves the harm, so the assumption about the reader does not lower it.
+    // The owner's state proves that the topic is destroyed, so the finding is an error even though
+    // the consumer's state is only assumed.
     assert_eq!(repository.findings(""), ["error breaks-reader events"]);
     assert_eq!(repository.new_findings(), ["error breaks-reader events"]);
 }
 
 #[test]
-fn a_topic_moves_between_stacks_with_one_label() {
+fn topic_imported_by_a_stack_with_the_same_scope_label_is_a_duplicate() {
     let import = formatdoc! {r#"
         import {{
           to = aws_sns_topic.sales
@@ -447,7 +467,7 @@ fn a_topic_moves_between_stacks_with_one_label() {
 }
 
 #[test]
-fn a_deleted_namespace_was_in_the_cluster_of_its_alias() {
+fn deleted_namespace_only_affects_the_cluster_of_its_provider_alias() {
     let providers = indoc! {r#"
         provider "kubernetes" {
           host = "https://a.acme.example"
@@ -481,7 +501,7 @@ fn a_deleted_namespace_was_in_the_cluster_of_its_alias() {
 }
 
 #[test]
-fn the_repair_of_a_collision_passes() {
+fn fixing_a_name_collision_passes_because_only_one_apply_can_have_succeeded() {
     let policy = r#"resource "aws_iam_policy" "x" { name = "shop-logs" }"#;
     let secret = r#"resource "aws_secretsmanager_secret" "x" { name = "shop-logs" }"#;
     let bucket = format!(
@@ -499,7 +519,7 @@ fn the_repair_of_a_collision_passes() {
 }
 
 #[test]
-fn an_object_that_a_stack_certainly_has_is_no_collision() {
+fn deleting_a_duplicate_fails_if_it_was_imported_or_both_copies_are_deleted() {
     let import = indoc! {r#"
         import {
           to = aws_s3_bucket.logs
@@ -507,6 +527,8 @@ fn an_object_that_a_stack_certainly_has_is_no_collision() {
         }
     "#};
     let reader = BUCKET.replace("resource", "data");
+    // Each case is extra code for stack `b`, the code of stack `c`, and the stacks that delete the
+    // bucket.
     for (b, c, emptied) in [
         (import, "", &["b"][..]),
         (import, "", &["a"]),

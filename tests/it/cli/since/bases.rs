@@ -1,4 +1,5 @@
-//! Tests that the language server finds the right base revision, or explains why there is none.
+//! Tests that the language server picks the right base revision to compare with, or explains why
+//! there is none. It should pick the shared branch whose merge base is nearest to `HEAD`.
 
 use std::process::Command;
 
@@ -6,19 +7,21 @@ use gantrycd_support::test_editor::{EditorBuilder, TestEditor};
 
 use super::*;
 
-/// The team adds a topic and its reader.
-fn add_pair(repository: &Repository) {
+/// Commits stack `a` with a topic, and stack `b` that reads it.
+fn commit_topic_and_consumer(repository: &Repository) {
     repository.add_stack("a", TOPIC);
-    repository.add_stack("b", READER);
+    repository.add_stack("b", TOPIC_LOOKUP);
     repository.commit();
 }
 
+/// Configures an editor that receives the server's status notifications.
 fn with_status(repository: &Repository) -> EditorBuilder {
     TestEditor::builder(repository.root())
         .capabilities(json!({ "experimental": { "gantrycd": { "status": true } } }))
 }
 
-/// The deletion of the topic must warn.
+/// Asserts that the server picks `revision`, which is `commits_behind` commits ahead of the
+/// checkout, and that deleting the topic then produces a warning.
 #[track_caller]
 fn assert_base(repository: &Repository, revision: &str, commits_behind: usize) {
     let mut editor = with_status(repository).start();
@@ -48,10 +51,10 @@ pub(super) fn follow_advice(repository: &Repository, message: &str) {
 }
 
 #[test]
-fn a_fork_stays_behind() {
+fn upstream_remote_is_preferred_to_an_outdated_fork() {
     let upstream = Repository::new(&[]);
     let fork = git::clone(&upstream, "--quiet");
-    add_pair(&upstream);
+    commit_topic_and_consumer(&upstream);
     let repository = git::clone(&fork, "--quiet");
     repository.git(&format!(
         "remote add -f upstream {}",
@@ -62,19 +65,19 @@ fn a_fork_stays_behind() {
 }
 
 #[test]
-fn a_renamed_branch_stays_behind() {
+fn renamed_default_branch_is_preferred_to_its_stale_old_name() {
     let origin = Repository::new(&[("a", TOPIC)]);
     origin.git("branch --move master");
     let repository = git::clone(&origin, "--quiet");
     origin.git("branch --move main");
-    add_pair(&origin);
+    commit_topic_and_consumer(&origin);
     repository.git("fetch");
     assert_base(&repository, "origin/main", 1);
 }
 
 #[test]
-fn develop_counts_only_for_its_own_branches() {
-    let origin = Repository::new(&[("a", TOPIC), ("b", READER)]);
+fn develop_is_the_base_only_for_branches_created_from_it() {
+    let origin = Repository::new(&[("a", TOPIC), ("b", TOPIC_LOOKUP)]);
     origin.git("checkout -b develop");
     origin.commit();
     origin.git("checkout main");
@@ -86,8 +89,8 @@ fn develop_counts_only_for_its_own_branches() {
 }
 
 #[test]
-fn a_tracked_branch_counts_unless_it_is_the_own_one() {
-    let origin = Repository::new(&[("a", TOPIC), ("b", READER)]);
+fn tracked_branch_is_the_base_unless_the_user_pushed_to_it() {
+    let origin = Repository::new(&[("a", TOPIC), ("b", TOPIC_LOOKUP)]);
     origin.git("checkout -b release");
     origin.commit();
     origin.git("checkout main");
@@ -103,30 +106,31 @@ fn a_tracked_branch_counts_unless_it_is_the_own_one() {
 }
 
 #[test]
-fn an_unfinished_merge_counts_also_without_a_remote() {
+fn branch_being_merged_is_the_base_even_without_a_remote() {
     let repository = Repository::new(&[]);
-    add_pair(&repository);
+    commit_topic_and_consumer(&repository);
     assert_base(&repository, "HEAD", 0);
     repository.git("checkout -b change HEAD^");
     repository.git("merge --no-ff --no-commit main");
     assert_base(&repository, "main", 0);
 }
 
-/// The message that the user gets. The status must have it too.
-fn take_gap(editor: &mut TestEditor) -> String {
+/// Returns the warning that explains why there is no base, and asserts that the status repeats it.
+fn take_base_warning(editor: &mut TestEditor) -> String {
     let message = take_warning(editor);
     assert_eq!(editor.status()["coverage"]["gaps"][0], message);
     message
 }
 
 #[test]
-fn the_remedy_for_an_incomplete_clone_brings_the_warning() {
-    let origin = Repository::new(&[("a", TOPIC), ("b", READER)]);
+fn suggested_git_commands_make_an_incomplete_clone_comparable() {
+    let origin = Repository::new(&[("a", TOPIC), ("b", TOPIC_LOOKUP)]);
     origin.git("config uploadpack.allowFilter true");
     origin.git("checkout -b change");
     origin.write("a/main.tf", "\n");
     origin.commit();
     origin.git("checkout main");
+    // `steps` is the number of suggestions that the user has to follow.
     for (option, steps) in [
         ("--filter=blob:none", 1),
         ("--single-branch", 1),
@@ -134,7 +138,7 @@ fn the_remedy_for_an_incomplete_clone_brings_the_warning() {
     ] {
         let repository = git::clone(&origin, &format!("{option} --branch=change"));
         for _ in 0..steps {
-            let gap = take_gap(&mut with_status(&repository).start());
+            let gap = take_base_warning(&mut with_status(&repository).start());
             follow_advice(&repository, &gap);
         }
         assert_base(&repository, "origin/main", 0);
@@ -142,10 +146,10 @@ fn the_remedy_for_an_incomplete_clone_brings_the_warning() {
 }
 
 #[test]
-fn a_failure_of_git_is_shown_with_its_reason() {
+fn git_failure_is_shown_with_its_reason() {
     let repository = Repository::new(&[("a", TOPIC)]);
     let mut editor = with_status(&repository).env("PATH", "").start();
-    assert!(take_gap(&mut editor).contains("not on the PATH"));
+    assert!(take_base_warning(&mut editor).contains("not on the PATH"));
     repository.write(".git/index", "damaged");
-    assert!(take_gap(&mut with_status(&repository).start()).contains("index file"));
+    assert!(take_base_warning(&mut with_status(&repository).start()).contains("index file"));
 }

@@ -1,5 +1,6 @@
-//! Tests for a branch that is behind its base, because a colleague has merged and applied work in
-//! the meantime.
+//! Tests for a branch that is behind `origin/main`, because a colleague has merged and applied work
+//! in the meantime. The latest commit of `origin/main`, its *tip*, is merged into the user's files
+//! in memory, so that their edits are checked against the colleague's work too.
 
 use gantrycd_support::test_editor::{TestEditor, range};
 use indoc::{formatdoc, indoc};
@@ -13,8 +14,12 @@ const REPORTS: &str = indoc! {r#"
 "#};
 const SINCE: &str = "--since=origin/main";
 
-/// A branch of the first commit. `work` makes the second one.
-pub(super) fn behind(stacks: &[(&str, &str)], work: impl FnOnce(&Repository)) -> Repository {
+/// Returns a clone whose branch starts at a commit with `stacks`. `origin/main` is one commit
+/// ahead, with the edits that `work` makes.
+pub(super) fn branch_behind_main(
+    stacks: &[(&str, &str)],
+    work: impl FnOnce(&Repository),
+) -> Repository {
     let origin = Repository::new(stacks);
     work(&origin);
     origin.commit();
@@ -23,6 +28,7 @@ pub(super) fn behind(stacks: &[(&str, &str)], work: impl FnOnce(&Repository)) ->
     repository
 }
 
+/// Returns the state attributes of the bucket `shop-{name}`.
 pub(super) fn bucket(name: &str) -> Value {
     json!({ "arn": format!("arn:aws:s3:::shop-{name}"), "bucket": format!("shop-{name}") })
 }
@@ -33,7 +39,7 @@ fn apply_topic_and_reader(repository: &Repository) {
     repository.import_state("b", &[("data.aws_sns_topic.sales", topic)]);
 }
 
-/// The location, severity and code of each diagnostic.
+/// Lists the editor's diagnostics as `FILE:LINE SEVERITY CODE`.
 fn list_shown(editor: &mut TestEditor) -> Vec<String> {
     let all = editor.all_problems();
     Vec::from_iter(
@@ -42,15 +48,16 @@ fn list_shown(editor: &mut TestEditor) -> Vec<String> {
     )
 }
 
-/// Unlike `Repository::run`, it does not expect each line of the report in the editor.
+/// Runs `check --since=origin/main`. Unlike [`Repository::run`], it doesn't compare the report with
+/// the editor.
 fn check(repository: &Repository, option: &str) -> Run {
     run(repository.root(), &["check", SINCE, option])
 }
 
 #[test]
-fn a_reader_that_only_the_tip_has_still_reads() {
-    let repository = behind(&[("a", TOPIC), ("b", "")], |it| {
-        it.write("b/main.tf", READER)
+fn consumer_that_only_exists_on_main_is_reported_as_broken() {
+    let repository = branch_behind_main(&[("a", TOPIC), ("b", "")], |it| {
+        it.write("b/main.tf", TOPIC_LOOKUP)
     });
     repository.write("a/main.tf", "\n");
     assert_eq!(repository.findings(SINCE), ["warning breaks-reader a"]);
@@ -69,8 +76,8 @@ fn a_reader_that_only_the_tip_has_still_reads() {
 }
 
 #[test]
-fn a_finished_move_is_never_moved_back() {
-    let repository = behind(&[("a", BUCKET), ("z", "")], |it| {
+fn move_finished_on_main_is_reported_as_branch_behind_and_never_undone() {
+    let repository = branch_behind_main(&[("a", BUCKET), ("z", "")], |it| {
         it.write("a/main.tf", "");
         it.write("z/main.tf", BUCKET);
     });
@@ -90,6 +97,7 @@ fn a_finished_move_is_never_moved_back() {
 
     let mut editor = TestEditor::start(repository.root());
     editor.open_with("a/main.tf", &format!("{BUCKET}{TOPIC}"));
+    // The findings are on the new topic in `a`, and on the backend block of `z`.
     assert_eq!(
         list_shown(&mut editor),
         [
@@ -97,7 +105,7 @@ fn a_finished_move_is_never_moved_back() {
             "z/setup.tf:2 information branch-behind"
         ]
     );
-    let fixes = editor.code_actions("a/main.tf", [0, 0, 5, 0], Some(&["quickfix"]));
+    let fixes = editor.code_actions("a/main.tf", WHOLE_FILE, Some(&["quickfix"]));
     assert!(fixes.iter().all(|it| it["edit"].is_null()), "{fixes:?}");
 
     repository.write("a/main.tf", format!("{BUCKET}{TOPIC}"));
@@ -108,8 +116,8 @@ fn a_finished_move_is_never_moved_back() {
 }
 
 #[test]
-fn the_own_move_leaves_the_one_of_the_tip_alone() {
-    let repository = behind(&[("a", BUCKET), ("z", REPORTS)], |it| {
+fn finish_move_ignores_a_move_that_was_made_on_main() {
+    let repository = branch_behind_main(&[("a", BUCKET), ("z", REPORTS)], |it| {
         it.rename("a/main.tf", "z/logs.tf")
     });
     repository.import_state("a", &[]);
@@ -126,7 +134,7 @@ fn the_own_move_leaves_the_one_of_the_tip_alone() {
             .contains("merge origin/main, and run")
     );
     let mut editor = TestEditor::start(repository.root());
-    let fixes = editor.code_actions("a/reports.tf", [0; 4], None);
+    let fixes = editor.code_actions("a/reports.tf", FILE_START, None);
     let diff = repository.run("finish-move --since=origin/main").out;
     for edits in [fixes[0]["edit"].to_string(), diff] {
         assert!(
@@ -137,8 +145,8 @@ fn the_own_move_leaves_the_one_of_the_tip_alone() {
 }
 
 #[test]
-fn a_name_that_the_tip_has_taken_is_a_duplicate() {
-    let repository = behind(&[("a", "")], |it| it.add_stack("b", BUCKET));
+fn name_already_taken_on_main_is_reported_as_a_duplicate() {
+    let repository = branch_behind_main(&[("a", "")], |it| it.add_stack("b", BUCKET));
     repository.import_state("a", &[]);
     repository.write("a/main.tf", BUCKET);
     assert_eq!(check(&repository, "--require-states").code, Some(1));
@@ -151,9 +159,9 @@ fn a_name_that_the_tip_has_taken_is_a_duplicate() {
 }
 
 #[test]
-fn findings_and_fixes_have_the_lines_of_the_checkout() {
+fn findings_and_fixes_use_the_line_numbers_of_the_checkout() {
     for line_end in ["\n", "\r\n"] {
-        let repository = behind(&[("a", TOPIC), ("b", READER)], |it| {
+        let repository = branch_behind_main(&[("a", TOPIC), ("b", TOPIC_LOOKUP)], |it| {
             it.write("a/main.tf", [BUCKET, TOPIC, REPORTS].concat())
         });
         apply_topic_and_reader(&repository);
@@ -166,27 +174,28 @@ fn findings_and_fixes_have_the_lines_of_the_checkout() {
         );
         let mut editor = TestEditor::start(repository.root());
         assert_eq!(list_shown(&mut editor), ["a/main.tf:2 error breaks-reader"]);
+        // The cursor is on the topic's `name`, which is three lines further down on `main`.
         let actions = editor.code_actions("a/main.tf", [1, 4, 1, 4], Some(&["quickfix"]));
         let uri = editor.uri("a/main.tf");
         let edit = &actions[0]["edit"]["changes"][&uri][0];
         assert_eq!(
             *edit,
-            json!({ "range": range([0; 4]), "newText": format!("# gantrycd-ls: allow breaks-reader{line_end}") })
+            json!({ "range": range(FILE_START), "newText": format!("# gantrycd-ls: allow breaks-reader{line_end}") })
         );
     }
 }
 
 #[test]
-fn an_edit_follows_a_file_that_the_other_side_renames() {
+fn breaking_edit_is_found_when_the_other_side_renames_the_file() {
     let owner = [TOPIC, BUCKET].concat();
-    let repository = behind(&[("a", &owner), ("b", READER)], |it| {
+    let repository = branch_behind_main(&[("a", &owner), ("b", TOPIC_LOOKUP)], |it| {
         it.rename("a/main.tf", "a/topics.tf")
     });
     repository.edit("a/main.tf", "= \"sales", "= \"orders");
     assert_eq!(repository.findings(SINCE), ["warning breaks-reader a"]);
 
-    let repository = behind(&[("a", TOPIC), ("b", BUCKET)], |it| {
-        it.write("b/main.tf", [BUCKET, READER].concat())
+    let repository = branch_behind_main(&[("a", TOPIC), ("b", BUCKET)], |it| {
+        it.write("b/main.tf", [BUCKET, TOPIC_LOOKUP].concat())
     });
     repository.rename("b/main.tf", "b/buckets.tf");
     assert_eq!(repository.findings(SINCE), NOTHING);
@@ -195,8 +204,10 @@ fn an_edit_follows_a_file_that_the_other_side_renames() {
 }
 
 #[test]
-fn the_harm_stays_in_a_directory_that_the_tip_moves() {
-    let repository = behind(&[("a", TOPIC), ("b", READER)], |it| it.rename("a", "core"));
+fn finding_stays_at_the_checkout_path_when_main_moves_the_directory() {
+    let repository = branch_behind_main(&[("a", TOPIC), ("b", TOPIC_LOOKUP)], |it| {
+        it.rename("a", "core")
+    });
     repository.edit("a/main.tf", "= \"sales", "= \"orders");
     assert_eq!(
         list_shown(&mut TestEditor::start(repository.root())),
@@ -204,6 +215,7 @@ fn the_harm_stays_in_a_directory_that_the_tip_moves() {
     );
 }
 
+/// Runs `check` with a plan file in which stack `a` deletes the bucket.
 fn check_plan_that_deletes_bucket(repository: &Repository) -> Run {
     let mut resource = json!({
         "address": "aws_s3_bucket.logs", "mode": "managed", "type": "aws_s3_bucket", "name": "logs",
@@ -217,20 +229,20 @@ fn check_plan_that_deletes_bucket(repository: &Repository) -> Run {
 }
 
 #[test]
-fn a_real_plan_is_applied_without_the_merge() {
-    let repository = behind(&[("a", "")], |it| it.write("a/main.tf", BUCKET));
+fn plan_file_that_deletes_a_bucket_added_on_main_reports_data_loss() {
+    let repository = branch_behind_main(&[("a", "")], |it| it.write("a/main.tf", BUCKET));
     let report = check_plan_that_deletes_bucket(&repository);
     assert!(report.out.contains("[data-loss]"), "{report:?}");
 }
 
 #[test]
-fn a_real_plan_meets_the_readers_of_the_tip() {
-    let repository = behind(&[("a", BUCKET), ("b", "")], |it| {
+fn plan_file_is_checked_against_consumers_added_on_main() {
+    let repository = branch_behind_main(&[("a", BUCKET), ("b", "")], |it| {
         it.write("b/main.tf", BUCKET.replace("resource", "data"))
     });
     repository.import_state("b", &[("data.aws_s3_bucket.logs", bucket("logs"))]);
     repository.write("a/main.tf", "\n");
-    assert_says(
+    assert_contains_but_not(
         &check_plan_that_deletes_bucket(&repository).out,
         "error[breaks-reader]",
         "may need",
@@ -238,12 +250,12 @@ fn a_real_plan_meets_the_readers_of_the_tip() {
 }
 
 #[test]
-fn a_block_that_both_sides_add_is_deployed_as_the_tip_has_it() {
+fn block_added_on_both_sides_is_assumed_deployed_as_on_main() {
     let add = |it: &Repository| {
         it.write("a/main.tf", TOPIC);
-        it.write("b/main.tf", READER);
+        it.write("b/main.tf", TOPIC_LOOKUP);
     };
-    let repository = behind(&[("a", ""), ("b", "")], add);
+    let repository = branch_behind_main(&[("a", ""), ("b", "")], add);
     add(&repository);
     assert_eq!(repository.findings(SINCE), NOTHING);
     repository.edit("a/main.tf", r#"= "sales""#, r#"= "orders""#);
@@ -251,7 +263,7 @@ fn a_block_that_both_sides_add_is_deployed_as_the_tip_has_it() {
 }
 
 #[test]
-fn an_edit_counts_although_the_tip_moves_its_block() {
+fn breaking_edit_is_found_when_main_moves_the_block() {
     let moved = |to| {
         formatdoc! {"
             moved {{
@@ -268,13 +280,14 @@ fn an_edit_counts_although_the_tip_moves_its_block() {
     "#}
     .to_owned()
         + &moved("module.m.aws_sns_topic.sales");
+    // On `main`, the topic moves to another file, where it may also be renamed or put in a module.
     for (text, address) in [
         (TOPIC, "aws_sns_topic.sales"),
         (&relabeled, "aws_sns_topic.main"),
         (&call, "module.m.aws_sns_topic.sales"),
     ] {
-        let repository = behind(
-            &[("a", &format!("locals {{}}\n{TOPIC}")), ("b", READER)],
+        let repository = branch_behind_main(
+            &[("a", &format!("locals {{}}\n{TOPIC}")), ("b", TOPIC_LOOKUP)],
             |it| {
                 it.write("a/main.tf", "locals {}\n");
                 it.write("a/events.tf", text);
@@ -289,7 +302,7 @@ fn an_edit_counts_although_the_tip_moves_its_block() {
         repository.edit("a/main.tf", "\"sales\"\n", "\"sales\" # Harmless\n");
         assert_eq!(check(&repository, "--quiet").code, Some(0), "{address}");
         repository.edit("a/main.tf", r#"= "sales""#, r#"= "orders""#);
-        assert_says(
+        assert_contains_but_not(
             &check(&repository, "--details").out,
             "error[breaks-reader]",
             "`removed`",
@@ -298,8 +311,8 @@ fn an_edit_counts_although_the_tip_moves_its_block() {
 }
 
 #[test]
-fn a_conflict_is_a_gap_and_no_harm() {
-    let repository = behind(&[("a", BUCKET)], |it| {
+fn merge_conflict_is_reported_as_branch_behind_and_not_as_a_breaking_change() {
+    let repository = branch_behind_main(&[("a", BUCKET)], |it| {
         it.edit("a/main.tf", "shop-logs", "shop-audit")
     });
     repository.import_state("a", &[("aws_s3_bucket.logs", bucket("audit"))]);
@@ -317,7 +330,7 @@ fn a_conflict_is_a_gap_and_no_harm() {
 }
 
 #[test]
-fn an_upgrade_in_the_tip_hides_no_harm_in_the_installed_module() {
+fn module_upgrade_on_main_does_not_hide_a_breaking_edit() {
     let call = indoc! {r#"
         module "m" {
           source = "git::https://example.com/m.git?ref=v1"
@@ -325,7 +338,7 @@ fn an_upgrade_in_the_tip_hides_no_harm_in_the_installed_module() {
           name = "sales"
         }
     "#};
-    let repository = behind(&[("a", call), ("b", READER)], |it| {
+    let repository = branch_behind_main(&[("a", call), ("b", TOPIC_LOOKUP)], |it| {
         it.edit("a/main.tf", "v1", "v2")
     });
     let entry = json!({ "Key": "m", "Source": "git::https://example.com/m.git?ref=v1", "Dir": ".terraform/modules/m" });
@@ -346,11 +359,11 @@ fn an_upgrade_in_the_tip_hides_no_harm_in_the_installed_module() {
 }
 
 #[test]
-fn a_partial_clone_without_the_files_of_the_tip_still_passes() {
+fn partial_clone_passes_until_the_suggested_command_fetches_the_files_of_main() {
     let origin = Repository::new(&[("a", TOPIC)]);
     origin.git("config uploadpack.allowFilter true");
     origin.git("branch change");
-    origin.add_stack("b", READER);
+    origin.add_stack("b", TOPIC_LOOKUP);
     origin.commit();
     let repository = git::clone(&origin, "--filter=blob:none --branch=change");
     repository.write("a/main.tf", "\n");
@@ -361,14 +374,14 @@ fn a_partial_clone_without_the_files_of_the_tip_still_passes() {
 }
 
 #[test]
-fn the_first_message_and_the_recipe_complete_a_partial_clone() {
+fn suggested_command_and_ci_guide_recipe_both_complete_a_partial_clone() {
     let origin = Repository::new(&[("a", TOPIC)]);
     origin.git("config uploadpack.allowFilter true");
     origin.git("checkout -b change");
     origin.write("a/main.tf", "\n");
     origin.commit();
     origin.git("checkout main");
-    origin.add_stack("b", READER);
+    origin.add_stack("b", TOPIC_LOOKUP);
     origin.commit();
     let page = include_str!("../../../../docs/guide/ci.md");
     let mut blocks = gantrycd_support::manual::code_blocks(page);
@@ -386,9 +399,11 @@ fn the_first_message_and_the_recipe_complete_a_partial_clone() {
     }
 }
 
+/// A colleague has applied an open pull request, so the states contain a bucket and a data source
+/// that neither branch declares.
 #[test]
-fn a_state_can_be_ahead_of_the_tip() {
-    let repository = behind(&[("a", TOPIC), ("b", ""), ("c", BUCKET)], |it| {
+fn state_ahead_of_main_warns_against_applying_and_offers_no_state_fix() {
+    let repository = branch_behind_main(&[("a", TOPIC), ("b", ""), ("c", BUCKET)], |it| {
         it.write("README", "")
     });
     apply_topic_and_reader(&repository);
@@ -403,7 +418,11 @@ fn a_state_can_be_ahead_of_the_tip() {
         "{shown:?}"
     );
 
-    assert!(!repository.actions("c/setup.tf").contains("Keep the object"));
+    assert!(
+        !repository
+            .action_titles("c/setup.tf")
+            .contains("Keep the object")
+    );
 
     repository.import_state("c", &rows[..1]);
     repository.write("c/main.tf", "\n");
@@ -420,9 +439,9 @@ fn a_state_can_be_ahead_of_the_tip() {
 }
 
 #[test]
-fn the_tip_of_another_repository_of_the_window_counts() {
+fn consumer_on_main_of_another_workspace_folder_is_reported() {
     let reading = Repository::new(&[("b", "")]);
-    reading.write("b/main.tf", READER);
+    reading.write("b/main.tf", TOPIC_LOOKUP);
     reading.commit();
     let window = Repository(Example::empty());
     for (name, origin) in [("one", Repository::new(&[("a", TOPIC)])), ("two", reading)] {
@@ -440,8 +459,8 @@ fn the_tip_of_another_repository_of_the_window_counts() {
 }
 
 #[test]
-fn a_key_press_plans_no_stack_of_the_tip() {
-    let repository = behind(&[("own", "\n")], |it| {
+fn keystroke_does_not_replan_the_stacks_added_on_main() {
+    let repository = branch_behind_main(&[("own", "\n")], |it| {
         for name in ["a", "b", "c", "d", "e", "f"] {
             it.add_stack(name, &TOPIC.replace("sales", name));
         }
@@ -451,6 +470,6 @@ fn a_key_press_plans_no_stack_of_the_tip() {
         editor.open_with("own/main.tf", text);
         deployed::count_plans(&repository, &mut editor)
     });
-    // Once as it is, and once with its assumed state.
+    // Only `own` is planned: once without state, and once with its assumed state.
     assert_eq!(counts[2] - counts[1], 2);
 }

@@ -1,9 +1,13 @@
-//! Tests that reports and editor diagnostics don't repeat the same information.
+//! Tests that reports and editor diagnostics stay short. The findings that one edit causes are
+//! grouped into a single *problem*, and its assumptions, help text and fixes aren't repeated.
 
 use gantrycd_support::test_editor::{Hold, TestEditor};
 use indoc::{formatdoc, indoc};
 
-use super::{READER, Repository, TOPIC, assert_says, editor, json, remote_state};
+use super::{
+    FILE_START, Repository, TOPIC, TOPIC_LOOKUP, WHOLE_FILE, assert_contains_but_not, editor, json,
+    remote_state,
+};
 
 const CALL: &str = indoc! {r#"
     module "m" {
@@ -11,7 +15,8 @@ const CALL: &str = indoc! {r#"
     }
 "#};
 
-/// Two stacks get a bucket from one module, and a third reads both.
+/// Commits stacks `a` and `b`, which each create a bucket through the same module, and stack `web`,
+/// which reads both buckets.
 fn shared_module() -> Repository {
     let call = |name| CALL.replace('}', &format!("  name = \"{name}\"\n}}"));
     let read = |name| format!("data \"aws_s3_bucket\" \"{name}\" {{ bucket = \"shop-{name}\" }}\n");
@@ -41,7 +46,7 @@ fn a_problem_lists_each_assumption_and_each_address_once() {
 }
 
 #[test]
-fn a_line_with_two_harms_has_one_problem_and_one_lens() {
+fn line_that_causes_several_findings_shows_one_diagnostic_and_one_code_lens() {
     let repository = shared_module();
     repository.edit("modules/m/main.tf", "${var.name}", "one");
     let mut editor = TestEditor::start(repository.root());
@@ -55,28 +60,28 @@ fn a_line_with_two_harms_has_one_problem_and_one_lens() {
 }
 
 #[test]
-fn the_first_action_at_a_deleted_block_is_for_that_block() {
+fn code_actions_at_a_deleted_block_do_not_target_its_neighbor() {
     let neighbor = TOPIC.replace("sales", "news");
     let both = format!("{TOPIC}{neighbor}");
-    let repository = Repository::new(&[("a", &both), ("b", READER)]);
+    let repository = Repository::new(&[("a", &both), ("b", TOPIC_LOOKUP)]);
     repository.write("a/main.tf", neighbor);
     let mut editor = TestEditor::start(repository.root());
     assert_eq!(editor::list_problems(&mut editor).len(), 1);
-    let actions = editor.code_actions("a/main.tf", [0; 4], None);
+    let actions = editor.code_actions("a/main.tf", FILE_START, None);
     let titles = Vec::from_iter(actions.iter().map(|it| it["title"].as_str().unwrap()));
     assert!(titles[0].starts_with("Keep the object"), "{titles:?}");
-    // An ignore comment for the neighbour would look like a fix.
+    // Offering an ignore comment for the neighbor would look like a fix for the deletion.
     assert_eq!(titles[1..], ["Fetch state"]);
 }
 
 #[test]
-fn a_finding_offers_no_fetch_right_after_one() {
-    let repository = Repository::new(&[("a", TOPIC), ("b", READER)]);
+fn fetch_state_is_no_longer_offered_once_both_stacks_have_fresh_state() {
+    let repository = Repository::new(&[("a", TOPIC), ("b", TOPIC_LOOKUP)]);
     repository.write("a/main.tf", "\n");
     let offers_fetch = || {
         let mut editor = TestEditor::start(repository.root());
         assert_eq!(editor::list_problems(&mut editor).len(), 1);
-        let actions = editor.code_actions("a/main.tf", [0; 4], None);
+        let actions = editor.code_actions("a/main.tf", FILE_START, None);
         actions.iter().any(|it| it["title"] == "Fetch state")
     };
     let topic = json!({ "arn": super::TOPIC_ARN, "name": "sales" });
@@ -87,7 +92,7 @@ fn a_finding_offers_no_fetch_right_after_one() {
 }
 
 #[test]
-fn an_undo_uncovers_no_finding_about_the_undone_text() {
+fn undoing_an_edit_clears_its_finding_before_the_next_analysis() {
     let bucket = |name| {
         formatdoc! {r#"
             resource "aws_s3_bucket" "x" {{
@@ -102,6 +107,7 @@ fn an_undo_uncovers_no_finding_about_the_undone_text() {
     let mut editor = TestEditor::start(repository.root());
     editor.replace("a/main.tf", "uploads", "reports");
     assert_eq!(editor.problems("a/main.tf").len(), 1);
+    // Pause background work, so that the server can't finish analyzing the undo.
     editor.hold(Hold::Job);
     editor.replace("a/main.tf", "reports", "uploads");
     let shown = editor.problems("a/main.tf");
@@ -109,7 +115,7 @@ fn an_undo_uncovers_no_finding_about_the_undone_text() {
 }
 
 #[test]
-fn imports_into_one_call_are_one_problem_if_one_remedy_helps() {
+fn imports_into_one_module_call_share_a_single_help_message() {
     let repository = Repository::new(&[("a", CALL)]);
     let block =
         |name| format!("resource \"terraform_data\" \"{name}\" {{ triggers_replace = [1] }}\n");
@@ -131,6 +137,7 @@ fn imports_into_one_call_are_one_problem_if_one_remedy_helps() {
     repository.write("a/imports.tf", imports.concat());
 
     let report = repository.run("check --since=HEAD").out;
+    // One help message covers both imports into the module, and the other is for `z`.
     assert_eq!(report.matches("help: ").count(), 2, "{report}");
     assert!(
         report.contains("the same applies to `module.m.terraform_data.y`\n"),
@@ -143,7 +150,7 @@ fn imports_into_one_call_are_one_problem_if_one_remedy_helps() {
 }
 
 #[test]
-fn a_copied_module_call_names_the_takeover_once_and_points_to_the_call() {
+fn duplicate_from_a_shared_module_explains_the_takeover_and_the_shared_block() {
     let repository = Repository::new(&[("a", CALL), ("b", CALL)]);
     repository.write("modules/m/main.tf", TOPIC);
     let report = repository.run("check").out;
@@ -157,7 +164,7 @@ fn a_copied_module_call_names_the_takeover_once_and_points_to_the_call() {
 }
 
 #[test]
-fn a_renamed_module_call_lacks_a_moved_block() {
+fn renamed_module_call_is_reported_as_missing_a_moved_block() {
     let repository = shared_module();
     repository.edit("a/main.tf", r#"module "m""#, r#"module "files""#);
     let mut editor = TestEditor::start(repository.root());
@@ -167,18 +174,18 @@ fn a_renamed_module_call_lacks_a_moved_block() {
 }
 
 #[test]
-fn the_harm_of_one_replacement_can_be_accepted() {
-    let repository = Repository::new(&[("a", TOPIC), ("b", READER)]);
+fn breaking_replacement_offers_a_quick_fix_that_suppresses_it() {
+    let repository = Repository::new(&[("a", TOPIC), ("b", TOPIC_LOOKUP)]);
     repository.edit("a/main.tf", r#"= "sales""#, r#"= "news""#);
     let mut editor = TestEditor::start(repository.root());
     assert_eq!(editor::list_problems(&mut editor).len(), 1);
-    let actions = editor.code_actions("a/main.tf", [0, 0, 99, 0], None);
+    let actions = editor.code_actions("a/main.tf", WHOLE_FILE, None);
     let title = "Suppress this finding with a comment";
     assert!(actions.iter().any(|it| it["title"] == title), "{actions:?}");
 }
 
 #[test]
-fn a_subnet_of_a_renamed_vpc_needs_the_move_of_that_vpc() {
+fn subnet_replaced_by_a_vpc_rename_suggests_a_moved_block_for_the_vpc() {
     let network = indoc! {r#"
         resource "aws_vpc" "old" { cidr_block = "10.0.0.0/16" }
         resource "aws_subnet" "a" {
@@ -187,22 +194,23 @@ fn a_subnet_of_a_renamed_vpc_needs_the_move_of_that_vpc() {
         }
         output "id" { value = aws_subnet.a.id }
     "#};
-    let user = remote_state("a")
-        + "resource \"aws_instance\" \"i\" { subnet_id = \
-           data.terraform_remote_state.other.outputs.id }\n";
+    let instance = indoc! {r#"
+        resource "aws_instance" "i" { subnet_id = data.terraform_remote_state.other.outputs.id }
+    "#};
+    let user = remote_state("a") + instance;
     let repository = Repository::new(&[("a", network), ("b", &user)]);
     repository.edit("a/main.tf", "old", "new");
-    for text in repository.advice() {
-        assert_says(
+    for text in repository.report_and_diagnostics() {
+        assert_contains_but_not(
             &text,
             "`moved` block from `aws_vpc.old` to `aws_vpc.new`",
             "beside the old one",
         );
     }
-    // The old VPC stays, so the new one is no new label.
+    // If the old VPC is still declared, the new one is an addition rather than a rename.
     let both = repository.read("a/main.tf") + network.lines().next().unwrap() + "\n";
     repository.write("a/main.tf", both);
-    for text in repository.advice() {
-        assert_says(&text, "beside the old one", "`moved`");
+    for text in repository.report_and_diagnostics() {
+        assert_contains_but_not(&text, "beside the old one", "`moved`");
     }
 }

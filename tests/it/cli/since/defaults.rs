@@ -1,9 +1,10 @@
-//! Tests for edits whose effect depends on the default value of `var.key`. They are only reported
-//! as breaking if the state of stack `a` confirms that the default was used.
+//! Tests for edits whose effect depends on a variable's default. A pipeline may override any
+//! default, so these edits are only reported as breaking if the state of stack `a` confirms that
+//! the default was used.
 
 use indoc::indoc;
 
-use super::deployed::{SEARCH, user};
+use super::deployed::{SUBNET_LOOKUP, output_consumer};
 use super::*;
 
 const OWNER: &str = indoc! {r#"
@@ -17,6 +18,7 @@ const OWNER: &str = indoc! {r#"
     output "ids" { value = [for subnet in aws_subnet.db : subnet.id] }
 "#};
 
+/// Returns the state attributes of the subnet in [`OWNER`].
 fn subnet() -> Value {
     let (arn, tags) = (
         "arn:aws:ec2:eu-west-1:111122223333:subnet/subnet-0a1b2c3d",
@@ -25,12 +27,20 @@ fn subnet() -> Value {
     json!({ "arn": arn, "id": "subnet-0a1b2c3d", "tags": tags, "tags_all": tags })
 }
 
+/// Returns the state attributes of the REST API in [`OWNER`].
 fn api() -> Value {
     json!({ "arn": "arn:aws:apigateway:eu-west-1::/restapis/a1b2c3d4e5", "id": "a1b2c3d4e5", "name": "sales-public" })
 }
 
+/// Replaces `old` with `new` in [`OWNER`], and asserts that the check only fails if the topic's
+/// name in the state matches the default of `var.key`. `user` is the code of the downstream stack,
+/// and `row` is the only resource in its state.
 #[track_caller]
-fn assert_needs_confirmation(user: &str, row: (&str, Value), [old, new]: [&str; 2]) {
+fn assert_breaks_only_if_default_is_confirmed(
+    user: &str,
+    row: (&str, Value),
+    [old, new]: [&str; 2],
+) {
     let repository = Repository::new(&[("a", OWNER), ("b", user)]);
     repository.import_state("b", &[row]);
     repository.edit("a/main.tf", old, new);
@@ -49,18 +59,18 @@ fn assert_needs_confirmation(user: &str, row: (&str, Value), [old, new]: [&str; 
 }
 
 #[test]
-fn a_new_tag() {
-    assert_needs_confirmation(
-        SEARCH,
+fn changed_tag_breaks_a_lookup_only_if_state_confirms_the_default() {
+    assert_breaks_only_if_default_is_confirmed(
+        SUBNET_LOOKUP,
         ("data.aws_subnet.db", subnet()),
         [r#"= "db""#, r#"= "data""#],
     );
 }
 
 #[test]
-fn a_new_name_in_place() {
+fn in_place_rename_breaks_a_lookup_only_if_state_confirms_the_default() {
     let reader = "data \"aws_api_gateway_rest_api\" \"x\" { name = \"sales-public\" }\n";
-    assert_needs_confirmation(
+    assert_breaks_only_if_default_is_confirmed(
         reader,
         ("data.aws_api_gateway_rest_api.x", api()),
         ["-public", "-external"],
@@ -68,9 +78,9 @@ fn a_new_name_in_place() {
 }
 
 #[test]
-fn a_new_shape_of_an_output() {
-    assert_needs_confirmation(
-        &user("aws_instance", "subnet_id = OUTPUTS.ids[0]"),
+fn changed_output_type_breaks_a_consumer_only_if_state_confirms_the_default() {
+    assert_breaks_only_if_default_is_confirmed(
+        &output_consumer("aws_instance", "subnet_id = OUTPUTS.ids[0]"),
         ("aws_instance.x", json!({})),
         [
             "[for subnet in aws_subnet.db : subnet.id]",
@@ -80,9 +90,8 @@ fn a_new_shape_of_an_output() {
 }
 
 #[test]
-fn init_proposes_unusual_environments_and_their_defaults_then_count() {
+fn environments_detected_by_init_use_variable_defaults_to_find_duplicates() {
     let topic = indoc! {r#"
-
         variable "env" {}
         variable "product" { default = "shop" }
         resource "aws_sns_topic" "sales" { name = "${var.product}-${var.env}" }

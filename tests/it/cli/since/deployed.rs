@@ -6,9 +6,10 @@ use indoc::{formatdoc, indoc};
 
 use super::*;
 
-pub(super) const WARNING: [&str; 1] = ["warning breaks-reader a"];
-pub(super) const NOTE: [&str; 1] = ["information breaks-reader a"];
+pub(super) const BREAKS_READER_WARNING: [&str; 1] = ["warning breaks-reader a"];
+pub(super) const BREAKS_READER_NOTE: [&str; 1] = ["information breaks-reader a"];
 
+/// A VPC and a subnet, whose ID is exported as the output `id`.
 pub(super) const NETWORK: &str = indoc! {r#"
     resource "aws_vpc" "main" {
       cidr_block = "10.1.0.0/16"
@@ -22,14 +23,16 @@ pub(super) const NETWORK: &str = indoc! {r#"
     output "id" { value = aws_subnet.db.id }
 "#};
 
-pub(super) const SEARCH: &str = indoc! {r#"
+/// Looks up the subnet in [`NETWORK`] by its tag.
+pub(super) const SUBNET_LOOKUP: &str = indoc! {r#"
     data "aws_subnet" "db" {
       tags = { Tier = "db" }
     }
 "#};
 
-/// A stack with one resource. `OUTPUTS` in its argument stands for the outputs of `a`.
-pub(super) fn user(resource_type: &str, argument: &str) -> String {
+/// Returns the code of a stack with one resource, in whose `argument` the word `OUTPUTS` stands for
+/// the remote state outputs of stack `a`.
+pub(super) fn output_consumer(resource_type: &str, argument: &str) -> String {
     let state = remote_state("a");
     let (state, _) = state.split_once("output").unwrap();
     let argument = argument.replace("OUTPUTS", "data.terraform_remote_state.other.outputs");
@@ -40,7 +43,9 @@ pub(super) fn user(resource_type: &str, argument: &str) -> String {
     "#}
 }
 
-/// Each row has an old text of `a`, the new one, and the findings.
+/// Commits `owner` as stack `a` and `user` as stack `b`, then tries each edit to `a` separately. An
+/// edit is given as the old text, the new text and the expected findings. The last edit is left in
+/// place.
 #[track_caller]
 fn assert_edits(owner: &str, user: &str, edits: &[(&str, &str, &[&str])]) -> Repository {
     let repository = Repository::new(&[("a", owner), ("b", user)]);
@@ -53,23 +58,23 @@ fn assert_edits(owner: &str, user: &str, edits: &[(&str, &str, &[&str])]) -> Rep
 }
 
 #[test]
-fn a_generated_id_survives_an_update_and_a_move_but_no_replacement() {
+fn generated_id_consumer_is_broken_by_a_replacement_but_not_by_an_update_or_move() {
     let repository = assert_edits(
         NETWORK,
-        &user("aws_instance", "subnet_id = OUTPUTS.id"),
+        &output_consumer("aws_instance", "subnet_id = OUTPUTS.id"),
         &[
             ("\"shop\"", "\"store\"", &NOTHING),
-            // The cloud may have chosen this zone.
+            // AWS may already have placed the subnet in this zone.
             (
                 "  vpc_id",
                 "  availability_zone = \"eu-west-1a\"\n  vpc_id",
                 &NOTHING,
             ),
             ("\"10.1.1.0/24\"", "var.unknown", &NOTHING),
-            ("10.1.1.0", "10.1.2.0", &WARNING),
-            ("10.1.0.0/16", "10.1.0.0/17", &WARNING),
-            ("main", "core", &WARNING),
-            ("db", "data", &WARNING),
+            ("10.1.1.0", "10.1.2.0", &BREAKS_READER_WARNING),
+            ("10.1.0.0/16", "10.1.0.0/17", &BREAKS_READER_WARNING),
+            ("main", "core", &BREAKS_READER_WARNING),
+            ("db", "data", &BREAKS_READER_WARNING),
         ],
     );
     let report = repository.run("check --since=HEAD").out;
@@ -92,8 +97,8 @@ fn a_generated_id_survives_an_update_and_a_move_but_no_replacement() {
 }
 
 #[test]
-fn an_unknown_older_value_proves_no_replacement() {
-    let user = user("aws_instance", "subnet_id = OUTPUTS.id");
+fn no_replacement_is_reported_if_the_deployed_value_is_unknown() {
+    let user = output_consumer("aws_instance", "subnet_id = OUTPUTS.id");
     let owner = NETWORK.replace("\"10.1.1.0/24\"", "var.range") + "variable \"range\" {}\n";
     assert_edits(&owner, &user, &[("var.range", "\"10.1.2.0/24\"", &NOTHING)]);
 
@@ -105,7 +110,7 @@ fn an_unknown_older_value_proves_no_replacement() {
         &[(ignoring, r#"cidr_block = "10.1.2.0/24""#, &NOTHING)],
     );
 
-    // The VPC may exist already, although it has no assumed row.
+    // The VPC may already exist, although its unknown `count` keeps it out of the assumed state.
     let owner = NETWORK
         .replace("\"main\" {", "\"main\" {\n  count = var.n")
         .replace("main.id", "main[0].id");
@@ -117,8 +122,8 @@ fn an_unknown_older_value_proves_no_replacement() {
 }
 
 #[test]
-fn an_object_behind_an_output_has_a_lens() {
-    let user = user("aws_instance", "subnet_id = OUTPUTS.id");
+fn resource_consumed_through_an_output_shows_a_code_lens() {
+    let user = output_consumer("aws_instance", "subnet_id = OUTPUTS.id");
     let repository = Repository::new(&[("a", NETWORK), ("b", &user)]);
     let mut editor = TestEditor::start(repository.root());
     let document = editor.document_params("a/main.tf");
@@ -129,11 +134,14 @@ fn an_object_behind_an_output_has_a_lens() {
         .iter()
         .filter(|it| it["data"]["relations"] == json!(["User"]));
     let lines = Vec::from_iter(used.map(|lens| &lens["range"]["start"]["line"]));
-    assert_eq!(lines, [4], "{lenses}");
+    let subnet_line = NETWORK
+        .lines()
+        .position(|it| it.starts_with(r#"resource "aws_subnet""#));
+    assert_eq!(lines, [subnet_line.unwrap()], "{lenses}");
 }
 
 #[test]
-fn the_keys_of_an_output_are_compared() {
+fn renaming_an_output_key_is_reported_only_if_a_consumer_reads_it() {
     let owner = indoc! {r#"
         output "db" {
           value = { user = "shop", port = 1 }
@@ -141,19 +149,25 @@ fn the_keys_of_an_output_are_compared() {
     "#};
     assert_edits(
         owner,
-        &user("aws_instance", "user_data = OUTPUTS.db.user"),
-        &[("user", "login", &WARNING), ("port", "number", &NOTHING)],
+        &output_consumer("aws_instance", "user_data = OUTPUTS.db.user"),
+        &[
+            ("user", "login", &BREAKS_READER_WARNING),
+            ("port", "number", &NOTHING),
+        ],
     );
-    let optional = user("aws_instance", "user_data = try(OUTPUTS.db.user, null)");
+    let optional = output_consumer("aws_instance", "user_data = try(OUTPUTS.db.user, null)");
     assert_edits(
         owner,
         &optional,
-        &[("db", "database", &NOTE), ("1", "2", &NOTHING)],
+        &[
+            ("db", "database", &BREAKS_READER_NOTE),
+            ("1", "2", &NOTHING),
+        ],
     );
 }
 
 #[test]
-fn a_search_loses_its_object_or_finds_a_second_one() {
+fn tag_lookup_warns_when_it_loses_its_match_or_becomes_ambiguous() {
     let second = indoc! {r#"
         resource "aws_subnet" "two" {
           tags = { Tier = "db" }
@@ -161,37 +175,43 @@ fn a_search_loses_its_object_or_finds_a_second_one() {
         output"#};
     assert_edits(
         NETWORK,
-        &SEARCH.replace("aws_subnet", "aws_subnets"),
-        &[("output", second, &NOTHING), ("Tier", "Layer", &WARNING)],
+        &SUBNET_LOOKUP.replace("aws_subnet", "aws_subnets"),
+        &[
+            ("output", second, &NOTHING),
+            ("Tier", "Layer", &BREAKS_READER_WARNING),
+        ],
     );
     let repository = assert_edits(
         NETWORK,
-        SEARCH,
+        SUBNET_LOOKUP,
         &[
             ("Tier =", r#"Team = "shop", Tier ="#, &NOTHING),
-            ("output", second, &WARNING),
-            ("Tier", "Layer", &WARNING),
+            ("output", second, &BREAKS_READER_WARNING),
+            ("Tier", "Layer", &BREAKS_READER_WARNING),
         ],
     );
     repository.edit("b/main.tf", "Tier", "Layer");
     assert_eq!(repository.new_findings(), ["information apply-order b"]);
 
-    // Without its account, the search is assumed to run in that of the only match.
+    // A lookup in an unknown account is assumed to run in the account of its only match.
     repository.edit("b/setup.tf", "allowed_account_ids", "# ");
     repository.commit();
     repository.edit("a/main.tf", "Layer", "Tier");
-    assert_eq!(repository.new_findings(), WARNING);
+    assert_eq!(repository.new_findings(), BREAKS_READER_WARNING);
 }
 
 #[test]
-fn a_data_source_passes_the_old_id_on() {
-    let by_output = SEARCH.replace(
+fn replacement_warns_if_a_consumer_uses_the_id_through_a_data_source() {
+    let by_output = SUBNET_LOOKUP.replace(
         r#"tags = { Tier = "db" }"#,
         "id = data.terraform_remote_state.other.outputs.id",
     );
-    for data_source in [SEARCH, &by_output] {
-        for (attribute, expected) in [("id", &WARNING[..]), ("availability_zone", &NOTHING)] {
-            let user = user(
+    for data_source in [SUBNET_LOOKUP, &by_output] {
+        for (attribute, expected) in [
+            ("id", &BREAKS_READER_WARNING[..]),
+            ("availability_zone", &NOTHING),
+        ] {
+            let user = output_consumer(
                 "aws_instance",
                 &format!("user_data = data.aws_subnet.db.{attribute}"),
             );
@@ -208,7 +228,7 @@ fn a_data_source_passes_the_old_id_on() {
 }
 
 #[test]
-fn the_value_of_a_parameter_must_fit_its_reader() {
+fn renaming_a_json_key_in_a_parameter_warns_only_if_a_consumer_reads_it() {
     let owner = indoc! {r#"
         resource "aws_ssm_parameter" "db" {
           name = "/db"
@@ -216,19 +236,22 @@ fn the_value_of_a_parameter_must_fit_its_reader() {
         }
     "#};
     let reader = "data \"aws_ssm_parameter\" \"db\" { name = \"/db\" }\n";
-    let user = user(
+    let user = output_consumer(
         "aws_instance",
         "user_data = jsondecode(data.aws_ssm_parameter.db.value).host",
     );
     assert_edits(
         owner,
         &(user + reader),
-        &[("host", "server", &WARNING), ("port", "number", &NOTHING)],
+        &[
+            ("host", "server", &BREAKS_READER_WARNING),
+            ("port", "number", &NOTHING),
+        ],
     );
 }
 
 #[test]
-fn an_object_with_the_same_name_in_the_base_is_not_a_successor() {
+fn existing_private_zone_does_not_stand_in_for_a_deleted_public_zone() {
     let public = indoc! {r#"
         resource "aws_route53_zone" "public" {
           name = "acme.example"
@@ -238,12 +261,15 @@ fn an_object_with_the_same_name_in_the_base_is_not_a_successor() {
     assert_edits(
         &format!("{public}{private}"),
         &public.replace("resource", "data"),
-        &[(public, "", &WARNING), (&private, "", &NOTHING)],
+        &[
+            (public, "", &BREAKS_READER_WARNING),
+            (&private, "", &NOTHING),
+        ],
     );
 }
 
 #[test]
-fn an_uncertain_link_warns_unless_a_second_stack_could_own_it() {
+fn uncertain_dependency_warns_unless_a_second_stack_could_be_the_owner() {
     let call = indoc! {r#"
         module "q" {
           source = "acme/sqs/aws"
@@ -258,8 +284,8 @@ fn an_uncertain_link_warns_unless_a_second_stack_could_own_it() {
             }
         "#},
         &[
-            ("orders", "sales", &WARNING),
-            (call, "", &WARNING),
+            ("orders", "sales", &BREAKS_READER_WARNING),
+            (call, "", &BREAKS_READER_WARNING),
             ("\"q\"", "\"queue\"", &NOTHING),
         ],
     );
@@ -271,24 +297,25 @@ fn an_uncertain_link_warns_unless_a_second_stack_could_own_it() {
     repository.edit("a/setup.tf", "\"a\"", "\"net\"");
     repository.commit();
     repository.write("a/main.tf", "\n");
-    assert_eq!(repository.new_findings(), WARNING);
+    assert_eq!(repository.new_findings(), BREAKS_READER_WARNING);
     repository.add_stack("c", "output \"id\" { value = 1 }\n");
     repository.edit("c/setup.tf", "\"c\"", "\"net\"");
-    assert_eq!(repository.new_findings(), NOTE);
+    assert_eq!(repository.new_findings(), BREAKS_READER_NOTE);
 }
 
 #[test]
-fn two_prefixes_give_one_key_two_states() {
-    let repository = Repository::new(&[("a", TOPIC), ("b", READER)]);
+fn stacks_with_one_key_but_different_workspace_prefixes_have_separate_states() {
+    let repository = Repository::new(&[("a", TOPIC), ("b", TOPIC_LOOKUP)]);
     for stack in ["a", "b"] {
         let prefix = "key    = \"state\"\n    workspace_key_prefix";
         repository.edit(&format!("{stack}/setup.tf"), "key   ", prefix);
     }
     repository.commit();
     repository.write("a/main.tf", "\n");
-    assert_eq!(repository.new_findings(), WARNING);
+    assert_eq!(repository.new_findings(), BREAKS_READER_WARNING);
 }
 
+/// Starts an editor whose server writes the log that [`count_plans`] reads.
 pub(super) fn start_with_log(repository: &Repository) -> TestEditor {
     let mut server = server();
     server.arg("--log").arg(repository.path(".git/log"));
@@ -297,8 +324,9 @@ pub(super) fn start_with_log(repository: &Repository) -> TestEditor {
         .start()
 }
 
+/// Returns how many times the server has planned a stack so far.
 pub(super) fn count_plans(repository: &Repository, editor: &mut TestEditor) -> usize {
-    // The server logs the count when it has handled a message.
+    // The server logs the count after it handles a message, so send one.
     editor.request("workspace/diagnostic", json!({ "previousResultIds": [] }));
     let log = repository.read(".git/log");
     let mut counts = log
@@ -308,10 +336,10 @@ pub(super) fn count_plans(repository: &Repository, editor: &mut TestEditor) -> u
 }
 
 #[test]
-fn a_key_press_plans_only_its_own_stack_on_any_branch() {
+fn keystroke_replans_only_the_edited_stack_even_if_others_have_changed() {
     let repository = Repository::new(&[
         ("own", "\n"),
-        ("reader", &READER.replace("= \"sales", "= \"a")),
+        ("reader", &TOPIC_LOOKUP.replace("= \"sales", "= \"a")),
     ]);
     let topic = TOPIC.replace(r#"= "sales""#, "= var.name") + "variable \"name\" {}\n";
     repository.write("m/main.tf", &topic);
@@ -336,14 +364,14 @@ fn a_key_press_plans_only_its_own_stack_on_any_branch() {
     };
     let first = type_text("own/main.tf", "# a\n", 1);
     let second = type_text("own/main.tf", "# ab\n", 1);
-    // Once as it is, and once with its assumed state.
+    // Only `own` is planned: once without state, and once with its assumed state.
     assert_eq!(second - first, 2);
     assert_eq!(type_text("m/main.tf", &topic, 0), second);
 }
 
 #[test]
-fn a_return_to_the_base_plans_no_unit() {
-    let repository = Repository::new(&[("reader", READER)]);
+fn reverting_a_terragrunt_file_to_the_base_replans_nothing() {
+    let repository = Repository::new(&[("reader", TOPIC_LOOKUP)]);
     let (root, unit) = (
         "inputs = { name = \"sales\" }\n",
         "include { path = \"../root.hcl\" }\n",

@@ -1,31 +1,37 @@
-//! Tests that when state is available, a finding remains until the affected stack `b` is fixed,
-//! even if the owning stack `a` has already been applied.
+//! Tests for edits that stack `a` applies before they are merged. Its plan is then empty, but the
+//! finding has to remain until the downstream stack `b` is fixed. Importing a state with the new
+//! values simulates the apply.
 
 use indoc::indoc;
 
-use super::deployed::{NETWORK, NOTE, SEARCH, WARNING, user};
+use super::deployed::{
+    BREAKS_READER_NOTE, BREAKS_READER_WARNING, NETWORK, SUBNET_LOOKUP, output_consumer,
+};
 use super::*;
 
-const ERROR: [&str; 1] = ["error breaks-reader a"];
+const BREAKS_READER_ERROR: [&str; 1] = ["error breaks-reader a"];
 
+/// Returns the state attributes of the topic with this name.
 pub(super) fn topic(name: &str) -> Value {
     json!({ "arn": TOPIC_ARN.replace("sales", name), "name": name })
 }
 
+/// Commits `owner` as stack `a` and a lookup of the topic `sales` as stack `b`, with that topic in
+/// both states.
 pub(super) fn with_applied_reader(owner: &str) -> Repository {
-    let repository = Repository::new(&[("a", owner), ("b", READER)]);
+    let repository = Repository::new(&[("a", owner), ("b", TOPIC_LOOKUP)]);
     repository.import_state("a", &[("aws_sns_topic.sales", topic("sales"))]);
     repository.import_state("b", &[("data.aws_sns_topic.sales", topic("sales"))]);
     repository
 }
 
 #[test]
-fn a_reader_keeps_its_warning_until_it_has_the_new_name() {
+fn applied_rename_warns_until_the_consumer_uses_the_new_name() {
     let repository = with_applied_reader(TOPIC);
     repository.edit("a/main.tf", r#"= "sales""#, r#"= "orders""#);
-    assert_eq!(repository.new_findings(), ERROR);
+    assert_eq!(repository.new_findings(), BREAKS_READER_ERROR);
     repository.import_state("a", &[("aws_sns_topic.sales", topic("orders"))]);
-    assert_eq!(repository.new_findings(), WARNING);
+    assert_eq!(repository.new_findings(), BREAKS_READER_WARNING);
     assert_eq!(
         editor::list_problems(&mut TestEditor::start(repository.root())),
         [
@@ -38,29 +44,32 @@ fn a_reader_keeps_its_warning_until_it_has_the_new_name() {
 }
 
 #[test]
-fn the_new_state_confirms_a_default_in_the_old_name() {
+fn applied_rename_warns_only_if_the_new_state_confirms_the_variable_default() {
     let owner =
         TOPIC.replace(r#"= "sales""#, "= var.n") + "variable \"n\" { default = \"sales\" }\n";
     let repository = with_applied_reader(&owner);
     repository.edit("a/main.tf", "var.n", "\"new-${var.n}\"");
-    for (name, expected) in [("new-sales", &WARNING[..]), ("new-other", &NOTHING)] {
+    for (name, expected) in [
+        ("new-sales", &BREAKS_READER_WARNING[..]),
+        ("new-other", &NOTHING),
+    ] {
         repository.import_state("a", &[("aws_sns_topic.sales", topic(name))]);
         assert_eq!(repository.new_findings(), expected);
     }
 }
 
 #[test]
-fn the_old_name_is_known_although_only_its_written_part_differs() {
+fn applied_rename_warns_if_only_the_literal_part_of_the_name_changed() {
     let owner =
         TOPIC.replace("= \"sales", "= \"sale${var.n}") + "variable \"n\" { default = \"s\" }\n";
     let repository = with_applied_reader(&owner);
     repository.edit("a/main.tf", "sale$", "order$");
     repository.import_state("a", &[("aws_sns_topic.sales", topic("orders"))]);
-    assert_eq!(repository.new_findings(), WARNING);
+    assert_eq!(repository.new_findings(), BREAKS_READER_WARNING);
 }
 
 #[test]
-fn the_reader_of_a_slot_keeps_its_warning() {
+fn applied_deletion_of_a_vault_secret_warns_until_the_consumer_is_updated() {
     let provider = indoc! {r#"
         provider "vault" {
           address = "https://vault.acme.example"
@@ -83,17 +92,17 @@ fn the_reader_of_a_slot_keeps_its_warning() {
     ]);
     repository.write("a/main.tf", provider);
     repository.import_state("a", &[]);
-    assert_eq!(repository.new_findings(), WARNING);
+    assert_eq!(repository.new_findings(), BREAKS_READER_WARNING);
     repository.edit("b/main.tf", "apps/db", "apps/cache");
     assert_eq!(repository.new_findings(), NOTHING);
 }
 
 #[test]
-fn a_forgotten_or_moved_object_still_exists() {
+fn applied_deletion_does_not_warn_if_the_object_was_forgotten_or_moved() {
     let repository = with_applied_reader(TOPIC);
     repository.write("a/main.tf", "\n");
     repository.import_state("a", &[]);
-    assert_eq!(repository.new_findings(), WARNING);
+    assert_eq!(repository.new_findings(), BREAKS_READER_WARNING);
     let removed = indoc! {"
         removed {
           from = aws_sns_topic.sales
@@ -110,20 +119,22 @@ fn a_forgotten_or_moved_object_still_exists() {
 }
 
 #[test]
-fn a_misspelled_new_name_gets_a_note() {
+fn consumer_that_misspells_the_new_name_is_reported_as_a_note() {
     let repository = with_applied_reader(TOPIC);
     repository.edit("a/main.tf", r#"= "sales""#, r#"= "shop-sales""#);
     repository.edit("b/main.tf", r#"= "sales""#, r#"= "shop_sales""#);
-    assert_eq!(repository.new_findings(), NOTE);
+    assert_eq!(repository.new_findings(), BREAKS_READER_NOTE);
     repository.edit("b/main.tf", "shop_", "shop-");
     assert_eq!(repository.new_findings(), ["information apply-order b"]);
 }
 
+/// Returns the state attributes of a subnet with this ID, CIDR block and `Tier` tag.
 fn subnet(id: &str, range: &str, tier: &str) -> Value {
     let arn = format!("arn:aws:ec2:eu-west-1:111122223333:subnet/{id}");
     json!({ "arn": arn, "id": id, "cidr_block": range, "tags": { "Tier": tier }, "tags_all": { "Tier": tier } })
 }
 
+/// Imports the state of [`NETWORK`] for stack `a`, with these attributes for its subnet.
 fn apply_network(repository: &Repository, subnet: Value) {
     let vpc = ("aws_vpc.main", json!({ "tags": { "Name": "shop" } }));
     repository.import_state(
@@ -137,28 +148,28 @@ fn apply_network(repository: &Repository, subnet: Value) {
 }
 
 #[test]
-fn a_search_keeps_its_warning_until_it_has_the_new_tag() {
-    let repository = Repository::new(&[("a", NETWORK), ("b", SEARCH)]);
+fn changed_tag_warns_until_the_lookup_uses_the_new_value() {
+    let repository = Repository::new(&[("a", NETWORK), ("b", SUBNET_LOOKUP)]);
     let [old, new] = ["db", "data"].map(|tier| subnet("subnet-0a1b2c3d", "10.1.1.0/24", tier));
     repository.import_state("b", &[("data.aws_subnet.db", old.clone())]);
     repository.edit("a/main.tf", r#"= "db""#, r#"= "data""#);
     for (state, with_new_tag) in [(old, &["information apply-order b"][..]), (new, &NOTHING)] {
         apply_network(&repository, state);
-        repository.write("b/main.tf", SEARCH);
-        assert_eq!(repository.new_findings(), WARNING);
+        repository.write("b/main.tf", SUBNET_LOOKUP);
+        assert_eq!(repository.new_findings(), BREAKS_READER_WARNING);
         repository.edit("b/main.tf", r#"= "db""#, r#"= "data""#);
         assert_eq!(repository.new_findings(), with_new_tag);
     }
 }
 
 #[test]
-fn the_reader_of_an_output_has_a_note_until_its_apply() {
-    let user = user("aws_instance", "subnet_id = OUTPUTS.id");
+fn applied_replacement_leaves_a_note_until_the_output_consumer_is_applied() {
+    let user = output_consumer("aws_instance", "subnet_id = OUTPUTS.id");
     let repository = Repository::new(&[("a", NETWORK), ("b", &user)]);
     repository.edit("a/main.tf", "10.1.1.0", "10.1.2.0");
     apply_network(&repository, subnet("subnet-4e5f6a7b", "10.1.2.0/24", "db"));
     for (id, expected) in [
-        ("subnet-0a1b2c3d", &NOTE[..]),
+        ("subnet-0a1b2c3d", &BREAKS_READER_NOTE[..]),
         ("subnet-4e5f6a7b", &NOTHING),
     ] {
         repository.import_state("b", &[("aws_instance.x", json!({ "subnet_id": id }))]);
@@ -167,9 +178,9 @@ fn the_reader_of_an_output_has_a_note_until_its_apply() {
 }
 
 #[test]
-fn the_state_of_a_user_outranks_a_link_of_the_older_revision() {
+fn consumer_is_reported_only_while_its_state_contains_the_old_arn() {
     let owner = format!("{TOPIC}output \"id\" {{ value = aws_sns_topic.sales.arn }}\n");
-    let alarm = user("aws_cloudwatch_metric_alarm", "ok_actions = [OUTPUTS.id]");
+    let alarm = output_consumer("aws_cloudwatch_metric_alarm", "ok_actions = [OUTPUTS.id]");
     let repository = Repository::new(&[("a", &owner), ("b", &alarm)]);
     repository.edit("a/main.tf", "sales", "pager");
     let rows = [
@@ -190,7 +201,7 @@ fn the_state_of_a_user_outranks_a_link_of_the_older_revision() {
 }
 
 #[test]
-fn a_stored_state_follows_its_address_to_another_directory() {
+fn cached_state_is_still_used_after_its_stack_moves_to_another_directory() {
     let repository = with_applied_reader(TOPIC);
     repository.rename("a", "store");
     assert_eq!(repository.new_findings(), NOTHING);
@@ -199,11 +210,11 @@ fn a_stored_state_follows_its_address_to_another_directory() {
 }
 
 #[test]
-fn an_edited_value_counts_beside_a_sample_file_if_the_old_one_fits_the_state() {
+fn tfvars_edit_next_to_an_example_file_is_reported_if_state_matches_the_old_value() {
     let owner = TOPIC.replace(r#"= "sales""#, "= var.n") + "variable \"n\" {}\n";
     let repository = with_applied_reader(&owner);
     repository.write("a/example.tfvars", "n = \"change-me\"\n");
-    for (old, expected) in [("sales", &ERROR[..]), ("unused", &NOTHING)] {
+    for (old, expected) in [("sales", &BREAKS_READER_ERROR[..]), ("unused", &NOTHING)] {
         repository.write("a/terraform.tfvars", format!("n = \"{old}\"\n"));
         repository.commit();
         repository.write("a/terraform.tfvars", "n = \"orders\"\n");
@@ -212,12 +223,12 @@ fn an_edited_value_counts_beside_a_sample_file_if_the_old_one_fits_the_state() {
 }
 
 #[test]
-fn a_search_has_a_note_until_its_state_has_the_new_id() {
-    let repository = Repository::new(&[("a", NETWORK), ("b", SEARCH)]);
+fn applied_replacement_leaves_a_note_until_the_lookup_is_refreshed() {
+    let repository = Repository::new(&[("a", NETWORK), ("b", SUBNET_LOOKUP)]);
     repository.edit("a/main.tf", "10.1.1.0", "10.1.2.0");
     apply_network(&repository, subnet("subnet-4e5f6a7b", "10.1.2.0/24", "db"));
     for (id, expected) in [
-        ("subnet-0a1b2c3d", &NOTE[..]),
+        ("subnet-0a1b2c3d", &BREAKS_READER_NOTE[..]),
         ("subnet-4e5f6a7b", &NOTHING),
     ] {
         repository.import_state(

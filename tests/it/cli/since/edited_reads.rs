@@ -1,11 +1,12 @@
 //! Tests for consumers that read a key which is missing from an output that the upstream stack has
-//! already applied.
+//! already applied. Stack `a` declares the output, and stack `b` reads it through remote state.
 
 use super::*;
 
-const MISFIT: [&str; 1] = ["warning missing-output b"];
+const MISSING_OUTPUT: [&str; 1] = ["warning missing-output b"];
 
-/// `b` reads the key `read` of an output. The owner declares the key `declared`, and has applied `new`.
+/// Commits stack `a`, whose output is an object with the key `declared`, and stack `b`, which
+/// accesses it with `read`, such as `.old`. In the state of `a`, the key is always `new`.
 fn with_keys(declared: &str, read: &str) -> Repository {
     let owner = format!(r#"output "id" {{ value = {{ {declared} = 1 }} }}"#);
     let reader = remote_state("a").replace("outputs.id", &format!("outputs.id{read}"));
@@ -20,10 +21,10 @@ fn with_keys(declared: &str, read: &str) -> Repository {
 }
 
 #[test]
-fn an_apply_before_the_merge_hides_no_broken_reader() {
+fn renamed_output_key_is_reported_even_if_applied_before_the_merge() {
     let repository = with_keys("old", ".old");
     repository.edit("a/main.tf", "old", "new");
-    assert_eq!(repository.new_findings(), MISFIT);
+    assert_eq!(repository.new_findings(), MISSING_OUTPUT);
     repository.edit("b/main.tf", ".old", ".new");
     assert_eq!(repository.new_findings(), NOTHING);
 }
@@ -32,14 +33,14 @@ fn an_apply_before_the_merge_hides_no_broken_reader() {
 fn a_wrong_key_is_reported_only_by_the_change_that_adds_it() {
     let repository = with_keys("new", ".new");
     repository.edit("b/main.tf", ".new", ".nwe");
-    assert_eq!(repository.new_findings(), MISFIT);
+    assert_eq!(repository.new_findings(), MISSING_OUTPUT);
     repository.commit();
     repository.write("a/bucket.tf", BUCKET);
     assert_eq!(repository.new_findings(), NOTHING);
 }
 
 #[test]
-fn a_doubt_that_needs_the_revision_is_a_gap() {
+fn key_from_a_variable_default_is_listed_as_not_checked_only_with_since() {
     let repository = with_keys("new", ".new");
     repository.write("b/key.tf", r#"variable "key" { default = "nwe" }"#);
     repository.edit("b/main.tf", ".new", "[var.key]");
@@ -49,7 +50,7 @@ fn a_doubt_that_needs_the_revision_is_a_gap() {
 }
 
 #[test]
-fn the_plan_of_a_reader_overrides_its_defaults() {
+fn variable_in_the_plan_file_of_a_consumer_overrides_its_default() {
     let repository = with_keys("new", "[var.key]");
     repository.write("b/key.tf", r#"variable "key" { default = "new" }"#);
     repository.edit("a/main.tf", "new", "other");

@@ -5,7 +5,8 @@ use indoc::indoc;
 
 use super::*;
 
-const USER: &str = indoc! {r#"
+/// An alarm that receives the topic's ARN from an SSM parameter.
+const CONSUMER: &str = indoc! {r#"
     data "aws_ssm_parameter" "topic" {
       name = "/sales"
     }
@@ -20,8 +21,8 @@ const USER: &str = indoc! {r#"
 "#};
 
 #[test]
-fn only_another_source_of_the_argument_makes_the_warning_a_note() {
-    let repository = Repository::new(&[("a", TOPIC), ("b", USER)]);
+fn warning_becomes_a_note_only_if_the_consumer_reads_the_arn_from_another_source() {
+    let repository = Repository::new(&[("a", TOPIC), ("b", CONSUMER)]);
     repository.import_state("a", &[("aws_sns_topic.sales", json!({ "arn": TOPIC_ARN }))]);
     repository.import_state(
         "b",
@@ -31,6 +32,7 @@ fn only_another_source_of_the_argument_makes_the_warning_a_note() {
         )],
     );
     repository.write("a/main.tf", "");
+    // Each case is an edit to the consumer, and the severity of the finding that remains.
     for (old, new, severity) in [
         ("{\n", "{\n\n  # a comment\n", "warning"),
         (
@@ -49,7 +51,7 @@ fn only_another_source_of_the_argument_makes_the_warning_a_note() {
         ("local.arn", "var.unset", "warning"),
         ("/sales", "/orders", "information"),
     ] {
-        repository.write("b/main.tf", USER.replace(old, new));
+        repository.write("b/main.tf", CONSUMER.replace(old, new));
         assert_eq!(
             repository.new_findings(),
             [format!("{severity} breaks-reader a")],

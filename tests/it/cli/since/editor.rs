@@ -1,5 +1,6 @@
-//! Tests that the language server compares with the base revision in the same way as
-//! `check --since`.
+//! Tests that the language server compares with the base revision in the same way as `check
+//! --since`. Also provides [`assert_same_problems`], which repeats that comparison for the edits in
+//! other tests.
 
 use std::collections::BTreeSet;
 use std::os::unix::fs::PermissionsExt as _;
@@ -11,10 +12,12 @@ use regex::Regex;
 
 use super::*;
 
-const HARM: &str = "warning breaks-reader: The next apply destroys a topic that stack `orders` \
+/// The diagnostic for deleting the topic in [`with_reader`]. It appears on the line where the block
+/// was, or on the last line if the file is now shorter.
+const TOPIC_DELETED: &str = "warning breaks-reader: The next apply destroys a topic that stack `orders` \
                     reads (`aws_sns_topic.sales` was deleted)";
 
-/// The server checks this often whether a branch has moved.
+/// How often the server checks whether a branch has moved.
 pub(super) const BRANCH_POLL: Duration = Duration::from_secs(1);
 
 fn start(repository: &Repository, settings: Value) -> TestEditor {
@@ -23,7 +26,7 @@ fn start(repository: &Repository, settings: Value) -> TestEditor {
         .start()
 }
 
-/// The first line of each error and warning.
+/// Lists the first line of each error and warning, as `FILE:LINE SEVERITY CODE: MESSAGE`.
 pub(super) fn list_problems(editor: &mut TestEditor) -> Vec<String> {
     let is_problem = |it: &String| matches!(it.split(' ').nth(1), Some("error" | "warning"));
     let problems = editor.all_problems().into_iter().filter(is_problem);
@@ -32,14 +35,15 @@ pub(super) fn list_problems(editor: &mut TestEditor) -> Vec<String> {
         .collect()
 }
 
-/// The editor must show each problem of the report: while the edits are unsaved, after a save, and
-/// after a restart. It must show no error or warning that neither command has.
+/// Asserts that the editor shows every problem that `check --since` reports, whether the edits are
+/// unsaved, just saved, or already on disk at startup. Apart from hints, it must not show a finding
+/// code that neither `check` nor `check --since` reports.
 pub(super) fn assert_same_problems(repository: &Repository, revision: &str) {
     let check = |arguments: &[&str]| run(repository.root(), &[&["check"], arguments].concat());
     let since = format!("--since={revision}");
     let report = check(&[&since, "--format=github"]);
     if report.code == Some(2) {
-        // The workspace of this test is a part of its repository.
+        // This test's workspace is a subdirectory of its repository, so the root can't be checked.
         return;
     }
     let settings = json!({ "since": revision });
@@ -49,11 +53,11 @@ pub(super) fn assert_same_problems(repository: &Repository, revision: &str) {
     let related = Regex::new(r"%0A([^%: ]+):(\d+): ").unwrap();
     for found in annotation.captures_iter(&report.out) {
         let (_, [file, line, code, message]) = found.extract();
-        let mut starts = locate(repository, file, line.parse().unwrap());
-        // The editor shows this note on a new block, and omits the one that points back to it.
+        let mut starts = possible_locations(repository, file, line.parse().unwrap());
+        // The editor only shows this note on the new block, so accept its related locations too.
         if code == "unknown-scope" {
             for (_, [file, line]) in related.captures_iter(message).map(|it| it.extract()) {
-                starts.extend(locate(repository, file, line.parse().unwrap()));
+                starts.extend(possible_locations(repository, file, line.parse().unwrap()));
             }
         }
         let is_shown = |it: &String| {
@@ -84,10 +88,12 @@ pub(super) fn assert_same_problems(repository: &Repository, revision: &str) {
     assert_same_before_the_save(repository, settings, &shown);
 }
 
-/// The possible starts of the diagnostic for a line of a report: each line of its block. The editor
-/// cannot show a deleted file. Where a report takes the backend for a deleted block, the editor has its
-/// former line.
-fn locate(repository: &Repository, file: &str, line: usize) -> Vec<String> {
+/// Returns the prefixes that a diagnostic may start with to match a line in a report.
+///
+/// Any line in the same block matches. If the file was deleted, the editor can't show it, so any
+/// location matches. A report may put a deleted block's finding on the backend, whereas the editor
+/// uses the block's former line, so a backend matches its whole directory.
+fn possible_locations(repository: &Repository, file: &str, line: usize) -> Vec<String> {
     let Ok(text) = fs::read_to_string(repository.path(file)) else {
         return vec![String::new()];
     };
@@ -107,6 +113,8 @@ fn locate(repository: &Repository, file: &str, line: usize) -> Vec<String> {
     block.map(|line| format!("{file}:{line} ")).collect()
 }
 
+/// Redoes the modifications in unsaved editor buffers, and asserts that the diagnostics equal
+/// `expected` both before and after saving.
 fn assert_same_before_the_save(repository: &Repository, settings: Value, expected: &[String]) {
     let names =
         repository.git("diff HEAD --name-only --no-renames --diff-filter=M -- *.tf *.tfvars");
@@ -117,7 +125,7 @@ fn assert_same_before_the_save(repository: &Repository, settings: Value, expecte
     for (file, _) in &edited {
         repository.write(file, repository.git(&format!("show HEAD:{file}")));
     }
-    // The server must learn of the saves without file events.
+    // Send no file events, so that the server has to rely on `didSave`.
     let mut editor = TestEditor::builder(repository.root())
         .settings(settings)
         .file_events(FileEvents::Manual)
@@ -132,15 +140,17 @@ fn assert_same_before_the_save(repository: &Repository, settings: Value, expecte
     assert_eq!(editor.all_problems(), expected, "after the save");
 }
 
+/// Commits stack `events`, with a bucket on lines 1 to 3 and a topic from line 5, and stack
+/// `orders`, which reads the topic.
 fn with_reader() -> Repository {
     Repository::new(&[
         ("events", &format!("{BUCKET}\n{TOPIC}")),
-        ("orders", READER),
+        ("orders", TOPIC_LOOKUP),
     ])
 }
 
 #[test]
-fn a_warning_outlasts_a_commit_and_ends_with_its_merge() {
+fn warning_remains_after_a_commit_and_disappears_once_it_is_merged() {
     let origin = with_reader();
     let repository = git::clone(&origin, "--quiet");
     repository.git("checkout -b change");
@@ -148,12 +158,13 @@ fn a_warning_outlasts_a_commit_and_ends_with_its_merge() {
     assert_eq!(list_problems(&mut editor), NOTHING);
     let (text, harm) = (
         format!("{BUCKET}\n# gone\n"),
-        [format!("events/main.tf:5 {HARM}")],
+        [format!("events/main.tf:5 {TOPIC_DELETED}")],
     );
     editor.open_with("events/main.tf", &text);
     assert_eq!(list_problems(&mut editor), harm);
-    let reservation = "this assumes that revision `origin/main` is deployed";
-    assert!(editor.all_problems()[0].contains(reservation));
+    let assumption = "this assumes that revision `origin/main` is deployed";
+    assert!(editor.all_problems()[0].contains(assumption));
+    // The cursor is on the `# gone` line, where the topic was.
     let actions = editor.code_actions("events/main.tf", [4, 0, 4, 0], None);
     assert_eq!(actions.last().unwrap()["title"], "Fetch state");
 
@@ -174,7 +185,7 @@ fn a_warning_outlasts_a_commit_and_ends_with_its_merge() {
         NOTHING
     );
 
-    // No file of the workspace changes.
+    // Merge the branch in the origin, which changes no file in the workspace.
     origin.git(&format!(
         "pull --ff-only {} change",
         repository.root().display()
@@ -185,7 +196,7 @@ fn a_warning_outlasts_a_commit_and_ends_with_its_merge() {
 }
 
 #[test]
-fn no_advice_about_scopes_leads_away_from_the_fetch() {
+fn unknown_account_suggests_fetching_state_instead_of_setting_scopes() {
     let repository = Repository::new(&[("events", TOPIC), ("copy", TOPIC)]);
     for stack in ["events", "copy"] {
         repository.edit(&format!("{stack}/setup.tf"), "allowed_account_ids", "# ");
@@ -200,7 +211,7 @@ fn no_advice_about_scopes_leads_away_from_the_fetch() {
     let (hover, _) = editor.hover("events/main.tf", 0, 0).unwrap();
     assert!(hover.ends_with(r#"Quick fix: "Fetch state""#), "{hover}");
     assert!(!hover.contains("gantrycd-ls refresh"), "{hover}");
-    let actions = editor.code_actions("events/main.tf", [0, 0, 0, 0], None);
+    let actions = editor.code_actions("events/main.tf", FILE_START, None);
     assert_eq!(actions[0]["command"]["command"], "gantrycd.refresh");
 }
 
@@ -212,7 +223,7 @@ fn an_unknown_revision_is_reported() {
 }
 
 #[test]
-fn a_half_typed_block_is_no_deletion() {
+fn half_typed_block_is_a_syntax_error_and_not_a_deletion() {
     let repository = with_reader();
     let mut editor = TestEditor::start(repository.root());
     let whole = repository.read("events/main.tf");
@@ -234,20 +245,20 @@ fn a_half_typed_block_is_no_deletion() {
 }
 
 #[test]
-fn a_block_that_is_newer_than_the_stored_state_may_be_applied() {
+fn block_committed_after_the_state_was_cached_is_assumed_to_be_deployed() {
     let repository = with_reader();
     let bucket = json!({ "arn": "arn:aws:s3:::shop-logs", "bucket": "shop-logs" });
     repository.import_state("events", &[("aws_s3_bucket.logs", bucket)]);
     repository.import_state("orders", &[("aws_vpc.main", json!({}))]);
     let delete_topic = || {
-        // A hover must find the new date of a state without an event.
+        // Send no file events, because the hover has to notice the state's new date by itself.
         let mut editor = TestEditor::builder(repository.root())
             .file_events(FileEvents::Manual)
             .start();
         editor.open_with("events/main.tf", BUCKET);
         editor
     };
-    // A state from after the commit proves that the topic does not exist.
+    // A state that was cached after the commit proves that the topic doesn't exist.
     assert!(
         !list_problems(&mut delete_topic())
             .concat()
@@ -263,14 +274,14 @@ fn a_block_that_is_newer_than_the_stored_state_may_be_applied() {
     let mut editor = delete_topic();
     let shown = editor.all_problems().concat();
     assert!(
-        shown.contains(&format!("events/main.tf:3 {HARM}")),
+        shown.contains(&format!("events/main.tf:3 {TOPIC_DELETED}")),
         "{shown}"
     );
     assert!(
         shown.contains("this assumes that revision `HEAD` is deployed"),
         "{shown}"
     );
-    // Only a stack whose code is newer than its state can have a further apply.
+    // The hover only calls the state outdated once its file is older than the stack's code.
     let (hover, _) = editor.hover("events/main.tf", 0, 0).unwrap();
     assert!(!hover.contains("predates"), "{hover}");
     let state = std::fs::File::options()
@@ -286,7 +297,7 @@ fn a_block_that_is_newer_than_the_stored_state_may_be_applied() {
         "{hover}"
     );
 
-    // A recorded object needs no assumption.
+    // The bucket is in the state, so reporting its deletion needs no assumption.
     editor.open_with("events/main.tf", TOPIC);
     let shown = editor.all_problems().concat();
     assert!(
@@ -297,7 +308,7 @@ fn a_block_that_is_newer_than_the_stored_state_may_be_applied() {
 }
 
 #[test]
-fn a_data_source_with_the_name_gives_a_warning_in_an_unknown_account() {
+fn in_an_unknown_account_a_lookup_by_name_warns_but_a_matching_tag_does_not() {
     let zone = indoc! {r#"
         resource "aws_route53_zone" "z" {
           name = "shop.example.com"
@@ -330,7 +341,7 @@ fn a_data_source_with_the_name_gives_a_warning_in_an_unknown_account() {
 }
 
 #[test]
-fn a_deleted_output_has_one_warning() {
+fn deleted_output_shows_exactly_one_warning_in_its_stack() {
     let output = indoc! {r#"
         output "id" {
           value = 1
@@ -349,7 +360,7 @@ fn a_deleted_output_has_one_warning() {
 }
 
 #[test]
-fn a_deleted_removed_block_has_the_harm_at_its_former_line() {
+fn deleting_a_removed_block_is_reported_on_its_former_line() {
     let removed = indoc! {"
         removed {
           from = aws_sns_topic.sales
@@ -360,11 +371,12 @@ fn a_deleted_removed_block_has_the_harm_at_its_former_line() {
     "};
     let repository = Repository::new(&[
         ("events", &format!("{BUCKET}{removed}# end\n")),
-        ("orders", READER),
+        ("orders", TOPIC_LOOKUP),
     ]);
     let row = json!({ "arn": TOPIC_ARN, "name": "sales" });
     repository.import_state("events", &[("aws_sns_topic.sales", row)]);
     repository.edit("events/main.tf", removed, "");
+    // The `removed` block started on line 4, right after the bucket.
     let problems = list_problems(&mut TestEditor::start(repository.root()));
     assert!(
         problems.len() == 1 && problems[0].starts_with("events/main.tf:4 error"),
@@ -373,7 +385,7 @@ fn a_deleted_removed_block_has_the_harm_at_its_former_line() {
 }
 
 #[test]
-fn the_edited_value_is_the_only_cause() {
+fn diagnostic_appears_only_on_the_edited_value() {
     let call = indoc! {r#"
         module "m" {
           source = "../m"
@@ -384,7 +396,7 @@ fn the_edited_value_is_the_only_cause() {
           end = "les"
         }
     "#};
-    let repository = Repository::new(&[("events", call), ("orders", READER)]);
+    let repository = Repository::new(&[("events", call), ("orders", TOPIC_LOOKUP)]);
     let topic = TOPIC.replace(r#"= "sales""#, r#"= "${var.first}${var.second}""#);
     repository.write(
         "m/main.tf",
@@ -396,6 +408,7 @@ fn the_edited_value_is_the_only_cause() {
     repository.commit();
     let row = json!({ "arn": TOPIC_ARN, "name": "sales" });
     let mut editor = TestEditor::start(repository.root());
+    // Each case edits one of the values that make up the topic's name, on the given line.
     for (file, old, new, line) in [
         ("events/main.tf", "\"sa\"", "\"so\"", 3),
         ("events/main.tf", "\"les\"", "\"lt\"", 7),
@@ -413,7 +426,7 @@ fn the_edited_value_is_the_only_cause() {
 }
 
 #[test]
-fn a_variable_file_that_reshapes_an_output_has_the_finding() {
+fn removing_an_output_key_through_tfvars_is_reported_in_that_file() {
     let output = indoc! {r#"
         variable "zones" {}
         output "id" {
@@ -448,10 +461,12 @@ fn a_variable_file_that_reshapes_an_output_has_the_finding() {
 }
 
 #[test]
-fn a_variable_file_of_another_stack_hides_no_replacement() {
+fn unrelated_variable_file_does_not_hide_a_replacement() {
     let topic = TOPIC.replace(r#"= "sales""#, "= var.name") + "variable \"name\" {}\n";
+    // A variable file outside any stack might override the name, so only `--since` can tell that
+    // the topic is replaced.
     for (other, is_proven) in [("orders/prod.tfvars", true), ("values/prod.tfvars", false)] {
-        let repository = Repository::new(&[("events", &topic), ("orders", READER)]);
+        let repository = Repository::new(&[("events", &topic), ("orders", TOPIC_LOOKUP)]);
         repository.write("events/terraform.tfvars", "name = \"sales\"\n");
         repository.write(other, "name = \"other\"\n");
         repository.commit();
@@ -469,7 +484,7 @@ fn a_variable_file_of_another_stack_hides_no_replacement() {
     }
 }
 
-/// Starts a server whose `git` writes a line to `calls` at each start.
+/// Starts a server whose `git` appends a line to the file `calls` in `outside` each time it runs.
 fn start_with_logged_git(
     repository: &Repository,
     outside: &Example,
@@ -492,7 +507,7 @@ fn start_with_logged_git(
 }
 
 #[test]
-fn neither_a_key_nor_an_untrusted_workspace_starts_git() {
+fn git_is_not_run_in_an_untrusted_workspace_or_on_a_keystroke() {
     let (repository, outside) = (with_reader(), Example::empty());
     let mut editor = start_with_logged_git(&repository, &outside, json!({ "trusted": false }));
     editor.open_with("events/main.tf", BUCKET);
@@ -503,20 +518,21 @@ fn neither_a_key_nor_an_untrusted_workspace_starts_git() {
     editor.configure(json!({ "gantrycd": { "trusted": true } }));
     assert_eq!(
         list_problems(&mut editor),
-        [format!("events/main.tf:3 {HARM}")]
+        [format!("events/main.tf:3 {TOPIC_DELETED}")]
     );
     let calls = outside.read("calls");
+    // Type the topic back in, below the bucket.
     editor.edit("events/main.tf", &[([3, 0, 3, 0], TOPIC)]);
     assert_eq!(list_problems(&mut editor), NOTHING);
     assert!(!calls.is_empty() && outside.read("calls") == calls);
 }
 
 #[test]
-fn git_starts_no_program_of_the_repository() {
+fn git_never_runs_filters_or_an_fsmonitor_configured_by_the_repository() {
     let repository = with_reader();
     repository.write(".gitattributes", "*.tf filter=own\n");
     repository.commit();
-    // Git reads a file whose date is not older than that of the index.
+    // Git rereads a file, and so runs its filter, unless the file is older than the index.
     let future = SystemTime::now() + Duration::from_secs(3600);
     let file = fs::File::options()
         .append(true)
@@ -536,7 +552,7 @@ fn git_starts_no_program_of_the_repository() {
     repository.write("events/main.tf", BUCKET);
     assert_eq!(
         list_problems(&mut TestEditor::start(repository.root())),
-        [format!("events/main.tf:3 {HARM}")]
+        [format!("events/main.tf:3 {TOPIC_DELETED}")]
     );
     assert!(!marker.exists());
     repository.git("-c core.fsmonitor=false diff-index HEAD");

@@ -52,7 +52,7 @@ fn a_forgotten_moved_block_warns_if_another_stack_may_access_the_table() {
 }
 
 #[test]
-fn a_copied_backend_file_warns_while_it_keeps_its_key() {
+fn copied_backend_file_warns_until_its_key_is_changed() {
     for settings in ["", "stack \"a\" { var_files = [\"*.tfvars\"] }\n"] {
         let topic = TOPIC.replace(r#"= "sales""#, "= var.env") + "variable \"env\" {}\n";
         let repository = Repository::new(&[("a", &topic)]);
@@ -67,12 +67,13 @@ fn a_copied_backend_file_warns_while_it_keeps_its_key() {
                 .concat()
                 .contains("warning shared-state")
         };
-        // Without values of its own, the file may just be another way to reach the same deployment.
+        // Without a variable file of its own, the copy may be another way to reach the same
+        // deployment.
         repository.write("a/test.tfbackend", "key = \"prod\"\n");
         assert!(!is_shared(), "{settings}");
         repository.write("a/test.tfvars", "env = \"test\"\n");
         assert!(is_shared(), "{settings}");
-        for advice in repository.advice() {
+        for advice in repository.report_and_diagnostics() {
             assert!(
                 advice.contains("from stack `a@test` yet, give it its own `key`")
                     && !advice.contains("delete"),
@@ -85,7 +86,7 @@ fn a_copied_backend_file_warns_while_it_keeps_its_key() {
 }
 
 #[test]
-fn deleting_a_possible_duplicate_names_the_other_stack() {
+fn deleting_a_possible_duplicate_names_the_other_stack_if_the_profiles_match() {
     for (profile, is_named) in [("shop", true), ("other", false)] {
         let repository = Repository::new(&[("a", TOPIC), ("billing", TOPIC)]);
         repository.use_profile("a", "shop");
@@ -93,14 +94,14 @@ fn deleting_a_possible_duplicate_names_the_other_stack() {
         repository.commit();
         repository.write("a/main.tf", "\n");
         assert_eq!(repository.run("check --since=HEAD").code, Some(0));
-        for advice in repository.advice() {
+        for advice in repository.report_and_diagnostics() {
             assert_eq!(advice.contains("billing"), is_named, "{advice}");
         }
     }
 }
 
 #[test]
-fn a_pasted_name_is_marked_however_it_is_formatted() {
+fn same_name_written_with_format_is_noted_as_a_possible_duplicate() {
     let policy = |name| {
         formatdoc! {r#"
             variable "env" {{}}
@@ -116,6 +117,7 @@ fn a_pasted_name_is_marked_however_it_is_formatted() {
     ] {
         repository.write("b/main.tf", policy(name));
         let problems = TestEditor::start(repository.root()).problems("b/main.tf");
+        // Line 2 is the `resource` header.
         assert_eq!(problems, vec!["2 information unknown-scope"; count]);
     }
 }

@@ -1,5 +1,6 @@
-//! Tests for consumers that are only known through `states.external`. Without their configuration,
-//! we have to assume that they may need any output of a state they read.
+//! Tests for consumers in another repository, which are only known from the cached states that
+//! `states.external` points to. Without their configuration, we have to assume that they may need
+//! any output of a state they read.
 
 use indoc::formatdoc;
 
@@ -7,7 +8,9 @@ use super::*;
 
 const OUTPUT: &str = "output \"id\" { value = 1 }\n";
 
-/// `stack` of the result has read a state. `owner` knows only its stored state.
+/// Creates another repository, in which the state of `stack` contains a `terraform_remote_state`
+/// with this backend and config, and registers it in `owner` as the external source `b`. The caller
+/// has to keep the returned repository alive.
 fn add_reader(owner: &Repository, stack: &str, backend: &str, config: Value) -> Repository {
     let reader = Repository::new(&[(stack, "")]);
     let row = json!({ "backend": backend, "config": { "value": config, "type": [] } });
@@ -26,7 +29,7 @@ fn add_reader(owner: &Repository, stack: &str, backend: &str, config: Value) -> 
 }
 
 #[test]
-fn a_renamed_output_names_the_stack_that_reads_its_state() {
+fn renamed_output_warns_about_an_external_stack_that_reads_the_state() {
     for has_state in [false, true] {
         let owner = Repository::new(&[("net", OUTPUT), ("dns", OUTPUT)]);
         let _reader = add_reader(
@@ -55,7 +58,7 @@ fn a_renamed_output_names_the_stack_that_reads_its_state() {
 }
 
 #[test]
-fn a_local_path_starts_in_the_directory_of_the_reader() {
+fn local_state_path_is_resolved_from_the_directory_of_the_external_stack() {
     let owner = Repository::new(&[]);
     owner.write("net/main.tf", "locals {}\n");
     let state =

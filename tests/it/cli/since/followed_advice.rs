@@ -1,5 +1,5 @@
-//! Tests that a check keeps failing until its advice has been followed completely, and passes
-//! afterwards.
+//! Tests that follow the help text of a finding step by step. The advice has to fit the situation,
+//! and the check has to keep failing until it has been followed completely.
 
 use indoc::{formatdoc, indoc};
 
@@ -35,6 +35,7 @@ fn moved(from: &str, to: &str) -> String {
     "}
 }
 
+/// Commits [`BUCKETS`] as stack `a`, with all three buckets in its state.
 fn with_counted_buckets() -> Repository {
     let repository = Repository::new(&[("a", BUCKETS)]);
     let rows = [
@@ -55,10 +56,11 @@ fn a_shifted_count_index_fails_until_every_remaining_bucket_is_moved() {
     let repository = with_counted_buckets();
     repository.edit("a/main.tf", "\"carts\", ", "");
     assert_eq!(exit_code(&repository), Some(1));
-    for text in repository.advice() {
-        assert_says(&text, "from `count` to `for_each`", "beside the old one");
+    for text in repository.report_and_diagnostics() {
+        assert_contains_but_not(&text, "from `count` to `for_each`", "beside the old one");
     }
 
+    // Follow the advice: switch to `for_each`, then add one `moved` block at a time.
     repository.edit("a/main.tf", "count  = length", "for_each = toset");
     repository.edit("a/main.tf", "local.names[count.index]", "each.key");
     for (index, name) in [(1, "orders"), (2, "stock")] {
@@ -81,12 +83,18 @@ fn removing_the_last_element_of_a_count_list_is_only_a_note() {
         repository.findings("--since=HEAD"),
         ["information data-loss a"]
     );
-    assert!(!repository.advice().concat().contains("`for_each`"));
+    assert!(
+        !repository
+            .report_and_diagnostics()
+            .concat()
+            .contains("`for_each`")
+    );
 }
 
 #[test]
-fn a_pasted_backend_key_hides_only_the_losses_that_it_causes() {
-    let repository = Repository::new(&[("a", &format!("{TOPIC}{BUCKET}")), ("reader", READER)]);
+fn shared_backend_key_hides_only_the_findings_that_it_causes() {
+    let repository =
+        Repository::new(&[("a", &format!("{TOPIC}{BUCKET}")), ("reader", TOPIC_LOOKUP)]);
     let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
     let rows = [
         ("aws_sns_topic.sales", topic.clone()),
@@ -112,8 +120,8 @@ fn a_new_backend_key_warns_until_every_workspace_is_migrated() {
         let topic = json!({ "arn": format!("{TOPIC_ARN}-{workspace}") });
         repository.import_state(&format!("a@{workspace}"), &[("aws_sns_topic.sales", topic)]);
     };
-    for text in repository.advice() {
-        assert_says(&text, "copy the state of each one", "Only if");
+    for text in repository.report_and_diagnostics() {
+        assert_contains_but_not(&text, "copy the state of each one", "Only if");
     }
 
     migrate("dev");
@@ -136,7 +144,7 @@ fn a_new_workspace_is_told_to_derive_its_name_from_the_workspace() {
     repository.import_state("a@prod", &[("aws_sns_topic.sales", topic)]);
     repository.commit();
     repository.edit("gantrycd.hcl", "\"prod\"", r#""dev", "prod""#);
-    assert_says(
+    assert_contains_but_not(
         &repository.run("check").out,
         "`terraform.workspace`",
         "shared module",
@@ -144,13 +152,13 @@ fn a_new_workspace_is_told_to_derive_its_name_from_the_workspace() {
 }
 
 #[test]
-fn every_workspace_is_copied_even_if_default_has_resources() {
+fn new_backend_key_advises_copying_every_workspace_even_if_default_has_resources() {
     let repository = Repository::new(&[("a", WORKSPACE_TOPIC)]);
     let topic = json!({ "arn": format!("{TOPIC_ARN}-default") });
     repository.import_state("a", &[("aws_sns_topic.sales", topic)]);
     repository.edit("a/setup.tf", r#"= "a""#, r#"= "live/a""#);
-    for text in repository.advice() {
-        assert_says(&text, "copy the state of each one", "Only if");
+    for text in repository.report_and_diagnostics() {
+        assert_contains_but_not(&text, "copy the state of each one", "Only if");
     }
 }
 
@@ -167,7 +175,7 @@ fn one_fix_moves_every_renamed_block_in_the_stack() {
 }
 
 #[test]
-fn a_secret_that_keeps_its_name_needs_a_moved_block() {
+fn secret_renamed_without_a_moved_block_warns_only_if_it_keeps_its_cloud_name() {
     let secret = "resource \"aws_secretsmanager_secret\" \"old\" { name = \"token\" }\n";
     let repository = Repository::new(&[("a", secret)]);
     repository.edit("a/main.tf", "old", "new");
@@ -180,7 +188,7 @@ fn a_secret_that_keeps_its_name_needs_a_moved_block() {
 }
 
 #[test]
-fn a_report_tells_only_one_stack_to_give_up_a_shared_setting() {
+fn conflicting_bucket_policies_print_the_help_for_only_one_stack() {
     let policy = "resource \"aws_s3_bucket_policy\" \"p\" { bucket = \"shop-logs\" }\n";
     let repository = Repository::new(&[("a", policy), ("b", policy)]);
     for stack in ["a", "b"] {
@@ -202,6 +210,7 @@ const IMPORT: &str = indoc! {r#"
 "#};
 const TABLE: &str = "resource \"aws_dynamodb_table\" \"jobs\" { name = \"jobs\" }\n";
 
+/// Commits `code` as stack `a`, with the table `jobs` in its state.
 fn with_applied_table(code: &str) -> Repository {
     let repository = Repository::new(&[("a", code)]);
     let arn = "arn:aws:dynamodb:eu-west-1:111122223333:table/jobs";
@@ -231,12 +240,12 @@ fn a_copied_import_warns_even_if_the_account_is_unknown() {
 }
 
 #[test]
-fn a_handover_mentions_the_old_import_block_of_the_owner() {
+fn handover_advice_mentions_the_import_block_of_the_old_owner_if_it_has_one() {
     for import in [IMPORT, ""] {
         let repository = with_applied_table(&format!("{TABLE}{import}"));
         repository.add_stack("b", &format!("{TABLE}{IMPORT}"));
         repository.import_state("b", &[]);
-        for text in repository.advice() {
+        for text in repository.report_and_diagnostics() {
             assert!(text.contains("To hand the object over"), "{text}");
             assert_eq!(text.contains("its `import` block"), !import.is_empty());
         }
@@ -244,7 +253,7 @@ fn a_handover_mentions_the_old_import_block_of_the_owner() {
 }
 
 #[test]
-fn an_old_import_fails_for_an_edited_workspace_that_was_never_applied() {
+fn leftover_import_fails_in_a_never_applied_workspace_once_its_stack_is_edited() {
     let table = TABLE.replace(r#"= "jobs""#, r#"= "jobs-${terraform.workspace}""#);
     let code = table + &IMPORT.replace("\"jobs\"", "\"jobs-prod\"");
     let repository = Repository::new(&[("a", &code), ("b", "")]);
@@ -264,14 +273,15 @@ fn an_old_import_fails_for_an_edited_workspace_that_was_never_applied() {
 }
 
 #[test]
-fn a_copied_state_is_released_by_the_new_stack() {
+fn copied_state_advises_removing_the_resource_from_the_new_stack() {
+    // The advice must not depend on whether the copy sorts before or after `a`.
     for copy in ["0-copy", "z-copy"] {
         let repository = with_applied_table(TABLE);
         repository.add_stack(copy, TABLE);
         let arn = "arn:aws:dynamodb:eu-west-1:111122223333:table/jobs";
         let row = json!({ "arn": arn, "id": "jobs", "name": "jobs" });
         repository.import_state(copy, &[("aws_dynamodb_table.jobs", row)]);
-        assert_says(
+        assert_contains_but_not(
             &repository.run("check --since=HEAD").out,
             &format!("replace the block in stack `{copy}`"),
             "replace the block in stack `a`",

@@ -1,5 +1,5 @@
-//! Tests that changes which are already deployed, such as a colleague's, aren't attributed to the
-//! user's edit.
+//! Tests that what is already in the base revision, such as a colleague's work, isn't attributed to
+//! the user's edit. In particular, no fix that changes state may be offered for it.
 
 use indoc::{formatdoc, indoc};
 
@@ -8,7 +8,7 @@ use super::one_list::{apply_bucket, move_bucket};
 use super::*;
 
 #[test]
-fn the_unedited_block_of_another_environment_is_no_target_of_a_move() {
+fn unchanged_block_in_another_environment_is_not_the_destination_of_a_move() {
     let repository = Repository::new(&[("dev", TOPIC), ("prod", TOPIC)]);
     repository.use_profile("dev", "dev");
     repository.use_profile("prod", "prod");
@@ -20,31 +20,40 @@ fn the_unedited_block_of_another_environment_is_no_target_of_a_move() {
 
     repository.add_stack("new", TOPIC);
     repository.use_profile("new", "dev");
-    assert_says(
-        &repository.actions("dev/main.tf"),
+    assert_contains_but_not(
+        &repository.action_titles("dev/main.tf"),
         "to stack `new` (only if both stacks use the same account)",
         "prod",
     );
 }
 
 #[test]
-fn a_move_in_the_base_keeps_its_error_but_has_no_fix() {
+fn already_committed_move_is_still_an_error_but_offers_no_quick_fix() {
     let repository = Repository::new(&[("a", BUCKET), ("b", "")]);
     apply_bucket(&repository);
     move_bucket(&repository);
-    assert!(repository.actions("b/main.tf").contains("Finish the move"));
+    assert!(
+        repository
+            .action_titles("b/main.tf")
+            .contains("Finish the move")
+    );
     repository.commit();
-    let [_, shown] = repository.advice();
-    assert_says(&shown, "don't apply from here yet", "Finish the move");
-    assert!(!repository.actions("b/main.tf").contains("Finish the move"));
+    let [_, shown] = repository.report_and_diagnostics();
+    assert_contains_but_not(&shown, "don't apply from here yet", "Finish the move");
+    assert!(
+        !repository
+            .action_titles("b/main.tf")
+            .contains("Finish the move")
+    );
     assert_eq!(repository.findings("")[0], "error unfinished-move a");
-    assert_says(
+    assert_contains_but_not(
         &repository.run("check --format=json").out,
         "unless you made this edit",
         "destroy = false",
     );
 
-    // The command is the user's word, and a folder without git has no other branch.
+    // Running `finish-move` is an explicit request, so it still works. Without Git, the edit can't
+    // have come from another branch, so the fix is offered again.
     assert!(
         repository
             .run("finish-move")
@@ -52,7 +61,7 @@ fn a_move_in_the_base_keeps_its_error_but_has_no_fix() {
             .contains("destroy = false")
     );
     repository.delete_directory(".git");
-    assert_says(
+    assert_contains_but_not(
         &repository.run("check --format=json").out,
         "destroy = false",
         "unless you made this edit",
@@ -60,7 +69,7 @@ fn a_move_in_the_base_keeps_its_error_but_has_no_fix() {
 }
 
 #[test]
-fn only_the_own_deletion_is_forgotten_beside_the_object_of_a_colleague() {
+fn keep_object_fix_covers_only_the_deleted_block_and_not_a_colleagues_bucket() {
     let repository = Repository::new(&[("a", BUCKET)]);
     repository.import_state(
         "a",
@@ -70,19 +79,19 @@ fn only_the_own_deletion_is_forgotten_beside_the_object_of_a_colleague() {
         ],
     );
     repository.write("a/main.tf", "\n");
-    assert_says(
-        &(repository.actions("a/main.tf") + &repository.actions("a/setup.tf")),
+    assert_contains_but_not(
+        &(repository.action_titles("a/main.tf") + &repository.action_titles("a/setup.tf")),
         "remove `aws_s3_bucket.logs`",
         "fines",
     );
 }
 
 #[test]
-fn the_base_shows_which_block_of_a_duplicate_is_new() {
+fn duplicate_advice_targets_the_block_that_the_change_adds() {
     let repository = Repository::new(&[("a", BUCKET), ("b", "")]);
     repository.write("b/main.tf", BUCKET);
-    for text in repository.advice() {
-        assert_says(
+    for text in repository.report_and_diagnostics() {
+        assert_contains_but_not(
             &text,
             "in stack `b` hasn't been applied yet",
             "is also created by",
@@ -90,24 +99,24 @@ fn the_base_shows_which_block_of_a_duplicate_is_new() {
     }
     assert!(
         repository
-            .actions("b/main.tf")
+            .action_titles("b/main.tf")
             .contains("keep it in stack `a`")
     );
-    assert_says(
-        &repository.actions("a/main.tf"),
+    assert_contains_but_not(
+        &repository.action_titles("a/main.tf"),
         "Ignore",
         "manage it in stack `b`",
     );
     repository.commit();
-    assert_says(
-        &repository.actions("b/main.tf"),
+    assert_contains_but_not(
+        &repository.action_titles("b/main.tf"),
         "Ignore",
         "manage it in stack `a`",
     );
 }
 
 #[test]
-fn the_end_of_a_duplicate_is_no_move() {
+fn resolving_a_duplicate_with_a_removed_block_is_not_an_unfinished_move() {
     let import = indoc! {r#"
         import {
           to = aws_s3_bucket.logs
@@ -133,7 +142,9 @@ fn the_end_of_a_duplicate_is_no_move() {
 }
 
 #[test]
-fn the_repair_of_a_failed_duplicate_in_one_stack_passes() {
+fn renaming_a_duplicate_in_one_stack_passes_if_its_creation_must_have_failed() {
+    // Creating a role with a taken name fails, whereas creating a topic adopts the existing one,
+    // which the rename would then destroy.
     for (resource_type, has_account, code) in [
         ("aws_iam_role", true, 0),
         ("aws_iam_role", false, 0),
@@ -159,12 +170,12 @@ fn the_repair_of_a_failed_duplicate_in_one_stack_passes() {
 }
 
 #[test]
-fn the_branch_of_an_environment_is_its_own_base() {
+fn environment_branch_is_the_base_for_itself_and_for_branches_created_from_it() {
     let origin = Repository::new(&[("a", "")]);
     origin.git("checkout -b prod");
     origin.edit("a/setup.tf", "\"a\"", "\"prod/a\"");
     origin.write("a/main.tf", TOPIC);
-    origin.add_stack("b", READER);
+    origin.add_stack("b", TOPIC_LOOKUP);
     origin.commit();
     origin.git("checkout main");
     let clone = Repository(Example::empty());
@@ -178,7 +189,7 @@ fn the_branch_of_an_environment_is_its_own_base() {
     clone.write("a/main.tf", "\n");
     clone.commit();
     clone.git("push -u origin work");
-    assert_says(
+    assert_contains_but_not(
         &TestEditor::start(clone.root()).all_problems().concat(),
         "`origin/prod` is deployed",
         "abandoned-state",
@@ -186,7 +197,7 @@ fn the_branch_of_an_environment_is_its_own_base() {
 }
 
 #[test]
-fn an_old_submodule_is_updated_and_gets_no_fix() {
+fn outdated_submodule_suggests_git_submodule_update_and_offers_no_fix() {
     let modules = Repository::new(&[]);
     modules.write("main.tf", "locals {}\n");
     modules.commit();
@@ -201,7 +212,7 @@ fn an_old_submodule_is_updated_and_gets_no_fix() {
                 }
             "#},
         ),
-        ("b", READER),
+        ("b", TOPIC_LOOKUP),
     ]);
     repository.git(&format!(
         "-c protocol.file.allow=always submodule add {} modules",
@@ -209,16 +220,16 @@ fn an_old_submodule_is_updated_and_gets_no_fix() {
     ));
     repository.commit();
     repository.git("-C modules checkout HEAD^");
-    for text in repository.advice() {
-        assert_says(&text, "run `git submodule update`", "to stop using");
+    for text in repository.report_and_diagnostics() {
+        assert_contains_but_not(&text, "run `git submodule update`", "to stop using");
     }
-    assert_says(
+    assert_contains_but_not(
         &repository.run("check --since=HEAD --format=json").out,
         "breaks-reader",
         "destroy = false",
     );
     repository.commit();
-    assert_says(
+    assert_contains_but_not(
         &repository.run("check --since=HEAD^").out,
         "to stop using",
         "submodule",

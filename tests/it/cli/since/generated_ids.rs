@@ -6,12 +6,18 @@ use indoc::formatdoc;
 
 use super::*;
 
-const BROKEN: [&str; 1] = ["warning breaks-reader a"];
+const BREAKS_READER: [&str; 1] = ["warning breaks-reader a"];
 const NAME: &str = r#"name = "shop-old""#;
 const API: &str = "aws_api_gateway_rest_api";
 
-/// `in_output` and `in_reader` select the attribute.
-fn rename(resource_type: &str, argument: &str, [in_output, in_reader]: [&str; 2]) -> Repository {
+/// Returns a repository in which stack `a` changes `shop-old` to `shop-new` in the resource's
+/// `argument`. An attribute access such as `.id` is appended either in the output of `a`
+/// (`in_output`) or where `b` reads that output (`in_reader`).
+fn renamed_object(
+    resource_type: &str,
+    argument: &str,
+    [in_output, in_reader]: [&str; 2],
+) -> Repository {
     let owner = formatdoc! {r#"
         resource "{resource_type}" "x" {{
           {argument}
@@ -29,14 +35,14 @@ fn rename(resource_type: &str, argument: &str, [in_output, in_reader]: [&str; 2]
 }
 
 #[test]
-fn a_generated_id_ends_only_with_its_object() {
+fn generated_id_survives_a_rename_but_not_a_deletion() {
     for (resource_type, argument, selection) in [
         ("aws_vpc", r#"tags = { Name = "shop-old" }"#, [".id", ""]),
         (API, NAME, [".arn", ""]),
         (API, NAME, ["", ".id"]),
         ("pagerduty_service", NAME, [".id", ""]),
     ] {
-        let repository = rename(resource_type, argument, selection);
+        let repository = renamed_object(resource_type, argument, selection);
         assert_eq!(
             repository.new_findings(),
             NOTHING,
@@ -45,14 +51,14 @@ fn a_generated_id_ends_only_with_its_object() {
         repository.write("a/main.tf", "output \"id\" { value = timestamp() }\n");
         assert_eq!(
             repository.new_findings(),
-            BROKEN,
+            BREAKS_READER,
             "{resource_type} {selection:?}"
         );
     }
 }
 
 #[test]
-fn a_name_and_an_id_that_follows_it_end_with_the_edit() {
+fn renaming_breaks_consumers_of_the_name_or_of_an_id_that_changes_with_it() {
     for (resource_type, selection) in [
         (API, [".name", ""]),
         (API, ["", ".name"]),
@@ -61,10 +67,10 @@ fn a_name_and_an_id_that_follows_it_end_with_the_edit() {
         ("github_team", [".slug", ""]),
         ("postgresql_role", [".id", ""]),
     ] {
-        let repository = rename(resource_type, NAME, selection);
+        let repository = renamed_object(resource_type, NAME, selection);
         assert_eq!(
             repository.new_findings(),
-            BROKEN,
+            BREAKS_READER,
             "{resource_type} {selection:?}"
         );
     }

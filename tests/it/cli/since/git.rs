@@ -5,6 +5,8 @@ use indoc::indoc;
 
 use super::*;
 
+/// Clones `origin` with these options. It uses a `file://` URL, because Git ignores `--depth` and
+/// `--filter` for plain paths.
 pub(super) fn clone(origin: &Repository, options: &str) -> Repository {
     let clone = Repository(Example::empty());
     clone.git(&format!(
@@ -14,9 +16,9 @@ pub(super) fn clone(origin: &Repository, options: &str) -> Repository {
     clone
 }
 
-/// A branch that deletes a topic, which another stack reads.
-fn with_harmful_branch() -> Repository {
-    let origin = Repository::new(&[("events", TOPIC), ("orders", READER)]);
+/// Returns a repository on the branch `change`, which deletes a topic that stack `orders` reads.
+fn with_breaking_branch() -> Repository {
+    let origin = Repository::new(&[("events", TOPIC), ("orders", TOPIC_LOOKUP)]);
     origin.git("checkout -b change");
     origin.write("events/main.tf", "");
     origin.commit();
@@ -26,7 +28,7 @@ fn with_harmful_branch() -> Repository {
 
 #[test]
 fn the_command_in_the_error_fetches_what_the_clone_lacks() {
-    let origin = with_harmful_branch();
+    let origin = with_breaking_branch();
     let commit = origin.git("rev-parse main");
     for (options, revision) in [
         ("--depth=1", "origin/main"),
@@ -48,8 +50,9 @@ fn the_command_in_the_error_fetches_what_the_clone_lacks() {
 }
 
 #[test]
-fn a_revision_is_never_an_option_and_needs_a_repository() {
-    let repository = with_harmful_branch();
+fn invalid_revision_or_missing_repository_exits_with_code_2() {
+    let repository = with_breaking_branch();
+    // A revision that looks like an option must not reach Git as one.
     for revision in ["--output=written", "--all", "main..change", ""] {
         let failed = repository.run(&format!("check --since={revision}"));
         assert_eq!(failed.code, Some(2), "{failed:?}");
@@ -68,9 +71,9 @@ fn a_revision_is_never_an_option_and_needs_a_repository() {
 }
 
 #[test]
-fn nothing_is_written_and_line_ends_are_no_change() {
-    let repository = with_harmful_branch();
-    repository.write("orders/main.tf", READER.replace('\n', "\r\n"));
+fn since_writes_nothing_to_the_repository_and_ignores_line_ending_changes() {
+    let repository = with_breaking_branch();
+    repository.write("orders/main.tf", TOPIC_LOOKUP.replace('\n', "\r\n"));
     let read_index = || fs::read(repository.path(".git/index")).unwrap();
     let before = read_index();
     assert_eq!(repository.run("check --since=main").code, Some(1));
@@ -83,8 +86,8 @@ fn nothing_is_written_and_line_ends_are_no_change() {
 }
 
 #[test]
-fn the_workspace_can_be_a_part_of_the_repository() {
-    let repository = Repository::new(&[("live/events", TOPIC), ("live/orders", READER)]);
+fn since_works_when_the_workspace_is_a_subdirectory_of_the_repository() {
+    let repository = Repository::new(&[("live/events", TOPIC), ("live/orders", TOPIC_LOOKUP)]);
     repository.write("live/gantrycd.hcl", "");
     repository.write("live/events/main.tf", "");
     let findings = repository.findings("--since=HEAD live/events");
@@ -92,7 +95,7 @@ fn the_workspace_can_be_a_part_of_the_repository() {
 }
 
 #[test]
-fn a_submodule_has_its_older_commit() {
+fn submodule_is_compared_with_the_commit_recorded_in_the_base() {
     let modules = Repository::new(&[]);
     modules.write("topic/main.tf", TOPIC);
     modules.commit();
@@ -101,7 +104,7 @@ fn a_submodule_has_its_older_commit() {
           source = "../modules/topic"
         }
     "#};
-    let repository = Repository::new(&[("events", call), ("orders", READER)]);
+    let repository = Repository::new(&[("events", call), ("orders", TOPIC_LOOKUP)]);
     let source = modules.root().display();
     repository.git(&format!(
         "-c protocol.file.allow=always submodule add {source} modules"

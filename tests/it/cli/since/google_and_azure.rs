@@ -1,5 +1,6 @@
-//! Tests for dependencies and conflicts that are specific to Google Cloud and Azure, found without
-//! state.
+//! Tests for dependencies and conflicts that are specific to Google Cloud and Azure, most of which
+//! are found without state. A *slot* is a setting or name that only one resource can manage, and an
+//! *exclusive list* is one that removes the entries that other resources add.
 
 use indoc::{formatdoc, indoc};
 
@@ -8,7 +9,6 @@ use super::*;
 const GOOGLE: &str = r#"provider "google" { project = "acme-prod" }"#;
 
 const AZURE: &str = indoc! {r#"
-
     provider "azurerm" {
       subscription_id = "0a1b2c3d-0000-4000-8000-0a1b2c3d4e5f"
       features {}
@@ -30,7 +30,6 @@ fn with_provider(provider: &str, [a, b]: [&str; 2]) -> Repository {
 fn deleting_a_secret_that_cloud_run_names_warns() {
     let secret = r#"resource "google_secret_manager_secret" "db" { secret_id = "orders-db-url" }"#;
     let service = indoc! {r#"
-
         resource "google_cloud_run_v2_service" "api" {
           name     = "api"
           location = "us-central1"
@@ -52,9 +51,8 @@ fn deleting_a_secret_that_cloud_run_names_warns() {
 }
 
 #[test]
-fn a_grant_to_a_new_service_account_is_compared_with_a_binding() {
+fn iam_member_for_a_new_service_account_conflicts_with_a_binding_that_omits_it() {
     let binding = indoc! {r#"
-
         resource "google_project_iam_binding" "sql" {
           project = "acme-prod"
           role    = "roles/cloudsql.client"
@@ -62,7 +60,6 @@ fn a_grant_to_a_new_service_account_is_compared_with_a_binding() {
         }
     "#};
     let grant = indoc! {r#"
-
         resource "google_service_account" "worker" { account_id = "worker" }
         resource "google_project_iam_member" "sql" {
           project = "acme-prod"
@@ -86,13 +83,11 @@ fn a_grant_to_a_new_service_account_is_compared_with_a_binding() {
 #[test]
 fn renaming_one_of_two_equal_service_accounts_is_only_a_note() {
     let accounts = indoc! {r#"
-
         resource "google_service_account" "first" { account_id = "deployer" }
         resource "google_service_account" "second" { account_id = "deployer" }
         output "id" { value = google_service_account.second.email }
     "#};
     let grant = indoc! {r#"
-
         resource "google_project_iam_member" "deploy" {
           project = "acme-prod"
           role    = "roles/run.admin"
@@ -108,15 +103,16 @@ fn renaming_one_of_two_equal_service_accounts_is_only_a_note() {
         &format!("{second}\"releaser"),
     );
     let findings = repository.new_findings();
-    assert_says(
+    assert_contains_but_not(
         &findings.join("\n"),
         "information duplicate-in-stack",
         "warning",
     );
 }
 
-/// Each entry is a resource type, its arguments, and the data source through which it refers to its
-/// parent. `KEY` stands for the value that decides whether two resources collide.
+/// Each entry is a resource type, its arguments, and the type of the data source that looks up its
+/// parent, if any. `PARENT` stands for the parent's ID, and `KEY` for the value that decides
+/// whether two resources collide.
 const SLOTS: &[(&str, &str, &str)] = &[
     (
         "azurerm_firewall_application_rule_collection",
@@ -203,6 +199,7 @@ const SLOTS: &[(&str, &str, &str)] = &[
     ("google_logging_organization_sink", r#"org_id = "KEY""#, ""),
 ];
 
+/// The arguments of a firewall rule collection, whose priority has to be unique.
 const COLLECTION: &str = r#"
   resource_group_name = "hub"
   azure_firewall_name = "egress"
@@ -234,7 +231,7 @@ fn fill_slots(key: &str) -> String {
 
 #[test]
 fn resources_under_the_same_parent_collide_and_others_do_not() {
-    let repository = with_provider(&format!("{GOOGLE}{AZURE}"), [&fill_slots("100"), ""]);
+    let repository = with_provider(&format!("{GOOGLE}\n{AZURE}"), [&fill_slots("100"), ""]);
     repository.write("b/main.tf", fill_slots("200"));
     assert_eq!(repository.findings("--only=same-slot"), NOTHING);
 
@@ -251,16 +248,14 @@ fn resources_under_the_same_parent_collide_and_others_do_not() {
 }
 
 #[test]
-fn a_management_group_removes_a_subscription_that_it_does_not_list() {
+fn subscription_association_conflicts_with_a_management_group_that_omits_it() {
     let group = indoc! {r#"
-
         resource "azurerm_management_group" "shop" {
           name             = "shop"
           subscription_ids = ["LISTED"]
         }
     "#};
     let association = indoc! {r#"
-
         resource "azurerm_management_group_subscription_association" "web" {
           management_group_id = "/providers/Microsoft.Management/managementGroups/shop"
           subscription_id     = "/subscriptions/0a1b2c3d-0000-4000-8000-000000000002"
@@ -281,7 +276,6 @@ fn two_assignments_of_a_role_to_the_same_managed_identity_collide() {
     let principal = |last: u8| format!("0a1b2c3d-0000-4000-8000-00000000000{last}");
     let assign = |principal: &str| {
         formatdoc! {r#"
-
             resource "azurerm_role_assignment" "reader" {{
               scope                = "{scope}"
               role_definition_name = "Reader"
@@ -290,7 +284,6 @@ fn two_assignments_of_a_role_to_the_same_managed_identity_collide() {
         "#}
     };
     let lookup = indoc! {r#"
-
         data "azurerm_user_assigned_identity" "app" {
           name                = "orders"
           resource_group_name = "identities"

@@ -1,4 +1,6 @@
-//! Tests that the output says so when a search for consumers or moves is truncated by a limit.
+//! Tests that the output says so when a search for consumers or moves is truncated by a size limit.
+//! The tests lower two limits: `StackSteps` caps the evaluation steps in one stack, and
+//! `MoveOrigins` caps the candidates for where a block was moved from.
 
 use gantrycd_base::limits::TEST_LIMITS_ENV_VAR;
 use gantrycd_support::example::Example;
@@ -13,7 +15,8 @@ const ROLE: &str = indoc! {r#"
     }
 "#};
 
-/// The plan does not need `role`, so only the search for links evaluates it.
+/// Refers to [`ROLE`] through an expression that exceeds [`FEW_STEPS`]. Planning doesn't need
+/// `role`, so only the search for consumers evaluates it.
 const PROFILE: &str = indoc! {r#"
     resource "aws_iam_instance_profile" "p" {
       name = "p"
@@ -23,7 +26,8 @@ const PROFILE: &str = indoc! {r#"
 
 const FEW_STEPS: &str = r#"{"StackSteps": 500}"#;
 
-/// The exit code and both streams of a run with a cache.
+/// Runs gantrycd-ls with `limits` as JSON overrides and with caching enabled. Returns the exit
+/// code, and stdout followed by stderr.
 fn run_with_limits(
     repository: &Repository,
     cache: &Example,
@@ -41,7 +45,7 @@ fn run_with_limits(
 }
 
 #[test]
-fn a_cut_search_for_users_counts_while_an_object_is_removed() {
+fn truncated_consumer_search_is_reported_by_check_only_if_an_object_is_deleted() {
     let (repository, cache) = (
         Repository::new(&[("a", PROFILE), ("b", ROLE)]),
         Example::empty(),
@@ -60,7 +64,7 @@ fn a_cut_search_for_users_counts_while_an_object_is_removed() {
         "{details}"
     );
 
-    // The cache must not keep the results of other limits.
+    // Results that were cached under different limits must not be reused.
     let complete = run("", "check --since=HEAD");
     assert!(
         complete.contains("warning[breaks-reader]") && !complete.contains("limit"),
@@ -70,7 +74,7 @@ fn a_cut_search_for_users_counts_while_an_object_is_removed() {
 }
 
 #[test]
-fn a_cut_search_for_moves_fails_if_data_may_move() {
+fn truncated_move_search_fails_only_if_a_table_may_have_moved() {
     let table = |name| {
         formatdoc! {r#"
             resource "aws_dynamodb_table" "t" {{
@@ -85,7 +89,7 @@ fn a_cut_search_for_moves_fails_if_data_may_move() {
     for name in ["dev", "prod"] {
         repository.write(&format!("{name}/app/main.tf"), "");
     }
-    // No stack gains a table.
+    // No stack adds a table, so nothing can have moved.
     assert!(!run(none).1.contains("limit"));
 
     for name in ["dev", "prod"] {
@@ -98,7 +102,7 @@ fn a_cut_search_for_moves_fails_if_data_may_move() {
         "{text}"
     );
 
-    // The names show both moves, although the address is too common.
+    // The table names identify both moves, although too many stacks share the address.
     let (_, text) = run(one);
     assert!(
         text.contains("unfinished-move") && !text.contains("limit"),
@@ -107,7 +111,7 @@ fn a_cut_search_for_moves_fails_if_data_may_move() {
 }
 
 #[test]
-fn merges_beyond_the_limit_are_found_between_neighbours() {
+fn merges_of_sibling_stacks_are_found_even_beyond_the_move_limit() {
     let key = "resource \"aws_kms_key\" \"main\" {}\n";
     let repository = Repository::new(&[
         ("dev/old", key),

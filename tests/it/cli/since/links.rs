@@ -1,19 +1,23 @@
-//! Tests that without state, a matching string only links two stacks if no other evidence, such as
-//! the resource type or the parent object, contradicts the match.
+//! Tests for links, the dependencies that are inferred when one stack mentions the name of another
+//! stack's object. Without state, a matching string only links two stacks if no other evidence,
+//! such as the resource type or the parent object, contradicts the match.
 
 use indoc::formatdoc;
 
 use super::*;
 
+/// Returns a block named `x`. In `body`, `; ` separates the lines.
 fn block(header: &str, body: &str) -> String {
+    let body = body.replace("; ", "\n");
     formatdoc! {r#"
         {header} "x" {{
-          {}
+          {body}
         }}
-    "#, body.replace("; ", "\n")}
+    "#}
 }
 
-fn list_pairs(stacks: &[(&str, &str)]) -> Vec<String> {
+/// Lists the dependencies that `graph` finds among these stacks, as `CONSUMER OWNER`.
+fn list_dependencies(stacks: &[(&str, &str)]) -> Vec<String> {
     let graph = json(&Repository::new(stacks).run("graph --format=json"));
     let lines = graph["dependencies"].as_array().unwrap().iter();
     lines
@@ -25,16 +29,17 @@ fn list_pairs(stacks: &[(&str, &str)]) -> Vec<String> {
         .collect()
 }
 
+/// Asserts that a stack with the code `linked` depends on `owner`, and one with `other` doesn't.
 #[track_caller]
 fn assert_only_first_links(owner: &str, [linked, other]: [String; 2]) {
     assert_eq!(
-        list_pairs(&[("a", owner), ("b", &linked), ("c", &other)]),
+        list_dependencies(&[("a", owner), ("b", &linked), ("c", &other)]),
         ["b a"]
     );
 }
 
 #[test]
-fn the_type_must_fit() {
+fn matching_name_links_stacks_only_if_the_resource_type_fits() {
     let name = r#"name = "web-shop""#;
     assert_only_first_links(
         &block(r#"resource "aws_cloudwatch_log_group""#, name),
@@ -49,11 +54,11 @@ fn the_type_must_fit() {
         r#"name = "other"; chart = "reloader""#,
     ]
     .map(|it| block(r#"resource "helm_release""#, it));
-    assert!(list_pairs(&[("a", &own), ("b", &other)]).is_empty());
+    assert!(list_dependencies(&[("a", &own), ("b", &other)]).is_empty());
 }
 
 #[test]
-fn a_module_that_is_not_installed_owns_only_its_name() {
+fn uninstalled_module_is_linked_only_through_its_name_argument() {
     let call = block(
         "module",
         r#"source = "acme/api-management-api/azurerm"; name = "orders-api"; api_management_name = "shop-apim""#,
@@ -71,7 +76,7 @@ fn a_module_that_is_not_installed_owns_only_its_name() {
 }
 
 #[test]
-fn an_unknown_name_needs_a_literal_text() {
+fn partly_unknown_name_links_stacks_only_if_it_contains_literal_text() {
     for (name, count) in [("\"shop-${var.env}\"", 1), ("var.env", 0)] {
         let [owner, user] = ["resource", "data"].map(|it| {
             block(
@@ -80,7 +85,7 @@ fn an_unknown_name_needs_a_literal_text() {
             )
         });
         assert_eq!(
-            list_pairs(&[("a", &owner), ("b", &user)]).len(),
+            list_dependencies(&[("a", &owner), ("b", &user)]).len(),
             count,
             "{name}"
         );
@@ -88,7 +93,7 @@ fn an_unknown_name_needs_a_literal_text() {
 }
 
 #[test]
-fn another_parent_has_another_object() {
+fn same_name_under_a_different_parent_does_not_link_stacks() {
     let vault = block(r#"data "azurerm_key_vault""#, r#"name = "PARENT""#);
     for template in [
         block(
@@ -118,7 +123,7 @@ fn another_parent_has_another_object() {
 }
 
 #[test]
-fn of_several_guesses_only_a_nearer_one_links() {
+fn ambiguous_name_links_only_to_the_owner_in_the_same_environment() {
     let [owner, user] = ["resource", "data"].map(|it| {
         block(
             &format!("variable \"env\" {{}}\n{it} \"aws_sqs_queue\""),
@@ -131,5 +136,5 @@ fn of_several_guesses_only_a_nearer_one_links() {
         ("prod/web", &user),
         ("lab/web", &user),
     ];
-    assert_eq!(list_pairs(&stacks), ["prod/web prod/base"]);
+    assert_eq!(list_dependencies(&stacks), ["prod/web prod/base"]);
 }

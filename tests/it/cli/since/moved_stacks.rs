@@ -1,5 +1,6 @@
-//! Tests for changes that move a whole stack to a different state address, such as a new backend
-//! key.
+//! Tests for changes that point a whole stack at a different state address, such as a new backend
+//! key. `abandoned-state` warns that its resources stay behind at the old address, and
+//! `missing-stack` warns the stacks that still read from there.
 
 use indoc::{formatdoc, indoc};
 use serde_json::json;
@@ -10,6 +11,7 @@ const ABANDONED: [&str; 1] = ["warning abandoned-state a"];
 const KEY: &str = r#"key    = "a""#;
 const NEW_KEY: &str = r#"key = "live/a""#;
 
+/// A Terragrunt root file that derives each unit's backend key from its directory.
 const ROOT: &str = indoc! {r#"
     remote_state {
       backend  = "s3"
@@ -25,11 +27,14 @@ const UNIT: &str = indoc! {r#"
 "#};
 
 impl Repository {
+    /// Caches a state that contains the topic, at the stack's current state address.
     fn import_topic(&self, stack: &str) {
         let attributes = json!({ "arn": TOPIC_ARN, "name": "sales" });
         self.import_state(stack, &[("aws_sns_topic.sales", attributes)]);
     }
 
+    /// Moves the backend key of stack `a` into `dev.tfbackend` and `prod.tfbackend`, with these
+    /// values.
     fn split_into_backend_files(&self, keys: [&str; 2]) {
         self.edit("a/setup.tf", KEY, "");
         for (name, key) in ["dev", "prod"].into_iter().zip(keys) {
@@ -37,6 +42,7 @@ impl Repository {
         }
     }
 
+    /// Lists the `abandoned-state` findings of `check` with these options.
     fn abandoned(&self, options: &str) -> Vec<String> {
         self.findings(&format!("--only=abandoned-state {options}"))
     }
@@ -44,7 +50,7 @@ impl Repository {
 
 #[test]
 #[ignore = "slow"]
-fn a_new_address_is_reported_until_it_has_the_state() {
+fn changed_backend_is_reported_until_the_new_address_contains_the_state() {
     for (old, new) in [(KEY, NEW_KEY), ("states", "other"), ("s3", "oss")] {
         for has_copy in [false, true] {
             let repository = Repository::new(&[("a", TOPIC), ("b", BUCKET)]);
@@ -62,7 +68,7 @@ fn a_new_address_is_reported_until_it_has_the_state() {
 }
 
 #[test]
-fn a_backend_in_an_unread_file_has_not_changed() {
+fn unreadable_backend_file_is_not_mistaken_for_a_changed_backend() {
     let owner = format!("{TOPIC}\noutput \"id\" {{ value = 1 }}\n");
     let repository = Repository::new(&[("a", &owner), ("b", &remote_state("a"))]);
     let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
@@ -80,7 +86,7 @@ fn a_backend_in_an_unread_file_has_not_changed() {
 }
 
 #[test]
-fn an_empty_state_at_the_new_address_is_no_move() {
+fn empty_state_at_the_new_address_confirms_that_resources_will_be_recreated() {
     let repository = Repository::new(&[("a", TOPIC)]);
     repository.edit("a/setup.tf", KEY, NEW_KEY);
     let text = repository.run("check --since=HEAD").out;
@@ -97,7 +103,7 @@ fn an_empty_state_at_the_new_address_is_no_move() {
 }
 
 #[test]
-fn a_new_workspace_name_is_a_reminder_to_rename_the_workspace() {
+fn changed_cloud_workspace_name_suggests_renaming_the_workspace() {
     for block in ["cloud", r#"backend "remote""#] {
         let setup = formatdoc! {r#"
             terraform {{
@@ -142,7 +148,7 @@ fn a_new_workspace_name_is_a_reminder_to_rename_the_workspace() {
 }
 
 #[test]
-fn a_lost_backend_fails_only_with_recorded_resources() {
+fn deleted_backend_block_fails_only_if_the_cached_state_contains_resources() {
     for has_copy in [false, true] {
         let repository = Repository::new(&[("a", TOPIC)]);
         if has_copy {
@@ -175,7 +181,7 @@ fn a_moved_unit_is_reported_with_the_unit_that_depends_on_it() {
 }
 
 #[test]
-fn a_stored_copy_follows_a_moved_directory_by_its_ids() {
+fn cached_state_is_matched_to_a_moved_directory_by_its_resource_ids() {
     let repository = Repository::new(&[("old", TOPIC), ("b", BUCKET)]);
     repository.import_topic("old");
     repository.rename("old", "a");
@@ -183,13 +189,13 @@ fn a_stored_copy_follows_a_moved_directory_by_its_ids() {
     repository.add_stack("a", TOPIC);
     assert_eq!(repository.abandoned(""), ABANDONED);
     assert_eq!(repository.abandoned("--since=HEAD a"), ABANDONED);
-    // As after `state push`, the new state has another lineage.
+    // The new state has a different lineage, as it would after `state push`.
     repository.import_topic("a");
     assert_eq!(repository.findings(""), NOTHING);
 }
 
 #[test]
-fn a_split_into_backend_files_is_one_finding() {
+fn splitting_a_stack_into_backend_files_reports_the_abandoned_state_once() {
     for has_copy in [false, true] {
         let repository = Repository::new(&[("a", TOPIC), ("b", &remote_state("a"))]);
         if has_copy {
@@ -221,7 +227,7 @@ fn each_directory_of_a_split_is_reported() {
 }
 
 #[test]
-fn a_local_state_stays_behind_when_a_backend_is_added() {
+fn adding_a_backend_warns_if_a_local_state_file_is_left_behind() {
     let repository = Repository::new(&[]);
     repository.write("a/main.tf", TOPIC);
     repository.commit();
@@ -233,7 +239,7 @@ fn a_local_state_stays_behind_when_a_backend_is_added() {
 }
 
 #[test]
-fn changes_that_leave_no_resources_behind_are_quiet() {
+fn changes_that_leave_no_resources_behind_are_not_reported() {
     let changes: [fn(&Repository); 10] = [
         |it| it.add_stack("new", BUCKET),
         |it| it.rename("a", "live/a"),
@@ -276,7 +282,7 @@ fn changes_that_leave_no_resources_behind_are_quiet() {
 }
 
 #[test]
-fn a_new_prefix_counts_if_the_stack_uses_workspaces() {
+fn new_workspace_key_prefix_is_reported_only_if_the_stack_uses_workspaces() {
     let named = TOPIC.replace(r#"= "sales""#, "= terraform.workspace");
     for (content, count) in [(&*named, 1), (TOPIC, 0)] {
         let repository = Repository::new(&[("a", content)]);
@@ -290,7 +296,7 @@ fn a_new_prefix_counts_if_the_stack_uses_workspaces() {
 }
 
 #[test]
-fn a_unit_without_its_module_is_known_by_its_source_and_its_inputs() {
+fn moved_unit_with_an_undownloaded_module_is_recognized_by_source_and_inputs() {
     let unit = |version: &str, name: &str| {
         let source = format!("git::https://example.com/m?ref={version}");
         format!("{UNIT}terraform {{ source = {source:?} }}\ninputs = {{ name = {name:?} }}\n")

@@ -1,5 +1,6 @@
 //! Tests for moving a resource between stacks, where a single change cuts a block from `shop` and
-//! pastes it into `orders`.
+//! pastes it into `orders`. The move is unfinished until `orders` has an `import` block and `shop`
+//! has a `removed` block, which `finish-move` can write.
 
 use indoc::indoc;
 
@@ -12,6 +13,7 @@ const TABLE: &str = indoc! {r#"
 "#};
 const KEY: &str = "resource \"aws_kms_key\" \"main\" {}\n";
 
+/// Commits `blocks` in stack `shop`, then moves them to `orders/pasted.tf` without committing.
 fn paste(blocks: &str) -> Repository {
     let repository = Repository::new(&[("shop", blocks), ("orders", &format!("{BUCKET}{TOPIC}"))]);
     repository.write("shop/main.tf", "");
@@ -19,7 +21,9 @@ fn paste(blocks: &str) -> Repository {
     repository
 }
 
-fn store_states(repository: &Repository, further: &[(&str, Value)]) {
+/// Caches a state with the table and the `further` resources for `shop`, and an empty one for
+/// `orders`.
+fn import_states(repository: &Repository, further: &[(&str, Value)]) {
     let arn = "arn:aws:dynamodb:eu-west-1:111122223333:table/orders";
     let table = (
         "aws_dynamodb_table.orders",
@@ -30,7 +34,7 @@ fn store_states(repository: &Repository, further: &[(&str, Value)]) {
 }
 
 #[test]
-fn a_move_needs_no_state_but_its_fix_does() {
+fn move_is_reported_without_state_but_its_fix_asks_for_state() {
     let expected = [
         "warning unfinished-move orders",
         "warning unfinished-move shop",
@@ -49,7 +53,7 @@ fn a_move_needs_no_state_but_its_fix_does() {
 }
 
 #[test]
-fn a_block_that_the_other_stack_had_before_does_not_move() {
+fn block_that_already_existed_in_the_other_stack_is_not_a_move() {
     let repository = Repository::new(&[("shop", KEY), ("orders", KEY)]);
     repository.write("shop/main.tf", "");
     repository.write("orders/more.tf", TOPIC);
@@ -57,9 +61,9 @@ fn a_block_that_the_other_stack_had_before_does_not_move() {
 }
 
 #[test]
-fn the_gates_fail_until_the_command_has_written_the_blocks() {
+fn check_and_affected_fail_until_finish_move_has_written_the_blocks() {
     let repository = paste(TABLE);
-    store_states(&repository, &[]);
+    import_states(&repository, &[]);
     let gates = [
         "check --fix",
         "check shop",
@@ -82,11 +86,11 @@ fn the_gates_fail_until_the_command_has_written_the_blocks() {
 }
 
 #[test]
-fn one_refused_move_keeps_all_files_as_they_are() {
+fn finish_move_writes_nothing_if_one_of_the_moves_is_refused() {
     let repository = paste(TABLE);
     repository.add_stack("keys", r#"resource "aws_iam_access_key" "ci" {}"#);
     repository.import_state("keys", &[]);
-    store_states(
+    import_states(
         &repository,
         &[("aws_iam_access_key.ci", json!({ "id": "ci" }))],
     );
@@ -103,9 +107,9 @@ fn one_refused_move_keeps_all_files_as_they_are() {
 }
 
 #[test]
-fn the_command_names_the_data_that_no_move_keeps() {
+fn finish_move_names_a_table_that_will_still_be_destroyed() {
     let repository = paste(&TABLE.replace("= \"orders", "= \"sales"));
-    store_states(&repository, &[]);
+    import_states(&repository, &[]);
     let messages = repository.run("finish-move").err;
     assert!(
         messages.contains("still destroys `aws_dynamodb_table.orders` in stack `shop`"),
@@ -114,12 +118,12 @@ fn the_command_names_the_data_that_no_move_keeps() {
 }
 
 #[test]
-fn a_baseline_accepts_no_further_loss() {
+fn baseline_does_not_suppress_the_loss_of_an_additional_object() {
     let repository = paste(TABLE);
-    store_states(&repository, &[]);
+    import_states(&repository, &[]);
     repository.run("check --write-baseline known.json");
     assert_eq!(repository.run("check --baseline known.json").code, Some(0));
-    store_states(
+    import_states(
         &repository,
         &[(
             "aws_s3_bucket.logs",
@@ -133,7 +137,7 @@ fn a_baseline_accepts_no_further_loss() {
 }
 
 #[test]
-fn a_written_import_needs_only_a_removed_block() {
+fn move_with_a_handwritten_import_only_asks_for_a_removed_block() {
     let repository = paste(indoc! {r#"
         resource "helm_release" "web" {
           name = "web"
@@ -163,7 +167,7 @@ fn a_written_import_needs_only_a_removed_block() {
 }
 
 #[test]
-fn the_losses_of_one_module_name_the_block_that_keeps_them() {
+fn renamed_module_suggests_a_moved_block_and_deleted_module_a_removed_block() {
     let repository =
         Repository::new(&[("shop", "module \"old\" { source = \"../modules/data\" }\n")]);
     repository.write("modules/data/main.tf", [TABLE, BUCKET].concat());

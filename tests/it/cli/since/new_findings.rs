@@ -1,17 +1,19 @@
-//! Tests that `check --since` reports the findings that a change introduces, but not those that
-//! already existed.
+//! Tests that `check --since` reports the *new* findings that a change introduces, but not the
+//! *old* ones that already exist in the base revision.
 
 use indoc::{formatdoc, indoc};
 
 use super::*;
 
+/// A queue with a misused identity tag, which triggers `bare-null`.
 const BARE_NULL: &str = indoc! {r#"
     resource "aws_sqs_queue" "jobs" {
       tags = { "gantrycd:resource-identity" = null }
     }
 "#};
 
-/// Has a duplicate, a missing output, a wrong tag and a syntax error.
+/// Commits stacks that already contain a duplicate, a missing output, a misused tag and a syntax
+/// error.
 fn with_old_findings() -> Repository {
     let repository = Repository::new(&[("a", BUCKET), ("b", BUCKET), ("c", &remote_state("a"))]);
     repository.write("b/queue.tf", BARE_NULL);
@@ -45,7 +47,7 @@ fn older_findings_are_counted_and_not_shown() {
 }
 
 #[test]
-fn a_further_copy_of_an_old_finding_is_new() {
+fn another_occurrence_of_an_existing_finding_is_reported_as_new() {
     let repository = with_old_findings();
     repository.write("a/queue.tf", BARE_NULL);
     repository.add_stack("e", &remote_state("a"));
@@ -60,7 +62,7 @@ fn a_further_copy_of_an_old_finding_is_new() {
 }
 
 #[test]
-fn moved_files_and_stacks_keep_their_findings_old() {
+fn moving_files_or_stacks_does_not_make_their_findings_new() {
     let repository = with_old_findings();
     repository.rename("b/queue.tf", "b/jobs.tf");
     assert_eq!(repository.new_findings(), NOTHING);
@@ -78,8 +80,8 @@ fn moved_files_and_stacks_keep_their_findings_old() {
 }
 
 #[test]
-fn a_problem_that_the_tip_has_is_old() {
-    let repository = Repository::new(&[("a", BUCKET), ("reader", READER)]);
+fn duplicate_that_already_exists_on_main_is_not_new() {
+    let repository = Repository::new(&[("a", BUCKET), ("reader", TOPIC_LOOKUP)]);
     repository.git("branch change");
     repository.add_stack("events", TOPIC);
     repository.add_stack("b", BUCKET);
@@ -93,7 +95,7 @@ fn a_problem_that_the_tip_has_is_old() {
 }
 
 #[test]
-fn a_stack_that_was_applied_before_its_merge_is_new() {
+fn duplicate_in_a_stack_applied_before_its_merge_is_still_new() {
     let repository = Repository::new(&[("a", BUCKET)]);
     repository.add_stack("b", BUCKET);
     let row = [(
@@ -109,7 +111,7 @@ fn a_stack_that_was_applied_before_its_merge_is_new() {
 }
 
 #[test]
-fn new_settings_make_no_finding_new_except_their_own() {
+fn settings_edit_reports_its_own_mistakes_but_not_the_findings_it_reveals() {
     let bucket = indoc! {r#"
         variable "name" {}
         resource "aws_s3_bucket" "b" {
@@ -141,8 +143,8 @@ fn new_settings_make_no_finding_new_except_their_own() {
 }
 
 #[test]
-fn the_harm_of_a_plan_is_never_old() {
-    let repository = Repository::new(&[("events", ""), ("orders", READER)]);
+fn breaking_change_in_a_plan_file_is_always_reported_as_new() {
+    let repository = Repository::new(&[("events", ""), ("orders", TOPIC_LOOKUP)]);
     let attributes = json!({ "arn": TOPIC_ARN, "name": "sales" });
     repository.import_state("events", &[("aws_sns_topic.sales", attributes.clone())]);
     repository.import_state(
@@ -169,7 +171,7 @@ fn the_harm_of_a_plan_is_never_old() {
 }
 
 #[test]
-fn another_unset_variable_may_have_the_same_id() {
+fn switching_the_consumer_to_another_unset_variable_keeps_the_warning() {
     let alarm = indoc! {r#"
         variable "topics" {}
         resource "aws_cloudwatch_metric_alarm" "a" {
@@ -192,7 +194,7 @@ fn another_unset_variable_may_have_the_same_id() {
 }
 
 #[test]
-fn an_edited_default_counts_if_the_state_agrees_with_the_old_one() {
+fn edited_default_is_reported_only_if_the_state_matches_the_old_default() {
     let named = indoc! {r#"
         variable "name" {
           default = "OLD"
@@ -210,6 +212,8 @@ fn an_edited_default_counts_if_the_state_agrees_with_the_old_one() {
           name = "sales"
         }
     "#};
+    // Each case is the owner's code, the topic's instance key in the state, the old and new
+    // defaults, and whether the edit is predicted to break the consumer.
     for (content, key, [old, new], is_predicted) in [
         (named, "", ["sales", "orders"], true),
         (named, "", ["overridden", "orders"], false),
@@ -218,7 +222,7 @@ fn an_edited_default_counts_if_the_state_agrees_with_the_old_one() {
     ] {
         let stacks = [
             ("events", &*content.replace("OLD", old)),
-            ("orders", READER),
+            ("orders", TOPIC_LOOKUP),
         ];
         let repository = Repository::new(&stacks);
         let attributes = json!({ "arn": TOPIC_ARN, "name": "sales" });
@@ -234,13 +238,13 @@ fn an_edited_default_counts_if_the_state_agrees_with_the_old_one() {
 }
 
 #[test]
-fn an_edited_name_counts_if_the_state_agrees_with_the_default_in_it() {
+fn edited_name_is_reported_only_if_the_state_matches_the_default_it_uses() {
     for (default, is_predicted) in [("sales", true), ("overridden", false)] {
         let owner = formatdoc! {r#"
             variable "name" {{ default = "{default}" }}
             resource "aws_sns_topic" "sales" {{ name = var.name }}
         "#};
-        let repository = Repository::new(&[("events", &owner), ("orders", READER)]);
+        let repository = Repository::new(&[("events", &owner), ("orders", TOPIC_LOOKUP)]);
         let attributes = json!({ "arn": TOPIC_ARN, "name": "sales" });
         repository.import_state("events", &[("aws_sns_topic.sales", attributes.clone())]);
         repository.import_state("orders", &[("data.aws_sns_topic.sales", attributes)]);
@@ -253,7 +257,8 @@ fn an_edited_name_counts_if_the_state_agrees_with_the_default_in_it() {
 }
 
 #[test]
-fn an_edited_count_needs_a_state_that_shows_the_default() {
+fn edited_count_is_reported_only_if_the_state_confirms_the_default() {
+    // The topic exists, which proves the value of `var.env` for `==` but not for `!=`.
     for (condition, is_predicted) in [(r#"== "dev""#, true), (r#"!= "test""#, false)] {
         let owner = formatdoc! {r#"
             variable "env" {{ default = "dev" }}
@@ -262,7 +267,7 @@ fn an_edited_count_needs_a_state_that_shows_the_default() {
               name  = "sales"
             }}
         "#};
-        let repository = Repository::new(&[("events", &owner), ("orders", READER)]);
+        let repository = Repository::new(&[("events", &owner), ("orders", TOPIC_LOOKUP)]);
         let attributes = json!({ "arn": TOPIC_ARN, "name": "sales" });
         repository.import_state("events", &[("aws_sns_topic.sales[0]", attributes.clone())]);
         repository.import_state("orders", &[("data.aws_sns_topic.sales", attributes)]);
@@ -274,7 +279,7 @@ fn an_edited_count_needs_a_state_that_shows_the_default() {
 }
 
 #[test]
-fn a_duplicate_stays_old_when_its_import_block_is_deleted() {
+fn deleting_an_import_block_does_not_make_an_existing_duplicate_new() {
     let account = indoc! {r#"
         resource "azurerm_cosmosdb_account" "a" {
           name = "shop"
@@ -298,7 +303,7 @@ fn a_duplicate_stays_old_when_its_import_block_is_deleted() {
 }
 
 #[test]
-fn a_new_label_keeps_an_old_duplicate_in_a_stack_old() {
+fn renaming_a_resource_does_not_make_an_existing_duplicate_in_its_stack_new() {
     let topic = |label: &str| TOPIC.replacen("sales", label, 1);
     for account in ["allowed_account_ids", "# allowed_account_ids"] {
         let repository = Repository::new(&[("a", &(topic("one") + &topic("two")))]);

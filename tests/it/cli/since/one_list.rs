@@ -1,24 +1,27 @@
 //! Tests that the editor and `check --since` agree on problems, help text and fixes, because both
-//! derive them from the same comparison with the base revision.
+//! derive them from the same comparison with the base revision. In the editor, that comparison runs
+//! as a background job, which `Hold::Job` pauses.
 
 use gantrycd_support::test_editor::Hold;
 use indoc::{formatdoc, indoc};
 
-use super::behind::{behind, bucket};
+use super::behind::{branch_behind_main, bucket};
 use super::early_apply::{topic, with_applied_reader};
 use super::*;
 
-const BUCKET_READER: &str = indoc! {r#"
+const BUCKET_LOOKUP: &str = indoc! {r#"
     data "aws_s3_bucket" "logs" {
       bucket = "shop-logs"
     }
 "#};
 
+/// Cuts the bucket from stack `a` and pastes it into stack `b`.
 pub(super) fn move_bucket(repository: &Repository) {
     repository.write("a/main.tf", "\n");
     repository.write("b/main.tf", BUCKET);
 }
 
+/// Caches a state with the bucket for stack `a`, and an empty one for stack `b`.
 pub(super) fn apply_bucket(repository: &Repository) {
     let mut attributes = bucket("logs");
     attributes["id"] = "shop-logs".into();
@@ -26,15 +29,16 @@ pub(super) fn apply_bucket(repository: &Repository) {
     repository.import_state("b", &[]);
 }
 
+/// Returns the titles of the code actions at the start of a file, as a JSON array.
 fn list_actions(editor: &mut TestEditor, file: &str) -> String {
-    let actions = editor.code_actions(file, [0, 0, 0, 0], None);
+    let actions = editor.code_actions(file, FILE_START, None);
     Value::from_iter(actions.iter().map(|it| it["title"].clone())).to_string()
 }
 
 #[test]
-fn an_ignore_comment_is_not_offered_for_a_move_and_ends_none() {
+fn ignore_comment_is_not_offered_for_an_unfinished_move_and_does_not_suppress_it() {
     for has_states in [false, true] {
-        let repository = behind(&[("a", BUCKET), ("b", ""), ("c", "")], |it| {
+        let repository = branch_behind_main(&[("a", BUCKET), ("b", ""), ("c", "")], |it| {
             it.write("c/main.tf", TOPIC)
         });
         if has_states {
@@ -55,8 +59,8 @@ fn an_ignore_comment_is_not_offered_for_a_move_and_ends_none() {
 }
 
 #[test]
-fn the_reader_of_a_moved_object_gets_the_help_of_the_move() {
-    let repository = Repository::new(&[("a", BUCKET), ("b", ""), ("c", BUCKET_READER)]);
+fn consumer_of_a_moved_object_is_grouped_with_the_move_and_shares_its_help() {
+    let repository = Repository::new(&[("a", BUCKET), ("b", ""), ("c", BUCKET_LOOKUP)]);
     apply_bucket(&repository);
     repository.import_state("c", &[("data.aws_s3_bucket.logs", bucket("logs"))]);
     move_bucket(&repository);
@@ -79,7 +83,7 @@ fn the_reader_of_a_moved_object_gets_the_help_of_the_move() {
 }
 
 #[test]
-fn the_key_of_another_stack_is_restored_and_no_state_is_copied() {
+fn taking_the_backend_key_of_another_stack_advises_restoring_it_not_migrating() {
     for has_states in [false, true] {
         let repository = Repository::new(&[("a", BUCKET), ("b", TOPIC), ("c", &remote_state("b"))]);
         if has_states {
@@ -103,7 +107,7 @@ fn the_key_of_another_stack_is_restored_and_no_state_is_copied() {
 }
 
 #[test]
-fn the_base_shows_that_nothing_has_moved() {
+fn deleting_one_copy_of_an_existing_duplicate_is_not_an_unfinished_move() {
     let repository = Repository::new(&[("a", TOPIC), ("b", TOPIC)]);
     repository.import_state("a", &[("aws_sns_topic.sales", topic("sales"))]);
     repository.write("a/main.tf", "\n");
@@ -115,9 +119,9 @@ fn the_base_shows_that_nothing_has_moved() {
 }
 
 #[test]
-fn an_assumed_reader_leaves_the_error_for_a_proven_one() {
+fn consumer_without_state_does_not_downgrade_the_error_for_one_with_state() {
     let repository = with_applied_reader(TOPIC);
-    repository.add_stack("c", READER);
+    repository.add_stack("c", TOPIC_LOOKUP);
     repository.commit();
     repository.write("a/main.tf", "\n");
     assert_eq!(repository.new_findings(), ["error breaks-reader a"]);
@@ -128,10 +132,10 @@ fn an_assumed_reader_leaves_the_error_for_a_proven_one() {
 }
 
 #[test]
-fn an_old_duplicate_stays_in_a_stack_that_gets_an_assumed_state() {
+fn existing_duplicate_stays_an_error_in_a_stack_with_assumed_state() {
     let repository = Repository::new(&[
         ("a", &[BUCKET, TOPIC].concat()),
-        ("b", &[BUCKET, READER].concat()),
+        ("b", &[BUCKET, TOPIC_LOOKUP].concat()),
         ("c", BUCKET),
     ]);
     let mut editor = TestEditor::start(repository.root());
@@ -146,10 +150,15 @@ fn an_old_duplicate_stays_in_a_stack_that_gets_an_assumed_state() {
 }
 
 #[test]
-fn each_repository_of_a_window_names_its_own_base() {
-    let other = behind(&[("x", "")], |it| it.write("x/main.tf", "locals {}\n"));
-    let own = Repository::new(&[("a", &[BUCKET, TOPIC].concat()), ("b", ""), ("c", READER)]);
+fn each_repository_in_a_multi_root_workspace_names_its_own_base() {
+    let other = branch_behind_main(&[("x", "")], |it| it.write("x/main.tf", "locals {}\n"));
+    let own = Repository::new(&[
+        ("a", &[BUCKET, TOPIC].concat()),
+        ("b", ""),
+        ("c", TOPIC_LOOKUP),
+    ]);
     let parent = Example::empty();
+    // Moves both repositories under one directory for long enough to collect the diagnostics.
     let show = || {
         for (name, repository) in [("own", &own), ("other", &other)] {
             fs::rename(repository.root(), parent.path(name)).unwrap();
@@ -175,7 +184,7 @@ fn each_repository_of_a_window_names_its_own_base() {
 }
 
 #[test]
-fn an_outdated_review_keeps_its_problems_but_offers_no_fix() {
+fn pending_comparison_keeps_earlier_diagnostics_but_offers_no_fix() {
     let repository = Repository::new(&[("a", BUCKET), ("b", "")]);
     apply_bucket(&repository);
     move_bucket(&repository);
@@ -189,7 +198,7 @@ fn an_outdated_review_keeps_its_problems_but_offers_no_fix() {
     );
 
     let mut params = editor.document_params("b/main.tf");
-    params["range"] = gantrycd_support::test_editor::range([0; 4]);
+    params["range"] = gantrycd_support::test_editor::range(FILE_START);
     params["context"] = json!({ "diagnostics": [] });
     let request = editor.send_request("textDocument/codeAction", params);
     editor.advance(std::time::Duration::from_secs(1));
@@ -209,7 +218,7 @@ fn an_outdated_review_keeps_its_problems_but_offers_no_fix() {
 }
 
 #[test]
-fn applied_harm_hides_no_pending_loss_at_the_same_line() {
+fn applied_breakage_does_not_hide_pending_data_loss_on_the_same_line() {
     let call = |name| {
         formatdoc! {r#"
             module "m" {{
@@ -221,7 +230,7 @@ fn applied_harm_hides_no_pending_loss_at_the_same_line() {
     let repository = Repository::new(&[
         ("a", &call("logs")),
         ("b", &call("mail")),
-        ("c", BUCKET_READER),
+        ("c", BUCKET_LOOKUP),
     ]);
     repository.write(
         "m/main.tf",
@@ -241,7 +250,7 @@ fn applied_harm_hides_no_pending_loss_at_the_same_line() {
 }
 
 #[test]
-fn an_outdated_review_does_not_call_a_destruction_a_plain_duplicate() {
+fn pending_comparison_does_not_show_a_deleted_duplicate_as_a_plain_duplicate() {
     let repository = Repository::new(&[("a", TOPIC), ("b", TOPIC)]);
     for stack in ["a", "b"] {
         repository.import_state(stack, &[("aws_sns_topic.sales", topic("sales"))]);

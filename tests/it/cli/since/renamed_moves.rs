@@ -1,5 +1,6 @@
 //! Tests for moves between stacks that can only be recognized from the base revision's source,
-//! because the resource was renamed, its name has a new prefix, or its stack was deleted.
+//! because the resource was renamed, its name has a new prefix, or its stack was deleted. Blocks
+//! move from `shop` to `orders`. A *merge* is a move that also deletes the source stack.
 
 use indoc::{formatdoc, indoc};
 
@@ -17,23 +18,27 @@ const TABLE: &str = indoc! {r#"
     }
 "#};
 const KEY_ID: &str = "1234abcd-12ab-34cd-56ef-1234567890ab";
-const WARNINGS: [&str; 2] = [
+/// The findings for a move, in the destination and in the source stack.
+const UNFINISHED_MOVE: [&str; 2] = [
     "warning unfinished-move orders",
     "warning unfinished-move shop",
 ];
 
+/// Returns the state entry for a KMS key.
 fn key_row(address: &'static str, id: &str) -> (&'static str, Value) {
     let arn = format!("arn:aws:kms:eu-west-1:111122223333:key/{id}");
     (address, json!({ "arn": arn, "id": id }))
 }
 
+/// Returns the state entry for the table as stack `shop` created it.
 fn table_row() -> (&'static str, Value) {
     let arn = "arn:aws:dynamodb:eu-west-1:111122223333:table/shop-orders";
     let attributes = json!({ "arn": arn, "id": "shop-orders", "name": "shop-orders" });
     ("aws_dynamodb_table.orders", attributes)
 }
 
-/// The change deletes `old` from `shop`, and adds `new` to `orders`.
+/// Returns a repository whose uncommitted change deletes `old` from `shop` and adds `new` to
+/// `orders`. Each stack sets `local.prefix` to its own name.
 fn paste(old: &str, new: &str) -> Repository {
     let repository = Repository::new(&[("shop", old), ("orders", TOPIC)]);
     for stack in ["shop", "orders"] {
@@ -50,17 +55,18 @@ fn paste(old: &str, new: &str) -> Repository {
     repository
 }
 
-fn store_states(repository: &Repository, rows: &[(&str, Value)]) {
+/// Caches a state with `rows` for `shop`, and one with an unrelated topic for `orders`.
+fn import_states(repository: &Repository, rows: &[(&str, Value)]) {
     repository.import_state("shop", rows);
     let topic = ("aws_sns_topic.sales", json!({ "arn": TOPIC_ARN }));
     repository.import_state("orders", &[topic]);
 }
 
 #[test]
-fn an_equal_block_with_a_new_label_moves() {
+fn identical_block_with_a_new_resource_name_is_recognized_as_a_move() {
     let repository = paste(KEY, &KEY.replace("main", "orders"));
-    assert_eq!(repository.new_findings(), WARNINGS);
-    store_states(&repository, &[key_row("aws_kms_key.main", KEY_ID)]);
+    assert_eq!(repository.new_findings(), UNFINISHED_MOVE);
+    import_states(&repository, &[key_row("aws_kms_key.main", KEY_ID)]);
     let text = repository.run("check --since=HEAD").out;
     assert!(text.contains("finish-move --since HEAD"), "{text}");
     assert_eq!(
@@ -84,13 +90,13 @@ fn an_equal_block_with_a_new_label_moves() {
 
 #[test]
 #[ignore = "slow"]
-fn an_intended_deletion_beside_an_unrelated_object_is_only_listed() {
+fn deletion_next_to_an_unrelated_new_key_is_listed_but_not_reported_as_a_move() {
     let other = KEY.replace("main", "logs").replace("orders", "logs");
     let empty = "resource \"aws_kms_key\" \"main\" {}\n";
     for (old, new) in [(KEY, &*other), (empty, &*empty.replace("main", "logs"))] {
         let repository = paste(old, new);
         assert_eq!(repository.new_findings(), NOTHING);
-        store_states(&repository, &[key_row("aws_kms_key.main", KEY_ID)]);
+        import_states(&repository, &[key_row("aws_kms_key.main", KEY_ID)]);
         assert_eq!(repository.new_findings(), NOTHING);
         let messages = repository.run("check --since=HEAD").out;
         assert!(
@@ -101,7 +107,7 @@ fn an_intended_deletion_beside_an_unrelated_object_is_only_listed() {
 }
 
 #[test]
-fn another_environment_without_a_state_is_no_destination() {
+fn existing_block_in_another_environment_is_not_the_destination_of_a_move() {
     let repository = Repository::new(&[("shop", KEY), ("orders", KEY)]);
     repository.import_state("shop", &[key_row("aws_kms_key.main", KEY_ID)]);
     repository.write("shop/main.tf", "");
@@ -109,11 +115,11 @@ fn another_environment_without_a_state_is_no_destination() {
 }
 
 #[test]
-fn a_block_beside_another_prefix_loses_its_data() {
+fn finish_move_refuses_a_table_whose_name_changes_in_the_new_stack() {
     let repository = paste(TABLE, TABLE);
-    assert_eq!(repository.new_findings(), WARNINGS);
-    store_states(&repository, &[table_row()]);
-    assert_eq!(repository.new_findings(), WARNINGS);
+    assert_eq!(repository.new_findings(), UNFINISHED_MOVE);
+    import_states(&repository, &[table_row()]);
+    assert_eq!(repository.new_findings(), UNFINISHED_MOVE);
     let refused = repository.run("finish-move --since=HEAD --write");
     assert!(
         refused.err.contains("give it the values from the state"),
@@ -127,27 +133,27 @@ fn a_block_beside_another_prefix_loses_its_data() {
 }
 
 #[test]
-fn equal_blocks_with_new_labels_are_not_mixed_up() {
+fn finish_move_refuses_identical_renamed_blocks_that_could_be_mixed_up() {
     let keys = |labels: [&str; 2]| labels.map(|it| KEY.replace("main", it)).concat();
     let repository = paste(&keys(["a", "b"]), &keys(["c", "d"]));
     let other_id = KEY_ID.replace("1234abcd", "ffffffff");
-    store_states(
+    import_states(
         &repository,
         &[
             key_row("aws_kms_key.a", KEY_ID),
             key_row("aws_kms_key.b", &other_id),
         ],
     );
-    assert_eq!(repository.new_findings(), WARNINGS);
+    assert_eq!(repository.new_findings(), UNFINISHED_MOVE);
     let refused = repository.run("finish-move --since=HEAD");
     assert!(refused.err.contains("could get mixed up"), "{refused:?}");
 }
 
 #[test]
-fn a_merge_without_a_state_names_the_missing_imports() {
+fn merging_stacks_without_state_warns_until_the_import_is_added() {
     let repository = paste(KEY, KEY);
     repository.delete_directory("shop");
-    assert_eq!(repository.new_findings(), [WARNINGS[0]]);
+    assert_eq!(repository.new_findings(), [UNFINISHED_MOVE[0]]);
     assert_eq!(repository.run("finish-move --since=HEAD").code, Some(1));
     let import = formatdoc! {r#"
         import {{
@@ -160,10 +166,10 @@ fn a_merge_without_a_state_names_the_missing_imports() {
 }
 
 #[test]
-fn a_merge_with_a_stored_state_gets_its_imports() {
+fn finish_move_writes_the_imports_for_merged_stacks_from_cached_state() {
     let blocks = KEY.to_owned() + &TABLE.replace("${local.prefix}", "shop");
     let repository = paste(&blocks, &blocks);
-    store_states(
+    import_states(
         &repository,
         &[key_row("aws_kms_key.main", KEY_ID), table_row()],
     );
@@ -183,7 +189,7 @@ fn a_merge_with_a_stored_state_gets_its_imports() {
 }
 
 #[test]
-fn a_new_import_is_checked_without_a_state() {
+fn new_import_that_would_replace_the_object_is_reported_without_state() {
     let database = indoc! {r#"
         resource "aws_rds_cluster" "main" {
           cluster_identifier  = "shop"
@@ -195,11 +201,13 @@ fn a_new_import_is_checked_without_a_state() {
         }
     "#};
     let repository = paste("", database);
-    assert_eq!(repository.new_findings(), [WARNINGS[0]]);
+    assert_eq!(repository.new_findings(), [UNFINISHED_MOVE[0]]);
     repository.commit();
     assert_eq!(repository.run("check").code, Some(0));
 }
 
+/// Returns a random password and an SSM parameter that stores it, both with the resource name
+/// `label`.
 fn password(label: &str, parameter: &str) -> String {
     formatdoc! {r#"
         resource "random_password" "{label}" {{
@@ -212,19 +220,19 @@ fn password(label: &str, parameter: &str) -> String {
     "#}
 }
 
-fn store_password(repository: &Repository) {
+fn import_password_state(repository: &Repository) {
     let arn = "arn:aws:ssm:eu-west-1:111122223333:parameter/shop";
     let parameter = (
         "aws_ssm_parameter.old",
         json!({ "arn": arn, "name": "shop" }),
     );
-    store_states(repository, &[parameter, ("random_password.old", json!({}))]);
+    import_states(repository, &[parameter, ("random_password.old", json!({}))]);
 }
 
 #[test]
-fn a_common_block_moves_only_with_its_user() {
+fn generic_random_password_is_a_move_only_if_the_resource_using_it_moves_too() {
     let repository = paste(&password("old", "shop"), &password("new", "other"));
-    store_password(&repository);
+    import_password_state(&repository);
     assert_eq!(repository.new_findings(), NOTHING);
 
     repository.write("module/main.tf", password("this", "shop"));
@@ -236,7 +244,7 @@ fn a_common_block_moves_only_with_its_user() {
             }
         "#},
     );
-    assert_eq!(repository.new_findings(), WARNINGS);
+    assert_eq!(repository.new_findings(), UNFINISHED_MOVE);
     let refused = repository.run("finish-move --since=HEAD");
     assert!(
         refused.err.contains("`module.m.random_password.this`: "),
@@ -245,16 +253,16 @@ fn a_common_block_moves_only_with_its_user() {
 }
 
 #[test]
-fn another_description_outweighs_a_common_label() {
+fn key_with_the_same_resource_name_but_another_description_is_not_a_move() {
     let repository = paste(KEY, &KEY.replace("orders", "search"));
-    store_states(&repository, &[key_row("aws_kms_key.main", KEY_ID)]);
+    import_states(&repository, &[key_row("aws_kms_key.main", KEY_ID)]);
     assert_eq!(repository.new_findings(), NOTHING);
     repository.write("orders/pasted.tf", KEY.replace("true", "false"));
-    assert_eq!(repository.new_findings(), WARNINGS);
+    assert_eq!(repository.new_findings(), UNFINISHED_MOVE);
 }
 
 #[test]
-fn a_new_import_meets_a_deleted_key_whose_id_is_unknown() {
+fn new_import_is_matched_with_a_deleted_key_unless_state_shows_another_id() {
     let key = KEY.replace("main", "new").replace("orders", "search");
     let import = formatdoc! {r#"
         import {{
@@ -263,14 +271,14 @@ fn a_new_import_meets_a_deleted_key_whose_id_is_unknown() {
         }}
     "#};
     let repository = paste(KEY, &(key + &import));
-    assert_eq!(repository.new_findings(), WARNINGS);
+    assert_eq!(repository.new_findings(), UNFINISHED_MOVE);
     let other_id = KEY_ID.replace("1234abcd", "ffffffff");
-    store_states(&repository, &[key_row("aws_kms_key.main", &other_id)]);
+    import_states(&repository, &[key_row("aws_kms_key.main", &other_id)]);
     assert_eq!(repository.new_findings(), NOTHING);
 }
 
 #[test]
-fn a_call_with_a_new_label_moves_before_its_module_is_installed() {
+fn renamed_module_call_is_recognized_as_a_move_before_the_module_is_installed() {
     let call = |label: &str| {
         formatdoc! {r#"
             module "{label}" {{
@@ -288,19 +296,19 @@ fn a_call_with_a_new_label_moves_before_its_module_is_installed() {
     }] });
     repository.write("shop.json", state.to_string());
     repository.run("import-state shop shop.json");
-    assert_eq!(repository.new_findings(), WARNINGS);
+    assert_eq!(repository.new_findings(), UNFINISHED_MOVE);
 }
 
 #[test]
-fn a_description_shows_a_move_with_a_new_label_and_an_edit() {
+fn matching_description_or_name_tag_identifies_a_renamed_and_edited_move() {
     let tagged = KEY.replace(
         r#"description         = "orders""#,
         r#"tags = merge({}, { Name = "orders" })"#,
     );
     for old in [KEY, &tagged] {
         let repository = paste(old, &old.replace("main", "new").replace("true", "false"));
-        assert_eq!(repository.new_findings(), WARNINGS);
-        store_states(&repository, &[key_row("aws_kms_key.main", KEY_ID)]);
+        assert_eq!(repository.new_findings(), UNFINISHED_MOVE);
+        import_states(&repository, &[key_row("aws_kms_key.main", KEY_ID)]);
         assert!(
             repository
                 .run("finish-move --since=HEAD")
@@ -311,7 +319,7 @@ fn a_description_shows_a_move_with_a_new_label_and_an_edit() {
 }
 
 #[test]
-fn another_name_or_account_is_no_merge() {
+fn module_call_with_another_name_or_account_is_not_a_merge_of_stacks() {
     let call = |name: &str| {
         formatdoc! {r#"
             module "t" {{
@@ -331,13 +339,13 @@ fn another_name_or_account_is_no_merge() {
     repository.write("orders/pasted.tf", call("sales"));
     assert_eq!(repository.new_findings(), NOTHING);
     repository.write("orders/pasted.tf", call("scratch"));
-    assert_eq!(repository.new_findings(), [WARNINGS[0]]);
+    assert_eq!(repository.new_findings(), [UNFINISHED_MOVE[0]]);
     repository.edit("orders/setup.tf", "1111", "4444");
     assert_eq!(repository.new_findings(), NOTHING);
 }
 
 #[test]
-fn each_environment_has_its_own_merge() {
+fn merged_stacks_are_matched_within_each_environment() {
     let (repository, environments) = (Repository::new(&[]), ["dev", "prod", "stage"]);
     for name in environments {
         repository.add_stack(&format!("{name}/old"), KEY);
@@ -359,13 +367,13 @@ fn each_environment_has_its_own_merge() {
 }
 
 #[test]
-fn a_common_label_with_another_name_is_no_move() {
+fn generic_resource_name_with_a_different_object_name_is_not_a_move() {
     let pool = indoc! {r#"
         resource "aws_cognito_user_pool" "this" {
           name = "customers"
         }
     "#};
-    assert_eq!(paste(pool, pool).new_findings(), WARNINGS);
+    assert_eq!(paste(pool, pool).new_findings(), UNFINISHED_MOVE);
     let findings = paste(pool, &pool.replace("customers", "staff")).new_findings();
     assert!(
         findings.iter().all(|it| it.starts_with("information")),

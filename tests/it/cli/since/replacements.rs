@@ -1,5 +1,5 @@
 //! Tests that cached state reveals when changing an argument other than the name forces
-//! replacement.
+//! replacement. The cache stores digests of those arguments rather than their values.
 
 use indoc::{formatdoc, indoc};
 
@@ -19,8 +19,10 @@ const INSTANCE: &str = indoc! {r#"
       subnet_id = "subnet-0a0a0a0a"
     }
 "#};
-const WARNING: [&str; 1] = ["warning destroys-parent network"];
+const DESTROYS_PARENT: [&str; 1] = ["warning destroys-parent network"];
 
+/// Commits stack `network` with a subnet, and stack `jobs` with an instance in that subnet, and
+/// caches both states.
 fn applied_repository() -> Repository {
     let repository = Repository::new(&[("network", SUBNET), ("jobs", INSTANCE)]);
     let arn = |end: &str| format!("arn:aws:ec2:eu-west-1:111122223333:{end}");
@@ -38,7 +40,7 @@ fn applied_repository() -> Repository {
 }
 
 #[test]
-fn an_inventory_has_no_value_of_a_compared_argument() {
+fn cached_state_does_not_contain_the_values_of_compared_arguments() {
     let stored = applied_repository().read(".gantrycd/state/network.json");
     assert!(stored.contains(r#""arguments":""#), "{stored}");
     for text in ["hunter2", "PASSWORD", "user_data"] {
@@ -47,14 +49,14 @@ fn an_inventory_has_no_value_of_a_compared_argument() {
 }
 
 #[test]
-fn the_digests_confirm_the_default_of_the_older_revision() {
+fn changed_cidr_block_warns_only_if_since_can_confirm_the_old_default() {
     for (old, new) in [("10.0.0.0/16", "10.1.0.0/16"), ("8, 1)", "8, 2)")] {
         let repository = applied_repository();
         assert_eq!(repository.new_findings(), NOTHING);
         repository.edit("network/main.tf", old, new);
-        assert_eq!(repository.new_findings(), WARNING, "{new}");
+        assert_eq!(repository.new_findings(), DESTROYS_PARENT, "{new}");
 
-        // Without the revision, the pipeline may pass another value.
+        // Without a base to compare with, the pipeline might be overriding the default.
         let checked = repository.run("check");
         assert_eq!(checked.code, Some(0));
         assert!(
@@ -74,21 +76,22 @@ fn the_digests_confirm_the_default_of_the_older_revision() {
 }
 
 #[test]
-fn a_baseline_accepts_the_replacement_whatever_the_new_value_is() {
+fn baseline_suppresses_a_replacement_regardless_of_the_new_value() {
     let repository = applied_repository();
     repository.edit(
         "network/main.tf",
         "cidrsubnet(var.range, 8, 1)",
         "\"10.0.2.0/24\"",
     );
-    assert_eq!(repository.findings(""), WARNING);
+    assert_eq!(repository.findings(""), DESTROYS_PARENT);
     repository.run("check --write-baseline=baseline.json");
     repository.edit("network/main.tf", "10.0.2", "10.0.3");
     assert_eq!(repository.findings("--baseline=baseline.json"), NOTHING);
 }
 
-/// Edits an applied object that another stack has a grant on, and returns the report.
-fn review_granted_object(
+/// Replaces `old` with `new` in an applied resource whose ID another stack refers to. Asserts that
+/// the check passes, and returns its report.
+fn check_edit_to_used_object(
     resource_type: &str,
     body: &str,
     state: Value,
@@ -129,6 +132,8 @@ fn review_granted_object(
 fn an_edit_that_only_the_provider_can_judge_is_a_possible_replacement() {
     let group = "/subscriptions/aaaaaaaa-2222-3333-4444-555555555555/resourceGroups/rg-shop";
     let in_group = |path| format!("{group}/providers/Microsoft.{path}/shop");
+    // Each case is a resource type, its arguments, its attributes in the state, and an edit that
+    // forces replacement only under conditions that the provider decides.
     for (resource_type, body, state, edit) in [
         (
             "azurerm_resource_group",
@@ -171,13 +176,13 @@ fn an_edit_that_only_the_provider_can_judge_is_a_possible_replacement() {
             ["kubenet", "azure"],
         ),
     ] {
-        let report = review_granted_object(resource_type, body, state.clone(), edit);
+        let report = check_edit_to_used_object(resource_type, body, state.clone(), edit);
         assert!(
             report.contains(&format!("stack `a` may replace `{resource_type}.x`")),
             "{report}"
         );
         assert!(report.contains("1 edit not checked"), "{report}");
-        let report = review_granted_object(
+        let report = check_edit_to_used_object(
             resource_type,
             body,
             state,

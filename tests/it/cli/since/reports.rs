@@ -1,11 +1,12 @@
-//! Tests that a `--since` report focuses on the change. It shows one problem per edit, the objects
-//! that the change touches, and only the limitations that are relevant to it.
+//! Tests that a `--since` report focuses on the change. It shows one problem per edit, lists the
+//! *touched* objects that are edited and that other stacks use, and only mentions the limitations
+//! that are relevant to the change.
 
 use indoc::{formatdoc, indoc};
 use pulldown_cmark::{Event, Parser, Tag};
 use serde_json::Value;
 
-use super::{READER, Repository, TOPIC, json, remote_state};
+use super::{Repository, TOPIC, TOPIC_LOOKUP, json, remote_state};
 
 const NETWORK: &str = indoc! {r#"
     resource "aws_vpc" "main" {
@@ -16,7 +17,7 @@ const NETWORK: &str = indoc! {r#"
       cidr_block = "10.0.1.0/24"
     }
 "#};
-const USERS: [&str; 4] = ["billing", "data", "orders", "reports"];
+const CONSUMERS: [&str; 4] = ["billing", "data", "orders", "reports"];
 
 const TABLE: &str = indoc! {r#"
     locals {
@@ -47,17 +48,19 @@ const TABLE: &str = indoc! {r#"
       value = "first"
     }
 "#};
-const TABLE_READER: &str = indoc! {r#"
+const TABLE_LOOKUP: &str = indoc! {r#"
     data "aws_dynamodb_table" "orders" {
       name = "orders"
     }
 "#};
-const BUCKET_READER: &str = indoc! {r#"
+const BUCKET_LOOKUP: &str = indoc! {r#"
     data "aws_s3_bucket" "files" {
       bucket = "shop-files"
     }
 "#};
 
+/// Commits a `network` stack with a VPC and a subnet, which all the [`CONSUMERS`] use, and caches
+/// every state.
 fn network() -> Repository {
     let repository = Repository::new(&[("network", NETWORK)]);
     let arn = |end: &str| format!("arn:aws:ec2:eu-west-1:111122223333:{end}");
@@ -69,7 +72,7 @@ fn network() -> Repository {
         "network",
         &[("aws_vpc.main", vpc), ("aws_subnet.jobs", subnet)],
     );
-    for (number, stack) in USERS.into_iter().enumerate() {
+    for (number, stack) in CONSUMERS.into_iter().enumerate() {
         let code = indoc! {r#"
             resource "aws_security_group" "app" {
               vpc_id = "vpc-0a0a0a0a"
@@ -93,23 +96,26 @@ fn network() -> Repository {
     repository
 }
 
+/// Commits stack `data` with the code in [`TABLE`], two stacks that read its table, and one that
+/// reads its bucket and its output.
 fn tables() -> Repository {
-    let web = [BUCKET_READER, &remote_state("data")].concat();
+    let web = [BUCKET_LOOKUP, &remote_state("data")].concat();
     Repository::new(&[
         ("data", TABLE),
-        ("shop", TABLE_READER),
-        ("reports", TABLE_READER),
+        ("shop", TABLE_LOOKUP),
+        ("reports", TABLE_LOOKUP),
         ("web", &web),
     ])
 }
 
 impl Repository {
+    /// Returns the output of `check --since=HEAD` with these options.
     pub(super) fn report(&self, options: &str) -> String {
         self.run(format!("check --since=HEAD {options}").trim_end())
             .out
     }
 
-    /// The lines of the text about touched objects.
+    /// Returns the lines in the report's "This change affects" section.
     pub(super) fn touched(&self) -> Vec<String> {
         let report = self.report("");
         let lines = report
@@ -122,7 +128,7 @@ impl Repository {
 
 #[test]
 #[ignore = "slow"]
-fn the_new_range_of_a_vpc_is_one_short_problem_in_each_report() {
+fn changed_vpc_cidr_block_is_one_short_problem_in_every_format() {
     let repository = network();
     repository.edit("network/main.tf", "10.0.0.0/16", "10.9.0.0/16");
     for format in ["text", "markdown", "github"] {
@@ -132,7 +138,10 @@ fn the_new_range_of_a_vpc_is_one_short_problem_in_each_report() {
         let unfolded = report.split("<details>").next().unwrap();
         assert!(unfolded.split_whitespace().count() <= 300, "{report}");
         assert_eq!(unfolded.matches("The next apply").count(), 1, "{report}");
-        for name in USERS.into_iter().chain(["replaces a VPC", "aws_vpc.main"]) {
+        for name in CONSUMERS
+            .into_iter()
+            .chain(["replaces a VPC", "aws_vpc.main"])
+        {
             assert!(unfolded.contains(name), "{name}: {report}");
         }
     }
@@ -164,15 +173,20 @@ fn the_new_range_of_a_vpc_is_one_short_problem_in_each_report() {
 }
 
 #[test]
-fn two_edits_are_two_problems_and_a_deleted_block_has_its_old_line() {
+fn two_edits_are_two_problems_and_a_deletion_is_shown_on_its_former_line() {
     let second = |code: &str| code.replace("sales", "stock");
     let owner = format!("{TOPIC}\n{}", second(TOPIC));
-    let repository = Repository::new(&[("a", &owner), ("b", READER), ("c", &second(READER))]);
+    let repository = Repository::new(&[
+        ("a", &owner),
+        ("b", TOPIC_LOOKUP),
+        ("c", &second(TOPIC_LOOKUP)),
+    ]);
     repository.write(
         "a/main.tf",
         format!("{}\nlocals {{}}\n", TOPIC.replace("= \"sales", "= \"other")),
     );
     let annotations = repository.report("--format=github");
+    // Line 2 is the edited name, and line 5 is where the second topic started.
     let places = Vec::from_iter(
         annotations
             .lines()
@@ -189,7 +203,7 @@ fn two_edits_are_two_problems_and_a_deleted_block_has_its_old_line() {
 
 #[test]
 #[ignore = "slow"]
-fn a_changed_object_is_listed_with_its_users_and_fails_no_gate() {
+fn updated_object_is_listed_with_its_consumers_without_failing_the_check() {
     let table = "stack `data` updates `aws_dynamodb_table.orders`, which stacks `reports` and \
                  `shop` use (edited: `read_capacity`)";
     let bucket = "stack `data` updates `aws_s3_bucket.files`, which stack `web` uses (edited: \
@@ -202,7 +216,7 @@ fn a_changed_object_is_listed_with_its_users_and_fails_no_gate() {
             "second",
             &["stack `data` changes output `id`, which stack `web` reads"],
         ),
-        // A private object, tags, and another spelling of the same value.
+        // An object that nobody else uses, a tag, and an equivalent expression aren't listed.
         ("capacity = 7", "capacity = 8", &[]),
         (r#"Team = "data""#, r#"Team = "sales""#, &[]),
         ("= local.capacity", "= 5 # as before", &[]),
@@ -221,7 +235,7 @@ fn a_changed_object_is_listed_with_its_users_and_fails_no_gate() {
 
 #[test]
 #[ignore = "slow"]
-fn only_the_gaps_that_can_hide_an_effect_are_printed() {
+fn text_report_only_prints_limitations_that_could_hide_an_effect_of_the_change() {
     let repository = tables();
     let gap_lines = || {
         let report = repository.report("");
@@ -247,14 +261,14 @@ fn only_the_gaps_that_can_hide_an_effect_are_printed() {
         assert!(details.contains(remedy), "{details}");
     }
 
-    // JSON keeps all gaps.
+    // The JSON report lists every limitation, even when nothing has changed.
     repository.commit();
     let report = json(&repository.run("check --since=HEAD --format=json"));
     assert_eq!(report["summary"]["coverage"]["gaps"][1]["stacks"], 4);
 }
 
 #[test]
-fn a_deleted_table_is_reported_without_a_state_and_without_a_user() {
+fn deleted_table_is_reported_as_data_loss_without_state_or_consumers() {
     let repository = tables();
     let private = indoc! {r#"
         resource "aws_dynamodb_table" "private" {
@@ -268,6 +282,7 @@ fn a_deleted_table_is_reported_without_a_state_and_without_a_user() {
         ["information data-loss data"]
     );
     let report = repository.report("");
+    // The deleted block started on line 9.
     assert!(
         report.contains("--> data/main.tf:9\n")
             && report.contains("assumes that `HEAD` is deployed"),
@@ -277,7 +292,7 @@ fn a_deleted_table_is_reported_without_a_state_and_without_a_user() {
 
 #[test]
 #[ignore = "slow"]
-fn a_module_of_500_stacks_is_one_problem_and_names_stay_text() {
+fn edit_to_a_module_in_500_stacks_is_one_problem_with_stack_names_escaped() {
     let module = indoc! {r#"
         variable "name" {}
         resource "aws_sns_topic" "events" {
@@ -317,6 +332,7 @@ fn a_module_of_500_stacks_is_one_problem_and_names_stay_text() {
 
     let options = "--format=markdown --report=github=annotations --report=json=report";
     let markdown = repository.report(options);
+    // This is GitHub's size limit for a comment.
     assert!(markdown.chars().count() < 65_536, "{}", markdown.len());
     assert_eq!(
         markdown
@@ -355,7 +371,7 @@ fn a_module_of_500_stacks_is_one_problem_and_names_stay_text() {
 }
 
 #[test]
-fn a_new_key_in_the_root_file_of_all_units_is_one_problem() {
+fn new_backend_key_in_a_terragrunt_root_file_is_one_problem_for_all_units() {
     let repository = Repository::new(&[]);
     let root = indoc! {r#"
         remote_state {
@@ -377,7 +393,7 @@ fn a_new_key_in_the_root_file_of_all_units_is_one_problem() {
             resource "aws_sns_topic" "t" {}
         "#},
     );
-    for unit in USERS {
+    for unit in CONSUMERS {
         let code = indoc! {r#"
             include {
               path = find_in_parent_folders("root.hcl")
@@ -397,15 +413,17 @@ fn a_new_key_in_the_root_file_of_all_units_is_one_problem() {
     );
     assert_eq!(annotations.lines().count(), 1, "{annotations}");
     assert!(
-        USERS.iter().all(|unit| annotations.contains(unit)),
+        CONSUMERS.iter().all(|unit| annotations.contains(unit)),
         "{annotations}"
     );
 }
 
 #[test]
-fn equal_names_without_an_account_are_one_problem() {
+fn equal_names_in_an_unknown_account_are_grouped_into_one_problem() {
     let twice = TOPIC.to_owned() + &TOPIC.replacen("sales", "again", 1);
     let other = TOPIC.replace("sales", "stock");
+    // Each case is the stacks, the finding code, and how often it appears in the default report and
+    // with `--details`.
     for (stacks, code, problems, findings) in [
         (&[("a", &*twice)][..], "[duplicate-in-stack]", 1, 2),
         (
@@ -439,12 +457,12 @@ fn equal_names_without_an_account_are_one_problem() {
 
 #[test]
 #[ignore = "slow"]
-fn sarif_and_gitlab_have_harm_at_the_edited_line() {
+fn sarif_and_gitlab_reports_locate_a_breaking_change_at_the_edit() {
     for (edited, line) in [
         (TOPIC.replace(r#"= "sales""#, r#"= "orders""#), 2),
         ("\n".to_owned(), 1),
     ] {
-        let repository = Repository::new(&[("a", TOPIC), ("b", READER)]);
+        let repository = Repository::new(&[("a", TOPIC), ("b", TOPIC_LOOKUP)]);
         repository.write("a/main.tf", edited);
         let [sarif, gitlab] = ["sarif", "gitlab"]
             .map(|it| json(&repository.run(&format!("check --since=HEAD --format={it}"))));
@@ -479,11 +497,11 @@ fn a_moved_block_is_shown_where_it_was_and_not_at_the_backend() {
 }
 
 #[test]
-fn a_shared_assumption_is_stated_once_and_the_coverage_not_at_all() {
+fn shared_assumption_is_printed_once_and_the_coverage_summary_is_omitted() {
     let other = |text: &str| text.replace("sales", "news");
     let repository = Repository::new(&[
         ("a", &(other(TOPIC) + TOPIC)),
-        ("b", &(other(READER) + READER)),
+        ("b", &(other(TOPIC_LOOKUP) + TOPIC_LOOKUP)),
     ]);
     repository.write(
         "a/main.tf",

@@ -1,5 +1,5 @@
-//! Tests for a single change that both deletes an object and stops using it in another stack, where
-//! the apply order matters.
+//! Tests for a single change that both deletes an object in stack `a` and stops using it in stack
+//! `b`. The consumer then has to be applied first, which reverses the usual order.
 
 use indoc::{formatdoc, indoc};
 
@@ -10,11 +10,13 @@ const OUTPUT: &str = indoc! {r#"
       value = aws_sns_topic.sales.arn
     }
 "#};
+/// An output that stack `a` keeps, so that stack `b` still reads its state after the change.
 const KEPT: &str = indoc! {r#"
     output "id" {
       value = "x"
     }
 "#};
+/// A string that contains the topic's ARN, which it reads from the output `topic`.
 const SCRIPT: &str = r#""publish ${data.terraform_remote_state.other.outputs.topic}""#;
 const TOPICS: &str = indoc! {r#"
     variable "topics" {
@@ -29,8 +31,9 @@ const TOPICS: &str = indoc! {r#"
     }
 "#};
 
-/// It also reads the state of the owner, which would put the owner first.
-fn user(entry: &str) -> String {
+/// Returns the code of stack `b`: a Lambda function with `entry` among its environment variables.
+/// The stack also reads the state of `a`, which would normally put `a` first.
+fn consumer(entry: &str) -> String {
     let state = remote_state("a");
     formatdoc! {r#"
         {state}variable "mode" {{}}
@@ -47,10 +50,12 @@ fn user(entry: &str) -> String {
     "#}
 }
 
-/// `recorded` is the value of the entry in the state. Without it, no stack has a state.
+/// Commits a consumer whose `SINK` variable is `value`, then deletes both that variable and the
+/// topic. `recorded` is the variable's value in the state, or `None` if no stack has state.
 fn retire(value: &str, recorded: Option<&str>) -> Repository {
     let owner = [TOPIC, OUTPUT, KEPT].concat();
-    let repository = Repository::new(&[("a", &owner), ("b", &user(&format!("SINK = {value}")))]);
+    let repository =
+        Repository::new(&[("a", &owner), ("b", &consumer(&format!("SINK = {value}")))]);
     if let Some(recorded) = recorded {
         let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
         repository.import_state(
@@ -66,10 +71,11 @@ fn retire(value: &str, recorded: Option<&str>) -> Repository {
         repository.import_state("b", &[("aws_lambda_function.f", function)]);
     }
     repository.write("a/main.tf", KEPT);
-    repository.write("b/main.tf", user(""));
+    repository.write("b/main.tf", consumer(""));
     repository
 }
 
+/// Returns the apply order, with one wave of stacks per line.
 fn order(repository: &Repository) -> String {
     let result = repository.run("affected --order --since=HEAD");
     assert_eq!(result.code, Some(0), "{result:?}");
@@ -77,7 +83,7 @@ fn order(repository: &Repository) -> String {
 }
 
 #[test]
-fn the_user_goes_first_although_a_part_of_its_argument_is_unknown() {
+fn consumer_is_applied_first_even_if_part_of_its_argument_is_unknown() {
     let literal = format!("{TOPIC_ARN:?}");
     for (value, recorded) in [
         (&*literal, TOPIC_ARN),
@@ -102,22 +108,22 @@ fn the_user_goes_first_although_a_part_of_its_argument_is_unknown() {
 }
 
 #[test]
-fn a_new_unknown_part_may_still_have_the_id() {
+fn replacing_the_arn_with_an_unknown_value_keeps_the_warning() {
     let repository = retire(&format!("{TOPIC_ARN:?}"), Some(TOPIC_ARN));
-    repository.write("b/main.tf", user("SINK = var.other"));
+    repository.write("b/main.tf", consumer("SINK = var.other"));
     assert_eq!(repository.new_findings(), ["warning breaks-reader a"]);
     assert_eq!(order(&repository), "b\na\n");
 }
 
 #[test]
-fn the_owner_goes_first_if_the_edited_stack_has_not_used_the_object() {
+fn owner_is_applied_first_if_the_consumer_never_used_the_object() {
     let repository = retire("\"none\"", Some("none"));
     assert!(repository.new_findings().is_empty());
     assert_eq!(order(&repository), "a\nb\n");
 }
 
 #[test]
-fn only_an_applied_reader_of_an_output_suffers_from_a_new_object() {
+fn replacement_warns_only_if_the_consumer_already_read_the_output_in_the_base() {
     for recorded in [Some("publish it"), None] {
         for (before, expected) in [
             (SCRIPT, &["warning breaks-reader a"][..]),
@@ -130,17 +136,17 @@ fn only_an_applied_reader_of_an_output_suffers_from_a_new_object() {
                     .concat()
                     .replace(r#"= "sales""#, r#"= "orders""#),
             );
-            repository.write("b/main.tf", user(&format!("SINK = {SCRIPT}")));
+            repository.write("b/main.tf", consumer(&format!("SINK = {SCRIPT}")));
             assert_eq!(repository.new_findings(), expected, "{before} {recorded:?}");
         }
     }
 }
 
 #[test]
-fn the_user_goes_first_if_an_edited_default_removes_the_object() {
+fn consumer_is_applied_first_if_an_edited_default_deletes_the_object() {
     let entry = format!("SINK = {}", SCRIPT.replace("topic", "topic.sales"));
     for recorded in [TOPIC_ARN, "publish it"] {
-        let repository = Repository::new(&[("a", TOPICS), ("b", &user(&entry))]);
+        let repository = Repository::new(&[("a", TOPICS), ("b", &consumer(&entry))]);
         let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
         let output = json!({ "sales": TOPIC_ARN });
         repository.import_state(
@@ -154,13 +160,13 @@ fn the_user_goes_first_if_an_edited_default_removes_the_object() {
             json!({ "function_name": "f", "environment": [{ "variables": { "SINK": recorded } }] });
         repository.import_state("b", &[("aws_lambda_function.f", function)]);
         repository.edit("a/main.tf", "\"sales\"", "");
-        repository.write("b/main.tf", user(""));
+        repository.write("b/main.tf", consumer(""));
         assert_eq!(order(&repository), "b\na\n", "{recorded}");
     }
 }
 
 #[test]
-fn the_user_of_an_object_without_an_identity_goes_first() {
+fn consumer_of_a_deleted_dns_record_is_applied_first() {
     let record = indoc! {r#"
         resource "aws_route53_record" "r" {
           zone_id = "Z0123456789"
@@ -168,40 +174,39 @@ fn the_user_of_an_object_without_an_identity_goes_first() {
           name = "api.shop.example"
         }
     "#};
-    let reader = user(r#"SINK = "https://api.shop.example/v1""#);
+    let reader = consumer(r#"SINK = "https://api.shop.example/v1""#);
     let repository = Repository::new(&[("a", &[record, KEPT].concat()), ("b", &reader)]);
     repository.write("a/main.tf", KEPT);
-    repository.write("b/main.tf", user(""));
+    repository.write("b/main.tf", consumer(""));
     assert_eq!(order(&repository), "b\na\n");
 }
 
 #[test]
-fn without_states_only_the_read_key_of_a_map_must_stay() {
+fn removing_a_map_key_without_state_warns_only_if_the_consumer_reads_that_key() {
     for (gone, expected) in [
-        // The topic goes away, and so does its key.
+        // Both the topic and its key in the output go away, and each produces a warning.
         ("\"sales\",", &["warning breaks-reader a"; 2][..]),
         ("\"spare\",", &[]),
     ] {
         let owner = TOPICS.replace("var.topics", r#"["sales", "spare",]"#);
         let entry = format!("SINK = {}", SCRIPT.replace("topic", "topic.sales"));
-        let repository = Repository::new(&[("a", &owner), ("b", &user(&entry))]);
+        let repository = Repository::new(&[("a", &owner), ("b", &consumer(&entry))]);
         repository.edit("a/main.tf", gone, "");
         assert_eq!(repository.new_findings(), expected, "{gone}");
     }
 }
 
 #[test]
-fn the_editor_has_no_warning_for_a_use_that_the_change_may_end() {
+fn editor_stops_warning_once_the_change_also_removes_the_reference() {
     let entry = |key: &str| {
-        format!(
-            "{key} = \
-             \"${{data.terraform_remote_state.other.outputs.topic[{key:?}]}}:${{var.other}}\"\n"
-        )
+        formatdoc! {r#"
+            {key} = "${{data.terraform_remote_state.other.outputs.topic["{key}"]}}:${{var.other}}"
+        "#}
     };
     let owner = TOPICS.replace("var.topics", r#"["sales", "spare"]"#) + KEPT;
     let repository = Repository::new(&[
         ("a", &owner),
-        ("b", &user(&(entry("sales") + &entry("spare")))),
+        ("b", &consumer(&(entry("sales") + &entry("spare")))),
     ]);
     let spare = TOPIC_ARN.replace("sales", "spare");
     repository.import_state(
@@ -221,7 +226,7 @@ fn the_editor_has_no_warning_for_a_use_that_the_change_may_end() {
     repository.edit("a/main.tf", "\"sales\", ", "");
     let problems = || editor::list_problems(&mut TestEditor::start(repository.root()));
     assert_ne!(problems(), NOTHING);
-    repository.write("b/main.tf", user(&entry("spare")));
+    repository.write("b/main.tf", consumer(&entry("spare")));
     assert_eq!(repository.run("check --since=HEAD").code, Some(0));
     assert_eq!(problems(), NOTHING);
 }

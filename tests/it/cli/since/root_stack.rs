@@ -5,17 +5,17 @@ use regex::Regex;
 
 use super::*;
 
-/// The root stack harms `b`, which harms the root stack.
-fn with_harm() -> Repository {
+/// Returns a repository in which the root stack and stack `b` each break the other.
+fn with_mutual_breakage() -> Repository {
     let stock = |code: &str| code.replace("sales", "stock");
     let root = [
         TOPIC,
-        &stock(READER),
+        &stock(TOPIC_LOOKUP),
         BUCKET,
         "output \"id\" { value = 1 }\n",
     ]
     .concat();
-    let other = [READER, &stock(TOPIC), BUCKET, &remote_state(".")].concat();
+    let other = [TOPIC_LOOKUP, &stock(TOPIC), BUCKET, &remote_state(".")].concat();
     let repository = Repository::new(&[(".", &root), ("b", &other)]);
     repository.edit("main.tf", r#"= "sales""#, r#"= "orders""#);
     repository.edit("main.tf", "\"id\"", "\"key\"");
@@ -23,6 +23,8 @@ fn with_harm() -> Repository {
     repository
 }
 
+/// Asserts that prose never calls the stack `.` or "stack the root stack", and that the commands
+/// quoted in it never say "root stack".
 fn assert_sentences(text: &str) {
     let command = Regex::new(r"`(gantrycd-ls|stack) [^`]*`").unwrap();
     for found in command.find_iter(text) {
@@ -37,6 +39,8 @@ fn assert_sentences(text: &str) {
     );
 }
 
+/// Checks the JSON fields that contain prose with [`assert_sentences`], and asserts that no other
+/// field says "root stack".
 fn assert_fields(key: &str, value: &Value) {
     match value {
         Value::Object(fields) => fields.iter().for_each(|(key, it)| assert_fields(key, it)),
@@ -51,6 +55,7 @@ fn assert_fields(key: &str, value: &Value) {
     }
 }
 
+/// Checks how the stack is named in reports, JSON output, diagnostics, code lenses and hovers.
 fn assert_all_outputs(repository: &Repository) {
     for options in [
         "--details",
@@ -85,6 +90,7 @@ fn assert_all_outputs(repository: &Repository) {
         let document = json!({ "uri": editor.uri(file) });
         answers.push(editor.request("textDocument/codeLens", json!({ "textDocument": document })));
         for line in 0..repository.read(file).lines().count() {
+            // Column 9 is where the type starts in a `resource` header.
             let at =
                 json!({ "textDocument": document, "position": { "line": line, "character": 9 } });
             answers.push(editor.request("textDocument/hover", at));
@@ -97,8 +103,8 @@ fn assert_all_outputs(repository: &Repository) {
 
 #[test]
 #[ignore = "slow"]
-fn only_sentences_have_the_words() {
-    let repository = with_harm();
+fn root_stack_is_spelled_out_in_prose_but_is_a_dot_in_commands_and_json() {
+    let repository = with_mutual_breakage();
     assert_all_outputs(&repository);
     let rows = [
         ("aws_sns_topic.sales", json!({ "arn": TOPIC_ARN })),
@@ -114,11 +120,11 @@ fn only_sentences_have_the_words() {
 }
 
 #[test]
-fn a_baseline_hashes_the_name() {
+fn baseline_hashes_for_the_root_stack_match_existing_baselines() {
     let repository = Repository::new(&[(".", BUCKET), ("b", BUCKET)]);
     repository.run("check --write-baseline=baseline.json");
     let baseline = repository.read("baseline.json");
-    // Existing baselines have these.
+    // Users' baselines contain these hashes, so they must not change.
     for hash in [
         "4aa233ece16a43ccf5bb975fcbc38664",
         "4e4ae9bd2edbdd320fb8d4a5cc0f0ac4",

@@ -1,24 +1,22 @@
-//! Tests for the rule that an uncertain link is assumed when only one stack can own what the
-//! consumer refers to.
+//! Tests for dependencies that can't be proven, for example because a name contains an unknown
+//! variable. If exactly one stack can own what the consumer refers to, we assume that it does and
+//! report a warning. With several candidates or weaker evidence, we only report a note.
 
 use indoc::{formatdoc, indoc};
 
 use super::*;
 
 const QUEUE: &str = indoc! {r#"
-
     variable "env" {}
     resource "aws_sqs_queue" "jobs" { name = "jobs-${var.env}" }
 "#};
 
 const QUEUE_LOOKUP: &str = indoc! {r#"
-
     variable "env" {}
     data "aws_sqs_queue" "jobs" { name = "jobs-${var.env}" }
 "#};
 
 const VPC_CALL: &str = indoc! {r#"
-
     module "vpc" {
       source = "terraform-aws-modules/vpc/aws"
       name   = "shop-net"
@@ -29,8 +27,8 @@ const VPC_LOOKUP: &str = r#"data "aws_vpc" "main" { tags = { Name = "shop-net" }
 
 const OUTPUT: &str = r#"output "vpc_id" { value = "vpc" }"#;
 
+/// A Terragrunt hook, which could change the unit's files in ways that we can't see.
 const HOOK: &str = indoc! {r#"
-
     terraform {
       before_hook "prepare" {
         commands = ["apply"]
@@ -39,8 +37,8 @@ const HOOK: &str = indoc! {r#"
     }
 "#};
 
+/// A Terragrunt block that generates a file with unknown contents.
 const UNKNOWN_FILE: &str = indoc! {r#"
-
     generate "provider" {
       path      = "provider.tf"
       if_exists = "overwrite"
@@ -56,6 +54,7 @@ impl Repository {
         editor::assert_same_problems(self, "HEAD");
     }
 
+    /// Removes `bucket` from a stack's backend, which leaves its state address partly unknown.
     fn remove_bucket(&self, stack: &str) {
         self.edit(&format!("{stack}/setup.tf"), r#"bucket = "states""#, "");
     }
@@ -64,7 +63,6 @@ impl Repository {
 /// Returns a stack that reads `vpc_id` from the state with this key, in an unknown bucket.
 fn read_output(key: &str) -> String {
     formatdoc! {r#"
-
         variable "bucket" {{}}
         variable "env" {{}}
         data "terraform_remote_state" "net" {{
@@ -75,16 +73,16 @@ fn read_output(key: &str) -> String {
     "#}
 }
 
-/// Returns two Terragrunt units, of which `app` reads an output and looks up a queue of `net`.
+/// Commits two Terragrunt units, where `app` reads an output of `net` and looks up its topic.
+/// `unread_part` is the `terragrunt.hcl` of `net`.
 fn with_units(unread_part: &str) -> Repository {
     let repository = Repository::new(&[("net", OUTPUT), ("app", r#"variable "id" {}"#)]);
     repository.write("net/terragrunt.hcl", unread_part);
     repository.write("net/topic.tf", TOPIC);
-    repository.write("app/topic.tf", READER);
+    repository.write("app/topic.tf", TOPIC_LOOKUP);
     repository.write(
         "app/terragrunt.hcl",
         indoc! {r#"
-
             dependency "net" { config_path = "../net" }
             inputs = { id = dependency.net.outputs.vpc_id }
         "#},
@@ -101,17 +99,17 @@ fn a_name_built_the_same_way_warns_and_states_the_assumption() {
         repository.assert_reports(&["warning breaks-reader queues"]);
         let report = json(&repository.run("check --since=HEAD --format=json --exclude=data-loss"));
         let finding = &report["findings"][0];
-        assert_says(
+        assert_contains_but_not(
             &finding["message"].to_string(),
             "assumes that unknown",
             "may use",
         );
-        assert_says(&finding["fixes"].to_string(), "", "removed");
+        assert_contains_but_not(&finding["fixes"].to_string(), "", "removed");
     }
 }
 
 #[test]
-fn a_second_candidate_leaves_a_note_about_the_nearest_consumer() {
+fn second_possible_owner_reduces_the_finding_to_a_note_about_the_same_environment() {
     let repository = Repository::new(&[
         ("dev/queues", QUEUE),
         ("dev/app", QUEUE_LOOKUP),
@@ -120,7 +118,7 @@ fn a_second_candidate_leaves_a_note_about_the_nearest_consumer() {
     ]);
     repository.edit("dev/queues/main.tf", "jobs-", "tasks-");
     repository.assert_reports(&["information breaks-reader dev/queues"]);
-    assert_says(
+    assert_contains_but_not(
         &repository.run("check --since=HEAD").out,
         "dev/app",
         "prod/app",
@@ -128,7 +126,7 @@ fn a_second_candidate_leaves_a_note_about_the_nearest_consumer() {
 }
 
 #[test]
-fn a_copy_whose_name_is_known_keeps_its_environment_out_of_the_warning() {
+fn edit_in_dev_is_only_a_note_if_prod_declares_a_matching_name_itself() {
     let repository = Repository::new(&[
         ("dev/queues", QUEUE),
         ("prod/queues", &QUEUE.replace("${var.env}", "prod")),
@@ -142,6 +140,7 @@ fn a_copy_whose_name_is_known_keeps_its_environment_out_of_the_warning() {
 fn an_edit_in_dev_never_warns_about_prod_however_its_copy_is_written() {
     let from_variable = TOPIC.replace(r#"= "sales""#, "= var.name") + r#"variable "name" {}"#;
     let in_module = r#"module "topic" { source = "git::https://example.com/topic.git" }"#;
+    // Each case is a third stack's name, code and AWS profile, followed by the expected exit code.
     for (stack, copy, profile, expected) in [
         ("prod/topics", &*from_variable, "ci", 0),
         ("prod/messaging", &from_variable, "ci", 0),
@@ -160,8 +159,11 @@ fn an_edit_in_dev_never_warns_about_prod_however_its_copy_is_written() {
         ("prod/topics", &TOPIC.replace("sales", "alerts"), "ci", 1),
         ("shared/cluster", in_module, "ci", 1),
     ] {
-        let repository =
-            Repository::new(&[("dev/topics", TOPIC), ("prod/app", READER), (stack, copy)]);
+        let repository = Repository::new(&[
+            ("dev/topics", TOPIC),
+            ("prod/app", TOPIC_LOOKUP),
+            (stack, copy),
+        ]);
         for (name, profile) in [("dev/topics", "ci"), ("prod/app", "ci"), (stack, profile)] {
             repository.use_profile(name, profile);
         }
@@ -173,7 +175,7 @@ fn an_edit_in_dev_never_warns_about_prod_however_its_copy_is_written() {
 }
 
 #[test]
-fn other_credentials_rule_out_a_candidate() {
+fn owner_with_different_credentials_only_produces_a_note() {
     let stacks = [("a", QUEUE, "dev"), ("b", QUEUE_LOOKUP, "prod")];
     let repository = Repository::new(&stacks.map(|(name, code, _)| (name, code)));
     for (name, _, profile) in stacks {
@@ -185,7 +187,7 @@ fn other_credentials_rule_out_a_candidate() {
 }
 
 #[test]
-fn environments_of_one_directory_are_paired_by_name() {
+fn workspaces_of_owner_and_consumer_are_paired_by_name() {
     let repository = Repository::new(&[("queues", QUEUE), ("app", QUEUE_LOOKUP)]);
     repository.write(
         "gantrycd.hcl",
@@ -195,11 +197,11 @@ fn environments_of_one_directory_are_paired_by_name() {
     repository.edit("queues/main.tf", "jobs-", "tasks-");
     let report = repository.run("check --since=HEAD --format=concise --exclude=data-loss");
     assert_eq!(report.code, Some(1), "{report:?}");
-    assert_says(&report.out, "app@prod", "information");
+    assert_contains_but_not(&report.out, "app@prod", "information");
 }
 
 #[test]
-fn a_name_without_distinctive_text_only_gets_a_note() {
+fn name_without_distinctive_literal_text_only_produces_a_note() {
     for prefix in ["${var.team}-", "default-"] {
         let [owner, consumer] = [QUEUE, QUEUE_LOOKUP]
             .map(|code| code.replace("jobs-", prefix) + r#"variable "team" {}"#);
@@ -210,7 +212,7 @@ fn a_name_without_distinctive_text_only_gets_a_note() {
 }
 
 #[test]
-fn building_a_name_from_other_variables_is_listed_but_not_a_rename() {
+fn building_a_name_from_other_variables_is_listed_as_not_checked() {
     for (old, new) in [("env", "environment"), ("${var.env}", "prod")] {
         let repository = Repository::new(&[("queues", QUEUE), ("app", QUEUE_LOOKUP)]);
         repository.edit("queues/main.tf", old, new);
@@ -222,9 +224,8 @@ fn building_a_name_from_other_variables_is_listed_but_not_a_rename() {
 }
 
 #[test]
-fn an_arn_in_another_account_is_never_assumed() {
+fn arn_in_another_account_is_never_linked_to_the_topic() {
     let alarm = indoc! {r#"
-
         resource "aws_cloudwatch_metric_alarm" "cpu" {
           alarm_actions = ["arn:aws:sns:eu-west-1:444455556666:sales"]
         }
@@ -235,7 +236,7 @@ fn an_arn_in_another_account_is_never_assumed() {
 }
 
 #[test]
-fn a_module_that_is_not_installed_warns_once_its_name_is_plainly_gone() {
+fn uninstalled_module_warns_only_if_it_is_clearly_deleted_or_renamed() {
     let forget = indoc! {"
         removed {
           from = module.vpc
@@ -282,7 +283,7 @@ fn an_output_in_an_unknown_bucket_warns_if_only_one_stack_has_the_key_and_the_ou
 }
 
 #[test]
-fn an_output_that_two_stacks_may_provide_only_gets_a_note() {
+fn deleted_output_that_two_stacks_may_provide_only_produces_a_note() {
     let reader = read_output("${var.env}/net");
     let repository =
         Repository::new(&[("dev/net", OUTPUT), ("prod/net", OUTPUT), ("app", &reader)]);
@@ -291,7 +292,7 @@ fn an_output_that_two_stacks_may_provide_only_gets_a_note() {
 }
 
 #[test]
-fn a_generic_key_only_gets_a_note() {
+fn match_on_a_generic_backend_key_only_produces_a_note() {
     let repository = Repository::new(&[
         ("net", OUTPUT),
         ("app", &read_output("prod/terraform.tfstate")),
@@ -303,9 +304,8 @@ fn a_generic_key_only_gets_a_note() {
 }
 
 #[test]
-fn an_unknown_key_is_matched_by_the_name_of_the_directory() {
+fn unknown_cloud_workspace_is_matched_to_a_stack_by_its_directory_name() {
     let reader = indoc! {r#"
-
         variable "env" {}
         data "tfe_outputs" "net" {
           organization = "acme"
@@ -314,7 +314,6 @@ fn an_unknown_key_is_matched_by_the_name_of_the_directory() {
         output "id" { value = data.tfe_outputs.net.values.vpc_id }
     "#};
     let backend = indoc! {r#"
-
         terraform {
           cloud {
             organization = "acme"
@@ -345,7 +344,7 @@ fn a_read_with_a_fallback_does_not_warn() {
 }
 
 #[test]
-fn an_unread_part_of_a_unit_does_not_hide_a_deleted_output_or_resource() {
+fn terragrunt_hook_or_generated_file_does_not_hide_a_deleted_output_or_resource() {
     for unread_part in [HOOK, UNKNOWN_FILE, &UNKNOWN_FILE.repeat(2)] {
         let repository = with_units(unread_part);
         repository.write("net/main.tf", "");
@@ -357,7 +356,7 @@ fn an_unread_part_of_a_unit_does_not_hide_a_deleted_output_or_resource() {
 }
 
 #[test]
-fn an_output_that_moves_into_a_new_hook_does_not_warn() {
+fn deleted_output_does_not_warn_if_a_new_hook_might_generate_it() {
     let repository = with_units("");
     repository.write("net/terragrunt.hcl", HOOK);
     repository.write("net/main.tf", "");
@@ -365,13 +364,12 @@ fn an_output_that_moves_into_a_new_hook_does_not_warn() {
 }
 
 #[test]
-fn a_permission_is_a_use_only_if_the_object_holds_data() {
+fn deleting_an_object_named_in_an_iam_policy_warns_only_if_it_holds_data() {
     for (owner, arn, severity) in [
         (BUCKET, "arn:aws:s3:::shop-logs", "warning"),
         (TOPIC, TOPIC_ARN, "information"),
     ] {
         let policy = formatdoc! {r#"
-
             resource "aws_iam_policy" "access" {{
               policy = jsonencode({{ Statement = [{{ Effect = "Allow", Action = "*", Resource = "{arn}" }}] }})
             }}

@@ -1,19 +1,24 @@
 //! Tests that an edit to stack `a` that breaks stack `b` is reported regardless of which stacks
-//! have state available, and even after `a` has been applied.
+//! have state available, and even after `a` has been applied. Most tests run every combination
+//! through [`assert_exit_codes`].
 
 use indoc::{formatdoc, indoc};
 
 use super::*;
 
+/// The resources in a state, as pairs of an address and its attributes.
 type Rows = Vec<(&'static str, Value)>;
 
+/// The states to try: that of stack `a` before (`owner`) and after (`applied`) it applies the edit,
+/// and that of stack `b` (`consumer`).
 struct States {
     owner: Rows,
     applied: Rows,
     consumer: Rows,
 }
 
-/// Checks every combination of states, first with known accounts and then with only a profile.
+/// Asserts that `check --since` exits with `code` for every combination of states, first with known
+/// accounts and then with only an AWS profile.
 #[track_caller]
 fn assert_exit_codes(repository: &Repository, states: &States, code: i32) {
     assert_with_any_states(repository, states, code);
@@ -49,17 +54,20 @@ fn assert_with_any_states(repository: &Repository, states: &States, code: i32) {
 }
 
 fn block(header: &str, body: &str) -> String {
+    let body = body.replace('\n', "\n  ");
     formatdoc! {"
         {header} {{
-          {}
+          {body}
         }}
-    ", body.replace('\n', "\n  ")}
+    "}
 }
 
+/// Returns the state attributes of an AWS object whose ARN ends in `prefix` and `name`.
 fn named(service: &str, prefix: &str, name: &str) -> Value {
     json!({ "arn": format!("arn:aws:{service}:eu-west-1:111122223333:{prefix}{name}"), "id": name, "name": name })
 }
 
+/// Returns a table whose name is the expression `prefix`, followed by `-orders`.
 fn table(prefix: &str) -> String {
     block(
         r#"resource "aws_dynamodb_table" "t""#,
@@ -81,11 +89,13 @@ fn vpc(label: &str, tags: &str) -> String {
     )
 }
 
+/// Returns the state attributes of a VPC, whose ID ends in `number` and whose `Name` tag is `name`.
 fn vpc_row(number: u8, name: &str) -> Value {
     let id = format!("vpc-0123456789abcdef{number}");
     json!({ "arn": format!("arn:aws:ec2:eu-west-1:111122223333:vpc/{id}"), "id": id, "tags": { "Name": name }, "tags_all": { "Name": name } })
 }
 
+/// Returns the states for a VPC tagged `shop` that stack `b` looks up.
 fn vpc_states(applied: Rows) -> States {
     States {
         owner: vec![("aws_vpc.m", vpc_row(0, "shop"))],
@@ -95,12 +105,13 @@ fn vpc_states(applied: Rows) -> States {
 }
 
 const TAGS: &str = r#"{ Name = "shop" }"#;
-const SEARCH: &str = indoc! {r#"
+const VPC_LOOKUP: &str = indoc! {r#"
     data "aws_vpc" "m" {
       tags = { Name = "shop" }
     }
 "#};
 
+/// Makes stack `a` a Terragrunt unit, and changes its inputs from `old` to `new`.
 fn with_unit(module: &str, consumer: &str, old: &str, new: &str) -> Repository {
     let repository = Repository::new(&[("a", module), ("b", consumer)]);
     repository.write("a/terragrunt.hcl", block("inputs =", old));
@@ -110,8 +121,9 @@ fn with_unit(module: &str, consumer: &str, old: &str, new: &str) -> Repository {
 }
 
 #[test]
-fn an_output_names_a_table() {
+fn changed_output_that_renames_a_downstream_table_fails_regardless_of_state() {
     let reader = remote_state("a") + &table("lower(data.terraform_remote_state.other.outputs.id)");
+    // The consumer lowercases the output, so `SHOP` leaves the table's name unchanged.
     for (value, code) in [("store", 1), ("SHOP", 0)] {
         let repository = Repository::new(&[
             ("a", "output \"id\" { value = \"shop\" }\n"),
@@ -128,7 +140,7 @@ fn an_output_names_a_table() {
 }
 
 #[test]
-fn an_output_gets_the_name_of_another_object() {
+fn output_switched_to_another_resource_fails_if_it_renames_a_downstream_table() {
     let owner = format!("{TOPIC}{}", TOPIC.replace("sales", "shop"))
         + &block(r#"output "id""#, "value = aws_sns_topic.shop.name");
     let reader = remote_state("a") + &table("data.terraform_remote_state.other.outputs.id");
@@ -153,9 +165,9 @@ fn an_output_gets_the_name_of_another_object() {
 }
 
 #[test]
-fn a_search_in_an_unknown_account_warns_for_the_same_profile() {
+fn tag_lookup_in_an_unknown_account_warns_only_if_the_profiles_match() {
     for (profile, count) in [("dev", 1), ("prod", 0)] {
-        let repository = Repository::new(&[("a", &vpc("m", TAGS)), ("b", SEARCH)]);
+        let repository = Repository::new(&[("a", &vpc("m", TAGS)), ("b", VPC_LOOKUP)]);
         repository.use_profile("a", "dev");
         repository.use_profile("b", profile);
         repository.commit();
@@ -169,7 +181,7 @@ fn a_search_in_an_unknown_account_warns_for_the_same_profile() {
 }
 
 #[test]
-fn a_parameter_names_a_table() {
+fn changed_parameter_that_renames_a_downstream_table_fails_regardless_of_state() {
     let owner = block(
         r#"resource "aws_ssm_parameter" "p""#,
         "name = \"/prefix\"\nvalue = \"shop\"",
@@ -189,9 +201,9 @@ fn a_parameter_names_a_table() {
 }
 
 #[test]
-fn a_second_object_gets_the_searched_tag() {
+fn second_vpc_that_makes_a_tag_lookup_ambiguous_fails_regardless_of_state() {
     for (name, code) in [("shop", 1), ("other", 0)] {
-        let repository = Repository::new(&[("a", &vpc("m", TAGS)), ("b", SEARCH)]);
+        let repository = Repository::new(&[("a", &vpc("m", TAGS)), ("b", VPC_LOOKUP)]);
         repository.write("a/more.tf", vpc("n", &TAGS.replace("shop", name)));
         let states = vpc_states(vec![
             ("aws_vpc.m", vpc_row(0, "shop")),
@@ -202,7 +214,7 @@ fn a_second_object_gets_the_searched_tag() {
 }
 
 #[test]
-fn a_searched_tag_is_merged_with_a_default() {
+fn changing_a_looked_up_tag_that_is_merged_with_a_default_fails_regardless_of_state() {
     let module = indoc! {r#"
         variable "own" { type = map(string) }
         variable "tags" { default = {} }
@@ -211,7 +223,7 @@ fn a_searched_tag_is_merged_with_a_default() {
         + &vpc("m", "merge(var.own, var.tags)");
     let repository = with_unit(
         &module,
-        SEARCH,
+        VPC_LOOKUP,
         &format!("own = {TAGS}"),
         r#"own = { Name = "x" }"#,
     );
@@ -223,7 +235,7 @@ fn a_searched_tag_is_merged_with_a_default() {
 }
 
 #[test]
-fn a_default_takes_the_place_of_an_input() {
+fn rename_caused_by_falling_back_to_a_variable_default_fails_regardless_of_state() {
     let module = "variable \"title\" { default = \"app\" }\n".to_owned()
         + &TOPIC.replace(r#"= "sales""#, "= var.title");
     let topic = |address, name| vec![(address, named("sns", "", name))];
@@ -232,7 +244,7 @@ fn a_default_takes_the_place_of_an_input() {
         applied: topic("aws_sns_topic.sales", "app"),
         consumer: topic("data.aws_sns_topic.sales", "sales"),
     };
-    let repository = with_unit(&module, READER, r#"title = "sales""#, "");
+    let repository = with_unit(&module, TOPIC_LOOKUP, r#"title = "sales""#, "");
     assert_exit_codes(&repository, &states, 1);
 
     repository.git("checkout .");
@@ -241,7 +253,7 @@ fn a_default_takes_the_place_of_an_input() {
 }
 
 #[test]
-fn a_secret_gets_another_name() {
+fn renamed_secret_fails_regardless_of_state_but_not_across_accounts() {
     let secret = |keyword| {
         block(
             &format!(r#"{keyword} "aws_secretsmanager_secret" "s""#),
@@ -270,7 +282,7 @@ fn a_secret_gets_another_name() {
 }
 
 #[test]
-fn an_input_turns_on_a_second_policy() {
+fn input_that_enables_a_second_bucket_policy_fails_regardless_of_state() {
     let policy = |count| {
         block(
             r#"resource "aws_s3_bucket_policy" "p""#,
@@ -293,7 +305,7 @@ fn an_input_turns_on_a_second_policy() {
 }
 
 #[test]
-fn a_deleted_duplicate_may_have_taken_its_object_along() {
+fn applied_deletion_of_a_duplicate_leaves_a_note_unless_it_was_forgotten() {
     let repository = Repository::new(&[("a", TOPIC), ("b", TOPIC)]);
     repository.import_state("a", &[]);
     repository.import_state("b", &[("aws_sns_topic.sales", named("sns", "", "sales"))]);
@@ -310,8 +322,8 @@ fn a_deleted_duplicate_may_have_taken_its_object_along() {
 }
 
 #[test]
-fn a_new_label_gets_a_note_and_the_moved_block() {
-    let repository = Repository::new(&[("a", TOPIC), ("b", READER)]);
+fn renamed_resource_is_a_note_that_suggests_a_moved_block() {
+    let repository = Repository::new(&[("a", TOPIC), ("b", TOPIC_LOOKUP)]);
     repository.edit("a/main.tf", "\"sales\" {", "\"sales_v1\" {");
     assert_eq!(repository.new_findings(), ["information breaks-reader a"]);
     repository.import_state("a", &[("aws_sns_topic.sales", named("sns", "", "sales"))]);
@@ -319,11 +331,11 @@ fn a_new_label_gets_a_note_and_the_moved_block() {
         "b",
         &[("data.aws_sns_topic.sales", named("sns", "", "sales"))],
     );
-    for text in repository.advice() {
-        assert_says(&text, "`moved`", "`removed`");
+    for text in repository.report_and_diagnostics() {
+        assert_contains_but_not(&text, "`moved`", "`removed`");
     }
-    assert_says(
-        &repository.actions("a/main.tf"),
+    assert_contains_but_not(
+        &repository.action_titles("a/main.tf"),
         "Keep the object: move",
         "removed",
     );
@@ -338,7 +350,7 @@ fn a_new_label_gets_a_note_and_the_moved_block() {
 }
 
 #[test]
-fn equal_partial_backends_hide_no_duplicate() {
+fn identical_partial_backends_do_not_hide_a_duplicate() {
     for arguments in ["encrypt = true", r#"bucket = "states""#, r#"key = "state""#] {
         let repository = Repository::new(&[("a", BUCKET), ("b", BUCKET)]);
         for file in ["a/setup.tf", "b/setup.tf"] {
@@ -348,7 +360,7 @@ fn equal_partial_backends_hide_no_duplicate() {
                     + &block(r#"provider "aws""#, r#"region = "eu-west-1""#),
             );
         }
-        assert_says(
+        assert_contains_but_not(
             &repository.run("check").out,
             "[duplicate-identity]",
             "shared-state",
@@ -357,7 +369,7 @@ fn equal_partial_backends_hide_no_duplicate() {
 }
 
 #[test]
-fn an_ignored_copy_is_no_stack_in_any_index() {
+fn gitignored_copy_of_a_stack_is_skipped_with_every_git_index_format() {
     let repository = Repository::new(&[("a", BUCKET)]);
     repository.write(".gitignore", "/backup/\n/a/\n");
     for file in ["main.tf", "setup.tf"] {
@@ -368,8 +380,9 @@ fn an_ignored_copy_is_no_stack_in_any_index() {
     }
     for option in ["--index-version=2", "--index-version=4", "--split-index"] {
         repository.git(&format!("update-index {option}"));
-        assert_says(&repository.run("check").out, " in 1 stack", "shared-state");
+        assert_contains_but_not(&repository.run("check").out, " in 1 stack", "shared-state");
     }
+    // A truncated index must not cause a crash.
     let index = fs::read(repository.path(".git/index")).unwrap();
     for length in [0, 12, 21, 40, index.len() - 1] {
         repository.write(".git/index", &index[..length]);
@@ -382,7 +395,7 @@ fn an_ignored_copy_is_no_stack_in_any_index() {
 }
 
 #[test]
-fn a_row_that_gives_up_only_its_key_harms_a_stack_without_a_state() {
+fn changing_a_shared_role_membership_breaks_the_other_stack_without_its_state() {
     let membership = |role: &str| {
         let provider = block(r#"provider "postgresql""#, r#"host = "db.example.com""#);
         let body = format!("role = \"app\"\ngrant_role = \"{role}\"");
@@ -406,6 +419,7 @@ fn a_row_that_gives_up_only_its_key_harms_a_stack_without_a_state() {
     );
 }
 
+/// Returns an SSM parameter with this value, and a data source that reads it.
 fn shared_parameter(value: &str) -> [String; 2] {
     let name = r#"name = "/shop/value""#;
     [
@@ -421,7 +435,7 @@ fn shared_parameter(value: &str) -> [String; 2] {
 }
 
 #[test]
-fn a_name_combines_a_changed_output_with_an_unchanged_parameter() {
+fn changed_output_warns_if_a_name_combines_it_with_an_unchanged_parameter() {
     let [parameter, lookup] = shared_parameter("eu");
     let prefix =
         "data.terraform_remote_state.other.outputs.id}-${data.aws_ssm_parameter.p.insecure_value";
@@ -435,7 +449,7 @@ fn a_name_combines_a_changed_output_with_an_unchanged_parameter() {
 }
 
 #[test]
-fn a_parameter_that_drops_an_instance_gets_a_note() {
+fn parameter_edit_that_removes_a_downstream_instance_is_a_note() {
     let [parameter, lookup] = shared_parameter("x,y");
     let topics = block(
         r#"resource "aws_sns_topic" "t""#,

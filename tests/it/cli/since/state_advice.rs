@@ -1,5 +1,6 @@
-//! Tests that we only advise copying a state or leaving it behind when there is evidence that doing
-//! so is safe.
+//! Tests for the advice that follows a change of state address, such as a moved directory or a new
+//! backend key. We only suggest copying a state or leaving it behind when there is evidence that
+//! doing so is safe.
 
 use indoc::{formatdoc, indoc};
 
@@ -8,6 +9,8 @@ use super::*;
 
 const COPY: &str = "copy the state";
 
+/// Commits a stack with the code `old`, then replaces it with a stack that has another directory,
+/// another backend key and the code `new`.
 fn replace_directory(old: &str, new: &str) -> Repository {
     let repository = Repository::new(&[("old", old)]);
     repository.delete_directory("old");
@@ -16,7 +19,7 @@ fn replace_directory(old: &str, new: &str) -> Repository {
 }
 
 #[test]
-fn a_directory_with_other_inputs_is_another_deployment() {
+fn new_directory_is_treated_as_a_moved_stack_only_if_its_names_match() {
     for code in [
         indoc! {r#"
             module "db" {
@@ -35,8 +38,8 @@ fn a_directory_with_other_inputs_is_another_deployment() {
             replace_directory(code, &code.replace("acme", "globex")).new_findings(),
             NOTHING
         );
-        for text in replace_directory(code, code).advice() {
-            assert_says(
+        for text in replace_directory(code, code).report_and_diagnostics() {
+            assert_contains_but_not(
                 &text,
                 "Only if it finds no state for this stack, copy the state",
                 "may be unsafe",
@@ -46,45 +49,45 @@ fn a_directory_with_other_inputs_is_another_deployment() {
 }
 
 #[test]
-fn no_state_is_copied_to_another_account_or_login() {
+fn copying_state_is_not_advised_for_another_account_or_other_credentials() {
     let repository = replace_directory(TOPIC, TOPIC);
     repository.edit("new/setup.tf", "111122223333", "444455556666");
     assert_eq!(repository.new_findings(), NOTHING);
 
     let repository = replace_directory(TOPIC, TOPIC);
     repository.use_profile("new", "prod");
-    assert_says(
-        &repository.advice().concat(),
+    assert_contains_but_not(
+        &repository.report_and_diagnostics().concat(),
         "this stack uses different credentials",
         COPY,
     );
 }
 
 #[test]
-fn no_state_is_copied_to_a_stack_that_would_destroy_a_part() {
+fn copying_state_is_not_advised_if_the_new_stack_lacks_some_resources() {
     let repository = replace_directory(&format!("{TOPIC}{BUCKET}"), TOPIC);
-    assert_says(
-        &repository.advice().concat(),
+    assert_contains_but_not(
+        &repository.report_and_diagnostics().concat(),
         "this stack doesn't declare `aws_s3_bucket.logs`",
         COPY,
     );
 }
 
 #[test]
-fn no_state_is_copied_over_that_of_a_stack_which_moves_too() {
+fn copying_state_is_not_advised_if_it_would_overwrite_another_moved_stack() {
     let repository = Repository::new(&[("a", TOPIC), ("b", BUCKET)]);
     repository.edit("a/setup.tf", "\"a\"", "\"b\"");
     repository.edit("b/setup.tf", "\"b\"", "\"c\"");
     assert!(
         !repository
-            .advice()
+            .report_and_diagnostics()
             .concat()
             .contains("\"no state yet\" for stack `a`")
     );
 }
 
 #[test]
-fn merged_stacks_get_imports_and_no_copies() {
+fn merged_stacks_are_reported_as_unfinished_moves_and_not_as_abandoned_state() {
     for has_states in [false, true] {
         let blocks = ["a", "b", "c"].map(|name| BUCKET.replace("logs", name));
         let repository =
@@ -108,27 +111,27 @@ fn merged_stacks_get_imports_and_no_copies() {
 }
 
 #[test]
-fn only_a_new_stack_is_given_another_key() {
+fn changing_a_shared_backend_key_is_advised_only_for_a_new_stack() {
     let repository = Repository::new(&[("a", TOPIC)]);
     repository.add_stack("b", BUCKET);
     repository.edit("b/setup.tf", "\"b\"", "\"a\"");
-    for text in repository.advice() {
-        assert_says(
+    for text in repository.report_and_diagnostics() {
+        assert_contains_but_not(
             &text,
             "if nothing has been applied or imported from stack `b` yet, give it its own `key`",
             "from stack `a`",
         );
     }
     repository.commit();
-    assert_says(
-        &repository.advice().concat(),
+    assert_contains_but_not(
+        &repository.report_and_diagnostics().concat(),
         "apply neither stack",
         "reconfigure",
     );
 }
 
 #[test]
-fn an_assumed_state_proves_no_apply_in_the_default_workspace() {
+fn assumed_state_does_not_imply_that_the_default_workspace_is_shared() {
     let repository = Repository::new(&[]);
     for name in ["shop", "blog"] {
         repository.add_stack(
@@ -152,21 +155,21 @@ fn an_assumed_state_proves_no_apply_in_the_default_workspace() {
 }
 
 #[test]
-fn swapped_keys_are_restored() {
+fn swapped_backend_keys_advise_restoring_the_old_addresses() {
     let repository = Repository::new(&[("a", TOPIC), ("b", BUCKET)]);
     repository.edit("a/setup.tf", r#"= "a""#, r#"= "b""#);
     repository.edit("b/setup.tf", r#"= "b""#, r#"= "a""#);
-    for text in repository.advice() {
-        assert_says(&text, "restore the old state address", "the move");
+    for text in repository.report_and_diagnostics() {
+        assert_contains_but_not(&text, "restore the old state address", "the move");
     }
 }
 
 #[test]
-fn a_stack_forgets_no_object_of_another_state() {
+fn key_that_points_at_an_unrelated_state_advises_restoring_it_not_a_removed_block() {
     let repository = Repository::new(&[("a", TOPIC)]);
     repository.edit("a/setup.tf", r#"= "a""#, r#"= "other""#);
     repository.import_state("a", &[("aws_s3_bucket.logs", behind::bucket("logs"))]);
-    assert_says(
+    assert_contains_but_not(
         &repository.run("check --since=HEAD --details").out,
         "restore the old state address",
         "`removed`",
@@ -174,7 +177,7 @@ fn a_stack_forgets_no_object_of_another_state() {
 }
 
 #[test]
-fn an_old_state_is_not_the_origin_of_a_pasted_block() {
+fn finish_move_does_not_mistake_an_outdated_state_for_the_source_of_a_move() {
     let forgotten = indoc! {"
         removed {
           from = aws_s3_bucket.logs
@@ -187,7 +190,7 @@ fn an_old_state_is_not_the_origin_of_a_pasted_block() {
     repository.import_state("c", &[]);
     repository.write("b/main.tf", "\n");
     repository.write("c/main.tf", BUCKET);
-    assert_says(
+    assert_contains_but_not(
         &repository.run("finish-move --since=HEAD").err,
         "the block comes from stack `b`",
         "--write",
@@ -195,7 +198,7 @@ fn an_old_state_is_not_the_origin_of_a_pasted_block() {
 }
 
 #[test]
-fn a_move_to_another_login_needs_its_account() {
+fn finish_move_refuses_a_move_to_another_profile_whose_account_is_unknown() {
     for (profile, code) in [("dev", 0), ("prod", 1)] {
         let repository = Repository::new(&[("a", TOPIC), ("b", "")]);
         repository.use_profile("a", "dev");

@@ -1,4 +1,6 @@
-//! Tests edits that switch an existing block off with a variable, when all state is available.
+//! Tests for edits that switch an existing block off with a variable, when all state is available.
+//! A new variable is assumed to use its default. If its value could be overridden, the edit is
+//! listed as not checked instead.
 
 use indoc::{formatdoc, indoc};
 
@@ -8,15 +10,17 @@ use super::*;
 const OFF: &str = "variable \"create\" { default = false }\n";
 const COUNT: &str = "count = var.create ? 1 : 0";
 
-/// Stack `b` reads the topic in stack `a`, whose other code is `rest`.
+/// Commits and applies stack `a`, which contains a topic followed by `rest`, and stack `b`, which
+/// reads the topic.
 fn with_applied_topic(rest: &str) -> Repository {
-    let repository = Repository::new(&[("a", &format!("{TOPIC}{rest}")), ("b", READER)]);
+    let repository = Repository::new(&[("a", &format!("{TOPIC}{rest}")), ("b", TOPIC_LOOKUP)]);
     let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
     repository.import_state("a", &[("aws_sns_topic.sales", topic.clone())]);
     repository.import_state("b", &[("data.aws_sns_topic.sales", topic)]);
     repository
 }
 
+/// Makes the topic conditional on `var.create`.
 fn add_count(repository: &Repository) {
     repository.edit("a/main.tf", "  name", &format!("  {COUNT}\n  name"));
 }
@@ -27,7 +31,7 @@ fn a_new_variable_that_is_off_by_default_is_a_warning() {
     add_count(&repository);
     repository.write("a/toggle.tf", OFF);
     assert_eq!(repository.new_findings(), ["warning breaks-reader a"]);
-    for advice in repository.advice() {
+    for advice in repository.report_and_diagnostics() {
         assert!(advice.contains("`var.create`"), "{advice}");
     }
 }
@@ -45,7 +49,8 @@ fn a_new_variable_that_is_on_destroys_nothing() {
 }
 
 #[test]
-fn a_toggle_that_a_pipeline_may_switch_on_is_listed() {
+fn toggle_that_a_pipeline_may_switch_on_is_listed_as_not_checked() {
+    // Each case is the code that is already committed, and a file that the change adds.
     for (older, added) in [
         (OFF, None),
         ("", Some(("a/toggle.tf", "variable \"create\" {}\n"))),
@@ -71,7 +76,7 @@ fn a_new_variable_is_not_trusted_if_a_variable_file_may_set_it() {
 }
 
 #[test]
-fn switching_off_a_block_with_an_unknown_count_is_listed() {
+fn switching_off_a_block_with_an_unknown_count_is_listed_as_not_checked() {
     let repository = with_applied_topic(indoc! {r#"
         variable "create" {}
         variable "env" { default = "dev" }
@@ -99,7 +104,7 @@ fn switching_to_another_block_with_the_same_name_is_a_note() {
 }
 
 #[test]
-fn moving_a_block_into_a_module_that_is_off_is_never_silent() {
+fn moving_a_block_into_a_disabled_module_warns_or_is_listed_as_not_checked() {
     let moved = indoc! {"
         moved {
           from = aws_sns_topic.sales
@@ -117,6 +122,7 @@ fn moving_a_block_into_a_module_that_is_off_is_never_silent() {
         repository.write("a/m/main.tf", TOPIC);
         repository.write("a/main.tf", &call);
         assert_eq!(repository.new_findings(), expected);
+        // Whenever there is no warning, the edit is listed as not checked.
         assert_eq!(list_unchecked(&repository).len(), 1 - expected.len());
     }
 }

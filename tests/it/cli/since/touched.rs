@@ -1,12 +1,13 @@
-//! Tests that a report's list of touched objects only includes those that were edited, and omits
-//! those already covered by a problem.
+//! Tests for the "This change affects" section of a report, which lists the *touched* objects:
+//! those that the change edits and that other stacks use. It omits objects that a problem already
+//! covers.
 
 use indoc::{formatdoc, indoc};
 
-use super::{NOTHING, READER, Repository, TOPIC, json};
+use super::{NOTHING, Repository, TOPIC, TOPIC_LOOKUP, json};
 
 #[test]
-fn a_content_is_no_part_of_its_container() {
+fn added_resource_is_listed_as_updating_its_security_group_but_not_its_resource_group() {
     let provider = indoc! {r#"
         provider "azurerm" {
           subscription_id = "11111111-1111-1111-1111-111111111111"
@@ -45,10 +46,10 @@ fn a_content_is_no_part_of_its_container() {
 }
 
 #[test]
-fn a_value_that_only_becomes_unknown_is_a_gap_and_no_edit() {
+fn value_that_becomes_unknown_is_listed_as_not_checked_rather_than_as_an_update() {
     let topic = TOPIC.replace(r#"= "sales""#, "= var.name\n  display_name = \"old\"")
         + "variable \"name\" {}\n";
-    let repository = Repository::new(&[("a", &topic), ("b", READER)]);
+    let repository = Repository::new(&[("a", &topic), ("b", TOPIC_LOOKUP)]);
     repository.write("a/terraform.tfvars", "name = \"sales\"\n");
     let row = json!({ "arn": super::TOPIC_ARN, "name": "sales" });
     repository.import_state("a", &[("aws_sns_topic.sales", row)]);
@@ -72,7 +73,7 @@ fn a_value_that_only_becomes_unknown_is_a_gap_and_no_edit() {
 }
 
 #[test]
-fn only_a_searched_tag_touches_its_reader() {
+fn tag_edit_is_listed_only_if_a_consumer_looks_up_that_tag() {
     let vpc = indoc! {r#"
         resource "aws_vpc" "v" {
           tags = { Name = "main" }
@@ -95,7 +96,7 @@ fn only_a_searched_tag_touches_its_reader() {
 }
 
 #[test]
-fn the_object_of_a_note_about_the_order_is_not_repeated() {
+fn object_in_an_apply_order_note_is_not_listed_again_in_the_text_report() {
     let vpc = "resource \"aws_vpc\" \"v\" {}\n";
     let group = indoc! {r#"
         resource "aws_security_group" "g" {
@@ -117,7 +118,7 @@ fn the_object_of_a_note_about_the_order_is_not_repeated() {
 }
 
 #[test]
-fn a_new_value_of_a_secret_touches_only_its_readers() {
+fn new_secret_value_lists_only_the_stacks_that_read_that_secret() {
     let secret = indoc! {r#"
         resource "aws_secretsmanager_secret" "db" { name = "shop-db" }
         resource "aws_secretsmanager_secret_version" "db" {

@@ -1,6 +1,6 @@
 //! Simulates two people who edit, apply and merge in random order, each with their own clone and
 //! language server. A running server must agree with a freshly started one, and its fixes must not
-//! undo work on the base branch.
+//! undo work in the *tip*, the latest commit of `origin/main`.
 
 use std::collections::BTreeSet;
 
@@ -13,9 +13,10 @@ use super::*;
 
 const STACKS: [&str; 3] = ["a", "b", "c"];
 
-/// `resource` or `data`, and the name of a bucket.
+/// A block's keyword (`resource` or `data`) and the name of its bucket.
 type Block = (String, String);
 
+/// Reads back the blocks that [`render`] wrote.
 fn parse(text: &str) -> Vec<Block> {
     let headers = text.lines().filter_map(|line| {
         line.strip_suffix("\" {")?
@@ -42,7 +43,7 @@ fn file(stack: usize) -> String {
 struct Person {
     clone: Repository,
     editor: TestEditor,
-    /// The blocks of each stack in the editor.
+    /// The blocks in each stack's editor buffer, which may be unsaved.
     documents: [Vec<Block>; 3],
 }
 
@@ -65,6 +66,7 @@ impl Person {
         [0, 1, 2].map(|stack| parse(&self.clone.git(&format!("show {commit}:{}", file(stack)))))
     }
 
+    /// Returns each stack's blocks at the merge base and at `origin/main`.
     fn read_base_and_tip(&self) -> [[Vec<Block>; 3]; 2] {
         let base = self.clone.git("merge-base HEAD origin/main");
         [base.trim(), "origin/main"].map(|it| self.read_commit(it))
@@ -98,7 +100,7 @@ impl Person {
         self.clone.commit();
     }
 
-    /// It resolves each conflict by keeping the work of both sides.
+    /// Merges `origin/main`, resolving conflicts by keeping the work of both sides.
     fn merge(&mut self) {
         self.commit();
         self.clone.git("fetch");
@@ -116,6 +118,7 @@ impl Person {
         self.commit();
     }
 
+    /// Caches a state with these blocks, and notifies the server.
     fn store_state(&mut self, stack: usize, blocks: &[Block]) {
         let addresses = Vec::from_iter(blocks.iter().map(|(keyword, name)| {
             format!("{keyword}.aws_s3_bucket.{name}").replace("resource.", "")
@@ -132,7 +135,7 @@ impl Person {
             .report_files(&[&format!(".gantrycd/state/{}.json", STACKS[stack])]);
     }
 
-    /// Returns the diagnostics.
+    /// Asserts that a freshly started server shows the same diagnostics, and returns them.
     fn assert_equals_new_server(&mut self) -> Vec<String> {
         let mut fresh = TestEditor::start(self.clone.root());
         open_all(&mut fresh, &self.documents);
@@ -142,7 +145,8 @@ impl Person {
         expected
     }
 
-    /// No fix may import or forget a bucket that only the tip has changed, if the states agree with the tip.
+    /// Asserts that no quick fix imports or forgets a bucket that was only changed in the tip and
+    /// is deployed that way. Returns the number of such buckets.
     fn assert_no_fix_undoes_the_tip(&mut self, deployed: &[Vec<Block>; 3]) -> usize {
         let [base, tip] = self.read_base_and_tip();
         let changed = &list_differences(&base, &tip) - &list_differences(&base, &self.documents);
@@ -152,12 +156,12 @@ impl Person {
             for name in ["main", "setup"] {
                 let fixes = self.editor.code_actions(
                     &format!("{stack}/{name}.tf"),
-                    [0, 0, 99, 0],
+                    WHOLE_FILE,
                     Some(&["quickfix"]),
                 );
                 let text = json!(fixes).to_string();
                 for name in refactoring.captures_iter(&text) {
-                    // A duplicate that the tip has can be repaired.
+                    // A fix may still resolve a duplicate that exists in the tip.
                     let owners = tip
                         .iter()
                         .flatten()
@@ -176,7 +180,7 @@ fn open_all(editor: &mut TestEditor, documents: &[Vec<Block>; 3]) {
     }
 }
 
-/// The buckets with other blocks in two versions.
+/// Returns the names of the buckets whose blocks differ between two versions.
 fn list_differences(old: &[Vec<Block>; 3], new: &[Vec<Block>; 3]) -> BTreeSet<String> {
     let pairs = old.iter().zip(new);
     let blocks = pairs.flat_map(|(old, new)| &BTreeSet::from_iter(old) ^ &BTreeSet::from_iter(new));
@@ -184,8 +188,8 @@ fn list_differences(old: &[Vec<Block>; 3], new: &[Vec<Block>; 3]) -> BTreeSet<St
 }
 
 #[test]
-fn the_running_server_equals_a_new_one_and_undoes_no_work() {
-    let (mut advice, mut guarded) = (0, 0);
+fn running_server_matches_a_fresh_one_and_its_fixes_never_undo_merged_work() {
+    let (mut behind_findings, mut guarded_buckets) = (0, 0);
     for seed in 0..tools::full_or(2, 1) {
         let random = &mut Random(seed);
         let mut deployed = [0, 1, 2].map(|it| vec![("resource".to_owned(), format!("shop-{it}"))]);
@@ -209,6 +213,8 @@ fn the_running_server_equals_a_new_one_and_undoes_no_work() {
             if matches!(action, "push" | "release") {
                 person.clone.git("push origin HEAD:main");
             }
+            // `apply` deploys one stack from an unmerged branch, and `release` deploys all of
+            // `main`.
             let applied = match action {
                 "apply" => vec![random.below(3)],
                 "release" => vec![0, 1, 2],
@@ -224,14 +230,18 @@ fn the_running_server_equals_a_new_one_and_undoes_no_work() {
                 if random.below(3) > 0 {
                     person.clone.git("fetch");
                 }
-                advice += person
+                behind_findings += person
                     .assert_equals_new_server()
                     .concat()
                     .matches("branch-behind")
                     .count();
-                guarded += person.assert_no_fix_undoes_the_tip(&deployed);
+                guarded_buckets += person.assert_no_fix_undoes_the_tip(&deployed);
             }
         }
     }
-    assert!(advice > 0 && guarded > 0, "{advice} {guarded}");
+    // Make sure that the random steps reached the situations under test.
+    assert!(
+        behind_findings > 0 && guarded_buckets > 0,
+        "{behind_findings} {guarded_buckets}"
+    );
 }

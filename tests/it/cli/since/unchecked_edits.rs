@@ -1,10 +1,12 @@
-//! Tests that a report lists the edits that couldn't be checked, but leaves out limitations of the
-//! setup that are unrelated to the change.
+//! Tests that a report lists the edits that couldn't be checked, for example because a name is
+//! unknown or a module isn't downloaded, but leaves out limitations that are unrelated to the
+//! change. In the test names, "listed" means listed as not checked.
 
 use indoc::{formatdoc, indoc};
 
 use super::*;
 
+/// Calls a registry module that hasn't been downloaded, so its resources are unknown.
 pub(super) const CALL: &str = indoc! {r#"
     module "m" {
       source = "acme/topic/aws"
@@ -25,7 +27,7 @@ pub(super) fn list_unchecked(repository: &Repository) -> Vec<String> {
 }
 
 #[test]
-fn deletions_and_replacements_are_named_first_and_the_rest_is_counted() {
+fn deletions_and_replacements_are_listed_by_name_and_other_edits_are_counted() {
     let queue = |name: &str| {
         formatdoc! {r#"
             resource "aws_sqs_queue" "{name}" {{
@@ -51,7 +53,7 @@ fn deletions_and_replacements_are_named_first_and_the_rest_is_counted() {
         call("counted", "count = 2"),
         call("grown", "count = 2"),
     ];
-    let repository = Repository::new(&[("a", &(before.concat() + variable)), ("b", READER)]);
+    let repository = Repository::new(&[("a", &(before.concat() + variable)), ("b", TOPIC_LOOKUP)]);
     let moved = indoc! {"
         moved {
           from = module.old
@@ -94,6 +96,7 @@ fn deletions_and_replacements_are_named_first_and_the_rest_is_counted() {
         String::from_iter((0..13).map(|n| queue(&format!("q{n}")))) + variable,
     );
     repository.commit();
+    // Only the first 10 of the 13 deletions are listed by name.
     repository.write("a/main.tf", variable);
     assert_eq!(list()[10..], ["plus 3 deletions"]);
 }
@@ -110,26 +113,26 @@ fn removing_a_key_is_not_described_as_deleting_the_whole_resource() {
             }}
         "#}
     };
-    let repository = Repository::new(&[("a", &queues(r#""x", "y""#)), ("b", READER)]);
+    let repository = Repository::new(&[("a", &queues(r#""x", "y""#)), ("b", TOPIC_LOOKUP)]);
     repository.write("a/main.tf", queues(r#""x""#));
     let listed = list_unchecked(&repository).concat();
-    assert_says(&listed, "deletes instances of `aws_sqs_queue.jobs`", "adds");
+    assert_contains_but_not(&listed, "deletes instances of `aws_sqs_queue.jobs`", "adds");
 
     repository.write("a/main.tf", "variable \"open\" {}\n");
     let listed = list_unchecked(&repository).concat();
-    assert_says(&listed, "deletes `aws_sqs_queue.jobs`", "instances");
+    assert_contains_but_not(&listed, "deletes `aws_sqs_queue.jobs`", "instances");
 }
 
 #[test]
-fn an_unassigned_backend_file_only_gets_its_own_line_if_it_existed_before() {
-    let repository = Repository::new(&[("a", TOPIC), ("b", READER)]);
+fn unassigned_backend_file_is_a_next_step_only_if_it_existed_in_the_base() {
+    let repository = Repository::new(&[("a", TOPIC), ("b", TOPIC_LOOKUP)]);
     let report = || repository.run("check --since=HEAD").out;
     repository.write("a/env/backend.tfvars", "key = \"one\"\n");
-    assert_says(&report(), "adds `a/env/backend.tfvars`", "Next step");
+    assert_contains_but_not(&report(), "adds `a/env/backend.tfvars`", "Next step");
 
     repository.commit();
     repository.write("a/env/backend.tfvars", "key = \"two\"\n");
-    assert_says(&report(), "Next step", "adds");
+    assert_contains_but_not(&report(), "Next step", "adds");
 }
 
 #[test]
@@ -144,10 +147,10 @@ fn a_replacement_only_names_the_arguments_that_force_it() {
             }}
         "#}
     };
-    let repository = Repository::new(&[("a", &subnet(1)), ("b", READER)]);
+    let repository = Repository::new(&[("a", &subnet(1)), ("b", TOPIC_LOOKUP)]);
     repository.write("a/main.tf", subnet(2));
     let report = repository.run("check --since=HEAD").out;
-    assert_says(&report, "because of `cidr_block` (", "`tags`");
+    assert_contains_but_not(&report, "because of `cidr_block` (", "`tags`");
 }
 
 #[test]
@@ -159,12 +162,12 @@ fn a_lock_file_is_not_mistaken_for_a_file_that_a_resource_reads() {
           triggers = { hash = filesha1("${var.directory}/main.go") }
         }
     "#};
-    let repository = Repository::new(&[("a", image), ("b", READER)]);
+    let repository = Repository::new(&[("a", image), ("b", TOPIC_LOOKUP)]);
     repository.write("a/.terraform.lock.hcl", "# upgraded\n");
-    assert_eq!(list_unchecked(&repository), [""; 0]);
+    assert_eq!(list_unchecked(&repository), NOTHING);
 
     repository.write("a/main.go", "package main\n");
-    assert_says(
+    assert_contains_but_not(
         &list_unchecked(&repository).concat(),
         "`docker_image.app`",
         "deletes",
@@ -174,7 +177,7 @@ fn a_lock_file_is_not_mistaken_for_a_file_that_a_resource_reads() {
 #[test]
 fn a_deleted_stack_is_listed_first_and_counted() {
     let vpc = "resource \"aws_vpc\" \"main\" {}\n";
-    let repository = Repository::new(&[("a", vpc), ("b", READER), ("c", vpc)]);
+    let repository = Repository::new(&[("a", vpc), ("b", TOPIC_LOOKUP), ("c", vpc)]);
     repository.write("a/main.tf", "");
     std::fs::remove_dir_all(repository.path("c")).unwrap();
     let report = repository.run("check --since=HEAD").out;
@@ -197,8 +200,8 @@ fn an_unreadable_file_in_another_stack_is_not_mentioned_for_a_harmless_edit() {
     let repository = Repository::new(&[("a", &logs(7)), ("b", "resource {")]);
     repository.write("a/main.tf", logs(14));
     let report = |options| repository.run(&format!("check --since=HEAD{options}")).out;
-    assert_says(&report(""), "0 errors", "ot checked");
-    assert_says(&report(" --details"), "b/main.tf", "edit not checked");
+    assert_contains_but_not(&report(""), "0 errors", "ot checked");
+    assert_contains_but_not(&report(" --details"), "b/main.tf", "edit not checked");
 
     repository.write("b/main.tf", "resource { x");
     assert!(report("").contains("ot checked"), "{}", report(""));
@@ -233,7 +236,7 @@ fn a_stack_that_starts_to_call_a_module_is_not_said_to_replace_its_resources() {
 }
 
 #[test]
-fn only_an_edit_with_a_gap_is_named() {
+fn only_edits_that_could_not_be_checked_are_listed() {
     let repository = Repository::new(&[
         ("a", &format!("{TOPIC}variable \"open\" {{}}\n")),
         ("b", CALL),
@@ -279,7 +282,7 @@ fn only_an_edit_with_a_gap_is_named() {
 }
 
 #[test]
-fn importing_a_generated_id_is_named_until_the_other_stacks_have_state() {
+fn import_of_a_generated_id_is_listed_until_the_other_stacks_have_state() {
     let repository = Repository::new(&[("a", TOPIC), ("b", CALL)]);
     let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
     repository.import_state("a", &[("aws_sns_topic.sales", topic)]);
@@ -314,7 +317,7 @@ fn an_import_is_listed_if_a_missing_module_may_manage_the_object() {
     for (other, added, is_listed) in [
         (CALL, format!("{BUCKET}{import}"), true),
         (CALL, BUCKET.to_owned(), false),
-        (READER, format!("{BUCKET}{import}"), false),
+        (TOPIC_LOOKUP, format!("{BUCKET}{import}"), false),
     ] {
         let repository = Repository::new(&[("a", TOPIC), ("b", other)]);
         let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
@@ -329,7 +332,7 @@ fn an_import_is_listed_if_a_missing_module_may_manage_the_object() {
 }
 
 #[test]
-fn adding_or_deleting_a_default_provider_block_is_listed_if_it_selects_something() {
+fn added_or_deleted_default_provider_is_listed_if_it_may_change_the_account() {
     let with_profile = indoc! {r#"
         provider "aws" {
           profile = "prod"
@@ -361,7 +364,7 @@ fn adding_or_deleting_a_default_provider_block_is_listed_if_it_selects_something
 }
 
 #[test]
-fn unknown_instances_are_named() {
+fn edit_to_a_block_with_an_unknown_for_each_is_listed() {
     let bucket = BUCKET.replace(
         "\"shop-logs\"",
         "each.key\n  for_each = convert([\"shop-logs\"], set(string))",
@@ -379,7 +382,7 @@ fn unknown_instances_are_named() {
 }
 
 #[test]
-fn a_reader_with_an_unknown_owner_is_named() {
+fn deleted_output_is_listed_if_a_dependency_path_cannot_be_resolved() {
     for (body, read) in [
         (r#"config_path = get_env("OWNER")"#, "s"),
         (
@@ -410,8 +413,9 @@ fn a_reader_with_an_unknown_owner_is_named() {
     }
 }
 
+/// Commits and applies stack `a` with a topic, and stack `b`, which reads it.
 fn with_applied_reader() -> Repository {
-    let repository = Repository::new(&[("a", TOPIC), ("b", READER)]);
+    let repository = Repository::new(&[("a", TOPIC), ("b", TOPIC_LOOKUP)]);
     let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
     repository.import_state("a", &[("aws_sns_topic.sales", topic.clone())]);
     repository.import_state("b", &[("data.aws_sns_topic.sales", topic)]);
@@ -419,7 +423,7 @@ fn with_applied_reader() -> Repository {
 }
 
 #[test]
-fn another_region_of_the_provider_is_named_only_by_its_own_change() {
+fn changed_provider_region_is_listed_only_for_the_change_that_makes_it() {
     let repository = with_applied_reader();
     let setup = repository.read("a/setup.tf");
     repository.write("a/setup.tf", setup.replace("eu-west-1", "eu-west-2"));
@@ -438,7 +442,7 @@ fn another_region_of_the_provider_is_named_only_by_its_own_change() {
 }
 
 #[test]
-fn a_removed_block_may_destroy_its_object_if_the_tool_is_unknown() {
+fn bare_removed_block_may_destroy_its_object_if_the_cli_in_use_is_unknown() {
     let repository = with_applied_reader();
     repository.write(
         "a/main.tf",
@@ -455,7 +459,8 @@ fn a_removed_block_may_destroy_its_object_if_the_tool_is_unknown() {
     );
 }
 
-/// Tries each edit alone, and expects the report to list the given block or nothing.
+/// Tries each edit to `file` separately. An edit is given as the old text, the new text, and the
+/// subject that the report should list as not checked, if any.
 fn assert_listed(repository: &Repository, file: &str, edits: &[(&str, &str, Option<&str>)]) {
     for (old, new, expected) in edits {
         repository.edit(file, old, new);
@@ -472,7 +477,7 @@ fn assert_listed(repository: &Repository, file: &str, edits: &[(&str, &str, Opti
 }
 
 #[test]
-fn each_edit_behind_an_unknown_name_is_listed_but_none_beside_it() {
+fn edit_is_listed_only_if_it_can_change_an_unknown_name_or_count() {
     let code = indoc! {r#"
         variable "env" {}
         variable "other" {}
@@ -573,7 +578,7 @@ fn a_new_resource_is_listed_only_if_it_can_collide() {
 }
 
 #[test]
-fn an_incomplete_backend_hides_neither_its_edit_nor_that_of_an_output() {
+fn incomplete_backend_lists_edits_to_itself_and_to_outputs_that_may_be_read() {
     let reader = indoc! {r#"
         data "terraform_remote_state" "net" {
           backend = "s3"
@@ -643,10 +648,10 @@ fn an_unknown_input_of_a_unit_is_listed_only_if_it_is_edited() {
 }
 
 #[test]
-fn a_lone_variable_file_is_listed_and_marked_until_init_assigns_it() {
+fn edit_to_an_unassigned_variable_file_is_listed_until_init_assigns_it() {
     const FILE: &str = "a/envs/prod.tfvars";
     let topic = TOPIC.replace(r#"= "sales""#, "= var.name") + "variable \"name\" {}\n";
-    let repository = Repository::new(&[("a", &topic), ("b", READER)]);
+    let repository = Repository::new(&[("a", &topic), ("b", TOPIC_LOOKUP)]);
     repository.write(FILE, "name = \"sales\"\n");
     repository.commit();
     assert_listed(&repository, FILE, &[("name ", "# a comment\nname", None)]);
@@ -683,7 +688,7 @@ fn a_lone_variable_file_is_listed_and_marked_until_init_assigns_it() {
 }
 
 #[test]
-fn a_shared_variable_file_is_listed_for_a_stack_that_may_also_get_it() {
+fn shared_variable_file_edit_is_listed_for_a_stack_that_may_also_use_it() {
     let topic = TOPIC.replace(r#"= "sales""#, "= var.name") + "variable \"name\" {}\n";
     let repository = Repository::new(&[("a", &topic), ("b", "variable \"name\" {}\n")]);
     for (file, subject) in [("b/prod.tfvars", None), ("prod.tfvars", Some("var.name"))] {
@@ -697,7 +702,7 @@ fn a_shared_variable_file_is_listed_for_a_stack_that_may_also_get_it() {
 }
 
 #[test]
-fn init_guesses_neither_among_environments_nor_from_a_sample() {
+fn init_does_not_assign_one_of_several_variable_files_or_an_example_file() {
     for files in [&["dev", "prod"][..], &["prod.example"]] {
         let repository = Repository::new(&[("a", "variable \"name\" {}\n")]);
         for name in files {
@@ -728,7 +733,7 @@ fn a_new_name_is_listed_if_an_unknown_one_in_another_stack_could_match() {
 fn a_block_that_a_default_turns_off_is_listed_if_a_file_may_turn_it_on() {
     let topic = TOPIC.replace("  name", "  count = var.is_on ? 1 : 0\n  name");
     let code = format!("variable \"is_on\" {{ default = false }}\n{topic}");
-    let repository = Repository::new(&[("a", &code), ("b", READER)]);
+    let repository = Repository::new(&[("a", &code), ("b", TOPIC_LOOKUP)]);
     let edits = |listed| {
         [
             (&*topic, "", listed),
@@ -746,7 +751,7 @@ fn a_block_that_a_default_turns_off_is_listed_if_a_file_may_turn_it_on() {
 }
 
 #[test]
-fn a_deletion_hides_no_other_edit_of_its_stack() {
+fn deletion_does_not_hide_other_unchecked_edits_in_its_stack() {
     let code = indoc! {r#"
         resource "aws_ecs_cluster" "c" { name = "c" }
         resource "aws_sqs_queue" "q" {

@@ -1,5 +1,6 @@
-//! Tests that a risky edit gets the same verdict beside something unrelated: an `ignore_changes`
-//! entry for another part of a block, a harmless edit, or the empty state of a new stack.
+//! Tests that a risky edit produces the same result next to something unrelated: an
+//! `ignore_changes` entry for another part of a block, a harmless edit, or the empty state of a new
+//! stack.
 
 use indoc::{formatdoc, indoc};
 
@@ -8,11 +9,17 @@ use super::*;
 
 const SUBNET_ID: &str = "subnet-0123456789abcdef0";
 
+/// Returns a `lifecycle` block with `entry` in its `ignore_changes`.
 fn ignoring(entry: &str) -> String {
-    format!("  lifecycle {{\n    ignore_changes = [{entry}]\n  }}\n")
+    formatdoc! {"
+        lifecycle {{
+          ignore_changes = [{entry}]
+        }}
+    "}
 }
 
-/// Stack `eks` runs a cluster in the subnet of stack `net`, and ignores `entry`.
+/// Commits stack `net` with a subnet, and stack `eks` with a cluster in that subnet whose
+/// `ignore_changes` contains `entry`.
 fn with_cluster(entry: &str) -> Repository {
     let subnet = indoc! {r#"
         resource "aws_subnet" "a" {
@@ -22,15 +29,18 @@ fn with_cluster(entry: &str) -> Repository {
           value = aws_subnet.a.id
         }
     "#};
+    let state = remote_state("net");
+    let (data_source, _) = state.split_once("output \"").unwrap();
+    let lifecycle = ignoring(entry);
     let cluster = formatdoc! {r#"
-        {}resource "aws_eks_cluster" "main" {{
+        {data_source}resource "aws_eks_cluster" "main" {{
           name = "main"
           vpc_config {{
             subnet_ids = [data.terraform_remote_state.other.outputs.id]
           }}
-        {}}}
-    "#, remote_state("net").split("output \"").next().unwrap(),
-    ignoring(entry)};
+          {lifecycle}
+        }}
+    "#};
     Repository::new(&[("net", subnet), ("eks", &cluster)])
 }
 
@@ -51,7 +61,7 @@ fn import_cluster_states(repository: &Repository) {
 }
 
 #[test]
-fn only_ignoring_the_part_with_the_subnet_weakens_its_use() {
+fn ignore_changes_downgrades_the_finding_only_if_it_covers_the_subnet_ids() {
     const BROKEN: &[&str] = &["warning breaks-reader net"];
     const POSSIBLE: &[&str] = &["information breaks-reader net"];
     for (entry, without_state, with_state) in [
@@ -69,7 +79,8 @@ fn only_ignoring_the_part_with_the_subnet_weakens_its_use() {
 }
 
 #[test]
-fn an_edit_beside_an_ignored_part_is_listed_but_an_ignored_edit_is_not() {
+fn ignore_changes_hides_edits_to_the_ignored_attribute_but_not_to_its_siblings() {
+    // Both resources lack their closing brace, so that a `lifecycle` block can be appended.
     let namespace = indoc! {r#"
         resource "kubernetes_namespace" "n" {
           metadata {
@@ -77,7 +88,10 @@ fn an_edit_beside_an_ignored_part_is_listed_but_an_ignored_edit_is_not() {
             labels = { team = "red" }
           }
     "#};
-    let vpc = "resource \"aws_vpc\" \"v\" {\n  tags = { Name = \"shop\", Owner = \"red\" }\n";
+    let vpc = indoc! {r#"
+        resource "aws_vpc" "v" {
+          tags = { Name = "shop", Owner = "red" }
+    "#};
     let search = indoc! {r#"
         data "aws_vpc" "v" {
           tags = { Name = "shop" }
@@ -117,11 +131,13 @@ fn ignoring_one_tag_only_protects_that_tag_from_removal() {
         (r#"tags["Cluster"]"#, false),
         ("tags", false),
     ] {
+        let lifecycle = ignoring(entry);
         let vpc = formatdoc! {r#"
             resource "aws_vpc" "v" {{
               tags = {{ Name = "shop" }}
-            {}}}
-        "#, ignoring(entry)};
+              {lifecycle}
+            }}
+        "#};
         let repository = Repository::new(&[("a", &vpc), ("b", "locals {}\n")]);
         let tags = json!({ "Name": "shop" });
         let recorded = json!({ "id": VPC_ID, "arn": arn, "tags": tags, "tags_all": tags });
@@ -133,7 +149,7 @@ fn ignoring_one_tag_only_protects_that_tag_from_removal() {
 }
 
 #[test]
-fn a_harmless_edit_that_sorts_first_hides_no_unchecked_edit() {
+fn harmless_edit_that_sorts_first_does_not_hide_an_unchecked_edit() {
     let code = indoc! {r#"
         variable "key" {}
         variable "new_key" {}
@@ -164,7 +180,7 @@ fn a_harmless_edit_that_sorts_first_hides_no_unchecked_edit() {
 }
 
 #[test]
-fn a_new_stack_with_an_empty_state_is_part_of_the_change() {
+fn new_stack_with_an_empty_state_is_checked_as_part_of_the_change() {
     let repository = Repository::new(&[("a", TOPIC)]);
     let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
     repository.import_state("a", &[("aws_sns_topic.sales", topic)]);
@@ -183,13 +199,13 @@ fn a_new_stack_with_an_empty_state_is_part_of_the_change() {
     let findings = repository.new_findings();
     assert!(findings.contains(&"error duplicate-identity b".into()));
     assert!(findings.contains(&"warning missing-output b".into()));
-    for advice in repository.advice() {
+    for advice in repository.report_and_diagnostics() {
         assert!(!advice.contains("part of your change"), "{advice}");
     }
 }
 
 #[test]
-fn a_new_stack_is_part_of_the_change_if_it_takes_the_name_of_a_moved_one() {
+fn new_stack_is_checked_even_if_it_reuses_the_directory_of_a_moved_one() {
     let repository = Repository::new(&[("a", TOPIC)]);
     repository.rename("a", "b");
     repository.add_stack("a", CALL);
@@ -199,11 +215,11 @@ fn a_new_stack_is_part_of_the_change_if_it_takes_the_name_of_a_moved_one() {
 }
 
 #[test]
-fn a_new_variable_file_hides_no_edit_to_the_same_variable() {
+fn new_variable_file_does_not_hide_an_edit_to_the_same_variable() {
     const SOPS: &str = r#"{"data": "ENC[]", "sops": {"mac": "ENC[]"}}"#;
     let topic = TOPIC.replace(r#"= "sales""#, "= var.name") + "variable \"name\" {}\n";
     let review_beside = |text: &str| {
-        let repository = Repository::new(&[("a", &topic), ("b", READER)]);
+        let repository = Repository::new(&[("a", &topic), ("b", TOPIC_LOOKUP)]);
         repository.write("a/terraform.tfvars", "name = \"sales\"\n");
         repository.commit();
         repository.write("a/terraform.tfvars", "name = \"other\"\n");

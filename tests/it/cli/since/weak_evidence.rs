@@ -7,7 +7,8 @@ use super::*;
 #[test]
 fn the_editor_does_not_warn_across_two_profiles() {
     for (profile, is_warning) in [("prod", false), ("dev", true)] {
-        let repository = Repository::new(&[("dev", TOPIC), ("prod", TOPIC), ("reader", READER)]);
+        let repository =
+            Repository::new(&[("dev", TOPIC), ("prod", TOPIC), ("reader", TOPIC_LOOKUP)]);
         repository.use_profile("dev", "dev");
         repository.use_profile("prod", "prod");
         repository.use_profile("reader", profile);
@@ -21,14 +22,14 @@ fn the_editor_does_not_warn_across_two_profiles() {
 }
 
 #[test]
-fn a_unit_is_deleted_only_if_its_stack_file_is_read() {
+fn terragrunt_unit_is_treated_as_deleted_only_if_its_stack_file_was_fully_read() {
     let unit = indoc! {r#"
         unit "files" {
           source = "../units/store"
           path   = "files"
         }
     "#};
-    let repository = Repository::new(&[("units/store", TOPIC), ("b", READER)]);
+    let repository = Repository::new(&[("units/store", TOPIC), ("b", TOPIC_LOOKUP)]);
     repository.edit("units/store/main.tf", r#"= "sales""#, "= var.name");
     repository.write("units/store/variables.tf", "variable \"name\" {}\n");
     repository.write(
@@ -39,6 +40,7 @@ fn a_unit_is_deleted_only_if_its_stack_file_is_read() {
     repository.write("live/terragrunt.stack.hcl", &unit);
     repository.write("shared/units.hcl", &unit);
     repository.commit();
+    // None of these stack files can be evaluated completely, so the unit may still exist.
     for unread in [
         format!("{unit}uni\n"),
         formatdoc! {r#"
@@ -62,7 +64,7 @@ fn a_unit_is_deleted_only_if_its_stack_file_is_read() {
 }
 
 #[test]
-fn the_known_part_of_a_name_refutes_a_move() {
+fn block_is_not_a_move_if_the_known_part_of_its_name_differs() {
     let parameter = |name: &str| {
         formatdoc! {r#"
             variable "env" {{}}
@@ -83,7 +85,7 @@ fn the_known_part_of_a_name_refutes_a_move() {
 }
 
 #[test]
-fn a_certificate_needs_no_address_record() {
+fn deleting_a_dns_record_breaks_a_health_check_but_not_a_certificate() {
     let record = indoc! {r#"
         resource "aws_route53_record" "api" {
           name = "api.shop.example"
@@ -106,7 +108,7 @@ fn a_certificate_needs_no_address_record() {
 }
 
 #[test]
-fn a_syntax_error_fails_only_if_a_stack_reads_it() {
+fn syntax_error_is_a_warning_only_if_a_stack_uses_the_file() {
     let repository = Repository::new(&[("a", TOPIC)]);
     repository.write(
         "templates/new/main.tf",

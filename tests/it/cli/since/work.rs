@@ -1,11 +1,13 @@
 //! Tests that comparing with a base revision does no unnecessary work, using the counters from
-//! `check --stats`.
+//! `check --stats`. The `plans` counter is the number of times that gantrycd-ls predicted a stack's
+//! next apply, and doesn't involve running Terraform.
 
 use indoc::{formatdoc, indoc};
 
-use super::behind::behind;
+use super::behind::branch_behind_main;
 use super::*;
 
+/// Runs `check --since=HEAD`, and returns the value of the counter with this name.
 fn count(repository: &Repository, name: &str) -> u64 {
     let stats = run(repository.root(), &["check", "--since=HEAD", "--stats"]).err;
     let count = stats.lines().find_map(|line| line.strip_prefix(name));
@@ -22,6 +24,7 @@ fn an_ignored_variable_file_costs_at_most_one_plan_for_each_unit() {
         repository.write("root.hcl", r#"inputs = jsondecode(read_tfvars_file("${get_parent_terragrunt_dir()}/secret.tfvars"))"#);
         for unit in 0..UNITS {
             let name = format!("u{unit}");
+            // Units 0 and 1 declare the same topic, so that there is a finding.
             let topic = TOPIC.replace("sales", &format!("sales{}", unit.max(1)));
             repository.add_stack(&name, &format!("variable \"account\" {{}}\n{topic}"));
             repository.edit(
@@ -62,7 +65,7 @@ fn an_ignored_variable_file_costs_at_most_one_plan_for_each_unit() {
 }
 
 #[test]
-fn only_a_stack_with_its_state_searches_the_sources_of_unknown_arguments() {
+fn sources_of_unknown_arguments_are_traced_only_for_stacks_with_state() {
     let code = indoc! {r#"
         variable "unset" {}
         locals {
@@ -75,6 +78,7 @@ fn only_a_stack_with_its_state_searches_the_sources_of_unknown_arguments() {
     "#};
     let code = code.replace("SOURCES", &["local.topics[var.unset]"; 100].join(", "));
     let repository = Repository::new(&[("a", &code)]);
+    // Tracing the sources should add more than half again to the evaluation steps.
     let without_state = count(&repository, "evaluation steps");
     repository.import_state("a", &[]);
     let with_state = count(&repository, "evaluation steps");
@@ -86,17 +90,18 @@ fn only_a_stack_with_its_state_searches_the_sources_of_unknown_arguments() {
 
 #[test]
 fn a_save_on_a_branch_that_is_behind_plans_no_stack() {
-    let repository = behind(&[("a", TOPIC), ("b", READER), ("c", "")], |origin| {
-        origin.write(
-            "a/locals.tf",
-            indoc! {"
-                locals {
-                  a = 1
-                }
-            "},
-        );
-        origin.write("c/main.tf", BUCKET);
-    });
+    let repository =
+        branch_behind_main(&[("a", TOPIC), ("b", TOPIC_LOOKUP), ("c", "")], |origin| {
+            origin.write(
+                "a/locals.tf",
+                indoc! {"
+                    locals {
+                      a = 1
+                    }
+                "},
+            );
+            origin.write("c/main.tf", BUCKET);
+        });
     let mut editor = TestEditor::start(repository.root());
     let mut old = r#"= "sales""#;
     for new in [r#"= "orders""#, r#"= "returns""#, r#"= "invoices""#] {
@@ -107,22 +112,20 @@ fn a_save_on_a_branch_that_is_behind_plans_no_stack() {
             editor.save("a/main.tf");
             assert_eq!(editor.count_work("plans"), plans, "{new}, save {save}");
         }
-        assert_says(&editor.all_problems().concat(), "breaks-reader", "syntax");
+        assert_contains_but_not(&editor.all_problems().concat(), "breaks-reader", "syntax");
     }
 }
 
 #[test]
-fn deleting_a_record_plans_no_other_stack_of_its_zone_again() {
+fn deleting_a_dns_record_does_not_replan_the_other_stacks_in_its_zone() {
     let further_plans = |stacks: u64| {
         let repository = Repository::new(&[]);
         for stack in 0..stacks {
-            let arguments = formatdoc! {r#"
-                zone_id = "Z0123456789"
-                name = "s{stack}.shop.example"
-                type = "A""#};
             let record = formatdoc! {r#"
                 resource "aws_route53_record" "r" {{
-                  {arguments}
+                  zone_id = "Z0123456789"
+                  name    = "s{stack}.shop.example"
+                  type    = "A"
                 }}
             "#};
             repository.add_stack(&format!("s{stack}"), &record);
@@ -135,7 +138,7 @@ fn deleting_a_record_plans_no_other_stack_of_its_zone_again() {
 }
 
 #[test]
-fn a_consumer_is_planned_for_each_changed_output_but_not_for_each_loss() {
+fn plan_count_does_not_grow_with_the_tables_that_a_changed_output_replaces() {
     let owner = indoc! {r#"
         locals { prefix = "old" }
         output "domain" { value = "${local.prefix}.example.com" }
@@ -168,7 +171,7 @@ fn a_consumer_is_planned_for_each_changed_output_but_not_for_each_loss() {
 }
 
 #[test]
-fn a_consumer_is_planned_for_each_parameter_but_not_for_each_loss() {
+fn plan_count_does_not_grow_with_the_tables_that_a_changed_parameter_replaces() {
     let owner = indoc! {r#"
         resource "aws_ssm_parameter" "p" {
           for_each = toset(["domain", "prefix"])
@@ -196,8 +199,9 @@ fn a_consumer_is_planned_for_each_parameter_but_not_for_each_loss() {
     assert_eq!(plans("10"), plans("2"));
 }
 
+/// The stack is planned for the base, for the change, and against the assumed state.
 #[test]
-fn deleting_an_unused_object_plans_the_base_the_change_and_the_assumed_state() {
+fn deleting_an_unused_object_costs_exactly_three_plans() {
     let repository = Repository::new(&[("a", TOPIC)]);
     repository.write("a/main.tf", "");
     assert_eq!(count(&repository, "plans"), 3);

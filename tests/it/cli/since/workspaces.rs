@@ -1,4 +1,5 @@
-//! Tests for Terraform workspaces that are only known because `gantrycd.hcl` declares them.
+//! Tests for Terraform workspaces that are only known because `gantrycd.hcl` declares them. Each
+//! workspace is a separate stack, such as `a@prod`, and plain `a` is the default workspace.
 
 use indoc::indoc;
 
@@ -8,15 +9,18 @@ const OWNER: &str = indoc! {r#"
     variable "name" {}
     resource "aws_sns_topic" "t" { name = "${terraform.workspace}-${var.name}" }
 "#};
-const LIST: &str = indoc! {r#"
+/// Settings that declare the workspaces in a list.
+const WORKSPACE_LIST: &str = indoc! {r#"
     stack "a" {
       workspaces = ["dev", "prod"]
       var_files = ["*.tfvars"]
     }
 "#};
-const LABEL: &str = "stack \"a@prod\" { var_files = [\"*.tfvars\"] }\n";
+/// Settings that declare a workspace by naming it in a block label.
+const WORKSPACE_LABEL: &str = "stack \"a@prod\" { var_files = [\"*.tfvars\"] }\n";
 
-/// `b` manages or reads the topic of `a@prod`.
+/// Commits stack `a` with these settings, and stack `b`, which manages or reads the topic of
+/// `a@prod` depending on whether `keyword` is `resource` or `data`.
 fn repository(keyword: &str, settings: &str) -> Repository {
     let other = format!("{keyword} \"aws_sns_topic\" \"t\" {{ name = \"prod-sales\" }}\n");
     let repository = Repository::new(&[("a", OWNER), ("b", &other)]);
@@ -27,6 +31,7 @@ fn repository(keyword: &str, settings: &str) -> Repository {
     repository
 }
 
+/// Returns the names of the stacks that `status` shows, separated by spaces.
 fn list_stacks(repository: &Repository) -> String {
     let status = super::json(&repository.run("status --format=json"));
     let stacks = status["stacks"].as_array().unwrap().iter();
@@ -34,8 +39,8 @@ fn list_stacks(repository: &Repository) -> String {
 }
 
 #[test]
-fn a_declared_workspace_has_its_name_and_its_variables() {
-    for settings in [LIST, LABEL] {
+fn declared_workspace_is_evaluated_with_its_own_name_and_variable_file() {
+    for settings in [WORKSPACE_LIST, WORKSPACE_LABEL] {
         assert_eq!(
             repository("resource", settings).findings("--only=duplicate-identity"),
             [
@@ -44,14 +49,15 @@ fn a_declared_workspace_has_its_name_and_its_variables() {
             ]
         );
     }
-    let with_glob = repository("resource", &LABEL.replace("a@", "**@"));
+    // A glob configures existing workspaces, but doesn't declare any.
+    let with_glob = repository("resource", &WORKSPACE_LABEL.replace("a@", "**@"));
     assert_eq!(list_stacks(&with_glob), "a b");
     assert_eq!(with_glob.run("check").code, Some(0));
 }
 
 #[test]
-fn a_change_harms_only_the_readers_of_its_workspace() {
-    let repository = repository("data", LIST);
+fn edit_breaks_only_the_consumers_of_the_affected_workspace() {
+    let repository = repository("data", WORKSPACE_LIST);
     repository.edit("a/dev.tfvars", "trial", "other");
     assert_eq!(repository.new_findings(), NOTHING);
     repository.write("a/main.tf", "variable \"name\" {}\n");
@@ -59,14 +65,14 @@ fn a_change_harms_only_the_readers_of_its_workspace() {
 }
 
 #[test]
-fn only_a_list_hides_a_default_workspace_without_resources() {
+fn default_workspace_is_hidden_only_if_it_is_empty_and_missing_from_the_list() {
     for (settings, stacks) in [
-        (LABEL, "a a@prod b"),
-        (&LIST.replace("dev", "default"), "a a@prod b"),
+        (WORKSPACE_LABEL, "a a@prod b"),
+        (&WORKSPACE_LIST.replace("dev", "default"), "a a@prod b"),
     ] {
         assert_eq!(list_stacks(&repository("data", settings)), stacks);
     }
-    let repository = repository("data", LIST);
+    let repository = repository("data", WORKSPACE_LIST);
     repository.import_state("a", &[]);
     assert_eq!(list_stacks(&repository), "a@dev a@prod b");
     repository.import_state("a", &[("aws_sns_topic.t", json!({ "name": "old" }))]);
@@ -74,7 +80,7 @@ fn only_a_list_hides_a_default_workspace_without_resources() {
 }
 
 #[test]
-fn a_new_resource_is_listed_while_its_stack_seems_to_share_a_state() {
+fn new_resource_is_listed_as_not_checked_while_its_stack_seems_to_share_a_state() {
     let repository = Repository::new(&[("a", TOPIC), ("b", BUCKET)]);
     repository.edit("b/setup.tf", "\"b\"", "\"a\"");
     repository.commit();
@@ -86,8 +92,11 @@ fn a_new_resource_is_listed_while_its_stack_seems_to_share_a_state() {
 
     repository.write(
         "gantrycd.hcl",
-        "stack \"a\" { workspaces = [\"one\"] }\nstack \"b\" { workspaces = [\"two\"] }\n",
+        indoc! {r#"
+            stack "a" { workspaces = ["one"] }
+            stack "b" { workspaces = ["two"] }
+        "#},
     );
     let report = repository.run("check --since=HEAD --format=concise");
-    assert_says(&report.out, "duplicate-identity", "shared-state");
+    assert_contains_but_not(&report.out, "duplicate-identity", "shared-state");
 }
