@@ -15,7 +15,7 @@ mod server;
 
 use std::process::{Command, Stdio};
 
-use fake::{FakeGithub, Policy, Repository, Variables};
+use fake::{ADA, BOB, FakeGithub, PLATFORM_TEAM, Policy, Repository, Variables};
 use gantrycd_support::example::Example;
 use parking_lot::{MappedMutexGuard, MutexGuard};
 use server::{Fault, Request, Server};
@@ -26,7 +26,7 @@ const HCL: &str = ".github/settings.hcl";
 const YAML: &str = ".github/settings.yml";
 const CACHE: &str = ".gantrycd/github.json";
 
-/// A checkout, and its repository on GitHub.
+/// A local checkout with a settings file, and the fake GitHub that hosts its repository.
 struct Sandbox {
     checkout: Example,
     server: Server,
@@ -34,6 +34,7 @@ struct Sandbox {
     path: &'static str,
 }
 
+/// The result of a command, including the requests that it sent.
 #[derive(Debug)]
 struct Run {
     code: i32,
@@ -43,6 +44,7 @@ struct Run {
 }
 
 impl Sandbox {
+    /// Creates a checkout with `settings` in the file `path`, and an empty repository on GitHub.
     fn new(path: &'static str, settings: &str) -> Self {
         let checkout = Example::empty();
         checkout.write(".git/HEAD", "");
@@ -54,14 +56,15 @@ impl Sandbox {
         }
     }
 
-    /// The example of the documentation, with the repository that its plan is for.
+    /// Sets up the example in `docs/guide/github.md`: its settings file, and a repository for which
+    /// `plan` prints the documented output.
     fn documented() -> Self {
         let sandbox = Self::new(HCL, &documented_block("hcl"));
         let mut repository = sandbox.repository();
         repository.variables = variables("AWS_REGION=eu-central-1");
         let production = repository.environment("production");
         production.wait_timer = 10;
-        production.reviewers = [0, 2].into();
+        production.reviewers = [ADA, PLATFORM_TEAM].into();
         (production.prevent_self_review, production.prevent_bypass) = (true, true);
         production.policy = custom_policy(&["branch main", "tag v*"]);
         production.variables =
@@ -80,6 +83,7 @@ impl Sandbox {
         MappedMutexGuard::map(self.github(), |github| &mut github.repository)
     }
 
+    /// Returns the environment variables that point gantrycd-ls at the fake.
     fn environment(&self) -> [(&str, &str); 3] {
         [
             ("GITHUB_API_URL", &self.server.url),
@@ -88,7 +92,7 @@ impl Sandbox {
         ]
     }
 
-    /// Sets the faults of the next run.
+    /// Injects faults into the next run. `rule` receives each request and its zero-based number.
     fn inject(&self, rule: impl Fn(usize, &Request) -> Option<Fault> + Send + 'static) -> &Self {
         self.server.state().faults = Some(Box::new(rule));
         self
@@ -108,7 +112,8 @@ impl Sandbox {
         self.run_command(&mut self.command(arguments))
     }
 
-    /// Also checks that the token appears only in its header.
+    /// Runs a command, and asserts that the token appears nowhere but in the `Authorization`
+    /// header.
     fn run_command(&self, command: &mut Command) -> Run {
         let output = command.output().unwrap();
         let mut state = self.server.state();
@@ -127,6 +132,7 @@ impl Sandbox {
         run
     }
 
+    /// Runs a command that must exit with 0 and print nothing to stderr.
     #[track_caller]
     fn succeed(&self, arguments: &str) -> Run {
         let run = self.run(arguments);
@@ -140,7 +146,8 @@ impl Sandbox {
         run
     }
 
-    /// Runs `plan`, `apply`, `apply` again, `export` and `plan`. Returns the first `apply`.
+    /// Runs `plan` and `apply` with these options, then asserts that a second `apply` changes
+    /// nothing and that an export produces an empty plan. Returns the first `apply`.
     #[track_caller]
     fn converge(&self, options: &str) -> Run {
         let plan = self.succeed(format!("plan {options}").trim());
@@ -166,7 +173,7 @@ impl Sandbox {
 }
 
 impl Run {
-    /// `METHOD PATH BODY` of each request. Paths are relative to the repository.
+    /// Lists the requests as `METHOD PATH BODY`, with paths relative to the repository.
     fn lines(&self) -> Vec<String> {
         let lines = self.requests.iter().map(
             |Request {
@@ -179,6 +186,7 @@ impl Run {
         lines.collect()
     }
 
+    /// Like [`Self::lines`], but without the `GET` requests.
     fn writes(&self) -> Vec<String> {
         self.lines()
             .into_iter()
@@ -186,7 +194,7 @@ impl Run {
             .collect()
     }
 
-    /// Checks the exit code, and that the error has this text.
+    /// Asserts that the command exited with `code`, and that stderr contains `text`.
     #[track_caller]
     fn assert_fails(&self, code: i32, text: &str) {
         assert!(
@@ -198,7 +206,7 @@ impl Run {
     }
 }
 
-/// Reads `A=1 B=2`.
+/// Parses a list of variables such as `A=1 B=2`.
 fn variables(list: &str) -> Variables {
     let pairs = list.split(' ').filter_map(|pair| pair.split_once('='));
     pairs
@@ -206,17 +214,20 @@ fn variables(list: &str) -> Variables {
         .collect()
 }
 
+/// Builds a deployment branch policy from patterns such as `branch main` and `tag v*`.
 fn custom_policy(patterns: &[&str]) -> Policy {
     Policy::Custom(patterns.iter().map(ToString::to_string).collect())
 }
 
-/// The variables `V00` and so on, each with the value `1`.
+/// Returns YAML settings that declare the variables `V00`, `V01` and so on, each with the value
+/// `1`.
 fn numbered_variables(count: usize) -> String {
     let items = (0..count).map(|number| format!("- {{ name: V{number:02}, value: 1 }}\n"));
     format!("variables:\n{}", String::from_iter(items))
 }
 
-/// The rest of the first block of code in `docs/guide/github.md` with this start.
+/// Finds the first code block in `docs/guide/github.md` that begins with `start`, counting its
+/// language tag, and returns the rest of it.
 fn documented_block(start: &str) -> String {
     let page = include_str!("../../docs/guide/github.md");
     let (_, rest) = page.split_once(&format!("```{start}\n")).unwrap();

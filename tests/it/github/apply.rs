@@ -1,4 +1,7 @@
 //! Tests for `github plan` and `github apply` when the API is working normally.
+//!
+//! `Sandbox::converge` applies the settings and asserts that a second apply changes nothing. The
+//! expected requests are written as `METHOD PATH BODY`.
 
 use gantrycd_support::{terminal::Terminal, tools};
 use indoc::indoc;
@@ -7,7 +10,7 @@ use serde_json::{Value, json};
 use crate::github::*;
 
 #[test]
-fn the_documented_example_has_the_documented_plan() {
+fn documented_example_prints_the_documented_plan() {
     let apply = Sandbox::documented().converge("");
     let applied = indoc! {"
 
@@ -30,7 +33,7 @@ fn the_documented_example_has_the_documented_plan() {
 }
 
 #[test]
-fn a_missing_environment_has_no_variables() {
+fn missing_environment_is_created_before_its_variables() {
     let apply = Sandbox::new(YAML, &documented_block("yaml")).converge("");
     let requests = [
         "GET environments?per_page=100",
@@ -41,6 +44,7 @@ fn a_missing_environment_has_no_variables() {
         r#"POST actions/variables {"name":"AWS_REGION","value":"eu-west-1"}"#,
         r#"POST environments/production/variables {"name":"REALM","value":"live"}"#,
     ];
+    // The four reads may arrive in any order, but the order of the writes matters.
     let lines = apply.lines();
     assert!(
         requests[..4]
@@ -51,7 +55,7 @@ fn a_missing_environment_has_no_variables() {
 }
 
 #[test]
-fn only_variables_covers_nested_lists_but_creates_no_environment() {
+fn only_variables_option_covers_environment_variables_but_creates_no_environment() {
     let file = r#"environments = [{ name = "staging", wait_timer = 5, variables = [{ name = "a", value = 1.10 }] }]"#;
     let sandbox = Sandbox::new(HCL, file);
     let refused = sandbox.run("apply --yes --only variables");
@@ -87,7 +91,7 @@ fn only_variables_covers_nested_lists_but_creates_no_environment() {
 }
 
 #[test]
-fn pruning_is_scoped() {
+fn pruning_deletes_only_from_the_lists_that_the_file_manages() {
     let items = "[{ name: managed, variables: [] }, { name: unmanaged }]";
     let prunes_environments =
         format!("environments: {{ prune: true, items: {items} }}\nvariables: []");
@@ -134,9 +138,9 @@ fn pruning_is_scoped() {
 }
 
 #[test]
-fn environments_come_first_and_deletions_last() {
+fn environments_are_written_before_variables_and_deletions_come_last() {
+    // GitHub treats `CAFÉ ` and `cafe` as the same environment.
     let file = indoc! {"
-
         environments:
           - { name: z/1, variables: [{ name: N, value: 1 }] }
           - { name: 'CAFÉ ', deployment_branch_policy: { branches: [], tags: [v] }, variables: [] }
@@ -166,7 +170,7 @@ fn environments_come_first_and_deletions_last() {
 }
 
 #[test]
-fn only_managed_scopes_cost_requests() {
+fn requests_are_sent_only_for_the_settings_that_the_file_manages() {
     assert_eq!(
         Sandbox::new(YAML, "labels: []").converge("--prune").lines(),
         [""; 0]
@@ -194,6 +198,7 @@ fn only_managed_scopes_cost_requests() {
             .environment(&format!("preview-{number}"))
             .policy = custom_policy(&[]);
     }
+    // The first three requests list the 300 environments.
     let lines = sandbox.succeed("apply --yes").lines();
     assert_eq!(
         lines[3..],
@@ -202,7 +207,7 @@ fn only_managed_scopes_cost_requests() {
 }
 
 #[test]
-fn a_small_plan_gets_no_rules_with_default_values() {
+fn default_protection_rules_are_not_sent_so_limited_billing_plans_work() {
     let file = "environments: [{ name: a, wait_timer: 0, reviewers: [], deployment_branch_policy: \
                 protected }]";
     let sandbox = Sandbox::new(YAML, file);
@@ -215,7 +220,7 @@ fn a_small_plan_gets_no_rules_with_default_values() {
 }
 
 #[test]
-fn a_field_that_github_refuses_or_changes_is_a_failure() {
+fn apply_fails_if_github_silently_drops_or_resets_a_field() {
     for (setting, error) in [
         (
             "reviewers: [{ user: stranger }]",
@@ -254,6 +259,7 @@ fn json_and_exit_codes_are_stable() {
             "path": null, "source": null, "fields": [],
         })
     );
+    // This is the range of the name `REALM` in the guide's example.
     let [start, end] = [47, 52].map(|character| json!({ "line": 16, "character": character }));
     assert_eq!(
         changes[4],
@@ -279,7 +285,7 @@ fn json_and_exit_codes_are_stable() {
 }
 
 #[test]
-fn a_file_with_an_error_causes_no_request() {
+fn invalid_settings_file_is_rejected_before_any_request() {
     let sandbox = Sandbox::new(HCL, "variables { prune = true }");
     let assert_rejected = |error| {
         let run = sandbox.run("apply --yes");
@@ -296,7 +302,7 @@ fn a_file_with_an_error_causes_no_request() {
 }
 
 #[test]
-fn apply_needs_a_yes() {
+fn apply_without_a_terminal_requires_the_yes_flag() {
     let sandbox = Sandbox::new(YAML, &numbered_variables(1));
     let run = sandbox.run("apply");
     run.assert_fails(2, "there is no terminal to confirm the plan");
@@ -305,7 +311,7 @@ fn apply_needs_a_yes() {
 
 #[test]
 #[ignore = "needs tmux"]
-fn apply_needs_a_yes_in_a_terminal() {
+fn apply_in_a_terminal_proceeds_only_after_typing_yes() {
     tools::require(&["tmux"]);
     let sandbox = Sandbox::new(YAML, &numbered_variables(1));
     for (answer, result, created) in [("y", "exit code 1", 0), ("yes", "exit code 0", 1)] {
@@ -332,9 +338,9 @@ fn apply_needs_a_yes_in_a_terminal() {
 }
 
 #[test]
-fn the_private_cache_has_the_values_after_the_apply() {
+fn apply_writes_the_new_values_to_a_private_gitignored_cache() {
     let sandbox = Sandbox::documented();
-    // the command finds the file and the cache from any directory
+    // Run from a subdirectory, where the command still has to find the settings and the cache.
     sandbox.run_command(
         sandbox
             .command("apply --yes")
@@ -373,7 +379,7 @@ fn the_private_cache_has_the_values_after_the_apply() {
 }
 
 #[test]
-fn another_repository_does_not_replace_the_cache() {
+fn planning_another_repository_does_not_write_the_cache() {
     let sandbox = Sandbox::documented();
     for (own, is_written) in [("acme/other", false), ("Acme/Infra", true)] {
         let mut command = sandbox.command("plan --repo acme/infra");
@@ -386,7 +392,7 @@ fn another_repository_does_not_replace_the_cache() {
 }
 
 #[test]
-fn an_absent_list_of_patterns_keeps_its_value() {
+fn omitted_branches_or_tags_list_keeps_its_existing_patterns() {
     for (policy, expected) in [
         ("branches: [new]", &["branch new", "tag old"][..]),
         ("tags: [new]", &["branch old", "tag new"]),
@@ -412,10 +418,11 @@ fn the_previous_reviewers_are_restored_if_github_drops_all_new_ones() {
     Sandbox::new(YAML, file)
         .run("apply --yes")
         .assert_fails(1, warning);
-    // GitHub answers 422 if the request also sets the flag, and 200 otherwise
+    // `stranger` has no access, so GitHub drops them. It responds with 422 if the request also sets
+    // `prevent_self_review`, and with 200 otherwise.
     for prevent_self_review in [false, true] {
         let sandbox = Sandbox::new(YAML, file);
-        sandbox.repository().environment("a").reviewers = [0, 2].into();
+        sandbox.repository().environment("a").reviewers = [ADA, PLATFORM_TEAM].into();
         sandbox.repository().environment("a").prevent_self_review = prevent_self_review;
         let before = sandbox.repository().clone();
         sandbox
@@ -423,6 +430,7 @@ fn the_previous_reviewers_are_restored_if_github_drops_all_new_ones() {
             .assert_fails(1, "The previous reviewers were restored");
         assert_eq!(*sandbox.repository(), before);
 
+        // If the previous team can't be looked up, the reviewers can't be restored.
         let refusal = Fault::Reject(server::Response::error(403, "Forbidden"));
         sandbox.inject(move |_, request| request.path.contains("/teams/").then(|| refusal.clone()));
         sandbox.run("apply --yes").assert_fails(1, warning);

@@ -1,4 +1,5 @@
-//! Tests for `github export`, with and without `--write`.
+//! Tests for `github export`, which prints a repository's current settings. With `--write`, it
+//! updates the settings file in place and has to preserve its comments and formatting.
 
 use std::collections::BTreeSet;
 
@@ -6,6 +7,8 @@ use indoc::indoc;
 
 use crate::github::*;
 
+/// Returns a sandbox whose repository has the variable `AWS_REGION`, and a `production` environment
+/// with a wait timer and the variable `REALM`.
 fn with_production(path: &'static str, settings: &str) -> Sandbox {
     let sandbox = Sandbox::new(path, settings);
     sandbox.repository().variables = variables("AWS_REGION=eu-west-1");
@@ -15,22 +18,22 @@ fn with_production(path: &'static str, settings: &str) -> Sandbox {
 }
 
 #[test]
-fn export_is_split_by_section() {
+fn export_prints_or_creates_a_file_with_environments_and_variables() {
     let hcl = indoc! {r#"
         environments = [
           { name = "production", wait_timer = 15, variables = [{ name = "REALM", value = "live" }] },
         ]
         variables = [{ name = "AWS_REGION", value = "eu-west-1" }]
     "#};
-    let yaml = "\
-environments:
-  - name: production
-    wait_timer: 15
-    variables:
-      - { name: REALM, value: live }
-variables:
-  - { name: AWS_REGION, value: eu-west-1 }
-";
+    let yaml = indoc! {"
+        environments:
+          - name: production
+            wait_timer: 15
+            variables:
+              - { name: REALM, value: live }
+        variables:
+          - { name: AWS_REGION, value: eu-west-1 }
+    "};
     for (path, command, expected) in [(HCL, "export", hcl), (YAML, "export --format yaml", yaml)] {
         let sandbox = with_production(path, "");
         std::fs::remove_dir_all(sandbox.checkout.path(".github")).unwrap();
@@ -45,13 +48,14 @@ variables:
 }
 
 #[test]
-fn each_request_is_sent_once() {
+fn export_sends_each_request_only_once() {
     let lines = Sandbox::documented().succeed("export").lines();
     assert_eq!((lines.len(), BTreeSet::from_iter(&lines).len()), (5, 5));
 }
 
-/// Lines of `diff` start with `-` if they are removed, `+` if they are added, `~` if only `--prune`
-/// removes them, and a space otherwise.
+/// Asserts that `export --write` edits the file as `diff` shows, both with LF and with CRLF and a
+/// BOM. A line starts with `-` if it's removed, `+` if it's added, `~` if only `--prune` removes
+/// it, and a space if it's unchanged.
 #[track_caller]
 fn check_write(path: &'static str, diff: &str) {
     for (bom, ending) in [("", "\n"), ("\u{feff}", "\r\n")] {
@@ -80,7 +84,6 @@ fn write_keeps_comments_order_and_spelling_in_hcl() {
     check_write(
         HCL,
         indoc! {r#"
-
              variables = [
             ~  { name = "OLD", value = 1.10 }, # unused
             +  { name = "AWS_REGION", value = "eu-west-1" },
@@ -107,7 +110,6 @@ fn write_keeps_comments_order_and_spelling_in_hcl() {
     check_write(
         HCL,
         indoc! {r#"
-
             -environments = [] # none
             +environments = [
             +  { name = "production", wait_timer = 15, variables = [{ name = "REALM", value = "live" }] },
@@ -118,7 +120,6 @@ fn write_keeps_comments_order_and_spelling_in_hcl() {
     check_write(
         HCL,
         indoc! {r#"
-
             -environments = [{ name = "production", variables = [{ name = "REALM", value = <<END
             -old
             -END
@@ -135,7 +136,6 @@ fn write_keeps_comments_order_and_spelling_in_yaml() {
     check_write(
         YAML,
         indoc! {"
-
              variables:
             ~- { name: OLD, value: 1.10 } # unused
             +- { name: AWS_REGION, value: eu-west-1 }
@@ -163,7 +163,6 @@ fn write_keeps_comments_order_and_spelling_in_yaml() {
     check_write(
         YAML,
         indoc! {"
-
              environments:
                - name: production
                  can_admins_bypass: &bypass # why
@@ -221,7 +220,7 @@ fn write_leaves_a_file_unchanged_if_an_edit_could_damage_it() {
 }
 
 #[test]
-fn a_variable_with_the_token_is_not_exported() {
+fn variable_that_contains_the_token_is_not_exported() {
     let sandbox = with_production(HCL, "");
     sandbox.repository().environment("production").variables = variables(&format!("A=x{TOKEN}"));
     for command in ["export", "export --write"] {

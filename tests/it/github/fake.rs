@@ -10,7 +10,8 @@ use serde_json::{Value, json};
 use crate::github::TOKEN;
 use crate::github::server::{Request, Response};
 
-/// Type and name of each reviewer. The position is the id. The last one has no read access.
+/// The type and name of each possible reviewer, indexed by ID. The last one has no access to the
+/// repository, so GitHub silently drops it.
 pub const REVIEWERS: [(&str, &str); 4] = [
     ("User", "Ada"),
     ("User", "bob"),
@@ -18,12 +19,17 @@ pub const REVIEWERS: [(&str, &str); 4] = [
     ("User", "stranger"),
 ];
 
+/// Indices into [`REVIEWERS`].
+pub const ADA: usize = 0;
+pub const BOB: usize = 1;
+pub const PLATFORM_TEAM: usize = 2;
+
 pub type Variables = BTreeMap<String, String>;
 
 #[derive(Clone, PartialEq, Default, Debug)]
 pub struct Repository {
     pub variables: Variables,
-    /// By [`fold`]ed name.
+    /// Keyed by the result of [`normalize_name`].
     pub environments: BTreeMap<String, Environment>,
 }
 
@@ -31,43 +37,49 @@ pub struct Repository {
 pub struct Environment {
     pub name: String,
     pub wait_timer: u64,
+    /// Indices into [`REVIEWERS`].
     pub reviewers: BTreeSet<usize>,
     pub prevent_self_review: bool,
     pub prevent_bypass: bool,
     pub policy: Policy,
     pub variables: Variables,
+    /// The number of secrets.
     pub secrets: usize,
 }
 
+/// Which branches and tags may deploy to an environment.
 #[derive(Clone, PartialEq, Default, Debug)]
 pub enum Policy {
     #[default]
     Any,
     Protected,
-    /// `TYPE NAME` of each pattern.
+    /// Patterns such as `branch main` and `tag v*`.
     Custom(BTreeSet<String>),
 }
 
 #[derive(Default)]
 pub struct FakeGithub {
     pub repository: Repository,
+    /// Whether the billing plan rules out reviewers and wait timers.
     pub has_small_plan: bool,
-    /// Whether `acme/infra` redirects to `acme/platform`.
+    /// Whether `acme/infra` has been renamed, and redirects to `acme/platform`.
     pub is_renamed: bool,
     /// Whether `PUT` resets an omitted wait timer, as some servers do.
     pub resets_omitted_fields: bool,
-    /// A permission that the token lacks, and the status for it.
+    /// A permission that the token lacks, and the HTTP status of requests that need it.
     pub missing_permission: Option<(&'static str, u16)>,
-    /// Reads do not see writes that are younger than this.
+    /// How long it takes for a write to become visible to reads.
     pub read_delay: Duration,
-    /// The time of each write, and the repository before it.
+    /// The time of each write, and the repository as it was before that write.
     writes: Vec<(Instant, Repository)>,
 }
 
-/// Both variants are responses. Errors end the processing early.
+/// Both variants are sent to the client. `Err` only exists so that `?` can respond early.
 type Answer = Result<Response, Response>;
 
-pub fn fold(name: &str) -> String {
+/// Normalizes an environment name as GitHub does, ignoring case, accents and trailing spaces. `é`
+/// is the only accent that the tests use.
+pub fn normalize_name(name: &str) -> String {
     name.to_lowercase().replace('é', "e").trim_end().to_owned()
 }
 
@@ -78,7 +90,7 @@ impl Repository {
             name: name.to_owned(),
             ..Environment::default()
         };
-        self.environments.entry(fold(name)).or_insert(new)
+        self.environments.entry(normalize_name(name)).or_insert(new)
     }
 }
 
@@ -86,6 +98,7 @@ fn not_found() -> Response {
     Response::error(404, "Not Found")
 }
 
+/// Responds with an error unless `condition` holds.
 fn require(condition: bool, status: u16, message: &str) -> Result<(), Response> {
     condition
         .then_some(())
@@ -97,6 +110,8 @@ impl FakeGithub {
         self.route(request).unwrap_or_else(|error| error)
     }
 
+    /// Handles authentication, redirects, permissions, delayed reads and the rate limit, and leaves
+    /// the rest to [`Self::process`].
     fn route(&mut self, request: &Request) -> Answer {
         require(
             request.header("authorization") == format!("Bearer {TOKEN}"),
@@ -168,6 +183,7 @@ impl FakeGithub {
         Err(refusal.with("x-accepted-github-permissions", &needed))
     }
 
+    /// Handles a request whose `path` is relative to the repository.
     fn process(&self, repository: &mut Repository, path: &[&str], request: &Request) -> Answer {
         match (&*request.method, path) {
             ("GET", []) => {
@@ -194,12 +210,12 @@ impl FakeGithub {
                 self.put_environment(repository.environment(name), &request.body)
             }
             ("DELETE", ["environments", name]) => {
-                no_content(repository.environments.remove(&fold(name)))
+                no_content(repository.environments.remove(&normalize_name(name)))
             }
             (_, ["environments", name, list, item @ ..]) => {
                 let environment = repository
                     .environments
-                    .get_mut(&fold(name))
+                    .get_mut(&normalize_name(name))
                     .ok_or(not_found())?;
                 match (*list, &mut environment.policy) {
                     ("variables", _) => {
@@ -220,7 +236,8 @@ impl FakeGithub {
         }
     }
 
-    /// Omitted fields keep their values. After an error, the earlier fields stay changed.
+    /// Updates an environment. Omitted fields keep their values, and an error doesn't roll back the
+    /// fields that were already changed.
     fn put_environment(&self, environment: &mut Environment, body: &Value) -> Answer {
         let check_plan = || {
             require(
@@ -304,6 +321,8 @@ fn environment_json(environment: &Environment) -> Value {
     })
 }
 
+/// Handles a request for a list of at most `limit` variables. `item` is the rest of the path, which
+/// is either empty or a variable's name.
 fn process_variables(
     variables: &mut Variables,
     limit: usize,
@@ -353,6 +372,7 @@ fn process_variables(
     }
 }
 
+/// Derives a stable ID for a branch or tag pattern.
 pub fn pattern_id(pattern: &str) -> u32 {
     crc32fast::hash(pattern.as_bytes())
 }
@@ -386,13 +406,14 @@ fn process_patterns(patterns: &mut BTreeSet<String>, item: &[&str], request: &Re
     }
 }
 
+/// Responds with 204 if the item was found, and with 404 otherwise.
 fn no_content<T>(found: Option<T>) -> Answer {
     found
         .map(|_| Response::new(204, Value::Null))
         .ok_or(not_found())
 }
 
-/// One page of a list. A page size above the maximum is silently reduced.
+/// Responds with the requested page of a list. A page size above the maximum is silently reduced.
 fn page(request: &Request, key: &str, items: Vec<Value>) -> Answer {
     let (path, query) = request.path.split_once('?').unwrap_or((&request.path, ""));
     let parameter = |name| {
@@ -416,7 +437,7 @@ fn page(request: &Request, key: &str, items: Vec<Value>) -> Answer {
     Ok(Response::new(200, json!({ "total_count": items.len(), key: shown })).with("link", &links))
 }
 
-/// Links and redirects name a repository by its id.
+/// Returns the URL used in links and redirects, which refers to the repository by its ID.
 fn canonical_url(request: &Request, path: &str) -> String {
     let path = path.replace("/repos/acme/infra", "/repositories/1");
     format!("http://{}{path}", request.header("host"))

@@ -1,4 +1,7 @@
 //! Tests how the `github` commands handle API errors, rate limits and redirects.
+//!
+//! `Sandbox::inject` picks a fault by the request's zero-based number. With a file that declares
+//! one variable, request 0 lists the variables and request 1 creates it.
 
 use std::thread;
 use std::time::Duration;
@@ -12,20 +15,20 @@ fn reject(status: u16, message: &str) -> Fault {
     Fault::Reject(Response::error(status, message))
 }
 
-/// A sandbox whose apply sends every kind of request.
+/// Returns a sandbox in which `apply` sends every kind of request.
 fn with_all_requests() -> Sandbox {
     let sandbox = Sandbox::documented();
     let mut repository = sandbox.repository();
     let production = repository.environment("production");
-    production.reviewers = [1].into();
+    production.reviewers = [BOB].into();
     production.policy = custom_policy(&["branch master", "tag v*"]);
     production.variables.extend(variables("UNDECLARED=1"));
     drop(repository);
     sandbox
 }
 
-/// The names of the changes that are not applied.
-fn open_changes(run: &Run) -> Vec<String> {
+/// Lists the changes in a JSON report that haven't been applied, as `ENVIRONMENT NAME`.
+fn unapplied_changes(run: &Run) -> Vec<String> {
     let document: Value = serde_json::from_str(&run.out).unwrap();
     let changes = document["changes"].as_array().unwrap().iter();
     let open = changes.filter(|change| change["outcome"] != "applied");
@@ -34,10 +37,11 @@ fn open_changes(run: &Run) -> Vec<String> {
 }
 
 #[test]
-fn after_a_fault_at_any_request_the_output_is_true_and_the_next_run_finishes() {
+fn fault_at_any_request_is_reported_accurately_and_the_next_apply_finishes() {
     let undisturbed = with_all_requests();
     let count = undisturbed.converge("").requests.len();
     assert_eq!(count, 18);
+    // Injects `fault` at one request. `fails` says whether the run should fail as a result.
     let check = |number: usize, fault: Fault, fails: fn(&Request) -> bool| {
         let sandbox = with_all_requests();
         sandbox.github().read_delay = Duration::from_millis(900);
@@ -55,8 +59,8 @@ fn after_a_fault_at_any_request_the_output_is_true_and_the_next_run_finishes() {
         if run.code == 2 {
             assert_eq!((&*run.out, run.writes()), ("", vec![]), "{context}");
         } else {
-            let rest = open_changes(&sandbox.succeed("plan --format json"));
-            assert_eq!(open_changes(&run), rest, "{context}");
+            let rest = unapplied_changes(&sandbox.succeed("plan --format json"));
+            assert_eq!(unapplied_changes(&run), rest, "{context}");
             assert_eq!(run.out.matches("\"failed\"").count(), run.code as usize);
         }
         sandbox.succeed("apply --yes");
@@ -66,7 +70,7 @@ fn after_a_fault_at_any_request_the_output_is_true_and_the_next_run_finishes() {
             "{context}"
         );
     };
-    // most of the time is spent in pauses
+    // Run in parallel, because most of the time is spent waiting between retries.
     thread::scope(|scope| {
         for number in 0..count {
             scope.spawn(move || {
@@ -82,11 +86,12 @@ fn after_a_fault_at_any_request_the_output_is_true_and_the_next_run_finishes() {
 }
 
 #[test]
-fn a_failure_names_the_declaration_the_permission_and_the_rest() {
+fn failed_apply_prints_the_documented_error_and_the_remaining_changes() {
     let sandbox = Sandbox::documented();
     sandbox.github().missing_permission = Some(("actions_variables=write", 403));
     let run = sandbox.run("apply --yes");
     let (_, progress) = run.out.split_once("to delete.\n\n").unwrap();
+    // Interleave stderr with stdout as a terminal would show them.
     let terminal = progress.replacen("\n\n", &format!("\n{}\n", run.err), 1);
     assert_eq!(
         terminal,
@@ -96,7 +101,7 @@ fn a_failure_names_the_declaration_the_permission_and_the_rest() {
 }
 
 #[test]
-fn a_missing_permission_is_not_a_missing_environment() {
+fn missing_permission_is_not_mistaken_for_a_missing_environment() {
     for status in [403, 404] {
         let sandbox = Sandbox::documented();
         sandbox.github().missing_permission = Some(("environments=read", status));
@@ -118,12 +123,13 @@ fn a_write_without_a_response_is_checked_after_30_seconds() {
         .inject(|at, _| (at == 1).then_some(Fault::Silence))
         .succeed("apply --yes");
     assert_eq!((run.requests.len(), run.writes().len()), (3, 1));
-    // The client starts its clock after the first response. The server may see the write later.
+    // Measure from the first request, because the client may start its timer before the server sees
+    // the write.
     assert!(run.requests[2].time - run.requests[0].time >= Duration::from_secs(30));
 }
 
 #[test]
-fn a_read_has_three_attempts_and_an_unchecked_write_is_uncertain() {
+fn unconfirmed_write_is_reported_as_uncertain_after_three_failed_reads() {
     let sandbox = Sandbox::new(YAML, &numbered_variables(1));
     let run = sandbox
         .inject(|at, _| (at > 0).then_some(Fault::Disconnect))
@@ -144,7 +150,7 @@ fn a_variable_that_appeared_after_the_plan_is_updated() {
 }
 
 #[test]
-fn short_rate_limits_are_awaited() {
+fn short_rate_limit_is_waited_out_but_a_long_or_persistent_one_fails() {
     let sandbox = Sandbox::new(YAML, &numbered_variables(1));
     let limit =
         |seconds| Fault::Reject(Response::error(429, "Slow down").with("retry-after", seconds));
@@ -167,7 +173,9 @@ fn short_rate_limits_are_awaited() {
 }
 
 #[test]
-fn more_than_60_writes_are_sent_one_a_second() {
+fn more_than_60_writes_are_throttled_to_one_per_second() {
+    // The environment and its two patterns bring the total to 61 writes. Rejecting the second one
+    // ends the run early.
     let patterns = "environments: [{ name: a, deployment_branch_policy: { tags: [a, b] } }]";
     let sandbox = Sandbox::new(YAML, &(numbered_variables(58) + patterns));
     let run = sandbox
@@ -192,10 +200,12 @@ fn a_renamed_repository_is_read_but_not_written() {
 }
 
 #[test]
-fn the_token_reaches_no_other_host() {
+fn token_is_never_sent_to_another_host() {
     let (sandbox, other) = (Sandbox::new(YAML, &numbered_variables(1)), Server::start());
     let redirect = |status| Response::error(status, "Moved").with("location", &other.url);
     let page = Response::new(200, serde_json::json!({ "variables": [] }));
+    // Each case is the request to intercept, the response to it, and the expected exit code and
+    // error.
     for (number, response, code, error) in [
         (0, redirect(301), 2, "a different host"),
         (0, redirect(307), 2, "a different host"),

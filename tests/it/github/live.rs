@@ -36,10 +36,13 @@ fn settings_are_created_changed_and_deleted_on_the_fake() {
 
 #[test]
 #[should_panic = "the repository has settings"]
-fn a_repository_with_settings_is_no_sandbox() {
+fn live_test_refuses_a_repository_that_already_has_settings() {
     create_change_and_delete(&Sandbox::documented().environment(), Duration::ZERO);
 }
 
+/// Applies three versions of the settings, and asserts that each is exported unchanged.
+/// `environment` selects the server and repository, and `read_delay` gives writes time to become
+/// visible.
 fn create_change_and_delete(environment: &[(&str, &str)], read_delay: Duration) {
     let checkout = Example::empty();
     checkout.write(".git/HEAD", "");

@@ -6,7 +6,7 @@ use gantrycd_support::names::{AWKWARD_NAMES, assert_names_stay_text};
 use crate::github::{HCL, Sandbox};
 
 #[test]
-fn names_stay_text_in_plans_and_exports() {
+fn special_characters_are_escaped_in_plans_and_exports() {
     let sandbox = Sandbox::new(HCL, "environments = []\nvariables = []\n");
     let text = AWKWARD_NAMES.concat();
     let mut repository = sandbox.repository();
@@ -21,13 +21,14 @@ fn names_stay_text_in_plans_and_exports() {
         "apply --prune --yes --format json",
     ] {
         let run = sandbox.run(command);
+        // This word is part of the awkward names, so it shows that they were printed.
         assert!(run.out.contains("BREAK"), "{run:?}");
         assert_names_stay_text(&(run.out + &run.err));
     }
 }
 
 #[test]
-fn an_escaped_export_declares_the_same_value() {
+fn exported_value_with_special_characters_round_trips() {
     let sandbox = Sandbox::new(HCL, "");
     let value = AWKWARD_NAMES.concat();
     sandbox.repository().variables.insert("A".into(), value);

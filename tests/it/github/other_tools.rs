@@ -6,7 +6,6 @@ use indoc::indoc;
 use crate::github::*;
 
 const PROBOT: &str = indoc! {"
-
     environments:
       - name: live
         reviewers: [{ id: 7, type: Team }]
@@ -15,6 +14,7 @@ const PROBOT: &str = indoc! {"
         deployment_branch_policy: { protected_branches: true }
 "};
 
+/// Runs `gantrycd-ls check` in the sandbox's checkout.
 fn run_check(sandbox: &Sandbox) -> Run {
     sandbox.checkout.write("a/main.tf", "");
     let mut command = Command::new(BINARY);
@@ -23,7 +23,7 @@ fn run_check(sandbox: &Sandbox) -> Run {
 }
 
 #[test]
-fn check_passes_a_file_that_plan_rejects() {
+fn check_ignores_a_settings_file_for_another_tool_but_plan_rejects_it() {
     for settings in [
         PROBOT,
         "environments: [{ name: a, reviewers: [{ id: 7, type: User }] }]",
@@ -43,7 +43,7 @@ fn check_passes_a_file_that_plan_rejects() {
 }
 
 #[test]
-fn mistakes_beside_the_sections_of_other_tools_are_found() {
+fn check_finds_mistakes_next_to_the_sections_of_other_tools() {
     for settings in [
         "labels: []\nenvironments: [{ name: a, wait_timr: 1 }]",
         "environments: []\nvarables: []",
@@ -58,7 +58,7 @@ fn mistakes_beside_the_sections_of_other_tools_are_found() {
 }
 
 #[test]
-fn our_file_can_stand_beside_that_of_another_tool() {
+fn hcl_settings_can_coexist_with_a_yaml_file_for_another_tool() {
     let sandbox = Sandbox::new(HCL, r#"variables = [{ name = "A", value = 1 }]"#);
     for settings in [PROBOT, "labels: []\n---\n"] {
         sandbox.checkout.write(YAML, settings);

@@ -11,7 +11,8 @@ use indoc::formatdoc;
 
 use crate::github::*;
 
-/// Writes `git`, `ssh` and `gh` to `bin`. They record their calls in the file `calls`.
+/// Writes stubs for `git`, `ssh` and `gh` to `bin`, which log their arguments to the file `calls`.
+/// The Git remote uses the SSH alias `github-work`, which resolves to `server`.
 fn write_programs(directory: &Example, server: &str) {
     let calls = directory.path("calls");
     for (name, answer) in [
@@ -26,13 +27,14 @@ fn write_programs(directory: &Example, server: &str) {
     }
 }
 
+/// Runs `plan` with no environment variables other than `PATH`.
 fn plan_with_path(sandbox: &Sandbox, path: impl AsRef<std::ffi::OsStr>) -> Run {
     let mut command = sandbox.command("plan --repo acme/infra");
     sandbox.run_command(command.env_clear().env("PATH", path))
 }
 
 #[test]
-fn only_git_ssh_and_gh_run_and_an_alias_is_resolved() {
+fn only_git_ssh_and_gh_are_run_and_an_ssh_host_alias_is_resolved() {
     for (server, error) in [
         (
             "github.com",
@@ -54,8 +56,9 @@ fn only_git_ssh_and_gh_run_and_an_alias_is_resolved() {
     }
 }
 
+/// Git sets these variables when it runs a hook, which may then run gantrycd-ls somewhere else.
 #[test]
-fn a_hook_of_another_repository_does_not_choose_the_host() {
+fn git_dir_of_another_repository_does_not_determine_the_host() {
     let (sandbox, other) = (Sandbox::new(YAML, "variables: []"), Example::empty());
     sandbox.checkout.remove(".git/HEAD");
     for (directory, host) in [(&sandbox.checkout, "own.test"), (&other, "other.test")] {

@@ -1,28 +1,30 @@
 //! Property tests for `github apply` and `github export`, using random repositories and settings
-//! files.
+//! files. Each `declare` function generates part of a file, and updates a model of the repository
+//! to what applying that part should produce.
 
 use gantrycd_support::random::Random;
 use gantrycd_support::tools::full_or;
 use serde_json::{Value, json};
 
-use crate::github::fake::{Environment, REVIEWERS, fold};
+use crate::github::fake::{Environment, REVIEWERS, normalize_name};
 use crate::github::*;
 
+/// Variable values that are easy to get wrong when quoting or comparing.
 #[rustfmt::skip]
 const VALUES: &[&str] = &[
     "eu", "eu ", "EU", "1.10", "true", "null", "${{ x }}", "$${a} %%{b} %{c}$", "a\r\n\t\"b\"\\",
     "e\u{301} 🦀", "- [a]: #b", "\u{1}",
 ];
 
-fn flip(random: &mut Random) -> bool {
+fn coin_flip(random: &mut Random) -> bool {
     random.below(2) == 0
 }
 
 fn subset<T: Copy>(random: &mut Random, all: &[T]) -> Vec<T> {
-    all.iter().copied().filter(|_| flip(random)).collect()
+    all.iter().copied().filter(|_| coin_flip(random)).collect()
 }
 
-/// A list of variables. Also changes `current` as an apply of the list must.
+/// Generates a list of variables, and applies it to `current`.
 fn declare_variables(random: &mut Random, current: &mut Variables, prune: bool) -> Value {
     current.retain(|_, _| !prune);
     let items = subset(random, &["C", "a", "_B1"]).into_iter().map(|name| {
@@ -33,30 +35,32 @@ fn declare_variables(random: &mut Random, current: &mut Variables, prune: bool) 
     items.collect()
 }
 
-/// Some keys of an environment. Also changes `current` as an apply of them must.
+/// Generates a random subset of an environment's keys, and applies them to `current`.
 fn declare_environment(random: &mut Random, current: &mut Environment, prune: bool) -> Value {
     let mut item = json!({});
-    if flip(random) {
+    if coin_flip(random) {
         current.wait_timer = [0, 5, 43_199][random.below(3)];
         item["wait_timer"] = current.wait_timer.into();
     }
-    if flip(random) {
-        current.reviewers = subset(random, &[0, 1, 2]).into_iter().collect();
+    if coin_flip(random) {
+        current.reviewers = subset(random, &[ADA, BOB, PLATFORM_TEAM])
+            .into_iter()
+            .collect();
         current.prevent_self_review &= !current.reviewers.is_empty();
         let reviewers = current.reviewers.iter().map(|id| REVIEWERS[*id]);
         item["reviewers"] = reviewers
             .map(|(kind, name)| json!({ kind.to_lowercase(): name.to_uppercase() }))
             .collect();
     }
-    if flip(random) {
+    if coin_flip(random) {
         current.prevent_self_review = random.below(4) > 0 && !current.reviewers.is_empty();
         item["prevent_self_review"] = current.prevent_self_review.into();
     }
-    if flip(random) {
-        current.prevent_bypass = flip(random);
+    if coin_flip(random) {
+        current.prevent_bypass = coin_flip(random);
         item["can_admins_bypass"] = (!current.prevent_bypass).into();
     }
-    if flip(random) {
+    if coin_flip(random) {
         let [branches, tags] = [(); 2].map(|()| subset(random, &["v/*", "main", "main"]));
         let patterns = branches.iter().map(|name| format!("branch {name}"));
         let patterns = patterns.chain(tags.iter().map(|name| format!("tag {name}")));
@@ -69,13 +73,14 @@ fn declare_environment(random: &mut Random, current: &mut Environment, prune: bo
             ),
         };
     }
-    if flip(random) {
+    if coin_flip(random) {
         item["variables"] = declare_variables(random, &mut current.variables, prune);
     }
     item
 }
 
-/// The sections of a file. Also changes `current` as an apply with `option` must.
+/// Generates the sections of a settings file, and applies them to `current` as `apply` would with
+/// the command-line `option`.
 fn declare(
     random: &mut Random,
     current: &mut Repository,
@@ -86,7 +91,7 @@ fn declare(
         if random.below(4) == 0 {
             continue;
         }
-        let flag = flip(random);
+        let flag = coin_flip(random);
         let prune = option == "--prune" || (flag && option != "--no-prune");
         let items = if section == "variables" {
             declare_variables(random, &mut current.variables, prune)
@@ -95,7 +100,7 @@ fn declare(
             let names = Vec::from_iter(names.into_iter().filter(|_| random.below(4) > 0));
             current
                 .environments
-                .retain(|key, _| !prune || names.iter().any(|name| fold(name) == *key));
+                .retain(|key, _| !prune || names.iter().any(|name| normalize_name(name) == *key));
             Value::from_iter(names.into_iter().map(|name| {
                 let mut item = declare_environment(random, current.environment(name), prune);
                 item["name"] = name.into();
@@ -114,15 +119,16 @@ fn declare(
     sections
 }
 
-/// A sandbox with a random repository and a random file, and the repository after an apply.
+/// Returns a sandbox with a random repository and settings file, along with the repository that
+/// `apply` should produce.
 fn random_sandbox(random: &mut Random, option: &str) -> (Sandbox, Repository) {
     let before = random_repository(random);
     let mut after = before.clone();
     let path = random.pick(&[HCL, YAML]);
     let mut file = String::new();
-    // JSON is valid in both languages
+    // JSON values are valid in both HCL and YAML.
     for (name, value) in declare(random, &mut after, option) {
-        let json = if flip(random) {
+        let json = if coin_flip(random) {
             format!("{value}")
         } else {
             format!("{value:#}")
@@ -160,12 +166,12 @@ fn apply_changes_exactly_the_managed_settings_and_leaves_an_empty_plan() {
 
 #[test]
 #[ignore = "slow"]
-fn any_file_recreates_the_repository_after_export_writes_it() {
+fn applying_a_file_updated_by_export_recreates_the_repository() {
     for seed in 0..80 {
         let random = &mut Random(seed);
         let (sandbox, _) = random_sandbox(random, "");
-        if flip(random) {
-            // the layout of `export` instead of JSON
+        if coin_flip(random) {
+            // Start from a file in the layout that `export` writes, instead of JSON.
             sandbox.checkout.write(sandbox.path, "");
             sandbox.succeed("export --write");
             *sandbox.repository() = random_repository(random);
@@ -174,7 +180,7 @@ fn any_file_recreates_the_repository_after_export_writes_it() {
         let mut exported = std::mem::take(&mut *sandbox.repository());
         sandbox.succeed("apply --yes");
         for (key, environment) in &mut exported.environments {
-            // the file keeps its own spelling
+            // The file keeps its own spelling of a name that GitHub considers equal.
             environment.name = sandbox.repository().environments[key].name.clone();
         }
         assert_eq!(*sandbox.repository(), exported, "seed {seed}");

@@ -4,6 +4,7 @@
 use crate::github::server::Response;
 use crate::github::*;
 
+/// Returns a fault rule that sends `response` to every request with this HTTP method.
 fn answer_with(
     method: &'static str,
     response: Response,
@@ -12,7 +13,7 @@ fn answer_with(
 }
 
 #[test]
-fn a_refused_deletion_is_a_failure() {
+fn deletion_that_github_refuses_is_reported_as_a_failure() {
     for settings in [
         "environments: [{ name: a, deployment_branch_policy: { branches: [main] } }]",
         "environments: { prune: true, items: [] }",
@@ -29,7 +30,7 @@ fn a_refused_deletion_is_a_failure() {
 }
 
 #[test]
-fn a_pattern_that_is_said_to_exist_must_exist() {
+fn already_exists_response_is_a_failure_if_the_pattern_is_still_missing() {
     let settings = "environments: [{ name: a, deployment_branch_policy: { tags: [main] } }]";
     let sandbox = Sandbox::new(YAML, settings);
     sandbox.repository().environment("a").policy = custom_policy(&["branch main"]);
@@ -38,7 +39,8 @@ fn a_pattern_that_is_said_to_exist_must_exist() {
 }
 
 #[test]
-fn a_misspelt_reviewer_fails_the_plan() {
+fn misspelled_reviewer_fails_the_plan() {
+    // `accepted` is the header in which GitHub names the permissions that the request needs.
     for (reviewer, accepted, help) in [
         (
             "team",
@@ -77,12 +79,12 @@ fn prevent_self_review_needs_a_reviewer_in_the_file_or_on_github() {
         run.assert_fails(2, "environment a: `prevent_self_review` needs a reviewer");
         assert_eq!(run.writes(), [""; 0]);
     }
-    sandbox.repository().environment("a").reviewers = [0].into();
+    sandbox.repository().environment("a").reviewers = [ADA].into();
     sandbox.converge("");
 }
 
 #[test]
-fn undeclared_variables_count_for_the_limit() {
+fn undeclared_variables_count_toward_the_limit_of_100() {
     let settings = "environments: [{ name: a, variables: [{ name: NEW, value: 1 }] }]";
     let sandbox = Sandbox::new(YAML, settings);
     let existing = (0..100).map(|number| (format!("V{number}"), "1".to_owned()));

@@ -4,6 +4,7 @@ use indoc::indoc;
 
 use crate::github::*;
 
+/// Encodes `text` as UTF-16LE with a byte order mark.
 fn utf16(text: &str) -> Vec<u8> {
     let units = "\u{feff}".encode_utf16().chain(text.encode_utf16());
     units.flat_map(u16::to_le_bytes).collect()
@@ -35,7 +36,7 @@ fn a_file_in_another_encoding_is_refused() {
 }
 
 #[test]
-fn values_do_not_depend_on_the_line_ends_of_the_checkout() {
+fn multi_line_values_do_not_depend_on_the_line_endings_of_the_checkout() {
     let hcl = indoc! {r#"
         variables = [
           {
@@ -54,7 +55,13 @@ fn values_do_not_depend_on_the_line_ends_of_the_checkout() {
           },
         ]
     "#};
-    let yaml = "variables:\n  - name: BLOCK\n    value: |\n      a\n      b\n";
+    let yaml = indoc! {"
+        variables:
+          - name: BLOCK
+            value: |
+              a
+              b
+    "};
     for (path, text) in [(HCL, hcl), (YAML, yaml)] {
         let sandbox = Sandbox::new(path, text);
         sandbox.succeed("apply --yes");

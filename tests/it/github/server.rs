@@ -17,15 +17,16 @@ use crate::github::fake::FakeGithub;
 #[derive(Clone, Debug)]
 pub struct Request {
     pub method: String,
-    /// With the query.
+    /// The path, including the query string.
     pub path: String,
-    /// Names are in lower case.
+    /// The headers, with lowercase names.
     pub headers: Vec<(String, String)>,
     pub body: Value,
     pub time: Instant,
 }
 
 impl Request {
+    /// Returns a header's value, or an empty string if it's missing.
     pub fn header(&self, name: &str) -> &str {
         let header = self.headers.iter().find(|header| header.0 == name);
         header.map_or("", |(_, value)| value)
@@ -52,12 +53,14 @@ impl Response {
         Self::new(status, json!({ "message": message }))
     }
 
+    /// Adds a header.
     pub fn with(mut self, header: &str, value: &str) -> Self {
         self.headers += &format!("{header}: {value}\r\n");
         self
     }
 }
 
+/// A way for the server to misbehave on one request.
 #[derive(Clone, Debug)]
 pub enum Fault {
     /// Answers without processing the request.
@@ -70,7 +73,7 @@ pub enum Fault {
     Race,
 }
 
-/// Chooses the fault for a request and its number.
+/// Chooses the fault for a request, given its zero-based number within the run.
 type FaultRule = Box<dyn Fn(usize, &Request) -> Option<Fault> + Send>;
 
 #[derive(Default)]
@@ -105,13 +108,14 @@ impl Server {
 }
 
 impl Drop for Server {
-    /// Wakes the listener, so that it ends.
+    /// Wakes the listener thread, which exits once it finds that the state is gone.
     fn drop(&mut self) {
         self.state = Arc::default();
         _ = TcpStream::connect(self.url.trim_start_matches("http://"));
     }
 }
 
+/// Answers the requests on one connection until it closes.
 fn serve(mut stream: &TcpStream, state: &Mutex<ServerState>) {
     let mut reader = BufReader::new(stream);
     while let Some(request) = read_request(&mut reader) {

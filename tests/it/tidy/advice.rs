@@ -9,8 +9,12 @@ use regex::Regex;
 
 use super::words::{RUST_LITERAL, in_repository, texts};
 
+/// The module that defines the pieces of help text, called steps. All of its sentences are included
+/// in the snapshot.
 const STEPS: &str = "src/engine/checks/model/steps";
 
+/// Returns whether `text` tells the user to do something that could destroy an object or change
+/// state. Such instructions are included in the snapshot wherever they are in the source.
 fn is_risky(text: &str) -> bool {
     static INSTRUCTION: LazyLock<Regex> = LazyLock::new(|| {
         let start = r"^|[.,;:(] ?|\b(or|and|then|first|to|otherwise|never|not|don't) ";
@@ -23,7 +27,7 @@ fn is_risky(text: &str) -> bool {
     INSTRUCTION.is_match(text)
 }
 
-/// The string literals of a source file, each on one line.
+/// Returns the string literals outside a source file's tests, each joined into one line.
 fn list_literals(code: &str) -> BTreeSet<String> {
     static LINE_BREAK: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\\?\r?\n\s*").unwrap());
     let code = code.split("#[cfg(test)]\nmod tests {").next().unwrap();
@@ -40,7 +44,7 @@ fn list_literals(code: &str) -> BTreeSet<String> {
 }
 
 #[test]
-fn the_snapshot_lists_every_step_and_every_risky_instruction() {
+fn advice_snapshot_matches_the_help_text_in_the_source() {
     let mut snapshot = String::new();
     for (file, code) in texts().iter().filter(|(file, _)| file.ends_with(".rs")) {
         let mut literals = list_literals(code);
@@ -61,7 +65,7 @@ fn the_snapshot_lists_every_step_and_every_risky_instruction() {
 }
 
 #[test]
-fn instructions_are_told_apart_from_descriptions() {
+fn risky_instructions_are_distinguished_from_descriptions() {
     for text in [
         "undo the edit",
         "keep it, or delete it",

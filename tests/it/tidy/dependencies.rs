@@ -6,7 +6,8 @@ use std::process::Command;
 
 use gantrycd_support::tools;
 
-/// Each crate with its version and its features, if cargo follows these kinds of dependencies.
+/// Lists each crate with its version and enabled features, following these kinds of dependency
+/// edges.
 fn list_crates(kinds: &str) -> BTreeSet<String> {
     let mut cargo = Command::new(env!("CARGO"));
     cargo
@@ -19,13 +20,14 @@ fn list_crates(kinds: &str) -> BTreeSet<String> {
 }
 
 #[test]
-fn no_development_dependency_adds_a_feature_to_the_product() {
+fn dev_dependencies_enable_no_extra_features_in_the_product() {
     let (product, tests) = (list_crates("normal,build"), list_crates("normal,build,dev"));
+    // Make sure that the output was parsed, so that the test can't pass vacuously.
     assert!(product.iter().any(|line| line.starts_with("tokio ")));
     let changed = Vec::from_iter(product.difference(&tests));
     assert!(
         changed.is_empty(),
-        "Tests get other features of these crates, so `cargo test` compiles the library again. \
+        "Tests enable extra features in these crates, so `cargo test` compiles the library again. \
          `cargo tree --edges features --invert CRATE` shows the cause: {changed:#?}"
     );
 }

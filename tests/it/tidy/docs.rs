@@ -13,7 +13,7 @@ fn repository() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
 }
 
-/// All pages, and the pages of the editors' extensions.
+/// Lists the Markdown pages to check, including those of the editor plugins.
 fn pages() -> Vec<PathBuf> {
     let mut pages = vec![
         repository().join("README.md"),
@@ -29,15 +29,15 @@ fn pages() -> Vec<PathBuf> {
     pages
 }
 
-/// The text of a page without blocks of code.
+/// Returns the text of a page without its code blocks.
 fn prose(page: &Path) -> String {
     let text = fs::read_to_string(page).unwrap();
     let parts = text.split("```").step_by(2);
     parts.collect()
 }
 
-/// The names by which links refer to the headings of a page, as GitHub makes them, and to its
-/// `<a>` elements.
+/// Returns the fragments that a link to this page may use: GitHub's slug for each heading, and the
+/// ID of each `<a>` element.
 fn anchors(page: &Path) -> BTreeSet<String> {
     let prose = prose(page);
     let headings = prose.lines().filter(|line| line.starts_with('#'));
@@ -56,7 +56,7 @@ fn anchors(page: &Path) -> BTreeSet<String> {
 }
 
 #[test]
-fn links_lead_to_files_and_headings() {
+fn relative_links_point_to_existing_files_and_headings() {
     let link = Regex::new(r"\]\(([^)\s]+)\)").unwrap();
     let mut broken = Vec::new();
     for page in pages() {
@@ -80,12 +80,12 @@ fn links_lead_to_files_and_headings() {
 }
 
 #[test]
-fn files_of_the_source_exist() {
+fn source_paths_mentioned_in_the_docs_exist() {
     let path = Regex::new(r"`((?:src|tests|editors|benches)/[\w./-]+)`").unwrap();
     let mut missing = Vec::new();
     for page in pages() {
         for found in path.captures_iter(&prose(&page)) {
-            // examples of new files
+            // Paths with `my_` are examples of files that the reader would add.
             let is_example = found[1].contains("/my_");
             if !is_example && !repository().join(&found[1]).exists() {
                 missing.push(format!("{}: {}", page.display(), &found[1]));
@@ -96,7 +96,7 @@ fn files_of_the_source_exist() {
 }
 
 #[test]
-fn the_tests_of_the_security_page_exist() {
+fn tests_named_on_the_security_page_exist() {
     let folders = ["src", "tests"].map(|folder| ignore::Walk::new(repository().join(folder)));
     let files = folders
         .into_iter()
@@ -122,6 +122,7 @@ fn the_help_and_the_manual_list_all_commands() {
     let run = |arguments: &[&str]| crate::cli::run(repository(), arguments).out;
     let (help, script) = (run(&["--help"]), run(&["completions", "fish"]));
     let page = prose(&repository().join("docs/reference/command-line.md"));
+    // The fish completion script is a convenient list of every command and its description.
     let command = Regex::new(r#"needs_command" -f -a "([a-z-]+)" -d '(.*)'"#).unwrap();
     let commands = command.captures_iter(&script).map(|it| it.extract::<2>().1);
     let commands = Vec::from_iter(commands.filter(|[name, _]| !["help", "replay"].contains(name)));
@@ -135,6 +136,7 @@ fn the_help_and_the_manual_list_all_commands() {
     }
 }
 
+/// Adds the keys of every object in `value` to `fields`.
 fn collect_fields(value: &Value, fields: &mut BTreeSet<String>) {
     match value {
         Value::Object(members) => {
@@ -149,7 +151,7 @@ fn collect_fields(value: &Value, fields: &mut BTreeSet<String>) {
 }
 
 #[test]
-fn the_page_about_json_has_all_fields() {
+fn json_reference_documents_every_output_field() {
     let page = fs::read_to_string(repository().join("docs/reference/json.md")).unwrap();
     let words: BTreeSet<_> = page
         .split(|letter: char| !letter.is_alphanumeric() && letter != '_')
@@ -179,7 +181,7 @@ fn the_page_about_json_has_all_fields() {
 }
 
 #[test]
-fn the_page_about_json_has_all_reasons() {
+fn json_reference_documents_every_reason_code() {
     let page = fs::read_to_string(repository().join("docs/reference/json.md")).unwrap();
     let name = Regex::new(r#"(?:PlanReason|NoIdentity)::\S+ => "([a-z-]+)","#).unwrap();
     for file in [

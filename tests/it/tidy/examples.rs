@@ -4,7 +4,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// The examples of each Rust file at or below a path of `src`.
+/// Lists each Rust file under `src/{below}` with the HCL code blocks in its module header.
 fn list_examples(below: &str) -> Vec<(PathBuf, Vec<String>)> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("src")
@@ -16,7 +16,7 @@ fn list_examples(below: &str) -> Vec<(PathBuf, Vec<String>)> {
             continue;
         }
         let text = fs::read_to_string(&path).unwrap();
-        // The comment of a check is its help page, whose examples run in their own test.
+        // A check's header is its help page, whose examples have their own test.
         if text.contains("CHECK: Check") {
             continue;
         }
@@ -35,7 +35,7 @@ fn list_examples(below: &str) -> Vec<(PathBuf, Vec<String>)> {
 }
 
 #[test]
-fn the_examples_of_the_engine_are_valid_hcl() {
+fn examples_in_engine_module_headers_are_valid_hcl() {
     let mut errors = Vec::new();
     for (path, examples) in list_examples("engine") {
         for error in examples.iter().filter_map(|it| hcl::parse(it).err()) {
@@ -46,7 +46,7 @@ fn the_examples_of_the_engine_are_valid_hcl() {
 }
 
 #[test]
-fn each_folder_of_the_plan_starts_with_an_example() {
+fn each_top_level_module_of_the_plan_crate_starts_with_an_example() {
     let mut roots = list_examples("engine/plan");
     roots.retain(|(path, _)| path.parent().unwrap().ends_with("plan") && !path.ends_with("lib.rs"));
     assert!(!roots.is_empty());

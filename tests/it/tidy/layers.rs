@@ -13,6 +13,7 @@ use indoc::indoc;
 use regex::Regex;
 use serde_json::Value as Json;
 
+/// The folders of `src/`, from the lowest layer to the highest.
 const LAYERS: &[&str] = &[
     "base/limits",
     "base/work",
@@ -60,7 +61,7 @@ const LAYERS: &[&str] = &[
     "cli",
 ];
 
-/// The first folder must not use the second one, although their order would allow it.
+/// Pairs in which the first folder must not use the second, although their order would allow it.
 const SEPARATE: &[(&str, &str)] = &[
     ("inputs/state", "language"),
     ("inputs/published", "language"),
@@ -77,7 +78,7 @@ const OUTSIDE_WORLD: &[&str] = &["base/programs", "base/https", "inputs/git"];
 /// The folders that contain several crates.
 const CRATE_GROUPS: &[&str] = &["engine", "features"];
 
-/// The folders of `engine/plan`. Each may use those before it, so their imports have no circle.
+/// The folders of `engine/plan`. Each may only use those before it, which rules out import cycles.
 const PLAN_FOLDERS: &[&str] = &[
     "model",
     "evaluation",
@@ -92,7 +93,7 @@ const PLAN_FOLDERS: &[&str] = &[
     "assumed",
 ];
 
-/// The same for `engine/claims`.
+/// The folders of `engine/claims`, in dependency order.
 const CLAIM_FOLDERS: &[&str] = &[
     "model",
     "index",
@@ -104,7 +105,7 @@ const CLAIM_FOLDERS: &[&str] = &[
     "published",
 ];
 
-/// The same for `engine/analysis`.
+/// The folders of `engine/analysis`, in dependency order.
 const ANALYSIS_FOLDERS: &[&str] = &[
     "model",
     "sole_owner",
@@ -116,14 +117,14 @@ const ANALYSIS_FOLDERS: &[&str] = &[
     "coverage",
 ];
 
-/// The same for `engine/checks`.
+/// The folders of `engine/checks`, in dependency order.
 const CHECK_FOLDERS: &[&str] = &[
     "model", "fixes", "remedies", "evidence", "rules", "run", "review", "problems",
 ];
 
-/// A file of `src/`.
+/// A Rust file in `src/`.
 struct SourceFile {
-    /// Such as `engine/plan/outputs`.
+    /// The path within `src/` without its extension, such as `engine/plan/outputs`.
     module: String,
     text: String,
 }
@@ -133,9 +134,9 @@ impl SourceFile {
         is_in(&self.module, folder)
     }
 
-    /// The text without tests and comments.
+    /// Returns the source without its tests and comments.
     fn product_code(&self) -> String {
-        // Clippy refuses items after a module of tests.
+        // Clippy forbids items after a test module, so everything from there on can be dropped.
         static TESTS: LazyLock<Regex> = LazyLock::new(|| {
             Regex::new(r"(?m)^(#\[cfg\((all\()?test\b.*\]\r?\nmod tests|pub mod internals) \{")
                 .unwrap()
@@ -148,7 +149,8 @@ impl SourceFile {
         lines.collect::<Vec<_>>().join("\n")
     }
 
-    /// The items of all layers that the product code names, such as `base/text/Span`.
+    /// Resolves the paths that the product code mentions to items such as `base/text/Span`,
+    /// expanding nested `use` lists.
     fn used_items(&self) -> Vec<String> {
         static PATH: LazyLock<Regex> = LazyLock::new(|| {
             Regex::new(r"\b(crate|super|gantrycd_\w+)(::\w+)*(::\{[^;]*)?").unwrap()
@@ -169,7 +171,7 @@ impl SourceFile {
                         name => path.push(name.split(' ').next().unwrap()),
                     }
                 }
-                // `pub(crate)` and the start of a list name no item.
+                // Neither `pub(crate)` nor the prefix of a `{…}` list names an item.
                 if found.as_str().contains("::") && !part.ends_with('{') {
                     items.push(path.join("/"));
                 }
@@ -184,12 +186,13 @@ impl SourceFile {
         items
     }
 
-    /// The layers that the product code uses and must not use.
+    /// Lists the layers that this file uses but isn't allowed to.
     fn forbidden_layers(&self) -> Vec<&'static str> {
         let is_forbidden = |other: &usize| {
             let separates =
                 |(user, used): &(&str, &str)| self.is_in(user) && is_in(LAYERS[*other], used);
-            // The file of a group has no rank, so it may use no layer.
+            // A file that only groups layers, such as a crate root, has no rank and may not use
+            // any.
             Some(*other) > rank(&self.module) || SEPARATE.iter().any(separates)
         };
         let items = self.used_items();
@@ -200,7 +203,7 @@ impl SourceFile {
     }
 }
 
-/// `["engine", "plan"]` for `gantrycd_plan`.
+/// Maps a crate name to its folder, such as `gantrycd_plan` to `["engine", "plan"]`.
 fn crate_folder(name: &str) -> Vec<&str> {
     let name = name.trim_start_matches("gantrycd_");
     let has_crate = |group: &&str| {
@@ -215,6 +218,7 @@ fn is_in(path: &str, folder: &str) -> bool {
     Path::new(path).starts_with(folder)
 }
 
+/// Returns the index in [`LAYERS`] of the layer that contains `path`.
 fn rank(path: &str) -> Option<usize> {
     LAYERS.iter().position(|layer| is_in(path, layer))
 }
@@ -223,7 +227,7 @@ fn repository() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
 }
 
-/// The files of `src/`, except those of the binary.
+/// Reads the Rust files in `src/`, except for the binary's entry point and the build script.
 fn source_files() -> Vec<SourceFile> {
     let root = repository().join("src");
     let paths = ignore::Walk::new(&root).map(|entry| entry.unwrap().into_path());
@@ -247,7 +251,10 @@ fn each_layer_uses_only_those_before_it() {
     for file in &files {
         let module = &file.module;
         let is_group = LAYERS.iter().any(|layer| is_in(layer, module));
-        assert!(rank(module).is_some() || is_group, "{module} is no layer");
+        assert!(
+            rank(module).is_some() || is_group,
+            "{module} is not in any layer"
+        );
         let layers = file.forbidden_layers().into_iter();
         errors.extend(layers.map(|layer| format!("{module} must not use {layer}")));
     }
@@ -258,28 +265,29 @@ fn each_layer_uses_only_those_before_it() {
 }
 
 #[test]
-fn each_folder_of_the_plan_uses_only_those_before_it() {
+fn each_folder_of_the_plan_crate_uses_only_those_before_it() {
     assert_order_of_folders("engine/plan/", PLAN_FOLDERS);
 }
 
 #[test]
-fn each_folder_of_the_checks_uses_only_those_before_it() {
+fn each_folder_of_the_checks_crate_uses_only_those_before_it() {
     assert_order_of_folders("engine/checks/", CHECK_FOLDERS);
 }
 
 #[test]
-fn each_folder_of_the_claims_uses_only_those_before_it() {
+fn each_folder_of_the_claims_crate_uses_only_those_before_it() {
     assert_order_of_folders("engine/claims/", CLAIM_FOLDERS);
     assert_methods_stay_in("engine/claims/index", "ClaimIndex");
 }
 
 #[test]
-fn each_folder_of_the_analysis_uses_only_those_before_it() {
+fn each_folder_of_the_analysis_crate_uses_only_those_before_it() {
     assert_order_of_folders("engine/analysis/", ANALYSIS_FOLDERS);
     assert_methods_stay_in("engine/analysis/snapshot", "Snapshot");
 }
 
-/// Calling a method needs no import, so it would hide a dependency from the layering tests.
+/// Asserts that all inherent methods of the type `name` are defined in `folder`. Calling a method
+/// needs no import, so one defined elsewhere would hide a dependency from the layering tests.
 fn assert_methods_stay_in(folder: &str, name: &str) {
     let mut files = source_files();
     files.retain(|file| file.text.contains(&format!("impl {name} {{")));
@@ -293,6 +301,8 @@ fn assert_methods_stay_in(folder: &str, name: &str) {
     }
 }
 
+/// Asserts that every module under `parent` is in one of `folders` and only uses earlier ones, and
+/// that each folder's root module has a header.
 fn assert_order_of_folders(parent: &str, folders: &[&str]) {
     let rank = |path: &str| {
         let has_path = |folder: &&str| is_in(path, &format!("{parent}{folder}"));
@@ -303,12 +313,12 @@ fn assert_order_of_folders(parent: &str, folders: &[&str]) {
         let Some(rest) = module.strip_prefix(parent) else {
             continue;
         };
-        let own = rank(module).unwrap_or_else(|| panic!("{module} is in no folder of the list"));
+        let own = rank(module).unwrap_or_else(|| panic!("{module} is not in any listed folder"));
         if rest == folders[own] {
             assert!(file.text.starts_with("//!"), "{module} needs a header");
         }
         for item in file.used_items() {
-            // An item of the crate itself could come from any folder.
+            // An item that is re-exported from the crate root could come from any folder.
             let is_allowed = !item.starts_with(parent) || rank(&item).is_some_and(|it| it <= own);
             assert!(is_allowed, "{module} must not use {item}");
         }
@@ -316,7 +326,7 @@ fn assert_order_of_folders(parent: &str, folders: &[&str]) {
 }
 
 #[test]
-fn each_form_of_a_forbidden_use_is_found() {
+fn layering_check_detects_every_form_of_a_forbidden_import() {
     let forbidden = |text: &str| {
         let (module, text) = ("inputs/state/rows".to_owned(), text.to_owned());
         SourceFile { module, text }.forbidden_layers()
@@ -363,7 +373,7 @@ fn the_architecture_page_lists_the_layers_in_their_order() {
 }
 
 #[test]
-fn only_the_last_layers_use_types_of_the_protocol() {
+fn only_the_server_and_the_cli_use_lsp_types() {
     for file in source_files() {
         let is_allowed = file.is_in("lsp") || file.is_in("cli");
         assert!(
@@ -374,14 +384,14 @@ fn only_the_last_layers_use_types_of_the_protocol() {
     }
 }
 
-/// A test would not wait for any other task, and could not stop any other timer.
+/// Tests can only wait for tasks and control timers that go through `lsp/runtime`.
 #[test]
 fn the_server_takes_its_tasks_and_timers_from_its_runtime() {
     let direct = Regex::new(
         r"tokio::(spawn|task)|time::(\{[^}]*)?(sleep|timeout|interval)|thread::sleep|Instant::now",
     )
     .unwrap();
-    // The log, a replay and the end of the process need the real time.
+    // Logging, replaying and shutting down need the real clock.
     let exempt = ["lsp/runtime", "lsp/protocol", "lsp/replay", "lsp/transport"];
     for file in source_files() {
         if file.is_in("lsp") && !exempt.iter().any(|it| file.is_in(it)) {
@@ -396,7 +406,7 @@ fn only_the_command_line_sends_requests_to_github() {
     let mut files = source_files();
     files.retain(|file| client.is_match(&file.text));
     assert!(!files.is_empty());
-    // `fetch` has a client of its own, for states
+    // `fetch` has its own HTTP client for downloading state.
     let allowed = [
         "features/github_sync/api",
         "cli/github",
@@ -409,7 +419,7 @@ fn only_the_command_line_sends_requests_to_github() {
 }
 
 #[test]
-fn the_analysis_starts_no_program_and_sends_no_request() {
+fn analysis_layers_never_run_programs_or_send_requests() {
     let is_outside = |path: &str| OUTSIDE_WORLD.iter().any(|folder| is_in(path, folder));
     let mut files = source_files();
     files.retain(|file| file.used_items().iter().any(|item| is_outside(item)));
@@ -424,7 +434,7 @@ fn the_analysis_starts_no_program_and_sends_no_request() {
     }
 }
 
-/// Any other call would lack the guards of `Git::command`.
+/// Running Git anywhere else would bypass the safeguards in `Git::command`.
 #[test]
 fn only_one_module_starts_git() {
     let mut files = source_files();
@@ -434,7 +444,7 @@ fn only_one_module_starts_git() {
 }
 
 #[test]
-fn the_planner_names_no_cloud() {
+fn plan_crate_contains_no_cloud_specific_code() {
     let mut files = source_files();
     files.retain(|file| file.is_in("engine/plan"));
     assert!(!files.is_empty());
@@ -450,9 +460,9 @@ fn the_planner_names_no_cloud() {
     }
 }
 
-/// Cargo does not search `tests/`, so it would skip an undeclared file without a word.
+/// Cargo's test discovery is turned off, so an undeclared file would be skipped silently.
 #[test]
-fn each_file_and_folder_of_tests_is_part_of_a_program() {
+fn every_test_file_and_folder_is_declared_in_a_test_binary() {
     for (folder, list) in [
         ("tests", "Cargo.toml"),
         ("tests/it", "tests/it/main.rs"),
@@ -461,7 +471,7 @@ fn each_file_and_folder_of_tests_is_part_of_a_program() {
         let declarations = fs::read_to_string(repository().join(list)).unwrap();
         for entry in fs::read_dir(repository().join(folder)).unwrap() {
             let path = entry.unwrap().path();
-            // A package declares its own programs.
+            // A package declares its own targets.
             if path.ends_with("main.rs") || path.join("Cargo.toml").exists() {
                 continue;
             }
@@ -482,7 +492,7 @@ fn read_cargo_metadata() -> Json {
 }
 
 #[test]
-fn only_the_cli_and_the_server_depend_on_a_feature() {
+fn only_the_cli_and_the_server_depend_on_the_feature_crates() {
     let is_below = |path: &Json, folder: &str| {
         let path = Path::new(path.as_str().unwrap_or_default());
         path.starts_with(repository().join(folder))
@@ -508,7 +518,7 @@ fn only_the_cli_and_the_server_depend_on_a_feature() {
     assert_eq!(users, ["gantrycd-cli", "gantrycd-lsp"]);
 }
 
-/// `cargo test` would skip the tests of any other crate without a word.
+/// `cargo test` silently skips the tests of a crate that isn't a default member.
 #[test]
 fn each_crate_is_a_default_member() {
     let metadata = read_cargo_metadata();
@@ -544,7 +554,7 @@ fn crates_without_a_test_binary_keep_their_tests_in_tests_unit() {
 }
 
 #[test]
-fn only_remedies_and_their_fixes_change_a_state() {
+fn state_changing_advice_appears_only_in_the_remedy_and_fix_modules() {
     let commands = regex::Regex::new(r"-reconfigure|-migrate-state|state (push|rm|mv)|lifecycle \{ destroy = false|= Remedy::[A-Z]\w+[(; ]").unwrap();
     let mut count = 0;
     for file in source_files() {

@@ -60,7 +60,7 @@ fn line_width_is_measured_in_characters_and_ignores_comments() {
 
 /// Clippy's `mod_module_files` covers `src`, but deliberately skips `tests`.
 #[test]
-fn only_folders_shared_between_programs_have_a_mod_rs() {
+fn mod_rs_is_only_used_in_folders_shared_between_binaries() {
     let files = ["benches", "tests"].into_iter().flat_map(rust_files);
     let mut found: Vec<_> = files
         .filter_map(|(path, _)| Some(path.strip_suffix("/mod.rs")?.to_owned()))
