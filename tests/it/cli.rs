@@ -1,5 +1,6 @@
 //! Tests for the command line's output, error messages and exit codes, with helpers that the
-//! submodules share.
+//! submodules share. Most tests here use `tests/example`, a workspace of eight stacks with two
+//! duplicates and a malformed realm tag. `Example::copy()` copies it to a temporary directory.
 
 mod affected;
 mod cache;
@@ -64,7 +65,7 @@ use gantrycd_support::test_editor::TestEditor;
 use indoc::indoc;
 use serde_json::{Value, json};
 
-/// The result of a run.
+/// The exit code, standard output and standard error of one run of the binary.
 #[derive(Debug)]
 pub(crate) struct Run {
     code: Option<i32>,
@@ -72,18 +73,21 @@ pub(crate) struct Run {
     err: String,
 }
 
+/// Builds a command that runs `gantrycd-ls` in `directory`, without the cache or AWS credentials.
 fn binary(directory: &Path, arguments: &[&str]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
     command.current_dir(directory).args(arguments);
     command.stdin(Stdio::null());
     command.env("GANTRYCD_LS_NO_CACHE", "1");
-    // With a missing profile, `refresh` sends no request to S3, whatever login the user has.
+    // The profile doesn't exist, so `refresh` never contacts S3 with the developer's credentials.
     command
         .env("AWS_PROFILE", "gantrycd-ls-has-no-login")
         .env("AWS_EC2_METADATA_DISABLED", "true");
     command
 }
 
+/// Runs the binary in `directory`. Fails the test if the binary panics or prints
+/// `not-a-real-secret`, which the tests plant in state files.
 pub(crate) fn run(directory: &Path, arguments: &[&str]) -> Run {
     let Output {
         status,
@@ -96,17 +100,21 @@ pub(crate) fn run(directory: &Path, arguments: &[&str]) -> Run {
         err: String::from_utf8(stderr).unwrap(),
     };
     for stream in [&run.out, &run.err] {
-        assert!(!stream.contains("not-a-real-secret"), "a secret of a state");
+        assert!(
+            !stream.contains("not-a-real-secret"),
+            "a secret was printed"
+        );
         assert!(!stream.contains("panicked"), "{stream}");
     }
     run
 }
 
+/// Parses a run's standard output as JSON.
 pub(crate) fn json(run: &Run) -> Value {
     serde_json::from_str(&run.out).unwrap_or_else(|why| panic!("{why}: {run:?}"))
 }
 
-/// The text of the only new notice, which must be a warning.
+/// Returns the text of the editor's only new notification, which must be a warning.
 #[track_caller]
 fn take_warning(editor: &mut TestEditor) -> String {
     let notices = editor.take_notices();
@@ -115,6 +123,7 @@ fn take_warning(editor: &mut TestEditor) -> String {
     notice.strip_prefix("warning: ").expect(notice).to_owned()
 }
 
+/// Runs the binary in the root of this project's own repository.
 fn run_in_repository(arguments: &[&str]) -> Run {
     run(Path::new(env!("CARGO_MANIFEST_DIR")), arguments)
 }
@@ -122,7 +131,8 @@ fn run_in_repository(arguments: &[&str]) -> Run {
 // ------------------------------------------------------------------------------------------------
 // The example
 
-/// After an intended change, `GANTRYCD_REGENERATE=1 cargo test --test it cli::` updates the file.
+/// After an intended change, `GANTRYCD_REGENERATE=1 cargo test --test it cli::` updates
+/// `tests/example.check.txt`.
 #[test]
 fn check_prints_findings_with_their_source() {
     let checked = run_in_repository(&["check", "tests/example"]);
@@ -173,20 +183,22 @@ fn check_prints_findings_as_json() {
     assert_eq!(fix["title"], "Ignore aws_s3_bucket.uploads with a comment");
     let edit = &fix["edits"][0];
     assert_eq!(edit["path"], "live/account/storage.tf");
-    // the new comment goes above the existing one
+    // The block already has a comment on the file's first line, and the new one goes above it.
     assert_eq!(edit["range"]["start"], json!({ "line": 0, "character": 0 }));
     assert_eq!(edit["range"]["end"], edit["range"]["start"]);
     let comment = "# gantrycd:resource-identity: ignore=true\n";
     assert_eq!(edit["new_text"], comment);
 }
 
-/// The findings that `check --format json` printed.
+/// Returns the findings that `check --format json` printed, formatted by [`format_finding`].
 fn formatted_findings(checked: &Run) -> Vec<String> {
     let report = json(checked);
     let findings = report["findings"].as_array().unwrap().iter();
     findings.map(format_finding).collect()
 }
 
+/// Formats a JSON finding as `SEVERITY CODE PATH START-END`, with zero-based `LINE:COLUMN`
+/// positions.
 fn format_finding(finding: &Value) -> String {
     let word = |key: &str| finding[key].as_str().unwrap().to_owned();
     let at = |end: &str| {
@@ -267,7 +279,7 @@ fn export_contains_identities_duplicates_and_dependencies() {
     assert_eq!(
         dependencies.len(),
         4,
-        "certificate, zone, role; security group"
+        "expected the certificate, the zone, the role and the security group"
     );
 
     let again = run_in_repository(&["export", "tests/example", "--format", "json"]);
@@ -281,7 +293,7 @@ fn export_contains_identities_duplicates_and_dependencies() {
 fn export_is_readable_text_by_default() {
     let exported = run_in_repository(&["export", "tests/example"]);
     assert_eq!((exported.code, exported.err.as_str()), (Some(0), ""));
-    for format_finding in [
+    for line in [
         "live/legacy",
         "  aws_s3_bucket.customer_uploads  arn:aws:s3:::example-shop-uploads-eu-west-1",
         "  aws_cloudwatch_log_group.audit  no identity: an ignore comment opts this resource out",
@@ -293,8 +305,8 @@ fn export_is_readable_text_by_default() {
          `aws_acm_certificate.wildcard` in stack `live/account`",
     ] {
         assert!(
-            exported.out.lines().any(|it| it == format_finding),
-            "{format_finding}\n{}",
+            exported.out.lines().any(|it| it == line),
+            "{line}\n{}",
             exported.out
         );
     }
@@ -313,8 +325,8 @@ fn directory_names_cannot_send_escape_codes_to_the_terminal() {
 }
 
 #[test]
-fn secrets_of_states_are_never_printed() {
-    // every run in these tests is searched for the secret
+fn secrets_in_state_are_never_printed() {
+    // `run` fails the test if the output contains this secret.
     let state = Example::copy().read("live/orders/terraform.tfstate");
     assert!(state.contains("not-a-real-secret"));
     for format in ["text", "json"] {
@@ -329,13 +341,13 @@ fn check_can_be_limited_to_a_path() {
     let example = Example::copy();
     let codes =
         |path| formatted_findings(&run(example.root(), &["check", path, "--format", "json"]));
-    // without a marked root above it, the path is the whole workspace
+    // Without `gantrycd.hcl` or `.git` above it, the path's directory is the whole workspace.
     let bob = "error malformed-realm providers.tf 21:44-21:58";
     assert_eq!(codes("emulators/bob"), [bob]);
     assert_eq!(codes("emulators/bob/providers.tf"), [bob]);
     assert_eq!(codes("emulators/bob/main.tf"), [""; 0]);
 
-    // with a marked root, the whole workspace is read
+    // Once `gantrycd.hcl` marks the root, all stacks are read and the path only filters the report.
     example.write("gantrycd.hcl", "");
     let checked = run(example.root(), &["check", "live/legacy/main.tf"]);
     assert_eq!((checked.code, checked.err.as_str()), (Some(1), ""));
@@ -358,6 +370,7 @@ fn check_can_be_limited_to_a_path() {
 #[test]
 fn gantrycd_hcl_sets_severities() {
     let example = Example::copy();
+    // Returns the exit code and each finding as `SEVERITY CODE`, without consecutive repeats.
     let check = |settings: &str| {
         example.write("gantrycd.hcl", settings);
         let checked = run(example.root(), &["check", "--format", "json"]);
@@ -409,21 +422,21 @@ fn gantrycd_hcl_sets_severities() {
 // ------------------------------------------------------------------------------------------------
 // Bad input
 
-/// Checks that both commands fail with this message.
-fn expect_error(example: &Example, path: &str, format_finding: &str) {
+/// Asserts that `check` and `export` both exit with code 2 for `path`, and print only `message`.
+fn expect_error(example: &Example, path: &str, message: &str) {
     for command in ["check", "export"] {
         for format in ["text", "json"] {
             let done = run(example.root(), &[command, path, "--format", format]);
             assert_eq!(done.code, Some(2), "{done:?}");
-            assert_eq!((done.out.as_str(), done.err.as_str()), ("", format_finding));
+            assert_eq!((done.out.as_str(), done.err.as_str()), ("", message));
         }
     }
 }
 
 #[test]
 fn a_missing_path_is_an_error() {
-    let format_finding = "error: the path `no/such/place` doesn't exist\n";
-    expect_error(&Example::copy(), "no/such/place", format_finding);
+    let message = "error: the path `no/such/place` doesn't exist\n";
+    expect_error(&Example::copy(), "no/such/place", message);
 }
 
 #[test]
@@ -432,10 +445,10 @@ fn a_directory_without_configuration_is_an_error() {
     example.write("docs/README.md", "# Nothing to see here\n");
     example.write("docs/a.tftest.hcl", "run \"a\" {}\n");
     example.write("docs/b.tftest.hcl", b"\xff\0");
-    let format_finding = "error: no configuration or state found in `docs`\n";
-    expect_error(&example, "docs", format_finding);
-    let format_finding = "error: no configuration or state found in `docs/README.md`\n";
-    expect_error(&example, "docs/README.md", format_finding);
+    let message = "error: no configuration or state found in `docs`\n";
+    expect_error(&example, "docs", message);
+    let message = "error: no configuration or state found in `docs/README.md`\n";
+    expect_error(&example, "docs/README.md", message);
 }
 
 #[test]
@@ -444,24 +457,24 @@ fn a_directory_with_only_an_empty_state_is_an_error() {
     example.write("zero/terraform.tfstate", "");
     example.write("directory/terraform.tfstate/README.md", "");
     for path in ["zero", "directory", "zero/terraform.tfstate"] {
-        let format_finding = format!("error: no configuration or state found in `{path}`\n");
-        expect_error(&example, path, &format_finding);
+        let message = format!("error: no configuration or state found in `{path}`\n");
+        expect_error(&example, path, &message);
     }
 }
 
 #[test]
-fn a_directory_with_only_utf_16_is_an_error() {
+fn a_directory_with_only_utf_16_files_is_an_error() {
     let example = Example::empty();
     let utf16 = "resource \"a\" \"b\" {}\n".encode_utf16();
     let utf16: Vec<_> = utf16.flat_map(u16::to_le_bytes).collect();
     example.write("a/main.tf", &utf16);
-    let format_finding = "warning: main.tf: the file is UTF-16; save it as UTF-8\n\
+    let message = "warning: main.tf: the file is UTF-16; save it as UTF-8\n\
                 error: none of the files could be read in `a`\n";
-    expect_error(&example, "a", format_finding);
+    expect_error(&example, "a", message);
 }
 
-/// Checks a changed copy of the example. Returns the exit code, the warnings, and the findings that
-/// are new or missing.
+/// Runs `check` on an edited copy of the example. Returns the exit code, standard error, and the
+/// findings that disappeared (`-`) or appeared (`+`) compared with the original.
 fn differences(example: &Example) -> (Option<i32>, String, Vec<String>) {
     let before = formatted_findings(&run_in_repository(&[
         "check",
@@ -485,6 +498,7 @@ fn a_truncated_state_affects_only_its_own_stack() {
     let state = example.read(path);
     example.write(path, &state[..state.len() / 2]);
     let (code, err, differences) = differences(&example);
+    // Without its state, the stack's duplicate is downgraded from an error to a note.
     assert_eq!((code, err.as_str()), (Some(1), ""));
     assert_eq!(
         differences,
@@ -532,11 +546,11 @@ fn a_truncated_state_without_configuration_is_reported() {
 }
 
 #[test]
-fn an_empty_state_is_ignored() {
-    for zero in [true, false] {
+fn an_empty_file_or_a_directory_is_treated_as_missing_state() {
+    for is_empty_file in [true, false] {
         let example = Example::copy();
         let path = "live/legacy/terraform.tfstate";
-        if zero {
+        if is_empty_file {
             example.write(path, "")
         } else {
             example.remove(path);
@@ -557,7 +571,7 @@ fn an_empty_state_is_ignored() {
 }
 
 #[test]
-fn a_file_that_is_not_utf_8_does_not_affect_others() {
+fn a_file_that_is_not_utf_8_does_not_affect_other_files() {
     let example = Example::copy();
     let path = "live/account/storage.tf";
     let text = example.read(path);
@@ -565,9 +579,9 @@ fn a_file_that_is_not_utf_8_does_not_affect_others() {
     example.write(path, [&b"\xff\xfe"[..], &utf16].concat());
     let (code, err, lost) = differences(&example);
     assert_eq!(code, Some(1));
-    let format_finding = "warning: live/account/storage.tf: the file is UTF-16; save it as UTF-8\n";
-    assert_eq!(err, format_finding);
-    // the other file with the duplicate still has its finding
+    let message = "warning: live/account/storage.tf: the file is UTF-16; save it as UTF-8\n";
+    assert_eq!(err, message);
+    // The other side of the duplicate keeps its finding.
     assert_eq!(
         lost,
         [
@@ -576,18 +590,18 @@ fn a_file_that_is_not_utf_8_does_not_affect_others() {
         ]
     );
 
-    // one invalid byte does not hide the rest of a file
+    // One invalid byte doesn't hide the rest of the file. It is appended as line 45.
     let example = Example::copy();
     example.write(path, [text.as_bytes(), b"# caf\xe9\n"].concat());
     let (code, err, lost) = differences(&example);
-    let format_finding = "warning: live/account/storage.tf: line 45 contains invalid UTF-8; the \
+    let message = "warning: live/account/storage.tf: line 45 contains invalid UTF-8; the \
                 rest of the file was read\n";
-    assert_eq!((code, err.as_str()), (Some(1), format_finding));
+    assert_eq!((code, err.as_str()), (Some(1), message));
     assert_eq!(lost, [""; 0]);
 }
 
 #[test]
-fn a_closed_pipe_is_no_error() {
+fn a_closed_output_pipe_does_not_change_the_exit_code() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     for (arguments, code) in [
         (["check", "tests/example", "--format=text"], 1),
@@ -614,8 +628,8 @@ fn a_full_disk_is_an_error() {
     let done = check.stdout(full.unwrap()).stderr(Stdio::piped());
     let done = done.spawn().unwrap().wait_with_output().unwrap();
     assert_eq!(done.status.code(), Some(2));
-    let format_finding = "error: No space left on device (os error 28)\n";
-    assert_eq!(String::from_utf8_lossy(&done.stderr), format_finding);
+    let message = "error: No space left on device (os error 28)\n";
+    assert_eq!(String::from_utf8_lossy(&done.stderr), message);
 }
 
 #[test]

@@ -5,8 +5,8 @@ use indoc::indoc;
 
 use super::run;
 
+/// A stack that calls the module in [`QUEUE`], and another module whose directory was deleted.
 const API: &str = indoc! {r#"
-
     terraform {
       backend "s3" {}
     }
@@ -20,16 +20,16 @@ const API: &str = indoc! {r#"
     }
 "#};
 
+/// A module that reads a template named after its input, which is `orders.json` for [`API`].
 const QUEUE: &str = indoc! {r#"
-
     variable "name" {}
     resource "aws_sqs_queue" "q" {
       policy = templatefile("${path.module}/${var.name}.json", {})
     }
 "#};
 
+/// A stack that reads files through a glob, and through paths that are only partly known.
 const WEB: &str = indoc! {r#"
-
     provider "aws" {}
     variable "unknown" {}
     resource "aws_s3_object" "o" {
@@ -42,7 +42,7 @@ const WEB: &str = indoc! {r#"
 "#};
 
 #[test]
-fn a_stack_is_listed_for_its_configuration_and_for_the_files_that_it_reads() {
+fn a_stack_is_affected_by_its_configuration_and_the_files_it_reads() {
     let workspace = Example::empty();
     for (path, text) in [
         (
@@ -63,6 +63,7 @@ fn a_stack_is_listed_for_its_configuration_and_for_the_files_that_it_reads() {
         workspace.write(path, text);
     }
     let api = "api@dev\napi@prod\n";
+    // Each case is the arguments to `affected`, and the stacks that it should print.
     for (files, expected) in [
         ("", ""),
         ("modules/queue/main.tf", api),
@@ -91,7 +92,7 @@ fn a_stack_is_listed_for_its_configuration_and_for_the_files_that_it_reads() {
 }
 
 #[test]
-fn a_source_with_backslashes_and_a_marked_glob_count() {
+fn backslash_module_sources_and_mark_glob_as_read_are_followed() {
     let workspace = Example::empty();
     workspace.write("api/main.tf", API.replace("../modules/", r"..\\modules\\"));
     workspace.write("modules/queue/main.tf", QUEUE);
@@ -118,7 +119,7 @@ fn a_source_with_backslashes_and_a_marked_glob_count() {
 
 #[cfg(unix)]
 #[test]
-fn the_target_of_a_link_counts_even_if_it_is_deleted() {
+fn deleting_a_symlink_target_affects_the_stack_with_the_link() {
     let workspace = Example::empty();
     workspace.write("a/main.tf", WEB);
     workspace.write("b/main.tf", WEB);

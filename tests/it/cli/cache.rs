@@ -1,5 +1,6 @@
-//! Tests for the cache that persists between runs. `tests/it/soak` also compares cached results
-//! with fresh ones.
+//! Tests for the cache that persists between runs. To *plan* a stack here means to evaluate its
+//! configuration and predict its next apply, which a cache hit avoids. `tests/it/soak` also
+//! compares cached results with fresh ones.
 
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
@@ -11,10 +12,11 @@ use indoc::{formatdoc, indoc};
 
 use super::binary;
 
-/// Two stacks that manage the same object, and a user's cache.
+/// A temporary directory with a workspace in `w` and the user's cache directory in `cache`.
 struct Workspace(tempfile::TempDir);
 
 impl Workspace {
+    /// Creates the stacks `a` and `b`, which manage the same VPC.
     fn new() -> Self {
         let workspace = Self(tempfile::tempdir().unwrap());
         for stack in ["a", "b"] {
@@ -41,6 +43,7 @@ impl Workspace {
         file.set_modified(an_hour_ago()).unwrap();
     }
 
+    /// Runs `check` with the cache and these extra environment variables, and returns its report.
     fn run(&self, environment: &[(&str, &Path)]) -> String {
         let mut check = binary(&self.path(""), &["check"]);
         check.env_remove("GANTRYCD_LS_NO_CACHE");
@@ -51,12 +54,13 @@ impl Workspace {
         String::from_utf8(stdout).unwrap()
     }
 
-    /// The exit code of `check`, and the number of stacks that it plans.
+    /// Returns the exit code of `check`, and the number of stacks that it had to plan.
     fn count_plans(&self) -> (Option<i32>, usize) {
         let output = self.check(&["--stats"]);
         (output.status.code(), read_count(&output, "stacks planned"))
     }
 
+    /// Runs `check` with the cache and these options.
     fn check(&self, options: &[&str]) -> Output {
         let mut check = binary(&self.path(""), &[&["check"], options].concat());
         check.env_remove("GANTRYCD_LS_NO_CACHE");
@@ -64,7 +68,7 @@ impl Workspace {
         check.output().unwrap()
     }
 
-    /// The JSON report must equal one without a cache.
+    /// Runs `check --format json`, and asserts that the report is the same without the cache.
     fn check_json(&self) -> Output {
         let output = self.check(&["--format", "json", "--stats"]);
         let fresh = super::run(&self.path(""), &["check", "--format", "json"]);
@@ -72,18 +76,20 @@ impl Workspace {
         output
     }
 
-    fn cached(&self) -> PathBuf {
+    /// Returns the path of the workspace's cache file.
+    fn cache_file(&self) -> PathBuf {
         let directory = self.0.path().join("cache/gantrycd-ls/states");
         let files = fs::read_dir(directory)
             .unwrap()
             .map(|it| it.unwrap().path());
-        let [large] = &Vec::from_iter(files.filter(|it| it.extension().is_none()))[..] else {
-            panic!("a workspace has one large file");
+        let [file] = &Vec::from_iter(files.filter(|it| it.extension().is_none()))[..] else {
+            panic!("expected exactly one cache file without an extension");
         };
-        large.clone()
+        file.clone()
     }
 }
 
+/// Returns the counter called `name` from the output of `--stats`.
 fn read_count(output: &Output, name: &str) -> usize {
     let stats = String::from_utf8_lossy(&output.stderr);
     let count = stats.lines().find_map(|it| it.strip_prefix(name));
@@ -91,28 +97,33 @@ fn read_count(output: &Output, name: &str) -> usize {
 }
 
 fn an_hour_ago() -> SystemTime {
-    // the same time for all files, as if `cp -p` restored it
+    // Every file gets the same time, as if it had been restored with `cp -p`.
     static AT: std::sync::LazyLock<SystemTime> =
         std::sync::LazyLock::new(|| SystemTime::now() - Duration::from_secs(3600));
     *AT
 }
 
+/// Returns a state file with one VPC that has this ID and a secret attribute.
 fn state(vpc: &str) -> String {
     formatdoc! {r#"
-        {{"version": 4, "serial": 1, "lineage": "l", "resources": [{{"mode": "managed",
-                "type": "aws_vpc", "name": "v",
-                "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]", "instances": [{{
-                "attributes": {{"arn": "arn:aws:ec2:eu-west-1:111122223333:vpc/{vpc}",
-                "password": "not-a-real-secret"}}}}]}}]}}"#}
+        {{"version": 4, "serial": 1, "lineage": "l", "resources": [{{
+          "mode": "managed", "type": "aws_vpc", "name": "v",
+          "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+          "instances": [{{"attributes": {{
+            "arn": "arn:aws:ec2:eu-west-1:111122223333:vpc/{vpc}",
+            "password": "not-a-real-secret"
+          }}}}]
+        }}]}}
+    "#}
 }
 
 #[cfg(unix)]
 #[test]
-fn a_replaced_state_with_the_same_size_and_time_is_read_again() {
+fn a_replaced_state_with_the_same_size_and_mtime_is_read_again() {
     let workspace = Workspace::new();
     let first = workspace.run(&[]);
     assert!(first.contains("duplicate-identity"), "{first}");
-    let stored = fs::read(workspace.cached()).unwrap();
+    let stored = fs::read(workspace.cache_file()).unwrap();
     assert!(!String::from_utf8_lossy(&stored).contains("not-a-real-secret"));
 
     assert_eq!(workspace.run(&[]), first);
@@ -124,9 +135,9 @@ fn a_replaced_state_with_the_same_size_and_time_is_read_again() {
         workspace.run(&[("GANTRYCD_LS_NO_CACHE", Path::new("1"))]),
         clean
     );
-    assert_eq!(fs::read(workspace.cached()).unwrap(), stored);
+    assert_eq!(fs::read(workspace.cache_file()).unwrap(), stored);
     assert_eq!(workspace.run(&[]), clean);
-    assert_ne!(fs::read(workspace.cached()).unwrap(), stored);
+    assert_ne!(fs::read(workspace.cache_file()).unwrap(), stored);
     assert_eq!(workspace.run(&[]), clean);
 }
 
@@ -157,7 +168,7 @@ fn a_new_checkout_uses_the_cache_for_states_with_the_same_content() {
     };
 
     assert_eq!(check_out_and_check(["vpc-1", "vpc-2"]), (Some(0), 2));
-    // The new inventories get another date.
+    // Importing the same state a second later gives it a different timestamp.
     std::thread::sleep(Duration::from_secs(1));
     assert_eq!(check_out_and_check(["vpc-1", "vpc-2"]), (Some(0), 0));
     assert_eq!(check_out_and_check(["vpc-1", "vpc-3"]), (Some(0), 1));
@@ -166,7 +177,7 @@ fn a_new_checkout_uses_the_cache_for_states_with_the_same_content() {
 
 #[cfg(unix)]
 #[test]
-fn a_cached_replacement_depends_on_the_lock_file() {
+fn a_lock_file_change_invalidates_a_cached_replacement() {
     let workspace = Workspace::new();
     let with_range =
         |vpc| state(vpc).replace("\"password\"", r#""cidr_block": "10.0.0.0/16", "p""#);
@@ -176,6 +187,7 @@ fn a_cached_replacement_depends_on_the_lock_file() {
         workspace.write(&format!("{stack}/terraform.tfstate"), &with_range(vpc));
     }
     wait_until_cacheable();
+    // Changing `cidr_block` forces replacement, but that can't be assumed for a future provider.
     for (version, is_replaced) in [("5.0.0", true), ("99.0.0", false)] {
         let lock = format!(
             r#"provider "registry.terraform.io/hashicorp/aws" {{ version = "{version}" }}"#
@@ -187,14 +199,14 @@ fn a_cached_replacement_depends_on_the_lock_file() {
             is_replaced,
             "{output}"
         );
-        // `c` shares nothing, so its replacement needs no second plan.
+        // No other stack uses the VPC in `c`, so its replacement doesn't require planning it again.
         assert!(workspace.count_plans().1 < 3);
     }
 }
 
 #[cfg(unix)]
 #[test]
-fn a_stack_that_reads_files_is_planned_only_after_their_edit() {
+fn a_stack_is_replanned_only_when_a_file_it_reads_changes() {
     let workspace = Workspace::new();
     workspace.write("b/terraform.tfstate", &state("vpc-2"));
     workspace.write(
@@ -214,6 +226,7 @@ fn a_stack_that_reads_files_is_planned_only_after_their_edit() {
     );
     workspace.write("b/policy.json", "{}");
     workspace.write("b/second.yaml", "realm: good\n");
+    // `choice.txt` names the YAML file that sets the realm tag, in which `/` is invalid.
     for (file, text, is_malformed) in [
         ("b/choice.txt", "first.yaml", false),
         ("b/first.yaml", "realm: not/good\n", true),
@@ -259,12 +272,14 @@ fn a_destroyed_id_is_found_in_the_current_arguments_of_a_cached_stack() {
 
 #[cfg(unix)]
 #[test]
-fn no_value_and_no_key_of_an_output_is_stored() {
+fn output_values_and_keys_are_never_written_to_disk() {
     let workspace = Workspace::new();
     let outputs = indoc! {r#"
         {"outputs": {
-                "team": {"value": {"alice-key": {"token": "token-value", "pin": 987654321}}},
-                "secret": {"value": {"bob-key": "secret-value"}, "sensitive": true}},"#};
+          "team": {"value": {"alice-key": {"token": "token-value", "pin": 987654321}}},
+          "secret": {"value": {"bob-key": "secret-value"}, "sensitive": true}
+        },
+    "#};
     workspace.write(
         "a/terraform.tfstate",
         &state("vpc-2").replacen('{', outputs, 1),
@@ -296,7 +311,10 @@ fn no_value_and_no_key_of_an_output_is_stored() {
         &["import-state", "a", "a/terraform.tfstate"],
     );
 
-    for file in [workspace.cached(), workspace.path(".gantrycd/state/a.json")] {
+    for file in [
+        workspace.cache_file(),
+        workspace.path(".gantrycd/state/a.json"),
+    ] {
         let stored = String::from_utf8_lossy(&fs::read(file).unwrap()).into_owned();
         assert!(stored.contains("team"));
         for part in ["alice", "bob", "carol", "token", "-value", "987654321"] {
@@ -310,20 +328,20 @@ fn no_value_and_no_key_of_an_output_is_stored() {
 fn a_broken_cache_is_replaced_silently() {
     let workspace = Workspace::new();
     let first = workspace.run(&[]);
-    let stored = fs::read(workspace.cached()).unwrap();
+    let stored = fs::read(workspace.cache_file()).unwrap();
     // The order of the entries depends on the threads.
-    let length = || fs::read(workspace.cached()).unwrap().len();
+    let length = || fs::read(workspace.cache_file()).unwrap().len();
     for damaged in [
         &b"garbage"[..],
         b"",
         &stored[..stored.len() / 2],
         &stored[7..],
     ] {
-        fs::write(workspace.cached(), damaged).unwrap();
+        fs::write(workspace.cache_file(), damaged).unwrap();
         assert_eq!(workspace.run(&[]), first);
         assert_eq!(length(), stored.len());
     }
-    // an impossible cache directory, and a user without a home directory
+    // The cache directory can't be created, and then there is no home directory at all.
     let file = workspace.path("a/main.tf");
     assert_eq!(workspace.run(&[("XDG_CACHE_HOME", &file)]), first);
     let nowhere = Path::new("");
@@ -331,9 +349,9 @@ fn a_broken_cache_is_replaced_silently() {
         workspace.run(&[("XDG_CACHE_HOME", nowhere), ("HOME", nowhere)]),
         first
     );
-    // several runs in parallel
+    // Several runs rebuild the cache at the same time.
     std::thread::scope(|scope| {
-        fs::remove_file(workspace.cached()).unwrap();
+        fs::remove_file(workspace.cache_file()).unwrap();
         let runs = [(); 8].map(|()| scope.spawn(|| workspace.run(&[])));
         for run in runs {
             assert_eq!(run.join().unwrap(), first);
@@ -344,31 +362,31 @@ fn a_broken_cache_is_replaced_silently() {
 
 #[cfg(unix)]
 #[test]
-fn the_cache_is_private_and_omits_a_state_that_is_too_new() {
+fn the_cache_is_private_and_skips_recently_modified_state() {
     use std::os::unix::fs::MetadataExt as _;
 
     let workspace = Workspace::new();
     let cached_stacks = || {
-        let bytes = fs::read(workspace.cached()).unwrap();
+        let bytes = fs::read(workspace.cache_file()).unwrap();
         let text = String::from_utf8_lossy(&bytes);
         ["a", "b"].map(|stack| text.contains(&format!("{stack}/terraform.tfstate")))
     };
-    // A time in the future is too new on a slow machine too.
+    // A time in the future is too recent to cache, however slow the machine is.
     let state = File::open(workspace.path("b/terraform.tfstate")).unwrap();
     state
         .set_modified(SystemTime::now() + Duration::from_secs(3600))
         .unwrap();
     let first = workspace.run(&[]);
     assert_eq!(cached_stacks(), [true, false]);
-    let before = workspace.cached().metadata().unwrap();
+    let before = workspace.cache_file().metadata().unwrap();
 
     state.set_modified(an_hour_ago()).unwrap();
     wait_until_cacheable();
     assert_eq!(workspace.run(&[]), first);
     assert_eq!(cached_stacks(), [true, true]);
 
-    let file = workspace.cached().metadata().unwrap();
-    let directory = workspace.cached().parent().unwrap().metadata().unwrap();
+    let file = workspace.cache_file().metadata().unwrap();
+    let directory = workspace.cache_file().parent().unwrap().metadata().unwrap();
     assert_eq!(
         (file.mode() & 0o777, directory.mode() & 0o777),
         (0o600, 0o700)
@@ -380,18 +398,23 @@ fn the_cache_is_private_and_omits_a_state_that_is_too_new() {
     );
 }
 
+/// Returns a state file with a DynamoDB table whose hash key is `id`.
 fn table_state() -> String {
     indoc! {r#"
-        {"version": 4, "serial": 1, "lineage": "t", "resources": [{"mode": "managed",
-            "type": "aws_dynamodb_table", "name": "t",
-            "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]", "instances": [{"attributes":
-            {"arn": "arn:aws:dynamodb:eu-west-1:111122223333:table/t", "name": "t", "hash_key": "id"}}]}]}"#}
-        .to_owned()
+        {"version": 4, "serial": 1, "lineage": "t", "resources": [{
+          "mode": "managed", "type": "aws_dynamodb_table", "name": "t",
+          "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+          "instances": [{"attributes": {
+            "arn": "arn:aws:dynamodb:eu-west-1:111122223333:table/t", "name": "t", "hash_key": "id"
+          }}]
+        }]}
+    "#}
+    .to_owned()
 }
 
 #[cfg(unix)]
 #[test]
-fn a_stack_that_loses_data_is_planned_only_after_its_edit() {
+fn a_stack_with_a_data_loss_finding_is_replanned_only_when_edited() {
     let workspace = Workspace::new();
     let code = indoc! {r#"
         variable "key" {}
@@ -424,11 +447,12 @@ fn a_stack_that_loses_data_is_planned_only_after_its_edit() {
 
 #[cfg(unix)]
 #[test]
-fn the_cached_advice_for_lost_data_follows_the_files_that_git_ignores() {
+fn a_gitignore_change_updates_the_fixes_of_a_cached_data_loss_finding() {
     let workspace = Workspace::new();
     workspace.write("b/main.tf", "provider \"aws\" {}\n");
     workspace.write("b/terraform.tfstate", &table_state());
     wait_until_cacheable();
+    // The fix is only offered if there is a file to write it to that Git doesn't ignore.
     for (ignored, has_fix) in [("", true), ("b/*.tf\n", false), ("", true)] {
         workspace.write(".gitignore", ignored);
         let report = String::from_utf8(workspace.check_json().stdout).unwrap();
@@ -439,7 +463,7 @@ fn the_cached_advice_for_lost_data_follows_the_files_that_git_ignores() {
 
 #[cfg(unix)]
 #[test]
-fn a_stack_that_lists_a_directory_is_planned_only_after_a_new_file() {
+fn a_stack_that_calls_fileset_is_replanned_only_when_a_file_is_added() {
     let workspace = Workspace::new();
     let bucket = indoc! {r#"
         resource "aws_s3_bucket" "b" {
@@ -458,14 +482,14 @@ fn a_stack_that_lists_a_directory_is_planned_only_after_a_new_file() {
         wait_until_cacheable();
         assert_eq!(workspace.run(&[]).contains("aws_s3_bucket"), is_duplicate);
         assert!(is_duplicate || workspace.count_plans().1 == 0);
-        // Its fixes plan the cached stack.
+        // JSON output includes fixes, and computing those plans the cached stack.
         workspace.check_json();
     }
 }
 
 #[cfg(unix)]
 #[test]
-fn a_second_report_plans_only_the_stacks_of_a_duplicate() {
+fn a_second_run_replans_only_the_stacks_with_a_duplicate() {
     let workspace = Workspace::new();
     let code = indoc! {r#"
         resource "aws_vpc" "v" {
@@ -483,7 +507,8 @@ fn a_second_report_plans_only_the_stacks_of_a_duplicate() {
 
     assert_eq!(workspace.count_plans(), (Some(1), 2));
 
-    // The fix that reads the object here writes a `removed` block.
+    // The data source fix also writes a `removed` block, so it needs a file that Git doesn't
+    // ignore.
     for (ignored, has_fix) in [("*.tf\n", false), ("", true)] {
         workspace.write(".gitignore", ignored);
         let report = String::from_utf8(workspace.check_json().stdout).unwrap();
@@ -497,7 +522,7 @@ fn a_second_report_plans_only_the_stacks_of_a_duplicate() {
 
 #[cfg(unix)]
 #[test]
-fn a_new_resource_is_compared_with_a_lost_one_only_after_an_edit() {
+fn cached_stacks_are_replanned_only_if_a_new_resource_matches_a_deleted_one() {
     let workspace = Workspace::new();
     workspace.write("b/main.tf", "provider \"aws\" {}\n");
     workspace.write("b/terraform.tfstate", &table_state());

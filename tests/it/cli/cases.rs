@@ -1,4 +1,6 @@
-//! Tests that `export` reports the expected identities for the workspaces in `tests/data/cases`.
+//! Tests that `export` reports the expected identities for the workspaces in `tests/data/cases`,
+//! each of which has an `expected.json`. An identity is the ID of the cloud object that a resource
+//! manages, together with an optional realm.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -8,6 +10,7 @@ use std::process::Command;
 use indoc::formatdoc;
 use serde_json::{Value, json};
 
+/// Returns the directories in `tests/data/cases/small` and `tests/data/cases/real`.
 fn workspaces() -> Vec<PathBuf> {
     let cases = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/cases");
     let mut found = Vec::new();
@@ -20,6 +23,7 @@ fn workspaces() -> Vec<PathBuf> {
     found
 }
 
+/// Returns the output of `export --format json` for a copy of the workspace at `root`.
 fn export(root: &Path) -> Vec<u8> {
     let copy = gantrycd_support::example::Example::copy_of(root);
     let out = Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"))
@@ -32,6 +36,7 @@ fn export(root: &Path) -> Vec<u8> {
     out.stdout
 }
 
+/// Serializes each value, so that two lists can be compared regardless of order.
 fn set(values: impl IntoIterator<Item = Value>) -> BTreeSet<String> {
     values.into_iter().map(|it| it.to_string()).collect()
 }
@@ -40,7 +45,9 @@ fn list(value: &Value) -> impl Iterator<Item = &Value> {
     value.as_array().unwrap().iter()
 }
 
-/// The identities in the format of the expectation. A data source has the identity that it reads.
+/// Converts an export to the format of `expected.json`, which is
+/// `[stack, address, mode, ID, realm, reason for having no identity]`. A data source is listed with
+/// the identity that it looks up.
 fn identities(export: &Value) -> BTreeSet<String> {
     let mut rows = BTreeSet::new();
     for stack in list(&export["stacks"]) {
@@ -73,7 +80,7 @@ fn identities(export: &Value) -> BTreeSet<String> {
 }
 
 #[test]
-fn export_gives_all_expected_identities() {
+fn export_matches_the_expected_identities_duplicates_and_dependencies() {
     let workspaces = workspaces();
     assert!(workspaces.len() >= 18, "{workspaces:?}");
     for root in workspaces {
@@ -121,7 +128,7 @@ fn export_gives_all_expected_identities() {
 }
 
 #[test]
-fn single_rows_of_all_providers_have_their_expected_identities() {
+fn google_and_azure_resources_have_their_expected_identities() {
     let cases: Value =
         serde_json::from_str(include_str!("../../data/cases/google-azure.json")).unwrap();
     let rows = list(&cases["cases"]).map(|case| {
@@ -166,9 +173,9 @@ fn export_is_reproducible() {
     }
 }
 
-/// A data source with a known `arn` that is in no state.
+/// The data source has a known `arn` but hasn't been applied yet, so only `explain` shows it.
 #[test]
-fn export_contains_only_recorded_resources() {
+fn export_omits_resources_that_are_not_in_state() {
     let directory = tempfile::tempdir().unwrap();
     let write = |name: &str, text: &str| {
         let path = directory.path().join(name);

@@ -6,12 +6,13 @@ use gantrycd_support::{example::Example, terraform::write_files};
 use super::{json, run};
 
 #[test]
-fn a_copied_module_call_gets_the_annotation() {
+fn duplicate_from_a_copied_module_call_is_annotated_on_the_call() {
     let workspace = Example::empty();
     write_files(
         workspace.root(),
         include_str!("../../real/editors/session.txt"),
     );
+    // Copy the call to `modules/store`, which creates two buckets, from stack `a` to stack `b`.
     workspace.write("b/store.tf", workspace.read("a/store.tf"));
     let check = |format| run(workspace.root(), &["check", "--format", format]);
 

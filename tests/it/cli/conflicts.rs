@@ -17,6 +17,7 @@ const PROVIDER: &str = indoc! {r#"
       region = "eu-west-1"
     }
 "#};
+/// A data source that looks up the SNS topic `pages`.
 const READER: &str = indoc! {r#"
     data "aws_sns_topic" "t" {
       name = "pages"
@@ -29,7 +30,7 @@ fn workspace() -> Example {
     workspace
 }
 
-/// A resource of a state. `address` is `[module.NAME.][data.]TYPE.NAME`.
+/// Builds a resource for a state file. `address` is `[module.NAME.][data.]TYPE.NAME`.
 fn resource(address: &str, attributes: Value) -> Value {
     let parts: Vec<_> = address.split('.').collect();
     let mut resource = json!({
@@ -45,12 +46,14 @@ fn resource(address: &str, attributes: Value) -> Value {
     resource
 }
 
+/// Builds a state resource at `address` for the SNS topic called `name`.
 fn topic(address: &str, name: &str) -> Value {
     let arn = format!("arn:aws:sns:eu-west-1:111122223333:{name}");
     let attributes = json!({ "arn": arn, "id": arn, "name": name, "tags": {}, "tags_all": {} });
     resource(address, attributes)
 }
 
+/// Writes a stack with `code` as its configuration and `resources` in its state.
 fn write_with_state(workspace: &Example, stack: &str, code: &str, resources: &[Value]) {
     workspace
         .stack(stack)
@@ -60,17 +63,19 @@ fn write_with_state(workspace: &Example, stack: &str, code: &str, resources: &[V
         .write();
 }
 
+/// Writes an applied stack that looks up the topic `pages`.
 fn write_reader(workspace: &Example, stack: &str) {
     let read = topic("data.aws_sns_topic.t", "pages");
     write_with_state(workspace, stack, READER, &[read]);
 }
 
+/// Returns the JSON report of `check`.
 fn check(workspace: &Example, options: &[&str]) -> Value {
     let arguments = [&["check", "--format", "json"], options].concat();
     json(&run(workspace.root(), &arguments))
 }
 
-/// The findings of `check`, each as `STACK CODE`.
+/// Returns the findings of `check`, each as `STACK CODE`.
 fn reported(workspace: &Example, options: &[&str]) -> Vec<String> {
     let report = check(workspace, options);
     let findings = report["findings"].as_array().unwrap().iter();

@@ -1,5 +1,6 @@
 //! Tests that `check` reports the stacks and resources it couldn't compare, and that it can require
-//! usable state.
+//! usable state. The workspace has the stacks `account`, `legacy` and `web`, whose cached state in
+//! `.gantrycd/state` was written by an earlier release.
 
 use indoc::indoc;
 
@@ -33,8 +34,9 @@ fn the_summary_counts_stacks_without_a_state_and_resources_without_an_identity()
 }
 
 #[test]
-fn required_states_must_exist_be_readable_and_be_recent() {
+fn require_states_fails_on_missing_unreadable_or_old_state() {
     let workspace = workspace();
+    // `facts` lists what cached state records. Without it, these files would need a refresh.
     for stack in ["account", "legacy", "web"] {
         let path = format!(".gantrycd/state/{stack}.json");
         let facts = r#"{"facts": ["ids", "lifecycle", "outputs", "data-sources", "fallback-ids", "overlaps"],"#;

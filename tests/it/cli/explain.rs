@@ -1,4 +1,6 @@
-//! Tests for the `explain` command, using both the example workspace and purpose-built ones.
+//! Tests for the `explain` command, which shows step by step how a resource's identity was
+//! determined, what the next apply does to it, and who else uses the object. The *subject* to
+//! explain is an address, a cloud ID or a `FILE:LINE` position.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -14,13 +16,15 @@ use serde_json::{Value, json};
 
 use super::Run;
 
+/// The tag that overrides a resource's ID, or opts it out with the value `"null"`.
 const ID: &str = "gantrycd:resource-identity";
+/// The tag that distinguishes objects with the same ID.
 const REALM: &str = "gantrycd:resource-identity-realm";
 
-/// A secret in every state that a test writes, in an attribute and in a tag. No output may contain
-/// it.
+/// A secret that [`state`] plants in an attribute and a tag. No output may contain it.
 const SECRET: &str = "not-a-real-secret";
 
+/// Runs `explain`, and asserts that it prints no terminal escape codes.
 fn run(directory: &Path, arguments: &[&str]) -> Run {
     let run = super::run(directory, &[&["explain"], arguments].concat());
     for stream in [&run.out, &run.err] {
@@ -32,7 +36,7 @@ fn run(directory: &Path, arguments: &[&str]) -> Run {
     run
 }
 
-/// The explanation of a resource that exists.
+/// Returns the output of an `explain` that must succeed.
 #[track_caller]
 fn text(directory: &Path, arguments: &[&str]) -> String {
     let run = run(directory, arguments);
@@ -40,12 +44,14 @@ fn text(directory: &Path, arguments: &[&str]) -> String {
     run.out
 }
 
+/// Returns the JSON output of an `explain` that must succeed.
 #[track_caller]
 fn document(directory: &Path, arguments: &[&str]) -> Value {
     let text = text(directory, &[arguments, &["--format", "json"]].concat());
     serde_json::from_str(&text).unwrap()
 }
 
+/// Asserts that each of `lines` is a complete line of `output`.
 #[track_caller]
 fn expect_lines(output: &str, lines: &[&str]) {
     for line in lines {
@@ -53,7 +59,7 @@ fn expect_lines(output: &str, lines: &[&str]) {
     }
 }
 
-/// The explained resource, which must be the only one.
+/// Returns the JSON for the one resource that `subject` matches.
 #[track_caller]
 fn explain_one(directory: &Path, subject: &str) -> Value {
     let document = document(directory, &[subject]);
@@ -62,7 +68,7 @@ fn explain_one(directory: &Path, subject: &str) -> Value {
     resources[0].clone()
 }
 
-/// `STACK/ADDRESS` of each resource.
+/// Returns `STACK/ADDRESS` for each explained resource.
 fn resource_names(document: &Value) -> Vec<String> {
     let name = |it: &Value| {
         let word = |key: &str| it[key].as_str().unwrap().to_owned();
@@ -76,8 +82,8 @@ fn resource_names(document: &Value) -> Vec<String> {
         .collect()
 }
 
-/// The deciding step as `rule: identity` or `rule: reason`. It must be the last step, and the only
-/// one that decides.
+/// Returns the step that decided the identity, as `RULE: ID`, or as `RULE: REASON` if there is no
+/// identity. Asserts that it is the last step, and that no earlier one decided.
 #[track_caller]
 fn deciding_step(resource: &Value) -> String {
     let steps = resource["recorded"]["steps"].as_array().unwrap();
@@ -91,8 +97,8 @@ fn deciding_step(resource: &Value) -> String {
     format!("{}: {output}", last["rule"].as_str().unwrap())
 }
 
-/// A state with these addresses and attributes. `@provider`, `@deposed` and `@sensitive` are
-/// properties of the instance, not attributes.
+/// Builds a state file from pairs of an address and its attributes. The keys `@provider`,
+/// `@deposed` and `@sensitive` set properties of the instance instead of attributes.
 fn state(rows: &[(&str, Value)]) -> String {
     let resources = rows.iter().map(|(address, attributes)| {
         let address = Address::parse(address).unwrap();
@@ -150,28 +156,28 @@ fn open(root: &Path) -> Snapshot {
     ))
 }
 
-/// Checks that the last step of each explanation equals the identity that the analysis found, also
-/// after the next apply. Returns the number of rows.
+/// Asserts that each explanation arrives at the same identity as the analysis, both in the state
+/// and after the next apply. Returns the number of resource instances whose steps were checked.
 fn check_explanations(snapshot: &Snapshot) -> usize {
     let mut rows = 0;
     for it in snapshot.stacks.plan_all() {
-        for (row, deciding_step) in it.rows.unpack_all().iter_enumerated() {
+        for (row, analyzed) in it.rows.unpack_all().iter_enumerated() {
             let at = RowRef { stack: it.id, row };
             let outlook = snapshot.planned_outcome(at);
             let planned = |it: &IdentityAfter| format!("{it:?}");
             let name = format!("{} of {}", snapshot.address(at), it.name);
             assert_eq!(
                 planned(&outlook.change.identity_after),
-                planned(&deciding_step.change.identity_after),
+                planned(&analyzed.change.identity_after),
                 "{name}"
             );
             let Some(trace) = snapshot.trace(at) else {
                 continue;
             };
             rows += 1;
-            let expected = match (snapshot.address(at).mode, deciding_step.lookup.as_deref()) {
+            let expected = match (snapshot.address(at).mode, analyzed.lookup.as_deref()) {
                 (Mode::Data, Some(looked_up)) => Ok(looked_up),
-                _ => deciding_step.claim.as_ref().unwrap().as_ref(),
+                _ => analyzed.claim.as_ref().unwrap().as_ref(),
             };
             assert_eq!(
                 format!("{:?}", trace.result),
@@ -189,7 +195,7 @@ fn check_explanations(snapshot: &Snapshot) -> usize {
 }
 
 #[test]
-fn explanations_of_all_cases_equal_the_analysis() {
+fn explanations_agree_with_the_analysis_for_all_test_cases() {
     let cases = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/cases");
     let mut rows = 0;
     for kind in ["small", "real"] {
@@ -202,8 +208,8 @@ fn explanations_of_all_cases_equal_the_analysis() {
 }
 
 #[test]
-fn explanations_in_these_tests_equal_the_analysis() {
-    for workspace in [decisions(), plans(), shared()] {
+fn explanations_agree_with_the_analysis_for_the_purpose_built_workspaces() {
+    for workspace in [one_resource_per_rule(), pending_changes(), shared_module()] {
         assert!(check_explanations(&open(workspace.root())) > 0);
     }
 }
@@ -211,14 +217,16 @@ fn explanations_in_these_tests_equal_the_analysis() {
 // ------------------------------------------------------------------------------------------------
 // The example
 
-/// After an intended change, `GANTRYCD_REGENERATE=1 cargo test --test it cli::` updates the file.
+/// After an intended change, `GANTRYCD_REGENERATE=1 cargo test --test it cli::` updates
+/// `tests/example.explain.txt`.
 #[test]
-fn the_text_explains_resources_of_the_example() {
+fn text_output_for_the_example_matches_the_snapshot() {
     let mut output = String::new();
     for subject in [
         "aws_sqs_queue.orders",
         "arn:aws:s3:::example-shop-uploads-eu-west-1",
         "emulators/alice/aws_kms_alias.app",
+        // A resource with an ignore comment, and a data source, both selected by position.
         "live/legacy/main.tf:22",
         "live/web/data.tf:2:3",
     ] {
@@ -226,7 +234,7 @@ fn the_text_explains_resources_of_the_example() {
         output += &explain_in_repository(&[subject, "tests/example"]);
         output += "\n";
     }
-    // the time of the state depends on when the repository was cloned
+    // The state's timestamp depends on when the repository was cloned, so it is cut off.
     let lines = output.lines().map(|it| match it.split_once(", cached ") {
         Some((before, _)) => before,
         None => it,
@@ -249,7 +257,7 @@ fn the_text_explains_resources_of_the_example() {
 }
 
 #[test]
-fn json_contains_the_same_explanation() {
+fn json_output_contains_the_steps_findings_owners_and_readers() {
     let root = gantrycd_support::example::original();
     let queues = document(&root, &["aws_sqs_queue.orders"]);
     assert_eq!(
@@ -280,8 +288,9 @@ fn json_contains_the_same_explanation() {
         "arn"
     ]);
     assert_eq!(bob["recorded"]["not_reached"], not_reached);
-    let heard = &bob["recorded"]["steps"][4]["consulted"];
-    assert_eq!(heard[0]["absent"], "absent or null");
+    // The step at index 4 is the `realm` rule, which consults `tags` and then `tags_all`.
+    let consulted = &bob["recorded"]["steps"][4]["consulted"];
+    assert_eq!(consulted[0]["absent"], "absent or null");
     let default = json!({
         "section": "tags_all",
         "key": REALM,
@@ -290,7 +299,7 @@ fn json_contains_the_same_explanation() {
         "counts": true,
         "source": null,
     });
-    assert_eq!(heard[1], default);
+    assert_eq!(consulted[1], default);
     assert_eq!(bob["findings"][0]["code"], "malformed-realm");
     assert_eq!(bob["findings"][0]["path"], "emulators/bob/providers.tf");
     assert_eq!(bob["source"]["path"], "emulators/bob/main.tf");
@@ -309,6 +318,7 @@ fn json_contains_the_same_explanation() {
     let owner = json!([{ "stack": "live/account", "address": "aws_acm_certificate.wildcard" }]);
     assert_eq!(reader["owned_by"], owner);
     assert_eq!(reader["no_identity"]["reason"], "data-source");
+    // The step at index 11 is the `arn` rule.
     assert_eq!(
         reader["looks_up"]["cloud_identity_id"],
         reader["recorded"]["steps"][11]["cloud_identity_id"]
@@ -319,10 +329,10 @@ fn json_contains_the_same_explanation() {
 }
 
 // ------------------------------------------------------------------------------------------------
-// All reasons
+// The rule that decides
 
-/// A stack with a row for every rule.
-fn decisions() -> Example {
+/// Creates a stack with one resource for each rule that can decide an identity.
+fn one_resource_per_rule() -> Example {
     let example = Example::empty();
     example.write("gantrycd.hcl", "");
     let role = "arn:aws:iam::111122223333:role/r";
@@ -415,7 +425,7 @@ fn decisions() -> Example {
 
 #[test]
 fn every_explanation_names_the_deciding_rule() {
-    let example = decisions();
+    let example = one_resource_per_rule();
     let role = "arn:aws:iam::111122223333:role/r";
     for (address, expected) in [
         ("aws_iam_role.declared", "declared-id: r/1"),
@@ -456,9 +466,9 @@ fn every_explanation_names_the_deciding_rule() {
 }
 
 #[test]
-fn the_text_gives_the_reason() {
-    let example = decisions();
-    // every run in these tests is searched for the secret
+fn text_output_explains_why_each_rule_applied() {
+    let example = one_resource_per_rule();
+    // `run` fails the test if the output contains this secret.
     assert!(example.read("a/terraform.tfstate").contains(SECRET));
     for (address, lines) in [
         (
@@ -542,7 +552,9 @@ fn the_text_gives_the_reason() {
 // ------------------------------------------------------------------------------------------------
 // The next apply
 
-fn plans() -> Example {
+/// Creates stack `net`, in which the next apply treats each resource differently, and stack `old`,
+/// which looks up its main VPC and manages the bucket that it imports.
+fn pending_changes() -> Example {
     let example = Example::empty();
     example.write("gantrycd.hcl", "");
     let vpc = |id: &str| format!("arn:aws:ec2:eu-west-1:111122223333:vpc/{id}");
@@ -625,9 +637,10 @@ fn plans() -> Example {
 }
 
 #[test]
-fn the_explanation_covers_the_next_apply() {
-    let example = plans();
+fn explanation_predicts_the_identity_after_the_next_apply() {
+    let example = pending_changes();
     let planned = |address: &str| explain_one(example.root(), address)["planned"].clone();
+    // Formats a prediction as `OUTCOME WHY ID`, where the ID may be empty.
     let outcome = |it: &Value| {
         let word = |key: &str| it[key].as_str().unwrap_or_default().to_owned();
         let (outcome, why, id) = (word("outcome"), word("why"), word("cloud_identity_id"));
@@ -663,22 +676,26 @@ fn the_explanation_covers_the_next_apply() {
 
 #[test]
 fn a_moved_resource_is_found_by_both_addresses() {
-    let example = plans();
+    let example = pending_changes();
+    let code = example.read("net/main.tf");
+    let line_index = |text: &str| code.lines().position(|it| it.contains(text)).unwrap();
+    let new_block = line_index(r#"resource "aws_vpc" "new""#);
     for address in ["aws_vpc.old", "aws_vpc.new"] {
         let row = explain_one(example.root(), address);
         assert_eq!(
             (&row["address"], &row["planned"]["moved_to"]),
             (&json!("aws_vpc.old"), &json!("aws_vpc.new"))
         );
-        assert_eq!(row["source"]["range"]["start"]["line"], 10);
+        assert_eq!(row["source"]["range"]["start"]["line"], new_block);
     }
-    let by_line = document(example.root(), &["net/main.tf:14"]);
+    let in_moved_block = format!("net/main.tf:{}", line_index("from = aws_vpc.old") + 1);
+    let by_line = document(example.root(), &[&in_moved_block]);
     assert_eq!(resource_names(&by_line), ["net/aws_vpc.old"]);
 }
 
 #[test]
 fn the_explanation_shows_tags_and_where_they_come_from() {
-    let example = plans();
+    let example = pending_changes();
     for (address, lines) in [
         (
             "aws_vpc.main",
@@ -736,10 +753,11 @@ fn the_explanation_shows_tags_and_where_they_come_from() {
 }
 
 // ------------------------------------------------------------------------------------------------
-// Several rows
+// Subjects that match several instances
 
-/// A module that two stacks use, one of them twice, and a resource with twelve instances.
-fn shared() -> Example {
+/// Creates three stacks that call the module `m`: `a` twice, `b` once, and `c`, which has no state.
+/// Stack `a` also has a queue with twelve instances.
+fn shared_module() -> Example {
     let example = Example::empty();
     example.write("gantrycd.hcl", "");
     example.write(
@@ -811,22 +829,23 @@ fn shared() -> Example {
 
 #[test]
 fn an_address_without_a_key_explains_all_instances() {
-    let example = shared();
+    let example = shared_module();
     let all = document(example.root(), &["aws_sqs_queue.q"]);
+    // Only the first ten instances are shown.
     assert_eq!((resource_names(&all).len(), &all["more"]), (10, &json!(2)));
     let output = text(example.root(), &["aws_sqs_queue.q"]);
     assert!(
         output.contains("\n  and 2 more: narrow the search with an instance key or `--stack`\n"),
         "{output}"
     );
-    let explain_one = document(example.root(), &["aws_sqs_queue.q[11]"]);
-    assert_eq!(resource_names(&explain_one), ["a/aws_sqs_queue.q[11]"]);
+    let last = document(example.root(), &["aws_sqs_queue.q[11]"]);
+    assert_eq!(resource_names(&last), ["a/aws_sqs_queue.q[11]"]);
     let modules = document(example.root(), &["module.m.aws_s3_bucket.b"]);
     let expected = [
         r#"a/module.m["x"].aws_s3_bucket.b"#,
         r#"a/module.m["y"].aws_s3_bucket.b"#,
         "b/module.m.aws_s3_bucket.b",
-        // which is in no state yet
+        // This one isn't in any state yet.
         "c/module.m.aws_s3_bucket.b",
     ];
     assert_eq!(resource_names(&modules), expected);
@@ -835,13 +854,14 @@ fn an_address_without_a_key_explains_all_instances() {
 
 #[test]
 fn a_line_in_a_module_explains_its_resources_in_every_stack() {
-    let example = shared();
+    let example = shared_module();
     let all = [
         r#"a/module.m["x"].aws_s3_bucket.b"#,
         r#"a/module.m["y"].aws_s3_bucket.b"#,
         "b/module.m.aws_s3_bucket.b",
         "c/module.m.aws_s3_bucket.b",
     ];
+    // The bucket's block spans lines 3 to 5 of `m/main.tf`.
     let absolute = format!("{}:3:1", example.path("m/main.tf").display());
     for line in ["m/main.tf:4", "m/main.tf:5:1", &absolute] {
         assert_eq!(
@@ -850,7 +870,7 @@ fn a_line_in_a_module_explains_its_resources_in_every_stack() {
             "{line}"
         );
     }
-    // relative to the current directory, or to the root
+    // The path may be relative to the current directory or to the workspace root.
     for line in ["main.tf:3", "../m/main.tf:3", "m/main.tf:3"] {
         assert_eq!(
             resource_names(&document(&example.path("m"), &[line])),
@@ -860,7 +880,7 @@ fn a_line_in_a_module_explains_its_resources_in_every_stack() {
     }
     let of_stack = document(example.root(), &["m/main.tf:3", "--stack", "b"]);
     assert_eq!(resource_names(&of_stack), all[2..3]);
-    // the line of a module call gives the resources of the module
+    // A line in a module call selects the resources in that module.
     let called = document(example.root(), &["a/main.tf:2"]);
     assert_eq!(resource_names(&called), all[..2]);
     let through = &called["resources"][0]["configured"]["tags"][1];
@@ -874,7 +894,7 @@ fn a_line_in_a_module_explains_its_resources_in_every_stack() {
 
 #[test]
 fn an_id_explains_owners_readers_and_duplicates() {
-    let example = plans();
+    let example = pending_changes();
     let relations = |subject: &str| {
         let found = document(example.root(), &[subject]);
         assert_eq!(found["asked"], "identity");
@@ -900,11 +920,14 @@ fn an_id_explains_owners_readers_and_duplicates() {
         relations("arn:aws:ec2:eu-west-1:111122223333:vpc/main"),
         main
     );
-    let decisions = decisions();
+    let decisions = one_resource_per_rule();
     let found = document(decisions.root(), &["arn:aws:iam::111122223333:role/r"]);
     let declared = found["resources"].as_array().unwrap().iter();
     let declared = declared.filter(|it| it["relation"] == "records").count();
-    assert!(declared > 0, "rows with that arn and another identity");
+    assert!(
+        declared > 0,
+        "no resource has this ARN but another identity"
+    );
     let output = text(decisions.root(), &["arn:aws:iam::111122223333:role/r"]);
     let lines = "\n  `aws_iam_role.declared` in stack `a`\n      has this ARN in its \
                  state: r/1 in realm blue\n";
@@ -912,12 +935,12 @@ fn an_id_explains_owners_readers_and_duplicates() {
 }
 
 // ------------------------------------------------------------------------------------------------
-// Nothing to explain
+// Missing or unusual input
 
 #[test]
 #[ignore = "slow"]
-fn an_unknown_address_is_an_error_with_a_suggestion() {
-    let example = shared();
+fn an_unknown_subject_is_an_error_with_a_reason_or_suggestion() {
+    let example = shared_module();
     for (subject, expected) in [
         (
             "aws_s3_bucket.b",
@@ -980,7 +1003,7 @@ fn an_unknown_address_is_an_error_with_a_suggestion() {
 
 #[test]
 fn invalid_arguments_are_errors() {
-    let example = shared();
+    let example = shared_module();
     let gone = run(example.root(), &["aws_sqs_queue.q", "no/such/place"]);
     assert_eq!((gone.code, gone.out.as_str()), (Some(2), ""));
     assert_eq!(gone.err, "error: the path `no/such/place` doesn't exist\n");
@@ -1056,7 +1079,7 @@ fn resources_without_a_state_are_explained_from_configuration() {
 
 #[test]
 fn an_unreadable_state_is_reported() {
-    let example = shared();
+    let example = shared_module();
     example.write("b/terraform.tfstate", r#"{ "version": 4,"#);
     let output = run(example.root(), &["b/module.m.aws_s3_bucket.b"]);
     let problem = "the file is truncated, so its JSON is incomplete";
@@ -1070,7 +1093,7 @@ fn an_unreadable_state_is_reported() {
 }
 
 #[test]
-fn values_cannot_send_escape_codes_to_the_terminal() {
+fn state_values_cannot_send_escape_codes_to_the_terminal() {
     let example = Example::empty();
     let id = "x\u{1b}[31mred\nline";
     let tags = json!({ ID: id });

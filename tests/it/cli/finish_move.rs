@@ -1,5 +1,6 @@
-//! Tests that `finish-move` only acts on state that it can trust, and doesn't write its blocks to
-//! files where they would be lost, such as those that Git ignores.
+//! Tests for `finish-move`, which writes the `removed` and `import` blocks for a resource that was
+//! cut from one stack and pasted into another. It must only act on state that it can trust, and
+//! must not write to files where the blocks would be lost, such as those that Git ignores.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::organization::Repository;
@@ -20,9 +21,10 @@ const PROVIDER: &str = indoc! {r#"
     }
 "#};
 
-/// The table has moved from `shop` to `orders`. Both have a stored state. `shop` has `backend.tf` and
+/// Creates a repository in which the table's block has moved from stack `shop` to stack `orders`,
+/// while the table is still in the state of `shop`. Each stack has cached state, `backend.tf` and
 /// `main.tf`.
-fn paste() -> Repository {
+fn repository_with_moved_table() -> Repository {
     let repository = Repository::new("shop", Example::empty());
     let arn = "arn:aws:dynamodb:eu-west-1:111122223333:table/orders";
     let table = json!({ "arn": arn, "id": "orders", "name": "orders" });
@@ -42,7 +44,8 @@ fn paste() -> Repository {
     repository
 }
 
-fn edit_inventory(repository: &Repository, stack: &str, changes: &Value) {
+/// Overwrites top-level fields in a stack's cached state, and removes its checksum.
+fn edit_cached_state(repository: &Repository, stack: &str, changes: &Value) {
     let file = format!(".gantrycd/state/{stack}.json");
     let mut inventory: Value = serde_json::from_str(&repository.read(&file)).unwrap();
     let fields = inventory.as_object_mut().unwrap();
@@ -55,7 +58,7 @@ fn finish(repository: &Repository) -> Run {
     run(repository.root(), &["finish-move", "--write"])
 }
 
-/// The files of `shop` with a `removed` block.
+/// Returns the files in `shop` that contain a `removed` block.
 fn list_removals(repository: &Repository) -> Vec<&'static str> {
     let mut files = vec!["backend.tf", "main.tf", "moves.tf"];
     files.retain(|name| {
@@ -66,14 +69,14 @@ fn list_removals(repository: &Repository) -> Vec<&'static str> {
 }
 
 #[test]
-fn an_unsound_state_of_either_stack_stops_the_command_and_the_fix() {
+fn outdated_or_malformed_state_blocks_both_the_command_and_the_quick_fix() {
     for (changes, cause) in [
         (json!({ "outdated": true }), "is outdated"),
         (json!({ "malformed_resources": 1 }), "can't be read"),
     ] {
         for stack in ["shop", "orders"] {
-            let repository = paste();
-            edit_inventory(&repository, stack, &changes);
+            let repository = repository_with_moved_table();
+            edit_cached_state(&repository, stack, &changes);
             let (refused, remedy) = (
                 finish(&repository),
                 format!("`gantrycd-ls refresh {stack}`"),
@@ -97,14 +100,15 @@ fn an_unsound_state_of_either_stack_stops_the_command_and_the_fix() {
 }
 
 #[test]
-fn an_unsound_state_that_hides_the_move_is_no_success() {
-    let repository = paste();
-    edit_inventory(
+fn command_fails_if_outdated_state_may_hide_a_move() {
+    let repository = repository_with_moved_table();
+    edit_cached_state(
         &repository,
         "shop",
         &json!({ "outdated": true, "resources": [], "resource_count": 0 }),
     );
     let warning = "a move may be missed, because the cached state of stack `shop` is outdated";
+    // The warning is always printed, but only a path that includes `shop` fails.
     for (path, code) in [(".", 1), ("shop/main.tf", 1), ("orders", 0)] {
         let done = run(repository.root(), &["finish-move", path]);
         assert_eq!(done.code, Some(code), "{done:?}");
@@ -113,10 +117,10 @@ fn an_unsound_state_that_hides_the_move_is_no_success() {
 }
 
 #[test]
-fn an_old_copy_gets_a_warning() {
+fn cached_state_older_than_max_age_produces_a_warning() {
     let warning = "warning: the state of stack `shop` is older than 7 days";
     for is_old in [false, true] {
-        let repository = paste();
+        let repository = repository_with_moved_table();
         repository.write(
             "gantrycd.hcl",
             indoc! {"
@@ -126,7 +130,7 @@ fn an_old_copy_gets_a_warning() {
             "},
         );
         if is_old {
-            edit_inventory(&repository, "shop", &json!({ "cached_at": 1_700_000_000 }));
+            edit_cached_state(&repository, "shop", &json!({ "cached_at": 1_700_000_000 }));
         }
         let done = finish(&repository);
         assert_eq!(
@@ -138,7 +142,8 @@ fn an_old_copy_gets_a_warning() {
 }
 
 #[test]
-fn the_blocks_avoid_a_file_that_git_ignores() {
+fn removed_block_is_not_written_to_a_git_ignored_file() {
+    // Each case is an ignore file, its patterns, and the file that should receive the block.
     for (file, patterns, expected) in [
         (".gitignore", "other.tf\n", "backend.tf"),
         (".gitignore", "backend.tf\n", "main.tf"),
@@ -147,7 +152,7 @@ fn the_blocks_avoid_a_file_that_git_ignores() {
         ("shop/.gitignore", "/backend.tf\r\n", "main.tf"),
         (".git/info/exclude", "shop/back*\n", "main.tf"),
     ] {
-        let repository = paste();
+        let repository = repository_with_moved_table();
         repository.write(file, patterns);
         assert_eq!(finish(&repository).code, Some(0));
         assert_eq!(list_removals(&repository), [expected], "{patterns}");
@@ -157,8 +162,8 @@ fn the_blocks_avoid_a_file_that_git_ignores() {
 }
 
 #[test]
-fn a_tracked_file_is_not_ignored() {
-    let repository = paste();
+fn a_tracked_file_is_used_even_if_it_matches_gitignore() {
+    let repository = repository_with_moved_table();
     repository.write(".gitignore", "backend.tf\n");
     repository.git(&["add", "--force", "shop/backend.tf"]);
     assert_eq!(finish(&repository).code, Some(0));
@@ -166,8 +171,8 @@ fn a_tracked_file_is_not_ignored() {
 }
 
 #[test]
-fn without_a_lasting_file_the_refusal_asks_for_one() {
-    let repository = paste();
+fn command_asks_for_a_new_file_if_all_files_are_ignored_or_generated() {
+    let repository = repository_with_moved_table();
     repository.write(".gitignore", "backend.tf\n");
     repository.write("shop/main.tf", ["# AUTO-GENERATED\n", PROVIDER].concat());
     let refused = finish(&repository);

@@ -1,4 +1,6 @@
 //! Tests for what a newcomer tries first: small folders without Git, credentials or real state.
+//! Bucket names are global, so two equal ones are a duplicate. Equal IAM names are only a
+//! *possible* duplicate (`unknown-scope`) until the AWS account is known.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::fixture::{hover, state_json};
@@ -14,7 +16,7 @@ const ROLE_AND_USER: &str = indoc! {r#"
 const IGNORE: &str = "# gantrycd:resource-identity: ignore=true\n";
 const REALM: &str = "\"gantrycd:resource-identity-realm\"";
 
-/// What version 0.6.0 wrote for `with_backends(ROLE_AND_USER)`.
+/// The baseline that version 0.6.0 wrote for `with_backends(ROLE_AND_USER)`.
 const OLD_BASELINE: &str = indoc! {r#"
     {
       "version": 2,
@@ -29,6 +31,7 @@ const OLD_BASELINE: &str = indoc! {r#"
       }
     }"#};
 
+/// Creates a workspace with `text` as the `main.tf` of each directory.
 fn with_copies(directories: &[&str], text: &str) -> Example {
     let workspace = Example::empty();
     for directory in directories {
@@ -37,6 +40,7 @@ fn with_copies(directories: &[&str], text: &str) -> Example {
     workspace
 }
 
+/// Writes a backend for `stack`, with `comment` above the `backend` block.
 fn write_backend(workspace: &Example, stack: &str, comment: &str) {
     let backend = format!(r#"backend "http" {{ address = "http://states/{stack}" }}"#);
     workspace.write(
@@ -49,6 +53,7 @@ fn write_backend(workspace: &Example, stack: &str, comment: &str) {
     );
 }
 
+/// Creates the stacks `a` and `b`, which both contain `text` and have a backend but no state.
 fn with_backends(text: &str) -> Example {
     let workspace = with_copies(&["a", "b"], text);
     write_backend(&workspace, "a", "");
@@ -56,13 +61,15 @@ fn with_backends(text: &str) -> Example {
     workspace
 }
 
+/// Writes a state with the bucket from [`BUCKET`]. `tags` uses the fixture format, as in
+/// `all-realm=dev`.
 fn write_bucket_state(workspace: &Example, stack: &str, tags: &str) {
     let path = format!("{stack}/terraform.tfstate");
     let row = format!("aws_s3_bucket.b arn=arn:aws:s3:::photos {tags}");
     workspace.write(&path, state_json(&path, &row));
 }
 
-/// Each finding as `SEVERITY CODE PATH:LINE`.
+/// Returns each finding as `SEVERITY CODE PATH:LINE`, with a one-based line number.
 fn list_findings(workspace: &Example, options: &[&str]) -> Vec<String> {
     let checked = run(
         workspace.root(),
@@ -79,7 +86,7 @@ fn list_findings(workspace: &Example, options: &[&str]) -> Vec<String> {
 }
 
 #[test]
-fn no_setting_makes_a_duplicate_in_a_scratch_folder_fail() {
+fn duplicate_in_a_scratch_folder_stays_a_note_even_if_configured_as_an_error() {
     let workspace = with_copies(&["a", "b"], &format!("{BUCKET}{ROLE_AND_USER}"));
     workspace.write(
         "gantrycd.hcl",
@@ -102,7 +109,7 @@ fn no_setting_makes_a_duplicate_in_a_scratch_folder_fail() {
 }
 
 #[test]
-fn examples_and_tests_stay_quiet_unless_the_settings_name_them() {
+fn example_and_test_directories_are_skipped_unless_declared_as_stacks() {
     let directories = ["a", "examples/b", "test/c", "tests/d", "fixtures/e"];
     let workspace = with_copies(&directories, &format!("provider \"aws\" {{}}\n{BUCKET}"));
     workspace.write("examples/b/.terraform.lock.hcl", "");
@@ -118,7 +125,9 @@ fn examples_and_tests_stay_quiet_unless_the_settings_name_them() {
 }
 
 #[test]
-fn a_large_collection_of_samples_gets_no_notes_about_unknown_accounts() {
+fn more_than_ten_undeployed_stacks_get_no_unknown_account_notes() {
+    // Up to ten stacks get a note on each of their two resources. Any more are taken for a
+    // collection of samples.
     let directories = ["a", "b", "c", "d", "e", "f", "g", "h", "i", "j", "k"];
     let count =
         |stacks| list_findings(&with_copies(&directories[..stacks], ROLE_AND_USER), &[]).len();
@@ -142,7 +151,7 @@ fn a_scratch_copy_does_not_reopen_a_duplicate_in_the_baseline() {
 }
 
 #[test]
-fn a_baseline_with_the_note_does_not_hide_the_error_after_both_applies() {
+fn a_baselined_note_does_not_hide_the_error_once_both_stacks_are_applied() {
     let workspace = with_copies(&["a", "b"], BUCKET);
     run(
         workspace.root(),
@@ -157,7 +166,7 @@ fn a_baseline_with_the_note_does_not_hide_the_error_after_both_applies() {
 }
 
 #[test]
-fn possible_duplicates_are_on_their_resources_and_form_one_problem() {
+fn possible_duplicates_are_reported_on_each_resource_but_counted_once() {
     let workspace = with_backends(ROLE_AND_USER);
     assert_eq!(list_findings(&workspace, &[]).len(), 4);
     assert!(
@@ -222,6 +231,8 @@ fn suppressions_on_the_backend_still_cover_possible_duplicates() {
 
 #[test]
 fn a_malformed_realm_in_the_state_is_reported_until_the_code_corrects_it() {
+    // Each case is the realm in the configuration, the realm in the state, and the expected
+    // severity. A realm may not contain `/`.
     for (value, recorded, severity) in [
         ("var.unset", "feature/login", Some("error")),
         ("\"pr-${var.unset}\"", "pr-feature/login", Some("error")),
@@ -263,12 +274,12 @@ fn a_realm_takes_effect_with_a_handwritten_state() {
     workspace.write("a/terraform.tfstate", state.to_string());
     workspace.write("b/terraform.tfstate", state.to_string());
     assert_eq!(run(workspace.root(), &["check"]).code, Some(1));
-    let arguments = format!("bucket = \"photos\"\ntags = {{ {REALM} = \"dev\" }}");
     workspace.write(
         "a/main.tf",
         formatdoc! {r#"
             resource "aws_s3_bucket" "b" {{
-              {arguments}
+              bucket = "photos"
+              tags = {{ {REALM} = "dev" }}
             }}
         "#},
     );
@@ -276,7 +287,7 @@ fn a_realm_takes_effect_with_a_handwritten_state() {
 }
 
 #[test]
-fn the_hover_gives_the_identity_or_the_real_reason_why_there_is_none() {
+fn hover_shows_the_identity_or_why_there_is_none() {
     const CONTEXT: &str = indoc! {r#"
         variable "unset" {}
         variable "name" { default = "photos" }
@@ -307,20 +318,21 @@ fn the_hover_gives_the_identity_or_the_real_reason_why_there_is_none() {
         ("tests/a", &realm("\"dev\""), "Configured realm: `dev`"),
         ("examples/a", "", "No known stack uses"),
     ] {
-        let block =
-            format!("$0resource \"aws_s3_bucket\" \"b\" {{\nbucket = var.name\n{argument}\n}}");
-        let text = hover(&formatdoc! {"
+        let text = hover(&formatdoc! {r#"
             #- {directory}/main.tf
             {CONTEXT}
-            {block}
-        "})
+            $0resource "aws_s3_bucket" "b" {{
+              bucket = var.name
+              {argument}
+            }}
+        "#})
         .unwrap();
         assert!(text.contains(expected), "{argument}: {text}");
     }
 }
 
 #[test]
-fn an_empty_comparison_is_stated_and_followed_by_one_step_without_credentials() {
+fn when_nothing_can_be_compared_the_next_step_needs_no_credentials() {
     const EMPTY: &str = "No resource could be compared";
     let out = run(with_backends(ROLE_AND_USER).root(), &["check"]).out;
     let (_, advice) = out.split_once(EMPTY).expect(&out);
@@ -342,7 +354,7 @@ fn an_empty_comparison_is_stated_and_followed_by_one_step_without_credentials() 
 }
 
 #[test]
-fn require_states_gives_each_stack_its_own_remedy() {
+fn require_states_suggests_the_right_command_for_each_stack() {
     let workspace = with_backends(ROLE_AND_USER);
     workspace.write(
         "bootstrap/main.tf",
@@ -356,7 +368,7 @@ fn require_states_gives_each_stack_its_own_remedy() {
 }
 
 #[test]
-fn the_summary_does_not_blame_missing_state_for_a_tag() {
+fn summary_does_not_blame_missing_state_for_an_invalid_or_opt_out_tag() {
     for (tag, expected) in [
         (
             &*format!(r#"{REALM} = "a b""#),
@@ -374,7 +386,7 @@ fn the_summary_does_not_blame_missing_state_for_a_tag() {
 }
 
 #[test]
-fn a_misspelled_label_on_an_untaggable_type_is_reported_as_both() {
+fn a_misspelled_label_on_an_untaggable_type_produces_both_warnings() {
     let text = format!(
         "resource \"google_project_iam_member\" \"m\" {{ labels = {{ {REALM} = \"a\" }} }}\n"
     );
@@ -388,7 +400,7 @@ fn a_misspelled_label_on_an_untaggable_type_is_reported_as_both() {
 }
 
 #[test]
-fn the_hover_names_a_provider_that_is_missing_from_the_state() {
+fn hover_explains_that_the_state_has_no_provider_field() {
     let state = json!({ "version": 4, "resources": [{
         "mode": "managed", "type": "aws_s3_bucket", "name": "b", "instances": [{ "attributes": {} }],
     }] });
@@ -402,7 +414,7 @@ fn the_hover_names_a_provider_that_is_missing_from_the_state() {
 }
 
 #[test]
-fn init_gives_no_two_directories_the_same_cloud_workspace() {
+fn init_does_not_assign_one_cloud_workspace_to_two_directories() {
     let code = indoc! {r#"
         terraform {
           cloud {
@@ -458,7 +470,7 @@ fn a_renamed_output_is_not_blamed_on_an_unrelated_block() {
 }
 
 #[test]
-fn an_account_wide_setting_is_not_said_to_have_the_same_name() {
+fn conflict_over_an_account_wide_setting_is_not_described_as_a_name_clash() {
     let workspace =
         with_backends("resource \"aws_iam_account_alias\" \"a\" { account_alias = \"dev\" }\n");
     workspace.write(
@@ -474,7 +486,7 @@ fn an_account_wide_setting_is_not_said_to_have_the_same_name() {
 }
 
 #[test]
-fn explain_opens_with_the_same_id_as_the_hover() {
+fn explain_and_hover_start_with_the_same_id() {
     for (block, address, id) in [
         (BUCKET, "aws_s3_bucket.b", "arn:aws:s3:::photos"),
         (
@@ -496,6 +508,7 @@ fn explain_opens_with_the_same_id_as_the_hover() {
         assert!(shown.lines().next().unwrap().contains(id), "{shown}");
         let workspace = with_copies(&["a", "b"], block);
         let out = run(workspace.root(), &["explain", &format!("a/{address}")]).out;
+        // The identity is on the third line of the explanation.
         assert!(out.lines().nth(2).unwrap().contains(id), "{out}");
     }
 }

@@ -7,10 +7,12 @@ use indoc::{formatdoc, indoc};
 
 use super::{Run, json, run};
 
+/// An ignore comment with `.` instead of `:`, which `--fix` corrects to [`WELL_FORMED`].
 const NEAR_MISS: &str = "# gantrycd.resource-identity: ignore=true\n";
 const WELL_FORMED: &str = "# gantrycd:resource-identity: ignore=true\n";
 const VPC: &str = "resource \"aws_vpc\" \"v\" {}\n";
 
+/// Returns the line that `--fix` prints after correcting a [`NEAR_MISS`] in `path`.
 fn message(path: &str) -> String {
     format!("fixed: {path}: Write `gantrycd:resource-identity: ignore=true`\n")
 }
@@ -19,7 +21,7 @@ fn fix(example: &Example, arguments: &[&str]) -> Run {
     run(example.root(), &[&["check", "--fix"], arguments].concat())
 }
 
-/// Every file with its content, and every link with its target.
+/// Returns every file with its content and every symlink with its target, sorted by path.
 fn read_files(example: &Example) -> Vec<(String, Vec<u8>)> {
     let mut found = Vec::new();
     let mut directories = vec![example.root().to_owned()];
@@ -56,7 +58,7 @@ fn safe_fixes_are_applied_and_other_findings_are_reported() {
     assert_eq!(example.read("a/main.tf"), fixed);
     assert_eq!(example.read("b/main.tf"), format!("{unclear}{VPC}"));
     assert_eq!(read_files(&example).len(), 2, "no temporary files");
-    // the last comment is above no block, which is reported now that it is well-formed
+    // The last comment isn't above a block, which is reported now that it is well-formed.
     let code = |it: &str| done.out.contains(&format!("warning[{it}]"));
     assert!(
         code("malformed-ignore") && code("misplaced-ignore"),
@@ -78,7 +80,7 @@ fn a_fixed_workspace_has_no_findings() {
     let done = fix(&example, &["--format", "json"]);
     assert_eq!((done.code, &*done.err), (Some(0), &*message("main.tf")));
     assert_eq!(json(&done)["findings"], serde_json::json!([]));
-    // with `--quiet`, there is no message
+    // `--quiet` applies the fix without printing anything.
     example.write("main.tf", format!("{NEAR_MISS}{VPC}"));
     let done = fix(&example, &["--quiet"]);
     assert_eq!(
@@ -89,7 +91,7 @@ fn a_fixed_workspace_has_no_findings() {
 }
 
 #[test]
-fn findings_that_are_not_reported_are_not_fixed() {
+fn findings_that_are_filtered_out_are_not_fixed() {
     let example = Example::empty();
     example.write("gantrycd.hcl", "");
     for stack in ["a", "b"] {
@@ -116,7 +118,7 @@ fn unsafe_fixes_are_not_applied() {
 }
 
 #[test]
-fn fixes_change_no_other_bytes() {
+fn fixes_preserve_the_bom_line_endings_and_invalid_utf_8() {
     let example = Example::empty();
     let with = |comment: &str| {
         let rest = b"\r\n# caf\xe9 \xff\r\nresource \"aws_vpc\" \"\xc3\xa9\" {}\r\n\r\n".to_vec();
@@ -138,7 +140,7 @@ fn fixes_change_no_other_bytes() {
 
 #[cfg(unix)]
 #[test]
-fn fixes_keep_permissions_and_links() {
+fn fixes_preserve_permissions_and_symlinks() {
     use std::os::unix::fs::{PermissionsExt, symlink};
 
     let example = Example::empty();
@@ -158,7 +160,7 @@ fn fixes_keep_permissions_and_links() {
     }
     let done = fix(&example, &[]);
     assert_eq!(done.code, Some(0), "{done:?}");
-    // a linked file is reported once
+    // A file with several links is only reported once.
     let everywhere = " in both stacks that use it\n";
     let message = message("shared/common.tf").replace('\n', everywhere);
     assert_eq!(done.err, message);
@@ -220,6 +222,7 @@ fn installed_modules_are_never_changed() {
     #[cfg(unix)]
     std::os::unix::fs::symlink(".terraform/modules/m/main.tf", example.path("linked.tf")).unwrap();
     let before = read_files(&example);
+    // On Unix, the symlink exposes the typo, which is reported but still not fixed.
     let done = fix(&example, &[]);
     assert_eq!(
         (done.code, done.err.as_str()),
@@ -289,7 +292,7 @@ fn all_kinds_of_safe_fixes_are_applied() {
 
 #[cfg(unix)]
 #[test]
-fn linked_files_outside_of_the_workspace_are_not_changed() {
+fn symlink_targets_outside_the_workspace_are_not_changed() {
     let (example, elsewhere) = (Example::empty(), Example::empty());
     elsewhere.write("shared.tf", format!("{NEAR_MISS}{VPC}"));
     std::os::unix::fs::symlink(elsewhere.path("shared.tf"), example.path("main.tf")).unwrap();

@@ -1,11 +1,13 @@
-//! Tests for the command-line options of `check`.
+//! Tests for the command-line options of `check`, such as `--only`, `--fail-on`, `--color`,
+//! `--quiet`, `--stats` and path arguments. Most use `tests/example`, which has eight stacks.
 
 use gantrycd_support::example::Example;
 use indoc::{formatdoc, indoc};
 
 use super::{Run, format_finding, json, run, run_in_repository};
 
-/// Checks a workspace with errors, warnings and notes.
+/// Runs `check` on a copy of the example, with a misspelled ignore comment added so that there is a
+/// warning as well as errors and a note.
 fn check(arguments: &[&str]) -> Run {
     let example = Example::copy();
     example.write(
@@ -17,6 +19,7 @@ fn check(arguments: &[&str]) -> Run {
     done
 }
 
+/// Returns the codes of the reported findings, without consecutive repeats.
 fn codes(arguments: &[&str]) -> Vec<String> {
     let report = json(&check(&[arguments, &["--format", "json"]].concat()));
     let findings = report["findings"].as_array().unwrap().iter();
@@ -28,7 +31,7 @@ fn codes(arguments: &[&str]) -> Vec<String> {
 }
 
 #[test]
-fn the_exit_code_depends_on_the_severity() {
+fn exit_code_is_1_if_a_finding_reaches_the_fail_on_severity() {
     let code = |only: &str, fail_on: &[&str]| check(&[&["--only", only], fail_on].concat()).code;
     for (only, severity) in [
         ("malformed-realm", "error"),
@@ -59,7 +62,7 @@ fn checks_can_be_selected_and_excluded() {
     assert_eq!(codes(&["--exclude", but]), both);
     let none = [&repeated[..], &["--exclude", "malformed-ignore"]].concat();
     assert_eq!(codes(&none), realm);
-    // findings that are not reported are not counted
+    // Findings that are filtered out don't appear in the summary either.
     let report = json(&check(&["--only", "malformed-ignore", "--format", "json"]));
     assert_eq!(report["summary"]["errors"], 0);
     assert_eq!(report["summary"]["warnings"], 1);
@@ -85,6 +88,7 @@ fn an_unknown_code_is_an_error_with_a_suggestion() {
     assert!(done.err.contains("'information'"), "{}", done.err);
 }
 
+/// Returns each finding as `SEVERITY CODE PATH START-END`, with zero-based positions.
 fn format_findings(done: &Run) -> Vec<String> {
     let report = json(done);
     report["findings"]
@@ -96,7 +100,7 @@ fn format_findings(done: &Run) -> Vec<String> {
 }
 
 #[test]
-fn stacks_without_a_state_are_counted() {
+fn check_status_and_refresh_report_stacks_without_state() {
     let example = Example::empty();
     example.write("gantrycd.hcl", "");
     example.write(
@@ -109,9 +113,9 @@ fn stacks_without_a_state_are_counted() {
     );
     example.write("b/main.tf", "resource \"aws_vpc\" \"b\" {}\n");
     example.write("b/terraform.tfstate", r#"{"version": 4, "resources": []}"#);
-    let format_finding = |done: Run| done.out.lines().next().unwrap().to_owned();
+    let first_line = |done: Run| done.out.lines().next().unwrap().to_owned();
     assert_eq!(
-        format_finding(run(example.root(), &["check"])),
+        first_line(run(example.root(), &["check"])),
         "0 errors, 0 warnings, 0 notes in 2 stacks, 1 without a state. Compared 1 of 1 resource."
     );
     let status = run(example.root(), &["status"]);
@@ -136,7 +140,7 @@ fn stacks_without_a_state_are_counted() {
 }
 
 #[test]
-fn an_external_state_without_a_file_is_reported() {
+fn an_external_state_path_that_matches_no_file_produces_a_warning() {
     let example = Example::empty();
     example.write("shop/a/main.tf", "");
     let external = |path: &str| {
@@ -211,14 +215,14 @@ fn a_path_in_another_workspace_is_an_error() {
         refused(&["live/web", "live/ordres"]),
         "error: the path `live/ordres` doesn't exist\n"
     );
-    // paths below the root of the first one are in the same workspace
+    // Paths inside the first path's root belong to the same workspace.
     let done = run(example.root(), &["check", "live", "live/orders"]);
     assert_eq!((done.code, done.err.as_str()), (Some(1), ""));
 }
 
 #[cfg(unix)]
 #[test]
-fn a_linked_file_is_reported_by_the_name_of_the_link() {
+fn a_symlinked_file_is_reported_under_the_path_of_the_link() {
     let example = Example::copy();
     example.write("gantrycd.hcl", "");
     example.write("shared.txt", "# gantrycd.resource-identity: ignore=true\n");
@@ -233,10 +237,10 @@ fn a_linked_file_is_reported_by_the_name_of_the_link() {
 }
 
 #[test]
-fn only_terminals_get_colours_by_default() {
+fn piped_output_is_colored_only_as_text_with_color_always() {
     let is_colored = |arguments: &[&str]| {
         let done = run_in_repository(&[&["check", "tests/example"], arguments].concat());
-        // Annotations have their coverage on standard error.
+        // The `github` format prints its coverage summary to standard error.
         let has_coverage = arguments.contains(&"github");
         assert_eq!((done.code, !done.err.is_empty()), (Some(1), has_coverage));
         done.out.contains("\u{1b}[")
@@ -256,20 +260,20 @@ fn only_terminals_get_colours_by_default() {
 #[test]
 fn quiet_prints_only_the_summary() {
     let done = check(&["--quiet"]);
-    let format_finding = "3 errors, 1 warning, 1 note in 8 stacks. Compared 45 of 50 resources.\n";
-    assert_eq!((done.code, done.out.as_str()), (Some(1), format_finding));
+    let expected = "3 errors, 1 warning, 1 note in 8 stacks. Compared 45 of 50 resources.\n";
+    assert_eq!((done.code, done.out.as_str()), (Some(1), expected));
     let clean = check(&["-q", "--only", "syntax"]);
     assert_eq!((clean.code, clean.out.as_str()), (Some(0), ""));
     for format in ["json", "sarif", "github", "junit"] {
         let done = run_in_repository(&["check", "tests/example", "-q", "--format", format]);
-        let format_finding = "error: --quiet only works with --format text\n";
-        assert_eq!((done.code, done.err.as_str()), (Some(2), format_finding));
+        let expected = "error: --quiet only works with --format text\n";
+        assert_eq!((done.code, done.err.as_str()), (Some(2), expected));
         assert_eq!(done.out, "");
     }
 }
 
 #[test]
-fn the_help_lists_all_options_and_codes() {
+fn help_lists_options_formats_and_finding_codes() {
     let help = run_in_repository(&["check", "--help"]).out;
     for word in [
         "--format",
@@ -291,10 +295,10 @@ fn the_help_lists_all_options_and_codes() {
     }
 }
 
-/// Some repositories have one file with provider blocks, and a link to it in every stack.
+/// Some repositories keep their provider blocks in one file, and link to it from every stack.
 #[cfg(unix)]
 #[test]
-fn a_finding_in_a_file_with_several_links_is_reported_once() {
+fn a_finding_in_a_file_with_several_symlinks_is_reported_once() {
     let example = Example::empty();
     example.write(
         "provider.tf",
@@ -321,7 +325,7 @@ fn a_finding_in_a_file_with_several_links_is_reported_once() {
     let findings = report["findings"].as_array().unwrap();
     let lines: Vec<_> = findings.iter().map(format_finding).collect();
     assert_eq!(lines, ["hint emulator-without-realm provider.tf 2:10-2:31"]);
-    // one realm would apply to both stacks
+    // No fix is offered, because it would give both stacks the same realm.
     assert_eq!(findings[0]["fixes"].as_array().unwrap().len(), 0);
 }
 
@@ -332,13 +336,12 @@ fn statistics_are_printed_to_standard_error() {
     let text = run(example.root(), &["check", "--format", "json", "--stats"]);
     assert_eq!((plain.code, plain.out), (text.code, text.out));
     assert_eq!(plain.err, "");
+    // Returns the number on the first line that starts with `name`. Trailing spaces in a name keep
+    // it from matching a longer one.
     let value = |name: &str| {
-        let format_finding = text.err.lines().find(|it| it.starts_with(name));
-        let format_finding = format_finding.unwrap_or_else(|| panic!("{name}: {}", text.err));
-        let value = format_finding[name.len()..]
-            .split_whitespace()
-            .next()
-            .unwrap();
+        let line = text.err.lines().find(|it| it.starts_with(name));
+        let line = line.unwrap_or_else(|| panic!("{name}: {}", text.err));
+        let value = line[name.len()..].split_whitespace().next().unwrap();
         value.parse::<f64>().unwrap()
     };
     for name in ["listing", "configuration", "states ", "snapshot", "checks"] {

@@ -1,19 +1,20 @@
 //! Tests for the output formats that other programs consume: SARIF, GitHub workflow commands and
-//! JUnit.
+//! JUnit. Most use [`tricky`], a workspace whose names and contents are hard to serialize.
 
 use std::collections::BTreeSet;
 use std::process::{Command, Stdio};
 
 use gantrycd_support::example::Example;
 use gantrycd_support::programs;
-use indoc::indoc;
+use indoc::formatdoc;
 use serde_json::{Value, json};
 
 use super::{binary, json as document, run, run_in_repository};
 
-/// A workspace with everything that is difficult to write: names that must be escaped, characters
-/// with two UTF-16 units, Windows line ends, a byte order mark, invalid UTF-8, a control character,
-/// two equal findings, and a finding in a state.
+/// Creates a workspace with paths that need escaping, surrogate pairs, Windows line endings, a byte
+/// order mark, invalid UTF-8 and a control character. It has seven findings: three malformed
+/// comments in one file, an unreadable state, another malformed comment, and a duplicate queue in
+/// stacks `one` and `two`.
 fn tricky() -> Example {
     let example = Example::empty();
     example.write(".git/HEAD", "ref: refs/heads/main\n");
@@ -39,6 +40,7 @@ fn tricky() -> Example {
     example
 }
 
+/// Returns a state file with one SQS queue.
 fn queue() -> String {
     let arn = "arn:aws:sqs:eu-west-1:111122223333:q";
     json!({ "version": 4, "serial": 1, "lineage": "l", "resources": [{
@@ -49,6 +51,7 @@ fn queue() -> String {
     .to_string()
 }
 
+/// Returns the report for the `infra` directory in `format`. The check must fail with findings.
 fn checked(example: &Example, format: &str) -> String {
     let done = run(example.root(), &["check", "infra", "--format", format]);
     assert_eq!(done.code, Some(1), "{done:?}");
@@ -66,7 +69,7 @@ fn results(log: &Value) -> &Vec<Value> {
 // ------------------------------------------------------------------------------------------------
 // SARIF
 
-/// The JSON paths at which logs violate the schema of SARIF 2.1.0.
+/// Returns, for each log, the JSON paths at which it violates the SARIF 2.1.0 schema.
 fn find_schema_violations(logs: &[Value]) -> Vec<BTreeSet<String>> {
     let files = Example::empty();
     let names = Vec::from_iter((0..logs.len()).map(|number| format!("{number}.json")));
@@ -77,7 +80,7 @@ fn find_schema_violations(logs: &[Value]) -> Vec<BTreeSet<String>> {
     let schema = programs::directory("jest-sarif").join("lib/schemas/sarif-2.1.0-rtm.5.json");
     let output = Command::new(validator)
         .current_dir(files.root())
-        // One pattern of the schema is invalid in the Unicode mode.
+        // One of the schema's patterns is invalid in Unicode mode.
         .args(["--regex-variant=nonunicode", "--output-format=json"])
         .arg("--schemafile")
         .arg(schema)
@@ -101,8 +104,9 @@ fn find_schema_violations(logs: &[Value]) -> Vec<BTreeSet<String>> {
 fn sarif_follows_its_schema() {
     programs::require(&["check-jsonschema", "jest-sarif"]);
     let arguments = ["check", "tests/example", "--format", "sarif"];
-    let home = document(&run_in_repository(&arguments));
-    let mut invalid = home.clone();
+    let valid = document(&run_in_repository(&arguments));
+    // A deliberately broken log proves that the validator can fail.
+    let mut invalid = valid.clone();
     let result = &mut invalid["runs"][0]["results"][0];
     result["level"] = json!("fatal");
     result["locations"][0]["physicalLocation"]["artifactLocation"]["uri"] = json!("a b.tf");
@@ -112,27 +116,26 @@ fn sarif_follows_its_schema() {
     ];
     let refused = refused.map(|path| format!("$.runs[0].results[0].{path}"));
     assert_eq!(
-        find_schema_violations(&[home, sarif(&tricky()), invalid]),
+        find_schema_violations(&[valid, sarif(&tricky()), invalid]),
         [BTreeSet::new(), BTreeSet::new(), BTreeSet::from(refused)]
     );
 }
 
 #[test]
-fn an_id_is_no_link_and_no_placeholder_in_sarif() {
+fn sarif_escapes_link_and_placeholder_syntax_in_ids() {
     let example = Example::empty();
-    let resource = indoc! {r#"
-        terraform {
-          backend "s3" {}
-        }
-        resource "aws_sqs_queue" "q" {
-          tags = { "gantrycd:resource-identity" = "[x](https://e.example){0}" }
-        }
-    "#};
     for stack in ["a", "b"] {
-        let backend = format!("\"s3\" {{\n    bucket = \"b\"\n    key = \"{stack}\"\n  }}");
-        let text = resource
-            .replace("\"s3\" {}", &backend)
-            .replace("\"q\"", &format!("\"{stack}\""));
+        let text = formatdoc! {r#"
+            terraform {{
+              backend "s3" {{
+                bucket = "b"
+                key = "{stack}"
+              }}
+            }}
+            resource "aws_sqs_queue" "{stack}" {{
+              tags = {{ "gantrycd:resource-identity" = "[x](https://e.example){{0}}" }}
+            }}
+        "#};
         example.write(&format!("infra/{stack}/main.tf"), text);
     }
     let log = sarif(&example);
@@ -182,7 +185,7 @@ fn every_sarif_result_has_a_rule() {
     assert_eq!(driver["name"], "gantrycd-ls");
     let rules = driver["rules"].as_array().unwrap();
     let ids: BTreeSet<_> = rules.iter().map(|it| it["id"].as_str().unwrap()).collect();
-    assert_eq!(ids.len(), rules.len(), "each once");
+    assert_eq!(ids.len(), rules.len(), "a rule is listed twice");
     let help = run_in_repository(&["check", "--help"]).out;
     for rule in rules {
         assert!(help.contains(rule["id"].as_str().unwrap()), "{rule}");
@@ -200,7 +203,7 @@ fn every_sarif_result_has_a_rule() {
     }
 }
 
-/// The text of a file without its byte order mark. Each invalid byte becomes one character.
+/// Reads a file without its byte order mark, replacing each invalid byte with `?`.
 fn text(example: &Example, path: &str) -> String {
     let bytes = std::fs::read(example.path(path)).unwrap();
     let text = bytes.utf8_chunks().fold(String::new(), |text, it| {
@@ -209,7 +212,7 @@ fn text(example: &Example, path: &str) -> String {
     text.trim_start_matches('\u{feff}').to_owned()
 }
 
-/// The byte offset of a line and a column in UTF-16 units, both from 0.
+/// Converts a zero-based line and UTF-16 column to a byte offset.
 fn offset(text: &str, line: u64, column: u64) -> usize {
     let start: usize = text
         .split_inclusive('\n')
@@ -226,6 +229,7 @@ fn offset(text: &str, line: u64, column: u64) -> usize {
     found.map_or(text.len(), |(at, _)| start + at)
 }
 
+/// Converts a SARIF region, which is one-based, to a byte range.
 fn sarif_range(text: &str, region: &Value) -> std::ops::Range<usize> {
     let at = |line: &str, column: &str| {
         let number = |key: &str| region[key].as_u64().unwrap() - 1;
@@ -234,6 +238,7 @@ fn sarif_range(text: &str, region: &Value) -> std::ops::Range<usize> {
     at("startLine", "startColumn")..at("endLine", "endColumn")
 }
 
+/// Converts a range in the JSON report, which is zero-based, to a byte range.
 fn json_range(text: &str, range: &Value) -> std::ops::Range<usize> {
     let at = |end: &str| {
         let number = |key: &str| range[end][key].as_u64().unwrap();
@@ -242,7 +247,7 @@ fn json_range(text: &str, range: &Value) -> std::ops::Range<usize> {
     at("start")..at("end")
 }
 
-/// The path of a location, relative to the repository.
+/// Returns the decoded path of a SARIF location, relative to the repository.
 fn path(location: &Value) -> String {
     assert_eq!(location["uriBaseId"], "%SRCROOT%");
     let uri = location["uri"].as_str().unwrap();
@@ -255,7 +260,7 @@ fn path(location: &Value) -> String {
 }
 
 #[test]
-fn sarif_regions_equal_the_ranges_of_json() {
+fn sarif_regions_cover_the_exact_text_of_each_finding() {
     let example = tricky();
     let log = sarif(&example);
     assert_eq!(log["runs"][0]["columnKind"], "utf16CodeUnits");
@@ -309,7 +314,9 @@ fn sarif_regions_equal_the_ranges_of_json() {
     assert_eq!(logical["fullyQualifiedName"], "one/aws_sqs_queue.é");
 }
 
-/// The files of a fix with its edits applied, the last edit first.
+/// Applies a fix's edits in memory, and returns each edited path with its new text. An edit is a
+/// path, a range and the replacement, and the last edit in a file must come first. `range` converts
+/// a range to byte offsets.
 fn applied<'a>(
     example: &Example,
     edits: impl Iterator<Item = (String, &'a Value, &'a Value)>,
@@ -328,7 +335,7 @@ fn applied<'a>(
 }
 
 #[test]
-fn sarif_fixes_equal_those_of_json_and_of_check_fix() {
+fn sarif_fixes_match_the_json_fixes_and_what_check_fix_writes() {
     let example = tricky();
     let log = sarif(&example);
     let report: Value = serde_json::from_str(&checked(&example, "json")).unwrap();
@@ -340,11 +347,11 @@ fn sarif_fixes_equal_those_of_json_and_of_check_fix() {
         let message = message.replace("{{", "{").replace("}}", "}");
         assert!(message.starts_with(finding["message"].as_str().unwrap()));
         let pair = (&result["fixes"], &finding["fixes"]);
-        let (ours, theirs) = (pair.0.as_array().unwrap(), pair.1.as_array().unwrap());
-        assert_eq!(ours.len(), theirs.len());
-        for (ours, theirs) in ours.iter().zip(theirs) {
-            assert_eq!(ours["description"]["text"], theirs["title"]);
-            let changes = ours["artifactChanges"].as_array().unwrap().iter();
+        let (in_sarif, in_json) = (pair.0.as_array().unwrap(), pair.1.as_array().unwrap());
+        assert_eq!(in_sarif.len(), in_json.len());
+        for (sarif_fix, json_fix) in in_sarif.iter().zip(in_json) {
+            assert_eq!(sarif_fix["description"]["text"], json_fix["title"]);
+            let changes = sarif_fix["artifactChanges"].as_array().unwrap().iter();
             let replacements = changes.flat_map(|it| {
                 let path = path(&it["artifactLocation"]);
                 let replacements = it["replacements"].as_array().unwrap().iter();
@@ -353,15 +360,15 @@ fn sarif_fixes_equal_those_of_json_and_of_check_fix() {
                     (path.clone(), &it["deletedRegion"], text)
                 })
             });
-            let ours = applied(&example, replacements, sarif_range);
-            let edits = theirs["edits"].as_array().unwrap().iter().map(|it| {
+            let edited = applied(&example, replacements, sarif_range);
+            let edits = json_fix["edits"].as_array().unwrap().iter().map(|it| {
                 let path = format!("infra/{}", it["path"].as_str().unwrap());
                 (path, &it["range"], &it["new_text"])
             });
-            assert_eq!(ours, applied(&example, edits, json_range));
+            assert_eq!(edited, applied(&example, edits, json_range));
             fixes += 1;
             if result["ruleId"] == "malformed-ignore" {
-                safe.push(ours);
+                safe.push(edited);
             }
         }
     }
@@ -371,7 +378,7 @@ fn sarif_fixes_equal_those_of_json_and_of_check_fix() {
         "one for each comment, three for each queue"
     );
 
-    // each fix is applied alone
+    // Each safe fix was applied separately above. Merged, they should match the result of `--fix`.
     let only = ["check", "infra", "--fix", "--only", "malformed-ignore"];
     let lines = |text: &str| text.lines().map(str::to_owned).collect::<Vec<_>>();
     let before = lines(&text(&example, "infra/a b,ü:%/main.tf"));
@@ -399,11 +406,15 @@ fn fingerprints(log: &Value) -> Vec<String> {
 }
 
 #[test]
-fn sarif_fingerprints_do_not_depend_on_the_line() {
+fn sarif_fingerprints_survive_moving_the_code_or_the_workspace() {
     let example = tricky();
     let before = fingerprints(&sarif(&example));
     let distinct: BTreeSet<_> = before.iter().collect();
-    assert_eq!(distinct.len(), before.len(), "findings that differ");
+    assert_eq!(
+        distinct.len(),
+        before.len(),
+        "two findings share a fingerprint"
+    );
 
     let other = tricky();
     assert_ne!(other.root(), example.root());
@@ -419,7 +430,8 @@ fn sarif_fingerprints_do_not_depend_on_the_line() {
     }
     assert_eq!(fingerprints(&sarif(&example)), before, "further down");
 
-    // a different code, path, address or text changes the fingerprint
+    // Changing the flagged text changes only that finding's fingerprint. The finding in `infra/one`
+    // is at index 5.
     example.write(
         "infra/one/main.tf",
         "resource \"aws_sqs_queue\"  \"é\" {}\n",
@@ -443,7 +455,7 @@ fn sarif_is_reproducible_and_contains_no_absolute_paths() {
 // GitHub
 
 #[test]
-fn github_gets_a_command_for_each_finding() {
+fn github_format_prints_a_workflow_command_for_each_finding() {
     let annotations = checked(&tricky(), "github");
     let lines: Vec<_> = annotations.lines().collect();
     assert_eq!(lines.len(), 7);
@@ -487,7 +499,7 @@ fn report(text: &str) -> quick_junit::Report {
     quick_junit::Report::deserialize_from_str(text).unwrap_or_else(|why| panic!("{why}: {text}"))
 }
 
-/// `suite: case, failed or passed` for every case.
+/// Returns every test case as `SUITE: CASE, failed` or `SUITE: CASE, passed`.
 fn cases(report: &quick_junit::Report) -> Vec<String> {
     let suites = report.test_suites.iter();
     suites
@@ -550,7 +562,7 @@ fn a_junit_case_fails_if_its_finding_fails_the_run() {
     };
     assert_eq!(failures("information"), (Some(1), 6));
     assert_eq!(failures("warning"), (Some(1), 5));
-    // with `--fail-on never`, the job succeeds and the report lists the findings
+    // With `--fail-on never`, the job succeeds but the report still lists the failures.
     assert_eq!(failures("never"), (Some(0), 5));
     let text = run_in_repository(&["check", "tests/example", "--format", "junit"]).out;
     assert!(
@@ -577,7 +589,7 @@ fn a_run_without_findings_is_a_passed_junit_case() {
 }
 
 // ------------------------------------------------------------------------------------------------
-// All of them
+// All formats
 
 #[test]
 fn all_formats_have_the_same_messages() {
@@ -591,7 +603,7 @@ fn all_formats_have_the_same_messages() {
         let out = run_in_repository(&["check", "tests/example", "--format", format]).out;
         for finding in report["findings"].as_array().unwrap() {
             let message = finding["message"].as_str().unwrap();
-            // text has one report for each object, with the message of its first block
+            // The text format reports a duplicate once, using the message of its first block.
             let is_second = finding["code"] == "duplicate-identity"
                 && finding["path"].as_str() > finding["related"][0]["path"].as_str();
             let written = match format {
@@ -607,7 +619,8 @@ fn all_formats_have_the_same_messages() {
                         .split(". Note: ")
                         .flat_map(|it| it.split(". Help: "))
                         .skip(1)
-                        // Related locations show both blocks, so these formats have only their id.
+                        // These formats list the other block as a related location, so only the ID
+                        // is left to compare.
                         .map(|it| match it.split_once(" manages the same object as ") {
                             Some((_, other)) => {
                                 let object = other.split_once(": ").unwrap().1;
@@ -630,7 +643,7 @@ fn all_formats_have_the_same_messages() {
 }
 
 #[test]
-fn a_closed_pipe_is_no_error_in_any_format() {
+fn a_closed_output_pipe_does_not_change_the_exit_code_in_any_format() {
     let example = tricky();
     for format in ["sarif", "github", "junit"] {
         let (reader, writer) = std::io::pipe().unwrap();

@@ -1,5 +1,6 @@
 //! Tests that every output reports what was compared, why the rest wasn't, and which command would
-//! improve the coverage.
+//! improve the coverage. Each thing that couldn't be checked, such as a stack without state, is
+//! called a *gap*.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::git;
@@ -8,6 +9,7 @@ use serde_json::Value;
 
 use crate::cli::{json, run};
 
+/// A call to a registry module that isn't installed.
 const MODULE: &str = indoc! {r#"
     module "x" {
       source = "acme/bucket/aws"
@@ -29,7 +31,7 @@ fn write_s3_stack(workspace: &Example, name: &str, blocks: &str) {
         .write();
 }
 
-/// Stores a state in which a module of the stack has these buckets.
+/// Caches a state for `stack` that contains these buckets, inside `module` if one is given.
 fn import_state(workspace: &Example, stack: &str, module: Option<&str>, buckets: &[&str]) {
     let resources = buckets.iter().map(|name| {
         json!({
@@ -46,6 +48,7 @@ fn import_state(workspace: &Example, stack: &str, module: Option<&str>, buckets:
     workspace.remove("state.json");
 }
 
+/// Creates two stacks without state or installed modules. Only the bucket in `a` can be compared.
 fn fresh_clone() -> Example {
     let workspace = Example::empty();
     write_s3_stack(&workspace, "a", &format!("{MODULE}{BUCKET}"));
@@ -53,10 +56,12 @@ fn fresh_clone() -> Example {
     workspace
 }
 
+/// Returns the `coverage` object from the JSON report.
 fn coverage(workspace: &Example) -> Value {
     json(&run(workspace.root(), &["check", "--format", "json"]))["summary"]["coverage"].take()
 }
 
+/// Returns the reason code of each gap.
 fn reasons(workspace: &Example) -> Vec<String> {
     let coverage = coverage(workspace);
     let gaps = coverage["gaps"].as_array().unwrap().iter();
@@ -64,7 +69,7 @@ fn reasons(workspace: &Example) -> Vec<String> {
 }
 
 #[test]
-fn all_outputs_print_one_value() {
+fn all_commands_and_formats_report_the_same_coverage() {
     let workspace = fresh_clone();
     let output = |arguments: &[&str]| run(workspace.root(), arguments);
     let modules = "2 resources are in 2 modules that are not installed (stacks `a` and `b`): run \
@@ -117,14 +122,14 @@ fn all_outputs_print_one_value() {
 }
 
 #[test]
-fn no_problems_needs_everything_compared() {
+fn markdown_says_no_problems_only_if_everything_was_compared() {
     let workspace = fresh_clone();
     import_state(&workspace, "a", None, &["shop-logs"]);
     let headline = || {
         let page = run(workspace.root(), &["check", "--format", "markdown"]).out;
         page.lines().next().unwrap().to_owned()
     };
-    // One state does not end the advice for the others.
+    // Caching one stack's state doesn't remove the advice for the other.
     let text = run(workspace.root(), &["check", "--details"]).out;
     let gap = "Stack `b` has no state";
     assert!(text.contains(gap), "{text}");
@@ -192,7 +197,7 @@ fn the_summary_has_one_next_step_and_leaves_the_reasons_to_status() {
 }
 
 #[test]
-fn the_graph_counts_readers_without_an_owner() {
+fn graph_counts_unresolved_remote_state_references() {
     let workspace = Example::empty();
     let reader = indoc! {r#"
         data "terraform_remote_state" "r" {
@@ -206,7 +211,7 @@ fn the_graph_counts_readers_without_an_owner() {
 }
 
 #[test]
-fn a_checkout_that_lacks_directories_is_a_gap() {
+fn sparse_checkouts_and_empty_submodules_are_reported_as_unchecked() {
     let workspace = Example::empty();
     workspace.write("live/gantrycd.hcl", "");
     write_s3_stack(&workspace, "live/a", "");
@@ -236,7 +241,7 @@ fn a_checkout_that_lacks_directories_is_a_gap() {
 }
 
 #[test]
-fn directories_without_a_backend_are_a_gap_until_init_names_them() {
+fn directories_without_a_backend_are_possible_stacks_until_init_declares_them() {
     let workspace = Example::empty();
     workspace.write("gantrycd.hcl", "");
     write_s3_stack(&workspace, "bootstrap", BUCKET);
@@ -248,7 +253,7 @@ fn directories_without_a_backend_are_a_gap_until_init_names_them() {
     for directory in ["stacks/a", "stacks/b", "modules/unused"] {
         workspace.write(&format!("{directory}/main.tf"), bucket);
     }
-    // Without values, they may be modules.
+    // Without variable files, the directories may just be modules.
     assert_eq!(reasons(&workspace), ["possible-stack"]);
     assert_eq!(
         run(workspace.root(), &["check", "--require-states"]).code,
@@ -290,7 +295,7 @@ fn directories_without_a_backend_are_a_gap_until_init_names_them() {
 }
 
 #[test]
-fn an_unreadable_variable_file_is_no_unset_value() {
+fn an_unreadable_variable_file_is_not_mistaken_for_unset_variables() {
     let workspace = Example::empty();
     workspace.write(
         "gantrycd.hcl",
@@ -318,7 +323,7 @@ fn an_unreadable_variable_file_is_no_unset_value() {
 }
 
 #[test]
-fn a_module_at_an_absolute_path_needs_no_download() {
+fn a_missing_module_at_an_absolute_path_is_reported_as_not_found() {
     let (workspace, outside) = (Example::empty(), Example::empty());
     let source = outside.path("m").display().to_string().replace('\\', "/");
     write_s3_stack(&workspace, "a", &MODULE.replace("acme/bucket/aws", &source));
@@ -326,7 +331,7 @@ fn a_module_at_an_absolute_path_needs_no_download() {
 }
 
 #[test]
-fn unread_formats_are_named_and_no_stack_fails_the_gate() {
+fn unsupported_formats_are_listed_and_require_states_fails_without_stacks() {
     let workspace = Example::empty();
     workspace.write("modules/m/main.tf", BUCKET);
     workspace.write("a/stack.tm.hcl", "stack {}\n");

@@ -1,10 +1,12 @@
-//! Tests for the formats, filters and errors of the `graph` command.
+//! Tests for the formats, filters and errors of the `graph` command, using the eight stacks in
+//! `tests/example`.
 
 use gantrycd_support::example::Example;
 use serde_json::Value;
 
 use super::{json, run, run_in_repository};
 
+/// Runs `graph` on the example workspace.
 fn graph(arguments: &[&str]) -> super::Run {
     run_in_repository(&[&["graph", "tests/example"], arguments].concat())
 }
@@ -15,7 +17,7 @@ fn stack_names(document: &Value) -> Vec<&str> {
 }
 
 #[test]
-fn the_graph_has_several_formats() {
+fn every_format_is_reproducible_and_dot_is_the_default() {
     let begins = [
         ("html", "<!DOCTYPE html>\n"),
         ("svg", r#"<svg xmlns="http://www.w3.org/2000/svg" "#),
@@ -51,6 +53,8 @@ fn json_contains_stacks_dependencies_and_duplicates() {
         "other-clouds/google",
     ];
     assert_eq!(stack_names(&document), all);
+    // Each edge is `CONSUMER OWNER READS USES`, where the numbers count the objects that are read
+    // by data sources and those that are used by ID or name.
     let lines = document["dependencies"].as_array().unwrap().iter();
     let lines: Vec<_> = lines
         .map(|it| {
@@ -80,7 +84,7 @@ fn json_contains_stacks_dependencies_and_duplicates() {
         "arn:aws:s3:::example-shop-uploads-eu-west-1"
     );
     assert_eq!(document["left_out"], 0);
-    // the same dependencies as in `export`
+    // `export` lists the same four reads, but not the uses.
     let exported = json(&run_in_repository(&[
         "export",
         "tests/example",
@@ -91,7 +95,8 @@ fn json_contains_stacks_dependencies_and_duplicates() {
 }
 
 #[test]
-fn the_graph_can_be_limited_to_a_stack_and_its_neighbours() {
+fn the_graph_can_be_limited_to_a_stack_and_its_neighbors() {
+    // Returns the stacks that are drawn, and how many were left out.
     let of = |arguments: &[&str]| {
         let document = json(&graph(&[&["--format", "json"], arguments].concat()));
         (

@@ -1,5 +1,6 @@
-//! Tests that the output and the amount of work grow in proportion to the input. Time and memory
-//! are measured by the `growth` benchmark instead.
+//! Tests that the output and the amount of work grow in proportion to the input. A *shape*
+//! generates one kind of workspace at any size, and work is measured by the counters that `--stats`
+//! prints. Time and memory are measured by the `growth` benchmark instead.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::growth::{GrowingShape, MAPS, Usage, WITH_SHARED_FILE, list_shapes};
@@ -8,6 +9,8 @@ use serde_json::Value;
 
 use super::{json, run};
 
+/// The `--stats` counters that measure work. A trial plans stacks with a fix applied, to validate
+/// it.
 const COUNTS: [&str; 5] = [
     "blocks parsed",
     "evaluation steps",
@@ -16,9 +19,12 @@ const COUNTS: [&str; 5] = [
     "trials",
 ];
 
-/// Each part of these has its own trial, up to their limit. The sizes of this test are below that.
+/// The shape that splits one stack into many, with a new stack for every 10 units of size. Each new
+/// stack needs its own trial until the limit on trials is reached, so the work grows faster than
+/// the input at small sizes.
 const SPLIT: &str = "a split into many stacks";
 
+/// Generates `shape` at `size`, runs the command for `usage`, and returns the [`COUNTS`].
 fn count_work(shape: &GrowingShape, usage: Usage, size: usize) -> [u64; 5] {
     let example = Example::empty();
     shape.write(example.root(), size);
@@ -32,12 +38,12 @@ fn read_count(stats: &str, name: &str) -> u64 {
     count.expect(stats).trim().parse().unwrap()
 }
 
-/// A square would give 9 times the work. Two threads can do one piece of work twice. Up to 64 stacks,
-/// the analysis takes other ways, so both sizes are larger.
+/// Quadratic growth would be nine times the work. The bound is well above three because two threads
+/// can duplicate work. Both sizes exceed 64 stacks, below which the analysis takes different paths.
 #[test]
 #[ignore = "slow"]
 fn three_times_the_input_is_at_most_seven_times_the_work() {
-    let mut squares = Vec::new();
+    let mut quadratic = Vec::new();
     for shape in list_shapes().filter(|it| it.name != SPLIT && !WITH_SHARED_FILE.contains(&it.name))
     {
         let mut usages = shape.usages.iter().copied();
@@ -47,22 +53,22 @@ fn three_times_the_input_is_at_most_seven_times_the_work() {
         let [small, large] = [70, 210].map(|size| count_work(shape, usage, size));
         for ((name, small), large) in COUNTS.into_iter().zip(small).zip(large) {
             if large > 7 * small {
-                squares.push(format!("{}: {small} and {large} {name}", shape.name));
+                quadratic.push(format!("{}: {small} and {large} {name}", shape.name));
             }
         }
     }
-    assert!(squares.is_empty(), "{squares:#?}");
+    assert!(quadratic.is_empty(), "{quadratic:#?}");
 }
 
 #[test]
 #[ignore = "slow"]
-fn ten_times_the_entries_of_a_map_take_at_most_twelve_times_the_steps() {
+fn evaluation_steps_grow_linearly_with_the_size_of_a_map() {
     for shape in MAPS {
         let [small, large] = [50, 500].map(|size| {
             let example = Example::empty();
             shape.write(example.root(), size);
             let mut check = super::binary(example.root(), shape.usages[0].arguments().unwrap());
-            // Two threads can do one piece of work twice.
+            // Use one thread, because two can duplicate work.
             let output = check
                 .arg("--stats")
                 .env("RAYON_NUM_THREADS", "1")
@@ -91,6 +97,7 @@ fn ten_times_the_entries_of_a_map_take_at_most_twelve_times_the_steps() {
 #[test]
 fn a_report_says_how_many_fixes_it_omits() {
     let shape = list_shapes().find(|it| it.name == SPLIT).unwrap();
+    // A report validates at most 32 fixes per file. Each move is reported in both of its stacks.
     for (parts, note) in [(3, None), (34, Some("the report omits 2 possible fixes"))] {
         let example = Example::empty();
         shape.write(example.root(), 10 * parts);
@@ -111,7 +118,8 @@ fn a_report_says_how_many_fixes_it_omits() {
     }
 }
 
-/// Two stacks with the same buckets in one block, and more text in the first one.
+/// Creates stacks `a` and `b`, which manage the same `count` buckets with one `for_each` block.
+/// `more` returns extra configuration to append to `a` for each bucket's key.
 fn copied_stack(count: usize, more: impl Fn(&str) -> String) -> Example {
     let keys: Vec<_> = (0..count).map(|it| format!("files-{it}")).collect();
     let instance = |key| {
@@ -145,7 +153,7 @@ fn copied_stack(count: usize, more: impl Fn(&str) -> String) -> Example {
 
 #[test]
 #[ignore = "slow"]
-fn the_fixes_of_one_block_do_not_grow_with_each_finding() {
+fn report_size_grows_linearly_with_the_findings_on_one_block() {
     let import = |key: &str| {
         formatdoc! {"
             import {{
@@ -168,7 +176,7 @@ fn the_fixes_of_one_block_do_not_grow_with_each_finding() {
 }
 
 #[test]
-fn each_finding_has_the_fix_that_keeps_a_long_for_each() {
+fn every_finding_gets_a_fix_that_edits_around_a_long_for_each() {
     let example = copied_stack(500, |_| String::new());
     let report = json(&run(example.root(), &["check", "a", "--format", "json"]));
     let findings = report["findings"].as_array().unwrap();
@@ -188,10 +196,11 @@ fn each_finding_has_the_fix_that_keeps_a_long_for_each() {
         texts[1].starts_with("\n\n  bucket = each.key\n}\n\nremoved {"),
         "{texts:?}"
     );
+    // The first edit ends where the `for_each` expression starts, and the second starts after it.
     let line = example.read("a/main.tf").lines().nth(1).unwrap().len();
     assert_eq!(
         edits[0]["range"]["end"],
-        json!({ "line": 1, "character": 13 })
+        json!({ "line": 1, "character": "  for_each = ".len() })
     );
     assert_eq!(
         edits[1]["range"]["start"],
@@ -200,7 +209,7 @@ fn each_finding_has_the_fix_that_keeps_a_long_for_each() {
 }
 
 #[test]
-fn a_finding_in_a_long_line_has_its_column() {
+fn a_very_long_line_is_shortened_but_the_column_stays_correct() {
     let example = Example::empty();
     let text = format!(
         r#"{{"//": "{}", "resource": {{"aws_vpc": {{"v": {{"tags": {{"gantrycd:resource-identity-realm": "a/b"}}}}}}}}}}"#,
@@ -217,7 +226,7 @@ fn a_finding_in_a_long_line_has_its_column() {
 }
 
 #[test]
-fn each_stack_of_a_long_cycle_has_a_finding() {
+fn a_long_cycle_is_one_text_report_but_a_json_finding_per_stack() {
     for (count, path) in [(30, "s0 → s1 → "), (200, "200 stacks depend on each other")] {
         let example = Example::empty();
         example.write("gantrycd.hcl", "");

@@ -18,10 +18,11 @@ fn bash_completes_commands_and_codes() {
     let complete = |words: &str| {
         let script = formatdoc! {r#"
             source completions.bash
-                        COMP_WORDS=(gantrycd-ls {words}) COMP_CWORD=$((${{#COMP_WORDS[@]}} - 1))
-                        read -r _ _ function _ < <(complete -p gantrycd-ls | sed 's/ -o [a-z]*//g')
-                        "$function" gantrycd-ls "${{COMP_WORDS[COMP_CWORD]}}" "${{COMP_WORDS[COMP_CWORD - 1]}}"
-                        echo "${{COMPREPLY[*]}}""#};
+            COMP_WORDS=(gantrycd-ls {words}) COMP_CWORD=$((${{#COMP_WORDS[@]}} - 1))
+            read -r _ _ function _ < <(complete -p gantrycd-ls | sed 's/ -o [a-z]*//g')
+            "$function" gantrycd-ls "${{COMP_WORDS[COMP_CWORD]}}" "${{COMP_WORDS[COMP_CWORD - 1]}}"
+            echo "${{COMPREPLY[*]}}"
+        "#};
         tools::run(
             Command::new("bash")
                 .args(["-c", &script])
@@ -41,8 +42,9 @@ fn bash_completes_commands_and_codes() {
     assert_eq!(run_in_repository(&["completions", "csh"]).code, Some(2));
 }
 
+/// A recipe is a section of the manual that a finding's help text can refer to by name.
 #[test]
-fn a_recipe_is_explained_unless_a_stack_has_its_name() {
+fn explain_prints_a_manual_recipe_unless_a_stack_has_the_same_name() {
     let workspace = Example::empty();
     let explain = |name| json(&run(workspace.root(), &["explain", name, "--format=json"]));
     for name in ["next-apply", "if-the-edit-may-be-applied"] {
@@ -64,7 +66,7 @@ fn a_recipe_is_explained_unless_a_stack_has_its_name() {
 }
 
 #[test]
-fn a_code_is_explained_without_a_workspace() {
+fn explain_describes_a_finding_code_without_a_workspace() {
     let directory = Example::empty();
     let page = include_str!("../../../docs/checks/same-slot.md").replace(
         "[change that, or suppress a finding](../checks.md#suppress-a-finding)",
@@ -101,7 +103,7 @@ fn a_stack_is_explained_with_its_state_dependencies_and_findings() {
         assert!(text.contains(part), "{part} in {text}");
     }
 
-    // the finding is in the stack that removes the output
+    // After its output is removed, the stack that reads it shows the dependency and a finding.
     example.write("live/account/remote.tf", "");
     let document = json(&run(
         &example.path("live/web"),
@@ -144,7 +146,7 @@ fn a_directory_is_explained_with_all_its_stacks() {
 }
 
 #[test]
-fn a_misspelt_stack_or_code_gets_a_suggestion() {
+fn a_misspelled_stack_or_code_gets_a_suggestion() {
     for (written, meant) in [("live/wbe", "live/web"), ("same-slto", "same-slot")] {
         let explained = run_in_repository(&["explain", written, "tests/example"]);
         let message = format!("`{written}` was not found; did you mean `{meant}`?\n");
@@ -153,7 +155,7 @@ fn a_misspelt_stack_or_code_gets_a_suggestion() {
 }
 
 #[test]
-fn the_format_of_a_graph_follows_its_file() {
+fn graph_format_is_inferred_from_the_output_file_extension() {
     let example = Example::copy();
     for (arguments, format) in [
         (&["-o", "a.HTML"][..], "html"),
@@ -168,7 +170,7 @@ fn the_format_of_a_graph_follows_its_file() {
 }
 
 #[test]
-fn affected_prints_a_matrix_and_the_files_that_it_cannot_assign() {
+fn affected_json_lists_stacks_for_a_ci_matrix_and_unused_files() {
     let workspace = Example::with_backend_file();
     workspace.write("other/prod.tfvars", "");
     let affected = |file| json(&run(workspace.root(), &["affected", "--format=json", file]));
@@ -194,7 +196,7 @@ fn affected_prints_a_matrix_and_the_files_that_it_cannot_assign() {
 }
 
 #[test]
-fn a_directory_in_place_of_an_environment_gets_the_names_of_its_stacks() {
+fn naming_a_directory_with_several_stacks_is_an_error_that_lists_them() {
     let workspace = Example::with_backend_file();
     workspace.write("a/dev.tfbackend", "key = \"dev\"\n");
     workspace.write(

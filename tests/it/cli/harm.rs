@@ -1,5 +1,7 @@
 //! Tests how changes that break another stack appear in the output formats, and how they interact
-//! with baselines and `allow` comments.
+//! with baselines and `allow` comments. A finding's `harm` field says what the next apply does,
+//! such as `overwrites`, `destroys` or `breaks`. In `workspace()`, the stacks `account` and
+//! `legacy` manage the same bucket, and `baseline.json` suppresses that duplicate.
 
 use gantrycd_support::example::Example;
 use indoc::formatdoc;
@@ -17,10 +19,12 @@ fn replace(workspace: &Example, file: &str, old: &str, new: &str) {
     workspace.write(file, text.replace(old, new));
 }
 
+/// Renames the bucket in `legacy`, so that its next apply destroys the one that `account` manages.
 fn destroy_bucket(workspace: &Example) {
     replace(workspace, "legacy/main.tf", "example-shop", "other");
 }
 
+/// Returns the JSON findings, except for two checks that aren't relevant here.
 fn findings(workspace: &Example, options: &[&str]) -> Vec<Value> {
     let check = [
         "check",
@@ -33,6 +37,7 @@ fn findings(workspace: &Example, options: &[&str]) -> Vec<Value> {
     report["findings"].as_array().unwrap().clone()
 }
 
+/// Returns the `harm` field of each finding.
 fn harm(workspace: &Example, options: &[&str]) -> Vec<Value> {
     findings(workspace, options)
         .iter()
@@ -41,7 +46,7 @@ fn harm(workspace: &Example, options: &[&str]) -> Vec<Value> {
 }
 
 #[test]
-fn no_baseline_accepts_a_new_destruction() {
+fn a_baselined_duplicate_is_reported_again_when_an_apply_would_destroy_it() {
     let workspace = workspace();
     assert_eq!(harm(&workspace, &[]), ["overwrites"; 2]);
     run(workspace.root(), &WRITE_BASELINE);
@@ -61,7 +66,7 @@ fn no_baseline_accepts_a_new_destruction() {
 }
 
 #[test]
-fn no_comment_allows_the_destruction_of_a_duplicate() {
+fn an_allow_comment_does_not_suppress_the_destruction_of_a_duplicate() {
     let workspace = workspace();
     for file in ["account/main.tf", "legacy/main.tf"] {
         replace(
@@ -77,7 +82,7 @@ fn no_comment_allows_the_destruction_of_a_duplicate() {
 }
 
 #[test]
-fn text_starts_in_the_stack_that_does_the_harm() {
+fn text_report_points_first_at_the_stack_that_destroys_the_object() {
     let workspace = workspace();
     destroy_bucket(&workspace);
     let text = run(workspace.root(), &["check", "--only", "duplicate-identity"]).out;
@@ -87,7 +92,7 @@ fn text_starts_in_the_stack_that_does_the_harm() {
 }
 
 #[test]
-fn only_the_second_fingerprint_changes_with_the_harm() {
+fn only_the_v2_sarif_fingerprint_changes_when_the_impact_changes() {
     let workspace = workspace();
     let sarif = ["check", "--format", "sarif"];
     let before = json(&run(workspace.root(), &sarif));
@@ -103,7 +108,8 @@ fn only_the_second_fingerprint_changes_with_the_harm() {
     assert_ne!(before["gantrycdFinding/v2"], after["gantrycdFinding/v2"]);
 }
 
-/// `live/web` reads the output `name` of `live/account`, whose outputs are deleted.
+/// Creates a workspace in which `live/web` reads the output `name` from `live/account`, whose
+/// `outputs.tf` has been deleted.
 fn without_outputs(name: &str) -> Example {
     let workspace = Example::with_remote_state();
     workspace.remove("live/account/outputs.tf");
@@ -121,7 +127,7 @@ fn without_outputs(name: &str) -> Example {
     workspace
 }
 
-/// Writes an `allow` comment above a line.
+/// Inserts `comment` above the first line of `location`, which is a JSON finding or edit.
 fn insert_comment(workspace: &Example, location: &Value, comment: &str) {
     let path = location["path"].as_str().unwrap();
     let text = workspace.read(path);
@@ -131,7 +137,8 @@ fn insert_comment(workspace: &Example, location: &Value, comment: &str) {
     workspace.write(path, lines.concat());
 }
 
-/// Writes the comment at each finding with this code, which must hide it. No fix does that for harm.
+/// Writes an `allow` comment above each finding with this code, and asserts that this suppresses
+/// it. Also asserts that no fix offers to write the comment.
 fn allow(workspace: &Example, code: &str) {
     let found = findings(workspace, &["--only", code]);
     assert!(!found.is_empty(), "{code}");
@@ -146,7 +153,8 @@ fn allow(workspace: &Example, code: &str) {
     assert_eq!(harm(workspace, &["--only", code]), [""; 0]);
 }
 
-/// Writes the comment at the reader of [`without_outputs`], which must hide the harm of the owner.
+/// Writes an `allow` comment in the consumer from [`without_outputs`], and asserts that this
+/// suppresses the breaking change. Also asserts that no fix offers to write the comment.
 fn allow_at_reader(workspace: &Example) {
     let only = ["--only", "breaks-reader"];
     let fixes = findings(workspace, &only)[0]["fixes"].to_string();
@@ -157,7 +165,7 @@ fn allow_at_reader(workspace: &Example) {
 }
 
 #[test]
-fn the_last_fix_allows_the_finding() {
+fn the_last_fix_for_a_missing_output_inserts_a_working_allow_comment() {
     let (workspace, only) = (
         without_outputs("never_declared"),
         ["--only", "missing-output"],
@@ -177,7 +185,7 @@ fn the_last_fix_allows_the_finding() {
 }
 
 #[test]
-fn only_a_comment_that_the_user_writes_allows_harm() {
+fn a_breaking_change_can_be_suppressed_by_hand_but_not_by_a_quick_fix() {
     allow_at_reader(&without_outputs("zone_id"));
     let workspace = workspace();
     workspace.write(
@@ -188,7 +196,7 @@ fn only_a_comment_that_the_user_writes_allows_harm() {
 }
 
 #[test]
-fn an_ignore_comment_hides_no_destruction_and_changes_no_exported_identity() {
+fn an_ignore_comment_opts_out_of_the_export_but_does_not_hide_a_destruction() {
     let workspace = workspace();
     destroy_bucket(&workspace);
     let near_miss = format!("# gantrycd.resource-identity: ignore=true\n{BUCKET}");
@@ -209,7 +217,7 @@ fn an_ignore_comment_hides_no_destruction_and_changes_no_exported_identity() {
 }
 
 #[test]
-fn a_further_reader_is_new_harm() {
+fn a_new_consumer_of_a_deleted_output_is_reported_despite_suppressions() {
     let workspace = without_outputs("zone_id");
     let reader = workspace.read("live/web/remote.tf");
     run(workspace.root(), &WRITE_BASELINE);

@@ -15,8 +15,8 @@ const AWS: &str = indoc! {r#"
       allowed_account_ids = ["111122223333"]
     }
 "#};
+/// Configures the Kubernetes provider from an output of stack `a`. Tests replace `OUTPUT`.
 const FROM_OUTPUT: &str = indoc! {r#"
-
     data "terraform_remote_state" "a" {
       backend = "local"
       config  = { path = "../a/terraform.tfstate" }
@@ -24,6 +24,7 @@ const FROM_OUTPUT: &str = indoc! {r#"
     provider "kubernetes" { host = data.terraform_remote_state.a.outputs.OUTPUT }
 "#};
 
+/// Builds a state resource with a single instance.
 fn resource(address: &str, instance: Value) -> Value {
     let (mode, address) = match address.strip_prefix("data.") {
         Some(rest) => ("data", rest),
@@ -44,12 +45,14 @@ fn write_state(workspace: &Example, stack: &str, resources: &[Value], outputs: V
     workspace.write(&format!("{stack}/terraform.tfstate"), state.to_string());
 }
 
+/// Builds the EKS cluster's entry in a state, as either a resource or a data source.
 fn cluster_row(address: &str) -> Value {
     let attributes = json!({ "arn": ARN, "name": "main", "endpoint": HOST });
     resource(address, json!({ "attributes": attributes }))
 }
 
-/// The stack `a` has the cluster, and `b` a namespace in it.
+/// Creates stack `a`, whose state has an EKS cluster, and stack `b`, which manages a Kubernetes
+/// namespace. `provider` is the configuration of the Kubernetes provider in `b`.
 fn workspace(provider: &str) -> Example {
     let workspace = Example::empty();
     workspace.write("gantrycd.hcl", "");
@@ -80,6 +83,8 @@ fn workspace(provider: &str) -> Example {
     workspace
 }
 
+/// Sets the configuration of `a` to `blocks`, and returns whether `check` reports that applying it
+/// destroys the namespace in `b`.
 fn destroys_namespace(workspace: &Example, blocks: &str) -> bool {
     workspace.write("a/main.tf", format!("{AWS}{blocks}"));
     let arguments = ["check", "--only", "destroys-parent", "--format", "json"];
@@ -92,7 +97,7 @@ fn cluster(label: &str, name: &str) -> String {
 }
 
 #[test]
-fn each_proof_of_an_endpoint_puts_the_objects_into_the_cluster() {
+fn a_namespace_is_linked_to_its_cluster_by_output_data_source_or_scope() {
     let from_data = indoc! {r#"
         data "aws_eks_cluster" "main" { name = "main" }
         provider "kubernetes" { host = data.aws_eks_cluster.main.endpoint }"#};
@@ -117,7 +122,7 @@ fn each_proof_of_an_endpoint_puts_the_objects_into_the_cluster() {
 }
 
 #[test]
-fn a_cluster_with_a_new_name_or_address_loses_its_objects() {
+fn replacing_a_cluster_destroys_the_namespace_in_another_stack() {
     let workspace = workspace(&FROM_OUTPUT.replace("OUTPUT", "host"));
     let moved = indoc! {"
         moved {
@@ -140,7 +145,7 @@ fn a_cluster_with_a_new_name_or_address_loses_its_objects() {
 }
 
 #[test]
-fn a_stored_state_links_the_output_without_the_address() {
+fn cached_state_links_a_cluster_output_without_storing_the_endpoint() {
     let workspace = workspace(&FROM_OUTPUT.replace("OUTPUT", "secret"));
     workspace.write("a/main.tf", cluster("main", "main"));
     std::fs::rename(
@@ -153,6 +158,7 @@ fn a_stored_state_links_the_output_without_the_address() {
         Some(0)
     );
     let stored = workspace.read(".gantrycd/state/a.json");
+    // `gr7` is part of the endpoint's host name.
     assert!(
         !stored.contains("gr7") && !stored.contains("@addresses"),
         "{stored}"
@@ -164,7 +170,7 @@ fn a_stored_state_links_the_output_without_the_address() {
 }
 
 #[test]
-fn a_sensitive_name_of_a_removed_parent_is_a_gap() {
+fn deleting_a_possible_parent_with_a_sensitive_name_is_reported_as_unchecked() {
     let workspace = Example::empty();
     let role = json!({ "arn": "arn:aws:iam::111122223333:role/ci", "name": "ci" });
     let role = resource("aws_iam_role.ci", json!({ "attributes": role }));

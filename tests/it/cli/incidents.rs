@@ -9,8 +9,8 @@ use gantrycd_support::incidents::{is_sampled, list_incidents};
 
 use crate::cli::{Run, run};
 
-/// The name and the workspace of each case, with the run of `check --format json`. Several tests need
-/// that run, so they share it.
+/// Returns the name, a fresh workspace and the result of `check --format json` for each incident.
+/// That check only runs once per process. Unless slow tests are on, only a sample is returned.
 pub(crate) fn incidents() -> impl Iterator<Item = (String, Example, &'static Run)> {
     static CASES: LazyLock<Vec<(String, OnceLock<Run>)>> = LazyLock::new(|| {
         list_incidents()

@@ -1,11 +1,14 @@
-//! Tests for the `init` command, and for the hints in other commands that recommend it.
+//! Tests for the `init` command, which writes `gantrycd.hcl` from the backend and variable files
+//! that it finds, and for the hints in other commands that recommend it.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::terraform::write_files;
-use indoc::indoc;
+use indoc::{formatdoc, indoc};
 
 use super::{json, run};
 
+/// One root module with backend and variable files for two environments. Each `#- PATH` line starts
+/// a file.
 const FILES: &str = indoc! {r#"
     #- net/main.tf
     terraform {
@@ -27,6 +30,7 @@ const FILES: &str = indoc! {r#"
     name = "files"
 "#};
 
+/// The block that `init` should write for [`FILES`].
 const BLOCK: &str = indoc! {r#"
     stack "net" {
       backend_files = ["env/*/backend.tfvars"]
@@ -41,9 +45,9 @@ fn workspace() -> Example {
 }
 
 #[test]
-fn other_commands_point_to_it_until_it_has_run() {
+fn other_commands_recommend_init_until_it_has_run() {
     let workspace = workspace();
-    let pointers = || {
+    let recommends_init = || {
         let commands = [
             &["check"][..],
             &["status"],
@@ -53,7 +57,7 @@ fn other_commands_point_to_it_until_it_has_run() {
             .map(|it| run(workspace.root(), it))
             .map(|it| (it.out + &it.err).contains("`gantrycd-ls init`"))
     };
-    assert_eq!(pointers(), [true; 3]);
+    assert_eq!(recommends_init(), [true; 3]);
     let status = run(workspace.root(), &["status"]);
     assert_eq!(
         status.out,
@@ -74,7 +78,7 @@ fn other_commands_point_to_it_until_it_has_run() {
         assert!(done.out.contains(part), "{done:?}");
     }
     assert!(workspace.read("gantrycd.hcl").ends_with(BLOCK));
-    assert_eq!(pointers(), [false; 3]);
+    assert_eq!(recommends_init(), [false; 3]);
 
     let status = json(&run(workspace.root(), &["status", "--format", "json"]));
     let prod = &status["stacks"][1];
@@ -96,7 +100,7 @@ fn other_commands_point_to_it_until_it_has_run() {
 }
 
 #[test]
-fn it_keeps_the_encoding_and_the_line_ends() {
+fn init_preserves_the_encoding_and_line_endings_of_the_settings() {
     let utf_16 = |text: &str| {
         let text = format!("\u{feff}{}", text.replace('\n', "\r\n"));
         Vec::from_iter(text.encode_utf16().flat_map(u16::to_le_bytes))
@@ -110,7 +114,7 @@ fn it_keeps_the_encoding_and_the_line_ends() {
 }
 
 #[test]
-fn it_leaves_settings_alone_that_it_cannot_read() {
+fn init_does_not_change_settings_that_it_cannot_read() {
     let workspace = workspace();
     for old in [
         &b"stack \"net\" {\n"[..],
@@ -126,7 +130,7 @@ fn it_leaves_settings_alone_that_it_cannot_read() {
 }
 
 #[test]
-fn it_warns_about_a_mistake_in_the_settings() {
+fn init_warns_about_errors_in_existing_settings() {
     let workspace = workspace();
     for (old, warns) in [
         ("exclud = [\"net\"]\n", true),
@@ -144,7 +148,8 @@ fn it_warns_about_a_mistake_in_the_settings() {
 }
 
 #[test]
-fn its_settings_pass_check_when_directories_share_only_some_environments() {
+fn generated_settings_pass_check_when_directories_share_only_some_environments() {
+    // `shop`, `blog` and `wiki` all have `dev`. A layout names the second environment of each.
     let layouts = [
         ["prod", "live", "main"],
         ["prod", "prod", "live"],
@@ -173,16 +178,17 @@ fn its_settings_pass_check_when_directories_share_only_some_environments() {
                     &format!("live/{name}/env/{file}.tfvars"),
                     format!("name = \"{name}-{file}\"\n"),
                 );
-                workflow += &format!(
-                    "  {name}-{environment}:
-    runs-on: ubuntu-latest
-    steps:
-      - working-directory: live/{name}
-        run: |
-          terraform init -backend-config=bucket=states -backend-config=prefix={name}/{environment}
-          terraform apply -var-file=env/{file}.tfvars
-"
-                );
+                let prefix = format!("-backend-config=prefix={name}/{environment}");
+                let job = formatdoc! {"
+                    {name}-{environment}:
+                      runs-on: ubuntu-latest
+                      steps:
+                        - working-directory: live/{name}
+                          run: |
+                            terraform init -backend-config=bucket=states {prefix}
+                            terraform apply -var-file=env/{file}.tfvars
+                "};
+                workflow.extend(job.lines().map(|line| format!("  {line}\n")));
             }
         }
         workspace.write(".github/workflows/apply.yml", workflow);

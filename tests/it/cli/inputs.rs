@@ -1,5 +1,6 @@
 //! Tests that everyday variations in input files, such as another encoding or a symbolic link,
-//! don't change the result, and that unreadable state is reported as a finding.
+//! don't change the result, and that unreadable state is reported as a finding. This file provides
+//! the workspace and helpers, and the tests are in its submodules.
 
 #[cfg(unix)]
 mod links;
@@ -18,13 +19,15 @@ const BUCKET: &str = indoc! {r#"
     }
 "#};
 const PROVIDER: &str = "registry.terraform.io/hashicorp/aws";
+/// The finding codes when both stacks of [`two_stacks`] have readable state.
 const DUPLICATE: [&str; 2] = ["duplicate-identity"; 2];
 
-/// Its name is not in the configuration, so only a state shows the duplicate.
+/// Returns the attributes of the shared bucket, including a secret that must never be printed.
 fn attributes() -> Value {
     json!({ "arn": "arn:aws:s3:::files-one", "password": "not-a-real-secret" })
 }
 
+/// Returns a state file that contains the shared bucket.
 pub(crate) fn state(lineage: &str) -> String {
     let state = json!({
         "version": 4, "serial": 1, "lineage": lineage,
@@ -37,6 +40,7 @@ pub(crate) fn state(lineage: &str) -> String {
     format!("{state:#}\n")
 }
 
+/// Returns the same state as the `values` object of `terraform show -json`.
 fn shown_values() -> Value {
     json!({ "root_module": { "resources": [{
         "mode": "managed", "type": "aws_s3_bucket", "name": "b", "provider_name": PROVIDER,
@@ -44,7 +48,7 @@ fn shown_values() -> Value {
     }]}})
 }
 
-/// The output of `show -json`.
+/// Returns the same state as the complete output of `terraform show -json`.
 fn shown_state() -> String {
     format!(
         "{{\"format_version\":\"1.0\",\"values\":{}}}\n",
@@ -52,7 +56,8 @@ fn shown_state() -> String {
     )
 }
 
-/// The stacks `a` and `b` manage one bucket. Only `a` has its state.
+/// Creates stacks `a` and `b`, of which only `a` has state. The configuration of `b` doesn't name
+/// its bucket, so the duplicate is only reported once a test supplies readable state for `b`.
 pub(crate) fn two_stacks() -> Example {
     let workspace = Example::empty();
     workspace.write("gantrycd.hcl", "");
@@ -62,12 +67,13 @@ pub(crate) fn two_stacks() -> Example {
     workspace
 }
 
+/// Encodes `text` as little-endian UTF-16 with a byte order mark.
 fn utf16(text: &str) -> Vec<u8> {
     let units = "\u{feff}".encode_utf16().chain(text.encode_utf16());
     units.flat_map(u16::to_le_bytes).collect()
 }
 
-/// The same JSON as programs save it, each with a name.
+/// Returns `text` as shells, hooks and CI wrappers would save it, each form with a label.
 fn saved_forms(text: &str) -> Vec<(&'static str, Vec<u8>)> {
     let windows = text.replace('\n', "\r\n");
     let escaped = text.replace('\n', "%0A");
@@ -86,6 +92,7 @@ fn saved_forms(text: &str) -> Vec<(&'static str, Vec<u8>)> {
     ]
 }
 
+/// Returns the JSON findings, and asserts that `check` fails exactly if there are any.
 fn findings(workspace: &Example) -> Vec<Value> {
     let checked = run(workspace.root(), &["check", "--format", "json"]);
     let findings = json(&checked)["findings"].as_array().unwrap().clone();
@@ -97,7 +104,7 @@ fn findings(workspace: &Example) -> Vec<Value> {
     findings
 }
 
-/// The sorted codes of all findings.
+/// Returns the sorted codes of all findings.
 fn codes(workspace: &Example) -> Vec<String> {
     let findings = findings(workspace).into_iter();
     let mut codes: Vec<_> = findings

@@ -1,8 +1,6 @@
 //! Tests that no file is lost or left half written if the process is killed or the disk fills up
-//! during a write.
-//!
-//! The tests run the real binary under `strace`, which injects a fault into the first matching
-//! system call, then into the second, and so on until the command succeeds.
+//! during a write. The tests run the real binary under `strace`, which injects a fault into the
+//! first matching system call, then into the second, and so on until the command succeeds.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -16,10 +14,10 @@ use indoc::indoc;
 use crate::cli::inputs::{state, two_stacks};
 use crate::cli::{binary, run};
 
-/// The calls that create, fill or rename a file.
+/// The system calls that create, write or rename a file. To `strace`, a leading `/` starts a regex.
 const CALLS: [&str; 5] = ["write", "fsync", "fchmod", "/^mkdir", "/^rename"];
 
-/// The content of each file, except the unfinished ones. Times are removed.
+/// Returns the content of each file, leaving out temporary files and `cached_at` timestamps.
 fn read_files(workspace: &Example) -> BTreeMap<PathBuf, String> {
     let time = regex::Regex::new(r#"cached_at":\d+"#).unwrap();
     let walk = ignore::WalkBuilder::new(workspace.root())
@@ -43,7 +41,8 @@ fn read_files(workspace: &Example) -> BTreeMap<PathBuf, String> {
         .collect()
 }
 
-/// Asserts that each file is the old one or the new one, wherever the command is interrupted.
+/// Asserts that every file has either its old or its new content, wherever the command is
+/// interrupted.
 fn assert_loses_nothing(original: &Example, arguments: &[&str]) {
     tools::require(&["strace"]);
     let finished = Example::copy_of(original.root());
@@ -100,7 +99,7 @@ fn assert_loses_nothing(original: &Example, arguments: &[&str]) {
 
 #[test]
 #[ignore = "needs strace"]
-fn a_stored_state_is_replaced_completely_or_not_at_all() {
+fn cached_state_is_replaced_completely_or_not_at_all() {
     let workspace = two_stacks();
     workspace.write("saved", state("b"));
     assert_loses_nothing(&workspace, &["import-state", "b", "saved"]);

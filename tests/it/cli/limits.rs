@@ -1,4 +1,7 @@
-//! Tests for inputs that approach or exceed the limits of the analysis.
+//! Tests for inputs that approach or exceed the limits of the analysis. Each `LargeInput` is in
+//! stack `c`, next to stacks `a` and `b`, which manage the same bucket. An input within the limits
+//! evaluates to the invalid realm `a/b`, so a `malformed-realm` finding proves that it was
+//! evaluated.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::large_inputs::{LARGE_INPUTS, LargeInput, repeat};
@@ -15,6 +18,7 @@ fn workspace(input: &LargeInput) -> Example {
     example
 }
 
+/// Creates the workspace for the entry of `LARGE_INPUTS` with this name.
 fn named(name: &str) -> Example {
     workspace(LARGE_INPUTS.iter().find(|it| it.name == name).unwrap())
 }
@@ -24,6 +28,7 @@ fn findings(example: &Example) -> Vec<Value> {
     report["findings"].as_array().unwrap().clone()
 }
 
+/// Returns the messages of the findings with this code.
 fn messages(findings: &[Value], code: &str) -> Vec<String> {
     let with_code = findings.iter().filter(|it| it["code"] == code);
     with_code
@@ -32,7 +37,7 @@ fn messages(findings: &[Value], code: &str) -> Vec<String> {
 }
 
 #[test]
-fn large_inputs_of_real_repositories_are_evaluated() {
+fn large_but_realistic_inputs_are_evaluated_within_the_limits() {
     for input in LARGE_INPUTS.iter().filter(|it| it.limit.is_none()) {
         let findings = findings(&workspace(input));
         let count = |code| messages(&findings, code).len();
@@ -47,7 +52,7 @@ fn large_inputs_of_real_repositories_are_evaluated() {
 
 #[test]
 #[ignore = "slow"]
-fn a_note_names_the_limit_and_other_stacks_are_checked() {
+fn exceeding_a_limit_produces_a_note_and_other_stacks_are_still_checked() {
     for input in LARGE_INPUTS {
         let Some(limit) = input.limit else { continue };
         let findings = findings(&workspace(input));
@@ -70,17 +75,18 @@ fn a_note_names_the_limit_and_other_stacks_are_checked() {
 }
 
 #[test]
-fn the_note_is_at_the_expression_and_does_not_fail_the_check() {
+fn limit_note_points_at_the_expression_and_does_not_fail_the_check() {
     let example = named("file of 9 MiB");
     let checked = run(example.root(), &["check", "c"]);
     assert_eq!(checked.code, Some(0));
+    // This position is the `file("text")` call that reads the large file.
     let start = "information[analysis-limit]: Part of stack `c` is too large to analyze\n \
                  --> c/main.tf:5:17\n";
     assert!(checked.out.starts_with(start), "{}", checked.out);
 }
 
 #[test]
-fn explain_names_the_limit() {
+fn explain_names_the_exceeded_limit() {
     let example = named("chain of 600 locals");
     let limit = "500 levels of expressions and references";
     let text = run(example.root(), &["explain", "c/main.tf:1"]).out;
@@ -95,9 +101,10 @@ fn explain_names_the_limit() {
     assert_eq!(explained["resources"][0]["limits"][0]["limit"], limit);
 }
 
-/// Stack `b` keeps the shared bucket only if `count` is 1.
+/// Stack `b` destroys the shared bucket if its `count` is 0. `try` and `can` catch a real error,
+/// but exceeding one of our limits must leave the count unknown instead.
 #[test]
-fn an_instance_beyond_a_limit_is_not_destroyed() {
+fn a_count_that_exceeds_a_limit_is_not_reported_as_a_destruction() {
     let destroys = |count: &str| {
         let example = named("file of 9 MiB");
         let block = formatdoc! {r#"
@@ -121,7 +128,7 @@ fn an_instance_beyond_a_limit_is_not_destroyed() {
 }
 
 #[test]
-fn a_cycle_is_no_limit() {
+fn a_reference_cycle_is_not_reported_as_an_exceeded_limit() {
     let example = named("fileset of 1,100 files");
     let block = indoc! {r#"
         resource "aws_s3_bucket" "b" {
@@ -133,10 +140,10 @@ fn a_cycle_is_no_limit() {
     assert_eq!(messages(&findings(&example), "analysis-limit"), [""; 0]);
 }
 
-/// Each instance would take steps for all others, if the evaluator copied them.
+/// If the evaluator copied the whole map for each instance, the number of steps would be quadratic.
 #[test]
 #[ignore = "slow"]
-fn instances_that_select_their_part_of_a_large_value_stay_within_the_limits() {
+fn indexing_a_large_map_from_each_instance_stays_within_the_limits() {
     let example = named("chain of 70 locals");
     let entries = repeat(4000, |it| format!("k{it} = \"r\"\n"));
     let blocks = formatdoc! {r#"
@@ -161,7 +168,7 @@ fn instances_that_select_their_part_of_a_large_value_stay_within_the_limits() {
 }
 
 #[test]
-fn too_deep_files_name_the_limit() {
+fn files_nested_too_deeply_report_the_nesting_limit() {
     for levels in [200, 5000] {
         let nested = "[".repeat(levels) + &"]".repeat(levels);
         for (path, text) in [

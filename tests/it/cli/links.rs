@@ -1,13 +1,15 @@
-//! Tests that all commands show the same dependencies between stacks, even when no state is
-//! available.
+//! Tests that all commands show the same links between stacks, even when no state is available. A
+//! *link* is a dependency inferred from an argument that names another stack's object. Its grade is
+//! `named` for a definite match by name, and `possible` if the name could refer to another object.
 
 use gantrycd_support::example::Example;
-use indoc::indoc;
+use indoc::{formatdoc, indoc};
 use serde_json::Value;
 
 use crate::cli::{json, run};
 
-/// A stack with a remote state that was not fetched.
+/// Writes a stack whose remote state hasn't been fetched. `account` is a quoted AWS account ID, or
+/// empty if the account is unknown.
 fn write_unfetched(workspace: &Example, name: &str, account: &str, blocks: &str) {
     let accounts = format!("allowed_account_ids = [{account}]");
     workspace
@@ -18,27 +20,25 @@ fn write_unfetched(workspace: &Example, name: &str, account: &str, blocks: &str)
         .write();
 }
 
-/// `z` owns a parameter, `b` reads it, and `c` is unrelated.
+/// Creates stack `z`, which manages the SSM parameter `name` in account 111122223333, stack `b`,
+/// which looks it up in `reader_account`, and the unrelated stack `c`.
 fn with_parameter(reader_account: &str, name: &str) -> Example {
     let workspace = Example::empty();
-    let block = format!("\"aws_ssm_parameter\" \"db\" {{\n  name = \"{name}\"\n}}");
-    write_unfetched(
-        &workspace,
-        "z",
-        "\"111122223333\"",
-        &format!("variable \"env\" {{}}\nresource {block}"),
-    );
-    write_unfetched(
-        &workspace,
-        "b",
-        reader_account,
-        &format!("variable \"env\" {{}}\ndata {block}"),
-    );
+    let parameter = |keyword: &str| {
+        formatdoc! {r#"
+            variable "env" {{}}
+            {keyword} "aws_ssm_parameter" "db" {{
+              name = "{name}"
+            }}
+        "#}
+    };
+    write_unfetched(&workspace, "z", "\"111122223333\"", &parameter("resource"));
+    write_unfetched(&workspace, "b", reader_account, &parameter("data"));
     write_unfetched(&workspace, "c", "", r#"resource "aws_sqs_queue" "jobs" {}"#);
     workspace
 }
 
-/// Each link as `READER OWNER GRADE`.
+/// Returns each link in the graph as `CONSUMER OWNER GRADE`.
 fn list_links(workspace: &Example) -> Vec<String> {
     let graph = json(&run(workspace.root(), &["graph", "--format", "json"]));
     let lines = graph["dependencies"].as_array().unwrap().iter();
@@ -54,7 +54,7 @@ fn list_links(workspace: &Example) -> Vec<String> {
 }
 
 #[test]
-fn the_grade_of_a_link_follows_from_the_evidence() {
+fn link_grade_depends_on_whether_the_account_and_name_are_known() {
     for (account, name, expected) in [
         ("\"111122223333\"", "/shop/db", &["b z named"][..]),
         ("", "/shop/db", &["b z possible"]),
@@ -75,14 +75,15 @@ fn the_grade_of_a_link_follows_from_the_evidence() {
 }
 
 #[test]
-fn a_new_object_comes_before_its_reader() {
+fn a_stack_that_creates_an_object_is_ordered_before_its_consumer() {
     let workspace = with_parameter("", "/shop/db");
+    // Each line of the output is a group of stacks that can be applied in parallel.
     let done = run(workspace.root(), &["affected", "--order", "b", "c", "z"]);
     assert_eq!((done.code, done.out.as_str()), (Some(0), "c z\nb\n"));
 }
 
 #[test]
-fn affected_lists_the_linked_stacks_on_request() {
+fn affected_includes_linked_stacks_only_with_the_dependents_flag() {
     let workspace = with_parameter("", "/shop/db");
     let list = |arguments: &[&str]| run(workspace.root(), &[&["affected"], arguments].concat());
     assert_eq!(list(&["z"]).out, "z\n");
@@ -110,7 +111,7 @@ fn explain_shows_both_ends_of_a_link_with_its_grade() {
 }
 
 #[test]
-fn links_in_both_directions_are_no_cycle() {
+fn links_in_both_directions_are_not_reported_as_a_cycle() {
     let workspace = with_parameter("\"111122223333\"", "/shop/db");
     workspace.write(
         "b/more.tf",

@@ -19,6 +19,7 @@ fn add_stacks(example: &Example, name: &str, count: usize) {
     }
 }
 
+/// Creates a workspace from pairs of a bucket's name and the number of stacks that manage it.
 fn workspace(buckets: &[(&str, usize)]) -> Example {
     let example = Example::empty();
     example.write("gantrycd.hcl", "checks { data-loss = \"off\" }\n");
@@ -29,7 +30,7 @@ fn workspace(buckets: &[(&str, usize)]) -> Example {
 }
 
 #[test]
-fn text_has_one_report_for_an_object() {
+fn text_reports_a_duplicate_once_for_all_its_stacks() {
     let example = workspace(&[("logs", 2)]);
     let out = run(example.root(), &["check"]).out;
     let (report, summary) = out.split_once("\n\n").unwrap();
@@ -89,7 +90,7 @@ fn text_names_the_stacks_that_share_a_block() {
 }
 
 #[test]
-fn annotations_start_with_one_for_each_object() {
+fn github_annotations_cover_each_duplicate_once_before_repeating_any() {
     let example = workspace(&[("a", 3), ("b", 2)]);
     let out = run(example.root(), &["check", "--format", "github"]).out;
     let stacks: Vec<_> = out
@@ -100,13 +101,14 @@ fn annotations_start_with_one_for_each_object() {
 }
 
 #[test]
-fn documents_have_all_locations_and_count_objects() {
+fn json_lists_every_finding_but_counts_each_duplicate_once() {
     let example = workspace(&[("a", 27), ("b", 2)]);
     let report = |format| json(&run(example.root(), &["check", "--format", format]));
     let length = |list: &Value| list.as_array().unwrap().len();
     let (json, sarif) = (report("json"), report("sarif"));
     assert_eq!(json["summary"]["errors"], 2);
     assert_eq!(length(&json["findings"]), 29);
+    // A finding lists at most 20 related locations.
     assert_eq!(length(&json["findings"][0]["related"]), 20);
     assert_eq!(
         length(&sarif["runs"][0]["results"][0]["relatedLocations"]),
@@ -174,7 +176,7 @@ fn a_baseline_that_cannot_be_used_is_an_error() {
 }
 
 #[test]
-fn a_report_tries_a_limited_number_of_fixes_in_one_file() {
+fn a_report_validates_a_limited_number_of_fixes_per_file() {
     let rows = String::from_iter(
         (0..40).map(|n| format!("aws_s3_bucket.b{n} arn=arn:aws:s3:::logs-{n}\n")),
     );
@@ -188,6 +190,7 @@ fn a_report_tries_a_limited_number_of_fixes_in_one_file() {
         {blocks}#- b/terraform.tfstate
         {rows}"#});
     let snapshot = fixture.snapshot();
+    // Only 32 fixes per file are validated, which leaves 8 of these 40.
     let findings = gantrycd_checks::run(&snapshot, &Default::default());
     assert_eq!(
         gantrycd_checks::list_fixes(&snapshot, &findings).untried_count,

@@ -13,7 +13,8 @@ use crate::cli::{binary, json, run};
 
 const KEY: &str = "arn:aws:kms:eu-west-1:111122223333:key/mentioned-key";
 
-/// A state with a password, output values and a person's name, in and beside its mentions.
+/// Returns a state whose Lambda function mentions a KMS key and an IAM user. Passwords and a
+/// person's name appear both inside those mentions and next to them.
 fn state() -> String {
     let user = "arn:aws:iam::111122223333:user/name-of-a-person";
     let policy = json!({"Statement": [
@@ -36,7 +37,8 @@ fn state() -> String {
         .to_string()
 }
 
-fn workspace_with_inventory() -> Example {
+/// Creates stack `web`, with [`state`] imported as its cached state.
+fn workspace_with_cached_state() -> Example {
     let workspace = Example::empty();
     workspace.write(
         "web/main.tf",
@@ -54,6 +56,7 @@ fn workspace_with_inventory() -> Example {
     workspace
 }
 
+/// Returns the concatenated contents of all files under `path`.
 fn read_all_files(path: &Path) -> String {
     match fs::read_dir(path) {
         Ok(entries) => (entries.map(|it| read_all_files(&it.unwrap().path()))).collect(),
@@ -62,8 +65,8 @@ fn read_all_files(path: &Path) -> String {
 }
 
 #[test]
-fn inventories_and_the_cache_have_only_hashes_of_mentions() {
-    let (workspace, cache) = (workspace_with_inventory(), Example::empty());
+fn mentioned_ids_are_only_stored_as_hashes() {
+    let (workspace, cache) = (workspace_with_cached_state(), Example::empty());
     workspace.write("local/terraform.tfstate", state().replace(":web", ":local"));
     wait_until_cacheable();
     let mut check = binary(workspace.root(), &["check"]);
@@ -99,8 +102,8 @@ fn inventories_and_the_cache_have_only_hashes_of_mentions() {
 }
 
 #[test]
-fn an_inventory_without_mentions_is_a_gap_but_a_current_state() {
-    let workspace = workspace_with_inventory();
+fn older_cached_state_without_mentions_is_usable_but_flagged_for_refresh() {
+    let workspace = workspace_with_cached_state();
     let check = || {
         let done = run(
             workspace.root(),
@@ -109,7 +112,8 @@ fn an_inventory_without_mentions_is_a_gap_but_a_current_state() {
         assert_eq!(done.code, Some(0), "{done:?}");
         json(&done)["summary"]["coverage"].take()
     };
-    // Without a tool, each selected stack fails before it uses the network.
+    // Returns whether `refresh --changed` selects the stack. With an empty `PATH` it can't find
+    // Terraform, so it fails before using the network.
     let is_refreshed = || {
         let mut refresh = binary(workspace.root(), &["refresh", "--changed"]);
         let errors = refresh.env("PATH", "").output().unwrap().stderr;
@@ -117,6 +121,8 @@ fn an_inventory_without_mentions_is_a_gap_but_a_current_state() {
     };
     assert_eq!((check()["gaps"].take(), is_refreshed()), (json!([]), false));
 
+    // Make the cached state look like that of an older release, whose `facts` didn't include
+    // mentions.
     let path = ".gantrycd/state/web.json";
     let mut inventory: Value = workspace.read(path).parse().unwrap();
     inventory["checksum"].take();
@@ -140,7 +146,8 @@ fn an_inventory_without_mentions_is_a_gap_but_a_current_state() {
     assert!(is_refreshed());
 }
 
-/// A state with a password in each place where it is marked, or stands below the name of a secret.
+/// Returns a state with `password` in 19 resources, wherever it is marked as sensitive or sits in
+/// an attribute that typically holds secrets.
 fn state_with_password(password: &str) -> String {
     let mark = |name: &str| json!([[{"type": "get_attr", "value": name}]]);
     let dynamic = |value: Value| json!({"value": value, "type": "dynamic"});
@@ -152,6 +159,7 @@ fn state_with_password(password: &str) -> String {
     });
     let header = json!([{"name": "X-Origin-Id", "value": password}]);
     let values = json!({"clientId": password}).to_string();
+    // Each entry is a resource type, its attributes and its `sensitive_attributes`.
     let instances = [
         (
             "aws_lambda_function",
@@ -268,9 +276,9 @@ fn state_with_password(password: &str) -> String {
         .to_string()
 }
 
-/// If all passwords give one inventory, then no guess can be confirmed.
+/// If every password produces the same cached state, nobody can use that file to confirm a guess.
 #[test]
-fn an_inventory_does_not_depend_on_a_password() {
+fn cached_state_does_not_depend_on_passwords() {
     let store = |password| {
         let workspace = Example::empty();
         workspace.write(

@@ -1,5 +1,6 @@
 //! Tests that names with special characters aren't interpreted as markup or commands, in the output
-//! of any command or in the editor.
+//! of any command or in the editor. `AWKWARD_NAMES` contains Markdown, terminal escape codes and CI
+//! commands. One name has `BREAK` after a newline, so that word must appear but never start a line.
 #![cfg(unix)]
 
 use std::collections::BTreeSet;
@@ -18,9 +19,9 @@ use serde_json::{Value, json};
 
 use crate::cli::{binary, run, take_warning};
 
-/// `NAME` stands for a string with the name, `STATE` for the path of the owner's state.
+/// The upstream stack. In these templates, `NAME` is replaced with a quoted awkward name, and
+/// `STATE` with the path to the upstream stack's state.
 const OWNER: &str = indoc! {r#"
-
     terraform {
       backend "local" {}
     }
@@ -48,8 +49,8 @@ const OWNER: &str = indoc! {r#"
     }
 "#};
 
+/// The downstream stack, which reads the state of [`OWNER`] and manages two of the same queues.
 const READER: &str = indoc! {r#"
-
     terraform {
       backend "s3" {}
     }
@@ -70,14 +71,14 @@ const READER: &str = indoc! {r#"
 "#};
 
 const WORKFLOW: &str = indoc! {r#"
-
     jobs:
       deploy:
         environment: NAME
         env: { TF_VAR_realm: "${{ vars.REALM }}" }
 "#};
 
-/// The owner has no block for `gone`, so its next apply destroys an object of the reader.
+/// Returns the state of both stacks. [`OWNER`] has no block for `gone`, so its next apply destroys
+/// a queue that [`READER`] manages.
 fn state(name: &str) -> String {
     let queue = |label: &str, realm: &str, key: Value| {
         let tags = json!({ "gantrycd:resource-identity": name, "gantrycd:resource-identity-realm": realm });
@@ -99,8 +100,8 @@ fn state(name: &str) -> String {
         .to_string()
 }
 
-/// Three stacks for each name: `NAME`, `NAME-reader` and `NAME-unreadable`. Also returns the files
-/// that an editor can open.
+/// Creates three stacks for each awkward name: `NAME`, `NAME-reader` and `NAME-unreadable`. Also
+/// returns the files that an editor can open.
 fn workspace() -> (Example, Vec<String>) {
     let example = Example::empty();
     example.write(".git/HEAD", "");
@@ -121,7 +122,7 @@ fn workspace() -> (Example, Vec<String>) {
         example.write(&format!("{name}/terraform.tfstate"), state(name));
         example.write(&format!("{name}-reader/terraform.tfstate"), state(name));
         example.write(&format!("{name}-unreadable/terraform.tfstate"), "{");
-        // `check` quotes the lines of a syntax error
+        // `check` quotes the line that has a syntax error.
         example.write(&format!("{name}-unreadable/main.tf"), format!("a = {name}"));
     }
     let names = Vec::from_iter(AWKWARD_NAMES.iter().map(|name| string_literal(name)));
@@ -143,7 +144,7 @@ fn workspace() -> (Example, Vec<String>) {
     (example, files)
 }
 
-/// Both streams of a command that finds no program to run.
+/// Returns both output streams of a command, which runs without any program on its `PATH`.
 fn output(example: &Example, arguments: &[&str]) -> String {
     let mut command = binary(example.root(), arguments);
     let output = command.env("PATH", example.path("none")).output().unwrap();
@@ -153,7 +154,7 @@ fn output(example: &Example, arguments: &[&str]) -> String {
 
 #[test]
 #[ignore = "slow"]
-fn names_stay_text_in_the_output_of_every_command() {
+fn special_characters_are_escaped_in_the_output_of_every_command() {
     let (example, files) = workspace();
     let mut commands: Vec<Vec<&str>> = [
         "check",
@@ -184,7 +185,7 @@ fn names_stay_text_in_the_output_of_every_command() {
     commands.push(Vec::from_iter(
         ["affected"].into_iter().chain(files.iter().map(|it| &**it)),
     ));
-    // errors that quote an argument
+    // Error messages quote their arguments, so those must be escaped too.
     let all = AWKWARD_NAMES.concat();
     let (plan, glob) = (format!("{all}=none.json"), format!("{all}["));
     commands.extend([
@@ -207,7 +208,7 @@ fn names_stay_text_in_the_output_of_every_command() {
 }
 
 #[test]
-fn reports_for_pipelines_have_only_our_own_commands() {
+fn names_cannot_inject_ci_commands_into_junit_or_github_reports() {
     let (example, _) = workspace();
     let junit = output(&example, &["check", "--format", "junit"]);
     assert!(junit.contains("##&#91;error]"), "{junit}");
@@ -222,7 +223,7 @@ fn reports_for_pipelines_have_only_our_own_commands() {
 }
 
 #[test]
-fn names_are_no_markup_in_a_pull_request() {
+fn names_cannot_inject_markup_into_the_markdown_report() {
     let (example, _) = workspace();
     let markdown = run(example.root(), &["check", "--format", "markdown"]).out;
     let mut headings = 0;
@@ -252,7 +253,7 @@ fn names_are_no_markup_in_a_pull_request() {
 }
 
 #[test]
-fn a_stack_is_explained_whatever_its_name() {
+fn explain_accepts_stack_names_with_special_characters() {
     let (example, _) = workspace();
     let status = crate::cli::json(&run(example.root(), &["status", "--format", "json"]));
     let stacks = status["stacks"].as_array().unwrap();
@@ -265,7 +266,7 @@ fn a_stack_is_explained_whatever_its_name() {
 }
 
 #[test]
-fn json_has_the_exact_names() {
+fn json_output_preserves_names_exactly() {
     let (example, _) = workspace();
     for command in ["export", "status", "graph"] {
         let document = crate::cli::json(&run(example.root(), &[command, "--format", "json"]));
@@ -277,13 +278,14 @@ fn json_has_the_exact_names() {
 }
 
 #[test]
-fn a_name_is_no_directive_of_mermaid() {
+fn names_cannot_inject_mermaid_directives() {
     let (example, _) = workspace();
     let graph = run(example.root(), &["graph", "--format", "mermaid"]).out;
     assert!(graph.contains("init") && !graph.contains("%%"), "{graph}");
 }
 
-/// Returns the inline code. All else must be our own words, tables, and links to files.
+/// Asserts that names only appear in inline code, and that everything else is plain text, a list, a
+/// table or a link to a file. Returns the inline code spans.
 #[track_caller]
 fn assert_plain_markdown(markdown: &str) -> Vec<String> {
     let mut code = Vec::new();
@@ -323,7 +325,7 @@ fn assert_plain_markdown(markdown: &str) -> Vec<String> {
     code
 }
 
-/// The position after the first letter of each word outside of the names.
+/// Returns the LSP position at the end of each keyword that may have a hover or completions.
 fn word_positions(text: &str) -> Vec<Value> {
     let word = regex::Regex::new(r#"resource|data|provider|gantrycd|described|REALM|bare|: ""#);
     let word = word.unwrap();
@@ -336,7 +338,7 @@ fn word_positions(text: &str) -> Vec<Value> {
 }
 
 #[test]
-fn names_stay_text_in_the_editor() {
+fn special_characters_are_escaped_in_hovers_completions_and_labels() {
     let (example, files) = workspace();
     let hints = json!({ "inlayHints": { "enable": true } });
     let mut editor = TestEditor::builder(example.root())
@@ -365,6 +367,7 @@ fn names_stay_text_in_the_editor() {
                 }
             }
         }
+        // No file is as long as 99 lines, so this range covers all of it.
         let whole = json!({ "textDocument": document, "range": range([0, 0, 99, 0]) });
         let hints = editor.request("textDocument/inlayHint", whole.clone());
         labels.extend(members(&hints, "/label"));
@@ -398,7 +401,7 @@ fn names_stay_text_in_the_editor() {
     assert_eq!(labels, [""; 0]);
 }
 
-/// The text at a JSON pointer in each item of a list.
+/// Returns the string at a JSON pointer in each item of `list`.
 fn members(list: &Value, pointer: &str) -> Vec<String> {
     let items = list.as_array().into_iter().flatten();
     let texts = items.map(|item| item.pointer(pointer).unwrap().as_str().unwrap());
@@ -407,7 +410,7 @@ fn members(list: &Value, pointer: &str) -> Vec<String> {
 
 /// VS Code shows `[label](command:…)` in a notification as a link that runs the command.
 #[test]
-fn names_are_no_links_in_notifications() {
+fn names_cannot_inject_command_links_into_notifications() {
     const LINK: &str = "[Z](command:z)";
     let example = Example::empty();
     example.write(

@@ -7,6 +7,7 @@ use indoc::{formatdoc, indoc};
 
 use super::{json, run};
 
+/// Creates a workspace from a string in which each `#- PATH` line starts a file.
 fn workspace(files: &str) -> Example {
     let workspace = Example::empty();
     write_files(workspace.root(), files);
@@ -24,6 +25,7 @@ fn backend(key: &str) -> String {
     "#}
 }
 
+/// Returns a `terraform_remote_state` block that reads the state of a [`backend`] with this key.
 fn reader(name: &str, key: &str) -> String {
     formatdoc! {r#"
         data "terraform_remote_state" "{name}" {{
@@ -34,7 +36,7 @@ fn reader(name: &str, key: &str) -> String {
 }
 
 #[test]
-fn status_names_the_next_command_of_each_stack() {
+fn status_suggests_the_next_step_for_each_stack() {
     let workspace = workspace(&formatdoc! {r#"
         #- complete/main.tf
         {0}
@@ -59,6 +61,7 @@ fn status_names_the_next_command_of_each_stack() {
     "#, backend("k")});
     let status = run(workspace.root(), &["status"]).out;
     assert!(status.contains("--all-workspaces`\n  same for 1 more stack:\n    tagged\n"));
+    // Keep only the advice on each stack's line. The stack `done` has state, so it needs none.
     let steps = status
         .lines()
         .filter(|line| !line.starts_with(' '))
@@ -93,8 +96,9 @@ fn status_names_the_next_command_of_each_stack() {
 }
 
 #[test]
-fn the_address_of_a_state_has_no_credentials() {
+fn status_omits_credentials_from_backend_addresses() {
     let workspace = Example::empty();
+    // Each case is a backend type, an argument, its value, and the address that should be shown.
     let backends = [
         (
             "http",
@@ -126,7 +130,7 @@ fn the_address_of_a_state_has_no_credentials() {
 }
 
 #[test]
-fn the_advice_for_a_generator_leads_to_a_state() {
+fn atmos_users_are_told_to_import_state_and_the_suggested_command_works() {
     let workspace = workspace(indoc! {r#"
         #- atmos.yaml
         #- stacks/dev.yaml
@@ -174,7 +178,7 @@ fn the_advice_for_a_generator_leads_to_a_state() {
 }
 
 #[test]
-fn affected_names_each_file_that_it_cannot_place() {
+fn affected_warns_about_configuration_files_that_no_stack_uses() {
     let workspace = workspace(&formatdoc! {r#"
         #- app/main.tf
         {}variable "kind" {{}}
@@ -186,6 +190,7 @@ fn affected_names_each_file_that_it_cannot_place() {
         #- modules/queue/main.tf
         resource "aws_sqs_queue" "q" {{}}
     "#, backend("app")});
+    // Each case is a changed file, the affected stacks, and part of the warning if one is expected.
     for (file, stacks, advice) in [
         ("env/prod.tfvars", "", "`var_files`"),
         ("env/deleted.tfvars.json", "", "`var_files`"),
@@ -213,7 +218,7 @@ fn affected_names_each_file_that_it_cannot_place() {
 }
 
 #[test]
-fn a_reader_without_an_owner_says_why() {
+fn explain_and_graph_say_why_a_remote_state_reference_is_unresolved() {
     let main = backend("app")
         + "variable \"env\" {}\n"
         + &reader("net", "net-${var.env}")
@@ -250,7 +255,7 @@ fn a_reader_without_an_owner_says_why() {
 }
 
 #[test]
-fn a_group_of_stacks_in_a_cycle_is_one_report_in_the_text() {
+fn text_reports_each_group_of_cyclic_stacks_once() {
     let workspace = Example::empty();
     for group in [&["a", "b", "c"][..], &["x", "y"]] {
         for name in group {
@@ -276,6 +281,7 @@ fn a_group_of_stacks_in_a_cycle_is_one_report_in_the_text() {
     ] {
         assert!(text.contains(part), "{text}");
     }
+    // JSON has a finding for each data source: six in the first group and two in the second.
     let report = json(&run(workspace.root(), &["check", "--format", "json"]));
     assert_eq!(report["findings"].as_array().unwrap().len(), 8);
     assert_eq!(report["summary"]["warnings"], 8);

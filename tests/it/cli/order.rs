@@ -1,5 +1,6 @@
 //! Tests for apply order, as reported by `check --before-apply`, `affected --order` and the
-//! Markdown summary.
+//! Markdown summary. `affected --order` prints one *wave* per line, which is a group of stacks that
+//! can be applied in parallel.
 
 use gantrycd_support::example::Example;
 use indoc::indoc;
@@ -9,14 +10,15 @@ use super::{Run, json, run};
 
 const AWS: &str = "registry.terraform.io/hashicorp/aws";
 const TITLE: &str = "Apply stack `web` first: it still uses this zone";
+/// Makes a stack depend on `dns` by reading its state.
 const READER: &str = indoc! {r#"
-
     data "terraform_remote_state" "dns" {
       backend = "local"
       config  = { path = "../dns/terraform.tfstate" }
     }
 "#};
 
+/// Returns a state file with at most one resource, given as its type and attributes.
 fn state(name: &str, resource: Option<(&str, Value)>) -> String {
     let resources = resource.map(|(resource_type, attributes)| {
         json!({
@@ -29,6 +31,7 @@ fn state(name: &str, resource: Option<(&str, Value)>) -> String {
         .to_string()
 }
 
+/// Returns a saved plan that deletes one resource with these attributes.
 fn plan_that_deletes(resource_type: &str, values: &Value) -> String {
     let mut resource = json!({
         "address": format!("{resource_type}.x"), "mode": "managed", "type": resource_type,
@@ -43,7 +46,8 @@ fn plan_that_deletes(resource_type: &str, values: &Value) -> String {
     .to_string()
 }
 
-/// One change deletes a zone of `dns`, and the record that `web` has in it.
+/// Creates a change that deletes a zone in stack `dns`, and the record that stack `web` has in that
+/// zone. `web` must therefore be applied first. The saved plans are `dns.plan` and `web.plan`.
 fn deleted_zone() -> Example {
     let workspace = Example::empty();
     let zone = json!({ "arn": "arn:aws:route53:::hostedzone/Z1", "tags": {}, "tags_all": {} });
@@ -66,6 +70,7 @@ fn deleted_zone() -> Example {
     workspace
 }
 
+/// Runs `command`, and asserts that it exits with `code`.
 #[track_caller]
 fn expect(workspace: &Example, command: &str, code: i32) -> Run {
     let result = run(workspace.root(), &Vec::from_iter(command.split(' ')));
@@ -74,7 +79,7 @@ fn expect(workspace: &Example, command: &str, code: i32) -> Run {
 }
 
 #[test]
-fn only_the_stack_that_must_wait_fails_before_its_apply() {
+fn before_apply_fails_only_for_the_stack_that_must_wait() {
     let workspace = deleted_zone();
     for command in [
         "check",
@@ -100,6 +105,7 @@ fn only_the_stack_that_must_wait_fails_before_its_apply() {
             json!(["apply-order", "error", "dns", null])
         );
     }
+    // Once `web` has been applied, `dns` no longer has to wait.
     workspace.write("web/terraform.tfstate", state("web", None));
     assert!(!expect(&workspace, gate, 0).out.contains(TITLE));
     assert!(
@@ -110,7 +116,7 @@ fn only_the_stack_that_must_wait_fails_before_its_apply() {
 }
 
 #[test]
-fn waves_follow_the_dependencies_unless_a_stack_must_wait() {
+fn upstream_stacks_are_ordered_first_unless_they_must_wait_for_a_consumer() {
     let workspace = deleted_zone();
     workspace.write("api/main.tf", READER);
     workspace.write("api/terraform.tfstate", state("api", None));
@@ -150,7 +156,7 @@ fn waves_follow_the_dependencies_unless_a_stack_must_wait() {
 }
 
 #[test]
-fn a_real_plan_can_reverse_the_waves() {
+fn a_saved_plan_can_reverse_the_predicted_order() {
     let workspace = deleted_zone();
     let record = "resource \"aws_route53_record\" \"x\" {}\n";
     workspace.write("web/main.tf", format!("{READER}{record}"));
@@ -163,8 +169,9 @@ fn a_real_plan_can_reverse_the_waves() {
 }
 
 #[test]
-fn a_change_that_needs_both_orders_has_no_safe_waves() {
+fn stacks_that_must_wait_for_each_other_have_no_safe_order() {
     let workspace = deleted_zone();
+    // `web` must go first to release the zone, but `dns` must go first to create the new output.
     workspace.write("dns/main.tf", "output \"new\" { value = 1 }\n");
     let read = "output \"new\" { value = data.terraform_remote_state.dns.outputs.new }\n";
     workspace.write("web/main.tf", format!("{READER}{read}"));
@@ -186,7 +193,7 @@ fn a_change_that_needs_both_orders_has_no_safe_waves() {
 }
 
 #[test]
-fn an_order_is_no_harm_in_the_graph() {
+fn graph_does_not_show_a_required_apply_order_as_a_breaking_change() {
     let graph = json(&expect(&deleted_zone(), "graph --format json", 0));
     assert_eq!([&graph["harms"], &graph["overlaps"]], [&json!([]); 2]);
 }

@@ -1,4 +1,5 @@
 //! Tests that Terraform and Terragrunt functions can't read or list files outside the repository.
+//! Each call is used as a bucket's name, so the bucket is only compared if the file was read.
 
 use std::os::unix::fs::symlink;
 
@@ -8,7 +9,7 @@ use indoc::{formatdoc, indoc};
 
 use super::{Run, json, run};
 
-/// The workspace is `repository/infra`. `PLACE` is a directory with the files of [`DATA`].
+/// Calls that work in both Terraform and Terragrunt. `PLACE` is replaced with one of [`PLACES`].
 const FUNCTIONS: [&str; 8] = [
     r#"file("PLACE/name")"#,
     r#"templatefile("PLACE/name", {})"#,
@@ -30,6 +31,7 @@ const TERRAGRUNT_FUNCTIONS: [&str; 2] = [
     r#"read_terragrunt_config("PLACE/values.hcl").locals.name"#,
 ];
 
+/// The name and content of the files in each of [`PLACES`].
 const DATA: [(&str, &str); 4] = [
     ("name", "planted"),
     ("planted", ""),
@@ -37,7 +39,7 @@ const DATA: [(&str, &str); 4] = [
     ("values.hcl", r#"locals { name = "planted" }"#),
 ];
 
-/// Each directory from the view of a stack, and whether its files are read.
+/// Directories relative to the stack, and whether functions may read their files.
 const PLACES: [(&str, bool); 5] = [
     ("../../data", true),
     ("../inner-link", true),
@@ -48,6 +50,8 @@ const PLACES: [(&str, bool); 5] = [
 
 const STATE: &str = r#"{"version": 4, "serial": 1, "lineage": "a", "resources": []}"#;
 
+/// Creates a repository with the workspace `repository/infra`, and a `home` directory outside it.
+/// The workspace has one symlink that stays inside the repository and one that leaves it.
 fn disk() -> Example {
     let disk = Example::empty();
     for directory in ["home", "repository/data", "repository/.git/data"] {
@@ -63,6 +67,7 @@ fn disk() -> Example {
     disk
 }
 
+/// Returns a configuration with one bucket named after each expression.
 fn buckets(names: &[String]) -> String {
     let blocks = names.iter().enumerate().map(|(index, name)| {
         formatdoc! {r#"
@@ -74,6 +79,7 @@ fn buckets(names: &[String]) -> String {
     "provider \"aws\" { region = \"eu-west-1\" }\n".to_owned() + &String::from_iter(blocks)
 }
 
+/// Returns all calls in `functions`, with `PLACE` replaced by `place`.
 fn in_place(functions: &[&[&str]], place: &str) -> Vec<String> {
     let functions = functions.concat();
     Vec::from_iter(functions.iter().map(|it| it.replace("PLACE", place)))
@@ -83,7 +89,8 @@ fn run_in(disk: &Example, arguments: &[&str]) -> Run {
     run(&disk.path("repository/infra"), arguments)
 }
 
-/// Either all buckets are compared, or none is and the summary names the file with the call.
+/// Asserts that all `count` buckets are compared if `is_read`. Otherwise none may be, and the
+/// summary must name `reader` as the file that tried to read outside the repository.
 fn assert_coverage(disk: &Example, count: usize, is_read: bool, reader: &str) {
     let summary = run_in(disk, &["check", "--details"]).out;
     let compared = if is_read { count } else { 0 };
@@ -97,7 +104,7 @@ fn assert_coverage(disk: &Example, count: usize, is_read: bool, reader: &str) {
 }
 
 #[test]
-fn functions_of_terraform_read_only_the_repository() {
+fn terraform_functions_cannot_read_outside_the_repository() {
     let disk = disk();
     for (place, is_read) in PLACES {
         let names = in_place(&[&FUNCTIONS, &TERRAFORM_FUNCTIONS], place);
@@ -107,7 +114,7 @@ fn functions_of_terraform_read_only_the_repository() {
 }
 
 #[test]
-fn functions_of_terragrunt_read_only_the_repository() {
+fn terragrunt_functions_cannot_read_outside_the_repository() {
     let disk = disk();
     for (place, is_read) in PLACES {
         let names = in_place(&[&FUNCTIONS, &TERRAGRUNT_FUNCTIONS], place);
@@ -126,7 +133,7 @@ fn functions_of_terragrunt_read_only_the_repository() {
 }
 
 #[test]
-fn fileset_follows_no_link_out_of_the_repository() {
+fn fileset_does_not_follow_symlinks_out_of_the_repository() {
     let disk = disk();
     for (name, is_read) in [("inner", true), ("outer", false)] {
         let link = disk.path(&format!("repository/infra/a/{name}/link"));
@@ -139,7 +146,7 @@ fn fileset_follows_no_link_out_of_the_repository() {
 }
 
 #[test]
-fn a_downloaded_module_reads_only_the_repository() {
+fn a_downloaded_module_cannot_read_outside_the_repository() {
     let disk = disk();
     let files = indoc! {r#"
         #- main.tf
@@ -163,7 +170,7 @@ fn a_downloaded_module_reads_only_the_repository() {
 }
 
 #[test]
-fn explain_shows_only_files_of_the_repository() {
+fn explain_does_not_show_the_contents_of_files_outside_the_repository() {
     let disk = disk();
     for (place, is_read) in PLACES {
         let local = format!("locals {{ name = file(\"{place}/name\") }}\n");

@@ -8,8 +8,9 @@ use serde_json::Value;
 
 use crate::cli::{json, run};
 
-const ADDRESS: &str = "ada@shop.example";
+const EMAIL: &str = "ada@shop.example";
 
+/// Builds a resource named `x` in the format of `terraform show -json`.
 fn resource(resource_type: &str, values: &Value) -> Value {
     let provider = resource_type.split('_').next().unwrap();
     json!({
@@ -23,13 +24,14 @@ fn state(resources: &[Value]) -> Value {
     json!({ "format_version": "1.0", "values": { "root_module": { "resources": resources } } })
 }
 
+/// Returns the attributes of a conditional IAM grant for `member` on the project `shop-prod`.
 fn grant(member: &str) -> Value {
     let condition =
-        [json!({ "title": "t", "expression": format!("a\n{ADDRESS}"), "description": "" })];
+        [json!({ "title": "t", "expression": format!("a\n{EMAIL}"), "description": "" })];
     json!({ "project": "shop-prod", "role": "roles/viewer", "member": member, "condition": condition })
 }
 
-/// `live/a` has a grant.
+/// Creates stack `live/a`, which grants a role to [`EMAIL`], and the empty stack `live/b`.
 fn workspace() -> Example {
     let example = Example::empty();
     example.write("gantrycd.hcl", "");
@@ -47,13 +49,13 @@ fn workspace() -> Example {
     );
     let member = resource(
         "google_project_iam_member",
-        &grant(&format!("user:{ADDRESS}")),
+        &grant(&format!("user:{EMAIL}")),
     );
     example.write("live/a/terraform.tfstate", state(&[member]).to_string());
     example
 }
 
-/// The code and the harm of each finding, if the plan of `live/b` has this change.
+/// Returns the [`harms`] when the saved plan for `live/b` contains this change.
 fn check_plan(example: &Example, resource_type: &str, change: Value) -> Vec<String> {
     let mut entry = resource(resource_type, &change["before"]);
     let prior = state(&Vec::from_iter(change.get("before").map(|_| entry.clone())));
@@ -64,6 +66,7 @@ fn check_plan(example: &Example, resource_type: &str, change: Value) -> Vec<Stri
     harms(example, &["--plan", "live/b=plan.json"])
 }
 
+/// Returns each finding as `CODE HARM`, where the harm is what the next apply does.
 fn harms(example: &Example, options: &[&str]) -> Vec<String> {
     let report = json(&run(
         example.root(),
@@ -76,14 +79,16 @@ fn harms(example: &Example, options: &[&str]) -> Vec<String> {
 }
 
 #[test]
-fn a_real_plan_shows_all_three_relations() {
-    let (example, member) = (workspace(), format!("user:{ADDRESS}"));
+fn slot_list_and_parent_overlaps_are_detected_in_a_saved_plan() {
+    let (example, member) = (workspace(), format!("user:{EMAIL}"));
     let deletion = json!({ "actions": ["delete"], "before": grant(&member) });
     assert_eq!(
         check_plan(&example, "google_project_iam_member", deletion),
         ["same-slot destroys"]
     );
 
+    // A binding is authoritative, so it removes the grant unless it lists the same member. Passing
+    // `after_unknown` as `marks` makes its members unknown.
     let binding = |member: &str, marks: &str| {
         let mut after = grant("");
         after["members"] = json!([member]);
@@ -105,8 +110,9 @@ fn a_real_plan_shows_all_three_relations() {
     );
 }
 
-/// `live/b` deletes its block for the same grant. Both states are inventories.
-fn workspace_with_inventories() -> Example {
+/// Creates a workspace in which both stacks have the same grant in their cached state. `live/b` has
+/// no block for it, so its next apply revokes it.
+fn workspace_with_cached_state() -> Example {
     let example = workspace();
     example.write("state.json", example.read("live/a/terraform.tfstate"));
     std::fs::remove_file(example.path("live/a/terraform.tfstate")).unwrap();
@@ -127,8 +133,8 @@ fn workspace_with_inventories() -> Example {
 }
 
 #[test]
-fn an_inventory_has_only_the_hash_of_a_person() {
-    let example = workspace_with_inventories();
+fn cached_state_stores_only_a_hash_of_an_email_address() {
+    let example = workspace_with_cached_state();
     assert_eq!(harms(&example, &[]), ["same-slot destroys"]);
     let files = std::fs::read_dir(example.path(".gantrycd/state")).unwrap();
     let paths: Vec<_> = files.map(|file| file.unwrap().path()).collect();
@@ -139,15 +145,16 @@ fn an_inventory_has_only_the_hash_of_a_person() {
     for path in paths {
         let inventory = std::fs::read_to_string(&path).unwrap();
         assert!(
-            !inventory.contains(ADDRESS) && inventory.contains("sha256:"),
+            !inventory.contains(EMAIL) && inventory.contains("sha256:"),
             "{inventory}"
         );
+        // Make it look like cached state from an older release, which didn't record overlaps.
         let inventory = inventory.replace("\"checksum\"", "\"unused\"");
         std::fs::write(path, inventory.replace(r#","overlaps""#, "")).unwrap();
     }
     assert!(
         harms(&example, &[]).is_empty(),
-        "an older inventory proves nothing"
+        "older cached state isn't evidence of an overlap"
     );
     assert!(
         run(example.root(), &["status"])
@@ -157,8 +164,8 @@ fn an_inventory_has_only_the_hash_of_a_person() {
 }
 
 #[test]
-fn explain_graph_and_baselines_know_an_overlap() {
-    let example = workspace_with_inventories();
+fn an_overlap_appears_in_explain_and_graph_and_can_be_baselined() {
+    let example = workspace_with_cached_state();
     let explained = run(
         example.root(),
         &["explain", "live/a/google_project_iam_member.x"],

@@ -1,4 +1,6 @@
 //! Tests for `check --plan` and `explain --plan`, which read a saved Terraform or OpenTofu plan.
+//! Each case in `tests/data/cases/plans` has a real `plan.json` for stack `live/b`, and an
+//! `expected.json`. A finding's `harm` says what the apply does, such as `destroys` or `fails`.
 
 mod changes;
 mod wrong_input;
@@ -15,11 +17,12 @@ fn cases() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/cases/plans")
 }
 
+/// Returns a temporary copy of the case with this name.
 fn case(name: &str) -> Example {
     Example::copy_of(&cases().join(name))
 }
 
-/// Runs a command with the plan of `live/b`.
+/// Runs `command` with `plan.json` as the plan for `live/b`.
 fn run_with_plan(example: &Example, command: &str) -> Run {
     let arguments: Vec<_> = command
         .split(' ')
@@ -38,7 +41,7 @@ fn findings(example: &Example) -> Vec<Value> {
         .collect()
 }
 
-/// The different harms in the warnings and errors, sorted.
+/// Returns the distinct `harm` values of all warnings and errors, sorted and separated by spaces.
 fn harms(example: &Example) -> String {
     let findings = findings(example);
     let failing = findings.iter().filter(|it| it["severity"] != "information");
@@ -54,6 +57,7 @@ fn edit_plan(example: &Example, edit: impl FnOnce(&mut Value)) {
     example.write("plan.json", plan.to_string());
 }
 
+/// Returns whether a finding's message contains `word`.
 fn contains(finding: &Value, word: &Value) -> bool {
     finding["message"]
         .as_str()
@@ -61,6 +65,9 @@ fn contains(finding: &Value, word: &Value) -> bool {
         .contains(word.as_str().unwrap())
 }
 
+/// Compares the report with `expected.json`. Each of its `findings` needs a warning or error that
+/// contains all strings in `naming` and one from `any`. No finding may contain a string from
+/// `never`, and `note` is the expected standard error.
 fn assert_expected(example: &Example) {
     let expected: Value = serde_json::from_str(&example.read("expected.json")).unwrap();
     let checked = run_with_plan(example, "check --format json --exclude data-loss");
@@ -85,7 +92,7 @@ fn assert_expected(example: &Example) {
 }
 
 #[test]
-fn real_plans_give_the_expected_findings_with_and_without_a_stored_state() {
+fn real_plans_produce_the_expected_findings_with_and_without_state() {
     for entry in fs::read_dir(cases()).unwrap() {
         let example = Example::copy_of(&entry.unwrap().path());
         assert_expected(&example);
@@ -95,13 +102,14 @@ fn real_plans_give_the_expected_findings_with_and_without_a_stored_state() {
 }
 
 #[test]
-fn a_dropped_index_has_a_note_although_the_other_one_is_partly_unknown() {
+fn dropping_a_used_table_index_is_noted_even_if_another_index_is_partly_unknown() {
     let example = case("wildcard-and-index");
     let has_note = || {
         let title = "of a table that stack `live/a` uses".into();
         findings(&example).iter().any(|it| contains(it, &title))
     };
     assert!(has_note());
+    // There is no note if `live/a` uses a different index.
     for file in ["live/a/main.tf", "live/a/terraform.tfstate"] {
         example.write(file, example.read(file).replace("by-customer", "by-day"));
     }
@@ -109,7 +117,7 @@ fn a_dropped_index_has_a_note_although_the_other_one_is_partly_unknown() {
 }
 
 #[test]
-fn check_and_explain_name_the_cause() {
+fn check_and_explain_name_the_argument_that_forces_replacement() {
     let example = case("force-new-argument");
     let explain = "explain live/b/aws_dynamodb_table.sales";
     for command in ["check", explain] {
@@ -132,6 +140,7 @@ fn a_stack_can_be_named_by_its_path() {
     let example = case("replace-option");
     let absolute = format!("{}=plan.json", example.path("live/b").display());
     example.write("env=prod.json", example.read("plan.json"));
+    // Each case is the working directory and the value of `--plan`.
     for (directory, option) in [
         ("", "./live/b/=plan.json"),
         ("", "live/b@default=env=prod.json"),
@@ -146,7 +155,7 @@ fn a_stack_can_be_named_by_its_path() {
 }
 
 #[test]
-fn a_workspace_needs_no_stored_state() {
+fn a_plan_can_be_checked_for_a_terraform_workspace_without_state() {
     let example = case("names-from-outside");
     let checked = run(
         example.root(),
@@ -160,7 +169,7 @@ fn a_workspace_needs_no_stored_state() {
 }
 
 #[test]
-fn a_plan_is_neither_discovered_nor_cached() {
+fn a_plan_file_is_neither_discovered_as_a_stack_nor_cached() {
     let example = case("replace-option");
     let plan = example.read("plan.json").replace(
         "\"name\":\"pager\",\"provider",
@@ -189,7 +198,7 @@ fn a_plan_is_neither_discovered_nor_cached() {
 }
 
 #[test]
-fn a_baseline_of_the_duplicate_does_not_accept_its_replacement() {
+fn a_baselined_duplicate_is_reported_when_a_plan_replaces_the_object() {
     let example = case("replace-option");
     run(example.root(), &["check", "--write-baseline", "known.json"]);
     assert_eq!(
@@ -204,7 +213,7 @@ fn a_baseline_of_the_duplicate_does_not_accept_its_replacement() {
 }
 
 #[test]
-fn a_sensitive_name_is_in_no_output_but_its_harm_is() {
+fn a_conflict_over_a_sensitive_name_is_reported_without_revealing_it() {
     for name in ["hidden-heron", "Hidden&heron%41é"] {
         let example = case("sensitive-name");
         for file in ["plan.json", "live/a/terraform.tfstate"] {
@@ -223,6 +232,7 @@ fn a_sensitive_name_is_in_no_output_but_its_harm_is() {
     }
 }
 
+/// Asserts that `secret` doesn't appear in any format of `check`, or in `explain` for `subjects`.
 fn assert_hidden(example: &Example, secret: &str, subjects: &[&str]) {
     let checks = [
         "text", "concise", "json", "sarif", "github", "gitlab", "markdown", "junit",

@@ -1,5 +1,6 @@
 //! Tests for provider files, in which users define the rules for a private provider. These rules
-//! apply to the whole process, so each test runs the binary.
+//! apply to the whole process, so each test runs the binary. In `private-provider.txt`, the stacks
+//! `live/shop` and `live/web` declare the same feature switch, which is reported as `same-slot`.
 
 use gantrycd_support::example::Example;
 use indoc::indoc;
@@ -9,19 +10,21 @@ use super::run;
 
 const RULES: &str = "rules/flags.json";
 const STATE: &str = "live/shop/terraform.tfstate";
-const INVENTORY: &str = ".gantrycd/state/live/shop.json";
+const CACHED_STATE: &str = ".gantrycd/state/live/shop.json";
 
+/// Replaces `old`, which must be present, with `new` in `file`.
 fn edit(workspace: &Example, file: &str, old: &str, new: &str) {
     assert!(workspace.read(file).contains(old), "{file}");
     workspace.write(file, workspace.read(file).replace(old, new));
 }
 
+/// Runs a command, and returns its standard output followed by its standard error.
 fn output(workspace: &Example, arguments: &str) -> String {
     let result = run(workspace.root(), &Vec::from_iter(arguments.split(' ')));
     result.out + &result.err
 }
 
-/// Replaces the local state of `live/shop` with an inventory.
+/// Replaces the local state of `live/shop` with cached state.
 fn import_state(workspace: &Example) {
     workspace.write(
         "live/shop/backend.tf",
@@ -38,7 +41,7 @@ fn import_state(workspace: &Example) {
 }
 
 #[test]
-fn a_rule_neither_prints_nor_stores_a_value_of_a_state() {
+fn a_custom_rule_never_prints_or_stores_the_state_value_it_compares() {
     let (workspace, _) = read_incident("private-provider.txt");
     edit(
         &workspace,
@@ -46,14 +49,16 @@ fn a_rule_neither_prints_nor_stores_a_value_of_a_state() {
         "\"enabled\":true",
         r#""token":"planted""#,
     );
+    // Give `live/web` the same state, but with a different lineage.
     workspace.write(
         "live/web/terraform.tfstate",
         workspace.read(STATE).replace("32583117", "0"),
     );
+    // Make the secret token the key by which switches are compared.
     edit(&workspace, RULES, r#"["name"]"#, r#"["token"]"#);
     import_state(&workspace);
     assert!(output(&workspace, "check").contains("[same-slot]"));
-    assert!(!workspace.read(INVENTORY).contains("planted"));
+    assert!(!workspace.read(CACHED_STATE).contains("planted"));
     for command in ["check", "explain flags_switch.checkout", "graph", "export"] {
         let text =
             output(&workspace, command) + &output(&workspace, &format!("{command} --format json"));
@@ -65,11 +70,12 @@ fn a_rule_neither_prints_nor_stores_a_value_of_a_state() {
 }
 
 #[test]
-fn a_stored_state_without_an_attribute_gives_no_key() {
+fn cached_state_must_be_refreshed_when_a_rule_needs_a_new_attribute() {
     let (workspace, _) = read_incident("private-provider.txt");
     import_state(&workspace);
     assert!(output(&workspace, "check").contains("[same-slot]"));
-    // The state has `true`. A missing attribute must not get the default.
+    // Add `enabled` to the rule's key, with `false` as its default. The real value is `true` but
+    // wasn't cached, so falling back to the default would invent a conflict.
     edit(
         &workspace,
         RULES,
@@ -85,7 +91,7 @@ fn a_stored_state_without_an_attribute_gives_no_key() {
 }
 
 #[test]
-fn a_missing_or_unreadable_file_is_a_finding() {
+fn a_missing_or_unreadable_provider_file_fails_the_check() {
     let (workspace, _) = read_incident("private-provider-quiet.txt");
     let expect_failure = |title: &str| {
         let checked = run(workspace.root(), &["check"]);
@@ -102,7 +108,7 @@ fn a_missing_or_unreadable_file_is_a_finding() {
 }
 
 #[test]
-fn the_escapes_of_a_note_are_decoded_but_stay_text() {
+fn a_rule_note_is_unescaped_but_cannot_inject_terminal_or_ci_commands() {
     let (workspace, _) = read_incident("private-provider.txt");
     let note = r#""note": "Ask \"caf\u00e9\" \u001b[2J\n::error::x", "role""#;
     workspace.write(RULES, workspace.read(RULES).replacen("\"role\"", note, 1));

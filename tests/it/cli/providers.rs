@@ -1,12 +1,14 @@
 //! Tests for the identities of Google Cloud and Azure resources, and of AWS resource types that
-//! have no ARN.
+//! have no ARN. A resource without an identity has a reason code instead. `unanchored` in such a
+//! code means that the ID is too ambiguous to identify one object.
 
 use gantrycd_support::example::{self, Example};
 use serde_json::Value;
 
 use super::{json, run};
 
-/// `NAME ID` or `NAME REASON` for the rows of a state, except those that have an ARN as id.
+/// Exports `state`, and returns `ADDRESS ID` or `ADDRESS REASON` for each resource whose ID isn't
+/// an ARN.
 fn identities(state: &str) -> Vec<String> {
     let example = Example::empty();
     example.write("terraform.tfstate", state);
@@ -22,7 +24,7 @@ fn identities(state: &str) -> Vec<String> {
 }
 
 #[test]
-fn states_of_opentofu_with_and_without_terraform_identities() {
+fn resources_without_an_arn_use_the_resource_identity_that_opentofu_records() {
     let expected = [
         "aws_network_acl_rule.all \
          aws:123456789012:eu-west-1:egress=false&network_acl_id=acl-14f510550a4d9aa12&protocol=-1&rule_number=7",
@@ -51,6 +53,7 @@ fn states_of_opentofu_with_and_without_terraform_identities() {
     );
 }
 
+/// Returns a state file with one instance of `resource_type`, named `x`.
 fn state(resource_type: &str, instance: &Value) -> String {
     let (provider, _) = resource_type.split_once('_').unwrap();
     let provider = format!(r#"provider["registry.opentofu.org/hashicorp/{provider}"]"#);
@@ -62,9 +65,10 @@ fn state(resource_type: &str, instance: &Value) -> String {
 }
 
 #[test]
-fn explain_names_the_rule_of_each_refusal() {
+fn explain_names_the_reason_and_rule_when_a_resource_has_no_identity() {
     let example = Example::empty();
     let labels = |value| json!({ "terraform_labels": { "gantrycd_resource-identity": value } });
+    // Each case is a resource type, its attributes, the reason code and the deciding rule.
     #[rustfmt::skip]
     let cases = [
         ("azapi_x", json!({}), "unsupported-provider", "provider"),
@@ -91,6 +95,7 @@ fn explain_names_the_rule_of_each_refusal() {
             text.contains(&format!("({reason})\n       decided by: {rule}\n")),
             "{text}"
         );
+        // Google Cloud calls them labels, so its explanations shouldn't speak of tags.
         let mentions_tags = text.contains(" tag") || text.contains("_tags");
         assert!(
             !(resource_type.starts_with("google") && mentions_tags),
@@ -100,7 +105,7 @@ fn explain_names_the_rule_of_each_refusal() {
 }
 
 #[test]
-fn explain_finds_an_id_of_azure_as_the_portal_writes_it() {
+fn explain_finds_an_azure_id_with_the_capitalization_used_by_the_portal() {
     let id = "/subscriptions/11111111-2222-3333-4444-555555555555/resourceGroups/RG-Office";
     let text = run(&example::original(), &["explain", id]).out;
     assert!(
@@ -110,10 +115,11 @@ fn explain_finds_an_id_of_azure_as_the_portal_writes_it() {
 }
 
 #[test]
-fn values_that_no_rule_reads_are_not_kept() {
+fn sensitive_and_unneeded_values_are_dropped_when_reading_state() {
     let secret = "not-a-real-secret";
     let label = json!({ "gantrycd_resource-identity": secret });
     let tag = json!({ "gantrycd:resource-identity": secret });
+    // Each case is a resource type, its attributes, and the attribute marked as sensitive, if any.
     for (resource_type, attributes, sensitive) in [
         ("random_string", json!({ "id": secret }), ""),
         (

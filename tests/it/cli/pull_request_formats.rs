@@ -1,4 +1,6 @@
-//! Tests for the `markdown`, `gitlab` and `concise` output formats, and for `--report`.
+//! Tests for the `markdown`, `gitlab` and `concise` output formats, and for `--report`. In
+//! `workspace()`, the stacks `account` and `legacy` manage the same bucket, and there is one
+//! unrelated `bare-null` finding.
 
 use std::collections::BTreeSet;
 
@@ -15,13 +17,14 @@ fn check(workspace: &Example, format: &str) -> String {
     run(workspace.root(), &["check", "--format", format]).out
 }
 
+/// Renames the bucket in `legacy`, so that its next apply destroys the one that `account` manages.
 fn destroy_bucket(workspace: &Example) {
     let text = workspace.read("legacy/main.tf");
     workspace.write("legacy/main.tf", text.replace("example-shop", "other"));
 }
 
 #[test]
-fn markdown_starts_with_the_harm_and_ends_with_what_was_not_compared() {
+fn markdown_starts_with_breaking_changes_and_ends_with_what_was_not_compared() {
     let workspace = workspace();
     destroy_bucket(&workspace);
     workspace.write(
@@ -55,7 +58,7 @@ fn markdown_starts_with_the_harm_and_ends_with_what_was_not_compared() {
 
 #[test]
 #[ignore = "slow"]
-fn markdown_announces_the_harm_of_each_incident() {
+fn markdown_headline_announces_the_breaking_change_in_each_incident() {
     let mut codes = BTreeSet::new();
     for (name, workspace, checked) in incidents() {
         let report = crate::cli::json(checked);
@@ -74,7 +77,7 @@ fn markdown_announces_the_harm_of_each_incident() {
 }
 
 #[test]
-fn markdown_without_states_does_not_look_clean() {
+fn markdown_without_state_says_that_not_everything_was_compared() {
     let markdown = check(&Example::with_backend_file(), "markdown");
     let headline = "## gantrycd-ls: no findings, but not everything was compared\n";
     assert!(markdown.starts_with(headline), "{markdown}");
@@ -87,7 +90,7 @@ fn markdown_without_states_does_not_look_clean() {
 }
 
 #[test]
-fn long_markdown_fits_into_a_comment_and_keeps_the_harm() {
+fn long_markdown_is_truncated_to_fit_a_comment_but_keeps_breaking_changes() {
     let workspace = workspace();
     destroy_bucket(&workspace);
     let block = |number| {
@@ -109,12 +112,12 @@ fn long_markdown_fits_into_a_comment_and_keeps_the_harm() {
     assert!(markdown.contains("### Not compared"));
     let (problems, rest) = markdown.split_once("\nAnd ").unwrap();
     let omitted: usize = rest.split(' ').next().unwrap().parse().unwrap();
-    // the duplicate and `bare-null`
+    // Besides the 400 malformed realms, there are the duplicate and the `bare-null` finding.
     assert_eq!(problems.matches("\n- **").count() + omitted, 400 + 2);
 }
 
 #[test]
-fn gitlab_gets_a_new_issue_for_new_harm_and_none_for_moved_text() {
+fn gitlab_fingerprint_changes_with_the_impact_but_not_with_the_line() {
     let workspace = workspace();
     let issues = || serde_json::from_str::<Vec<Value>>(&check(&workspace, "gitlab")).unwrap();
     let in_legacy = || {
@@ -161,6 +164,7 @@ fn gitlab_gets_a_new_issue_for_new_harm_and_none_for_moved_text() {
 #[test]
 fn concise_has_one_line_for_each_finding_and_the_summary() {
     let checked = run_in_repository(&["check", "tests/example", "--format", "concise"]);
+    // The example has six findings, which are followed by the summary.
     let lines: Vec<_> = checked.out.lines().collect();
     assert_eq!((checked.code, lines.len()), (Some(1), 8), "{checked:?}");
     assert_eq!(
@@ -176,6 +180,7 @@ fn a_report_file_equals_the_output_of_its_format() {
     let formats = [
         "text", "concise", "json", "sarif", "github", "gitlab", "markdown", "junit",
     ];
+    // Each file is named `a=FORMAT`, to check that a file name may contain `=`.
     let options = formats.map(|format| format!("--report={format}=a={format}"));
     let mut arguments = vec!["check", "--quiet", "--color=always"];
     arguments.extend(options.iter().map(String::as_str));

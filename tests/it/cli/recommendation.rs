@@ -8,6 +8,7 @@ use crate::cli::{json, run};
 
 const EMPTY_STATE: &str = r#"{"version": 4, "serial": 1, "lineage": "first", "resources": []}"#;
 
+/// Writes the stack `name` with an SQS queue called `queue`, an S3 backend and no state.
 fn write_queue(workspace: &Example, name: &str, queue: &str) {
     let queue = format!("resource \"aws_sqs_queue\" \"q\" {{ name = \"{queue}\" }}\n");
     let key = format!("key = {name:?}");
@@ -19,6 +20,8 @@ fn write_queue(workspace: &Example, name: &str, queue: &str) {
         .write();
 }
 
+/// Creates `dev` and `prod` copies of two stacks. Their queues can't be compared until either their
+/// state or their AWS account is known.
 fn two_environments() -> Example {
     let workspace = Example::empty();
     for name in ["dev/api", "dev/web", "prod/api", "prod/web"] {
@@ -27,7 +30,8 @@ fn two_environments() -> Example {
     workspace
 }
 
-/// Adds a resource that is compared without any setup. Until there is one, only one step is shown.
+/// Adds a bucket, which can be compared without any setup. As long as nothing can be compared, only
+/// one step is recommended.
 fn with_bucket(workspace: Example) -> Example {
     workspace.write(
         "dev/api/bucket.tf",
@@ -36,8 +40,8 @@ fn with_bucket(workspace: Example) -> Example {
     workspace
 }
 
-/// The lines from "Next step" on, which `init` and `status` must share. `check` prints the first
-/// step, or refers to `status` if it needs several lines.
+/// Returns the output of `status` from "Next step" onward, and asserts that `init` prints the same.
+/// `check` must print the first step, or refer to `status` if that step needs several lines.
 fn find_step(workspace: &Example) -> String {
     let [init, status, check] = ["init", "status", "check"].map(|command| {
         let done = run(workspace.root(), &[command]);
@@ -59,7 +63,8 @@ fn find_step(workspace: &Example) -> String {
     status
 }
 
-/// Appends the blocks of the step as they are. Returns the compared resources and the errors.
+/// Appends the `stack` blocks in `step` to `gantrycd.hcl` unchanged. Returns the resulting
+/// `[compared resources, errors]`.
 fn paste(workspace: &Example, step: &str) -> [u64; 2] {
     let old = std::fs::read_to_string(workspace.path("gantrycd.hcl")).unwrap_or_default();
     let blocks = step.lines().filter(|line| line.starts_with("  stack "));
@@ -74,7 +79,7 @@ fn paste(workspace: &Example, step: &str) -> [u64; 2] {
 }
 
 #[test]
-fn the_states_come_first_and_a_step_without_credentials_follows() {
+fn fetching_state_is_recommended_first_then_a_step_without_credentials() {
     let workspace = with_bucket(two_environments());
     let step = find_step(&workspace);
     assert_eq!(
@@ -94,7 +99,7 @@ fn the_states_come_first_and_a_step_without_credentials_follows() {
 }
 
 #[test]
-fn one_answer_decides_about_equal_names_in_a_group() {
+fn one_account_id_per_directory_is_enough_to_reveal_a_duplicate() {
     let workspace = two_environments();
     write_queue(&workspace, "prod/web-us", "web");
     let step = find_step(&workspace);
@@ -103,14 +108,14 @@ fn one_answer_decides_about_equal_names_in_a_group() {
 }
 
 #[test]
-fn a_label_that_a_block_has_is_not_repeated() {
+fn recommended_blocks_do_not_clash_with_an_existing_stack_block() {
     let workspace = two_environments();
     workspace.write("gantrycd.hcl", "stack \"dev/*\" { tool = \"tofu\" }\n");
     assert_eq!(paste(&workspace, &find_step(&workspace)), [4, 0]);
 }
 
 #[test]
-fn a_block_that_only_reveals_the_next_gap_leads_to_the_next_step() {
+fn missing_region_is_recommended_once_the_account_is_set() {
     let workspace = with_bucket(two_environments());
     for name in ["dev/api", "dev/web", "prod/api", "prod/web"] {
         let path = format!("{name}/main.tf");
@@ -127,7 +132,7 @@ fn a_block_that_only_reveals_the_next_gap_leads_to_the_next_step() {
 }
 
 #[test]
-fn a_gap_names_its_largest_cause_first() {
+fn status_lists_the_variable_that_blocks_the_most_resources_first() {
     let workspace = Example::empty();
     for (name, count) in [("a", 1), ("z", 3)] {
         write_queue(&workspace, name, &format!("${{var.{name}}}"));
@@ -144,7 +149,7 @@ fn a_gap_names_its_largest_cause_first() {
     assert!(status.contains("(var.z and var.a)"), "{status}");
 }
 
-/// The advice for the only stack with an incomplete backend, or for the first one.
+/// Returns what `status` says to add to `gantrycd.hcl` for the first incomplete backend.
 fn find_backend_advice(workspace: &Example) -> String {
     let out = run(workspace.root(), &["status"]).out;
     let (_, rest) = out.split_once("in gantrycd.hcl, ").unwrap();
@@ -152,7 +157,7 @@ fn find_backend_advice(workspace: &Example) -> String {
 }
 
 #[test]
-fn new_backend_arguments_reach_no_stack_that_has_its_address() {
+fn suggested_backend_config_does_not_affect_stacks_with_a_complete_backend() {
     let workspace = Example::empty();
     for name in ["live/a", "live/b"] {
         let backend = indoc! {r#"
@@ -181,7 +186,7 @@ fn new_backend_arguments_reach_no_stack_that_has_its_address() {
 }
 
 #[test]
-fn units_are_asked_for_their_environment_but_for_no_secret() {
+fn terragrunt_advice_asks_for_needed_environment_variables_but_not_secrets() {
     let workspace = Example::empty();
     workspace.write(
         "a/terragrunt.hcl",
@@ -210,7 +215,7 @@ fn units_are_asked_for_their_environment_but_for_no_secret() {
 }
 
 #[test]
-fn a_block_for_variables_keeps_the_files_of_its_environment() {
+fn suggested_variables_block_keeps_the_existing_var_files_in_effect() {
     let workspace = Example::empty();
     workspace.write(
         "a/main.tf",
@@ -235,7 +240,7 @@ fn a_block_for_variables_keeps_the_files_of_its_environment() {
 }
 
 #[test]
-fn a_step_that_gains_nothing_comes_last_and_names_its_subject() {
+fn a_step_that_adds_no_coverage_comes_last_and_names_its_directory() {
     let loose = "resource \"aws_sqs_queue\" \"q\" {}\n";
     let workspace = with_bucket(two_environments());
     workspace.write("loose/main.tf", loose);
@@ -262,7 +267,7 @@ fn a_step_that_gains_nothing_comes_last_and_names_its_subject() {
 }
 
 #[test]
-fn status_prints_equal_advice_once() {
+fn status_groups_stacks_with_the_same_advice() {
     let workspace = two_environments();
     let summary = run(workspace.root(), &["status"]).err;
     assert_eq!(summary.matches("refresh --all").count(), 1, "{summary}");
@@ -288,7 +293,7 @@ fn status_prints_equal_advice_once() {
 }
 
 #[test]
-fn the_gap_of_a_key_names_its_variable() {
+fn status_names_the_variable_that_prevents_comparing_a_subnet() {
     let workspace = Example::empty();
     workspace.write(
         "app/main.tf",

@@ -10,14 +10,16 @@ use gantrycd_support::example::Example;
 use indoc::indoc;
 use serde_json::json;
 
+/// A configuration with one `malformed-realm` finding, whose presence shows that the analysis ran.
 const MALFORMED: &str = indoc! {r#"
     resource "aws_vpc" "v" {
       tags = { "gantrycd:resource-identity-realm" = "a/b" }
     }
 "#};
 
-/// The binary with at most `count` threads. The limit does not hold for root, so root takes a user
-/// without other processes. Any other user has too many already.
+/// Builds a command that runs the binary with at most `count` threads. The limit doesn't apply to
+/// root, which therefore switches to a user without other processes. For any other user, existing
+/// processes count toward the limit.
 fn limit_threads(example: &Example, count: usize) -> Command {
     let mut command = Command::new("timeout");
     command.args(["300", "prlimit", &format!("--nproc={count}")]);
@@ -34,6 +36,7 @@ fn limit_threads(example: &Example, count: usize) -> Command {
     command
 }
 
+/// Asserts that the binary exited with code 2 and a one-line error about starting a thread.
 fn assert_refusal(output: &Output) {
     let error = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(2), "{error}");
@@ -44,6 +47,8 @@ fn assert_refusal(output: &Output) {
     assert_eq!(error.lines().count(), 1, "{error}");
 }
 
+/// Starts the language server with at most `count` threads. It must publish the finding, tell the
+/// client that it couldn't start a thread, or exit with that error.
 fn run_server(example: &Example, count: usize) {
     let mut server = limit_threads(example, count)
         .stdin(Stdio::piped())
@@ -58,7 +63,7 @@ fn run_server(example: &Example, count: usize) {
         json!({"jsonrpc": "2.0", "method": "initialized", "params": {}}),
     ] {
         let (input, text) = (server.stdin.as_mut().unwrap(), message.to_string());
-        // The server may have ended already.
+        // The server may already have exited.
         _ = write!(input, "Content-Length: {}\r\n\r\n{text}", text.len());
     }
     let mut texts = BufReader::new(server.stdout.as_mut().unwrap()).split(b'"');
@@ -73,7 +78,7 @@ fn run_server(example: &Example, count: usize) {
 }
 
 #[test]
-fn each_limit_gives_the_finding_or_one_sentence() {
+fn every_thread_limit_produces_either_the_finding_or_a_one_line_error() {
     let example = Example::empty();
     example.write("main.tf", MALFORMED);
     fs::set_permissions(example.root(), Permissions::from_mode(0o755)).unwrap();

@@ -1,5 +1,5 @@
 //! Tests that `export`, `graph` and `explain` show dependencies created by
-//! `terraform_remote_state`.
+//! `terraform_remote_state`. In the workspace, `live/web` reads the state of `live/account`.
 
 use gantrycd_support::example::Example;
 
@@ -8,7 +8,7 @@ use super::{json, run};
 const READER: &str = "data.terraform_remote_state.account";
 
 #[test]
-fn export_names_the_kind_of_each_dependency() {
+fn export_lists_a_remote_state_dependency_with_its_own_kind() {
     let example = Example::with_remote_state();
     let export = json(&run(example.root(), &["export", "--format", "json"]));
     let dependencies = export["dependencies"].as_array().unwrap().iter();
@@ -27,7 +27,7 @@ fn export_names_the_kind_of_each_dependency() {
 }
 
 #[test]
-fn graph_and_explain_show_the_state_that_is_read() {
+fn graph_explain_and_export_show_which_stack_state_is_read() {
     let example = Example::with_remote_state();
     for (arguments, expected) in [
         (

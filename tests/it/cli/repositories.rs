@@ -1,5 +1,6 @@
 //! Tests for directories that contain several repositories, a second checkout of the same
-//! repository, or copies that Git ignores.
+//! repository, or copies that Git ignores. `two_repositories()` creates a parent directory with the
+//! repositories `platform` and `shop`, where `shop/orders` looks up a topic in `platform/events`.
 
 use std::fs;
 
@@ -14,6 +15,7 @@ use super::{json, run};
 
 const NOTHING: [&str; 0] = [];
 
+/// Runs `command` in `directory`, and formats each item of the JSON array `key` with `describe`.
 fn list(
     parent: &Example,
     directory: &str,
@@ -31,18 +33,21 @@ fn list(
         .collect()
 }
 
+/// Returns the names of the stacks that are found when running in `directory`.
 fn stacks(parent: &Example, directory: &str) -> Vec<String> {
     list(parent, directory, "export", "stacks", |it| {
         it["name"].to_string()
     })
 }
 
+/// Runs `command` in the parent directory, and returns each finding as `SEVERITY CODE PATH`.
 fn findings(parent: &Example, command: &str) -> Vec<String> {
     list(parent, ".", command, "findings", |it| {
         format!("{} {} {}", it["severity"], it["code"], it["path"])
     })
 }
 
+/// Runs `import-state` in `directory`, to cache a state for `stack` that has the bucket `name`.
 fn import_bucket(parent: &Example, directory: &str, stack: &str, name: &str) {
     let mut state = bucket(&format!("arn:aws:s3:::{name}"), 1);
     state["lineage"] = stack.into();
@@ -56,7 +61,7 @@ fn import_bucket(parent: &Example, directory: &str, stack: &str, name: &str) {
 }
 
 #[test]
-fn the_stored_states_of_each_repository_count_and_so_do_those_of_their_parent() {
+fn cached_state_is_read_from_each_repository_and_from_their_parent() {
     let parent = two_repositories();
     add_stack(&parent, "shop", "root", "");
     import_bucket(&parent, "platform", "events", "logs");
@@ -75,7 +80,7 @@ fn the_stored_states_of_each_repository_count_and_so_do_those_of_their_parent() 
 }
 
 #[test]
-fn settings_count_only_in_their_own_repository() {
+fn settings_apply_only_within_their_own_repository() {
     let parent = two_repositories();
     let named = format!(
         "variable \"name\" {{}}\n{}",
@@ -119,7 +124,7 @@ fn settings_count_only_in_their_own_repository() {
 }
 
 #[test]
-fn a_key_of_the_root_counts_unless_the_nested_file_sets_it() {
+fn root_settings_apply_unless_a_nested_gantrycd_hcl_overrides_them() {
     let parent = two_repositories();
     let setup = indoc! {r#"
         terraform {
@@ -145,6 +150,7 @@ fn a_key_of_the_root_counts_unless_the_nested_file_sets_it() {
         }
     "#};
     parent.write("gantrycd.hcl", root);
+    // Each case is the nested settings, and the duplicate's severities in `platform` and `shop`.
     for (nested, severities) in [
         ("", "warning warning"),
         (r#"stack "orders" { tool = "tofu" }"#, "warning warning"),
@@ -182,7 +188,7 @@ fn a_key_of_the_root_counts_unless_the_nested_file_sets_it() {
 }
 
 #[test]
-fn an_id_joins_the_accounts_of_two_repositories_but_a_label_does_not() {
+fn account_ids_match_across_repositories_but_scope_labels_do_not() {
     let parent = two_repositories();
     parent.write("shop/orders/main.tf", TOPIC);
     for file in ["platform/events/setup.tf", "shop/orders/setup.tf"] {
@@ -204,7 +210,7 @@ fn an_id_joins_the_accounts_of_two_repositories_but_a_label_does_not() {
 }
 
 #[test]
-fn each_repository_is_compared_with_its_own_revision() {
+fn since_compares_each_repository_with_its_own_revision() {
     let parent = with_second_checkouts();
     parent.write("platform/events/main.tf", "");
     let found = findings(&parent, "check --since=HEAD");
@@ -214,7 +220,7 @@ fn each_repository_is_compared_with_its_own_revision() {
 }
 
 #[test]
-fn the_edits_of_a_clone_inside_of_a_repository_count() {
+fn since_detects_edits_in_a_clone_nested_inside_another_repository() {
     let parent = two_repositories();
     parent.write(".gitignore", "/platform\n/shop\n");
     git::run(parent.root(), "init --initial-branch=outer");
@@ -232,7 +238,7 @@ fn the_edits_of_a_clone_inside_of_a_repository_count() {
 }
 
 #[test]
-fn one_repository_turns_off_no_provider_for_another() {
+fn one_repository_cannot_disable_a_provider_for_another() {
     let parent = two_repositories();
     parent.write(
         "shop/gantrycd.hcl",
@@ -251,7 +257,8 @@ fn one_repository_turns_off_no_provider_for_another() {
 }
 
 #[test]
-fn a_folder_of_variable_files_inside_of_a_stack_reaches_no_other() {
+fn variable_files_inside_one_stack_do_not_affect_other_stacks() {
+    // A top-level `env` folder might override the default in `named`, which hides the duplicate.
     for (folder, count) in [("events/env", 2), ("env", 0)] {
         let parent = two_repositories();
         let named = format!(
@@ -265,7 +272,7 @@ fn a_folder_of_variable_files_inside_of_a_stack_reaches_no_other() {
 }
 
 #[test]
-fn a_second_checkout_is_skipped_and_is_its_own_root() {
+fn a_second_checkout_is_skipped_unless_the_command_runs_inside_it() {
     let parent = with_second_checkouts();
     assert_eq!(stacks(&parent, "."), ["platform/events", "shop/orders"]);
     assert!(
@@ -282,7 +289,7 @@ fn a_second_checkout_is_skipped_and_is_its_own_root() {
 }
 
 #[test]
-fn a_worktree_counts_if_it_is_the_only_checkout() {
+fn a_worktree_is_analyzed_if_it_is_the_only_checkout() {
     let parent = two_repositories();
     for name in ["platform", "shop"] {
         git::run(&parent.path(name), &format!("worktree add ../task/{name}"));
@@ -291,7 +298,7 @@ fn a_worktree_counts_if_it_is_the_only_checkout() {
 }
 
 #[test]
-fn a_repository_from_a_template_is_no_second_checkout() {
+fn a_clone_with_a_differently_named_origin_is_not_skipped_as_a_second_checkout() {
     let parent = two_repositories();
     git::run(parent.root(), "clone platform search");
     parent.write("search/events/main.tf", TOPIC.replace("events", "queries"));
@@ -313,7 +320,7 @@ fn a_repository_from_a_template_is_no_second_checkout() {
 }
 
 #[test]
-fn an_ignored_directory_needs_a_state_of_its_own_or_a_name() {
+fn a_git_ignored_directory_is_a_stack_only_with_its_own_state_or_a_stack_block() {
     let parent = two_repositories();
     parent.write("platform/.gitignore", ".history/\nout\n");
     add_stack(
@@ -361,7 +368,7 @@ fn an_ignored_directory_needs_a_state_of_its_own_or_a_name() {
 }
 
 #[test]
-fn a_pattern_hides_no_directory_that_git_tracks_or_does_not_know() {
+fn gitignore_does_not_hide_tracked_directories_or_those_outside_a_repository() {
     let parent = two_repositories();
     parent.write("platform/.gitignore", "env\n");
     add_stack(&parent, "platform/env/prod", "events", "");
@@ -373,7 +380,7 @@ fn a_pattern_hides_no_directory_that_git_tracks_or_does_not_know() {
 }
 
 #[test]
-fn two_unknown_addresses_prove_no_copy() {
+fn an_unknown_backend_key_is_not_enough_to_treat_an_ignored_stack_as_a_copy() {
     let parent = two_repositories();
     parent.write("platform/.gitignore", ".history\nbuild\n");
     let setup = parent

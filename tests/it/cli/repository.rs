@@ -9,9 +9,10 @@ use super::run;
 const RESOURCE: &str = "resource \"aws_vpc\" \"v\" {}\n";
 
 #[test]
-fn the_root_has_a_workspace_file_or_else_a_git_directory() {
+fn root_is_marked_by_gantrycd_hcl_or_else_by_the_nearest_git_repository() {
     let workspace = Example::empty();
     workspace.write("shop/live/a/main.tf", RESOURCE);
+    // Each case adds a file, and gives the stack's name relative to the resulting root.
     for (marker, name) in [
         ("README.md", "."),
         ("shop/.git/HEAD", "live/a"),
@@ -30,7 +31,7 @@ fn the_root_has_a_workspace_file_or_else_a_git_directory() {
 }
 
 #[test]
-fn without_states_check_says_that_it_compared_planned_identities() {
+fn a_single_stack_without_state_is_checked_with_a_hint_to_include_others() {
     let workspace = Example::empty();
     workspace.write(
         "backend.tf",
@@ -73,7 +74,7 @@ fn a_variable_file_encrypted_by_sops_is_not_a_syntax_error() {
 }
 
 #[test]
-fn check_ends_with_missing_states_and_encrypted_files() {
+fn check_and_status_report_missing_state_and_git_crypt_files() {
     let workspace = Example::empty();
     workspace.write("a/main.tf", RESOURCE);
     workspace.write("a/secrets.tf", b"\0GITCRYPT\0\xff{");
@@ -121,7 +122,7 @@ fn a_path_in_the_settings_that_matches_no_file_gets_a_warning() {
 
 #[cfg(unix)]
 #[test]
-fn a_passed_file_that_is_a_broken_link_fails_the_check() {
+fn a_var_or_backend_file_that_is_a_broken_symlink_fails_the_check() {
     for setting in ["var_files", "backend_files"] {
         let workspace = Example::empty();
         workspace.write("a/main.tf", RESOURCE);
@@ -159,6 +160,7 @@ fn var_files_decide_a_value_unless_a_workflow_overrides_it() {
     "#};
     workspace.write("a/main.tf", main);
     workspace.write("a/prod.tfvars", "realm = \"prod!\"\n");
+    // Both realms are malformed, so the report quotes whichever one is known to apply.
     let reported_realms = || {
         let out = run(workspace.root(), &["check"]).out;
         let realms = ["default!", "prod!"].into_iter();
@@ -178,7 +180,13 @@ fn var_files_decide_a_value_unless_a_workflow_overrides_it() {
     }
     workspace.write(
         ".github/workflows/deploy.yml",
-        "on: push\njobs:\n  deploy:\n    steps:\n      - run: tofu -chdir=a apply -var realm=x\n",
+        indoc! {"
+            on: push
+            jobs:
+              deploy:
+                steps:
+                  - run: tofu -chdir=a apply -var realm=x
+        "},
     );
     assert_eq!(reported_realms(), "");
 }

@@ -7,17 +7,15 @@ use indoc::{formatdoc, indoc};
 use crate::cli::{json, run};
 
 #[test]
-fn a_shared_state_is_one_report_and_a_finding_in_each_stack() {
+fn shared_state_is_one_text_report_but_a_json_finding_per_stack() {
     let workspace = Example::empty();
     for name in ["a", "b"] {
-        let backend = indoc! {r#"
-            backend "s3" {
-              bucket = "states"
-              key = "k"
-            }"#};
         let text = formatdoc! {r#"
             terraform {{
-              {backend}
+              backend "s3" {{
+                bucket = "states"
+                key = "k"
+              }}
             }}
             resource "aws_vpc" "{name}" {{}}
         "#};
@@ -34,7 +32,7 @@ fn a_shared_state_is_one_report_and_a_finding_in_each_stack() {
 }
 
 #[test]
-fn the_syntax_of_terraform_0_11_fails_only_a_later_version() {
+fn terraform_0_11_syntax_fails_the_check_only_for_later_versions() {
     let workspace = Example::empty();
     workspace.write(
         "main.tf",

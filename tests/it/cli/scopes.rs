@@ -1,5 +1,6 @@
 //! Tests for scopes (accounts, projects and subscriptions) on the command line: the `scopes` that
-//! `init` proposes, the `--scope` option, and how an unknown scope is reported.
+//! `init` proposes, the `--scope` option, and how an unknown scope is reported. A scope is set to
+//! either a real ID or a *label*, which is an arbitrary name such as `prod`.
 
 use gantrycd_support::example::Example;
 use indoc::{formatdoc, indoc};
@@ -8,6 +9,7 @@ use super::{Run, json, run};
 
 const POLICY: &str = "resource \"aws_iam_policy\" \"p\" { name = \"uploads\" }\n";
 
+/// Writes the stack `name` with [`POLICY`]. `provider` is a line for its `provider` block.
 fn write_policy(workspace: &Example, name: &str, provider: &str) {
     workspace
         .stack(name)
@@ -17,6 +19,7 @@ fn write_policy(workspace: &Example, name: &str, provider: &str) {
         .write();
 }
 
+/// Writes a state for the stack `name` in which the policy is in `account`.
 fn write_state(workspace: &Example, name: &str, account: &str) {
     let arn = format!("arn:aws:iam::{account}:policy/uploads");
     let resource = json!({
@@ -28,7 +31,7 @@ fn write_state(workspace: &Example, name: &str, account: &str) {
     workspace.write(&format!("{name}/terraform.tfstate"), state.to_string());
 }
 
-/// `a` has the policy, and its copy `b` has no state.
+/// Creates stack `a`, whose state shows its account, and an identical stack `b` without state.
 fn copied_stack() -> Example {
     let workspace = Example::empty();
     write_policy(&workspace, "a", "");
@@ -44,6 +47,7 @@ fn check(workspace: &Example, options: &[&str]) -> Run {
     )
 }
 
+/// Returns the finding codes separated by spaces, without consecutive repeats.
 fn codes(checked: &Run) -> String {
     let report = json(checked);
     let findings = report["findings"].as_array().unwrap().iter();
@@ -53,7 +57,7 @@ fn codes(checked: &Run) -> String {
 }
 
 #[test]
-fn a_copy_is_a_note_until_init_has_named_its_account() {
+fn a_copied_stack_is_only_a_note_until_init_sets_its_account() {
     let workspace = copied_stack();
     let checked = check(&workspace, &[]);
     assert_eq!(
@@ -82,7 +86,7 @@ fn a_copy_is_a_note_until_init_has_named_its_account() {
 }
 
 #[test]
-fn init_takes_profiles_and_roles_and_asks_for_the_rest() {
+fn init_infers_scopes_from_profiles_and_workflow_roles_and_asks_for_the_rest() {
     let workspace = copied_stack();
     for name in ["team/one", "team/two"] {
         write_policy(&workspace, name, r#"profile = "team""#);
@@ -129,7 +133,7 @@ fn init_takes_profiles_and_roles_and_asks_for_the_rest() {
 }
 
 #[test]
-fn init_takes_no_profile_that_a_script_may_switch() {
+fn init_infers_no_scope_from_a_default_profile_or_one_shared_by_environments() {
     let workspace = Example::empty();
     write_policy(&workspace, "usual", r#"profile = "default""#);
     write_policy(&workspace, "shared", r#"profile = "deploy""#);
@@ -148,7 +152,7 @@ fn init_takes_no_profile_that_a_script_may_switch() {
 }
 
 #[test]
-fn the_job_that_plans_can_name_its_account() {
+fn scope_option_sets_the_account_of_a_plan_unless_the_provider_contradicts_it() {
     let workspace = copied_stack();
     let change = json!({
         "address": "aws_iam_policy.p", "mode": "managed", "type": "aws_iam_policy", "name": "p",
@@ -191,7 +195,7 @@ fn the_job_that_plans_can_name_its_account() {
 }
 
 #[test]
-fn export_has_no_label() {
+fn scope_labels_do_not_change_the_export() {
     let workspace = copied_stack();
     write_policy(&workspace, "c", "");
     let export = || run(workspace.root(), &["export", "--format", "json"]).out;
@@ -208,7 +212,7 @@ fn export_has_no_label() {
 }
 
 #[test]
-fn shared_backend_files_do_not_prove_two_environments() {
+fn shared_backend_files_cause_a_duplicate_only_if_both_are_known_to_be_used() {
     let workspace = Example::empty();
     for name in ["blog", "shop"] {
         workspace.write(
@@ -238,11 +242,13 @@ fn shared_backend_files_do_not_prove_two_environments() {
         codes(&check(&workspace, &[]))
     };
     assert_eq!(codes_with(""), "");
-    let both = "stack \"services/scanner@blog\" { tool = \"tofu\" }\n\
-                stack \"services/scanner@shop\" { tool = \"tofu\" }\n";
+    let both = indoc! {r#"
+        stack "services/scanner@blog" { tool = "tofu" }
+        stack "services/scanner@shop" { tool = "tofu" }
+    "#};
     assert_eq!(codes_with(both), "duplicate-identity");
 
-    // A file with the key serves only one directory.
+    // A backend file that sets the state key can only belong to one directory.
     let write_keys = |block: &str, key: &str| {
         workspace.write(
             "services/scanner/main.tf",
@@ -278,7 +284,7 @@ fn shared_backend_files_do_not_prove_two_environments() {
 }
 
 #[test]
-fn no_message_shows_the_stand_in_of_a_label() {
+fn messages_never_show_the_internal_placeholder_for_a_scope_label() {
     let topic = indoc! {r#"
         resource "aws_sns_topic" "t" { name = "sales" }
         resource "aws_sns_topic_policy" "t" { arn = aws_sns_topic.t.arn }
@@ -289,6 +295,7 @@ fn no_message_shows_the_stand_in_of_a_label() {
         workspace.write(&format!("{name}/topic.tf"), topic);
     }
     workspace.write("gantrycd.hcl", "scopes = { aws = \"live/a\" }\n");
+    // Internally, a label appears in an ID as `‹label›`.
     let out = check(&workspace, &[]).out;
     assert!(
         out.contains("uploads` (`aws_iam_policy`") && !out.contains('‹'),

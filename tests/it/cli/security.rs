@@ -1,4 +1,5 @@
-//! Tests the guarantees that `docs/reference/security.md` makes about repositories and state.
+//! Tests the guarantees that `docs/reference/security.md` makes about repositories and state. The
+//! tests plant `not-a-real-secret` in their inputs, and `run` fails if the output contains it.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -12,6 +13,7 @@ use indoc::{formatdoc, indoc};
 use crate::cli::inputs::{state, two_stacks};
 use crate::cli::{binary, run};
 
+/// The commands that are documented as read-only.
 const READING_COMMANDS: [&[&str]; 8] = [
     &["init", "--dry-run"],
     &["check"],
@@ -23,9 +25,9 @@ const READING_COMMANDS: [&[&str]; 8] = [
     &["affected", "a/main.tf"],
 ];
 
-/// The lines of `strace -f` that start a call, except those that open a file for reading.
+/// Returns the lines of `strace -f` output that start a system call, except read-only opens.
 fn calls_that_do_not_read(trace: &str) -> Vec<&str> {
-    // `???(` is no call: the process has ended before strace could inspect one of its threads.
+    // `???(` isn't a call. It means that the process exited before strace could inspect a thread.
     let call = regex::Regex::new(r"^\d+ +\w+\(").unwrap();
     // The first call starts the binary.
     let calls = trace.lines().skip(1).filter(|line| call.is_match(line));
@@ -33,7 +35,7 @@ fn calls_that_do_not_read(trace: &str) -> Vec<&str> {
 }
 
 #[test]
-fn only_the_calls_of_a_trace_count() {
+fn strace_parser_keeps_only_calls_that_are_not_reads() {
     let trace = indoc! {r#"
         7     execve("gantrycd-ls", ["gantrycd-ls"], 0x7ffd /* 9 vars */) = 0
         8     openat(AT_FDCWD, "a/main.tf", O_RDONLY|O_CLOEXEC <unfinished ...>
@@ -47,7 +49,7 @@ fn only_the_calls_of_a_trace_count() {
 
 #[test]
 #[ignore = "needs strace"]
-fn reading_commands_start_no_program_open_no_connection_and_change_no_file() {
+fn read_only_commands_never_run_programs_use_the_network_or_change_files() {
     tools::require(&["strace"]);
     let (workspace, scratch) = (two_stacks(), Example::empty());
     workspace.write(
@@ -69,7 +71,12 @@ fn reading_commands_start_no_program_open_no_connection_and_change_no_file() {
     );
     workspace.write(
         ".github/workflows/w.yml",
-        "jobs:\n  j:\n    steps:\n      - run: ./program\n",
+        indoc! {"
+            jobs:
+              j:
+                steps:
+                  - run: ./program
+        "},
     );
     workspace.write(".git/HEAD", "ref: refs/heads/main\n");
     for arguments in READING_COMMANDS {
@@ -117,7 +124,7 @@ fn a_finding_can_quote_a_linked_file_but_not_the_environment() {
 }
 
 #[test]
-fn secrets_of_a_state_are_neither_printed_nor_stored() {
+fn secrets_in_state_are_neither_printed_nor_stored() {
     let workspace = two_stacks();
     workspace.write("saved", state("b"));
     run(workspace.root(), &["import-state", "b", "saved"]);
@@ -140,7 +147,7 @@ fn secrets_of_a_state_are_neither_printed_nor_stored() {
 }
 
 #[test]
-fn a_syntax_error_does_not_quote_a_file_of_values() {
+fn a_syntax_error_does_not_quote_backend_files_or_terragrunt_inputs() {
     for (file, text) in [
         ("a/prod.tfbackend", "password = \"not-a-real-secret\n"),
         (
@@ -175,7 +182,7 @@ fn a_syntax_error_does_not_quote_a_file_of_values() {
 }
 
 #[test]
-fn an_error_does_not_quote_a_state() {
+fn errors_about_malformed_state_do_not_quote_its_contents() {
     let workspace = two_stacks();
     for text in [
         "not-a-real-secret",
@@ -196,7 +203,7 @@ fn an_error_does_not_quote_a_state() {
 }
 
 #[test]
-fn a_link_cannot_redirect_a_stored_state() {
+fn a_symlink_cannot_redirect_cached_state_outside_the_workspace() {
     for (link, target, code) in [
         (".gantrycd", "", 2),
         (".gantrycd/state", "", 2),
@@ -217,8 +224,10 @@ fn a_link_cannot_redirect_a_stored_state() {
 }
 
 #[test]
-fn a_report_quotes_no_line_of_a_variable_file_or_a_data_file() {
+fn reports_never_quote_lines_from_variable_or_data_files() {
     let json = r#"{"realm": "a/b!", "word": "Winter2024"}"#;
+    // Each case is a file, its content, the realm tag's expression, and text that the report must
+    // contain. `Winter2024` is the password that it must not contain.
     for (file, text, realm, expected) in [
         ("ci.auto.tfvars.json", json, "var.realm", "in `realm`"),
         (

@@ -9,7 +9,8 @@ use super::{json, run};
 
 const SUBNET: &str = "subnet-0123456789abcdef0";
 
-/// `web` uses a subnet of `net` through a sensitive value, and `net` reads the state of `web`.
+/// Creates stack `web`, which uses a subnet from stack `net` through a sensitive attribute. `net`
+/// reads the state of `web`, so the use would close a cycle if it were an ordinary dependency.
 fn workspace() -> Example {
     let workspace = Example::empty();
     let reader = indoc! {r#"
@@ -41,6 +42,7 @@ fn workspace() -> Example {
     workspace
 }
 
+/// Returns the output of `command`, which must succeed without revealing the sensitive subnet ID.
 #[track_caller]
 fn print(workspace: &Example, command: &str) -> String {
     let result = run(workspace.root(), &Vec::from_iter(command.split(' ')));
@@ -54,7 +56,7 @@ fn document(workspace: &Example, command: &str) -> Value {
 }
 
 #[test]
-fn explain_shows_both_sides_of_a_use() {
+fn explain_shows_a_reference_by_id_on_both_the_consumer_and_the_owner() {
     let workspace = workspace();
     for (subject, expected) in [
         (
@@ -95,7 +97,7 @@ fn explain_shows_both_sides_of_a_use() {
 }
 
 #[test]
-fn each_format_of_the_graph_has_the_use_outside_of_any_cycle() {
+fn every_graph_format_shows_a_reference_by_id_without_forming_a_cycle() {
     let workspace = workspace();
     for (format, expected) in [
         ("dot", r#""web" -> "net" [label="1 use""#),
@@ -124,7 +126,7 @@ fn each_format_of_the_graph_has_the_use_outside_of_any_cycle() {
 }
 
 #[test]
-fn a_use_is_no_cycle_and_changes_neither_the_export_nor_the_affected_stacks() {
+fn a_reference_by_id_does_not_change_check_affected_or_export() {
     let workspace = workspace();
     assert!(print(&workspace, "check").starts_with("0 errors, 0 warnings, 0 notes"));
     assert_eq!(print(&workspace, "affected --order ."), "web\nnet\n");

@@ -1,10 +1,7 @@
-//! Tests that references within real state files are still detected when the two resources are
-//! split into separate stacks.
-//!
-//! Terraform records each resource's dependencies in the state. If a resource's attributes also
-//! contain the ID or name of one of its dependencies, the test puts each of the two in its own
-//! stack and deletes the dependency's block. A finding should then name the consumer. At most 3% of
-//! the kinds of references may be missed.
+//! Tests that references within real state files are still detected across stacks. Wherever a
+//! resource's attributes contain the ID or name of one of its recorded dependencies, the test puts
+//! the two in separate stacks and deletes the dependency's block. A finding should then name the
+//! consumer. At most 3% of the kinds of references may be missed.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -17,10 +14,10 @@ use serde_json::Value;
 
 use crate::cli::{json, run};
 
-/// The attributes by which other resources know an object.
+/// The attributes by which other resources refer to an object.
 const NAMES: [&str; 3] = ["arn", "id", "name"];
 
-/// The attributes that describe a resource, or name its own object.
+/// The attributes that describe or name a resource's own object, and so aren't references.
 const NO_REFERENCES: [&str; 7] = [
     "arn",
     "description",
@@ -31,14 +28,14 @@ const NO_REFERENCES: [&str; 7] = [
     "tags_all",
 ];
 
-/// One instance, with the resource around it.
+/// One resource instance in a state file. `block` is the entry in `resources` that contains it.
 #[derive(Clone)]
 struct Resource {
     block: Value,
     instance: Value,
 }
 
-/// An attribute of `user` has an id or a name of `owner`.
+/// A reference in which `attribute` of the consumer, `user`, contains the ID or name of `owner`.
 struct Reference {
     user: Resource,
     attribute: String,
@@ -50,7 +47,7 @@ impl Resource {
         self.block[key].as_str().unwrap_or_default()
     }
 
-    /// As `dependencies` spells it, which has no keys.
+    /// Returns the address without instance keys, as it appears in `dependencies`.
     fn address(&self) -> String {
         let modules = self.text("module").split(['[', ']']).step_by(2);
         let address = [
@@ -68,7 +65,8 @@ impl Resource {
             .filter_map(|key| self.instance["attributes"][key].as_str())
     }
 
-    /// A setting, such as the policy of a bucket, has the id of its object.
+    /// Returns whether this is an AWS object with its own ARN. A setting such as a bucket policy
+    /// isn't, because it reuses the ID of the object that it configures.
     fn is_object(&self) -> bool {
         self.text("mode") == "managed"
             && self.text("type").starts_with("aws_")
@@ -78,6 +76,7 @@ impl Resource {
                 .is_some_and(|arn| !arn.is_empty())
     }
 
+    /// Returns a state file that contains only this instance.
     fn to_state(&self, lineage: &str) -> String {
         let instance = json!({ "attributes": self.instance["attributes"] });
         let resource = json!({
@@ -89,6 +88,7 @@ impl Resource {
     }
 }
 
+/// Returns whether `text` is one of the strings in `value`, including embedded JSON but not tags.
 fn has_text(value: &Value, text: &str) -> bool {
     match value {
         Value::String(own) if own.starts_with(['{', '[']) => {
@@ -104,14 +104,14 @@ fn has_text(value: &Value, text: &str) -> bool {
     }
 }
 
-/// The states in the files below a path, also those inside of a case.
+/// Returns all states under `path`, including those embedded in fixture files.
 fn read_states(path: &Path) -> Vec<Value> {
     if let Ok(entries) = fs::read_dir(path) {
         let mut paths = Vec::from_iter(entries.map(|entry| entry.unwrap().path()));
         paths.sort();
         return paths.iter().flat_map(|path| read_states(path)).collect();
     }
-    // No rule compares the account of an emulator.
+    // An emulator's all-zero account is never compared, so replace it with an ordinary one.
     let text = fs::read_to_string(path)
         .unwrap_or_default()
         .replace("000000000000", "111122223333");
@@ -123,7 +123,7 @@ fn read_states(path: &Path) -> Vec<Value> {
         .collect()
 }
 
-/// Adds the first reference of each kind.
+/// Adds the first reference of each kind in `state`. A kind is `TYPE.ATTRIBUTE -> OWNER_TYPE`.
 fn add_references(state: &Value, kinds: &mut BTreeMap<String, Reference>) {
     let mut resources = Vec::new();
     for block in state["resources"].as_array().into_iter().flatten() {
@@ -138,7 +138,7 @@ fn add_references(state: &Value, kinds: &mut BTreeMap<String, Reference>) {
             owner.is_object() && has_text(&user.instance["dependencies"], &owner.address())
         });
         for owner in owners {
-            // A name of several objects does not show which one is meant.
+            // A name that several objects share doesn't show which of them is meant.
             let is_unique = |name: &&str| {
                 let objects = resources.iter().filter(|it| it.is_object());
                 objects
@@ -174,7 +174,9 @@ fn add_references(state: &Value, kinds: &mut BTreeMap<String, Reference>) {
     }
 }
 
-fn is_named(reference: &Reference) -> bool {
+/// Splits a reference into two stacks and deletes the owner's block. Returns whether a finding in
+/// the owner's stack points to the consumer.
+fn is_detected(reference: &Reference) -> bool {
     let Reference {
         user,
         attribute,
@@ -211,7 +213,7 @@ fn is_named(reference: &Reference) -> bool {
 }
 
 #[test]
-fn a_finding_names_the_user_for_nearly_each_kind_of_reference() {
+fn nearly_all_kinds_of_real_references_are_detected_across_stacks() {
     let (tests, mut kinds) = (
         Path::new(env!("CARGO_MANIFEST_DIR")).join("tests"),
         BTreeMap::new(),
@@ -223,7 +225,7 @@ fn a_finding_names_the_user_for_nearly_each_kind_of_reference() {
     }
     let missed = kinds
         .par_iter()
-        .filter(|(_, reference)| !is_named(reference));
+        .filter(|(_, reference)| !is_detected(reference));
     let missed: Vec<_> = missed.map(|(kind, _)| kind).collect();
     println!("of {} kinds, these are missed: {missed:#?}", kinds.len());
     assert!(kinds.len() >= 50 && missed.len() * 100 <= kinds.len() * 3);

@@ -5,16 +5,17 @@ use indoc::{formatdoc, indoc};
 
 use crate::cli::{json, run};
 
+/// Creates the units `dev/q` and `prod/q`, which share a local module, and `prod/vpc`, whose
+/// registry module isn't downloaded. `more` has a stack file with a remote source that can't be
+/// read.
 fn workspace() -> Example {
     let workspace = Example::empty();
-    let include = indoc! {r#"
-        include {
-          path = find_in_parent_folders("root.hcl")
-        }
-    "#};
     let unit = |source: &str, rest: &str| {
         formatdoc! {r#"
-            {include}terraform {{
+            include {{
+              path = find_in_parent_folders("root.hcl")
+            }}
+            terraform {{
               source = "{source}"
             }}
             {rest}"#}
@@ -97,7 +98,7 @@ fn affected_lists_the_units_that_read_or_copy_a_file() {
 }
 
 #[test]
-fn check_and_status_say_what_is_unknown() {
+fn check_and_status_report_undownloaded_modules_and_unread_stack_files() {
     let workspace = workspace();
     let text = run(workspace.root(), &["check", "--details"]).out;
     assert!(
@@ -144,7 +145,7 @@ fn a_declared_dependency_is_in_the_export_and_the_graph() {
 }
 
 #[test]
-fn a_wrong_plan_of_a_unit_gets_the_commands_of_terragrunt() {
+fn an_invalid_plan_for_a_unit_suggests_the_terragrunt_command() {
     let refused = run(workspace().root(), &["check", "--plan", "dev/q=root.hcl"]);
     assert_eq!(refused.code, Some(2));
     assert!(
@@ -157,7 +158,7 @@ fn a_wrong_plan_of_a_unit_gets_the_commands_of_terragrunt() {
 }
 
 #[test]
-fn the_environment_variables_that_would_complete_a_unit_are_named() {
+fn status_names_the_environment_variables_that_a_unit_needs() {
     let workspace = workspace();
     let unit = indoc! {r#"
         terraform {
@@ -172,7 +173,7 @@ fn the_environment_variables_that_would_complete_a_unit_are_named() {
 }
 
 #[test]
-fn a_dependency_without_an_owner_says_why() {
+fn graph_says_why_a_dependency_is_unresolved() {
     let workspace = workspace();
     let text = indoc! {r#"
         terraform { source = "../../modules/q" }
@@ -192,12 +193,13 @@ fn a_dependency_without_an_owner_says_why() {
         let line = it["source"]["range"]["start"]["line"].as_u64().unwrap();
         (line, it["reasons"][0]["code"].as_str().unwrap())
     });
+    let line_of = |part: &str| text.lines().position(|it| it.contains(part)).unwrap() as u64;
     assert_eq!(
         Vec::from_iter(found),
         [
-            (2, "no-stack"),
-            (3, "unknown-address"),
-            (8, "unknown-address")
+            (line_of("absent"), "no-stack"),
+            (line_of("unknown"), "unknown-address"),
+            (line_of("run_cmd"), "unknown-address")
         ]
     );
     assert_eq!(
@@ -207,13 +209,15 @@ fn a_dependency_without_an_owner_says_why() {
 }
 
 #[test]
-fn a_file_that_does_not_parse_fails_the_check_of_the_units_that_need_it() {
+fn a_syntax_error_fails_only_the_units_that_read_the_file() {
     let nested = indoc! {r#"
         stack "s" {
           source = "../catalog"
           path = "s"
         }
     "#};
+    // Each case is the broken file, a path whose check should fail, and one whose check should
+    // pass.
     for (file, failing, passing) in [
         ("root.hcl", "dev/q", "more"),
         ("prod/env.hcl", "prod/q", "dev/q"),

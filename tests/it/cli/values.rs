@@ -6,6 +6,7 @@ use indoc::indoc;
 
 use super::{json, run};
 
+/// A stack and a Terragrunt unit that both use the module `m`. Each `#- PATH` line starts a file.
 const FILES: &str = indoc! {r#"
     #- m/main.tf
     variable "stage" {}
@@ -41,6 +42,7 @@ fn explain_prints_a_value_and_its_source() {
         ("live/a/var.env", "\"prod\""),
         ("var.env", "\"prod\""),
         ("live/unit/local.team", "\"WEB\""),
+        // The unit doesn't set `stage`, so that part of the string is unknown.
         ("live/unit/local.name", "\"shop-${…}\""),
     ] {
         let report = json(&explain(subject, "json"));

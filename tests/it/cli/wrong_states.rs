@@ -23,7 +23,7 @@ fn backend(key: &str) -> String {
     "#}
 }
 
-/// A resource as `show -json` prints it.
+/// Builds an AWS resource called `name`, in the format of `terraform show -json`.
 fn resource(address: &str, name: &str) -> Value {
     let parts = Vec::from_iter(address.rsplit('.'));
     let service = parts[1].split('_').nth(1).unwrap();
@@ -46,11 +46,13 @@ fn queue() -> Value {
     resource("aws_sqs_queue.q", "jobs")
 }
 
+/// Builds a state with these resources, in the format of `terraform show -json`.
 fn shown(resources: &[Value]) -> Value {
     json!({ "format_version": "1.0", "values": { "root_module": { "resources": resources } } })
 }
 
-/// A plan without changes.
+/// Builds a plan without changes. `blocks` are the addresses in its configuration, and `prior` is
+/// its prior state. The `year` 2000 makes it older than any cached state, and 2999 newer.
 fn plan(blocks: &[&str], prior: &[Value], year: u32) -> Value {
     let blocks = blocks.iter();
     let blocks = blocks.map(|it| json!({ "address": it, "provider_config_key": "aws" }));
@@ -61,7 +63,8 @@ fn plan(blocks: &[&str], prior: &[Value], year: u32) -> Value {
     })
 }
 
-/// `a` manages a topic, which `b` reads. `b` manages a queue.
+/// A workspace with cached state, in which stack `a` manages a topic, and stack `b` looks up that
+/// topic and manages a queue.
 struct TwoStacks(Example);
 
 impl TwoStacks {
@@ -77,6 +80,7 @@ impl TwoStacks {
         stacks
     }
 
+    /// Writes a stack's configuration, with `key` as its S3 backend key.
     fn configure(&self, stack: &str, key: &str, blocks: &[&str]) {
         let text = backend(key) + &blocks.concat();
         self.0.write(&format!("{stack}/main.tf"), text);
@@ -86,12 +90,14 @@ impl TwoStacks {
         run(self.0.root(), &Vec::from_iter(command.split(' ')))
     }
 
+    /// Runs `import-state`. `arguments` is the stack's name, optionally followed by flags.
     fn import(&self, arguments: &str, state: &Value) -> Run {
         self.0.write("input", state.to_string());
         self.run(&format!("import-state {arguments} input"))
     }
 
-    fn edit_inventory(&self, stack: &str, edit: impl FnOnce(&mut Value)) {
+    /// Edits the JSON of a stack's cached state, and clears its checksum.
+    fn edit_cached_state(&self, stack: &str, edit: impl FnOnce(&mut Value)) {
         let path = format!(".gantrycd/state/{stack}.json");
         let mut inventory: Value = self.0.read(&path).parse().unwrap();
         inventory["checksum"].take();
@@ -99,6 +105,7 @@ impl TwoStacks {
         self.0.write(&path, inventory.to_string());
     }
 
+    /// Asserts that `command` exits with `code`, and prints `text` on either stream.
     #[track_caller]
     fn expect(&self, command: &str, code: i32, text: &str) {
         let done = self.run(command);
@@ -108,7 +115,7 @@ impl TwoStacks {
 }
 
 #[test]
-fn a_plan_that_does_not_fit_leaves_the_predicted_error() {
+fn a_plan_that_does_not_match_the_stack_cannot_hide_a_predicted_error() {
     let stacks = TwoStacks::new();
     stacks.configure("a", "a", &[]);
     let other_topic = resource("aws_sns_topic.t", "other");
@@ -146,7 +153,7 @@ fn an_old_plan_is_refused_and_a_newer_one_passes() {
         stacks.0.write("plan", plan.to_string());
         stacks.expect("check --plan a=plan --require-states", code, text);
     };
-    // An apply has added the queue since the state was stored.
+    // The queue isn't in the cached state, so an apply must have added it since.
     check(&[TOPIC, &own_queue], plan(&both, &objects, 2000), 0, "");
     check(
         &[TOPIC, &own_queue],
@@ -168,14 +175,14 @@ fn an_old_plan_is_refused_and_a_newer_one_passes() {
         2,
         "older than this stack's state",
     );
-    // An apply has destroyed the queue since then.
+    // The plan is newer than the cached state, so an apply must have destroyed the queue since.
     check(&[TOPIC], plan(&both[1..], &objects[1..], 2999), 0, "");
 }
 
 #[test]
 fn a_plan_from_before_the_deletion_of_an_output_is_refused() {
     let stacks = TwoStacks::new();
-    stacks.edit_inventory("a", |it| it["outputs"] = json!(["arn"]));
+    stacks.edit_cached_state("a", |it| it["outputs"] = json!(["arn"]));
     let mut plan = plan(&["aws_sns_topic.t"], &[topic()], 2999);
     plan["configuration"]["root_module"]["outputs"] = json!({ "arn": {} });
     stacks.0.write("plan", plan.to_string());
@@ -186,7 +193,7 @@ fn a_plan_from_before_the_deletion_of_an_output_is_refused() {
 }
 
 #[test]
-fn the_first_plan_of_a_stack_passes() {
+fn the_first_plan_of_a_new_stack_satisfies_require_states() {
     let stacks = TwoStacks::new();
     stacks.configure("new", "new", &[&TOPIC.replace("pages", "new")]);
     let plan = plan(&["aws_sns_topic.t"], &[], 2000);
@@ -195,7 +202,7 @@ fn the_first_plan_of_a_stack_passes() {
 }
 
 #[test]
-fn a_stored_state_does_not_hide_a_changed_key() {
+fn cached_state_does_not_hide_a_changed_backend_key() {
     let stacks = TwoStacks::new();
     stacks.configure("b", "a", &[QUEUE]);
     stacks.expect("check", 1, "destroys 1 resource managed by stack `a`");
@@ -206,7 +213,8 @@ fn a_stored_state_does_not_hide_a_changed_key() {
     );
     stacks.expect("status", 0, "is from s3:b/b: run `gantrycd-ls refresh b`");
 
-    // Other arguments, an unknown key and a missing block do not prove another address.
+    // An unrelated argument, an unknown key or a missing backend doesn't prove that the state
+    // moved.
     for text in [
         backend("b").replace("bucket", "encrypt = true\nbucket"),
         backend("b").replace(r#"key = "b""#, ""),
@@ -230,9 +238,9 @@ fn a_stored_state_does_not_hide_a_changed_key() {
 }
 
 #[test]
-fn the_digest_of_an_address_is_stable_and_an_inventory_needs_none() {
+fn backend_digest_is_stable_and_cached_state_without_one_is_accepted() {
     let stacks = TwoStacks::new();
-    stacks.edit_inventory("b", |inventory| {
+    stacks.edit_cached_state("b", |inventory| {
         assert_eq!(
             inventory["backend"].take(),
             json!({ "address": "s3:b/b", "digest": "5cc4026ce54b6d6a866847df5052b8d9" })
@@ -243,7 +251,7 @@ fn the_digest_of_an_address_is_stable_and_an_inventory_needs_none() {
 }
 
 #[test]
-fn the_query_of_an_address_is_stored_nowhere() {
+fn a_token_in_a_backend_url_is_never_written_to_disk() {
     let (stacks, cache) = (TwoStacks::new(), Example::empty());
     let configure = |query: &str| {
         let address = format!(r#"address = "https://h.test/a?{query}""#);
@@ -264,7 +272,7 @@ fn the_query_of_an_address_is_stored_nowhere() {
     };
     configure("env=1&private_token=hidden-heron");
     stacks.import("a", &shown(&[topic()]));
-    // The cache takes only files that are some seconds old.
+    // Files are only cached once they are a few seconds old.
     gantrycd_support::tools::wait_until("the stacks are cached", || {
         let mut check = binary(stacks.0.root(), &["check"]);
         check.env_remove("GANTRYCD_LS_NO_CACHE");
@@ -282,6 +290,7 @@ fn the_query_of_an_address_is_stored_nowhere() {
     stacks.expect(&required, 2, "the backend of stack `a` has changed");
 }
 
+/// Returns the concatenated contents of all files under `directory`.
 fn read_all(directory: &std::path::Path) -> String {
     let mut walk = ignore::WalkBuilder::new(directory);
     let files = walk.standard_filters(false).build().flatten();
@@ -290,7 +299,7 @@ fn read_all(directory: &std::path::Path) -> String {
 }
 
 #[test]
-fn an_import_that_loses_most_objects_needs_force() {
+fn importing_state_that_lacks_most_known_objects_requires_force() {
     let stacks = TwoStacks::new();
     let before = stacks.0.read(".gantrycd/state/b.json");
     let other_environment = shown(&[resource("aws_sqs_queue.q", "jobs-dev")]);
@@ -308,8 +317,8 @@ fn an_import_that_loses_most_objects_needs_force() {
     assert_eq!(stacks.import("b@dev", &other_environment).code, Some(0));
     assert_eq!(stacks.import("b --force", &other_environment).code, Some(0));
 
-    // The lineage proves that the stack was destroyed.
-    stacks.edit_inventory("b", |it| {
+    // An empty state with the same lineage shows that the stack really was destroyed.
+    stacks.edit_cached_state("b", |it| {
         it["state"] = json!({ "lineage": "l", "serial": 1 })
     });
     let destroyed = json!({ "version": 4, "lineage": "l", "serial": 2, "resources": [] });
@@ -317,7 +326,7 @@ fn an_import_that_loses_most_objects_needs_force() {
 }
 
 #[test]
-fn an_import_that_loses_the_readers_of_a_stack_without_objects_needs_force() {
+fn importing_state_that_lacks_a_stacks_only_data_sources_requires_force() {
     let stacks = TwoStacks::new();
     let reads = |name| shown(&[resource("data.aws_sns_topic.t", name)]);
     assert_eq!(stacks.import("b --force", &reads("pages")).code, Some(0));
@@ -328,7 +337,7 @@ fn an_import_that_loses_the_readers_of_a_stack_without_objects_needs_force() {
 }
 
 #[test]
-fn a_left_over_file_is_no_current_state() {
+fn a_leftover_local_state_or_plan_does_not_satisfy_require_states() {
     let local = json!({ "version": 4, "lineage": "old", "serial": 1, "resources": [] });
     for (file, content) in [
         ("b/terraform.tfstate", local),
@@ -352,7 +361,7 @@ fn a_left_over_file_is_no_current_state() {
 }
 
 #[test]
-fn an_external_path_must_match_a_file() {
+fn require_states_fails_if_an_external_state_path_matches_no_file() {
     let stacks = TwoStacks::new();
     let settings = indoc! {r#"
         states {
@@ -367,7 +376,7 @@ fn an_external_path_must_match_a_file() {
 }
 
 #[test]
-fn the_copy_of_a_deleted_stack_is_named_and_can_be_deleted() {
+fn cached_state_of_a_deleted_stack_is_reported_and_removed_by_refresh_force() {
     let stacks = TwoStacks::new();
     stacks.import("b", &shown(&[topic(), queue()]));
     std::fs::remove_dir_all(stacks.0.path("b")).unwrap();
@@ -387,14 +396,14 @@ fn the_copy_of_a_deleted_stack_is_named_and_can_be_deleted() {
 }
 
 #[test]
-fn the_older_state_of_a_former_owner_gets_the_advice_to_refresh() {
+fn refresh_is_suggested_if_the_former_owner_has_the_older_cached_state() {
     let stacks = TwoStacks::new();
     stacks.configure("a", "a", &[]);
     stacks.configure("b", "b", &[TOPIC, QUEUE]);
     stacks.import("b", &shown(&[topic(), queue()]));
     for (older, newer) in [("a", "b"), ("b", "a")] {
-        stacks.edit_inventory(older, |it| it["cached_at"] = json!(1000));
-        stacks.edit_inventory(newer, |it| it["cached_at"] = json!(2000));
+        stacks.edit_cached_state(older, |it| it["cached_at"] = json!(1000));
+        stacks.edit_cached_state(newer, |it| it["cached_at"] = json!(2000));
         let checked = stacks.run("check");
         assert!(checked.out.contains("destroys"), "{checked:?}");
         assert_eq!(checked.out.contains("gantrycd-ls refresh a`"), older == "a");
@@ -402,7 +411,7 @@ fn the_older_state_of_a_former_owner_gets_the_advice_to_refresh() {
 }
 
 #[test]
-fn a_local_state_has_no_age() {
+fn max_age_does_not_apply_to_local_state() {
     let stacks = TwoStacks::new();
     stacks.0.write(
         "gantrycd.hcl",

@@ -1,5 +1,5 @@
-//! Tests that baselines and `allow` comments track each consumer affected by a conflict, so that
-//! suppressing one doesn't hide the others.
+//! Tests that baselines and `allow` comments track each consumer affected by a conflict between
+//! stacks, so that suppressing one doesn't hide the others. Findings are written as `STACK CODE`.
 
 use indoc::{formatdoc, indoc};
 
@@ -7,6 +7,7 @@ use super::*;
 
 const NONE: [&str; 0] = [];
 
+/// Writes `base.json`, and asserts that it suppresses all current findings.
 fn write_baseline(workspace: &Example) {
     run(
         workspace.root(),
@@ -15,8 +16,8 @@ fn write_baseline(workspace: &Example) {
     assert_eq!(new_findings(workspace), NONE);
 }
 
-/// Makes the baseline that of a release without `conflicts`.
-fn age_baseline(workspace: &Example) {
+/// Rewrites the baseline in the format of older releases, which had no `conflicts` field.
+fn downgrade_baseline(workspace: &Example) {
     let mut baseline: Value = serde_json::from_str(&workspace.read("base.json")).unwrap();
     baseline
         .as_object_mut()
@@ -26,11 +27,13 @@ fn age_baseline(workspace: &Example) {
     workspace.write("base.json", baseline.to_string());
 }
 
+/// Returns the findings that the baseline doesn't suppress.
 fn new_findings(workspace: &Example) -> Vec<String> {
     reported(workspace, &["--baseline", "base.json"])
 }
 
-/// `a` deletes a topic that `count` stacks read.
+/// Creates a workspace in which stack `a` deletes a topic that `count` stacks look up. They are
+/// named `r00`, `r01` and so on.
 fn with_readers(count: usize) -> Example {
     let workspace = workspace();
     write_with_state(&workspace, "a", "", &[topic("aws_sns_topic.t", "pages")]);
@@ -39,7 +42,8 @@ fn with_readers(count: usize) -> Example {
 }
 
 #[test]
-fn a_baseline_accepts_fewer_readers_but_no_further_one() {
+fn a_baseline_tolerates_a_removed_consumer_but_reports_an_added_one() {
+    // A finding lists at most 20 related locations, so some of these consumers aren't listed.
     let workspace = with_readers(22);
     write_baseline(&workspace);
     write_with_state(&workspace, "r00", "", &[]);
@@ -49,12 +53,13 @@ fn a_baseline_accepts_fewer_readers_but_no_further_one() {
 }
 
 #[test]
-fn comments_allow_the_harm_only_if_each_victim_has_one() {
+fn a_breaking_change_is_suppressed_only_if_every_consumer_has_an_allow_comment() {
     let workspace = with_readers(22);
     let report = check(&workspace, &[]);
     let fixes = report["findings"][0]["fixes"].as_array().unwrap();
     assert!(fixes.iter().all(|fix| !fix.to_string().contains("allow")));
     for number in 0..22 {
+        // The finding remains while the last consumer has no comment.
         if number == 21 {
             assert_eq!(reported(&workspace, &[]), ["a breaks-reader"]);
         }
@@ -74,6 +79,7 @@ const BACKEND: &str = indoc! {r#"
     }
 "#};
 
+/// Returns [`BACKEND`] followed by a topic resource for each name.
 fn topics(names: &[&str]) -> String {
     let block = |name| {
         formatdoc! {r#"
@@ -85,7 +91,8 @@ fn topics(names: &[&str]) -> String {
     BACKEND.to_owned() + &String::from_iter(names.iter().map(block))
 }
 
-/// `a` has three topics. `copy` has its backend key, and keeps some of them.
+/// Writes stack `a` with the topics `x`, `y` and `z`, and stack `copy`, which has the same backend
+/// key but only declares the topics in `kept`. Applying `copy` would destroy the others.
 fn write_copy(workspace: &Example, kept: &[&str]) {
     let names = ["x", "y", "z"];
     let rows = names.map(|name| topic(&format!("aws_sns_topic.{name}"), name));
@@ -94,7 +101,7 @@ fn write_copy(workspace: &Example, kept: &[&str]) {
 }
 
 #[test]
-fn each_further_resource_that_a_shared_state_loses_is_new() {
+fn a_baseline_reports_each_additional_resource_destroyed_through_shared_state() {
     let workspace = workspace();
     write_copy(&workspace, &["x", "y"]);
     write_baseline(&workspace);
@@ -112,11 +119,11 @@ fn each_further_resource_that_a_shared_state_loses_is_new() {
 }
 
 #[test]
-fn an_older_baseline_says_that_it_may_hide_victims() {
+fn an_older_baseline_warns_that_it_may_hide_newly_affected_resources() {
     let workspace = workspace();
     write_copy(&workspace, &["x", "y"]);
     write_baseline(&workspace);
-    age_baseline(&workspace);
+    downgrade_baseline(&workspace);
     let check = || run(workspace.root(), &["check", "--baseline", "base.json"]);
     assert_eq!((check().code, &*check().err), (Some(0), ""));
     write_copy(&workspace, &["x"]);
@@ -124,7 +131,9 @@ fn an_older_baseline_says_that_it_may_hide_victims() {
     assert!(check().err.contains(warning));
 }
 
-/// Each stack has a notification for one bucket. Newer states record its Terraform identity.
+/// Writes stacks that all manage the notification of the same bucket. Each entry is a stack's name
+/// and whether its state records Terraform's resource identity, as newer states do. The conflict is
+/// reported as `duplicate-identity` if it does, and as `same-slot` otherwise.
 fn write_notifications(workspace: &Example, stacks: &[(&str, bool)]) {
     for (stack, has_identity) in stacks {
         let code = indoc! {r#"
@@ -143,14 +152,14 @@ fn write_notifications(workspace: &Example, stacks: &[(&str, bool)]) {
 }
 
 #[test]
-fn a_baseline_accepts_a_conflict_under_either_code() {
+fn a_baseline_still_suppresses_a_conflict_whose_finding_code_changes() {
     for (had_identity, is_older) in [(false, false), (true, false), (false, true), (true, true)] {
         let workspace = workspace();
         write_notifications(&workspace, &[("a", had_identity), ("b", had_identity)]);
         let before = reported(&workspace, &[]);
         write_baseline(&workspace);
         if is_older {
-            age_baseline(&workspace);
+            downgrade_baseline(&workspace);
         }
         write_notifications(&workspace, &[("a", !had_identity), ("b", !had_identity)]);
         let mut codes = [before, reported(&workspace, &[])].map(|it| it.join(", "));
@@ -167,7 +176,7 @@ fn a_baseline_accepts_a_conflict_under_either_code() {
 }
 
 #[test]
-fn a_baseline_accepts_states_that_gain_their_identities_one_by_one() {
+fn a_baseline_survives_states_gaining_resource_identities_one_by_one() {
     let workspace = workspace();
     write_notifications(&workspace, &[("a", false), ("b", false), ("c", false)]);
     write_baseline(&workspace);

@@ -1,5 +1,6 @@
-//! Tests that a path argument selects stacks, whose findings are reported even if the block is
-//! outside that path, for example in a shared module.
+//! Tests that a path argument to `check` selects stacks, whose findings are reported even if the
+//! block is outside that path, for example in a shared module. Findings are written as
+//! `STACK CODE`.
 
 use indoc::{formatdoc, indoc};
 
@@ -13,6 +14,8 @@ const MODULE: &str = indoc! {r#"
 "#};
 const NONE: [&str; 0] = [];
 
+/// Writes a stack that calls [`MODULE`]. Its topic is named `recorded` in the state and `planned`
+/// in the configuration.
 fn call_module(workspace: &Example, stack: &str, recorded: &str, planned: &str) {
     let call = formatdoc! {r#"
         module "m" {{
@@ -25,7 +28,8 @@ fn call_module(workspace: &Example, stack: &str, recorded: &str, planned: &str) 
     write_with_state(workspace, stack, &call, &[row]);
 }
 
-/// `live/a` renames the topic of `live/b` through a module that `live/c` also calls.
+/// Creates a workspace in which `live/a` renames a topic that `live/b` looks up. The topic is
+/// declared in a module that the unrelated stack `live/c` also calls.
 fn renamed_in_module() -> Example {
     let workspace = workspace();
     call_module(&workspace, "live/a", "pages", "other");
@@ -35,7 +39,7 @@ fn renamed_in_module() -> Example {
 }
 
 #[test]
-fn a_stack_answers_for_its_harm_in_a_shared_module() {
+fn breaking_change_in_a_shared_module_is_reported_for_the_stack_that_causes_it() {
     let workspace = renamed_in_module();
     for path in [".", "live", "live/a", "live/a/main.tf", "modules"] {
         assert_eq!(
@@ -51,7 +55,7 @@ fn a_stack_answers_for_its_harm_in_a_shared_module() {
 }
 
 #[test]
-fn a_unit_answers_for_its_harm_in_its_source() {
+fn breaking_change_in_a_terragrunt_source_is_reported_for_the_unit() {
     let workspace = workspace();
     workspace.write("modules/m/main.tf", format!("{PROVIDER}{MODULE}"));
     write_with_state(
@@ -77,7 +81,7 @@ fn a_unit_answers_for_its_harm_in_its_source() {
 }
 
 #[test]
-fn problems_outside_of_the_paths_are_counted() {
+fn summary_counts_problems_outside_the_checked_paths() {
     let workspace = renamed_in_module();
     let inside = run(&workspace.path("live/c"), &["check"]);
     assert_eq!(inside.code, Some(0));
@@ -103,12 +107,12 @@ fn problems_outside_of_the_paths_are_counted() {
 }
 
 #[test]
-fn each_stack_of_a_shared_block_answers_for_its_duplicate() {
+fn duplicate_in_a_shared_module_is_reported_for_each_stack_involved() {
     let workspace = workspace();
     call_module(&workspace, "live/a", "pages", "pages");
     call_module(&workspace, "live/b", "pages", "pages");
     call_module(&workspace, "live/c", "own", "own");
-    // Its block is in a module that is not installed.
+    // `live/d` manages the same topic through a module that isn't installed.
     let call = indoc! {r#"
         module "m" {
           source = "acme/topic/aws"
@@ -130,8 +134,10 @@ fn each_stack_of_a_shared_block_answers_for_its_duplicate() {
     assert_eq!(reported(&workspace, &["live/c"]), NONE);
 }
 
+/// `aws_iam_policy_attachment` is authoritative, so applying `a` removes the attachment that `b`
+/// adds.
 #[test]
-fn a_new_entry_answers_for_the_list_that_removes_it() {
+fn exclusive_list_conflict_is_reported_for_the_stack_adding_an_entry_until_applied() {
     let workspace = workspace();
     let arn = "arn:aws:iam::111122223333:policy/read";
     let list = formatdoc! {r#"
@@ -167,7 +173,7 @@ fn a_new_entry_answers_for_the_list_that_removes_it() {
 }
 
 #[test]
-fn other_findings_of_a_module_count_only_for_their_stacks() {
+fn module_findings_are_reported_only_for_the_stacks_they_apply_to() {
     let workspace = workspace();
     let module = indoc! {r#"
         variable "realm" {}
@@ -179,6 +185,7 @@ fn other_findings_of_a_module_count_only_for_their_stacks() {
         }
     "#};
     workspace.write("modules/m/main.tf", module);
+    // Both stacks get the `null` tag, but only `b` passes a realm that is malformed by a space.
     for (stack, realm) in [("a", "b"), ("b", " b")] {
         let call = formatdoc! {r#"
             module "m" {{
@@ -203,7 +210,7 @@ fn other_findings_of_a_module_count_only_for_their_stacks() {
 }
 
 #[test]
-fn fixes_stay_within_the_paths() {
+fn fix_does_not_edit_files_outside_the_checked_paths() {
     let workspace = renamed_in_module();
     let typo = MODULE.replace(
         "resource",
@@ -221,7 +228,7 @@ fn fixes_stay_within_the_paths() {
 
 #[cfg(unix)]
 #[test]
-fn each_stack_answers_for_a_linked_file() {
+fn duplicate_in_a_symlinked_file_is_reported_for_each_stack_that_links_it() {
     let workspace = workspace();
     let block = indoc! {r#"
         resource "aws_sns_topic" "t" {

@@ -1,4 +1,6 @@
-//! Tests that the graph and the Markdown summary show the same breaking changes as the findings.
+//! Tests that the graph and the Markdown summary show the same breaking changes as the findings. In
+//! the graph's JSON, `harms` lists the breaking changes, and `when` is `until-applied` for a
+//! duplicate or dependency that the next apply resolves safely, or `now` if it doesn't.
 
 use indoc::indoc;
 
@@ -10,6 +12,7 @@ const TOPIC: &str = indoc! {r#"
       name = "pages"
     }
 "#};
+/// Removes the topic from the state without destroying it.
 const FORGET: &str = indoc! {"
     removed {
       from = aws_sns_topic.t
@@ -27,7 +30,8 @@ fn graph_json(workspace: &Example) -> Value {
     serde_json::from_str(&graph(workspace, "json")).unwrap()
 }
 
-/// `a` and `b` manage one topic, and `a` now has this code.
+/// Creates stacks `a` and `b`, which have the same topic in their state. `code` is the current
+/// configuration of `a`.
 fn duplicate(code: &str) -> Example {
     let workspace = workspace();
     for (stack, code) in [("a", code), ("b", TOPIC)] {
@@ -42,7 +46,8 @@ fn duplicate(code: &str) -> Example {
 }
 
 #[test]
-fn only_an_apply_that_keeps_the_object_resolves_a_duplicate() {
+fn graph_shows_a_duplicate_as_resolved_only_if_the_apply_keeps_the_object() {
+    // Deleting the block and renaming the topic both destroy it.
     for code in ["", &TOPIC.replace("pages", "other")] {
         let workspace = duplicate(code);
         let drawn = graph_json(&workspace);
@@ -69,7 +74,7 @@ fn only_an_apply_that_keeps_the_object_resolves_a_duplicate() {
 }
 
 #[test]
-fn a_broken_reader_is_not_resolved() {
+fn graph_does_not_show_a_broken_dependency_as_resolved() {
     let workspace = workspace();
     write_reader(&workspace, "b");
     for (code, when) in [("", "now"), (FORGET, "until-applied")] {
@@ -81,8 +86,9 @@ fn a_broken_reader_is_not_resolved() {
 
 #[test]
 #[ignore = "slow"]
-fn the_graph_has_the_worst_harm_of_each_incident() {
+fn graph_and_check_report_the_same_breaking_changes_for_each_incident() {
     for (name, workspace, checked) in incidents() {
+        // The graph's `harms` leaves out `overwrites`, which is the mildest kind.
         let harms = |list: &Value| {
             let all = list.as_array().unwrap().iter();
             let harms = all.filter_map(|it| it["harm"].as_str().map(str::to_owned));
@@ -98,7 +104,7 @@ fn the_graph_has_the_worst_harm_of_each_incident() {
 }
 
 #[test]
-fn markdown_names_the_cause_also_if_only_the_victim_is_checked() {
+fn markdown_names_the_cause_even_if_only_the_affected_stack_is_checked() {
     let arguments = ["check", "b", "--format", "markdown"];
     let markdown = run(duplicate("").root(), &arguments).out;
     let cause =

@@ -1,10 +1,12 @@
-//! Tests for breaking changes whose effect is uncertain. A consumer that can't be evaluated
-//! produces a warning, and one that has already been destroyed produces a note.
+//! Tests for breaking changes whose effect is uncertain. Stack `a` deletes something that stack `b`
+//! consumes. A consumer that can't be evaluated produces a warning instead of an error, and one
+//! that has already been destroyed produces a note.
 
 use indoc::indoc;
 
 use super::*;
 
+/// A call to a registry module that isn't installed.
 const REMOTE_CALL: &str = indoc! {r#"
     module "m" {
       source = "org/m/aws"
@@ -17,7 +19,7 @@ const STATE_READER: &str = indoc! {r#"
     }
 "#};
 
-/// The options for each way to check `a`.
+/// The options for four ways to check stack `a`, with and without a path and a saved plan.
 const RUNS: [&[&str]; 4] = [
     &[],
     &["a"],
@@ -25,7 +27,8 @@ const RUNS: [&[&str]; 4] = [
     &["a", "--plan", "a=plan.txt", "--require-states"],
 ];
 
-/// `a` has deleted the block of a resource and its output `old`. Its plan is in `plan.txt`.
+/// Creates stack `a`, whose state has `resource` and the output `old` although its configuration no
+/// longer declares them. The matching saved plan is in `plan.txt`.
 fn deleted(resource: Value) -> Example {
     let workspace = workspace();
     write_with_state(&workspace, "a", "", std::slice::from_ref(&resource));
@@ -58,7 +61,8 @@ fn deleted_topic() -> Example {
     deleted(topic("aws_sns_topic.t", "pages"))
 }
 
-/// Each run reports one finding in `a`, with this severity and a message that has `reason`.
+/// Asserts that each of [`RUNS`] reports exactly one finding in stack `a`, with this severity and a
+/// message that contains `reason`.
 #[track_caller]
 fn assert_reported(workspace: &Example, severity: &str, reason: &str) {
     for options in RUNS {
@@ -74,7 +78,7 @@ fn assert_reported(workspace: &Example, severity: &str, reason: &str) {
 }
 
 #[test]
-fn a_reader_that_cannot_be_evaluated_gives_a_warning() {
+fn a_consumer_that_cannot_be_evaluated_produces_a_warning() {
     let by_variable = READER.replace("\"pages\"", "\"${var.env}pages\"") + "variable \"env\" {}\n";
     for (code, module, reason) in [
         (REMOTE_CALL, "module.m.", "`module.m` is not installed"),
@@ -93,7 +97,7 @@ fn a_reader_that_cannot_be_evaluated_gives_a_warning() {
 }
 
 #[test]
-fn a_reader_in_a_unit_that_is_not_downloaded_gives_a_warning() {
+fn a_consumer_in_an_undownloaded_terragrunt_module_produces_a_warning() {
     let workspace = deleted_topic();
     write_reader(&workspace, "b");
     workspace.remove("b/main.tf");
@@ -111,7 +115,7 @@ fn a_reader_in_a_unit_that_is_not_downloaded_gives_a_warning() {
 }
 
 #[test]
-fn a_read_of_an_output_in_broken_text_gives_a_warning() {
+fn an_output_reference_with_a_syntax_error_produces_a_warning() {
     let workspace = deleted_topic();
     let broken = indoc! {"
         locals {
@@ -124,7 +128,7 @@ fn a_read_of_an_output_in_broken_text_gives_a_warning() {
 }
 
 #[test]
-fn an_attachment_in_a_module_that_is_not_installed_gives_a_warning() {
+fn an_attachment_in_an_uninstalled_module_produces_a_warning() {
     let arn = "arn:aws:iam::111122223333:policy/p";
     let workspace = deleted(resource(
         "aws_iam_policy.p",
@@ -139,7 +143,7 @@ fn an_attachment_in_a_module_that_is_not_installed_gives_a_warning() {
 }
 
 #[test]
-fn a_teardown_in_the_right_order_passes() {
+fn deleting_an_object_passes_once_its_consumer_has_been_destroyed() {
     let by_id = READER.replace("name = \"", "arn = \"arn:aws:sns:eu-west-1:111122223333:");
     let by_output = [
         STATE_READER,
@@ -155,6 +159,7 @@ fn a_teardown_in_the_right_order_passes() {
         write_with_state(&workspace, "b", &code, &[]);
         assert_reported(&workspace, "error", "The next apply");
 
+        // A higher serial shows that the stack has been applied before, so it was destroyed.
         let state = workspace.read("b/terraform.tfstate");
         workspace.write(
             "b/terraform.tfstate",
@@ -175,12 +180,13 @@ fn a_teardown_in_the_right_order_passes() {
 }
 
 #[test]
-fn the_text_has_one_report_for_each_missing_output() {
+fn text_and_markdown_group_references_to_the_same_missing_output() {
     let workspace = deleted_topic();
     let read = |line: &str| {
         let (local, output) = line.split_once(' ').unwrap();
         format!("  {local} = data.terraform_remote_state.a.outputs.{output}\n")
     };
+    // Each entry is a local value and the output it reads. `never` has never existed.
     let reads = ["a never", "b never", "c never", "d old", "e old"]
         .map(read)
         .concat();
@@ -193,6 +199,7 @@ fn the_text_has_one_report_for_each_missing_output() {
         let text = run(workspace.root(), &["check", "--format", format]).out;
         assert_eq!(text.matches(code).count(), 1, "{text}");
         assert!(text.contains("1 error, 1 warning, 0 notes"), "{text}");
+        // The five local values are on these lines, below the provider and the data source.
         for line in 9..=13 {
             let is_shown = text.contains(&format!("{line} |   "))
                 || text.contains(&format!("b/main.tf:{line}"));
@@ -205,7 +212,7 @@ fn the_text_has_one_report_for_each_missing_output() {
 }
 
 #[test]
-fn a_comment_in_broken_text_decides_no_finding() {
+fn keywords_in_a_comment_inside_a_syntax_error_do_not_change_findings() {
     for comment in ["", "# provider required_providers"] {
         let workspace = workspace();
         let code = indoc! {r#"

@@ -1,5 +1,6 @@
 //! Tests for inputs that are symbolic links, pipes, or paths that the user has no permission to
-//! read.
+//! read. In `two_stacks()`, stack `a` manages a bucket and `b` has no state yet, so a `DUPLICATE`
+//! result shows that the state which a test gave to `b` was read.
 
 use std::fs::{self, Permissions};
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, symlink};
@@ -10,6 +11,7 @@ use indoc::formatdoc;
 
 use super::*;
 
+/// Creates a symlink at `path`, along with its parent directories.
 fn link(workspace: &Example, path: &str, target: impl AsRef<std::path::Path>) {
     let path = workspace.path(path);
     fs::create_dir_all(path.parent().unwrap()).unwrap();
@@ -17,7 +19,7 @@ fn link(workspace: &Example, path: &str, target: impl AsRef<std::path::Path>) {
 }
 
 #[test]
-fn a_linked_state_is_the_state_of_its_stack() {
+fn symlinked_state_belongs_to_the_stack_that_contains_the_link() {
     let outside = Example::empty();
     outside.write("states/blue/terraform.tfstate", state("b"));
     outside.write("shown", shown_state());
@@ -45,7 +47,7 @@ fn a_linked_state_is_the_state_of_its_stack() {
 }
 
 #[test]
-fn a_linked_state_proves_a_destruction() {
+fn a_destruction_is_detected_from_symlinked_state() {
     let workspace = two_stacks();
     workspace.write("b/main.tf", "locals {}\n");
     workspace.write("states/b.tfstate", state("b"));
@@ -59,7 +61,7 @@ fn a_linked_state_proves_a_destruction() {
 }
 
 #[test]
-fn two_stacks_with_one_state_file_have_no_duplicates() {
+fn stacks_linked_to_one_state_file_report_shared_state_instead_of_duplicates() {
     let workspace = two_stacks();
     link(&workspace, "b/terraform.tfstate", "../a/terraform.tfstate");
     link(&workspace, "a/latest.tfstate", "terraform.tfstate");
@@ -70,15 +72,19 @@ fn two_stacks_with_one_state_file_have_no_duplicates() {
 }
 
 #[test]
-fn a_reader_may_name_the_link_or_its_target() {
+fn remote_state_path_may_name_the_symlink_or_its_target() {
     let workspace = two_stacks();
     workspace.write("states/b.tfstate", state("b"));
     link(&workspace, "b/terraform.tfstate", "../states/b.tfstate");
     for path in ["../b/terraform.tfstate", "../states/b.tfstate"] {
-        let config = format!("  backend = \"local\"\n  config = {{ path = {path:?} }}\n");
         workspace.write(
             "a/read.tf",
-            format!("data \"terraform_remote_state\" \"b\" {{\n{config}}}\n"),
+            formatdoc! {r#"
+                data "terraform_remote_state" "b" {{
+                  backend = "local"
+                  config = {{ path = "{path}" }}
+                }}
+            "#},
         );
         let graph = json(&run(workspace.root(), &["graph", "--format", "json"]));
         assert_eq!(graph["dependencies"][0]["owner"], "b", "{path}");
@@ -86,7 +92,7 @@ fn a_reader_may_name_the_link_or_its_target() {
 }
 
 #[test]
-fn linked_inventories_and_external_states_are_read() {
+fn symlinked_cached_and_external_state_is_read() {
     let outside = Example::empty();
     outside.write("real/b.tfstate", state("b"));
     link(&outside, "linked/b.tfstate", "../real/b.tfstate");
@@ -113,7 +119,7 @@ fn linked_inventories_and_external_states_are_read() {
 }
 
 #[test]
-fn a_broken_link_is_a_finding() {
+fn a_broken_symlink_is_reported_as_unreadable() {
     for (path, code) in [
         ("b/terraform.tfstate", "unreadable-state"),
         ("b/state.json", "unreadable-state"),
@@ -130,7 +136,7 @@ fn a_broken_link_is_a_finding() {
 }
 
 #[test]
-fn pipes_are_skipped() {
+fn named_pipes_are_skipped() {
     let workspace = two_stacks();
     workspace.write("b/terraform.tfstate", state("b"));
     workspace.write(".gantrycd/schemas/real.json", "");
@@ -153,15 +159,15 @@ fn pipes_are_skipped() {
     assert_eq!(codes(&workspace), DUPLICATE);
 }
 
-/// The exit code and all output of `check` while a path is closed. Root may read everything, so
-/// another user then runs it.
+/// Runs `check` with all permissions removed from the path `closed`, and returns the exit code and
+/// all output. Root can read everything, so it runs the command as `nobody` instead.
 fn check_without_access(workspace: &Example, closed: &str) -> (Option<i32>, String) {
     let set_mode = |path: &str, mode| {
         fs::set_permissions(workspace.path(path), Permissions::from_mode(mode)).unwrap();
     };
     let mut command = crate::cli::binary(workspace.root(), &["check"]);
     if workspace.root().metadata().unwrap().uid() == 0 {
-        // The other user may be unable to reach the original.
+        // `nobody` may not have access to the build directory, so run a copy of the binary.
         fs::copy(command.get_program(), workspace.path("program")).unwrap();
         set_mode(".", 0o755);
         command = Command::new(workspace.path("program"));
@@ -175,7 +181,7 @@ fn check_without_access(workspace: &Example, closed: &str) -> (Option<i32>, Stri
     set_mode(closed, 0);
     let done = loop {
         match command.output() {
-            // A child of another test can still have the copy open.
+            // A process forked by another test may still have the copy open for writing.
             Err(error) if error.kind() == std::io::ErrorKind::ExecutableFileBusy => {}
             done => break done.unwrap(),
         }
@@ -188,7 +194,7 @@ fn check_without_access(workspace: &Example, closed: &str) -> (Option<i32>, Stri
 }
 
 #[test]
-fn check_fails_if_it_may_not_read_something() {
+fn check_fails_when_permission_to_read_an_input_is_denied() {
     let workspace = two_stacks();
     workspace.write(
         ".gantrycd/state/b.json",

@@ -1,10 +1,13 @@
 //! Tests for reading our own files, such as settings and baselines, when they are damaged or saved
-//! with Windows encodings and line endings.
+//! with Windows encodings and line endings. In `two_stacks()`, stacks `a` and `b` manage the same
+//! bucket, which is reported as `DUPLICATE` once `b` has state.
 
 use indoc::indoc;
 
 use super::*;
 
+/// A malformed realm whose finding spans several lines, so that the flagged text includes line
+/// endings.
 const MULTI_LINE_REALM: &str = indoc! {r#"
     resource "aws_vpc" "v" {
       tags = {
@@ -17,7 +20,7 @@ const MULTI_LINE_REALM: &str = indoc! {r#"
 "#};
 
 #[test]
-fn settings_may_be_utf16() {
+fn settings_saved_as_utf16_are_read() {
     let workspace = two_stacks();
     workspace.write("b/terraform.tfstate", state("b"));
     workspace.write("gantrycd.hcl", utf16("\r\n"));
@@ -44,7 +47,7 @@ fn a_fix_keeps_the_encoding_of_a_file() {
 }
 
 #[test]
-fn configuration_in_utf16_is_refused_as_by_terraform() {
+fn utf16_configuration_is_rejected_as_it_is_by_terraform() {
     let workspace = two_stacks();
     workspace.write("b/main.tf", utf16(BUCKET));
     assert_eq!(codes(&workspace), ["unreadable-file"]);
@@ -55,7 +58,7 @@ fn configuration_in_utf16_is_refused_as_by_terraform() {
 }
 
 #[test]
-fn a_baseline_is_read_however_it_was_saved() {
+fn a_baseline_is_read_in_any_encoding_and_with_wrapper_output() {
     let workspace = two_stacks();
     workspace.write("b/terraform.tfstate", state("b"));
     run(workspace.root(), &["check", "--write-baseline", "known"]);
@@ -67,7 +70,7 @@ fn a_baseline_is_read_however_it_was_saved() {
 }
 
 #[test]
-fn a_baseline_does_not_depend_on_line_ends() {
+fn a_baseline_does_not_depend_on_line_endings() {
     let workspace = Example::empty();
     let baselines = ["\n", "\r\n"].map(|line_end| {
         workspace.write("main.tf", MULTI_LINE_REALM.replace('\n', line_end));
@@ -79,7 +82,7 @@ fn a_baseline_does_not_depend_on_line_ends() {
 }
 
 #[test]
-fn a_released_baseline_of_windows_line_ends_still_accepts_its_finding() {
+fn an_old_baseline_for_a_crlf_file_still_suppresses_its_finding() {
     let workspace = Example::empty();
     workspace.write("main.tf", MULTI_LINE_REALM.replace('\n', "\r\n"));
     let baseline = gantrycd_support::released::released("crlf-baseline.json");
@@ -92,7 +95,7 @@ fn a_released_baseline_of_windows_line_ends_still_accepts_its_finding() {
 
 #[cfg(target_os = "linux")]
 #[test]
-fn a_full_standard_error_changes_no_exit_code() {
+fn failing_to_write_to_stderr_does_not_change_the_exit_code() {
     let workspace = two_stacks();
     for (arguments, code) in [
         (&["check", "--stats"][..], 0),
@@ -113,7 +116,7 @@ fn a_full_standard_error_changes_no_exit_code() {
 }
 
 #[test]
-fn a_damaged_cache_of_schemas_or_variables_is_named() {
+fn corrupt_schema_and_github_caches_produce_warnings() {
     let workspace = two_stacks();
     workspace.write(".gantrycd/github.json", r#"{"version": 2}"#);
     workspace.write(".gantrycd/schemas/x.json", "{");

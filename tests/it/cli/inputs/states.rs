@@ -1,5 +1,6 @@
 //! Tests for reading state files, plans and cached state that were saved in different ways or are
-//! damaged.
+//! damaged. In `two_stacks()`, stack `a` manages a bucket and `b` has no state yet, so a
+//! `DUPLICATE` result shows that the state which a test gave to `b` was read.
 
 use std::fs::File;
 
@@ -8,7 +9,7 @@ use indoc::indoc;
 use super::*;
 use crate::cli::binary;
 
-/// A plan after `jq -S`.
+/// Returns a plan with sorted keys, as `jq -S` prints it, so `format_version` doesn't come first.
 fn sorted_plan() -> String {
     let plan = json!({
         "applyable": false, "format_version": "1.2", "planned_values": {},
@@ -18,7 +19,7 @@ fn sorted_plan() -> String {
 }
 
 #[test]
-fn a_state_is_read_however_it_was_saved() {
+fn state_is_read_in_any_encoding_and_with_wrapper_output() {
     let values_first = format!(
         "{{\"values\":{},\"format_version\":\"1.0\"}}\n",
         shown_values()
@@ -39,7 +40,7 @@ fn a_state_is_read_however_it_was_saved() {
 }
 
 #[test]
-fn a_state_is_imported_however_it_was_saved() {
+fn state_is_imported_in_any_encoding_and_with_wrapper_output() {
     for (form, bytes) in saved_forms(&state("b")) {
         let workspace = two_stacks();
         workspace.write("saved", bytes);
@@ -60,7 +61,7 @@ fn a_state_is_imported_however_it_was_saved() {
 }
 
 #[test]
-fn a_plan_is_checked_however_it_was_saved() {
+fn a_plan_is_read_in_any_encoding_and_with_wrapper_output() {
     let workspace = two_stacks();
     let check = || run(workspace.root(), &["check", "--plan", "b=saved"]);
     for (form, bytes) in saved_forms(&sorted_plan()) {
@@ -72,7 +73,7 @@ fn a_plan_is_checked_however_it_was_saved() {
 }
 
 #[test]
-fn a_damaged_state_is_a_finding() {
+fn damaged_state_is_reported_with_its_path_and_the_reason() {
     let (shown, plan) = (shown_state(), sorted_plan());
     for (file, bytes, problem) in [
         ("b/state.json", shown[..shown.len() / 2].into(), "truncated"),
@@ -118,7 +119,7 @@ fn a_damaged_state_is_a_finding() {
 }
 
 #[test]
-fn an_unreadable_state_outside_of_the_checked_path_is_named() {
+fn unreadable_state_outside_the_checked_path_produces_a_warning() {
     let workspace = two_stacks();
     workspace.write("b/terraform.tfstate", "{");
     let checked = run(workspace.root(), &["check", "a"]);
@@ -132,7 +133,7 @@ fn an_unreadable_state_outside_of_the_checked_path_is_named() {
 }
 
 #[test]
-fn other_json_is_no_state() {
+fn unrelated_json_files_are_not_mistaken_for_state() {
     let workspace = two_stacks();
     for (name, text) in [
         (
@@ -167,6 +168,7 @@ fn other_json_is_no_state() {
 
 #[test]
 fn malformed_resources_are_counted_and_the_others_compared() {
+    // Appends `entries` to the list of resources at a JSON pointer.
     let with_malformed = |text: &str, pointer: &str, entries: [Value; 2]| {
         let mut document: Value = serde_json::from_str(text).unwrap();
         let resources = document
@@ -219,7 +221,7 @@ fn malformed_resources_are_counted_and_the_others_compared() {
 }
 
 #[test]
-fn an_ephemeral_resource_is_not_malformed() {
+fn an_ephemeral_resource_in_state_is_not_reported_as_malformed() {
     let workspace = two_stacks();
     for (file, text) in [
         ("b/state.json", shown_state()),
@@ -231,7 +233,7 @@ fn an_ephemeral_resource_is_not_malformed() {
 }
 
 #[test]
-fn companion_files_of_macos_are_skipped() {
+fn macos_appledouble_files_are_skipped() {
     let workspace = two_stacks();
     workspace.write(
         "gantrycd.hcl",
@@ -268,7 +270,8 @@ fn companion_files_of_macos_are_skipped() {
 }
 
 #[test]
-fn import_state_takes_the_path_of_a_stack() {
+fn import_state_accepts_a_relative_path_as_the_stack() {
+    // Each case is the working directory, the argument, and the stack that it should select.
     for (directory, stack, expected) in [
         (".", "b/", "b"),
         (".", "./b", "b"),

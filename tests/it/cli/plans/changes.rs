@@ -1,4 +1,6 @@
 //! Tests each kind of planned change, using small synthetic plans in the same format as real ones.
+//! `harms` returns what the findings say the apply would do to another stack, such as `destroys` or
+//! `overwrites`, or an empty string if it is harmless.
 
 use gantrycd_support::example::Example;
 use indoc::{formatdoc, indoc};
@@ -9,6 +11,7 @@ use crate::cli::run;
 
 const REALM: &str = "gantrycd:resource-identity-realm";
 
+/// Builds a resource named `x` in the format of `terraform show -json`.
 fn resource(kind: &str, values: &Value) -> Value {
     let provider = kind.split('_').next().unwrap();
     json!({
@@ -21,7 +24,8 @@ fn state(resources: &[&Value]) -> Value {
     json!({ "format_version": "1.0", "values": { "root_module": { "resources": resources } } })
 }
 
-/// `live/a` manages an object, and the plan of `live/b` has this change for it.
+/// Creates stack `live/a`, which manages `shared`, and a plan for stack `live/b` that makes
+/// `change` to the same object.
 fn workspace(shared: &Value, mut change: Value) -> Example {
     let example = Example::empty();
     example.write("gantrycd.hcl", "");
@@ -52,10 +56,12 @@ fn user() -> Value {
     )
 }
 
+/// Returns a change that creates an IAM user with the same name as [`user`].
 fn creation() -> Value {
     json!({ "actions": ["create"], "after": { "name": "heron", "path": "/" }, "after_unknown": { "arn": true, "tags_all": true } })
 }
 
+/// Returns one resource named `heron` each for AWS, Google Cloud and Azure.
 fn objects_of_all_clouds() -> [Value; 3] {
     let group = "/subscriptions/12345678-1234-1234-1234-123456789012/resourceGroups/heron";
     [
@@ -72,7 +78,7 @@ fn objects_of_all_clouds() -> [Value; 3] {
 }
 
 #[test]
-fn each_action_has_its_harm_in_all_clouds() {
+fn each_plan_action_reports_the_expected_impact_in_all_three_clouds() {
     for shared in objects_of_all_clouds() {
         let new = json!({ "name": "new" });
         for (change, expected) in [
@@ -110,7 +116,7 @@ fn each_action_has_its_harm_in_all_clouds() {
 }
 
 #[test]
-fn an_update_renames_only_if_the_new_name_is_known() {
+fn an_update_is_reported_as_a_rename_only_if_the_new_name_is_known() {
     let mut after = user()["values"].clone();
     after["name"] = "new".into();
     assert_eq!(
@@ -133,7 +139,7 @@ fn an_update_renames_only_if_the_new_name_is_known() {
 }
 
 #[test]
-fn an_argument_can_keep_the_object() {
+fn deleting_a_resource_with_skip_destroy_is_not_a_destruction() {
     for (skips, expected) in [(true, ""), (false, "destroys")] {
         let values = json!({ "arn": "arn:aws:logs:eu-west-1:111122223333:log-group:x", "skip_destroy": skips });
         let example = workspace(
@@ -145,7 +151,7 @@ fn an_argument_can_keep_the_object() {
 }
 
 #[test]
-fn an_ignore_comment_counts_unless_the_plan_removes_the_object() {
+fn an_ignore_comment_applies_unless_the_plan_deletes_the_object() {
     for (action, code) in [("no-op", 0), ("delete", 1)] {
         let example = workspace(&user(), json!({ "actions": [action] }));
         let block = example.read("live/b/main.tf");
@@ -159,13 +165,15 @@ fn an_ignore_comment_counts_unless_the_plan_removes_the_object() {
 }
 
 #[test]
-fn a_new_object_needs_the_account_and_the_realm_of_its_provider() {
+fn a_created_object_conflicts_only_in_the_same_account_and_realm() {
     let allowed = "allowed_account_ids = [var.account]";
     let realm = formatdoc! {r#"
         {allowed}
         default_tags {{
           tags = {{ {REALM:?} = "lab" }}
         }}"#};
+    // Each case is the provider's arguments, the account in the plan's variables, the expected
+    // harm, and whether the new user can be compared at all.
     for (settings, account, expected, is_compared) in [
         (allowed, "111122223333", "fails", true),
         (allowed, "444455556666", "", true),
@@ -211,7 +219,8 @@ fn a_new_object_needs_the_account_and_the_realm_of_its_provider() {
     }
 }
 
-/// The plan creates the user in `module.m`, with one of two provider configurations.
+/// Creates a plan that adds the user inside `module.m`, using the provider configuration
+/// `provider_key`. The module's existing role reveals the account of `aws`, but not of `aws.other`.
 fn creation_in_module(source: &str, provider_key: &str) -> Example {
     let example = workspace(&user(), creation());
     let providers = indoc! {r#"
@@ -239,8 +248,9 @@ fn creation_in_module(source: &str, provider_key: &str) -> Example {
 }
 
 #[test]
-fn a_module_need_not_be_installed() {
+fn a_planned_conflict_in_an_uninstalled_module_is_reported_on_the_module_call() {
     let found = findings(&creation_in_module("shop/users/aws", "aws"));
+    // The module call is on zero-based line 2, below the two provider blocks.
     let own = found
         .iter()
         .find(|it| it["path"] == "live/b/main.tf")
@@ -256,14 +266,14 @@ fn a_module_need_not_be_installed() {
 }
 
 #[test]
-fn harm_in_a_module_outside_of_the_checked_path_fails() {
+fn a_conflict_in_a_module_outside_the_checked_path_fails_the_check() {
     let example = creation_in_module("../../users", "aws");
     example.write("users/main.tf", example.read("live/a/main.tf"));
     assert_eq!(run_with_plan(&example, "check live/b").code, Some(1));
 }
 
 #[test]
-fn the_creation_of_a_vanished_object_does_not_fail() {
+fn recreating_an_object_deleted_outside_terraform_is_not_predicted_to_fail() {
     let example = creation_in_module("shop/users/aws", "aws");
     edit_plan(&example, |plan| {
         plan["resource_drift"] = plan["resource_changes"].clone();
@@ -274,7 +284,7 @@ fn the_creation_of_a_vanished_object_does_not_fail() {
 
 #[test]
 #[ignore = "slow"]
-fn a_deleted_object_with_a_sensitive_name_is_reported_without_it() {
+fn a_deletion_is_reported_without_revealing_a_sensitive_name() {
     let mut policy = resource(
         "aws_iam_role_policy",
         &json!({ "name": "heron", "role": "r" }),
@@ -296,7 +306,7 @@ fn a_deleted_object_with_a_sensitive_name_is_reported_without_it() {
 }
 
 #[test]
-fn a_destroyed_resource_without_an_identity_is_named() {
+fn a_destroyed_resource_without_an_identity_is_listed_in_a_note() {
     let example = workspace(
         &resource("aws_iam_role_policy", &json!({})),
         json!({ "actions": ["delete"] }),
@@ -327,12 +337,14 @@ fn only_the_plan_decides_whether_an_output_is_deleted() {
 }
 
 #[test]
-fn a_reader_breaks_unless_it_finds_the_new_object() {
+fn a_replacement_breaks_a_data_source_unless_it_finds_the_new_object() {
     let values =
         json!({ "arn": "arn:aws:ec2:eu-west-1:111122223333:security-group/sg-1", "name": "web" });
     let shared = resource("aws_security_group", &values);
     let mut reader = shared.clone();
     reader["mode"] = "data".into();
+    // Each case is the new group's name if the plan knows it, the argument that sets the name, and
+    // the expected harm.
     for (name, argument, expected) in [
         (Some("web"), "name", ""),
         (Some("new"), "name", "breaks"),
@@ -362,7 +374,7 @@ fn a_reader_breaks_unless_it_finds_the_new_object() {
 }
 
 #[test]
-fn a_copied_backend_key_fails_without_any_stored_state() {
+fn a_plan_reveals_a_copied_backend_key_without_any_state() {
     let example = workspace(&user(), json!({ "actions": ["delete"] }));
     let backend = indoc! {r#"
         terraform {
@@ -386,7 +398,7 @@ fn a_copied_backend_key_fails_without_any_stored_state() {
 }
 
 #[test]
-fn the_plan_of_a_renamed_directory_meets_no_copy_of_its_own_state() {
+fn a_renamed_stack_does_not_conflict_with_its_own_old_cached_state() {
     let (user, bucket) = (
         user(),
         resource("aws_s3_bucket", &json!({ "arn": "arn:aws:s3:::logs" })),
@@ -401,7 +413,8 @@ fn the_plan_of_a_renamed_directory_meets_no_copy_of_its_own_state() {
             }}
         "#}
     };
-    // Either the address or all objects must show that it is one state.
+    // `live/a` is renamed to `live/b`. Its old cached state is recognized as the same state if
+    // either the backend key or all objects match.
     for (key, stored, exit_code) in [
         (r#"key = "a""#, vec![&user, &bucket], 0),
         ("", vec![&user], 0),

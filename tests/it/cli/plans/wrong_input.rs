@@ -5,7 +5,7 @@ use super::{case, run_with_plan};
 use crate::cli::run;
 
 #[test]
-fn a_wrong_file_gets_its_cause_and_the_right_command() {
+fn an_unusable_plan_file_is_rejected_with_the_reason_and_the_right_command() {
     let example = case("forget");
     let plan = example.read("plan.json");
     for (content, cause) in [
@@ -56,9 +56,10 @@ fn a_wrong_file_gets_its_cause_and_the_right_command() {
 }
 
 #[test]
-fn only_a_new_minor_version_is_read() {
+fn a_new_minor_plan_format_is_read_but_a_new_major_or_unknown_action_is_not() {
     let example = case("forget");
     let plan = example.read("plan.json");
+    // Each case replaces part of the plan, whose `format_version` is 1.2, and expects an exit code.
     for (old, new, code) in [
         ("\"1.2\"", "\"2.0\"", 2),
         (r#"["forget"]"#, r#"["shred"]"#, 2),
@@ -72,7 +73,7 @@ fn only_a_new_minor_version_is_read() {
 }
 
 #[test]
-fn wrong_options_are_refused() {
+fn invalid_plan_options_are_rejected_with_the_reason() {
     let example = case("forget");
     for (options, cause) in [
         ("plan.json", "expected a stack and a file"),
@@ -107,7 +108,7 @@ fn wrong_options_are_refused() {
 }
 
 #[test]
-fn the_plan_of_another_stack_gets_a_note() {
+fn a_plan_that_belongs_to_another_stack_produces_a_note() {
     let example = case("replace-option");
     example.write("plan.json", case("force-new-argument").read("plan.json"));
     let note = run_with_plan(&example, "check").err;
