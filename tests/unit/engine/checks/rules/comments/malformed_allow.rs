@@ -1,3 +1,7 @@
+//! Tests for `malformed-allow`, which reports a `# gantrycd-ls: allow CODE` suppression comment
+//! whose check code is missing or unknown. In a fixture, `#- path` starts a file, `^^^` marks an
+//! expected finding and `$0` is the cursor.
+
 use gantrycd_support::fixture::{check, check_action};
 use indoc::indoc;
 
@@ -18,7 +22,7 @@ fn missing_and_unknown_codes_are_reported() {
 }
 
 #[test]
-fn a_typo_is_corrected() {
+fn fix_corrects_a_misspelled_check_code() {
     check_action(
         indoc! {"
             #- main.tf

@@ -1,8 +1,12 @@
+//! Tests for `malformed-ignore`, which reports typos in the comment that excludes a resource from
+//! duplicate detection: `# gantrycd:resource-identity: ignore=true`. In a fixture, `#- path` starts
+//! a file, `^^^` marks an expected finding and `$0` is the cursor.
+
 use gantrycd_support::fixture::{TWO_STACKS, check, check_action, check_no_action};
 use indoc::{formatdoc, indoc};
 
 #[test]
-fn misspelled_comments_in_all_positions() {
+fn misspelled_comment_is_reported_in_any_position() {
     check(indoc! {r#"
         #- main.tf
         # gantrycd.resource-identity: ignore=true
@@ -36,9 +40,10 @@ fn silent_for_prose_strings_and_heredocs() {
 }
 
 #[test]
-fn once_in_a_module_of_two_stacks() {
+fn comment_in_a_shared_module_is_reported_once() {
     check(&formatdoc! {"
-        {TWO_STACKS}#- m/main.tf
+        {TWO_STACKS}
+        #- m/main.tf
         locals {{
           # é gantrycd:resource-identity: ignore=yes
               ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ malformed-ignore
@@ -59,31 +64,31 @@ fn fix_writes_the_intended_comment() {
         let marked = format!("#- main.tf\n{}", file(comment));
         check_action(&marked, title, &file(fixed));
     };
-    let ignore = "Write `gantrycd:resource-identity: ignore=true`";
-    let not = "Write `gantrycd:resource-identity: ignore=false`";
+    let write_true = "Write `gantrycd:resource-identity: ignore=true`";
+    let write_false = "Write `gantrycd:resource-identity: ignore=false`";
     check(
         "# $0gantrycd.resource-identity: ignore=true",
-        ignore,
+        write_true,
         "# gantrycd:resource-identity: ignore=true",
     );
     check(
         "# tfsec:ignore:x gantrycd:resource-identity$0: ignore=yes # of team a",
-        ignore,
+        write_true,
         "# tfsec:ignore:x gantrycd:resource-identity: ignore=true # of team a",
     );
     check(
         r#"/*Gantrycd_Resource-Identity IGNORE="Off"$0*/"#,
-        not,
+        write_false,
         "/*gantrycd:resource-identity: ignore=false*/",
     );
     check(
         "//gantrycd:resource-identity: ignore: no$0",
-        not,
+        write_false,
         "//gantrycd:resource-identity: ignore=false",
     );
     check(
         "# gantrycd:resource-identity $0ignore = true, and more",
-        ignore,
+        write_true,
         "# gantrycd:resource-identity: ignore=true, and more",
     );
 }

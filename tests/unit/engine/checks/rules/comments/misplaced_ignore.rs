@@ -1,3 +1,7 @@
+//! Tests for `misplaced-ignore`, which reports an ignore comment that has no effect because it
+//! isn't attached to a `resource` or `data` block. In a fixture, `#- path` starts a file, `^^^`
+//! marks an expected finding and `$0` is the cursor.
+
 use gantrycd_support::fixture::{TWO_STACKS, actions, check, check_action};
 use indoc::{formatdoc, indoc};
 
@@ -7,6 +11,7 @@ fn fix_moves_the_comment_above_its_block() {
         # gantrycd:resource-identity: ignore=true
         resource "aws_vpc" "v" {BODY}
     "#};
+    // Each case is the file before the fix, and what remains of the block's body after it.
     for (before, body) in [
         (
             indoc! {r#"
@@ -47,6 +52,7 @@ fn fix_moves_the_comment_above_its_block() {
         ),
     ] {
         let after = after.replace("BODY", body);
+        // The blank line that separated the comment from its block stays at the top of the file.
         let blank = if before.starts_with('#') { "\n" } else { "" };
         check_action(
             &format!("#- main.tf\n{before}"),
@@ -57,7 +63,7 @@ fn fix_moves_the_comment_above_its_block() {
 }
 
 #[test]
-fn only_removal_without_a_target_block() {
+fn only_removal_is_offered_if_moving_the_comment_would_not_help() {
     for text in [
         indoc! {r#"
             # $0gantrycd:resource-identity: ignore=true
@@ -90,7 +96,7 @@ fn only_removal_without_a_target_block() {
 }
 
 #[test]
-fn at_a_block_of_an_override_file() {
+fn comment_in_an_override_file_is_reported() {
     check(indoc! {r#"
         #- main.tf
         resource "aws_vpc" "v" {}
@@ -102,7 +108,7 @@ fn at_a_block_of_an_override_file() {
 }
 
 #[test]
-fn silent_in_valid_positions() {
+fn comment_attached_to_a_resource_or_data_block_is_not_reported() {
     check(indoc! {r#"
         #- main.tf
         # tfsec:ignore:aws-x
@@ -126,7 +132,7 @@ fn silent_in_valid_positions() {
 }
 
 #[test]
-fn reported_in_other_positions() {
+fn detached_or_nested_comment_is_reported() {
     check(indoc! {r#"
         #- main.tf
         # gantrycd:resource-identity: ignore=true
@@ -160,9 +166,10 @@ fn reported_in_other_positions() {
 }
 
 #[test]
-fn once_in_a_module_of_two_stacks() {
+fn comment_in_a_shared_module_is_reported_once() {
     check(&formatdoc! {"
-        {TWO_STACKS}#- m/main.tf
+        {TWO_STACKS}
+        #- m/main.tf
         locals {{
           # é gantrycd:resource-identity: ignore=true
               ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore

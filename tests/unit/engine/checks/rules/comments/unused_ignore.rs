@@ -1,3 +1,7 @@
+//! Tests for `unused-ignore`, which reports an ignore comment on a resource that has no identity
+//! (such as an ARN) and so could never be reported as a duplicate anyway. In a fixture, `#- path`
+//! starts a file, `^^^` marks an expected finding and `$0` is the cursor.
+
 use gantrycd_checks::{FindingGroup, Problem};
 use gantrycd_support::fixture::{Fixture, check, check_action};
 use indoc::{formatdoc, indoc};
@@ -28,6 +32,7 @@ fn reported_if_no_instance_has_an_identity() {
         oracle_thing.g arn=x provider=registry.terraform.io/hashicorp/oracle
     "#};
     check(text);
+    // The findings are also marked as unnecessary code, which editors fade out.
     let findings = gantrycd_checks::run(&Fixture::new(text).snapshot(), &Default::default());
     assert!(
         findings
@@ -57,6 +62,7 @@ fn silent_if_one_stack_needs_the_comment() {
     };
     let mark = "  ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unused-ignore\n";
     check(&[stack("a", ""), stack("b", ""), module(mark)].concat());
+    // Once the queue has an ARN in one of the stacks, the comment has an effect there.
     let arn = "arn=arn:aws:sqs:eu-west-1:111122223333:q";
     check(&[stack("a", ""), stack("b", arn), module("")].concat());
 }

@@ -1,3 +1,6 @@
+//! Tests for `analysis-limit`, which reports that a stack or workflow is too large to be analyzed
+//! completely. In a fixture, `#- path` starts a file and `^^^` marks an expected finding.
+
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::limits::Limit;
 use gantrycd_base::text::Source;
@@ -24,7 +27,9 @@ fn a_limit_in_an_installed_module_is_reported_at_its_call() {
 }
 
 #[test]
-fn a_workflow_that_applies_a_stack_names_its_limit() {
+fn workflow_that_exceeds_a_limit_is_reported_only_if_it_applies_a_stack() {
+    // Each of these exceeds one limit: a script of over 1 MiB, a chain of 20 scripts that call each
+    // other, and a command that expands a 4 KiB variable 300 times.
     let large = format!("#- s0.sh\n# {}\n", "x".repeat(1 << 20));
     let chain = (0..20).map(|at| format!("#- s{at}.sh\n./s{}.sh\n", at + 1));
     let insertions = format!("echo {}", "${{ env.A }}".repeat(300));
@@ -35,26 +40,29 @@ fn a_workflow_that_applies_a_stack_names_its_limit() {
     ] {
         let mark = format!("^^^^^^^^ analysis-limit: {limit}\n");
         for (last_step, mark) in [("terraform apply", &*mark), ("echo", "")] {
+            let long_value = "a".repeat(4096);
             check(&formatdoc! {"
                 #- main.tf
                 locals {{}}
-                {scripts}#- .github/workflows/w.yml
+                {scripts}
+                #- .github/workflows/w.yml
                 on: push
                 {mark}env:
-                  A: {}
+                  A: {long_value}
                 jobs:
                   j:
                     steps:
                       - run: {command}
                       - run: {last_step}
-            ", "a".repeat(4096)});
+            "});
         }
     }
 }
 
-/// The edited module alone is within the limit, and the results of the other one are reusable.
+/// Each module is within the limit of 50,000 instances on its own. Only `b` is edited, so the
+/// results for `a` can be reused, but its instances must still be included in the total.
 #[test]
-fn an_edit_counts_the_instances_of_unchanged_modules() {
+fn instance_limit_includes_unchanged_modules_after_an_edit() {
     let module = |count: usize| {
         formatdoc! {r#"
             resource "aws_vpc" "v" {{
@@ -62,6 +70,8 @@ fn an_edit_counts_the_instances_of_unchanged_modules() {
             }}
         "#}
     };
+    let large = module(30_000);
+    let small = module(1);
     let fixture = Fixture::new(&formatdoc! {r#"
         #- s/main.tf
         module "a" {{
@@ -74,9 +84,9 @@ fn an_edit_counts_the_instances_of_unchanged_modules() {
         module.a.aws_vpc.v[0] untaggable
         module.b.aws_vpc.v[0] untaggable
         #- a/main.tf
-        {}#- b/main.tf
-        {}"#, module(30_000),
-    module(1)});
+        {large}
+        #- b/main.tf
+        {small}"#});
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     for (count, expected) in [(1, None), (30_000, Some(Limit::Instances)), (2, None)] {
         workspace.open_document(&fixture.path("b/main.tf"), Source::new(&module(count)));

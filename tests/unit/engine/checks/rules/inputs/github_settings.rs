@@ -1,9 +1,13 @@
+//! Tests for `github-settings`, which validates the environments and variables that a repository
+//! declares in `.github/settings.hcl` or `.github/settings.yml`. In a fixture, `#- path` starts a
+//! file, `^^^` marks an expected finding and `$0` is the cursor.
+
 use gantrycd_checks as checks;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::{Fixture, check, check_action};
 use indoc::{formatdoc, indoc};
 
-/// `SEVERITY TEXT: MESSAGE` of each finding, where `TEXT` is underlined.
+/// Describes each finding as `SEVERITY TEXT: MESSAGE`, where `TEXT` is the underlined source text.
 fn findings(files: &str) -> Vec<String> {
     let snapshot = Fixture::new(files).snapshot();
     let findings = checks::run(&snapshot, &Settings::default()).into_iter();
@@ -21,10 +25,12 @@ fn findings(files: &str) -> Vec<String> {
     findings.collect()
 }
 
-/// Checks the items of a section in HCL and YAML, as a list and inside `items`. They have an error
-/// between `«` and `»`, or none.
+/// Checks `items` in the four ways to write a section: in HCL or YAML, and as a plain list or under
+/// an `items` key. Expects an error containing `message` at the text between `«` and `»`, or no
+/// finding if nothing is marked.
 #[track_caller]
 fn check_items(section: &str, items: &str, message: &str) {
+    // Each string is a file extension, followed by the file's contents.
     for file in [
         format!("hcl\n{section} = [{items}]\n"),
         formatdoc! {"
@@ -39,6 +45,7 @@ fn check_items(section: &str, items: &str, message: &str) {
         let mut fixture = "#- .github/settings.".to_owned();
         for line in file.split_inclusive('\n') {
             fixture += &line.replace(['«', '»'], "");
+            // Turn `«…»` into a line of `^^^` marks.
             if let [before, marked, _] = Vec::from_iter(line.split(['«', '»']))[..] {
                 let marks =
                     " ".repeat(before.chars().count()) + &"^".repeat(marked.chars().count());
@@ -76,7 +83,7 @@ fn an_invalid_name_is_underlined_at_exactly_that_name() {
 
 #[test]
 #[rustfmt::skip]
-fn errors_of_variables() {
+fn invalid_variables_are_reported() {
     let long = |count| "x".repeat(count);
     for (items, message) in [
         (r#"{ name: "region", value: 1 }, { name: "«REGION»", value: 2 }"#,
@@ -100,7 +107,7 @@ fn errors_of_variables() {
 
 #[test]
 #[rustfmt::skip]
-fn errors_of_environments() {
+fn invalid_environment_settings_are_reported() {
     let six = r#"{ user: "a" }, "#.repeat(6);
     for (keys, message) in [
         ("variables: { «prune»: true, items: [] }",
@@ -122,18 +129,18 @@ fn errors_of_environments() {
 }
 
 #[test]
-fn scopes_have_a_maximum_number_of_variables() {
-    let beyond = |count| {
+fn too_many_variables_in_a_repository_or_environment_are_reported() {
+    let one_more_than = |count| {
         let items = (0..count).map(|number| format!(r#"{{ name: "V{number}", value: 1 }}, "#));
         String::from_iter(items) + r#"{ name: "«LAST»", value: 1 }"#
     };
-    check_items("variables", &beyond(500), "at most 500");
-    let environment = format!(r#"{{ name: "a", variables: [{}] }}"#, beyond(100));
+    check_items("variables", &one_more_than(500), "at most 500");
+    let environment = format!(r#"{{ name: "a", variables: [{}] }}"#, one_more_than(100));
     check_items("environments", &environment, "at most 100");
 }
 
 #[test]
-fn errors_of_sections_and_files() {
+fn invalid_sections_and_conflicting_files_are_reported() {
     check(indoc! {r#"
         #- .github/settings.hcl
         variables = [{ name = "A", value = var.a }]
@@ -168,10 +175,11 @@ fn errors_of_sections_and_files() {
 fn large_variables_are_a_warning_except_on_enterprise_server() {
     let items =
         (1..=6).map(|number| format!("- {{ name: V{number}, value: {} }}\n", "x".repeat(48_000)));
+    let items = String::from_iter(items);
     let file = formatdoc! {"
         #- .github/settings.yml
         variables:
-        {}", String::from_iter(items)};
+        {items}"};
     let warning = "warning V6: Workflows can't see all of the repository's variables: the \
         variables exceed GitHub's limit of 256 KB in total. Help: move some of the variables to \
         environments.";
@@ -182,7 +190,7 @@ fn large_variables_are_a_warning_except_on_enterprise_server() {
 }
 
 #[test]
-fn a_workflow_must_not_use_an_environment_that_is_pruned() {
+fn workflow_that_uses_a_pruned_environment_is_reported() {
     let files = indoc! {"
         #- .github/settings.yml
         environments: { prune: true, items: [{ name: live }] }
@@ -193,10 +201,11 @@ fn a_workflow_must_not_use_an_environment_that_is_pruned() {
           b: { environment: '${{ inputs.name }}' }
           c: { environment: life }
     "};
+    let indent = " ".repeat("  c: { environment: ".len());
     check(&format!(
-        "{files}{:20}^^^^ warning github-settings: `life` is not declared",
-        ""
+        "{files}{indent}^^^^ warning github-settings: `life` is not declared"
     ));
+    // There is no finding without `prune`, or in a reusable workflow.
     check(&files.replace("true", "false"));
     check(&files.replace("push", "workflow_call"));
 }
@@ -231,7 +240,7 @@ fn fixes_remove_a_duplicate_and_escape_a_template() {
         &file("$${HOME}"),
     );
 
-    // `check_action` needs a file without syntax errors
+    // This file has a syntax error, which `check_action` can't handle, so apply the fix directly.
     let fixture = Fixture::new(&format!(
         "#- .github/settings.hcl\n{}",
         file("$${{ a }} ${{ vars.B }}")
@@ -246,8 +255,9 @@ fn fixes_remove_a_duplicate_and_escape_a_template() {
 
 #[test]
 #[rustfmt::skip]
-fn yaml_whose_meaning_would_be_lost_is_an_error() {
+fn multiple_documents_tags_and_missing_values_in_yaml_are_errors() {
     let policy = "error deployment_branch_policy: `deployment_branch_policy` has no value";
+    // Each case is the file and the start of its finding, or "" if the file is valid.
     for (text, expected) in [
         ("---\nvariables: [{ name: A, value: '!a' }]\n...\n# end", ""),
         ("labels: [é]\nenvironments: []\n---\nvariables: []", "error ---: Multiple YAML documents \

@@ -5,8 +5,10 @@ use gantrycd_support::fixture::{Fixture, run_check};
 use indoc::{formatdoc, indoc};
 
 #[test]
-fn values_that_other_blocks_hide_from_all_stacks_are_reported() {
+fn setting_that_other_blocks_override_for_every_stack_is_reported() {
     let (x, y) = ("variables = { x = 1 }", "variables = { y = 1 }");
+    // Each case is the setting in a `live/*` block, the label and setting of a later block that
+    // takes precedence, and the key that is reported as unused, if any.
     #[rustfmt::skip]
     let cases = [
         (x, "live/{a,b}", y, Some("variables")),
@@ -24,8 +26,10 @@ fn values_that_other_blocks_hide_from_all_stacks_are_reported() {
         "#};
         let text = formatdoc! {r#"
             #- live/a/main.tf
-            {stack}#- live/b/main.tf
-            {stack}#- gantrycd.hcl
+            {stack}
+            #- live/b/main.tf
+            {stack}
+            #- gantrycd.hcl
             stack "live/*" {{ {first} }}
             stack "{label}" {{ {second} }}
         "#};

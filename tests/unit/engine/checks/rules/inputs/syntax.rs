@@ -1,8 +1,11 @@
+//! Tests for `syntax`, which reports syntax errors in Terraform files. In a fixture, `#- path`
+//! starts a file and `^^^` marks an expected finding.
+
 use gantrycd_support::fixture::check;
 use indoc::{formatdoc, indoc};
 
 #[test]
-fn unclosed_delimiters() {
+fn unclosed_quotes_brackets_heredocs_and_comments_are_reported() {
     check(indoc! {r#"
         #- a.tf
         resource "aws_vpc" "quote" {
@@ -47,7 +50,7 @@ fn unclosed_block_is_reported_at_its_brace() {
 }
 
 #[test]
-fn one_finding_for_each_block() {
+fn only_the_first_error_in_each_block_is_reported() {
     check(indoc! {r#"
         #- main.tf
         locals {
@@ -64,7 +67,8 @@ fn one_finding_for_each_block() {
 }
 
 #[test]
-fn only_a_hint_for_terraform_0_11() {
+fn error_is_only_a_hint_if_all_callers_require_terraform_0_11() {
+    // This module uses syntax that was only valid before Terraform 0.12.
     let old = indoc! {r#"
         #- m/main.tf
         resource "aws_vpc" "v" {
@@ -103,7 +107,7 @@ fn only_a_hint_for_terraform_0_11() {
 }
 
 #[test]
-fn invalid_json() {
+fn invalid_json_is_reported() {
     check(indoc! {r#"
         #- main.tf.json
         { "resource": [ }
@@ -112,14 +116,14 @@ fn invalid_json() {
 }
 
 #[test]
-fn one_finding_for_a_binary_file() {
+fn binary_file_is_reported_only_once() {
     let text = "#- terraform.tfvars\n\0BINARY\0\u{1}{]\n\u{2}) ${\n\"x\n= =\n";
     let fixture = gantrycd_support::fixture::Fixture::new(text);
     let findings = gantrycd_checks::run(&fixture.snapshot(), &Default::default());
     assert_eq!(findings.len(), 1, "{findings:#?}");
 }
 
-/// Found in public repositories.
+/// These forms of block comment occur in public repositories.
 #[test]
 fn silent_for_commented_out_blocks() {
     let old = indoc! {r#"

@@ -1,3 +1,6 @@
+//! Tests that `unreadable-file` reports the files that a stack needs but that can't be decoded, and
+//! that the findings are updated as files change on disk.
+
 use gantrycd_analysis::Analyzer;
 use gantrycd_checks::CheckRunner;
 use gantrycd_inputs::settings::Settings;
@@ -5,7 +8,7 @@ use gantrycd_support::fixture::Fixture;
 use indoc::indoc;
 
 #[test]
-fn the_finding_comes_and_goes_with_the_problem() {
+fn findings_are_updated_as_files_become_unreadable_or_readable() {
     let fixture = Fixture::new(indoc! {r#"
         #- a/terraform.tfstate
         aws_vpc.v id=x
@@ -17,11 +20,13 @@ fn the_finding_comes_and_goes_with_the_problem() {
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let settings = Settings::default();
     let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &settings);
+    // Each step writes one file and gives the total number of findings afterwards. Files that start
+    // with `\xff\xfe` are UTF-16, which Terraform can't read.
     for (file, content, expected) in [
         ("a/more.tf", &b"\xff\xfe#\0\n\0"[..], 1),
-        // Terraform accepts such a comment.
+        // Terraform accepts invalid UTF-8 inside a comment.
         ("a/more.tf", b"# \xe9\n", 0),
-        // Nothing shows that a stack gets this file.
+        // No stack is known to use this file until the next step lists it in `var_files`.
         ("a/prod.tfvars", b"\xff\xfe#\0\n\0", 0),
         (
             "gantrycd.hcl",

@@ -1,3 +1,7 @@
+//! Tests for `unreadable-state`, which reports a state file that is corrupt, encrypted or too old,
+//! and for which state is used instead. In a fixture, `#- path` starts a file and `^^^` marks an
+//! expected finding.
+
 use gantrycd_support::fixture::{Fixture, check};
 use indoc::{formatdoc, indoc};
 
@@ -22,7 +26,7 @@ fn reported_at_the_backend_or_at_the_first_file() {
 }
 
 #[test]
-fn reported_at_the_state_without_configuration() {
+fn reported_at_the_state_file_if_the_stack_has_no_configuration() {
     let fixture = Fixture::new("#- a/terraform.tfstate\n{\"version\": 4,\n");
     let findings = gantrycd_checks::run(&fixture.snapshot(), &Default::default());
     assert_eq!(findings.len(), 1);
@@ -30,7 +34,7 @@ fn reported_at_the_state_without_configuration() {
 }
 
 #[test]
-fn rows_of_the_last_readable_state_stay() {
+fn last_readable_state_is_used_while_the_file_is_truncated() {
     let fixture = Fixture::new(indoc! {r#"
         #- a/main.tf
         resource "aws_vpc" "v" {}
@@ -66,12 +70,15 @@ fn rows_of_the_last_readable_state_stay() {
 #[test]
 fn newer_copy_replaces_an_unreadable_state() {
     let encrypted = r#"{"serial": 3, "lineage": "l", "meta": {}, "encrypted_data": "x", "encryption_version": "v0"}"#;
+    // The output of `terraform show -json`.
     let shown = r#"{"format_version": "1.0", "values": {"root_module": {"resources": []}}}"#;
-    let inventory = |cached_at: u64| {
+    let cached_state = |cached_at: u64| {
         format!(
             r#"{{"version": 1, "name": "a", "directory": "a", "workspace": "default", "cached_at": {cached_at}, "state": null, "resources": []}}"#
         )
     };
+    // Each case is the path and contents of a readable state, and the end of the expected message,
+    // if any. The cached states are dated far in the future and far in the past.
     for (copy_path, copy, expected) in [
         (
             "b/state.json",
@@ -79,10 +86,10 @@ fn newer_copy_replaces_an_unreadable_state() {
             Some("the resources in stack `a` are unknown, so they aren't checked for duplicates."),
         ),
         ("a/state.json", shown, None),
-        (".gantrycd/state/a.json", &inventory(4_000_000_000), None),
+        (".gantrycd/state/a.json", &cached_state(4_000_000_000), None),
         (
             ".gantrycd/state/a.json",
-            &inventory(1),
+            &cached_state(1),
             Some("`.gantrycd/state/a.json` is used instead."),
         ),
     ] {
@@ -110,7 +117,7 @@ fn newer_copy_replaces_an_unreadable_state() {
 }
 
 #[test]
-fn silent_for_other_files() {
+fn empty_states_backups_and_backend_metadata_are_not_reported() {
     let fixture = Fixture::new(indoc! {r#"
         #- a/main.tf
         locals {}
@@ -125,25 +132,29 @@ fn silent_for_other_files() {
     assert!(findings.is_empty(), "{findings:#?}");
 }
 
+/// Terraform writes `errored.tfstate` when it can't save the state to the backend.
 #[test]
-fn an_errored_state_of_the_same_lineage_counts_when_it_is_newer() {
+fn errored_tfstate_is_used_only_if_it_is_newer_and_has_the_same_lineage() {
     let state = |lineage: &str, serial: u32, id: &str| {
         format!(
             r#"{{"version": 4, "lineage": "{lineage}", "serial": {serial}, "resources": [{{"mode": "managed", "type": "aws_vpc", "name": "v", "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]", "instances": [{{"attributes": {{"tags": {{"gantrycd:resource-identity": "{id}"}}}}}}]}}]}}"#
         )
     };
+    // Each case is `errored.tfstate`, the ID in the state that is used, and the number of
+    // unreadable states.
     for (errored, expected, unreadable) in [
         (state("l", 8, "new"), "new", 0),
         (state("l", 7, "new"), "old", 0),
         (state("l", 6, "new"), "old", 0),
         (state("other", 9, "new"), "old", 1),
     ] {
+        let regular = state("l", 7, "old");
         let fixture = Fixture::new(&formatdoc! {"
             #- terraform.tfstate
-            {}
+            {regular}
             #- errored.tfstate
             {errored}
-        ", state("l", 7, "old")});
+        "});
         let snapshot = fixture.snapshot();
         let [stack] = Vec::from_iter(snapshot.stacks.plan_all())[..] else {
             panic!("one stack");

@@ -1,10 +1,11 @@
-//! Tests the findings for mistakes in `gantrycd.hcl`.
+//! Tests for `workspace-file`, which reports mistakes in the settings file `gantrycd.hcl`. In a
+//! fixture, `#- path` starts a file, `^^^` marks an expected finding and `$0` is the cursor.
 
 use gantrycd_support::fixture::{Fixture, check, check_action, check_no_action};
 use indoc::{formatdoc, indoc};
 
 #[test]
-fn all_valid_settings() {
+fn valid_settings_are_not_reported() {
     check(indoc! {r#"
         #- gantrycd.hcl
         checks {
@@ -30,7 +31,7 @@ fn all_valid_settings() {
 }
 
 #[test]
-fn keys_that_do_not_exist() {
+fn unknown_blocks_and_keys_are_reported() {
     check(indoc! {r#"
         #- gantrycd.hcl
         state {
@@ -65,7 +66,7 @@ fn keys_that_do_not_exist() {
 }
 
 #[test]
-fn values_of_the_wrong_type() {
+fn values_of_the_wrong_type_are_reported() {
     check(indoc! {r#"
         #- gantrycd.hcl
         checks {
@@ -128,7 +129,7 @@ fn values_of_the_wrong_type() {
 }
 
 #[test]
-fn invalid_globs() {
+fn invalid_globs_are_reported() {
     check(indoc! {r#"
         #- gantrycd.hcl
         checks {
@@ -150,7 +151,7 @@ fn invalid_globs() {
 }
 
 #[test]
-fn labels() {
+fn missing_repeated_and_unmatched_block_labels_are_reported() {
     check(indoc! {r#"
         #- gantrycd.hcl
         stack "live/acount" {}
@@ -191,7 +192,7 @@ fn labels() {
 }
 
 #[test]
-fn values_that_are_not_constant() {
+fn variables_that_are_not_constant_are_reported() {
     check(indoc! {r#"
         #- gantrycd.hcl
         variables = {
@@ -260,8 +261,8 @@ fn only_the_file_at_the_root_is_read() {
 }
 
 #[test]
-fn a_misspelled_word_is_corrected() {
-    let fixed = |before: &str, title: &str, after: &str| {
+fn fix_corrects_a_misspelled_key_value_or_label() {
+    let check_fix = |before: &str, title: &str, after: &str| {
         check_action(
             &formatdoc! {r#"
                 #- a/main.tf
@@ -272,12 +273,12 @@ fn a_misspelled_word_is_corrected() {
             after,
         );
     };
-    fixed(
+    check_fix(
         "check$0 {\n}\n",
         "Change `check` to `checks`",
         "checks {\n}\n",
     );
-    fixed(
+    check_fix(
         indoc! {r#"
             checks {
               duplicate-identiy$0 = "off"
@@ -290,7 +291,7 @@ fn a_misspelled_word_is_corrected() {
             }
         "#},
     );
-    fixed(
+    check_fix(
         indoc! {r#"
             checks {
               syntax = "$0Warn"
@@ -303,7 +304,7 @@ fn a_misspelled_word_is_corrected() {
             }
         "#},
     );
-    fixed(
+    check_fix(
         indoc! {"
             checks {
               syntax = $0off
@@ -316,7 +317,7 @@ fn a_misspelled_word_is_corrected() {
             }
         "#},
     );
-    fixed(
+    check_fix(
         indoc! {r#"
             checks {
               syntax = { $0sevrity = "off" }
@@ -329,12 +330,12 @@ fn a_misspelled_word_is_corrected() {
             }
         "#},
     );
-    fixed(
+    check_fix(
         "stack \"$0b\" {\n}\n",
         "Change `b` to `a`",
         "stack \"a\" {\n}\n",
     );
-    fixed(
+    check_fix(
         indoc! {r#"
             variables$0 {
               realm = "a"
@@ -350,8 +351,8 @@ fn a_misspelled_word_is_corrected() {
 }
 
 #[test]
-fn no_fix_if_several_words_are_similar() {
-    // one of the two is already set
+fn no_fix_unless_exactly_one_correction_fits() {
+    // The intended key is already set.
     check_no_action(indoc! {r#"
         #- gantrycd.hcl
         checks {
@@ -375,7 +376,7 @@ fn no_fix_if_several_words_are_similar() {
     "#});
 }
 
-/// The number of fixes for the mistakes in a settings file.
+/// Returns the number of fixes offered for a `gantrycd.hcl`, which must contain a mistake.
 fn count_fixes(text: &str) -> usize {
     let fixture = Fixture::new(&format!("#- gantrycd.hcl\n{text}\n"));
     let snapshot = fixture.snapshot();
@@ -386,25 +387,25 @@ fn count_fixes(text: &str) -> usize {
 }
 
 #[test]
-fn no_fix_that_causes_another_mistake() {
+fn no_fix_is_offered_if_it_would_cause_another_mistake() {
     for text in [
-        // the end of the line belongs to a heredoc
+        // The value is a heredoc, which includes the end of its line.
         indoc! {"
             checks {
               untaggable-type = <<E
             Off
             E
             }"},
-        // two typos of the same key
+        // Correcting both typos would set the same key twice.
         indoc! {r#"
             checks {
               untagable-type = "off"
               untaggable-typ = "hint"
             }"#},
         "chekcs {}\ncheks {}",
-        // the key is already set
+        // The key is already set.
         "variables = {}\nvariables {}",
-        // a block is no value, and has the labels that it takes
+        // The similar name is a block instead of an argument or the reverse, or it takes no label.
         r#"variable "realm" {}"#,
         r#"check "x" {}"#,
         r#"state "x" {}"#,
@@ -412,6 +413,7 @@ fn no_fix_that_causes_another_mistake() {
     ] {
         assert_eq!(count_fixes(text), 0, "{text}");
     }
+    // With nested mistakes, only the outermost one has a fix.
     assert_eq!(
         count_fixes(indoc! {r#"
             cheks {
@@ -445,7 +447,7 @@ fn an_unreadable_file_is_reported() {
 }
 
 #[test]
-fn blocks_without_an_effect() {
+fn stack_blocks_without_an_effect_are_reported() {
     check(indoc! {r#"
         #- gantrycd.hcl
         stack "a" { workspaces = ["dev"] }
@@ -476,7 +478,7 @@ fn blocks_without_an_effect() {
 }
 
 #[test]
-fn two_stars_before_a_workspace_that_miss_a_stack_get_a_note() {
+fn double_star_before_a_workspace_name_is_reported_if_it_misses_a_nested_stack() {
     let note = "^^^^^^^^^^^^^^^^^^ workspace-file: This block doesn't match stack `src/b/c@dev`\n";
     for (label, mark) in [("src/**@dev", note), ("src/**/*@dev", "")] {
         let stacks = ["a", "b/c"].map(|it| {
@@ -486,9 +488,10 @@ fn two_stars_before_a_workspace_that_miss_a_stack_get_a_note() {
                 aws_vpc.v arn=arn:aws:ec2:::{it}
             "}
         });
+        let stacks = stacks.concat();
         check(&formatdoc! {r#"
             #- gantrycd.hcl
             stack "{label}" {{ var_files = [] }}
-            {mark}{}"#, stacks.concat()});
+            {mark}{stacks}"#});
     }
 }

@@ -1,8 +1,12 @@
+//! Tests for `bare-null`, which reports a gantrycd tag whose value is `null`. To opt out of
+//! duplicate detection, the identity tag must be the string `"null"` instead. In a fixture, `#-
+//! path` starts a file, `^^^` marks an expected finding and `$0` is the cursor.
+
 use gantrycd_support::fixture::{Fixture, actions, check, check_action};
 use indoc::{formatdoc, indoc};
 
 #[test]
-fn reported_at_the_null() {
+fn null_tag_is_reported_at_the_null_literal() {
     check(indoc! {r#"
         #- main.tf
         resource "aws_sqs_queue" "q" {
@@ -24,7 +28,7 @@ fn reported_at_the_null() {
 }
 
 #[test]
-fn through_locals_and_functions_and_once_for_two_stacks() {
+fn null_passed_through_variables_and_merge_is_reported_once_at_its_source() {
     check(indoc! {r#"
         #- a/main.tf
         module "m" {
@@ -53,7 +57,7 @@ fn through_locals_and_functions_and_once_for_two_stacks() {
 }
 
 #[test]
-fn in_json() {
+fn null_tag_is_reported_in_json_configuration() {
     check(indoc! {r#"
         #- main.tf.json
         {"resource": {"aws_sqs_queue": {"q": {"tags": {"gantrycd:resource-identity": null}}}}}
@@ -62,7 +66,7 @@ fn in_json() {
 }
 
 #[test]
-fn silent_if_not_literal_or_not_read() {
+fn silent_if_the_null_is_not_a_literal_or_the_tag_is_not_read() {
     check(indoc! {r#"
         #- main.tf
         variable "optional" {
@@ -105,13 +109,19 @@ fn silent_if_not_literal_or_not_read() {
 
 #[test]
 fn fix_quotes_the_null_of_an_id() {
+    // The file has CRLF line endings, and in the second case a byte order mark too.
     for (open, close) in [("", ""), ("\u{feff}", "# é\r\n")] {
         let text = |null: &str| {
-            format!(
-                "{open}resource \"aws_sqs_queue\" \"q\" {{\r\n  tags = {{\r\n    \
-                 Name                         = \"ü\"\r\n    \"gantrycd:resource-identity\" = \
-                 {null}\r\n  }}\r\n}}\r\n{close}"
-            )
+            let block = formatdoc! {r#"
+                resource "aws_sqs_queue" "q" {{
+                  tags = {{
+                    Name                         = "ü"
+                    "gantrycd:resource-identity" = {null}
+                  }}
+                }}
+            "#}
+            .replace('\n', "\r\n");
+            format!("{open}{block}{close}")
         };
         check_action(
             &format!("#- main.tf\n{}", text("nu$0ll")),
@@ -148,6 +158,7 @@ fn fix_removes_the_entry_of_a_null_realm() {
             }
         "#},
     );
+    // `KEY` stands for the key of the realm tag.
     for (before, after) in [
         ("{ KEY = null$0 }", "{}"),
         ("{ KEY = null$0, a = 1 }", "{ a = 1 }"),
@@ -172,7 +183,7 @@ fn fix_removes_the_entry_of_a_null_realm() {
 }
 
 #[test]
-fn opting_out_a_whole_stack_is_not_a_safe_fix() {
+fn fix_is_marked_unsafe_if_it_opts_out_a_whole_stack() {
     let text = |block: &str| {
         formatdoc! {r#"
             #- main.tf
@@ -203,7 +214,7 @@ fn opting_out_a_whole_stack_is_not_a_safe_fix() {
 }
 
 #[test]
-fn no_entry_is_removed_in_json() {
+fn only_the_quoting_fix_is_offered_in_json() {
     let json = |key: &str| {
         formatdoc! {r#"
             #- main.tf.json
@@ -221,7 +232,7 @@ fn no_entry_is_removed_in_json() {
 }
 
 #[test]
-fn each_resource_counts_once_if_it_takes_tags() {
+fn message_counts_each_taggable_instance_once() {
     check(indoc! {r#"
         #- main.tf
         locals {

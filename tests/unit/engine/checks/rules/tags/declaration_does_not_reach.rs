@@ -1,3 +1,8 @@
+//! Tests for `declaration-does-not-reach`, which reports a resource that can't inherit a realm or
+//! opt-out tag because its type doesn't support tags. A *realm* tells apart objects with the same
+//! ID, for example in separate emulators. In a fixture, `#- path` starts a file, `^^^` marks an
+//! expected finding and `$0` is the cursor.
+
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
 use gantrycd_checks::CheckRunner;
@@ -5,8 +10,8 @@ use gantrycd_claims::RowRef;
 use gantrycd_support::fixture::{Fixture, check, check_action};
 use indoc::{formatdoc, indoc};
 
+/// A provider that sets the realm `emu` in its default tags.
 const EMULATOR: &str = indoc! {r#"
-
     provider "aws" {
       default_tags {
         tags = { "gantrycd:resource-identity-realm" = "emu" }
@@ -15,9 +20,8 @@ const EMULATOR: &str = indoc! {r#"
 "#};
 
 #[test]
-fn realm_does_not_reach_an_untaggable_resource() {
+fn untaggable_resource_that_cannot_inherit_the_realm_is_reported() {
     let text = formatdoc! {r#"
-
         #- main.tf
         {EMULATOR}
         resource "aws_kms_alias" "a" {{
@@ -43,9 +47,8 @@ fn realm_does_not_reach_an_untaggable_resource() {
 }
 
 #[test]
-fn opt_out_does_not_reach_an_untaggable_resource() {
+fn untaggable_resource_that_cannot_inherit_the_opt_out_is_reported() {
     check(indoc! {r#"
-
         #- main.tf
         provider "aws" {
           default_tags {
@@ -66,12 +69,13 @@ fn silent_without_a_matching_default_tag() {
     for configuration in [
         alias.to_owned(),
         format!("provider \"aws\" {{}}\n{alias}"),
-        // unknown realm
+        // The realm is unknown.
         format!("{}{alias}", EMULATOR.replace("\"emu\"", "var.realm")),
         format!("{EMULATOR}# gantrycd:resource-identity: ignore=true\n{alias}"),
-        // another provider block
+        // The resource uses a different provider configuration.
         formatdoc! {r#"
-            {EMULATOR}resource "aws_kms_alias" "a" {{
+            {EMULATOR}
+            resource "aws_kms_alias" "a" {{
               provider = aws.live
             }}"#},
     ] {
@@ -85,7 +89,7 @@ fn silent_without_a_matching_default_tag() {
 }
 
 #[test]
-fn by_alias_and_through_the_providers_of_a_module_call() {
+fn realm_is_traced_through_provider_aliases_and_module_calls() {
     let emu = indoc! {r#"
         provider "aws" {
           alias = "emu"
@@ -94,7 +98,6 @@ fn by_alias_and_through_the_providers_of_a_module_call() {
           }
         }"#};
     check(&formatdoc! {r#"
-
         #- a/main.tf
         {emu}
         resource "aws_kms_alias" "direct" {{
@@ -128,7 +131,6 @@ fn by_alias_and_through_the_providers_of_a_module_call() {
 #[test]
 fn empty_provider_block_inherits_from_the_caller() {
     check(&formatdoc! {r#"
-
         #- a/main.tf
         {EMULATOR}
         module "m" {{
@@ -144,15 +146,16 @@ fn empty_provider_block_inherits_from_the_caller() {
     "#});
 }
 
-/// Checks whether a realm in the default tags of the caller applies to a module.
-fn check_module_call(call: &str, module: &str, reaches: bool) {
-    let finding = if reaches {
+/// Checks whether a module inherits the caller's default provider, in which case the provider's
+/// realm is reported at the module's untaggable resource. `call` is added to the `module` block,
+/// and `module` to the module's own configuration.
+fn check_module_call(call: &str, module: &str, inherits: bool) {
+    let finding = if inherits {
         "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: realm `emu`"
     } else {
         ""
     };
     check(&formatdoc! {r#"
-
         #- a/main.tf
         {EMULATOR}
         provider "aws" {{
@@ -172,7 +175,7 @@ fn check_module_call(call: &str, module: &str, reaches: bool) {
 }
 
 #[test]
-fn the_default_configuration_is_inherited_beside_those_that_are_passed() {
+fn module_inherits_the_default_provider_even_if_others_are_passed() {
     let module = indoc! {r#"
         terraform {
           required_providers {
@@ -198,7 +201,7 @@ fn the_default_configuration_is_inherited_beside_those_that_are_passed() {
 }
 
 #[test]
-fn empty_provider_block_without_a_passed_provider() {
+fn empty_provider_block_inherits_nothing_unless_the_provider_is_passed() {
     let empty = r#"provider "aws" {}"#;
     check_module_call("providers = { aws = aws }", empty, true);
     check_module_call("", empty, false);
@@ -215,9 +218,8 @@ fn empty_provider_block_without_a_passed_provider() {
 }
 
 #[test]
-fn by_an_instance_of_a_provider_configuration() {
+fn realm_is_traced_through_provider_for_each_instances() {
     check(indoc! {r#"
-
         #- main.tf
         provider "aws" {
           alias    = "emu"
@@ -247,7 +249,7 @@ fn by_an_instance_of_a_provider_configuration() {
 }
 
 #[test]
-fn fix_for_all_resources_of_a_file() {
+fn fix_ignores_all_affected_resources_in_a_file() {
     let state = indoc! {"
         #- terraform.tfstate
         aws_kms_alias.a arn=arn:aws:kms:us-east-1:111122223333:alias/a untaggable
@@ -291,9 +293,8 @@ fn fix_adds_an_ignore_comment() {
 }
 
 #[test]
-fn in_json() {
+fn untaggable_resource_is_reported_in_json_configuration() {
     check(indoc! {r#"
-
         #- main.tf.json
         {"provider": {"aws": {"default_tags": {"tags": {"gantrycd:resource-identity-realm": "emu"}}}}, "resource": {"aws_kms_alias": {"é": {}}}}
                                                                                                                                       ^^^ declaration-does-not-reach: The realm `emu`
@@ -303,11 +304,12 @@ fn in_json() {
 }
 
 #[test]
-fn in_a_module_of_two_stacks_with_the_first_of_them() {
+fn resource_in_a_shared_module_is_reported_once_for_the_first_stack() {
     let stack = |name: &str| {
         formatdoc! {r#"
             #- {name}/main.tf
-            {EMULATOR}module "m" {{
+            {EMULATOR}
+            module "m" {{
               source = "../m"
             }}
             #- {name}/terraform.tfstate
@@ -322,10 +324,11 @@ fn in_a_module_of_two_stacks_with_the_first_of_them() {
     check(&[&stack("a"), &stack("b"), module].concat());
 }
 
+/// While a taggable resource uses the shared realm, it merely fails to reach the alias. Otherwise,
+/// it has no effect anywhere and is reported as `untaggable-type`.
 #[test]
-fn an_edit_in_another_stack_decides_whether_a_shared_key_has_an_effect() {
+fn finding_changes_when_another_stack_starts_or_stops_using_the_shared_tags() {
     let fixture = Fixture::new(indoc! {r#"
-
         #- tags/main.tf
         output "all" {
           value = { "gantrycd:resource-identity-realm" = "alice" }
@@ -366,10 +369,10 @@ fn an_edit_in_another_stack_decides_whether_a_shared_key_has_an_effect() {
 }
 
 #[test]
-fn a_realm_in_a_shared_map() {
+fn shared_realm_is_reported_at_the_resource_only_if_another_resource_uses_it() {
+    // `at_key` and `at_block` are the findings expected at the tag's key and at the group.
     let text = |at_key: &str, at_block: &str, queue_tags: &str| {
         formatdoc! {r#"
-
             #- main.tf
             locals {{
               tags = {{ "gantrycd:resource-identity-realm" = "alice" }}

@@ -1,3 +1,7 @@
+//! Tests for `emulator-without-realm`, which reports a provider that seems to use an emulator such
+//! as LocalStack, but sets no realm tag to tell its objects apart from real ones. In a fixture, `#-
+//! path` starts a file, `^^^` marks an expected finding and `$0` is the cursor.
+
 use gantrycd_support::fixture::{TWO_STACKS, check, check_action};
 use indoc::{formatdoc, indoc};
 
@@ -31,9 +35,12 @@ fn reported_at_the_first_local_endpoint() {
 }
 
 #[test]
-fn by_account_once_for_a_stack() {
-    let state = "aws_sqs_queue.a arn=arn:aws:sqs:us-east-1:000000000000:a\naws_sqs_queue.b \
-                 arn=arn:aws:sqs:us-east-1:000000000000:b\n";
+fn emulator_account_in_the_state_is_reported_once_per_stack() {
+    let state = indoc! {"
+        aws_sqs_queue.a arn=arn:aws:sqs:us-east-1:000000000000:a
+        aws_sqs_queue.b arn=arn:aws:sqs:us-east-1:000000000000:b
+    "};
+    let other_state = state.replace("000:", "000:other-");
     check(&formatdoc! {r#"
         #- with_a_block/main.tf
         provider "aws" {{
@@ -49,14 +56,15 @@ fn by_account_once_for_a_stack() {
         resource "aws_sqs_queue" "a" {{}}
         ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ emulator-without-realm
         #- without/terraform.tfstate
-        {}
-    "#, state.replace("000:", "000:other-")});
+        {other_state}
+    "#});
 }
 
 #[test]
-fn once_in_a_module_of_two_stacks() {
+fn provider_in_a_shared_module_is_reported_once() {
     check(&formatdoc! {r#"
-        {TWO_STACKS}#- m/main.tf
+        {TWO_STACKS}
+        #- m/main.tf
         provider "aws" {{
           endpoints {{
             s3 = "http://localhost"
@@ -67,7 +75,7 @@ fn once_in_a_module_of_two_stacks() {
 }
 
 #[test]
-fn in_json() {
+fn local_endpoint_is_reported_in_json_configuration() {
     check(indoc! {r#"
         #- main.tf.json
         {"provider": {"aws": {"endpoints": {"s3": "http://localhost"}}}}
@@ -77,10 +85,10 @@ fn in_json() {
 
 #[test]
 fn silent_with_a_realm_an_opt_out_or_unknown_tags() {
-    let endpoints = "endpoints {\n    s3 = \"http://localhost\"\n  }\n";
+    let endpoints = r#"endpoints { s3 = "http://localhost" }"#;
     for tags in [
         r#""gantrycd:resource-identity-realm" = "alice""#,
-        "\"gantrycd:resource-identity-realm\" = var.realm",
+        r#""gantrycd:resource-identity-realm" = var.realm"#,
         r#""gantrycd:resource-identity" = "null""#,
         r#"(var.key) = "x""#,
     ] {
@@ -90,17 +98,20 @@ fn silent_with_a_realm_an_opt_out_or_unknown_tags() {
               default_tags {{
                 tags = {{ {tags} }}
               }}
-              {endpoints}}}
+              {endpoints}
+            }}
             resource "aws_sqs_queue" "q" {{}}
         "#});
     }
     check(&formatdoc! {r#"
         #- oracle/main.tf
         provider "oracle" {{
-          {endpoints}}}
+          {endpoints}
+        }}
         #- realms/main.tf
         provider "aws" {{
-          {endpoints}}}
+          {endpoints}
+        }}
         resource "aws_sqs_queue" "q" {{
           tags = {{ "gantrycd:resource-identity-realm" = "alice" }}
         }}
@@ -111,11 +122,11 @@ fn silent_with_a_realm_an_opt_out_or_unknown_tags() {
         resource "aws_sqs_queue" "q" {{}}
         #- ignored/terraform.tfstate
         aws_sqs_queue.q arn=arn:aws:sqs:us-east-1:000000000000:r
-        #- mended/main.tf
+        #- fixed/main.tf
         resource "aws_sqs_queue" "q" {{
           tags = {{ "gantrycd:resource-identity-realm" = "bob" }}
         }}
-        #- mended/terraform.tfstate
+        #- fixed/terraform.tfstate
         aws_sqs_queue.q arn=arn:aws:sqs:us-east-1:000000000000:s
         #- public/main.tf
         provider "aws" {{
@@ -129,18 +140,21 @@ fn silent_with_a_realm_an_opt_out_or_unknown_tags() {
 
 #[test]
 fn fix_adds_a_realm_to_the_default_tags() {
-    let endpoints = "  endpoints {\n    s3 = \"http://local$0host\"\n  }\n";
+    let endpoints = "  endpoints {\n    s3 = \"http://local$0host\"\n  }";
+    // The fix derives the realm from the stack's path, `emulators/alice`.
     for (before, after) in [
         (
             formatdoc! {r#"
                 provider "aws" {{
                   region = "us-east-1"
-                {endpoints}}}
+                {endpoints}
+                }}
             "#},
             formatdoc! {r#"
                 provider "aws" {{
                   region = "us-east-1"
                 {endpoints}
+
                   default_tags {{
                     tags = {{
                       "gantrycd:resource-identity-realm" = "emulators-alice"
@@ -157,7 +171,8 @@ fn fix_adds_a_realm_to_the_default_tags() {
                       Name = "x"
                     }}
                   }}
-                {endpoints}}}
+                {endpoints}
+                }}
             "#},
             formatdoc! {r#"
                 provider "aws" {{
@@ -167,7 +182,8 @@ fn fix_adds_a_realm_to_the_default_tags() {
                       "gantrycd:resource-identity-realm" = "emulators-alice"
                     }}
                   }}
-                {endpoints}}}
+                {endpoints}
+                }}
             "#},
         ),
         (
@@ -176,7 +192,8 @@ fn fix_adds_a_realm_to_the_default_tags() {
                   default_tags {{
                     tags = local.tags
                   }}
-                {endpoints}}}
+                {endpoints}
+                }}
 
                 locals {{
                   tags = {{}}
@@ -187,7 +204,8 @@ fn fix_adds_a_realm_to_the_default_tags() {
                   default_tags {{
                     tags = merge(local.tags, {{ "gantrycd:resource-identity-realm" = "emulators-alice" }})
                   }}
-                {endpoints}}}
+                {endpoints}
+                }}
 
                 locals {{
                   tags = {{}}

@@ -1,8 +1,13 @@
+//! Tests for `identity-in-default-tags`, which reports a custom ID in a provider's default tags,
+//! where every resource would inherit it. The values `"null"` and `""` are allowed, because they
+//! opt out of duplicate detection. In a fixture, `#- path` starts a file and `^^^` marks an
+//! expected finding.
+
 use gantrycd_support::fixture::{TWO_STACKS, check};
 use indoc::{formatdoc, indoc};
 
 #[test]
-fn an_id_names_one_resource_only() {
+fn id_in_default_tags_is_reported() {
     check(indoc! {r#"
         #- main.tf
         provider "aws" {
@@ -17,7 +22,7 @@ fn an_id_names_one_resource_only() {
 }
 
 #[test]
-fn silent_for_an_opt_out() {
+fn silent_for_an_opt_out_an_unknown_value_or_an_unsupported_provider() {
     check(indoc! {r#"
         #- a/main.tf
         provider "aws" {
@@ -60,9 +65,10 @@ fn silent_for_an_opt_out() {
 }
 
 #[test]
-fn through_evaluation_and_once_for_two_stacks() {
+fn id_from_a_local_in_a_shared_module_is_reported_once_at_its_source() {
     check(&formatdoc! {r#"
-        {TWO_STACKS}#- m/main.tf
+        {TWO_STACKS}
+        #- m/main.tf
         locals {{
           common = {{ Team = "x" }}
           id     = "é"
@@ -77,7 +83,7 @@ fn through_evaluation_and_once_for_two_stacks() {
 }
 
 #[test]
-fn in_json() {
+fn id_in_default_tags_is_reported_in_json_configuration() {
     check(indoc! {r#"
         #- main.tf.json
         {"provider": {"aws": {"default_tags": {"tags": {"gantrycd:resource-identity": "net/a"}}}}}

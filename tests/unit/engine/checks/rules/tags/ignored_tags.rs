@@ -1,8 +1,12 @@
+//! Tests for `ignored-tags`, which reports a gantrycd tag that never reaches the state because the
+//! provider's `ignore_tags` or the resource's `ignore_changes` covers it. In a fixture, `#- path`
+//! starts a file and `^^^` marks an expected finding. In a state, `id=` sets the identity tag.
+
 use gantrycd_support::fixture::{Fixture, check};
 use indoc::{formatdoc, indoc};
 
 #[test]
-fn tags_that_the_provider_ignores() {
+fn tag_covered_by_ignore_tags_is_reported() {
     let text = indoc! {r#"
         #- keys/main.tf
         locals {
@@ -52,7 +56,7 @@ fn tags_that_the_provider_ignores() {
 }
 
 #[test]
-fn in_a_module_that_two_stacks_use() {
+fn tag_in_a_shared_module_is_reported_only_if_every_stack_ignores_it() {
     let stack = |name: &str, ignore: &str| {
         formatdoc! {r#"
             #- {name}/main.tf
@@ -77,12 +81,12 @@ fn in_a_module_that_two_stacks_use() {
     let ours = r#"keys = ["gantrycd:resource-identity"]"#;
     let mark = "           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags\n";
     check(&[stack("a", ours), stack("b", ours), module(mark)].concat());
-    // One of the stacks uses the tag.
+    // The tag still has an effect in stack `b`.
     check(&[stack("a", ours), stack("b", ""), module("")].concat());
 }
 
 #[test]
-fn in_json() {
+fn ignored_tag_is_reported_in_json_configuration() {
     check(indoc! {r#"
         #- main.tf.json
         {"provider": {"aws": {"ignore_tags": {"keys": ["gantrycd:resource-identity"]}}}, "resource": {"aws_sqs_queue": {"q": {"tags": {
@@ -93,7 +97,7 @@ fn in_json() {
 }
 
 #[test]
-fn edits_that_ignore_changes_discards() {
+fn tag_edit_that_ignore_changes_discards_is_reported() {
     for ignored in [
         "[tags]",
         "all",

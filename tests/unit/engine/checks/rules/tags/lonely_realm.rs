@@ -1,7 +1,11 @@
+//! Tests for `lonely-realm`, which reports a likely typo: a realm tag that only one stack uses, and
+//! that closely resembles one used by several others. In a fixture, `#- path` starts a file, `^^^`
+//! marks an expected finding and `$0` is the cursor.
+
 use gantrycd_support::fixture::{check, check_action, run_check};
 use indoc::formatdoc;
 
-/// Stacks that each have a realm in their default tags.
+/// Returns a stack for each `(name, realm)` pair, which sets the realm in its default tags.
 fn stacks(realms: &[(&str, &str)]) -> String {
     let stack = |(name, realm): &(&str, &str)| {
         formatdoc! {r#"
@@ -16,17 +20,19 @@ fn stacks(realms: &[(&str, &str)]) -> String {
     realms.iter().map(stack).collect()
 }
 
-const TWO: &[(&str, &str)] = &[("a", "live-eu"), ("b", "live-eu")];
+/// Two stacks that share the realm `live-eu`.
+const COMMON: &[(&str, &str)] = &[("a", "live-eu"), ("b", "live-eu")];
 
 #[test]
-fn one_edit_away_from_what_others_use() {
-    let two = stacks(TWO);
+fn realm_one_edit_away_from_a_common_one_is_reported() {
+    let two = stacks(COMMON);
     for typo in [
         "live-ue", "live-eu.", "live_eu", "liv-eu", "Live-eu", "live-eux",
     ] {
         let mark = "^".repeat(typo.len());
         check(&formatdoc! {r#"
-            {two}#- c/main.tf
+            {two}
+            #- c/main.tf
             provider "aws" {{
               default_tags {{
                 tags = {{ "gantrycd:resource-identity-realm" = "{typo}" }}
@@ -38,9 +44,11 @@ fn one_edit_away_from_what_others_use() {
 }
 
 #[test]
-fn in_evaluated_tags_and_in_states() {
+fn typo_is_reported_in_module_arguments_and_in_the_state() {
+    let two = stacks(COMMON);
     check(&formatdoc! {r#"
-        {}#- c/main.tf
+        {two}
+        #- c/main.tf
         module "m" {{
           source = "../m"
           realm  = "live-eü"
@@ -64,33 +72,35 @@ fn in_evaluated_tags_and_in_states() {
         }}
         #- d/terraform.tfstate
         aws_sqs_queue.q arn=arn:aws:sqs:us-east-1:111122223333:q realm=live-u
-    "#, stacks(TWO)});
+    "#});
 }
 
 #[test]
-fn in_json() {
+fn typo_is_reported_in_json_configuration() {
+    let two = stacks(COMMON);
     check(&formatdoc! {r#"
-        {}#- c/main.tf.json
+        {two}
+        #- c/main.tf.json
         {{"provider": {{"aws": {{"default_tags": {{"tags": {{"gantrycd:resource-identity-realm": "live-eU"}}}}}}}}}}
                                                                                              ^^^^^^^ lonely-realm
-    "#, stacks(TWO)});
+    "#});
 }
 
 #[test]
 fn silent_for_deliberately_different_realms() {
     for others in [
-        // only one other stack uses it
+        // Only one other stack uses the similar realm.
         &[("a", "live-eu"), ("c", "live-ue")][..],
-        // used by two stacks itself
+        // Each realm is used by two stacks.
         &[("a", "x"), ("b", "x"), ("c", "y"), ("d", "y")],
-        // only digits differ
+        // The realms differ only in their digits.
         &[
             ("a", "emulator-1"),
             ("b", "emulator-1"),
             ("c", "emulator-2"),
         ],
         &[("a", "emulator"), ("b", "emulator"), ("c", "emulator2")],
-        // two edits
+        // The realms are more than one edit apart.
         &[("a", "live-eu"), ("b", "live-eu"), ("c", "live-us1")],
         &[("a", "live-eu"), ("b", "live-eu"), ("c", "dive-ue")],
     ] {
@@ -100,24 +110,30 @@ fn silent_for_deliberately_different_realms() {
 
 #[test]
 fn silent_after_the_typo_is_fixed_in_the_editor() {
+    let two = stacks(COMMON);
     check(&formatdoc! {r#"
-        {}#- c/main.tf
+        {two}
+        #- c/main.tf
         resource "aws_sqs_queue" "q" {{
           tags = {{ "gantrycd:resource-identity-realm" = "live-eu" }}
         }}
         #- c/terraform.tfstate
         aws_sqs_queue.q arn=arn:aws:sqs:us-east-1:111122223333:q realm=live-e
-    "#, stacks(TWO)});
+    "#});
 }
 
 #[test]
 fn fix_writes_the_common_realm() {
-    let two = stacks(TWO);
+    let two = stacks(COMMON);
     let own = |realm: &str| {
-        format!(
-            "resource \"aws_sqs_queue\" \"q\" {{\r\n  tags = {{\r\n    \
-             \"gantrycd:resource-identity-realm\" = \"{realm}\" # é\r\n  }}\r\n}}\r\n"
-        )
+        formatdoc! {r#"
+            resource "aws_sqs_queue" "q" {{
+              tags = {{
+                "gantrycd:resource-identity-realm" = "{realm}" # é
+              }}
+            }}
+        "#}
+        .replace('\n', "\r\n")
     };
     check_action(
         &format!("{two}#- c/main.tf\n\u{feff}{}", own("live-$0e")),
@@ -127,7 +143,7 @@ fn fix_writes_the_common_realm() {
 }
 
 #[test]
-fn short_realms_are_skipped() {
+fn realms_shorter_than_three_characters_are_not_compared() {
     for (common, lonely, count) in [
         ("dev", "dex", 1),
         ("eu", "au", 0),

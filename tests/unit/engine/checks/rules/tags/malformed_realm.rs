@@ -1,5 +1,7 @@
-//! Tests for the `malformed-realm` check: where an invalid realm is reported, and which replacement
-//! the quick fix suggests.
+//! Tests for `malformed-realm`: where an invalid value of the realm tag is reported, and which
+//! replacement the quick fix suggests. A realm consists of 1 to 64 ASCII letters, digits, dots,
+//! underscores or hyphens. In a fixture, `#- path` starts a file, `^^^` marks an expected finding
+//! and `$0` is the cursor.
 
 mod literals;
 mod templates;
@@ -10,11 +12,14 @@ use indoc::{formatdoc, indoc};
 #[test]
 fn fix_writes_a_similar_realm() {
     let text = |realm: &str| {
-        format!(
-            "resource \"aws_sqs_queue\" \"é\" {{\r\n  tags = {{ \
-             \"gantrycd:resource-identity-realm\" = \"{realm}\" }}\r\n}}\r\n"
-        )
+        formatdoc! {r#"
+            resource "aws_sqs_queue" "é" {{
+              tags = {{ "gantrycd:resource-identity-realm" = "{realm}" }}
+            }}
+        "#}
+        .replace('\n', "\r\n")
     };
+    // An empty realm is replaced by one derived from the stack's path.
     for (before, after) in [
         ("two$0 words", "two-words"),
         ("$0localstack/bob", "localstack-bob"),
@@ -33,13 +38,14 @@ fn fix_writes_a_similar_realm() {
             {"resource": {"aws_sqs_queue": {"q": {"tags": {"gantrycd:resource-identity-realm": "a$0/b"}}}}}
         "#},
         "Change the realm",
-        "{\"resource\": {\"aws_sqs_queue\": {\"q\": {\"tags\": \
-         {\"gantrycd:resource-identity-realm\": \"a-b\"}}}}}\n",
+        indoc! {r#"
+            {"resource": {"aws_sqs_queue": {"q": {"tags": {"gantrycd:resource-identity-realm": "a-b"}}}}}
+        "#},
     );
 }
 
 #[test]
-fn a_realm_in_use_comes_first() {
+fn fix_suggests_a_similar_realm_that_is_already_in_use_first() {
     let offered = actions(indoc! {r#"
         #- a/terraform.tfstate
         aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q realm=local.bob
@@ -58,7 +64,7 @@ fn a_realm_in_use_comes_first() {
 }
 
 #[test]
-fn no_fix_if_no_valid_realm_is_near() {
+fn no_fix_if_there_is_no_similar_valid_realm() {
     for realm in [
         r#""${format("%070d", 1)}$0/b""#,
         r#"lower("$0")"#,
@@ -75,7 +81,7 @@ fn no_fix_if_no_valid_realm_is_near() {
 }
 
 #[test]
-fn in_own_tags() {
+fn invalid_realm_in_resource_tags_is_reported_with_the_reason() {
     check(indoc! {r#"
         #- main.tf
         resource "aws_sqs_queue" "q" {
@@ -111,7 +117,7 @@ fn in_own_tags() {
 }
 
 #[test]
-fn in_default_tags_with_the_affected_resource() {
+fn invalid_realm_in_default_tags_lists_the_affected_resources() {
     let text = indoc! {r#"
         #- a/main.tf
         provider "aws" {
@@ -148,7 +154,7 @@ fn in_default_tags_with_the_affected_resource() {
 }
 
 #[test]
-fn silent_if_gantrycd_does_not_read_it() {
+fn silent_if_the_realm_is_ignored_overridden_or_unsupported() {
     check(indoc! {r#"
         #- main.tf
         # gantrycd:resource-identity: ignore=true
@@ -222,7 +228,7 @@ fn silent_if_gantrycd_does_not_read_it() {
 }
 
 #[test]
-fn a_module_that_two_stacks_use_has_one_finding() {
+fn realm_in_a_shared_module_is_reported_once() {
     check(indoc! {r#"
         #- a/main.tf
         module "q" {
@@ -241,7 +247,7 @@ fn a_module_that_two_stacks_use_has_one_finding() {
 }
 
 #[test]
-fn in_a_local_that_reaches_many_resources_of_several_stacks() {
+fn realm_in_a_local_is_reported_once_and_lists_the_affected_resources() {
     let text = indoc! {r#"
         #- a/main.tf
         module "m" {
@@ -313,18 +319,21 @@ fn related_locations_are_limited() {
             }}
         "#}
     };
+    let a = stack("a");
+    let b = stack("b");
+    let c = stack("c");
     let text = formatdoc! {r#"
-        {}{}{}#- m/main.tf
+        {a}{b}{c}
+        #- m/main.tf
         locals {{
           tags = {{ "gantrycd:resource-identity-realm" = "a/b" }}
         }}
-        {queues}"#, stack("a"),
-    stack("b"),
-    stack("c")};
+        {queues}"#};
     let findings = gantrycd_checks::run(&Fixture::new(&text).snapshot(), &Default::default());
     let [finding] = &findings[..] else {
         panic!("{findings:#?}");
     };
+    // Only 20 of the 40 queues are listed, and the last entry mentions the rest.
     assert_eq!(finding.text.related.len(), 20);
     assert_eq!(
         finding.text.related[19].message,
@@ -333,7 +342,7 @@ fn related_locations_are_limited() {
 }
 
 #[test]
-fn variable_is_reported_at_the_caller() {
+fn realm_passed_to_a_module_is_reported_at_the_call() {
     check(indoc! {r#"
         #- a/main.tf
         module "m" {
@@ -357,7 +366,7 @@ fn variable_is_reported_at_the_caller() {
 }
 
 #[test]
-fn in_files_that_give_variables_their_values() {
+fn realm_from_a_variable_is_reported_in_the_file_that_takes_precedence() {
     let main = indoc! {r#"
         #- a/main.tf
         variable "realm" {
@@ -370,13 +379,15 @@ fn in_files_that_give_variables_their_values() {
         }
     "#};
     check(&formatdoc! {r#"
-        {main}#- a/terraform.tfvars
+        {main}
+        #- a/terraform.tfvars
         realm = "a/b"
                  ^^^ malformed-realm
     "#});
     // Later files override earlier ones.
     check(&formatdoc! {r#"
-        {main}#- a/terraform.tfvars
+        {main}
+        #- a/terraform.tfvars
         realm = "a/b"
         #- a/z.auto.tfvars.json
         {{"realm": "c/d"}}
@@ -384,23 +395,26 @@ fn in_files_that_give_variables_their_values() {
         #- a/y.auto.tfvars
         realm = "e/f"
     "#});
-    // It is unknown which file `-var-file` names.
+    // The value is unknown, because `-var-file` may or may not select `prod.tfvars`.
     check(&formatdoc! {r#"
-        {main}#- a/terraform.tfvars
+        {main}
+        #- a/terraform.tfvars
         realm = "a/b"
         #- a/env/prod.tfvars
         realm = "g/h"
     "#});
-    // gantrycd.hcl overrides these files, and its `stack` blocks override its other variables.
+    // `gantrycd.hcl` overrides variable files, and its `stack` blocks override its top level.
     check(&formatdoc! {r#"
-        {main}#- a/terraform.tfvars
+        {main}
+        #- a/terraform.tfvars
         realm = "a/b"
         #- gantrycd.hcl
         variables = {{ realm = "c/d" }}
                                ^^^ malformed-realm
     "#});
     check(&formatdoc! {r#"
-        {main}#- gantrycd.hcl
+        {main}
+        #- gantrycd.hcl
         variables = {{ realm = "c/d" }}
         stack "a" {{
           variables = {{ realm = "e/f" }}
@@ -418,7 +432,7 @@ fn in_files_that_give_variables_their_values() {
 }
 
 #[test]
-fn unsaved_text_of_these_files_counts() {
+fn unsaved_edits_to_tfvars_and_settings_files_are_checked() {
     let fixture = Fixture::new(indoc! {r#"
         #- a/main.tf
         variable "realm" {}
@@ -477,7 +491,7 @@ fn computed_realm_is_reported_at_the_expression() {
 }
 
 #[test]
-fn in_json_configuration() {
+fn invalid_realm_is_reported_in_json_configuration() {
     check(indoc! {r#"
         #- main.tf.json
         {
@@ -507,7 +521,7 @@ fn in_json_configuration() {
 }
 
 #[test]
-fn override_file_wins() {
+fn override_file_takes_precedence() {
     check(indoc! {r#"
         #- main.tf
         resource "aws_sqs_queue" "q" {
@@ -533,9 +547,9 @@ fn override_file_wins() {
     "#});
 }
 
-/// Terragrunt writes files and gives variables their values before it runs Terraform.
+/// Terragrunt can generate files and set variables before it runs Terraform.
 #[test]
-fn the_defaults_of_a_possible_source_of_terragrunt_are_unknown() {
+fn variable_default_is_not_checked_in_a_module_that_terragrunt_may_use() {
     check(indoc! {r#"
         #- live/dns/terragrunt.hcl
         terraform {
@@ -563,7 +577,7 @@ fn the_defaults_of_a_possible_source_of_terragrunt_are_unknown() {
 }
 
 #[test]
-fn span_in_a_json_template() {
+fn realm_inside_a_json_template_is_underlined_exactly() {
     check(indoc! {r#"
         #- main.tf.json
         {
@@ -583,7 +597,7 @@ fn span_in_a_json_template() {
 }
 
 #[test]
-fn a_broken_neighbour_does_not_hide_it() {
+fn syntax_error_in_another_block_does_not_hide_the_finding() {
     check_with_syntax_errors(indoc! {r#"
         #- main.tf
         resource "aws_sqs_queue" "broken" {
@@ -596,12 +610,15 @@ fn a_broken_neighbour_does_not_hide_it() {
 }
 
 #[test]
-fn span_with_crlf_and_byte_order_mark() {
-    check(
-        "#- main.tf\n\u{feff}resource \"aws_sqs_queue\" \"q\" {\r\n  tags = { \
-         \"gantrycd:resource-identity-realm\" = \"ü\" \
-         }\r\n                                                 ^ malformed-realm\n}\r\n",
-    );
+fn realm_is_underlined_exactly_despite_crlf_and_a_byte_order_mark() {
+    let file = indoc! {r#"
+        resource "aws_sqs_queue" "q" {
+          tags = { "gantrycd:resource-identity-realm" = "ü" }
+                                                         ^ malformed-realm
+        }
+    "#}
+    .replace('\n', "\r\n");
+    check(&format!("#- main.tf\n\u{feff}{file}"));
 }
 
 #[test]
@@ -644,7 +661,7 @@ fn silent_if_an_overriding_file_has_syntax_errors() {
               }
             }
         "#},
-        // UTF-16
+        // The file is encoded in UTF-16, so it can't be read.
         "#- gantrycd.hcl\nv\0a\0r\0\n",
         "#- terraform.tfvars\nrealm = \"ok\n",
         indoc! {r#"
@@ -657,7 +674,8 @@ fn silent_if_an_overriding_file_has_syntax_errors() {
         check_with_syntax_errors(&format!("{main}{file}"));
     }
     check_with_syntax_errors(&formatdoc! {r#"
-        {resource}#- main_override.tf
+        {resource}
+        #- main_override.tf
         resource "aws_sqs_queue" "q {{
           tags = {{}}
         }}
@@ -666,7 +684,7 @@ fn silent_if_an_overriding_file_has_syntax_errors() {
 }
 
 #[test]
-fn sensitive_key_stays_hidden() {
+fn realm_from_a_sensitive_for_each_key_is_not_revealed() {
     let each = |set: &str| {
         formatdoc! {r#"
             #- main.tf
@@ -686,7 +704,7 @@ fn sensitive_key_stays_hidden() {
 }
 
 #[test]
-fn default_is_unknown_beside_an_unreadable_tfvars_file() {
+fn variable_default_is_not_checked_if_a_tfvars_file_is_unreadable() {
     let text = indoc! {r#"
         #- main.tf
         variable "realm" {
@@ -703,13 +721,13 @@ fn default_is_unknown_beside_an_unreadable_tfvars_file() {
         Vec::from_iter(findings.iter().map(|it| it.code))
     };
     assert_eq!(codes(), ["malformed-realm"]);
-    // UTF-16
+    // The file is encoded in UTF-16, so it can't be read.
     std::fs::write(fixture.path("terraform.tfvars"), b"\xff\xfer\0e\0").unwrap();
     assert_eq!(codes(), ["unreadable-file"]);
 }
 
 #[test]
-fn unknown_tags_hide_it_only_if_they_may_replace_it() {
+fn unknown_tags_hide_the_finding_only_if_they_may_override_the_realm() {
     check(indoc! {r#"
         #- main.tf
         variable "tags" {}
@@ -739,7 +757,7 @@ fn unknown_tags_hide_it_only_if_they_may_replace_it() {
 }
 
 #[test]
-fn a_literal_does_not_depend_on_terragrunt() {
+fn literal_realm_is_reported_even_if_the_terragrunt_source_is_unknown() {
     check(indoc! {r#"
         #- modules/dns/terragrunt.hcl
         terraform { source = get_env("SOURCE") }
@@ -766,9 +784,10 @@ fn a_literal_does_not_depend_on_terragrunt() {
 
 #[test]
 fn the_message_counts_resources_if_there_are_several() {
-    let ending = |stacks: &str, count: usize| {
+    let extra_notes = |stacks: &str, count: usize| {
         let fixture = Fixture::new(&formatdoc! {r#"
-            {stacks}#- m/main.tf
+            {stacks}
+            #- m/main.tf
             resource "aws_sqs_queue" "q" {{
               count = {count}
               tags = {{ "gantrycd:resource-identity-realm" = "a/b" }}
@@ -778,9 +797,9 @@ fn the_message_counts_resources_if_there_are_several() {
         String::from_iter(findings[0].text.notes().skip(1))
     };
     assert_eq!(
-        ending(gantrycd_support::fixture::TWO_STACKS, 3),
+        extra_notes(gantrycd_support::fixture::TWO_STACKS, 3),
         "this affects 6 resources in 2 stacks"
     );
-    assert_eq!(ending("", 2), "this affects 2 resources in 1 stack");
-    assert_eq!(ending("", 1), "");
+    assert_eq!(extra_notes("", 2), "this affects 2 resources in 1 stack");
+    assert_eq!(extra_notes("", 1), "");
 }

@@ -1,8 +1,12 @@
+//! Tests for `sensitive-declaration`, which reports an identity or realm tag with a sensitive
+//! value, which gantrycd can't read. In a fixture, `#- path` starts a file and `^^^` marks an
+//! expected finding.
+
 use gantrycd_support::fixture::{Fixture, check};
 use indoc::{formatdoc, indoc};
 
 #[test]
-fn reported_at_the_value() {
+fn sensitive_tag_is_reported_at_its_value() {
     let text = indoc! {r#"
         #- main.tf
         variable "secret" {
@@ -35,20 +39,24 @@ fn reported_at_the_value() {
     "#};
     check(text);
     let findings = gantrycd_checks::run(&Fixture::new(text).snapshot(), &Default::default());
+    // The findings caused by a sensitive variable also point to its declaration.
     let related: Vec<_> = findings.iter().map(|it| it.text.related.len()).collect();
     assert_eq!(related, [1, 1, 0]);
     assert_eq!(
         findings[1].text.related[0].message,
         "the variable is sensitive"
     );
+    let (_, main) = text.split_once("#- main.tf\n").unwrap();
+    let argument = "sensitive = true";
+    let start = main.find(argument).unwrap();
     assert_eq!(
-        findings[1].text.related[0].location.span,
-        gantrycd_base::text::Span::new(22, 38)
+        findings[1].text.related[0].location.span.range(),
+        start..start + argument.len()
     );
 }
 
 #[test]
-fn through_modules_once_for_two_stacks() {
+fn sensitive_input_of_a_shared_module_is_reported_once() {
     let call = |name: &str| {
         formatdoc! {r#"
             #- {name}/main.tf
@@ -61,8 +69,11 @@ fn through_modules_once_for_two_stacks() {
             }}
         "#}
     };
+    let a = call("a");
+    let b = call("b");
     let text = formatdoc! {r#"
-        {}{}#- m/main.tf
+        {a}{b}
+        #- m/main.tf
         variable "name" {{}}
         provider "aws" {{
           default_tags {{
@@ -73,8 +84,7 @@ fn through_modules_once_for_two_stacks() {
           tags = {{ "gantrycd:resource-identity-realm" = var.name }}
                                                         ^^^^^^^^ sensitive-declaration
         }}
-    "#, call("a"),
-    call("b")};
+    "#};
     check(&text);
     let findings = gantrycd_checks::run(&Fixture::new(&text).snapshot(), &Default::default());
     assert!(
@@ -86,7 +96,7 @@ fn through_modules_once_for_two_stacks() {
 }
 
 #[test]
-fn resources_are_related_once() {
+fn resource_with_several_instances_is_listed_as_related_once() {
     let text = indoc! {r#"
         #- main.tf
         variable "secret" {
@@ -121,7 +131,7 @@ fn resources_are_related_once() {
 }
 
 #[test]
-fn in_json() {
+fn sensitive_tag_is_reported_in_json_configuration() {
     check(indoc! {r#"
         #- main.tf.json
         {"variable": {"s": {"sensitive": true}}, "resource": {"aws_vpc": {"q": {"tags": {"gantrycd:resource-identity": "${var.s}"}}}}}
@@ -130,7 +140,7 @@ fn in_json() {
 }
 
 #[test]
-fn sensitive_ids_are_still_duplicates() {
+fn sensitive_ids_are_reported_as_duplicates_without_revealing_them() {
     let stack = |name: &str| {
         formatdoc! {r#"
             #- {name}/main.tf
@@ -150,7 +160,7 @@ fn sensitive_ids_are_still_duplicates() {
 }
 
 #[test]
-fn silent_if_gantrycd_does_not_read_it() {
+fn silent_for_ignored_resources_other_tags_and_data_sources() {
     check(indoc! {r#"
         #- main.tf
         variable "secret" {

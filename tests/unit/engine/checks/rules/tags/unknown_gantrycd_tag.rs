@@ -1,8 +1,12 @@
+//! Tests for `unknown-gantrycd-tag`, which reports a tag key that looks like one of gantrycd's, but
+//! is neither `gantrycd:resource-identity` nor `gantrycd:resource-identity-realm`. In a fixture,
+//! `#- path` starts a file, `^^^` marks an expected finding and `$0` is the cursor.
+
 use gantrycd_support::fixture::{Fixture, TWO_STACKS, check, check_action, check_no_action};
 use indoc::{formatdoc, indoc};
 
 #[test]
-fn keys_that_gantrycd_does_not_read() {
+fn misspelled_and_unknown_keys_are_reported() {
     check(indoc! {r#"
         #- main.tf
         resource "aws_sqs_queue" "q" {
@@ -26,9 +30,10 @@ fn keys_that_gantrycd_does_not_read() {
 }
 
 #[test]
-fn once_in_a_module_of_two_stacks_and_where_it_was_written() {
+fn key_in_a_shared_module_is_reported_once_at_its_source() {
     check(&formatdoc! {r#"
-        {TWO_STACKS}#- m/main.tf
+        {TWO_STACKS}
+        #- m/main.tf
         locals {{
           tags = merge({{ "gantrycd:realm" = "x" }}, {{ a = 1 }})
                          ^^^^^^^^^^^^^^^^ unknown-gantrycd-tag
@@ -41,7 +46,7 @@ fn once_in_a_module_of_two_stacks_and_where_it_was_written() {
 }
 
 #[test]
-fn in_json() {
+fn unknown_key_is_reported_in_json_configuration() {
     check(indoc! {r#"
         #- main.tf.json
         {"resource": {"aws_sqs_queue": {"q": {"tags": {"gantrycd:resource.identity": "x"}}}}}
@@ -96,18 +101,30 @@ fn fix_writes_the_intended_key() {
             }
         "#},
     );
-    // Entries that were not aligned stay so.
+    // The fix doesn't align entries that weren't aligned before.
+    let file = |key: &str| {
+        formatdoc! {r#"
+            resource "aws_sqs_queue" "q" {{
+              tags = {{
+                Name = "q"
+                {key} = "x"
+              }}
+            }}
+        "#}
+        .replace('\n', "\r\n")
+    };
     check_action(
-        "#- main.tf\r\nresource \"aws_sqs_queue\" \"q\" {\r\n  tags = {\r\n    Name = \"q\"\r\n    \
-         gantrycd-resource-identity-realm$0 = \"x\"\r\n  }\r\n}\r\n",
+        &format!(
+            "#- main.tf\r\n{}",
+            file("gantrycd-resource-identity-realm$0")
+        ),
         "Write",
-        "resource \"aws_sqs_queue\" \"q\" {\r\n  tags = {\r\n    Name = \"q\"\r\n    \
-         \"gantrycd:resource-identity-realm\" = \"x\"\r\n  }\r\n}\r\n",
+        &file(r#""gantrycd:resource-identity-realm""#),
     );
 }
 
 #[test]
-fn unsafe_fixes_in_json_templates_and_default_tags() {
+fn fix_is_omitted_in_json_templates_and_unsafe_for_an_id_in_default_tags() {
     check_no_action(indoc! {r#"
         #- main.tf.json
         {"resource": {"aws_sqs_queue": {"q": {"tags": "${merge({}, { \"gantrycd:resource-$0identiy\" = \"x\" })}"}}}}
@@ -130,7 +147,7 @@ fn unsafe_fixes_in_json_templates_and_default_tags() {
 }
 
 #[test]
-fn no_fix_without_a_unique_key() {
+fn no_fix_if_the_intended_key_is_unclear_already_set_or_computed() {
     for entry in [
         "\"gantrycd:owner$0\" = 1",
         r#""gantrycd:resource-identiy$0" = 1, "gantrycd:resource-identity" = 2"#,

@@ -1,8 +1,12 @@
+//! Tests for `unsupported-provider`, which reports a gantrycd tag that has no effect because
+//! gantrycd doesn't support the resource's provider. In a fixture, `#- path` starts a file and
+//! `^^^` marks an expected finding.
+
 use gantrycd_support::fixture::{TWO_STACKS, check};
 use indoc::{formatdoc, indoc};
 
 #[test]
-fn on_other_providers_and_on_mirrors() {
+fn tags_on_unsupported_providers_and_mirrors_are_reported() {
     check(indoc! {r#"
         #- main.tf
         terraform {
@@ -33,9 +37,10 @@ fn on_other_providers_and_on_mirrors() {
 }
 
 #[test]
-fn reported_at_the_tags_argument_for_a_shared_key() {
+fn tag_shared_with_a_supported_resource_is_reported_at_the_tags_argument() {
     check(&formatdoc! {r#"
-        {TWO_STACKS}#- m/main.tf
+        {TWO_STACKS}
+        #- m/main.tf
         locals {{
           tags = {{ "gantrycd:resource-identity" = "x" }}
         }}
@@ -51,7 +56,7 @@ fn reported_at_the_tags_argument_for_a_shared_key() {
 }
 
 #[test]
-fn in_json() {
+fn tag_is_reported_in_json_configuration() {
     check(indoc! {r#"
         #- main.tf.json
         {"resource": {"oracle_thing": {"q": {"tags": {"gantrycd:resource-identity": "x"}}}}}

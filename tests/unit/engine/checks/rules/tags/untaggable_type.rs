@@ -1,10 +1,14 @@
+//! Tests for `untaggable-type`, which reports a gantrycd tag on a resource whose type doesn't
+//! support tags. In a fixture, `#- path` starts a file, `^^^` marks an expected finding and `$0` is
+//! the cursor. In a state, `untaggable` means that the resource has no tag attributes.
+
 use gantrycd_support::fixture::{
     TWO_STACKS, actions, check, check_action, check_with_syntax_errors,
 };
 use indoc::{formatdoc, indoc};
 
 #[test]
-fn tag_without_effect() {
+fn tag_on_an_untaggable_type_is_reported() {
     check(indoc! {r#"
         #- main.tf
         resource "aws_kms_alias" "a" {
@@ -36,7 +40,7 @@ fn tag_without_effect() {
 }
 
 #[test]
-fn state_overrides_the_built_in_table() {
+fn state_overrides_the_built_in_list_of_untaggable_types() {
     check(indoc! {r#"
         #- main.tf
         resource "aws_kms_alias" "a" {
@@ -53,8 +57,8 @@ fn state_overrides_the_built_in_table() {
 }
 
 #[test]
-fn a_row_without_tags_all_whose_tags_are_null_takes_tags() {
-    // hashicorp/aws before 3.38 wrote such rows.
+fn type_is_taggable_if_the_state_has_null_tags_and_no_tags_all() {
+    // This is how hashicorp/aws recorded untagged resources before version 3.38.
     check(indoc! {r#"
         #- main.tf
         provider "aws" {
@@ -76,7 +80,7 @@ fn a_row_without_tags_all_whose_tags_are_null_takes_tags() {
 }
 
 #[test]
-fn silent_if_the_provider_may_be_a_mirror() {
+fn type_is_not_called_untaggable_if_the_provider_may_be_a_mirror() {
     let block = indoc! {r#"
         resource "aws_kms_alias" "a" {
           tags = { "gantrycd:resource-identity" = "null" }
@@ -98,17 +102,22 @@ fn silent_if_the_provider_may_be_a_mirror() {
     let mirror = requires("mirror.example/hashicorp/aws");
     check(&formatdoc! {"
         #- main.tf
-        {unsupported}#- versions.tf
+        {unsupported}
+        #- versions.tf
         {mirror}"});
+    let official = requires("hashicorp/aws");
     check(&formatdoc! {"
         #- main.tf
-        {unsupported}#- versions.tf
-        {}#- versions_override.tf
-        {mirror}", requires("hashicorp/aws")});
+        {unsupported}
+        #- versions.tf
+        {official}
+        #- versions_override.tf
+        {mirror}"});
     let json = r#"{"terraform": {"required_providers": {"aws": {"source": "acme/aws"}}}}"#;
     check(&formatdoc! {"
         #- main.tf
-        {unsupported}#- versions.tf.json
+        {unsupported}
+        #- versions.tf.json
         {json}
     "});
     // An unreadable file may name another provider.
@@ -146,7 +155,7 @@ fn silent_for_unknown_and_taggable_types() {
 }
 
 #[test]
-fn the_comment_is_offered_at_the_key() {
+fn fix_replaces_the_tag_with_an_ignore_comment() {
     check_action(
         indoc! {r#"
             #- main.tf
@@ -164,7 +173,7 @@ fn the_comment_is_offered_at_the_key() {
 }
 
 #[test]
-fn no_comment_for_a_resource_without_identity() {
+fn ignore_comment_is_not_offered_for_a_resource_without_an_identity() {
     let block = indoc! {r#"
         resource "aws_lakeformation_resource" "v" {
           tags = { "gantrycd$0:resource-identity" = "null" }
@@ -184,7 +193,7 @@ fn no_comment_for_a_resource_without_identity() {
          identity anyway:",
     );
     check(&format!("#- main.tf\n{block}{state}"));
-    // one instance of the block has an identity
+    // The message doesn't say this if any instance of the block has an identity.
     check(indoc! {r#"
         #- main.tf
         resource "aws_kms_alias" "a" {
@@ -199,7 +208,7 @@ fn no_comment_for_a_resource_without_identity() {
 }
 
 #[test]
-fn in_json() {
+fn tag_is_reported_in_json_configuration() {
     check(indoc! {r#"
         #- main.tf.json
         {"resource": {"aws_kms_alias": {"é": {"tags": {"gantrycd:resource-identity": "null"}}}}}
@@ -208,10 +217,11 @@ fn in_json() {
 }
 
 #[test]
-fn a_shared_key_is_reported_only_without_any_effect() {
+fn tag_in_a_shared_map_is_reported_only_if_no_taggable_resource_uses_it() {
     let module = |finding: &str, other_use: &str| {
         formatdoc! {r#"
-            {TWO_STACKS}#- m/main.tf
+            {TWO_STACKS}
+            #- m/main.tf
             locals {{
               tags = {{ "gantrycd:resource-identity" = "null" }}
                        {finding}
@@ -249,7 +259,7 @@ fn a_shared_key_is_reported_only_without_any_effect() {
 }
 
 #[test]
-fn the_comment_is_offered_at_a_shared_key() {
+fn fix_at_a_shared_map_replaces_the_tags_argument_with_an_ignore_comment() {
     let locals = indoc! {r#"
         locals {
           tags = { "gantrycd$0:resource-identity" = "null" }

@@ -1,8 +1,12 @@
+//! Tests that `malformed-realm` also checks literal realm tags in code that no stack evaluates, as
+//! long as the value would end up as a resource's realm. In a fixture, `#- path` starts a file and
+//! `^^^` marks an expected finding.
+
 use gantrycd_support::fixture::check;
 use indoc::indoc;
 
 #[test]
-fn in_tags_that_no_stack_evaluates() {
+fn invalid_literal_is_reported_in_tags_that_no_stack_evaluates() {
     check(indoc! {r#"
         #- live/main.tf
         terraform {

@@ -1,6 +1,12 @@
+//! Tests for `malformed-realm` with realms that are computed from templates and function calls.
+//! Such a realm is reported if it contains an invalid character, such as `/`, whatever its unknown
+//! parts turn out to be. `$0` marks the cursor.
+
 use gantrycd_support::fixture::{check, check_action, hover};
 use indoc::formatdoc;
 
+/// Returns a configuration whose realm tag is the expression `realm`. It can refer to `var.who`,
+/// which is unknown, and to `var.branch` and `local.prefix`, which both contain a `/`.
 fn file(realm: &str) -> String {
     formatdoc! {r#"
         variable "who" {{}}
@@ -16,6 +22,7 @@ fn file(realm: &str) -> String {
     "#}
 }
 
+/// Returns a fixture with `text` as the `main.tf` of a stack.
 fn stack(text: &str) -> String {
     formatdoc! {"
         #- terraform.tfstate
@@ -24,7 +31,7 @@ fn stack(text: &str) -> String {
 }
 
 #[test]
-fn the_fix_corrects_the_written_parts() {
+fn fix_corrects_the_literal_parts_of_an_expression() {
     for (before, after) in [
         (
             r#""team/${terraform.workspace}""#,
@@ -49,7 +56,7 @@ fn the_fix_corrects_the_written_parts() {
 }
 
 #[test]
-fn the_tag_replaces_a_character_from_elsewhere() {
+fn fix_wraps_the_value_in_replace_if_a_variable_or_local_is_at_fault() {
     for realm in [r#""a/${var.branch}""#, r#""${local.prefix}${var.who}""#] {
         let after = format!(r#"replace({realm}, "/[^A-Za-z0-9._-]/", "-")"#);
         check_action(
@@ -61,7 +68,7 @@ fn the_tag_replaces_a_character_from_elsewhere() {
 }
 
 #[test]
-fn a_local_that_is_also_a_name_stays() {
+fn fix_leaves_a_local_unchanged_if_it_is_also_used_as_a_name() {
     let file = |realm: &str, cursor: &str| {
         file(realm)
             .replace(r#""team/""#, &format!(r#"{cursor}"team/${{var.who}}""#))
@@ -76,7 +83,7 @@ fn a_local_that_is_also_a_name_stays() {
 }
 
 #[test]
-fn silent_if_some_value_gives_a_valid_realm() {
+fn silent_if_the_expression_could_evaluate_to_a_valid_realm() {
     for realm in [
         r#""team-${var.who}""#,
         r#"replace("team/${var.who}", "/", "-")"#,
@@ -92,7 +99,7 @@ fn silent_if_some_value_gives_a_valid_realm() {
 }
 
 #[test]
-fn the_hover_of_a_new_resource_names_the_realm() {
+fn hover_on_a_new_resource_shows_its_realm_or_why_it_is_malformed() {
     let hover =
         |realm| hover(&stack(&file(realm).replace("resource \"", "resource $0\""))).unwrap();
     assert!(hover(r#""a/b""#).contains(r#"The realm "a/b" is malformed"#));
