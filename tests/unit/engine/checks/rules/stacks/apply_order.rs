@@ -1,5 +1,7 @@
-//! Tests the findings and the apply order for changes that span several stacks. In the fixtures,
-//! `'` stands for `"`.
+//! Tests for `apply-order`, which reports that another stack must be applied first, and for the
+//! resulting *waves*: groups of stacks that can be applied in parallel. A *parent* is an object
+//! that contains others, such as a DNS zone. An object that is in a stack's state but not in its
+//! configuration is about to be destroyed. In the fixtures, `'` stands for `"`.
 
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
@@ -14,6 +16,7 @@ const AWS: &str = indoc! {"
       allowed_account_ids = ['111122223333']
     }
 "};
+/// This and the next two constants are *rows*: resource instances in a state, one per line.
 const ZONE: &str = "aws_route53_zone.x arn=arn:aws:route53:::hostedzone/Z1";
 const RECORD: &str = "aws_route53_record.x .zone_id=Z1";
 const PARAMETER: &str =
@@ -25,6 +28,8 @@ const REMOTE: &str = indoc! {"
     }
 "};
 
+/// Returns the files of an applied stack with the given configuration, an output `x`, and `rows` in
+/// its state.
 fn stack(name: &str, configuration: &str, rows: &str) -> String {
     let text = formatdoc! {"
         #- {name}/main.tf
@@ -37,6 +42,7 @@ fn stack(name: &str, configuration: &str, rows: &str) -> String {
     text.replace('\'', "\"")
 }
 
+/// Returns a `removed` block that drops `address` from the state without destroying its object.
 fn forget(address: &str) -> String {
     formatdoc! {"
         removed {{
@@ -47,11 +53,14 @@ fn forget(address: &str) -> String {
         }}"}
 }
 
+/// Returns the blocks that read the output `name` from stack `a`.
 fn read_output(name: &str) -> String {
     format!("{REMOTE}output 'y' {{ value = data.terraform_remote_state.a.outputs.{name} }}\n")
 }
 
-/// Compares the findings as `STACK: TITLE`, and the waves as `a b | c`.
+/// Asserts the findings, written as `STACK: TITLE`, and the apply order, in which `a b | c` means
+/// that `a` and `b` can be applied in parallel, followed by `c`. Returns the findings' full
+/// messages.
 #[track_caller]
 fn assert_order(stacks: &[String], titles: &[&str], waves: &str) -> String {
     let (text, mut messages) = (stacks.concat(), String::new());
@@ -75,7 +84,7 @@ fn assert_order(stacks: &[String], titles: &[&str], waves: &str) -> String {
 }
 
 #[test]
-fn a_parent_waits_for_contents_that_leave() {
+fn destroying_a_zone_waits_for_stacks_that_remove_their_records() {
     let title = "a: Apply stack `b` first: it still uses this zone";
     for b in ["", "resource 'aws_route53_record' 'x' { zone_id = 'Z2' }"] {
         let stacks = [
@@ -94,7 +103,7 @@ fn a_parent_waits_for_contents_that_leave() {
 }
 
 #[test]
-fn a_parent_or_a_content_that_stays_in_the_cloud_needs_no_order() {
+fn no_order_is_needed_if_the_zone_or_the_record_is_not_destroyed() {
     for a in [
         "resource 'aws_route53_zone' 'x' {}",
         &forget("aws_route53_zone.x"),
@@ -107,7 +116,7 @@ fn a_parent_or_a_content_that_stays_in_the_cloud_needs_no_order() {
 }
 
 #[test]
-fn an_object_waits_for_users_that_drop_its_id() {
+fn destroying_a_subnet_waits_for_the_stack_that_stops_using_it() {
     let id = "subnet-0123456789abcdef0";
     let a = stack("a", "", &format!("aws_subnet.x .id={id}"));
     let row = format!("aws_instance.x .subnet_id={id}");
@@ -118,7 +127,7 @@ fn an_object_waits_for_users_that_drop_its_id() {
     ] {
         assert_order(&[a.clone(), stack("b", b, &row)], &[title], "b | a");
     }
-    // A use that lasts orders nothing.
+    // If the subnet is kept and stays in use, the order doesn't matter.
     let a = stack(
         "a",
         "resource 'aws_subnet' 'x' {}",
@@ -129,7 +138,7 @@ fn an_object_waits_for_users_that_drop_its_id() {
 }
 
 #[test]
-fn a_content_that_also_mentions_its_parent_gives_one_finding() {
+fn attachment_that_also_references_its_policy_by_arn_is_reported_once() {
     let arn = "arn:aws:iam::111122223333:policy/p";
     let row = format!("aws_iam_role_policy_attachment.x .role=r .policy_arn={arn}");
     let stacks = [
@@ -144,7 +153,7 @@ fn a_content_that_also_mentions_its_parent_gives_one_finding() {
 }
 
 #[test]
-fn a_list_waits_for_an_entry_that_is_deleted() {
+fn authoritative_iam_binding_waits_for_the_stack_that_deletes_a_member() {
     let member =
         "google_project_iam_member.x .project=p .role=roles/viewer .member=group:b@x.example";
     let list = |members: &str| {
@@ -165,7 +174,7 @@ fn a_list_waits_for_an_entry_that_is_deleted() {
 }
 
 #[test]
-fn a_new_owner_waits_until_the_old_one_has_destroyed_the_object() {
+fn stack_that_recreates_an_object_waits_until_the_old_stack_has_destroyed_it() {
     for (block, row, noun) in [
         (
             "resource 'aws_ssm_parameter' 'x' { name = '/old' }",
@@ -188,7 +197,7 @@ fn a_new_owner_waits_until_the_old_one_has_destroyed_the_object() {
         );
         let title = format!("a: Apply stack `b` first: it destroys the old {noun}");
         assert_order(&[a.clone(), b.clone()], &[&title], "b | a");
-        // Without its state, the resource of `a` may not be new.
+        // Without the state of `a`, we can't tell whether its resource is new.
         let a = a.replace(
             "#- a/terraform.tfstate\noutput.x",
             indoc! {r#"
@@ -201,7 +210,7 @@ fn a_new_owner_waits_until_the_old_one_has_destroyed_the_object() {
 }
 
 #[test]
-fn a_reader_waits_for_a_new_output() {
+fn consumer_waits_for_the_stack_that_adds_a_required_output() {
     let a = stack("a", "output 'new' { value = 1 }", "");
     let title = "b: Apply stack `a` first: it adds the output `new`";
     assert_order(
@@ -218,15 +227,17 @@ fn a_reader_waits_for_a_new_output() {
 }
 
 #[test]
-fn only_a_state_or_its_proven_absence_shows_that_an_output_is_new() {
+fn output_is_not_assumed_to_be_new_while_the_upstream_state_is_unknown() {
     let a = formatdoc! {"
         #- a/main.tf
-        {AWS}output 'one' {{ value = 1 }}
+        {AWS}
+        output 'one' {{ value = 1 }}
         output 'two' {{ value = 2 }}
     "};
     let b = read_output("one") + "locals { two = data.terraform_remote_state.a.outputs.two }";
     let mut stacks = vec![a.replace('\'', "\""), stack("b", &b, "")];
     assert_order(&stacks, &[], "a | b");
+    // A refresh has shown that `a` has no state at all, so its outputs must be new.
     let absent = r#"{"version": 2, "name": "a", "no_state": true, "resources": []}"#;
     stacks.push(format!("#- .gantrycd/state/a.json\n{absent}\n"));
     assert_order(
@@ -237,20 +248,21 @@ fn only_a_state_or_its_proven_absence_shows_that_an_output_is_new() {
 }
 
 #[test]
-fn readers_that_share_a_module_get_one_finding() {
+fn output_read_in_a_shared_module_is_reported_once() {
+    let a = stack("a", "output 'new' { value = 1 }", "");
+    let [b, c] = ["b", "c"].map(|name| stack(name, "module 'm' { source = '../m' }", ""));
     let text = formatdoc! {"
-        {}{}{}#- m/main.tf
-        {REMOTE}output 'y' {{ value = data.terraform_remote_state.a.outputs.new }}
-        {:59}^^^ information apply-order: stacks `b` and `c` cannot read it before that apply
-    ", stack("a", "output 'new' { value = 1 }", ""),
-    stack("b", "module 'm' { source = '../m' }", ""),
-    stack("c", "module 'm' { source = '../m' }", ""),
-    ""};
+        {a}{b}{c}
+        #- m/main.tf
+        {REMOTE}
+        output 'y' {{ value = data.terraform_remote_state.a.outputs.new }}
+                                                                   ^^^ information apply-order: stacks `b` and `c` cannot read it before that apply
+    "};
     check(&text.replace('\'', "\""));
 }
 
 #[test]
-fn a_reader_waits_for_a_renamed_object() {
+fn data_source_for_a_new_name_waits_for_the_stack_that_renames_the_object() {
     let secret = "aws_secretsmanager_secret.x .name=/old \
                   arn=arn:aws:secretsmanager:eu-west-1:111122223333:secret:/old-AbCdEf";
     for (row, noun) in [(PARAMETER, "parameter"), (secret, "secret")] {
@@ -267,7 +279,7 @@ fn a_reader_waits_for_a_renamed_object() {
 }
 
 #[test]
-fn a_new_reader_waits_only_for_a_new_object_in_its_own_account() {
+fn new_data_source_waits_only_for_a_new_object_in_its_account_and_region() {
     let block = "'aws_ssm_parameter' 'x' { name = '/old' }";
     let owner = |rows| stack("z", &format!("{AWS}resource {block}"), rows);
     let reader = |provider: &str| stack("b", &format!("{provider}data {block}"), "");
@@ -277,10 +289,11 @@ fn a_new_reader_waits_only_for_a_new_object_in_its_own_account() {
     for provider in [&AWS.replace("1111", "9999"), &AWS.replace("west", "north")] {
         assert_order(&[owner(""), reader(provider)], &[], "b z");
     }
-    // An unknown account proves no wait, but this order costs nothing.
+    // With an unknown account there is no finding, but it does no harm to apply `z` first.
     assert_order(&[owner(""), reader("")], &[], "z | b");
     let unused = formatdoc! {"
-        {AWS}data 'aws_ssm_parameter' 'x' {{
+        {AWS}
+        data 'aws_ssm_parameter' 'x' {{
           count = 0
           name = '/old'
         }}"};
@@ -288,12 +301,13 @@ fn a_new_reader_waits_only_for_a_new_object_in_its_own_account() {
 }
 
 #[test]
-fn a_data_source_that_is_given_up_goes_first_without_a_finding() {
+fn stack_that_stops_reading_a_destroyed_object_goes_first_without_a_finding() {
     let (a, row) = (stack("a", "", PARAMETER), format!("data.{PARAMETER}"));
     for b in ["", "data 'aws_ssm_parameter' 'x' { name = '/other' }"] {
         let b = stack("b", &(read_output("x") + b), &row);
         assert_order(&[a.clone(), b], &[], "b | a");
     }
+    // The need for a new output takes precedence.
     let b = stack("b", &read_output("new"), &row);
     let a = stack("a", "output 'new' { value = 1 }", PARAMETER);
     assert_order(
@@ -304,7 +318,9 @@ fn a_data_source_that_is_given_up_goes_first_without_a_finding() {
 }
 
 #[test]
-fn a_wait_reverses_only_the_dependencies_that_contradict_it() {
+fn required_order_overrides_only_the_dependencies_that_contradict_it() {
+    // The outputs alone would give the order `a | b | c`, but `c` must delete its record before `a`
+    // destroys the zone.
     let reads_b = read_output("x").replace("../a/", "../b/");
     let stacks = [
         stack("a", "", ZONE),
@@ -319,7 +335,7 @@ fn a_wait_reverses_only_the_dependencies_that_contradict_it() {
 }
 
 #[test]
-fn stacks_that_wait_for_each_other_need_two_changes() {
+fn stacks_that_wait_for_each_other_are_told_to_split_the_change() {
     let stacks = [
         stack("a", "output 'new' { value = 1 }", ZONE),
         stack("b", &read_output("new"), RECORD),
@@ -346,7 +362,7 @@ fn log_stream(group: &str) -> String {
 }
 
 #[test]
-fn a_new_content_waits_only_for_a_parent_that_is_certainly_new() {
+fn new_log_stream_waits_only_for_a_log_group_that_is_certainly_new() {
     let (new, b) = (
         stack("z", &log_group("old"), ""),
         stack("b", &log_stream("old"), ""),
@@ -369,7 +385,7 @@ fn a_new_content_waits_only_for_a_parent_that_is_certainly_new() {
 }
 
 #[test]
-fn a_content_cannot_follow_its_renamed_parent_in_one_change() {
+fn no_order_is_safe_if_a_log_stream_follows_its_renamed_group() {
     let row = "aws_cloudwatch_log_stream.x .log_group_name=old";
     let stacks = [
         stack("a", &log_group("new"), OLD_GROUP),
@@ -391,7 +407,7 @@ fn a_content_cannot_follow_its_renamed_parent_in_one_change() {
 }
 
 #[test]
-fn a_user_cannot_switch_to_an_id_that_does_not_exist_yet() {
+fn no_order_is_safe_if_a_consumer_switches_to_the_new_arn_of_a_renamed_topic() {
     let arn = "arn:aws:sns:eu-west-1:111122223333";
     let topic = format!(r#"{AWS}resource "aws_sns_topic" "x" {{ name = "new" }}"#);
     let a = stack(
@@ -422,14 +438,15 @@ fn a_user_cannot_switch_to_an_id_that_does_not_exist_yet() {
 }
 
 #[test]
-fn a_new_content_in_an_empty_state_gets_a_note_about_its_removed_parent() {
+fn destroyed_parent_is_only_a_note_if_the_other_stack_has_an_empty_state() {
     let empty = r#"{"version": 4, "serial": 3, "lineage": "b", "resources": []}"#;
+    let stream = log_stream("old");
     let b = formatdoc! {"
         #- b/main.tf
-        {}
+        {stream}
         #- b/terraform.tfstate
         {empty}
-    ", log_stream("old")};
+    "};
     let text = stack("a", "", OLD_GROUP) + &b.replace('\'', "\"");
     let findings = run_without_data_loss(&Fixture::new(&text).snapshot(), &Default::default());
     let found = Vec::from_iter(findings.iter().map(|it| (it.code, it.severity)));

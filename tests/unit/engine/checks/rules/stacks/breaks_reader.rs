@@ -1,6 +1,7 @@
-//! Tests for `breaks-reader`. If it is uncertain whether a consumer still needs an object, or
-//! whether a new object takes its place, the finding is a warning that explains why. In the
-//! fixtures, `'` stands for `"`.
+//! Tests for `breaks-reader`, which reports that the next apply of stack `a` removes an object or
+//! output that stack `b` still reads. If it's uncertain whether `b` still needs it, or whether a
+//! new object takes its place, the finding is a warning that explains why. In the fixtures, `'`
+//! stands for `"`.
 
 mod objects;
 mod searches;
@@ -13,13 +14,17 @@ use gantrycd_checks::{CheckRunner, Severity};
 use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
 
+/// The topic as it appears in a state file.
 const TOPIC: &str = "aws_sns_topic.t arn=arn:aws:sns:eu-west-1:111122223333:prod-pages";
 const READER: &str = "data 'aws_sns_topic' 't' { name = 'prod-pages' }";
+/// A call to a module that isn't installed, so its contents are unknown.
 const REMOTE_CALL: &str = "module 'm' { source = 'org/m/aws' }";
+/// A data source that reads the topic if `var.env` is `prod`.
 const BY_VARIABLE: &str =
     "variable 'env' {}\ndata 'aws_sns_topic' 't' { name = '${var.env}-pages' }";
 
-/// The worst finding about harm, with a part of its message.
+/// The severity of the most severe conflict, along with part of its message. `Quiet` means that no
+/// conflict is reported.
 #[derive(Clone, Copy, Debug)]
 enum Expected {
     Quiet,
@@ -28,8 +33,9 @@ enum Expected {
     Error,
 }
 
+/// Asserts the most severe finding about a conflict between the stacks in the fixture `text`.
 #[track_caller]
-fn assert_harm(text: &str, expected: Expected) {
+fn assert_conflict(text: &str, expected: Expected) {
     let text = text.replace('\'', "\"") + "\n";
     let (severity, reason) = match expected {
         Quiet => (None, ""),
@@ -47,8 +53,11 @@ fn assert_harm(text: &str, expected: Expected) {
     }
 }
 
-/// `a` has the topic in its state, and `b` has read it at `address`.
+/// Returns two stacks with the configurations `a` and `b`. Stack `a` has the topic in its state, so
+/// it destroys the topic unless it still declares it. Stack `b` last read it with the data source
+/// at `address`.
 fn topic_stacks(a: &str, address: &str, b: &str) -> String {
+    let data_source = TOPIC.replace("aws_sns_topic.t", address);
     formatdoc! {"
         #- a/terraform.tfstate
         {TOPIC}
@@ -56,13 +65,13 @@ fn topic_stacks(a: &str, address: &str, b: &str) -> String {
         locals {{}}
         {a}
         #- b/terraform.tfstate
-        {}
+        {data_source}
         #- b/main.tf
-        {b}", TOPIC.replace("aws_sns_topic.t", address)}
+        {b}"}
 }
 
 #[test]
-fn a_reader_in_an_unread_module_counts_until_its_call_is_gone() {
+fn data_source_in_an_unreadable_module_is_a_warning_until_the_call_is_removed() {
     for (b, expected) in [
         (
             REMOTE_CALL,
@@ -84,7 +93,7 @@ fn a_reader_in_an_unread_module_counts_until_its_call_is_gone() {
         ),
         ("module 'other' { source = 'org/m/aws' }", Quiet),
     ] {
-        assert_harm(
+        assert_conflict(
             &topic_stacks("", "module.m.data.aws_sns_topic.t", b),
             expected,
         );
@@ -92,7 +101,7 @@ fn a_reader_in_an_unread_module_counts_until_its_call_is_gone() {
 }
 
 #[test]
-fn a_reader_counts_until_its_block_asks_for_another_object() {
+fn data_source_is_reported_unless_it_certainly_looks_up_another_object() {
     let data = |body: &str| {
         formatdoc! {"
             variable 'env' {{}}
@@ -136,12 +145,12 @@ fn a_reader_counts_until_its_block_asks_for_another_object() {
             Warning("this assumes that stack `b` still needs it"),
         ),
     ] {
-        assert_harm(&topic_stacks("", "data.aws_sns_topic.t", &b), expected);
+        assert_conflict(&topic_stacks("", "data.aws_sns_topic.t", &b), expected);
     }
 }
 
 #[test]
-fn a_reader_with_an_unknown_count_may_be_gone() {
+fn data_source_with_an_unknown_count_is_only_a_warning() {
     let data = indoc! {"
         data 'aws_sns_topic' 't' {
           count = var.n
@@ -154,29 +163,29 @@ fn a_reader_with_an_unknown_count_may_be_gone() {
         ("default = 1", Error),
     ] {
         let b = format!("variable 'n' {{ {variable} }}\n{data}");
-        assert_harm(&topic_stacks("", "data.aws_sns_topic.t[0]", &b), expected);
+        assert_conflict(&topic_stacks("", "data.aws_sns_topic.t[0]", &b), expected);
     }
 }
 
 #[test]
-fn a_reader_without_configuration_counts() {
+fn consumer_known_only_from_its_state_is_a_warning() {
     let text = topic_stacks("", "data.aws_sns_topic.t", "").replace("#- b/main.tf\n", "");
-    assert_harm(&text, Warning("its configuration is not in this workspace"));
+    assert_conflict(&text, Warning("its configuration is not in this workspace"));
 }
 
 #[test]
-fn one_certain_reader_makes_an_error() {
+fn one_certain_consumer_among_uncertain_ones_makes_it_an_error() {
     let uncertain = topic_stacks("", "data.aws_sns_topic.t", BY_VARIABLE);
     let certain = formatdoc! {"
         #- c/main.tf
         {READER}
         #- c/terraform.tfstate
         data.{TOPIC}"};
-    assert_harm(&format!("{uncertain}\n{certain}"), Error);
+    assert_conflict(&format!("{uncertain}\n{certain}"), Error);
 }
 
 #[test]
-fn a_successor_is_certain_possible_or_excluded() {
+fn severity_depends_on_whether_a_new_resource_recreates_the_object() {
     let new = |body: &str| {
         formatdoc! {"
             variable 'env' {{}}
@@ -188,6 +197,8 @@ fn a_successor_is_certain_possible_or_excluded() {
     let default = |value: &str| by_variable.replace("{}", &format!("{{ default = '{value}' }}"));
     let unknown =
         Warning("stack `a` may create an object with the same name: the value of `var.env`");
+    // There is no finding if `a` certainly creates a topic with the same name, a warning if it may,
+    // and an error if it can't.
     for (a, expected) in [
         (by_variable.clone(), unknown),
         (default("prod"), Quiet),
@@ -218,12 +229,12 @@ fn a_successor_is_certain_possible_or_excluded() {
             Error,
         ),
     ] {
-        assert_harm(&topic_stacks(&a, "data.aws_sns_topic.t", READER), expected);
+        assert_conflict(&topic_stacks(&a, "data.aws_sns_topic.t", READER), expected);
     }
 }
 
 #[test]
-fn an_equal_expression_is_a_successor() {
+fn new_resource_with_the_same_name_expression_satisfies_the_data_source() {
     for (name, expected) in [
         ("'${var.env}-pages'", Quiet),
         ("'${local.prefix}pages'", Quiet),
@@ -234,7 +245,7 @@ fn an_equal_expression_is_a_successor() {
             variable 'team' {{}}
             locals {{ prefix = '${{var.env}}-' }}
             resource 'aws_sns_topic' 'new' {{ name = {name} }}"};
-        assert_harm(
+        assert_conflict(
             &topic_stacks(&a, "data.aws_sns_topic.t", BY_VARIABLE),
             expected,
         );
@@ -242,14 +253,14 @@ fn an_equal_expression_is_a_successor() {
 }
 
 #[test]
-fn a_tainted_object_keeps_its_unknown_name() {
+fn tainted_resource_with_an_unknown_name_is_assumed_to_keep_it() {
     let a = "resource 'aws_sns_topic' 't' { name = x.y.z }";
     let text = topic_stacks(a, "data.aws_sns_topic.t", READER);
-    assert_harm(&text.replacen(TOPIC, &format!("{TOPIC} tainted"), 1), Quiet);
+    assert_conflict(&text.replacen(TOPIC, &format!("{TOPIC} tainted"), 1), Quiet);
 }
 
 #[test]
-fn an_applied_module_may_create_the_types_that_it_has() {
+fn uninstalled_module_may_recreate_only_the_types_already_in_its_state() {
     let text = topic_stacks(REMOTE_CALL, "data.aws_sns_topic.t", READER);
     for (row, expected) in [
         (
@@ -258,14 +269,15 @@ fn an_applied_module_may_create_the_types_that_it_has() {
         ),
         ("aws_sqs_queue.other untaggable", Error),
     ] {
-        assert_harm(
+        assert_conflict(
             &text.replacen(TOPIC, &format!("{TOPIC}\nmodule.m.{row}"), 1),
             expected,
         );
     }
 }
 
-const SOURCE: &str = indoc! {"
+/// Reads the state of stack `a`, and declares a variable whose value is unknown.
+const REMOTE_STATE: &str = indoc! {"
     data 'terraform_remote_state' 'a' {
       backend = 'local'
       config = { path = '../a/terraform.tfstate' }
@@ -273,25 +285,28 @@ const SOURCE: &str = indoc! {"
     variable 'on' {}
 "};
 
-/// `a` removes its output `old`. In `b`, `OUT` stands for the outputs of `a`.
+/// Returns two stacks, of which `a` removes its output `old` and keeps `kept`. In the configuration
+/// `b`, `OUT` stands for the outputs of `a`.
 fn output_stacks(b: &str) -> String {
     let backend = indoc! {"
         terraform {
           backend 'local' {}
         }
     "};
+    let b = b.replace("OUT", "data.terraform_remote_state.a.outputs");
     formatdoc! {"
         #- a/main.tf
-        {backend}output 'kept' {{ value = 1 }}
+        {backend}
+        output 'kept' {{ value = 1 }}
         #- a/terraform.tfstate
         output.old
         output.kept
         #- b/main.tf
-        {backend}{}", b.replace("OUT", "data.terraform_remote_state.a.outputs")}
+        {backend}{b}"}
 }
 
 #[test]
-fn a_read_of_an_output_counts_until_terraform_certainly_skips_it() {
+fn removed_output_is_reported_unless_its_reference_is_never_evaluated() {
     let (syntax, unknown) = (
         Warning("has a syntax error"),
         Warning("evaluated depends on an unknown value"),
@@ -369,12 +384,12 @@ fn a_read_of_an_output_counts_until_terraform_certainly_skips_it() {
         ("locals { a = [for it in var.on : OUT.old] }", unknown),
         ("locals { a = [for it in [] : OUT.old] }", Quiet),
     ] {
-        assert_harm(&output_stacks(&format!("{SOURCE}{b}")), expected);
+        assert_conflict(&output_stacks(&format!("{REMOTE_STATE}{b}")), expected);
     }
 }
 
 #[test]
-fn a_data_source_for_a_state_may_be_broken_or_counted() {
+fn remote_state_with_a_syntax_error_or_unknown_count_is_only_a_warning() {
     for (argument, read, expected) in [
         (
             "x = (",
@@ -393,16 +408,17 @@ fn a_data_source_for_a_state_may_be_broken_or_counted() {
             Quiet,
         ),
     ] {
-        let source = SOURCE.replace("}\n}", &format!("}}\n  {argument}\n}}"));
+        let source = REMOTE_STATE.replace("}\n}", &format!("}}\n  {argument}\n}}"));
         let b = format!("{source}#- b/use.tf\nlocals {{ a = {read} }}");
-        assert_harm(&output_stacks(&b), expected);
+        assert_conflict(&output_stacks(&b), expected);
     }
 }
 
+/// A state for `b`, which shows that it has been applied with the remote state data source.
 const APPLIED: &str = "#- b/terraform.tfstate\ndata.terraform_remote_state.a untaggable";
 
 #[test]
-fn a_state_whose_address_is_partly_known_may_be_that_of_the_owner() {
+fn partly_known_remote_state_path_is_a_warning_if_it_may_match_the_owner() {
     let unknown = Warning("the location of the state that `data.terraform_remote_state.a` reads");
     for (path, read, state, expected) in [
         (
@@ -432,14 +448,14 @@ fn a_state_whose_address_is_partly_known_may_be_that_of_the_owner() {
             Quiet,
         ),
     ] {
-        let source = SOURCE.replace("../a/terraform.tfstate", path);
+        let source = REMOTE_STATE.replace("../a/terraform.tfstate", path);
         let b = format!("{source}locals {{ a = {read} }}\n{state}");
-        assert_harm(&output_stacks(&b), expected);
+        assert_conflict(&output_stacks(&b), expected);
     }
 }
 
 #[test]
-fn an_unread_module_may_need_each_output_that_it_gets() {
+fn uninstalled_module_is_assumed_to_need_every_output_passed_to_it() {
     for (arguments, expected) in [
         ("net = OUT", Warning("`module.m` is not installed")),
         (
@@ -452,17 +468,18 @@ fn an_unread_module_may_need_each_output_that_it_gets() {
         ("depends_on = [data.terraform_remote_state.a]", Quiet),
     ] {
         let b = formatdoc! {"
-            {SOURCE}module 'm' {{
+            {REMOTE_STATE}
+            module 'm' {{
               source = 'org/m/aws'
               {arguments}
             }}"};
-        assert_harm(&output_stacks(&b), expected);
+        assert_conflict(&output_stacks(&b), expected);
     }
 }
 
 #[test]
 fn an_edit_of_a_possible_reader_updates_the_finding() {
-    let source = SOURCE.replace("../a/", "../${var.on}/");
+    let source = REMOTE_STATE.replace("../a/", "../${var.on}/");
     let text = output_stacks(&format!("{source}#- b/use.tf\n{APPLIED}\n"));
     let fixture = Fixture::new(&text.replace('\'', "\""));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
@@ -478,7 +495,7 @@ fn an_edit_of_a_possible_reader_updates_the_finding() {
 }
 
 #[test]
-fn a_reader_with_an_empty_state_is_not_harmed() {
+fn consumer_with_an_empty_state_is_only_a_note() {
     let empty =
         "#- b/terraform.tfstate\n{'version': 4, 'serial': 9, 'outputs': {}, 'resources': []}";
     let arn = TOPIC.split_once('=').unwrap().1;
@@ -494,7 +511,7 @@ fn a_reader_with_an_empty_state_is_not_harmed() {
             }}
             {b}"}
     };
-    let output = |name: &str| output_stacks(&format!("{SOURCE}locals {{ a = OUT.{name} }}"));
+    let output = |name: &str| output_stacks(&format!("{REMOTE_STATE}locals {{ a = OUT.{name} }}"));
     for (text, if_never_applied) in [
         (output("old"), Error),
         (output("never"), Warning("has no output named")),
@@ -503,8 +520,8 @@ fn a_reader_with_an_empty_state_is_not_harmed() {
             Error,
         ),
     ] {
-        assert_harm(&text, if_never_applied);
-        assert_harm(
+        assert_conflict(&text, if_never_applied);
+        assert_conflict(
             &format!("{text}\n{empty}"),
             Information("the state of stack `b` is empty"),
         );
@@ -512,7 +529,7 @@ fn a_reader_with_an_empty_state_is_not_harmed() {
 }
 
 #[test]
-fn an_overlap_with_an_unread_block_is_a_warning() {
+fn conflict_with_a_resource_in_an_uninstalled_module_is_a_warning() {
     let policy = "arn:aws:iam::111122223333:policy/p";
     let attachment = format!("aws_iam_role_policy_attachment.x .role=r .policy_arn={policy}");
     let slot = "aws_s3_bucket_policy.x .bucket=logs";
@@ -521,6 +538,8 @@ fn an_overlap_with_an_unread_block_is_a_warning() {
           vpc { vpc_id = 'vpc-1' }
         }"};
     let unread = Warning("this assumes that stack `b` still needs it: `module.m` is not installed");
+    // Each case is the configuration of `a`, the resource in the state of `a`, the resource in the
+    // module of `b`, and the expected finding.
     for (a, a_row, b_row, expected) in [
         (
             "",
@@ -535,7 +554,7 @@ fn an_overlap_with_an_unread_block_is_a_warning() {
             "aws_route53_zone_association.x .zone_id=Z1 .vpc_id=vpc-2",
             unread,
         ),
-        // Both states prove this one.
+        // Both states contain this policy, so the conflict is certain without the module.
         (
             "resource 'aws_s3_bucket_policy' 'x' { bucket = 'logs' }",
             slot,
@@ -555,9 +574,10 @@ fn an_overlap_with_an_unread_block_is_a_warning() {
                 #- b/main.tf
                 {b}"}
         };
-        assert_harm(&text(REMOTE_CALL), expected);
+        assert_conflict(&text(REMOTE_CALL), expected);
+        // With `count = 0`, `b` deletes its resource. Only the attachment has to be deleted first.
         let is_parent = a_row.starts_with("aws_iam_policy");
-        assert_harm(
+        assert_conflict(
             &text(indoc! {"
                 module 'm' {
                   source = 'org/m/aws'

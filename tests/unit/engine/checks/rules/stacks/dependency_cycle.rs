@@ -1,15 +1,18 @@
-//! Tests for the `dependency-cycle` check.
+//! Tests for `dependency-cycle`, which reports stacks that read each other's objects. In a fixture,
+//! `#- path` starts a file and `^^^` marks an expected finding.
 
 mod unused_reads;
 
 use gantrycd_support::fixture::{Fixture, check, check_without_data_loss};
 use indoc::formatdoc;
 
+/// Returns the `arn=…` attribute of the queue `name`, as written in a fixture's state.
 fn arn(name: &str) -> String {
     format!("arn=arn:aws:sqs:eu-west-1:111122223333:{name}")
 }
 
-/// A stack with a queue of its name that reads the queues of others.
+/// Returns an applied stack that owns a queue named after it and reads the queues of the stacks in
+/// `reads`. Unless `mark` is empty, it's the finding expected at each data source.
 fn stack(name: &str, reads: &[&str], mark: &str) -> String {
     let mut configuration = formatdoc! {r#"
         #- {name}/main.tf
@@ -34,7 +37,7 @@ fn stack(name: &str, reads: &[&str], mark: &str) -> String {
 }
 
 #[test]
-fn two_stacks_that_read_from_each_other() {
+fn two_stacks_that_read_from_each_other_are_both_reported() {
     let text = [
         stack(
             "a",
@@ -62,7 +65,7 @@ fn only_stacks_on_the_cycle_are_reported() {
         stack("a", &["b"], "dependency-cycle: a → b → c → a"),
         stack("b", &["c"], "dependency-cycle: b → c → a → b"),
         stack("c", &["a"], "dependency-cycle: c → a → b → c"),
-        // reads from the cycle, but no stack of the cycle reads from it
+        // These two depend on the cycle, but nothing in the cycle depends on them.
         stack("outside", &["a"], ""),
         stack("line", &["outside"], ""),
     ]
@@ -71,7 +74,9 @@ fn only_stacks_on_the_cycle_are_reported() {
 }
 
 #[test]
-fn every_instance_and_module_once() {
+fn data_source_with_several_instances_is_reported_once() {
+    let a = arn("a");
+    let b = arn("b");
     check_without_data_loss(&formatdoc! {r#"
         #- a/main.tf
         module "m" {{
@@ -93,8 +98,7 @@ fn every_instance_and_module_once() {
         #- b/terraform.tfstate
         aws_sqs_queue.q {b}
         data.aws_sqs_queue.q {a}
-    "#, a = arn("a"),
-    b = arn("b")});
+    "#});
 }
 
 #[test]
@@ -107,36 +111,38 @@ fn silent_without_a_cycle() {
         ]
         .concat(),
     );
-    // an ignore comment removes the dependency
+    // An ignore comment removes the dependency.
     let ignored = stack("b", &["a"], "").replace(
         "data \"",
         "# gantrycd:resource-identity: ignore=true\ndata \"",
     );
     check(&[stack("a", &["b"], ""), ignored].concat());
-    // different realms
+    // A queue in another realm is a different object, even though it has the same ARN.
     let apart = stack("b", &["a"], "").replace(
         &format!("a {}\n", arn("a")),
         &format!("a {} realm=x\n", arn("a")),
     );
     check(&[stack("a", &["b"], ""), apart].concat());
-    // a stack that reads its own object
+    // A stack may read its own object.
     check(&stack("a", &["a"], ""));
 }
 
-/// The stack `a` reads from `b`. The configuration of `b` decides whether it reads from `a`.
+/// Returns stack `a`, which reads from `b`, and stack `b` with the extra blocks `b` in its
+/// configuration and the extra line `row` in its state.
 fn with_edited_b(b: &str, row: &str) -> String {
+    let queue = arn("b");
     let read = formatdoc! {r#"
         #- b/main.tf
         resource "aws_sqs_queue" "q" {{}}
         {b}
         #- b/terraform.tfstate
-        aws_sqs_queue.q {}
+        aws_sqs_queue.q {queue}
         {row}
-    "#, arn("b")};
+    "#};
     [stack("a", &["b"], ""), read].concat()
 }
 
-/// `severity: message`, sorted.
+/// Describes each finding as `SEVERITY: MESSAGE`.
 fn finding_lines(text: &str) -> Vec<String> {
     let findings = gantrycd_checks::run(&Fixture::new(text).snapshot(), &Default::default());
     let findings = findings.iter();
@@ -146,7 +152,7 @@ fn finding_lines(text: &str) -> Vec<String> {
 }
 
 #[test]
-fn edits_close_and_open_a_cycle() {
+fn message_says_whether_the_next_apply_creates_keeps_or_resolves_the_cycle() {
     let reads = |arn: &str| {
         formatdoc! {r#"
             data "aws_sqs_queue" "x" {{
@@ -155,6 +161,8 @@ fn edits_close_and_open_a_cycle() {
     };
     let reads_from = |name: &str| reads(&format!(r#"arn = "{}""#, &arn(name)["arn=".len()..]));
     let row = format!("data.aws_sqs_queue.x {}", arn("a"));
+    // Returns the messages expected in `a` and in `b`. `READER` stands for the stack with the
+    // finding, and `OWNER` for the other one.
     let cycle = |title: &str, ending: &str| {
         [("a", "b", "b"), ("b", "x", "a")].map(|(reader, name, owner)| {
             format!(
@@ -167,37 +175,37 @@ fn edits_close_and_open_a_cycle() {
     };
     let advice = " Note: you cannot create these stacks from scratch, because each needs another \
                   one first. Help: update stack `READER` to stop depending on stack `OWNER`.";
-    let stays = cycle("This stack and stack `OWNER` depend on each other", advice);
-    let closes = cycle(
+    let kept = cycle("This stack and stack `OWNER` depend on each other", advice);
+    let created = cycle(
         "The next apply creates a dependency cycle with stack `OWNER`",
         advice,
     );
-    let opens = cycle(
+    let resolved = cycle(
         "The next apply resolves the dependency cycle with stack `OWNER`",
         "",
     );
     let warning = |message: [String; 2]| message.map(|it| format!("warning: {it}"));
     assert_eq!(
         finding_lines(&with_edited_b(&reads_from("a"), "")),
-        warning(closes)
+        warning(created)
     );
     assert_eq!(
         finding_lines(&with_edited_b(&reads_from("a"), &row)),
-        warning(stays.clone())
+        warning(kept.clone())
     );
     assert_eq!(
         finding_lines(&with_edited_b(&reads(""), &row)),
-        warning(stays.clone())
+        warning(kept.clone())
     );
     assert_eq!(finding_lines(&with_edited_b("", "")), [""; 0]);
-    let information = opens.map(|it| format!("information: {it}"));
+    let information = resolved.map(|it| format!("information: {it}"));
     assert_eq!(
         finding_lines(&with_edited_b(&reads_from("c"), &row)),
         information
     );
     assert_eq!(finding_lines(&with_edited_b("", &row)), information);
 
-    // One block removes the dependency, another keeps it.
+    // One data source stops reading from `a`, but another still does.
     let both = format!(
         "{}\n{}",
         reads_from("c"),
@@ -232,8 +240,8 @@ fn edits_close_and_open_a_cycle() {
 }
 
 #[test]
-fn path_prefers_recorded_dependencies() {
-    // From b there is a short planned path and a long recorded one.
+fn reported_path_prefers_dependencies_that_are_already_applied() {
+    // The state has the path b → c → a, and a new data source adds the shortcut b → a.
     let short = formatdoc! {r#"
         data "aws_sqs_queue" "x" {{
           arn = "{}"
@@ -256,7 +264,7 @@ fn path_prefers_recorded_dependencies() {
 }
 
 #[test]
-fn long_cycle_is_shortened() {
+fn long_cycle_is_shortened_in_the_message() {
     let names: Vec<String> = (0..30).map(|it| format!("s{it:02}")).collect();
     let text: String = names
         .iter()
@@ -270,5 +278,6 @@ fn long_cycle_is_shortened() {
         "{}",
         findings[0].message()
     );
+    // A finding lists at most 20 related locations.
     assert_eq!(findings[0].text.related.len(), 20);
 }

@@ -1,4 +1,7 @@
-//! Tests what a duplicate's findings say about the next apply, and which fixes they offer.
+//! Tests what the findings for a duplicate (an object that several resources manage) say about the
+//! next apply, and which fixes they offer. Most tests edit stack `a`, which shares an object with
+//! stack `owner`. A *row* is a resource instance in the state, written as one line. In the
+//! fixtures, `'` stands for `"`.
 
 mod keep_fix;
 mod read_fix;
@@ -23,7 +26,7 @@ const OWNER: &str = indoc! {"
     aws_ssm_parameter.p arn=arn:aws:ssm:eu-west-1:111122223333:parameter/shop
 "};
 const BUCKET: &str = "aws_s3_bucket.b arn=arn:aws:s3:::shop";
-/// A row that proves the account.
+/// An unrelated row that reveals the stack's account.
 const VPC: &str = "aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/v";
 const PROVIDER: &str = indoc! {"
     provider 'aws' {
@@ -47,22 +50,25 @@ const REMOVED: &str = indoc! {"
 const DESTROYS: &str = "error: The next apply destroys a bucket managed by stack `owner`";
 const RESOLVES: &str = "information: This bucket is also managed by stack `owner` until";
 
-/// The stack `a` beside [`OWNER`]. `'` stands for `"`.
+/// Returns [`OWNER`] and stack `a`, which has the configuration `main` and `rows` in its state.
 fn workspace(main: &str, rows: &str) -> String {
     formatdoc! {"
-        {OWNER}#- a/terraform.tfstate
+        {OWNER}
+        #- a/terraform.tfstate
         {rows}
         #- a/main.tf
         {main}"}
     .replace('\'', "\"")
 }
 
+/// Returns a resource block for `address`, which has the form `TYPE.NAME`.
 fn resource(address: &str, body: &str) -> String {
+    let labels = address.replace('.', "' '");
     formatdoc! {"
-        resource '{}' {{
+        resource '{labels}' {{
           {body}
         }}
-    ", address.replace('.', "' '")}
+    "}
 }
 
 fn bucket(body: &str) -> String {
@@ -73,7 +79,7 @@ fn findings(fixture: &Fixture) -> Vec<Finding> {
     run_without_data_loss(&fixture.snapshot(), &Default::default())
 }
 
-/// A line for each finding: its severity and its title.
+/// Describes the findings for [`workspace`], with one `SEVERITY: TITLE` line each.
 fn consequences(main: &str, rows: &str) -> String {
     let describe =
         |finding: &Finding| format!("{}: {}", finding.severity.as_str(), finding.text.title);
@@ -101,7 +107,8 @@ fn a_deleted_block_is_reported_in_all_stacks() {
     "#});
 }
 
-/// The stack `a` has a bucket in its state, and `b` has a new block for it.
+/// Returns stack `a`, which has a bucket in its state, and stack `b`, which has a new block for it.
+/// `in_a` and `in_b` are added to their configurations.
 fn handed_over_bucket(in_a: &str, in_b: &str) -> String {
     let block = bucket("bucket = 'logs'");
     workspace(
@@ -152,7 +159,7 @@ fn a_deleted_block_is_reported_if_another_stack_imports_the_object() {
     let found = findings(&Fixture::new(&handed_over_bucket(REMOVED, import)));
     let titles = Vec::from_iter(found.iter().map(|finding| &finding.text.title));
     assert_eq!(titles, ["Apply stack `b` first: it imports this bucket"]);
-    // Without the import, b creates a new object after a has destroyed its own.
+    // Without the import, `b` creates a new bucket after `a` has destroyed the old one.
     let found = findings(&Fixture::new(&handed_over_bucket("", "")));
     let titles = Vec::from_iter(found.iter().map(|finding| &finding.text.title));
     assert_eq!(
@@ -162,7 +169,7 @@ fn a_deleted_block_is_reported_if_another_stack_imports_the_object() {
 }
 
 #[test]
-fn a_default_predicts_no_name_if_a_file_elsewhere_sets_the_variable() {
+fn variable_default_is_not_trusted_if_any_tfvars_file_sets_the_variable() {
     let stack = bucket("bucket = var.name")
         + indoc! {"
             variable 'name' {
@@ -176,8 +183,10 @@ fn a_default_predicts_no_name_if_a_file_elsewhere_sets_the_variable() {
             }
         "};
     let files = formatdoc! {"
-        {OWNER}#- a/main.tf
-        {stack}#- values/a.tfvars
+        {OWNER}
+        #- a/main.tf
+        {stack}
+        #- values/a.tfvars
         other = 1
     "};
     let fixture = Fixture::new(&files.replace('\'', "\""));
@@ -188,7 +197,7 @@ fn a_default_predicts_no_name_if_a_file_elsewhere_sets_the_variable() {
 }
 
 #[test]
-fn in_one_stack_only_the_other_address_has_a_finding() {
+fn deleted_duplicate_in_one_stack_is_reported_at_the_remaining_block() {
     check_without_data_loss(indoc! {r#"
         #- main.tf
         locals {}
@@ -201,7 +210,7 @@ fn in_one_stack_only_the_other_address_has_a_finding() {
 }
 
 #[test]
-fn destruction_without_a_fix_has_no_advice() {
+fn destruction_is_reported_even_if_no_fix_can_keep_the_object() {
     let reference = indoc! {"
         output 'o' {
           value = aws_s3_bucket.b[*].id
@@ -242,14 +251,14 @@ fn destruction_without_a_fix_has_no_advice() {
 }
 
 #[test]
-fn objects_that_survive_are_information() {
+fn duplicate_that_the_next_apply_safely_resolves_is_only_a_note() {
     for (main, pending) in [
         (REMOVED.to_owned(), "stack `a` is"),
         (
             bucket("tags = { 'gantrycd:resource-identity' = 'own' }"),
             "stack `a` is",
         ),
-        // Both stacks agree.
+        // Both stacks delete the bucket, so neither loses anything that it needs.
         ("#- owner/main.tf\n".into(), "2 stacks are"),
     ] {
         let expected = format!("{RESOLVES} {pending} applied");
@@ -258,9 +267,10 @@ fn objects_that_survive_are_information() {
 }
 
 #[test]
-fn without_proof_the_next_apply_resolves_nothing() {
+fn duplicate_is_not_called_resolved_if_the_removal_is_uncertain_or_blocked() {
     for (main, severity, note) in [
-        // Only `PATH` decides which tool runs.
+        // Without `destroy`, the effect depends on whether Terraform or OpenTofu runs, and nothing
+        // in the workspace says which.
         (
             indoc! {"
                 removed {
@@ -272,7 +282,7 @@ fn without_proof_the_next_apply_resolves_nothing() {
             "they overwrite",
         ),
         (
-            bucket("count = 0\n  lifecycle {\n    prevent_destroy = true\n  }"),
+            bucket("count = 0\n  lifecycle { prevent_destroy = true }"),
             "information",
             "`prevent_destroy`",
         ),
@@ -288,7 +298,7 @@ fn without_proof_the_next_apply_resolves_nothing() {
 }
 
 #[test]
-fn a_new_name_of_a_shared_user_is_an_error() {
+fn renaming_an_iam_user_that_another_stack_manages_is_an_error() {
     let row = "aws_iam_user.u arn=arn:aws:iam::111122223333:user/ci";
     let main =
         resource("aws_iam_user.u", "name = 'deploy'") + &format!("#- b/terraform.tfstate\n{row}\n");
@@ -299,19 +309,20 @@ fn a_new_name_of_a_shared_user_is_an_error() {
 }
 
 #[test]
-fn uncertain_changes_destroy_nothing() {
+fn uncertain_or_invalid_edit_is_not_reported_as_a_destruction() {
     let default = indoc! {"
         variable 'v' {
           default = 0
         }
     "};
+    let block = bucket("bucket = 'shop'");
     let counted = formatdoc! {"
         module 'm' {{
           source = '../m'
           count = 1
         }}
         #- m/main.tf
-        {}", bucket("bucket = 'shop'")};
+        {block}"};
     for (main, row) in [
         (
             bucket("bucket = 'shop${var.v}'") + default,
@@ -319,7 +330,7 @@ fn uncertain_changes_destroy_nothing() {
         ),
         (bucket("count = var.v") + default, BUCKET.into()),
         (
-            bucket("bucket = 'other'\n  lifecycle {\n    ignore_changes = [bucket]\n  }"),
+            bucket("bucket = 'other'\n  lifecycle { ignore_changes = [bucket] }"),
             BUCKET.into(),
         ),
         (bucket("").replace("resource", "resourc"), BUCKET.into()),
@@ -341,7 +352,7 @@ fn uncertain_changes_destroy_nothing() {
 }
 
 #[test]
-fn a_fix_keeps_the_object() {
+fn fix_keeps_the_object_with_a_removed_block() {
     let in_module = format!("module.m['k'].{BUCKET}");
     let without_destroy = indoc! {"
         removed {
@@ -350,6 +361,7 @@ fn a_fix_keeps_the_object() {
         #- .terraform-version
         1.7.0
     "};
+    // Each case is the configuration before the fix, the row in the state, and the result.
     for (before, row, after) in [
         (String::new(), BUCKET, REMOVED.to_owned()),
         (
@@ -373,7 +385,9 @@ fn a_fix_keeps_the_object() {
             REMOVED.replace("  life", "\n  life"),
         ),
     ] {
-        // The first line shows which line ends the file has.
+        // The comment gives every file a line ending for the fix to copy. The cursor goes where the
+        // finding is: on the `resource` or `removed` block if there is one, or else on the first
+        // line.
         let first = if before.starts_with("re") {
             "# first\n$0"
         } else {
@@ -389,7 +403,8 @@ fn a_fix_keeps_the_object() {
 }
 
 #[test]
-fn a_new_resource_is_compared_before_its_first_apply() {
+fn new_resource_that_duplicates_an_object_is_reported_before_its_first_apply() {
+    // Depending on the type, creating an object that already exists either fails or adopts it.
     let fails = |noun: &str| {
         format!("error: The next apply fails: stack `owner` already manages this {noun}")
     };
@@ -464,7 +479,7 @@ fn a_duplicate_without_a_state_or_a_remote_backend_is_a_note() {
 }
 
 #[test]
-fn a_new_resource_with_an_uncertain_arn_is_not_compared() {
+fn new_resource_with_an_uncertain_arn_is_not_reported_as_a_duplicate() {
     let role = |more: &str| resource("aws_iam_role.r", &format!("name = 'shop'\n  {more}"));
     let two_accounts = format!("{VPC}\naws_vpc.w arn=arn:aws:ec2:eu-west-1:444455556666:vpc/w");
     let alias = resource("aws_vpc.v", "")
@@ -538,8 +553,9 @@ fn a_new_resource_with_an_uncertain_arn_is_not_compared() {
 }
 
 #[test]
-fn each_module_instance_has_the_region_of_its_provider_instance() {
+fn each_module_instance_uses_the_region_of_its_provider_instance() {
     let count_findings = |regions: &str| {
+        let queue = resource("aws_sqs_queue.q", "name = 'shop'");
         let main = formatdoc! {"
             provider 'aws' {{
               alias = 'in'
@@ -553,7 +569,7 @@ fn each_module_instance_has_the_region_of_its_provider_instance() {
               providers = {{ aws = aws.in[each.key] }}
             }}
             #- m/main.tf
-            {}", resource("aws_sqs_queue.q", "name = 'shop'")};
+            {queue}"};
         consequences(&main, VPC).lines().count()
     };
     assert_eq!(count_findings("['us-east-1', 'eu-west-1']"), 1);
@@ -561,20 +577,23 @@ fn each_module_instance_has_the_region_of_its_provider_instance() {
 }
 
 #[test]
-fn an_edit_in_one_module_changes_the_account_of_a_new_resource_in_another() {
+fn inferred_account_is_dropped_when_a_module_resource_switches_provider() {
+    let role = resource("aws_iam_role.r", "name = 'shop'");
+    let vpc = resource("aws_vpc.v", "");
     let main = formatdoc! {"
-        {}provider 'aws' {{
+        {role}
+        provider 'aws' {{
           alias = 'other'
         }}
         module 'm' {{
           source = '../m'
         }}
         #- m/main.tf
-        {}", resource("aws_iam_role.r", "name = 'shop'"),
-    resource("aws_vpc.v", "")};
+        {vpc}"};
     let fixture = Fixture::new(&workspace(&main, &format!("module.m.{VPC}")));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     assert_eq!(analyzer.update(&mut workspace).0.duplicate_count(), 1);
+    // The VPC was the only evidence for the account of the default provider, which the role uses.
     let edited = Source::new(indoc! {r#"
         resource "aws_vpc" "v" {
           provider = aws.other
@@ -585,7 +604,7 @@ fn an_edit_in_one_module_changes_the_account_of_a_new_resource_in_another() {
 }
 
 #[test]
-fn an_import_uses_no_default_that_its_stack_may_override() {
+fn import_id_from_a_variable_default_is_not_trusted_in_a_named_workspace() {
     let main = indoc! {"
         variable 'id' { default = 'arn:aws:s3:::shop' }
         import {
@@ -593,6 +612,7 @@ fn an_import_uses_no_default_that_its_stack_may_override() {
           id = var.id
         }
     "};
+    // Each case is the directory of the state, and the number of instances that the import adds.
     for (directory, expected) in [("a", 1), ("a/terraform.tfstate.d/dev", 0)] {
         let files = format!("{OWNER}#- a/main.tf\n{main}#- {directory}/terraform.tfstate\n{VPC}\n");
         let snapshot = Fixture::new(&files.replace('\'', "\"")).snapshot();
@@ -621,11 +641,13 @@ fn only_the_arguments_that_locate_a_state_decide_whether_stacks_share_it() {
             }}
         "};
         let state = gantrycd_support::fixture::state_json("same", BUCKET);
+        let block = bucket("");
         formatdoc! {"
             #- {name}/main.tf
-            {backend}{}#- {name}/terraform.tfstate
+            {backend}{block}
+            #- {name}/terraform.tfstate
             {state}
-        ", bucket("")}
+        "}
         .replace('\'', "\"")
     };
     for (arguments, expected) in [("key = 'a'\n    encrypt = true", 0), ("key = 'b'", 1)] {
@@ -635,7 +657,7 @@ fn only_the_arguments_that_locate_a_state_decide_whether_stacks_share_it() {
 }
 
 #[test]
-fn a_stack_is_no_duplicate_of_itself() {
+fn stack_is_not_reported_as_a_duplicate_of_its_own_copies() {
     let main = bucket("bucket = 'shop'") + BACKEND;
     let empty = "{'version': 4, 'serial': 1, 'lineage': 'empty', 'resources': []}";
     for more in [
@@ -652,12 +674,14 @@ fn a_stack_is_no_duplicate_of_itself() {
             {BUCKET}"},
         formatdoc! {"
             #- caller/main.tf
-            {BACKEND}module 'a' {{
+            {BACKEND}
+            module 'a' {{
               source = '../a'
             }}"},
         formatdoc! {"
             #- worktree/a/main.tf
-            {main}#- worktree/.git
+            {main}
+            #- worktree/.git
             gitdir: ../.git/worktrees/w"},
     ] {
         check(&format!("#- a/main.tf\n{main}{more}\n").replace('\'', "\""));
@@ -665,7 +689,7 @@ fn a_stack_is_no_duplicate_of_itself() {
 }
 
 #[test]
-fn a_rename_in_one_of_two_stacks_with_one_state_is_no_duplicate() {
+fn stacks_with_one_state_are_reported_as_shared_state_instead_of_duplicates() {
     let main = bucket("bucket = 'shop'")
         + indoc! {"
             terraform {
@@ -675,8 +699,10 @@ fn a_rename_in_one_of_two_stacks_with_one_state_is_no_duplicate() {
     let renamed = main.replace("'b'", "'c'");
     let files = formatdoc! {"
         #- a/main.tf
-        {main}#- b/main.tf
-        {renamed}#- s.tfstate
+        {main}
+        #- b/main.tf
+        {renamed}
+        #- s.tfstate
         {BUCKET}
     "};
     let found = findings(&Fixture::new(&files.replace('\'', "\"")));
@@ -687,7 +713,7 @@ fn a_rename_in_one_of_two_stacks_with_one_state_is_no_duplicate() {
 }
 
 #[test]
-fn a_default_vpc_is_not_destroyed() {
+fn deleting_a_default_vpc_block_is_not_reported_as_a_destruction() {
     let row = VPC.replace("aws_vpc", "aws_default_vpc");
     assert_eq!(
         consequences(&format!("#- b/terraform.tfstate\n{row}\n"), &row),
@@ -696,7 +722,7 @@ fn a_default_vpc_is_not_destroyed() {
 }
 
 #[test]
-fn an_object_can_be_new_in_two_stacks() {
+fn bucket_that_is_new_in_two_stacks_is_reported_in_both() {
     let stack = bucket("bucket = 'new'") + BACKEND;
     let title = |other| format!("This bucket is also declared in stack `{other}`");
     assert_eq!(
@@ -722,7 +748,7 @@ fn a_duplicate_that_changes_its_realm_is_reported_once() {
 }
 
 #[test]
-fn a_removed_block_does_not_go_into_a_generated_file() {
+fn fix_does_not_write_the_removed_block_into_a_generated_file() {
     let main = formatdoc! {"
         locals {{}}
         #- a/backend.tf
@@ -742,7 +768,7 @@ fn a_removed_block_does_not_go_into_a_generated_file() {
 }
 
 #[test]
-fn rows_prove_no_account_that_another_provider_names() {
+fn account_is_not_inferred_from_the_state_if_another_provider_names_it() {
     let findings = |account: &str| {
         let other = formatdoc! {"
             provider 'aws' {{
@@ -763,7 +789,7 @@ fn rows_prove_no_account_that_another_provider_names() {
 }
 
 #[test]
-fn a_realm_is_offered_only_for_emulators() {
+fn set_realm_fix_is_offered_only_for_emulators() {
     let is_offered = |more: &str| {
         let main = format!("$0{}{more}", bucket("bucket = 'shop'"));
         actions(&workspace(&main, BUCKET))
@@ -781,7 +807,7 @@ fn a_realm_is_offered_only_for_emulators() {
 }
 
 #[test]
-fn a_fetched_schema_changes_the_claims_of_new_resources() {
+fn identity_tag_is_ignored_once_a_fetched_schema_says_the_type_is_untaggable() {
     let provider = "registry.terraform.io/hashicorp/aws";
     let main = resource(
         "aws_sqs_queue.q",
@@ -806,9 +832,11 @@ fn a_fetched_schema_changes_the_claims_of_new_resources() {
 }
 
 #[test]
-fn changes_of_the_tool_and_of_listed_files_are_noticed() {
+fn findings_are_updated_when_a_fileset_or_the_tool_version_file_changes() {
     let listed = bucket("for_each = fileset('.', 'buckets/*')") + "#- a/buckets/x\n";
     let only_in_tofu = format!("#- a/bucket.tofu\n{}", bucket(""));
+    // The last column is the number of resources that destroy the bucket before `new_file` exists,
+    // while it exists, and after it has been deleted again.
     for (main, row, new_file, expected) in [
         (
             listed,
@@ -823,7 +851,7 @@ fn changes_of_the_tool_and_of_listed_files_are_noticed() {
         let mut count_destroyers = || {
             workspace.reload();
             let (snapshot, _) = analyzer.update(&mut workspace);
-            // The clock of the file system must advance before the next change.
+            // Make sure that the next change gets a later modification time.
             std::thread::sleep(std::time::Duration::from_millis(20));
             snapshot
                 .duplicates()
@@ -863,7 +891,7 @@ fn an_import_does_not_blame_a_stack_whose_state_is_unknown() {
         ("", false),
         ("#- old/terraform.tfstate\naws_vpc.other\n", true),
     ] {
-        let snapshot = gantrycd_support::fixture::Fixture::new(&[text, state].concat()).snapshot();
+        let snapshot = Fixture::new(&[text, state].concat()).snapshot();
         let findings = run_without_data_loss(&snapshot, &Default::default());
         let titles = Vec::from_iter(findings.iter().map(|it| &it.text.title));
         assert_eq!(titles.len(), 2, "{titles:?}");

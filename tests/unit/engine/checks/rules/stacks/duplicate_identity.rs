@@ -1,3 +1,8 @@
+//! Tests for `duplicate-identity`, which reports an object that several stacks manage. An object's
+//! *identity* is its ARN or identity tag, plus an optional *realm* tag that separates emulators. In
+//! a fixture, `#- path` starts a file, `^^^` marks an expected finding and `$0` is the cursor. A
+//! state lists one resource per line, where `id=` and `realm=` set those tags.
+
 use gantrycd_support::fixture::{
     Fixture, check, check_action, check_no_action, check_with_syntax_errors,
     check_without_data_loss,
@@ -5,10 +10,9 @@ use gantrycd_support::fixture::{
 use indoc::{formatdoc, indoc};
 
 #[test]
-fn says_if_a_module_is_not_installed() {
-    let ending = |source: &str, files: &str| {
-        let fixture = gantrycd_support::fixture::Fixture::new(&formatdoc! {r#"
-
+fn finding_notes_that_a_module_is_not_installed() {
+    let extra_notes = |source: &str, files: &str| {
+        let fixture = Fixture::new(&formatdoc! {r#"
             #- a/main.tf
             module "m" {{
               source = "{source}"
@@ -21,22 +25,22 @@ fn says_if_a_module_is_not_installed() {
             aws_s3_bucket.y arn=arn:aws:s3:::logs
             {files}"#});
         let findings = gantrycd_checks::run(&fixture.snapshot(), &Default::default());
+        // The first two notes describe the duplicate itself.
         String::from_iter(findings[0].text.notes().skip(2))
     };
     let advice = "the module is not installed, so ignore comments in it were not read. Run \
                   `gantrycd-ls refresh --modules`";
-    assert_eq!(ending("acme/logs/aws", ""), advice);
+    assert_eq!(extra_notes("acme/logs/aws", ""), advice);
     assert_eq!(
-        ending("acme/logs/aws", "#- .terraform-version\n1.11.4\n"),
+        extra_notes("acme/logs/aws", "#- .terraform-version\n1.11.4\n"),
         advice
     );
-    assert_eq!(ending("../missing", ""), "");
+    assert_eq!(extra_notes("../missing", ""), "");
 }
 
 #[test]
-fn the_same_bucket_in_two_stacks() {
+fn duplicate_bucket_is_reported_in_both_stacks() {
     check(indoc! {r#"
-
         #- a/main.tf
         resource "aws_s3_bucket" "x" {}
         ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: `aws_s3_bucket.x` in stack `a` manages the same object as `aws_s3_bucket.y` in stack `b`: `arn:aws:s3:::logs` (`aws_s3_bucket`, no realm). Note: they overwrite each other's changes. Help: merge settings into stack `b`, then replace the block in stack `a` (and duplicated attachments) with a `removed` block that sets `lifecycle { destroy = false }`.
@@ -52,9 +56,8 @@ fn the_same_bucket_in_two_stacks() {
 }
 
 #[test]
-fn id_realm_and_type_must_be_equal() {
+fn same_arn_with_a_different_realm_or_type_is_not_reported() {
     check(indoc! {r#"
-
         #- a/main.tf
         resource "aws_s3_bucket" "x" {
           tags = { "gantrycd:resource-identity-realm" = "one" }
@@ -81,9 +84,8 @@ fn id_realm_and_type_must_be_equal() {
 }
 
 #[test]
-fn resolved_by_an_edit_is_information_until_applied() {
+fn duplicate_resolved_by_an_edit_is_reported_until_the_apply() {
     check(indoc! {r#"
-
         #- a/main.tf
         resource "aws_s3_bucket" "x" {
         ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply resolves the duplicate.
@@ -100,9 +102,8 @@ fn resolved_by_an_edit_is_information_until_applied() {
 }
 
 #[test]
-fn caused_by_an_edit_is_reported_before_the_apply() {
+fn duplicate_caused_by_an_edit_is_reported_before_the_apply() {
     check(indoc! {r#"
-
         #- a/main.tf
         resource "aws_vpc" "x" {
         ^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply introduces this duplicate.
@@ -128,9 +129,8 @@ fn caused_by_an_edit_is_reported_before_the_apply() {
 }
 
 #[test]
-fn ignored_resource_has_no_planned_claim() {
+fn new_resource_with_an_ignore_comment_is_not_reported() {
     check(indoc! {r#"
-
         #- a/main.tf
         resource "aws_vpc" "x" {
           tags = { "gantrycd:resource-identity" = "net/main" }
@@ -157,9 +157,8 @@ fn ignored_resource_has_no_planned_claim() {
 }
 
 #[test]
-fn reusable_module_has_no_planned_claim() {
+fn resource_in_an_uncalled_module_is_not_reported() {
     check(indoc! {r#"
-
         #- a/main.tf
         resource "aws_vpc" "x" {
           tags = { "gantrycd:resource-identity" = "net/main" }
@@ -180,7 +179,7 @@ fn reusable_module_has_no_planned_claim() {
 }
 
 #[test]
-fn unknown_tags_change_nothing() {
+fn unknown_tags_do_not_resolve_a_duplicate() {
     for tags in [
         "var.tags",
         r#"{ "gantrycd:resource-identity-realm" = var.realm }"#,
@@ -188,7 +187,6 @@ fn unknown_tags_change_nothing() {
         r#"{ (var.key) = "x" }"#,
     ] {
         check(&formatdoc! {r#"
-
             #- a/main.tf
             variable "tags" {{
               type = map(string)
@@ -214,7 +212,6 @@ fn unknown_tags_change_nothing() {
 fn state_overrides_variable_defaults() {
     let developer = |name: &str| {
         formatdoc! {r#"
-
             #- {name}/main.tf
             variable "developer" {{
               default = "eve"
@@ -234,9 +231,9 @@ fn state_overrides_variable_defaults() {
             aws_sqs_queue.q[0] arn=arn:aws:sqs:us-east-1:000000000000:q all-realm=emu-{name}
         "#}
     };
-    // Each stack was applied with a value from the environment.
+    // The states show that each stack was applied with values other than the defaults.
     check(&[developer("alice"), developer("bob")].concat());
-    // Values in files are certain.
+    // Unlike a default, a value in a variable file is known to be used.
     let given = indoc! {r#"
         #- alice/terraform.tfvars
         developer = "bob"
@@ -253,17 +250,14 @@ fn state_overrides_variable_defaults() {
 }
 
 #[test]
-fn ignored_changes_resolve_nothing() {
+fn new_realm_hidden_by_ignore_changes_or_ignore_tags_does_not_resolve_it() {
     for (lifecycle, provider) in [
-        ("lifecycle {\n    ignore_changes = [tags]\n  }", ""),
+        ("lifecycle { ignore_changes = [tags] }", ""),
         (
-            indoc! {r#"
-                lifecycle {
-                    ignore_changes = [bucket, tags["gantrycd:resource-identity-realm"]]
-                  }"#},
+            r#"lifecycle { ignore_changes = [bucket, tags["gantrycd:resource-identity-realm"]] }"#,
             "",
         ),
-        ("lifecycle {\n    ignore_changes = all\n  }", ""),
+        ("lifecycle { ignore_changes = all }", ""),
         (
             "",
             indoc! {r#"
@@ -275,7 +269,6 @@ fn ignored_changes_resolve_nothing() {
         ),
     ] {
         check(&formatdoc! {r#"
-
             #- a/main.tf
             {provider}
             resource "aws_s3_bucket" "x" {{
@@ -296,9 +289,8 @@ fn ignored_changes_resolve_nothing() {
 }
 
 #[test]
-fn change_of_a_key_that_is_not_ignored_resolves_it() {
+fn new_realm_resolves_the_duplicate_if_only_other_tags_are_ignored() {
     check(indoc! {r#"
-
         #- a/main.tf
         resource "aws_s3_bucket" "x" {
         ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: the next apply resolves the duplicate
@@ -317,8 +309,8 @@ fn change_of_a_key_that_is_not_ignored_resolves_it() {
     "#});
 }
 
-const LOGS: &str = indoc! {r#"
-
+/// Stack `b`, which manages the bucket `logs` and expects a finding for it.
+const STACK_B: &str = indoc! {r#"
     #- b/main.tf
     resource "aws_s3_bucket" "y" {}
     ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity
@@ -327,9 +319,8 @@ const LOGS: &str = indoc! {r#"
 "#};
 
 #[test]
-fn moved_row_is_reported_at_its_new_address() {
+fn moved_resource_is_reported_at_its_new_address() {
     check(&formatdoc! {r#"
-
         #- a/main.tf
         moved {{
           from = aws_s3_bucket.old
@@ -344,11 +335,11 @@ fn moved_row_is_reported_at_its_new_address() {
         ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: no realm). Note: they overwrite
         #- a/terraform.tfstate
         aws_s3_bucket.old arn=arn:aws:s3:::logs
-        {LOGS}"#});
+        {STACK_B}"#});
 }
 
 #[test]
-fn removed_row_has_only_a_recorded_claim() {
+fn removed_block_resolves_the_duplicate_only_with_destroy_false() {
     for removed in [
         indoc! {"
             removed {
@@ -369,12 +360,12 @@ fn removed_row_has_only_a_recorded_claim() {
             {removed}
             #- a/terraform.tfstate
             aws_s3_bucket.x arn=arn:aws:s3:::logs
-            {LOGS}"});
+            {STACK_B}"});
     }
 }
 
 #[test]
-fn import_has_a_planned_claim() {
+fn importing_the_bucket_of_another_stack_is_reported_as_a_takeover() {
     let import = |what: &str| {
         formatdoc! {"
             import {{
@@ -385,7 +376,8 @@ fn import_has_a_planned_claim() {
     };
     for what in [
         r#"id = "arn:aws:s3:::logs""#,
-        "identity = {\n    arn = \"arn:aws:s3:::logs\"\n  }",
+        r#"identity = { arn = "arn:aws:s3:::logs" }"#,
+        // This case closes the `import` block early to add a `locals` block.
         indoc! {r#"
             id = "arn:aws:s3:::${local.name}"
             }
@@ -397,7 +389,7 @@ fn import_has_a_planned_claim() {
             #- a/main.tf
             resource "aws_s3_bucket" "x" {{}}
             ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: takes over this bucket from stack `b`
-            {import}{LOGS}"#});
+            {import}{STACK_B}"#});
     }
     // Without a resource block, the finding is at the import.
     check(&formatdoc! {r#"
@@ -407,19 +399,20 @@ fn import_has_a_planned_claim() {
           to = aws_s3_bucket.x
           id = "arn:aws:s3:::logs"
         }}
-        {LOGS}"#});
-    // The name of a bucket is enough.
+        {STACK_B}"#});
+    // The bucket's name works as an import ID too.
     let by_name = import(r#"id = "logs""#);
     check(&formatdoc! {r#"
         #- a/main.tf
         resource "aws_s3_bucket" "x" {{}}
         ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: takes over this bucket from stack `b`
-        {by_name}{LOGS}"#});
+        {by_name}{STACK_B}"#});
     let other = import(r#"id = "old-logs""#);
     check(&formatdoc! {r#"
         #- a/main.tf
         resource "aws_s3_bucket" "x" {{}}
-        {other}#- b/main.tf
+        {other}
+        #- b/main.tf
         resource "aws_s3_bucket" "y" {{}}
         #- b/terraform.tfstate
         aws_s3_bucket.y arn=arn:aws:s3:::logs
@@ -427,7 +420,7 @@ fn import_has_a_planned_claim() {
 }
 
 #[test]
-fn import_with_for_each_has_planned_claims() {
+fn import_with_for_each_is_reported_only_for_known_matching_ids() {
     let import = |each: &str, found: &str| {
         formatdoc! {r#"
             #- a/main.tf
@@ -444,37 +437,35 @@ fn import_with_for_each_has_planned_claims() {
     };
     let found = "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: `aws_s3_bucket.x[\"logs\"]` in \
                  stack `a` manages";
-    check(&format!("{}{LOGS}", import(r#"toset(["logs"])"#, found)));
-    let alone = LOGS.lines().filter(|it| !it.starts_with('^'));
-    let alone: String = alone.map(|it| format!("{it}\n")).collect();
+    check(&format!("{}{STACK_B}", import(r#"toset(["logs"])"#, found)));
+    let without_finding = STACK_B.lines().filter(|it| !it.starts_with('^'));
+    let without_finding: String = without_finding.map(|it| format!("{it}\n")).collect();
     for each in [
         r#"toset(["other"])"#,
         "var.x",
         r#"sensitive({ logs = "logs" })"#,
         "{ logs = var.x }",
     ] {
-        check(&format!("{}{alone}", import(each, "")));
+        check(&format!("{}{without_finding}", import(each, "")));
     }
 }
 
-/// OpenTofu's `enabled`.
+/// OpenTofu's `lifecycle { enabled = false }` disables a resource or a module call.
 #[test]
-fn disabled_resource_has_only_a_recorded_claim() {
-    let found = |what| format!("^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: {what}");
+fn disabling_an_applied_resource_is_reported_as_a_destruction() {
     for (enabled, what) in [
         ("false", "stack `a` destroys"),
         ("!local.on", "stack `a` destroys"),
         ("true", "no realm). Note: they overwrite"),
         ("var.on", "no realm). Note: they overwrite"),
     ] {
-        let lifecycle = format!("  lifecycle {{\n    enabled = {enabled}\n  }}\n");
         let other = formatdoc! {r#"
             #- b/main.tf
             resource "aws_s3_bucket" "y" {{}}
-            {0}
+            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: {what}
             #- b/terraform.tfstate
             aws_s3_bucket.y arn=arn:aws:s3:::logs
-        "#, found(what)};
+        "#};
         let locals = indoc! {r#"
             locals {
               on = true
@@ -483,30 +474,39 @@ fn disabled_resource_has_only_a_recorded_claim() {
               default = false
             }
         "#};
-        let bucket = "resource \"aws_s3_bucket\" \"x\" {\n";
-        check_without_data_loss(&formatdoc! {"
+        check_without_data_loss(&formatdoc! {r#"
             #- a/main.tf
-            {bucket}{}
-            {lifecycle}}}
-            {locals}#- a/terraform.tfstate
+            resource "aws_s3_bucket" "x" {{
+            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: {what}
+              lifecycle {{
+                enabled = {enabled}
+              }}
+            }}
+            {locals}
+            #- a/terraform.tfstate
             aws_s3_bucket.x arn=arn:aws:s3:::logs
-            {other}", found(what)});
+            {other}"#});
         check_without_data_loss(&formatdoc! {r#"
             #- a/main.tf
             module "m" {{
               source = "../m"
-            {lifecycle}}}
-            {locals}#- m/main.tf
-            {bucket}{}
+              lifecycle {{
+                enabled = {enabled}
+              }}
+            }}
+            {locals}
+            #- m/main.tf
+            resource "aws_s3_bucket" "x" {{
+            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: {what}
             }}
             #- a/terraform.tfstate
             module.m.aws_s3_bucket.x arn=arn:aws:s3:::logs
-            {other}"#, found(what)});
+            {other}"#});
     }
 }
 
 #[test]
-fn disabled_resource_has_no_planned_claim() {
+fn new_resource_is_reported_only_if_it_is_certainly_enabled() {
     for (enabled, found) in [
         (
             "true",
@@ -516,7 +516,6 @@ fn disabled_resource_has_no_planned_claim() {
         ("var.unknown", ""),
     ] {
         check(&formatdoc! {r#"
-
             #- a/main.tf
             provider "aws" {{
               region = "eu-west-1"
@@ -540,9 +539,8 @@ fn disabled_resource_has_no_planned_claim() {
 }
 
 #[test]
-fn instance_without_a_key_has_only_a_recorded_claim() {
+fn removing_a_for_each_key_is_reported_as_a_destruction() {
     check_without_data_loss(&formatdoc! {r#"
-
         #- a/main.tf
         resource "aws_s3_bucket" "x" {{
         ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: stack `a` destroys
@@ -550,13 +548,12 @@ fn instance_without_a_key_has_only_a_recorded_claim() {
         }}
         #- a/terraform.tfstate
         aws_s3_bucket.x["logs"] arn=arn:aws:s3:::logs
-        {LOGS}"#});
+        {STACK_B}"#});
 }
 
 #[test]
 fn three_addresses_in_two_stacks_are_one_duplicate() {
     check(indoc! {r#"
-
         #- a/main.tf
         resource "aws_vpc" "x" {}
         ^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as `aws_vpc.y` in stack `a` and `aws_vpc.x` in stack `b`
@@ -574,9 +571,8 @@ fn three_addresses_in_two_stacks_are_one_duplicate() {
 }
 
 #[test]
-fn a_block_of_a_module_that_two_stacks_use_is_one_finding() {
+fn resource_in_a_shared_module_is_reported_once() {
     check(indoc! {r#"
-
         #- a/main.tf
         module "m" {
           source = "../modules/m"
@@ -597,15 +593,23 @@ fn a_block_of_a_module_that_two_stacks_use_is_one_finding() {
     "#});
 }
 
-/// The next `init` installs another version of the module, whose content is unknown.
+/// When the installed version doesn't satisfy the constraint, the next `init` installs another one,
+/// whose contents are unknown.
 #[test]
-fn outdated_module_resolves_no_duplicate() {
+fn outdated_installed_module_does_not_predict_the_next_apply() {
     let installed = |version: &str, module: &str, found: &str| {
+        // The finding expected at the module call in `a`, if any.
+        let mark = match module {
+            "locals {}" if version == "~> 1.0" => {
+                format!("^^^^^^^^^^^^^^^ duplicate-identity: {found}")
+            }
+            "locals {}" => String::new(),
+            _ => format!("^^^^^^^^^^^^^ duplicate-identity: {found}"),
+        };
         formatdoc! {r#"
-
             #- a/main.tf
             module "logs" {{
-            {}
+            {mark}
               source  = "example/logs/aws"
               version = "{version}"
             }}
@@ -620,12 +624,7 @@ fn outdated_module_resolves_no_duplicate() {
             ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: {found}
             #- b/terraform.tfstate
             aws_s3_bucket.y arn=arn:aws:s3:::logs
-        "#, match module {
-            "locals {}" if version == "~> 1.0" =>
-                format!("^^^^^^^^^^^^^^^ duplicate-identity: {found}"),
-            "locals {}" => String::new(),
-            _ => format!("^^^^^^^^^^^^^ duplicate-identity: {found}"),
-        }}
+        "#}
     };
     let tags = r#"tags = { "gantrycd:resource-identity-realm" = "r" }"#;
     let realm = formatdoc! {r#"
@@ -646,11 +645,10 @@ fn outdated_module_resolves_no_duplicate() {
 }
 
 #[test]
-fn outdated_module_has_no_planned_claims() {
+fn new_resources_from_an_outdated_installed_module_are_not_duplicates() {
     let installed = |version: &str| {
         let queue = "arn:aws:sqs:eu-west-1:111122223333";
         formatdoc! {r#"
-
             #- a/main.tf
             module "m" {{
               source  = "example/m/aws"
@@ -698,7 +696,6 @@ fn outdated_module_has_no_planned_claims() {
 #[test]
 fn a_resource_of_an_installed_module_is_shown_at_the_call() {
     let text = indoc! {r#"
-
         #- a/main.tf
         module "logs" {
         ^^^^^^^^^^^^^ duplicate-identity: `module.logs.module.inner["k"].aws_s3_bucket.x` in stack `a` manages
@@ -736,7 +733,7 @@ fn a_resource_of_an_installed_module_is_shown_at_the_call() {
         block.location.path.ends_with("logs/inner/main.tf"),
         "{block:?}"
     );
-    // installed modules are not editable
+    // Installed modules can't be edited, so the only fix applies to the call.
     let titles = Vec::from_iter(at_call.fixes(&snapshot).into_iter().map(|it| it.title));
     assert_eq!(
         titles,
@@ -745,9 +742,8 @@ fn a_resource_of_an_installed_module_is_shown_at_the_call() {
 }
 
 #[test]
-fn a_deposed_object_of_one_stack_and_a_current_one_of_another() {
+fn deposed_object_that_another_stack_manages_is_reported() {
     check(indoc! {r#"
-
         #- a/main.tf
         resource "aws_lb" "l" {}
         ^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: `aws_lb.l` (deposed) in stack `a` manages
@@ -763,9 +759,8 @@ fn a_deposed_object_of_one_stack_and_a_current_one_of_another() {
 }
 
 #[test]
-fn a_claim_without_a_block_is_related_at_its_state() {
+fn related_location_is_the_state_file_if_the_other_stack_has_no_block() {
     let text = indoc! {r#"
-
         #- a/main.tf
         resource "aws_s3_bucket" "x" {}
         ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: as `aws_s3_bucket.gone` in stack `b`
@@ -786,7 +781,7 @@ fn a_claim_without_a_block_is_related_at_its_state() {
 }
 
 #[test]
-fn reported_at_a_state_if_no_row_has_a_block() {
+fn reported_at_a_state_file_if_neither_stack_has_a_block() {
     let text = indoc! {"
         #- a/terraform.tfstate
         aws_vpc.v id=x
@@ -801,9 +796,8 @@ fn reported_at_a_state_if_no_row_has_a_block() {
 }
 
 #[test]
-fn ignore_comment_resolves_it() {
+fn ignore_comment_resolves_the_duplicate() {
     let states = indoc! {r#"
-
         #- a/terraform.tfstate
         aws_s3_bucket.x arn=arn:aws:s3:::logs
         #- b/main.tf
@@ -827,7 +821,8 @@ fn ignore_comment_resolves_it() {
     }
 }
 
-const OTHER: &str = indoc! {"
+/// The states of two stacks that both manage the bucket `logs`.
+const STATES: &str = indoc! {"
     #- a/terraform.tfstate
     aws_s3_bucket.x arn=arn:aws:s3:::logs
     #- b/terraform.tfstate
@@ -835,7 +830,7 @@ const OTHER: &str = indoc! {"
 "};
 
 #[test]
-fn fix_adds_the_comment_above() {
+fn fix_adds_an_ignore_comment_above_the_block() {
     let before = indoc! {r#"
         locals {}
 
@@ -843,7 +838,7 @@ fn fix_adds_the_comment_above() {
         }
     "#};
     check_action(
-        &format!("#- a/main.tf\n{before}{OTHER}"),
+        &format!("#- a/main.tf\n{before}{STATES}"),
         "Ignore ",
         indoc! {r#"
             locals {}
@@ -853,10 +848,10 @@ fn fix_adds_the_comment_above() {
             }
         "#},
     );
-    // also at the end of the underlined text
+    // The fix is also offered at the very end of the underlined text.
     let before = "resource \"aws_s3_bucket\" \"x\"$0 {\n}\n";
     check_action(
-        &format!("#- a/main.tf\n{before}{OTHER}"),
+        &format!("#- a/main.tf\n{before}{STATES}"),
         "Ignore ",
         indoc! {r#"
             # gantrycd:resource-identity: ignore=true
@@ -874,7 +869,7 @@ fn fix_adds_the_comment_above_other_comments() {
             #- a/main.tf
             # head
 
-            {before}{OTHER}"},
+            {before}{STATES}"},
         "Ignore ",
         indoc! {r#"
             # head
@@ -890,7 +885,9 @@ fn fix_adds_the_comment_above_other_comments() {
 #[test]
 fn fix_keeps_line_endings_and_byte_order_mark() {
     check_action(
-        &format!("#- a/main.tf\n\u{feff}# é\r\nresource \"aws_s3_bucket\" \"x$0\" {{}}\r\n{OTHER}"),
+        &format!(
+            "#- a/main.tf\n\u{feff}# é\r\nresource \"aws_s3_bucket\" \"x$0\" {{}}\r\n{STATES}"
+        ),
         "Ignore ",
         "\u{feff}# gantrycd:resource-identity: ignore=true\r\n# é\r\nresource \"aws_s3_bucket\" \
          \"x\" {}\r\n",
@@ -908,12 +905,12 @@ fn fix_is_only_offered_at_the_header() {
         "#},
         "locals {$0}\nresource \"aws_s3_bucket\" \"x\" {}\n",
     ] {
-        check_no_action(&format!("#- a/main.tf\n{before}{OTHER}"));
+        check_no_action(&format!("#- a/main.tf\n{before}{STATES}"));
     }
 }
 
 #[test]
-fn ignore_is_a_refactoring_without_a_finding() {
+fn ignore_action_is_offered_even_without_a_finding() {
     check_action(
         indoc! {r#"
             #- a/main.tf
@@ -927,7 +924,7 @@ fn ignore_is_a_refactoring_without_a_finding() {
             resource "aws_s3_bucket" "x" {}
         "#},
     );
-    // not offered for a resource without identity
+    // It isn't offered for a resource without an identity.
     check_no_action(indoc! {r#"
         #- a/main.tf
         resource "aws_s3_bucket" "x$0" {}
@@ -936,10 +933,11 @@ fn ignore_is_a_refactoring_without_a_finding() {
     "#});
 }
 
-/// Two stacks with one ARN. The first has a realm from `provider` or from `tags`.
+/// Returns two stacks whose queues have the same ARN, but only the one in `a` was applied with a
+/// realm. They become duplicates if `a` certainly loses that realm. `provider` is added to the
+/// configuration of `a`, and `tags` is its queue's `tags` argument.
 fn stacks_with_different_realms(provider: &str, tags: &str) -> String {
     formatdoc! {r#"
-
         #- a/main.tf
         resource "aws_sqs_queue" "q" {{
           tags = {tags}
@@ -965,10 +963,11 @@ fn silent_while_the_provider_block_is_being_typed() {
         }}
     "#};
     check_with_syntax_errors(&stacks_with_different_realms(&provider, "{}"));
-    // the provider block is cut off after each byte, from its keyword on
+    // Cut the provider block off after each byte that follows its keyword.
     for end in "provider".len()..provider.len() - 1 {
         check_with_syntax_errors(&stacks_with_different_realms(&provider[..end], "{}"));
     }
+    // Delete each quote, brace and equals sign in turn.
     for (at, mark) in provider.char_indices() {
         if "\"{}=".contains(mark) {
             let mut broken = provider.clone();
@@ -979,7 +978,7 @@ fn silent_while_the_provider_block_is_being_typed() {
 }
 
 #[test]
-fn data_source_tags_are_its_filter() {
+fn tags_of_a_data_source_are_unknown_even_if_it_filters_by_tags() {
     let data = indoc! {r#"
         data "aws_vpc" "v" {
           tags = { Name = "gantrycd" }
@@ -989,7 +988,7 @@ fn data_source_tags_are_its_filter() {
 }
 
 #[test]
-fn ignore_tags_removes_a_recorded_realm() {
+fn ignore_tags_that_covers_the_realm_creates_a_duplicate() {
     let count_duplicates = |prefixes: &str| {
         let provider = formatdoc! {r#"
             provider "aws" {{
@@ -1007,7 +1006,7 @@ fn ignore_tags_removes_a_recorded_realm() {
 }
 
 #[test]
-fn sensitive_import_id_stays_hidden() {
+fn sensitive_import_id_is_not_reported() {
     let import = |id: &str| {
         formatdoc! {r#"
             import {{
@@ -1026,9 +1025,8 @@ fn sensitive_import_id_stays_hidden() {
 }
 
 #[test]
-fn a_module_inherits_by_source_whatever_it_calls_the_provider() {
+fn module_inherits_the_provider_by_source_regardless_of_its_local_name() {
     let text = indoc! {r#"
-
         #- a/main.tf
         provider "aws" {
           default_tags {
@@ -1055,7 +1053,7 @@ fn a_module_inherits_by_source_whatever_it_calls_the_provider() {
         aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
     "#};
     check(text);
-    // in the caller, this local name belongs to another provider
+    // The result is the same if the caller uses that local name for a different provider.
     check(&text.replace(
         r#"module "m" {"#,
         indoc! {r#"
@@ -1070,7 +1068,7 @@ fn a_module_inherits_by_source_whatever_it_calls_the_provider() {
 }
 
 #[test]
-fn two_default_provider_blocks_are_ambiguous() {
+fn silent_if_two_default_provider_blocks_disagree_about_the_realm() {
     let tags = r#"{ "gantrycd:resource-identity-realm" = "r" }"#;
     let one = formatdoc! {r#"
         provider "aws" {{
@@ -1091,9 +1089,8 @@ fn two_default_provider_blocks_are_ambiguous() {
 }
 
 #[test]
-fn in_json() {
+fn duplicate_is_reported_in_json_configuration() {
     check(indoc! {r#"
-
         #- a/main.tf.json
         {"resource": {"aws_s3_bucket": {"é": {}}}}
                                         ^^^ duplicate-identity: `aws_s3_bucket.é` in stack `a` manages
@@ -1105,15 +1102,13 @@ fn in_json() {
 }
 
 #[test]
-fn opt_out_counts_beside_unknown_tags() {
+fn opt_out_tag_resolves_the_duplicate_even_if_other_tags_are_unknown() {
     for tags in [
         r#"merge(var.tags, { "gantrycd:resource-identity" = "null" })"#,
         r#"{ (var.key) = 1, "gantrycd:resource-identity" = "" }"#,
-        "{ \"gantrycd:resource-identity\" = \"null\", \"gantrycd:resource-identity-realm\" = \
-         var.key }",
+        r#"{ "gantrycd:resource-identity" = "null", "gantrycd:resource-identity-realm" = var.key }"#,
     ] {
         check(&formatdoc! {r#"
-
             #- a/main.tf
             variable "tags" {{}}
             variable "key" {{}}

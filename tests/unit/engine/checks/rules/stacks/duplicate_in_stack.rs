@@ -1,10 +1,13 @@
+//! Tests for `duplicate-in-stack`, which reports two resources in one stack that manage the same
+//! object. In a fixture, `#- path` starts a file and `^^^` marks an expected finding. A state lists
+//! one resource per line, where `id=` and `realm=` set gantrycd's identity tags.
+
 use gantrycd_support::fixture::check;
 use indoc::{formatdoc, indoc};
 
 #[test]
-fn one_object_at_two_addresses() {
+fn one_object_at_two_addresses_is_reported_at_both() {
     check(indoc! {r#"
-
         #- a/main.tf
         resource "aws_iam_policy" "one" {}
         ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: `aws_iam_policy.one` in stack `a` is the same object as `aws_iam_policy.two[0]` in stack `a`: `arn:aws:iam::111122223333:policy/p` (`aws_iam_policy`, no realm). Note: destroying either resource destroys the object for both. Help: merge settings into the other resource
@@ -20,9 +23,8 @@ fn one_object_at_two_addresses() {
 }
 
 #[test]
-fn count_over_one_declared_id_is_one_finding() {
+fn instances_that_share_an_identity_tag_are_reported_once() {
     check(indoc! {r#"
-
         #- a/main.tf
         resource "aws_subnet" "s" {
         ^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: `aws_subnet.s[0]` in stack `a` is the same object as `aws_subnet.s[1]` in stack `a` and `aws_subnet.s[2]` in stack `a`
@@ -37,9 +39,8 @@ fn count_over_one_declared_id_is_one_finding() {
 }
 
 #[test]
-fn deposed_and_current_object_at_one_address_are_no_duplicate() {
+fn deposed_and_current_object_at_one_address_are_not_reported() {
     check(indoc! {r#"
-
         #- a/main.tf
         resource "aws_lb" "l" {}
         #- a/terraform.tfstate
@@ -49,9 +50,8 @@ fn deposed_and_current_object_at_one_address_are_no_duplicate() {
 }
 
 #[test]
-fn through_evaluation_before_the_first_apply() {
+fn computed_identity_tag_is_reported_before_the_first_apply() {
     check(indoc! {r#"
-
         #- a/main.tf
         terraform {
           backend "s3" {}
@@ -68,7 +68,7 @@ fn through_evaluation_before_the_first_apply() {
 }
 
 #[test]
-fn one_finding_per_stack_in_a_shared_module() {
+fn duplicate_in_a_shared_module_is_reported_once_per_stack() {
     let stack = |name: &str| {
         formatdoc! {r#"
             #- {name}/main.tf
@@ -80,8 +80,11 @@ fn one_finding_per_stack_in_a_shared_module() {
             module.m.aws_vpc.v[1] id={name}
         "#}
     };
+    let a = stack("a");
+    let b = stack("b");
     check(&formatdoc! {r#"
-        {}{}#- m/main.tf
+        {a}{b}
+        #- m/main.tf
         variable "id" {{}}
         resource "aws_vpc" "v" {{
         ^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: `a` (`aws_vpc`, no realm)
@@ -89,14 +92,12 @@ fn one_finding_per_stack_in_a_shared_module() {
           count = 2
           tags  = {{ "gantrycd:resource-identity" = var.id }}
         }}
-    "#, stack("a"),
-    stack("b")});
+    "#});
 }
 
 #[test]
-fn the_equal_arguments_of_a_slot_are_named() {
+fn message_names_the_arguments_that_make_two_subnets_collide() {
     check(indoc! {r#"
-
         #- main.tf
         terraform {
           backend "s3" {}
@@ -113,7 +114,7 @@ fn the_equal_arguments_of_a_slot_are_named() {
 }
 
 #[test]
-fn a_copy_of_an_applied_resource_is_reported_if_that_keeps_its_name() {
+fn copy_of_an_applied_subnet_is_reported_if_the_original_keeps_its_range() {
     let marks = "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: This subnet is already managed \
                  by `aws_subnet.old`\n";
     let ignored = "\"10.0.1.0/24\"\n  lifecycle { ignore_changes = [cidr_block] }";
@@ -124,7 +125,6 @@ fn a_copy_of_an_applied_resource_is_reported_if_that_keeps_its_name() {
         (ignored, ""),
     ] {
         check(&formatdoc! {r#"
-
             #- main.tf
             provider "aws" {{ region = "eu-west-1" }}
             variable "range" {{}}
@@ -145,10 +145,9 @@ fn a_copy_of_an_applied_resource_is_reported_if_that_keeps_its_name() {
 }
 
 #[test]
-fn a_repeated_label_is_no_equal_name() {
+fn blocks_with_the_same_address_but_different_names_are_not_reported() {
     for account in ["", r#"allowed_account_ids = ["111122223333"]"#] {
         check(&formatdoc! {r#"
-
             #- main.tf
             terraform {{
               backend "s3" {{}}
@@ -164,9 +163,8 @@ fn a_repeated_label_is_no_equal_name() {
 }
 
 #[test]
-fn in_json() {
+fn duplicate_is_reported_in_json_configuration() {
     check(indoc! {r#"
-
         #- main.tf.json
         {"resource": {"aws_vpc": {"v": {"count": 2}}}}
                                   ^^^ duplicate-in-stack
@@ -179,7 +177,6 @@ fn in_json() {
 #[test]
 fn silent_for_different_objects() {
     check(indoc! {r#"
-
         #- main.tf
         resource "aws_vpc" "by_key" {
           for_each = toset(["a", "b"])

@@ -1,4 +1,5 @@
-//! Tests for the `missing-output` check. The different forms of reference are in
+//! Tests for `missing-output`, which reports that stack `app` reads an output that stack `net`
+//! doesn't declare. The different forms of reference are in
 //! `tests/real/tools/terraform/outputs.txt`, where they are checked against real plans.
 
 use gantrycd_analysis::Analyzer;
@@ -10,6 +11,7 @@ use gantrycd_support::fixture;
 use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
 
+/// Stack `net`, which only declares the output `vpc_id`.
 const OWNER: &str = indoc! {r#"
     #- net/main.tf
     terraform {
@@ -18,8 +20,8 @@ const OWNER: &str = indoc! {r#"
     output "vpc_id" { value = 1 }
 "#};
 
-const SOURCE: &str = indoc! {r#"
-
+/// Makes the outputs of `net` available as `local.net`.
+const REMOTE_STATE: &str = indoc! {r#"
     data "terraform_remote_state" "net" {
       backend = "local"
       config  = { path = "../net/terraform.tfstate" }
@@ -28,6 +30,7 @@ const SOURCE: &str = indoc! {r#"
 "#};
 
 const READ: &str = "output \"o\" { value = local.net.old }\n";
+/// A state for `net` that still contains outputs that are no longer declared.
 const STATE: &str = indoc! {"
     #- net/terraform.tfstate
     output.old
@@ -35,17 +38,22 @@ const STATE: &str = indoc! {"
 "};
 const MISSING: &str = "Stack `net` has no output named `old`";
 
+/// Returns the stacks `net` and `app`, with `reader` as `app/main.tf`, followed by the files in
+/// `more`.
 fn workspace(reader: &str, more: &str) -> String {
     formatdoc! {r#"
-        {OWNER}#- app/source.tf
+        {OWNER}
+        #- app/source.tf
         terraform {{
           backend "local" {{}}
         }}
-        {SOURCE}#- app/main.tf
+        {REMOTE_STATE}
+        #- app/main.tf
         {reader}
         {more}"#}
 }
 
+/// Returns the titles of the `missing-output` and `breaks-reader` findings.
 fn titles(text: &str) -> Vec<String> {
     let mut findings = checks::run(&Fixture::new(text).snapshot(), &Settings::default());
     findings.retain(|finding| ["missing-output", "breaks-reader"].contains(&finding.code));
@@ -56,7 +64,7 @@ fn titles(text: &str) -> Vec<String> {
 }
 
 #[test]
-fn no_comment_decides_whether_a_read_is_required() {
+fn comments_inside_a_type_or_reference_do_not_hide_a_missing_output() {
     let typed = indoc! {r#"
         module "m" {
           source = "../m"
@@ -77,7 +85,7 @@ fn no_comment_decides_whether_a_read_is_required() {
 }
 
 #[test]
-fn a_default_that_the_state_contradicts_proves_no_read() {
+fn output_name_from_a_default_is_ignored_if_the_state_contradicts_it() {
     let reader = indoc! {r#"
         variable "name" { default = "old" }
         output "o" { value = local.net[var.name] }
@@ -89,7 +97,7 @@ fn a_default_that_the_state_contradicts_proves_no_read() {
 }
 
 #[test]
-fn a_recorded_output_is_reported_in_both_stacks() {
+fn removed_output_that_is_still_in_the_state_is_reported_in_both_stacks() {
     assert_eq!(
         titles(&workspace(READ, STATE)),
         [
@@ -108,7 +116,7 @@ fn a_recorded_output_is_reported_in_both_stacks() {
 }
 
 #[test]
-fn an_owner_with_unknown_blocks_proves_nothing() {
+fn silent_if_the_upstream_configuration_cannot_be_read_completely() {
     for file in [
         "#- net/x.tf.json\n{\n",
         "#- net/x.tf\noutput \"ol\n",
@@ -127,14 +135,14 @@ fn an_owner_with_unknown_blocks_proves_nothing() {
 }
 
 #[test]
-fn own_states_and_ignored_blocks_are_no_reads() {
-    assert!(titles(&[OWNER, SOURCE, READ, STATE].concat()).is_empty());
+fn reading_the_stacks_own_state_or_an_ignored_data_source_is_not_reported() {
+    assert!(titles(&[OWNER, REMOTE_STATE, READ, STATE].concat()).is_empty());
     let comment = "# gantrycd:resource-identity: ignore=true\ndata \"";
     assert!(titles(&workspace(READ, STATE).replace("data \"", comment)).is_empty());
 }
 
 #[test]
-fn one_declaration_among_the_owners_of_a_state_is_enough() {
+fn silent_if_any_stack_that_writes_the_state_declares_the_output() {
     let second = indoc! {r#"
         #- other/main.tf
         terraform {
@@ -152,7 +160,7 @@ fn one_declaration_among_the_owners_of_a_state_is_enough() {
 }
 
 #[test]
-fn a_default_that_a_file_may_override_proves_nothing() {
+fn silent_if_the_read_depends_on_a_default_that_a_tfvars_file_may_override() {
     let reader = indoc! {r#"
         variable "on" { default = true }
         locals { a = var.on ? local.net.old : 1 }"#};
@@ -161,7 +169,7 @@ fn a_default_that_a_file_may_override_proves_nothing() {
 }
 
 #[test]
-fn blocks_count_only_if_terraform_evaluates_them() {
+fn reference_is_reported_only_if_terraform_evaluates_its_block() {
     let provider = "provider \"aws\" { region = local.net.old }\n";
     let dynamic = indoc! {r#"
         resource "aws_lb" "l" {
@@ -170,6 +178,8 @@ fn blocks_count_only_if_terraform_evaluates_them() {
             content { name = local.net.old }
           }
         }"#};
+    // Each case is a configuration and its number of findings. A provider block is only evaluated
+    // if a resource uses it.
     for (reader, count) in [
         (provider.to_owned(), 0),
         (format!(r#"{provider}resource "aws_vpc" "v" {{}}"#), 1),
@@ -192,7 +202,9 @@ fn blocks_count_only_if_terraform_evaluates_them() {
 }
 
 #[test]
-fn tfe_outputs_reads_the_workspace_with_equal_host_and_organization() {
+fn tfe_outputs_matches_a_workspace_only_on_the_same_host_and_organization() {
+    // Each case is an argument of the provider, an argument of the data source, and the number of
+    // stacks that the data source matches.
     for (provider, argument, count) in [
         ("", r#"organization = "shop""#, 1),
         (r#"organization = "shop""#, "", 1),
@@ -258,9 +270,8 @@ fn no_fix_guesses_an_output_from_its_spelling() {
 }
 
 #[test]
-fn no_fix_changes_a_computed_name_or_the_read_of_another_state() {
+fn rename_fix_is_not_offered_for_a_computed_name_or_a_read_of_several_states() {
     let both = indoc! {r#"
-
         data "terraform_remote_state" "all" {
           for_each = toset(["net", "other"])
           backend  = "local"
@@ -282,7 +293,7 @@ fn no_fix_changes_a_computed_name_or_the_read_of_another_state() {
 }
 
 #[test]
-fn updated_results_equal_fresh_ones() {
+fn incremental_results_match_a_fresh_analysis_after_every_edit() {
     let calls = indoc! {r#"
         module "m" {
           source = "../m"
@@ -314,7 +325,7 @@ fn updated_results_equal_fresh_ones() {
         ),
         (
             "n/main.tf",
-            format!("{SOURCE}output \"out\" {{ value = local.net }}\n"),
+            format!("{REMOTE_STATE}output \"out\" {{ value = local.net }}\n"),
         ),
         ("n/main.tf", "output \"out\" { value = true }\n".to_owned()),
         ("n/main.tf", "output \"out\" { value = false }\n".to_owned()),
@@ -324,7 +335,8 @@ fn updated_results_equal_fresh_ones() {
     let fixture = Fixture::new(&workspace(
         calls,
         &formatdoc! {"
-            {STATE}#- m/main.tf
+            {STATE}
+            #- m/main.tf
             #- n/main.tf
             #- net/more.tf
         "},
@@ -336,6 +348,7 @@ fn updated_results_equal_fresh_ones() {
     );
     let mut findings = CheckRunner::new(&analyzer.update(&mut edited).0, &settings);
     let mut steps_with_findings = 0;
+    // Apply every ordered pair of edits, one after the other.
     let pairs = versions
         .iter()
         .flat_map(|first| versions.iter().flat_map(move |second| [first, second]));
@@ -354,5 +367,6 @@ fn updated_results_equal_fresh_ones() {
         }
         steps_with_findings += usize::from(!found.is_empty());
     }
+    // Make sure that the comparison wasn't trivial.
     assert!(steps_with_findings > 20);
 }

@@ -1,8 +1,13 @@
+//! Tests for `missing-stack`, which reports a Terragrunt dependency or a `terraform_remote_state`
+//! block that points to a stack that doesn't exist. In a fixture, `#- path` starts a file and `^^^`
+//! marks an expected finding.
+
 use gantrycd_checks as checks;
 use gantrycd_checks::{Finding, Severity};
 use gantrycd_support::fixture::{Fixture, check};
 use indoc::{formatdoc, indoc};
 
+/// The start of the Terragrunt unit `web`. Whatever follows it goes into its `terragrunt.hcl`.
 const WEB: &str = indoc! {r#"
     #- web/main.tf
     resource "aws_ecs_service" "web" {}
@@ -15,9 +20,10 @@ fn findings(text: &str) -> Vec<Finding> {
 }
 
 #[test]
-fn both_forms_of_a_dependency_need_a_unit() {
+fn missing_unit_is_reported_in_dependency_and_dependencies_blocks() {
     check(&formatdoc! {r#"
-        {WEB}dependency "ecr" {{ config_path = "../ecr" }}
+        {WEB}
+        dependency "ecr" {{ config_path = "../ecr" }}
                                           ^^^^^^ warning missing-stack: so every plan fails
         dependencies {{ paths = ["../docs"] }}
                                  ^^^^^^^ warning missing-stack: Stack `web` depends on `docs`, which isn't a Terragrunt unit
@@ -27,7 +33,8 @@ fn both_forms_of_a_dependency_need_a_unit() {
 }
 
 #[test]
-fn a_path_that_may_be_a_unit_has_no_finding() {
+fn dependency_that_is_disabled_or_may_be_a_unit_is_not_reported() {
+    // Each case is the body of the `dependency` block, and the blocks or files that follow it.
     for (arguments, rest) in [
         ("config_path = \"../ecr\"\nenabled = false", ""),
         (
@@ -70,7 +77,8 @@ fn a_path_that_may_be_a_unit_has_no_finding() {
         ),
     ] {
         let found = findings(&formatdoc! {r#"
-            {WEB}dependency "ecr" {{
+            {WEB}
+            dependency "ecr" {{
               {arguments}
             }}
             {rest}
@@ -107,6 +115,7 @@ fn units_that_include_one_dependency_share_a_finding() {
     );
 }
 
+/// Returns a stack in `directory` that stores its state under `key` in an S3 bucket.
 fn backend(directory: &str, key: &str) -> String {
     formatdoc! {r#"
         #- {directory}/main.tf
@@ -119,26 +128,30 @@ fn backend(directory: &str, key: &str) -> String {
     "#}
 }
 
-/// The findings if `a` was fetched from the key `a`, and `b` has a data source with these arguments.
+/// Returns the findings when the cache shows that stack `a` used to store its state under the key
+/// `a`. `owner` holds the current files of that stack. Stack `b` reads the state at `key`, with
+/// `arguments` added to its data source.
 fn findings_after_refresh(owner: &str, key: &str, arguments: &str) -> Vec<Finding> {
     let before = Fixture::new(&backend("a", "a")).snapshot();
     let address = before.stacks.plan_at(0).stored_address("default").unwrap();
+    let reader = backend("b", "b");
+    let (location, digest) = (&address.text, &address.digest);
     findings(&formatdoc! {r#"
-        {owner}{}data "terraform_remote_state" "a" {{
+        {owner}
+        {reader}
+        data "terraform_remote_state" "a" {{
           {arguments}
           backend = "s3"
           config  = {{ bucket = "st", key = "{key}" }}
         }}
         #- .gantrycd/state/a.json
         {{"version": 1, "name": "a", "cached_at": 1, "resources": [],
-          "backend": {{"address": "{}", "digest": "{}"}}}}
-    "#, backend("b", "b"),
-    address.text,
-    address.digest})
+          "backend": {{"address": "{location}", "digest": "{digest}"}}}}
+    "#})
 }
 
 #[test]
-fn a_stored_state_shows_that_an_address_lost_its_stack() {
+fn reading_the_state_of_a_deleted_or_relocated_stack_is_reported() {
     for (owner, reason) in [
         (String::new(), "its configuration has been deleted"),
         (backend("a", "new"), "its backend has changed"),
@@ -157,7 +170,7 @@ fn a_stored_state_shows_that_an_address_lost_its_stack() {
 }
 
 #[test]
-fn a_state_that_has_a_stack_or_never_had_one_has_no_finding() {
+fn state_that_is_still_written_unknown_or_not_read_is_not_reported() {
     for (owner, key, arguments) in [
         (backend("a", "a"), "a", ""),
         (backend("renamed", "a"), "a", ""),
@@ -176,9 +189,10 @@ fn a_state_that_has_a_stack_or_never_had_one_has_no_finding() {
 }
 
 #[test]
-fn a_destroyed_reader_gets_only_information() {
+fn missing_dependency_of_a_stack_with_an_empty_state_is_only_a_note() {
     let found = findings(&formatdoc! {r#"
-        {WEB}dependency "ecr" {{ config_path = "../ecr" }}
+        {WEB}
+        dependency "ecr" {{ config_path = "../ecr" }}
         #- web/terraform.tfstate
         {{"version": 4, "lineage": "l", "outputs": {{}}, "resources": []}}
     "#});

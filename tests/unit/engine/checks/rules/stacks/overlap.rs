@@ -1,5 +1,7 @@
-//! Tests for `same-slot`, `exclusive-list` and `destroys-parent`, which report conflicts between
-//! different resources, such as two policies for one bucket.
+//! Tests for conflicts between different resources: `same-slot` (a setting or name that can exist
+//! only once, such as a bucket's policy), `exclusive-list` (an authoritative list that removes
+//! another stack's entry) and `destroys-parent` (destroying an object that contains another stack's
+//! resource). In a block's body, `;` stands for a line break.
 
 mod edited_keys;
 mod endpoints;
@@ -17,6 +19,7 @@ const AWS: &str = indoc! {r#"
       allowed_account_ids = ["111122223333"]
     }
 "#};
+/// This and the next two constants are resources as they appear in a fixture's state.
 const NOTIFICATION: &str = "aws_s3_bucket_notification.x .bucket=logs";
 const GROUP: &str =
     "aws_security_group.x .id=sg-1 arn=arn:aws:ec2:eu-west-1:111122223333:security-group/sg-1";
@@ -24,15 +27,17 @@ const RULE: &str = "aws_vpc_security_group_ingress_rule.x .security_group_id=sg-
                     .from_port=22 .to_port=22 .cidr_ipv4=10.0.0.0/8";
 const AZURE_GROUP: &str = "/subscriptions/12345678-1234-1234-1234-123456789012/resourceGroups/g";
 
-/// A block with the label `x`. `;` ends a line.
+/// Returns a resource block named `x`. Each `;` in `body` becomes a line break.
 fn block(resource_type: &str, body: &str) -> String {
+    let body = body.replace(';', "\n");
     formatdoc! {r#"
         resource "{resource_type}" "x" {{
-          {}
+          {body}
         }}
-    "#, body.replace(';', "\n")}
+    "#}
 }
 
+/// Returns a `removed` block that drops the resource `x` from the state without destroying it.
 fn forget(resource_type: &str) -> String {
     formatdoc! {"
         removed {{
@@ -44,6 +49,7 @@ fn forget(resource_type: &str) -> String {
     "}
 }
 
+/// Returns the applied stacks `a` and `b`, each given as its configuration and its state.
 fn workspace([a, a_state]: [&str; 2], [b, b_state]: [&str; 2]) -> String {
     formatdoc! {"
         #- a/main.tf
@@ -59,9 +65,11 @@ fn workspace([a, a_state]: [&str; 2], [b, b_state]: [&str; 2]) -> String {
     "}
 }
 
-/// Compares the findings that have a harm, as `STACK CODE HARM`. Each stack has a configuration and a state.
+/// Asserts the conflicts between the stacks `a` and `b`, each given as its configuration and its
+/// state. `expected` lists them as `STACK CODE EFFECT`, so `b same-slot fails` is a `same-slot`
+/// finding in `b` that says an apply will fail. `""` means that there are none.
 #[track_caller]
-fn assert_harm(a: [&str; 2], b: [&str; 2], expected: &str) {
+fn assert_conflicts(a: [&str; 2], b: [&str; 2], expected: &str) {
     let text = workspace(a, b);
     let findings = checks::run(&Fixture::new(&text).snapshot(), &Default::default());
     assert!(findings.iter().all(|it| it.code != "syntax"), "{text}");
@@ -77,7 +85,7 @@ fn assert_harm(a: [&str; 2], b: [&str; 2], expected: &str) {
 }
 
 #[test]
-fn a_comment_or_an_unused_local_hides_no_overlap() {
+fn comment_or_unused_local_does_not_hide_a_conflict() {
     let owner = block("aws_s3_bucket_notification", r#"bucket = "logs""#);
     let provider = indoc! {r#"
         provider "aws" {
@@ -105,7 +113,8 @@ fn a_comment_or_an_unused_local_hides_no_overlap() {
                 }"#},
             "b same-slot takes-over",
         ),
-        // The unknown tags may have a realm.
+        // Once the realm tag's key is in use, the unknown tags may set a realm, which would make
+        // this a different bucket.
         (
             &formatdoc! {r#"
                 {realm}
@@ -116,14 +125,15 @@ fn a_comment_or_an_unused_local_hides_no_overlap() {
         ),
     ] {
         let b = format!("{more}\n{provider}{owner}");
-        assert_harm([&owner, NOTIFICATION], [&b, ""], expected);
+        assert_conflicts([&owner, NOTIFICATION], [&b, ""], expected);
     }
 }
 
 #[test]
-fn a_new_setting_is_found_through_references_modules_and_instances() {
+fn second_bucket_notification_is_reported_through_references_modules_and_for_each() {
     let setting = |body: &str| block("aws_s3_bucket_notification", body);
     let owner = setting(r#"bucket = "logs""#);
+    let in_module = setting("bucket = var.name");
     let module = formatdoc! {r#"
         module "m" {{
           source = "../m"
@@ -131,7 +141,7 @@ fn a_new_setting_is_found_through_references_modules_and_instances() {
         }}
         #- m/main.tf
         variable "name" {{}}
-        {}"#, setting("bucket = var.name")};
+        {in_module}"#};
     let data = indoc! {r#"
         data "aws_s3_bucket" "d" {
           bucket = "logs"
@@ -151,7 +161,7 @@ fn a_new_setting_is_found_through_references_modules_and_instances() {
           }
         }
     "#};
-    for (configuration, is_found) in [
+    for (configuration, is_reported) in [
         (owner.clone(), true),
         (module, true),
         (
@@ -175,17 +185,17 @@ fn a_new_setting_is_found_through_references_modules_and_instances() {
         ),
         (format!("# gantrycd-ls: allow same-slot\n{owner}"), false),
     ] {
-        let expected = if is_found {
+        let expected = if is_reported {
             "b same-slot takes-over"
         } else {
             ""
         };
-        assert_harm([&owner, NOTIFICATION], [&configuration, ""], expected);
+        assert_conflicts([&owner, NOTIFICATION], [&configuration, ""], expected);
     }
 }
 
 #[test]
-fn only_the_endpoints_of_the_cloud_keep_the_keys() {
+fn conflict_is_reported_only_if_custom_endpoints_point_to_aws() {
     let owner = block("aws_s3_bucket_notification", r#"bucket = "logs""#);
     let with_provider = |body: &str| {
         formatdoc! {r#"
@@ -195,7 +205,7 @@ fn only_the_endpoints_of_the_cloud_keep_the_keys() {
             }}
             {owner}"#}
     };
-    for (address, is_found) in [
+    for (address, is_reported) in [
         (r#""https://sts.eu-west-1.amazonaws.com""#, true),
         (r#""https://vpce-1.sts.eu-west-1.vpce.amazonaws.com""#, true),
         (r#""https://sts.eu-west-1.api.aws""#, true),
@@ -211,26 +221,26 @@ fn only_the_endpoints_of_the_cloud_keep_the_keys() {
         ("var.url", false),
     ] {
         let configuration = with_provider(&format!("endpoints {{ sts = {address} }}"));
-        let expected = if is_found {
+        let expected = if is_reported {
             "b same-slot takes-over"
         } else {
             ""
         };
-        assert_harm([&owner, NOTIFICATION], [&configuration, ""], expected);
+        assert_conflicts([&owner, NOTIFICATION], [&configuration, ""], expected);
     }
     let dynamic = with_provider(indoc! {r#"
         dynamic "endpoints" {
           for_each = [1]
           content {}
         }"#});
-    assert_harm([&owner, NOTIFICATION], [&dynamic, ""], "");
+    assert_conflicts([&owner, NOTIFICATION], [&dynamic, ""], "");
     let emulated =
         format!("{NOTIFICATION} @account_id=000000000000 @region=eu-west-1 @bucket=logs");
-    assert_harm([&owner, NOTIFICATION], [&owner, &emulated], "");
+    assert_conflicts([&owner, NOTIFICATION], [&owner, &emulated], "");
 }
 
 #[test]
-fn the_edit_of_a_shared_setting_decides_its_harm() {
+fn reported_effect_depends_on_how_a_shared_setting_is_edited() {
     let setting = |body: &str| block("aws_s3_bucket_notification", body);
     let owner = setting(r#"bucket = "logs""#);
     let overwrites = "a same-slot overwrites, b same-slot overwrites";
@@ -248,18 +258,20 @@ fn the_edit_of_a_shared_setting_decides_its_harm() {
         ),
         (forget("aws_s3_bucket_notification"), ""),
     ] {
-        assert_harm(
+        assert_conflicts(
             [&owner, NOTIFICATION],
             [&configuration, NOTIFICATION],
             expected,
         );
     }
-    assert_harm(["", NOTIFICATION], ["", NOTIFICATION], "");
+    assert_conflicts(["", NOTIFICATION], ["", NOTIFICATION], "");
+    // If both states record a resource identity (the `@` keys), the conflict is a duplicate
+    // instead.
     let with_identity =
         format!("{NOTIFICATION} @account_id=111122223333 @region=eu-west-1 @bucket=logs");
-    assert_harm([&owner, &with_identity], [&owner, NOTIFICATION], overwrites);
+    assert_conflicts([&owner, &with_identity], [&owner, NOTIFICATION], overwrites);
     let duplicate = overwrites.replace("same-slot", "duplicate-identity");
-    assert_harm(
+    assert_conflicts(
         [&owner, &with_identity],
         [&owner, &with_identity],
         &duplicate,
@@ -267,32 +279,32 @@ fn the_edit_of_a_shared_setting_decides_its_harm() {
 }
 
 #[test]
-fn a_name_is_unique_in_its_account() {
+fn role_name_conflicts_within_an_account_even_under_another_path() {
     let role = |path: &str| {
         AWS.to_owned() + &block("aws_iam_role", &format!(r#"name = "CI";path = "{path}""#))
     };
     let recorded = "aws_iam_role.x arn=arn:aws:iam::111122223333:role/CI .name=CI";
-    assert_harm(
+    assert_conflicts(
         [&role("/"), recorded],
         [&role("/team/"), ""],
         "b same-slot fails",
     );
-    assert_harm(
+    assert_conflicts(
         [&role("/"), recorded],
         [&role("/team/").replace("1111", "4444"), ""],
         "",
     );
-    assert_harm(
+    assert_conflicts(
         [&role("/"), recorded],
         [&role("/team/").replace(AWS, ""), ""],
         "",
     );
     let outdated = recorded.replace("role/", "role/team/");
-    assert_harm([&role("/"), recorded], [&role("/team/"), &outdated], "");
+    assert_conflicts([&role("/"), recorded], [&role("/team/"), &outdated], "");
 }
 
 #[test]
-fn a_deleted_block_has_the_account_of_all_provider_blocks() {
+fn deleted_resource_is_reported_only_if_all_providers_share_its_account() {
     let owner = AWS.to_owned() + &block("aws_iam_role_policy", "");
     let recorded = "aws_iam_role_policy.x .role=ci .name=logs";
     let alias = AWS.replace("{\n", "{\n  alias = \"other\"\n");
@@ -300,7 +312,7 @@ fn a_deleted_block_has_the_account_of_all_provider_blocks() {
         (alias.clone(), "b same-slot destroys"),
         (alias.replace("1111", "4444"), ""),
     ] {
-        assert_harm(
+        assert_conflicts(
             [&owner, recorded],
             [&(AWS.to_owned() + &other), recorded],
             expected,
@@ -309,7 +321,7 @@ fn a_deleted_block_has_the_account_of_all_provider_blocks() {
 }
 
 #[test]
-fn a_record_takes_the_zone_of_a_recorded_data_source() {
+fn new_dns_record_takes_its_zone_from_a_data_source_in_the_state() {
     let owner = block("aws_route53_record", "");
     let recorded = "aws_route53_record.x .zone_id=Z1 .name=www .fqdn=www.shop.test .type=A";
     let zone =
@@ -327,7 +339,7 @@ fn a_record_takes_the_zone_of_a_recorded_data_source() {
         "#};
         let body =
             format!(r#"zone_id = data.aws_route53_zone.z.zone_id;name = "{name}";type = "A""#);
-        assert_harm(
+        assert_conflicts(
             [&owner, recorded],
             [&(data + &block("aws_route53_record", &body)), zone],
             expected,
@@ -336,7 +348,7 @@ fn a_record_takes_the_zone_of_a_recorded_data_source() {
 }
 
 #[test]
-fn a_new_name_destroys_a_shared_record() {
+fn renaming_a_shared_dns_record_is_reported_as_a_destruction() {
     let record = |name: &str| {
         block(
             "aws_route53_record",
@@ -344,7 +356,7 @@ fn a_new_name_destroys_a_shared_record() {
         )
     };
     let recorded = "aws_route53_record.x .zone_id=Z1 .name=a.shop.test .fqdn=a.shop.test .type=A";
-    assert_harm(
+    assert_conflicts(
         [&record("a.shop.test"), recorded],
         [&record("b.shop.test"), recorded],
         "b same-slot destroys",
@@ -352,7 +364,7 @@ fn a_new_name_destroys_a_shared_record() {
 }
 
 #[test]
-fn a_list_harms_only_a_child_that_it_certainly_lacks() {
+fn inline_ingress_rules_are_reported_only_if_they_certainly_omit_another_stacks_rule() {
     let child = block("aws_vpc_security_group_ingress_rule", "");
     let rule = |port: &str, source: &str| {
         format!(
@@ -365,7 +377,7 @@ fn a_list_harms_only_a_child_that_it_certainly_lacks() {
             rule("ingress.value", "\"10.0.0.0/8\"")
         )
     };
-    for (body, is_found) in [
+    for (body, is_reported) in [
         (format!("ingress {}", rule("443", "\"10.0.0.0/8\"")), true),
         (format!("ingress {}", rule("22", "\"192.0.2.0/24\"")), true),
         (format!("ingress {}", rule("443", "var.unknown")), true),
@@ -387,18 +399,18 @@ fn a_list_harms_only_a_child_that_it_certainly_lacks() {
         (dynamic("var.unknown"), false),
         (String::new(), false),
     ] {
-        let expected = if is_found {
+        let expected = if is_reported {
             "a exclusive-list destroys"
         } else {
             ""
         };
-        assert_harm(
+        assert_conflicts(
             [&block("aws_security_group", &body), GROUP],
             [&child, RULE],
             expected,
         );
     }
-    assert_harm(
+    assert_conflicts(
         [&block("aws_security_group", "ingress = []"), GROUP],
         ["", RULE],
         "",
@@ -406,7 +418,7 @@ fn a_list_harms_only_a_child_that_it_certainly_lacks() {
 }
 
 #[test]
-fn tags_are_owned_unless_the_provider_ignores_them() {
+fn subnet_removes_another_stacks_tag_unless_it_declares_or_ignores_it() {
     let subnet = "aws_subnet.x arn=arn:aws:ec2:eu-west-1:111122223333:subnet/subnet-1";
     let child = AWS.to_owned() + &block("aws_ec2_tag", r#"resource_id = "subnet-1";key = "team""#);
     let ignoring = indoc! {r#"
@@ -422,12 +434,12 @@ fn tags_are_owned_unless_the_provider_ignores_them() {
         (ignoring, "", ""),
     ] {
         let owner = provider.to_owned() + &block("aws_subnet", body);
-        assert_harm([&owner, subnet], [&child, ""], expected);
+        assert_conflicts([&owner, subnet], [&child, ""], expected);
     }
 }
 
 #[test]
-fn a_google_policy_has_the_bindings_of_its_data_source() {
+fn google_iam_policy_is_reported_if_its_data_source_omits_another_stacks_member() {
     let member = block(
         "google_pubsub_topic_iam_member",
         r#"topic = "t";member = "user:Al@shop.test""#,
@@ -466,37 +478,37 @@ fn a_google_policy_has_the_bindings_of_its_data_source() {
               }}
             }}
             {policy}"#};
-        assert_harm([&configuration, ""], [&member, recorded], expected);
+        assert_conflicts([&configuration, ""], [&member, recorded], expected);
     }
 }
 
 #[test]
-fn a_parent_harms_the_contents_that_stay() {
+fn destroying_a_security_group_is_reported_if_another_stack_keeps_a_rule_in_it() {
     let (group, rule) = (
         block("aws_security_group", ""),
         block("aws_vpc_security_group_ingress_rule", ""),
     );
     let tainted = format!("{GROUP} tainted");
-    assert_harm(["", GROUP], [&rule, RULE], "a destroys-parent destroys");
-    assert_harm(
+    assert_conflicts(["", GROUP], [&rule, RULE], "a destroys-parent destroys");
+    assert_conflicts(
         [&group, &tainted],
         [&rule, RULE],
         "a destroys-parent destroys",
     );
-    assert_harm([&group, GROUP], [&rule, RULE], "");
-    assert_harm([&forget("aws_security_group"), GROUP], [&rule, RULE], "");
-    assert_harm(["", GROUP], ["", RULE], "");
+    assert_conflicts([&group, GROUP], [&rule, RULE], "");
+    assert_conflicts([&forget("aws_security_group"), GROUP], [&rule, RULE], "");
+    assert_conflicts(["", GROUP], ["", RULE], "");
     let allowed = format!("# gantrycd-ls: allow destroys-parent\n{rule}");
-    assert_harm(["", GROUP], [&allowed, RULE], "");
+    assert_conflicts(["", GROUP], [&allowed, RULE], "");
     let moved = block(
         "aws_vpc_security_group_ingress_rule",
         r#"security_group_id = "sg-2""#,
     );
-    assert_harm(["", GROUP], [&moved, RULE], "");
+    assert_conflicts(["", GROUP], [&moved, RULE], "");
 }
 
 #[test]
-fn the_azure_provider_decides_whether_a_group_is_deleted() {
+fn azure_features_decide_whether_deleting_a_nonempty_group_fails_or_destroys() {
     let network = format!("{AZURE_GROUP}/providers/Microsoft.Network/virtualNetworks/n");
     let (group, content) = (
         format!("azurerm_resource_group.x .id={AZURE_GROUP}"),
@@ -520,16 +532,16 @@ fn the_azure_provider_decides_whether_a_group_is_deleted() {
               }}
             }}
         "#};
-        assert_harm(
+        assert_conflicts(
             [&provider, &group],
             owner,
             &format!("a destroys-parent {harm}"),
         );
     }
-    // A setting has the id of its object, but is no parent.
+    // An association shares its subnet's ID, but deleting it doesn't delete the subnet.
     let subnet = format!("{network}/subnets/s");
     let association = format!("azurerm_subnet_route_table_association.x .id={subnet}");
-    assert_harm(
+    assert_conflicts(
         ["", &association],
         [
             &block("azurerm_subnet", ""),
@@ -551,9 +563,9 @@ fn bucket_with_setting() -> String {
 }
 
 #[test]
-fn a_duplicate_lists_the_slots_of_its_object() {
+fn duplicate_bucket_lists_its_shared_settings_in_the_same_finding() {
     let shared = bucket_with_setting();
-    assert_harm(
+    assert_conflicts(
         [&shared, BUCKET],
         [&shared, BUCKET],
         "a duplicate-identity overwrites, b duplicate-identity overwrites",
@@ -571,14 +583,14 @@ fn a_duplicate_lists_the_slots_of_its_object() {
 }
 
 #[test]
-fn keeping_an_object_keeps_its_shared_settings() {
+fn fix_that_keeps_a_bucket_also_keeps_its_shared_settings() {
     let (shared, provider) = (bucket_with_setting(), "provider \"aws\" {}\n");
     let (bucket, setting) = (
         forget("aws_s3_bucket"),
         forget("aws_s3_bucket_public_access_block"),
     );
-    assert_harm([&shared, BUCKET], [&bucket, BUCKET], "b same-slot destroys");
-    assert_harm(
+    assert_conflicts([&shared, BUCKET], [&bucket, BUCKET], "b same-slot destroys");
+    assert_conflicts(
         [&shared, BUCKET],
         [&(bucket.clone() + &setting), BUCKET],
         "",
@@ -594,7 +606,7 @@ fn keeping_an_object_keeps_its_shared_settings() {
 }
 
 #[test]
-fn the_hover_of_each_side_names_the_other() {
+fn hover_on_each_conflicting_resource_names_the_other() {
     let (owner, child) = (
         block("aws_security_group", "ingress = []"),
         block("aws_vpc_security_group_ingress_rule", ""),
@@ -614,7 +626,7 @@ fn the_hover_of_each_side_names_the_other() {
 }
 
 #[test]
-fn stacks_that_share_a_module_get_one_finding() {
+fn conflict_in_a_shared_module_is_reported_once_for_all_its_stacks() {
     let list = block(
         "aws_iam_role_policies_exclusive",
         r#"role_name = "ci";policy_names = []"#,
@@ -623,12 +635,15 @@ fn stacks_that_share_a_module_get_one_finding() {
     let child = AWS.to_owned() + &block("aws_iam_role_policy", "");
     let mut text = formatdoc! {"
         #- m/main.tf
-        {slot}{list}#- e/main.tf
-        {child}#- e/terraform.tfstate
+        {slot}{list}
+        #- e/main.tf
+        {child}
+        #- e/terraform.tfstate
         aws_iam_role_policy.x .role=ci .name=logs
     "};
     for stack in ["a", "b", "c", "d"] {
-        // The first apply of `d` takes the slot over, which is another harm.
+        // Stack `d` hasn't applied the notification yet, so it gets a separate finding for taking
+        // it over.
         let row = if stack == "d" {
             "output.x".to_owned()
         } else {
@@ -636,7 +651,8 @@ fn stacks_that_share_a_module_get_one_finding() {
         };
         text += &formatdoc! {r#"
             #- {stack}/main.tf
-            {AWS}module "m" {{
+            {AWS}
+            module "m" {{
               source = "../m"
             }}
             #- {stack}/terraform.tfstate
@@ -670,14 +686,14 @@ fn stacks_that_share_a_module_get_one_finding() {
 }
 
 #[test]
-fn an_azure_setting_with_the_id_of_its_object_is_no_parent() {
+fn deleting_an_azure_setting_that_shares_the_id_of_a_parent_is_not_reported() {
     let account = format!("{AZURE_GROUP}/providers/Microsoft.NetApp/netAppAccounts/n");
     let pool = format!("azurerm_netapp_pool.x .id={account}/capacityPools/p");
     for (deleted, expected) in [
         ("azurerm_netapp_account", "a destroys-parent destroys"),
         ("azurerm_netapp_account_encryption", ""),
     ] {
-        assert_harm(
+        assert_conflicts(
             ["", &format!("{deleted}.x .id={account}")],
             [&block("azurerm_netapp_pool", ""), &pool],
             expected,

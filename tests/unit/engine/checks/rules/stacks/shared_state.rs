@@ -1,3 +1,7 @@
+//! Tests for `shared-state`, which reports two stacks with different configurations that write to
+//! the same state, usually because a directory was copied without changing its backend `key`. In a
+//! fixture, `#- path` starts a file.
+
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
 use gantrycd_checks as checks;
@@ -14,11 +18,15 @@ const S3: &str = indoc! {r#"
 const AUDIT: &str = "resource \"aws_s3_bucket\" \"audit\" { bucket = \"audit\" }\n";
 const LOGS: &str = "resource \"aws_s3_bucket\" \"logs\" { bucket = \"logs\" }\n";
 const USES_V: &str = "resource \"terraform_data\" \"v\" { input = var.v }\n";
+/// A state that contains the bucket `audit`.
 const STATE: &str = "#- a/terraform.tfstate\naws_s3_bucket.audit arn=arn:aws:s3:::audit\n";
 
+/// The findings when the stacks share a state, but no resource is known to be destroyed.
 const WARNINGS: &str = "a warning overwrites, b warning overwrites";
+/// The findings when applying `b` destroys a resource that `a` declares.
 const B_DESTROYS: &str = "a error destroys, b error destroys (cause)";
 
+/// Returns a stack in `directory` with the given backend block and other blocks.
 fn stack(directory: &str, backend: &str, blocks: &str) -> String {
     formatdoc! {"
         #- {directory}/main.tf
@@ -28,11 +36,13 @@ fn stack(directory: &str, backend: &str, blocks: &str) -> String {
         {blocks}"}
 }
 
-/// `a` declares the bucket `audit`, and `b` the bucket `logs`.
+/// Returns two stacks with the same backend. `a` declares the bucket `audit`, and `b` the bucket
+/// `logs`. Any blocks appended to the result go into `b`.
 fn pair(backend: &str) -> String {
     stack("a", backend, AUDIT) + &stack("b", backend, LOGS)
 }
 
+/// Returns a GitHub Actions workflow with the given steps.
 fn workflow(steps: &str) -> String {
     formatdoc! {"
         #- .github/workflows/apply.yml
@@ -42,13 +52,16 @@ fn workflow(steps: &str) -> String {
     "}
 }
 
-fn inventory(name: &str, lineage: &str) -> String {
+/// Returns the cached state of the stack `name`, which contains the bucket `audit`.
+fn cached_state(name: &str, lineage: &str) -> String {
     formatdoc! {r#"
         #- .gantrycd/state/{name}.json
         {{"version": 1, "name": "{name}", "state": {{"lineage": "{lineage}", "serial": 1}}, "resources": [{{"address": "aws_s3_bucket.audit", "attributes": {{}}}}]}}
     "#}
 }
 
+/// Returns the `shared-state` findings, and asserts that irrelevant additions such as comments
+/// don't change them.
 fn findings(text: &str) -> Vec<Finding> {
     let run = |fixture: Fixture| checks::run(&fixture.snapshot(), &Settings::default());
     let (mut findings, noisy) = (run(Fixture::new(text)), run(Fixture::noisy(text)));
@@ -59,6 +72,9 @@ fn findings(text: &str) -> Vec<Finding> {
     findings
 }
 
+/// Asserts the findings for the fixture made of `parts`. Each is written as `STACK SEVERITY
+/// EFFECT`, followed by `(cause)` for the stack whose apply does the damage. `""` means that there
+/// are none.
 #[track_caller]
 fn check(parts: &[&str], expected: &str) {
     let text = parts.concat();
@@ -71,16 +87,21 @@ fn check(parts: &[&str], expected: &str) {
 }
 
 #[test]
-fn a_state_turns_the_warning_into_an_error() {
+fn warning_becomes_an_error_once_the_state_is_available() {
     check(&[&pair(S3)], WARNINGS);
     check(&[&pair(S3), STATE], B_DESTROYS);
-    check(&[&pair(S3), &inventory("b", "l")], B_DESTROYS);
+    check(&[&pair(S3), &cached_state("b", "l")], B_DESTROYS);
     check(
-        &[&pair(S3), &inventory("a", "l"), &inventory("b", "l")],
+        &[&pair(S3), &cached_state("a", "l"), &cached_state("b", "l")],
         B_DESTROYS,
     );
+    // Different lineages prove that the states are separate after all.
     check(
-        &[&pair(S3), &inventory("a", "l"), &inventory("b", "other")],
+        &[
+            &pair(S3),
+            &cached_state("a", "l"),
+            &cached_state("b", "other"),
+        ],
         "",
     );
 }
@@ -88,10 +109,16 @@ fn a_state_turns_the_warning_into_an_error() {
 #[test]
 fn the_message_counts_the_resources_that_the_other_stack_keeps() {
     let blocks = formatdoc! {r#"
-        {AUDIT}resource "terraform_data" "x" {{ count = 2 }}
+        {AUDIT}
+        resource "terraform_data" "x" {{ count = 2 }}
         data "aws_vpc" "v" {{}}
     "#};
-    let rows = "terraform_data.x[0]\nterraform_data.x[1]\nterraform_data.gone\ndata.aws_vpc.v\n";
+    let rows = indoc! {"
+        terraform_data.x[0]
+        terraform_data.x[1]
+        terraform_data.gone
+        data.aws_vpc.v
+    "};
     let found = findings(&[&stack("a", S3, &blocks), &stack("b", S3, LOGS), STATE, rows].concat());
     assert_eq!(
         found[1].text.title,
@@ -133,7 +160,7 @@ fn only_a_certain_destruction_is_an_error() {
 }
 
 #[test]
-fn a_local_backend_can_name_the_state_of_another_directory() {
+fn local_backend_that_points_to_the_state_of_another_directory_is_reported() {
     let local = r#"backend "local" { path = "../a/terraform.tfstate" }"#;
     check(&[&pair(local), STATE], B_DESTROYS);
     check(
@@ -149,7 +176,7 @@ fn a_local_backend_can_name_the_state_of_another_directory() {
 }
 
 #[test]
-fn a_partial_backend_needs_its_files() {
+fn partial_backend_is_reported_only_if_its_full_location_is_known() {
     let partial = pair(r#"backend "s3" { bucket = "states" }"#);
     let first = "#- a/x.tfbackend\nkey = \"k\"\n";
     check(&[&partial, STATE], "");
@@ -164,7 +191,11 @@ fn a_partial_backend_needs_its_files() {
     let without_prefix = pair(r#"backend "gcs" { bucket = "states" }"#);
     check(&[&without_prefix, STATE], "");
     check(
-        &[&without_prefix, &inventory("a", "l"), &inventory("b", "l")],
+        &[
+            &without_prefix,
+            &cached_state("a", "l"),
+            &cached_state("b", "l"),
+        ],
         B_DESTROYS,
     );
     check(
@@ -184,9 +215,10 @@ fn a_partial_backend_needs_its_files() {
 }
 
 #[test]
-fn an_unedited_copy_is_quiet() {
+fn copy_is_reported_only_once_its_resources_or_their_inputs_differ() {
     let blocks = formatdoc! {r#"
-        {AUDIT}variable "v" {{ default = 1 }}
+        {AUDIT}
+        variable "v" {{ default = 1 }}
         module "m" {{ source = "../m" }}
         {USES_V}"#};
     let original = format!("#- m/main.tf\n{LOGS}{}", stack("a", S3, &blocks));
@@ -230,7 +262,8 @@ fn an_unedited_copy_is_quiet() {
     );
 }
 
-/// Two directories with the same blocks, each with its own `c.yaml`.
+/// Returns two stacks with the same backend and blocks. Each decodes its own `c.yaml`, whose
+/// contents are `first` and `second`, into `local.c`.
 fn copies(blocks: &str, [first, second]: [&str; 2]) -> String {
     let locals = "locals { c = yamldecode(file(\"${path.module}/c.yaml\")) }\n";
     let (a, b) = (stack("a", S3, blocks), stack("b", S3, blocks));
@@ -238,7 +271,7 @@ fn copies(blocks: &str, [first, second]: [&str; 2]) -> String {
 }
 
 #[test]
-fn a_copy_can_differ_only_in_a_data_file() {
+fn copies_that_differ_only_in_a_yaml_file_are_reported() {
     let each = "resource \"terraform_data\" \"x\" { for_each = local.c }\n";
     let state = "#- a/terraform.tfstate\nterraform_data.x[\"one\"]\n";
     check(&[&copies(each, ["one: 1", "two: 1"]), state], B_DESTROYS);
@@ -266,7 +299,7 @@ fn a_copy_can_differ_only_in_a_data_file() {
 }
 
 #[test]
-fn a_copy_can_differ_only_in_the_name_of_its_directory() {
+fn copies_that_name_a_resource_after_their_directory_are_reported() {
     let named = AUDIT.replace(r#"= "audit""#, "= basename(abspath(path.module))");
     let both = stack("a", S3, &named) + &stack("b", S3, &named);
     check(&[&both], WARNINGS);
@@ -275,7 +308,7 @@ fn a_copy_can_differ_only_in_the_name_of_its_directory() {
 }
 
 #[test]
-fn only_used_locals_and_variables_count() {
+fn differences_in_unused_locals_and_variables_are_ignored() {
     let blocks = indoc! {r#"
         variable "v" { default = 1 }
         locals {
@@ -298,7 +331,7 @@ fn only_used_locals_and_variables_count() {
 }
 
 #[test]
-fn a_saved_data_file_updates_the_finding() {
+fn saving_a_yaml_file_updates_the_finding() {
     let blocks = "resource \"terraform_data\" \"x\" { input = local.c }\n";
     let fixture = Fixture::new(&copies(blocks, ["1", "1"]));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
@@ -316,7 +349,7 @@ fn a_saved_data_file_updates_the_finding() {
 }
 
 #[test]
-fn another_checkout_of_the_repository_is_quiet() {
+fn worktree_or_clone_of_the_repository_is_not_reported_but_a_submodule_is() {
     let main = "#- .git/HEAD\n";
     check(
         &[
@@ -361,7 +394,7 @@ fn another_checkout_of_the_repository_is_quiet() {
 }
 
 #[test]
-fn directories_that_select_different_workspaces_are_quiet() {
+fn directories_that_select_different_workspaces_are_not_reported() {
     let blue = "#- a/.terraform/environment\nblue\n";
     check(&[&pair(S3), STATE, blue], "");
     check(
@@ -392,23 +425,23 @@ fn directories_that_select_different_workspaces_are_quiet() {
     check(
         &[
             &pair(S3),
-            &inventory("a@blue", "l"),
-            &inventory("b@green", "m"),
+            &cached_state("a@blue", "l"),
+            &cached_state("b@green", "m"),
         ],
         "",
     );
     check(
         &[
             &pair(S3),
-            &inventory("a@blue", "l"),
-            &inventory("b@blue", "l"),
+            &cached_state("a@blue", "l"),
+            &cached_state("b@blue", "l"),
         ],
         "a@blue error destroys, b@blue error destroys (cause)",
     );
 }
 
 #[test]
-fn a_directory_that_is_made_for_workspaces_needs_a_default_state() {
+fn directory_designed_for_workspaces_is_not_assumed_to_use_the_default_one() {
     let prefixed = pair(&S3.replace("key =", "workspace_key_prefix = \"p\"\nkey ="));
     check(&[&prefixed], "");
     check(&[&prefixed, STATE], B_DESTROYS);
@@ -428,7 +461,7 @@ fn a_directory_that_is_made_for_workspaces_needs_a_default_state() {
 }
 
 #[test]
-fn templates_are_quiet() {
+fn backends_with_placeholder_values_are_not_reported() {
     for backend in [
         indoc! {r#"
             backend "s3" {
@@ -468,7 +501,7 @@ fn templates_are_quiet() {
 }
 
 #[test]
-fn modules_and_folders_of_shared_files_are_quiet() {
+fn modules_and_directories_without_resources_are_not_reported() {
     check(&[&pair(S3), "module \"a\" { source = \"../a\" }\n"], "");
     check(
         &[&stack("a", S3, AUDIT), &stack("shared", S3, ""), STATE],
@@ -521,7 +554,7 @@ fn an_edit_updates_the_finding_in_the_other_directory() {
 }
 
 #[test]
-fn a_copied_workspace_key_prefix_is_a_shared_state() {
+fn copied_workspace_key_prefix_is_reported() {
     let backend = |prefix: &str| {
         S3.replace(
             "key =",

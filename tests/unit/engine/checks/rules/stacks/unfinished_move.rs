@@ -1,5 +1,7 @@
-//! Shared fixtures and assertions for testing the `unfinished-move` check. Most cases move
-//! resources from stack `a` to stack `b`.
+//! Shared fixtures and assertions for `unfinished-move`, which reports a resource block that was
+//! moved to another stack without `removed` and `import` blocks to hand over its object. Most cases
+//! move resources from stack `a` to stack `b`. A *row* is a resource instance in the state, written
+//! as one line.
 
 mod destinations;
 mod findings;
@@ -29,11 +31,14 @@ const KEY_ROW: &str = "aws_kms_key.main .key_usage=ENCRYPT_DECRYPT \
 const VPC: &str = indoc! {r#"
     resource "aws_vpc" "main" { cidr_block = "10.0.0.0/16" }
     resource "aws_route_table" "main" { vpc_id = aws_vpc.main.id }"#};
+/// The two rows for [`VPC`], one per line.
 const VPC_ROWS: &str = "aws_vpc.main .id=vpc-0123456789abcdef0 .cidr_block=10.0.0.0/16 \
     arn=arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-0123456789abcdef0\n\
     aws_route_table.main .id=rtb-0123456789abcdef0 .vpc_id=vpc-0123456789abcdef0 \
     arn=arn:aws:ec2:eu-west-1:111122223333:route-table/rtb-0123456789abcdef0";
 
+/// Returns an applied stack in a known AWS account, with `blocks` in its configuration and `rows`
+/// in its state.
 fn stack(name: &str, blocks: &[&str], rows: &[&str]) -> String {
     let (blocks, rows) = (blocks.join("\n"), rows.join("\n"));
     formatdoc! {"
@@ -45,11 +50,13 @@ fn stack(name: &str, blocks: &[&str], rows: &[&str]) -> String {
     "}
 }
 
-/// `a` has the rows, and `b` has their blocks.
+/// Returns two stacks after `blocks` were cut from `a` and pasted into `b`. Their `rows` are still
+/// in the state of `a`.
 fn pasted(blocks: &[&str], rows: &[&str]) -> String {
     stack("a", &[], rows) + &stack("b", blocks, &[])
 }
 
+/// Returns a `removed` block that drops `address` from the state without destroying its object.
 fn forget(address: &str) -> String {
     checks::internals::removed_block(address)
 }
@@ -62,6 +69,7 @@ fn import(address: &str, id: &str) -> String {
         }}"#}
 }
 
+/// Describes each finding as `SEVERITY in STACK: TITLE`.
 fn summarize(findings: &[Finding]) -> Vec<String> {
     let lines = findings.iter().map(|it| {
         format!(
@@ -74,7 +82,8 @@ fn summarize(findings: &[Finding]) -> Vec<String> {
     lines.collect()
 }
 
-/// Compares the start of each `SEVERITY in STACK: TITLE`, and returns all messages.
+/// Asserts that there is one finding for each entry in `expected`, and that its
+/// [summary](summarize) starts with that entry. Returns the full messages, concatenated.
 #[track_caller]
 fn assert_findings(text: &str, expected: &[&str]) -> String {
     let mut messages = String::new();

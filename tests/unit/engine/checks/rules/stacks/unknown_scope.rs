@@ -1,5 +1,6 @@
-//! Tests for the `unknown-scope` check, and for how a provider's scope (its account, project or
-//! subscription) determines whether resources with the same name collide.
+//! Tests for `unknown-scope`, and for how a provider's *scope* (its account, project or
+//! subscription) determines whether resources with the same name collide. The `scopes` setting in
+//! `gantrycd.hcl` gives either the real ID or a *label*, which is any other string.
 
 mod copies;
 
@@ -14,9 +15,10 @@ const POLICY: &str = r#"resource "aws_iam_policy" "p" { name = "uploads" }"#;
 const SECRET: &str = r#"resource "aws_secretsmanager_secret" "s" { name = "key" }"#;
 const TOPIC: &str = r#"resource "google_pubsub_topic" "t" { name = "sales" }"#;
 const REGION: &str = r#"provider "aws" { region = "eu-west-1" }"#;
+/// The policy as it appears in a state file, which reveals its account.
 const POLICY_ROW: &str = "aws_iam_policy.p arn=arn:aws:iam::111122223333:policy/uploads";
 
-/// A stack with a remote backend.
+/// Returns a stack with a remote backend whose state hasn't been fetched.
 fn stack(name: &str, blocks: &[&str]) -> String {
     let backend = formatdoc! {r#"
         backend "s3" {{
@@ -33,6 +35,7 @@ fn stack(name: &str, blocks: &[&str]) -> String {
     "}
 }
 
+/// Like [`stack`], with the resource instance `row` in its state.
 fn applied(name: &str, blocks: &[&str], row: &str) -> String {
     format!(
         "{}#- {name}/terraform.tfstate\n{row}\n",
@@ -40,10 +43,12 @@ fn applied(name: &str, blocks: &[&str], row: &str) -> String {
     )
 }
 
+/// Returns the stacks `a` and `b`, which both declare `blocks`.
 fn pair(blocks: &[&str]) -> String {
     stack("a", blocks) + &stack("b", blocks)
 }
 
+/// Lists the findings as `STACK CODE`, separated by commas.
 fn list_findings(fixture: &Fixture) -> String {
     let findings = checks::run(&fixture.snapshot(), &Settings::default());
     let names = findings.iter().map(|finding| {
@@ -53,7 +58,7 @@ fn list_findings(fixture: &Fixture) -> String {
     Vec::from_iter(names).join(", ")
 }
 
-/// The stack and the code of each finding.
+/// Like [`list_findings`], for `files` with `settings` as their `gantrycd.hcl`.
 fn findings(files: &str, settings: &str) -> String {
     list_findings(&Fixture::new(&format!(
         "{files}#- gantrycd.hcl\n{settings}\n"
@@ -64,7 +69,7 @@ const UNKNOWN: &str = "a unknown-scope, b unknown-scope";
 const DUPLICATE: &str = "a duplicate-identity, b duplicate-identity";
 
 #[test]
-fn the_settings_decide_whether_two_stacks_meet() {
+fn scopes_setting_decides_whether_equal_names_are_duplicates() {
     let own = |value: &str| {
         formatdoc! {r#"
             scopes = {{ aws = "x" }}
@@ -94,7 +99,7 @@ fn the_settings_decide_whether_two_stacks_meet() {
 }
 
 #[test]
-fn each_cloud_and_each_slot_takes_a_label() {
+fn scope_labels_work_for_aws_google_and_azure_resources() {
     let group = r#"resource "azurerm_resource_group" "g" { name = "shop" }"#;
     let item = r#"resource "google_compute_project_metadata_item" "i" { key = "k" }"#;
     let slot = "a same-slot, b same-slot";
@@ -109,13 +114,13 @@ fn each_cloud_and_each_slot_takes_a_label() {
         assert_eq!(findings(&files, ""), UNKNOWN, "{block}");
         assert_eq!(findings(&files, settings), expected, "{block}");
     }
-    // A scope names no region.
+    // A scope doesn't include a region, so secrets aren't compared unless the provider sets one.
     assert_eq!(findings(&pair(&[SECRET]), ""), "");
     assert_eq!(findings(&pair(&[SECRET]), settings), "");
 }
 
 #[test]
-fn an_alias_has_its_own_key() {
+fn provider_alias_needs_its_own_entry_in_scopes() {
     let provider = r#"provider "aws" { alias = "dns" }"#;
     let policy = indoc! {r#"
         resource "aws_iam_policy" "p" {
@@ -138,7 +143,7 @@ fn an_alias_has_its_own_key() {
 }
 
 #[test]
-fn a_provider_block_of_a_called_module_has_the_scope_unless_it_logs_in() {
+fn provider_in_a_module_inherits_the_scope_unless_it_sets_credentials() {
     let call = r#"module "m" { source = "../modules/m" }"#;
     let login = r#"provider "aws" { profile = "other" }"#;
     for (provider, expected) in [(REGION, "a duplicate-identity"), (login, "")] {
@@ -151,7 +156,7 @@ fn a_provider_block_of_a_called_module_has_the_scope_unless_it_logs_in() {
 }
 
 #[test]
-fn another_profile_or_role_is_another_scope() {
+fn stacks_with_different_profiles_or_roles_are_not_reported() {
     let profile = |name: &str| format!(r#"provider "aws" {{ profile = {name} }}"#);
     let role = |arn: &str| {
         formatdoc! {r#"
@@ -172,7 +177,7 @@ fn another_profile_or_role_is_another_scope() {
 }
 
 #[test]
-fn a_label_stands_for_the_scope_that_one_of_its_stacks_shows() {
+fn label_resolves_to_the_real_id_that_one_of_its_stacks_reveals() {
     let allowed = r#"provider "aws" { allowed_account_ids = ["111122223333"] }"#;
     let topic_row = "google_pubsub_topic.t .id=projects/shop-prod/topics/sales";
     let settings = r#"scopes = { aws = "PROD", google = "PROD" }"#;
@@ -188,29 +193,33 @@ fn a_label_stands_for_the_scope_that_one_of_its_stacks_shows() {
 }
 
 #[test]
-fn the_state_wins_over_a_setting() {
+fn scopes_setting_that_contradicts_the_state_is_reported() {
     let other_row = POLICY_ROW.replace("1111", "9999");
     let (one, other) = (
         applied("a", &[POLICY], POLICY_ROW),
         applied("b", &[POLICY], &other_row),
     );
+    let unapplied = stack("b", &[POLICY]);
     check(&formatdoc! {r#"
-        {one}{}#- gantrycd.hcl
+        {one}{unapplied}
+        #- gantrycd.hcl
         scopes = {{ aws = "444455556666" }}
                          ^^^^^^^^^^^^^^ warning workspace-file: Stack `a` uses a different account: `111122223333`
-    "#, stack("b", &[POLICY])});
+    "#});
+    let third = stack("c", &[POLICY]);
     check(&formatdoc! {r#"
-        {one}{other}{}#- gantrycd.hcl
+        {one}{other}{third}
+        #- gantrycd.hcl
         stack "*" {{
           scopes = {{ aws = "prod" }}
                            ^^^^^^ warning workspace-file: stack `a` uses `111122223333`, but stack `b` uses `999922223333`
         }}
-    "#, stack("c", &[POLICY])});
+    "#});
     assert_eq!(findings(&one, r#"scopes = { aws = "111122223333" }"#), "");
 }
 
 #[test]
-fn no_expression_reads_a_label() {
+fn aws_caller_identity_evaluates_to_an_account_id_but_never_to_a_label() {
     let bucket = indoc! {r#"
         data "aws_caller_identity" "me" {}
         resource "aws_s3_bucket" "b" { bucket = "x${data.aws_caller_identity.me.account_id}" }"#};
@@ -222,8 +231,10 @@ fn no_expression_reads_a_label() {
     assert_eq!(findings(&pair(&[bucket]), id), DUPLICATE);
 }
 
+/// A stack without a backend or state may be an example that is never deployed, so its duplicates
+/// are only notes. Giving it a scope in a `stack` block marks it as deployed.
 #[test]
-fn a_stack_with_its_own_scope_is_no_example() {
+fn scope_in_a_stack_block_raises_a_tentative_duplicate_to_an_error() {
     let files = formatdoc! {"
         #- a/main.tf
         {POLICY}
@@ -244,7 +255,7 @@ fn a_stack_with_its_own_scope_is_no_example() {
 }
 
 #[test]
-fn each_fix_ends_the_finding_and_hides_no_block() {
+fn both_fixes_resolve_the_finding_without_overriding_other_settings() {
     let policy = indoc! {r#"
         variable "name" {}
         resource "aws_iam_policy" "p" { name = var.name }"#};
@@ -261,6 +272,8 @@ fn each_fix_ends_the_finding_and_hides_no_block() {
             format!("{values}\nstack \"a\" {{}}\nstack \"b\" {{ scopes = {{ google = \"X\" }} }}"),
             format!("{values}\nstack \"b\" {{ scopes = null }}"),
         ] {
+            // The first fix declares that the accounts are the same, and the second that they
+            // differ.
             for (position, expected) in [DUPLICATE, ""].into_iter().enumerate() {
                 let fixture = Fixture::new(&format!("{files}#- gantrycd.hcl\n{settings}"));
                 let (snapshot, path) = (fixture.snapshot(), fixture.path("gantrycd.hcl"));
@@ -275,7 +288,8 @@ fn each_fix_ends_the_finding_and_hides_no_block() {
 }
 
 #[test]
-fn one_name_twice_in_a_stack_needs_no_setting() {
+fn same_name_twice_in_one_stack_is_reported_without_a_scope() {
+    // Whether two resources of type `kind`, with the bodies `one` and `other`, are duplicates.
     let twice = |kind: &str, one: &str, other: &str| {
         let blocks = [("x", one), ("y", other)];
         let blocks = blocks.map(|(name, body)| {
@@ -289,7 +303,7 @@ fn one_name_twice_in_a_stack_needs_no_setting() {
             variable "optional" { default = null }
             provider "aws" { alias = "other" }"#};
         let files = stack("a", &[&blocks[0], &blocks[1], rest]);
-        // With a second environment, the defaults of variables do not count.
+        // The variable file suggests a second environment, so variable defaults aren't trusted.
         let found = findings(&format!("{files}#- prod.tfvars\nteam = \"x\"\n"), "");
         assert!(
             ["", "a duplicate-in-stack, a duplicate-in-stack"].contains(&&*found),
@@ -336,7 +350,7 @@ fn one_name_twice_in_a_stack_needs_no_setting() {
 }
 
 #[test]
-fn equal_expressions_count_only_in_one_module_instance() {
+fn same_expression_in_two_module_calls_is_a_duplicate_only_with_equal_inputs() {
     let call = |name: &str, team: &str| {
         formatdoc! {r#"
             module "{name}" {{
@@ -359,7 +373,7 @@ fn equal_expressions_count_only_in_one_module_instance() {
 }
 
 #[test]
-fn a_host_name_of_azure_needs_no_subscription() {
+fn globally_unique_azure_names_conflict_without_a_known_subscription() {
     let block = |kind: &str, group: &str| {
         formatdoc! {r#"
             resource "{kind}" "x" {{
@@ -369,6 +383,7 @@ fn a_host_name_of_azure_needs_no_subscription() {
     };
     let china = r#"provider "azurerm" { environment = "china" }"#;
     let slot = "a same-slot, b same-slot";
+    // Each case is the resource types in `a` and `b`, a provider block for `b`, and the findings.
     for (one, other, provider, expected) in [
         (
             "azurerm_storage_account",

@@ -1,4 +1,6 @@
-//! Tests for `breaks-reader` when a stack removes an object that another stack reads or uses.
+//! Tests for `breaks-reader` when stack `a` destroys an object that stack `b` *reads* with a data
+//! source or *uses* by its ID in an argument. In the fixtures, `'` stands for `"`, and `ARN` for
+//! the ARN of the topic `sales`. An expected value of `""` means that there is no finding.
 
 mod data_tests;
 mod name_tests;
@@ -18,11 +20,12 @@ const BY_NAME: &str = indoc! {"
       name = 'sales'
     }
 "};
-const BREAKS: &str = "error: The next apply destroys a topic that stack `b` reads";
-const MAY_BREAK: &str = "warning: The next apply destroys a topic that stack `b` reads";
-const DANGLES: &str = "warning: The next apply destroys a topic that stack `b` uses";
+const BREAKS_READ: &str = "error: The next apply destroys a topic that stack `b` reads";
+const MAY_BREAK_READ: &str = "warning: The next apply destroys a topic that stack `b` reads";
+const BREAKS_USE: &str = "warning: The next apply destroys a topic that stack `b` uses";
 
-/// `a` has the object of `row` in its state, and `b` has read it. `'` stands for `"`.
+/// Returns two stacks with the configurations `a` and `b`. The state of `a` contains the resource
+/// instance `row`, and the state of `b` shows that a data source has read it.
 fn stacks(row: &str, a: &str, b: &str) -> Fixture {
     let text = formatdoc! {"
         #- a/terraform.tfstate
@@ -39,6 +42,7 @@ fn stacks(row: &str, a: &str, b: &str) -> Fixture {
     Fixture::new(&text.replace('\'', "\"").replace("ARN", ARN))
 }
 
+/// Describes the `breaks-reader` findings as `SEVERITY: TITLE`.
 fn titles<'a>(findings: impl IntoIterator<Item = &'a Finding>) -> String {
     let findings = findings
         .into_iter()
@@ -48,42 +52,50 @@ fn titles<'a>(findings: impl IntoIterator<Item = &'a Finding>) -> String {
         .collect()
 }
 
-fn run(row: &str, a: &str, b: &str) -> String {
+/// Returns the [`titles`] of the findings for [`stacks`].
+fn findings_for(row: &str, a: &str, b: &str) -> String {
     titles(&checks::run(
         &stacks(row, a, b).snapshot(),
         &Default::default(),
     ))
 }
 
-fn topic(a: &str, b: &str) -> String {
-    run("aws_sns_topic.t arn=ARN", a, b)
+/// Like [`findings_for`], with the topic `sales` as the object.
+fn topic_findings(a: &str, b: &str) -> String {
+    findings_for("aws_sns_topic.t arn=ARN", a, b)
 }
 
 #[test]
-fn only_a_removal_without_a_successor_breaks_the_reader() {
+fn destroying_a_topic_is_reported_unless_one_with_the_same_name_replaces_it() {
     for (a, expected) in [
-        ("", BREAKS),
+        ("", BREAKS_READ),
         (
             indoc! {"
                 resource 'aws_sns_topic' 't' {
                   name = 'sales'
                   region = 'eu-west-2'
                 }"},
-            BREAKS,
+            BREAKS_READ,
         ),
-        ("resource 'aws_sns_topic' 't' { name = 'other' }", BREAKS),
+        (
+            "resource 'aws_sns_topic' 't' { name = 'other' }",
+            BREAKS_READ,
+        ),
         (
             "resource 'aws_sns_topic' 'new' { name_prefix = 'sales' }",
-            BREAKS,
+            BREAKS_READ,
         ),
-        ("resource 'aws_sqs_queue' 'new' { name = 'sales' }", BREAKS),
+        (
+            "resource 'aws_sqs_queue' 'new' { name = 'sales' }",
+            BREAKS_READ,
+        ),
         ("resource 'aws_sns_topic' 't' { name = 'sales' }", ""),
         ("resource 'aws_sns_topic' 'new' { name = 'sales' }", ""),
         (
             "resource 'aws_sns_topic' 'new' { name = random_pet.p.id }",
-            MAY_BREAK,
+            MAY_BREAK_READ,
         ),
-        ("module 'new' { source = 'org/topic/aws' }", MAY_BREAK),
+        ("module 'new' { source = 'org/topic/aws' }", MAY_BREAK_READ),
         (
             indoc! {"
                 module 'new' { source = 'org/topic/aws' }
@@ -99,12 +111,12 @@ fn only_a_removal_without_a_successor_breaks_the_reader() {
             "",
         ),
     ] {
-        assert_eq!(topic(a, BY_NAME), expected, "{a}");
+        assert_eq!(topic_findings(a, BY_NAME), expected, "{a}");
     }
 }
 
 #[test]
-fn an_unread_module_is_named_unless_it_has_rows() {
+fn new_unreadable_module_lowers_the_error_to_a_warning_that_names_it() {
     let row = "aws_sns_topic.t arn=ARN";
     let remote = "module 'dns' { source = 'org/dns/aws' }";
     let nested = formatdoc! {"
@@ -120,22 +132,23 @@ fn an_unread_module_is_named_unless_it_has_rows() {
         ),
     ] {
         let findings = checks::run(&stacks(row, a, BY_NAME).snapshot(), &Default::default());
-        assert_eq!(titles(&findings), MAY_BREAK, "{a}");
+        assert_eq!(titles(&findings), MAY_BREAK_READ, "{a}");
         assert!(format!("{findings:?}").contains(expected), "{findings:?}");
     }
+    // A module that has been applied and contains no topics isn't expected to create one.
     let applied = "aws_sns_topic.t arn=ARN\nmodule.dns.aws_x.y untaggable";
-    assert_eq!(run(applied, remote, BY_NAME), BREAKS);
+    assert_eq!(findings_for(applied, remote, BY_NAME), BREAKS_READ);
 }
 
 #[test]
-fn only_a_data_source_that_still_names_the_object_breaks() {
+fn data_source_is_reported_only_if_it_still_looks_up_the_destroyed_object() {
     for (body, expected) in [
-        ("arn = 'ARN'", BREAKS),
-        ("name = null\narn = 'ARN'", BREAKS),
-        ("name = lower('SALES')\nregion = 'eu-west-1'", BREAKS),
+        ("arn = 'ARN'", BREAKS_READ),
+        ("name = null\narn = 'ARN'", BREAKS_READ),
+        ("name = lower('SALES')\nregion = 'eu-west-1'", BREAKS_READ),
         ("name = 'sales'\nregion = 'eu-north-1'", ""),
         ("name = 'orders'", ""),
-        ("name = random_pet.p.id", MAY_BREAK),
+        ("name = random_pet.p.id", MAY_BREAK_READ),
         ("name = 'sales'\ncount = 0", ""),
         ("name = 'sales'\nfilter {}", ""),
         ("tags = { Name = 'sales' }", ""),
@@ -144,15 +157,15 @@ fn only_a_data_source_that_still_names_the_object_breaks() {
             data 'aws_sns_topic' 't' {{
               {body}
             }}"};
-        assert_eq!(topic("", &b), expected, "{body}");
+        assert_eq!(topic_findings("", &b), expected, "{body}");
     }
-    assert_eq!(topic("", "locals {}"), "");
+    assert_eq!(topic_findings("", "locals {}"), "");
     let ignored = format!("# {}\n{BY_NAME}", gantrycd_identity::comment::IGNORE_TRUE);
-    assert_eq!(topic("", &ignored), "");
+    assert_eq!(topic_findings("", &ignored), "");
 }
 
 #[test]
-fn a_successor_with_a_generated_id_is_found_only_by_name() {
+fn recreated_security_group_breaks_lookups_by_id_but_not_by_name() {
     let row =
         "aws_security_group.g arn=arn:aws:ec2:eu-west-1:111122223333:security-group/sg-1 .name=web";
     let successor = "resource 'aws_security_group' 'new' { name = 'web' }";
@@ -163,13 +176,13 @@ fn a_successor_with_a_generated_id_is_found_only_by_name() {
         (successor, "id = 'sg-1'", true),
     ] {
         let b = format!("data 'aws_security_group' 'g' {{ {argument} }}");
-        assert_eq!(!run(row, a, &b).is_empty(), breaks, "{a} {b}");
+        assert_eq!(!findings_for(row, a, &b).is_empty(), breaks, "{a} {b}");
     }
 }
 
 #[test]
-fn a_new_name_breaks_the_reader() {
-    let found = run(
+fn renaming_an_object_breaks_its_data_source() {
+    let found = findings_for(
         "aws_iam_user.u arn=arn:aws:iam::111122223333:user/ci",
         "resource 'aws_iam_user' 'u' { name = 'deploy' }",
         "data 'aws_iam_user' 'u' { user_name = 'ci' }",
@@ -181,23 +194,23 @@ fn a_new_name_breaks_the_reader() {
 }
 
 #[test]
-fn an_argument_with_the_id_uses_the_object() {
+fn destroying_an_object_is_reported_if_an_argument_depends_on_its_arn() {
     for (body, expected) in [
-        ("target = 'ARN'", DANGLES),
-        ("actions = ['other', local.topic]", DANGLES),
+        ("target = 'ARN'", BREAKS_USE),
+        ("actions = ['other', local.topic]", BREAKS_USE),
         (
             "target = 'arn:aws:sns:${local.region}:111122223333:sales'",
-            DANGLES,
+            BREAKS_USE,
         ),
         (
             indoc! {"
                 notify {
                   topic = 'ARN'
                 }"},
-            DANGLES,
+            BREAKS_USE,
         ),
         ("target = 'ARN-2'", ""),
-        ("target = var.topic", DANGLES),
+        ("target = var.topic", BREAKS_USE),
         ("target = 'ARN'\ncount = 0", ""),
         ("description = 'ARN'", ""),
         ("tags = { Topic = 'ARN' }", ""),
@@ -208,7 +221,7 @@ fn an_argument_with_the_id_uses_the_object() {
                 }"},
             "",
         ),
-        ("policy = jsonencode({ Target = 'ARN' })", DANGLES),
+        ("policy = jsonencode({ Target = 'ARN' })", BREAKS_USE),
         (
             "policy = jsonencode({ Effect = 'Deny', Resource = 'ARN' })",
             "",
@@ -231,30 +244,37 @@ fn an_argument_with_the_id_uses_the_object() {
               topic = 'ARN'
               region = 'eu-west-1'
             }}"};
-        assert_eq!(topic("", &b), expected, "{body}");
+        assert_eq!(topic_findings("", &b), expected, "{body}");
     }
+    // A topic in another realm (an emulator, for instance) is a different object.
     let user = "resource 'aws_x' 'user' { target = 'ARN' }";
-    assert_eq!(run("aws_sns_topic.t arn=ARN realm=dev", "", user), "");
+    assert_eq!(
+        findings_for("aws_sns_topic.t arn=ARN realm=dev", "", user),
+        ""
+    );
 }
 
 #[test]
-fn an_argument_is_found_by_its_value_and_no_comment_decides() {
+fn computed_arn_is_detected_whether_or_not_a_comment_spells_it_out() {
     const START: &str = "arn:aws:sns:eu-west-1:111122223333";
     for (value, expected) in [
-        ("'START:${local.topic}'", DANGLES),
-        ("'${local.start}:sales'", DANGLES),
-        ("format('START:%s', local.topic)", DANGLES),
+        ("'START:${local.topic}'", BREAKS_USE),
+        ("'${local.start}:sales'", BREAKS_USE),
+        ("format('START:%s', local.topic)", BREAKS_USE),
         (
             "join(':', ['arn', 'aws:sns:eu-west-1:111122223333', local.topic])",
-            DANGLES,
+            BREAKS_USE,
         ),
-        ("replace('START:orders', 'orders', local.topic)", DANGLES),
-        ("lower('Arn:aws:sns:eu-west-1:111122223333:SALES')", DANGLES),
+        ("replace('START:orders', 'orders', local.topic)", BREAKS_USE),
+        (
+            "lower('Arn:aws:sns:eu-west-1:111122223333:SALES')",
+            BREAKS_USE,
+        ),
         (
             "join('', ['ar', 'n:aws:sns:eu-west-1:111122223333:sales'])",
-            DANGLES,
+            BREAKS_USE,
         ),
-        ("yamldecode(file('topics.yaml')).sales", DANGLES),
+        ("yamldecode(file('topics.yaml')).sales", BREAKS_USE),
         ("'START:${local.topic}-2'", ""),
         ("'START:${random_pet.p.id}'", ""),
     ] {
@@ -273,13 +293,17 @@ fn an_argument_is_found_by_its_value_and_no_comment_decides() {
                 }}
                 #- b/topics.yaml
                 sales: ARN"};
-            assert_eq!(topic("", &b.replace("START", START)), expected, "{b}");
+            assert_eq!(
+                topic_findings("", &b.replace("START", START)),
+                expected,
+                "{b}"
+            );
         }
     }
 }
 
 #[test]
-fn a_saved_data_file_updates_the_finding() {
+fn saving_a_file_that_an_argument_reads_updates_the_finding() {
     let b = indoc! {"
         resource 'aws_x' 'user' { target = trimspace(file('t.txt')) }
         #- b/t.txt
@@ -287,7 +311,7 @@ fn a_saved_data_file_updates_the_finding() {
     let fixture = stacks("aws_sns_topic.t arn=ARN", "", b);
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &Default::default());
-    assert_eq!(titles(findings.by_file().all()), DANGLES);
+    assert_eq!(titles(findings.by_file().all()), BREAKS_USE);
     let path = fixture.path("b/t.txt");
     std::fs::write(&path, "other").unwrap();
     workspace.reload_paths(&[path].into());
@@ -298,7 +322,7 @@ fn a_saved_data_file_updates_the_finding() {
 }
 
 #[test]
-fn google_and_azure_have_readers_too() {
+fn consumers_of_google_and_azure_objects_are_reported() {
     for (resource_type, id) in [
         ("google_pubsub_topic", "projects/shop-live/topics/sales"),
         (
@@ -308,11 +332,11 @@ fn google_and_azure_have_readers_too() {
     ] {
         let row = format!("{resource_type}.t .id={id}");
         let reader = BY_NAME.replace("aws_sns_topic", resource_type);
-        assert!(run(&row, "", &reader).starts_with("error"), "{id}");
+        assert!(findings_for(&row, "", &reader).starts_with("error"), "{id}");
         let successor = format!("resource '{resource_type}' 'new' {{ name = 'sales' }}");
-        assert_eq!(run(&row, &successor, &reader), "");
+        assert_eq!(findings_for(&row, &successor, &reader), "");
         let user = format!("resource 'aws_x' 'user' {{ target = '{id}' }}");
-        assert!(run(&row, "", &user).starts_with("warning"), "{id}");
+        assert!(findings_for(&row, "", &user).starts_with("warning"), "{id}");
     }
 }
 
@@ -323,17 +347,17 @@ fn an_edit_in_either_stack_updates_the_finding() {
     let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &Default::default());
     for (path, text, expected) in [
         ("b/main.tf", "locals {}", ""),
-        ("b/main.tf", BY_NAME, BREAKS),
+        ("b/main.tf", BY_NAME, BREAKS_READ),
         (
             "a/main.tf",
             "resource 'aws_sns_topic' 'new' { name = a.b.c }",
-            MAY_BREAK,
+            MAY_BREAK_READ,
         ),
-        ("a/main.tf", "locals {}", BREAKS),
+        ("a/main.tf", "locals {}", BREAKS_READ),
         (
             "b/main.tf",
             "resource 'aws_x' 'user' { target = 'ARN' }",
-            DANGLES,
+            BREAKS_USE,
         ),
         ("b/main.tf", "resource 'aws_x' 'user' {}", ""),
     ] {

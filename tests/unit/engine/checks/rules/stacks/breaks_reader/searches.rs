@@ -1,4 +1,6 @@
-//! Tests for `breaks-reader` with data sources that look up objects by their tags or attributes.
+//! Tests for `breaks-reader` with data sources that search for objects by their tags or attributes.
+//! Stack `a` owns the objects and stack `b` looks them up. A *row* is a resource instance in the
+//! state, written as one line.
 
 use std::fs;
 
@@ -20,6 +22,7 @@ fn titles(text: &str) -> Vec<String> {
     findings(text).into_iter().map(|it| it.text.title).collect()
 }
 
+/// Returns the state row for a VPC. `tags` are further words of the row, such as `tag:Name=main`.
 fn vpc_row(address: &str, id: &str, tags: &str) -> String {
     format!("{address} arn={EC2}:vpc/{id} .id={id} .cidr_block=10.0.0.0/16 {tags}\n")
 }
@@ -32,19 +35,26 @@ fn vpc(name: &str, body: &str) -> String {
     "#}
 }
 
-const MAIN: &str = r#"tags = { Name = "main" }"#;
-const CORE: &str = r#"tags = { Name = "core" }"#;
+const TAGGED_MAIN: &str = r#"tags = { Name = "main" }"#;
+const TAGGED_CORE: &str = r#"tags = { Name = "core" }"#;
 const FILTER: &str = indoc! {r#"
     filter {
       name = "tag:Name"
       values = ["main"]
     }"#};
-const HIDES: &str = "After the next apply, stack `b` can't find this VPC";
+const NOT_FOUND: &str = "After the next apply, stack `b` can't find this VPC";
 const DESTROYS: &str = "The next apply destroys a VPC that stack `b` reads";
 
-/// `a` has applied a VPC with the tag `Name = "main"`, and `b` has found it. More rows of `a` can
-/// follow.
-fn single(owner: &str, search: &str, recorded_search: &str) -> String {
+/// Returns stack `a`, which has applied a VPC tagged `Name = "main"`, and stack `b`, which has
+/// found it. `owner` is the new configuration of `a`, `search` is the body of the data source, and
+/// `recorded_search` adds filters to that data source's row in the state.
+fn vpc_stacks(owner: &str, search: &str, recorded_search: &str) -> String {
+    let data_row = vpc_row(
+        "data.aws_vpc.x",
+        VPC,
+        &format!("tag:Name=main tag:Env=prod {recorded_search}"),
+    );
+    let resource_row = vpc_row("aws_vpc.x", VPC, "tag:Name=main all-tag:Env=prod");
     formatdoc! {r#"
         #- b/main.tf
         variable "unset" {{}}
@@ -52,30 +62,26 @@ fn single(owner: &str, search: &str, recorded_search: &str) -> String {
           {search}
         }}
         #- b/terraform.tfstate
-        {}#- a/main.tf
+        {data_row}
+        #- a/main.tf
         variable "unset" {{}}
         {owner}
         #- a/terraform.tfstate
-        {}"#, vpc_row(
-        "data.aws_vpc.x",
-        VPC,
-        &format!("tag:Name=main tag:Env=prod {recorded_search}")
-    ),
-    vpc_row("aws_vpc.x", VPC, "tag:Name=main all-tag:Env=prod")}
+        {resource_row}"#}
 }
 
 #[test]
-fn a_changed_tag_is_reported_at_the_owner() {
+fn retagging_a_looked_up_vpc_is_reported_at_its_resource_block() {
     let owner = indoc! {r#"
         resource "aws_vpc" "x" {
         ^^^^^^^^^^^^^^^^^^^^^^ warning breaks-reader: stack `a` changes the tag `Name` of `aws_vpc.x`
         tags = { Name = "core" }
         }"#};
-    check(&single(owner, MAIN, ""));
+    check(&vpc_stacks(owner, TAGGED_MAIN, ""));
 }
 
 #[test]
-fn a_search_breaks_without_its_object_or_its_tag() {
+fn lookup_is_reported_if_its_object_is_destroyed_or_retagged() {
     let provider = indoc! {r#"
         provider "aws" {
           default_tags {
@@ -83,23 +89,39 @@ fn a_search_breaks_without_its_object_or_its_tag() {
           }
         }
     "#};
+    // Each case is the three arguments of `vpc_stacks`, and the expected title.
     for (owner, search, recorded, title) in [
-        (String::new(), MAIN, "", DESTROYS),
+        (String::new(), TAGGED_MAIN, "", DESTROYS),
         (String::new(), FILTER, "filter:tag:Name=main", DESTROYS),
         (String::new(), r#"tags = { Name = "ma*" }"#, "", DESTROYS),
-        (vpc("new", CORE), MAIN, "", DESTROYS),
-        (vpc("x", CORE), FILTER, "filter:tag:Name=main", HIDES),
-        (vpc("x", ""), MAIN, "", HIDES),
-        (vpc("x", "tags = { Name = null }"), MAIN, "", HIDES),
-        (vpc("x", CORE), "tags = { Name = var.unset }", "", HIDES),
+        (vpc("new", TAGGED_CORE), TAGGED_MAIN, "", DESTROYS),
         (
-            vpc("x", MAIN) + provider,
-            r#"tags = { Env = "prod" }"#,
+            vpc("x", TAGGED_CORE),
+            FILTER,
+            "filter:tag:Name=main",
+            NOT_FOUND,
+        ),
+        (vpc("x", ""), TAGGED_MAIN, "", NOT_FOUND),
+        (
+            vpc("x", "tags = { Name = null }"),
+            TAGGED_MAIN,
             "",
-            HIDES,
+            NOT_FOUND,
         ),
         (
-            vpc("x", &format!("{MAIN}\ncidr_block = \"10.1.0.0/16\"")),
+            vpc("x", TAGGED_CORE),
+            "tags = { Name = var.unset }",
+            "",
+            NOT_FOUND,
+        ),
+        (
+            vpc("x", TAGGED_MAIN) + provider,
+            r#"tags = { Env = "prod" }"#,
+            "",
+            NOT_FOUND,
+        ),
+        (
+            vpc("x", &format!("{TAGGED_MAIN}\ncidr_block = \"10.1.0.0/16\"")),
             r#"cidr_block = "10.0.0.0/16""#,
             "",
             DESTROYS,
@@ -108,29 +130,29 @@ fn a_search_breaks_without_its_object_or_its_tag() {
             vpc(
                 "x",
                 &formatdoc! {r#"
-                    {CORE}
+                    {TAGGED_CORE}
                     lifecycle {{
                       ignore_changes = [tags["Owner"]]
                     }}"#},
             ),
-            MAIN,
+            TAGGED_MAIN,
             "",
-            HIDES,
+            NOT_FOUND,
         ),
     ] {
-        let found = findings(&single(&owner, search, recorded));
+        let found = findings(&vpc_stacks(&owner, search, recorded));
         let found = Vec::from_iter(found.iter().map(|it| (it.severity, &*it.text.title)));
         assert_eq!(found, [(Severity::Warning, title)], "{owner} {search}");
     }
 }
 
 #[test]
-fn a_search_that_may_still_find_an_object_has_no_finding() {
+fn lookup_that_may_still_find_an_object_is_not_reported() {
     let ignoring = |entry| {
         vpc(
             "x",
             &formatdoc! {"
-                {CORE}
+                {TAGGED_CORE}
                 lifecycle {{
                   ignore_changes = {entry}
                 }}"},
@@ -143,9 +165,9 @@ fn a_search_that_may_still_find_an_object_has_no_finding() {
             destroy = false
           }
         }"};
-    let unknown_count = vpc("new", &format!("count = var.unset\n{MAIN}"));
+    let unknown_count = vpc("new", &format!("count = var.unset\n{TAGGED_MAIN}"));
     for owner in [
-        vpc("x", MAIN),
+        vpc("x", TAGGED_MAIN),
         vpc("x", r#"tags = { Name = "main", Team = "net" }"#),
         vpc("x", "tags = { Name = var.unset }"),
         vpc("x", "tags = var.unset"),
@@ -161,24 +183,28 @@ fn a_search_that_may_still_find_an_object_has_no_finding() {
         ignoring("[tags]"),
         ignoring(r#"[tags["Name"]]"#),
         ignoring("all"),
-        vpc("new", MAIN),
-        vpc("x", CORE) + &vpc("new", MAIN),
+        vpc("new", TAGGED_MAIN),
+        vpc("x", TAGGED_CORE) + &vpc("new", TAGGED_MAIN),
         vpc("new", "tags = { Name = var.unset }"),
         unknown_count,
         r#"module "vpc" { source = "acme/vpc/aws" }"#.to_owned(),
         removed.to_owned(),
     ] {
-        assert_eq!(titles(&single(&owner, MAIN, "")), [""; 0], "{owner}");
+        assert_eq!(
+            titles(&vpc_stacks(&owner, TAGGED_MAIN, "")),
+            [""; 0],
+            "{owner}"
+        );
     }
-    // A generated provider block may have the default tag.
-    let by_default_tag = single(&vpc("x", MAIN), r#"tags = { Env = "prod" }"#, "");
+    // The default tag may come from a generated provider block that we can't see.
+    let by_default_tag = vpc_stacks(&vpc("x", TAGGED_MAIN), r#"tags = { Env = "prod" }"#, "");
     assert_eq!(titles(&by_default_tag), [""; 0]);
-    let by_pattern = single(&vpc("x", CORE), r#"tags = { Name = "ma*" }"#, "");
+    let by_pattern = vpc_stacks(&vpc("x", TAGGED_CORE), r#"tags = { Name = "ma*" }"#, "");
     assert_eq!(titles(&by_pattern), [""; 0]);
 }
 
 #[test]
-fn an_edited_search_no_longer_counts() {
+fn lookup_that_was_edited_since_the_last_apply_is_not_reported() {
     let other_filter = FILTER.replace("main", "other");
     for (search, recorded) in [
         (r#"tags = { Name = "other" }"#, ""),
@@ -188,25 +214,30 @@ fn an_edited_search_no_longer_counts() {
         (&other_filter, ""),
         (r#"id = "vpc-0000000000000000f""#, ""),
         ("default = true", ""),
-        (&format!("{MAIN}\ncount = 0"), ""),
-        (&format!("{MAIN}\nmost_recent = true"), ""),
+        (&format!("{TAGGED_MAIN}\ncount = 0"), ""),
+        (&format!("{TAGGED_MAIN}\nmost_recent = true"), ""),
         (
-            &format!("{MAIN}\n# gantrycd:resource-identity: ignore=true"),
+            &format!("{TAGGED_MAIN}\n# gantrycd:resource-identity: ignore=true"),
             "",
         ),
     ] {
-        assert_eq!(titles(&single("", search, recorded)), [""; 0], "{search}");
+        assert_eq!(
+            titles(&vpc_stacks("", search, recorded)),
+            [""; 0],
+            "{search}"
+        );
     }
 }
 
 #[test]
-fn an_object_of_another_stack_takes_the_place_only_in_the_same_account() {
+fn matching_vpc_in_a_third_stack_satisfies_the_lookup_only_in_the_same_account() {
     let kept = vpc_row("aws_vpc.y", "vpc-0000000000000000f", "tag:Name=main");
     let provider = indoc! {r#"
         provider "aws" {
           region = "eu-west-1"
           allowed_account_ids = ["111122223333"]
         }"#};
+    let new = vpc("y", TAGGED_MAIN);
     for other in [
         format!("#- c/terraform.tfstate\n{kept}"),
         formatdoc! {r#"
@@ -215,12 +246,16 @@ fn an_object_of_another_stack_takes_the_place_only_in_the_same_account() {
               backend "s3" {{}}
             }}
             {provider}
-            {}"#, vpc("y", MAIN)},
+            {new}"#},
     ] {
-        assert_eq!(titles(&(single("", MAIN, "") + &other)), [""; 0], "{other}");
+        assert_eq!(
+            titles(&(vpc_stacks("", TAGGED_MAIN, "") + &other)),
+            [""; 0],
+            "{other}"
+        );
         let other = other.replace("111122223333", "444455556666");
         assert_eq!(
-            titles(&(single("", MAIN, "") + &other)),
+            titles(&(vpc_stacks("", TAGGED_MAIN, "") + &other)),
             [DESTROYS],
             "{other}"
         );
@@ -228,9 +263,9 @@ fn an_object_of_another_stack_takes_the_place_only_in_the_same_account() {
 }
 
 #[test]
-fn a_search_and_a_use_of_one_object_share_a_finding() {
+fn lookup_and_reference_by_id_to_one_object_share_a_finding() {
     let user = format!("#- c/terraform.tfstate\naws_flow_log.f .vpc_id={VPC}\n");
-    let found = findings(&(single("", MAIN, "") + &user));
+    let found = findings(&(vpc_stacks("", TAGGED_MAIN, "") + &user));
     let [finding] = &found[..] else {
         panic!("{found:?}")
     };
@@ -253,8 +288,15 @@ fn subnet_row(index: usize, tier: &str) -> String {
     format!("aws_subnet.x[{index}] arn={EC2}:subnet/{id} .id={id} .vpc_id={VPC} tag:Tier={tier}\n")
 }
 
-/// `b` has listed the first two subnets of `a`. The third had the tier `third`.
-fn list(tiers: &str, third: &str) -> String {
+/// Returns stack `a`, which has applied three subnets, and stack `b`, which has listed the first
+/// two by their tag `Tier = "app"`. `third` is the tier of the third subnet in the state, and
+/// `tiers` is the list of tiers that `a` now configures.
+fn subnet_stacks(tiers: &str, third: &str) -> String {
+    let first_row = subnet_row(0, "app");
+    let second_row = subnet_row(1, "app");
+    let third_row = subnet_row(2, third);
+    let first_id = SUBNETS[0];
+    let second_id = SUBNETS[1];
     formatdoc! {r#"
         #- a/main.tf
         locals {{ tiers = {tiers} }}
@@ -263,8 +305,9 @@ fn list(tiers: &str, third: &str) -> String {
           tags  = {{ Tier = local.tiers[count.index] }}
         }}
         #- a/terraform.tfstate
-        {}{}{}#- b/terraform.tfstate
-        data.aws_subnets.x .id=eu-west-1 .ids[]={},{} tag:Tier=app filter:vpc-id={VPC}
+        {first_row}{second_row}{third_row}
+        #- b/terraform.tfstate
+        data.aws_subnets.x .id=eu-west-1 .ids[]={first_id},{second_id} tag:Tier=app filter:vpc-id={VPC}
         #- b/main.tf
         variable "vpc" {{}}
         data "aws_subnets" "x" {{
@@ -274,17 +317,13 @@ fn list(tiers: &str, third: &str) -> String {
             values = [var.vpc]
           }}
         }}
-    "#, subnet_row(0, "app"),
-    subnet_row(1, "app"),
-    subnet_row(2, third),
-    SUBNETS[0],
-    SUBNETS[1]}
+    "#}
 }
 
 const EMPTIES: &str = "The next apply empties a list that stack `b` reads";
 
 #[test]
-fn a_list_is_reported_once_and_only_if_it_becomes_empty() {
+fn subnet_list_lookup_is_reported_once_and_only_if_it_becomes_empty() {
     for (tiers, third, is_emptied) in [
         (r#"["web", "web", "db"]"#, "db", true),
         (r#"["web"]"#, "db", true),
@@ -298,9 +337,13 @@ fn a_list_is_reported_once_and_only_if_it_becomes_empty() {
         (r#"["web", "web", "app"]"#, "app", false),
     ] {
         let expected = &[EMPTIES][..usize::from(is_emptied)];
-        assert_eq!(titles(&list(tiers, third)), expected, "{tiers} {third}");
+        assert_eq!(
+            titles(&subnet_stacks(tiers, third)),
+            expected,
+            "{tiers} {third}"
+        );
     }
-    let in_other_vpc = list(r#"["web", "web", "app"]"#, "app").replace(
+    let in_other_vpc = subnet_stacks(r#"["web", "web", "app"]"#, "app").replace(
         &format!("{} .vpc_id={VPC}", SUBNETS[2]),
         &format!("{} .vpc_id=vpc-0000000000000000f", SUBNETS[2]),
     );
@@ -308,8 +351,8 @@ fn a_list_is_reported_once_and_only_if_it_becomes_empty() {
 }
 
 #[test]
-fn the_state_has_the_search_of_a_module_that_is_not_installed() {
-    let text = list(r#"["web", "web", "db"]"#, "db");
+fn lookup_in_an_uninstalled_module_is_taken_from_the_state() {
+    let text = subnet_stacks(r#"["web", "web", "db"]"#, "db");
     let (text, _) = text.split_once(r#"variable "vpc""#).unwrap();
     let text = text.replace("data.aws_subnets", "module.m.data.aws_subnets");
     let found = findings(&format!(
@@ -323,8 +366,8 @@ fn the_state_has_the_search_of_a_module_that_is_not_installed() {
 }
 
 #[test]
-fn a_list_depends_on_the_owner_of_each_object() {
-    let snapshot = Fixture::new(&list(r#"["app", "app", "db"]"#, "db")).snapshot();
+fn list_lookup_depends_on_each_object_that_it_found() {
+    let snapshot = Fixture::new(&subnet_stacks(r#"["app", "app", "db"]"#, "db")).snapshot();
     let owners = snapshot.dependencies().map(|it| it.owner.row().unwrap());
     let owners = Vec::from_iter(owners);
     let addresses = Vec::from_iter(owners.iter().map(|it| snapshot.address(*it).to_string()));
@@ -332,7 +375,8 @@ fn a_list_depends_on_the_owner_of_each_object() {
     assert_eq!(snapshot.dependencies_on(owners[0]).len(), 1);
 }
 
-/// The titles if the VPC of `a` is in a module that is not installed, and a real plan changes it.
+/// Returns the titles of the findings when a saved plan changes the VPC, which is in a module that
+/// isn't installed. The arguments are the plan's `actions`, `after` and `after_unknown`.
 fn titles_with_plan(actions: &[&str], after: Value, unknown: Value) -> Vec<String> {
     let tags = json!({ "Name": "main" });
     let before =
@@ -348,7 +392,7 @@ fn titles_with_plan(actions: &[&str], after: Value, unknown: Value) -> Vec<Strin
         "format_version": "1.2", "planned_values": {}, "resource_changes": [resource],
         "prior_state": { "values": { "root_module": { "child_modules": [module] } } },
     });
-    let text = single(r#"module "m" { source = "acme/vpc/aws" }"#, MAIN, "");
+    let text = vpc_stacks(r#"module "m" { source = "acme/vpc/aws" }"#, TAGGED_MAIN, "");
     let text = text.replace("\naws_vpc.x", "\nmodule.m.aws_vpc.x");
     let snapshot = Fixture::new(&text).snapshot_with_plan("a", &plan);
     let findings = checks::run(&snapshot, &Default::default());
@@ -356,17 +400,17 @@ fn titles_with_plan(actions: &[&str], after: Value, unknown: Value) -> Vec<Strin
 }
 
 #[test]
-fn a_real_plan_has_the_tags_after_the_apply() {
+fn tags_in_a_saved_plan_decide_whether_the_lookup_breaks() {
     let tagged = |name| json!({ "tags": { "Name": name }, "tags_all": { "Name": name } });
     let (update, replace) = (&["update"][..], &["delete", "create"][..]);
     let new_id = json!({ "id": true, "arn": true });
     for (actions, after, unknown, expected) in [
-        (update, tagged("core"), json!({}), &[HIDES][..]),
+        (update, tagged("core"), json!({}), &[NOT_FOUND][..]),
         (
             update,
             json!({ "tags": null }),
             json!({ "tags_all": true }),
-            &[HIDES],
+            &[NOT_FOUND],
         ),
         (update, tagged("main"), json!({}), &[]),
         (
@@ -389,21 +433,21 @@ fn a_real_plan_has_the_tags_after_the_apply() {
 }
 
 #[test]
-fn the_finding_follows_the_tag_the_file_behind_it_and_the_search() {
+fn finding_is_updated_when_the_tag_its_source_file_or_the_state_changes() {
     let from_file = vpc("x", r#"tags = { Name = file("name.txt") }"#);
-    let fixture = Fixture::new(&single(&vpc("x", MAIN), MAIN, ""));
+    let fixture = Fixture::new(&vpc_stacks(&vpc("x", TAGGED_MAIN), TAGGED_MAIN, ""));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let settings = Default::default();
     let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &settings);
     let state = fs::read_to_string(fixture.path("b/terraform.tfstate")).unwrap();
-    for (file, text, is_hidden) in [
-        ("a/main.tf", &*vpc("x", CORE), true),
+    for (file, text, is_reported) in [
+        ("a/main.tf", &*vpc("x", TAGGED_CORE), true),
         ("a/name.txt", "main", true),
         ("a/main.tf", &from_file, false),
         ("a/name.txt", "another", true),
         ("b/terraform.tfstate", r#"{"version": 4}"#, false),
         ("b/terraform.tfstate", &state, true),
-        ("a/main.tf", &vpc("x", MAIN), false),
+        ("a/main.tf", &vpc("x", TAGGED_MAIN), false),
     ] {
         fs::write(fixture.path(file), text).unwrap();
         workspace.reload();
@@ -412,8 +456,8 @@ fn the_finding_follows_the_tag_the_file_behind_it_and_the_search() {
         findings.update_cross_stack(&snapshot);
         let mut found = findings.by_file().all();
         assert_eq!(
-            found.any(|it| it.text.title == HIDES),
-            is_hidden,
+            found.any(|it| it.text.title == NOT_FOUND),
+            is_reported,
             "{file}: {text}"
         );
     }

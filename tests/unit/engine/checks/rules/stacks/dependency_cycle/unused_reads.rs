@@ -4,6 +4,8 @@
 use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
 
+/// Returns a stack with a `terraform_remote_state` block for the stack `other`, followed by the
+/// blocks in `rest`.
 fn stack(name: &str, other: &str, rest: &str) -> String {
     formatdoc! {r#"
         #- {name}/main.tf
@@ -26,12 +28,14 @@ fn each_finding_of_a_cycle_names_the_unused_block() {
         "b",
         r#"output "b" { value = data.terraform_remote_state.b.outputs.id }"#,
     );
+    // With a second block that reads `a`, deleting the unused one wouldn't break the cycle.
     let second = indoc! {r#"
         data "terraform_remote_state" "c" {
           backend = "local"
           config = { path = "../a/terraform.tfstate" }
         }
         output "c" { value = data.terraform_remote_state.c.outputs.id }"#};
+    // Each case is the rest of stack `b`, and whether the help suggests deleting its block for `a`.
     for (rest, is_unused) in [
         ("", true),
         ("# data.terraform_remote_state.a", true),

@@ -1,4 +1,6 @@
-//! Tests where the finding for a deleted block appears, and the fixes that keep its object.
+//! Tests where the finding appears when stack `a` deletes the block for a bucket that another stack
+//! also manages, and the "Keep the object" fixes that prevent its destruction. In the fixtures, `'`
+//! stands for `"`.
 
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
@@ -8,8 +10,9 @@ use indoc::formatdoc;
 
 use super::{BACKEND, BUCKET, REMOVED, bucket, consequences, resource, workspace};
 
-/// Edits the open file `a/storage.tf` from one text to the next. Returns the last text with `$0` at
-/// the finding, and the same text after the fix. `None` if the file has no finding.
+/// Opens `a/storage.tf` with each of `texts` in turn, with the resource instance `row` in the
+/// stack's state. Returns the last text with `$0` at the finding, and that text after the fix, or
+/// `None` if the file has no finding.
 fn after_edits(row: &str, texts: &[&str]) -> Option<(String, String)> {
     let files = format!(
         "{BACKEND}#- a/m/main.tf\n{}#- a/storage.tf\n{}",
@@ -63,7 +66,7 @@ fn the_finding_and_its_fix_stay_where_the_block_was() {
 }
 
 #[test]
-fn a_deleted_module_call_has_the_findings_of_its_resources() {
+fn finding_for_a_module_resource_appears_where_the_deleted_call_was() {
     let texts = ["module 'm' { source = './m' }\nlocals {}\n", "locals {}\n"];
     let (marked, fixed) = after_edits(&format!("module.m.{BUCKET}"), &texts).unwrap();
     assert_eq!(marked, "$0locals {}\n");
@@ -74,7 +77,7 @@ fn a_deleted_module_call_has_the_findings_of_its_resources() {
 }
 
 #[test]
-fn a_new_address_of_the_object_gets_a_moved_block() {
+fn fix_adds_a_moved_block_if_the_object_has_a_new_address() {
     for (block, to) in [
         (
             resource("aws_s3_bucket.new", "bucket = 'shop'"),
@@ -102,6 +105,7 @@ fn a_new_address_of_the_object_gets_a_moved_block() {
             "error: This bucket is also managed by stack `owner`"
         );
     }
+    // A block with a different bucket name is another object, so the fix adds a `removed` block.
     let other = resource("aws_s3_bucket.new", "bucket = 'other'");
     let fixed = format!("{other}\n{REMOVED}").replace('\'', "\"");
     check_action(

@@ -1,4 +1,7 @@
-//! Tests the quick fix "Replace with a data source, and keep it in STACK".
+//! Tests the quick fix "Replace with a data source, and keep it in STACK", which resolves a
+//! duplicate by leaving the object to the other stack. `workspace` builds stack `a` from its
+//! configuration and state, next to a stack `owner` that manages the same bucket. In the fixtures,
+//! `'` stands for `"` and `$0` is the cursor.
 
 use gantrycd_support::fixture::{Fixture, actions, check_action, run_check};
 use indoc::{formatdoc, indoc};
@@ -6,7 +9,7 @@ use indoc::{formatdoc, indoc};
 use super::{BACKEND, BUCKET, REMOVED, VPC, bucket, consequences, resource, workspace};
 
 #[test]
-fn the_data_source_keeps_an_object_that_a_remote_state_may_have() {
+fn fix_adds_a_removed_block_if_the_remote_state_may_contain_the_object() {
     let before = format!("$0{}#- a/backend.tf\n{BACKEND}", bucket("bucket = 'shop'"));
     let after = formatdoc! {r#"
         data "aws_s3_bucket" "b" {{
@@ -24,7 +27,7 @@ fn the_data_source_keeps_an_object_that_a_remote_state_may_have() {
 }
 
 #[test]
-fn an_import_does_not_fail_and_the_fix_deletes_it() {
+fn import_is_reported_as_a_takeover_and_the_fix_deletes_it() {
     let import = indoc! {"
         import {
           to = aws_s3_bucket.b
@@ -54,7 +57,8 @@ fn an_import_does_not_fail_and_the_fix_deletes_it() {
 }
 
 #[test]
-fn a_resource_becomes_a_data_source() {
+fn fix_replaces_the_resource_and_updates_its_references() {
+    // `X` stands for the address that the fix must update.
     let references = indoc! {r#"
 
         output "all" {
@@ -62,7 +66,14 @@ fn a_resource_becomes_a_data_source() {
           depends_on = [X]
         }
     "#};
-    let block = bucket("provider = aws\n  count    = 1\n  bucket   = var.name\n  tags     = {}");
+    let block = indoc! {r#"
+        resource "aws_s3_bucket" "b" {
+          provider = aws
+          count    = 1
+          bucket   = var.name
+          tags     = {}
+        }
+    "#};
     let before = format!("$0{block}{}", references.replace('X', "aws_s3_bucket.b"));
     let data = indoc! {r#"
         data "aws_s3_bucket" "b" {
@@ -84,7 +95,7 @@ fn a_resource_becomes_a_data_source() {
 }
 
 #[test]
-fn the_recorded_name_finds_an_object_whose_name_aws_may_have_chosen() {
+fn fix_uses_the_name_from_the_state_if_aws_may_have_generated_it() {
     let before = format!(
         "$0{}",
         bucket("bucket        = var.name\n  bucket_prefix = var.prefix")
@@ -102,7 +113,8 @@ fn the_recorded_name_finds_an_object_whose_name_aws_may_have_chosen() {
     );
 }
 
-fn offers_reading(main: &str, rows: &str) -> bool {
+/// Whether the fix is offered at the cursor in `main`, with `rows` as the stack's state.
+fn is_fix_offered(main: &str, rows: &str) -> bool {
     let titles = actions(&workspace(main, rows));
     titles
         .iter()
@@ -110,7 +122,7 @@ fn offers_reading(main: &str, rows: &str) -> bool {
 }
 
 #[test]
-fn a_resource_stays_if_a_data_source_would_be_read_during_the_apply() {
+fn no_fix_if_depends_on_would_defer_a_data_source_until_the_apply() {
     let is_offered = |in_call: &str, other: &str| {
         let call = formatdoc! {"
             module 'm' {{
@@ -118,13 +130,12 @@ fn a_resource_stays_if_a_data_source_would_be_read_during_the_apply() {
               {in_call}
             }}
         "};
-        offers_reading(
-            &formatdoc! {"
-                {call}{other}
-                #- m/main.tf
-                $0{}", bucket("")},
-            &format!("module.m.{BUCKET}"),
-        )
+        let block = bucket("");
+        let main = formatdoc! {"
+            {call}{other}
+            #- m/main.tf
+            $0{block}"};
+        is_fix_offered(&main, &format!("module.m.{BUCKET}"))
     };
     assert!(is_offered("", "module 'n' { depends_on = [module.other] }"));
     assert!(is_offered(
@@ -140,7 +151,7 @@ fn a_resource_stays_if_a_data_source_would_be_read_during_the_apply() {
 }
 
 #[test]
-fn the_data_source_refers_to_no_managed_resource() {
+fn fix_uses_a_literal_name_instead_of_a_reference_to_a_resource() {
     let before = format!(
         "$0{}#- a/vpc.tf\n{}",
         bucket("bucket = aws_vpc.v.owner_id"),
@@ -160,7 +171,7 @@ fn the_data_source_refers_to_no_managed_resource() {
 }
 
 #[test]
-fn a_shared_resource_stays_if_only_a_default_turns_it_off_in_another_stack() {
+fn no_fix_in_a_shared_module_if_only_a_default_disables_it_in_another_stack() {
     let call = |count: &str| {
         formatdoc! {"
             module 'm' {{
@@ -169,17 +180,20 @@ fn a_shared_resource_stays_if_only_a_default_turns_it_off_in_another_stack() {
             }}
         "}
     };
+    let block = bucket("count = var.n");
     let module = formatdoc! {"
         #- m/main.tf
         variable 'n' {{}}
-        $0{}", bucket("count = var.n")};
+        $0{block}"};
     for (count, expected) in [("0", true), ("var.n", false)] {
+        let other_call = call(count);
         let other = formatdoc! {"
             #- b/main.tf
-            {BACKEND}variable 'n' {{ default = 0 }}
-            {}", call(count)};
+            {BACKEND}
+            variable 'n' {{ default = 0 }}
+            {other_call}"};
         assert_eq!(
-            offers_reading(
+            is_fix_offered(
                 &(call("1") + &other + &module),
                 &format!("module.m.{BUCKET}")
             ),
@@ -189,9 +203,9 @@ fn a_shared_resource_stays_if_only_a_default_turns_it_off_in_another_stack() {
 }
 
 #[test]
-fn the_required_version_must_allow_a_removed_block() {
+fn fix_is_offered_only_if_required_version_allows_removed_blocks() {
     let is_offered = |version: &str| {
-        offers_reading(
+        is_fix_offered(
             &format!(
                 "$0{}terraform {{ required_version = '{version}' }}\n",
                 bucket("")
@@ -215,8 +229,8 @@ fn the_required_version_must_allow_a_removed_block() {
 }
 
 #[test]
-fn a_resource_stays_if_a_data_source_cannot_replace_it() {
-    let is_offered = |main: &str, rows: &str| offers_reading(&format!("$0{main}"), rows);
+fn no_fix_if_a_data_source_cannot_replace_the_resource() {
+    let is_offered = |main: &str, rows: &str| is_fix_offered(&format!("$0{main}"), rows);
     assert!(is_offered(&bucket(""), BUCKET));
     assert!(!is_offered(&bucket("count = 2"), BUCKET));
     assert!(!is_offered(&bucket("count = var.unknown"), BUCKET));
@@ -237,7 +251,7 @@ fn a_resource_stays_if_a_data_source_cannot_replace_it() {
         "},
         &resource(
             "aws_vpc.v",
-            "lifecycle {\n    replace_triggered_by = [aws_s3_bucket.b.id]\n  }",
+            "lifecycle { replace_triggered_by = [aws_s3_bucket.b.id] }",
         ),
         "data 'aws_s3_bucket' 'b' {}\n",
         indoc! {"
@@ -255,18 +269,21 @@ fn a_resource_stays_if_a_data_source_cannot_replace_it() {
 }
 
 #[test]
-fn a_name_that_can_repeat_is_no_lookup() {
+fn fix_never_looks_up_an_object_by_a_name_that_is_not_unique() {
     let shared = |resource_type: &str, arn: &str| {
         let block = formatdoc! {r#"
             resource "{resource_type}" "b" {{
               name = "shop"
             }}
         "#};
-        let state = format!("terraform.tfstate\n{resource_type}.b arn={arn}\n");
         formatdoc! {"
             #- a/main.tf
-            $0{block}#- a/{state}#- b/main.tf
-            {block}#- b/{state}"}
+            $0{block}#- a/terraform.tfstate
+            {resource_type}.b arn={arn}
+            #- b/main.tf
+            {block}#- b/terraform.tfstate
+            {resource_type}.b arn={arn}
+        "}
     };
     let api = shared(
         "aws_api_gateway_rest_api",
@@ -296,7 +313,7 @@ fn a_name_that_can_repeat_is_no_lookup() {
 }
 
 #[test]
-fn an_identity_tag_gets_a_removed_block_only_if_the_arns_are_equal() {
+fn duplicate_by_identity_tag_offers_removal_only_if_the_arns_are_equal() {
     let block = |name: &str| {
         formatdoc! {r#"
             resource "aws_sns_topic" "orders" {{
@@ -309,6 +326,8 @@ fn an_identity_tag_gets_a_removed_block_only_if_the_arns_are_equal() {
     };
     let own_tag =
         "if the objects differ, give each topic its own value of `gantrycd:resource-identity`";
+    // Each case is the configuration and state of `b`, the start of the help text, and whether both
+    // stacks are known to manage one topic. The state `output.id` contains no resources.
     for (copy, state, help, is_one_object) in [
         (
             block("\"orders\""),
@@ -326,20 +345,21 @@ fn an_identity_tag_gets_a_removed_block_only_if_the_arns_are_equal() {
         ),
         (String::new(), row("test"), own_tag, false),
     ] {
+        let original = block("\"orders\"");
+        let original_row = row("orders");
         let text = formatdoc! {r#"
             #- gantrycd.hcl
             scopes = {{ aws = "111122223333" }}
             #- a/main.tf
-            $0{}
+            $0{original}
             #- a/terraform.tfstate
-            {}
+            {original_row}
             #- b/main.tf
             provider "aws" {{ region = "eu-west-1" }}
             {copy}
             #- b/terraform.tfstate
             {state}
-        "#, block("\"orders\""),
-        row("orders")};
+        "#};
         let fixture = Fixture::new(&text);
         let findings = run_check(&fixture.snapshot(), "duplicate-identity");
         assert_eq!(findings.len(), 2, "{text}");

@@ -1,5 +1,5 @@
 //! Tests for objects that have the same ARN but live on different servers, such as two
-//! S3-compatible endpoints.
+//! S3-compatible endpoints. A *realm* is a tag that explicitly tells such objects apart.
 
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
@@ -10,9 +10,11 @@ use indoc::{formatdoc, indoc};
 const ONE: &str = "https://s3.one.example.com";
 const TWO: &str = "https://s3.two.example.com";
 const BUCKET: &str = "resource \"aws_s3_bucket\" \"b\" { bucket = \"files\" }\n";
+/// The bucket as it appears in a state file.
 const ROW: &str = "aws_s3_bucket.b arn=arn:aws:s3:::files .bucket=files\n";
 
-/// A stack whose provider has `s3 = "URL"`, or no endpoints if `url` is empty.
+/// Returns a stack with `blocks` in its configuration and `rows` in its state. Its provider uses
+/// `url` as the S3 endpoint, or AWS itself if `url` is empty.
 fn stack(name: &str, url: &str, blocks: &str, rows: &str) -> String {
     let endpoints = format!(r#"endpoints {{ s3 = "{url}" }}"#);
     let endpoints = if url.is_empty() { "" } else { &endpoints };
@@ -22,12 +24,13 @@ fn stack(name: &str, url: &str, blocks: &str, rows: &str) -> String {
           region = "eu-west-1"
           {endpoints}
         }}
-        {blocks}#- {name}/terraform.tfstate
+        {blocks}
+        #- {name}/terraform.tfstate
         {rows}aws_vpc.unrelated
     "#}
 }
 
-/// `STACK SEVERITY` for each finding about harm between stacks.
+/// Describes each conflict between the stacks as `STACK SEVERITY`.
 fn findings(stacks: &[String]) -> Vec<String> {
     let findings = run(
         &Fixture::new(&stacks.concat()).snapshot(),
@@ -41,7 +44,7 @@ fn findings(stacks: &[String]) -> Vec<String> {
 }
 
 #[test]
-fn a_duplicate_is_information_only_on_different_public_servers() {
+fn duplicate_is_lowered_to_a_note_only_on_different_public_servers() {
     for (first, second, severity) in [
         (ONE, TWO, "information"),
         (ONE, "", "information"),
@@ -69,7 +72,7 @@ fn a_duplicate_is_information_only_on_different_public_servers() {
 }
 
 #[test]
-fn only_the_service_and_the_provider_of_the_resource_count() {
+fn endpoints_of_other_services_and_provider_aliases_are_ignored() {
     let other = stack("b", "", BUCKET, ROW);
     let alias = formatdoc! {r#"
         provider "aws" {{
@@ -98,9 +101,11 @@ fn only_the_service_and_the_provider_of_the_resource_count() {
 }
 
 #[test]
-fn no_apply_harms_an_object_on_another_server() {
+fn creating_or_destroying_a_bucket_does_not_affect_one_on_another_server() {
     let reader = "data \"aws_s3_bucket\" \"b\" { bucket = \"files\" }\n";
     let data_row = format!("data.{ROW}");
+    // Each pair is a configuration and a state. Stack `a` creates or destroys the bucket, while `b`
+    // manages or reads it.
     for (own, other) in [
         ((BUCKET, ""), (BUCKET, ROW)),
         (("", ROW), (BUCKET, ROW)),
@@ -118,7 +123,7 @@ fn no_apply_harms_an_object_on_another_server() {
 }
 
 #[test]
-fn slots_of_one_realm_do_not_meet_across_servers() {
+fn bucket_policies_on_different_servers_do_not_conflict_even_in_one_realm() {
     let policy = |name, url| {
         let block = "resource \"aws_s3_bucket_policy\" \"p\" { bucket = \"files\" }\n";
         let realm = indoc! {r#"
@@ -139,7 +144,7 @@ fn slots_of_one_realm_do_not_meet_across_servers() {
 }
 
 #[test]
-fn a_third_server_hides_no_duplicate() {
+fn duplicate_on_one_server_is_reported_despite_a_copy_on_another() {
     let stacks =
         [("a", ONE), ("b", TWO), ("c", ONE)].map(|(name, url)| stack(name, url, BUCKET, ROW));
     assert_eq!(findings(&stacks), ["a error", "c error"]);
@@ -148,7 +153,7 @@ fn a_third_server_hides_no_duplicate() {
 }
 
 #[test]
-fn no_fix_reads_the_object_of_another_server() {
+fn data_source_fix_is_not_offered_for_an_object_on_another_server() {
     for (url, is_offered) in [(ONE, true), (TWO, false)] {
         let own = stack("a", ONE, &BUCKET.replace("resource", "reso$0urce"), ROW);
         let titles = actions(&(own + &stack("b", url, BUCKET, ROW)));
@@ -229,6 +234,8 @@ fn a_realm_is_advised_only_for_an_emulator_without_one() {
             }"#},
     );
     let with_realm = (&*tagged, &*ROW.replace('\n', " realm=one\n"));
+    // Each case is the endpoints of the two stacks, their block and state, and whether the buckets
+    // may be different objects.
     for (urls, (block, row), may_differ) in [
         ([first, second], (BUCKET, ROW), true),
         ([first, first], (BUCKET, ROW), true),

@@ -1,15 +1,17 @@
-//! Tests for edits that change the overlap key of a resource without an identity. The key is what
-//! matches the resource with conflicting ones in other stacks.
+//! Tests for edits to the arguments that match a resource with conflicting ones in other stacks,
+//! such as a Kubernetes object's name and namespace. `assert_conflicts` takes the configuration and
+//! state of stacks `a` and `b`, and the expected findings as `STACK CODE EFFECT`. In a block's
+//! body, `;` stands for a line break.
 
 use gantrycd_checks as checks;
 use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
 
 use super::readers::in_cluster;
-use super::{assert_harm, block, workspace};
+use super::{assert_conflicts, block, workspace};
 
 #[test]
-fn only_some_attributes_replace_the_object() {
+fn renaming_a_github_environment_destroys_it_but_renaming_its_repository_does_not() {
     let provider = indoc! {r#"
         provider "github" {
           owner = "acme"
@@ -27,7 +29,7 @@ fn only_some_attributes_replace_the_object() {
     ] {
         let body = format!("repository = {repository:?};environment = {name:?}");
         let a = provider.clone() + &block("github_repository_environment", &body);
-        assert_harm(
+        assert_conflicts(
             [
                 &a,
                 "github_repository_environment.x .repository=shop .environment=prod",
@@ -39,7 +41,7 @@ fn only_some_attributes_replace_the_object() {
 }
 
 #[test]
-fn the_names_of_a_manifest_come_from_its_yaml() {
+fn kubectl_manifest_is_matched_by_the_name_and_namespace_in_its_yaml() {
     let manifest = |kind, metadata| {
         let body =
             format!("yaml_body = <<E;---;apiVersion: v1;kind: {kind};metadata: {{ {metadata} }};E");
@@ -54,6 +56,7 @@ fn the_names_of_a_manifest_come_from_its_yaml() {
     };
     let owner = "kubectl_manifest.x .api_version=v1 .kind=Namespace .name=shop";
     let content = "kubectl_manifest.x .api_version=v1 .kind=Secret .name=s .namespace=shop";
+    // Each case is the new metadata of the namespace in `a`, and of the secret in `b`.
     for (a, b, expected) in [
         ("name: shop", "name: s, namespace: shop", ""),
         (
@@ -64,23 +67,25 @@ fn the_names_of_a_manifest_come_from_its_yaml() {
         ("name: store", "name: s, namespace: store", ""),
         ("name: [", "name: s, namespace: shop", ""),
     ] {
-        assert_harm(
+        assert_conflicts(
             [&manifest("Namespace", a), owner],
             [&manifest("Secret", b), content],
             expected,
         );
     }
     let namespace = manifest("Namespace", "name: shop");
-    assert_harm(
+    assert_conflicts(
         [&namespace, owner],
         [&namespace, ""],
         "b same-slot takes-over",
     );
 }
 
-/// Parsing the text of 32 KB takes 4,000 steps, and a stack has 2,000,000.
+/// Parsing a 32 KB manifest costs 4,000 evaluation steps, and a stack may use 2,000,000, so 600
+/// distinct manifests exceed the limit.
 #[test]
-fn a_manifest_is_parsed_once_and_counts_as_steps() {
+fn identical_manifests_are_parsed_once_and_distinct_ones_hit_the_step_limit() {
+    // Returns the number of resources that were compared, and the codes of the findings.
     let plan = |count: usize, name: &str| {
         let padding = "x".repeat(32_000);
         let fixture = Fixture::new(&formatdoc! {r#"
@@ -124,7 +129,7 @@ fn a_manifest_is_parsed_once_and_counts_as_steps() {
 }
 
 #[test]
-fn no_fix_keeps_an_object_that_another_type_would_fail_to_create() {
+fn keep_fix_is_not_offered_if_a_new_resource_would_collide_with_the_kept_object() {
     let b = in_cluster(&block("kubernetes_secret", ""));
     for (name, has_fix) in [("shop", false), ("store", true)] {
         let a = in_cluster(&block(

@@ -1,15 +1,19 @@
 //! Tests that objects in a cluster or on a server only conflict if their endpoint is proven to be
-//! the same.
+//! the same. `assert_conflicts` takes the configuration and state of stacks `a` and `b`, and the
+//! expected findings as `STACK CODE EFFECT`. In a block's body, `;` stands for a line break.
 
 use gantrycd_support::fixture::{check, hover};
 use indoc::{formatdoc, indoc};
 
-use super::{AWS, assert_harm, block, forget, workspace};
+use super::{AWS, assert_conflicts, block, forget, workspace};
 
 const ARN: &str = "arn:aws:eks:eu-west-1:111122223333:cluster/prod";
+/// The namespace `shop` as it appears in a state file.
 const NAMESPACE: &str = "kubernetes_namespace_v1.x .metadata.name=shop";
+/// The finding when `b` tries to create an object that `a` already has.
 const FAILS: &str = "b same-slot fails";
 
+/// Returns a resource block for the namespace `shop`, with additional `arguments`.
 fn namespace(arguments: &str) -> String {
     block(
         "kubernetes_namespace_v1",
@@ -17,10 +21,12 @@ fn namespace(arguments: &str) -> String {
     )
 }
 
+/// Returns a `kubernetes` provider block.
 pub(super) fn provider(arguments: &str) -> String {
     format!(r#"provider "kubernetes" {{;{arguments};}};"#).replace(';', "\n")
 }
 
+/// Returns a data source for the EKS cluster whose name is the expression `name`.
 fn cluster_lookup(name: &str) -> String {
     formatdoc! {r#"
         data "aws_eks_cluster" "x" {{
@@ -29,9 +35,11 @@ fn cluster_lookup(name: &str) -> String {
     "#}
 }
 
-/// Stack `a` has the cluster `prod` and a namespace in it. Stack `b` adds that namespace.
+/// Asserts whether the blocks in `b` are recognized as pointing stack `b` at the cluster `prod`.
+/// Stack `a` owns that cluster and a namespace in it, and `b` adds the same namespace, so they
+/// conflict exactly if the cluster is the same.
 #[track_caller]
-fn assert_meets(b: &str, meets: bool) {
+fn assert_same_cluster(b: &str, is_same: bool) {
     let output = indoc! {r#"
         output "host" {
           value = try(aws_eks_cluster.x.endpoint, null)
@@ -47,16 +55,16 @@ fn assert_meets(b: &str, meets: bool) {
     ]
     .concat();
     let state = format!("aws_eks_cluster.x arn={ARN}\n{NAMESPACE}");
-    assert_harm(
+    assert_conflicts(
         [&a, &state],
         [&[AWS, &namespace(""), b].concat(), ""],
-        if meets { FAILS } else { "" },
+        if is_same { FAILS } else { "" },
     );
 }
 
 #[test]
-fn the_address_of_a_cluster_is_followed_only_through_plain_expressions() {
-    for (host, meets) in [
+fn cluster_endpoint_is_traced_only_through_expressions_that_preserve_it() {
+    for (host, is_same) in [
         ("HOST", true),
         ("\"https://${HOST}:443\"", true),
         (r#"try(HOST, "")"#, true),
@@ -69,15 +77,15 @@ fn the_address_of_a_cluster_is_followed_only_through_plain_expressions() {
         ("data.aws_eks_cluster.x.version", false),
     ] {
         let host = host.replace("HOST", "data.aws_eks_cluster.x.endpoint");
-        assert_meets(
+        assert_same_cluster(
             &(cluster_lookup("\"prod\"") + &provider(&format!("host = {host}"))),
-            meets,
+            is_same,
         );
     }
 }
 
 #[test]
-fn another_or_an_unknown_cluster_never_meets() {
+fn different_unknown_or_ignored_cluster_does_not_conflict() {
     let provider = provider("host = data.aws_eks_cluster.x.endpoint");
     let ignored =
         "\n# gantrycd:resource-identity: ignore=true\n".to_owned() + &cluster_lookup("\"prod\"");
@@ -86,36 +94,38 @@ fn another_or_an_unknown_cluster_never_meets() {
         cluster_lookup("var.name"),
         ignored,
     ] {
-        assert_meets(&(lookup + &provider), false);
+        assert_same_cluster(&(lookup + &provider), false);
     }
 }
 
 #[test]
-fn the_address_arrives_through_a_module_or_a_remote_state() {
+fn cluster_endpoint_is_traced_through_module_outputs_and_remote_state() {
+    let lookup = cluster_lookup("\"prod\"\n  count = 1");
     let module = formatdoc! {r#"
         module "m" {{
           source = "../m"
         }}
         #- m/main.tf
-        {}output "host" {{
+        {lookup}
+        output "host" {{
           value = try(data.aws_eks_cluster.x[0].endpoint, null)
         }}
-    "#, cluster_lookup("\"prod\"\n  count = 1")};
-    assert_meets(&(provider("host = module.m.host") + &module), true);
+    "#};
+    assert_same_cluster(&(provider("host = module.m.host") + &module), true);
     let state = indoc! {r#"
         data "terraform_remote_state" "a" {
           backend = "local"
           config = { path = "../a/terraform.tfstate" }
         }
     "#};
-    assert_meets(
+    assert_same_cluster(
         &(provider("host = data.terraform_remote_state.a.outputs.host") + state),
         true,
     );
 }
 
 #[test]
-fn a_declaration_wins_over_the_provider_block() {
+fn scopes_setting_takes_precedence_over_the_provider_block() {
     let proven = cluster_lookup("\"prod\"") + &provider("host = data.aws_eks_cluster.x.endpoint");
     let settings = |value: &str| {
         formatdoc! {r#"
@@ -125,17 +135,17 @@ fn a_declaration_wins_over_the_provider_block() {
             }}
         "#}
     };
-    assert_meets(
+    assert_same_cluster(
         &(provider(r#"config_context = "x""#) + &settings(&format!("{ARN:?}"))),
         true,
     );
     for value in ["\"prod\"", "null"] {
-        assert_meets(&format!("{proven}{}", settings(value)), false);
+        assert_same_cluster(&format!("{proven}{}", settings(value)), false);
     }
 }
 
 #[test]
-fn only_a_public_url_is_an_endpoint() {
+fn hosts_match_only_if_they_are_the_same_public_url() {
     let stack = |host: &str| provider(&format!("host = {host:?}")) + &namespace("");
     let public = stack("https://k8s.acme.example");
     for (host, expected) in [
@@ -143,25 +153,25 @@ fn only_a_public_url_is_an_endpoint() {
         ("https://k8s.acme.example:6443", ""),
         ("https://k8s.acme.example/clusters/2", ""),
     ] {
-        assert_harm([&public, NAMESPACE], [&stack(host), ""], expected);
+        assert_conflicts([&public, NAMESPACE], [&stack(host), ""], expected);
     }
     let private = ["https://10.0.0.1", "https://k8s", "https://k8s.internal"].map(stack);
     for same in private
         .into_iter()
         .chain([provider(r#"config_path = "~/.kube/config""#) + &namespace("")])
     {
-        assert_harm([&same, NAMESPACE], [&same, ""], "");
+        assert_conflicts([&same, NAMESPACE], [&same, ""], "");
     }
 }
 
 #[test]
-fn each_resource_has_the_endpoint_of_its_own_configuration() {
+fn each_resource_uses_the_endpoint_of_its_own_provider_alias() {
     let providers = provider(r#"host = "https://a.acme.example""#)
         + &provider(r#"alias = "dr";host = "https://b.acme.example""#);
     let in_dr = providers.clone() + &namespace("provider = kubernetes.dr");
     let recorded = format!("{NAMESPACE} alias=dr");
-    assert_harm([&in_dr, &recorded], [&in_dr, ""], FAILS);
-    assert_harm(
+    assert_conflicts([&in_dr, &recorded], [&in_dr, ""], FAILS);
+    assert_conflicts(
         [&in_dr, &recorded],
         [&(providers.clone() + &namespace("")), ""],
         "",
@@ -176,9 +186,9 @@ fn each_resource_has_the_endpoint_of_its_own_configuration() {
         &secret,
         "kubernetes_secret.x .metadata.name=s .metadata.namespace=shop",
     ];
-    assert_harm([&providers, NAMESPACE], b, "a destroys-parent destroys");
-    assert_harm([&providers, &recorded], b, "");
-    assert_harm(
+    assert_conflicts([&providers, NAMESPACE], b, "a destroys-parent destroys");
+    assert_conflicts([&providers, &recorded], b, "");
+    assert_conflicts(
         [&(providers + &forget("kubernetes_namespace_v1")), NAMESPACE],
         b,
         "",
@@ -186,7 +196,7 @@ fn each_resource_has_the_endpoint_of_its_own_configuration() {
 }
 
 #[test]
-fn the_hover_has_the_proof_or_the_missing_setting() {
+fn hover_shows_the_cluster_or_suggests_the_scopes_setting() {
     for (arguments, expected) in [
         ("host = data.aws_eks_cluster.x.endpoint", ARN),
         (
@@ -209,30 +219,33 @@ fn the_hover_has_the_proof_or_the_missing_setting() {
 }
 
 #[test]
-fn a_url_reaches_other_repositories_and_a_label_does_not() {
+fn scope_matches_across_repositories_as_a_url_but_not_as_a_label() {
     let finding = "^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ same-slot: github.com/acme/payments";
     for (scope, mark) in [("https://k8s.acme.example", finding), ("prod", "")] {
         let settings = format!("scopes = {{ kubernetes = {scope:?} }}");
         let stack = |mark| provider("") + &namespace("").replacen("{\n", &format!("{{\n{mark}"), 1);
         let other = "#- github.com/acme/payments";
+        let a = stack(mark);
+        let b = stack("");
         check(&formatdoc! {"
             #- gantrycd.hcl
             {settings}
             #- a/main.tf
-            {}#- a/terraform.tfstate
+            {a}
+            #- a/terraform.tfstate
             output.x
             {other}/gantrycd.hcl
             {settings}
             {other}/b/main.tf
-            {}{other}/b/terraform.tfstate
+            {b}
+            {other}/b/terraform.tfstate
             {NAMESPACE}
-        ", stack(mark),
-        stack("")});
+        "});
     }
 }
 
 #[test]
-fn a_recorded_name_refutes_the_default_of_the_address() {
+fn host_from_a_variable_default_is_ignored_if_the_state_contradicts_it() {
     let stack = [
         indoc! {r#"
             variable "env" {
@@ -252,7 +265,7 @@ fn a_recorded_name_refutes_the_default_of_the_address() {
         |name, env| format!("kubernetes_secret.x .metadata.name={name} .metadata.namespace={env}");
     let [a, b] = ["\"a\"", "\"b\""].map(|name| stack.replace("NAME", name));
     for (env, expected) in [("dev", FAILS), ("prod", "")] {
-        assert_harm(
+        assert_conflicts(
             [&a, &format!("{NAMESPACE}\n{}", secret("a", "dev"))],
             [&b, &secret("b", env)],
             expected,
@@ -261,7 +274,7 @@ fn a_recorded_name_refutes_the_default_of_the_address() {
 }
 
 #[test]
-fn terragrunt_passes_the_address_as_an_input_or_in_generated_code() {
+fn cluster_endpoint_is_traced_through_terragrunt_inputs_and_generate_blocks() {
     let output = "dependency.a.outputs.host";
     let generate = |host: &str| {
         let code = provider(&format!(r#"host = "${{{host}}}""#));
@@ -274,7 +287,7 @@ fn terragrunt_passes_the_address_as_an_input_or_in_generated_code() {
             }}"#}
     };
     let with_variable = provider("host = var.host") + "variable \"host\" {}\n";
-    for (code, unit, meets) in [
+    for (code, unit, is_same) in [
         (
             &*with_variable,
             format!("inputs = {{ host = {output} }}"),
@@ -287,26 +300,29 @@ fn terragrunt_passes_the_address_as_an_input_or_in_generated_code() {
             dependency "a" {
               config_path = "../a"
             }"#};
-        assert_meets(
+        assert_same_cluster(
             &formatdoc! {"
-                {code}#- a/terragrunt.hcl
+                {code}
+                #- a/terragrunt.hcl
                 #- b/terragrunt.hcl
                 {dependency}
                 {unit}"},
-            meets,
+            is_same,
         );
     }
 }
 
 #[test]
-fn the_owner_on_github_is_written_or_declared() {
+fn github_owner_comes_from_the_provider_block_or_the_scopes_setting() {
     let stack = |owner| {
+        let team = block("github_team", r#"name = "ops""#);
         formatdoc! {r#"
             provider "github" {{
               owner = {owner}
             }}
-            {}"#, block("github_team", r#"name = "ops""#)}
+            {team}"#}
     };
+    // Each case is the provider's `owner` and the `scopes` setting of `b`. Stack `a` uses `acme`.
     for (owner, declared, expected) in [
         ("\"Acme\"", "", FAILS),
         ("null", "", ""),
@@ -320,12 +336,14 @@ fn the_owner_on_github_is_written_or_declared() {
         ("\"acme\"", r#"github = "sandbox""#, ""),
         ("\"labs\"", r#"github = "acme""#, ""),
     ] {
+        let blocks = stack(owner);
         let b = formatdoc! {r#"
-            {}#- gantrycd.hcl
+            {blocks}
+            #- gantrycd.hcl
             stack "b" {{
               scopes = {{ {declared} }}
-            }}"#, stack(owner)};
-        assert_harm(
+            }}"#};
+        assert_conflicts(
             [&stack("\"acme\""), "github_team.x .name=ops"],
             [&b, ""],
             expected,

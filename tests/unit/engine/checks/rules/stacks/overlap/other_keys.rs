@@ -8,13 +8,13 @@ use indoc::{formatdoc, indoc};
 const GROUP: &str = "/subscriptions/0a1c2e30-5b4d-4c6e-8f90-a1b2c3d4e5f6/resourceGroups/g";
 
 const PROVIDERS: &str = indoc! {r#"
-
     provider "aws" { region = "eu-west-1" }
     provider "google" { project = "shop-4821" }
     provider "azurerm" { subscription_id = "0a1c2e30-5b4d-4c6e-8f90-a1b2c3d4e5f6" }
 "#};
 
-/// The codes of the findings for the new resources of two stacks.
+/// Returns the codes of the findings, or "" if there are none, when two applied stacks add the
+/// resources `a` and `b`.
 fn codes(a: &str, b: &str) -> String {
     let fixture = Fixture::new(&formatdoc! {"
         #- a/main.tf
@@ -33,7 +33,7 @@ fn codes(a: &str, b: &str) -> String {
 }
 
 #[test]
-fn only_a_cname_record_excludes_other_types() {
+fn only_a_cname_conflicts_with_other_record_types_of_the_same_name() {
     let records: [&dyn Fn(&str) -> String; 3] = [
         &|kind| {
             formatdoc! {r#"
@@ -54,13 +54,14 @@ fn only_a_cname_record_excludes_other_types() {
             "#}
         },
         &|kind| {
+            let kind = kind.to_lowercase();
             formatdoc! {r#"
-                resource "azurerm_dns_{}_record" "r" {{
+                resource "azurerm_dns_{kind}_record" "r" {{
                   zone_name = "shop.example"
                   resource_group_name = "g"
                   name = "a"
                 }}
-            "#, kind.to_lowercase()}
+            "#}
         },
     ];
     for record in records {
@@ -79,7 +80,7 @@ fn only_a_cname_record_excludes_other_types() {
 }
 
 #[test]
-fn a_priority_is_unique_in_each_direction() {
+fn azure_rules_with_the_same_priority_conflict_only_in_the_same_direction() {
     let rule = |name, direction| {
         formatdoc! {r#"
             resource "azurerm_network_security_rule" "r" {{
@@ -99,7 +100,7 @@ fn a_priority_is_unique_in_each_direction() {
 }
 
 #[test]
-fn the_endpoints_of_one_target_share_a_record_in_one_private_zone() {
+fn private_endpoints_for_one_target_conflict_only_in_the_same_dns_zone() {
     let endpoint = |name, zone| {
         formatdoc! {r#"
             resource "azurerm_private_endpoint" "e" {{
@@ -121,8 +122,9 @@ fn the_endpoints_of_one_target_share_a_record_in_one_private_zone() {
     assert_eq!(codes(&endpoint("a", "one"), &endpoint("b", "two")), "");
 }
 
+/// GitHub redirects a repository's old name, and its node ID doesn't change.
 #[test]
-fn a_renamed_repository_still_has_its_old_name_and_its_id() {
+fn renamed_github_repository_is_a_note_if_used_by_name_and_silent_if_used_by_id() {
     let severities = |row: &str, block: &str| {
         let fixture = Fixture::new(&formatdoc! {r#"
             #- a/main.tf

@@ -9,13 +9,17 @@ use indoc::indoc;
 use super::endpoints::provider;
 use super::{block, forget, workspace};
 
+/// The secret `db` in the state of stack `a`.
 const OWNER: &str = "kubernetes_secret.x .metadata.name=db .metadata.namespace=default";
+/// The data source for that secret in the state of stack `b`.
 const READER: &str = "data.kubernetes_secret_v1.x .metadata.name=db .metadata.namespace=default";
 
+/// Prepends a provider block, so that all stacks use the same cluster.
 pub(super) fn in_cluster(blocks: &str) -> String {
     provider(r#"host = "https://k8s.acme.example""#) + blocks
 }
 
+/// Returns a resource block for a secret whose name is the expression `name`.
 fn secret(name: &str) -> String {
     block(
         "kubernetes_secret",
@@ -23,6 +27,7 @@ fn secret(name: &str) -> String {
     )
 }
 
+/// Like [`secret`], but returns a data source.
 fn reader(name: &str) -> String {
     secret(name).replace(
         "resource \"kubernetes_secret",
@@ -31,9 +36,10 @@ fn reader(name: &str) -> String {
 }
 
 #[test]
-fn a_reader_is_harmed_only_if_its_slot_stays_empty() {
+fn data_source_is_reported_only_if_its_secret_may_no_longer_exist() {
     let (old, new) = ("\"db\"", "\"db-2\"");
     let other_block = |name| secret(name).replace("\"x\"", "\"y\"");
+    // Each case is the new configuration of `a` and of `b`, and the severity of `breaks-reader`.
     for (a, b, expected) in [
         (String::new(), reader(old), Some(Severity::Warning)),
         (secret(new), reader(old), Some(Severity::Warning)),
@@ -57,7 +63,7 @@ fn a_reader_is_harmed_only_if_its_slot_stays_empty() {
 }
 
 #[test]
-fn a_reader_in_another_repository_counts() {
+fn renaming_a_secret_that_another_repository_reads_is_reported() {
     let mark = "\"x\" {\n^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ breaks-reader: github.com/acme/payments";
     let a = in_cluster(&secret("\"db-2\"").replace("\"x\" {", mark));
     let text = workspace([&a, OWNER], [&in_cluster(&reader("\"db\"")), READER]);
@@ -65,7 +71,7 @@ fn a_reader_in_another_repository_counts() {
 }
 
 #[test]
-fn a_new_reader_waits_for_a_new_slot() {
+fn new_data_source_waits_for_the_stack_that_creates_its_secret() {
     let [a, b] = [secret, reader].map(|block| in_cluster(&block("\"db\"")));
     check(&workspace([&a, OWNER], [&b, ""]));
     let mark = indoc! {r#"

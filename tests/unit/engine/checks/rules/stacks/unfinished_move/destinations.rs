@@ -1,5 +1,7 @@
-//! Tests how removed objects are paired with new resources in other stacks. Each object moves to at
-//! most one destination, and each new resource comes from at most one origin.
+//! Tests how `unfinished-move` pairs removed objects with new resources in other stacks. Each
+//! object moves to at most one destination, and each new resource comes from at most one origin.
+//! `stack` takes a name, the configuration and the state. `finish` applies the "Finish the move"
+//! fix and returns the edited text, and `assert_refused` checks why the fix isn't offered.
 
 use gantrycd_analysis::stack_moves;
 use gantrycd_support::fixture::Fixture;
@@ -9,8 +11,8 @@ use super::fix::{assert_refused, finish, finish_first_move};
 use super::{KEY, KEY_ROW, VPC, VPC_ROWS, assert_findings, import, pasted, stack};
 
 #[test]
-fn each_environment_has_its_own_move() {
-    // The second number exceeds the limit of origins.
+fn moves_are_paired_within_each_environment() {
+    // 70 exceeds the limit of 64 possible origins, so they have to be narrowed down by name.
     for count in [3, 70] {
         let text = String::from_iter((0..count).map(|at| {
             let row = KEY_ROW.replace("1234abcd", &format!("{at:08}"));
@@ -30,7 +32,7 @@ fn each_environment_has_its_own_move() {
 }
 
 #[test]
-fn the_nearest_of_two_destinations_is_named_but_gets_no_fix() {
+fn nearest_of_two_possible_destinations_is_reported_without_a_fix() {
     let text = |block: &str| {
         stack("prod/app", &[], &[KEY_ROW])
             + &stack("dev/db", &[KEY], &[])
@@ -41,12 +43,13 @@ fn the_nearest_of_two_destinations_is_named_but_gets_no_fix() {
         &text(KEY),
         "one of the resources could just as well have moved to or from stack `dev/db`",
     );
+    // Suppressing the finding in the nearest stack makes the other one the destination.
     let allowed = text(&format!("# gantrycd-ls: allow unfinished-move\n{KEY}"));
     assert_findings(&allowed, &["warning in dev/db", "warning in prod/app"]);
 }
 
 #[test]
-fn the_keys_of_an_output_show_the_new_instances() {
+fn for_each_keys_from_a_remote_output_identify_the_moved_instances() {
     let blocks = indoc! {r#"
         data "terraform_remote_state" "c" {
           backend = "local"
@@ -74,7 +77,7 @@ fn the_keys_of_an_output_show_the_new_instances() {
 }
 
 #[test]
-fn an_import_id_can_have_the_region_of_the_provider() {
+fn import_id_with_a_region_suffix_is_matched_to_its_object() {
     let text = |id: &str| {
         let import = import("aws_vpc.main", &format!("{id}@eu-west-1"));
         stack("a", &[VPC], &[VPC_ROWS]) + &stack("b", &[VPC.lines().next().unwrap(), &import], &[])

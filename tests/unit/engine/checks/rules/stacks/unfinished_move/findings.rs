@@ -1,3 +1,7 @@
+//! Tests the findings for resources that move from stack `a` to stack `b`. `stack` takes a name,
+//! the configuration and the *rows* (resource instances) in the state, and `pasted` cuts blocks
+//! from `a` and pastes them into `b`. Expected findings are prefixes of `SEVERITY in STACK: TITLE`.
+
 use gantrycd_analysis::stack_moves;
 use gantrycd_checks as checks;
 use gantrycd_support::fixture::{Fixture, run_without_data_loss};
@@ -12,7 +16,7 @@ use super::{
 
 const ORDERS: &str = "aws_dynamodb_table.orders";
 
-/// The waves, and whether they are safe.
+/// Returns the apply order, such as `b | a` for "`b` first, then `a`", and whether it's safe.
 fn order(text: &str) -> (String, bool) {
     let snapshot = Fixture::new(text).snapshot();
     let order = ApplyOrder::new(&snapshot, &snapshot.stacks.ids().collect());
@@ -23,12 +27,13 @@ fn order(text: &str) -> (String, bool) {
     (Vec::from_iter(waves).join(" | "), order.is_safe())
 }
 
+/// Returns stack `a`, which forgets the table with a `removed` block, and stack `b` with `blocks`.
 fn forgotten(blocks: &[&str]) -> String {
     stack("a", &[&forget(ORDERS)], &[TABLE_ROW]) + &stack("b", blocks, &[])
 }
 
 #[test]
-fn a_whole_move_has_one_finding_in_each_stack() {
+fn move_of_several_resources_is_reported_once_in_each_stack() {
     let text = pasted(&[VPC, KEY, TABLE], &[VPC_ROWS, KEY_ROW, TABLE_ROW]);
     let messages = assert_findings(
         &text,
@@ -45,7 +50,7 @@ fn a_whole_move_has_one_finding_in_each_stack() {
 }
 
 #[test]
-fn a_forgotten_object_needs_an_import_unless_the_creation_adopts_it() {
+fn missing_import_is_an_error_unless_creating_the_object_adopts_it() {
     assert_findings(
         &forgotten(&[TABLE]),
         &[
@@ -91,7 +96,7 @@ fn the_new_stack_imports_first_unless_it_needs_a_new_output() {
 }
 
 #[test]
-fn an_import_with_another_name_is_destroyed() {
+fn import_into_a_block_with_another_name_is_reported_as_a_destruction() {
     let by_id = import(ORDERS, "orders");
     let by_identity = by_id.replace(r#"id = "orders""#, r#"identity = { name = "orders" }"#);
     for (name, import) in [
@@ -129,7 +134,7 @@ fn an_import_with_another_name_is_destroyed() {
 }
 
 #[test]
-fn a_real_plan_shows_each_replaced_import() {
+fn import_that_a_saved_plan_replaces_is_reported() {
     let before = json!({"name": "orders", "id": "orders", "arn": "arn:aws:dynamodb:eu-west-1:111122223333:table/orders"});
     let plan = json!({"format_version": "1.2", "planned_values": {}, "configuration": {}, "resource_changes": [{
         "address": ORDERS, "mode": "managed", "type": "aws_dynamodb_table", "name": "orders",
@@ -151,7 +156,7 @@ fn a_real_plan_shows_each_replaced_import() {
 }
 
 #[test]
-fn a_generated_id_makes_a_move_only_likely() {
+fn move_of_an_object_with_a_generated_id_is_reported_as_uncertain() {
     let messages = assert_findings(
         &pasted(&[KEY], &[KEY_ROW]),
         &["warning in a: Stack `a` destroys a key", "warning in b"],
@@ -164,8 +169,9 @@ fn a_generated_id_makes_a_move_only_likely() {
 }
 
 #[test]
-fn another_account_region_address_or_argument_refutes_a_move() {
+fn different_account_region_address_or_argument_rules_out_a_move() {
     let a = stack("a", &[], &[KEY_ROW, VPC_ROWS, TABLE_ROW]);
+    // Each case is the pasted block, and a text replacement that is applied to stack `b`.
     for (block, old, new) in [
         (KEY, "111122223333", "444455556666"),
         (KEY, "eu-west-1", "us-east-1"),
@@ -188,13 +194,14 @@ fn another_account_region_address_or_argument_refutes_a_move() {
 }
 
 #[test]
-fn an_unknown_account_or_state_is_a_doubt() {
+fn unknown_account_or_state_lowers_the_severity() {
     let renamed = TABLE.replacen("orders", "renamed", 1);
     let text = pasted(&[&renamed], &[TABLE_ROW]).replace("allowed_account_ids", "# ids");
     assert!(
         assert_findings(&text, &["warning in a", "warning in b"]).contains("different accounts")
     );
 
+    // Replaces the local state of `b` with a remote backend whose state hasn't been fetched.
     let unfetched = |text: String| {
         text.replace(
             "#- b/terraform.tfstate\noutput.x",
@@ -221,7 +228,7 @@ fn an_unknown_account_or_state_is_a_doubt() {
         "#- b/.terraform.lock.hcl",
     );
     assert_findings(&new_directory, &["warning in a", "warning in b"]);
-    // Another environment has the same addresses.
+    // Both stacks declare the VPC, so `b` looks like another environment rather than a destination.
     assert_findings(
         &unfetched(stack("a", &[VPC], &[KEY_ROW, VPC_ROWS]) + &stack("b", &[VPC, KEY], &[])),
         &[],
@@ -229,7 +236,7 @@ fn an_unknown_account_or_state_is_a_doubt() {
 }
 
 #[test]
-fn a_comment_accepts_the_loss_of_its_own_object() {
+fn allow_comment_suppresses_the_finding_only_for_its_own_resource() {
     let comment = "# gantrycd-ls: allow unfinished-move";
     let text = pasted(&[comment, TABLE], &[TABLE_ROW]);
     let wait = "information in b: Apply stack `a` first: it destroys the old table";
@@ -247,7 +254,7 @@ fn a_comment_accepts_the_loss_of_its_own_object() {
 }
 
 #[test]
-fn an_import_by_identity_meets_the_stack_that_destroys_the_object() {
+fn import_by_identity_is_reported_if_the_old_stack_destroys_the_object() {
     let import = indoc! {r#"
         import {
           to = aws_vpc.x
@@ -264,7 +271,7 @@ fn an_import_by_identity_meets_the_stack_that_destroys_the_object() {
 }
 
 #[test]
-fn a_typo_in_the_import_hides_no_destruction() {
+fn destruction_is_still_reported_if_the_import_id_has_a_typo() {
     let text = pasted(&[TABLE, &import(ORDERS, "order")], &[TABLE_ROW]);
     let found = summarize(&run_without_data_loss(
         &Fixture::new(&text).snapshot(),
@@ -277,13 +284,13 @@ fn a_typo_in_the_import_hides_no_destruction() {
 }
 
 #[test]
-fn an_object_that_a_third_stack_keeps_does_not_move() {
+fn object_that_a_third_stack_still_manages_is_not_considered_moved() {
     let text = forgotten(&[TABLE]) + &stack("c", &[TABLE], &[TABLE_ROW]);
     assert!(stack_moves(&Fixture::new(&text).snapshot()).is_empty());
 }
 
 #[test]
-fn a_suffix_that_is_generated_again_replaces_the_import() {
+fn import_is_reported_if_a_new_random_suffix_forces_its_replacement() {
     let table = TABLE.replace(r#"= "orders""#, "= local.name");
     let suffix = indoc! {r#"
         resource "random_id" "s" {}
@@ -319,7 +326,7 @@ fn a_suffix_that_is_generated_again_replaces_the_import() {
 }
 
 #[test]
-fn a_volume_with_another_encryption_is_another_volume() {
+fn volume_with_different_encryption_is_not_considered_moved() {
     let row = "aws_ebs_volume.x .id=vol-0123456789abcdef0 .encrypted=false \
                arn=arn:aws:ec2:eu-west-1:111122223333:volume/vol-0123456789abcdef0";
     let volume = r#"resource "aws_ebs_volume" "x" { encrypted = false }"#;
@@ -331,7 +338,7 @@ fn a_volume_with_another_encryption_is_another_volume() {
 }
 
 #[test]
-fn an_owner_that_may_give_up_the_object_rules_out_a_new_name() {
+fn help_suggests_reviewing_the_plan_if_the_old_stack_may_drop_the_object() {
     let optional = TABLE
         .replace('{', "{\ncount = var.n\n")
         .replace('}', "\n}\nvariable \"n\" {}");
@@ -347,7 +354,7 @@ fn an_owner_that_may_give_up_the_object_rules_out_a_new_name() {
 }
 
 #[test]
-fn a_reader_is_not_sent_to_the_apply_that_destroys_the_object() {
+fn apply_order_finding_warns_against_applying_a_stack_with_an_unfinished_move() {
     let read = indoc! {r#"
         data "terraform_remote_state" "a" {
           backend = "local"
@@ -380,7 +387,7 @@ const CLAIM_BLOCK: &str = indoc! {r#"
     }"#};
 
 #[test]
-fn a_claim_is_lost_by_a_paste_by_another_name_and_with_its_namespace() {
+fn volume_claim_is_reported_if_pasted_renamed_or_its_namespace_is_destroyed() {
     let row = format!("{CLAIM} .id=shop/files .metadata.name=files .metadata.namespace=shop");
     let versioned = CLAIM_BLOCK.replace("claim", "claim_v1");
     let text = stack("a", &[CLUSTER], &[&row]) + &stack("b", &[CLUSTER, &versioned], &[]);
@@ -407,7 +414,7 @@ fn a_claim_is_lost_by_a_paste_by_another_name_and_with_its_namespace() {
 }
 
 #[test]
-fn a_stack_without_its_state_file_seems_new_beside_one_that_has_it() {
+fn stack_without_a_local_state_is_assumed_to_be_new_if_the_old_stack_has_one() {
     let text = forgotten(&[TABLE]).replace(
         "#- b/terraform.tfstate\noutput.x",
         indoc! {r#"
@@ -415,7 +422,7 @@ fn a_stack_without_its_state_file_seems_new_beside_one_that_has_it() {
               backend "local" {}
             }"#},
     );
-    // Without its own scope, the stack may be an example, and its ids are not predicted.
+    // Without its own `scopes` setting, `b` might be an example that is never deployed.
     let text = text
         + indoc! {r#"
             #- gantrycd.hcl

@@ -1,3 +1,8 @@
+//! Tests the "Finish the move" fix, which adds `removed` blocks to the old stack and `import`
+//! blocks to the new one. `stack` takes a name, the configuration and the *rows* (resource
+//! instances) in the state. `pasted` cuts blocks from stack `a` and pastes them into `b`, and
+//! `forget` returns a `removed` block.
+
 use std::collections::BTreeSet;
 
 use gantrycd_analysis::stack_moves;
@@ -11,7 +16,8 @@ use super::{
     stack, summarize,
 };
 
-/// Takes the fix that all findings offer, and returns the text of the edited files.
+/// Applies the fix, which must be the only one that the findings offer, and returns the text of the
+/// edited files. Asserts that nothing but notes about the apply order remain afterwards.
 #[track_caller]
 pub(super) fn finish(text: &str) -> String {
     let mut written = String::new();
@@ -48,6 +54,7 @@ pub(super) fn finish(text: &str) -> String {
     written
 }
 
+/// Asserts that the move is reported without a fix, for a reason that contains `cause`.
 #[track_caller]
 pub(super) fn assert_refused(text: &str, cause: &str) {
     let fixture = Fixture::new(text);
@@ -67,6 +74,8 @@ pub(super) fn assert_refused(text: &str, cause: &str) {
     assert!(moves.peek().is_some() && moves.all(|it| it.fixes(&snapshot).is_empty()));
 }
 
+/// Returns the fix for the first move and the snapshot after applying it, or the reason why there
+/// is no fix.
 pub(super) fn finish_first_move(
     snapshot: &gantrycd_analysis::Snapshot,
 ) -> Result<(checks::Fix, gantrycd_analysis::Snapshot), checks::internals::MoveRefusal> {
@@ -100,7 +109,7 @@ fn only_the_missing_blocks_are_written() {
 }
 
 #[test]
-fn a_call_moves_as_a_whole_also_under_a_new_name() {
+fn module_call_is_moved_as_a_whole_even_under_a_new_name() {
     let rows = [TABLE_ROW, KEY_ROW]
         .map(|row| format!("module.db.{row}"))
         .join("\n");
@@ -123,7 +132,7 @@ fn a_call_moves_as_a_whole_also_under_a_new_name() {
 }
 
 #[test]
-fn a_resource_that_returns_loses_its_old_removed_block() {
+fn moving_a_resource_back_deletes_its_old_removed_block() {
     let (table, other) = (forget("aws_dynamodb_table.orders"), forget("aws_vpc.old"));
     let old_import = import("aws_dynamodb_table.orders", "orders");
     let text =
@@ -147,7 +156,7 @@ fn a_resource_that_returns_loses_its_old_removed_block() {
 }
 
 #[test]
-fn a_resource_cannot_return_to_the_source_of_a_moved_block() {
+fn fix_is_refused_if_the_new_address_is_the_source_of_a_moved_block() {
     let moved = indoc! {"
         moved {
           from = aws_dynamodb_table.orders
@@ -160,8 +169,10 @@ fn a_resource_cannot_return_to_the_source_of_a_moved_block() {
     );
 }
 
+/// A `removed` block can't refer to a single instance, so the instance first needs an address of
+/// its own.
 #[test]
-fn one_instance_leaves_through_a_moved_block() {
+fn single_instance_is_renamed_with_a_moved_block_before_it_is_removed() {
     let rest = indoc! {r#"
         resource "aws_dynamodb_table" "all" {
           for_each = toset(["sales"])
@@ -202,7 +213,7 @@ fn each_workspace_imports_its_own_object() {
 }
 
 #[test]
-fn a_unit_gets_a_generate_block_and_its_module_stays() {
+fn fix_adds_generate_blocks_to_terragrunt_units_instead_of_editing_modules() {
     let unit = |name: &str, blocks: &str, rows: &str| {
         formatdoc! {r#"
             #- modules/{name}/main.tf
@@ -229,7 +240,7 @@ fn a_unit_gets_a_generate_block_and_its_module_stays() {
 }
 
 #[test]
-fn a_block_in_its_own_region_is_imported_there() {
+fn import_id_includes_the_region_that_the_resource_sets() {
     let table = TABLE
         .replace('{', "{\n")
         .replace('}', "\nregion = \"us-east-1\"\n}");
@@ -241,7 +252,7 @@ fn a_block_in_its_own_region_is_imported_there() {
 }
 
 #[test]
-fn a_setting_follows_its_bucket_or_stops_the_fix() {
+fn fix_moves_a_bucket_setting_too_and_is_refused_if_it_is_left_behind() {
     let bucket = r#"resource "aws_s3_bucket" "x" { bucket = "files" }"#;
     let rows = [
         "aws_s3_bucket.x arn=arn:aws:s3:::files .id=files .bucket=files",
@@ -267,7 +278,7 @@ fn a_setting_follows_its_bucket_or_stops_the_fix() {
 }
 
 #[test]
-fn a_refusal_names_its_cause() {
+fn refused_fix_explains_the_reason() {
     let table = pasted(&[TABLE], &[TABLE_ROW]);
     let encrypted = format!(
         "{TABLE_ROW} .server_side_encryption.kms_key_arn={}",
@@ -315,7 +326,7 @@ fn a_refusal_names_its_cause() {
 }
 
 #[test]
-fn one_instance_of_a_call_leaves_through_a_moved_block() {
+fn resource_in_a_module_instance_is_renamed_before_it_is_removed() {
     let rest = indoc! {r#"
         module "all" {
           source = "../m"
@@ -330,11 +341,12 @@ fn one_instance_of_a_call_leaves_through_a_moved_block() {
 }
 
 #[test]
-fn a_new_directory_needs_the_workspace_of_the_old_stack() {
+fn fix_is_refused_if_the_new_directory_lacks_the_workspace_of_the_old_stack() {
     let table = TABLE.replace(r#"= "orders""#, "= terraform.workspace");
     let text = formatdoc! {"
         #- a/main.tf
-        {AWS}#- a/terraform.tfstate.d/orders/terraform.tfstate
+        {AWS}
+        #- a/terraform.tfstate.d/orders/terraform.tfstate
         {TABLE_ROW}
         #- b/.terraform.lock.hcl
         #- b/main.tf
@@ -346,10 +358,11 @@ fn a_new_directory_needs_the_workspace_of_the_old_stack() {
 }
 
 #[test]
-fn a_key_stays_in_its_workspace() {
+fn kms_keys_are_imported_into_the_workspace_with_the_same_name() {
     let mut text = formatdoc! {"
         #- a/main.tf
-        {AWS}#- b/main.tf
+        {AWS}
+        #- b/main.tf
         {AWS}{KEY}
     "};
     for (name, id) in [("dev", "dddddddd"), ("prod", "ffffffff")] {
@@ -372,11 +385,12 @@ fn a_key_stays_in_its_workspace() {
 }
 
 #[test]
-fn the_only_known_workspace_does_not_stand_for_all() {
+fn import_is_limited_to_its_workspace_even_if_only_one_is_known() {
     let text = |new: &str| {
         formatdoc! {"
             #- a/main.tf
-            {AWS}#- a/terraform.tfstate.d/dev/terraform.tfstate
+            {AWS}
+            #- a/terraform.tfstate.d/dev/terraform.tfstate
             {KEY_ROW}
             #- b/main.tf
             {AWS}{KEY}
@@ -389,7 +403,7 @@ fn the_only_known_workspace_does_not_stand_for_all() {
 }
 
 #[test]
-fn a_block_that_ignores_its_name_moves_with_the_recorded_one() {
+fn import_uses_the_name_from_the_state_if_changes_to_it_are_ignored() {
     let table = indoc! {r#"
         resource "aws_dynamodb_table" "orders" {
           name = "new"

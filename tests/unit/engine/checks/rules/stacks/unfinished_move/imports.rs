@@ -1,5 +1,7 @@
 //! Tests for moving resources with arguments that an import doesn't read, which can make the next
-//! apply replace the object or overwrite a secret.
+//! apply replace the object or overwrite a secret. `pasted` cuts blocks from stack `a` and pastes
+//! them into `b`, and `finish` applies the "Finish the move" fix and returns the edited text.
+//! Expected findings are prefixes of `SEVERITY in STACK: TITLE`.
 
 use std::time::SystemTime;
 
@@ -25,8 +27,10 @@ const PARAMETER: &str = indoc! {r#"
     }"#};
 const PARAMETER_ROW: &str = "aws_ssm_parameter.key .id=key .name=key \
                              arn=arn:aws:ssm:eu-west-1:111122223333:parameter/key";
+/// An argument that an import doesn't read, and that forces replacement when it changes.
 const SNAPSHOT: &str = "  snapshot_identifier = \"last\"\n";
 
+/// Returns the resource block for [`DATABASE`], with `lines` added to its body.
 fn database(lines: &str) -> String {
     formatdoc! {r#"
         resource "aws_rds_cluster" "main" {{
@@ -34,11 +38,13 @@ fn database(lines: &str) -> String {
         {lines}}}"#}
 }
 
-/// `b` imports an object that no stack has.
+/// Returns stack `b`, which declares `block` and imports an object that no other stack manages.
 fn adopted(block: &str, address: &str, id: &str) -> String {
     stack("b", &[block, &import(address, id)], &[])
 }
 
+/// Returns a saved plan that imports the database and then performs `actions`. `replacing` lists
+/// the attributes that force replacement.
 fn plan(actions: &[&str], replacing: &[&str]) -> serde_json::Value {
     let paths = Vec::from_iter(replacing.iter().map(|name| [name]));
     let values = json!({"cluster_identifier": "shop", "arn": "arn:aws:rds:eu-west-1:111122223333:cluster:shop"});
@@ -51,7 +57,9 @@ fn plan(actions: &[&str], replacing: &[&str]) -> serde_json::Value {
 }
 
 #[test]
-fn the_fix_ignores_an_unread_argument_in_each_form_of_lifecycle() {
+fn fix_adds_ignore_changes_to_any_form_of_lifecycle_block() {
+    // Each case is the existing `lifecycle` block and an excerpt of the result, with its exact
+    // whitespace.
     for (lifecycle, expected) in [
         (
             "",
@@ -97,7 +105,7 @@ fn the_fix_ignores_an_unread_argument_in_each_form_of_lifecycle() {
 }
 
 #[test]
-fn a_written_import_is_an_error_until_it_ignores_the_argument() {
+fn existing_import_is_an_error_until_ignore_changes_covers_the_argument() {
     let (block, imported) = (database(SNAPSHOT), import(DATABASE, "shop"));
     let old = stack("a", &[&forget(DATABASE)], &[DATABASE_ROW]);
     let text = old + &stack("b", &[&block, &imported], &[]);
@@ -122,7 +130,7 @@ fn a_written_import_is_an_error_until_it_ignores_the_argument() {
 }
 
 #[test]
-fn only_a_value_that_the_import_does_not_record_does_harm() {
+fn argument_is_reported_only_if_it_differs_from_the_value_an_import_assumes() {
     let access = |flag: &str| {
         formatdoc! {"
             access_config {{
@@ -134,7 +142,7 @@ fn only_a_value_that_the_import_does_not_record_does_harm() {
             "bootstrap_cluster_creator_admin_permissions = {value}"
         ))
     };
-    for (lines, is_harm) in [
+    for (lines, is_reported) in [
         (String::new(), false),
         ("bootstrap_self_managed_addons = true".to_owned(), false),
         ("bootstrap_self_managed_addons = null".to_owned(), false),
@@ -150,12 +158,12 @@ fn only_a_value_that_the_import_does_not_record_does_harm() {
             }}"#};
         let expected = ["error in b: Stack `b` imports this cluster and then destroys it"];
         let text = adopted(&block, "aws_eks_cluster.k", "k");
-        assert_findings(&text, &expected[..usize::from(is_harm)]);
+        assert_findings(&text, &expected[..usize::from(is_reported)]);
     }
 }
 
 #[test]
-fn an_argument_can_need_a_switch_and_a_second_entry() {
+fn user_data_is_reported_with_replace_on_change_until_both_forms_are_ignored() {
     let machine = |lines: &str| {
         let block = formatdoc! {r#"
             resource "aws_instance" "m" {{
@@ -175,7 +183,7 @@ fn an_argument_can_need_a_switch_and_a_second_entry() {
 }
 
 #[test]
-fn the_old_state_stands_in_for_an_unknown_value() {
+fn unknown_argument_is_a_warning_only_if_the_old_state_has_a_value() {
     let block = database("  snapshot_identifier = var.snapshot\n");
     let text = |variable: &str, recorded: &str| {
         let row = format!("{DATABASE_ROW} .snapshot_identifier={recorded}");
@@ -195,7 +203,7 @@ fn the_old_state_stands_in_for_an_unknown_value() {
 }
 
 #[test]
-fn a_write_only_secret_is_not_written_again() {
+fn import_that_would_overwrite_a_write_only_secret_is_reported_and_fixed() {
     let text = pasted(&[PARAMETER], &[PARAMETER_ROW]);
     assert!(finish(&text).contains("ignore_changes = [value_wo_version]"));
     assert_findings(
@@ -205,7 +213,7 @@ fn a_write_only_secret_is_not_written_again() {
 }
 
 #[test]
-fn a_block_that_the_fix_must_not_edit_is_refused() {
+fn fix_is_refused_if_the_block_is_shared_with_another_stack_or_overridden() {
     let call = r#"module "m" { source = "../m" }"#;
     let module = |block: &str, row: &str| {
         pasted(&[call], &[&format!("module.m.{row}")]) + &format!("#- m/main.tf\n{block}\n")
@@ -229,7 +237,7 @@ fn a_block_that_the_fix_must_not_edit_is_refused() {
 }
 
 #[test]
-fn an_imported_password_is_generated_again_unless_it_allows_all_characters() {
+fn imported_random_password_with_nondefault_arguments_is_reported() {
     let password = |line: &str| {
         let block = formatdoc! {r#"
             resource "random_password" "p" {{
@@ -253,7 +261,7 @@ fn an_imported_password_is_generated_again_unless_it_allows_all_characters() {
 }
 
 #[test]
-fn a_real_plan_decides_whether_an_import_is_replaced() {
+fn saved_plan_decides_whether_an_import_is_replaced() {
     let fixture =
         Fixture::new(&adopted(&database(SNAPSHOT), DATABASE, "shop").replace("output.x", ""));
     let messages = |actions: &[&str], replacing: &[&str]| {
@@ -270,7 +278,7 @@ fn a_real_plan_decides_whether_an_import_is_replaced() {
 }
 
 #[test]
-fn an_unconfirmed_argument_is_named_and_is_a_gap_until_a_plan_is_given() {
+fn argument_that_an_import_may_not_read_is_mentioned_and_listed_as_unchecked() {
     let disk = indoc! {r#"
         provider "google" { project = "acme-live" }
         resource "google_compute_disk" "d" {
@@ -293,7 +301,7 @@ fn an_unconfirmed_argument_is_named_and_is_a_gap_until_a_plan_is_given() {
 }
 
 #[test]
-fn a_google_resource_keeps_its_own_project() {
+fn google_import_id_uses_the_project_of_the_resource_not_the_provider() {
     let provider = r#"provider "google" { project = "acme-tools" }"#;
     for (resource_type, attributes, id) in [
         (
@@ -327,7 +335,7 @@ fn a_google_resource_keeps_its_own_project() {
 }
 
 #[test]
-fn a_provider_that_cannot_import_the_type_is_refused() {
+fn fix_is_refused_if_the_provider_version_cannot_import_the_type() {
     let group =
         "arn:aws:elasticloadbalancing:eu-west-1:111122223333:targetgroup/web/0123456789abcdef";
     let block = formatdoc! {r#"
@@ -342,7 +350,8 @@ fn a_provider_that_cannot_import_the_type_is_refused() {
     let text = pasted(&[&block], &[&row]);
     let lock = |version: &str| {
         formatdoc! {r#"
-            {text}#- b/.terraform.lock.hcl
+            {text}
+            #- b/.terraform.lock.hcl
             provider "registry.terraform.io/hashicorp/aws" {{
               version = "{version}"
             }}
@@ -363,7 +372,7 @@ fn a_provider_that_cannot_import_the_type_is_refused() {
 }
 
 #[test]
-fn an_imported_block_must_have_the_replacing_arguments_of_the_old_state() {
+fn import_is_reported_if_a_change_from_the_old_state_forces_replacement() {
     let (address, id) = ("aws_efs_file_system.x", "fs-0123456789abcdef0");
     let row = format!(
         "{address} .id={id} .creation_token=shop \
@@ -380,7 +389,7 @@ fn an_imported_block_must_have_the_replacing_arguments_of_the_old_state() {
 }
 
 #[test]
-fn a_password_is_ignored_unless_another_resource_owns_it() {
+fn fix_ignores_changes_to_a_password_unless_another_resource_generates_it() {
     let written = |value: &str| {
         let block = database(&format!("  master_password = {value}\n"));
         let owner = r#"resource "random_password" "db" {}"#;

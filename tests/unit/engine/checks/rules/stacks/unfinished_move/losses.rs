@@ -1,5 +1,7 @@
 //! Tests that the severity of an unfinished move depends on what the old stack would destroy, even
-//! if the resource has a different name in the new stack.
+//! if the resource has a different name in the new stack. `pasted` cuts blocks from stack `a` and
+//! pastes them into `b`, and `finish` applies the "Finish the move" fix and returns the edited
+//! text. Expected findings are prefixes of `SEVERITY in STACK: TITLE`.
 
 use gantrycd_support::fixture::Fixture;
 use gantrycd_views::report::ApplyOrder;
@@ -10,10 +12,13 @@ use super::{
     KEY, KEY_ROW, TABLE, TABLE_ROW, VPC, VPC_ROWS, assert_findings, forget, import, pasted, stack,
 };
 
+/// The findings when the move may lose data.
 const LOSS: [&str; 2] = ["warning in a: Stack `a` destroys", "warning in b"];
+/// The findings when the object can be recreated without losing anything.
 const NOTE: [&str; 2] = ["information in a: Stack `a` destroys", "information in b"];
 
-/// `b` has neither a state nor an account.
+/// Moves `block` from stack `a`, whose state contains `row`, to a stack `b` whose state and account
+/// are both unknown.
 fn in_new_directory(block: &str, row: &str) -> String {
     stack("a", &[], &[row])
         + indoc! {r#"
@@ -25,7 +30,7 @@ fn in_new_directory(block: &str, row: &str) -> String {
 }
 
 #[test]
-fn doubt_about_the_new_stack_hides_no_loss() {
+fn data_loss_is_reported_even_if_the_new_state_and_account_are_unknown() {
     let database = r#"resource "aws_db_instance" "main" { identifier = "shop" }"#;
     let database_row = "aws_db_instance.main arn=arn:aws:rds:eu-west-1:111122223333:db:shop";
     let unknown_name = TABLE.replace(r#"= "orders""#, "= var.name") + "\nvariable \"name\" {}";
@@ -48,7 +53,7 @@ fn doubt_about_the_new_stack_hides_no_loss() {
 }
 
 #[test]
-fn secrets_and_values_from_outside_are_data() {
+fn losing_a_secret_or_a_value_set_outside_terraform_is_a_warning() {
     let parameter = |line: &str| {
         let block = formatdoc! {r#"
             resource "aws_ssm_parameter" "p" {{
@@ -74,7 +79,7 @@ fn secrets_and_values_from_outside_are_data() {
 }
 
 #[test]
-fn a_rare_value_shows_a_move_under_a_new_label() {
+fn renamed_resource_is_matched_by_its_cidr_block_or_bucket_prefix() {
     let rows = Vec::from_iter(VPC_ROWS.lines().map(|row| format!("module.edge.{row}")));
     let call = r#"module "vpc" { source = "../m" }"#;
     let network = pasted(&[call], &[&rows.join("\n")]) + &format!("#- m/main.tf\n{VPC}\n");
@@ -93,7 +98,7 @@ fn a_rare_value_shows_a_move_under_a_new_label() {
 }
 
 #[test]
-fn a_forgotten_object_that_others_use_still_needs_its_import() {
+fn missing_import_is_a_warning_if_a_third_stack_uses_the_object() {
     let user = "aws_security_group.x .id=sg-0123456789abcdef0 .vpc_id=vpc-0123456789abcdef0 \
                 arn=arn:aws:ec2:eu-west-1:111122223333:security-group/sg-0123456789abcdef0";
     let group = r#"resource "aws_security_group" "x" { vpc_id = "vpc-0123456789abcdef0" }"#;
@@ -153,7 +158,7 @@ fn a_removed_block_without_destroy_may_lose_the_data() {
 }
 
 #[test]
-fn a_creation_that_adopts_an_object_overwrites_a_value_from_outside() {
+fn takeover_is_a_warning_if_it_overwrites_a_value_set_outside_terraform() {
     let text = |line: &str| {
         let block = formatdoc! {r#"
             resource "aws_ssm_parameter" "p" {{
@@ -173,7 +178,8 @@ fn a_creation_that_adopts_an_object_overwrites_a_value_from_outside() {
 }
 
 #[test]
-fn another_kind_of_repetition_hides_no_move() {
+fn move_is_detected_even_if_count_is_removed_or_becomes_for_each() {
+    // Moves a key with the instances `old_keys` into a block with the meta-argument `repetition`.
     let text = |old_keys: &[&str], repetition: &str| {
         let rows = old_keys.iter().enumerate().map(|(number, key)| {
             let row = KEY_ROW.replace("1234abcd", &format!("{number}234abcd"));
@@ -196,7 +202,7 @@ fn another_kind_of_repetition_hides_no_move() {
 }
 
 #[test]
-fn an_object_that_the_provider_may_keep_moves_too() {
+fn fix_also_moves_a_default_subnet_that_the_provider_may_not_delete() {
     let block = r#"resource "aws_default_subnet" "x" { availability_zone = "eu-west-1a" }"#;
     let row = "aws_default_subnet.x .availability_zone=eu-west-1a \
                arn=arn:aws:ec2:eu-west-1:111122223333:subnet/subnet-0123456789abcdef0";
@@ -210,7 +216,7 @@ fn an_object_that_the_provider_may_keep_moves_too() {
 }
 
 #[test]
-fn a_type_without_a_row_may_hold_data() {
+fn unknown_resource_type_is_assumed_to_hold_data() {
     let block = r#"resource "hcloud_volume" "db" { name = "tenant-data" }"#;
     let row = "hcloud_volume.db .id=4711 .name=tenant-data";
     let text = pasted(&[block], &[row]);
@@ -242,7 +248,7 @@ fn a_type_without_a_row_may_hold_data() {
 }
 
 #[test]
-fn the_name_tag_shows_a_move_under_a_new_label() {
+fn renamed_resource_is_matched_by_its_name_tag() {
     let block = r#"resource "aws_efs_file_system" "new" { tags = { Name = "ledger" } }"#;
     let row = "aws_efs_file_system.old tag:Name=ledger \
         arn=arn:aws:elasticfilesystem:eu-west-1:111122223333:file-system/fs-0123456789abcdef0";

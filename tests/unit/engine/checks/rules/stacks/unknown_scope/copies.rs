@@ -1,14 +1,17 @@
 //! Tests for copied stacks in a fresh clone, where collisions have to be detected from the
-//! configuration alone.
+//! configuration alone. `findings` takes the files and `gantrycd.hcl`, and lists `STACK CODE` for
+//! each finding. A *scope* is an account, project or subscription, given by its ID or a label.
 
 use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
 
 use super::{DUPLICATE, POLICY, POLICY_ROW, REGION, TOPIC, applied, findings, pair, stack};
 
+/// Settings that put all stacks in the same account and subscription.
 const SCOPES: &str = r#"scopes = { aws = "x", azurerm = "x" }"#;
 const SLOT: &str = "a same-slot, b same-slot";
 
+/// Returns a DNS record in the zone found by a data source with the arguments `zone`.
 fn record(zone: &str) -> String {
     formatdoc! {r#"
         data "aws_route53_zone" "z" {{
@@ -22,7 +25,7 @@ fn record(zone: &str) -> String {
 }
 
 #[test]
-fn equal_lookups_find_one_zone() {
+fn records_conflict_if_identical_lookups_find_their_zone() {
     const ZONE: &str = r#"name = "shop.test""#;
     let other_scope = format!("{SCOPES}\nstack \"b\" {{ scopes = {{ aws = \"y\" }} }}");
     for (zones, settings, expected) in [
@@ -45,7 +48,7 @@ fn equal_lookups_find_one_zone() {
 }
 
 #[test]
-fn a_lookup_is_no_comparison_with_states() {
+fn record_matched_only_through_a_lookup_is_not_counted_as_compared() {
     let files = stack("a", &[&record(r#"name = "shop.test""#)]);
     let snapshot = Fixture::new(&format!("{files}#- gantrycd.hcl\n{SCOPES}\n")).snapshot();
     let stack = snapshot.stacks.iter_lazy().next().unwrap();
@@ -54,7 +57,7 @@ fn a_lookup_is_no_comparison_with_states() {
 }
 
 #[test]
-fn each_region_has_its_own_default_network() {
+fn security_groups_in_the_default_vpc_conflict_only_in_the_same_region() {
     const GROUP: &str = indoc! {r#"
         data "aws_vpc" "v" { default = true }
         resource "aws_security_group" "g" {
@@ -69,7 +72,7 @@ fn each_region_has_its_own_default_network() {
 }
 
 #[test]
-fn a_lookup_may_find_an_entry_of_a_list() {
+fn attachment_is_not_reported_if_its_lookup_may_match_the_exclusive_list() {
     let list = indoc! {r#"
         resource "aws_iam_role_policy_attachments_exclusive" "l" {
           role_name = "ci"
@@ -94,7 +97,7 @@ fn a_lookup_may_find_an_entry_of_a_list() {
 }
 
 #[test]
-fn a_lookup_by_name_meets_the_stack_that_creates_the_vault() {
+fn vault_looked_up_by_name_is_matched_to_the_stack_that_creates_it() {
     let secret = |keyword: &str, prefix: &str, vault: &str| {
         formatdoc! {r#"
             {keyword} "azurerm_key_vault" "v" {{
@@ -113,6 +116,8 @@ fn a_lookup_by_name_meets_the_stack_that_creates_the_vault() {
     }
 }
 
+/// Returns a directory with the environments `dev` and `prod`, which have backend files but no
+/// variable files. It declares a policy with `arguments`.
 fn environments(name: &str, arguments: &str) -> String {
     let backend = |it| {
         formatdoc! {r#"
@@ -121,6 +126,7 @@ fn environments(name: &str, arguments: &str) -> String {
             key = "{name}"
         "#}
     };
+    let backends = ["dev", "prod"].map(backend).concat();
     formatdoc! {r#"
         #- {name}/main.tf
         terraform {{
@@ -130,11 +136,11 @@ fn environments(name: &str, arguments: &str) -> String {
         resource "aws_iam_policy" "p" {{
           {arguments}
         }}
-        {}"#, ["dev", "prod"].map(backend).concat()}
+        {backends}"#}
 }
 
 #[test]
-fn environments_without_variable_files_compare_only_fixed_names() {
+fn only_constant_names_are_compared_in_environments_without_variable_files() {
     assert_eq!(findings(&environments("a", r#"name = "p""#), SCOPES), "");
     for (arguments, expected) in [
         (
@@ -160,7 +166,7 @@ fn environments_without_variable_files_compare_only_fixed_names() {
 }
 
 #[test]
-fn a_copy_with_its_own_workspace_prefix_is_another_stack() {
+fn copy_with_its_own_workspace_key_prefix_is_reported_as_a_duplicate() {
     let files = pair(&[POLICY]).replace("key = ", "key = \"k\"\nworkspace_key_prefix = ");
     assert_eq!(findings(&files, SCOPES), DUPLICATE);
 }
@@ -174,7 +180,7 @@ fn import(to: &str, id: &str) -> String {
 }
 
 #[test]
-fn an_import_shows_the_id_of_its_label() {
+fn import_id_reveals_the_real_id_behind_a_scope_label() {
     const GROUP: &str = r#"resource "azurerm_resource_group" "g" { name = "shop" }"#;
     for (block, to, id) in [
         (
@@ -200,7 +206,7 @@ fn an_import_shows_the_id_of_its_label() {
 }
 
 #[test]
-fn a_copied_import_does_not_join_two_scopes() {
+fn copied_import_does_not_merge_scopes_that_are_declared_as_different() {
     let other = r#"resource "aws_iam_policy" "o" { name = "other" }"#;
     let import = import("aws_iam_policy.o", "arn:aws:iam::111122223333:policy/other");
     let copy = stack("b", &[POLICY, other, &import]);
@@ -218,7 +224,7 @@ fn a_copied_import_does_not_join_two_scopes() {
 }
 
 #[test]
-fn a_state_wins_over_an_import() {
+fn account_in_the_state_takes_precedence_over_one_in_an_import() {
     let import = import(
         "aws_iam_policy.p",
         "arn:aws:iam::444455556666:policy/uploads",

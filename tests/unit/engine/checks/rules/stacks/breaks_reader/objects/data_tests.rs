@@ -1,17 +1,21 @@
-//! Tests for an object that loses its data by being destroyed and recreated with the same ID.
+//! Tests for `breaks-reader` when an object loses its data by being destroyed and recreated with
+//! the same ID. In the fixtures, `TYPE` and `ARN` stand for the object's resource type and ARN.
 
 use gantrycd_checks::Severity;
 use gantrycd_support::fixture::{Fixture, run_without_data_loss};
 use indoc::{formatdoc, indoc};
 
 const TABLE: &str = "arn:aws:dynamodb:eu-west-1:111122223333:table/orders";
+/// A stack that reads the object with a data source.
 const READER: &str = indoc! {r#"
     #- b/main.tf
     data "TYPE" "x" { name = "orders" }
     #- b/terraform.tfstate
     data.TYPE.x arn=ARN .name=orders
 "#};
+/// A stack with a resource that refers to the object by its ARN.
 const USER: &str = "#- b/terraform.tfstate\naws_appsync_datasource.d .table_arn=ARN\n";
+/// A module that declares the object at one of two addresses, depending on `var.scales`.
 const MODULE: &str = indoc! {r#"
     #- m/main.tf
     variable "scales" { default = false }
@@ -25,7 +29,9 @@ const MODULE: &str = indoc! {r#"
     }
 "#};
 
-/// The severity, the title and the titles of the fixes of each finding.
+/// Returns the severity, title and fix titles of each finding. `object` is the resource type and
+/// ARN, `owner` is the configuration of stack `a`, `row` is the object's address in the state of
+/// `a`, and `other` holds the files of the consuming stack.
 fn findings(
     object: (&str, &str),
     owner: &str,
@@ -33,7 +39,8 @@ fn findings(
     other: &str,
 ) -> Vec<(Severity, String, Vec<String>)> {
     let text = formatdoc! {"
-        {MODULE}{other}#- a/main.tf
+        {MODULE}{other}
+        #- a/main.tf
         {owner}
         #- a/terraform.tfstate
         {row} arn=ARN
@@ -52,7 +59,8 @@ fn findings(
     findings.collect()
 }
 
-/// A configuration, the row in its state, and the start of the `moved` block that keeps the object.
+/// The edits that recreate the object. Each is the new configuration, the object's address in the
+/// state, and part of the title of the fix that adds a `moved` block, if there is one.
 const CHANGES: [(&str, &str, Option<&str>); 4] = [
     (
         r#"resource "TYPE" "new" { name = "orders" }"#,
@@ -81,7 +89,7 @@ const CHANGES: [(&str, &str, Option<&str>); 4] = [
 ];
 
 #[test]
-fn readers_and_users_lose_the_data() {
+fn recreating_a_table_that_another_stack_needs_warns_about_its_data() {
     for (owner, row, moved) in CHANGES {
         for (other, verb) in [(READER, "reads"), (USER, "uses")] {
             let found = findings(("aws_dynamodb_table", TABLE), owner, row, other);
@@ -103,7 +111,7 @@ fn readers_and_users_lose_the_data() {
 }
 
 #[test]
-fn a_new_object_replaces_one_without_data_or_without_users() {
+fn recreating_an_object_without_data_or_consumers_is_not_reported() {
     let topic = ("aws_sns_topic", "arn:aws:sns:eu-west-1:111122223333:orders");
     for (owner, row, _) in CHANGES {
         assert_eq!(findings(topic, owner, row, READER), [], "{owner}");
@@ -117,7 +125,7 @@ fn a_new_object_replaces_one_without_data_or_without_users() {
 }
 
 #[test]
-fn a_moved_block_keeps_the_data() {
+fn moved_block_resolves_the_warning() {
     let (owner, row, _) = CHANGES[0];
     let owner = formatdoc! {"
         {owner}

@@ -1,12 +1,13 @@
-//! Tests for objects that another stack refers to by a unique name, and for consumers that break
-//! even if the object is recreated with the same ID.
+//! Tests for `breaks-reader` with objects that another stack refers to by a unique name, such as a
+//! hostname or email address, and with consumers that break even if the object is recreated with
+//! the same ID. States are written with one resource per line, as `ADDRESS .ATTRIBUTE=VALUE`.
 
 use gantrycd_checks::Finding;
 use gantrycd_support::fixture::{Fixture, run_without_data_loss};
 use indoc::{formatdoc, indoc};
 
 const OTHER_REPOSITORY: &str = "github.com/acme/payments/";
-const ADDRESS: &str = "api@shop-4821.iam.gserviceaccount.com";
+const EMAIL: &str = "api@shop-4821.iam.gserviceaccount.com";
 const PRINCIPAL: &str = "7a1c2e30-5b4d-4c6e-8f90-a1b2c3d4e5f6";
 const GROUP: &str = "/subscriptions/0a1c2e30-5b4d-4c6e-8f90-a1b2c3d4e5f6/resourceGroups/g";
 const BALANCER: &str = "aws_lb.old .dns_name=web-1.eu-west-1.elb.amazonaws.com \
@@ -15,7 +16,6 @@ const RECORD: &str =
     "aws_route53_record.www .alias.name=dualstack.web-1.eu-west-1.elb.amazonaws.com";
 
 const PROVIDERS: &str = indoc! {r#"
-
     provider "aws" {
       region              = "eu-west-1"
       allowed_account_ids = ["111122223333"]
@@ -27,8 +27,13 @@ const PROVIDERS: &str = indoc! {r#"
     provider "azurerm" { subscription_id = "0a1c2e30-5b4d-4c6e-8f90-a1b2c3d4e5f6" }
 "#};
 
-/// Each stack is its state and its configuration. The second one is below `prefix`.
-fn find(prefix: &str, (a_state, a): (&str, &str), (b_state, b): (&str, &str)) -> Vec<Finding> {
+/// Returns the findings for the stacks `a` and `b`, each given as its state and its configuration.
+/// The path of `b` starts with `prefix`, which can place it in another repository.
+fn findings_for(
+    prefix: &str,
+    (a_state, a): (&str, &str),
+    (b_state, b): (&str, &str),
+) -> Vec<Finding> {
     let fixture = Fixture::new(&formatdoc! {"
         #- a/terraform.tfstate
         {a_state}
@@ -42,9 +47,13 @@ fn find(prefix: &str, (a_state, a): (&str, &str), (b_state, b): (&str, &str)) ->
     run_without_data_loss(&fixture.snapshot(), &Default::default())
 }
 
-/// The verb of the only finding, or nothing. It is the same if the user is in another repository.
+/// Returns the verb in the finding's title, such as "destroys" in "The next apply destroys …", or
+/// "" if there is no finding. Asserts that it's the same when the consumer is in another
+/// repository. `owner` is the state and configuration of stack `a`, and `user` is the resource in
+/// the state of `b`.
 #[track_caller]
-fn verb(owner: (&str, &str), user: &str) -> String {
+fn reported_verb(owner: (&str, &str), user: &str) -> String {
+    // Declare the consumer with unknown arguments, so that only its state shows what it uses.
     let (resource_type, rest) = user.split_once('.').unwrap();
     let (label, values) = rest.split_once(' ').unwrap();
     let names = values.split(' ').filter_map(|it| it.strip_prefix('.'));
@@ -55,7 +64,7 @@ fn verb(owner: (&str, &str), user: &str) -> String {
         resource "{resource_type}" "{label}" {{
         {body}}}"#};
     let [here, elsewhere] = ["", OTHER_REPOSITORY].map(|prefix| {
-        let findings = find(prefix, owner, (user, &block));
+        let findings = findings_for(prefix, owner, (user, &block));
         let verbs = findings
             .iter()
             .map(|it| it.text.title.split(' ').nth(3).unwrap());
@@ -67,13 +76,13 @@ fn verb(owner: (&str, &str), user: &str) -> String {
 
 fn service_account() -> String {
     format!(
-        "google_service_account.old .id=projects/shop-4821/serviceAccounts/{ADDRESS} \
-         .email={ADDRESS}"
+        "google_service_account.old .id=projects/shop-4821/serviceAccounts/{EMAIL} \
+         .email={EMAIL}"
     )
 }
 
 #[test]
-fn a_unique_name_is_a_use() {
+fn destroying_an_object_referenced_by_a_unique_name_is_reported() {
     let repository = "aws_ecr_repository.old arn=arn:aws:ecr:eu-west-1:111122223333:repository/api \
         .repository_url=111122223333.dkr.ecr.eu-west-1.amazonaws.com/api";
     let task = |image| {
@@ -104,31 +113,31 @@ fn a_unique_name_is_a_use() {
         ),
         (
             &account,
-            &format!("google_x.s .template.service_account={ADDRESS}"),
+            &format!("google_x.s .template.service_account={EMAIL}"),
             "destroys",
         ),
         (
             &account,
-            &format!("google_x.s .members[]=serviceAccount:{ADDRESS}"),
+            &format!("google_x.s .members[]=serviceAccount:{EMAIL}"),
             "destroys",
         ),
         (
             &account,
-            &format!("google_x.s .annotations.run/creator={ADDRESS}"),
+            &format!("google_x.s .annotations.run/creator={EMAIL}"),
             "",
         ),
         (
             &account,
-            &format!("google_bigquery_job.j .user_email={ADDRESS}"),
+            &format!("google_bigquery_job.j .user_email={EMAIL}"),
             "",
         ),
     ] {
-        assert_eq!(verb((owner, ""), user), expected, "{user}");
+        assert_eq!(reported_verb((owner, ""), user), expected, "{user}");
     }
 }
 
 #[test]
-fn a_name_counts_in_the_configuration_and_ends_there() {
+fn configured_hostname_takes_precedence_over_the_one_in_the_state() {
     let record = |name| {
         formatdoc! {r#"
             resource "aws_route53_record" "www" {{
@@ -136,21 +145,25 @@ fn a_name_counts_in_the_configuration_and_ends_there() {
             }}"#}
     };
     let codes = |state, name| {
-        let findings = find("", (BALANCER, ""), (state, &record(name)));
+        let findings = findings_for("", (BALANCER, ""), (state, &record(name)));
         String::from_iter(findings.iter().map(|it| it.code))
     };
     let host = "web-1.eu-west-1.elb.amazonaws.com";
     assert_eq!(codes("aws_route53_record.www", host), "breaks-reader");
+    // A record that is pointed elsewhere only needs to be applied first.
     assert_eq!(codes(RECORD, "static.shop.example"), "apply-order");
 
     let cname = "aws_route53_record.www .records[]=web-1.eu-west-1.elb.amazonaws.com";
     let edited = r#"resource "aws_route53_record" "www" { records = ["static.shop.example"] }"#;
-    let findings = find("", (BALANCER, ""), (cname, edited));
+    let findings = findings_for("", (BALANCER, ""), (cname, edited));
     assert_eq!(findings[0].code, "apply-order");
 }
 
+/// Grants are bound to the original object even if a new one has the same name, and a network
+/// interface prevents its subnet from being deleted. Consumers that only store the name are
+/// unaffected.
 #[test]
-fn a_new_object_with_the_same_id_serves_no_bound_or_holding_user() {
+fn recreating_an_object_breaks_only_consumers_tied_to_the_original() {
     let role = (
         "aws_iam_role.old arn=arn:aws:iam::111122223333:role/ci",
         r#"resource "aws_iam_role" "new" { name = "ci" }"#,
@@ -202,10 +215,10 @@ fn a_new_object_with_the_same_id_serves_no_bound_or_holding_user() {
         ),
         (
             account,
-            &format!("google_x.s .service_account={ADDRESS}"),
+            &format!("google_x.s .service_account={EMAIL}"),
             "replaces",
         ),
-        (account, &format!("google_x.s .env.value={ADDRESS}"), ""),
+        (account, &format!("google_x.s .env.value={EMAIL}"), ""),
         (role, &*policy(r#""Principal":{"AWS":"ROLE"}"#), "replaces"),
         (
             role,
@@ -215,7 +228,7 @@ fn a_new_object_with_the_same_id_serves_no_bound_or_holding_user() {
         (role, "aws_x.f .role=arn:aws:iam::111122223333:role/ci", ""),
         (
             account,
-            &format!("google_project_iam_member.m .member=serviceAccount:{ADDRESS}"),
+            &format!("google_project_iam_member.m .member=serviceAccount:{EMAIL}"),
             "replaces",
         ),
         (
@@ -245,22 +258,21 @@ fn a_new_object_with_the_same_id_serves_no_bound_or_holding_user() {
             "destroys",
         ),
     ] {
-        assert_eq!(verb(owner, user), expected, "{user}");
+        assert_eq!(reported_verb(owner, user), expected, "{user}");
     }
 }
 
 #[test]
-fn a_recreated_principal_gets_a_moved_block_and_no_advice_to_apply_it() {
+fn help_for_a_recreated_service_account_only_suggests_a_moved_block() {
     let reader = indoc! {r#"
-
         data "google_service_account" "api" { account_id = "api" }
         resource "google_project_iam_member" "m" { member = data.google_service_account.api.member }"#};
     let rows = format!(
-        "data.{}\ngoogle_project_iam_member.m .member=serviceAccount:{ADDRESS}",
+        "data.{}\ngoogle_project_iam_member.m .member=serviceAccount:{EMAIL}",
         service_account().replace(".old", ".api")
     );
     let owner = r#"resource "google_service_account" "new" { account_id = "api" }"#;
-    let findings = find("", (&service_account(), owner), (&rows, reader));
+    let findings = findings_for("", (&service_account(), owner), (&rows, reader));
     let [finding] = &findings[..] else {
         panic!("{findings:#?}");
     };
@@ -275,8 +287,8 @@ fn a_recreated_principal_gets_a_moved_block_and_no_advice_to_apply_it() {
 }
 
 #[test]
-fn a_grant_that_leaves_a_principal_waits_for_the_new_one() {
-    let row = format!("google_project_iam_member.m .member=serviceAccount:{ADDRESS}");
+fn grant_that_moves_off_a_replaced_service_account_constrains_the_apply_order() {
+    let row = format!("google_project_iam_member.m .member=serviceAccount:{EMAIL}");
     let owner = r#"resource "google_service_account" "old" { account_id = "next" }"#;
     for (member, expected) in [
         (
@@ -288,7 +300,7 @@ fn a_grant_that_leaves_a_principal_waits_for_the_new_one() {
         let user = formatdoc! {r#"
             resource "google_service_account" "own" {{ account_id = "own" }}
             resource "google_project_iam_member" "m" {{ member = "serviceAccount:{member}" }}"#};
-        let findings = find("", (&service_account(), owner), (&row, &user));
+        let findings = findings_for("", (&service_account(), owner), (&row, &user));
         assert!(
             findings[0].text.title.starts_with(expected),
             "{findings:#?}"
@@ -297,7 +309,7 @@ fn a_grant_that_leaves_a_principal_waits_for_the_new_one() {
 }
 
 #[test]
-fn a_data_source_needs_the_alias_the_version_or_the_container_that_it_asks_for() {
+fn destroying_the_alias_version_or_container_of_a_data_source_is_reported() {
     let function = "arn:aws:lambda:eu-west-1:111122223333:function:api";
     let alias = format!("aws_lambda_alias.old arn={function}:live .function_name=api .name=live");
     let secret = "google_secret_manager_secret.old .id=projects/shop-4821/secrets/key";
@@ -312,7 +324,9 @@ fn a_data_source_needs_the_alias_the_version_or_the_container_that_it_asks_for()
         "aws_ssm_parameter.d arn=arn:aws:ssm:eu-west-1:111122223333:parameter/url .name=/url";
     let vault = format!("{GROUP}/providers/Microsoft.KeyVault/vaults/v");
     let item = format!("azurerm_key_vault_secret.d .key_vault_id={vault} .name=url");
-    for (owner, row, arguments, is_found) in [
+    // Each case is the object that `a` destroys, the data source in the state of `b`, the data
+    // source's arguments, and whether it breaks.
+    for (owner, row, arguments, is_reported) in [
         (
             parameter,
             &*format!("data.{parameter}"),
@@ -351,15 +365,15 @@ fn a_data_source_needs_the_alias_the_version_or_the_container_that_it_asks_for()
             data "{data_type}" "d" {{
               {arguments}
             }}"#};
-        let findings = find("", (owner, ""), (row, &block));
+        let findings = findings_for("", (owner, ""), (row, &block));
         let codes = Vec::from_iter(findings.iter().map(|it| it.code));
-        let expected: &[_] = if is_found { &["breaks-reader"] } else { &[] };
+        let expected: &[_] = if is_reported { &["breaks-reader"] } else { &[] };
         assert_eq!(codes, expected, "{block}");
     }
 }
 
 #[test]
-fn an_instance_uses_a_profile_by_its_name() {
+fn instance_profile_is_matched_by_name_within_its_account() {
     let profile =
         "aws_iam_instance_profile.old arn=arn:aws:iam::111122223333:instance-profile/web .name=web";
     let instance = |account| {
@@ -369,7 +383,13 @@ fn an_instance_uses_a_profile_by_its_name() {
         )
     };
     let again = r#"resource "aws_iam_instance_profile" "new" { name = "web" }"#;
-    assert_eq!(verb((profile, ""), &instance("111122223333")), "destroys");
-    assert_eq!(verb((profile, again), &instance("111122223333")), "");
-    assert_eq!(verb((profile, ""), &instance("444455556666")), "");
+    assert_eq!(
+        reported_verb((profile, ""), &instance("111122223333")),
+        "destroys"
+    );
+    assert_eq!(
+        reported_verb((profile, again), &instance("111122223333")),
+        ""
+    );
+    assert_eq!(reported_verb((profile, ""), &instance("444455556666")), "");
 }

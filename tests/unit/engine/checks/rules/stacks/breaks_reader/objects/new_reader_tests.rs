@@ -1,4 +1,6 @@
-//! Tests for consumers that aren't in the state yet, or are recorded under a different address.
+//! Tests that destroying an object is reported for consumers that aren't in the state yet, or are
+//! recorded under a different address. A *row* is a resource instance in the state, written as one
+//! line.
 
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
@@ -7,10 +9,12 @@ use gantrycd_support::fixture::{Fixture, run_without_data_loss};
 use indoc::{formatdoc, indoc};
 
 const BREAKS: &str = "error breaks-reader";
+/// An unrelated resource in the state of `b`, which reveals the stack's account.
 const OWN_ROW: &str = "aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q";
 const STREAM: &str = r#"data "aws_kinesis_stream" "s" { name = "jobs" }"#;
 
-/// `a` deletes all its objects. `b` has these rows and blocks.
+/// Returns stack `a`, which destroys all of its objects, and stack `b`, which has `rows` in its
+/// state and `blocks` in its configuration.
 fn stacks(rows: &str, blocks: &str) -> Fixture {
     Fixture::new(&formatdoc! {r#"
         #- a/main.tf
@@ -33,6 +37,7 @@ fn stacks(rows: &str, blocks: &str) -> Fixture {
     "#})
 }
 
+/// Describes the findings for [`stacks`] as `SEVERITY CODE`, or returns "" if there are none.
 fn outcome(rows: &str, blocks: &str) -> String {
     let findings = run_without_data_loss(&stacks(rows, blocks).snapshot(), &Default::default());
     findings
@@ -42,7 +47,7 @@ fn outcome(rows: &str, blocks: &str) -> String {
 }
 
 #[test]
-fn a_block_with_a_known_name_and_scope_is_a_reader() {
+fn unapplied_data_source_is_reported_if_its_name_and_account_match() {
     for (header, argument, name) in [
         (r#"data "aws_kinesis_stream""#, "name", "jobs"),
         (r#"data "aws_s3_bucket""#, "bucket", "logs"),
@@ -82,10 +87,9 @@ fn a_block_with_a_known_name_and_scope_is_a_reader() {
 }
 
 #[test]
-fn another_account_or_region_has_other_objects() {
+fn data_source_in_another_account_or_region_is_not_reported() {
     assert_eq!(outcome(&OWN_ROW.replace("1111", "4444"), STREAM), "");
     let far = indoc! {r#"
-
         provider "aws" {
           alias  = "far"
           region = "us-east-1"
@@ -100,7 +104,7 @@ fn another_account_or_region_has_other_objects() {
 }
 
 #[test]
-fn an_edited_data_source_asks_in_the_account_of_its_last_result() {
+fn edited_data_source_is_assumed_to_stay_in_its_previous_account() {
     for (account, expected) in [("111122223333", BREAKS), ("444455556666", "")] {
         let row = format!(
             "data.aws_kinesis_stream.s arn=arn:aws:kinesis:eu-west-1:{account}:stream/other"
@@ -110,7 +114,7 @@ fn an_edited_data_source_asks_in_the_account_of_its_last_result() {
 }
 
 #[test]
-fn a_new_label_changes_no_verdict() {
+fn renaming_a_data_block_does_not_change_the_finding() {
     let row = "data.aws_route53_zone.old arn=arn:aws:route53:::hostedzone/Z1 .name=shop.example";
     for (name, expected) in [
         (r#""shop.example""#, BREAKS),
@@ -125,7 +129,7 @@ fn a_new_label_changes_no_verdict() {
 }
 
 #[test]
-fn a_new_setting_needs_its_parent() {
+fn new_bucket_notification_is_reported_if_its_bucket_is_destroyed() {
     let setting = r#"resource "aws_s3_bucket_notification" "n" { bucket = "logs" }"#;
     assert_eq!(outcome(OWN_ROW, setting), "warning destroys-parent");
     assert_eq!(outcome(OWN_ROW, &setting.replace("logs", "other")), "");
@@ -147,6 +151,8 @@ fn an_edit_of_the_reader_updates_the_finding() {
     let fixture = stacks(OWN_ROW, "");
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &Default::default());
+    // Each step is the text of `b/main.tf`, and the byte offset of the data source that the finding
+    // should point to.
     for (text, offset) in [
         (STREAM, Some(0)),
         (&format!("\n{STREAM}"), Some(1)),

@@ -1,4 +1,6 @@
-//! Tests for removing an object whose ID appears in another stack's state.
+//! Tests for `breaks-reader` when stack `a` destroys an object that stack `b` *uses*, meaning that
+//! the object's ID appears in one of its resources. A *row* is a resource instance in the state,
+//! written as one line. See [`expand`] for the abbreviations in the fixtures.
 
 mod edited_users;
 
@@ -16,8 +18,11 @@ const SERVER: &str =
     "aws_spot_instance_request.web arn=EC2:instance/i-0123456789abcdef0 .subnet_id=subnet-OLD";
 const USES: &str = "warning: The next apply destroys a subnet that stack `b` uses";
 const NOTE: &str = "information: The next apply destroys a subnet that stack `b` uses";
+/// The [`outcome`] when `b` stops using the object, so that it only needs to be applied first.
 const WAITS: &str = "b first";
 
+/// Expands the abbreviations in a fixture: `'` is a double quote, `EC2` is the start of an ARN, and
+/// `OLD` and `NEW` are the digits of two different IDs.
 fn expand(text: &str) -> String {
     text.replace('\'', "\"")
         .replace("EC2", "arn:aws:ec2:eu-west-1:111122223333")
@@ -25,7 +30,8 @@ fn expand(text: &str) -> String {
         .replace("NEW", "0bbbbbbbbbbbbbbbb")
 }
 
-/// Each stack is its state and its configuration.
+/// Returns the stacks `a` and `b`, each given as its state and its configuration. An object that is
+/// only in the state is about to be destroyed.
 fn stacks((a_state, a): (&str, &str), (b_state, b): (&str, &str)) -> Fixture {
     Fixture::new(&expand(&formatdoc! {"
         #- a/terraform.tfstate
@@ -41,13 +47,14 @@ fn stacks((a_state, a): (&str, &str), (b_state, b): (&str, &str)) -> Fixture {
     "}))
 }
 
+/// Describes the `breaks-reader` findings as `SEVERITY: TITLE`.
 fn titles<'a>(findings: impl IntoIterator<Item = &'a Finding>) -> String {
     let findings = findings.into_iter().filter(|it| it.code == "breaks-reader");
     let titles = findings.map(|it| format!("{}: {}", it.severity.as_str(), it.text.title));
     titles.collect()
 }
 
-/// The titles, or [`WAITS`] if the harm depends on the order of the applies.
+/// Returns the [`titles`], followed by [`WAITS`] if the right apply order resolves a conflict.
 fn outcome(fixture: &Fixture) -> String {
     let snapshot = fixture.snapshot();
     let conflicts = shared_keys(&snapshot.claims);
@@ -60,6 +67,7 @@ fn findings(fixture: &Fixture) -> Vec<Finding> {
     checks::run(&fixture.snapshot(), &Default::default())
 }
 
+/// Returns the resource block for [`SERVER`] with the given body.
 fn server(body: &str) -> String {
     formatdoc! {"
         resource 'aws_spot_instance_request' 'web' {{
@@ -68,7 +76,7 @@ fn server(body: &str) -> String {
 }
 
 #[test]
-fn a_recorded_use_lasts_until_the_configuration_ends_it() {
+fn id_in_the_state_is_reported_until_the_configuration_stops_using_it() {
     let default = |id| format!("variable 'subnet' {{ default = 'subnet-{id}' }}\n");
     for (b, expected) in [
         (server("subnet_id = 'subnet-OLD'"), USES),
@@ -77,7 +85,7 @@ fn a_recorded_use_lasts_until_the_configuration_ends_it() {
         (server("subnet_id = 'subnet-NEW'"), WAITS),
         (server("subnet_id = 'subnet-OLD'\ncount = 0"), WAITS),
         (String::new(), WAITS),
-        // The provider keeps the subnet of a server.
+        // When the argument is omitted, the provider keeps the server in its current subnet.
         (server(""), USES),
         (default("OLD") + &server("subnet_id = var.subnet"), USES),
         (default("NEW") + &server("subnet_id = var.subnet"), USES),
@@ -116,7 +124,7 @@ fn a_recorded_use_lasts_until_the_configuration_ends_it() {
 }
 
 #[test]
-fn a_deleted_argument_ends_the_use_unless_the_provider_keeps_it() {
+fn deleting_or_changing_the_argument_ends_the_use_unless_it_is_an_alias() {
     let key = "aws_kms_key.k arn=arn:aws:kms:eu-west-1:111122223333:key/1234";
     let logs = "aws_cloudwatch_log_group.l .kms_key_id=arn:aws:kms:eu-west-1:111122223333:key/1234";
     let uses = "warning: The next apply destroys a key that stack `b` uses";
@@ -127,7 +135,7 @@ fn a_deleted_argument_ends_the_use_unless_the_provider_keeps_it() {
             "kms_key_id = 'arn:aws:kms:eu-west-1:111122223333:key/5678'",
             WAITS,
         ),
-        // The state can have the id of an object that the configuration names.
+        // The alias may refer to the key whose ARN is in the state.
         ("kms_key_id = 'alias/logs'", uses),
     ] {
         let b = formatdoc! {"
@@ -139,7 +147,7 @@ fn a_deleted_argument_ends_the_use_unless_the_provider_keeps_it() {
 }
 
 #[test]
-fn an_unknown_argument_is_named() {
+fn message_names_the_unknown_argument_without_revealing_the_id() {
     let remote = "module 'app' { source = 'org/app/aws' }";
     for (row, b, expected) in [
         (
@@ -168,7 +176,7 @@ fn an_unknown_argument_is_named() {
 }
 
 #[test]
-fn an_edited_data_source_ends_the_use_that_it_supplied() {
+fn pointing_a_data_source_elsewhere_ends_the_use_of_its_old_result() {
     let arn = "arn:aws:sns:eu-west-1:111122223333:sales";
     let topic = format!("aws_sns_topic.t arn={arn}");
     let state = format!("data.{topic}\naws_cloudwatch_metric_alarm.a .alarm_actions[]={arn}");
@@ -187,7 +195,7 @@ fn an_edited_data_source_ends_the_use_that_it_supplied() {
 }
 
 #[test]
-fn only_a_lost_id_harms_its_user() {
+fn consumer_is_reported_only_if_the_arn_may_no_longer_exist() {
     let arn = "arn:aws:iam::111122223333:role/run";
     let role = format!("aws_iam_role.r arn={arn}");
     let task = format!("aws_ecs_task_definition.t .execution_role_arn={arn}");
@@ -234,12 +242,14 @@ fn only_a_lost_id_harms_its_user() {
 }
 
 #[test]
-fn a_user_that_prevents_the_deletion_is_harmed_by_an_equal_successor() {
+fn recreating_a_policy_is_reported_if_a_consumer_blocks_its_deletion() {
     let arn = "arn:aws:iam::111122223333:policy/limit";
     let policy = format!("aws_iam_policy.p arn={arn}");
     let kept = "resource 'aws_iam_policy' 'p' { name = 'limit' }";
     let again = "resource 'aws_iam_policy' 'new' { name = 'limit' }";
     let uses = "warning: The next apply destroys a policy that stack `b` uses";
+    // A policy can't be deleted while it's a permissions boundary, whereas a parameter only stores
+    // its ARN.
     for (a, user, attribute, expected) in [
         (kept, "aws_iam_role", "permissions_boundary", ""),
         (again, "aws_iam_role", "permissions_boundary", uses),
@@ -254,7 +264,7 @@ fn a_user_that_prevents_the_deletion_is_harmed_by_an_equal_successor() {
 }
 
 #[test]
-fn an_owner_needs_no_identity() {
+fn object_without_an_arn_is_matched_by_its_id() {
     let route = "aws_route.r untaggable .nat_gateway_id=nat-OLD";
     let b = "resource 'aws_route' 'r' { nat_gateway_id = 'nat-OLD' }";
     let found = outcome(&stacks(("aws_nat_gateway.n .id=nat-OLD", ""), (route, b)));
@@ -270,7 +280,7 @@ fn an_owner_needs_no_identity() {
 }
 
 #[test]
-fn a_permission_on_data_warns_and_a_surviving_user_gets_a_note() {
+fn access_to_a_destroyed_bucket_is_a_warning_and_a_destroyed_ami_is_a_note() {
     let bucket = "aws_s3_bucket.b arn=arn:aws:s3:::logs";
     let b = "resource 'aws_iam_role_policy' 'p' { policy = var.policy }";
     let warning = "warning: The next apply destroys a bucket that stack `b` uses";
@@ -281,6 +291,7 @@ fn a_permission_on_data_warns_and_a_surviving_user_gets_a_note() {
         );
         assert_eq!(outcome(&stacks((bucket, ""), (&policy, b))), expected);
     }
+    // A running server keeps working without its image.
     let image = "aws_ami.i arn=arn:aws:ec2:eu-west-1::image/ami-OLD .id=ami-OLD";
     let user = (
         "aws_spot_instance_request.web .ami=ami-OLD",
@@ -293,7 +304,7 @@ fn a_permission_on_data_warns_and_a_surviving_user_gets_a_note() {
 }
 
 #[test]
-fn a_permission_gets_no_note_beside_a_real_use() {
+fn note_about_mere_access_is_omitted_if_another_resource_uses_the_object() {
     let arn = "arn:aws:sns:eu-west-1:111122223333:logs";
     let topic = format!("aws_sns_topic.t arn={arn}");
     let policy = format!("aws_iam_role_policy.p .policy={{'Effect':'Allow','Resource':'{arn}'}}");
@@ -311,8 +322,9 @@ fn a_permission_gets_no_note_beside_a_real_use() {
     }
 }
 
+/// The provider fills in `managed_policy_arns` with all attached policies, whoever attached them.
 #[test]
-fn an_echo_counts_only_if_the_configuration_sets_it() {
+fn computed_attribute_is_a_use_only_if_the_configuration_sets_it() {
     let arn = "arn:aws:iam::111122223333:policy/read";
     let policy = format!("aws_iam_policy.p arn={arn}");
     let role = format!("aws_iam_role.r .managed_policy_arns[]={arn}");
@@ -334,8 +346,9 @@ fn an_echo_counts_only_if_the_configuration_sets_it() {
     }
 }
 
+/// A realm is a tag that distinguishes objects with the same ID, for example in separate emulators.
 #[test]
-fn ids_meet_within_one_realm_and_short_ones_within_one_region() {
+fn ids_match_only_within_a_realm_and_short_ids_only_within_a_region() {
     let far = SERVER.replace("EC2", "arn:aws:ec2:us-east-1:111122223333");
     let short = |row: &str| row.replace("OLD", "0123abcd");
     let emulated = |row: &str| row.replace("EC2", "arn:aws:ec2:eu-west-1:000000000000");
@@ -352,7 +365,7 @@ fn ids_meet_within_one_realm_and_short_ones_within_one_region() {
         (short(SUBNET), short(SERVER), USES),
         (emulated(SUBNET), emulated(SERVER), ""),
         (format!("{SUBNET} id=null"), SERVER.into(), ""),
-        // The finding of the duplicate says that `b` loses its subnet.
+        // Both stacks manage the subnet, so the loss is reported as a duplicate instead.
         (SUBNET.into(), format!("{SERVER}\n{SUBNET}"), ""),
     ] {
         let tags = "tags = { 'gantrycd:resource-identity-realm' = 'dev' }";
@@ -364,7 +377,7 @@ fn ids_meet_within_one_realm_and_short_ones_within_one_region() {
 }
 
 #[test]
-fn an_id_in_the_configuration_needs_no_state() {
+fn id_in_the_configuration_is_reported_without_the_consumers_state() {
     let owner = formatdoc! {"
         #- a/terraform.tfstate
         {SUBNET}
@@ -406,6 +419,7 @@ fn an_id_in_the_configuration_needs_no_state() {
         let fixture = Fixture::new(&expand(&format!("{owner}#- b/main.tf\n{backend}\n{b}\n")));
         assert_eq!(outcome(&fixture), expected, "{b}");
     }
+    // If the state of `b` is empty, the finding is only a note.
     let destroyed = stacks(
         (SUBNET, ""),
         (
@@ -417,7 +431,8 @@ fn an_id_in_the_configuration_needs_no_state() {
 }
 
 #[test]
-fn a_stack_whose_directory_is_gone_gets_a_note() {
+fn consumer_whose_directory_was_deleted_is_only_a_note() {
+    // Only the cached state of `b` remains, which stores hashes of the IDs that it refers to.
     let mut hashes = Vec::new();
     find_ids(&expand("subnet-OLD"), &mut |id, _| hashes.push(id));
     let row = format!(
@@ -438,7 +453,7 @@ fn a_stack_whose_directory_is_gone_gets_a_note() {
 }
 
 #[test]
-fn a_sensitive_id_names_a_parent() {
+fn subscription_is_matched_to_its_topic_by_a_sensitive_arn() {
     let arn = "arn:aws:sns:eu-west-1:111122223333:sales";
     let state = format!(
         "{{'version': 4, 'resources': [{{'mode': 'managed', 'type': 'aws_sns_topic_subscription', \
@@ -459,7 +474,7 @@ fn a_sensitive_id_names_a_parent() {
 }
 
 #[test]
-fn a_parent_gets_no_second_finding() {
+fn destroyed_parent_is_not_also_reported_as_breaks_reader() {
     let vpc = "aws_vpc.v arn=EC2:vpc/vpc-OLD .id=vpc-OLD";
     let group = "aws_security_group.g arn=EC2:security-group/sg-NEW .name=web .vpc_id=vpc-OLD";
     let b = indoc! {"
@@ -475,7 +490,7 @@ fn a_parent_gets_no_second_finding() {
 }
 
 #[test]
-fn one_finding_names_readers_and_users() {
+fn one_finding_lists_consumers_by_data_source_and_by_id() {
     let arn = "arn:aws:sns:eu-west-1:111122223333:sales";
     let topic = format!("aws_sns_topic.t arn={arn}");
     let c = formatdoc! {"
@@ -495,7 +510,7 @@ fn one_finding_names_readers_and_users() {
 }
 
 #[test]
-fn uses_are_found_from_both_sides() {
+fn same_link_is_found_from_the_owner_and_from_the_consumer() {
     let kept = (SUBNET, "resource 'aws_subnet' 's' {}");
     let snapshot = stacks(kept, (SERVER, &server("subnet_id = var.x"))).snapshot();
     let [owner, user] = ["a", "b"].map(|name| RowRef {

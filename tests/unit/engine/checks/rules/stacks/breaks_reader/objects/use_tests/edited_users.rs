@@ -1,5 +1,6 @@
 //! Tests that an edited consumer is still considered to use an object, unless the edit provably
-//! points it at a different one.
+//! points it at a different one. Stack `a` destroys the object, so a consumer that moves away only
+//! gets an `apply-order` finding, while any other gets `breaks-reader` or `destroys-parent`.
 
 use gantrycd_checks as checks;
 use gantrycd_checks::Finding;
@@ -10,8 +11,8 @@ use serde_json::json;
 use super::{findings, stacks};
 
 const TOPICS: &str = "arn:aws:sns:eu-west-1:111122223333";
+/// The blocks in stack `b` that an edited argument can refer to.
 const SOURCES: &str = indoc! {r#"
-
     provider "aws" {
       region              = "eu-west-1"
       allowed_account_ids = ["111122223333"]
@@ -23,7 +24,9 @@ const SOURCES: &str = indoc! {r#"
     resource "terraform_data" "copy" { input = var.unset }
 "#};
 
-/// `a` deletes the topic `sales`. `b` has deleted its data source of that topic.
+/// Returns stack `a`, which destroys the topic `sales`, and stack `b`, which has deleted its data
+/// source for that topic. The consumer in `b` is `row` in the state and `block` in the
+/// configuration.
 fn with_user(row: &str, block: &str) -> Fixture {
     let state = formatdoc! {"
         {row}
@@ -35,6 +38,8 @@ fn with_user(row: &str, block: &str) -> Fixture {
     )
 }
 
+/// Like [`with_user`], for an alarm that notified `sales` and now has `actions` as its
+/// `alarm_actions`.
 fn with_alarm(actions: &str) -> Fixture {
     with_user(
         &format!("aws_cloudwatch_metric_alarm.a .alarm_actions[]={TOPICS}:sales"),
@@ -47,7 +52,7 @@ fn codes(findings: &[Finding]) -> Vec<&str> {
 }
 
 #[test]
-fn an_unknown_argument_ends_the_use_only_with_the_id_of_another_object() {
+fn unknown_argument_ends_the_use_only_if_it_refers_to_another_object() {
     for (actions, expected) in [
         ("[data.aws_sns_topic.applied.arn]", "apply-order"),
         ("[data.aws_sns_topic.new.arn]", "apply-order"),
@@ -73,7 +78,7 @@ fn an_unknown_argument_ends_the_use_only_with_the_id_of_another_object() {
 }
 
 #[test]
-fn a_new_resource_in_a_plan_counts_only_if_the_argument_has_its_id() {
+fn unknown_value_in_a_plan_ends_the_use_only_if_it_refers_to_a_new_resource() {
     let before = json!({ "alarm_actions": [format!("{TOPICS}:sales")] });
     let entry = |resource_type: &str, name: &str, key: &str, content| {
         json!({
@@ -103,7 +108,7 @@ fn a_new_resource_in_a_plan_counts_only_if_the_argument_has_its_id() {
 }
 
 #[test]
-fn a_reference_takes_a_content_out_of_its_parent() {
+fn subscription_pointed_at_another_topic_only_needs_an_apply_order() {
     for (topic, expected) in [
         ("data.aws_sns_topic.applied.arn", "apply-order"),
         ("data.aws_sns_topic.new.arn", "apply-order"),
@@ -119,7 +124,7 @@ fn a_reference_takes_a_content_out_of_its_parent() {
 }
 
 #[test]
-fn a_short_name_keeps_the_use_of_the_object_with_that_name() {
+fn short_subnetwork_name_still_refers_to_the_self_link_in_the_state() {
     let id = "projects/shop-prod/regions/europe-west1/subnetworks/apps";
     let owner = format!("google_compute_subnetwork.s .id={id}");
     let nested = ("google_compute_instance", "network_interface.subnetwork");
