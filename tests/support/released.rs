@@ -1,5 +1,7 @@
-//! Helpers for testing compatibility with the files in `tests/released`, which were written by
-//! released versions.
+//! Reads the files in `tests/released`, which released versions wrote, for the compatibility tests.
+//!
+//! A release only has its own copy of a file if the format or interface changed. Otherwise, it
+//! inherits the file from the previous release.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -11,41 +13,113 @@ use super::example::Example;
 use super::paths;
 use super::terraform::write_files;
 
-/// The releases that have results for the repositories in `organization`.
-pub const RELEASES_WITH_INDEX: [&str; 7] = [
-    "1aa028a", "8bb9138", "5e8e99f", "8ba7de5", "16be018", "7d8fcae", "c967cdc",
+/// The commits that count as released, from oldest to newest.
+const RELEASES: [Release; 10] = [
+    Release("e04a8bb"),
+    Release("344ec98"),
+    Release("1aa028a"),
+    Release("8bb9138"),
+    Release("5e8e99f"),
+    Release("8ba7de5"),
+    Release("16be018"),
+    Release("7d8fcae"),
+    Release("c967cdc"),
+    Release("14e508f"),
 ];
 
-/// The releases that also have their codes, fingerprints, modules and the answers of their server.
-pub const RELEASES_WITH_SERVER: [&str; 6] = [
-    "8bb9138", "5e8e99f", "8ba7de5", "16be018", "7d8fcae", "c967cdc",
-];
+/// A released version, identified by its commit.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Release(pub &'static str);
 
-/// The releases that also have consent files, and the commands and settings of their editor plugins.
-pub const RELEASES_WITH_EDITORS: [&str; 3] = ["16be018", "7d8fcae", "c967cdc"];
+impl Release {
+    /// Lists the releases to test with some files or directories: those that have or inherit all of
+    /// `paths`, and have their own copy of at least one. The others would only repeat a test.
+    pub fn that_changed(paths: &[&str]) -> Vec<Self> {
+        let mut releases = RELEASES.to_vec();
+        releases.retain(|release| {
+            paths.iter().all(|path| !release.copies(path).is_empty())
+                && paths.iter().any(|path| release.own(path).exists())
+        });
+        assert!(!releases.is_empty(), "no release has {paths:?}");
+        releases
+    }
 
+    /// Returns the location of this release's version of a file.
+    pub fn file(self, path: &str) -> PathBuf {
+        let newest = self.copies(path).pop();
+        newest.unwrap_or_else(|| panic!("{self:?} has no {path}"))
+    }
+
+    pub fn read(self, path: &str) -> String {
+        fs::read_to_string(self.file(path)).unwrap()
+    }
+
+    pub fn read_json(self, path: &str) -> Value {
+        self.read(path).parse().unwrap()
+    }
+
+    /// Copies this release's version of the directory `path` to the workspace's `.gantrycd`.
+    pub fn restore_cache(self, path: &str, workspace: &Example) {
+        for directory in self.copies(path) {
+            Example::copy_of(&directory).copy_to(&workspace.path(".gantrycd"));
+        }
+    }
+
+    /// Returns the `mixed` workspace with the files that this release cached for it.
+    ///
+    /// Stacks `a` and `b` both manage an S3 bucket, a Pub/Sub topic and a log group. `b` has deleted
+    /// the block of the log group, which sets `skip_destroy`.
+    pub fn mixed_workspace(self) -> Example {
+        let workspace = Example::copy_of(&released("mixed"));
+        self.restore_cache("stored", &workspace);
+        workspace
+    }
+
+    /// Asserts that `output` has every field of the JSON that this release wrote to `path`.
+    #[track_caller]
+    pub fn assert_has_fields(self, output: &Value, path: &str) {
+        let [mut old_fields, mut new_fields] = [const { BTreeSet::new() }; 2];
+        collect_fields(&self.read_json(path), "", &mut old_fields);
+        collect_fields(output, "", &mut new_fields);
+        // A finding may lose its fixes, since we only offer one if there is enough evidence.
+        old_fields.retain(|field| !new_fields.contains(field) && !field.contains(".fixes."));
+        assert_eq!(old_fields, BTreeSet::new(), "{self:?} {path}");
+    }
+
+    /// Asserts that `report` has the same findings as the one that this release wrote to `path`, and
+    /// all its fields.
+    #[track_caller]
+    pub fn assert_same_findings(self, report: &Value, path: &str) {
+        let (new, old) = (findings(report), findings(&self.read_json(path)));
+        let (lost, added) = (Vec::from_iter(&old - &new), Vec::from_iter(&new - &old));
+        assert!(new == old, "{self:?} lost: {lost:#?}, added: {added:#?}");
+        self.assert_has_fields(report, path);
+    }
+
+    fn own(self, path: &str) -> PathBuf {
+        released(self.0).join(path)
+    }
+
+    /// Lists the copies of `path` in this release and earlier ones, from oldest to newest.
+    fn copies(self, path: &str) -> Vec<PathBuf> {
+        let position = RELEASES.iter().position(|it| *it == self).unwrap();
+        let copies = RELEASES[..=position].iter().map(|it| it.own(path));
+        copies.filter(|copy| copy.exists()).collect()
+    }
+}
+
+/// Returns the location of a path in `tests/released`.
 pub fn released(path: &str) -> PathBuf {
     paths::repository().join("tests/released").join(path)
 }
 
-/// Writes the stacks of `shop`, `platform` or `types`, and returns the paths of their files.
+/// Writes the stacks of the repository `shop`, `platform` or `types`, and returns the paths of their files.
 pub fn write_repository(workspace: &Example, name: &str) -> Vec<PathBuf> {
     let files = fs::read_to_string(released(&format!("organization/{name}.txt"))).unwrap();
     write_files(workspace.root(), &files)
 }
 
-/// `a` and `b` share a bucket, a topic of Google and a log group with `skip_destroy`. `b` has deleted
-/// the block of the log group.
-pub fn stored_by(release: &str) -> Example {
-    let workspace = Example::copy_of(&released("mixed"));
-    Example::copy_of(&released(&format!("{release}/stored"))).copy_to(&workspace.path(".gantrycd"));
-    workspace
-}
-
-pub fn read_json(path: &str) -> Value {
-    serde_json::from_slice(&fs::read(released(path)).unwrap()).unwrap()
-}
-
+/// Collects the path of every field in `value`, such as `.findings.code`, ignoring list indices.
 fn collect_fields(value: &Value, path: &str, fields: &mut BTreeSet<String>) {
     fields.insert(path.to_owned());
     for item in value.as_array().into_iter().flatten() {
@@ -56,18 +130,7 @@ fn collect_fields(value: &Value, path: &str, fields: &mut BTreeSet<String>) {
     }
 }
 
-/// Asserts that today's JSON has each field of a recorded output.
-#[track_caller]
-pub fn assert_has_fields(output: &Value, recorded: &str) {
-    let [mut old_fields, mut new_fields] = [const { BTreeSet::new() }; 2];
-    collect_fields(&read_json(recorded), "", &mut old_fields);
-    collect_fields(output, "", &mut new_fields);
-    // A fix exists only for proven harm.
-    old_fields.retain(|field| !new_fields.contains(field) && !field.contains(".fixes."));
-    assert_eq!(old_fields, BTreeSet::new(), "{recorded}");
-}
-
-/// The findings of a report without their sentences.
+/// Summarizes each finding in a report, leaving out the sentences, which may change.
 fn findings(report: &Value) -> BTreeSet<String> {
     let summarize = |finding: &Value| {
         let own = ["severity", "code", "harm", "stack", "address"].map(|key| &finding[key]);
@@ -77,13 +140,4 @@ fn findings(report: &Value) -> BTreeSet<String> {
     };
     let findings = report["findings"].as_array().unwrap();
     findings.iter().map(summarize).collect()
-}
-
-/// Asserts that today's `check` reports the findings of a recorded one, with all their fields.
-#[track_caller]
-pub fn assert_same_findings(report: &Value, recorded: &str) {
-    let (new, old) = (findings(report), findings(&read_json(recorded)));
-    let (lost, added) = (Vec::from_iter(&old - &new), Vec::from_iter(&new - &old));
-    assert!(new == old, "lost: {lost:#?}, added: {added:#?}");
-    assert_has_fields(report, recorded);
 }

@@ -7,7 +7,8 @@ use serde_json::Value;
 
 use crate::cli::{json, run};
 
-/// `account` and `legacy` manage one bucket. `web` reads a role of `account`.
+/// Copies the workspace in which stacks `account` and `legacy` manage the same bucket, and `web` looks
+/// up a role that `account` manages.
 pub(crate) fn workspace() -> Example {
     Example::copy_of(&released("workspace"))
 }
@@ -20,7 +21,8 @@ const REWORDED: [[&str; 3]; 1] = [[
     "judging by `aws_s3_bucket.customer_uploads` in this stack's state",
 ]];
 
-/// Asserts that `new` has every field and value of `old`. Only sentences may change.
+/// Asserts that `new` has every field and value of `old`. Only the wording of sentences may
+/// change.
 fn assert_extends(new: &Value, old: &Value, path: &str) {
     const SENTENCES: [&str; 3] = [".message", ".title", ".question"];
     match (new, old) {
@@ -45,7 +47,7 @@ fn assert_extends(new: &Value, old: &Value, path: &str) {
 }
 
 #[test]
-fn its_inventories_give_the_same_json() {
+fn inventories_from_a_release_produce_the_same_json() {
     let workspace = workspace();
     let explain = ["explain", "legacy/aws_s3_bucket.customer_uploads"];
     for command in [
@@ -66,7 +68,7 @@ fn its_inventories_give_the_same_json() {
 }
 
 #[test]
-fn its_baseline_accepts_the_same_findings() {
+fn baseline_from_a_release_still_suppresses_its_findings() {
     let workspace = workspace();
     assert_eq!(run(workspace.root(), &["check"]).code, Some(1));
     let done = run(
@@ -77,7 +79,7 @@ fn its_baseline_accepts_the_same_findings() {
 }
 
 #[test]
-fn a_duplicate_keeps_its_code_and_the_facts_of_its_message() {
+fn duplicate_message_still_names_both_stacks_both_resources_and_the_arn() {
     let only = ["check", "--only", "duplicate-identity", "--format", "json"];
     let report = json(&run(workspace().root(), &only));
     let findings = report["findings"].as_array().unwrap();

@@ -1,28 +1,21 @@
-//! Tests backward compatibility with the flags, JSON fields and stored files of each release, using
-//! a workspace that spans several clouds.
+//! Tests that each release's flags, finding codes and JSON fields still exist, and that the files it
+//! stored still work. An *inventory* is our cached copy of a state.
+//!
+//! `tests/released/README.md` describes the workspaces and how each file was recorded.
 
 use std::collections::BTreeSet;
 use std::fs;
 
 use gantrycd_support::example::Example;
-use gantrycd_support::released::{
-    RELEASES_WITH_INDEX, RELEASES_WITH_SERVER, assert_has_fields, assert_same_findings, read_json,
-    released, stored_by, write_repository,
-};
+use gantrycd_support::released::{Release, write_repository};
 use gantrycd_support::terraform::write_files;
 use gantrycd_support::tools::full_or;
 use serde_json::Value;
 
 use crate::cli::{json, run};
 
-const RELEASES: [&str; 9] = [
-    "e04a8bb", "344ec98", "1aa028a", "8bb9138", "5e8e99f", "8ba7de5", "16be018", "7d8fcae",
-    "c967cdc",
-];
-
-const RELEASES_WITH_MOVES: [&str; 5] = ["5e8e99f", "8ba7de5", "16be018", "7d8fcae", "c967cdc"];
-
-/// `SEVERITY CODE ADDRESS` of the findings of all stacks except `b`.
+/// Lists the findings as `SEVERITY CODE ADDRESS`, except for those in stack `b`, which mirror the
+/// ones in `a`.
 fn findings(workspace: &Example) -> Vec<String> {
     let checked = run(workspace.root(), &["check", "--format", "json"]);
     assert_eq!(checked.err, "");
@@ -40,13 +33,16 @@ fn findings(workspace: &Example) -> Vec<String> {
 }
 
 #[test]
-fn all_commands_and_flags_remain() {
+fn every_released_command_and_flag_is_still_accepted() {
     let workspace = Example::empty();
-    for release in RELEASES.into_iter().rev().take(full_or(RELEASES.len(), 1)) {
-        let list = fs::read_to_string(released(&format!("{release}/flags.txt"))).unwrap();
+    let releases = Release::that_changed(&["flags.txt"]);
+    // Each flag costs a process, so the default run only tries the newest list.
+    for release in releases.iter().rev().take(full_or(releases.len(), 1)) {
+        let list = release.read("flags.txt");
         for (command, flags) in list.lines().map(|line| line.split_once(':').unwrap()) {
             for flag in flags.split_whitespace() {
-                // An unknown flag is an error before `--help` is seen. A missing value is another one.
+                // An unknown flag fails before `--help` is seen. A known flag may also fail, but
+                // only because it needs a value.
                 let arguments: Vec<_> =
                     command.split_whitespace().chain([flag, "--help"]).collect();
                 let done = run(workspace.root(), &arguments);
@@ -60,9 +56,9 @@ fn all_commands_and_flags_remain() {
 }
 
 #[test]
-fn all_json_fields_remain() {
-    for release in RELEASES {
-        let workspace = stored_by(release);
+fn json_output_still_has_every_released_field() {
+    for release in Release::that_changed(&["stored", "mixed-output"]) {
+        let workspace = release.mixed_workspace();
         for command in [
             &["check"][..],
             &["explain", "a/aws_s3_bucket.files"],
@@ -70,19 +66,18 @@ fn all_json_fields_remain() {
             &["graph"],
             &["status"],
         ] {
-            let old = format!("{release}/mixed-output/{}.json", command[0]);
             let new = json(&run(
                 workspace.root(),
                 &[command, &["--format", "json"]].concat(),
             ));
-            assert_has_fields(&new, &old);
+            release.assert_has_fields(&new, &format!("mixed-output/{}.json", command[0]));
         }
     }
 }
 
 #[test]
-fn an_inventory_proves_only_what_its_writer_knew() {
-    let workspace = stored_by("e04a8bb");
+fn old_inventory_only_yields_findings_for_the_facts_it_recorded() {
+    let workspace = Release("e04a8bb").mixed_workspace();
     assert_eq!(
         findings(&workspace),
         [
@@ -111,14 +106,14 @@ fn an_inventory_proves_only_what_its_writer_knew() {
             "warning untaggable-type -",
         ]
     );
-    for release in &RELEASES[1..] {
-        assert_eq!(findings(&stored_by(release)), current, "{release}");
+    for release in &Release::that_changed(&["stored"])[1..] {
+        assert_eq!(findings(&release.mixed_workspace()), current, "{release:?}");
     }
 }
 
-/// The incidents of `tests/released/organization` in one workspace, with the inventories of a release
-/// in place of their states.
-fn incidents_with_inventories(release: &str) -> Example {
+/// Puts the `shop` and `platform` repositories into one workspace, and replaces their state files
+/// with a release's inventories. Every stack in `shop` breaks one in `platform`.
+fn incidents_with_inventories(release: Release) -> Example {
     let workspace = Example::empty();
     workspace.write("gantrycd.hcl", "");
     for name in ["shop", "platform"] {
@@ -128,26 +123,25 @@ fn incidents_with_inventories(release: &str) -> Example {
             .iter()
             .for_each(|path| fs::remove_file(path).unwrap());
     }
-    let stored = Example::copy_of(&released(&format!("{release}/organization/stored")));
-    stored.copy_to(&workspace.path(".gantrycd"));
+    release.restore_cache("organization/stored", &workspace);
     workspace
 }
 
 #[test]
-fn inventories_prove_each_kind_of_harm() {
-    for release in RELEASES_WITH_INDEX {
+fn released_inventories_yield_the_same_breaking_changes() {
+    for release in Release::that_changed(&["organization/stored", "organization/check.json"]) {
         let workspace = incidents_with_inventories(release);
         let report = json(&run(workspace.root(), &["check", "--format", "json"]));
-        assert_same_findings(&report, &format!("{release}/organization/check.json"));
+        release.assert_same_findings(&report, "organization/check.json");
     }
 }
 
 #[test]
-fn a_baseline_accepts_each_kind_of_harm() {
-    for release in RELEASES_WITH_INDEX {
+fn released_baselines_still_suppress_every_breaking_change() {
+    for release in Release::that_changed(&["organization/stored", "organization/baseline.json"]) {
         let (workspace, baseline) = (
             incidents_with_inventories(release),
-            released(&format!("{release}/organization/baseline.json")),
+            release.file("organization/baseline.json"),
         );
         let arguments = ["check", "-q", "--baseline", baseline.to_str().unwrap()];
         let done = run(workspace.root(), &arguments);
@@ -156,11 +150,11 @@ fn a_baseline_accepts_each_kind_of_harm() {
 }
 
 #[test]
-fn older_inventories_ask_for_a_refresh() {
-    for (release, missing) in [("e04a8bb", 13), ("344ec98", 11)] {
-        let workspace = stored_by(release);
+fn inventories_that_lack_newer_facts_ask_for_a_refresh() {
+    for (release, missing_facts) in [(Release("e04a8bb"), 13), (Release("344ec98"), 11)] {
+        let workspace = release.mixed_workspace();
         run(workspace.root(), &["import-state", "a", "a.state"]);
-        // The inventories are newer than the configuration.
+        // Rewrite the old inventory, so that it isn't older than the configuration.
         workspace.write(
             ".gantrycd/state/b.json",
             workspace.read(".gantrycd/state/b.json"),
@@ -196,9 +190,9 @@ fn older_inventories_ask_for_a_refresh() {
                 .unwrap()
                 .len()
         };
-        assert_eq!([count(0), count(1)], [0, missing]);
+        assert_eq!([count(0), count(1)], [0, missing_facts]);
 
-        // Without a tool, each selected stack fails before it uses the network.
+        // Only `b` is selected. With an empty `PATH`, it fails before using the network.
         let mut refresh = crate::cli::binary(workspace.root(), &["refresh", "--changed"]);
         let refreshed = refresh.env("PATH", "").output().unwrap();
         let errors = String::from_utf8(refreshed.stderr).unwrap();
@@ -207,8 +201,8 @@ fn older_inventories_ask_for_a_refresh() {
 }
 
 #[test]
-fn inventories_without_digests_open_and_the_coverage_asks_for_a_refresh() {
-    let workspace = stored_by("8bb9138");
+fn inventories_without_argument_digests_still_work_and_ask_for_a_refresh() {
+    let workspace = Release("8bb9138").mixed_workspace();
     let check = || {
         json(&run(
             workspace.root(),
@@ -240,79 +234,77 @@ fn inventories_without_digests_open_and_the_coverage_asks_for_a_refresh() {
 }
 
 #[test]
-fn all_codes_remain() {
-    for release in RELEASES_WITH_SERVER {
-        let codes = fs::read_to_string(released(&format!("{release}/codes.txt"))).unwrap();
+fn every_released_finding_code_is_still_accepted() {
+    for release in Release::that_changed(&["codes.txt"]) {
+        let codes = release.read("codes.txt");
         let codes = Vec::from_iter(codes.lines()).join(",");
-        let done = run(stored_by(release).root(), &["check", "--exclude", &codes]);
+        let done = run(
+            release.mixed_workspace().root(),
+            &["check", "--exclude", &codes],
+        );
         assert_eq!(done.code, Some(0), "{done:?}");
     }
 }
 
 #[test]
-fn the_fields_of_affected_remain() {
-    for release in RELEASES_WITH_SERVER {
+fn affected_still_has_every_released_json_field() {
+    for release in Release::that_changed(&["stored", "mixed-output/affected.json"]) {
         let done = run(
-            stored_by(release).root(),
+            release.mixed_workspace().root(),
             &["affected", "a/main.tf", "--format", "json"],
         );
-        assert_has_fields(
-            &json(&done),
-            &format!("{release}/mixed-output/affected.json"),
-        );
+        release.assert_has_fields(&json(&done), "mixed-output/affected.json");
     }
 }
 
-/// With another fingerprint, a merge request shows an old finding as fixed and as new.
+/// If a fingerprint changed, a GitLab merge request would show an old finding as both fixed and new.
 #[test]
-fn fingerprints_remain_and_the_inventories_are_current() {
-    for release in RELEASES_WITH_SERVER {
+fn released_inventories_satisfy_require_states_and_keep_their_fingerprints() {
+    for release in Release::that_changed(&["organization/stored", "organization/gitlab.json"]) {
         let workspace = incidents_with_inventories(release);
         let done = run(
             workspace.root(),
             &["check", "--format", "gitlab", "--require-states"],
         );
         assert_eq!(done.code, Some(1), "{}", done.err);
-        let [old, new] = [
-            read_json(&format!("{release}/organization/gitlab.json")),
-            json(&done),
-        ]
-        .map(|report| {
-            let findings = report.as_array().unwrap().iter();
-            BTreeSet::from_iter(findings.map(|it| it["fingerprint"].as_str().unwrap().to_owned()))
-        });
+        let [old, new] =
+            [release.read_json("organization/gitlab.json"), json(&done)].map(|report| {
+                let findings = report.as_array().unwrap().iter();
+                BTreeSet::from_iter(
+                    findings.map(|it| it["fingerprint"].as_str().unwrap().to_owned()),
+                )
+            });
         assert_eq!(new, old);
     }
 }
 
 #[test]
-fn a_downloaded_module_is_read() {
-    for release in RELEASES_WITH_SERVER {
+fn module_downloaded_by_a_release_is_still_read() {
+    for release in Release::that_changed(&["modules"]) {
         let workspace = Example::empty();
         write_files(workspace.root(), include_str!("../../released/modules.txt"));
-        Example::copy_of(&released(&format!("{release}/modules/stored")))
-            .copy_to(&workspace.path(".gantrycd"));
+        release.restore_cache("modules/stored", &workspace);
         let report = json(&run(workspace.root(), &["check", "--format", "json"]));
-        assert_same_findings(&report, &format!("{release}/modules/check.json"));
+        release.assert_same_findings(&report, "modules/check.json");
     }
 }
 
-/// The workspace `moves`, with the inventories of a release.
-fn pasted_blocks(release: &str) -> Example {
+/// Returns the workspace in `moves.txt`, where four resources were cut from one stack and pasted into
+/// another, with a release's inventories.
+fn pasted_blocks(release: Release) -> Example {
     let workspace = Example::empty();
     write_files(workspace.root(), include_str!("../../released/moves.txt"));
-    Example::copy_of(&released(&format!("{release}/moves/stored")))
-        .copy_to(&workspace.path(".gantrycd"));
+    release.restore_cache("moves/stored", &workspace);
     workspace
 }
 
 #[test]
-fn a_stored_move_is_found_and_its_baseline_accepts_it() {
-    for release in RELEASES_WITH_MOVES {
+fn unfinished_move_is_found_in_released_inventories_and_suppressed_by_their_baseline() {
+    for release in Release::that_changed(&["moves"]) {
         let workspace = pasted_blocks(release);
         let report = json(&run(workspace.root(), &["check", "--format", "json"]));
-        assert_same_findings(&report, &format!("{release}/moves/check.json"));
-        let baseline = released(&format!("{release}/moves/baseline.json"));
+        release.assert_same_findings(&report, "moves/check.json");
+        let baseline = release.file("moves/baseline.json");
         let arguments = ["check", "-q", "--baseline", baseline.to_str().unwrap()];
         let done = run(workspace.root(), &arguments);
         assert_eq!((done.code, &*done.out, &*done.err), (Some(0), "", ""));
@@ -320,11 +312,10 @@ fn a_stored_move_is_found_and_its_baseline_accepts_it() {
 }
 
 #[test]
-fn stored_import_values_give_the_same_blocks() {
-    for release in RELEASES_WITH_MOVES {
+fn finish_move_writes_the_same_blocks_from_released_inventories() {
+    for release in Release::that_changed(&["moves"]) {
         let done = run(pasted_blocks(release).root(), &["finish-move"]);
-        let expected =
-            fs::read_to_string(released(&format!("{release}/moves/finish-move.diff"))).unwrap();
+        let expected = release.read("moves/finish-move.diff");
         assert_eq!((done.code, done.out), (Some(0), expected), "{}", done.err);
     }
 }

@@ -1,28 +1,25 @@
 //! Tests that the current version works with an index that released versions have published to.
 
 use std::collections::BTreeSet;
-use std::fs;
 
 use gantrycd_support::example::Example;
 use gantrycd_support::organization::{FIRST_COMMIT, Index, Repository};
 use gantrycd_support::postgres::psql;
-use gantrycd_support::released::{
-    RELEASES_WITH_INDEX, assert_same_findings, released, write_repository,
-};
+use gantrycd_support::released::{Release, write_repository};
 use gantrycd_support::terraform::write_files;
 
 use crate::index::{NO_FINDINGS, rename, titles, with_topic};
 
-/// The index as a release left it.
-fn released_index(release: &str) -> Index {
-    load_dump(&format!("{release}/organization/index.sql"))
-}
+/// The only release that wrote version 1 of the index.
+const VERSION_1: Release = Release("1aa028a");
+const DUMP: &str = "organization/index.sql";
 
-fn load_dump(path: &str) -> Index {
+/// Creates an index from one of a release's database dumps.
+fn load_dump(release: Release, path: &str) -> Index {
     let index = Index::new();
-    let dump = fs::read_to_string(released(path)).unwrap();
+    let dump = release.read(path);
     index.sql(&format!("drop schema gantrycd_index cascade;\n{dump}"));
-    // The result must not depend on the date.
+    // Make the rows look fresh, so that the result doesn't depend on the date.
     index.sql("update stack set published_at = now(), read_at = now()");
     index
 }
@@ -33,11 +30,10 @@ fn migrate(index: &Index) {
     assert!(init.stdout.contains("was migrated to version"), "{init:?}");
 }
 
-/// The same after `index init` of today's version.
-fn restored_index(release: &str) -> Index {
-    let index = released_index(release);
-    // Later releases have today's schema.
-    if release == "1aa028a" {
+/// Loads a release's index, and migrates it if necessary.
+fn restored_index(release: Release) -> Index {
+    let index = load_dump(release, DUMP);
+    if release == VERSION_1 {
         migrate(&index);
     }
     index
@@ -53,14 +49,14 @@ fn repository(name: &str) -> Repository {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn harm_is_found_against_released_rows() {
-    for release in RELEASES_WITH_INDEX {
+fn breaking_changes_are_found_in_an_index_that_a_release_published() {
+    for release in Release::that_changed(&["organization"]) {
         let index = restored_index(release);
         let shop = repository("shop");
         let report = index.check(&shop, &[]);
-        assert_same_findings(&report, &format!("{release}/organization/shop-check.json"));
+        release.assert_same_findings(&report, "organization/shop-check.json");
 
-        let baseline = released(&format!("{release}/organization/shop-baseline.json"));
+        let baseline = release.file("organization/shop-baseline.json");
         let report = index.check(&shop, &["--baseline", baseline.to_str().unwrap()]);
         assert_eq!(titles(&report), NO_FINDINGS);
     }
@@ -68,20 +64,20 @@ fn harm_is_found_against_released_rows() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn a_fresh_clone_reads_its_own_released_rows() {
-    for release in RELEASES_WITH_INDEX {
+fn clone_without_state_uses_the_rows_that_a_release_published_for_it() {
+    for release in Release::that_changed(&["organization"]) {
         let index = restored_index(release);
         let report = index.check(&repository("shop").fresh_clone(), &[]);
-        assert_same_findings(&report, &format!("{release}/organization/clone-check.json"));
+        release.assert_same_findings(&report, "organization/clone-check.json");
     }
 }
 
-/// If a key changes, repositories with different versions no longer meet, and no finding says so.
+/// If a key changed, repositories that use different versions would silently stop matching.
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn the_same_keys_and_rows_are_published() {
+fn every_key_and_row_that_a_release_published_is_still_published() {
     let parent = regex::Regex::new(r#""parent":"\w+","#).unwrap();
-    for release in RELEASES_WITH_INDEX {
+    for release in Release::that_changed(&[DUMP]) {
         let old = restored_index(release);
         let new = Index::new();
         for name in ["shop", "platform", "types"] {
@@ -101,23 +97,24 @@ fn the_same_keys_and_rows_are_published() {
         for row in &added {
             lost.remove(&*parent.replace(row, ""));
         }
-        // Its name has a `/`. The released key had only the last part, so that `a/app` met `b/app`.
-        if release == "1aa028a" {
+        // This key was corrected on purpose. It only contained the last part of the repository's
+        // name, so `a/app` matched `b/app`.
+        if release == VERSION_1 {
             lost.retain(|row| !row.starts_with("types|google_sourcerepo_repository_iam_member."));
         }
         assert!(lost.is_empty(), "lost: {lost:#?}, added: {added:#?}");
     }
 }
 
-/// The columns that 1aa028a reads.
+/// The columns that a version 1 client reads.
 const RELEASED_COLUMNS: &str = "identity_key, is_lookup, details, address, path, line, type, \
     cloud_identity_id, cloud_identity_realm, stack_key, state_key, published_at, contact, \
     repository, stack, instance, commit_id, links";
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn the_migration_changes_nothing_that_released_clients_use() {
-    let index = released_index("1aa028a");
+fn migration_changes_nothing_that_released_clients_read() {
+    let index = load_dump(VERSION_1, DUMP);
     let read = || {
         let statement = format!(
             "select {RELEASED_COLUMNS} from gantrycd_index.visible_resource order by \
@@ -134,8 +131,8 @@ fn the_migration_changes_nothing_that_released_clients_use() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn each_command_works_before_the_migration_and_asks_for_it() {
-    let index = released_index("1aa028a");
+fn commands_work_on_a_version_1_index_and_ask_for_the_migration() {
+    let index = load_dump(VERSION_1, DUMP);
     let run = |repository: &Repository, user, arguments: &[&str]| {
         let outcome = repository.run(&index.url(user), arguments);
         assert!(
@@ -150,10 +147,10 @@ fn each_command_works_before_the_migration_and_asks_for_it() {
     let shop = repository("shop");
     let check = ["check", "--require-index", "--format", "json"];
     let report = run(&shop, "reader", &check).json();
-    assert_same_findings(&report, "1aa028a/organization/shop-check.json");
+    VERSION_1.assert_same_findings(&report, "organization/shop-check.json");
     let clone = shop.fresh_clone();
     let report = run(&clone, "reader", &check).json();
-    assert_same_findings(&report, "1aa028a/organization/clone-check.json");
+    VERSION_1.assert_same_findings(&report, "organization/clone-check.json");
 
     let web = with_topic("web", "a");
     let published = run(&web, "publisher", &["publish", "--prune"]).stdout;
@@ -172,17 +169,19 @@ fn each_command_works_before_the_migration_and_asks_for_it() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn the_released_hash_of_a_password_is_removed_although_its_state_is_unchanged() {
+fn password_hash_stored_by_a_release_is_removed_even_if_the_state_is_unchanged() {
     const INVENTORY: &str = ".gantrycd/state/db.json";
-    let index = load_dump("8ba7de5/secrets/index.sql");
+    let release = Release("8ba7de5");
+    let index = load_dump(release, "secrets/index.sql");
     let repository = Repository::new("secrets", Example::empty());
     write_files(
         repository.root(),
         include_str!("../../released/secrets.txt"),
     );
     repository.commit(FIRST_COMMIT);
-    Example::copy_of(&released("8ba7de5/secrets/stored")).copy_to(&repository.path(".gantrycd"));
+    release.restore_cache("secrets/stored", &repository);
     let inventory: serde_json::Value = repository.read(INVENTORY).parse().unwrap();
+    // The hash of the key ID is harmless and must stay. The hash of the password must go.
     let hashes = [(0, "kms_master_key_id"), (1, "value")].map(|(row, attribute)| {
         let names = inventory["resources"][row]["mentioned_names"]
             .as_array()
