@@ -1,4 +1,4 @@
-// The commands of the command palette, the views and the code lenses.
+// Registers the commands that users run from the Command Palette, the views and code lenses.
 
 import * as vscode from 'vscode';
 import type { Location, Position } from 'vscode-languageclient/node';
@@ -9,6 +9,8 @@ import type { Explanation } from './protocol';
 import { renameAtCursor } from './rename';
 import type { Session } from './session';
 import type { Node, StackTree } from './tree';
+
+const IGNORE_UNREACHED = 'source.ignoreUnreached.gantrycd';
 
 /** The parts of the extension that commands use. */
 export interface Parts {
@@ -38,7 +40,7 @@ export function registerCommands(parts: Parts): vscode.Disposable[] {
     'gantrycd.explainResource': () => explainAtCursor(parts),
     'gantrycd.explainSubject': (subject?: string) => explainSubject(parts, subject),
     'gantrycd.rename': (name?: unknown) => renameAtCursor(session, name),
-    'gantrycd.ignoreUnreached': () => ignoreUnreached(),
+    'gantrycd.ignoreUnreached': () => ignoreUnreached(session),
     'gantrycd.showReferences': (uri: string, position: Position, locations: Location[]) =>
       showReferences(session, uri, position, locations),
     'gantrycd.tree.refresh': () => tree.refresh(),
@@ -48,7 +50,10 @@ export function registerCommands(parts: Parts): vscode.Disposable[] {
   return Object.entries(commands).map(([name, run]) => vscode.commands.registerCommand(name, run));
 }
 
-/** Runs `gantrycd.refresh` for the repository of the active file. Without one, the user picks among several folders. */
+/**
+ * Runs `gantrycd.refresh` for the active file's repository. If there is no active file and several folders are open,
+ * the user is asked to pick one.
+ */
 async function refresh(session: Session, action: string, argument: object): Promise<unknown> {
   const folders = vscode.workspace.workspaceFolders ?? [];
   let uri = findActiveFile() ?? folders[0]?.uri;
@@ -61,7 +66,7 @@ async function refresh(session: Session, action: string, argument: object): Prom
   return session.execute('gantrycd.refresh', action, { ...argument, uri: uri?.toString() });
 }
 
-/** A file outside of all folders belongs to a workspace of the server only if it is configuration. */
+/** Returns the active file if the server can assign it to a repository: it's in an open folder, or it's an HCL file. */
 function findActiveFile(): vscode.Uri | undefined {
   const uri = vscode.window.activeTextEditor?.document.uri;
   if (uri?.scheme !== 'file') {
@@ -107,36 +112,31 @@ async function explainNode(parts: Parts, { item }: Node): Promise<void> {
   }
 }
 
-/** Adds an ignore comment to every resource of the open file that the stack's `default_tags` do not reach. */
-async function ignoreUnreached(): Promise<void> {
-  const document = vscode.window.activeTextEditor?.document;
-  const diagnostics = document === undefined ? [] : vscode.languages.getDiagnostics(document.uri);
-  const unreached = diagnostics.find(
-    it =>
-      codeOf(it) === 'declaration-does-not-reach' ||
-      (it.source === 'gantrycd' && it.message.includes('does not reach')),
-  );
-  if (document === undefined || unreached === undefined) {
-    void vscode.window.showInformationMessage('gantrycd: default_tags reach every resource in this file.');
+/** Adds an ignore comment to every resource in the active file that the stack's `default_tags` don't reach. */
+async function ignoreUnreached(session: Session): Promise<void> {
+  const provider = session.running?.initializeResult?.capabilities.codeActionProvider;
+  if (typeof provider !== 'object' || !provider.codeActionKinds?.includes(IGNORE_UNREACHED)) {
+    session.warnUnable('ignore these resources');
     return;
   }
-  const actions = await vscode.commands.executeCommand<vscode.CodeAction[]>(
-    'vscode.executeCodeActionProvider',
-    document.uri,
-    unreached.range,
-    vscode.CodeActionKind.QuickFix.value,
-    20,
-  );
-  const findFix = (title: string) => actions.find(it => it.title.startsWith(title) && it.edit !== undefined);
-  // The server offers "Ignore all …" only if there are several resources.
-  const fix = findFix('Ignore all ') ?? findFix('Ignore ');
-  if (fix?.edit === undefined || !(await vscode.workspace.applyEdit(fix.edit))) {
+  const uri = vscode.window.activeTextEditor?.document.uri;
+  const start = new vscode.Range(0, 0, 0, 0);
+  // The last argument is the number of actions whose edits VS Code should resolve.
+  const actions =
+    uri &&
+    (await vscode.commands.executeCommand<vscode.CodeAction[]>(
+      'vscode.executeCodeActionProvider',
+      uri,
+      start,
+      IGNORE_UNREACHED,
+      1,
+    ));
+  const action = actions?.[0];
+  if (action === undefined) {
+    void vscode.window.showInformationMessage('gantrycd: Found no resource to ignore in this file.');
+  } else if (action.edit === undefined || !(await vscode.workspace.applyEdit(action.edit))) {
     void vscode.window.showWarningMessage('gantrycd: The file has changed. Try again.');
   }
-}
-
-function codeOf({ code }: vscode.Diagnostic): unknown {
-  return typeof code === 'object' ? code.value : code;
 }
 
 async function showReferences(session: Session, uri: string, position: Position, locations: Location[]): Promise<void> {

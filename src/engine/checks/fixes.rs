@@ -39,7 +39,9 @@ use allow_fix::allow_fix;
 
 pub use aligned_edits::align_edits;
 pub use ignore_comment_fix::ignore_comment_fix;
-pub(crate) use ignore_comment_fix::{describe_call, ignore_fixes, remove_comment_fix};
+pub(crate) use ignore_comment_fix::{
+    describe_call, ignore_fixes, is_ignore_fix, remove_comment_fix,
+};
 pub use state_uncertainties::{UnsoundState, describe_old_state};
 
 /// Returns the indentation before `offset`, or `None` if anything other than whitespace precedes it

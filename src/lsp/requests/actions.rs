@@ -29,6 +29,12 @@ use crate::analysis::view::AnalysisView;
 /// client explicitly requests a matching kind.
 pub(crate) const FIX_ALL: CodeActionKind = CodeActionKind::new("source.fixAll.gantrycd");
 
+/// The kind of the action behind the plugins' command to ignore all resources that `default_tags`
+/// don't reach. It is only offered if the client requests exactly this kind, so that an editor that
+/// runs every `source` action on save doesn't suppress findings.
+pub(crate) const IGNORE_UNREACHED: CodeActionKind =
+    CodeActionKind::new("source.ignoreUnreached.gantrycd");
+
 /// The data attached to an unresolved action. The client sends it back in `codeAction/resolve`, so
 /// that we can find the same action again.
 #[derive(Serialize, Deserialize)]
@@ -208,7 +214,7 @@ pub(crate) fn resolve_action(
 }
 
 /// Lists the editing actions for `span` that the client can apply, each with its kind. `only`
-/// restricts the kinds. Without it, everything except [`FIX_ALL`] is included.
+/// restricts the kinds. Without it, the `source` actions are left out.
 fn offered_actions<'a>(
     file: &OpenFile<'a>,
     span: Span,
@@ -234,6 +240,10 @@ fn offered_actions<'a>(
     if is_requested(&FIX_ALL) {
         let fix = ide::fix_all(&file.workspace.problems.of_single_stacks(&file.path));
         offered.extend(fix.map(|fix| (FIX_ALL, OfferedFix { fix, finding: None })));
+    }
+    if only.is_some_and(|only| only.contains(&IGNORE_UNREACHED)) {
+        let fix = ide::ignore_unreached(file.snapshot, &problems);
+        offered.extend(fix.map(|fix| (IGNORE_UNREACHED, OfferedFix { fix, finding: None })));
     }
     offered.retain(|(_, action)| can_apply(file, &action.fix.edits));
     offered

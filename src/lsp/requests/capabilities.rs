@@ -5,7 +5,7 @@
 use gantrycd_base::text::Encoding;
 use tower_lsp::ls_types as lsp;
 
-use super::actions::FIX_ALL;
+use super::actions::{FIX_ALL, IGNORE_UNREACHED};
 use super::commands;
 use crate::protocol::capabilities::ClientCapabilities;
 
@@ -69,6 +69,7 @@ pub(crate) fn server_capabilities(client: ClientCapabilities) -> lsp::ServerCapa
                     lsp::CodeActionKind::QUICKFIX,
                     lsp::CodeActionKind::REFACTOR_REWRITE,
                     FIX_ALL,
+                    IGNORE_UNREACHED,
                 ]),
                 resolve_provider: client.resolves_edits.then_some(true),
                 ..Default::default()

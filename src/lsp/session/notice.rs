@@ -9,7 +9,9 @@ use std::sync::Arc;
 
 use gantrycd_base::text::escape_control_characters;
 use tower_lsp::Client;
-use tower_lsp::ls_types::{MessageActionItem, MessageType, ShowDocumentParams, Uri};
+use tower_lsp::ls_types::{
+    MessageActionItem, MessageActionItemProperty, MessageType, ShowDocumentParams, Uri,
+};
 
 use crate::runtime::tasks;
 use crate::session::Session;
@@ -26,28 +28,44 @@ impl Session {
     }
 }
 
-/// Shows a message with buttons, and returns the title of the one that the user chose. Returns
-/// `None` if the prompt was dismissed, or if the client doesn't support buttons and only shows the
-/// message.
-pub(crate) async fn ask<'a>(
+/// A button in a prompt.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Button {
+    /// Lets an editor plugin recognize the button regardless of its wording.
+    pub id: &'static str,
+    pub title: &'static str,
+}
+
+impl Button {
+    pub(crate) const fn new(id: &'static str, title: &'static str) -> Self {
+        Self { id, title }
+    }
+}
+
+/// Shows a message with buttons, and returns the one that the user chose. Returns `None` if the
+/// prompt was dismissed, or if the client doesn't support buttons and only shows the message.
+pub(crate) async fn ask(
     session: &Session,
     kind: MessageType,
     message: &str,
-    titles: &[&'a str],
-) -> Option<&'a str> {
+    buttons: &[Button],
+) -> Option<Button> {
     if !session.capabilities().shows_buttons {
         show_notice(&session.client, kind, message).await;
         return None;
     }
-    let buttons = titles.iter().map(|title| MessageActionItem {
-        title: (*title).to_owned(),
-        properties: HashMap::new(),
+    let items = buttons.iter().map(|button| {
+        let id = MessageActionItemProperty::String(button.id.to_owned());
+        MessageActionItem {
+            title: button.title.to_owned(),
+            properties: HashMap::from([("id".to_owned(), id)]),
+        }
     });
     let client = &session.client;
-    let buttons = Some(buttons.collect());
-    let answer = client.show_message_request(kind, notice_text(message), buttons);
+    let answer = client.show_message_request(kind, notice_text(message), Some(items.collect()));
     let chosen = answer.await.ok()??;
-    titles.iter().copied().find(|title| *title == chosen.title)
+    // Clients only have to send back the title.
+    buttons.iter().copied().find(|it| it.title == chosen.title)
 }
 
 /// Asks the client to open `uri` in the system's default application. If that isn't possible, shows

@@ -179,6 +179,16 @@ fn make_titles_unique(checkout: &Snapshot, reviewed: &Snapshot, actions: &mut Ve
     actions.retain(|action| titles.insert(action.fix.title.clone()));
 }
 
+/// Returns the fix that adds an ignore comment to each of a file's resources that `default_tags`
+/// don't reach. Its spans refer to `checkout`.
+pub fn ignore_unreached(checkout: &Snapshot, file: &FileProblems) -> Option<Fix> {
+    let findings = file.anchors.iter().map(|anchor| anchor.finding);
+    FixLister::for_file(file.snapshot, findings)
+        .ignore_unreached_fix(&file.anchors)?
+        .to_checkout(file.snapshot)
+        .filter(|fix| fix.is_lasting(checkout))
+}
+
 /// Combines all safe fixes that only edit this file into one. If two fixes overlap, the first wins.
 pub fn fix_all(file: &FileProblems) -> Option<Fix> {
     let mut lister = FixLister::new(file.snapshot);

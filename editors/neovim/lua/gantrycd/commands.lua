@@ -1,27 +1,36 @@
--- The user commands, `:Gantrycd…`.
+-- Defines the `:Gantrycd…` commands, most of which send a request to the server.
 
 local server = require('gantrycd.server')
 
 local M = {}
 
+local IGNORE_UNREACHED = 'source.ignoreUnreached.gantrycd'
+
 local function notify(text, level)
   vim.notify('gantrycd: ' .. text, level or vim.log.levels.INFO)
 end
 
---- Runs a command of the server, then calls `on_answer` with the answer. Notifies the user of errors.
-local function execute(command, argument, on_answer)
+--- Returns the client if the server is running and lists `name` in the capability at `path`. Otherwise, tells the user
+--- what is missing and returns nil.
+---@param path string[]
+---@param name string
+local function find_client(path, name)
   local client = server.client()
   if not client then
     notify('the server is not running; see :checkhealth gantrycd', vim.log.levels.WARN)
-    return
-  end
-  local provider = client.server_capabilities.executeCommandProvider or {}
-  if not vim.tbl_contains(provider.commands or {}, command) then
+  elseif not vim.tbl_contains(vim.tbl_get(client.server_capabilities, unpack(path)) or {}, name) then
     notify('this command needs a newer gantrycd-ls', vim.log.levels.WARN)
-    return
+  else
+    return client
   end
-  local params = { command = command, arguments = { argument } }
-  server.call(client, 'request', 'workspace/executeCommand', params, function(err, answer)
+end
+
+--- Sends a request and passes the result to `on_answer`, or shows the error.
+---@param method string
+---@param params table
+---@param on_answer fun(answer: any)?
+local function request(client, method, params, on_answer)
+  server.call(client, 'request', method, params, function(err, answer)
     if err then
       notify(err.message, vim.log.levels.ERROR)
     elseif on_answer then
@@ -30,25 +39,33 @@ local function execute(command, argument, on_answer)
   end)
 end
 
---- Shows a read-only text in a new window. `q` closes it.
+--- Runs a command on the server and passes the result to `on_answer`.
+local function execute(command, argument, on_answer)
+  local client = find_client({ 'executeCommandProvider', 'commands' }, command)
+  if client then
+    request(client, 'workspace/executeCommand', { command = command, arguments = { argument } }, on_answer)
+  end
+end
+
+--- Shows read-only text in a new window, which `q` closes.
 local function open_window(title, text, root)
   vim.cmd('botright new')
   local buffer = vim.api.nvim_get_current_buf()
   vim.bo[buffer].buftype = 'nofile'
   vim.bo[buffer].bufhidden = 'wipe'
   vim.bo[buffer].swapfile = false
-  -- fails if another window has the same title
+  -- Naming the buffer fails if another one has the same title, which is harmless.
   pcall(vim.api.nvim_buf_set_name, buffer, 'gantrycd://' .. title)
   vim.api.nvim_buf_set_lines(buffer, 0, -1, false, vim.split(vim.trim(text), '\n'))
   vim.bo[buffer].modifiable = false
   if root then
-    -- `gf` finds the paths in the text
+    -- Paths in the text are relative to the root, so let `gf` look there.
     vim.bo[buffer].path = vim.uri_to_fname(root)
   end
   vim.keymap.set('n', 'q', '<cmd>close<cr>', { buffer = buffer })
 end
 
---- Shows everything known about a resource: the one at the cursor, unless a subject is given.
+--- Explains `subject`, such as an address or an ARN, or the resource at the cursor if it's empty.
 function M.explain(subject)
   local query = { subject = subject }
   if not subject or subject == '' then
@@ -65,12 +82,13 @@ function M.explain(subject)
   end)
 end
 
---- Opens the graph of all stacks, or of one and its neighbours, in a browser.
+--- Opens the graph in a browser. It shows `stack` and its neighbors, or all stacks if that is empty.
 function M.graph(stack)
   execute('gantrycd.showGraph', { format = 'html', open = true, stack = stack ~= '' and stack or nil })
 end
 
---- Fetches in the repository of the current buffer. A buffer that the server does not read names none.
+--- Runs a fetch for the current buffer's repository. If the server isn't attached to the buffer, it decides which
+--- repositories to fetch.
 ---@param argument table
 local function fetch_here(argument)
   if vim.lsp.get_clients({ name = server.NAME, bufnr = 0 })[1] then
@@ -79,44 +97,44 @@ local function fetch_here(argument)
   execute('gantrycd.refresh', argument)
 end
 
---- Fetches states of the named stacks, of `all` or of `changed` ones. The server reports the result.
+--- Fetches state for the named stacks, or for `all` or the `changed` ones. The server reports the result.
 function M.refresh(names)
   local first = names[1] or 'changed'
   local is_group = #names <= 1 and (first == 'all' or first == 'changed')
   fetch_here({ stacks = is_group and first or names })
 end
 
---- Adds an ignore comment to every resource of the buffer that the stack's default_tags do not reach.
+--- Adds an ignore comment to every resource in the buffer that the stack's `default_tags` don't reach.
 function M.ignore_all()
-  local unreached = vim.tbl_filter(function(diagnostic)
-    return diagnostic.code == 'declaration-does-not-reach'
-      or diagnostic.source == 'gantrycd' and diagnostic.message:find('does not reach', 1, true) ~= nil
-  end, vim.diagnostic.get(0))
-  if #unreached == 0 then
-    notify('default_tags reach every resource in this file')
+  local client = find_client({ 'codeActionProvider', 'codeActionKinds' }, IGNORE_UNREACHED)
+  if not client then
     return
   end
-  local title = #unreached > 1 and 'Ignore all ' or 'Ignore '
-  local start, is_found = { unreached[1].lnum + 1, 0 }, false
-  vim.lsp.buf.code_action({
-    apply = true,
-    context = { only = { 'quickfix' }, diagnostics = {} },
+  local start = { line = 0, character = 0 }
+  local params = {
+    textDocument = vim.lsp.util.make_text_document_params(),
     range = { start = start, ['end'] = start },
-    -- `apply` needs exactly one action
-    filter = function(action)
-      local is_wanted = not is_found and vim.startswith(action.title, title)
-      is_found = is_found or is_wanted
-      return is_wanted
-    end,
-  })
+    context = { only = { IGNORE_UNREACHED }, diagnostics = {} },
+  }
+  local function apply(action) vim.lsp.util.apply_workspace_edit(action.edit, client.offset_encoding) end
+  request(client, 'textDocument/codeAction', params, function(actions)
+    local action = actions and actions[1]
+    if not action then
+      notify('found no resource to ignore in this file')
+    elseif action.edit then
+      apply(action)
+    else
+      request(client, 'codeAction/resolve', action, apply)
+    end
+  end)
 end
 
---- Renames the name at the cursor with this server alone. Without a new name, Neovim asks for one.
+--- Renames the symbol at the cursor, leaving out other language servers. If `new_name` is empty, Neovim prompts for it.
 function M.rename(new_name)
   vim.lsp.buf.rename(new_name ~= '' and new_name or nil, { name = server.NAME })
 end
 
---- Stops all servers, and starts them again for their buffers.
+--- Restarts the server and reattaches its buffers. A server that doesn't stop within five seconds is killed.
 function M.restart()
   local clients = vim.lsp.get_clients({ name = server.NAME })
   local buffers = {}
@@ -134,13 +152,14 @@ function M.restart()
   vim.iter(#buffers > 0 and buffers or { vim.api.nvim_get_current_buf() }):each(server.start)
 end
 
---- Fetches all states, also those of Terraform workspaces. `answer` is `keep`, `once`, `never` or empty.
+--- Fetches state for every stack and Terraform workspace. `answer` responds to the fetch prompt with `keep`, `once` or
+--- `never`, and may be empty.
 ---@param answer string
 function M.fetch(answer)
   fetch_here({ workspaces = 'all', answer = answer ~= '' and answer or nil })
 end
 
---- Repeats the failed fetches. With `force`, replaces the stored states that their backends contradict.
+--- Retries the fetches that failed. With `force`, it instead overwrites cached state that conflicts with the backend.
 ---@param force boolean
 function M.retry(force)
   fetch_here({ stacks = force and 'outdated' or 'failed', workspaces = 'all', force = force })

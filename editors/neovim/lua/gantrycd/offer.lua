@@ -1,32 +1,32 @@
--- Shows a message with buttons as one line with a command. A menu or a second line would take the keyboard.
+-- Shows the server's prompts as a one-line notification that names the command to run. Neovim would otherwise open a
+-- menu or wait for Enter, which interrupts typing.
 
 local M = {}
 
---- The end of the line in a wide and in a narrow window, by the title of the first button.
----@type table<string, string[]>
-local ENDINGS = {
-  ['Fetch and keep current'] = {
-    "Fetch with your credentials and this repo's tools: :GantrycdFetch keep|once|never",
-    'Log in, then run :GantrycdFetch keep',
+--- The hint that replaces a prompt's buttons, keyed by the ID of the first button. `short` is for narrow windows.
+---@type table<string, { long: string, short: string }>
+local HINTS = {
+  ['keep'] = {
+    long = "Fetch with your credentials and this repo's tools: :GantrycdFetch keep|once|never",
+    short = 'Log in, then run :GantrycdFetch keep',
   },
-  ['Fetch again'] = { 'After each apply, run :GantrycdFetch', 'Run :GantrycdFetch' },
-  ['Replace the outdated states'] = {
-    'If the backend is right: :GantrycdRetry!',
-    'Replace: :GantrycdRetry!',
-  },
-  ['Retry'] = { 'See :GantrycdLog, or retry: :GantrycdRetry', 'Retry: :GantrycdRetry' },
+  ['fetch-again'] = { long = 'After each apply, run :GantrycdFetch', short = 'Run :GantrycdFetch' },
+  ['replace'] = { long = 'If the backend is right: :GantrycdRetry!', short = 'Replace: :GantrycdRetry!' },
+  ['retry'] = { long = 'See :GantrycdLog, or retry: :GantrycdRetry', short = 'Retry: :GantrycdRetry' },
 }
 
---- The handler of `window/showMessageRequest`. It chooses no button.
+--- Handles `window/showMessageRequest` by showing the message's first sentence and a hint. The server is told that the
+--- prompt was dismissed.
 ---@param _ any
----@param params { type: integer, message: string, actions: { title: string }[]|nil }
+---@param params { type: integer, message: string, actions: { title: string, id: string? }[]|nil }
 ---@return any
 function M.show(_, params)
-  local endings = ENDINGS[vim.tbl_get(params, 'actions', 1, 'title')] or ENDINGS['Retry']
-  local sentence = params.message:match('^gantrycd: (.-%.) ') or params.message
-  local ending = #sentence + #endings[1] < vim.v.echospace and endings[1] or endings[2]
-  local line = vim.fn.strcharpart(sentence, 0, math.max(vim.v.echospace - #ending - 1, 0)) .. ' ' .. ending
   local is_warning = params.type <= vim.lsp.protocol.MessageType.Warning
+  -- Servers before 0.8.0 send no IDs. Their only prompt that isn't a warning asks for permission to fetch.
+  local hints = HINTS[vim.tbl_get(params, 'actions', 1, 'id')] or HINTS[is_warning and 'retry' or 'keep']
+  local sentence = params.message:match('^gantrycd: (.-%.) ') or params.message
+  local hint = #sentence + #hints.long < vim.v.echospace and hints.long or hints.short
+  local line = vim.fn.strcharpart(sentence, 0, math.max(vim.v.echospace - #hint - 1, 0)) .. ' ' .. hint
   vim.notify(line, is_warning and vim.log.levels.WARN or vim.log.levels.INFO)
   return vim.NIL
 end

@@ -62,6 +62,12 @@ pub fn ignore_comment_fix(snapshot: &Snapshot, block: &BlockRef) -> Option<Fix> 
     Some(Fix::replacing(title, insert_at, &comment))
 }
 
+/// Whether a fix does nothing but insert ignore comments.
+pub(crate) fn is_ignore_fix(fix: &Fix) -> bool {
+    let mut texts = fix.edits.iter().map(|edit| edit.new_text.trim());
+    texts.all(|text| text.strip_prefix("# ") == Some(IGNORE_TRUE))
+}
+
 /// Returns the fix's title, or `None` if an ignore comment has no effect on this kind of block.
 fn describe_ignore_fix(snapshot: &Snapshot, block: &BlockRef) -> Option<String> {
     if let Some((mode, resource_type, name)) = block.resource() {

@@ -20,9 +20,9 @@ use gantrycd_language::eval::Location;
 use rayon::prelude::*;
 
 use crate::evidence::anchors::{Anchor, Role};
-use crate::fixes::call_fix;
 use crate::fixes::generated_code::into_written;
 use crate::fixes::validator::{FixValidator, needs_no_plan, try_fix};
+use crate::fixes::{call_fix, is_ignore_fix};
 use crate::model::{Check, Edit, Finding, Fix, FixData, Severity};
 use crate::rules::tags::declaration_does_not_reach;
 
@@ -122,6 +122,17 @@ impl<'a> FixLister<'a> {
             fixes.retain(|fix| fix.edits.iter().any(|edit| edit.location.path == *path));
         }
         fixes
+    }
+
+    /// Returns the fix that adds an ignore comment to the resources at `anchors` that can't inherit
+    /// a realm or opt-out tag. That is the fix for all of them if there are several, and otherwise
+    /// the fix for the only one.
+    pub fn ignore_unreached_fix(&mut self, anchors: &[Anchor]) -> Option<Fix> {
+        let mut unreached = anchors.iter().filter(|it| has_unreached_tag(it.finding));
+        unreached.find_map(|anchor| {
+            let fixes = self.fixes_at(anchor).into_iter().filter(is_ignore_fix);
+            fixes.max_by_key(|fix| fix.edits.len())
+        })
     }
 
     /// Returns the first validated fix that is safe to apply without confirmation.

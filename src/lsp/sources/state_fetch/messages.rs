@@ -23,28 +23,22 @@ use crate::analysis::view::AnalysisView;
 use crate::protocol::help_pages::{cache_directory, write_file};
 use crate::protocol::uri::uri_of;
 use crate::runtime::tasks;
-use crate::session::notice::{ask, show_notice};
+use crate::session::notice::{Button, ask, show_notice};
 
-/// The prompt's buttons and the answers they stand for. Released Neovim plugins recognize a prompt
-/// by the title of its first button, so those titles must not change.
-const ANSWERS: [(&str, Answer); 3] = [
-    ("Fetch and keep current", Answer::Keep),
-    ("Fetch once", Answer::Once),
-    ("Not for this repository", Answer::Never),
-];
+// Neovim plugins before 0.8.0 recognize a prompt by the title of its first button rather than its
+// ID, so the titles of `KEEP`, `FETCH_AGAIN` and `REPLACE` must not change.
+const KEEP: Button = Button::new("keep", "Fetch and keep current");
+const ONCE: Button = Button::new("once", "Fetch once");
+const NEVER: Button = Button::new("never", "Not for this repository");
+const RETRY: Button = Button::new("retry", "Retry");
+const REPLACE: Button = Button::new("replace", REPLACE_TITLE);
+const FETCH_AGAIN: Button = Button::new("fetch-again", "Fetch again");
+const SHOW_LOG: Button = Button::new("show-log", "Show Log");
 
-enum Button {
-    Fetch(&'static str, FetchRequest),
+/// What happens when the user clicks a button.
+enum Action {
+    Fetch(FetchRequest),
     ShowLog(String),
-}
-
-impl Button {
-    fn title(&self) -> &'static str {
-        match self {
-            Self::Fetch(title, _) => title,
-            Self::ShowLog(_) => "Show Log",
-        }
-    }
 }
 
 /// Asks whether to fetch a repository's remote state, unless the user has already answered or
@@ -104,9 +98,13 @@ pub(super) fn ask_again(fetcher: &Arc<StateFetcher>, root: &Path) {
 }
 
 fn ask_for_answer(fetcher: &Arc<StateFetcher>, root: &Path, message: String) {
-    let buttons = ANSWERS
-        .map(|(title, answer)| Button::Fetch(title, FetchRequest::with_answer(root, answer)));
-    show_with_buttons(fetcher, MessageType::INFO, message, buttons.into());
+    let fetch = |answer| Action::Fetch(FetchRequest::with_answer(root, answer));
+    let buttons = vec![
+        (KEEP, fetch(Answer::Keep)),
+        (ONCE, fetch(Answer::Once)),
+        (NEVER, fetch(Answer::Never)),
+    ];
+    show_with_buttons(fetcher, MessageType::INFO, message, buttons);
 }
 
 /// Shows the result of a fetch, with buttons for resolving any problems. Problems come before the
@@ -120,14 +118,11 @@ pub(super) async fn report(
     let mut buttons = Vec::new();
     if let Some(failure) = summary.describe_failure() {
         problems.push(failure);
-        buttons.push(Button::Fetch("Retry", request.for_failed()));
+        buttons.push((RETRY, Action::Fetch(request.for_failed())));
     }
     if let Some((root, problem)) = find_outdated(fetcher, summary).await {
         problems.push(problem);
-        buttons.push(Button::Fetch(
-            REPLACE_TITLE,
-            FetchRequest::for_outdated(&root),
-        ));
+        buttons.push((REPLACE, Action::Fetch(FetchRequest::for_outdated(&root))));
     }
     problems.extend(summary.new_obstacles.clone());
     if problems.is_empty() {
@@ -139,10 +134,10 @@ pub(super) async fn report(
         .await;
     }
     if buttons.is_empty() {
-        buttons.push(Button::Fetch("Fetch again", request.repeated()));
+        buttons.push((FETCH_AGAIN, Action::Fetch(request.repeated())));
     }
     if fetcher.session.capabilities().shows_documents {
-        buttons.extend(summary.log().map(Button::ShowLog));
+        buttons.extend(summary.log().map(|log| (SHOW_LOG, Action::ShowLog(log))));
     }
     let message = format!("{} {summary}.", problems.join(" "));
     show_with_buttons(fetcher, MessageType::WARNING, message, buttons);
@@ -171,23 +166,15 @@ fn show_with_buttons(
     fetcher: &Arc<StateFetcher>,
     kind: MessageType,
     message: String,
-    buttons: Vec<Button>,
+    buttons: Vec<(Button, Action)>,
 ) {
     let fetcher = fetcher.clone();
     tasks::spawn(async move {
-        let titles: Vec<_> = buttons.iter().map(Button::title).collect();
-        let chosen = ask(
-            &fetcher.session,
-            kind,
-            &format!("gantrycd: {message}"),
-            &titles,
-        )
-        .await;
-        match buttons
-            .into_iter()
-            .find(|button| Some(button.title()) == chosen)
-        {
-            Some(Button::Fetch(_, request)) => {
+        let offered: Vec<_> = buttons.iter().map(|(button, _)| *button).collect();
+        let message = format!("gantrycd: {message}");
+        let chosen = ask(&fetcher.session, kind, &message, &offered).await;
+        match buttons.into_iter().find(|(it, _)| Some(*it) == chosen) {
+            Some((_, Action::Fetch(request))) => {
                 // Show the error here, because a button click has no caller to return it to.
                 if let Err(error) = fetch_for_user(fetcher.clone(), request, None).await {
                     show_notice(
@@ -198,7 +185,7 @@ fn show_with_buttons(
                     .await;
                 }
             }
-            Some(Button::ShowLog(log)) => show_log(&fetcher, &log).await,
+            Some((_, Action::ShowLog(log))) => show_log(&fetcher, &log).await,
             None => {}
         }
     });
