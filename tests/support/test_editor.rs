@@ -6,15 +6,17 @@
 //! assert_eq!(editor.problems("b/main.tf"), ["4 error duplicate-identity"]);
 //! ```
 //!
-//! Before each read, the editor reports changed files and waits until the server is idle. The
-//! server's clock is frozen except during [`TestEditor::advance`], so a test can also assert that
-//! nothing happens.
+//! Before it returns anything to the test, the editor *settles*: it reports the files that changed
+//! on disk and waits until the server is idle. The server's clock is frozen except during
+//! [`TestEditor::advance`], so a test can also assert that nothing happens.
 
 mod builder;
 mod connection;
 mod diagnostics;
 mod disk;
 mod documents;
+pub mod error_code;
+mod markers;
 mod positions;
 mod pull;
 mod requests;
@@ -34,21 +36,24 @@ pub use diagnostics::FileDiagnostics;
 use disk::DiskScan;
 pub use disk::FileEvents;
 use documents::Document;
+pub use markers::{FILE_START, WHOLE_FILE};
 pub use positions::{format_range, range, uri};
 use pull::PulledReports;
 
-/// A step of the server that waits until the test releases it.
+/// A step in the server that a test can pause, in order to control the order of events.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize)]
 pub enum Hold {
-    /// The plans of the first analysis, and those of a widely shared module.
+    /// Planning stacks, both in the first analysis and after an edit to a widely shared module.
     Plans,
-    /// The comparison of stacks and the review.
+    /// The background job that compares stacks with each other and with the base revision.
     Job,
-    /// The answer of git about a base.
+    /// The delivery of a base revision that was read from Git.
     Git,
-    /// The end of the short pauses after a key or a file event, unless the test adds their time.
+    /// The debounce delays after a keystroke or a file event. They are normally skipped, but while
+    /// held they only end when the test advances the clock.
     Pauses,
-    /// The test holds its own mock or tool, so reads do not wait for fetches or the index.
+    /// Keeps settling from waiting for state fetches or the organization index, for tests in which
+    /// a mock or tool deliberately doesn't respond.
     Network,
 }
 
@@ -56,22 +61,22 @@ pub struct TestEditor {
     pub connection: Connection,
     root: PathBuf,
     options: builder::Options,
-    /// The answer to `initialize`.
+    /// The capabilities from the server's response to `initialize`.
     pub server_capabilities: Value,
     disk: DiskScan,
     documents: BTreeMap<String, Document>,
     diagnostics: BTreeMap<String, FileDiagnostics>,
     pulled: PulledReports,
     status: Value,
-    /// The server's notifications and requests that the test has not taken.
+    /// Notifications and requests from the server that the test hasn't taken yet.
     messages: Vec<Value>,
     /// The server's requests that the test must answer.
     questions: Vec<Value>,
-    /// The methods of our open requests, by id.
+    /// The method of each request that the server hasn't answered yet, by request ID.
     unanswered: BTreeMap<i64, String>,
     answers: BTreeMap<i64, Value>,
     held: BTreeSet<Hold>,
-    /// The id of the request of [`Self::release_in_background`], until the next read.
+    /// The ID of the pending request sent by [`Self::release_in_background`], if any.
     open_release: Option<i64>,
 }
 
@@ -85,41 +90,44 @@ impl TestEditor {
         EditorBuilder::new(root)
     }
 
-    /// Waits until the server is done. A test needs this only before it reads something else than the
-    /// editor, or to keep two changes apart.
+    /// Reports changed files and waits until the server is idle. Most methods do this themselves,
+    /// so a test only needs it before inspecting something other than the editor, or to keep the
+    /// server from handling two changes together.
     pub fn settle(&mut self) {
         self.report_disk_changes();
         self.run_server(Duration::ZERO);
     }
 
-    /// Lets time pass in the server. Each timer on the way ends, and its work is done.
+    /// Advances the server's clock, firing the timers that expire and waiting for their work.
     pub fn advance(&mut self, time: Duration) {
         self.settle();
         self.run_server(time);
     }
 
-    /// Holds a step for all later changes.
+    /// Pauses a step until [`Self::release`] is called.
     pub fn hold(&mut self, step: Hold) {
         self.settle();
         self.held.insert(step);
         self.settle();
     }
 
-    /// Lets a step continue, after the server has done all that it can without it.
+    /// Resumes a step, once the server has done everything it can without it.
     pub fn release(&mut self, step: Hold) {
         self.release_in_background(step);
         self.settle();
     }
 
-    /// Like [`Self::release`], but returns at once, so that the step runs beside the next changes.
+    /// Like [`Self::release`], but doesn't wait, so the step runs concurrently with whatever the
+    /// test does next.
     pub fn release_in_background(&mut self, step: Hold) {
         self.settle();
         assert!(self.held.remove(&step), "{step:?} is not held");
         self.open_release = Some(self.send_settle(Duration::ZERO));
     }
 
-    /// Waits for an event that the server cannot know of: one of the real watcher, or one while
-    /// [`Hold::Network`] is held. The condition must be the whole expected state.
+    /// Polls until a condition is met. This is for events that settling can't wait for: those from
+    /// the real file watcher, and those that arrive while [`Hold::Network`] is held. Check the
+    /// whole expected state in the condition, since polling also sees intermediate states.
     #[track_caller]
     pub fn wait_until(&mut self, condition: &str, mut is_met: impl FnMut(&mut Self) -> bool) {
         tools::wait_until(condition, || {
@@ -129,11 +137,13 @@ impl TestEditor {
     }
 
     fn run_server(&mut self, mut time: Duration) {
-        // A benchmark has no signal, and reads the messages itself.
+        // With a real clock, the server doesn't support `gantrycd/settle`. Benchmarks read the
+        // messages themselves.
         if self.options.has_real_clock {
             return;
         }
-        // One request could answer while another one starts the work of a timer.
+        // Finish the pending settle request first. With two in flight, one could report that the
+        // server is idle while the other is firing a timer.
         if let Some(id) = self.open_release.take() {
             self.wait_for_answer(id);
         }
@@ -142,14 +152,15 @@ impl TestEditor {
             let sent_count = self.connection.sent_count();
             let answer = self.wait_for_answer(id);
             assert!(answer["error"].is_null(), "{answer}");
-            // Our answers to the server can give it further work.
+            // If we responded to the server in the meantime, it may have more work to do.
             if self.connection.sent_count() == sent_count {
                 return;
             }
         }
     }
 
-    /// A count of `check --stats`, such as `plans`, since the start of the server.
+    /// Returns how much work of one kind the server has done since it started. `name` is a counter
+    /// from `check --stats`, such as `plans`.
     pub fn count_work(&mut self, name: &str) -> u64 {
         self.settle();
         let id = self.send_settle(Duration::ZERO);
@@ -161,13 +172,14 @@ impl TestEditor {
         self.send_request("gantrycd/settle", params)
     }
 
-    /// The last `gantrycd/status`, or null.
+    /// Returns the parameters of the last `gantrycd/status` notification, or null if there was
+    /// none.
     pub fn status(&mut self) -> Value {
         self.settle();
         self.status.clone()
     }
 
-    /// Takes the parameters of the server's messages with this method, oldest first.
+    /// Removes the received messages with this method, and returns their parameters, oldest first.
     pub fn take(&mut self, method: &str) -> Vec<Value> {
         self.settle();
         self.messages
@@ -176,26 +188,26 @@ impl TestEditor {
             .collect()
     }
 
-    /// Takes all notifications and requests of the server, oldest first.
+    /// Removes and returns all notifications and requests received so far, oldest first.
     pub fn take_all(&mut self) -> Vec<Value> {
         self.settle();
         std::mem::take(&mut self.messages)
     }
 
-    /// Checks that the test has taken each message of the server.
+    /// Asserts that the server has sent nothing besides the messages that the test already took.
     #[track_caller]
     pub fn assert_silent(&mut self) {
         let messages = self.take_all();
         assert!(messages.is_empty(), "{messages:#?}");
     }
 
-    /// Takes the messages that the user sees, as `warning: TEXT`. They have no buttons.
+    /// Takes the `window/showMessage` notifications, formatted like `warning: TEXT`.
     pub fn take_notices(&mut self) -> Vec<String> {
         let notices = self.take("window/showMessage");
         notices.iter().map(describe_message).collect()
     }
 
-    /// Takes the lines of the log, as `warning: TEXT`.
+    /// Takes the `window/logMessage` notifications, formatted like `warning: TEXT`.
     pub fn take_log(&mut self) -> Vec<String> {
         let lines = self.take("window/logMessage");
         lines.iter().map(describe_message).collect()
@@ -209,14 +221,15 @@ impl TestEditor {
         lines.remove(0)
     }
 
-    /// The parameters of the server's requests with this method that wait for the test.
+    /// Returns the parameters of the server's requests with this method that the test has yet to
+    /// answer. See [`EditorBuilder::leave_open`].
     pub fn open_questions(&mut self, method: &str) -> Vec<Value> {
         self.settle();
         let open = self.questions.iter().filter(|it| it["method"] == method);
         open.map(|question| question["params"].clone()).collect()
     }
 
-    /// Answers the oldest of them, and returns its parameters.
+    /// Answers the server's oldest open request with this method, and returns its parameters.
     #[track_caller]
     pub fn answer_question(&mut self, method: &str, result: Value) -> Value {
         self.settle();
@@ -229,7 +242,7 @@ impl TestEditor {
         question["params"].take()
     }
 
-    /// Checks that the server has reported no error that the test has not taken, and ends it.
+    /// Asserts that the server reported no unexpected errors, then shuts it down cleanly.
     pub fn finish(mut self) {
         let mut errors = [self.take_notices(), self.take_log()].concat();
         errors.retain(|message| message.starts_with("error: "));
@@ -239,7 +252,7 @@ impl TestEditor {
         assert_eq!(self.connection.wait_for_exit(), Some(0));
     }
 
-    /// For benchmarks: handles messages until a condition is met. `false` if the time is over first.
+    /// Handles messages until a condition is met, without settling. Returns `false` on timeout.
     pub fn read_until(
         &mut self,
         time: Duration,
@@ -255,7 +268,7 @@ impl TestEditor {
         true
     }
 
-    /// For benchmarks: handles the next message. `false` if there is none in this time.
+    /// Handles the next message, without settling. Returns `false` on timeout.
     pub fn read_message(&mut self, time: Duration) -> bool {
         let Some(message) = self.connection.receive(time) else {
             return false;
@@ -301,14 +314,15 @@ impl TestEditor {
         }
     }
 
-    /// Waits for a whole answer. Unlike [`Self::answer`], it sends nothing, so it works after `exit`.
+    /// Waits for a request's raw JSON-RPC response. Unlike [`Self::answer`], this sends nothing to
+    /// the server, so it also works after `exit`.
     pub fn wait_for_answer(&mut self, id: i64) -> Value {
         self.read_until(TIMEOUT, |editor| editor.answers.contains_key(&id));
         let answer = self.answers.remove(&id);
         answer.unwrap_or_else(|| panic!("the server hangs: {:?}", self.unanswered))
     }
 
-    /// The URI of a path below the root.
+    /// Returns the URI of a path relative to the root.
     pub fn uri(&self, file: &str) -> String {
         uri(&self.root.join(file))
     }

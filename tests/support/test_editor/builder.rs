@@ -9,10 +9,12 @@ use serde_json::{Value, json};
 use super::{Connection, DiskScan, FileEvents, Hold, TestEditor};
 use crate::paths;
 
-/// The variable that stops the clock of the server, and lets it say when it is done.
+/// The environment variable that freezes the server's clock and enables the `gantrycd/settle`
+/// request, which responds once the server is idle.
 pub const TEST_SWITCH: &str = "GANTRYCD_LS_TEST_CLOCK";
 
-/// The command of the binary, which leaves the user's cache and answers alone.
+/// Returns a command that runs `gantrycd-ls` with scratch cache and state directories, so that
+/// tests don't touch the developer's own.
 pub fn server() -> Command {
     let mut server = Command::new(paths::binary());
     server.env("XDG_STATE_HOME", paths::scratch().join("state"));
@@ -33,7 +35,7 @@ pub(super) struct Options {
     capabilities: Value,
     settings: Value,
     pub file_events: FileEvents,
-    /// The methods of the requests that only the test answers.
+    /// The methods of the server's requests that the test answers itself.
     pub questions: Vec<&'static str>,
     pub pulls_diagnostics: bool,
     pub checks_ranges: bool,
@@ -59,7 +61,7 @@ impl EditorBuilder {
         }
     }
 
-    /// Replaces the command of [`server`], with its environment.
+    /// Runs this command instead of [`server`], discarding any variables set with [`Self::env`].
     pub fn command(mut self, command: Command) -> Self {
         self.command = command;
         self
@@ -70,7 +72,7 @@ impl EditorBuilder {
         self
     }
 
-    /// Opens these folders below the root, in place of the root.
+    /// Opens these directories, relative to the root, as workspace folders instead of the root.
     pub fn folders(mut self, folders: &[&str]) -> Self {
         self.options.folders = folders.iter().map(ToString::to_string).collect();
         self
@@ -92,38 +94,42 @@ impl EditorBuilder {
         self
     }
 
+    /// Starts the server with a step already paused.
     pub fn hold(mut self, step: Hold) -> Self {
         self.held.push(step);
         self
     }
 
-    /// Leaves the server's requests with this method to [`TestEditor::answer_question`], as it does
-    /// with a message that has buttons. All others get null.
+    /// Leaves the server's requests with this method open until the test calls
+    /// [`TestEditor::answer_question`]. This is the default for `window/showMessageRequest`, while
+    /// all other requests are answered with null.
     pub fn leave_open(mut self, method: &'static str) -> Self {
         self.options.questions.push(method);
         self
     }
 
-    /// Requests diagnostics after each edit and when the server says so. The capabilities must lack
-    /// `publishDiagnostics`, or the server pushes them.
+    /// Pulls diagnostics after each edit and whenever the server asks for a refresh. The
+    /// capabilities must not include `publishDiagnostics`, or the server pushes them instead.
     pub fn pull_diagnostics(mut self) -> Self {
         self.options.pulls_diagnostics = true;
         self
     }
 
-    /// Fails if a list of diagnostics is older than the previous one, or does not fit its text.
+    /// Makes the editor panic if diagnostics arrive out of order, or if their ranges don't match
+    /// the document version that they are for.
     pub fn check_ranges(mut self) -> Self {
         self.options.checks_ranges = true;
         self
     }
 
-    /// For benchmarks: the server has its shipped timers, and a read returns what has arrived.
+    /// Runs the server with its real timers, as benchmarks need. The editor then can't settle, and
+    /// returns whatever it has received so far.
     pub fn real_clock(mut self) -> Self {
         self.options.has_real_clock = true;
         self
     }
 
-    /// Starts the server, and waits until it has analysed the folders.
+    /// Starts the server and waits until it has analyzed the workspace folders.
     pub fn start(self) -> TestEditor {
         let mut editor = self.spawn();
         editor.initialize(editor.initialize_params());
@@ -198,7 +204,7 @@ impl TestEditor {
         );
     }
 
-    /// Sends changed settings.
+    /// Sends new editor settings with `workspace/didChangeConfiguration`.
     pub fn configure(&mut self, settings: Value) {
         self.notify(
             "workspace/didChangeConfiguration",

@@ -11,16 +11,20 @@ use serde_json::{Value, json};
 use crate::states::SECRET;
 use crate::tools::wait_or_kill;
 
-/// It only ends a test that hangs.
+/// How long to wait for the server. This is generous, because it only exists to end a hung test.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(300);
 
-/// It reads only while a test waits for a message, so the server must cope with a full pipe.
+/// A running server and the pipes to it.
+///
+/// Output is only consumed while a test is waiting for a message, so the server has to cope with a
+/// full pipe.
 pub struct Connection {
     server: Child,
     stdin: Option<ChildStdin>,
     messages: Receiver<Vec<u8>>,
     sent_count: i64,
-    /// The times of the last messages. With them, a benchmark omits the editor's own work.
+    /// When the last message was sent and received, so that benchmarks can exclude the time spent
+    /// in the test editor.
     pub sent_at: Instant,
     pub received_at: Instant,
 }
@@ -31,7 +35,7 @@ impl Connection {
         let mut server = command.spawn().unwrap();
         let mut stdout = BufReader::new(server.stdout.take().unwrap());
         let (sender, messages) = mpsc::sync_channel(0);
-        // A pipe has no timeout.
+        // Read on a separate thread, because a channel supports timeouts and a pipe doesn't.
         thread::spawn(move || {
             while let Some(body) = read_body(&mut stdout)
                 && sender.send(body).is_ok()
@@ -55,7 +59,7 @@ impl Connection {
         self.sent_count
     }
 
-    /// Returns the id of the request.
+    /// Sends a request and returns its ID.
     pub fn send_request(&mut self, method: &str, params: Value) -> i64 {
         let id = self.sent_count + 1;
         self.send_call(
@@ -81,7 +85,7 @@ impl Connection {
         self.send(call.to_string().as_bytes());
     }
 
-    /// Sends a body, which may be invalid, with its header.
+    /// Sends arbitrary bytes as a message body, preceded by a correct `Content-Length` header.
     pub fn send(&mut self, body: &[u8]) {
         self.sent_count += 1;
         self.sent_at = Instant::now();
@@ -89,6 +93,7 @@ impl Connection {
         self.write(&[header.as_bytes(), body].concat());
     }
 
+    /// Writes raw bytes to the server, without a header.
     pub fn write(&mut self, bytes: &[u8]) {
         let stdin = self.stdin.as_mut().expect("standard input is open");
         stdin.write_all(bytes).unwrap();
@@ -98,7 +103,7 @@ impl Connection {
         self.stdin = None;
     }
 
-    /// The next message, or `None` if there is none in this time.
+    /// Returns the next message, or `None` if none arrives in time.
     pub fn receive(&mut self, time: Duration) -> Option<Value> {
         match self.messages.recv_timeout(time) {
             Ok(body) => {
@@ -128,12 +133,14 @@ impl Drop for Connection {
     }
 }
 
+/// Parses a message, and asserts that it doesn't leak the secret planted in test state files.
 fn parse_body(body: &[u8]) -> Value {
     let text = str::from_utf8(body).expect("a message is text");
     assert!(!text.contains(SECRET), "a secret of a state: {text}");
     serde_json::from_str(text).expect("a message is JSON")
 }
 
+/// Reads the body of the next message, or returns `None` at the end of the stream.
 fn read_body(from: &mut BufReader<ChildStdout>) -> Option<Vec<u8>> {
     let mut length = None;
     loop {

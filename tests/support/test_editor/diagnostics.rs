@@ -10,18 +10,19 @@ use super::documents::Document;
 use super::positions::{Encoding, format_range, name_file};
 use super::{FileEvents, TestEditor};
 
-/// The last list of one file.
+/// The diagnostics most recently received for one file.
 #[derive(Clone, Default, Debug)]
 pub struct FileDiagnostics {
-    /// The version of the text, or `None` for the saved text.
+    /// The document version that they apply to, or `None` for the file on disk.
     pub version: Option<i64>,
     pub list: Vec<Value>,
-    /// How many lists the file has got.
+    /// How many times the file's diagnostics have been updated.
     pub update_count: usize,
     root: PathBuf,
 }
 
-/// Severity, code and range of each diagnostic, and its related locations on the next lines.
+/// Writes one line per diagnostic, such as `error malformed-realm 21:44-21:58`, followed by an
+/// indented line for each related location. Ranges are zero-based, as in LSP.
 impl fmt::Display for FileDiagnostics {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for diagnostic in &self.list {
@@ -42,12 +43,12 @@ impl fmt::Display for FileDiagnostics {
 }
 
 impl TestEditor {
-    /// The diagnostics of a file, each as `LINE SEVERITY CODE`. The first line is 1.
+    /// Returns a file's diagnostics as `LINE SEVERITY CODE`, with lines counted from 1.
     pub fn problems(&mut self, file: &str) -> Vec<String> {
         self.diagnostics(file).list.iter().map(describe).collect()
     }
 
-    /// The diagnostics of all files, each as `FILE:LINE SEVERITY CODE: MESSAGE`.
+    /// Returns the diagnostics of all files as `FILE:LINE SEVERITY CODE: MESSAGE`.
     pub fn all_problems(&mut self) -> Vec<String> {
         let mut problems = Vec::new();
         for (file, diagnostics) in self.all_diagnostics() {
@@ -59,13 +60,14 @@ impl TestEditor {
         problems
     }
 
-    /// `file` is a path below the root, or else a whole URI.
+    /// Returns a file's diagnostics. `file` is a path relative to the root, or a full URI for a
+    /// file outside it.
     pub fn diagnostics(&mut self, file: &str) -> &FileDiagnostics {
         self.settle();
         self.diagnostics.entry(file.to_owned()).or_default()
     }
 
-    /// Leaves out the files without diagnostics.
+    /// Returns the diagnostics of every file that has any.
     pub fn all_diagnostics(&mut self) -> BTreeMap<&str, &FileDiagnostics> {
         self.settle();
         self.diagnostics
@@ -75,7 +77,7 @@ impl TestEditor {
             .collect()
     }
 
-    /// The name of each file with diagnostics, and its [`FileDiagnostics`] on the next lines.
+    /// Lists every file that has diagnostics, each followed by its [`FileDiagnostics`].
     pub fn format_diagnostics(&mut self) -> String {
         let files = self.all_diagnostics().into_iter();
         files
@@ -83,7 +85,8 @@ impl TestEditor {
             .collect()
     }
 
-    /// Checks [`Self::format_diagnostics`]. With the real watcher, it waits for that state.
+    /// Asserts that [`Self::format_diagnostics`] returns `expected`. With the real file watcher,
+    /// this waits until it does.
     #[track_caller]
     pub fn expect_diagnostics(&mut self, expected: &str) {
         if self.options.file_events == FileEvents::RealWatcher {
@@ -143,8 +146,9 @@ fn describe_kind(diagnostic: &Value) -> String {
     format!("{severity} {}", diagnostic["code"].as_str().unwrap())
 }
 
-/// Whether all diagnostics fit the text of a version. If that text has no unsaved edit, a newer file
-/// counts in its place.
+/// Whether all diagnostics match the text of a document version. If that version had no unsaved
+/// changes, they may instead match any text that was written to disk later, because the server then
+/// analyzes the file on disk.
 fn fits_version(list: &[Value], document: &Document, version: i64) -> bool {
     let text = if version == document.version {
         &document.text
@@ -159,7 +163,8 @@ fn fits_version(list: &[Value], document: &Document, version: i64) -> bool {
             .any(fits_all)
 }
 
-/// Whether a diagnostic is about this text: its range exists, and contains what the message says.
+/// Whether a diagnostic was plausibly computed from this text: its range must exist, and must
+/// contain the kind of code that the message is about.
 fn fits(diagnostic: &Value, text: &str, encoding: Encoding) -> bool {
     let place = &diagnostic["range"];
     let start = encoding.find_byte(text, &place["start"]);
@@ -175,17 +180,19 @@ fn fits(diagnostic: &Value, text: &str, encoding: Encoding) -> bool {
         Some("malformed-realm") => {
             let is_literal =
                 message.starts_with("The realm \"") && !there.contains(['\\', '$', '%']);
-            // the range of an empty realm includes the quotes
+            // The range of an empty realm includes the quotes.
             !is_literal || there == "\"\"" || message.contains(&format!("{there:?}"))
         }
         Some("duplicate-identity" | "duplicate-in-stack" | "declaration-does-not-reach") => {
             let blocks = ["resource", "module", "removed", "import"];
-            // A harm or a new problem stands at its edit, which can be any text.
+            // A breaking change or a new problem is reported at the edit that causes it, which can
+            // be any code.
             let is_at_edit = diagnostic["data"]["headline"].is_string()
                 || diagnostic
                     .to_string()
                     .contains("the edit causes the problem");
-            // without a block: at the backend, in the first line, or where the block was
+            // A finding about a deleted block is reported at the backend, on the first line, or
+            // where the block used to be.
             let is_deleted = ["is no longer in the configuration", "no longer exists"]
                 .iter()
                 .any(|words| message.contains(words));

@@ -10,10 +10,11 @@ use serde_json::json;
 
 use super::{TestEditor, uri};
 
-/// Two quick writes can have one time, so the content of a file up to this size counts too.
+/// Files up to this size are also compared by content, because two quick writes can have the same
+/// modification time.
 const MAX_COMPARED_BYTES: u64 = 1 << 20;
 
-/// The kinds of changes in the protocol.
+/// The values of LSP's `FileChangeType`.
 const CREATED: u32 = 1;
 const CHANGED: u32 = 2;
 const DELETED: u32 = 3;
@@ -21,20 +22,20 @@ const DELETED: u32 = 3;
 /// How the server learns of a change on disk.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub enum FileEvents {
-    /// Before each read, the editor reports all changes below its root, except those in `.git`.
+    /// Whenever it settles, the editor reports all changes under its root, except in `.git`.
     Automatic,
-    /// Only through [`TestEditor::report_files`].
+    /// The test reports changes itself, with [`TestEditor::report_files`].
     Manual,
-    /// Through its own watcher, so the test needs [`TestEditor::wait_until`].
+    /// The server uses its own file watcher, so the test needs [`TestEditor::wait_until`].
     RealWatcher,
 }
 
 impl FileEvents {
-    /// The watcher of the client, and that of the server.
+    /// The modes for a test that must pass whether the client or the server watches files.
     pub const BOTH_WATCHERS: [Self; 2] = [Self::Manual, Self::RealWatcher];
 }
 
-/// The time and the checksum of each file. A directory has neither.
+/// The modification time and checksum of every file under the root. Directories have neither.
 #[derive(Default)]
 pub(super) struct DiskScan(BTreeMap<PathBuf, (Option<SystemTime>, Option<u32>)>);
 
@@ -77,7 +78,8 @@ impl DiskScan {
 }
 
 impl TestEditor {
-    /// Reports that these files or directories have changed, or are gone.
+    /// Tells the server that these files or directories were changed or deleted. With
+    /// [`FileEvents::RealWatcher`], nothing is sent.
     pub fn report_files(&mut self, files: &[&str]) {
         let mut changes = Vec::new();
         for file in files {

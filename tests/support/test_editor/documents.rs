@@ -13,7 +13,7 @@ pub(super) struct Document {
     pub version: i64,
     pub text: String,
     pub encoding: Encoding,
-    /// The text with which it was opened, and each later text of its file.
+    /// The text that the document was opened with, followed by each text written to its file since.
     pub saved_texts: Vec<String>,
     /// The texts of the older versions for which the server may still send diagnostics.
     pub earlier: BTreeMap<i64, String>,
@@ -31,14 +31,10 @@ impl TestEditor {
     }
 
     pub fn open_version(&mut self, file: &str, version: i64, text: &str) {
-        let encoding = match self.server_capabilities["positionEncoding"].as_str() {
-            Some("utf-8") => Encoding::Utf8,
-            _ => Encoding::Utf16,
-        };
         let document = Document {
             version,
             text: text.to_owned(),
-            encoding,
+            encoding: self.encoding(),
             saved_texts: vec![text.to_owned()],
             earlier: BTreeMap::new(),
         };
@@ -50,7 +46,15 @@ impl TestEditor {
         self.pull(Some(file));
     }
 
-    /// Sends `didOpen` for any URI. The editor keeps no document for it.
+    /// Returns the position encoding that the server chose during initialization.
+    pub(super) fn encoding(&self) -> Encoding {
+        match self.server_capabilities["positionEncoding"].as_str() {
+            Some("utf-8") => Encoding::Utf8,
+            _ => Encoding::Utf16,
+        }
+    }
+
+    /// Sends `didOpen` for an arbitrary URI, without tracking the document in the editor.
     pub fn send_open(&mut self, uri: &str, version: i64, text: &str) {
         let item =
             json!({ "uri": uri, "languageId": "terraform", "version": version, "text": text });
@@ -60,7 +64,7 @@ impl TestEditor {
     pub fn close(&mut self, file: &str) {
         self.documents.remove(file);
         self.notify("textDocument/didClose", self.document_params(file));
-        // The server asks for no refresh after the editor's own changes.
+        // The server doesn't ask for a refresh after changes that the editor made itself.
         self.pull(None);
     }
 
@@ -71,7 +75,7 @@ impl TestEditor {
         self.notify("textDocument/didSave", self.document_params(file));
     }
 
-    /// The path, the version and the text of each open document.
+    /// Returns the path, version and text of each open document.
     pub fn documents(&self) -> impl Iterator<Item = (&str, i64, &str)> {
         let documents = self.documents.iter();
         documents.map(|(file, document)| (&**file, document.version, &*document.text))
@@ -81,7 +85,7 @@ impl TestEditor {
         &self.documents[file].text
     }
 
-    /// Replaces the first `old` of a file, which it opens if necessary.
+    /// Replaces the first occurrence of `old` in a file, opening the file if necessary.
     #[track_caller]
     pub fn replace(&mut self, file: &str, old: &str, new: &str) {
         if !self.documents.contains_key(file) {
@@ -98,15 +102,15 @@ impl TestEditor {
         self.replace_bytes(file, 0..self.text(file).len(), text);
     }
 
-    /// Returns the new version.
+    /// Replaces a byte range in an open document, and returns the new version.
     pub fn replace_bytes(&mut self, file: &str, bytes: Range<usize>, text: &str) -> i64 {
         let (line, character) = self.find_position(file, bytes.start);
         let (end_line, end_character) = self.find_position(file, bytes.end);
         self.edit(file, &[([line, character, end_line, end_character], text)])
     }
 
-    /// Sends several edits in one message, and returns the new version. A range is
-    /// `[line, character, line, character]`.
+    /// Applies several edits in one `didChange` notification, and returns the new version. Each
+    /// range is `[line, character, end_line, end_character]`.
     pub fn edit(&mut self, file: &str, edits: &[([u32; 4], &str)]) -> i64 {
         let document = self.documents.get_mut(file).expect("the file is open");
         document
@@ -136,20 +140,20 @@ impl TestEditor {
         self.send_changes(&self.uri(file), version, changes);
     }
 
-    /// The same for any URI and any `contentChanges`.
+    /// Like [`Self::send_edit`], but for an arbitrary URI and raw `contentChanges`.
     pub fn send_changes(&mut self, uri: &str, version: i64, changes: Value) {
         let document = json!({ "uri": uri, "version": version });
         let params = json!({ "textDocument": document, "contentChanges": changes });
         self.notify("textDocument/didChange", params);
     }
 
-    /// The line and the character of a byte in an open document.
+    /// Converts a byte offset in an open document to a line and character.
     pub fn find_position(&self, file: &str, byte: usize) -> (u32, u32) {
         let document = &self.documents[file];
         document.encoding.find_position(&document.text, byte)
     }
 
-    /// The parameters of a message about a whole file.
+    /// Builds the parameters for a message that only identifies a document.
     pub fn document_params(&self, file: &str) -> Value {
         json!({ "textDocument": { "uri": self.uri(file) } })
     }

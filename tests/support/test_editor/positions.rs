@@ -9,14 +9,14 @@ pub fn uri(path: &Path) -> String {
     format!("file://{}", path.display())
 }
 
-/// The path of a URI below a root. Any other URI stays as it is.
+/// Converts a URI to a path relative to `root`. A URI outside `root` is returned unchanged.
 pub(super) fn name_file(root: &Path, file_uri: &Value) -> String {
     let whole = file_uri.as_str().unwrap();
     let below = whole.strip_prefix(&uri(&root.join("")));
     below.unwrap_or(whole).to_owned()
 }
 
-/// A range of the protocol.
+/// Builds an LSP range from zero-based lines and characters.
 pub fn range([line, character, end_line, end_character]: [u32; 4]) -> Value {
     json!({
         "start": { "line": line, "character": character },
@@ -24,7 +24,7 @@ pub fn range([line, character, end_line, end_character]: [u32; 4]) -> Value {
     })
 }
 
-/// A range as `line:character-line:character`.
+/// Formats an LSP range as `line:character-line:character`.
 pub fn format_range(range: &Value) -> String {
     let at = |it: &Value| format!("{}:{}", it["line"], it["character"]);
     format!("{}-{}", at(&range["start"]), at(&range["end"]))
@@ -45,7 +45,7 @@ impl Encoding {
         }
     }
 
-    /// The line and the character of a byte.
+    /// Converts a byte offset to a line and character.
     pub(super) fn find_position(self, text: &str, byte: usize) -> (u32, u32) {
         let before = &text[..byte];
         let line = before.matches('\n').count();
@@ -54,7 +54,8 @@ impl Encoding {
         (line as u32, character as u32)
     }
 
-    /// The byte of a position. If the text has no such position, the error is the nearest byte.
+    /// Converts an LSP position to a byte offset. If the text has no such position, returns the
+    /// nearest offset as the error.
     pub(super) fn find_byte(self, text: &str, position: &Value) -> Result<usize, usize> {
         let start = match position["line"].as_u64().unwrap() as usize {
             0 => 0,

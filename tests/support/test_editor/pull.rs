@@ -7,20 +7,22 @@ use serde_json::{Value, json};
 use super::TestEditor;
 use super::positions::name_file;
 
-/// The file of a report, or `None` for the workspace.
+/// The file that a report covers, or `None` for a workspace report.
 type Subject = Option<String>;
 
 #[derive(Default)]
 pub(super) struct PulledReports {
-    /// The id of each file's last report.
+    /// The `resultId` of each file's last report.
     result_ids: BTreeMap<String, Value>,
-    /// The open request, with its id.
+    /// The ID and subject of the request in flight.
     requested: Option<(i64, Subject)>,
     /// The reports that must still be requested.
     outdated: BTreeSet<Subject>,
 }
 
 impl TestEditor {
+    /// Queues a request for a file's diagnostics, or the workspace's if `file` is `None`. Does
+    /// nothing unless the editor uses pull diagnostics.
     pub(super) fn pull(&mut self, file: Option<&str>) {
         if self.options.pulls_diagnostics {
             self.pulled.outdated.insert(file.map(str::to_owned));
@@ -29,7 +31,7 @@ impl TestEditor {
     }
 
     fn request_next_report(&mut self) {
-        // The report of the workspace has the closed files.
+        // Closed files are covered by the workspace report.
         let is_needed =
             |subject: &Subject| subject.iter().all(|it| self.documents.contains_key(it));
         self.pulled.outdated.retain(is_needed);
@@ -55,7 +57,7 @@ impl TestEditor {
         }
     }
 
-    /// Returns whether the answer belongs to a request of this module.
+    /// Stores a response if it is the report that we requested, and returns whether it was.
     pub(super) fn handle_report(&mut self, id: i64, answer: &Value) -> bool {
         let Some((_, subject)) = self.pulled.requested.take_if(|(open, _)| *open == id) else {
             return false;
@@ -76,6 +78,7 @@ impl TestEditor {
         true
     }
 
+    /// Stores a file's diagnostics, unless they are unchanged or the file has been edited since.
     fn store_report(&mut self, file: &str, report: &Value) {
         let version = self.documents.get(file).map(|document| document.version);
         let versions = version.zip(report["version"].as_i64());

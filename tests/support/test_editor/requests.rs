@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::{TestEditor, range};
 
 impl TestEditor {
-    /// Sends a request that must succeed to a server that is done, and returns its result.
+    /// Waits until the server is idle, sends a request that must succeed, and returns its result.
     #[track_caller]
     pub fn request(&mut self, method: &str, params: Value) -> Value {
         match self.try_request(method, params) {
@@ -16,35 +16,38 @@ impl TestEditor {
         }
     }
 
-    /// The same for a request that may fail. The error has `code` and `message`.
+    /// Like [`Self::request`], but for a request that may fail. The error is a JSON-RPC error
+    /// object with `code` and `message`.
     #[track_caller]
     pub fn try_request(&mut self, method: &str, params: Value) -> Result<Value, Value> {
         self.settle();
         self.request_at_once(method, params)
     }
 
-    /// The same for a request that must fail. Returns the code of the error.
+    /// Like [`Self::request`], but for a request that must fail. Returns the error code.
     #[track_caller]
     pub fn request_error(&mut self, method: &str, params: Value) -> i64 {
         let error = self.try_request(method, params).expect_err(method);
         error["code"].as_i64().unwrap()
     }
 
-    /// Sends a request right behind the last change, so the server itself must wait for its analysis.
+    /// Like [`Self::try_request`], but doesn't wait for the server first. This tests that the
+    /// server itself delays its response until it has analyzed the last change.
     #[track_caller]
     pub fn request_at_once(&mut self, method: &str, params: Value) -> Result<Value, Value> {
         let id = self.send_request(method, params);
         self.answer(id)
     }
 
-    /// Sends a request at once, and returns its id.
+    /// Sends a request without waiting for anything, and returns its ID.
     pub fn send_request(&mut self, method: &str, params: Value) -> i64 {
         let id = self.connection.send_request(method, params);
         self.unanswered.insert(id, method.to_owned());
         id
     }
 
-    /// Takes the result or the error of a request.
+    /// Takes the result or error of a request, which must be answered by the time the server is
+    /// idle.
     #[track_caller]
     pub fn answer(&mut self, id: i64) -> Result<Value, Value> {
         assert!(
@@ -60,7 +63,7 @@ impl TestEditor {
         !self.unanswered.contains_key(&id)
     }
 
-    /// Takes all answers, by id. No request may still be open.
+    /// Takes all responses by request ID, and asserts that no request is left unanswered.
     pub fn take_answers(&mut self) -> BTreeMap<i64, Result<Value, Value>> {
         self.settle();
         assert!(
@@ -82,14 +85,14 @@ impl TestEditor {
         self.connection.notify(method, params);
     }
 
-    /// The parameters of a request about a cursor.
+    /// Builds `TextDocumentPositionParams` from a zero-based line and character.
     pub fn position_params(&self, file: &str, line: u32, character: u32) -> Value {
         let mut params = self.document_params(file);
         params["position"] = json!({ "line": line, "character": character });
         params
     }
 
-    /// Sends a request about a byte of an open document at once, and returns its id.
+    /// Like [`Self::send_request`], for a cursor at a byte offset in an open document.
     pub fn send_request_at(&mut self, method: &str, file: &str, byte: usize) -> i64 {
         let (line, character) = self.find_position(file, byte);
         let mut params = self.position_params(file, line, character);
@@ -102,7 +105,7 @@ impl TestEditor {
         self.send_request(method, params)
     }
 
-    /// The Markdown of a hover, and its range.
+    /// Requests a hover, and returns its Markdown and its range.
     pub fn hover(&mut self, file: &str, line: u32, character: u32) -> Option<(String, Value)> {
         let params = self.position_params(file, line, character);
         let hover = self.request("textDocument/hover", params);
@@ -116,6 +119,7 @@ impl TestEditor {
         self.request("textDocument/completion", params)
     }
 
+    /// Requests the code actions for a range, optionally limited to the kinds in `only`.
     pub fn code_actions(&mut self, file: &str, at: [u32; 4], only: Option<&[&str]>) -> Vec<Value> {
         self.code_actions_with(file, at, json!({ "diagnostics": [], "only": only }))
     }
@@ -128,7 +132,7 @@ impl TestEditor {
         actions.as_array().cloned().unwrap_or_default()
     }
 
-    /// Executes a command of the server.
+    /// Runs one of the server's commands with `workspace/executeCommand`.
     #[track_caller]
     pub fn execute(&mut self, command: &str, arguments: Value) -> Result<Value, Value> {
         let params = json!({ "command": command, "arguments": arguments });
