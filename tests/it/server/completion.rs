@@ -8,21 +8,16 @@ use serde_json::{Value, json};
 const FILE: &str = "live/orders/queues.tf";
 const REALM: &str = "gantrycd:resource-identity-realm";
 
-/// A client that supports these properties of completion items.
+/// Builds the capabilities of a client with this `completionItem` support.
 fn completion_capabilities(item: Value) -> Value {
     json!({ "textDocument": { "completion": { "completionItem": item } } })
 }
 
-/// Opens a text, and requests the completions at `|`.
+/// Reopens [`FILE`] with this text, and requests completions at its `$0` marker.
 fn complete(editor: &mut TestEditor, text: &str) -> Value {
-    let before = text.split('|').next().unwrap();
-    let line = before.matches('\n').count() as u32;
-    let last = before.rsplit('\n').next().unwrap();
-    let character = last.encode_utf16().count() as u32;
-    editor.open_with(FILE, &text.replacen('|', "", 1));
-    let complete = editor.complete(FILE, line, character);
     editor.close(FILE);
-    complete
+    editor.open_with(FILE, &text.replace("$0", ""));
+    editor.complete_at(FILE, text)
 }
 
 fn item_labels(complete: &Value) -> Vec<&str> {
@@ -50,22 +45,23 @@ fn tag_keys_are_snippets_if_the_editor_supports_them() {
     let triggers = &editor.server_capabilities["completionProvider"]["triggerCharacters"];
     assert_eq!(*triggers, json!(["\"", ":", "-", "."]));
 
-    // positions are UTF-16 units, also after wide characters
-    let text = format!("{MERGED}locals {{\n  common = {{ \"é😀\" = 1, gan|tr");
+    // Positions are in UTF-16 code units, so `gan` spans columns 24 to 27 although `é😀` takes six
+    // bytes.
+    let text = format!("{MERGED}locals {{\n  common = {{ \"é😀\" = 1, gan$0tr");
     let found = complete(&mut editor, &text);
     assert_eq!(item_labels(&found), [REALM, "gantrycd:resource-identity"]);
     assert_eq!(found["isIncomplete"], false);
     let first = &found["items"][0];
-    assert_eq!(first["insertTextFormat"], 2);
+    assert_eq!(first["insertTextFormat"], 2, "a snippet");
     assert_eq!(first["filterText"], REALM);
     let edit = &first["textEdit"];
     assert_eq!(edit["newText"], format!(r#""{REALM}" = "$1""#));
     assert_eq!(edit["insert"], range([4, 24, 4, 27]));
     assert_eq!(edit["replace"], range([4, 24, 4, 29]));
-    // a key inside of quotes is completed without a snippet
+    // A key that is already in quotes is completed without a snippet.
     let text = formatdoc! {r#"
         {MERGED}locals {{
-          common = {{ "|" }}
+          common = {{ "$0" }}
         }}
     "#};
     let found = complete(&mut editor, &text);
@@ -81,14 +77,15 @@ fn tag_keys_are_plain_text_in_other_editors() {
     let text = formatdoc! {"
         {MERGED}locals {{
           common = {{
-            gan|
+            gan$0
           }}
         }}
     "};
     let found = complete(&mut editor, &text);
     let first = &found["items"][0];
     assert_eq!(first["insertTextFormat"], json!(null));
-    let edit = json!({ "range": range([5, 4, 5, 7]), "newText": format!("\"{REALM}\" = ") });
+    let edit =
+        json!({ "range": editor.range_at(FILE, "gan"), "newText": format!("\"{REALM}\" = ") });
     assert_eq!(first["textEdit"], edit);
 }
 
@@ -105,17 +102,18 @@ fn realms_are_completed_with_the_number_of_stacks_that_use_them() {
             }}
         "#}
     };
-    let found = complete(&mut editor, &realm("\"loc|"));
+    let found = complete(&mut editor, &realm("\"loc$0"));
     assert_eq!(item_labels(&found), ["localstack-alice"]);
     let only = &found["items"][0];
     assert_eq!(only["detail"], "used by 1 stack");
-    let edit = json!({ "range": range([5, 42, 5, 45]), "newText": "localstack-alice\"" });
+    let edit =
+        json!({ "range": editor.range_at(FILE, "\"$0loc$0"), "newText": "localstack-alice\"" });
     assert_eq!(only["textEdit"], edit);
-    // unsaved changes in other stacks count
+    // Unsaved changes in other stacks are included in the count.
     let providers = example.read("emulators/bob/providers.tf");
-    let mended = providers.replace("localstack/bob", "localstack-alice");
-    editor.open_with("emulators/bob/providers.tf", &mended);
-    let found = complete(&mut editor, &realm("\"|\""));
+    let corrected = providers.replace("localstack/bob", "localstack-alice");
+    editor.open_with("emulators/bob/providers.tf", &corrected);
+    let found = complete(&mut editor, &realm("\"$0\""));
     assert_eq!(found["items"][0]["detail"], "used by 2 stacks");
 }
 
@@ -123,7 +121,7 @@ fn realms_are_completed_with_the_number_of_stacks_that_use_them() {
 fn the_ignore_comment_is_completed_only_above_resources() {
     let example = Example::copy();
     let mut editor = TestEditor::start(example.root());
-    let comment = "# gan|\nresource \"aws_sqs_queue\" \"q\" {}\n";
+    let comment = "# gan$0\nresource \"aws_sqs_queue\" \"q\" {}\n";
     let found = complete(&mut editor, comment);
     assert_eq!(
         item_labels(&found),
@@ -132,36 +130,40 @@ fn the_ignore_comment_is_completed_only_above_resources() {
             "gantrycd-ls: allow"
         ]
     );
-    assert_eq!(found["items"][0]["textEdit"]["range"], range([0, 2, 0, 5]));
+    assert_eq!(
+        found["items"][0]["textEdit"]["range"],
+        editor.range_at(FILE, "gan")
+    );
+    // Nothing is offered in these places.
     for text in [
         indoc! {r#"
-            # gantrycd:|
+            # gantrycd:$0
 
             resource "aws_sqs_queue" "q" {}
         "#},
         indoc! {r#"
             resource "aws_sqs_queue" "q" {
-              name = "|"
+              name = "$0"
             }
         "#},
         indoc! {r#"
             resource "aws_sqs_queue" "q" {
-              name-|
+              name-$0
             }
         "#},
         indoc! {r#"
             resource "aws_kms_alias" "q" {
-              tags = { gan| }
+              tags = { gan$0 }
             }
         "#},
         indoc! {r#"
             resource "aws_sqs_queue" "q" {
               tags = {
-                Na|
+                Na$0
               }
             }
         "#},
-        "locals {\n  common = { \"gan|\n}\n",
+        "locals {\n  common = { \"gan$0\n}\n",
     ] {
         assert_eq!(complete(&mut editor, text), json!(null), "{text}");
     }

@@ -11,13 +11,15 @@ use serde_json::json;
 
 const CODE: &str = r#"resource "aws_vpc" "v" {}"#;
 
+/// Builds a state file in which `aws_vpc.v` manages the VPC with this ID.
 fn state(lineage: &str, vpc: &str) -> String {
     let arn = format!("arn:aws:ec2:eu-west-1:111122223333:vpc/{vpc}");
     let resource = aws_resource("aws_vpc.v", json!({ "arn": arn }));
     json!({ "version": 4, "lineage": lineage, "resources": [resource] }).to_string()
 }
 
-/// The cache omits a new file. Once it has all states, `check` makes no plan.
+/// Runs `check` until it no longer plans any stack, which means that all state is cached. This
+/// takes several runs, because a state file that was only just written isn't cached.
 fn fill_cache(workspace: &Example, cache: &Example) {
     let mut check = server();
     check
@@ -35,7 +37,7 @@ fn fill_cache(workspace: &Example, cache: &Example) {
 }
 
 #[test]
-fn the_analysis_starts_again_if_a_cached_state_is_lost() {
+fn workspace_is_reloaded_when_the_cache_is_damaged_and_state_has_changed() {
     for is_edit in [true, false] {
         let workspace = Example::empty();
         for (stack, vpc) in [("a", "vpc-1"), ("b", "vpc-2")] {
@@ -49,17 +51,19 @@ fn the_analysis_starts_again_if_a_cached_state_is_lost() {
             .file_events(FileEvents::Manual)
             .start();
 
-        // The editor reports neither change.
+        // Turn `a` into a duplicate of `b` and truncate the cache, without telling the server.
         workspace.write("a/terraform.tfstate", state("a", "vpc-2"));
         for file in fs::read_dir(cache.path("gantrycd-ls/states")).unwrap() {
             fs::File::create(file.unwrap().path()).unwrap();
         }
 
+        // Both an edit and a hover make the server read from the cache.
         if is_edit {
             editor.open_with("a/main.tf", &format!("{CODE}\n"));
         } else {
             editor.open("a/main.tf");
-            editor.send_request_at("textDocument/hover", "a/main.tf", 1);
+            let params = editor.params_at("a/main.tf", "r$0esource");
+            editor.send_request("textDocument/hover", params);
         }
         assert_eq!(editor.problems("b/main.tf"), ["1 error duplicate-identity"]);
         assert_eq!(

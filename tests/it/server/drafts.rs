@@ -1,5 +1,5 @@
-//! Tests for the responses that the server can give before all stacks have been planned. The tests
-//! pause planning to observe them.
+//! Tests for *drafts*: the responses that the server gives from a few stacks, before it has planned
+//! them all. The tests pause planning with `Hold::Plans` to observe them.
 
 use std::time::Duration;
 
@@ -18,12 +18,14 @@ const QUEUE: &str = indoc! {r#"
       name = "old"
     }
 "#};
-const START_OF_KEY: ([u32; 4], &str) = ([1, 10, 1, 10], "\"gantrycd:\"");
+
 const TAGS: [&str; 2] = [
     "gantrycd:resource-identity-realm",
     "gantrycd:resource-identity",
 ];
 
+/// Creates [`MODULE`] and this many stacks, `s0`, `s1` and so on, that call it. The module and each
+/// stack contain [`QUEUE`].
 fn workspace(stacks: usize) -> Example {
     let example = Example::empty();
     example.write(MODULE, QUEUE);
@@ -41,7 +43,8 @@ fn workspace(stacks: usize) -> Example {
     example
 }
 
-fn start_and_hold_edits(example: &Example) -> TestEditor {
+/// Finishes the first analysis and opens the module, then pauses planning for later edits.
+fn start_and_pause_planning(example: &Example) -> TestEditor {
     let mut editor = TestEditor::builder(example.root())
         .file_events(FileEvents::Manual)
         .start();
@@ -60,25 +63,32 @@ fn labels(list: Value) -> Vec<Value> {
     )
 }
 
+/// Types the start of a tag key into the queue's empty tags, and returns the labels offered there.
+fn complete_tag_key(editor: &mut TestEditor, file: &str) -> Vec<Value> {
+    editor.edit_at(file, "tags = {$0}", r#""gantrycd:""#);
+    labels(editor.complete_at(file, r#""gantrycd:$0""#))
+}
+
+/// Returns [`QUEUE`] with a realm tag. A realm that contains a space is malformed.
 fn with_realm(realm: &str) -> String {
     QUEUE.replace("{}", &format!(r#"{{ "{}" = "{realm}" }}"#, TAGS[0]))
 }
 
 #[test]
-fn a_key_in_a_module_of_300_stacks_delays_neither_completion_nor_values() {
+fn editing_a_module_shared_by_300_stacks_does_not_delay_completion_or_hover() {
     let example = workspace(300);
-    let mut editor = start_and_hold_edits(&example);
-    editor.edit(MODULE, &[([4, 10, 4, 13], "new")]);
-    assert!(editor.hover(MODULE, 4, 3).unwrap().0.contains("\"new\""));
+    let mut editor = start_and_pause_planning(&example);
+    editor.replace(MODULE, "old", "new");
+    let (hover, _) = editor.hover_at(MODULE, "n$0ame").unwrap();
+    assert!(hover.contains("\"new\""));
     editor.open(STACK);
     for file in [MODULE, STACK] {
-        editor.edit(file, &[START_OF_KEY]);
-        assert_eq!(labels(editor.complete(file, 1, 20)), TAGS);
+        assert_eq!(complete_tag_key(&mut editor, file), TAGS);
     }
 }
 
 #[test]
-fn the_first_start_delays_no_completion() {
+fn completion_does_not_wait_for_the_first_analysis() {
     let example = workspace(300);
     let state = r#"{"version": 4, "serial": 1, "lineage": "x", "resources": []}"#;
     example.write("s1/terraform.tfstate", state);
@@ -88,15 +98,15 @@ fn the_first_start_delays_no_completion() {
         .start();
     for file in [STACK, MODULE, "s1/main.tf"] {
         editor.open(file);
-        editor.edit(file, &[START_OF_KEY]);
-        assert_eq!(labels(editor.complete(file, 1, 20)), TAGS);
+        assert_eq!(complete_tag_key(&mut editor, file), TAGS);
     }
     let file = "s2/main.tf";
     editor.open(file);
-    editor.edit(file, &[([0, 0, 6, 0], &with_realm("a b"))]);
-    let hover = editor.send_request("textDocument/hover", editor.position_params(file, 4, 3));
+    editor.replace(file, QUEUE, &with_realm("a b"));
+    let hover = editor.send_request("textDocument/hover", editor.params_at(file, "n$0ame"));
 
-    // A quick analysis would know more, so findings wait for 50 ms, and the hover for a second.
+    // The full analysis gives better results, so the server waits for it briefly before using a
+    // draft: 50 ms for findings, and a second for a hover.
     editor.advance(Duration::from_millis(49));
     assert!(editor.problems(file).is_empty());
     editor.advance(Duration::from_millis(1));
@@ -110,7 +120,7 @@ fn the_first_start_delays_no_completion() {
 }
 
 #[test]
-fn a_value_follows_the_disk_and_a_closed_document() {
+fn draft_hover_reflects_changes_on_disk_and_in_other_documents() {
     let (example, other) = (workspace(16), "m/other.tf");
     let text = |value| {
         formatdoc! {r#"
@@ -120,9 +130,9 @@ fn a_value_follows_the_disk_and_a_closed_document() {
         "#}
     };
     example.write(other, text("first"));
-    let mut editor = start_and_hold_edits(&example);
-    editor.edit(MODULE, &[([4, 9, 4, 14], "local.other")]);
-    let value = |editor: &mut TestEditor| editor.hover(MODULE, 4, 17).unwrap().0;
+    let mut editor = start_and_pause_planning(&example);
+    editor.replace(MODULE, r#""old""#, "local.other");
+    let value = |editor: &mut TestEditor| editor.hover_at(MODULE, "local.ot$0her").unwrap().0;
     assert!(value(&mut editor).contains("first"));
     example.write(other, text("second"));
     editor.report_files(&[other]);
@@ -134,9 +144,9 @@ fn a_value_follows_the_disk_and_a_closed_document() {
 }
 
 #[test]
-fn the_realm_from_before_the_key_is_not_offered() {
+fn completion_does_not_offer_the_half_typed_realm_from_before_the_keystroke() {
     let example = workspace(16);
-    // Only the realm of an identity counts.
+    // A realm is only offered if a resource with an identity uses it, so add an ID tag too.
     let with_id =
         |realm| with_realm(realm).replace("\" }", &format!("\", \"{}\" = \"id\" }}", TAGS[1]));
     example.write(MODULE, with_id("li"));
@@ -149,13 +159,13 @@ fn the_realm_from_before_the_key_is_not_offered() {
                 }
             "#},
     );
-    let mut editor = start_and_hold_edits(&example);
-    editor.edit(MODULE, &[([1, 51, 1, 51], "v")]);
-    assert_eq!(labels(editor.complete(MODULE, 1, 52)), ["live"]);
+    let mut editor = start_and_pause_planning(&example);
+    editor.edit_at(MODULE, "\"li$0\"", "v");
+    assert_eq!(labels(editor.complete_at(MODULE, "\"liv$0\"")), ["live"]);
 }
 
 #[test]
-fn one_stack_checks_the_edit_and_other_findings_move() {
+fn draft_reports_the_new_finding_and_shifts_existing_ones() {
     let example = workspace(16);
     let shared = formatdoc! {r#"
         resource "aws_sqs_queue" "shared" {{
@@ -163,12 +173,9 @@ fn one_stack_checks_the_edit_and_other_findings_move() {
         }}
     "#, TAGS[1]};
     example.write(MODULE, format!("{QUEUE}{shared}"));
-    let mut editor = start_and_hold_edits(&example);
+    let mut editor = start_and_pause_planning(&example);
     assert_eq!(editor.problems(MODULE), ["7 hint duplicate-identity"]);
-    editor.edit(
-        MODULE,
-        &[([0, 0, 6, 0], &format!("# é\n{}", with_realm("a b")))],
-    );
+    editor.replace(MODULE, QUEUE, &format!("# é\n{}", with_realm("a b")));
     assert_eq!(editor.diagnostics(MODULE).version, Some(2));
     assert_eq!(
         editor.problems(MODULE),
@@ -177,9 +184,11 @@ fn one_stack_checks_the_edit_and_other_findings_move() {
 }
 
 #[test]
-fn the_first_findings_need_only_the_states_of_the_open_stacks() {
+fn first_findings_load_only_the_state_of_open_stacks() {
     let example = workspace(30);
     let state = r#"{"version": 4, "serial": 1, "lineage": "x", "resources": []}"#;
+    // Half of the stacks have local state, and the other half cached state. `s1` and `s2` also have
+    // a second Terraform workspace, which makes 32 state files in all.
     for stack in 0..15 {
         example.write(&format!("s{}/terraform.tfstate", 2 * stack), state);
         example.write(&format!(".gantrycd/state/s{}.json", 2 * stack + 1), state);
@@ -192,9 +201,10 @@ fn the_first_findings_need_only_the_states_of_the_open_stacks() {
         .hold(Hold::Git)
         .start();
     editor.advance(Duration::from_millis(50));
+    // The second column is the running total of state files loaded.
     for (file, states) in [(STACK, 1), ("s1/main.tf", 3), ("s2/main.tf", 5)] {
         editor.open(file);
-        editor.edit(file, &[([0, 0, 6, 0], &with_realm("a b"))]);
+        editor.replace(file, QUEUE, &with_realm("a b"));
         assert_eq!(editor.problems(file), ["2 error malformed-realm"]);
         assert_eq!(editor.count_work("loaded states"), states);
     }
@@ -206,7 +216,8 @@ fn the_first_findings_need_only_the_states_of_the_open_stacks() {
 #[test]
 fn a_malformed_realm_in_a_module_does_not_wait_for_the_first_analysis() {
     let example = workspace(300);
-    // Another caller might pass this map to a type that takes tags.
+    // This adds a second finding, which has to wait for the full analysis: another caller might
+    // pass the same map to a type that supports tags.
     let route = format!(
         "resource \"aws_route\" \"r\" {{ tags = {{ \"{}\" = \"a\" }} }}\n",
         TAGS[0]

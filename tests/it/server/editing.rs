@@ -1,4 +1,5 @@
-//! Tests in which an editor opens, edits and closes files in the example workspace.
+//! Tests in which an editor opens, edits and closes files in a copy of `tests/example`, and the
+//! helpers that those tests share.
 
 mod diagnostics;
 mod disk;
@@ -10,11 +11,11 @@ mod messages;
 mod settings;
 
 use gantrycd_support::example::Example;
-use gantrycd_support::test_editor::{EditorBuilder, FileEvents, TestEditor, format_range};
+use gantrycd_support::test_editor::{EditorBuilder, FileEvents, TestEditor};
 use serde_json::{Value, json};
 
-/// All diagnostics of the example by file, each with its related locations.
-const EXAMPLE: &str = "\
+/// The diagnostics of the unmodified example, in the format of `TestEditor::format_diagnostics`.
+const EXAMPLE_DIAGNOSTICS: &str = "\
 emulators/alice/main.tf
   error duplicate-identity 5:0-5:30
     emulators/bob/main.tf 5:0-5:30
@@ -38,15 +39,20 @@ live/legacy/main.tf
 ";
 
 const MAIN: &str = "emulators/alice/main.tf";
+/// The header of the resource in [`MAIN`] that is reported as a duplicate.
+const KMS_ALIAS: &str = r#"resource "aws_kms_alias" "app""#;
+/// A cursor inside [`KMS_ALIAS`].
+const IN_KMS_ALIAS: &str = r#"res$0ource "aws_kms_alias""#;
 const WORKERS: &str = "emulators/alice/workers.tf";
-const LEGACY: &str = "live/legacy/terraform.tfstate";
+const LEGACY_STATE: &str = "live/legacy/terraform.tfstate";
 const UPLOADS: &str = "arn:aws:s3:::example-shop-uploads-eu-west-1";
-const COMMENT: &str = "# gantrycd:resource-identity: ignore=true\n";
+const IGNORE_COMMENT: &str = "# gantrycd:resource-identity: ignore=true\n";
 
 /// The files of the two stacks that manage [`UPLOADS`].
 const UPLOADS_FILES: [&str; 2] = ["live/account/storage.tf", "live/legacy/main.tf"];
 
-/// The capabilities of a modern client.
+/// The capabilities of a client that supports UTF-8 positions, versioned edits and the optional
+/// parts of a diagnostic.
 fn modern_capabilities() -> Value {
     json!({
         "general": { "positionEncodings": ["utf-8", "utf-16"] },
@@ -66,7 +72,7 @@ fn modern_editor(example: &Example) -> EditorBuilder {
     TestEditor::builder(example.root()).capabilities(modern_capabilities())
 }
 
-/// Starts an editor on a copy of the example, and takes the messages of the start.
+/// Starts an editor on a copy of the example, and discards the startup messages.
 fn start(capabilities: Value) -> (Example, TestEditor) {
     let example = Example::copy();
     let mut editor = TestEditor::builder(example.root())
@@ -82,16 +88,19 @@ fn start_watching(file_events: FileEvents) -> (Example, TestEditor) {
     (example, editor)
 }
 
-/// The part of [`EXAMPLE`] about one file.
+/// Returns the part of [`EXAMPLE_DIAGNOSTICS`] that belongs to one file.
 fn expected_diagnostics(file: &str) -> String {
-    let lines = EXAMPLE.lines().skip_while(|it| *it != file).skip(1);
+    let lines = EXAMPLE_DIAGNOSTICS
+        .lines()
+        .skip_while(|it| *it != file)
+        .skip(1);
     let lines = lines.take_while(|it| it.starts_with(' '));
     lines.map(|it| format!("{it}\n")).collect()
 }
 
-/// [`EXAMPLE`] without these files.
-fn example_without(files: &[&str]) -> String {
-    EXAMPLE
+/// Returns [`EXAMPLE_DIAGNOSTICS`] without the diagnostics of these files.
+fn example_diagnostics_without(files: &[&str]) -> String {
+    EXAMPLE_DIAGNOSTICS
         .lines()
         .filter(|line| !line.starts_with(' ') && !files.contains(line))
         .map(|file| format!("{file}\n{}", expected_diagnostics(file)))
@@ -103,7 +112,8 @@ fn titles(actions: &[Value]) -> Vec<&str> {
     titles.collect()
 }
 
-/// A state with one resource.
+/// Builds a state file with one AWS resource, from the JSON members that give its address and those
+/// that give its attributes.
 fn state(resource: &str, attributes: &str) -> String {
     let provider = r#""provider": "provider[\"registry.terraform.io/hashicorp/aws\"]""#;
     let instances = format!(r#""instances": [{{"attributes": {{{attributes}}}}}]"#);
@@ -111,15 +121,15 @@ fn state(resource: &str, attributes: &str) -> String {
     format!(r#"{{"version": 4, "serial": 1, "lineage": "l", "resources": [{resource}]}}"#)
 }
 
-/// The text of a hover and its range. The age of the state is left out, because it depends on the
-/// speed of the test.
-fn read_hover(editor: &mut TestEditor, file: &str, line: u32, character: u32) -> (String, String) {
+/// Returns the text and range of the hover at a snippet. The age of the state is removed from the
+/// text, because it depends on how fast the test runs.
+fn read_hover(editor: &mut TestEditor, file: &str, snippet: &str) -> (String, Value) {
     let (text, at) = editor
-        .hover(file, line, character)
-        .unwrap_or_else(|| panic!("{file}:{line}:{character} has no hover"));
+        .hover_at(file, snippet)
+        .unwrap_or_else(|| panic!("no hover at {snippet:?} in {file}"));
     let text = match text.split_once(", cached ") {
         Some((before, age)) => [before, age.split_once(" ago").unwrap().1].concat(),
         None => text,
     };
-    (text, format_range(&at))
+    (text, at)
 }

@@ -8,7 +8,7 @@ use indoc::formatdoc;
 const OPENED: &str = "s0/main.tf";
 
 #[test]
-fn every_stack_gets_its_findings() {
+fn every_stack_is_diagnosed_when_the_open_file_is_analyzed_first() {
     let example = Example::empty();
     let tags = |id: &str, realm: &str| {
         formatdoc! {r#"
@@ -20,10 +20,12 @@ fn every_stack_gets_its_findings() {
             }}
         "#}
     };
+    // The opened stack has a malformed realm, and the other two are duplicates of each other.
     example.write(OPENED, tags("own", "a b"));
     for stack in [1, 2] {
         example.write(&format!("s{stack}/main.tf"), tags("shared", "live"));
     }
+    // Add enough files for the workspace to count as large.
     for file in 0..1000 {
         example.write(&format!("s1/part_{file}.tf"), "");
     }

@@ -1,16 +1,24 @@
-//! Tests for navigating between stacks with definitions, references, document links, code lenses
-//! and symbols.
+//! Tests for navigating between the stacks of `tests/example` with definitions, references,
+//! document links, code lenses and symbols. `$0` marks a position in a snippet of a file, and
+//! ranges such as `6:0-6:41` are zero-based, as in LSP.
 
 use gantrycd_support::example::Example;
-use gantrycd_support::test_editor::{Hold, TestEditor, format_range, range, uri};
+use gantrycd_support::test_editor::{
+    Hold, TestEditor, WHOLE_FILE, error_code, format_range, range, uri,
+};
 use indoc::formatdoc;
 use serde_json::{Value, json};
 
 /// The number of files with diagnostics in the example.
 const FILES: usize = 6;
 
+/// The file with the data source that reads the certificate, and that block's header.
 const DATA: &str = "live/web/data.tf";
+const DATA_HEADER: &str = r#"data "aws_acm_certificate" "wildcard""#;
+/// The file with the resource that manages the certificate, and that block's header.
 const OWNER: &str = "live/account/dns.tf";
+const OWNER_HEADER: &str = r#"resource "aws_acm_certificate" "wildcard""#;
+const IGNORE_COMMENT: &str = "# gantrycd:resource-identity: ignore=true\n";
 const CERTIFICATE: &str =
     "arn:aws:acm:eu-west-1:111122223333:certificate/06298432-e806-4b29-a222-3bcc23aa9504";
 
@@ -41,12 +49,12 @@ fn start(capabilities: Value, settings: Value) -> (Example, TestEditor) {
 const LENSES: &str = "workspace/codeLens/refresh";
 const HINTS: &str = "workspace/inlayHint/refresh";
 
-/// Takes the requests to reload lenses and hints.
+/// Counts the requests to refresh code lenses and inlay hints, in that order, since the last call.
 fn count_refreshes(editor: &mut TestEditor) -> [usize; 2] {
     [LENSES, HINTS].map(|method| editor.take(method).len())
 }
 
-/// Locations as `file range`.
+/// Formats each LSP location as `FILE RANGE`.
 fn format_locations(example: &Example, locations: &Value) -> Vec<String> {
     let locations = locations.as_array().into_iter().flatten();
     let format_location = |it: &Value| {
@@ -65,9 +73,10 @@ fn relative_path(example: &Example, uri_of: &Value) -> String {
 // ------------------------------------------------------------------------------------------------
 // Definition and references
 
-/// Asks at once, so the server itself must wait for the analysis of the last edit.
-fn request_definition(editor: &mut TestEditor, file: &str, line: u32, character: u32) -> Value {
-    let params = editor.position_params(file, line, character);
+/// Requests the definition at a snippet without waiting for the server first, so that the server
+/// itself has to wait for its analysis of the last edit.
+fn request_definition(editor: &mut TestEditor, file: &str, snippet: &str) -> Value {
+    let params = editor.params_at(file, snippet);
     let id = editor.send_request("textDocument/definition", params);
     editor.answer(id).unwrap()
 }
@@ -76,17 +85,18 @@ fn request_definition(editor: &mut TestEditor, file: &str, line: u32, character:
 fn the_definition_of_a_data_source_is_the_resource_in_another_stack() {
     let (example, mut editor) = start(modern_capabilities(), json!(null));
     editor.open(DATA);
-    let answer = request_definition(&mut editor, DATA, 1, 10);
+    let answer = request_definition(&mut editor, DATA, r#"data "aws_$0acm"#);
     let link = json!([{
-        "originSelectionRange": range([1, 0, 1, 37]),
+        "originSelectionRange": editor.range_at(DATA, DATA_HEADER),
         "targetUri": uri(&example.path(OWNER)),
+        // The whole resource block.
         "targetRange": range([6, 0, 17, 1]),
-        "targetSelectionRange": range([6, 0, 6, 41]),
+        "targetSelectionRange": editor.range_at(OWNER, OWNER_HEADER),
     }]);
     assert_eq!(answer, link);
-    let nowhere = request_definition(&mut editor, DATA, 1, 39);
+    let nowhere = request_definition(&mut editor, DATA, r#""wildcard" {$0"#);
     assert_eq!(nowhere, json!(null));
-    let unmanaged = request_definition(&mut editor, DATA, 12, 3);
+    let unmanaged = request_definition(&mut editor, DATA, r#"dat$0a "aws_vpc""#);
     assert_eq!(unmanaged, json!(null), "no stack manages the network");
     editor.finish();
 }
@@ -94,8 +104,8 @@ fn the_definition_of_a_data_source_is_the_resource_in_another_stack() {
 #[test]
 fn definitions_are_plain_locations_if_the_client_has_no_links() {
     let (example, mut editor) = start(json!({}), json!(null));
-    // for a file that is not open
-    let answer = request_definition(&mut editor, DATA, 1, 0);
+    // This also works in a file that isn't open.
+    let answer = request_definition(&mut editor, DATA, DATA_HEADER);
     assert_eq!(
         format_locations(&example, &answer),
         [format!("{OWNER} 6:0-6:41")]
@@ -104,10 +114,10 @@ fn definitions_are_plain_locations_if_the_client_has_no_links() {
 }
 
 #[test]
-fn references_are_readers_users_and_duplicates() {
+fn references_list_data_sources_consumers_and_duplicates() {
     let (example, mut editor) = start(json!({}), json!(null));
-    let mut ask = |file: &str, line: u32, declaration: bool| {
-        let mut params = editor.position_params(file, line, 3);
+    let mut ask = |file: &str, snippet: &str, declaration: bool| {
+        let mut params = editor.params_at(file, snippet);
         params["context"] = json!({ "includeDeclaration": declaration });
         let answer = editor.request("textDocument/references", params);
         format_locations(&example, &answer)
@@ -115,15 +125,20 @@ fn references_are_readers_users_and_duplicates() {
     let reader = format!("{DATA} 1:0-1:37");
     let owner = format!("{OWNER} 6:0-6:41");
     let user = "live/web/loadbalancer.tf 23:0-23:34";
-    assert_eq!(ask(OWNER, 6, false), [&reader, user]);
-    assert_eq!(ask(OWNER, 6, true), [&owner, &reader, user]);
+    assert_eq!(ask(OWNER, OWNER_HEADER, false), [&reader, user]);
+    assert_eq!(ask(OWNER, OWNER_HEADER, true), [&owner, &reader, user]);
     let duplicate = "live/legacy/main.tf 3:0-3:43";
-    assert_eq!(ask("live/account/storage.tf", 1, false), [duplicate]);
-    assert_eq!(ask("live/legacy/main.tf", 20, true), [""; 0], "it opts out");
+    assert_eq!(
+        ask("live/account/storage.tf", "res$0ource", false),
+        [duplicate]
+    );
+    let opted_out = ask("live/legacy/main.tf", "# g$0antrycd:", true);
+    assert_eq!(opted_out, [""; 0]);
     editor.finish();
 }
 
-/// Also with Windows line ends and positions in UTF-16 units.
+/// The edits add a byte order mark, Windows line endings and non-ASCII comments. The expected
+/// ranges are spelled out to verify that they count UTF-16 code units.
 #[test]
 fn definitions_follow_unsaved_changes_in_both_stacks() {
     let (example, mut editor) = start(modern_capabilities(), json!(null));
@@ -132,8 +147,8 @@ fn definitions_follow_unsaved_changes_in_both_stacks() {
     let moved = text.replace(header, &format!("/* 🌍é */ {header}"));
     editor.open_with(OWNER, &format!("\u{feff}# é\r\n{moved}"));
     editor.open(DATA);
-    editor.edit(DATA, &[([1, 0, 1, 0], "/* 🌍 */ ")]);
-    let answer = request_definition(&mut editor, DATA, 1, 9);
+    editor.edit_at(DATA, "$0data ", "/* 🌍 */ ");
+    let answer = request_definition(&mut editor, DATA, DATA_HEADER);
     let link = json!([{
         "originSelectionRange": range([1, 9, 1, 46]),
         "targetUri": uri(&example.path(OWNER)),
@@ -142,17 +157,16 @@ fn definitions_follow_unsaved_changes_in_both_stacks() {
     }]);
     assert_eq!(answer, link);
 
-    // an unsaved ignore comment in either stack removes the dependency
-    let ignore = "# gantrycd:resource-identity: ignore=true\n";
-    editor.edit(DATA, &[([1, 0, 1, 0], ignore)]);
-    let answer = request_definition(&mut editor, DATA, 2, 9);
+    // An unsaved ignore comment in either stack removes the dependency.
+    editor.edit_at(DATA, "$0/* 🌍", IGNORE_COMMENT);
+    let answer = request_definition(&mut editor, DATA, DATA_HEADER);
     assert_eq!(answer, json!(null));
-    editor.edit(DATA, &[([1, 0, 2, 0], "")]);
-    editor.edit(OWNER, &[([7, 0, 7, 0], ignore)]);
-    let answer = request_definition(&mut editor, DATA, 1, 9);
+    editor.replace(DATA, IGNORE_COMMENT, "");
+    editor.edit_at(OWNER, "$0/* 🌍", IGNORE_COMMENT);
+    let answer = request_definition(&mut editor, DATA, DATA_HEADER);
     assert_eq!(answer, json!(null));
-    editor.edit(OWNER, &[([7, 0, 8, 0], "")]);
-    let answer = request_definition(&mut editor, DATA, 1, 9);
+    editor.replace(OWNER, IGNORE_COMMENT, "");
+    let answer = request_definition(&mut editor, DATA, DATA_HEADER);
     assert_eq!(answer, link);
     assert_eq!(count_refreshes(&mut editor), [4, 4], "one for each pause");
     editor.close(OWNER);
@@ -174,12 +188,12 @@ fn an_arn_in_a_file_links_to_the_resource() {
         editor.document_params("live/web/notes.tf"),
     );
     let link = json!([{
-        "range": range([0, 4, 0, 4 + CERTIFICATE.len() as u32]),
+        "range": editor.range_at("live/web/notes.tf", CERTIFICATE),
         "target": format!("{}#L7", uri(&example.path(OWNER))),
         "tooltip": "Managed by `aws_acm_certificate.wildcard` in stack `live/account`",
     }]);
     assert_eq!(links, link);
-    let answer = request_definition(&mut editor, "live/web/notes.tf", 0, 9);
+    let answer = request_definition(&mut editor, "live/web/notes.tf", "arn:a$0ws");
     assert_eq!(
         format_locations(&example, &answer),
         [format!("{OWNER} 6:0-6:41")]
@@ -193,16 +207,17 @@ fn an_arn_in_a_file_links_to_the_resource() {
 #[test]
 fn the_call_hierarchy_shows_which_stacks_read_each_other() {
     let (example, mut editor) = start(json!({}), json!(null));
-    let prepared = |editor: &mut TestEditor, file: &str, line: u32| {
-        let position = editor.position_params(file, line, 0);
+    let prepared = |editor: &mut TestEditor, file: &str, snippet: &str| {
+        let position = editor.params_at(file, snippet);
         let items = editor.request("textDocument/prepareCallHierarchy", position);
         items.as_array().cloned().unwrap_or_default()
     };
-    let item = &prepared(&mut editor, OWNER, 6)[0];
+    let item = &prepared(&mut editor, OWNER, OWNER_HEADER)[0];
     assert_eq!(item["name"], "live/account");
     assert_eq!(item["kind"], 2, "a module");
-    assert_eq!(item["selectionRange"], range([6, 0, 6, 41]));
+    assert_eq!(item["selectionRange"], editor.range_at(OWNER, OWNER_HEADER));
     let incoming = editor.request("callHierarchy/incomingCalls", json!({ "item": item }));
+    // Formats each call as the other stack's name and file, then the ranges of the data sources.
     let calls = |calls: &Value, other: &str| -> Vec<String> {
         let call = |it: &Value| {
             let spans = it["fromRanges"]
@@ -226,7 +241,7 @@ fn the_call_hierarchy_shows_which_stacks_read_each_other() {
         ]
     );
 
-    // the opposite direction
+    // The outgoing calls of the reading stack lead back to the owner.
     let item = json!({ "item": incoming[1]["from"] });
     let outgoing = editor.request("callHierarchy/outgoingCalls", item);
     assert_eq!(
@@ -234,13 +249,13 @@ fn the_call_hierarchy_shows_which_stacks_read_each_other() {
         ["live/account live/account/dns.tf 1:0-1:37 7:0-7:32"]
     );
     assert_eq!(
-        prepared(&mut editor, OWNER, 8),
+        prepared(&mut editor, OWNER, "$0  validation_method"),
         [json!(null); 0],
-        "no header"
+        "not on a block header"
     );
 
-    // a stack that no longer exists has no calls
-    let mut gone = prepared(&mut editor, OWNER, 6).remove(0);
+    // A stack that no longer exists has no calls.
+    let mut gone = prepared(&mut editor, OWNER, OWNER_HEADER).remove(0);
     gone["data"]["stack"] = json!("live/gone");
     let calls = editor.request("callHierarchy/incomingCalls", json!({ "item": gone }));
     assert_eq!(calls, json!(null));
@@ -250,7 +265,7 @@ fn the_call_hierarchy_shows_which_stacks_read_each_other() {
 // ------------------------------------------------------------------------------------------------
 // Code lenses and inlay hints
 
-/// The resolved lenses of a file as `range: title -> locations`.
+/// Resolves a file's code lenses, and formats each as `RANGE: TITLE -> LOCATIONS`.
 fn lenses(editor: &mut TestEditor, example: &Example, file: &str) -> Vec<String> {
     let lenses = editor.request("textDocument/codeLens", editor.document_params(file));
     let lenses = lenses.as_array().cloned().unwrap_or_default();
@@ -309,25 +324,25 @@ fn a_lens_is_refused_after_the_text_changed() {
     let (_example, mut editor) = start(json!({}), json!(null));
     editor.open(OWNER);
     let all = editor.request("textDocument/codeLens", editor.document_params(OWNER));
-    editor.edit(OWNER, &[([0, 0, 0, 0], "\n")]);
-    const CONTENT_MODIFIED: i64 = -32801;
+    editor.prepend(OWNER, "\n");
     assert_eq!(
         editor
             .try_request("codeLens/resolve", all[0].clone())
             .unwrap_err()["code"],
-        CONTENT_MODIFIED
+        error_code::CONTENT_MODIFIED
     );
     let broken = json!({ "range": range([0, 0, 0, 1]), "data": { "uri": 7 } });
     assert_eq!(
         editor.try_request("codeLens/resolve", broken).unwrap_err()["code"],
-        CONTENT_MODIFIED
+        error_code::CONTENT_MODIFIED
     );
     editor.finish();
 }
 
+/// Formats each inlay hint in a file as `LINE:CHARACTER LABEL`.
 fn hints(editor: &mut TestEditor, file: &str) -> Vec<String> {
     let mut params = editor.document_params(file);
-    params["range"] = range([0, 0, 1000, 0]);
+    params["range"] = range(WHOLE_FILE);
     let hints = editor.request("textDocument/inlayHint", params);
     let hints = hints.as_array().cloned().unwrap_or_default();
     let hint = |it: &Value| {
@@ -355,7 +370,7 @@ fn inlay_hints_are_off_by_default() {
 }
 
 #[test]
-fn harm_replaces_the_lens_of_its_block() {
+fn breaking_change_replaces_the_usual_code_lens_of_its_block() {
     let (example, file) = (Example::copy(), "live/web/security.tf");
     let text = example.read(file);
     example.write(
@@ -370,7 +385,11 @@ fn harm_replaces_the_lens_of_its_block() {
         .unwrap()
         .iter()
         .map(|it| it["range"]["start"]["line"].as_u64().unwrap());
-    assert_eq!(Vec::from_iter(lines.filter(|line| *line < 9)), [2]);
+    // The block's only lens is on the edited line, rather than on its header.
+    let [edited_line, ..] = editor.locate(file, "New ").map(u64::from);
+    let [next_block, ..] = editor.locate(file, "ingress_rule").map(u64::from);
+    let in_block = lines.filter(|line| *line < next_block);
+    assert_eq!(Vec::from_iter(in_block), [edited_line]);
 }
 
 #[test]
@@ -386,19 +405,15 @@ fn lenses_can_be_turned_off() {
     editor.finish();
 }
 
-/// The server asks for it when the user stops typing.
 #[test]
-fn the_client_reloads_lenses_after_a_change_between_stacks() {
+fn lenses_are_refreshed_once_typing_pauses_after_a_dependency_changes() {
     let (example, mut editor) = start(
         modern_capabilities(),
         json!({ "inlayHints": { "enable": true } }),
     );
     editor.open(DATA);
     editor.hold(Hold::Pauses);
-    editor.edit(
-        DATA,
-        &[([1, 0, 1, 0], "# gantrycd:resource-identity: ignore=true\n")],
-    );
+    editor.edit_at(DATA, "$0data ", IGNORE_COMMENT);
     assert_eq!(count_refreshes(&mut editor), [0, 0]);
     editor.release(Hold::Pauses);
     assert_eq!(count_refreshes(&mut editor), [1, 1]);
@@ -409,6 +424,8 @@ fn the_client_reloads_lenses_after_a_change_between_stacks() {
 // ------------------------------------------------------------------------------------------------
 // Symbols
 
+/// Formats each matching symbol as `KIND NAME | CONTAINER | LOCATION`. The kind is LSP's
+/// `SymbolKind`: 5 (class) for a resource, and 13 (variable) for a data source.
 fn symbols(editor: &mut TestEditor, example: &Example, query: &str) -> Vec<String> {
     let symbols = editor.request("workspace/symbol", json!({ "query": query }));
     let symbol = |it: &Value| {
@@ -447,9 +464,9 @@ fn symbol_search_finds_resources_by_arn_id_and_address() {
         [""; 0]
     );
 
-    // unsaved changes move the symbol
+    // Unsaved changes move the symbol.
     editor.open(OWNER);
-    editor.edit(OWNER, &[([0, 0, 0, 0], "\n\n")]);
+    editor.prepend(OWNER, "\n\n");
     let moved = owner.replace("6:0-6:41", "8:0-8:41");
     assert_eq!(symbols(&mut editor, &example, "06298432"), [moved]);
     editor.finish();
@@ -479,14 +496,16 @@ fn symbol_search_covers_all_folders() {
 
 #[test]
 fn a_symbol_search_can_be_cancelled() {
-    const CANCELLED: i64 = -32800;
     let example = Example::copy();
     let mut editor = TestEditor::builder(example.root())
         .hold(Hold::Plans)
         .start();
     let waiting = editor.send_request("workspace/symbol", json!({ "query": "aws" }));
     editor.cancel(waiting);
-    assert_eq!(editor.answer(waiting).unwrap_err()["code"], CANCELLED);
+    assert_eq!(
+        editor.answer(waiting).unwrap_err()["code"],
+        error_code::REQUEST_CANCELLED
+    );
 
     editor.release(Hold::Plans);
     let answered = editor.send_request("workspace/symbol", json!({ "query": "aws" }));

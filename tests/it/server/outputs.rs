@@ -2,7 +2,7 @@
 //! read.
 
 use gantrycd_support::example::Example;
-use gantrycd_support::test_editor::{TestEditor, range, uri};
+use gantrycd_support::test_editor::TestEditor;
 use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
 
@@ -11,8 +11,8 @@ use crate::cli;
 const OUTPUTS: &str = "net/outputs.tf";
 const READER: &str = "app/main.tf";
 
+/// Configuration that makes the outputs of stack `net` available as `local.net`.
 const SOURCE: &str = indoc! {r#"
-
     terraform {
       backend "local" {}
     }
@@ -23,7 +23,8 @@ const SOURCE: &str = indoc! {r#"
     locals { net = data.terraform_remote_state.net.outputs }
 "#};
 
-/// `app` needs the output `vpc` of `net`, and `web` reads it with a fallback.
+/// Creates three stacks: `net` has the outputs `vpc` and `unread`, `app` needs `vpc`, and `web`
+/// reads it with a fallback.
 fn workspace() -> Example {
     let example = Example::empty();
     example.write(
@@ -49,58 +50,55 @@ fn workspace() -> Example {
 }
 
 #[test]
-fn an_output_has_a_lens_and_references() {
+fn output_lens_and_references_lead_to_the_stacks_that_read_it() {
     let example = workspace();
     let mut editor = TestEditor::start(example.root());
     editor.open(OUTPUTS);
     editor.open(READER);
     let reads = json!([
-        { "uri": uri(&example.path(READER)), "range": range([0, 23, 0, 26]) },
-        { "uri": uri(&example.path("web/main.tf")), "range": range([0, 28, 0, 31]) },
+        { "uri": editor.uri(READER), "range": editor.range_at(READER, "vpc") },
+        { "uri": editor.uri("web/main.tf"), "range": editor.range_at("web/main.tf", "vpc") },
     ]);
     let document = editor.document_params(OUTPUTS);
     let lenses = editor.request("textDocument/codeLens", document);
     assert_eq!(lenses.as_array().unwrap().len(), 1);
     let lens = editor.request("codeLens/resolve", lenses[0].clone());
-    assert_eq!(lens["range"], range([1, 0, 1, 12]));
+    assert_eq!(lens["range"], editor.range_at(OUTPUTS, r#"output "vpc""#));
     assert_eq!(lens["command"]["title"], "read by 2 stacks");
     assert_eq!(lens["command"]["arguments"][2], reads);
-    for (file, line, character) in [(OUTPUTS, 1, 9), (READER, 0, 24)] {
-        let params = json!({
-            "textDocument": { "uri": uri(&example.path(file)) },
-            "position": { "line": line, "character": character },
-            "context": { "includeDeclaration": false },
-        });
+    for file in [OUTPUTS, READER] {
+        let mut params = editor.params_at(file, "v$0pc");
+        params["context"] = json!({ "includeDeclaration": false });
         assert_eq!(editor.request("textDocument/references", params), reads);
     }
 }
 
 #[test]
-fn the_outputs_of_the_owner_are_completed() {
+fn output_names_of_the_upstream_stack_are_completed() {
     let example = workspace();
     let mut editor = TestEditor::start(example.root());
     for (value, is_completed) in [
-        ("data.terraform_remote_state.net.outputs.|", true),
-        ("local.alias.|", true),
-        ("local.net.v|p", true),
-        (r#"local.net["|"]"#, true),
-        (r#"lookup(local.net, "|", 1)"#, true),
-        ("\"a-${local.net.|}\"", true),
-        ("[for net in [local.net] : net.|]", true),
-        ("upper(local.net.|", true),
-        ("[\"a-${local.net.|", true),
-        ("local.net.vpc.|", false),
-        ("local.|", false),
-        ("1 # local.net.|", false),
+        ("data.terraform_remote_state.net.outputs.$0", true),
+        ("local.alias.$0", true),
+        ("local.net.v$0p", true),
+        (r#"local.net["$0"]"#, true),
+        (r#"lookup(local.net, "$0", 1)"#, true),
+        ("\"a-${local.net.$0}\"", true),
+        ("[for net in [local.net] : net.$0]", true),
+        ("upper(local.net.$0", true),
+        ("[\"a-${local.net.$0", true),
+        ("local.net.vpc.$0", false),
+        ("local.$0", false),
+        ("1 # local.net.$0", false),
     ] {
         let text = formatdoc! {"
             locals {{
               a = {}
               alias = local.net
             }}
-        ", value.replace('|', "")};
+        ", value.replace("$0", "")};
         editor.open_with(READER, &text);
-        let found = editor.complete(READER, 1, 6 + value.find('|').unwrap() as u32);
+        let found = editor.complete_at(READER, value);
         editor.close(READER);
         let items = found["items"].as_array().into_iter().flatten();
         let labels: Vec<_> = items.map(|item| &item["label"]).collect();
@@ -113,7 +111,7 @@ fn the_outputs_of_the_owner_are_completed() {
     }
 }
 
-/// The diagnostics of a file, which must have `COUNT` of them.
+/// Returns a file's diagnostics, asserting that there are exactly `COUNT`.
 #[track_caller]
 fn expect_diagnostics<const COUNT: usize>(editor: &mut TestEditor, file: &str) -> [Value; COUNT] {
     editor.diagnostics(file).list.clone().try_into().unwrap()
@@ -130,7 +128,7 @@ fn a_renamed_output_is_marked_in_its_file_and_a_fix_updates_the_readers() {
         }
         let mut editor = TestEditor::start(example.root());
         editor.open(OUTPUTS);
-        editor.edit(OUTPUTS, &[([1, 8, 1, 11], "network")]);
+        editor.replace(OUTPUTS, "vpc", "network");
         let [found] = expect_diagnostics(&mut editor, OUTPUTS);
         assert_eq!(found["code"], code);
         assert_eq!(found["range"]["start"]["line"], 1);
@@ -141,27 +139,33 @@ fn a_renamed_output_is_marked_in_its_file_and_a_fix_updates_the_readers() {
                 .contains("breaks stack `app` by removing the output `vpc`")
         );
         let [in_reader] = expect_diagnostics(&mut editor, READER);
-        assert_eq!(in_reader["range"], range([0, 23, 0, 26]));
+        let [in_app, in_web] = [READER, "web/main.tf"].map(|file| editor.range_at(file, "vpc"));
+        assert_eq!(in_reader["range"], in_app);
 
-        let fix = &editor.code_actions(OUTPUTS, [1, 15, 1, 15], None)[0];
+        let fix = &editor.code_actions_at(OUTPUTS, "network$0")[0];
         assert_eq!(
             fix["title"],
             "Update references from `vpc` to `network` (apply stack `net` first)"
         );
         let edits = json!({
-            uri(&example.path(READER)): [{ "range": range([0, 23, 0, 26]), "newText": "network" }],
-            uri(&example.path("web/main.tf")): [{ "range": range([0, 28, 0, 31]), "newText": "network" }],
+            editor.uri(READER): [{ "range": in_app, "newText": "network" }],
+            editor.uri("web/main.tf"): [{ "range": in_web, "newText": "network" }],
         });
         assert_eq!(fix["edit"]["changes"], edits);
         editor.open_with(READER, "locals { a = local.net.network }\n");
-        // Only a state shows that the new output is not applied yet.
+        // Without state, the server can't know that the new output hasn't been applied yet.
         let note = has_state.then_some("1 information apply-order");
         assert_eq!(editor.problems(READER), note.as_slice());
-        assert!(editor.code_actions(OUTPUTS, [1, 0, 1, 15], None).is_empty());
+        assert!(
+            editor
+                .code_actions_at(OUTPUTS, r#"output "network"#)
+                .is_empty()
+        );
     }
 }
 
-/// The units `dev/net` and `prod/net` share the module `net`. Each has a reader of `output`.
+/// Creates the Terragrunt units `dev/net` and `prod/net`, which share the module `net`. Each has a
+/// sibling unit `app` that reads the output named `output`.
 fn units_with_one_module(output: &str) -> Example {
     let example = Example::empty();
     example.write(OUTPUTS, "output \"vpc\" { value = 1 }\n");
@@ -185,14 +189,14 @@ fn a_renamed_output_of_a_shared_module_has_one_diagnostic_and_one_fix() {
     let example = units_with_one_module("vpc");
     let mut editor = TestEditor::start(example.root());
     editor.open(OUTPUTS);
-    editor.edit(OUTPUTS, &[([0, 8, 0, 11], "network")]);
+    editor.replace(OUTPUTS, "vpc", "network");
     let [found] = expect_diagnostics(&mut editor, OUTPUTS);
     let lines = Vec::from_iter(found["message"].as_str().unwrap().lines());
     let title = "The next applies in 2 stacks remove the output `vpc` that stacks `dev/app` and \
                  `prod/app` need";
     assert_eq!((lines[0], lines.len()), (title, 3));
 
-    let mut fixes = editor.code_actions(OUTPUTS, [0, 9, 0, 9], None);
+    let mut fixes = editor.code_actions_at(OUTPUTS, "n$0etwork");
     assert_eq!(fixes.pop().unwrap()["title"], "Fetch state");
     fixes.retain(|fix| {
         !fix["title"]
@@ -226,9 +230,9 @@ fn a_file_has_one_diagnostic_for_each_missing_output() {
         READER,
         indoc! {"
             locals {
-            a = local.net.unred
-            b = local.net.unred
-            c = local.net.zone
+              a = local.net.unred
+              b = local.net.unred
+              c = local.net.zone
             }
         "},
     );
@@ -239,12 +243,15 @@ fn a_file_has_one_diagnostic_for_each_missing_output() {
     editor.open(READER);
     let [first, second] = expect_diagnostics(&mut editor, READER);
     let further = &first["relatedInformation"][0]["location"];
-    assert_eq!(further["range"], range([2, 14, 2, 19]));
-    assert_eq!(second["range"], range([3, 14, 3, 18]));
+    assert_eq!(
+        further["range"],
+        editor.range_at(READER, "b = local.net.$0unred$0")
+    );
+    assert_eq!(second["range"], editor.range_at(READER, "zone"));
 }
 
 #[test]
-fn the_cause_of_a_diagnostic_has_the_reason_for_doubt() {
+fn diagnostic_for_a_conditionally_read_output_states_its_assumption() {
     let example = workspace();
     let state = json!({ "version": 4, "lineage": "l", "outputs": { "old": {} }, "resources": [] });
     example.write("net/terraform.tfstate", state.to_string());

@@ -1,11 +1,24 @@
-//! Tests for our LSP extensions: the workspace status, the stack tree and explanations.
+//! Tests for our LSP extensions, mostly on a copy of `tests/example`: the workspace status, the
+//! sidebar's tree of stacks, and the `gantrycd.explain` command.
 
 use gantrycd_support::example::Example;
-use gantrycd_support::test_editor::{TestEditor, range, uri};
+use gantrycd_support::test_editor::{TestEditor, error_code, uri};
 use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
 
 const LEGACY: &str = "live/legacy/main.tf";
+
+/// The block in [`LEGACY`] for a bucket that stack `live/account` also manages.
+const BUCKET: &str = indoc! {r#"
+    resource "aws_s3_bucket" "customer_uploads" {
+      bucket = "example-shop-uploads-eu-west-1"
+
+      tags = {
+        Name = "customer-uploads"
+      }
+    }
+"#};
+const IGNORE_COMMENT: &str = "# gantrycd:resource-identity: ignore=true\n";
 
 /// The number of files with diagnostics in the example.
 const FILES: usize = 6;
@@ -25,13 +38,14 @@ fn start(capabilities: Value) -> (Example, TestEditor) {
     (example, editor)
 }
 
+/// Returns the children of the tree node with this ID, or the top-level nodes for `None`.
 fn request_tree(editor: &mut TestEditor, node: Option<&Value>) -> Vec<Value> {
     let params = node.map_or_else(|| json!({}), |it| json!({ "node": it }));
     let items = editor.request("gantrycd/tree", params);
     items.as_array().unwrap().clone()
 }
 
-/// The child of a node with this label.
+/// Returns the child of `node` that has this label.
 fn find_node(editor: &mut TestEditor, node: Option<&Value>, label: &str) -> Value {
     let items = request_tree(editor, node);
     let found = items.iter().find(|it| it["label"] == label);
@@ -44,7 +58,7 @@ fn find_node(editor: &mut TestEditor, node: Option<&Value>, label: &str) -> Valu
 // The status
 
 #[test]
-fn the_status_has_the_number_of_stacks_and_findings() {
+fn status_reports_the_number_of_stacks_and_findings() {
     let (example, mut editor) = start(status_capabilities());
     let mut status = editor.status();
     let oldest = ["live/web", "live/account", "emulators/bob"].map(|it| {
@@ -54,8 +68,9 @@ fn the_status_has_the_number_of_stacks_and_findings() {
         since.as_secs()
     });
     let state = status["oldestState"].take().as_u64().unwrap();
-    // the test wrote all states at nearly the same time
+    // All state files were copied at nearly the same time, so any of them may be the oldest.
     assert!(oldest.iter().any(|it| it.abs_diff(state) <= 5), "{state}");
+    // `take` leaves null in the fields that can't be compared exactly.
     status["tree"].take();
     let gaps = status["coverage"]["gaps"].take();
     assert_eq!(
@@ -75,7 +90,7 @@ fn the_status_has_the_number_of_stacks_and_findings() {
 }
 
 #[test]
-fn clients_that_do_not_show_the_status_do_not_get_it() {
+fn status_is_only_sent_to_clients_that_ask_for_it() {
     let (_example, mut editor) = start(json!({ "experimental": { "gantrycd": {} } }));
     assert_eq!(editor.status(), Value::Null);
     editor.finish();
@@ -87,10 +102,7 @@ fn edits_and_changed_files_update_the_status() {
     let before = editor.status();
     assert_eq!(before["errors"], 5);
     editor.open(LEGACY);
-    editor.edit(
-        LEGACY,
-        &[([3, 0, 3, 0], "# gantrycd:resource-identity: ignore=true\n")],
-    );
+    editor.edit_at(LEGACY, "$0resource ", IGNORE_COMMENT);
     let after = editor.status();
     assert_eq!(after["errors"], 3);
     assert_eq!(after["duplicates"], 1);
@@ -107,11 +119,11 @@ fn edits_and_changed_files_update_the_status() {
 }
 
 #[test]
-fn the_status_and_the_tree_name_the_harm_first() {
+fn breaking_change_is_shown_in_the_status_and_at_the_top_of_the_tree() {
     let (_example, mut editor) = start(status_capabilities());
     assert_eq!(editor.status()["errors"], 5);
     editor.open(LEGACY);
-    editor.edit(LEGACY, &[([3, 0, 10, 0], "")]);
+    editor.replace(LEGACY, BUCKET, "");
     assert_eq!(editor.status()["harm"], "1 deletion");
     let first = &request_tree(&mut editor, None)[0];
     assert_eq!(
@@ -134,13 +146,13 @@ fn the_status_and_the_tree_name_the_harm_first() {
           }
         }
     "};
-    editor.edit(LEGACY, &[([3, 0, 3, 0], forget)]);
+    editor.edit_at(LEGACY, "$0\nresource ", forget);
     assert_eq!(editor.status().get("harm"), None);
     assert_eq!(request_tree(&mut editor, None)[0]["kind"], "duplicates");
 }
 
 #[test]
-fn files_without_a_meaning_do_not_update_the_status() {
+fn changing_an_unrelated_file_does_not_update_the_status() {
     let (example, mut editor) = start(status_capabilities());
     assert_eq!(editor.status()["errors"], 5);
     editor.take_all();
@@ -163,6 +175,7 @@ fn the_tree_loads_each_node_on_request() {
     let bucket = find_node(&mut editor, Some(&top[0]["id"]), "aws_s3_bucket");
     let claimants = request_tree(&mut editor, Some(&bucket["id"]));
     let legacy = &claimants[1];
+    let header = editor.range_at(LEGACY, r#"resource "aws_s3_bucket" "customer_uploads""#);
     assert_eq!(
         *legacy,
         json!({
@@ -172,7 +185,7 @@ fn the_tree_loads_each_node_on_request() {
             "tooltip": "`aws_s3_bucket.customer_uploads` in stack `live/legacy`\n\
                         arn:aws:s3:::example-shop-uploads-eu-west-1",
             "kind": "duplicate-resource",
-            "location": { "uri": uri(&example.path(LEGACY)), "range": range([3, 0, 3, 43]) },
+            "location": { "uri": uri(&example.path(LEGACY)), "range": header },
             "hasChildren": false,
             "isOpen": false,
         })
@@ -189,10 +202,7 @@ fn tree_nodes_keep_their_id_after_an_edit() {
     assert_eq!(request_tree(&mut editor, Some(&duplicates["id"])).len(), 1);
 
     editor.open(LEGACY);
-    editor.edit(
-        LEGACY,
-        &[([3, 0, 3, 0], "# gantrycd:resource-identity: ignore=true\n")],
-    );
+    editor.edit_at(LEGACY, "$0resource ", IGNORE_COMMENT);
     assert_eq!(
         request_tree(&mut editor, Some(&duplicates["id"])),
         [json!(null); 0]
@@ -208,7 +218,7 @@ fn tree_nodes_keep_their_id_after_an_edit() {
 }
 
 #[test]
-fn a_window_has_one_tree() {
+fn several_workspace_folders_share_one_tree() {
     let example = Example::copy();
     let mut editor = TestEditor::builder(example.root())
         .folders(&["emulators", "live"])
@@ -231,7 +241,11 @@ fn an_invalid_tree_node_is_refused() {
     let (_example, mut editor) = start(json!({}));
     for node in ["", "live/web", "{}", r#"{"root":"/","node":{"stack":1}}"#] {
         let answer = editor.try_request("gantrycd/tree", json!({ "node": node }));
-        assert_eq!(answer.unwrap_err()["code"], -32602, "{node}");
+        assert_eq!(
+            answer.unwrap_err()["code"],
+            error_code::INVALID_PARAMS,
+            "{node}"
+        );
     }
     let elsewhere = json!(r#"{"root":"/nowhere","node":"duplicates"}"#);
     assert_eq!(
@@ -249,7 +263,7 @@ fn explain_accepts_a_position_or_an_address() {
     let (example, mut editor) = start(json!({}));
     let at = json!([{
         "uri": uri(&example.path(LEGACY)),
-        "position": { "line": 4, "character": 3 },
+        "position": editor.params_at(LEGACY, "b$0ucket = ")["position"],
     }]);
     let subject = json!([{ "subject": "live/legacy/aws_s3_bucket.customer_uploads" }]);
     for asked in [at, subject] {
@@ -263,7 +277,7 @@ fn explain_accepts_a_position_or_an_address() {
         );
         assert!(text.contains("live/legacy/main.tf:4:1"), "{text}");
         assert!(text.contains("duplicate-identity"), "its findings: {text}");
-        assert!(!text.contains('\u{1b}'), "colours are for terminals");
+        assert!(!text.contains('\u{1b}'), "colors are for terminals");
     }
     editor.finish();
 }
@@ -276,6 +290,7 @@ fn explain_returns_a_reason_if_there_is_no_resource() {
         json!([{ "uri": uri(&example.path(file)), "position": position }])
     };
     let cases = [
+        // This is the blank line above the first block.
         (at(LEGACY, 2), "there is no block at live/legacy/main.tf:3"),
         (
             at("README.md", 0),
@@ -304,13 +319,17 @@ fn unknown_commands_and_invalid_arguments_are_refused() {
         ("gantrycd.explain", json!([{ "uri": "file:///x" }])),
     ] {
         let refusal = editor.execute(command, arguments.clone()).unwrap_err();
-        assert_eq!(refusal["code"], -32602, "{command} {arguments}");
+        assert_eq!(
+            refusal["code"],
+            error_code::INVALID_PARAMS,
+            "{command} {arguments}"
+        );
     }
     editor.finish();
 }
 
 #[test]
-fn a_gap_in_the_tree_has_the_fetch_that_closes_it() {
+fn unfetched_stack_in_the_tree_offers_a_fetch_if_its_backend_is_complete() {
     let complete = "bucket = \"states\"\nkey = \"a\"";
     for (arguments, mut refresh) in [(complete, json!({ "stacks": "all" })), ("", Value::Null)] {
         let example = Example::empty();

@@ -16,13 +16,22 @@ use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::{EditorBuilder, TestEditor};
 use serde_json::{Value, json};
 
-/// A file with one finding.
-const TEXT: &str = "# gantrycd:resource-identity: ignore=true\nlocals {}\n";
+/// A file with exactly one finding: the ignore comment on its first line precedes no resource.
+const TEXT_WITH_FINDING: &str = "# gantrycd:resource-identity: ignore=true\nlocals {}\n";
+/// The first line of [`TEXT_WITH_FINDING`].
 const COMMENT: &str = "# gantrycd:resource-identity: ignore=true\n";
+/// A cursor inside [`COMMENT`].
+const IN_COMMENT: &str = "# g$0antrycd:";
+/// The finding in [`TEXT_WITH_FINDING`], as the test editor formats it.
 const DIAGNOSTIC: &str = "  warning misplaced-ignore 0:2-0:41\n";
-const CODE: &str = "misplaced-ignore";
+const FINDING_CODE: &str = "misplaced-ignore";
 
-/// The capabilities of a modern client.
+/// Returns [`DIAGNOSTIC`] as it appears after this many lines were inserted above it.
+fn diagnostic_moved_down(lines: usize) -> String {
+    format!("  warning {FINDING_CODE} {lines}:2-{lines}:41\n")
+}
+
+/// The capabilities of a client that supports versioned diagnostics and edits.
 fn modern_capabilities() -> Value {
     json!({
         "textDocument": { "publishDiagnostics": { "versionSupport": true } },
@@ -34,15 +43,15 @@ fn modern_editor(example: &Example) -> EditorBuilder {
     TestEditor::builder(example.root()).capabilities(modern_capabilities())
 }
 
-/// A workspace with one file, which has one finding.
+/// Creates a workspace whose only file contains [`TEXT_WITH_FINDING`].
 fn workspace_with_finding(file: &str) -> Example {
     let example = Example::empty();
-    example.write(file, TEXT);
+    example.write(file, TEXT_WITH_FINDING);
     example
 }
 
-/// Starts an editor that has `main.tf` open, and takes the messages so far.
-fn open_main() -> (Example, TestEditor) {
+/// Starts an editor with [`TEXT_WITH_FINDING`] open as `main.tf`, and discards the messages so far.
+fn open_main_with_finding() -> (Example, TestEditor) {
     let example = workspace_with_finding("main.tf");
     let mut editor = modern_editor(&example).start();
     assert_eq!(editor.diagnostics("main.tf").to_string(), DIAGNOSTIC);

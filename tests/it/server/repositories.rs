@@ -1,5 +1,7 @@
 //! Tests for several repositories in one editor window, files outside the workspace folders, and
 //! paths that go through symbolic links.
+//!
+//! In `two_repositories`, stack `platform/events` manages a topic that `shop/orders` reads.
 
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -12,17 +14,21 @@ use indoc::indoc;
 use serde_json::json;
 
 const NOTHING: [&str; 0] = [];
-const HARM: &str = "warning breaks-reader: The next apply destroys a topic that stack \
+const BREAKING_CHANGE: &str = "warning breaks-reader: The next apply destroys a topic that stack \
                     `shop/orders` reads";
 const BROKEN_READER: &str = "2 warning breaks-reader";
 const DUPLICATE: &str = "1 error duplicate-identity";
+/// The file that declares the topic.
 const OWNER: &str = "platform/events/main.tf";
+
+/// A cursor in the header of the topic's block.
+const IN_HEADER: &str = r#""aws_sns_topic" "ev$0ents""#;
 
 fn start(parent: &Example, folders: &[&str]) -> TestEditor {
     TestEditor::builder(parent.root()).folders(folders).start()
 }
 
-/// The first line of each error and warning.
+/// Returns the first line of each error and warning, as `FILE:LINE SEVERITY CODE: MESSAGE`.
 fn list_problems(editor: &mut TestEditor) -> Vec<String> {
     let all = editor.all_problems().into_iter();
     let problems = all.filter(|it| matches!(it.split(' ').nth(1), Some("error" | "warning")));
@@ -31,20 +37,24 @@ fn list_problems(editor: &mut TestEditor) -> Vec<String> {
         .collect()
 }
 
+/// Opens a file and changes the topic's name, which forces its replacement.
 fn rename_topic(editor: &mut TestEditor, file: &str) {
     editor.open(file);
-    editor.edit(file, &[([1, 10, 1, 16], "sales")]);
+    editor.edit_at(file, r#"name = "$0events$0""#, "sales");
 }
 
 #[test]
-fn an_edit_in_any_checkout_warns_of_harm_to_another_repository() {
+fn edit_in_any_checkout_warns_that_it_breaks_another_repository() {
     let parent = with_second_checkouts();
     let mut editor = start(&parent, &["fix", "platform", "platform-clone", "shop"]);
     assert_eq!(list_problems(&mut editor), NOTHING);
     for checkout in ["fix", "platform", "platform-clone"] {
         let file = format!("{checkout}/events/main.tf");
         rename_topic(&mut editor, &file);
-        assert_eq!(list_problems(&mut editor), [format!("{file}:2 {HARM}")]);
+        assert_eq!(
+            list_problems(&mut editor),
+            [format!("{file}:2 {BREAKING_CHANGE}")]
+        );
         editor.close(&file);
     }
     rename_topic(&mut editor, OWNER);
@@ -54,11 +64,14 @@ fn an_edit_in_any_checkout_warns_of_harm_to_another_repository() {
 }
 
 #[test]
-fn the_parent_directory_has_the_base_of_each_repository() {
+fn opening_the_parent_directory_compares_each_repository_with_its_own_base() {
     let parent = with_second_checkouts();
     let mut editor = TestEditor::start(parent.root());
     rename_topic(&mut editor, OWNER);
-    assert_eq!(list_problems(&mut editor), [format!("{OWNER}:2 {HARM}")]);
+    assert_eq!(
+        list_problems(&mut editor),
+        [format!("{OWNER}:2 {BREAKING_CHANGE}")]
+    );
 }
 
 #[test]
@@ -98,11 +111,8 @@ fn a_lens_and_the_references_lead_to_the_other_repository() {
         .start();
     editor.open(OWNER);
     assert_eq!(list_problems(&mut editor), NOTHING);
-    let at = json!({
-        "textDocument": { "uri": uri(&parent.path(OWNER)) },
-        "position": { "line": 0, "character": 28 },
-        "context": { "includeDeclaration": false },
-    });
+    let mut at = editor.params_at(OWNER, IN_HEADER);
+    at["context"] = json!({ "includeDeclaration": false });
     assert_eq!(
         editor.request("textDocument/codeLens", at.clone())[0]["command"]["title"],
         "used by shop/orders"
@@ -114,8 +124,9 @@ fn a_lens_and_the_references_lead_to_the_other_repository() {
 }
 
 #[test]
-fn a_window_lets_no_stack_read_outside_of_its_repository() {
+fn stack_cannot_read_files_outside_its_own_repository() {
     let parent = two_repositories();
+    // If the file can be read, both stacks declare a topic named `events` and are duplicates.
     for (path, count) in [("../name", 2), ("../../name", 0)] {
         parent.write(&format!("shop/orders/{path}"), "events");
         parent.write(
@@ -131,7 +142,7 @@ fn a_window_lets_no_stack_read_outside_of_its_repository() {
 }
 
 #[test]
-fn a_file_outside_of_the_folders_brings_its_repository() {
+fn opening_a_file_outside_the_workspace_folders_loads_its_repository() {
     let parent = two_repositories();
     git::run(&parent.path("platform"), "worktree add inner");
     for (folders, file) in [
@@ -140,13 +151,16 @@ fn a_file_outside_of_the_folders_brings_its_repository() {
     ] {
         let mut editor = start(&parent, folders);
         rename_topic(&mut editor, file);
-        assert_eq!(list_problems(&mut editor), [format!("{file}:2 {HARM}")]);
-        assert!(editor.hover(file, 0, 28).is_some());
+        assert_eq!(
+            list_problems(&mut editor),
+            [format!("{file}:2 {BREAKING_CHANGE}")]
+        );
+        assert!(editor.hover_at(file, IN_HEADER).is_some());
     }
 }
 
 #[test]
-fn each_open_spelling_of_a_file_gets_its_findings() {
+fn file_opened_directly_and_through_a_symlink_has_findings_under_both_paths() {
     let parent = two_repositories();
     symlink("platform", parent.path("link")).unwrap();
     let linked = "link/events/main.tf";
@@ -157,18 +171,18 @@ fn each_open_spelling_of_a_file_gets_its_findings() {
         for file in [edited, other] {
             assert_eq!(editor.problems(file), [BROKEN_READER]);
         }
-        assert!(editor.hover(edited, 0, 28).is_some());
+        assert!(editor.hover_at(edited, IN_HEADER).is_some());
         editor.close(edited);
         for file in [edited, other] {
             assert_eq!(editor.problems(file), NOTHING);
         }
-        editor.edit(other, &[([1, 10, 1, 16], "sales")]);
+        editor.edit_at(other, r#"name = "$0events$0""#, "sales");
         assert_eq!(editor.problems(other), [BROKEN_READER]);
     }
 }
 
 #[test]
-fn the_target_of_a_link_shows_the_harm_of_its_edit() {
+fn breaking_edit_to_a_symlink_target_is_reported_in_that_file() {
     for directory in ["shared", "reader"] {
         let (parent, file) = (two_repositories(), format!("platform/{directory}/names.tf"));
         add_stack(&parent, "platform/reader", "reader", READER);
@@ -200,7 +214,7 @@ fn the_target_of_a_link_shows_the_harm_of_its_edit() {
 }
 
 #[test]
-fn a_loose_file_starts_no_search_of_the_home_directory() {
+fn opening_a_file_in_the_home_directory_does_not_scan_its_subdirectories() {
     let home = two_repositories();
     add_stack(&home, "Downloads/old", "old", TOPIC);
     home.write(
@@ -226,7 +240,7 @@ fn a_loose_file_starts_no_search_of_the_home_directory() {
 
 #[cfg(target_os = "linux")]
 #[test]
-fn an_ignored_tree_is_watched_only_with_a_stack() {
+fn gitignored_directory_is_watched_only_where_it_contains_a_stack() {
     let parent = two_repositories();
     parent.write("platform/.gitignore", "out\n");
     add_stack(&parent, "platform/out/generated", "generated", TOPIC);
@@ -238,6 +252,7 @@ fn an_ignored_tree_is_watched_only_with_a_stack() {
         .file_events(FileEvents::RealWatcher)
         .start();
     assert_eq!(editor.problems(OWNER), [DUPLICATE]);
+    // Count the server's inotify watches. The 50 ignored directories must not add any.
     let files = fs::read_dir(format!("/proc/{}/fdinfo", editor.connection.process_id()))
         .unwrap()
         .flatten();

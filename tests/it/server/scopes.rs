@@ -1,5 +1,6 @@
 //! Tests for the `unknown-scope` note and its quick fixes, for edits to the `scopes` setting, and
-//! for scratch folders in the editor.
+//! for scratch folders in the editor. The note appears when two stacks declare the same name, but
+//! it's unknown whether they deploy to the same *scope*, such as an AWS account.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::git;
@@ -10,7 +11,7 @@ use serde_json::json;
 use crate::cli;
 
 #[test]
-fn the_fix_creates_the_settings_and_the_server_follows_them() {
+fn declaring_a_shared_account_creates_gantrycd_hcl_and_reveals_the_duplicate() {
     let workspace = Example::empty();
     for name in ["a", "b"] {
         let text = formatdoc! {r#"
@@ -21,11 +22,12 @@ fn the_fix_creates_the_settings_and_the_server_follows_them() {
         "#};
         workspace.write(&format!("{name}/main.tf"), text);
     }
+    // The fix isn't offered to a client that can't create files.
     let resolves = json!({ "dataSupport": true, "resolveSupport": { "properties": ["edit"] } });
     let mut without_files = TestEditor::builder(workspace.root())
         .capabilities(json!({ "textDocument": { "codeAction": resolves } }))
         .start();
-    let offered = json!(without_files.code_actions("b/main.tf", [3, 3, 3, 3], None));
+    let offered = json!(without_files.code_actions_at("b/main.tf", "res$0ource"));
     assert!(!offered.to_string().contains("Declare"), "{offered}");
 
     let edits = json!({ "documentChanges": true, "resourceOperations": ["create"] });
@@ -38,7 +40,7 @@ fn the_fix_creates_the_settings_and_the_server_follows_them() {
     }
     editor.open("b/main.tf");
 
-    let actions = editor.code_actions("b/main.tf", [3, 3, 3, 3], None);
+    let actions = editor.code_actions_at("b/main.tf", "res$0ource");
     assert_eq!(actions[0]["title"], "Fetch state");
     assert_eq!(
         actions[1]["title"],
@@ -59,7 +61,8 @@ fn the_fix_creates_the_settings_and_the_server_follows_them() {
 const PROVIDER: &str = "provider \"aws\" { region = \"eu-west-1\" }\n";
 const QUEUE: &str = "resource \"aws_sqs_queue\" \"q\" { name = \"orders\" }\n";
 
-/// The user types a block into `b`. Returns the diagnostics of all files.
+/// Starts an editor, and adds an unsaved block to the top of `b/main.tf`. Returns the editor and
+/// the text of all resulting diagnostics.
 fn type_block(workspace: &Example, block: &str) -> (TestEditor, String) {
     let edits = json!({ "documentChanges": true, "resourceOperations": ["create"] });
     let capabilities = json!({ "workspace": { "workspaceEdit": edits } });
@@ -76,7 +79,7 @@ fn type_block(workspace: &Example, block: &str) -> (TestEditor, String) {
 }
 
 #[test]
-fn one_answer_decides_a_copy_between_stacks_without_a_backend() {
+fn declaring_the_account_resolves_the_note_for_stacks_without_a_backend() {
     for (title, is_duplicate) in [
         ("the same account as", true),
         ("a different account from", false),
@@ -89,7 +92,7 @@ fn one_answer_decides_a_copy_between_stacks_without_a_backend() {
                         in stack `a`\n";
         assert!(note.starts_with(expected), "{note}");
 
-        let actions = editor.code_actions("b/main.tf", [0, 3, 0, 3], None);
+        let actions = editor.code_actions_at("b/main.tf", "res$0ource");
         let fix = actions
             .iter()
             .find(|it| it["title"] == format!("Declare that stack `b` uses {title} stack `a`"));
@@ -102,7 +105,7 @@ fn one_answer_decides_a_copy_between_stacks_without_a_backend() {
 }
 
 #[test]
-fn a_typed_name_is_marked_unless_something_tells_the_objects_apart() {
+fn same_name_in_another_stack_is_noted_unless_the_objects_must_differ() {
     let block = |kind: &str, rest: &str| {
         formatdoc! {r#"
             resource "aws_{kind}" "x" {{
@@ -114,6 +117,7 @@ fn a_typed_name_is_marked_unless_something_tells_the_objects_apart() {
     let group = |vpc: &str| block("security_group", &format!("vpc_id = {vpc}"));
     let queue = |rest: &str| block("sqs_queue", rest);
     let ignored = "# gantrycd:resource-identity: ignore=true\n".to_owned() + &queue("");
+    // Each case has the block in stack `a`, the block typed into `b`, and whether that is noted.
     for (owner, typed, is_marked) in [
         (group("aws_vpc.v.id"), group("data.aws_vpc.d.id"), true),
         (group("aws_vpc.v.id"), group("aws_vpc.v.id"), false),
@@ -149,10 +153,10 @@ fn a_typed_name_is_marked_unless_something_tells_the_objects_apart() {
 }
 
 #[test]
-fn the_note_names_the_unknown_parts_and_asks_only_for_an_open_scope() {
+fn note_says_what_is_unknown_and_offers_a_fix_only_for_an_unknown_scope() {
     let account = "provider \"aws\" { allowed_account_ids = [\"111122223333\"] }\n";
     let google = "provider \"google\" { region = \"europe-west1\" }\n";
-    for (provider, kind, arguments, uncertainty, asks) in [
+    for (provider, kind, arguments, uncertainty, offers_declaration) in [
         (
             "provider \"aws\" { profile = \"p\" }\n",
             "aws_sqs_queue",
@@ -202,13 +206,17 @@ fn the_note_names_the_unknown_parts_and_asks_only_for_an_open_scope() {
         workspace.write("b/main.tf", format!("{provider}variable \"v\" {{}}\n"));
         let (mut editor, note) = type_block(&workspace, &block);
         assert!(note.contains(uncertainty), "{note}");
-        let actions = json!(editor.code_actions("b/main.tf", [0, 3, 0, 3], None));
-        assert_eq!(actions.to_string().contains("Declare"), asks, "{note}");
+        let actions = json!(editor.code_actions_at("b/main.tf", "res$0ource"));
+        assert_eq!(
+            actions.to_string().contains("Declare"),
+            offers_declaration,
+            "{note}"
+        );
     }
 }
 
 #[test]
-fn the_note_names_the_likeliest_stack_and_yields_to_an_error() {
+fn note_names_the_likeliest_stack_and_is_replaced_by_a_proven_duplicate() {
     let workspace = Example::empty();
     workspace.write(
         "a/main.tf",
@@ -234,7 +242,7 @@ fn the_note_names_the_likeliest_stack_and_yields_to_an_error() {
 }
 
 #[test]
-fn a_slot_with_a_hidden_name_is_not_called_the_only_one() {
+fn users_with_the_same_name_conflict_even_if_their_paths_differ() {
     let user = indoc! {r#"
         resource "aws_iam_user" "u" {
           name = "ci"
@@ -291,7 +299,7 @@ fn a_globally_unique_name_conflicts_in_any_scope() {
 }
 
 #[test]
-fn only_a_lone_directory_outside_of_git_says_that_nothing_else_is_checked() {
+fn single_directory_outside_git_says_that_nothing_else_is_checked() {
     for (files, is_repository, is_lone) in [
         (&["main.tf"][..], false, true),
         (&["main.tf"], true, false),
@@ -305,7 +313,7 @@ fn only_a_lone_directory_outside_of_git_says_that_nothing_else_is_checked() {
             git::run(workspace.root(), "init --initial-branch=main");
         }
         let mut editor = TestEditor::start(workspace.root());
-        let (hover, _) = editor.hover("main.tf", 0, 3).unwrap();
+        let (hover, _) = editor.hover_at("main.tf", "res$0ource").unwrap();
         assert_eq!(
             hover.contains("Only this directory is being checked"),
             is_lone,

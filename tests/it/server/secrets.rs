@@ -4,12 +4,13 @@
 //! Searching the responses for the secret would miss encoded forms of it. Instead, the test creates
 //! two workspaces that differ only in the secret, and requires identical responses from both.
 
-use gantrycd_support::test_editor::{FileEvents, TestEditor};
+use gantrycd_support::test_editor::{FileEvents, TestEditor, WHOLE_FILE};
 use gantrycd_support::{example::Example, random::Random, terraform::write_files};
 use indoc::{formatdoc, indoc};
 use regex::Regex;
 use serde_json::{Value, json};
 
+/// The fixed part of the workspace. `SECRET` is replaced with a different value in each run.
 const FILES: &str = indoc! {r#"
     #- m/main.tf
     variable "hidden" { sensitive = true }
@@ -40,7 +41,7 @@ const FILES: &str = indoc! {r#"
     ${upper(yamldecode(file("../data/app.yaml")).db.password)}!
 "#};
 
-/// Texts with a secret that Terraform does not mark.
+/// Expressions that yield a secret that Terraform wouldn't mark as sensitive.
 const SOURCES: [&str; 15] = [
     r#""use_token: true\ntoken: no,SECRET""#,
     r#"jsonencode({ password = "SECRET" })"#,
@@ -59,7 +60,7 @@ const SOURCES: [&str; 15] = [
     r#""postgres://app:SECRET@db""#,
 ];
 
-/// Each makes a text from the text `X`.
+/// Expressions that derive a new string from the string `X`.
 const STEPS: [&str; 18] = [
     "base64encode(X)",
     "upper(X)",
@@ -81,13 +82,15 @@ const STEPS: [&str; 18] = [
     r#"templatefile("../data/wrap.tpl", { text = X })"#,
 ];
 
+/// Wraps an expression in `depth` randomly chosen [`STEPS`].
 fn transform(random: &mut Random, source: &str, depth: usize) -> String {
     (0..depth).fold(source.to_owned(), |inner, _| {
         random.pick(&STEPS).replace('X', &inner)
     })
 }
 
-/// Arguments `v0`, `v1` and so on, with each source at each depth.
+/// Generates the arguments `v0`, `v1` and so on, which transform each of [`SOURCES`] and
+/// `own_sources` at depths 0 to 3.
 fn generate_arguments(random: &mut Random, own_sources: &[&str]) -> String {
     let mut lines = Vec::new();
     for source in SOURCES.iter().chain(own_sources) {
@@ -102,6 +105,7 @@ fn generate_arguments(random: &mut Random, own_sources: &[&str]) -> String {
     lines.concat()
 }
 
+/// Extends [`FILES`] with a Terragrunt unit and a root module that use the secret in many ways.
 fn generate_files(random: &mut Random) -> String {
     let in_module = generate_arguments(
         random,
@@ -141,7 +145,8 @@ fn explain(editor: &mut TestEditor, subject: &str) -> Value {
     answer.unwrap()["text"].take()
 }
 
-/// The hover of each argument and key, `explain`, the diagnostics with their fixes, and the tree.
+/// Collects everything that the server shows for a workspace: the hover of each argument and key,
+/// the diagnostics and their fixes, explanations, and the sidebar tree.
 fn collect_answers(files: &str) -> Vec<String> {
     let workspace = Example::empty();
     write_files(workspace.root(), files);
@@ -158,7 +163,7 @@ fn collect_answers(files: &str) -> Vec<String> {
         }
         let params = editor.document_params(file);
         answers.push(editor.request("textDocument/diagnostic", params));
-        answers.extend(editor.code_actions(file, [0, 0, 1000, 0], None));
+        answers.extend(editor.code_actions(file, WHOLE_FILE, None));
     }
     for number in 0..12 {
         answers.push(explain(
@@ -167,6 +172,7 @@ fn collect_answers(files: &str) -> Vec<String> {
         ));
         answers.push(explain(&mut editor, &format!("aws_s3_bucket.b{number}")));
     }
+    // Values that only resemble secrets, or sit next to one, must stay visible.
     for (subject, visible) in [
         ("a/local.yaml", "VISIBLE"),
         ("a/local.json", "VISIBLE"),
@@ -194,7 +200,7 @@ fn collect_answers(files: &str) -> Vec<String> {
 }
 
 #[test]
-fn no_answer_depends_on_a_secret() {
+fn responses_are_identical_for_workspaces_that_differ_only_in_a_secret() {
     let seed = std::env::var("GANTRYCD_SEED").map_or(1, |it| it.parse().unwrap());
     let files = generate_files(&mut Random(seed));
     let [first, second] =

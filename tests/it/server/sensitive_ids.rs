@@ -3,14 +3,15 @@
 use std::process::Command;
 
 use gantrycd_support::example::Example;
-use gantrycd_support::test_editor::{TestEditor, range, server, uri};
+use gantrycd_support::test_editor::{TestEditor, WHOLE_FILE, range, server, uri};
 use gantrycd_support::tools;
 use indoc::indoc;
 use serde_json::{Value, json};
 
 const SECRET: &str = "hidden-heron";
 
-/// Gives a stack a stored state with one topic. That state marks one attribute.
+/// Adds a stack whose cached state contains a topic called `name`, with the attribute `marked`
+/// flagged as sensitive.
 fn add_stack(workspace: &Example, stack: &str, name: &str, marked: &str) {
     let text = indoc! {r#"
         resource "aws_sns_topic" "t" {
@@ -43,7 +44,7 @@ fn binary(workspace: &Example) -> Command {
     command
 }
 
-/// The texts of all items below a node.
+/// Concatenates the labels, descriptions and tooltips of all descendants of a tree node.
 fn read_tree(editor: &mut TestEditor, node: &Value) -> String {
     let mut text = String::new();
     for item in editor
@@ -60,10 +61,11 @@ fn read_tree(editor: &mut TestEditor, node: &Value) -> String {
 }
 
 #[test]
-fn each_request_hides_the_id_only_if_a_state_marks_its_name() {
+fn id_is_hidden_in_every_response_only_if_state_marks_its_name_sensitive() {
     for (marked, is_shown) in [("name", false), ("policy", true)] {
         let workspace = Example::empty();
         workspace.write("gantrycd.hcl", "");
+        // Only `a` may mark the name, but `b` has the same name and `c` has one that contains it.
         add_stack(&workspace, "a", SECRET, marked);
         add_stack(&workspace, "b", SECRET, "policy");
         add_stack(&workspace, "c", &format!("{SECRET}-dlq"), "policy");
@@ -81,7 +83,7 @@ fn each_request_hides_the_id_only_if_a_state_marks_its_name() {
         let requests = [
             (
                 "textDocument/inlayHint",
-                json!({ "textDocument": document, "range": range([0, 0, 3, 0]) }),
+                json!({ "textDocument": document, "range": range(WHOLE_FILE) }),
             ),
             ("workspace/symbol", json!({ "query": "aws_sns_topic" })),
             command("gantrycd.explain", json!({ "subject": "aws_sns_topic.t" })),
@@ -90,7 +92,7 @@ fn each_request_hides_the_id_only_if_a_state_marks_its_name() {
         let mut answers = requests
             .map(|(method, params)| editor.request(method, params).to_string())
             .to_vec();
-        answers.push(editor.hover("b/main.tf", 0, 12).unwrap().0);
+        answers.push(editor.hover_at("b/main.tf", "aw$0s_sns_topic").unwrap().0);
         answers.push(read_tree(&mut editor, &Value::Null));
         for answer in answers {
             assert_eq!(
@@ -103,7 +105,7 @@ fn each_request_hides_the_id_only_if_a_state_marks_its_name() {
 }
 
 #[test]
-fn a_sensitive_id_costs_a_warm_check_no_plan() {
+fn cached_check_does_not_replan_stacks_because_of_a_sensitive_id() {
     let workspace = Example::empty();
     workspace.write("gantrycd.hcl", "");
     add_stack(&workspace, "a", SECRET, "name");

@@ -10,6 +10,8 @@ use serde_json::json;
 
 const DUPLICATE: &str = "1 error duplicate-identity";
 
+/// Creates stack `a` with a topic named `orders`, and stack `b` with one named `events`. Giving
+/// them the same name makes them duplicates.
 fn two_topics() -> Example {
     let workspace = Example::empty();
     add_stack(
@@ -23,7 +25,7 @@ fn two_topics() -> Example {
 }
 
 #[test]
-fn no_read_is_older_than_the_last_edit_or_write() {
+fn test_editor_always_sees_the_result_of_the_last_edit_or_write() {
     let workspace = two_topics();
     let mut editor = TestEditor::start(workspace.root());
     for _ in 0..25 {
@@ -65,7 +67,7 @@ fn stacks_are_compared_after_a_second_of_edits_without_a_pause() {
 }
 
 #[test]
-fn only_a_slow_start_shows_its_progress() {
+fn progress_is_shown_only_if_startup_takes_300_milliseconds() {
     let workspace = two_topics();
     for (milliseconds, expected) in [(299, &[][..]), (300, &["begin", "report", "end"])] {
         let mut editor = TestEditor::builder(workspace.root())
@@ -82,7 +84,7 @@ fn only_a_slow_start_shows_its_progress() {
 }
 
 #[test]
-fn the_server_of_a_user_has_no_signal() {
+fn settle_request_is_unavailable_outside_of_tests() {
     let workspace = two_topics();
     let mut editor = TestEditor::builder(workspace.root()).real_clock().start();
     let params = json!({ "milliseconds": 0, "held": ["Job"] });

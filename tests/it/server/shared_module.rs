@@ -11,10 +11,12 @@ const TEXT: &str = indoc! {r#"
       tags = { "gantrycd:resource-identity-realm" = "ab" }
     }
 "#};
-const SPACE_IN_REALM: ([u32; 4], &str) = ([1, 50, 1, 50], " pasted ");
-const UNDO: ([u32; 4], &str) = ([1, 50, 1, 58], "");
+/// An insertion that makes the realm malformed, because it contains spaces.
+const PASTED: &str = " pasted ";
+/// The part of the finding that only the full analysis can know.
 const ALL_STACKS: &str = "20 resources in 20 stacks";
 
+/// Creates [`MODULE`] and 20 stacks that call it.
 fn workspace() -> Example {
     let example = Example::empty();
     example.write(MODULE, TEXT);
@@ -34,7 +36,7 @@ fn workspace() -> Example {
     example
 }
 
-/// The only diagnostic, which must be about the realm, with its notes.
+/// Checks that the malformed realm is the module's only diagnostic, and returns it as JSON text.
 fn describe_finding(editor: &mut TestEditor) -> String {
     assert_eq!(editor.problems(MODULE), ["2 error malformed-realm"]);
     let diagnostics = editor.diagnostics(MODULE);
@@ -42,23 +44,23 @@ fn describe_finding(editor: &mut TestEditor) -> String {
     diagnostics.list[0].to_string()
 }
 
-/// Breaks the realm while the plans are held, so that a draft gives the finding.
+/// Makes the realm malformed while planning is paused, and checks that a draft finding appears.
 fn show_draft(editor: &mut TestEditor) {
     editor.open(MODULE);
     editor.hold(Hold::Plans);
-    editor.edit(MODULE, &[SPACE_IN_REALM]);
+    editor.edit_at(MODULE, r#""a$0b""#, PASTED);
     assert!(!describe_finding(editor).contains(ALL_STACKS));
 }
 
 #[test]
-fn the_published_draft_is_replaced() {
+fn draft_finding_is_replaced_once_all_stacks_are_planned() {
     let example = workspace();
     let mut editor = TestEditor::start(example.root());
     show_draft(&mut editor);
     editor.release(Hold::Plans);
     assert!(describe_finding(&mut editor).contains(ALL_STACKS));
 
-    editor.edit(MODULE, &[UNDO]);
+    editor.replace(MODULE, PASTED, "");
     assert!(editor.problems(MODULE).is_empty());
     editor.finish();
 }
@@ -68,7 +70,7 @@ fn an_undo_during_the_analysis_removes_the_draft() {
     let example = workspace();
     let mut editor = TestEditor::start(example.root());
     show_draft(&mut editor);
-    editor.edit(MODULE, &[UNDO]);
+    editor.replace(MODULE, PASTED, "");
     assert!(editor.problems(MODULE).is_empty());
     editor.take_all();
     editor.release(Hold::Plans);
@@ -77,14 +79,14 @@ fn an_undo_during_the_analysis_removes_the_draft() {
 }
 
 #[test]
-fn a_client_that_requested_a_draft_is_told_to_ask_again() {
+fn client_that_pulled_a_draft_is_asked_to_refresh() {
     let example = workspace();
     let mut editor = TestEditor::builder(example.root())
         .pull_diagnostics()
         .start();
     show_draft(&mut editor);
     editor.release(Hold::Plans);
-    // Without an edit, the editor asks again only at the server's request.
+    // There was no further edit, so the editor only pulled again because the server asked it to.
     assert!(describe_finding(&mut editor).contains(ALL_STACKS));
     editor.finish();
 }

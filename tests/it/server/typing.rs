@@ -1,4 +1,4 @@
-//! Tests that new findings are held back until the user pauses typing.
+//! Tests that new findings are held back until the user has stopped typing for 500 ms.
 
 use std::time::Duration;
 
@@ -22,6 +22,8 @@ const CODE: &str = indoc! {r#"
     }
 "#};
 
+/// Opens stack `a`, which has two queues and a topic named `even`. Stack `b` has a topic named
+/// `events`. The server's debounce delays only pass when the test calls [`wait`].
 fn start() -> (Example, TestEditor) {
     let workspace = Example::empty();
     add_stack(
@@ -37,7 +39,8 @@ fn start() -> (Example, TestEditor) {
     (workspace, editor)
 }
 
-/// Types with 200 ms after each key, so that the stacks are compared in between.
+/// Types `keys` after the first occurrence of `before`. Each keystroke is followed by 200 ms, which
+/// is long enough for the server to compare the stacks.
 fn type_after(editor: &mut TestEditor, before: &str, keys: &str) {
     let start = editor.text(FILE).find(before).unwrap() + before.len();
     for (offset, key) in keys.char_indices() {
@@ -57,9 +60,10 @@ fn errors(editor: &mut TestEditor) -> Vec<String> {
 }
 
 #[test]
-fn a_new_finding_waits_for_half_a_second_and_a_resolved_one_goes_at_once() {
+fn new_finding_is_delayed_by_500_ms_but_a_resolved_one_disappears_at_once() {
     let (_workspace, mut editor) = start();
     type_after(&mut editor, "\"dev", "!");
+    // 200 ms have already passed since the keystroke.
     wait(&mut editor, 299);
     assert!(errors(&mut editor).is_empty());
     wait(&mut editor, 1);
@@ -69,7 +73,7 @@ fn a_new_finding_waits_for_half_a_second_and_a_resolved_one_goes_at_once() {
 }
 
 #[test]
-fn a_shown_finding_stays_while_another_one_of_its_kind_waits() {
+fn existing_finding_stays_visible_while_a_new_one_is_delayed() {
     let (_workspace, mut editor) = start();
     editor.replace(FILE, "\"test\"", "\"a pasted test\"");
     assert_eq!(errors(&mut editor), ["7 error malformed-realm"]);
@@ -81,11 +85,12 @@ fn a_shown_finding_stays_while_another_one_of_its_kind_waits() {
 }
 
 #[test]
-fn a_name_on_the_way_marks_no_other_file() {
+fn half_typed_name_is_not_reported_as_a_duplicate_in_another_file() {
     let (_workspace, mut editor) = start();
+    // On the way to `events2`, the name briefly matches the topic in the other stack.
     type_after(&mut editor, "= \"even", "ts");
     assert!(editor.problems(OTHER).is_empty());
-    // The last comparison has seen the duplicate.
+    // Pause comparisons, so that the most recent one is the one that found the duplicate.
     editor.hold(Hold::Job);
     type_after(&mut editor, "= \"events", "2");
     wait(&mut editor, 1000);
@@ -99,7 +104,7 @@ fn a_name_on_the_way_marks_no_other_file() {
 }
 
 #[test]
-fn a_paste_and_a_save_do_not_wait() {
+fn pasting_or_saving_shows_delayed_findings_at_once() {
     let steps: [fn(&mut TestEditor); 2] = [
         |editor| editor.replace(FILE, "= \"second", "= \"pasted"),
         |editor| editor.save(FILE),
@@ -114,7 +119,7 @@ fn a_paste_and_a_save_do_not_wait() {
 }
 
 #[test]
-fn a_syntax_error_does_not_wait() {
+fn syntax_error_is_reported_without_delay() {
     let (_workspace, mut editor) = start();
 
     type_after(&mut editor, r#"= "first""#, ")");
@@ -122,7 +127,7 @@ fn a_syntax_error_does_not_wait() {
 }
 
 #[test]
-fn a_client_that_pulls_is_told_to_ask_again() {
+fn pulling_client_is_asked_to_refresh_when_the_delay_ends() {
     let (workspace, _) = start();
     let mut editor = TestEditor::builder(workspace.root())
         .pull_diagnostics()

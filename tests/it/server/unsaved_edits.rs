@@ -1,11 +1,12 @@
 //! Tests that when the "Finish the move" fix edits a file that the user isn't looking at, that file
-//! is either saved or brought to the user's attention.
+//! is either saved or brought to the user's attention. The fix completes the move of a resource
+//! between stacks, by adding an `import` block to `NEW` and a `removed` block to `OLD`.
 
 use std::time::Duration;
 
 use gantrycd_support::example::Example;
 use gantrycd_support::terraform::write_files;
-use gantrycd_support::test_editor::{TestEditor, server};
+use gantrycd_support::test_editor::{FILE_START, TestEditor, server};
 use serde_json::{Value, json};
 
 const OLD: &str = "split/old/main.tf";
@@ -14,10 +15,11 @@ const TABLE: &str = "resource \"aws_dynamodb_table\" \"carts\" { name = \"carts\
 const WARNING: &str = "warning: gantrycd: split/old/main.tf was also changed but not saved. Save \
                        it before you apply.";
 
-/// The server gives an editor this time to save further files by itself.
+/// How long the server waits for the editor to save the other files by itself.
 const SAVE_PAUSE: Duration = Duration::from_secs(1);
 
-fn paste() -> Example {
+/// Creates a workspace in which the table's block was cut from [`OLD`] and pasted into [`NEW`].
+fn workspace_with_moved_table() -> Example {
     let workspace = Example::empty();
     write_files(
         workspace.root(),
@@ -28,19 +30,21 @@ fn paste() -> Example {
     workspace
 }
 
+/// Opens [`NEW`], and returns its "Finish the move" code action.
 fn find_fix(editor: &mut TestEditor) -> Value {
     editor.open(NEW);
-    let mut actions = editor.code_actions(NEW, [0; 4], None).into_iter();
+    let mut actions = editor.code_actions(NEW, FILE_START, None).into_iter();
     let is_fix = |action: &Value| action["title"].as_str().unwrap().starts_with("Finish");
     actions.find(is_fix).unwrap()
 }
 
 /// Applies the fix to the new stack, and leaves the other file closed.
-fn take_fix(editor: &mut TestEditor) {
+fn apply_fix_to_new_stack(editor: &mut TestEditor) {
     let fix = find_fix(editor);
     apply_to_file(editor, &fix, NEW);
 }
 
+/// Applies the fix's edit for one open file, by appending the new block.
 fn apply_to_file(editor: &mut TestEditor, fix: &Value, file: &str) {
     let edit = &fix["edit"]["changes"][editor.uri(file)][0];
     let added = edit["newText"].as_str().unwrap();
@@ -53,6 +57,7 @@ fn take_notices_after_pause(editor: &mut TestEditor) -> Vec<String> {
     editor.take_notices()
 }
 
+/// Starts an editor that can save files at the server's request.
 fn start_saving_client(workspace: &Example) -> TestEditor {
     TestEditor::builder(workspace.root())
         .capabilities(json!({ "experimental": { "gantrycd": { "saveFiles": true } } }))
@@ -60,18 +65,18 @@ fn start_saving_client(workspace: &Example) -> TestEditor {
 }
 
 #[test]
-fn the_other_file_is_named_after_the_fix_and_after_the_save() {
-    let workspace = paste();
+fn warning_names_the_unsaved_file_after_the_fix_and_again_after_a_save() {
+    let workspace = workspace_with_moved_table();
     let mut editor = TestEditor::start(workspace.root());
-    take_fix(&mut editor);
+    apply_fix_to_new_stack(&mut editor);
     assert_eq!(take_notices_after_pause(&mut editor), [WARNING]);
     editor.save(NEW);
     assert_eq!(take_notices_after_pause(&mut editor), [WARNING]);
 }
 
 #[test]
-fn an_open_file_is_named_when_its_edit_arrives_after_the_pause() {
-    let workspace = paste();
+fn warning_appears_even_if_the_other_file_is_edited_late() {
+    let workspace = workspace_with_moved_table();
     let mut editor = TestEditor::start(workspace.root());
     editor.open(OLD);
     let fix = find_fix(&mut editor);
@@ -82,10 +87,10 @@ fn an_open_file_is_named_when_its_edit_arrives_after_the_pause() {
 }
 
 #[test]
-fn a_client_that_offers_it_saves_the_other_file() {
-    let workspace = paste();
+fn client_that_supports_it_is_asked_to_save_the_other_file() {
+    let workspace = workspace_with_moved_table();
     let mut editor = start_saving_client(&workspace);
-    take_fix(&mut editor);
+    apply_fix_to_new_stack(&mut editor);
     assert_eq!(take_notices_after_pause(&mut editor), [""; 0]);
     editor.save(NEW);
     assert_eq!(
@@ -94,14 +99,15 @@ fn a_client_that_offers_it_saves_the_other_file() {
     );
 }
 
+/// Asks which other files must be saved before and after `file`.
 fn files_to_save(editor: &mut TestEditor, file: &str) -> Value {
     let params = json!({ "uri": editor.uri(file) });
     editor.request("gantrycd/filesToSave", params)
 }
 
 #[test]
-fn the_removed_block_is_listed_first_until_it_is_saved() {
-    let workspace = paste();
+fn file_with_the_removed_block_is_saved_before_the_one_with_the_import() {
+    let workspace = workspace_with_moved_table();
     let mut editor = start_saving_client(&workspace);
     editor.open(OLD);
     let fix = find_fix(&mut editor);
@@ -123,10 +129,10 @@ fn the_removed_block_is_listed_first_until_it_is_saved() {
 }
 
 #[test]
-fn a_redo_lists_the_other_file_again() {
-    let workspace = paste();
+fn redoing_the_fix_lists_the_other_file_for_saving_again() {
+    let workspace = workspace_with_moved_table();
     let mut editor = start_saving_client(&workspace);
-    take_fix(&mut editor);
+    apply_fix_to_new_stack(&mut editor);
     let fixed = editor.text(NEW).to_owned();
     editor.set_text(NEW, &workspace.read(NEW));
     assert_eq!(files_to_save(&mut editor, NEW)["before"], json!([]));
@@ -138,10 +144,10 @@ fn a_redo_lists_the_other_file_again() {
 }
 
 #[test]
-fn no_file_is_saved_after_an_undo() {
-    let workspace = paste();
+fn other_file_is_not_saved_after_the_fix_is_undone() {
+    let workspace = workspace_with_moved_table();
     let mut editor = start_saving_client(&workspace);
-    take_fix(&mut editor);
+    apply_fix_to_new_stack(&mut editor);
     editor.set_text(NEW, &workspace.read(NEW));
     editor.save(NEW);
     assert_eq!(take_notices_after_pause(&mut editor), [WARNING]);
@@ -149,8 +155,8 @@ fn no_file_is_saved_after_an_undo() {
 }
 
 #[test]
-fn the_title_warns_of_an_old_copy() {
-    let workspace = paste();
+fn fix_title_warns_if_the_cached_state_is_stale() {
+    let workspace = workspace_with_moved_table();
     let state = "split/old/terraform.tfstate";
     let mut import = server();
     import.current_dir(workspace.root());

@@ -1,5 +1,7 @@
 //! Tests that a single analysis covers all repositories in an editor window, and that activity in
 //! one repository causes no unnecessary work in the others.
+//!
+//! In `two_repositories`, stack `platform/events` manages a topic that `shop/orders` reads.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -13,7 +15,7 @@ use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
 
 const OWNER: &str = "platform/events/main.tf";
-const USER: &str = "shop/orders/main.tf";
+const CONSUMER: &str = "shop/orders/main.tf";
 const DUPLICATE: &str = "1 error duplicate-identity";
 const BOTH: [&str; 2] = ["platform", "shop"];
 
@@ -21,7 +23,8 @@ fn open_both(parent: &Example) -> TestEditor {
     TestEditor::builder(parent.root()).folders(&BOTH).start()
 }
 
-/// Gives a stack a local state with topics. An address is `aws_sns_topic.NAME`, or its data source.
+/// Simulates an apply, by switching a stack to a local state file that contains these topics and
+/// committing it. Each address is `aws_sns_topic.NAME` or `data.aws_sns_topic.NAME`.
 fn apply(parent: &Example, stack: &str, addresses: &[&str]) {
     let setup = parent.read(&format!("{stack}/setup.tf"));
     parent.write(
@@ -46,13 +49,14 @@ fn apply(parent: &Example, stack: &str, addresses: &[&str]) {
     git::commit_all(&parent.path(stack));
 }
 
-fn list_titles(editor: &mut TestEditor, file: &str, at: [u32; 4]) -> String {
-    let actions = editor.code_actions(file, at, None);
+/// Returns the titles of the code actions at a snippet, one per line.
+fn list_titles(editor: &mut TestEditor, file: &str, snippet: &str) -> String {
+    let actions = editor.code_actions_at(file, snippet);
     Vec::from_iter(actions.iter().map(|it| it["title"].as_str().unwrap())).join("\n")
 }
 
 #[test]
-fn one_problem_has_the_proven_and_the_assumed_victims_of_all_repositories() {
+fn one_diagnostic_names_affected_stacks_with_and_without_state_across_repositories() {
     let parent = two_repositories();
     let audit = TOPIC.replace("events", "audit");
     parent.write(OWNER, format!("{TOPIC}{audit}"));
@@ -83,12 +87,12 @@ fn one_problem_has_the_proven_and_the_assumed_victims_of_all_repositories() {
 }
 
 #[test]
-fn a_hover_and_a_command_know_the_other_repository() {
+fn hover_commands_and_tree_include_the_other_repository() {
     let parent = two_repositories();
     apply(&parent, "platform/events", &["aws_sns_topic.events"]);
     apply(&parent, "shop/orders", &["data.aws_sns_topic.events"]);
     let mut editor = open_both(&parent);
-    let (text, _) = editor.hover(USER, 0, 8).unwrap();
+    let (text, _) = editor.hover_at(CONSUMER, "aw$0s_sns_topic").unwrap();
     assert!(text.contains("platform/events"), "{text}");
     let mut run =
         |command: &str, argument: Value| editor.execute(command, json!([argument])).unwrap();
@@ -112,13 +116,14 @@ fn a_hover_and_a_command_know_the_other_repository() {
         run("gantrycd.status", json!({}))["stacks"][1]["name"],
         "orders"
     );
+    // Node IDs in the format of earlier releases, with a root per repository, still work.
     let released = json!({ "root": parent.path("shop"), "node": { "reads-from": "orders" } });
     let items = editor.request("gantrycd/tree", json!({ "node": released.to_string() }));
     assert_eq!(items[0]["label"], "platform/events");
 }
 
 #[test]
-fn a_rename_reaches_the_reader_in_another_repository() {
+fn renaming_an_output_updates_its_reader_in_another_repository() {
     let parent = two_repositories();
     parent.write(
         OWNER,
@@ -129,7 +134,7 @@ fn a_rename_reaches_the_reader_in_another_repository() {
         "#},
     );
     parent.write(
-        USER,
+        CONSUMER,
         indoc! {r#"
             data "terraform_remote_state" "s" {
               backend = "s3"
@@ -140,14 +145,12 @@ fn a_rename_reaches_the_reader_in_another_repository() {
             }
         "#},
     );
-    let params = json!({
-        "textDocument": { "uri": uri(&parent.path(OWNER)) },
-        "position": { "line": 0, "character": 9 },
-        "newName": "subject",
-    });
-    let edit = open_both(&parent).request("textDocument/rename", params);
+    let mut editor = open_both(&parent);
+    let mut params = editor.params_at(OWNER, "t$0opic");
+    params["newName"] = json!("subject");
+    let edit = editor.request("textDocument/rename", params);
     assert!(
-        edit["changes"][uri(&parent.path(USER))]
+        edit["changes"][uri(&parent.path(CONSUMER))]
             .to_string()
             .contains("subject"),
         "{edit}"
@@ -155,7 +158,7 @@ fn a_rename_reaches_the_reader_in_another_repository() {
 }
 
 #[test]
-fn a_deletion_names_its_block_and_has_its_fix_on_the_whole_line() {
+fn deleted_block_is_named_and_its_fixes_are_offered_on_the_whole_line() {
     let parent = two_repositories();
     let audit = TOPIC.replace("events", "audit");
     parent.write(OWNER, format!("{TOPIC}{audit}"));
@@ -163,16 +166,16 @@ fn a_deletion_names_its_block_and_has_its_fix_on_the_whole_line() {
     let mut editor = open_both(&parent);
     editor.open_with(OWNER, &audit);
     assert!(editor.all_problems()[0].contains("reads (`aws_sns_topic.events` was deleted)\n"));
-    let at_start = list_titles(&mut editor, OWNER, [0; 4]);
+    let at_start = list_titles(&mut editor, OWNER, "$0resource");
     assert!(
         at_start.contains("Fetch state for repository `shop`"),
         "{at_start}"
     );
-    assert_eq!(list_titles(&mut editor, OWNER, [0, 14, 0, 14]), at_start);
+    assert_eq!(list_titles(&mut editor, OWNER, "aws_$0sns_topic"), at_start);
 }
 
 #[test]
-fn a_label_does_not_hide_a_reader_in_another_repository() {
+fn scope_label_does_not_hide_a_consumer_in_another_repository() {
     let parent = two_repositories();
     for (repository, stack) in [("platform", "events"), ("shop", "orders")] {
         let setup = format!("{repository}/{stack}/setup.tf");
@@ -193,8 +196,9 @@ fn a_label_does_not_hide_a_reader_in_another_repository() {
 }
 
 #[test]
-fn a_save_asks_git_once_and_only_in_its_own_repository() {
+fn saving_runs_git_only_the_first_time_and_only_in_that_repository() {
     let parent = two_repositories();
+    // Put a wrapper around Git on the `PATH` that logs each call and its working directory.
     let path = std::env::var("PATH").unwrap();
     let calls = parent.path("calls");
     parent.write(
@@ -211,7 +215,7 @@ fn a_save_asks_git_once_and_only_in_its_own_repository() {
     editor.settle();
     let [first, second] = [(); 2].map(|()| {
         parent.write("calls", "");
-        editor.edit(OWNER, &[([0; 4], "#\n")]);
+        editor.prepend(OWNER, "#\n");
         editor.save(OWNER);
         editor.report_files(&[OWNER]);
         editor.report_files(&["platform/events/main.tf~"]);
@@ -226,23 +230,25 @@ fn a_save_asks_git_once_and_only_in_its_own_repository() {
 }
 
 #[test]
-fn a_window_plans_each_stack_once() {
+fn startup_plans_each_stack_only_once() {
     let parent = two_repositories();
     build_with_log(&parent).start().finish();
     assert_eq!(count_plans(&parent), 2);
 }
 
+/// Configures an editor with both repositories, whose server writes the file `log`.
 fn build_with_log(parent: &Example) -> EditorBuilder {
     let mut command = server();
     command.arg("--log").arg(parent.path("log"));
-    // Otherwise the editor would report each line of the log as a change.
+    // File events are manual, or the editor would report every write to the log as a change.
     TestEditor::builder(parent.root())
         .command(command)
         .folders(&BOTH)
         .file_events(FileEvents::Manual)
 }
 
-/// The log is complete after the server has ended.
+/// Reads from the log how many times a stack was planned. The server must have exited, so that the
+/// log is complete.
 fn count_plans(parent: &Example) -> u32 {
     let log = parent.read("log");
     let (before, _) = log.rsplit_once(" plans so far").unwrap();
@@ -250,10 +256,11 @@ fn count_plans(parent: &Example) -> u32 {
 }
 
 #[test]
-fn keys_get_their_findings_while_the_job_is_held_and_one_review_follows() {
+fn keystrokes_are_checked_while_the_comparison_is_paused_and_compared_once_after() {
     const REFRESH: &str = "workspace/codeLens/refresh";
-    // The start plans both stacks, each of the 11 texts one, and the review three. If git delivers the
-    // base after the first edit, its stack is planned again. A second review would add two plans.
+    // Startup plans both stacks, each of the 11 versions of the text plans one, and the comparison
+    // with the base revision plans three. If Git delivers the base after the first edit, the edited
+    // stack is planned once more. A second comparison would add two plans.
     for (is_git_first, plans) in [(true, 16), (false, 17)] {
         let parent = two_repositories();
         let mut editor = build_with_log(&parent)
@@ -271,11 +278,11 @@ fn keys_get_their_findings_while_the_job_is_held_and_one_review_follows() {
             editor.open_with(OWNER, &text);
             editor.release(Hold::Git);
         }
-        // The server could otherwise plan this text together with the first key.
+        // Otherwise, the server could plan this text together with the first keystroke.
         editor.settle();
         for _ in 0..10 {
-            let version = editor.edit(OWNER, &[([2, 50, 2, 50], "x")]);
-            // Each read ends the pause after the key, which starts a job.
+            let version = editor.edit_at(OWNER, r#"realm" = "a$0"#, "x");
+            // Reading the diagnostics skips the debounce delay, so each keystroke starts a job.
             assert_eq!(editor.problems(OWNER), ["3 error malformed-realm"]);
             assert_eq!(editor.diagnostics(OWNER).version, Some(version));
         }
@@ -290,7 +297,7 @@ fn keys_get_their_findings_while_the_job_is_held_and_one_review_follows() {
 }
 
 #[test]
-fn a_pull_arrives_in_a_client_that_reports_only_its_own_files() {
+fn new_commit_is_noticed_even_if_the_client_does_not_report_its_files() {
     let parent = two_repositories();
     let mut editor = TestEditor::builder(parent.root())
         .folders(&["platform"])
@@ -300,13 +307,13 @@ fn a_pull_arrives_in_a_client_that_reports_only_its_own_files() {
     add_stack(&parent, "platform/copy", "copy", TOPIC);
     git::commit_all(&parent.path("platform"));
     assert!(editor.all_problems().is_empty());
-    // The server looks at the branches once a second.
+    // The server polls the Git branches once a second.
     editor.advance(Duration::from_secs(1));
     assert_eq!(editor.problems(OWNER), [DUPLICATE]);
 }
 
 #[test]
-fn an_installed_module_arrives_in_a_client_that_watches_nothing() {
+fn newly_installed_module_is_noticed_by_the_servers_own_watcher() {
     let parent = two_repositories();
     let source = "git::https://git.example/acme/topic";
     add_stack(
@@ -337,7 +344,7 @@ fn an_installed_module_arrives_in_a_client_that_watches_nothing() {
 }
 
 #[test]
-fn a_client_without_our_plugin_gets_a_message_in_place_of_the_question() {
+fn client_without_our_plugin_is_shown_a_notice_instead_of_the_fetch_prompt() {
     let parent = two_repositories();
     for (name, capabilities) in [
         ("helix", json!({})),
@@ -349,7 +356,7 @@ fn a_client_without_our_plugin_gets_a_message_in_place_of_the_question() {
             .spawn();
         let mut params = editor.initialize_params();
         params["clientInfo"] = json!({ "name": name });
-        // Such a client may name only its root.
+        // These clients may send only `rootUri`, without workspace folders.
         params["workspaceFolders"].take();
         editor.initialize(params);
         editor.advance(Duration::from_millis(500));

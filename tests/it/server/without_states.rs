@@ -3,9 +3,12 @@
 
 use gantrycd_support::example::Example;
 use gantrycd_support::git;
-use gantrycd_support::test_editor::TestEditor;
+use gantrycd_support::test_editor::{FILE_START, TestEditor};
 use indoc::{formatdoc, indoc};
 use serde_json::json;
+
+/// A cursor in the header of a file's first resource.
+const IN_HEADER: &str = "res$0ource";
 
 const QUEUE: &str = indoc! {r#"
     resource "aws_sqs_queue" "q" {
@@ -13,7 +16,8 @@ const QUEUE: &str = indoc! {r#"
     }
 "#};
 
-/// Three stacks have their states in one bucket. Only the first has the queue.
+/// Creates a repository with four stacks and no state. The three under `live` share a backend
+/// bucket, and only `live/a` declares [`QUEUE`].
 fn fresh_clone() -> Example {
     let clone = Example::empty();
     for (stack, bucket) in [
@@ -46,7 +50,7 @@ fn fresh_clone() -> Example {
 }
 
 #[test]
-fn the_hover_has_the_known_part_the_missing_part_and_one_remedy() {
+fn hover_shows_the_known_part_of_an_id_what_is_missing_and_one_remedy() {
     let clone = fresh_clone();
     let mut editor = TestEditor::start(clone.root());
     let variables = indoc! {r#"
@@ -61,6 +65,8 @@ fn the_hover_has_the_known_part_the_missing_part_and_one_remedy() {
     "#};
     const FETCH: Option<&str> = Some(r#"Quick fix: "Fetch state""#);
     const VARIABLES: Option<&str> = Some("`var_files`");
+    // After the resource come the hover's first line, then the reason and the remedy that its
+    // second line must contain.
     for (resource_type, argument, heading, reason, step) in [
         (
             "aws_sqs_queue",
@@ -147,7 +153,7 @@ fn the_hover_has_the_known_part_the_missing_part_and_one_remedy() {
                 }}
                 {variables}"#},
         );
-        let (text, _) = editor.hover("live/b/main.tf", 0, 12).unwrap();
+        let (text, _) = editor.hover_at("live/b/main.tf", IN_HEADER).unwrap();
         let lines = Vec::from_iter(text.split("  \n"));
         assert_eq!(lines[0], heading);
         assert_eq!(lines.len(), 1 + usize::from(reason.is_some()), "{text}");
@@ -169,7 +175,7 @@ fn the_hover_has_the_known_part_the_missing_part_and_one_remedy() {
             }
         "#},
     );
-    let (text, _) = editor.hover("live/a/main.tf", 0, 12).unwrap();
+    let (text, _) = editor.hover_at("live/a/main.tf", IN_HEADER).unwrap();
     assert!(
         text.contains("sqs:<region>:<account>:orders") && text.contains("`gantrycd-ls init`"),
         "{text}"
@@ -177,9 +183,10 @@ fn the_hover_has_the_known_part_the_missing_part_and_one_remedy() {
 }
 
 #[test]
-fn a_typed_copy_is_marked_at_its_block_and_one_answer_decides_it() {
+fn copied_resource_is_noted_and_becomes_a_duplicate_once_the_account_is_declared() {
     let clone = fresh_clone();
-    let capabilities = json!({ "workspace": { "workspaceEdit": { "documentChanges": true, "resourceOperations": ["create"] } } });
+    let edits = json!({ "documentChanges": true, "resourceOperations": ["create"] });
+    let capabilities = json!({ "workspace": { "workspaceEdit": edits } });
     let mut editor = TestEditor::builder(clone.root())
         .capabilities(capabilities)
         .start();
@@ -190,7 +197,7 @@ fn a_typed_copy_is_marked_at_its_block_and_one_answer_decides_it() {
         "{shown:#?}"
     );
 
-    let actions = editor.code_actions("live/b/main.tf", [0; 4], None);
+    let actions = editor.code_actions("live/b/main.tf", FILE_START, None);
     assert_eq!(
         actions[0]["title"],
         "Declare that stack `live/b` uses the same account as stack `live/a`"
@@ -209,7 +216,7 @@ fn a_typed_copy_is_marked_at_its_block_and_one_answer_decides_it() {
 }
 
 #[test]
-fn another_edit_of_a_block_does_not_move_its_note() {
+fn unrelated_edit_to_a_block_leaves_the_notes_unchanged() {
     let clone = fresh_clone();
     clone.write("live/b/main.tf", QUEUE);
     git::commit_all(clone.root());
@@ -223,7 +230,7 @@ fn another_edit_of_a_block_does_not_move_its_note() {
 }
 
 #[test]
-fn a_copy_in_a_module_is_marked_there_but_its_environments_are_no_copies() {
+fn resource_copied_into_a_module_is_noted_but_its_callers_do_not_conflict() {
     let clone = fresh_clone();
     clone.write("shared/main.tf", "");
     for name in ["dev", "prod"] {
@@ -264,7 +271,7 @@ fn a_copy_in_a_module_is_marked_there_but_its_environments_are_no_copies() {
 }
 
 #[test]
-fn a_copy_of_a_slot_is_told_from_the_typed_side() {
+fn copied_launch_template_is_reported_in_the_edited_stack() {
     let clone = fresh_clone();
     let template = QUEUE.replace("sqs_queue", "launch_template");
     clone.write("live/a/main.tf", &template);
@@ -279,7 +286,7 @@ fn a_copy_of_a_slot_is_told_from_the_typed_side() {
 }
 
 #[test]
-fn the_hover_shows_no_secret_and_no_document() {
+fn hover_hides_secrets_and_policy_documents() {
     let clone = fresh_clone();
     let queue = |name: &str| QUEUE.replace("orders", name);
     clone.write(
@@ -317,7 +324,7 @@ fn the_hover_shows_no_secret_and_no_document() {
         ("live/b/queue.tf", true),
         ("live/b/policy.tf", false),
     ] {
-        let (text, _) = editor.hover(file, 0, 12).unwrap();
+        let (text, _) = editor.hover_at(file, IN_HEADER).unwrap();
         assert!(
             !text.contains("plumtree") && text.contains("`jobs-*`") == has_name,
             "{text}"
@@ -326,7 +333,7 @@ fn the_hover_shows_no_secret_and_no_document() {
 }
 
 #[test]
-fn the_hover_of_a_module_names_the_missing_part_once() {
+fn hover_in_a_shared_module_mentions_the_unknown_account_once() {
     let clone = fresh_clone();
     clone.write("m/main.tf", QUEUE);
     for file in ["live/b/main.tf", "live/c/main.tf"] {
@@ -340,13 +347,13 @@ fn the_hover_of_a_module_names_the_missing_part_once() {
         );
     }
     let (text, _) = TestEditor::start(clone.root())
-        .hover("m/main.tf", 0, 12)
+        .hover_at("m/main.tf", IN_HEADER)
         .unwrap();
     assert_eq!(text.matches("account is unknown").count(), 1, "{text}");
 }
 
 #[test]
-fn a_typed_copy_with_an_unknown_variable_is_marked() {
+fn copied_name_with_an_unknown_variable_is_noted_if_its_literal_part_matches() {
     for (old, new, is_marked) in [
         ("${var.env}-jobs", "${var.env}-jobs", true),
         ("${var.env}-jobs", "${var.env}-mails", false),
@@ -368,7 +375,7 @@ fn a_typed_copy_with_an_unknown_variable_is_marked() {
 }
 
 #[test]
-fn the_hover_finds_the_one_call_of_a_module_that_turns_a_block_on() {
+fn hover_finds_the_only_module_call_that_enables_a_resource() {
     let clone = fresh_clone();
     let module = indoc! {r#"
         resource "aws_vpc" "main" {
@@ -389,11 +396,14 @@ fn the_hover_finds_the_one_call_of_a_module_that_turns_a_block_on() {
         };
         String::from_iter((0..9).map(call))
     };
+    // The calls are numbered 0 to 8, so 8 enables only the last one, and 9 enables none.
     for (enabled, has_instances) in [(8, true), (9, false)] {
         clone.write("live/a/main.tf", calls(enabled));
         let mut editor = TestEditor::start(clone.root());
         editor.open_with("modules/network/main.tf", module);
-        let (text, _) = editor.hover("modules/network/main.tf", 0, 12).unwrap();
+        let (text, _) = editor
+            .hover_at("modules/network/main.tf", IN_HEADER)
+            .unwrap();
         assert_eq!(!text.contains("No instances"), has_instances, "{text}");
     }
 }

@@ -1,21 +1,24 @@
-//! Tests for the diagnostics that the server publishes.
+//! Tests for the diagnostics that the server publishes for a copy of `tests/example`.
+//!
+//! Expected diagnostics are written as `SEVERITY CODE RANGE`, with zero-based LSP ranges, followed
+//! by an indented line for each related location.
 
 use std::collections::BTreeMap;
 
 use gantrycd_support::example::Example;
-use gantrycd_support::test_editor::{TestEditor, range, uri};
+use gantrycd_support::test_editor::{FILE_START, TestEditor, uri};
 use serde_json::{Value, json};
 
 use super::{
-    COMMENT, EXAMPLE, MAIN, WORKERS, expected_diagnostics, modern_capabilities, modern_editor,
-    start, state,
+    EXAMPLE_DIAGNOSTICS, IGNORE_COMMENT, MAIN, WORKERS, expected_diagnostics, modern_capabilities,
+    modern_editor, start, state,
 };
 
 #[test]
 fn the_server_publishes_diagnostics_after_its_start() {
     let example = Example::copy();
     let mut editor = modern_editor(&example).start();
-    editor.expect_diagnostics(EXAMPLE);
+    editor.expect_diagnostics(EXAMPLE_DIAGNOSTICS);
     let all = editor.all_diagnostics();
     assert!(all.values().all(|it| it.version.is_none()), "none is open");
     assert!(all.values().all(|it| it.update_count == 1), "{all:#?}");
@@ -33,7 +36,9 @@ fn a_client_without_capabilities_gets_plain_diagnostics_and_edits() {
     let example = Example::copy();
     let mut editor = TestEditor::builder(example.root()).spawn();
     editor.initialize(json!({ "rootUri": uri(example.root()), "capabilities": {} }));
-    let lines = EXAMPLE.lines().filter(|it| !it.starts_with("    "));
+    let lines = EXAMPLE_DIAGNOSTICS
+        .lines()
+        .filter(|it| !it.starts_with("    "));
     let without_related: String = lines.map(|it| format!("{it}\n")).collect();
     editor.expect_diagnostics(&without_related);
     let all = editor.all_diagnostics();
@@ -41,16 +46,17 @@ fn a_client_without_capabilities_gets_plain_diagnostics_and_edits() {
         assert_eq!(it.get("codeDescription"), None);
     }
 
-    let actions = editor.code_actions(WORKERS, [6, 3, 6, 3], None);
+    let actions = editor.code_actions_at(WORKERS, r#"res$0ource "aws_autoscaling_group""#);
     let edits = &actions[0]["edit"]["changes"][uri(&example.path(WORKERS))];
-    let edit = json!({ "range": range([6, 0, 6, 0]), "newText": COMMENT });
+    let above_block = editor.range_at(WORKERS, r#"$0resource "aws_autoscaling_group""#);
+    let edit = json!({ "range": above_block, "newText": IGNORE_COMMENT });
     assert_eq!(*edits, json!([edit]));
     editor.take("textDocument/publishDiagnostics");
     editor.assert_silent();
     editor.finish();
 }
 
-/// The help pages that diagnostics link to, by code.
+/// Starts a server with this cache directory, and returns the help link for each diagnostic code.
 fn list_links(example: &Example, cache: &Example) -> BTreeMap<String, Value> {
     let mut editor = modern_editor(example)
         .env("XDG_CACHE_HOME", cache.root())
@@ -72,7 +78,7 @@ fn diagnostics_link_to_the_help_page_of_their_check() {
     let cache = Example::empty();
     let pages = format!("gantrycd-ls/{}", env!("CARGO_PKG_VERSION"));
     let page = |code: &str| format!("{pages}/{code}.md");
-    // an outdated page of another build
+    // A stale page left by another build must be overwritten.
     cache.write(&page("malformed-realm"), "# malformed-realm\n\nOld.\n");
     for _ in 0..2 {
         let links = list_links(&example, &cache);
@@ -104,6 +110,7 @@ fn diagnostics_have_no_link_if_the_help_page_cannot_be_written() {
 
 #[test]
 fn unused_comments_are_faded_if_the_client_supports_it() {
+    // LSP's diagnostic tag 1 is `Unnecessary`, which editors show faded, and 2 is `Deprecated`.
     let mut other_tags = modern_capabilities();
     other_tags["textDocument"]["publishDiagnostics"]["tagSupport"]["valueSet"] = json!([2]);
     for (capabilities, tags) in [
@@ -113,7 +120,7 @@ fn unused_comments_are_faded_if_the_client_supports_it() {
     ] {
         let example = Example::empty();
         let block = "resource \"aws_kms_alias\" \"a\" {}\n";
-        example.write("main.tf", format!("{COMMENT}{block}"));
+        example.write("main.tf", format!("{IGNORE_COMMENT}{block}"));
         let alias = r#""type": "aws_kms_alias", "name": "a""#;
         example.write("terraform.tfstate", state(alias, r#""name": "alias/a""#));
         let mut editor = TestEditor::builder(example.root())
@@ -132,9 +139,9 @@ fn diagnostics_of_an_open_document_have_its_version() {
     editor.open(MAIN);
     let pushed = editor.diagnostics(MAIN);
     assert_eq!(pushed.version, Some(1));
-    editor.expect_diagnostics(EXAMPLE);
+    editor.expect_diagnostics(EXAMPLE_DIAGNOSTICS);
 
-    editor.send_edit(MAIN, 7, [0, 0, 0, 0], "\n");
+    editor.send_edit(MAIN, 7, FILE_START, "\n");
     let pushed = editor.diagnostics(MAIN);
     assert_eq!(pushed.version, Some(7));
     let moved = "  error duplicate-identity 6:0-6:30
@@ -144,15 +151,16 @@ fn diagnostics_of_an_open_document_have_its_version() {
     let other_side = editor.diagnostics("emulators/bob/main.tf").to_string();
     assert!(other_side.ends_with(" emulators/alice/main.tf 6:0-6:30\n"));
 
-    editor.send_edit(MAIN, 8, [0, 0, 1, 0], "");
+    let first_line = [0, 0, 1, 0];
+    editor.send_edit(MAIN, 8, first_line, "");
     let pushed = editor.diagnostics(MAIN);
     assert_eq!(pushed.version, Some(8));
-    editor.expect_diagnostics(EXAMPLE);
+    editor.expect_diagnostics(EXAMPLE_DIAGNOSTICS);
     editor.finish();
 }
 
 #[test]
-fn a_file_gets_its_diagnostics_each_time_it_is_opened_or_closed() {
+fn diagnostics_are_republished_each_time_a_file_is_opened_or_closed() {
     let (_example, mut editor) = start(modern_capabilities());
     for _ in 0..3 {
         editor.open(MAIN);
@@ -166,7 +174,7 @@ fn a_file_gets_its_diagnostics_each_time_it_is_opened_or_closed() {
 }
 
 #[test]
-fn a_syntax_error_hides_no_findings_in_other_blocks() {
+fn syntax_error_does_not_hide_findings_in_other_blocks() {
     let (_example, mut editor) = start(modern_capabilities());
     editor.open(MAIN);
     editor.settle();
@@ -178,48 +186,49 @@ fn a_syntax_error_hides_no_findings_in_other_blocks() {
         "}\n",
         "  <<EOF\n",
     ];
+    // Insert each line into the first block, which moves the duplicate below it down a line.
     for line in broken {
-        let version = editor.edit(MAIN, &[([1, 0, 1, 0], line)]);
+        let version = editor.edit_at(MAIN, "{\n$0", line);
         let pushed = editor.diagnostics(MAIN);
         assert_eq!(pushed.version, Some(version));
         let text = pushed.to_string();
         assert!(text.contains("duplicate-identity 6:0-6:30"), "{line}{text}");
 
-        editor.edit(MAIN, &[([1, 0, 2, 0], "")]);
-        editor.expect_diagnostics(EXAMPLE);
+        editor.edit_at(MAIN, &format!("{{\n$0{line}$0"), "");
+        editor.expect_diagnostics(EXAMPLE_DIAGNOSTICS);
     }
     editor.finish();
 }
 
 #[test]
-fn unsaved_changes_are_analysed_until_the_file_is_closed() {
-    const REALM: &str = "emulators/bob/providers.tf";
+fn unsaved_changes_are_analyzed_until_the_file_is_closed() {
+    const PROVIDERS: &str = "emulators/bob/providers.tf";
     let (example, mut editor) = start(modern_capabilities());
-    let on_disk = example.read(REALM);
-    editor.open(REALM);
+    let on_disk = example.read(PROVIDERS);
+    editor.open(PROVIDERS);
     assert_eq!(
-        editor.diagnostics(REALM).to_string(),
-        expected_diagnostics(REALM)
+        editor.diagnostics(PROVIDERS).to_string(),
+        expected_diagnostics(PROVIDERS)
     );
 
-    // "localstack/bob" becomes "localstack-bob", a valid realm that a group of workers does not get
-    editor.edit(REALM, &[([21, 54, 21, 55], "-")]);
-    let pushed = editor.diagnostics(REALM);
+    // This makes the realm valid, which reveals that it doesn't reach the autoscaling group.
+    editor.edit_at(PROVIDERS, "localstack$0/$0bob", "-");
+    let pushed = editor.diagnostics(PROVIDERS);
     assert_eq!(pushed.version, Some(2));
     assert_eq!(pushed.to_string(), "");
     let missed = editor.diagnostics("emulators/bob/workers.tf").to_string();
     assert!(missed.starts_with("  information declaration-does-not-reach 6:0-6:42\n"));
-    assert_eq!(example.read(REALM), on_disk);
+    assert_eq!(example.read(PROVIDERS), on_disk);
 
-    editor.close(REALM);
-    let pushed = editor.diagnostics(REALM);
+    editor.close(PROVIDERS);
+    let pushed = editor.diagnostics(PROVIDERS);
     assert_eq!(pushed.version, None);
-    editor.expect_diagnostics(EXAMPLE);
+    editor.expect_diagnostics(EXAMPLE_DIAGNOSTICS);
     editor.finish();
 }
 
 #[test]
-fn a_file_that_was_never_saved_is_analysed() {
+fn file_that_was_never_saved_is_analyzed() {
     const NEW: &str = "emulators/bob/locals.tf";
     let (_example, mut editor) = start(modern_capabilities());
     editor.open_with(

@@ -1,30 +1,34 @@
-//! Tests that findings are updated when state or other files change on disk.
+//! Tests that findings are updated when state or other files in a copy of `tests/example` change on
+//! disk. In the example, the `legacy` and `account` stacks both manage the `UPLOADS` bucket.
 
 use gantrycd_support::test_editor::FileEvents;
 
 use super::{
-    EXAMPLE, LEGACY, UPLOADS, UPLOADS_FILES, WORKERS, example_without, read_hover, start_watching,
+    EXAMPLE_DIAGNOSTICS, LEGACY_STATE, UPLOADS, UPLOADS_FILES, WORKERS,
+    example_diagnostics_without, read_hover, start_watching,
 };
 
-/// [`EXAMPLE`] with one more file, whose name sorts right before `next_file`.
-fn example_with(added: &str, next_file: &str) -> String {
-    EXAMPLE.replace(
+/// Returns [`EXAMPLE_DIAGNOSTICS`] with another file's diagnostics inserted before `next_file`.
+fn example_diagnostics_with(added: &str, next_file: &str) -> String {
+    EXAMPLE_DIAGNOSTICS.replace(
         &format!("\n{next_file}\n"),
         &format!("\n{added}{next_file}\n"),
     )
 }
 
+/// Checks that the duplicate disappears when one state file names another bucket, and returns when
+/// that change is undone.
 fn check_findings_after_a_state_change(file_events: FileEvents) {
     let (example, mut editor) = start_watching(file_events);
-    let state = example.read(LEGACY);
+    let state = example.read(LEGACY_STATE);
     let other = state.replace(UPLOADS, "arn:aws-cn:s3:::another-bucket");
-    example.replace(LEGACY, &other);
-    editor.report_files(&[LEGACY]);
-    editor.expect_diagnostics(&example_without(&UPLOADS_FILES));
+    example.replace(LEGACY_STATE, &other);
+    editor.report_files(&[LEGACY_STATE]);
+    editor.expect_diagnostics(&example_diagnostics_without(&UPLOADS_FILES));
 
-    example.replace(LEGACY, &state);
-    editor.report_files(&[LEGACY]);
-    editor.expect_diagnostics(EXAMPLE);
+    example.replace(LEGACY_STATE, &state);
+    editor.report_files(&[LEGACY_STATE]);
+    editor.expect_diagnostics(EXAMPLE_DIAGNOSTICS);
     editor.finish();
 }
 
@@ -42,15 +46,15 @@ fn a_changed_state_updates_findings_if_the_server_watches_files() {
 fn a_truncated_state_is_reported_and_its_old_resources_are_used() {
     for file_events in FileEvents::BOTH_WATCHERS {
         let (example, mut editor) = start_watching(file_events);
-        let state = example.read(LEGACY);
+        let state = example.read(LEGACY_STATE);
         editor.open("live/legacy/main.tf");
 
         let half = &state[..state.len() / 2];
-        example.replace(LEGACY, half);
-        editor.report_files(&[LEGACY]);
-        // the first file of the stack has the finding, because there is no backend block
+        example.replace(LEGACY_STATE, half);
+        editor.report_files(&[LEGACY_STATE]);
+        // The stack has no backend block, so the finding is reported in its first file.
         let added = "live/legacy/alerts.tf\n  warning unreadable-state 0:0-0:35\n";
-        editor.expect_diagnostics(&example_with(added, "live/legacy/main.tf"));
+        editor.expect_diagnostics(&example_diagnostics_with(added, "live/legacy/main.tf"));
         let pushed = editor.diagnostics("live/legacy/alerts.tf");
         assert_eq!(
             pushed.list[0]["message"],
@@ -59,24 +63,28 @@ fn a_truncated_state_is_reported_and_its_old_resources_are_used() {
              the file is truncated, so its JSON is incomplete; the last state that could be read \
              is used instead"
         );
-        let (text, _) = read_hover(&mut editor, "live/legacy/main.tf", 3, 0);
+        let (text, _) = read_hover(
+            &mut editor,
+            "live/legacy/main.tf",
+            r#"resource "aws_s3_bucket""#,
+        );
         assert!(text.starts_with(&format!("Identity `{UPLOADS}`")), "{text}");
         assert!(text.contains("Also managed by"), "{text}");
 
-        example.replace(LEGACY, &state);
-        editor.report_files(&[LEGACY]);
-        editor.expect_diagnostics(EXAMPLE);
+        example.replace(LEGACY_STATE, &state);
+        editor.report_files(&[LEGACY_STATE]);
+        editor.expect_diagnostics(EXAMPLE_DIAGNOSTICS);
         editor.finish();
     }
 }
 
 #[test]
-fn a_deleted_file_loses_its_findings() {
+fn deleting_a_file_clears_its_diagnostics() {
     for file_events in FileEvents::BOTH_WATCHERS {
         let (example, mut editor) = start_watching(file_events);
         example.remove(WORKERS);
         editor.report_files(&[WORKERS]);
-        editor.expect_diagnostics(&example_without(&[WORKERS]));
+        editor.expect_diagnostics(&example_diagnostics_without(&[WORKERS]));
         editor.finish();
     }
 }
@@ -89,12 +97,12 @@ fn a_new_stack_is_found_and_watched() {
     example.write("emulators/carol/providers.tf", &malformed);
     let file = "emulators/carol/providers.tf";
     let added = format!("{file}\n  error malformed-realm 21:44-21:58\n");
-    editor.expect_diagnostics(&example_with(&added, "live/account/storage.tf"));
-    // the server now watches the new directory
+    editor.expect_diagnostics(&example_diagnostics_with(&added, "live/account/storage.tf"));
+    // This change is only noticed if the server has started watching the new directory.
     example.replace(
         file,
         malformed.replace("localstack/bob", "localstack-carol"),
     );
-    editor.expect_diagnostics(EXAMPLE);
+    editor.expect_diagnostics(EXAMPLE_DIAGNOSTICS);
     editor.finish();
 }

@@ -1,80 +1,89 @@
-//! Tests how the server handles document edits and changes to the workspace folders.
+//! Tests how the server handles document edits and changes to the workspace folders, mostly in a
+//! copy of `tests/example`. `$0` marks a position in a snippet of a file.
 
 use gantrycd_support::example::Example;
-use gantrycd_support::test_editor::{format_range, range};
+use gantrycd_support::test_editor::{FILE_START, WHOLE_FILE, format_range, range};
 use serde_json::{Value, json};
 
 use super::{
-    MAIN, UPLOADS_FILES, WORKERS, expected_diagnostics, modern_capabilities, modern_editor, start,
+    KMS_ALIAS, MAIN, UPLOADS_FILES, WORKERS, expected_diagnostics, modern_capabilities,
+    modern_editor, start,
 };
 
-/// Two edits in one message make a realm malformed. The second one follows characters that need
-/// more bytes than UTF-16 units.
-fn edit_after_wide_characters(capabilities: Value, comment: u32) {
-    const REALM: &str = "emulators/alice/providers.tf";
+/// A comment that is longer in UTF-8 bytes than in UTF-16 code units.
+const WIDE_COMMENT: &str = "/* é😀 */ ";
+
+/// Sends two edits in one message: the first inserts [`WIDE_COMMENT`] before the realm tag, and the
+/// second makes the realm malformed. `comment_width` is the comment's length in the position
+/// encoding that the server is expected to use.
+fn edit_after_wide_characters(capabilities: Value, comment_width: usize) {
+    const PROVIDERS: &str = "emulators/alice/providers.tf";
     const OTHER_SIDE: &str = "emulators/bob/main.tf";
     let (_example, mut editor) = start(capabilities);
     let before = editor.diagnostics(OTHER_SIDE).list.clone();
-    editor.open(REALM);
-    let dash = 44 + comment + "localstack".len() as u32;
-    let edits = [
-        ([21, 6, 21, 6], "/* é😀 */ "),
-        ([21, dash, 21, dash + 1], "/"),
-    ];
-    editor.edit(REALM, &edits);
-    let pushed = editor.diagnostics(REALM);
-    let start = 44 + comment;
-    let end = start + 16;
+    editor.open(PROVIDERS);
+    let move_past_comment = |[line, start, end_line, end]: [u32; 4]| {
+        let width = comment_width as u32;
+        [line, start + width, end_line, end + width]
+    };
+    let before_tag = editor.locate(PROVIDERS, "$0\"gantrycd:resource-identity-realm");
+    let dash = move_past_comment(editor.locate(PROVIDERS, "localstack$0-$0alice"));
+    let realm = move_past_comment(editor.locate(PROVIDERS, "localstack-alice"));
+    editor.edit(PROVIDERS, &[(before_tag, WIDE_COMMENT), (dash, "/")]);
+    let pushed = editor.diagnostics(PROVIDERS);
     let text = pushed.to_string();
     let first = text.lines().next().unwrap();
     assert_eq!(
         first,
-        format!("  error malformed-realm 21:{start}-21:{end}")
+        format!("  error malformed-realm {}", format_range(&range(realm)))
     );
     let message = pushed.list[0]["message"].as_str().unwrap();
     assert!(message.contains("\"localstack/alice\""), "{message}");
-    // there is no valid realm left that could be missing
+    // Without a valid realm, there is no longer a note that the realm doesn't reach the workers.
     assert_eq!(editor.diagnostics(WORKERS).to_string(), "");
     let main = editor.diagnostics(MAIN).to_string();
     assert!(main.starts_with("  error duplicate-identity"), "{main}");
-    // the help of the duplicate depends on the realms, so it changes on both sides
+    // A duplicate's help text depends on the realms, so it changes in the other stack too.
     assert_ne!(editor.diagnostics(OTHER_SIDE).list, before);
     editor.finish();
 }
 
 #[test]
 fn edit_positions_are_bytes_if_the_client_supports_utf_8() {
-    edit_after_wide_characters(modern_capabilities(), 13);
+    edit_after_wide_characters(modern_capabilities(), WIDE_COMMENT.len());
 }
 
 #[test]
 fn edit_positions_are_utf_16_units_by_default() {
     let mut capabilities = modern_capabilities();
     capabilities["general"] = json!({});
-    edit_after_wide_characters(capabilities, 10);
+    edit_after_wide_characters(capabilities, WIDE_COMMENT.encode_utf16().count());
 }
 
 #[test]
 fn invalid_edits_are_reported_and_the_saved_text_is_used() {
     let (_example, mut editor) = start(modern_capabilities());
-    let out_of_step = [
-        (1, [0, 0, 0, 0]),
-        (-5, [0, 0, 0, 0]),
+    // Each edit is a version and a range. The document is at version 1.
+    let invalid_edits = [
+        // The version doesn't increase.
+        (1, FILE_START),
+        (-5, FILE_START),
+        // The range is past the end of the file, backwards, or as large as possible.
         (2, [900, 0, 900, 1]),
         (2, [3, 4, 1, 0]),
-        (2, [u32::MAX, u32::MAX, u32::MAX, u32::MAX]),
+        (2, [u32::MAX; 4]),
     ];
-    for (version, at) in out_of_step {
+    for (version, at) in invalid_edits {
         editor.open(MAIN);
         assert_eq!(editor.diagnostics(MAIN).version, Some(1));
         editor.send_edit(MAIN, version, at, "resource \"x\" \"y\" {\n\n");
-        // from now on, the server uses the saved text
-        editor.send_edit(MAIN, 3, [0, 0, 0, 0], "\n\n");
+        // Even a valid edit is now ignored, and the server uses the file on disk.
+        editor.send_edit(MAIN, 3, FILE_START, "\n\n");
         let text = editor.take_log_line();
         assert!(text.contains(" is out of sync with your edits "), "{text}");
         assert_eq!(editor.diagnostics(MAIN).version, None);
-        let (_, at) = editor.hover(MAIN, 5, 0).unwrap();
-        assert_eq!(format_range(&at), "5:0-5:30");
+        let (_, at) = editor.hover_at(MAIN, KMS_ALIAS).unwrap();
+        assert_eq!(at, editor.range_at(MAIN, KMS_ALIAS));
         editor.close(MAIN);
     }
     editor.finish();
@@ -83,7 +92,7 @@ fn invalid_edits_are_reported_and_the_saved_text_is_used() {
 #[test]
 fn documents_outside_of_the_workspace_are_ignored() {
     let (_example, mut editor) = start(modern_capabilities());
-    let strangers = [
+    let foreign_uris = [
         "untitled:Untitled-1",
         "vscode-notebook-cell:/a.ipynb#1",
         "git:/a/main.tf?ref=HEAD",
@@ -93,9 +102,9 @@ fn documents_outside_of_the_workspace_are_ignored() {
         "file:///with%20a%20space/%C3%A9/main.tf",
         "file:///%FF/main.tf",
     ];
-    for stranger in strangers {
-        editor.send_open(stranger, 1, "resource \"aws_s3_bucket\" \"a\" {}\n");
-        let document = json!({ "uri": stranger });
+    for foreign_uri in foreign_uris {
+        editor.send_open(foreign_uri, 1, "resource \"aws_s3_bucket\" \"a\" {}\n");
+        let document = json!({ "uri": foreign_uri });
         let at = json!({ "line": 0, "character": 3 });
         let params = json!({ "textDocument": document, "position": at });
         assert!(editor.request("textDocument/hover", params).is_null());
@@ -104,21 +113,21 @@ fn documents_outside_of_the_workspace_are_ignored() {
         let params = json!({ "textDocument": document, "range": at, "context": context });
         let actions = editor.request("textDocument/codeAction", params);
         assert!(actions.is_null() || actions == json!([]), "{actions}");
-        let change = json!([{ "range": range([0, 0, 9, 9]), "text": "" }]);
-        editor.send_changes(stranger, 2, change);
+        let change = json!([{ "range": range(WHOLE_FILE), "text": "" }]);
+        editor.send_changes(foreign_uri, 2, change);
         editor.notify("textDocument/didSave", json!({ "textDocument": document }));
         editor.notify("textDocument/didClose", json!({ "textDocument": document }));
     }
-    assert!(editor.hover(MAIN, 5, 0).is_some());
+    assert!(editor.hover_at(MAIN, KMS_ALIAS).is_some());
     editor.assert_silent();
     editor.finish();
 }
 
 #[test]
-fn folders_can_be_added_and_removed() {
+fn adding_and_removing_a_workspace_folder_updates_diagnostics() {
     let example = Example::copy();
     let mut editor = modern_editor(&example).folders(&["modules"]).start();
-    assert!(editor.hover(MAIN, 5, 0).is_none());
+    assert!(editor.hover_at(MAIN, KMS_ALIAS).is_none());
     editor.change_folders(&["live"], &[]);
     for file in UPLOADS_FILES {
         assert_eq!(
@@ -133,7 +142,7 @@ fn folders_can_be_added_and_removed() {
     editor.finish();
 }
 
-/// Two stacks with a malformed realm each.
+/// Creates the stacks `a` and `b`, each with a malformed realm in its `providers.tf`.
 fn two_stacks() -> Example {
     let example = Example::empty();
     let realm = Example::copy().read("emulators/bob/providers.tf");
@@ -144,32 +153,35 @@ fn two_stacks() -> Example {
     example
 }
 
+/// A cursor in the malformed realm of [`two_stacks`].
+const IN_REALM: &str = "locals$0tack/bob";
+
 #[test]
 fn removing_a_folder_keeps_the_findings_of_the_others() {
     let example = two_stacks();
     let in_a = "a/providers.tf\n  error malformed-realm 21:44-21:58\n";
     let in_both = format!("{in_a}{}", in_a.replace("a/", "b/"));
-    // the folder that stays is inside the removed one
+    // The remaining folder is inside the removed one.
     let mut editor = modern_editor(&example).folders(&["", "a"]).start();
     editor.expect_diagnostics(&in_both);
     editor.change_folders(&[], &[""]);
     editor.expect_diagnostics(in_a);
-    assert!(editor.hover("a/providers.tf", 21, 50).is_some());
+    assert!(editor.hover_at("a/providers.tf", IN_REALM).is_some());
     editor.finish();
 
-    // both folders belong to one workspace
+    // With a `gantrycd.hcl` above them, both folders belong to one workspace, so nothing changes.
     example.write("gantrycd.hcl", "");
     let mut editor = modern_editor(&example).folders(&["a", "b"]).start();
     editor.expect_diagnostics(&in_both);
     editor.take_all();
     editor.change_folders(&[], &["b"]);
-    assert!(editor.hover("a/providers.tf", 21, 50).is_some());
+    assert!(editor.hover_at("a/providers.tf", IN_REALM).is_some());
     editor.assert_silent();
     editor.finish();
 }
 
 #[test]
-fn open_files_are_analysed_without_a_folder() {
+fn open_files_are_analyzed_without_a_workspace_folder() {
     let example = two_stacks();
     let mut editor = modern_editor(&example).folders(&[]).start();
     for file in ["a/providers.tf", "b/providers.tf"] {
@@ -178,9 +190,9 @@ fn open_files_are_analysed_without_a_folder() {
         assert_eq!(pushed.version, Some(1));
         assert_eq!(pushed.to_string(), "  error malformed-realm 21:44-21:58\n");
     }
-    // another spelling of a path means the same file
+    // A different spelling of a path refers to the same file.
     for file in ["a/providers.tf", "b/providers.tf", "a/../b/providers.tf"] {
-        assert!(editor.hover(file, 21, 50).is_some(), "{file}");
+        assert!(editor.hover_at(file, IN_REALM).is_some(), "{file}");
     }
     editor.finish();
 }

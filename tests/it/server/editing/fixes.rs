@@ -1,16 +1,22 @@
-//! Tests for code actions and the edits that they make.
+//! Tests for code actions and the edits that they make, mostly in a copy of `tests/example`. There,
+//! `KMS_ALIAS` in `MAIN` is a duplicate, whose quick fix inserts an ignore comment. `$0` marks a
+//! position in a snippet of a file.
 
 use gantrycd_support::example::Example;
-use gantrycd_support::test_editor::{TestEditor, range, uri};
+use gantrycd_support::test_editor::{FILE_START, TestEditor, WHOLE_FILE, error_code, uri};
 use indoc::indoc;
 use serde_json::{Value, json};
 
 use super::{
-    COMMENT, LEGACY, MAIN, UPLOADS, UPLOADS_FILES, example_without, modern_capabilities,
-    modern_editor, read_hover, start, state, titles,
+    IGNORE_COMMENT, IN_KMS_ALIAS, KMS_ALIAS, LEGACY_STATE, MAIN, UPLOADS, UPLOADS_FILES,
+    example_diagnostics_without, modern_capabilities, modern_editor, read_hover, start, state,
+    titles,
 };
 
-/// A client that requests the edit of a code action only when the user chooses it.
+/// The position at which the quick fix for [`KMS_ALIAS`] inserts its comment.
+const BEFORE_KMS_ALIAS: &str = r#"$0resource "aws_kms_alias""#;
+
+/// The capabilities of a client that only requests a code action's edit once the user picks it.
 fn resolving_capabilities() -> Value {
     let mut capabilities = modern_capabilities();
     capabilities["textDocument"]["codeAction"] = json!({
@@ -30,24 +36,40 @@ fn a_fix_is_offered_on_its_finding_and_nowhere_else() {
 fn check_where_a_fix_is_offered(capabilities: Value) {
     let (_example, mut editor) = start(capabilities);
     let ignore = ["Ignore aws_kms_alias.app with a comment"];
-    for at in [
-        [5, 0, 5, 0],
-        [5, 15, 5, 15],
-        [5, 30, 5, 30],
-        [5, 3, 5, 9],
-        [5, 0, 5, 30],
-        [3, 0, 8, 0],
+    let around_header = indoc! {r#"
+        $0}
+
+        resource "aws_kms_alias" "app" {
+          name          = "alias/app"
+          target_key_id = aws_kms_key.app.key_id
+        $0}
+    "#};
+    for snippet in [
+        r#"$0resource "aws_kms_alias" "app""#,
+        r#"resource "aws_k$0ms_alias" "app""#,
+        r#"resource "aws_kms_alias" "app"$0"#,
+        r#"res$0ource $0"aws_kms_alias" "app""#,
+        r#"$0resource "aws_kms_alias" "app"$0"#,
+        around_header,
     ] {
+        let at = editor.locate(MAIN, snippet);
         let actions = editor.code_actions(MAIN, at, Some(&["quickfix"]));
         assert_eq!(titles(&actions), ignore, "{at:?}");
         assert_eq!(actions[0]["kind"], "quickfix");
     }
+
+    let body = indoc! {r#"
+          $0name          = "alias/app"
+          target_key_id = aws_kms_key.app.key_id
+        }$0
+    "#};
+    let past_the_end = [9999, 0, 9999, 0];
     for at in [
-        [4, 0, 4, 0],
-        [5, 31, 5, 31],
-        [6, 0, 6, 0],
-        [6, 2, 8, 1],
-        [9999, 0, 9999, 0],
+        editor.locate(MAIN, "$0\nresource \"aws_kms_alias\""),
+        editor.locate(MAIN, r#""aws_kms_alias" "app" $0{"#),
+        editor.locate(MAIN, "$0  name "),
+        editor.locate(MAIN, body),
+        past_the_end,
     ] {
         let actions = editor.code_actions(MAIN, at, None);
         assert_eq!(titles(&actions), [""; 0], "{at:?}");
@@ -58,7 +80,7 @@ fn check_where_a_fix_is_offered(capabilities: Value) {
 #[test]
 fn code_actions_are_filtered_by_kind() {
     let (_example, mut editor) = start(modern_capabilities());
-    let kms_alias = [5, 3, 5, 3];
+    let kms_alias = editor.locate(MAIN, IN_KMS_ALIAS);
     let fix: &[&str] = &["Ignore aws_kms_alias.app with a comment"];
     for (only, offered) in [
         (&["quickfix"][..], fix),
@@ -73,8 +95,8 @@ fn code_actions_are_filtered_by_kind() {
         let actions = editor.code_actions(MAIN, kms_alias, Some(only));
         assert_eq!(titles(&actions), offered, "{only:?}");
     }
-    // the queue has no finding: to opt it out is a refactoring
-    let queue = [10, 3, 10, 3];
+    // The queue has no finding, so ignoring it is a refactoring rather than a quick fix.
+    let queue = editor.locate(MAIN, r#"res$0ource "aws_sqs_queue""#);
     let refactoring: &[&str] = &["Ignore aws_sqs_queue.orders with a comment"];
     for (only, offered) in [
         (&["refactor.rewrite"][..], refactoring),
@@ -93,7 +115,7 @@ fn a_fix_names_the_diagnostics_that_it_fixes() {
     let (_example, mut editor) = start(modern_capabilities());
     editor.open(MAIN);
     let sent = editor.diagnostics(MAIN).list.clone();
-    // some clients send only these properties back
+    // Some clients send back only these properties of a diagnostic.
     let bare = json!({ "code": sent[0]["code"], "message": "", "range": sent[0]["range"] });
     let other = json!({ "code": "other", "message": "", "range": sent[0]["range"] });
     for (diagnostics, fixed) in [
@@ -103,7 +125,7 @@ fn a_fix_names_the_diagnostics_that_it_fixes() {
         (json!([]), json!(null)),
     ] {
         let context = json!({ "diagnostics": diagnostics });
-        let actions = editor.code_actions_with(MAIN, [5, 0, 5, 30], context);
+        let actions = editor.code_actions_with(MAIN, editor.locate(MAIN, KMS_ALIAS), context);
         assert_eq!(actions.len(), 1);
         assert_eq!(actions[0]["diagnostics"], fixed);
     }
@@ -113,8 +135,8 @@ fn a_fix_names_the_diagnostics_that_it_fixes() {
 #[test]
 fn an_applied_fix_removes_the_finding() {
     let (example, mut editor) = start(modern_capabilities());
-    // a closed document has no version
-    let actions = editor.code_actions(MAIN, [5, 3, 5, 3], None);
+    // A closed document has no version.
+    let actions = editor.code_actions_at(MAIN, IN_KMS_ALIAS);
     let document = &actions[0]["edit"]["documentChanges"][0]["textDocument"];
     assert_eq!(
         *document,
@@ -122,31 +144,29 @@ fn an_applied_fix_removes_the_finding() {
     );
 
     editor.open(MAIN);
-    editor.edit(MAIN, &[([5, 0, 5, 0], "\n")]);
+    editor.edit_at(MAIN, BEFORE_KMS_ALIAS, "\n");
 
-    let actions = editor.code_actions(MAIN, [6, 3, 6, 3], None);
+    let actions = editor.code_actions_at(MAIN, IN_KMS_ALIAS);
     assert_eq!(
         titles(&actions),
         ["Ignore aws_kms_alias.app with a comment"]
     );
     let document = json!({ "uri": uri(&example.path(MAIN)), "version": 2 });
-    let edit = json!({ "range": range([6, 0, 6, 0]), "newText": COMMENT });
+    let edit =
+        json!({ "range": editor.range_at(MAIN, BEFORE_KMS_ALIAS), "newText": IGNORE_COMMENT });
     let change = json!({ "textDocument": document, "edits": [edit] });
     assert_eq!(actions[0]["edit"], json!({ "documentChanges": [change] }));
 
-    editor.edit(MAIN, &[([6, 0, 6, 0], COMMENT)]);
+    editor.edit_at(MAIN, BEFORE_KMS_ALIAS, IGNORE_COMMENT);
     let pushed = editor.diagnostics(MAIN);
     assert_eq!(pushed.version, Some(3));
     assert_eq!(pushed.to_string(), "");
-    // without a second claim, there is no duplicate
+    // The other stack is now the only one that manages the alias, so its finding goes too.
     assert_eq!(editor.diagnostics("emulators/bob/main.tf").to_string(), "");
-    for line in [6, 7] {
-        assert_eq!(
-            editor.code_actions(MAIN, [line, 3, line, 3], None),
-            [json!(null); 0]
-        );
+    for snippet in ["# g$0antrycd:", IN_KMS_ALIAS] {
+        assert_eq!(editor.code_actions_at(MAIN, snippet), [json!(null); 0]);
     }
-    let (text, _) = read_hover(&mut editor, MAIN, 7, 3);
+    let (text, _) = read_hover(&mut editor, MAIN, IN_KMS_ALIAS);
     assert!(text.starts_with("No identity: an ignore comment"), "{text}");
     editor.finish();
 }
@@ -175,7 +195,12 @@ fn the_server_announces_its_kinds_of_code_actions() {
             .capabilities(capabilities)
             .start();
         let provider = &editor.server_capabilities["codeActionProvider"];
-        let kinds = json!(["quickfix", "refactor.rewrite", "source.fixAll.gantrycd"]);
+        let kinds = json!([
+            "quickfix",
+            "refactor.rewrite",
+            "source.fixAll.gantrycd",
+            "source.ignoreUnreached.gantrycd"
+        ]);
         assert_eq!(provider["codeActionKinds"], kinds);
         assert_eq!(
             provider.get("resolveProvider"),
@@ -188,7 +213,7 @@ fn the_server_announces_its_kinds_of_code_actions() {
 #[test]
 fn the_edit_of_a_fix_is_computed_when_the_user_chooses_it() {
     let (_example, mut editor) = start(modern_capabilities());
-    let at = [5, 3, 5, 3];
+    let at = editor.locate(MAIN, IN_KMS_ALIAS);
     let whole = editor.code_actions(MAIN, at, None);
     editor.finish();
 
@@ -204,50 +229,48 @@ fn the_edit_of_a_fix_is_computed_when_the_user_chooses_it() {
 
     let chosen = editor.request("codeAction/resolve", offered.clone());
     let document = json!({ "uri": uri(&example.path(MAIN)), "version": 1 });
-    let edit = json!({ "range": range([5, 0, 5, 0]), "newText": COMMENT });
+    let edit =
+        json!({ "range": editor.range_at(MAIN, BEFORE_KMS_ALIAS), "newText": IGNORE_COMMENT });
     let change = json!({ "textDocument": document, "edits": [edit] });
     let mut expected = offered;
     expected["edit"] = json!({ "documentChanges": [change] });
     assert_eq!(chosen, expected);
-    // an action with an edit is returned unchanged
+    // An action that already has an edit is returned unchanged.
     let again = editor.request("codeAction/resolve", chosen.clone());
     assert_eq!(again, chosen);
     editor.finish();
 }
 
-/// The error code for requests about a text or finding that has changed.
-const CONTENT_MODIFIED: i64 = -32801;
-
 #[test]
 fn a_fix_is_refused_after_the_text_changed() {
     let (example, mut editor) = start(resolving_capabilities());
-    let at = [5, 3, 5, 3];
+    let at = editor.locate(MAIN, IN_KMS_ALIAS);
     editor.open(MAIN);
     let offered = editor.code_actions(MAIN, at, None).remove(0);
     editor.take_all();
 
-    // although the fix would be the same
-    editor.edit(MAIN, &[([6, 0, 6, 0], "# within\n")]);
+    // Any change to the text invalidates the action, even if the fix would be the same.
+    editor.edit_at(MAIN, "$0  name ", "# within\n");
     let refused = editor.request_at_once("codeAction/resolve", offered.clone());
-    assert_eq!(refused.unwrap_err()["code"], CONTENT_MODIFIED);
-    // the same text again, with a new version
-    editor.edit(MAIN, &[([6, 0, 7, 0], "")]);
+    assert_eq!(refused.unwrap_err()["code"], error_code::CONTENT_MODIFIED);
+    // Undoing the change makes it valid again, for the new version.
+    editor.replace(MAIN, "# within\n", "");
     let resolved = editor.request_at_once("codeAction/resolve", offered.clone());
     let document = &resolved.unwrap()["edit"]["documentChanges"][0]["textDocument"];
     assert_eq!(document["version"], 3);
-    // the diagnostics have not changed, so the server does not send them again
+    // The diagnostics haven't changed, so the server doesn't send them again.
     editor.assert_silent();
 
-    // another text with the version for which the fix was offered
+    // A different text is refused even if it has the version that the fix was offered for.
     editor.close(MAIN);
     assert_eq!(editor.diagnostics(MAIN).version, None);
     editor.open_with(MAIN, &format!("{}# below\n", example.read(MAIN)));
     let refused = editor.request_error("codeAction/resolve", offered);
-    assert_eq!(refused, CONTENT_MODIFIED);
+    assert_eq!(refused, error_code::CONTENT_MODIFIED);
     for data in [json!(null), json!([1]), json!({ "uri": "untitled:a" })] {
         let other = json!({ "title": "x", "kind": "quickfix", "data": data });
         let refused = editor.request_error("codeAction/resolve", other);
-        assert_eq!(refused, CONTENT_MODIFIED);
+        assert_eq!(refused, error_code::CONTENT_MODIFIED);
     }
     editor.finish();
 }
@@ -256,20 +279,21 @@ fn a_fix_is_refused_after_the_text_changed() {
 fn a_fix_is_refused_after_its_finding_disappeared() {
     const STORAGE: &str = "live/account/storage.tf";
     let (example, mut editor) = start(resolving_capabilities());
-    let offered = editor.code_actions(STORAGE, [1, 3, 1, 3], None).remove(0);
+    let offered = editor.code_actions_at(STORAGE, "res$0ource").remove(0);
     assert_eq!(offered["kind"], "quickfix");
-    let state = example.read(LEGACY);
+    let state = example.read(LEGACY_STATE);
     example.replace(
-        LEGACY,
+        LEGACY_STATE,
         state.replace(UPLOADS, "arn:aws-cn:s3:::another-bucket"),
     );
-    editor.expect_diagnostics(&example_without(&UPLOADS_FILES));
+    editor.expect_diagnostics(&example_diagnostics_without(&UPLOADS_FILES));
     let refused = editor.request_error("codeAction/resolve", offered);
-    assert_eq!(refused, CONTENT_MODIFIED);
+    assert_eq!(refused, error_code::CONTENT_MODIFIED);
     editor.finish();
 }
 
-/// A workspace with a misspelt key, which has a safe fix, and a duplicate, which does not.
+/// Copies the example, and adds a misspelled tag key to a file that already has a duplicate. Only
+/// the misspelling has a safe fix.
 fn workspace_with_misspelled_key() -> Example {
     let example = Example::copy();
     let file = example.read("live/legacy/main.tf");
@@ -287,14 +311,14 @@ fn workspace_with_misspelled_key() -> Example {
 fn fix_all_applies_every_safe_fix_of_a_file() {
     const FILE: &str = "live/legacy/main.tf";
     let example = workspace_with_misspelled_key();
-    let line = example.read(FILE).lines().count() as u32 - 2;
+
     for capabilities in [modern_capabilities(), resolving_capabilities()] {
         let mut editor = TestEditor::builder(example.root())
             .capabilities(capabilities)
             .start();
-        let start = [0, 0, 0, 0];
+        let misspelled = editor.range_at(FILE, "\"gantrycd:resource-identity-relam\"");
         for only in ["source.fixAll.gantrycd", "source.fixAll", "source", ""] {
-            let actions = editor.code_actions(FILE, start, Some(&[only]));
+            let actions = editor.code_actions(FILE, FILE_START, Some(&[only]));
             let [action] = &actions[..] else {
                 panic!("{only}: {actions:#?}");
             };
@@ -305,7 +329,7 @@ fn fix_all_applies_every_safe_fix_of_a_file() {
             };
             let edits = &action["edit"]["documentChanges"][0]["edits"];
             let new_text = "\"gantrycd:resource-identity-realm\"";
-            let edit = json!({ "range": range([line, 11, line, 45]), "newText": new_text });
+            let edit = json!({ "range": misspelled, "newText": new_text });
             assert_eq!(*edits, json!([edit]));
         }
         for only in [
@@ -315,26 +339,30 @@ fn fix_all_applies_every_safe_fix_of_a_file() {
             &["quickfix", "refactor"],
         ] {
             assert_eq!(
-                editor.code_actions(FILE, start, Some(only)),
+                editor.code_actions(FILE, FILE_START, Some(only)),
                 [json!(null); 0]
             );
         }
-        // menus do not list it
-        assert_eq!(editor.code_actions(FILE, start, None), [json!(null); 0]);
-        // this file has only fixes that need a decision
-        let fixes = editor.code_actions(MAIN, [5, 0, 5, 0], Some(&["source.fixAll"]));
+        // The action is only offered when asked for by kind, so it doesn't show up in menus.
+        assert_eq!(
+            editor.code_actions(FILE, FILE_START, None),
+            [json!(null); 0]
+        );
+        // This file has only fixes that need a decision from the user.
+        let at = editor.locate(MAIN, BEFORE_KMS_ALIAS);
+        let fixes = editor.code_actions(MAIN, at, Some(&["source.fixAll"]));
         assert_eq!(fixes, [json!(null); 0]);
         editor.finish();
     }
 }
 
 #[test]
-fn a_safe_fix_is_preferred() {
+fn only_the_safe_fix_is_marked_as_preferred() {
     const FILE: &str = "live/legacy/main.tf";
     let example = workspace_with_misspelled_key();
     let mut editor = modern_editor(&example).start();
-    let end = [0, 0, 9999, 0];
-    let actions = editor.code_actions(FILE, end, Some(&["quickfix"]));
+
+    let actions = editor.code_actions(FILE, WHOLE_FILE, Some(&["quickfix"]));
     assert!(titles(&actions).contains(&"Ignore aws_s3_bucket.customer_uploads with a comment"));
     let (preferred, others): (Vec<_>, Vec<_>) = actions
         .into_iter()
@@ -348,7 +376,7 @@ fn a_safe_fix_is_preferred() {
 }
 
 #[test]
-fn installed_modules_get_no_fixes() {
+fn no_fixes_are_offered_in_installed_modules() {
     const INSTALLED: &str = ".terraform/modules/logs/main.tf";
     let example = Example::empty();
     example.write(
@@ -361,9 +389,10 @@ fn installed_modules_get_no_fixes() {
     );
     let modules = indoc! {r#"
         {"Modules": [
-                {"Key": "", "Source": "", "Dir": "."},
-                {"Key": "logs", "Source": "registry.terraform.io/example/logs/aws", "Dir": ".terraform/modules/logs"}
-            ]}"#};
+          {"Key": "", "Source": "", "Dir": "."},
+          {"Key": "logs", "Source": "registry.terraform.io/example/logs/aws", "Dir": ".terraform/modules/logs"}
+        ]}
+    "#};
     example.write(".terraform/modules/modules.json", modules);
     let block = indoc! {r#"
         resource "aws_sqs_queue" "q" {
@@ -376,10 +405,10 @@ fn installed_modules_get_no_fixes() {
     example.write("terraform.tfstate", state(queue, arn));
     let mut editor = modern_editor(&example).start();
     editor.open(INSTALLED);
-    let (text, _) = read_hover(&mut editor, INSTALLED, 0, 3);
+    let (text, _) = read_hover(&mut editor, INSTALLED, "res$0ource");
     assert!(text.starts_with("Identity "), "{text}");
     for only in [None, Some(&["source"][..]), Some(&["quickfix"][..])] {
-        let actions = editor.code_actions(INSTALLED, [0, 0, 9999, 0], only);
+        let actions = editor.code_actions(INSTALLED, WHOLE_FILE, only);
         assert_eq!(actions, [json!(null); 0]);
     }
     editor.expect_diagnostics("");

@@ -1,13 +1,19 @@
-//! Tests for hovering over resources, realms and ignore comments.
+//! Tests for hovering over resources, realms and ignore comments in a copy of `tests/example`.
+//!
+//! A hover is requested at the `$0` in a snippet of the file, or else at the start of the snippet.
 
 use gantrycd_support::test_editor::uri;
 
-use super::{MAIN, modern_capabilities, read_hover, start};
+use super::{IN_KMS_ALIAS, KMS_ALIAS, MAIN, modern_capabilities, read_hover, start};
 
 #[test]
 fn hover_on_a_resource_shows_its_identity_and_its_readers() {
     let (example, mut editor) = start(modern_capabilities());
-    let (text, at) = read_hover(&mut editor, "live/account/dns.tf", 6, 0);
+    let (file, header) = (
+        "live/account/dns.tf",
+        r#"resource "aws_acm_certificate" "wildcard""#,
+    );
+    let (text, at) = read_hover(&mut editor, file, header);
     let reader = uri(&example.path("live/web/data.tf"));
     let user = uri(&example.path("live/web/loadbalancer.tf"));
     let id = "arn:aws:acm:eu-west-1:111122223333:certificate/06298432-e806-4b29-a222-3bcc23aa9504";
@@ -20,9 +26,13 @@ fn hover_on_a_resource_shows_its_identity_and_its_readers() {
              `certificate_arn`)"
         )
     );
-    assert_eq!(at, "6:0-6:41");
+    assert_eq!(at, editor.range_at(file, header));
 
-    let (text, at) = read_hover(&mut editor, "live/web/data.tf", 1, 37);
+    let (file, header) = (
+        "live/web/data.tf",
+        r#"data "aws_acm_certificate" "wildcard""#,
+    );
+    let (text, at) = read_hover(&mut editor, file, r#""wildcard"$0"#);
     let owner = uri(&example.path("live/account/dns.tf"));
     assert_eq!(
         text,
@@ -31,14 +41,14 @@ fn hover_on_a_resource_shows_its_identity_and_its_readers() {
              Owned by [`aws_acm_certificate.wildcard` in stack `live/account`]({owner}#L7)"
         )
     );
-    assert_eq!(at, "1:0-1:37");
+    assert_eq!(at, editor.range_at(file, header));
     editor.finish();
 }
 
 #[test]
 fn hover_explains_why_a_realm_does_not_reach_a_resource() {
     let (example, mut editor) = start(modern_capabilities());
-    let (text, at) = read_hover(&mut editor, MAIN, 5, 12);
+    let (text, at) = read_hover(&mut editor, MAIN, IN_KMS_ALIAS);
     let realm = uri(&example.path("emulators/alice/providers.tf"));
     let other = uri(&example.path("emulators/bob/main.tf"));
     assert_eq!(
@@ -50,10 +60,10 @@ fn hover_explains_why_a_realm_does_not_reach_a_resource() {
              Also managed by [`aws_kms_alias.app` in stack `emulators/bob`]({other}#L6)"
         )
     );
-    assert_eq!(at, "5:0-5:30");
+    assert_eq!(at, editor.range_at(MAIN, KMS_ALIAS));
 
-    // the next resource supports tags
-    let (text, _) = read_hover(&mut editor, MAIN, 10, 12);
+    // The queue supports tags, so the realm does apply to it.
+    let (text, _) = read_hover(&mut editor, MAIN, "aw$0s_sqs_queue");
     let from = format!("in realm `localstack-alice`, set in [`default_tags`]({realm}#L22)");
     assert!(text.contains(&from), "{text}");
     editor.finish();
@@ -62,25 +72,33 @@ fn hover_explains_why_a_realm_does_not_reach_a_resource() {
 #[test]
 fn hover_on_a_realm_shows_what_it_applies_to() {
     let (_example, mut editor) = start(modern_capabilities());
-    let (text, at) = read_hover(&mut editor, "emulators/alice/providers.tf", 21, 50);
+    let file = "emulators/alice/providers.tf";
+    let (text, at) = read_hover(&mut editor, file, "locals$0tack-alice");
     let good = "Sets realm `localstack-alice` for every resource that uses this provider and \
                 supports tags  \n\
                 Used in stack `emulators/alice`";
-    assert_eq!((text.as_str(), at.as_str()), (good, "21:44-21:60"));
+    assert_eq!(text, good);
+    assert_eq!(at, editor.range_at(file, "localstack-alice"));
 
     let bad = "Realm `localstack/bob` is malformed, which removes the identity of every resource \
                that uses this provider and supports tags  \n\
                Used in stack `emulators/bob`";
-    for (line, character, at) in [
-        (21, 44, "21:44-21:58"),
-        (21, 8, "21:6-21:40"),
-        (18, 4, "18:2-18:14"),
-        (1, 0, "1:0-1:14"),
+    let file = "emulators/bob/providers.tf";
+    for (cursor, highlighted) in [
+        ("$0localstack/bob", "localstack/bob"),
+        ("\"g$0antrycd:", "\"gantrycd:resource-identity-realm\""),
+        ("de$0fault_tags", "default_tags"),
+        ("$0provider", r#"provider "aws""#),
     ] {
-        let (text, here) = read_hover(&mut editor, "emulators/bob/providers.tf", line, character);
-        assert_eq!((text.as_str(), here.as_str()), (bad, at));
+        let (text, at) = read_hover(&mut editor, file, cursor);
+        assert_eq!(text, bad);
+        assert_eq!(at, editor.range_at(file, highlighted));
     }
-    let (text, _) = read_hover(&mut editor, "emulators/bob/main.tf", 10, 0);
+    let (text, _) = read_hover(
+        &mut editor,
+        "emulators/bob/main.tf",
+        r#"resource "aws_sqs_queue""#,
+    );
     assert!(
         text.starts_with("No identity: the realm is malformed (it contains the character `/`)")
     );
@@ -90,28 +108,37 @@ fn hover_on_a_realm_shows_what_it_applies_to() {
 #[test]
 fn hover_on_an_ignore_comment_shows_what_it_does() {
     let (_example, mut editor) = start(modern_capabilities());
-    let (text, at) = read_hover(&mut editor, "live/legacy/main.tf", 20, 20);
+    let file = "live/legacy/main.tf";
+    let (text, at) = read_hover(&mut editor, file, "gantrycd:resource-$0identity");
     assert_eq!(
         text,
         "This comment opts `aws_cloudwatch_log_group.audit` out of having an identity, so \
          gantrycd ignores it when looking for duplicates and dependencies. This applies to 1 \
          instance in the state."
     );
-    assert_eq!(at, "20:2-20:41");
-    let (text, _) = read_hover(&mut editor, "live/legacy/main.tf", 21, 20);
+    assert_eq!(
+        at,
+        editor.range_at(file, "gantrycd:resource-identity: ignore=true")
+    );
+    let (text, _) = read_hover(&mut editor, file, "aws_cloudw$0atch_log_group");
     assert!(text.starts_with("No identity: an ignore comment opts this resource out"));
     editor.finish();
 }
 
 #[test]
-fn other_places_have_no_hover() {
+fn unrelated_code_and_unknown_files_have_no_hover() {
     let (_example, mut editor) = start(modern_capabilities());
+    for (file, snippet) in [
+        ("live/account/dns.tf", r#"validation_method = "D$0NS""#),
+        ("live/account/dns.tf", "# One$0 certificate"),
+        ("live/account/dns.tf", "$0\n# One certificate"),
+        ("live/account/versions.tf", "ter$0raform {"),
+    ] {
+        assert_eq!(editor.hover_at(file, snippet), None, "{file}: {snippet}");
+    }
+    // A position past the end of a file, one in a state file, and one in a missing file.
     for (file, line, character) in [
-        ("live/account/dns.tf", 8, 24),     // an ordinary text
-        ("live/account/dns.tf", 5, 5),      // an ordinary comment
-        ("live/account/dns.tf", 4, 0),      // an empty line
-        ("live/account/dns.tf", 9999, 0),   // after the end
-        ("live/account/versions.tf", 0, 3), // another kind of block
+        ("live/account/dns.tf", 9999, 0),
         ("live/account/terraform.tfstate", 5, 5),
         ("live/account/no-such-file.tf", 0, 0),
     ] {

@@ -1,10 +1,10 @@
 //! Tests for the `initialize` request and capability negotiation.
 
 use gantrycd_support::example::Example;
-use gantrycd_support::test_editor::TestEditor;
+use gantrycd_support::test_editor::{TestEditor, error_code};
 use serde_json::json;
 
-use super::MAIN;
+use super::{IN_KMS_ALIAS, MAIN};
 
 #[test]
 fn the_server_chooses_a_position_encoding_that_the_client_supports() {
@@ -39,14 +39,14 @@ fn requests_before_initialize_are_refused() {
     let example = Example::copy();
     let mut editor = TestEditor::builder(example.root()).spawn();
     let not_initialized = editor.request_error("textDocument/hover", json!({}));
-    assert_eq!(not_initialized, -32002);
+    assert_eq!(not_initialized, error_code::SERVER_NOT_INITIALIZED);
     editor.initialize(editor.initialize_params());
     assert_eq!(editor.problems(MAIN), ["6 error duplicate-identity"]);
     editor.finish();
 }
 
 #[test]
-fn a_client_can_decline_markdown_and_the_preparation_of_a_rename() {
+fn markdown_and_prepare_rename_are_turned_off_if_the_client_declines_them() {
     let describe = |formats: &[&str], prepares: bool| {
         json!({
             "hover": { "contentFormat": formats },
@@ -54,6 +54,7 @@ fn a_client_can_decline_markdown_and_the_preparation_of_a_rename() {
         })
     };
     let example = Example::copy();
+    // Each case has the client's capabilities, then the expected hover format and `renameProvider`.
     for (features, format, rename) in [
         (describe(&["plaintext"], false), "plaintext", json!(true)),
         (
@@ -68,7 +69,7 @@ fn a_client_can_decline_markdown_and_the_preparation_of_a_rename() {
             .start();
         assert_eq!(editor.server_capabilities["renameProvider"], rename);
         editor.open(MAIN);
-        let hover = editor.request("textDocument/hover", editor.position_params(MAIN, 5, 12));
+        let hover = editor.request("textDocument/hover", editor.params_at(MAIN, IN_KMS_ALIAS));
         assert_eq!(hover["contents"]["kind"], format);
         let text = hover["contents"]["value"].as_str().unwrap();
         assert!(text.contains("in stack `emulators/bob`"), "{text}");

@@ -1,10 +1,10 @@
 //! Tests for shutdown, and for invalid, canceled and concurrent messages.
 
 use gantrycd_support::example::Example;
-use gantrycd_support::test_editor::{Hold, TestEditor};
+use gantrycd_support::test_editor::{Hold, TestEditor, error_code};
 use serde_json::json;
 
-use super::{MAIN, modern_capabilities, read_hover, start};
+use super::{KMS_ALIAS, MAIN, modern_capabilities, read_hover, start};
 
 #[test]
 fn requests_after_shutdown_are_refused() {
@@ -12,7 +12,7 @@ fn requests_after_shutdown_are_refused() {
     assert!(editor.request("shutdown", json!(null)).is_null());
     assert_eq!(
         editor.request_error("textDocument/hover", json!({})),
-        -32600
+        error_code::INVALID_REQUEST
     );
     editor.notify("exit", json!(null));
     assert_eq!(editor.connection.wait_for_exit(), Some(0));
@@ -36,8 +36,8 @@ fn pending_requests_do_not_delay_the_exit() {
         let example = Example::copy();
         let mut editor = TestEditor::builder(example.root()).spawn();
         editor.request("initialize", editor.initialize_params());
-        // the server analyses nothing before `initialized`, so the request waits
-        let params = editor.position_params(MAIN, 5, 0);
+        // The server analyzes nothing before `initialized`, so this request stays pending.
+        let params = editor.params_at(MAIN, KMS_ALIAS);
         let asked = editor.send_request("textDocument/hover", params);
         assert!(!editor.is_answered(asked));
         if hangs_up {
@@ -45,7 +45,7 @@ fn pending_requests_do_not_delay_the_exit() {
         } else {
             editor.notify("exit", json!(null));
             let cancelled = editor.wait_for_answer(asked);
-            assert_eq!(cancelled["error"]["code"], -32800);
+            assert_eq!(cancelled["error"]["code"], error_code::REQUEST_CANCELLED);
         }
         assert_eq!(editor.connection.wait_for_exit(), Some(1));
     }
@@ -71,15 +71,15 @@ fn invalid_messages_are_logged_and_skipped() {
     }
     assert_eq!(
         editor.request_error("gantrycd/noSuchThing", json!({})),
-        -32601
+        error_code::METHOD_NOT_FOUND
     );
     assert_eq!(
         editor.request_error("textDocument/hover", json!({ "position": 1 })),
-        -32602
+        error_code::INVALID_PARAMS
     );
     editor.notify("$/noSuchThing", json!({}));
     editor.notify("textDocument/didOpen", json!({ "textDocument": 1 }));
-    assert!(editor.hover(MAIN, 5, 0).is_some());
+    assert!(editor.hover_at(MAIN, KMS_ALIAS).is_some());
     editor.assert_silent();
     editor.finish();
 }
@@ -87,21 +87,25 @@ fn invalid_messages_are_logged_and_skipped() {
 #[test]
 fn a_request_can_be_cancelled() {
     let (_example, mut editor) = start(modern_capabilities());
-    let params = editor.position_params(MAIN, 5, 0);
-    // a request waits until the server has read the reported files
+    let params = editor.params_at(MAIN, KMS_ALIAS);
+    // A request waits until the server has read the changed files, which the hold prevents.
     editor.hold(Hold::Pauses);
     editor.report_files(&[MAIN]);
     let waiting = editor.send_request("textDocument/hover", params.clone());
     assert!(!editor.is_answered(waiting));
     editor.cancel(waiting);
-    assert_eq!(editor.answer(waiting).unwrap_err()["code"], -32800);
+    assert_eq!(
+        editor.answer(waiting).unwrap_err()["code"],
+        error_code::REQUEST_CANCELLED
+    );
     editor.release(Hold::Pauses);
 
-    // a late cancellation causes no second answer, on which the editor would fail
+    // Canceling an answered request must not cause a second response. The test editor would panic
+    // on one.
     let answered = editor.send_request("textDocument/hover", params);
     assert!(editor.answer(answered).unwrap().is_object());
     editor.cancel(answered);
-    assert!(editor.hover(MAIN, 5, 0).is_some());
+    assert!(editor.hover_at(MAIN, KMS_ALIAS).is_some());
     editor.finish();
 }
 
@@ -111,7 +115,7 @@ fn many_parallel_requests_are_answered() {
     editor.open(MAIN);
     let mut asked = Vec::new();
     for _ in 0..100 {
-        let params = editor.position_params(MAIN, 5, 0);
+        let params = editor.params_at(MAIN, KMS_ALIAS);
         asked.push(editor.send_request("textDocument/hover", params));
     }
     for id in asked {
@@ -122,11 +126,12 @@ fn many_parallel_requests_are_answered() {
 }
 
 #[test]
-fn after_many_quick_edits_the_result_is_that_of_the_last_text() {
+fn results_match_the_final_text_after_many_quick_edits() {
     let (_example, mut editor) = start(modern_capabilities());
     editor.open(MAIN);
+    // Versions 2 to 60 each add a line, moving the duplicate from line 5 to line 64.
     for _ in 2..=60 {
-        editor.edit(MAIN, &[([0, 0, 0, 0], "\n")]);
+        editor.prepend(MAIN, "\n");
     }
     let pushed = editor.diagnostics(MAIN);
     assert_eq!(pushed.version, Some(60));
@@ -134,9 +139,9 @@ fn after_many_quick_edits_the_result_is_that_of_the_last_text() {
         pushed.to_string().contains("duplicate-identity 64:0-64:30"),
         "{pushed}"
     );
-    let (_, at) = read_hover(&mut editor, MAIN, 64, 0);
-    assert_eq!(at, "64:0-64:30");
-    let actions = editor.code_actions(MAIN, [64, 0, 64, 0], None);
+    let (_, at) = read_hover(&mut editor, MAIN, KMS_ALIAS);
+    assert_eq!(at, editor.range_at(MAIN, KMS_ALIAS));
+    let actions = editor.code_actions_at(MAIN, &format!("$0{KMS_ALIAS}"));
     let document = &actions[0]["edit"]["documentChanges"][0]["textDocument"];
     assert_eq!(document["version"], 60);
     let other_side = editor.diagnostics("emulators/bob/main.tf").to_string();

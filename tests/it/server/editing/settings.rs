@@ -1,4 +1,5 @@
-//! Tests how the server handles `gantrycd.hcl` and the editor's settings.
+//! Tests how the server handles `gantrycd.hcl` and the editor's settings, mostly by changing the
+//! severity of the duplicates in a copy of `tests/example`.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::{FileEvents, TestEditor, range, uri};
@@ -6,8 +7,8 @@ use indoc::indoc;
 use serde_json::json;
 
 use super::{
-    EXAMPLE, MAIN, example_without, modern_capabilities, modern_editor, read_hover, start,
-    start_watching, titles,
+    EXAMPLE_DIAGNOSTICS, IN_KMS_ALIAS, MAIN, example_diagnostics_without, modern_capabilities,
+    modern_editor, read_hover, start, start_watching, titles,
 };
 
 const SETTINGS: &str = "gantrycd.hcl";
@@ -20,9 +21,9 @@ const DUPLICATES: [&str; 4] = [
     "live/legacy/main.tf",
 ];
 
-/// [`EXAMPLE`] with another severity for duplicates.
+/// Returns [`EXAMPLE_DIAGNOSTICS`] with a different severity for the duplicates.
 fn example_with_severity(severity: &str) -> String {
-    EXAMPLE.replace("error duplicate", &format!("{severity} duplicate"))
+    EXAMPLE_DIAGNOSTICS.replace("error duplicate", &format!("{severity} duplicate"))
 }
 
 /// Checks that these files have a duplicate with this severity, or none if it is `off`.
@@ -39,7 +40,7 @@ fn expect_duplicates(editor: &mut TestEditor, files: &[&str], severity: &str) {
 }
 
 #[test]
-fn gantrycd_hcl_has_diagnostics_hover_and_fixes() {
+fn gantrycd_hcl_supports_diagnostics_quick_fixes_and_hover() {
     let (example, mut editor) = start(modern_capabilities());
     let text = indoc! {r#"
         checks {
@@ -57,37 +58,39 @@ fn gantrycd_hcl_has_diagnostics_hover_and_fixes() {
             it is ignored
             help: did you mean `duplicate-identity`?"}
     );
-    let actions = editor.code_actions(SETTINGS, [1, 5, 1, 5], Some(&["quickfix"]));
+    let in_typo = editor.locate(SETTINGS, "dup$0licate-identty");
+    let actions = editor.code_actions(SETTINGS, in_typo, Some(&["quickfix"]));
     assert_eq!(
         titles(&actions),
         ["Change `duplicate-identty` to `duplicate-identity`"]
     );
     let change = &actions[0]["edit"]["documentChanges"][0];
     assert_eq!(change["textDocument"]["uri"], uri(&example.path(SETTINGS)));
-    let edit = json!({ "range": range([1, 2, 1, 19]), "newText": "duplicate-identity" });
+    let typo = editor.range_at(SETTINGS, "duplicate-identty");
+    let edit = json!({ "range": typo, "newText": "duplicate-identity" });
     assert_eq!(change["edits"], json!([edit]));
 
-    let (shown, at) = read_hover(&mut editor, SETTINGS, 2, 4);
+    let (shown, at) = read_hover(&mut editor, SETTINGS, "sy$0ntax");
     let here = format!(
         "Severity `hint`, set [here]({}#L3)",
         uri(&example.path(SETTINGS))
     );
     assert!(shown.starts_with(&here), "{shown}");
-    assert_eq!(at, "2:2-2:8");
-    let (shown, at) = read_hover(&mut editor, SETTINGS, 0, 0);
+    assert_eq!(at, editor.range_at(SETTINGS, "syntax"));
+    let (shown, at) = read_hover(&mut editor, SETTINGS, "$0checks");
     assert!(
         shown.starts_with("Changes the severity of individual checks"),
         "{shown}"
     );
-    assert_eq!(at, "0:0-0:6");
-    assert_eq!(editor.hover(SETTINGS, 1, 5), None);
+    assert_eq!(at, editor.range_at(SETTINGS, "checks"));
+    assert_eq!(editor.hover_at(SETTINGS, "dup$0licate-identty"), None);
     editor.finish();
 }
 
 #[test]
-fn gantrycd_hcl_has_completion() {
+fn gantrycd_hcl_completes_severities_check_codes_and_stack_names() {
     let mut capabilities = modern_capabilities();
-    // positions are UTF-16 units, after characters that need more bytes than units
+    // Fall back to UTF-16 positions, which differ from byte offsets after `é😀`.
     capabilities["general"] = json!({});
     let (_example, mut editor) = start(capabilities);
     editor.open_with(
@@ -100,24 +103,29 @@ fn gantrycd_hcl_has_completion() {
         "#},
     );
 
-    let list = editor.complete(SETTINGS, 1, 23);
+    let list = editor.complete_at(SETTINGS, r#""h$0""#);
     assert_eq!(list["isIncomplete"], false);
     let items = list["items"].as_array().unwrap();
     let labels: Vec<_> = items.iter().map(|it| &it["label"]).collect();
     assert_eq!(labels, ["off", "hint", "information", "warning", "error"]);
+    // This is the `h`, counted in UTF-16 code units.
     let edit = json!({ "range": range([1, 22, 1, 23]), "newText": "hint" });
     assert_eq!(items[1]["textEdit"], edit);
     assert_eq!(items[1]["documentation"]["kind"], "markdown");
 
-    let list = editor.complete(SETTINGS, 2, 4);
+    let list = editor.complete_at(SETTINGS, "du$0");
     let items = list["items"].as_array().unwrap();
     let duplicate = items.iter().find(|it| it["label"] == "duplicate-in-stack");
-    let edit = json!({ "range": range([2, 2, 2, 4]), "newText": "duplicate-in-stack" });
+    let typed = editor.range_at(SETTINGS, "du");
+    let edit = json!({ "range": typed, "newText": "duplicate-in-stack" });
     assert_eq!(duplicate.unwrap()["textEdit"], edit);
-    assert!(items.iter().all(|it| it["label"] != "syntax"), "it is set");
+    assert!(
+        items.iter().all(|it| it["label"] != "syntax"),
+        "already set"
+    );
 
-    editor.edit(SETTINGS, &[([0, 0, 4, 0], r#"stack """#)]);
-    let list = editor.complete(SETTINGS, 0, 7);
+    editor.set_text(SETTINGS, r#"stack """#);
+    let list = editor.complete_at(SETTINGS, r#"stack "$0""#);
     let items = list["items"].as_array().unwrap();
     let labels: Vec<_> = items
         .iter()
@@ -125,13 +133,13 @@ fn gantrycd_hcl_has_completion() {
         .collect();
     assert!(labels.contains(&"live/account"), "{labels:?}");
 
-    assert_eq!(editor.complete(MAIN, 5, 3), json!(null));
+    assert_eq!(editor.complete_at(MAIN, IN_KMS_ALIAS), json!(null));
     assert_eq!(editor.complete("no-such-file.tf", 0, 0), json!(null));
     editor.finish();
 }
 
 #[test]
-fn unsaved_changes_of_gantrycd_hcl_apply_immediately() {
+fn unsaved_changes_to_gantrycd_hcl_take_effect_immediately() {
     let (_example, mut editor) = start(modern_capabilities());
     editor.open_with(
         SETTINGS,
@@ -142,18 +150,18 @@ fn unsaved_changes_of_gantrycd_hcl_apply_immediately() {
         "#},
     );
     expect_duplicates(&mut editor, &DUPLICATES, "hint");
-    editor.edit(SETTINGS, &[([1, 24, 1, 28], "off")]);
+    editor.replace(SETTINGS, "hint", "off");
     expect_duplicates(&mut editor, &DUPLICATES, "off");
     let exclude = r#"{ exclude = ["live/legacy/**"] }"#;
-    editor.edit(SETTINGS, &[([1, 23, 1, 28], exclude)]);
-    editor.expect_diagnostics(&example_without(&["live/legacy/main.tf"]));
+    editor.replace(SETTINGS, r#""off""#, exclude);
+    editor.expect_diagnostics(&example_diagnostics_without(&["live/legacy/main.tf"]));
     editor.close(SETTINGS);
-    editor.expect_diagnostics(EXAMPLE);
+    editor.expect_diagnostics(EXAMPLE_DIAGNOSTICS);
     editor.finish();
 }
 
 #[test]
-fn saved_changes_of_gantrycd_hcl_apply() {
+fn changes_to_gantrycd_hcl_on_disk_take_effect() {
     for file_events in FileEvents::BOTH_WATCHERS {
         let (example, mut editor) = start_watching(file_events);
         let text = indoc! {r#"
@@ -166,13 +174,13 @@ fn saved_changes_of_gantrycd_hcl_apply() {
         editor.expect_diagnostics(&example_with_severity("hint"));
         example.remove(SETTINGS);
         editor.report_files(&[SETTINGS]);
-        editor.expect_diagnostics(EXAMPLE);
+        editor.expect_diagnostics(EXAMPLE_DIAGNOSTICS);
         editor.finish();
     }
 }
 
 #[test]
-fn initial_editor_settings_apply() {
+fn settings_in_initialization_options_take_effect() {
     let settings = json!({ "checks": { "duplicate-identity": "warning" } });
     for options in [settings.clone(), json!({ "gantrycd": settings })] {
         let example = Example::copy();
@@ -183,21 +191,22 @@ fn initial_editor_settings_apply() {
 }
 
 #[test]
-fn changed_editor_settings_apply() {
+fn changed_editor_settings_take_effect_and_override_gantrycd_hcl() {
     let (example, mut editor) = start(modern_capabilities());
     let checks = |severity: &str| json!({ "checks": { "duplicate-identity": severity } });
     editor.configure(json!({ "gantrycd": checks("warning"), "other": { "checks": 7 } }));
     expect_duplicates(&mut editor, &DUPLICATES, "warning");
     editor.configure(checks("hint"));
     expect_duplicates(&mut editor, &DUPLICATES, "hint");
-    // the same settings again, and those of other extensions, change nothing
+    // Sending the same settings again changes nothing.
     editor.take_all();
     editor.configure(checks("hint"));
     editor.assert_silent();
     editor.configure(json!({ "gantrycd": {} }));
     expect_duplicates(&mut editor, &DUPLICATES, "error");
 
-    // each editor setting overrides that of the workspace file
+    // The editor's severity overrides the one in `gantrycd.hcl`, but the file's `exclude` still
+    // applies to the last two duplicates, which are under `live`.
     let file = indoc! {r#"
         checks {
           duplicate-identity = { severity = "hint", exclude = ["live/**"] }
@@ -209,7 +218,7 @@ fn changed_editor_settings_apply() {
     editor.configure(checks("warning"));
     expect_duplicates(&mut editor, &DUPLICATES[..2], "warning");
     expect_duplicates(&mut editor, &DUPLICATES[2..], "off");
-    let (shown, _) = read_hover(&mut editor, SETTINGS, 1, 5);
+    let (shown, _) = read_hover(&mut editor, SETTINGS, "dup$0licate-identity");
     let here = uri(&example.path(SETTINGS));
     let expected = format!(
         "Severity `warning`, set in your editor settings  \n\
@@ -271,7 +280,7 @@ fn the_server_requests_settings_if_the_client_supports_it() {
         params["registrations"][0]["method"] == "workspace/didChangeConfiguration"
     });
     assert_eq!(registered.len(), 1);
-    // the client has none: the initial settings apply
+    // When the client has no settings, the initialization options still apply.
     let asked = editor.answer_question("workspace/configuration", json!([null]));
     assert_eq!(asked, json!({ "items": [{ "section": "gantrycd" }] }));
     editor.expect_diagnostics(&example_with_severity("information"));
@@ -287,7 +296,7 @@ fn the_server_requests_settings_if_the_client_supports_it() {
         expect_duplicates(&mut editor, &DUPLICATES, severity);
     }
 
-    // the answer to an outdated request is ignored
+    // The response to a request is ignored if newer settings have arrived in the meantime.
     editor.configure(json!(null));
     assert_eq!(editor.open_questions("workspace/configuration").len(), 1);
     editor.configure(json!({ "gantrycd": { "checks": { "duplicate-identity": "hint" } } }));
@@ -313,7 +322,7 @@ fn variables_can_be_set_in_editor_settings() {
     "#};
     example.write("main.tf", realm);
     let mut editor = modern_editor(&example).start();
-    assert!(editor.hover("main.tf", 1, 0).is_some());
+    assert!(editor.hover_at("main.tf", "$0provider").is_some());
     editor.expect_diagnostics("");
     editor.configure(json!({ "variables": { "realm": "a b" } }));
     let pushed = editor.diagnostics("main.tf");

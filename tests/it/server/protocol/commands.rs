@@ -1,15 +1,14 @@
-//! Tests for the commands that a client can ask the server to execute, such as showing the graph.
+//! Tests for the commands that a client can ask the server to execute, such as showing the graph of
+//! the stacks in a copy of `tests/example`.
 
 use std::path::Path;
 
 use gantrycd_support::example::Example;
+use gantrycd_support::test_editor::error_code::{INVALID_PARAMS, REQUEST_FAILED};
 use gantrycd_support::test_editor::{TestEditor, uri};
 use serde_json::{Value, json};
 
 use super::{modern_capabilities, modern_editor};
-
-const INVALID: i64 = -32602;
-const FAILED: i64 = -32803;
 
 fn start() -> (Example, TestEditor) {
     let example = Example::copy();
@@ -41,7 +40,7 @@ fn the_server_announces_its_commands() {
 }
 
 #[test]
-fn the_graph_has_several_formats() {
+fn graph_is_rendered_in_the_requested_format() {
     let (example, mut editor) = start();
     let begins = [
         ("html", "<!DOCTYPE html>\n"),
@@ -60,7 +59,7 @@ fn the_graph_has_several_formats() {
         assert_eq!(answer["root"], uri(example.root()));
         assert_eq!(answer.as_object().unwrap().len(), 3);
     }
-    // HTML is the default
+    // HTML is the default.
     let nothing = json!({ "command": "gantrycd.showGraph" });
     let answer = editor.request("workspace/executeCommand", nothing);
     assert_eq!(answer["format"], "html");
@@ -96,8 +95,9 @@ fn the_graph_can_be_limited_to_some_stacks() {
 }
 
 #[test]
-fn the_graph_contains_unsaved_changes() {
+fn graph_reflects_unsaved_changes() {
     let (_example, mut editor) = start();
+    // Lists when each duplicate in the graph exists.
     let groups = |editor: &mut TestEditor| -> Vec<String> {
         let params = graph_command(&json!({ "format": "json" }));
         let answer = editor
@@ -113,7 +113,7 @@ fn the_graph_contains_unsaved_changes() {
     let file = "live/legacy/main.tf";
     editor.open(file);
     let comment = "# gantrycd:resource-identity: ignore=true\n";
-    editor.edit(file, &[([3, 0, 3, 0], comment)]);
+    editor.edit_at(file, "$0resource ", comment);
     assert_eq!(groups(&mut editor), ["now"]);
 }
 
@@ -121,19 +121,37 @@ fn the_graph_contains_unsaved_changes() {
 fn invalid_graph_arguments_are_refused() {
     let (_example, mut editor) = start();
     let mut refused = |params: Value| editor.request_error("workspace/executeCommand", params);
-    assert_eq!(refused(json!({ "command": "gantrycd.other" })), INVALID);
-    assert_eq!(refused(graph_command(&json!({ "format": "png" }))), INVALID);
-    assert_eq!(refused(graph_command(&json!({ "stacks": "*" }))), INVALID);
-    assert_eq!(refused(graph_command(&json!({ "stack": "[" }))), INVALID);
-    assert_eq!(refused(graph_command(&json!({ "depth": -1 }))), INVALID);
+    assert_eq!(
+        refused(json!({ "command": "gantrycd.other" })),
+        INVALID_PARAMS
+    );
+    assert_eq!(
+        refused(graph_command(&json!({ "format": "png" }))),
+        INVALID_PARAMS
+    );
+    assert_eq!(
+        refused(graph_command(&json!({ "stacks": "*" }))),
+        INVALID_PARAMS
+    );
+    assert_eq!(
+        refused(graph_command(&json!({ "stack": "[" }))),
+        INVALID_PARAMS
+    );
+    assert_eq!(
+        refused(graph_command(&json!({ "depth": -1 }))),
+        INVALID_PARAMS
+    );
     assert_eq!(
         refused(graph_command(&json!({ "stack": "missing" }))),
-        FAILED
+        REQUEST_FAILED
     );
-    assert_eq!(refused(graph_command(&json!({ "realm": "other" }))), FAILED);
+    assert_eq!(
+        refused(graph_command(&json!({ "realm": "other" }))),
+        REQUEST_FAILED
+    );
     assert_eq!(
         refused(graph_command(&json!({ "uri": "file:///elsewhere/a.tf" }))),
-        FAILED
+        REQUEST_FAILED
     );
     editor.finish();
 
@@ -141,12 +159,13 @@ fn invalid_graph_arguments_are_refused() {
     let mut editor = modern_editor(&nowhere).folders(&[]).start();
     assert_eq!(
         editor.request_error("workspace/executeCommand", graph_command(&json!({}))),
-        FAILED
+        REQUEST_FAILED
     );
     editor.finish();
 }
 
-/// Starts an editor with an empty cache directory.
+/// Starts an editor on the example with an empty cache directory. Returns the workspace, the cache
+/// and the editor.
 fn start_with_cache(capabilities: Value) -> (Example, Example, TestEditor) {
     let example = Example::copy();
     let cache = Example::empty();
@@ -158,6 +177,7 @@ fn start_with_cache(capabilities: Value) -> (Example, Example, TestEditor) {
     (example, cache, editor)
 }
 
+/// Checks that `path` is a rendered graph in the cache that only its owner can read.
 #[track_caller]
 fn check_page(path: &str, cache: &Example) {
     assert!(
@@ -175,10 +195,11 @@ fn check_page(path: &str, cache: &Example) {
 }
 
 #[test]
-fn a_quick_fix_opens_the_recipe_that_the_help_names() {
+fn quick_fix_opens_the_manual_section_that_the_help_text_refers_to() {
     let mut capabilities = modern_capabilities();
     capabilities["window"] = json!({ "showDocument": { "support": true } });
     let (example, cache, mut editor) = start_with_cache(capabilities);
+    // Changing the description replaces the security group, which breaks another stack.
     let file = "live/web/security.tf";
     editor.open_with(
         file,
@@ -186,7 +207,9 @@ fn a_quick_fix_opens_the_recipe_that_the_help_names() {
             .read(file)
             .replacen("description = \"", "description = \"new ", 1),
     );
-    let actions = editor.code_actions(file, [0, 0, 9, 0], None);
+    let [last_line, ..] = editor.locate(file, "\n}\n$0");
+    let first_block = [0, 0, last_line, 0];
+    let actions = editor.code_actions(file, first_block, None);
     let mut commands = actions.iter().map(|it| &it["command"]);
     let open = commands
         .find(|it| it["command"] == "gantrycd.openLink")
@@ -206,12 +229,12 @@ fn a_quick_fix_opens_the_recipe_that_the_help_names() {
             .starts_with("# If the edit may be applied")
     );
     let unknown = editor.execute("gantrycd.openLink", json!([{ "recipe": "../other" }]));
-    assert_eq!(unknown.unwrap_err()["code"], INVALID);
+    assert_eq!(unknown.unwrap_err()["code"], INVALID_PARAMS);
     editor.finish();
 }
 
 #[test]
-fn the_client_opens_the_graph_page() {
+fn client_is_asked_to_open_the_saved_graph() {
     let mut capabilities = modern_capabilities();
     capabilities["window"] = json!({ "showDocument": { "support": true } });
     let (_example, cache, mut editor) = start_with_cache(capabilities.clone());
@@ -229,7 +252,7 @@ fn the_client_opens_the_graph_page() {
     assert_eq!(editor.take_notices(), [""; 0]);
     editor.finish();
 
-    // a client that fails to open it
+    // If the client fails to open the file, the user is shown its path.
     let (_example, cache, mut editor) = start_with_cache(capabilities);
     let answer = show_graph(&mut editor, &json!({ "open": true, "format": "mermaid" }));
     let path = answer["path"].as_str().unwrap().to_owned();
@@ -240,6 +263,7 @@ fn the_client_opens_the_graph_page() {
     editor.finish();
 }
 
+/// Checks that the user was told where the graph was saved.
 #[track_caller]
 fn expect_message(editor: &mut TestEditor, path: &str) {
     let notice = format!("information: The stack graph was saved to {path}");
@@ -247,13 +271,13 @@ fn expect_message(editor: &mut TestEditor, path: &str) {
 }
 
 #[test]
-fn the_user_gets_the_path_if_the_client_cannot_open_documents() {
+fn graph_path_is_shown_if_the_client_cannot_open_documents() {
     let (_example, cache, mut editor) = start_with_cache(modern_capabilities());
     let answer = show_graph(&mut editor, &json!({ "open": true }));
     let path = answer["path"].as_str().unwrap().to_owned();
     check_page(&path, &cache);
     expect_message(&mut editor, &path);
-    // the file is reused
+    // A second request reuses the same file.
     let again = show_graph(&mut editor, &json!({ "open": true }));
     assert_eq!(again, answer);
     expect_message(&mut editor, &path);

@@ -1,12 +1,13 @@
 //! Tests that the server recovers when a client sends invalid edits, or opens or closes a document
-//! twice.
+//! twice. `main.tf` has one finding on its first line, so the tests insert lines above it and use
+//! the finding's position to tell which text the server is analyzing.
 
-use gantrycd_support::test_editor::{TestEditor, uri};
+use gantrycd_support::test_editor::{FILE_START, TestEditor, uri};
 use serde_json::json;
 
-use super::{DIAGNOSTIC, TEXT, open_main};
+use super::{DIAGNOSTIC, TEXT_WITH_FINDING, diagnostic_moved_down, open_main_with_finding};
 
-/// Edits a line that `main.tf` does not have. The server then uses the saved text.
+/// Edits a line that doesn't exist, and checks that the server falls back to the file on disk.
 fn send_invalid_edit(editor: &mut TestEditor) {
     open_unsaved_text(editor);
     editor.edit("main.tf", &[([900, 0, 900, 1], "x")]);
@@ -18,46 +19,47 @@ fn send_invalid_edit(editor: &mut TestEditor) {
 
 /// Opens `main.tf` with a text that differs from the saved one.
 fn open_unsaved_text(editor: &mut TestEditor) {
-    editor.open_with("main.tf", &format!("\n\n\n{TEXT}"));
+    editor.open_with("main.tf", &format!("\n\n\n{TEXT_WITH_FINDING}"));
     let pushed = editor.diagnostics("main.tf").to_string();
-    assert_eq!(pushed, "  warning misplaced-ignore 3:2-3:41\n");
+    assert_eq!(pushed, diagnostic_moved_down(3));
 }
 
 #[test]
-fn a_complete_text_repairs_a_document_after_an_invalid_edit() {
-    let (_example, mut editor) = open_main();
+fn sending_the_full_text_resyncs_a_document_after_an_invalid_edit() {
+    let (_example, mut editor) = open_main_with_finding();
     send_invalid_edit(&mut editor);
     editor.take_all();
-    // the server does not know the text: it ignores the edit, without a second message
-    editor.edit("main.tf", &[([0, 0, 0, 0], "\n")]);
+    // The server no longer knows the client's text, so it ignores further edits without logging
+    // again.
+    editor.prepend("main.tf", "\n");
     editor.assert_silent();
-    let changes = json!([{ "text": format!("\n{TEXT}") }]);
+    let changes = json!([{ "text": format!("\n{TEXT_WITH_FINDING}") }]);
     editor.send_changes(&editor.uri("main.tf"), 4, changes);
     let pushed = editor.diagnostics("main.tf");
     assert_eq!(pushed.version, Some(4));
-    assert_eq!(pushed.to_string(), "  warning misplaced-ignore 1:2-1:41\n");
-    // edits work again
-    editor.send_edit("main.tf", 5, [0, 0, 0, 0], "\n");
+    assert_eq!(pushed.to_string(), diagnostic_moved_down(1));
+    // Incremental edits work again.
+    editor.send_edit("main.tf", 5, FILE_START, "\n");
     let pushed = editor.diagnostics("main.tf");
     assert_eq!(pushed.version, Some(5));
-    assert_eq!(pushed.to_string(), "  warning misplaced-ignore 2:2-2:41\n");
+    assert_eq!(pushed.to_string(), diagnostic_moved_down(2));
     editor.finish();
 }
 
 #[test]
-fn opening_a_document_again_repairs_it_after_an_invalid_edit() {
-    let (_example, mut editor) = open_main();
+fn reopening_a_document_resyncs_it_after_an_invalid_edit() {
+    let (_example, mut editor) = open_main_with_finding();
     send_invalid_edit(&mut editor);
-    editor.open_with("main.tf", &format!("\n{TEXT}"));
+    editor.open_with("main.tf", &format!("\n{TEXT_WITH_FINDING}"));
     let pushed = editor.diagnostics("main.tf");
     assert_eq!(pushed.version, Some(1));
-    assert_eq!(pushed.to_string(), "  warning misplaced-ignore 1:2-1:41\n");
+    assert_eq!(pushed.to_string(), diagnostic_moved_down(1));
     editor.finish();
 }
 
 #[test]
 fn after_an_edit_that_cannot_be_decoded_the_saved_text_is_used() {
-    let (example, mut editor) = open_main();
+    let (example, mut editor) = open_main_with_finding();
     let file = uri(&example.path("main.tf"));
     let change = |version: i64, change| {
         let document = json!({ "uri": file, "version": version });
@@ -74,9 +76,9 @@ fn after_an_edit_that_cannot_be_decoded_the_saved_text_is_used() {
         assert_eq!(log.len(), log_count, "{log:?}");
         assert!(log[log_count - 1].contains("out of sync"), "{log:?}");
         assert_eq!(editor.diagnostics("main.tf").version, None);
-        // this edit is ignored, because the server does not know the client's text
+        // This edit is ignored, because the server no longer knows the client's text.
         editor.take_all();
-        editor.send_edit("main.tf", 3, [0, 0, 0, 0], "\n");
+        editor.send_edit("main.tf", 3, FILE_START, "\n");
         editor.assert_silent();
         editor.close("main.tf");
     }
@@ -85,18 +87,18 @@ fn after_an_edit_that_cannot_be_decoded_the_saved_text_is_used() {
 
 #[test]
 fn documents_can_be_opened_and_closed_twice() {
-    let (_example, mut editor) = open_main();
+    let (_example, mut editor) = open_main_with_finding();
     editor.close("other.tf");
-    editor.send_edit("other.tf", 2, [0, 0, 0, 0], "\n");
+    editor.send_edit("other.tf", 2, FILE_START, "\n");
     editor.close("other.tf");
     editor.assert_silent();
-    // the last text is used
-    editor.open_with("main.tf", &format!("\n\n{TEXT}"));
+    // When a document is opened twice, the second text wins.
+    editor.open_with("main.tf", &format!("\n\n{TEXT_WITH_FINDING}"));
     let pushed = editor.diagnostics("main.tf");
-    assert_eq!(pushed.to_string(), "  warning misplaced-ignore 2:2-2:41\n");
-    editor.edit("main.tf", &[([0, 0, 1, 0], "")]);
+    assert_eq!(pushed.to_string(), diagnostic_moved_down(2));
+    editor.replace("main.tf", "\n", "");
     let pushed = editor.diagnostics("main.tf");
-    assert_eq!(pushed.to_string(), "  warning misplaced-ignore 1:2-1:41\n");
+    assert_eq!(pushed.to_string(), diagnostic_moved_down(1));
     editor.close("main.tf");
     let pushed = editor.diagnostics("main.tf");
     assert_eq!(pushed.version, None);

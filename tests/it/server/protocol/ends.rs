@@ -8,13 +8,14 @@ use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::{TestEditor, server};
 use serde_json::json;
 
-use super::open_main;
+use super::open_main_with_finding;
 
 #[test]
 fn the_server_exits_if_its_input_closes_within_a_message() {
     let message = "Content-Length: 60\r\n\r\n{\"jsonrpc\":\"2.0\",\"method\":";
+    // Cut the message off at several points in the header, right after it, and in the body.
     for end in [3, 17, 22, 23, 30, message.len()] {
-        let (_example, mut editor) = open_main();
+        let (_example, mut editor) = open_main_with_finding();
         editor.connection.write(&message.as_bytes()[..end]);
         editor.connection.close_input();
         assert_eq!(editor.connection.wait_for_exit(), Some(1), "{end}");
@@ -23,7 +24,7 @@ fn the_server_exits_if_its_input_closes_within_a_message() {
 
 #[test]
 fn exit_without_shutdown_is_an_error() {
-    let (_example, mut editor) = open_main();
+    let (_example, mut editor) = open_main_with_finding();
     editor.notify("exit", json!(null));
     assert_eq!(editor.connection.wait_for_exit(), Some(1));
 }
@@ -45,7 +46,7 @@ fn the_server_exits_if_its_output_is_closed() {
     let body = body.to_string();
     write!(stdin, "Content-Length: {}\r\n\r\n{body}", body.len()).unwrap();
     assert_eq!(server.wait().unwrap().code(), Some(1));
-    // until now, the input was open
+    // Keep the input open until here, so that it can't be the reason for the exit.
     drop(stdin);
 }
 

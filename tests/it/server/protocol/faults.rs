@@ -1,18 +1,19 @@
-//! Tests that errors, panics and very large inputs don't affect other requests.
+//! Tests that errors, panics and very large inputs don't affect other requests. The workspace has
+//! one file with one finding, `DIAGNOSTIC`, which shows that the server is still working.
 
 use std::fs;
 use std::process::Stdio;
 use std::thread;
 
 use gantrycd_support::example::Example;
-use gantrycd_support::test_editor::{EditorBuilder, TestEditor, server};
+use gantrycd_support::test_editor::{EditorBuilder, TestEditor, error_code, server};
 use gantrycd_support::tools;
 use indoc::formatdoc;
 use serde_json::json;
 
 use super::{
-    CODE, COMMENT, DIAGNOSTIC, TEXT, modern_capabilities, modern_editor, open_main,
-    workspace_with_finding,
+    COMMENT, DIAGNOSTIC, FINDING_CODE, IN_COMMENT, TEXT_WITH_FINDING, diagnostic_moved_down,
+    modern_capabilities, modern_editor, open_main_with_finding, workspace_with_finding,
 };
 
 #[test]
@@ -20,8 +21,8 @@ fn cancelled_requests_are_answered_immediately() {
     let example = workspace_with_finding("main.tf");
     let mut editor = TestEditor::builder(example.root()).spawn();
     editor.request("initialize", editor.initialize_params());
-    // the server analyses nothing before `initialized`, so all requests wait
-    let at = editor.position_params("main.tf", 0, 3);
+    // The server analyzes nothing before `initialized`, so all these requests stay pending.
+    let at = editor.params_at("main.tf", IN_COMMENT);
     let asked: Vec<_> = (0..200)
         .map(|_| editor.send_request("textDocument/hover", at.clone()))
         .collect();
@@ -29,9 +30,12 @@ fn cancelled_requests_are_answered_immediately() {
         editor.cancel(*id);
     }
     for id in &asked {
-        assert_eq!(editor.answer(*id).unwrap_err()["code"], -32800);
+        assert_eq!(
+            editor.answer(*id).unwrap_err()["code"],
+            error_code::REQUEST_CANCELLED
+        );
     }
-    // no request is answered twice
+    // The test editor would panic if a canceled request were now answered a second time.
     editor.notify("initialized", json!({}));
     assert_eq!(editor.diagnostics("main.tf").to_string(), DIAGNOSTIC);
     editor.request("textDocument/hover", at);
@@ -39,15 +43,15 @@ fn cancelled_requests_are_answered_immediately() {
 }
 
 #[test]
-fn the_server_reads_edits_while_the_client_does_not_read() {
+fn server_keeps_reading_edits_while_its_output_pipe_is_full() {
     const CHANGES: i64 = 5_000;
-    let (_example, mut editor) = open_main();
-    let at = editor.position_params("main.tf", 0, 3);
-    // The editor reads nothing here, and the messages of the server do not fit into the pipe. A
-    // server that waits would block this thread forever.
+    let (_example, mut editor) = open_main_with_finding();
+    let at = editor.params_at("main.tf", IN_COMMENT);
+    // The editor reads nothing in this loop, so the server's output pipe fills up. If the server
+    // blocked on writing, this thread would never finish.
     let typing = thread::spawn(move || {
         for _ in 0..CHANGES {
-            let version = editor.edit("main.tf", &[([0, 0, 0, 0], "\n")]);
+            let version = editor.prepend("main.tf", "\n");
             if version % 10 == 0 {
                 editor.send_request("textDocument/completion", at.clone());
             }
@@ -60,11 +64,9 @@ fn the_server_reads_edits_while_the_client_does_not_read() {
     assert_eq!(editor.take_answers().len(), 500);
     let last = editor.diagnostics("main.tf");
     assert_eq!(last.version, Some(CHANGES + 1));
-    assert_eq!(
-        last.to_string(),
-        format!("  warning {CODE} {CHANGES}:2-{CHANGES}:41\n")
-    );
-    // The pipes and buffers hold fewer lists than this, on a machine of any speed.
+    assert_eq!(last.to_string(), diagnostic_moved_down(CHANGES as usize));
+    // The server must drop outdated diagnostics instead of queuing them all. However fast the
+    // machine is, the pipes and buffers hold fewer updates than this.
     let count = last.update_count;
     assert!(
         count < 1_000,
@@ -73,7 +75,8 @@ fn the_server_reads_edits_while_the_client_does_not_read() {
     editor.finish();
 }
 
-/// An editor whose server panics in a method of the protocol, or in `analysis`.
+/// Configures an editor whose server panics in `step`. That is either an LSP method, or `analysis`
+/// to panic whenever an open document contains the word `panic`.
 fn editor_with_panic(example: &Example, step: &str) -> EditorBuilder {
     let mut command = server();
     command.env("GANTRYCD_LS_PANIC", step).stderr(Stdio::null());
@@ -81,15 +84,15 @@ fn editor_with_panic(example: &Example, step: &str) -> EditorBuilder {
 }
 
 #[test]
-fn a_panic_in_a_request_is_an_error_answer() {
+fn panic_in_a_request_handler_returns_an_internal_error() {
     let example = workspace_with_finding("main.tf");
     let mut editor = editor_with_panic(&example, "textDocument/hover").start();
     assert_eq!(editor.diagnostics("main.tf").to_string(), DIAGNOSTIC);
-    let at = editor.position_params("main.tf", 0, 3);
+    let at = editor.params_at("main.tf", IN_COMMENT);
     for _ in 0..3 {
         assert_eq!(
             editor.request_error("textDocument/hover", at.clone()),
-            -32603
+            error_code::INTERNAL_ERROR
         );
         assert_eq!(
             editor.take_log_line(),
@@ -105,9 +108,9 @@ fn after_a_panic_in_an_edit_the_saved_text_is_used() {
     let example = workspace_with_finding("main.tf");
     let mut editor = editor_with_panic(&example, "textDocument/didChange").start();
     assert_eq!(editor.diagnostics("main.tf").to_string(), DIAGNOSTIC);
-    editor.open_with("main.tf", &format!("\n{TEXT}"));
+    editor.open_with("main.tf", &format!("\n{TEXT_WITH_FINDING}"));
     assert_eq!(editor.diagnostics("main.tf").version, Some(1));
-    editor.edit("main.tf", &[([0, 0, 0, 0], "\n")]);
+    editor.prepend("main.tf", "\n");
     let [failure, advice]: [String; 2] = editor.take_log().try_into().unwrap();
     assert!(failure.contains("didChange failed"), "{failure}");
     assert!(advice.contains("out of sync"), "{advice}");
@@ -118,7 +121,7 @@ fn after_a_panic_in_an_edit_the_saved_text_is_used() {
 }
 
 #[test]
-fn a_failed_analysis_keeps_its_findings_and_says_so() {
+fn failed_analysis_is_reported_and_the_previous_findings_are_kept() {
     let example = workspace_with_finding("main.tf");
     let mut editor = editor_with_panic(&example, "analysis")
         .capabilities(json!({ "experimental": { "gantrycd": { "status": true } } }))
@@ -132,7 +135,7 @@ fn a_failed_analysis_keeps_its_findings_and_says_so() {
 
     let before = read_counts(&mut editor, false);
     assert_ne!(before[1..], [0, 0]);
-    editor.open_with("main.tf", &format!("# panic\n{TEXT}"));
+    editor.open_with("main.tf", &format!("# panic\n{TEXT_WITH_FINDING}"));
     assert_eq!(read_counts(&mut editor, true), before);
     let message = editor.take_log_line();
     assert!(
@@ -143,19 +146,19 @@ fn a_failed_analysis_keeps_its_findings_and_says_so() {
     let document = editor.document_params("main.tf");
     let report = editor.request("textDocument/diagnostic", document);
     assert_eq!(report["items"].as_array().unwrap().len(), 1);
-    // The positions of the last analysis belong to another text.
-    assert_eq!(editor.hover("main.tf", 0, 0), None);
+    // There is no hover, because the last successful analysis was of a different text.
+    assert_eq!(editor.hover_at("main.tf", "$0# panic"), None);
 
-    editor.edit("main.tf", &[([0, 2, 0, 7], "calm")]);
+    editor.replace("main.tf", "panic", "calm");
     assert_eq!(read_counts(&mut editor, false), before);
     let pushed = editor.diagnostics("main.tf");
     assert_eq!(pushed.version, Some(2));
-    assert_eq!(pushed.to_string(), "  warning misplaced-ignore 1:2-1:41\n");
+    assert_eq!(pushed.to_string(), diagnostic_moved_down(1));
     editor.finish();
 }
 
 #[test]
-fn a_request_for_actions_names_the_diagnostics_of_its_line() {
+fn fix_is_offered_outside_its_range_only_if_the_request_lists_the_diagnostic() {
     let example = workspace_with_finding("main.tf");
     let support = json!({ "dataSupport": true, "resolveSupport": { "properties": ["edit"] } });
     let mut capabilities = modern_capabilities();
@@ -173,20 +176,21 @@ fn a_request_for_actions_names_the_diagnostics_of_its_line() {
     let document = editor.document_params("main.tf");
     let report = editor.request("textDocument/diagnostic", document);
     let mut context = json!({ "diagnostics": report["items"] });
-    let actions = editor.code_actions_with("main.tf", [1, 0, 1, 0], context.clone());
+    let line_start = editor.locate("main.tf", "{\n$0");
+    let actions = editor.code_actions_with("main.tf", line_start, context.clone());
     assert_eq!(actions[0]["title"], r#"Change the realm to "a-b""#);
     let resolved = editor.request("codeAction/resolve", actions[0].clone());
     assert!(resolved["edit"].is_object(), "{resolved}");
 
     context["diagnostics"] = json!([]);
-    let actions = editor.code_actions_with("main.tf", [1, 0, 1, 0], context);
+    let actions = editor.code_actions_with("main.tf", line_start, context);
     assert!(actions.is_empty(), "{actions:?}");
     editor.finish();
 }
 
 #[test]
 fn invalid_headers_are_logged_and_skipped() {
-    let (_example, mut editor) = open_main();
+    let (_example, mut editor) = open_main_with_finding();
     for frame in [
         "Content-Length: many\r\n\r\n",
         "Content-Type: none\r\n\r\n",
@@ -200,6 +204,7 @@ fn invalid_headers_are_logged_and_skipped() {
         let line = "error: a message without a valid Content-Length was ignored";
         assert_eq!(editor.take_log(), vec![line; count], "{frame:?}");
     }
+    // These headers are unusual but accepted, so it's the body `{}` that is rejected.
     for header in ["content-length:2", "X: y\r\nContent-Length :  2"] {
         editor
             .connection
@@ -210,14 +215,14 @@ fn invalid_headers_are_logged_and_skipped() {
             "{logged}"
         );
     }
-    editor.edit("main.tf", &[([0, 0, 0, 0], "\n")]);
+    editor.prepend("main.tf", "\n");
     assert_eq!(editor.diagnostics("main.tf").version, Some(2));
     editor.finish();
 }
 
 #[test]
-fn unexpected_answers_are_ignored() {
-    let (_example, mut editor) = open_main();
+fn responses_to_unknown_requests_are_ignored() {
+    let (_example, mut editor) = open_main_with_finding();
     for answer in [
         json!({ "jsonrpc": "2.0", "id": 777, "result": null }),
         json!({ "jsonrpc": "2.0", "id": null, "result": 1 }),
@@ -226,14 +231,14 @@ fn unexpected_answers_are_ignored() {
         editor.connection.send(answer.to_string().as_bytes());
     }
     editor.assert_silent();
-    editor.edit("main.tf", &[([0, 0, 0, 0], "\n")]);
+    editor.prepend("main.tf", "\n");
     assert_eq!(editor.diagnostics("main.tf").version, Some(2));
     editor.finish();
 }
 
 #[test]
 fn deeply_nested_text_is_analyzed() {
-    let (_example, mut editor) = open_main();
+    let (_example, mut editor) = open_main_with_finding();
     let deep = 10_000;
     for (open, close) in [
         ("[", "]"),
@@ -245,14 +250,14 @@ fn deeply_nested_text_is_analyzed() {
         for close in ["", close] {
             let nested = [open.repeat(deep), close.repeat(deep)].concat();
             let text = formatdoc! {r#"
-                {TEXT}resource "a" "b" {{
+                {TEXT_WITH_FINDING}resource "a" "b" {{
                   x = {nested}
                 }}
             "#};
             editor.open_with("main.tf", &text);
             assert_eq!(editor.diagnostics("main.tf").version, Some(1));
             let pushed = editor.diagnostics("main.tf").to_string();
-            assert!(pushed.contains(CODE), "{open}{close}: {pushed}");
+            assert!(pushed.contains(FINDING_CODE), "{open}{close}: {pushed}");
             editor.close("main.tf");
             assert_eq!(editor.diagnostics("main.tf").version, None);
         }
@@ -262,12 +267,12 @@ fn deeply_nested_text_is_analyzed() {
 
 #[test]
 #[ignore = "slow"]
-fn a_text_of_50_megabytes_is_analysed() {
-    // realistic large files contain data in a string
+fn file_of_50_megabytes_is_analyzed() {
+    // Real files of this size consist mostly of data in a string.
     let line = format!("    {}\n", "0123456789abcdef".repeat(1 << 12));
     let data = line.repeat(50_000_000 / line.len());
     let large = formatdoc! {"
-        {TEXT}locals {{
+        {TEXT_WITH_FINDING}locals {{
           data = <<EOT
         {data}EOT
         }}
@@ -283,22 +288,26 @@ fn a_text_of_50_megabytes_is_analysed() {
 
 #[test]
 fn unknown_dollar_requests_are_refused_and_such_notifications_are_ignored() {
-    let (_example, mut editor) = open_main();
+    let (_example, mut editor) = open_main_with_finding();
     editor.notify("$/unknown", json!({}));
-    assert_eq!(editor.request_error("$/unknown", json!({})), -32601);
+    assert_eq!(
+        editor.request_error("$/unknown", json!({})),
+        error_code::METHOD_NOT_FOUND
+    );
     editor.assert_silent();
     editor.finish();
 }
 
 #[test]
-fn the_message_after_a_wrong_length_is_handled() {
-    let (_example, mut editor) = open_main();
+fn server_recovers_after_a_message_with_the_wrong_content_length() {
+    let (_example, mut editor) = open_main_with_finding();
+    // The body is 30 bytes long, so the first length is too short and the others are too long.
     for (version, length, log_count) in [(2, 5, 2), (3, 40, 1), (4, 1_000_000, 1)] {
         let body = r#"{"jsonrpc":"2.0","method":"a"}"#;
         editor
             .connection
             .write(format!("Content-Length: {length}\r\n\r\n{body}").as_bytes());
-        editor.edit("main.tf", &[([0, 0, 0, 0], "\n")]);
+        editor.prepend("main.tf", "\n");
         assert_eq!(editor.diagnostics("main.tf").version, Some(version));
         let log = editor.take_log();
         assert_eq!(log.len(), log_count, "{log:?}");
@@ -307,10 +316,11 @@ fn the_message_after_a_wrong_length_is_handled() {
     editor.finish();
 }
 
+/// With huge pages, a keystroke could have to wait for the kernel to compact memory.
 #[cfg(target_os = "linux")]
 #[test]
-fn the_server_never_waits_for_huge_pages() {
-    let (_example, editor) = open_main();
+fn server_disables_transparent_huge_pages() {
+    let (_example, editor) = open_main_with_finding();
     let process = editor.connection.process_id();
     let status = fs::read_to_string(format!("/proc/{process}/status")).unwrap();
     assert!(!status.contains("THP_enabled:\t1"), "{status}");

@@ -6,22 +6,22 @@ use gantrycd_support::test_editor::{FileEvents, TestEditor};
 use indoc::indoc;
 use serde_json::{Value, json};
 
-use super::{DIAGNOSTIC, open_main};
+use super::{DIAGNOSTIC, open_main_with_finding};
 
 #[test]
-fn a_deleted_file_counts_only_with_an_unsaved_edit() {
-    let (example, mut editor) = open_main();
+fn open_file_deleted_on_disk_is_analyzed_only_while_it_has_unsaved_edits() {
+    let (example, mut editor) = open_main_with_finding();
     example.remove("main.tf");
     assert_eq!(editor.diagnostics("main.tf").to_string(), "");
-    editor.edit("main.tf", &[([2, 0, 2, 0], "# new\n")]);
+    editor.edit_at("main.tf", "locals {}\n$0", "# new\n");
     assert_eq!(editor.diagnostics("main.tf").to_string(), DIAGNOSTIC);
-    editor.edit("main.tf", &[([2, 0, 3, 0], "")]);
+    editor.replace("main.tf", "# new\n", "");
     assert_eq!(editor.diagnostics("main.tf").to_string(), "");
 }
 
 #[test]
-fn a_finding_of_the_disk_is_placed_in_the_text_of_the_client() {
-    let (example, mut editor) = open_main();
+fn findings_in_a_newer_file_on_disk_are_mapped_to_the_open_document() {
+    let (example, mut editor) = open_main_with_finding();
     let text = example.read("main.tf");
     let params = editor.document_params("main.tf");
     let list_ranges = |editor: &mut TestEditor| -> Vec<Value> {
@@ -35,13 +35,15 @@ fn a_finding_of_the_disk_is_placed_in_the_text_of_the_client() {
         "main.tf",
         format!("\n# gantrycd-ls: allow nothing\n\n{text}"),
     );
+    // The new comment's finding has no counterpart in the open document, so it is placed at the
+    // start. The existing finding keeps its range.
     let start = json!({ "line": 0, "character": 0 });
     let expected = [json!({ "start": start, "end": start }), before[0].clone()];
     assert_eq!(list_ranges(&mut editor), expected);
 }
 
 #[test]
-fn the_finding_of_a_deleted_block_leaves_its_file_when_that_is_saved() {
+fn finding_for_a_deleted_block_moves_to_main_tf_once_the_deletion_is_saved() {
     let example = Example::empty();
     write_files(
         example.root(),
@@ -49,7 +51,7 @@ fn the_finding_of_a_deleted_block_leaves_its_file_when_that_is_saved() {
     );
     let mut editor = TestEditor::start(example.root());
     editor.open("a/bucket.tf");
-    editor.edit("a/bucket.tf", &[([0, 0, 1, 0], "# gone\n")]);
+    editor.set_text("a/bucket.tf", "# gone\n");
     assert_eq!(list_reported_files(&mut editor), ["a/bucket.tf"]);
 
     example.write("a/bucket.tf", "# gone\r\n");
@@ -58,7 +60,7 @@ fn the_finding_of_a_deleted_block_leaves_its_file_when_that_is_saved() {
     assert_eq!(list_reported_files(&mut editor), ["a/main.tf"]);
 }
 
-/// The files with diagnostics.
+/// Pulls the workspace's diagnostics, and returns the files that have any.
 fn list_reported_files(editor: &mut TestEditor) -> Vec<String> {
     let report = editor.request("workspace/diagnostic", json!({ "previousResultIds": [] }));
     let files = report["items"].as_array().unwrap().iter();
@@ -69,7 +71,7 @@ fn list_reported_files(editor: &mut TestEditor) -> Vec<String> {
 }
 
 #[test]
-fn a_rename_edits_no_outdated_document() {
+fn rename_is_refused_while_an_open_document_is_older_than_its_file() {
     let example = Example::empty();
     example.write(
         "a.tf",
@@ -83,7 +85,7 @@ fn a_rename_edits_no_outdated_document() {
     let mut editor = TestEditor::builder(example.root())
         .file_events(FileEvents::Manual)
         .start();
-    let mut params = editor.position_params("a.tf", 1, 3);
+    let mut params = editor.params_at("a.tf", "o$0ld");
     params["newName"] = json!("new");
     let rename = |editor: &mut TestEditor| {
         let answer = editor.request_at_once("textDocument/rename", params.clone());
@@ -96,6 +98,7 @@ fn a_rename_edits_no_outdated_document() {
     editor.report_files(&["b.tf"]);
     assert!(rename(&mut editor).contains("b.tf has changed on disk"));
 
-    editor.edit("b.tf", &[([0, 9, 0, 10], "longer")]);
+    // The editor catches up with the change on disk.
+    editor.edit_at("b.tf", "{ $0b$0 =", "longer");
     assert!(rename(&mut editor).contains("newText"));
 }

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use gantrycd_support::example::Example;
-use gantrycd_support::test_editor::TestEditor;
+use gantrycd_support::test_editor::{TestEditor, WHOLE_FILE};
 use serde_json::{Value, json};
 
 #[test]
@@ -35,6 +35,7 @@ fn editor_settings_cannot_name_a_program_or_a_file() {
     editor.finish();
 }
 
+/// Returns the contents of everything under `root`, with `None` for a directory.
 fn read_all_files(root: &Path) -> BTreeMap<PathBuf, Option<Vec<u8>>> {
     let entries = ignore::WalkBuilder::new(root)
         .standard_filters(false)
@@ -45,6 +46,7 @@ fn read_all_files(root: &Path) -> BTreeMap<PathBuf, Option<Vec<u8>>> {
         .collect()
 }
 
+/// Runs a server command, and returns its result as JSON text.
 fn execute(editor: &mut TestEditor, command: &str, argument: Value) -> String {
     editor
         .execute(command, json!([argument]))
@@ -53,7 +55,7 @@ fn execute(editor: &mut TestEditor, command: &str, argument: Value) -> String {
 }
 
 #[test]
-fn without_a_refresh_a_session_writes_nothing_and_sends_no_secret_of_a_state() {
+fn session_without_a_refresh_writes_no_files_and_leaks_no_state_secrets() {
     const FILE: &str = "live/orders/database.tf";
     let example = Example::copy();
     let state = example.read("live/orders/terraform.tfstate");
@@ -66,10 +68,11 @@ fn without_a_refresh_a_session_writes_nothing_and_sends_no_secret_of_a_state() {
         json!({ "format": "html", "open": false }),
     );
     editor.open(FILE);
-    editor.edit(FILE, &[([0, 0, 0, 0], "# gantrycd:ignore\n")]);
+    editor.prepend(FILE, "# gantrycd:ignore\n");
     let document = editor.document_params(FILE);
     editor.notify("textDocument/didSave", document);
-    let mut answers = graph + &json!(editor.code_actions(FILE, [0, 0, 99, 0], None)).to_string();
+    let mut answers = graph + &json!(editor.code_actions(FILE, WHOLE_FILE, None)).to_string();
+    // Hover over every line, in a column that is inside the block type or argument name.
     for (line, _) in (0..).zip(example.read(FILE).lines()) {
         answers += &format!("{:?}", editor.hover(FILE, line, 3));
     }

@@ -1,4 +1,5 @@
-//! Tests for clients that use pull diagnostics.
+//! Tests for clients that use LSP pull diagnostics, requesting reports instead of having the server
+//! push them.
 
 use std::time::Duration;
 
@@ -6,9 +7,12 @@ use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::{Hold, TestEditor, uri};
 use serde_json::{Value, json};
 
-use super::{CODE, DIAGNOSTIC, TEXT, modern_capabilities, workspace_with_finding};
+use super::{
+    COMMENT, DIAGNOSTIC, FINDING_CODE, TEXT_WITH_FINDING, modern_capabilities,
+    workspace_with_finding,
+};
 
-/// A client that only requests diagnostics, and does so again when the server asks.
+/// The capabilities of a client that only pulls diagnostics, and supports refresh requests.
 fn pulling_capabilities() -> Value {
     let mut capabilities = modern_capabilities();
     capabilities["textDocument"] = json!({ "diagnostic": {} });
@@ -18,6 +22,7 @@ fn pulling_capabilities() -> Value {
 
 const REFRESH: &str = "workspace/diagnostic/refresh";
 
+/// Pulls one file's diagnostics. `previous` is the result ID of the last report, or null.
 fn document_report(editor: &mut TestEditor, file: &str, previous: &Value) -> Value {
     let mut params = editor.document_params(file);
     params["previousResultId"] = previous.clone();
@@ -26,13 +31,14 @@ fn document_report(editor: &mut TestEditor, file: &str, previous: &Value) -> Val
         .unwrap()
 }
 
+/// Pulls the workspace's diagnostics. `previous` comes from [`result_ids`].
 fn workspace_report(editor: &mut TestEditor, previous: &[Value]) -> Vec<Value> {
     let params = json!({ "previousResultIds": previous });
     let report = editor.request("workspace/diagnostic", params);
     report["items"].as_array().unwrap().clone()
 }
 
-/// `file: code …` or `file: unchanged`, sorted.
+/// Formats each file in a workspace report as `FILE: CODES` or `FILE: unchanged`, sorted.
 fn format_items(items: &[Value]) -> Vec<String> {
     let one = |it: &Value| {
         let file = it["uri"].as_str().unwrap().rsplit('/').next().unwrap();
@@ -50,6 +56,7 @@ fn format_items(items: &[Value]) -> Vec<String> {
     format_items
 }
 
+/// Builds the `previousResultIds` for the request that follows this workspace report.
 fn result_ids(items: &[Value]) -> Vec<Value> {
     let result_ids = items.iter();
     let result_ids = result_ids.map(|it| json!({ "uri": it["uri"], "value": it["resultId"] }));
@@ -57,7 +64,7 @@ fn result_ids(items: &[Value]) -> Vec<Value> {
 }
 
 #[test]
-fn a_client_that_requests_diagnostics_gets_no_others() {
+fn diagnostics_are_not_pushed_to_a_client_that_only_pulls() {
     let example = workspace_with_finding("main.tf");
     let mut editor = TestEditor::builder(example.root())
         .capabilities(pulling_capabilities())
@@ -70,15 +77,15 @@ fn a_client_that_requests_diagnostics_gets_no_others() {
     editor.open("main.tf");
     let report = document_report(&mut editor, "main.tf", &Value::Null);
     assert_eq!(report["kind"], "full");
-    assert_eq!(report["items"][0]["code"], CODE);
+    assert_eq!(report["items"][0]["code"], FINDING_CODE);
 
     let again = document_report(&mut editor, "main.tf", &report["resultId"]);
     assert_eq!(again["kind"], "unchanged");
     assert_eq!(again["resultId"], report["resultId"]);
 
-    // the report is about the edited text, and the server asks for no refresh after the client's
-    // own edit
-    editor.edit("main.tf", &[([0, 0, 1, 0], "")]);
+    // The next report reflects the edit. The server doesn't ask for a refresh, because the client
+    // knows about its own edit.
+    editor.replace("main.tf", COMMENT, "");
     let fixed = document_report(&mut editor, "main.tf", &report["resultId"]);
     assert_eq!(fixed["items"], json!([]));
     editor.advance(Duration::from_secs(2));
@@ -87,9 +94,9 @@ fn a_client_that_requests_diagnostics_gets_no_others() {
 }
 
 #[test]
-fn the_workspace_report_has_all_files_and_deleted_ones() {
+fn workspace_report_covers_all_files_and_clears_deleted_ones() {
     let example = workspace_with_finding("a.tf");
-    example.write("b.tf", TEXT);
+    example.write("b.tf", TEXT_WITH_FINDING);
     let mut editor = TestEditor::builder(example.root())
         .capabilities(pulling_capabilities())
         .start();
@@ -97,7 +104,10 @@ fn the_workspace_report_has_all_files_and_deleted_ones() {
     let items = workspace_report(&mut editor, &[]);
     assert_eq!(
         format_items(&items),
-        [format!("a.tf: {CODE}"), format!("b.tf: {CODE}")]
+        [
+            format!("a.tf: {FINDING_CODE}"),
+            format!("b.tf: {FINDING_CODE}")
+        ]
     );
     let same = workspace_report(&mut editor, &result_ids(&items));
     assert_eq!(format_items(&same), ["a.tf: unchanged", "b.tf: unchanged"]);
@@ -110,21 +120,22 @@ fn the_workspace_report_has_all_files_and_deleted_ones() {
 }
 
 #[test]
-fn a_client_that_accepts_both_gets_pushed_diagnostics_and_its_answers() {
+fn client_that_supports_push_and_pull_is_pushed_to_but_can_still_pull() {
     let example = workspace_with_finding("main.tf");
     let mut capabilities = pulling_capabilities();
     capabilities["textDocument"]["publishDiagnostics"] = json!({});
     let mut editor = TestEditor::builder(example.root())
         .capabilities(capabilities)
         .start();
-    // With this offer, an editor would show each diagnostic twice.
+    // If the server also advertised pull support, the editor would show each diagnostic twice.
     assert_eq!(editor.server_capabilities.get("diagnosticProvider"), None);
     let pushed = json!(editor.diagnostics("main.tf").list);
-    assert_eq!(pushed[0]["code"], CODE);
+    assert_eq!(pushed[0]["code"], FINDING_CODE);
     let report = document_report(&mut editor, "main.tf", &Value::Null);
     assert_eq!(report["items"], pushed);
     assert_eq!(workspace_report(&mut editor, &[])[0]["items"], pushed);
 
+    // A result ID is recognized even if its URI is percent-encoded differently.
     let respelled = uri(example.root()) + "/%6Dain.tf";
     let previous = json!({ "uri": respelled, "value": report["resultId"] });
     let again = workspace_report(&mut editor, &[previous]);
@@ -141,17 +152,12 @@ fn after_an_edit_the_server_asks_for_a_refresh_of_other_files() {
         .start();
     assert_eq!(editor.take(REFRESH).len(), 1);
     let before = workspace_report(&mut editor, &[]);
-    // with the realm of the other stack, both stacks manage the same object
-    editor.open("emulators/bob/providers.tf");
-    let text = example.read("emulators/bob/providers.tf");
-    let line = text.lines().position(|it| it.contains("localstack/bob"));
-    let line = line.unwrap() as u32;
-    let others = example.read("emulators/alice/providers.tf");
-    let others = others.lines().find(|it| it.contains("localstack-alice"));
-    let edit = [([line, 0, line + 1, 0], &*format!("{}\n", others.unwrap()))];
-    // The edited stack gets a request of its own before the other stacks.
+    let file = "emulators/bob/providers.tf";
+    editor.open(file);
+    // With Alice's realm, Bob's stack manages the same objects as hers. The server asks for one
+    // refresh after checking the edited stack, and for another after comparing the stacks.
     editor.hold(Hold::Job);
-    editor.edit("emulators/bob/providers.tf", &edit);
+    editor.replace(file, "localstack/bob", "localstack-alice");
     assert_eq!(editor.take(REFRESH).len(), 1);
     editor.release(Hold::Job);
     assert_eq!(editor.take(REFRESH).len(), 1);

@@ -1,12 +1,16 @@
-//! Tests for logging, recording and replaying a language server session.
+//! Tests for logging (`--log`), recording (`--record`) and replaying a language server session.
 
 use gantrycd_support::example::Example;
-use gantrycd_support::test_editor::{TEST_SWITCH, server, uri};
+use gantrycd_support::test_editor::{FILE_START, TEST_SWITCH, server, uri};
 use serde_json::{Value, json};
 
-use super::{CODE, DIAGNOSTIC, TEXT, modern_editor, workspace_with_finding};
+use super::{
+    DIAGNOSTIC, FINDING_CODE, IN_COMMENT, TEXT_WITH_FINDING, diagnostic_moved_down, modern_editor,
+    workspace_with_finding,
+};
 
-/// Records a session that edits non-ASCII text.
+/// Runs a session that edits non-ASCII text and sends one invalid message, both containing the
+/// secret `hunter2`. Writes the files `log` and `record` to `output`.
 fn record(example: &Example, output: &Example, redact: bool) {
     let mut command = server();
     command.arg("--log").arg(output.path("log"));
@@ -15,7 +19,7 @@ fn record(example: &Example, output: &Example, redact: bool) {
         command.arg("--redact");
     }
     let mut editor = modern_editor(example).command(command).spawn();
-    // As the first request, it has the id 1.
+    // Don't settle first, so that this request has the ID 1.
     editor
         .request_at_once("initialize", editor.initialize_params())
         .unwrap();
@@ -23,20 +27,21 @@ fn record(example: &Example, output: &Example, redact: bool) {
     assert_eq!(editor.diagnostics("main.tf").to_string(), DIAGNOSTIC);
     editor.open_with(
         "main.tf",
-        &format!("\u{feff}# hunter2 pässwörd 名 😀\r\n{TEXT}"),
+        &format!("\u{feff}# hunter2 pässwörd 名 😀\r\n{TEXT_WITH_FINDING}"),
     );
     assert_eq!(editor.diagnostics("main.tf").version, Some(1));
-    // positions are UTF-16 units
-    editor.edit("main.tf", &[([0, 21, 0, 23], "😀é"), ([0, 0, 0, 0], "\n")]);
+    // Replace the emoji, which takes two UTF-16 code units, and add a line in the same message.
+    let emoji = editor.locate("main.tf", "😀");
+    editor.edit("main.tf", &[(emoji, "😀é"), (FILE_START, "\n")]);
     let pushed = editor.diagnostics("main.tf");
-    assert_eq!(pushed.to_string(), "  warning misplaced-ignore 2:2-2:41\n");
+    assert_eq!(pushed.to_string(), diagnostic_moved_down(2));
     editor.connection.send(b"hunter2 is no message");
     editor.take_log_line();
-    editor.hover("main.tf", 2, 3);
+    editor.hover_at("main.tf", IN_COMMENT);
     editor.finish();
 }
 
-/// The messages of a server that replays the recording.
+/// Replays the recording in `output`, and returns the messages that the server sent.
 fn replay(output: &Example) -> Vec<Value> {
     let mut command = server();
     let command = command.arg("replay").arg(output.path("record"));
@@ -52,7 +57,7 @@ fn is_log(message: &Value) -> bool {
 }
 
 #[test]
-fn the_log_contains_methods_and_times_but_no_texts() {
+fn log_contains_methods_and_timings_but_no_document_content() {
     let example = workspace_with_finding("main.tf");
     let output = Example::empty();
     record(&example, &output, false);
@@ -69,14 +74,14 @@ fn the_log_contains_methods_and_times_but_no_texts() {
     ] {
         assert!(log.contains(line), "{line}:\n{log}");
     }
-    for secret in ["hunter2", "locals", "main.tf", CODE] {
+    for secret in ["hunter2", "locals", "main.tf", FINDING_CODE] {
         assert!(!log.contains(secret), "{secret}:\n{log}");
     }
 }
 
 #[cfg(unix)]
 #[test]
-fn a_recording_has_the_texts_of_documents_and_is_private() {
+fn recording_contains_document_content_and_is_readable_only_by_its_owner() {
     use std::os::unix::fs::PermissionsExt as _;
     let example = workspace_with_finding("main.tf");
     let output = Example::empty();
@@ -98,7 +103,7 @@ fn a_recording_can_be_replayed() {
     let pushed = &pushed.unwrap()["params"];
     assert_eq!(pushed["uri"], uri(&example.path("main.tf")));
     assert_eq!(pushed["version"], 2);
-    assert_eq!(pushed["diagnostics"][0]["code"], CODE);
+    assert_eq!(pushed["diagnostics"][0]["code"], FINDING_CODE);
     assert_eq!(
         messages.iter().filter(|it| is_log(it)).count(),
         1,
@@ -109,7 +114,7 @@ fn a_recording_can_be_replayed() {
 }
 
 #[test]
-fn a_redacted_recording_contains_no_texts_and_can_be_replayed() {
+fn redacted_recording_omits_document_content_and_can_be_replayed() {
     let example = workspace_with_finding("main.tf");
     let output = Example::empty();
     record(&example, &output, true);
@@ -117,11 +122,12 @@ fn a_redacted_recording_contains_no_texts_and_can_be_replayed() {
     for secret in ["hunter2", "locals", "gantrycd:", "pässwörd", "名"] {
         assert!(!record.contains(secret), "{secret}:\n{record}");
     }
-    // one line is the answer to the registration of the watcher
+    // There is one line per client message, including the response to the file watcher's
+    // registration.
     assert_eq!(record.lines().count(), 9, "{record}");
     let messages = replay(&output);
     let logs: Vec<_> = messages.iter().filter(|it| is_log(it)).collect();
-    // about the invalid message, not about an edit
+    // Only the invalid message is logged, so the edits still fit the redacted text.
     assert_eq!(logs.len(), 1, "{logs:?}");
     let message = logs[0]["params"]["message"].as_str().unwrap();
     assert!(
@@ -131,7 +137,7 @@ fn a_redacted_recording_contains_no_texts_and_can_be_replayed() {
 }
 
 #[test]
-fn unreadable_and_unwritable_files_are_errors() {
+fn unusable_log_or_recording_file_is_reported_as_an_error() {
     let example = Example::empty();
     for arguments in [
         ["--log", "no/such/directory"],

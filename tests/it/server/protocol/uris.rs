@@ -1,30 +1,34 @@
 //! Tests that the server recognizes different spellings of the same URI and replies with the
-//! client's spelling, and that it ignores URIs it can't use.
+//! client's spelling, and that it ignores URIs it can't use. Each workspace has one file with one
+//! finding, `DIAGNOSTIC`.
 
 use gantrycd_support::test_editor::{FileEvents, TestEditor, uri};
 use serde_json::json;
 
-use super::{DIAGNOSTIC, TEXT, modern_capabilities, modern_editor, workspace_with_finding};
+use super::{
+    DIAGNOSTIC, IN_COMMENT, TEXT_WITH_FINDING, diagnostic_moved_down, modern_capabilities,
+    modern_editor, workspace_with_finding,
+};
 
 /// A directory name that must be escaped in a URI.
 const ODD: &str = "a b [c] {d}^|";
 const ODD_ESCAPED: &str = "a%20b%20%5Bc%5D%20%7Bd%7D%5E%7C";
 
 #[test]
-fn diagnostics_use_the_spelling_of_the_client() {
+fn diagnostics_use_the_uri_as_the_client_spelled_it() {
     let file = format!("{ODD}/main.tf");
     let example = workspace_with_finding(&file);
     let mut editor = TestEditor::builder(&example.path(ODD))
         .capabilities(modern_capabilities())
         .start();
     let escaped = uri(&example.path(&format!("{ODD_ESCAPED}/main.tf")));
-    // the file is not open: the server escapes its name
+    // While the file is closed, the server escapes the path itself.
     assert_eq!(editor.diagnostics(&escaped).to_string(), DIAGNOSTIC);
     editor.open("main.tf");
     let pushed = editor.diagnostics("main.tf");
     assert_eq!(pushed.version, Some(1));
     assert_eq!(pushed.to_string(), DIAGNOSTIC);
-    editor.edit("main.tf", &[([0, 0, 0, 0], "\n")]);
+    editor.prepend("main.tf", "\n");
     assert_eq!(editor.diagnostics("main.tf").version, Some(2));
     editor.finish();
 }
@@ -34,7 +38,7 @@ fn two_spellings_of_a_uri_are_one_document() {
     let example = workspace_with_finding("a b/main.tf");
     let mut editor = modern_editor(&example).start();
     assert_eq!(editor.diagnostics("a%20b/main.tf").to_string(), DIAGNOSTIC);
-    editor.open_with("a%20b/main.tf", TEXT);
+    editor.open_with("a%20b/main.tf", TEXT_WITH_FINDING);
     assert_eq!(editor.diagnostics("a%20b/main.tf").version, Some(1));
     let mut version = 1;
     for spelling in [
@@ -43,9 +47,9 @@ fn two_spellings_of_a_uri_are_one_document() {
         example.path("x/../%61%20b//main%2etf"),
     ] {
         version += 1;
-        let change = json!({ "text": format!("{}{TEXT}", "\n".repeat(version)) });
+        let change = json!({ "text": format!("{}{TEXT_WITH_FINDING}", "\n".repeat(version)) });
         editor.send_changes(&uri(&spelling), version as i64, json!([change]));
-        // the spelling of `didOpen`
+        // Diagnostics keep using the spelling from `didOpen`.
         let pushed = editor.diagnostics("a%20b/main.tf");
         assert_eq!(pushed.version, Some(version as i64));
     }
@@ -58,23 +62,23 @@ fn two_spellings_of_a_uri_are_one_document() {
 }
 
 #[test]
-fn code_actions_use_the_spelling_of_the_client() {
+fn code_actions_use_the_uri_as_the_client_spelled_it() {
     let example = workspace_with_finding("main.tf");
     let mut editor = modern_editor(&example).start();
-    editor.open_with("./main.tf", TEXT);
+    editor.open_with("./main.tf", TEXT_WITH_FINDING);
     assert_eq!(editor.diagnostics("./main.tf").version, Some(1));
-    let actions = editor.code_actions("main.tf", [0, 5, 0, 5], None);
+    let actions = editor.code_actions_at("main.tf", IN_COMMENT);
     let edit = &actions[0]["edit"]["documentChanges"][0]["textDocument"];
     assert_eq!(edit["uri"], uri(&example.path("./main.tf")));
     editor.finish();
 }
 
 #[test]
-fn documents_that_are_no_files_are_ignored() {
+fn documents_with_non_file_or_malformed_uris_are_ignored() {
     let example = workspace_with_finding("main.tf");
     let mut editor = modern_editor(&example).start();
     editor.take_all();
-    for stranger in [
+    for unusable in [
         "untitled:Untitled-1",
         "untitled:a [b]",
         r#"git:/a/main.tf?{"ref":"HEAD"}"#,
@@ -92,11 +96,11 @@ fn documents_that_are_no_files_are_ignored() {
         "::",
         "http://[::1/",
     ] {
-        editor.send_open(stranger, 1, TEXT);
-        let document = json!({ "uri": stranger });
+        editor.send_open(unusable, 1, TEXT_WITH_FINDING);
+        let document = json!({ "uri": unusable });
         let params = json!({ "textDocument": document, "position": { "line": 0, "character": 3 } });
         assert!(editor.request("textDocument/hover", params).is_null());
-        editor.send_changes(stranger, 2, json!([{ "text": "" }]));
+        editor.send_changes(unusable, 2, json!([{ "text": "" }]));
         editor.notify("textDocument/didSave", json!({ "textDocument": document }));
         editor.notify("textDocument/didClose", json!({ "textDocument": document }));
     }
@@ -112,7 +116,7 @@ fn an_invalid_uri_does_not_affect_other_changes() {
     let mut editor = modern_editor(&example)
         .file_events(FileEvents::Manual)
         .start();
-    example.write("main.tf", format!("\n{TEXT}"));
+    example.write("main.tf", format!("\n{TEXT_WITH_FINDING}"));
     let changes = [
         "",
         "no uri",
@@ -129,6 +133,6 @@ fn an_invalid_uri_does_not_affect_other_changes() {
         json!({ "changes": changes }),
     );
     let pushed = editor.diagnostics("main.tf").to_string();
-    assert_eq!(pushed, "  warning misplaced-ignore 1:2-1:41\n");
+    assert_eq!(pushed, diagnostic_moved_down(1));
     editor.finish();
 }

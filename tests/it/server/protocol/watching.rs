@@ -1,4 +1,5 @@
-//! Tests for file watching, whether the server detects changes itself or the client reports them.
+//! Tests for file watching, whether the server detects changes itself (`FileEvents::RealWatcher`)
+//! or the client reports them (`FileEvents::Manual`).
 
 use std::fs;
 use std::process::Command;
@@ -9,16 +10,18 @@ use gantrycd_support::tools;
 use indoc::{formatdoc, indoc};
 use serde_json::json;
 
-use super::{CODE, DIAGNOSTIC, TEXT, modern_editor, workspace_with_finding};
+use super::{
+    DIAGNOSTIC, TEXT_WITH_FINDING, diagnostic_moved_down, modern_editor, workspace_with_finding,
+};
 
-/// A text that the server cannot read.
+/// File contents in an encoding that the server can't read.
 const UTF_16: &[u8] = b"\xff\xfea\0";
 
 fn start(example: &Example, file_events: FileEvents) -> TestEditor {
     modern_editor(example).file_events(file_events).start()
 }
 
-/// Checks that these files have the finding of [`TEXT`], and that there is no other diagnostic.
+/// Checks that exactly these files have the diagnostic of [`TEXT_WITH_FINDING`], and nothing else.
 #[track_caller]
 fn expect_findings(editor: &mut TestEditor, files: &[&str]) {
     let expected: String = files
@@ -29,7 +32,7 @@ fn expect_findings(editor: &mut TestEditor, files: &[&str]) {
 }
 
 #[test]
-fn the_client_watches_files_and_directories() {
+fn server_asks_the_client_to_watch_all_files_and_directories() {
     let example = Example::empty();
     let mut editor = start(&example, FileEvents::Manual);
     let asked = editor.take("client/registerCapability");
@@ -41,7 +44,7 @@ fn the_client_watches_files_and_directories() {
 
 #[test]
 #[ignore = "needs strace"]
-fn without_a_watcher_one_message_names_the_limit_and_a_save_reads_all_files() {
+fn exhausted_inotify_limit_is_reported_once_and_saving_rescans_all_files() {
     tools::require(&["strace"]);
     for (fault, limit) in [
         (
@@ -67,7 +70,7 @@ fn without_a_watcher_one_message_names_the_limit_and_a_save_reads_all_files() {
         assert!(message.contains(limit), "{message}");
         expect_findings(&mut editor, &["main.tf"]);
 
-        example.write("new/main.tf", TEXT);
+        example.write("new/main.tf", TEXT_WITH_FINDING);
         let saved = editor.document_params("main.tf");
         editor.notify("textDocument/didSave", saved);
         assert_eq!(editor.diagnostics("new/main.tf").to_string(), DIAGNOSTIC);
@@ -91,19 +94,19 @@ fn an_unreadable_file_has_a_diagnostic_and_is_logged_once() {
         example.replace("third.tf", UTF_16);
         editor.report_files(&["third.tf"]);
         editor.expect_diagnostics(&format!("{before}third.tf\n{unreadable}"));
-        // the first file is not reported again
+        // The first file isn't logged again.
         assert_eq!(editor.take_log(), [other.replace("other", "third")]);
         editor.finish();
     }
 }
 
 #[test]
-fn a_directory_can_be_renamed_and_removed() {
+fn diagnostics_follow_a_directory_that_is_renamed_and_then_removed() {
     for file_events in FileEvents::BOTH_WATCHERS {
         let example = workspace_with_finding("a/b/main.tf");
         let mut editor = start(&example, file_events);
         expect_findings(&mut editor, &["a/b/main.tf"]);
-        // clients report the directory, not its files
+        // Clients report only the directory, not the files in it.
         fs::rename(example.path("a"), example.path("c")).unwrap();
         editor.report_files(&["a", "c"]);
         expect_findings(&mut editor, &["c/b/main.tf"]);
@@ -119,22 +122,22 @@ fn a_directory_can_be_renamed_and_removed() {
 fn a_directory_that_was_replaced_is_still_watched() {
     let example = workspace_with_finding("a/main.tf");
     let mut editor = start(&example, FileEvents::RealWatcher);
-    let finding_in = |line: usize| format!("a/main.tf\n  warning {CODE} {line}:2-{line}:41\n");
+    let finding_in = |line: usize| format!("a/main.tf\n{}", diagnostic_moved_down(line));
     for (old_line, new_line) in [(0, 1), (1, 0)] {
-        // a new directory with the same name and file
+        // Swap in a new directory with the same name and contents.
         example.write("new/main.tf", example.read("a/main.tf"));
         fs::rename(example.path("a"), example.path("old")).unwrap();
         fs::rename(example.path("new"), example.path("a")).unwrap();
         fs::remove_dir_all(example.path("old")).unwrap();
 
-        // events arrive in order, so later ones show that the server has seen the new directory
+        // Events arrive in order, so once the server has noticed `b.tf`, it has also seen the swap.
         let before = finding_in(old_line);
-        example.write("b.tf", TEXT);
+        example.write("b.tf", TEXT_WITH_FINDING);
         editor.expect_diagnostics(&format!("{before}b.tf\n{DIAGNOSTIC}"));
         example.remove("b.tf");
         editor.expect_diagnostics(&before);
 
-        example.write("a/main.tf", "\n".repeat(new_line) + TEXT);
+        example.write("a/main.tf", "\n".repeat(new_line) + TEXT_WITH_FINDING);
         editor.expect_diagnostics(&finding_in(new_line));
     }
     editor.finish();
@@ -154,7 +157,7 @@ fn thousands_of_files_can_change_at_once() {
             example.write(file, "locals {}\n");
         }
         let last = &files[FILES - 1];
-        example.write(last, TEXT);
+        example.write(last, TEXT_WITH_FINDING);
         let names: Vec<_> = files.iter().map(|it| &**it).collect();
         editor.report_files(&names);
         expect_findings(&mut editor, &[last, "main.tf"]);
@@ -167,7 +170,7 @@ fn thousands_of_files_can_change_at_once() {
     }
 }
 
-/// A state with one bucket.
+/// Builds a state file in which `aws_s3_bucket.x` manages this bucket.
 fn state(bucket: &str) -> String {
     let instance = json!({ "schema_version": 0, "attributes": {
         "arn": format!("arn:aws:s3:::{bucket}"), "id": bucket, "bucket": bucket,
@@ -182,6 +185,7 @@ fn state(bucket: &str) -> String {
 
 const BUCKET: &str = "resource \"aws_s3_bucket\" \"x\" {}\n";
 
+/// The diagnostics when stacks `a` and `b` manage the same bucket.
 const DUPLICATES: &str = "\
 a/main.tf
   error duplicate-identity 0:0-0:28
@@ -209,7 +213,7 @@ fn a_state_outside_of_the_workspace_is_watched() {
         let mut editor = start(&example, file_events);
         expect_findings(&mut editor, &[]);
         elsewhere.replace("a.state", state("two"));
-        // the server watches this file for each kind of client
+        // The server watches this file itself, even if the client watches the workspace.
         editor.wait_until("both stacks have the duplicate", |editor| {
             editor.format_diagnostics() == DUPLICATES
         });
@@ -231,7 +235,7 @@ fn an_invalid_state_is_reported_until_it_is_valid_again() {
         for garbage in garbage {
             example.replace("a/terraform.tfstate", garbage);
             editor.report_files(&["a/terraform.tfstate"]);
-            // the server still uses the resources of the last valid state
+            // The duplicate remains, because the server keeps using the last valid state.
             let with_warning = "  warning unreadable-state 0:0-0:31\nb/main.tf";
             editor.expect_diagnostics(&DUPLICATES.replace("b/main.tf", with_warning));
             example.replace("a/terraform.tfstate", state("one"));
@@ -262,9 +266,9 @@ fn a_decoded_yaml_file_has_diagnostics_until_it_is_corrected() {
 }
 
 #[test]
-fn a_folder_that_an_unsaved_edit_includes_is_watched() {
+fn directory_is_watched_once_an_unsaved_edit_stops_excluding_it() {
     let example = workspace_with_finding("a/main.tf");
-    example.write("b/main.tf", TEXT);
+    example.write("b/main.tf", TEXT_WITH_FINDING);
     example.write("gantrycd.hcl", "exclude = [\"b\"]\n");
     let mut editor = start(&example, FileEvents::RealWatcher);
     expect_findings(&mut editor, &["a/main.tf"]);
@@ -277,7 +281,7 @@ fn a_folder_that_an_unsaved_edit_includes_is_watched() {
 
 #[test]
 #[cfg(unix)]
-fn the_new_target_of_a_link_is_watched_outside_of_the_workspace() {
+fn retargeted_symlink_is_watched_at_its_new_target_outside_the_workspace() {
     let example = Example::empty();
     let first = workspace_with_finding("x");
     let second = Example::empty();
@@ -291,13 +295,14 @@ fn the_new_target_of_a_link_is_watched_outside_of_the_workspace() {
     expect_findings(&mut editor, &["main.tf"]);
     link_to(&second);
     expect_findings(&mut editor, &[]);
-    second.write("x", TEXT);
+    second.write("x", TEXT_WITH_FINDING);
     expect_findings(&mut editor, &["main.tf"]);
     editor.finish();
 }
 
 #[test]
 fn each_file_that_the_analysis_reads_is_watched() {
+    // Each case has a file, the expression that reads a realm from it, and the file's content.
     let cases = [
         ("repo/a/n.tftpl", r#"templatefile("n.tftpl", {})"#, "REALM"),
         ("repo/.hidden/n.txt", r#"file("../.hidden/n.txt")"#, "REALM"),
@@ -316,7 +321,8 @@ fn each_file_that_the_analysis_reads_is_watched() {
                 "#},
             );
             example.write("repo/a/n.vars", "");
-            // A function reads above the workspace only within its git repository.
+            // File functions can only read outside the workspace if they stay within its Git
+            // repository.
             example.write(".git/HEAD", "ref: refs/heads/main\n");
             let configuration = formatdoc! {r#"
                 provider "aws" {{}}
@@ -331,7 +337,8 @@ fn each_file_that_the_analysis_reads_is_watched() {
                 .file_events(file_events)
                 .start();
             assert_eq!(editor.all_problems().len(), 1, "{file}");
-            // The server reads a directory again when it starts to watch it, so one change proves little.
+            // The server rereads a directory when it starts watching it, so the first change could
+            // be noticed without a watcher. Each of these realms is malformed because of its slash.
             for realm in ["first/realm", "second/realm", "third/realm"] {
                 example.write(file, content.replace("REALM", realm));
                 if let Some(inside) = file.strip_prefix("repo/") {
@@ -349,8 +356,9 @@ fn each_file_that_the_analysis_reads_is_watched() {
     }
 }
 
+/// Logging such a change would cause another one, and so on forever.
 #[test]
-fn a_change_of_the_log_is_not_logged() {
+fn change_to_the_log_file_is_not_itself_logged() {
     let example = Example::empty();
     let mut command = server();
     command.arg("--log").arg(example.path("log"));
