@@ -1,5 +1,5 @@
 //! Tests for the settings that `init` proposes based on a repository's backend files, variable
-//! files and CI configuration.
+//! files and CI configuration. See [`workspace`] and [`check`] for the shorthand that they use.
 
 mod backend_config;
 mod workspaces;
@@ -10,8 +10,13 @@ use gantrycd_support::fixture::Fixture;
 use gantrycd_views::setup::Proposal;
 use indoc::{formatdoc, indoc};
 
-/// Expands the short forms of a workspace: a line `PATH: A B=x` is a file with these arguments, and
-/// `DIRECTORY/ A var.B` is a root module with an `s3` backend and variables.
+/// Expands a shorthand for a workspace into a fixture, one file per line:
+///
+/// - `net/ bucket var.size` is a root module in `net` whose `s3` backend sets `bucket`, and which
+///   declares the variable `size`.
+/// - `net/prod.hcl: bucket key` is a file that sets `bucket` and `key` to made-up values.
+///
+/// Everything from the first `#- PATH` line on is in the ordinary fixture format.
 fn workspace(files: &str) -> String {
     let (short, literal) = files.split_at(files.find("#- ").unwrap_or(files.len()));
     let mut text = String::new();
@@ -46,8 +51,11 @@ fn workspace(files: &str) -> String {
     text + literal
 }
 
-/// Compares the blocks, each on one line and without quotes, and the starts of the questions. A
-/// second run must add nothing, and the settings must have no mistake. Returns their text.
+/// Checks what `init` proposes for a [`workspace`], and returns the resulting `gantrycd.hcl`.
+///
+/// `expected` lists each proposed `stack` block as `LABEL { ARGUMENTS }` without quotes, then each
+/// question for the user as `DIRECTORIES? FIRST SENTENCE`. The new settings must also be valid, and
+/// running `init` again must add nothing.
 #[track_caller]
 pub(super) fn check(files: &str, expected: &[&str]) -> String {
     let fixture = Fixture::new(&workspace(files));
@@ -75,7 +83,7 @@ pub(super) fn check(files: &str, expected: &[&str]) -> String {
     let snapshot = fixture.snapshot();
     assert_eq!(Proposal::new(&snapshot).edit(&snapshot).blocks, [""; 0]);
     let findings = gantrycd_checks::run(&snapshot, &Settings::default());
-    // A block of the user can still wait for its stacks.
+    // If nothing was proposed, allow notes: an existing block may not match any stack yet.
     let mistakes = findings
         .iter()
         .filter(|it| !edit.blocks.is_empty() || it.severity >= Severity::Warning);
@@ -87,7 +95,7 @@ const NO_FILE: &str =
     "The backend is missing `bucket` and `key`, and no matching backend file was found";
 
 #[test]
-fn backend_files_are_recognised_by_their_content() {
+fn backend_files_are_recognized_by_their_content() {
     check(
         "net/ var.size
          net/env/dev/x.ini: bucket key region
@@ -100,11 +108,11 @@ fn backend_files_are_recognised_by_their_content() {
     check(
         indoc! {r#"
             net/
-                     net/prod.json.example: bucket key
-                     net/prod.tfvars: bucket key size
-                     net/azure.hcl: storage_account_name container_name key
-                     net/region.hcl: region
-                     #- net/broken.hcl
+            net/prod.json.example: bucket key
+            net/prod.tfvars: bucket key size
+            net/azure.hcl: storage_account_name container_name key
+            net/region.hcl: region
+            #- net/broken.hcl
             bucket = "b"
             key = "
             #- net/computed.hcl
@@ -124,7 +132,7 @@ fn backend_files_are_recognised_by_their_content() {
 }
 
 #[test]
-fn a_variable_file_with_the_names_of_a_backend_needs_a_hint_in_its_path() {
+fn ambiguous_file_is_a_backend_file_only_if_its_path_says_so() {
     let lacks = "net? The backend is missing `bucket`, and no matching backend file was found";
     check("net/ key var.bucket\nnet/prod.tfvars: bucket", &[lacks]);
     check(
@@ -139,7 +147,7 @@ fn a_variable_file_with_the_names_of_a_backend_needs_a_hint_in_its_path() {
 }
 
 #[test]
-fn shared_files_above_the_stack_count() {
+fn shared_files_in_parent_directories_are_proposed() {
     check(
         "a/eu/net/ key var.bucket var.team var.project
          a/us/net/ key var.bucket var.team var.project
@@ -165,7 +173,7 @@ fn shared_files_above_the_stack_count() {
             live/net/
             live/web/
             live/state.hcl: bucket
-                     live/net/dev.conf: key
+            live/net/dev.conf: key
             live/net/prod.conf: key
             live/web/prod.conf: key"},
         &["live/* { backend_files = [../state.hcl, *.conf] }"],
@@ -173,7 +181,7 @@ fn shared_files_above_the_stack_count() {
 }
 
 #[test]
-fn a_shared_file_with_a_key_belongs_to_one_directory() {
+fn shared_backend_file_with_a_state_key_is_never_proposed_for_two_directories() {
     check(
         "net/\nweb/\nconfig/prod.hcl: bucket key",
         &[&format!("net web? {NO_FILE}")],
@@ -192,15 +200,15 @@ fn a_shared_file_with_a_key_belongs_to_one_directory() {
 }
 
 #[test]
-fn the_path_of_a_stack_can_name_its_environment() {
+fn environment_in_a_stacks_path_selects_the_matching_files() {
     check(
         indoc! {"
             dev/net/ key var.size
             prod/net/ key var.size
             test/net/ key
-                     config/dev.hcl: bucket
+            config/dev.hcl: bucket
             config/prod.hcl: bucket
-                     values/dev.tfvars: size
+            values/dev.tfvars: size
             values/prod.tfvars: size"},
         &[
             "dev/net { backend_files = [../../config/dev.hcl] var_files = \
@@ -214,14 +222,14 @@ fn the_path_of_a_stack_can_name_its_environment() {
 }
 
 #[test]
-fn shared_files_of_other_stacks_stay_apart() {
+fn shared_files_meant_for_another_stack_are_not_proposed() {
     check(
         indoc! {"
             net/ key var.size
             web/ key var.size
             config/dev.hcl: bucket
             config/prod.hcl: bucket
-                     values/prod/net.tfvars: size
+            values/prod/net.tfvars: size
             values/prod/web.tfvars: size"},
         &[
             "net { backend_files = [../config/*.hcl] var_files = [../values/*/net.tfvars] }",
@@ -234,7 +242,7 @@ fn shared_files_of_other_stacks_stay_apart() {
             eu/one.hcl: bucket
             eu/net/dev.conf: key
             eu/net/prod.conf: key
-                     us/net/
+            us/net/
             us/two.hcl: bucket
             us/net/dev.conf: key
             us/net/prod.conf: key"},
@@ -246,7 +254,7 @@ fn shared_files_of_other_stacks_stay_apart() {
 }
 
 #[test]
-fn a_neighbour_shares_its_environments_but_not_its_only_file() {
+fn backend_files_of_a_sibling_stack_are_reused_only_if_there_are_several() {
     let stacks = "account/ key\nweb/ key\naccount/backends/dev.hcl: bucket\n";
     check(
         &format!("{stacks}account/backends/prod.hcl: bucket"),
@@ -267,7 +275,7 @@ fn a_neighbour_shares_its_environments_but_not_its_only_file() {
 }
 
 #[test]
-fn unclear_files_become_questions() {
+fn ambiguous_files_are_asked_about_instead_of_guessed() {
     check(
         "net/\nnet/a/eu/b.hcl: bucket key\nnet/b/us/b.hcl: bucket key",
         &["net? It's unclear which of these backend files belong together: a/eu/b.hcl, b/us/b.hcl"],
@@ -276,7 +284,7 @@ fn unclear_files_become_questions() {
         net/ var.size
         net/prod.tfbackend: bucket key
         net/pre-prod.tfbackend: bucket key
-                       net/prod.tfvars: size
+        net/prod.tfvars: size
         net/pre-prod.tfvars: size
         net/terraform.tfvars: size
     "};
@@ -291,7 +299,7 @@ fn unclear_files_become_questions() {
 }
 
 #[test]
-fn few_labels_select_the_right_directories() {
+fn directories_with_the_same_settings_share_one_glob_label() {
     let with_files = |names: &[&str]| {
         String::from_iter(
             names
@@ -330,7 +338,7 @@ fn few_labels_select_the_right_directories() {
 }
 
 #[test]
-fn settings_and_comments_stay() {
+fn existing_settings_and_comments_are_preserved() {
     let files = indoc! {"
         live/a/
         live/a/x.hcl: bucket key
@@ -379,17 +387,17 @@ fn settings_and_comments_stay() {
 }
 
 #[test]
-fn atlantis_names_files_workspaces_and_the_tool() {
+fn files_workspaces_and_tool_are_taken_from_atlantis_projects() {
     check(
         indoc! {"
             net/ var.size
             web/ bucket key var.size
             api/ bucket key var.size
-                     states/one.hcl: bucket key
+            states/one.hcl: bucket key
             states/two.hcl: bucket key
-                     values/one.txt: size
+            values/one.txt: size
             values/two.txt: size
-                     web/env/blue.tfvars: size
+            web/env/blue.tfvars: size
             web/env/green.tfvars: size
             api/large.tfvars: size
             #- atlantis.yaml
@@ -442,14 +450,14 @@ fn atlantis_names_files_workspaces_and_the_tool() {
 }
 
 #[test]
-fn a_workflow_pairs_files_with_other_names() {
+fn workflow_matrix_pairs_backend_and_variable_files_with_different_names() {
     check(
         indoc! {"
             net/ var.size
             web/ bucket key
-                     states/dev.hcl: bucket key
+            states/dev.hcl: bucket key
             states/prod.hcl: bucket key
-                     net/small.tfvars: size
+            net/small.tfvars: size
             net/large.tfvars: size
             #- .github/workflows/apply.yml
             on: push
@@ -472,7 +480,7 @@ fn a_workflow_pairs_files_with_other_names() {
 }
 
 #[test]
-fn a_complete_backend_gets_variable_files_too() {
+fn variable_files_are_proposed_for_a_stack_with_a_complete_backend() {
     check(
         indoc! {"
             live/account/ key
@@ -514,7 +522,7 @@ fn a_complete_backend_gets_variable_files_too() {
 }
 
 #[test]
-fn new_keys_join_a_block_that_has_only_scopes() {
+fn new_keys_are_added_to_an_existing_block_that_only_sets_scopes() {
     let settings = indoc! {r#"
         #- gantrycd.hcl
         stack "net" { scopes = { aws = "x" } }
@@ -530,7 +538,7 @@ fn new_keys_join_a_block_that_has_only_scopes() {
 }
 
 #[test]
-fn an_unrelated_file_does_not_stop_a_clear_guess() {
+fn unrelated_file_does_not_prevent_an_unambiguous_proposal() {
     check(
         indoc! {"
             net/
@@ -553,7 +561,7 @@ fn an_unrelated_file_does_not_stop_a_clear_guess() {
              [env/*/terraform.tfvars] }",
         ],
     );
-    // No file beside the backend files has this name, so the stacks may get it too.
+    // No file next to the backend files has this name, so the stacks might use this one too.
     check(
         &format!("{files}\nlive/sql/DEV-shop/large.tfvars: size"),
         &[
@@ -565,7 +573,7 @@ fn an_unrelated_file_does_not_stop_a_clear_guess() {
 }
 
 #[test]
-fn variable_files_show_the_environments_of_an_incomplete_backend() {
+fn environments_of_an_incomplete_backend_are_guessed_from_variable_files() {
     let asked = "The backend is missing `key`, and no matching backend file was found";
     check(
         "a/ bucket var.v
@@ -589,14 +597,14 @@ fn variable_files_show_the_environments_of_an_incomplete_backend() {
             "a? The environments were guessed from variable files alone",
         ],
     );
-    // These files may be passed together.
+    // These files set different variables, so they may be meant to be passed together.
     check(
         "a/ bucket var.v var.w
          a/config/dns.tfvars: w
          a/config/prod.tfvars: v",
         &[&format!("a? {asked}")],
     );
-    // The path has chosen an environment.
+    // The stack's path already determines its environment.
     check(
         "prod/a/ bucket var.v
          config/dev.tfvars: v
@@ -606,7 +614,7 @@ fn variable_files_show_the_environments_of_an_incomplete_backend() {
 }
 
 #[test]
-fn the_folder_with_the_name_of_a_directory_has_its_environments() {
+fn environments_come_from_the_variable_folder_named_after_the_stack() {
     let files = "values/net/dev.tfvars: size debug
          values/net/prod.tfvars: size debug
          values/net/lab.tfvars: size debug
@@ -625,7 +633,7 @@ fn the_folder_with_the_name_of_a_directory_has_its_environments() {
         &format!("parts/net/ var.size var.debug\nparts/net/prod.tfbackend: bucket key\n{files}"),
         &["parts/net { var_files = [../../values/net/*.tfvars] }"],
     );
-    // One stack never gets the files of all environments.
+    // A stack for a single environment only uses that environment's file.
     check(
         &format!("prod/net/ bucket key var.size var.debug\n{files}"),
         &["prod/net { var_files = [../../values/net/prod.tfvars] }"],

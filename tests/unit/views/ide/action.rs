@@ -1,3 +1,5 @@
+//! Tests for code actions, especially "fix all", which merges the safe fixes in one file.
+
 use std::path::Path;
 use std::sync::Arc;
 
@@ -10,6 +12,8 @@ use gantrycd_views::ide::{actions, fix_all};
 use gantrycd_views::internals::merge_fixes;
 use indoc::indoc;
 
+/// A workspace with a redundant null tag and three misspelled tag keys, which have safe fixes, and
+/// a duplicate bucket, which doesn't.
 const WORKSPACE: &str = indoc! {r#"
     #- a/main.tf
     resource "aws_s3_bucket" "b" {
@@ -35,13 +39,13 @@ const WORKSPACE: &str = indoc! {r#"
 "#};
 
 #[test]
-fn all_safe_fixes_of_one_file_and_no_others() {
+fn fix_all_applies_only_the_safe_fixes_in_the_given_file() {
     let fixture = Fixture::new(WORKSPACE);
     let (snapshot, path) = (fixture.snapshot(), fixture.path("a/main.tf"));
     let findings = checks::run(&snapshot, &Default::default());
     let fix = fix_all(&FileProblems::new(&snapshot, &path, &findings)).unwrap();
     assert!(fix.is_safe);
-    // the bucket stays a duplicate, because no safe fix resolves that
+    // The bucket stays a duplicate, because no safe fix resolves that.
     assert_eq!(
         apply_edits(&path, &fix.edits),
         indoc! {r#"
@@ -69,7 +73,7 @@ fn all_safe_fixes_of_one_file_and_no_others() {
 }
 
 #[test]
-fn equal_titles_get_a_position() {
+fn fixes_with_the_same_title_are_distinguished_by_position() {
     let fixture = Fixture::new(WORKSPACE);
     let (snapshot, path) = (fixture.snapshot(), fixture.path("a/main.tf"));
     let findings = checks::run(&snapshot, &Default::default());
@@ -100,7 +104,7 @@ fn equal_titles_get_a_position() {
     );
 }
 
-/// A fix that replaces these bytes of a file.
+/// Builds a safe fix that deletes these `(start, end)` byte ranges from a file.
 fn fix(path: &str, edits: &[(usize, usize)]) -> Fix {
     let edit = |(start, end): &(usize, usize)| Edit {
         location: Location {
@@ -118,22 +122,23 @@ fn fix(path: &str, edits: &[(usize, usize)]) -> Fix {
 }
 
 #[test]
-fn of_overlapping_fixes_the_first_is_applied() {
+fn first_of_two_overlapping_fixes_wins() {
+    // Each case has several fixes, each a list of byte ranges, and the ranges left after merging.
     for (fixes, made) in [
         (&[&[(4, 8)][..], &[(0, 2)]][..], &[(0, 2), (4, 8)][..]),
-        // a fix inside another, and a fix that starts inside another
+        // A fix inside another, and a fix that starts inside another.
         (&[&[(4, 8)], &[(5, 6)], &[(7, 9)]], &[(4, 8)]),
         (&[&[(5, 6)], &[(4, 8)]], &[(5, 6)]),
-        // adjacent edits do not overlap
+        // Adjacent edits don't overlap.
         (
             &[&[(4, 8)], &[(8, 9)], &[(2, 4)]],
             &[(2, 4), (4, 8), (8, 9)],
         ),
-        // insertions: inside an edit, at its end, and two at the same offset
+        // Insertions inside an edit, at its end, and twice at the same offset.
         (&[&[(4, 8)], &[(6, 6)]], &[(4, 8)]),
         (&[&[(4, 8)], &[(8, 8)]], &[(4, 8), (8, 8)]),
         (&[&[(6, 6)], &[(6, 6)]], &[(6, 6)]),
-        // either all edits of a fix are applied, or none
+        // A fix is applied either completely or not at all.
         (&[&[(4, 8)], &[(0, 2), (7, 9)]], &[(4, 8)]),
         (&[&[(0, 2), (7, 9)], &[(4, 8)]], &[(0, 2), (7, 9)]),
     ] {
@@ -146,7 +151,7 @@ fn of_overlapping_fixes_the_first_is_applied() {
 }
 
 #[test]
-fn no_other_file_is_changed_and_no_installed_module() {
+fn fix_all_does_not_edit_other_files_or_installed_modules() {
     let other = fix("/b.tf", &[(0, 1)]);
     assert_eq!(merge_fixes([other].into_iter(), Path::new("/a.tf")), None);
     let installed = "/a/.terraform/modules/m/main.tf";

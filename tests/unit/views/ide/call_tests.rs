@@ -7,6 +7,8 @@ use gantrycd_support::fixture::{Fixture, describe_targets};
 use gantrycd_views::ide::{NavigationTarget, definition, lens, lens_spans, references};
 use indoc::indoc;
 
+/// Stack `net` manages resources through local, installed and uninstalled modules. Stack `web`
+/// reads three of them with data sources, and hard-codes the ID of a security group.
 const CALLS: &str = indoc! {r#"
     #- modules/vpc/main.tf
     module "groups" {
@@ -57,6 +59,8 @@ const CALLS: &str = indoc! {r#"
     aws_instance.web .vpc_security_group_ids[]=sg-0123456789abcdef0
 "#};
 
+/// Stack `b` refers by name to a parameter group that stack `a` creates through a module. The HCL
+/// comments only serve to tell the occurrences of the name apart.
 const WITHOUT_STATES: &str = indoc! {r#"
     #- m/main.tf
     variable "name" {}
@@ -94,6 +98,7 @@ const WITHOUT_STATES: &str = indoc! {r#"
     }
 "#};
 
+/// Three Terragrunt units: `queue` depends on `net`, and `app` depends on both.
 const UNITS: &str = indoc! {r#"
     #- root.hcl
     terraform {
@@ -130,13 +135,14 @@ const UNITS: &str = indoc! {r#"
     locals {}
 "#};
 
-/// `path:line` of each target.
+/// Formats the targets as `PATH:LINE`, separated by spaces.
 fn list_lines(snapshot: &Snapshot, targets: &[NavigationTarget]) -> String {
     let targets = describe_targets(snapshot, targets);
     Vec::from_iter(targets.iter().filter_map(|it| it.split(' ').next())).join(" ")
 }
 
-/// `line: title -> targets` for each lens. The references of its block must have these targets too.
+/// Formats each code lens in a file as `LINE: TITLE -> TARGETS`, and checks that "find references"
+/// on its block includes the same targets.
 fn lenses(text: &str, file: &str) -> Vec<String> {
     let fixture = Fixture::new(text);
     let (snapshot, path) = (fixture.snapshot(), fixture.path(file));
@@ -156,12 +162,14 @@ fn lenses(text: &str, file: &str) -> Vec<String> {
     lenses.collect()
 }
 
+/// Puts the `$0` cursor before the first occurrence of `at`.
 fn with_cursor(text: &str, at: &str) -> String {
     assert!(text.contains(at), "{at}");
     text.replacen(at, &format!("$0{at}"), 1)
 }
 
-/// Checks the lines that the first occurrence of each text leads to.
+/// Checks "go to definition" for pairs of a snippet, at whose start the cursor is placed, and the
+/// expected `PATH:LINE`. An empty string expects no definition.
 #[track_caller]
 fn check_definitions(text: &str, expected: &[(&str, &str)]) {
     let found = expected.iter().map(|(at, _)| {
@@ -177,7 +185,7 @@ fn check_definitions(text: &str, expected: &[(&str, &str)]) {
 }
 
 #[test]
-fn a_call_has_the_readers_and_users_of_its_resources() {
+fn module_call_shows_the_consumers_of_its_resources() {
     let expected = [
         "1: read by web -> web/main.tf:1",
         "1: used by web -> web/main.tf:4",
@@ -198,7 +206,7 @@ fn a_call_has_the_readers_and_users_of_its_resources() {
 }
 
 #[test]
-fn a_call_without_a_state_has_the_users_of_its_names() {
+fn module_call_without_state_shows_consumers_that_refer_to_it_by_name() {
     let expected = ["1: used by b -> b/main.tf:1 b/main.tf:5"];
     assert_eq!(lenses(WITHOUT_STATES, "a/main.tf"), expected);
     let unread = WITHOUT_STATES.replace("../m", "acme/db-parameter-group/aws");
@@ -207,7 +215,7 @@ fn a_call_without_a_state_has_the_users_of_its_names() {
 }
 
 #[test]
-fn a_call_is_its_own_declaration() {
+fn references_of_a_module_call_include_the_call_as_the_declaration() {
     let fixture = Fixture::new(CALLS);
     let (snapshot, path) = (fixture.snapshot(), fixture.path("net/main.tf"));
     let found = list_lines(&snapshot, &references(&snapshot, &path, 0, true));
@@ -215,7 +223,7 @@ fn a_call_is_its_own_declaration() {
 }
 
 #[test]
-fn a_unit_has_the_units_that_depend_on_it() {
+fn terragrunt_unit_shows_the_units_that_depend_on_it() {
     let readers = "app/terragrunt.hcl:4 queue/terragrunt.hcl:3";
     let expected = [format!("4: read by 2 stacks -> {readers}")];
     assert_eq!(lenses(UNITS, "net/terragrunt.hcl"), expected);
@@ -235,7 +243,7 @@ fn a_unit_has_the_units_that_depend_on_it() {
 }
 
 #[test]
-fn the_paths_of_a_unit_lead_to_their_files() {
+fn paths_in_a_terragrunt_unit_lead_to_their_files() {
     check_definitions(
         UNITS,
         &[
@@ -252,7 +260,7 @@ fn the_paths_of_a_unit_lead_to_their_files() {
 }
 
 #[test]
-fn a_unit_of_a_stack_file_has_readers_and_a_source() {
+fn unit_in_a_terragrunt_stack_file_shows_its_readers_and_leads_to_its_source() {
     let text = indoc! {r#"
         #- live/terragrunt.stack.hcl
         unit "net" {
@@ -280,7 +288,7 @@ fn a_unit_of_a_stack_file_has_readers_and_a_source() {
 }
 
 #[test]
-fn a_linked_id_leads_to_its_owner() {
+fn hard_coded_id_leads_to_the_resource_that_manages_it() {
     check_definitions(
         CALLS,
         &[
@@ -292,7 +300,7 @@ fn a_linked_id_leads_to_its_owner() {
 }
 
 #[test]
-fn a_name_leads_to_its_owner_only_from_the_text_that_the_user_gets() {
+fn name_leads_to_its_owner_only_where_it_reaches_a_referencing_argument() {
     check_definitions(
         WITHOUT_STATES,
         &[

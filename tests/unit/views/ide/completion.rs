@@ -8,7 +8,7 @@ use gantrycd_support::fixture::Fixture;
 use indoc::indoc;
 
 #[test]
-fn tags_are_completed_in_a_file_that_a_stack_links_to() {
+fn tags_are_completed_in_a_shared_file_once_a_stack_symlinks_to_it() {
     let fixture = Fixture::new(indoc! {r#"
         #- a/main.tf
         resource "aws_vpc" "v" {

@@ -1,3 +1,6 @@
+//! Tests for "go to definition" on a data source, which leads to the *owner*: the resource in
+//! another stack that manages the object it reads.
+
 use gantrycd_identity::{IdOrigin, Identity};
 use gantrycd_support::fixture::{Fixture, describe_targets};
 use gantrycd_views::ide::definition;
@@ -72,8 +75,7 @@ const WORKSPACE: &str = indoc! {r#"
     }
 "#};
 
-/// The text that names the object, and its definitions. The cursor is at the first occurrence
-/// of `at` in the workspace.
+/// Like [`definition_in`], with the cursor before the first occurrence of `at` in [`WORKSPACE`].
 #[track_caller]
 fn definition_at(at: &str) -> Option<(String, Vec<String>)> {
     let text = WORKSPACE.replacen(at, &format!("$0{at}"), 1);
@@ -81,6 +83,8 @@ fn definition_at(at: &str) -> Option<(String, Vec<String>)> {
     definition_in(&text)
 }
 
+/// Looks up the definition at the `$0` cursor. Returns the highlighted code, and each target as
+/// `PATH:LINE HEADER`.
 #[track_caller]
 fn definition_in(text: &str) -> Option<(String, Vec<String>)> {
     let fixture = Fixture::new(text);
@@ -106,7 +110,7 @@ fn the_header_of_a_data_block_leads_to_the_owner() {
     assert_eq!(
         definition_at(" {\n  name        "),
         expected,
-        "behind the last label"
+        "after the last label"
     );
     assert_eq!(definition_at("{\n  name        "), None, "the brace");
 }
@@ -129,7 +133,8 @@ fn an_argument_that_names_the_object_leads_to_the_owner() {
     ] {
         assert_eq!(definition_at(other), None, "{other}");
     }
-    // a literal name with the value of a declared id; other servers follow references
+    // The topic declares its own ID in a tag, so only an argument with that value names it. A
+    // reference such as `var.topic` is left to other language servers.
     let topic = vec![r#"account/main.tf:4 resource "aws_sns_topic" "alerts""#.to_owned()];
     assert_eq!(
         definition_at("topic = var.topic"),
@@ -141,13 +146,13 @@ fn an_argument_that_names_the_object_leads_to_the_owner() {
 }
 
 #[test]
-fn a_resource_of_an_installed_module_is_shown_at_the_call() {
+fn owner_in_an_installed_module_leads_to_the_module_call() {
     let (_, targets) = definition_at(r#"data "aws_s3_bucket""#).unwrap();
     assert_eq!(targets, [r#"account/main.tf:7 module "far""#]);
 }
 
 #[test]
-fn an_owner_without_configuration_is_shown_at_its_state() {
+fn owner_without_configuration_leads_to_its_state_file() {
     let (_, targets) = definition_at(r#"data "aws_sqs_queue""#).unwrap();
     assert_eq!(targets, ["gone/only.tfstate"]);
 }
@@ -157,20 +162,23 @@ fn no_definition_unless_it_is_certainly_the_same_object() {
     for (text, reason) in [
         (r#"data "aws_sns_topic" "no_realm""#, "another realm"),
         (r#"data "aws_iam_role" "own""#, "the same stack"),
-        ("data \"aws_secretsmanager", "the arn is another object's"),
+        (
+            "data \"aws_secretsmanager",
+            "its ARN belongs to another object",
+        ),
         (r#"data "aws_kms_key""#, "the owner opted out"),
-        (r#"data "aws_iam_role" "ignored""#, "the reader did"),
+        (r#"data "aws_iam_role" "ignored""#, "the reader opted out"),
         (r#"data "aws_iam_role" "new""#, "not applied yet"),
-        (r#"resource "aws_iam_role" "own""#, "no data source"),
-        ("name = \"deploy\"\n}\n", "no data source"),
-        (r#"variable "topic""#, "no data source"),
+        (r#"resource "aws_iam_role" "own""#, "not a data source"),
+        ("name = \"deploy\"\n}\n", "not a data source"),
+        (r#"variable "topic""#, "not a data source"),
     ] {
         assert_eq!(definition_at(text), None, "{reason}");
     }
 }
 
 #[test]
-fn json_and_lines_of_windows_are_read_alike() {
+fn definition_works_in_json_files_and_with_windows_line_endings() {
     let json = indoc! {r#"
         #- web/x.tf.json
         {"data": {"aws_iam_role": {"$0deploy": {}}}}
@@ -193,7 +201,7 @@ fn json_and_lines_of_windows_are_read_alike() {
 }
 
 #[test]
-fn several_owners_are_several_targets() {
+fn object_with_several_owners_leads_to_all_of_them() {
     let text = WORKSPACE.replace(
         "#- gone/",
         indoc! {r#"
@@ -204,16 +212,15 @@ fn several_owners_are_several_targets() {
             aws_iam_role.d arn=arn:aws:iam::111122223333:role/ci/deploy
             #- gone/"#},
     );
-    let text = text
-        .replace(r#"data "aws_iam_role" "deploy""#, "$0$&")
-        .replace("$0$&", r#"$0data "aws_iam_role" "deploy""#);
+    let header = r#"data "aws_iam_role" "deploy""#;
+    let text = text.replace(header, &format!("$0{header}"));
     let (_, targets) = definition_in(&text).unwrap();
     let other = r#"other/main.tf:1 resource "aws_iam_role" "d""#;
     assert_eq!(targets, [ROLE, other]);
 }
 
 #[test]
-fn in_a_module_of_several_stacks_each_has_its_owner() {
+fn data_source_in_a_shared_module_leads_to_the_owner_for_each_stack() {
     let (_, targets) = definition_in(&formatdoc! {r#"
         {}
         #- a/terraform.tfstate
@@ -238,7 +245,7 @@ fn in_a_module_of_several_stacks_each_has_its_owner() {
 }
 
 #[test]
-fn a_part_of_an_arn_names_it_between_separators() {
+fn name_matches_the_whole_id_or_whole_segments_of_an_arns_resource_part() {
     let identity = |id: &str| Identity {
         id: id.into(),
         realm: None,

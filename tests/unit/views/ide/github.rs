@@ -1,3 +1,6 @@
+//! Tests for hover, navigation and completion of GitHub environments and variables, both in the
+//! settings file that declares them and in the workflows that use them.
+
 use std::time::UNIX_EPOCH;
 
 use gantrycd_analysis::Analyzer;
@@ -7,6 +10,7 @@ use gantrycd_support::fixture::{Fixture, completions, describe_targets, hover};
 use gantrycd_views::ide;
 use indoc::{formatdoc, indoc};
 
+/// A settings file, a workflow, the stack that it deploys, and a cached copy of what is on GitHub.
 const FILES: &str = indoc! {r#"
     #- .github/settings.hcl
     environments = [
@@ -37,7 +41,8 @@ const FILES: &str = indoc! {r#"
       {"environment": "preview", "read_at": TIME, "variables": {}}]}
 "#};
 
-/// [`FILES`] with a cursor, which is given with the text around it.
+/// Returns [`FILES`] with a cursor, given as a snippet containing `$0`. The cached copy is dated
+/// three hours ago.
 fn at(cursor: &str) -> String {
     let time = UNIX_EPOCH.elapsed().unwrap().as_secs() - 3 * 3600;
     FILES
@@ -69,6 +74,7 @@ fn hover_shows_the_value_on_github_and_its_users() {
 
 #[test]
 fn definitions_and_references_follow_the_environment_of_the_job() {
+    // Each target is written as its file's extension, its line and its text.
     for (cursor, definitions, references) in [
         ("vars.Re$0alm", "hcl:2 REALM", "yml:7 Realm,yml:13 REALM"),
         (
@@ -98,7 +104,7 @@ fn definitions_and_references_follow_the_environment_of_the_job() {
 }
 
 #[test]
-fn names_are_completed() {
+fn variable_and_environment_names_are_completed() {
     for (cursor, expected) in [
         ("vars.Re$0alm", "MANUAL,REALM,REGION"),
         ("vars.$0NEW", "DEBUG,MANUAL,REALM,REGION"),
@@ -118,7 +124,8 @@ fn names_are_completed() {
 }
 
 #[test]
-fn keys_and_words_are_completed_in_half_typed_files() {
+fn keys_and_values_are_completed_in_half_typed_settings_files() {
+    // Each text starts with the settings file's extension, followed by its content.
     for (text, expected) in [
         ("hcl\n$0", "environments,variables"),
         ("hcl\nvariables {\n  $0", "prune,items"),
@@ -154,7 +161,7 @@ fn keys_and_words_are_completed_in_half_typed_files() {
 }
 
 #[test]
-fn no_half_typed_text_causes_a_panic() {
+fn truncating_a_file_or_deleting_a_character_never_causes_a_panic() {
     let yaml =
         "variables: &é\n- {name: A, value: 'é'}\n- name: a\n  value: |\n    é\nenvironments: *é\n";
     let fixture = Fixture::new(&formatdoc! {"

@@ -1,3 +1,6 @@
+//! Tests for the call hierarchy, which we use to show dependencies between stacks: a stack "calls"
+//! the stacks whose objects its data sources read.
+
 use std::path::Path;
 
 use gantrycd_analysis::Snapshot;
@@ -28,7 +31,8 @@ const WORKSPACE: &str = indoc! {r#"
     locals {}
 "#};
 
-/// `stack place: text of each span`.
+/// Formats each related stack as `STACK TARGET: DATA SOURCES`. The data sources are quoted from
+/// `path`, or from the target's file if that is `None`.
 fn describe(snapshot: &Snapshot, path: Option<&Path>, readings: &[RelatedStack]) -> Vec<String> {
     let one = |related: &RelatedStack| {
         let other = related;
@@ -46,26 +50,26 @@ fn describe(snapshot: &Snapshot, path: Option<&Path>, readings: &[RelatedStack])
 }
 
 #[test]
-fn a_block_is_part_of_stacks() {
+fn block_header_in_a_shared_module_resolves_to_every_calling_stack() {
     let text = formatdoc! {r#"
         {TWO_STACKS}#- m/main.tf
         resource "aws_sqs_queue" "q" {{}}
     "#};
     let fixture = Fixture::new(&text);
     let (snapshot, path) = (fixture.snapshot(), fixture.path("m/main.tf"));
-    let (stacks, target) = stacks_at(&snapshot, &path, 3).unwrap();
+    let (stacks, target) = stacks_at(&snapshot, &path, "res".len() as u32).unwrap();
     let names = stacks.iter().map(|stack| stack.name());
     assert_eq!(names.collect::<Vec<_>>(), ["a", "b"]);
     let header = r#"m/main.tf:1 resource "aws_sqs_queue" "q""#;
     assert_eq!(describe_targets(&snapshot, &[target]), [header]);
     assert_eq!(snapshot.stack_id("b"), Some(stacks[1]));
     assert_eq!(snapshot.stack_id("c"), None);
-    let behind = snapshot.source(&path).unwrap().text().find('{').unwrap();
-    assert_eq!(stacks_at(&snapshot, &path, behind as u32), None);
+    let body = snapshot.source(&path).unwrap().text().find('{').unwrap();
+    assert_eq!(stacks_at(&snapshot, &path, body as u32), None);
 }
 
 #[test]
-fn those_that_read_from_a_stack_file_by_file() {
+fn incoming_calls_list_the_reading_stacks_grouped_by_file() {
     let fixture = Fixture::new(WORKSPACE);
     let snapshot = fixture.snapshot();
     let readers = |name| {
@@ -87,18 +91,19 @@ fn those_that_read_from_a_stack_file_by_file() {
 }
 
 #[test]
-fn those_that_a_stack_reads_from() {
+fn outgoing_calls_list_the_stacks_that_are_read_from() {
     let fixture = Fixture::new(WORKSPACE);
     let snapshot = fixture.snapshot();
     let web = snapshot.stack_id("web").unwrap();
     let path = fixture.path("web/data.tf");
-    let owners = owner_stacks(&snapshot, web, &path, Span::new(0, 4));
+    let fallback = Span::new(0, "data".len());
+    let owners = owner_stacks(&snapshot, web, &path, fallback);
     assert_eq!(
         describe(&snapshot, Some(&path), &owners),
         [
             "account account/main.tf:1 resource \"aws_iam_role\" \"r\": \
              data \"aws_iam_role\" \"s\", data \"aws_iam_role\" \"r\"",
-            // read in another file of the stack
+            // This data source is in another file, so the fallback span is used instead.
             "network/only network/only.tfstate: data",
         ]
     );

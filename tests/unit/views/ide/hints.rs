@@ -1,3 +1,5 @@
+//! Tests for the inlay hints that show an abbreviated identity after each block's header.
+
 use gantrycd_base::text::Span;
 use gantrycd_support::fixture::Fixture;
 use gantrycd_views::ide::Hint;
@@ -43,7 +45,8 @@ const WORKSPACE: &str = indoc! {r#"
     null_resource.n provider=registry.terraform.io/hashicorp/null
 "#};
 
-/// `line: label | tooltip`, and whether it stands behind the last label.
+/// Formats each hint as `LINE: LABEL | TOOLTIP`, and checks that it follows the block's last label.
+/// `span` selects the requested range from the file's text.
 fn hints_in(span: impl Fn(&str) -> Span) -> Vec<String> {
     let fixture = Fixture::new(WORKSPACE);
     let (snapshot, path) = (fixture.snapshot(), fixture.path("a/main.tf"));
@@ -59,7 +62,7 @@ fn hints_in(span: impl Fn(&str) -> Span) -> Vec<String> {
 }
 
 #[test]
-fn the_identity_of_each_block_in_short() {
+fn each_block_shows_its_abbreviated_identity_with_details_in_the_tooltip() {
     let expected = [
         "1: iam:…:role/r in realm live | arn:aws:iam::111122223333:role/r in realm live\n\
          After the next apply: arn:aws:iam::111122223333:role/r",
@@ -83,7 +86,7 @@ fn the_identity_of_each_block_in_short() {
 }
 
 #[test]
-fn only_where_it_is_asked_for() {
+fn hints_are_limited_to_the_requested_range() {
     let one = hints_in(|text| {
         let at = text.find("data").unwrap();
         Span::new(
@@ -96,7 +99,7 @@ fn only_where_it_is_asked_for() {
 }
 
 #[test]
-fn of_many_identities_ten_are_listed() {
+fn tooltip_lists_ten_identities_and_counts_the_rest() {
     let mut text = String::from(indoc! {r#"
         #- a/main.tf
         resource "aws_s3_bucket" "b" {
@@ -122,7 +125,7 @@ fn of_many_identities_ten_are_listed() {
 }
 
 #[test]
-fn long_ids_lose_their_middle() {
+fn long_ids_are_elided_in_the_middle() {
     let long = "x".repeat(MAX_CHARACTERS);
     assert_eq!(elide_middle(&long), long);
     let longer = format!("a{}é", "x".repeat(MAX_CHARACTERS - 1));

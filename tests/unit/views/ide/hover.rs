@@ -7,7 +7,7 @@ mod untaggable;
 use gantrycd_support::fixture::hover;
 use indoc::{formatdoc, indoc};
 
-const STATES: &str = indoc! {r#"
+const WORKSPACE: &str = indoc! {r#"
     #- account/terraform.tfstate
     aws_acm_certificate.c arn=arn:aws:acm:eu-west-1:111122223333:certificate/1 all-realm=live
     aws_s3_bucket.b["x"] arn=arn:aws:s3:::x
@@ -43,15 +43,15 @@ const STATES: &str = indoc! {r#"
     locals {}
 "#};
 
-/// The hover at the first occurrence of `at`.
+/// Returns the hover at the first `at` in [`WORKSPACE`], or an empty string if there is none.
 fn hover_at(at: &str) -> String {
-    let text = STATES.replacen(at, &format!("$0{at}"), 1);
-    assert_ne!(text, STATES, "{at} is not there");
+    let text = WORKSPACE.replacen(at, &format!("$0{at}"), 1);
+    assert_ne!(text, WORKSPACE, "{at} is not there");
     hover(&text).unwrap_or_default()
 }
 
 #[test]
-fn what_a_resource_is_and_who_reads_it() {
+fn resource_hover_shows_its_identity_and_readers() {
     assert_eq!(
         hover_at("resource \"aws_acm"),
         "Identity `arn:aws:acm:eu-west-1:111122223333:certificate/1` in realm `live`, set in \
@@ -61,7 +61,7 @@ fn what_a_resource_is_and_who_reads_it() {
 }
 
 #[test]
-fn why_a_realm_does_not_reach_it() {
+fn untaggable_resource_hover_explains_that_the_realm_does_not_apply() {
     assert_eq!(
         hover_at("resource \"aws_kms_alias"),
         "Identity `arn:aws:kms:eu-west-1:111122223333:alias/k`  \n\
@@ -71,7 +71,7 @@ fn why_a_realm_does_not_reach_it() {
 }
 
 #[test]
-fn who_owns_what_a_data_source_reads() {
+fn data_source_hover_names_the_resource_that_manages_its_object() {
     assert_eq!(
         hover_at("data \"aws_acm"),
         "Reads `arn:aws:acm:eu-west-1:111122223333:certificate/1` in realm `live`  \n\
@@ -84,7 +84,7 @@ fn who_owns_what_a_data_source_reads() {
 }
 
 #[test]
-fn a_list_for_many_instances() {
+fn resource_with_several_instances_lists_each_one() {
     assert_eq!(
         hover_at("resource \"aws_s3_bucket\" \"b\" {\n  for_each"),
         "- `aws_s3_bucket.b[\"x\"]`: Identity `arn:aws:s3:::x`  \n  Identity after the next apply: \
@@ -96,7 +96,7 @@ fn a_list_for_many_instances() {
 }
 
 #[test]
-fn the_reason_for_no_identity() {
+fn hover_explains_why_a_resource_has_no_identity() {
     let published = hover_at("resource \"aws_iam_policy");
     assert!(
         published.starts_with("No identity  \nNot checked for duplicates, because the ARN "),
@@ -113,7 +113,7 @@ fn the_reason_for_no_identity() {
 }
 
 #[test]
-fn tags_comments_and_providers() {
+fn hover_explains_realm_tags_ignore_comments_and_default_tags() {
     assert!(
         hover_at("\"gantrycd:resource-identity-realm\" = null")
             .starts_with("Identity `arn:aws:s3:::x`")
@@ -137,8 +137,11 @@ fn no_hover_without_an_identity_rule() {
     assert_eq!(hover_at("toset"), "");
 }
 
-/// The hover in a workspace where `net` owns a load balancer and `web` may read it. `owner` can
-/// give it a realm. An empty text leaves out its file.
+/// Returns the hover in a workspace where stack `net` manages a load balancer that `web` may read.
+///
+/// `owner` holds extra state attributes for the load balancer, such as `realm=live`. The array
+/// holds the code of `net`, the code of `web` and the state of `web`, where an empty string omits
+/// the file. `LB` stands for the ARN, in both the inputs and the result.
 fn hover_of_reader(owner: &str, [net, web, row]: [&str; 3]) -> String {
     let arn = "arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/web/1";
     let file = |name: &str, text: &str| match text {
@@ -168,7 +171,7 @@ const OWNERS: &str = indoc! {r#"
     resource "aws_lb" "other" {}"#};
 
 #[test]
-fn what_a_data_source_will_read() {
+fn data_source_hover_predicts_the_owner_after_the_next_apply() {
     let data = "$0data \"aws_lb\" \"web\" {\n  arn = \"LB\"\n}";
     assert_eq!(
         hover_of_reader("", [OWNERS, data, ""]),
@@ -192,7 +195,7 @@ fn what_a_data_source_will_read() {
 }
 
 #[test]
-fn an_owner_in_another_realm_is_named() {
+fn hover_names_a_resource_with_the_same_id_in_another_realm() {
     let owner_lines = |owner: &str, row: &str| {
         let data = r#"$0data "aws_lb" "web" {}"#;
         let row = format!("data.aws_lb.web arn=LB {row}");
@@ -223,7 +226,7 @@ fn an_owner_in_another_realm_is_named() {
 }
 
 #[test]
-fn who_will_read_a_resource() {
+fn resource_hover_shows_readers_that_the_next_apply_adds() {
     let data = indoc! {r#"
         data "aws_lb" "web" {
           arn = "LB"
@@ -236,7 +239,7 @@ fn who_will_read_a_resource() {
 }
 
 #[test]
-fn the_list_has_the_next_apply_only_for_a_change_and_each_duplicate_at_its_key() {
+fn instance_list_shows_changes_and_duplicates_under_the_affected_instance() {
     let state = "aws_s3_bucket.b[0] arn=arn:aws:s3:::x\naws_s3_bucket.b[1] arn=arn:aws:s3:::y\n";
     let block = indoc! {r#"
         resource "aws_s3_bucket" $0"b" {

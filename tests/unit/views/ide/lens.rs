@@ -1,3 +1,6 @@
+//! Tests for the code lenses that show which other stacks read, own or also manage a block's
+//! object.
+
 use gantrycd_base::text::Span;
 use gantrycd_support::fixture::{Fixture, TWO_STACKS, describe_targets};
 use gantrycd_views::ide::lens;
@@ -5,7 +8,7 @@ use gantrycd_views::ide::lens_spans;
 use gantrycd_views::report::RowRelation;
 use indoc::{formatdoc, indoc};
 
-/// The lenses of a file: `line: title -> targets`, lines counted from 1.
+/// Formats each lens in a file as `LINE: TITLE -> TARGETS`, with lines counted from 1.
 fn lenses_of(text: &str, file: &str) -> Vec<String> {
     let fixture = Fixture::new(text);
     let (snapshot, path) = (fixture.snapshot(), fixture.path(file));
@@ -27,6 +30,7 @@ fn lenses_of(text: &str, file: &str) -> Vec<String> {
 
 const ROLE: &str = "arn:aws:iam::111122223333:role/r";
 
+/// Returns a fixture in which stack `own` manages [`ROLE`] and a queue, followed by `others`.
 fn workspace(others: &str) -> String {
     formatdoc! {r#"
         #- own/main.tf
@@ -39,6 +43,7 @@ fn workspace(others: &str) -> String {
         {others}"#}
 }
 
+/// Returns the files of a stack that reads [`ROLE`] with a data source.
 fn reader(stack: &str) -> String {
     formatdoc! {r#"
         #- {stack}/main.tf
@@ -48,12 +53,14 @@ fn reader(stack: &str) -> String {
     "#}
 }
 
-fn claimant(stack: &str) -> String {
+/// Returns a state file without configuration, for the stack `{stack}/only`, that also manages
+/// [`ROLE`].
+fn duplicate(stack: &str) -> String {
     format!("#- {stack}/only.tfstate\naws_iam_role.mine arn={ROLE}\n")
 }
 
 #[test]
-fn how_many_stacks_read_a_resource() {
+fn resource_lens_names_one_reading_stack_or_counts_several() {
     assert_eq!(lenses_of(&workspace(""), "own/main.tf"), [""; 0]);
     let text = workspace(&reader("a"));
     assert_eq!(
@@ -70,7 +77,7 @@ fn how_many_stacks_read_a_resource() {
 }
 
 #[test]
-fn two_data_sources_of_a_stack_are_one_stack() {
+fn stack_with_two_data_sources_is_counted_once() {
     let more = "data \"aws_iam_role\" \"s\" {}\n#- a/terraform.tfstate\n";
     let text = workspace(&reader("a")).replace("#- a/terraform.tfstate\n", more);
     let text = format!("{text}data.aws_iam_role.s arn={ROLE}\n");
@@ -79,11 +86,11 @@ fn two_data_sources_of_a_stack_are_one_stack() {
 }
 
 #[test]
-fn how_many_stacks_claim_the_same() {
-    let text = workspace(&claimant("a"));
+fn duplicate_lens_names_one_other_stack_or_counts_several() {
+    let text = workspace(&duplicate("a"));
     let expected = ["1: also managed by a/only -> a/only.tfstate"];
     assert_eq!(lenses_of(&text, "own/main.tf"), expected);
-    let text = workspace(&[claimant("a"), claimant("b"), reader("c")].concat());
+    let text = workspace(&[duplicate("a"), duplicate("b"), reader("c")].concat());
     let expected = [
         "1: read by c -> c/main.tf:1",
         "1: also managed by 2 stacks -> a/only.tfstate b/only.tfstate",
@@ -92,8 +99,8 @@ fn how_many_stacks_claim_the_same() {
 }
 
 #[test]
-fn a_duplicate_that_ends_or_begins_names_its_timing() {
-    let text = workspace(&claimant("a"));
+fn lens_says_if_the_next_apply_resolves_or_creates_a_duplicate() {
+    let text = workspace(&duplicate("a"));
     let out = r#"{ tags = { "gantrycd:resource-identity" = "other" } }"#;
     let ended = text.replacen("{}", out, 1);
     let expected = ["1: until the next apply: also managed by a/only -> a/only.tfstate"];
@@ -105,7 +112,7 @@ fn a_duplicate_that_ends_or_begins_names_its_timing() {
 }
 
 #[test]
-fn a_planned_dependency_names_its_timing() {
+fn lens_says_if_a_dependency_only_exists_after_the_next_apply() {
     let reader = formatdoc! {r#"
         #- c/main.tf
         data "aws_iam_role" "new" {{
@@ -122,7 +129,7 @@ fn a_planned_dependency_names_its_timing() {
 }
 
 #[test]
-fn what_one_stack_claims_twice_is_counted_by_addresses() {
+fn duplicate_within_one_stack_counts_resources_instead_of_stacks() {
     let text = workspace("").replace(
         "aws_sqs_queue.q",
         &format!("aws_iam_role.s arn={ROLE}\naws_sqs_queue.q"),
@@ -148,7 +155,7 @@ fn what_one_stack_claims_twice_is_counted_by_addresses() {
 }
 
 #[test]
-fn a_block_of_several_stacks_that_claim_one_object() {
+fn lens_in_a_shared_module_counts_the_stacks_that_manage_the_same_object() {
     let text = formatdoc! {r#"
         {TWO_STACKS}#- m/main.tf
         resource "aws_iam_role" "r" {{}}
@@ -161,17 +168,17 @@ fn a_block_of_several_stacks_that_claim_one_object() {
     assert_eq!(lenses_of(&text, "m/main.tf"), expected);
     let expected = ["1: also managed by c/only -> c/only.tfstate"];
     assert_eq!(
-        lenses_of(&[&*text, &claimant("c")].concat(), "m/main.tf"),
+        lenses_of(&[&*text, &duplicate("c")].concat(), "m/main.tf"),
         expected
     );
 }
 
 #[test]
-fn who_owns_what_a_data_source_reads() {
+fn data_source_lens_names_or_counts_the_owning_stacks() {
     let text = workspace(&reader("a"));
     let expected = ["1: owned by own → aws_iam_role.r -> own/main.tf:1"];
     assert_eq!(lenses_of(&text, "a/main.tf"), expected);
-    let text = workspace(&[reader("a"), claimant("b")].concat());
+    let text = workspace(&[reader("a"), duplicate("b")].concat());
     let expected = ["1: owned by 2 stacks -> b/only.tfstate own/main.tf:1"];
     assert_eq!(lenses_of(&text, "a/main.tf"), expected);
     let text = formatdoc! {r#"
@@ -190,7 +197,7 @@ fn who_owns_what_a_data_source_reads() {
 }
 
 #[test]
-fn no_lens_for_opt_outs_other_realms_or_one_stack() {
+fn no_lens_is_shown_for_opt_outs_other_realms_or_reads_within_a_stack() {
     let ignore = "# gantrycd:resource-identity: ignore=true\n";
     for (what, text) in [
         (
@@ -224,7 +231,7 @@ fn no_lens_for_opt_outs_other_realms_or_one_stack() {
 }
 
 #[test]
-fn a_lens_that_is_gone_is_none() {
+fn lens_does_not_resolve_for_another_offset_or_relation() {
     let fixture = Fixture::new(&workspace(&reader("a")));
     let (snapshot, path) = (fixture.snapshot(), fixture.path("own/main.tf"));
     assert!(lens(&snapshot, &path, 0, RowRelation::Reader).is_some());

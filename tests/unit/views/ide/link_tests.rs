@@ -7,6 +7,8 @@ use gantrycd_views::ide::tree::{TreeNode, children};
 use gantrycd_views::report::RowRelation;
 use indoc::indoc;
 
+/// Stack `b` names a parameter group that `a` manages. The tests replace `ACCOUNT` with the account
+/// of `b`, or with nothing to leave it unknown.
 const STACKS: &str = indoc! {r#"
     #- a/main.tf
     terraform {
@@ -30,8 +32,10 @@ const STACKS: &str = indoc! {r#"
     }
 "#};
 
-const SAME: &str = "\"111122223333\"";
+const SAME_ACCOUNT: &str = "\"111122223333\"";
 
+/// Returns [`STACKS`] with this account for `b`, and the cursor before the first occurrence of
+/// `at`.
 fn with_cursor(account: &str, at: &str) -> String {
     STACKS
         .replace("ACCOUNT", account)
@@ -39,16 +43,16 @@ fn with_cursor(account: &str, at: &str) -> String {
 }
 
 #[test]
-fn the_hover_shows_both_ends_with_the_grade() {
+fn hover_shows_a_reference_by_name_on_both_sides_with_its_certainty() {
     let markup = regex::Regex::new(r"[`\[]|\]\([^)]*\)").unwrap();
     for (account, at, expected) in [
         (
-            SAME,
+            SAME_ACCOUNT,
             "resource \"aws_db_p",
             "Used by aws_db_instance.shop in stack b (by name, through its parameter_group_name)",
         ),
         (
-            SAME,
+            SAME_ACCOUNT,
             "resource \"aws_db_i",
             "Uses aws_db_parameter_group.tuned in stack a (by name, through parameter_group_name",
         ),
@@ -65,9 +69,9 @@ fn the_hover_shows_both_ends_with_the_grade() {
 }
 
 #[test]
-fn a_lens_and_the_references_lead_to_the_user() {
+fn lens_and_references_lead_to_the_consumer_unless_its_account_differs() {
     for (account, title) in [
-        (SAME, Some("used by b")),
+        (SAME_ACCOUNT, Some("used by b")),
         ("", Some("may be used by b")),
         ("\"444455556666\"", None),
     ] {
@@ -89,8 +93,8 @@ fn a_lens_and_the_references_lead_to_the_user() {
 }
 
 #[test]
-fn the_tree_lists_the_links_of_a_stack() {
-    let snapshot = Fixture::new(&STACKS.replace("ACCOUNT", SAME)).snapshot();
+fn tree_lists_the_stacks_that_use_a_resource_by_name() {
+    let snapshot = Fixture::new(&STACKS.replace("ACCOUNT", SAME_ACCOUNT)).snapshot();
     let (mut node, mut lines) = (Some(TreeNode::Stack("a".into())), Vec::new());
     while let Some(parent) = node {
         let line = children(&snapshot, &[], Some(&parent)).pop().unwrap();

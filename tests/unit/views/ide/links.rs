@@ -24,7 +24,7 @@ const OWNERS: &str = indoc! {r#"
 
 const ROLE: &str = "arn:aws:iam::111122223333:role/r";
 
-/// The links of a configuration: each ARN and its target.
+/// Returns the text and target of each link in a `web/main.tf` with this content.
 fn links_in(text: &str) -> Vec<(String, String)> {
     let fixture = Fixture::new(&format!("{OWNERS}#- web/main.tf\n{text}\n"));
     let (snapshot, path) = (fixture.snapshot(), fixture.path("web/main.tf"));
@@ -37,13 +37,13 @@ fn links_in(text: &str) -> Vec<(String, String)> {
     links.collect()
 }
 
-/// The linked ARNs of a text.
+/// Like [`links_in`], but returns only the text of each link.
 fn linked_arns(text: &str) -> Vec<String> {
     links_in(text).into_iter().map(|(arn, _)| arn).collect()
 }
 
 #[test]
-fn a_literal_and_a_comment_lead_to_the_owner() {
+fn arn_in_a_string_or_comment_links_to_its_owner() {
     let to = r#"account/main.tf:1 resource "aws_iam_role" "r""#;
     let link = (ROLE.to_owned(), to.to_owned());
     for text in [
@@ -77,7 +77,7 @@ fn a_literal_and_a_comment_lead_to_the_owner() {
 }
 
 #[test]
-fn a_json_literal_leads_to_the_owner() {
+fn arn_in_a_json_file_links_to_its_owner() {
     let text = format!("{OWNERS}#- web/main.tf.json\n{{\"locals\": {{\"a\": \"{ROLE}\"}}}}\n");
     let fixture = Fixture::windows(&text);
     let (snapshot, path) = (fixture.snapshot(), fixture.path("web/main.tf.json"));
@@ -123,7 +123,7 @@ fn only_a_whole_arn_is_linked() {
     ] {
         assert_eq!(linked_arns(&text), none, "{text}");
     }
-    // a full stop that belongs to the ARN, and one that does not
+    // The first period is part of the ARN, while the last one ends the sentence.
     let rule = "arn:aws:events:eu-west-1:111122223333:rule/a.b";
     assert_eq!(linked_arns(&format!("# {rule}.")), [rule]);
 }
@@ -134,11 +134,15 @@ fn no_link_when_several_realms_match() {
         linked_arns("# arn:aws:sqs:eu-west-1:000000000000:q"),
         [""; 0]
     );
-    assert_eq!(linked_arns("# arn:aws:s3:::nobodys"), [""; 0], "a reader");
+    assert_eq!(
+        linked_arns("# arn:aws:s3:::nobodys"),
+        [""; 0],
+        "only a data source reads it"
+    );
 }
 
 #[test]
-fn no_link_to_the_surrounding_block() {
+fn arn_does_not_link_to_the_block_that_contains_it() {
     let text = formatdoc! {r#"
         {OWNERS}#- web/terraform.tfstate
         aws_iam_role.w id={ROLE}-w
@@ -167,7 +171,7 @@ fn no_link_to_the_surrounding_block() {
 }
 
 #[test]
-fn planned_owners_count_without_a_recorded_one() {
+fn arn_links_to_a_resource_that_is_about_to_be_imported() {
     let import = indoc! {r#"
         resource "aws_iam_role" "new" {}
         import {
@@ -217,12 +221,14 @@ fn a_cursor_finds_the_link_that_it_touches() {
     let fixture = Fixture::new(&text);
     let (snapshot, path) = (fixture.snapshot(), fixture.path("web/main.tf"));
     let file = snapshot.file(&path).unwrap();
-    let second = 2 + ROLE.len() + " and ".len();
+    let first = "# ".len();
+    let second = first + ROLE.len() + " and ".len();
+    // Each case has the cursor's offset, and the start of the link that it should find.
     for (at, expected) in [
-        (1, None),
-        (2, Some(2)),
-        (2 + ROLE.len(), Some(2)),
-        (3 + ROLE.len(), None),
+        (first - 1, None),
+        (first, Some(first)),
+        (first + ROLE.len(), Some(first)),
+        (first + ROLE.len() + 1, None),
         (second, Some(second)),
         (second + ROLE.len(), Some(second)),
     ] {

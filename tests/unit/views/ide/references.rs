@@ -1,3 +1,6 @@
+//! Tests for "find references" on a resource or data source, which lists the blocks in other stacks
+//! that read or manage the same object.
+
 use gantrycd_support::fixture::{Fixture, describe_targets};
 use gantrycd_views::ide::references;
 use indoc::indoc;
@@ -34,6 +37,8 @@ const WORKSPACE: &str = indoc! {r#"
     data "aws_iam_role" "out" {}
 "#};
 
+/// Returns the references, as `PATH:LINE HEADER`, with the cursor before the first occurrence of
+/// `at`. `declaration` is LSP's `includeDeclaration`.
 #[track_caller]
 fn references_at(at: &str, declaration: bool) -> Vec<String> {
     let text = WORKSPACE.replacen(at, &format!("$0{at}"), 1);
@@ -51,7 +56,7 @@ const READERS: [&str; 2] = [
 const ROLE: &str = r#"account/main.tf:1 resource "aws_iam_role" "r""#;
 
 #[test]
-fn a_resource_has_its_readers() {
+fn references_of_a_resource_are_the_data_sources_that_read_it() {
     assert_eq!(references_at(r#"resource "aws_iam_role""#, false), READERS);
     let with_itself = [&[ROLE][..], &READERS].concat();
     assert_eq!(
@@ -61,7 +66,7 @@ fn a_resource_has_its_readers() {
 }
 
 #[test]
-fn a_data_source_has_the_readers_of_the_same_object() {
+fn references_of_a_data_source_are_all_readers_of_the_same_object() {
     assert_eq!(
         references_at(r#"data "aws_iam_role" "one""#, false),
         READERS
@@ -74,7 +79,7 @@ fn a_data_source_has_the_readers_of_the_same_object() {
 }
 
 #[test]
-fn a_duplicate_lists_the_other_claimants_of_all_instances() {
+fn references_cover_the_duplicates_and_readers_of_every_instance() {
     let expected = ["old/only.tfstate", "old/readers.tfstate"];
     assert_eq!(
         references_at(r#"resource "aws_s3_bucket""#, false),

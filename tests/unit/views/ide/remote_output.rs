@@ -1,3 +1,6 @@
+//! Tests for navigating from a `terraform_remote_state` data source to the stack and the outputs
+//! that it reads. `$0` marks the cursor.
+
 use gantrycd_support::fixture::{Fixture, describe_targets, hover};
 use gantrycd_views::ide;
 use indoc::{formatdoc, indoc};
@@ -33,6 +36,7 @@ const WORKSPACE: &str = indoc! {r#"
     }
 "#};
 
+/// Returns the definitions at the cursor, as `PATH:LINE HEADER`.
 fn definitions(text: &str) -> Vec<String> {
     let fixture = Fixture::new(text);
     let (snapshot, (path, offset)) = (fixture.snapshot(), fixture.cursor());
@@ -41,7 +45,7 @@ fn definitions(text: &str) -> Vec<String> {
 }
 
 #[test]
-fn a_reference_leads_to_the_output_block() {
+fn remote_output_reference_leads_to_the_output_block() {
     let (a, b) = (r#"a/main.tf:4 output "id""#, r#"b/main.tf:4 output "id""#);
     for (reference, expected) in [
         ("one.outputs.i$0d", &[a][..]),
@@ -71,7 +75,7 @@ fn a_reference_leads_to_the_output_block() {
 }
 
 #[test]
-fn the_header_shows_the_other_stack() {
+fn remote_state_block_shows_and_leads_to_the_stack_that_it_reads() {
     let text = WORKSPACE.replace("\"one\"", r#"$0"one""#);
     assert_eq!(definitions(&text), [r#"a/main.tf:2 backend "http""#]);
     assert_eq!(
@@ -93,6 +97,7 @@ fn the_header_shows_the_other_stack() {
             "reads the state of a; after the next apply: reads the state of b"
         ]
     );
+    // Stack `a`, the first, is read by two data sources in `web`, the third.
     let readers = ide::reader_stacks(&snapshot, snapshot.stacks.plan_at(0).id);
     assert_eq!(
         (readers[0].stack, readers[0].data_sources.len()),

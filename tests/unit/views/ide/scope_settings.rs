@@ -1,8 +1,11 @@
+//! Tests for completion and hover in the `scopes` setting of `gantrycd.hcl`, which says which
+//! account or project each provider configuration uses. `$0` marks the cursor.
+
 use gantrycd_support::fixture::{completions, hover};
 use indoc::indoc;
 
+/// A stack, followed by the start of `gantrycd.hcl`, to which each test appends its content.
 const STACK: &str = indoc! {r#"
-
     #- a/main.tf
     provider "aws" {
       alias               = "dns"
@@ -13,7 +16,7 @@ const STACK: &str = indoc! {r#"
 "#};
 
 #[test]
-fn keys_and_known_values_are_completed() {
+fn provider_keys_and_known_scopes_are_completed() {
     let lines = |text: &str| {
         let completions = completions(&format!("{STACK}{text}\n")).into_iter();
         Vec::from_iter(completions.map(|(_, line)| line))

@@ -1,8 +1,11 @@
+//! Tests for completion and hover in `gantrycd.hcl`. `$0` marks the cursor.
+
 use gantrycd_checks::ALL;
 use gantrycd_support::fixture::{completions, hover, hover_with};
 use indoc::indoc;
 use serde_json::json;
 
+/// Two stacks, followed by the start of `gantrycd.hcl`, to which each test appends its content.
 const STACKS: &str = indoc! {r#"
     #- live/a/main.tf
     resource "a" "b" {}
@@ -44,7 +47,7 @@ const SECTIONS: [&str; 11] = [
 const SEVERITIES: [&str; 5] = ["off", "hint", "information", "warning", "error"];
 
 #[test]
-fn sections_at_the_top() {
+fn top_level_offers_the_sections_that_are_not_set_yet() {
     for text in [
         "$0",
         "\n$0\n",
@@ -61,7 +64,7 @@ fn sections_at_the_top() {
             }
             $0"}),
         SECTIONS[1..],
-        "what is set is set"
+        "`checks` is already set"
     );
     assert_eq!(
         names("variables = {}\n$0")[4..],
@@ -79,7 +82,7 @@ fn sections_at_the_top() {
 }
 
 #[test]
-fn keys_within_a_section() {
+fn section_offers_the_keys_that_are_not_set_yet() {
     let codes: Vec<_> = ALL.iter().map(|it| it.code).collect();
     for text in [
         indoc! {"
@@ -189,7 +192,7 @@ fn keys_within_a_section() {
 }
 
 #[test]
-fn keys_of_the_object_form() {
+fn check_in_object_form_offers_severity_and_exclude() {
     assert_eq!(
         names(indoc! {"
             checks {
@@ -230,7 +233,7 @@ fn keys_of_the_object_form() {
 }
 
 #[test]
-fn missing_quotes_are_added() {
+fn values_are_completed_with_any_missing_quotes() {
     for (text, line) in [
         (
             indoc! {"
@@ -335,7 +338,7 @@ fn missing_quotes_are_added() {
 }
 
 #[test]
-fn names_of_stacks() {
+fn stack_label_offers_the_names_of_unconfigured_stacks() {
     for (text, line) in [
         ("stack \"$0\" {\n}\n", r#"stack "live/b" {"#),
         ("stack $0", r#"stack "live/b""#),
@@ -351,7 +354,7 @@ fn names_of_stacks() {
 }
 
 #[test]
-fn no_completion_for_free_values() {
+fn nothing_is_offered_for_free_form_values_unknown_keys_or_comments() {
     for text in [
         indoc! {"
             states {
@@ -431,7 +434,7 @@ fn no_completion_for_free_values() {
 }
 
 #[test]
-fn nothing_in_other_files() {
+fn settings_are_not_offered_in_other_files() {
     for text in [
         indoc! {"
             #- gantrycd.hcl
@@ -521,7 +524,7 @@ fn hover_explains_keys_and_values() {
 }
 
 #[test]
-fn hover_of_a_check_code_has_its_severity_and_source() {
+fn hover_on_a_check_code_shows_its_severity_and_where_it_is_set() {
     const OWN: &str = indoc! {"
         #- gantrycd.hcl
         checks {

@@ -35,7 +35,7 @@ const WORKSPACE: &str = indoc! {r#"
     data.aws_vpc.nobodys arn=arn:aws:ec2:eu-west-1:111122223333:vpc/v
 "#};
 
-/// `name | container | place`, in order.
+/// Formats each result as `NAME | CONTAINER | PATH:LINE`, best match first.
 fn found_symbols(query: &str) -> Vec<String> {
     let fixture = Fixture::new(WORKSPACE);
     let snapshot = fixture.snapshot();
@@ -69,7 +69,8 @@ fn a_pasted_id_finds_its_owner_and_then_its_readers() {
     let arn = "arn:aws:iam::111122223333:role/Shop-Deploy";
     assert_eq!(found_symbols(arn), [ROLE, READER]);
     assert_eq!(found_symbols(&format!(" \"{arn}\"\n")), [ROLE, READER]);
-    // in another case, only the text search finds the id, and it finds only owners
+    // If the letter case differs, only the text search matches, and that finds owners but not
+    // readers.
     assert_eq!(found_symbols(&arn.to_uppercase()), [ROLE]);
     assert_eq!(names("The-Queue"), ["aws_sqs_queue.declared"]);
     let vpc = "arn:aws:ec2:eu-west-1:111122223333:vpc/v";
@@ -77,7 +78,7 @@ fn a_pasted_id_finds_its_owner_and_then_its_readers() {
 }
 
 #[test]
-fn a_part_of_an_id_finds_it() {
+fn partial_id_finds_the_resource() {
     for part in ["role/shop", "Shop-Deploy", "hop-dep", "iam::111122223333"] {
         assert_eq!(found_symbols(part), [ROLE], "{part}");
     }
@@ -85,8 +86,8 @@ fn a_part_of_an_id_finds_it() {
 }
 
 #[test]
-fn what_matches_better_comes_first() {
-    // the order: a whole address, the start of a text, the start of a word, any other part
+fn better_matches_are_listed_first() {
+    // A whole address ranks highest, then a prefix, the start of a word, and any other substring.
     assert_eq!(
         names("deploy"),
         ["aws_iam_role.deploy", "data.aws_iam_role.deploy", BUCKET,]
@@ -97,7 +98,7 @@ fn what_matches_better_comes_first() {
 }
 
 #[test]
-fn an_address_with_its_stack_finds_it() {
+fn address_prefixed_with_its_stack_finds_the_resource() {
     for query in [
         "live/account/aws_iam_role.deploy",
         "account/aws_iam",
@@ -108,7 +109,7 @@ fn an_address_with_its_stack_finds_it() {
     assert_eq!(
         names("live/web/"),
         ["data.aws_iam_role.deploy", BUCKET],
-        "all of it"
+        "everything in the stack"
     );
     for query in [
         "count/aws_iam",
@@ -121,7 +122,7 @@ fn an_address_with_its_stack_finds_it() {
 }
 
 #[test]
-fn a_realm_finds_its_rows_now_and_after_the_next_apply() {
+fn realm_finds_resources_that_are_in_it_now_or_after_the_next_apply() {
     assert_eq!(names("blue"), [BUCKET]);
     assert_eq!(names("later"), ["aws_sns_topic.alerts"]);
 }
@@ -135,18 +136,18 @@ fn a_stack_is_found_by_its_name_and_shown_at_its_backend() {
         found_symbols("old/only"),
         ["old/only | - | old/only.tfstate"]
     );
-    // an empty query finds all stacks
+    // An empty query finds all stacks.
     assert_eq!(names(""), ["live/account", "live/web", "old/only"]);
 }
 
 #[test]
-fn what_has_no_block_is_shown_at_its_state() {
+fn resource_without_configuration_is_located_at_its_state_file() {
     let queue = "aws_sqs_queue.declared | old/only: The-Queue | old/only.tfstate";
     assert_eq!(found_symbols("declared"), [queue]);
 }
 
 #[test]
-fn of_a_short_query_what_begins_with_it() {
+fn short_query_matches_only_prefixes() {
     assert_eq!(names("aw").len(), 3);
     let arns = [BUCKET, "aws_sns_topic.alerts", "aws_iam_role.deploy"];
     assert_eq!(names("ar"), arns, "the shortest first");

@@ -30,7 +30,8 @@ const WORKSPACE: &str = indoc! {r#"
     resource "aws_s3_bucket" "n" {}
 "#};
 
-/// The tree below a node to a depth: kind, label and description of each line.
+/// Renders `depth` levels of the tree below `node`, or from the top if that is `None`. Each line is
+/// `KIND LABEL: DESCRIPTION`.
 fn drawn(snapshot: &Snapshot, node: Option<&TreeNode>, depth: usize) -> String {
     let mut out = String::new();
     draw(snapshot, node, depth, 0, &mut out);
@@ -63,7 +64,7 @@ fn stack(name: &str) -> TreeNode {
 }
 
 #[test]
-fn duplicates_stand_above_the_stacks() {
+fn top_level_lists_coverage_then_duplicates_then_stacks() {
     let snapshot = Fixture::new(WORKSPACE).snapshot();
     assert_eq!(
         drawn(&snapshot, None, 3),
@@ -90,7 +91,7 @@ Stacks Stacks: 3
 }
 
 #[test]
-fn a_stack_lists_its_claims_and_readers() {
+fn stack_lists_its_duplicates_resources_and_readers() {
     let snapshot = Fixture::new(WORKSPACE).snapshot();
     assert_eq!(
         drawn(&snapshot, Some(&stack("live/base")), 3),
@@ -122,7 +123,7 @@ ReadsFrom live/base: 1 data source
 }
 
 #[test]
-fn lines_have_the_location_of_their_blocks() {
+fn resource_item_has_the_location_of_its_block_and_a_tooltip() {
     let fixture = Fixture::new(WORKSPACE);
     let snapshot = fixture.snapshot();
     let below = children(&snapshot, Some(&TreeNode::Claims("live/base".to_owned())));
@@ -140,7 +141,7 @@ fn lines_have_the_location_of_their_blocks() {
 }
 
 #[test]
-fn planned_changes_are_shown() {
+fn items_show_how_the_next_apply_changes_an_identity() {
     let snapshot = Fixture::new(indoc! {r#"
         #- a/main.tf
         resource "aws_s3_bucket" "b" {
@@ -204,7 +205,7 @@ fn planned_changes_are_shown() {
 }
 
 #[test]
-fn a_duplicate_that_ends_by_destruction_is_not_marked() {
+fn duplicate_resolved_by_destroying_the_object_is_not_marked_as_ending() {
     let fixture = Fixture::new(indoc! {"
         #- a/main.tf
         locals {}
@@ -220,7 +221,7 @@ fn a_duplicate_that_ends_by_destruction_is_not_marked() {
 }
 
 #[test]
-fn a_duplicate_that_ends_without_harm_is_marked() {
+fn duplicate_resolved_safely_by_the_next_apply_is_marked_as_ending() {
     let fixture = Fixture::new(indoc! {r#"
         #- a/main.tf
         resource "aws_s3_bucket" "b" {
@@ -244,7 +245,7 @@ fn queues(count: usize) -> String {
 }
 
 #[test]
-fn a_long_list_comes_in_pages() {
+fn long_list_is_split_into_pages() {
     let state = format!("#- a/terraform.tfstate\n{}", queues(2 * PAGE_SIZE + 1));
     let snapshot = Fixture::new(&state).snapshot();
     let claims = TreeNode::Claims("a".to_owned());
@@ -274,6 +275,7 @@ Page 401 to 401: aws_sqs_queue.q[400] … aws_sqs_queue.q[400]
     assert_eq!(children(&snapshot, Some(&claims)).len(), PAGE_SIZE);
 }
 
+/// Analyzes a workspace of stacks with these names, each with one resource in its state.
 fn stacks(names: impl IntoIterator<Item = String>) -> Snapshot {
     let state = |name| format!("#- {name}/terraform.tfstate\naws_thing.r\n");
     let states: String = names.into_iter().map(state).collect();
@@ -281,7 +283,7 @@ fn stacks(names: impl IntoIterator<Item = String>) -> Snapshot {
 }
 
 #[test]
-fn many_stacks_stand_in_their_directories() {
+fn many_stacks_are_grouped_by_directory() {
     let names = (0..30).flat_map(|number| {
         [
             format!("live/eu/s{number:02}"),
@@ -297,7 +299,7 @@ Stacks live: 30
 Stacks test: 31
 "
     );
-    // shared directories are shown once
+    // A directory that all the stacks share, `eu`, is left out of their labels.
     let live = drawn(&snapshot, Some(&TreeNode::Stacks("live/".to_owned())), 1);
     assert_eq!(live.lines().count(), 30);
     assert!(live.starts_with("Stack s00: 1 resource\n"), "{live}");
@@ -307,7 +309,7 @@ Stacks test: 31
 }
 
 #[test]
-fn a_directory_of_one_stack_is_that_stack() {
+fn directory_with_a_single_stack_is_collapsed_into_it() {
     let names = (0..60).map(|it| format!("stacks/s{it:02}/prod"));
     let snapshot = stacks(names);
     let all = drawn(&snapshot, Some(&TreeNode::Stacks(String::new())), 1);
@@ -344,7 +346,7 @@ fn a_node_that_is_gone_has_no_children() {
 }
 
 #[test]
-fn a_workspace_without_duplicates() {
+fn empty_groups_are_shown_with_a_count_of_zero() {
     let snapshot = stacks(["a".to_owned()]);
     assert_eq!(
         drawn(&snapshot, None, 2),
@@ -360,7 +362,7 @@ fn a_workspace_without_duplicates() {
 }
 
 #[test]
-fn the_list_of_stacks_plans_no_cached_stack() {
+fn listing_stacks_does_not_replan_cached_ones() {
     let stack = |name| format!("#- {name}/main.tf\nresource \"aws_vpc\" \"v\" {{}}\n");
     let fixture = Fixture::new(&["a", "b"].map(stack).concat());
     let snapshot = fixture.cached_snapshot();
@@ -381,7 +383,7 @@ fn the_list_of_stacks_plans_no_cached_stack() {
     assert_eq!(planned(), 1);
 }
 
-/// The children of a node, if the workspace has no findings.
+/// Returns the children of a node, for a workspace without findings.
 fn children(snapshot: &Snapshot, node: Option<&TreeNode>) -> Vec<TreeLine> {
     gantrycd_views::ide::tree::children(snapshot, &[], node)
 }

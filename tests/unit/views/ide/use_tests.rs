@@ -1,4 +1,5 @@
-//! Tests for hovers, code lenses and references on objects that other stacks use.
+//! Tests for hovers, code lenses and references on objects that other stacks *use*, meaning that
+//! one of their resources has the object's ID in an attribute.
 
 use std::time::{Duration, Instant};
 
@@ -19,6 +20,8 @@ const USERS: [&str; 2] = [
     r#"web/main.tf:1 resource "aws_instance" "x""#,
 ];
 
+/// Returns a fixture in which stack `net` manages two subnets, and instances in `api` and `web` use
+/// the old one.
 fn workspace() -> String {
     let user = |name| {
         formatdoc! {r#"
@@ -35,11 +38,11 @@ fn workspace() -> String {
         {OLD}{NEW}#- net/terraform.tfstate
         aws_subnet.old .id={SUBNET}
         aws_subnet.new .id=subnet-0fedcba9876543210
-        {}{}", user("api"),
-    user("web")}
+        {api}{web}", api = user("api"), web = user("web")}
 }
 
-/// Waits until the states are old enough for the cache.
+/// Returns a snapshot that comes entirely from the cache, so that no stack has been planned. This
+/// waits until the state files are old enough to be cached.
 fn unplanned_snapshot(fixture: &Fixture) -> Snapshot {
     let deadline = Instant::now() + Duration::from_secs(300);
     loop {
@@ -53,7 +56,7 @@ fn unplanned_snapshot(fixture: &Fixture) -> Snapshot {
 }
 
 #[test]
-fn a_hover_names_both_sides_with_the_attribute_and_without_the_id() {
+fn hover_on_either_side_names_the_other_without_showing_the_id() {
     let text = hover(&workspace().replace(OLD, &format!("$0{OLD}"))).unwrap();
     let line = text
         .lines()
@@ -74,7 +77,7 @@ fn a_hover_names_both_sides_with_the_attribute_and_without_the_id() {
 }
 
 #[test]
-fn lenses_references_and_hovers_plan_no_cached_user() {
+fn lenses_references_and_hovers_do_not_replan_cached_consumers() {
     let fixture = Fixture::new(&workspace());
     let (snapshot, path) = (unplanned_snapshot(&fixture), fixture.path("net/main.tf"));
     let [(span, RowRelation::User)] = lens_spans(&snapshot, &path)[..] else {
@@ -96,7 +99,7 @@ fn lenses_references_and_hovers_plan_no_cached_user() {
 }
 
 #[test]
-fn a_moved_user_leads_to_its_new_block() {
+fn reference_to_a_moved_consumer_leads_to_its_new_block() {
     let moved = indoc! {r#"
         moved {
           from = aws_instance.x
@@ -111,7 +114,7 @@ fn a_moved_user_leads_to_its_new_block() {
 }
 
 #[test]
-fn the_line_of_a_deleted_block_leads_to_its_users() {
+fn line_of_a_deleted_block_leads_to_its_consumers() {
     let fixture = Fixture::new(&workspace());
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let path = fixture.path("net/main.tf");
@@ -126,6 +129,7 @@ fn the_line_of_a_deleted_block_leads_to_its_users() {
         );
         describe_targets(&snapshot, &found)
     };
+    // The deleted block was on the first line, which now holds `NEW`.
     assert_eq!(consumers(0), USERS);
     assert_eq!(consumers(NEW.len() - 1), USERS);
     assert_eq!(consumers(NEW.len()), [""; 0]);

@@ -1,8 +1,11 @@
+//! Tests that names and sentences from a workspace can be embedded in Markdown without being
+//! interpreted as markup.
+
 use gantrycd_base::text::escape_control_characters;
 use gantrycd_views::report::markdown::{code, link, prose, prose_with_names};
 use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
 
-/// The visible text of one paragraph that has only text and code.
+/// Renders Markdown to plain text. Panics on any markup other than paragraphs and inline code.
 #[track_caller]
 fn visible_text(markdown: &str) -> String {
     let options = Options::all() - Options::ENABLE_SMART_PUNCTUATION;
@@ -16,7 +19,7 @@ fn visible_text(markdown: &str) -> String {
 }
 
 #[test]
-fn no_combination_of_markup_has_an_effect() {
+fn markup_characters_are_always_rendered_literally() {
     let parts = [
         "`", "``", "a", "1.", " ", "_", "*", "-", "(", ")", "[a](b)", "<b>", "&lt;", "\\", "\n",
         "#", "=", "$", ":",
@@ -46,7 +49,7 @@ fn names_become_code_and_arrows_do_not() {
 }
 
 #[test]
-fn addresses_and_brackets_in_prose_become_code() {
+fn urls_email_addresses_and_brackets_in_prose_become_code() {
     assert_eq!(
         prose("see https://a.example, WWW.a.example, a@b.example and a[0]."),
         "see `https://a.example`, `WWW.a.example`, `a@b.example` and `a[0]`."
@@ -54,7 +57,7 @@ fn addresses_and_brackets_in_prose_become_code() {
 }
 
 #[test]
-fn a_name_with_backticks_is_no_label_of_a_link() {
+fn name_with_backticks_is_kept_outside_the_link_label() {
     assert_eq!(link(&code("a"), "file:///b(c)"), "[`a`](file:///b%28c%29)");
     assert_eq!(
         link(&code("`a`](b)"), "file:///c"),

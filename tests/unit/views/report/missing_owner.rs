@@ -1,9 +1,13 @@
+//! Tests the hover on a `terraform_remote_state` data source when we can't tell which stack owns
+//! the state that it reads.
+
 use gantrycd_support::fixture::hover;
 use indoc::formatdoc;
 
 #[test]
-fn the_hover_says_why_a_state_has_no_owner() {
+fn hover_explains_why_the_stack_behind_a_remote_state_is_unknown() {
     let unset = "`var.unset` has no default and isn't set in a `.tfvars` file or `gantrycd.hcl`";
+    // Each case has an extra line for the data source, the `key` that it reads, and the reason.
     for (arguments, key, expected) in [
         (
             "",
@@ -56,11 +60,12 @@ fn the_hover_says_why_a_state_has_no_owner() {
                   }}
                 }}"#}
         };
+        let (net, app) = (backend("net"), backend("app"));
         let text = formatdoc! {r#"
             #- net/main.tf
-            {}
+            {net}
             #- app/main.tf
-            {}
+            {app}
             variable "unset" {{}}
             variable "secret" {{
               default   = "hunter2"
@@ -71,13 +76,13 @@ fn the_hover_says_why_a_state_has_no_owner() {
               backend = "s3"
               config  = {{ bucket = "b", key = {key} }}
             }}
-        "#, backend("net"),
-        backend("app")};
+        "#};
         let found = hover(&text).unwrap().replace('\\', "");
         assert!(
             found.contains(&format!("is unknown, because {expected}.")),
             "{found}"
         );
+        // Only in the last case does one instance still read a known stack.
         assert_eq!(
             found.starts_with("Reads the state of"),
             arguments == "count = 2"

@@ -1,9 +1,13 @@
+//! Tests that our output can't be mistaken for a CI logging command, such as `::error::` in GitHub
+//! Actions or `##vso[...]` in Azure Pipelines.
+
 use gantrycd_views::report::OutputSyntax::*;
 use gantrycd_views::report::escape_output;
 
 #[test]
-fn commands_are_escaped_in_the_syntax_of_the_output() {
+fn ci_commands_are_escaped_in_the_syntax_of_each_output_format() {
     let output = "::a::\n \u{a0}::b ##[c] ###vso[d]\u{9b}";
+    // The escapes are for a leading colon, an opening bracket and a control character.
     for (syntax, escapes) in [
         (Text, [r"\u{3a}", r"\u{5b}", r"\u{9b}"]),
         (Annotations, [":", r"\u{5b}", r"\u{9b}"]),
@@ -18,7 +22,7 @@ fn commands_are_escaped_in_the_syntax_of_the_output() {
 }
 
 #[test]
-fn similar_text_is_unchanged() {
+fn text_that_only_resembles_a_ci_command_is_unchanged() {
     let output = "arn:aws:s3:::a ::b\n: c #[d] ## e[0]\t\u{1b}[1m\n";
     assert_eq!(escape_output(output, Text), output);
 }

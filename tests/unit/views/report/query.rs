@@ -24,7 +24,7 @@ fn file_and_line_are_split_from_the_right() {
 }
 
 #[test]
-fn a_missing_key_stands_for_any_and_nothing_else_does() {
+fn address_without_an_instance_key_matches_any_instance() {
     let parse = |text| Address::parse(text).unwrap();
     for (wanted, address, expected) in [
         ("a_b.c", "a_b.c", true),

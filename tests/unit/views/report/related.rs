@@ -1,3 +1,6 @@
+//! Tests for `related_rows`, which finds the resource instances in other stacks that are connected
+//! to the same object, and says when each connection exists.
+
 use gantrycd_claims::{RowRef, Timing};
 use gantrycd_support::fixture::Fixture;
 use gantrycd_views::report::related_rows;
@@ -17,6 +20,7 @@ fn a_deleted_resource_and_its_import_are_related() {
         }}
     "})
     .snapshot();
+    // Lists the stack and timing of everything related to a stack's only resource.
     let related = |stack| {
         let rows = related_rows(
             &snapshot,

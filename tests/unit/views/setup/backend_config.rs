@@ -1,8 +1,15 @@
+//! Tests that `init` derives the `backend_config` setting from the `-backend-config` options in CI.
+//!
+//! In a workspace, `app/ bucket var.size` is a root module with that backend argument and variable,
+//! and `app/dev.hcl: bucket` is a file that sets `bucket`. An expected result is either a proposed
+//! `stack` block or, with `?`, a question for the user. See [`check`].
+
 use indoc::{formatdoc, indoc};
 
 use super::check;
 
-/// A workflow with one job. `job` has further keys, each on a line.
+/// Returns a GitHub workflow to append to a workspace. Its only job has the extra YAML keys in
+/// `job`, and runs `script`.
 fn workflow(job: &str, script: &str) -> String {
     let (job, script) = (
         job.replace('\n', "\n    "),
@@ -23,10 +30,13 @@ fn workflow(job: &str, script: &str) -> String {
 const IN_APP: &str = "defaults: { run: { working-directory: app } }";
 
 #[test]
-fn literal_arguments_are_written_without_the_login() {
-    let script = "terraform init -backend-config=bucket=st -backend-config 'key=app/dev' \\\n  \
-                  -backend-config=region=eu-west-1 -backend-config=secret_key=hunter2 \\\n  \
-                  -backend-config=profile=ci\nterraform apply";
+fn literal_arguments_are_proposed_without_credentials() {
+    let script = concat!(
+        "terraform init -backend-config=bucket=st -backend-config 'key=app/dev' \\\n",
+        "  -backend-config=region=eu-west-1 -backend-config=secret_key=hunter2 \\\n",
+        "  -backend-config=profile=ci\n",
+        "terraform apply",
+    );
     let text = check(
         &format!("app/{}", workflow(IN_APP, script)),
         &["app { backend_config = { bucket = st key = app/dev region = eu-west-1 } }"],
@@ -44,7 +54,7 @@ fn literal_arguments_are_written_without_the_login() {
 }
 
 #[test]
-fn a_matrix_gives_one_block_with_placeholders() {
+fn workflow_matrix_becomes_one_block_with_placeholders() {
     let job = indoc! {"
         strategy: { matrix: { dir: [app, net], env: [dev, prod] } }
         env: { BUCKET: 'st-${{ matrix.env }}' }
@@ -64,14 +74,14 @@ fn a_matrix_gives_one_block_with_placeholders() {
 }
 
 #[test]
-fn a_value_without_a_pattern_goes_into_the_block_of_its_environment() {
+fn irregular_value_is_proposed_in_a_separate_block_per_environment() {
     let job = format!(
         "strategy: {{ matrix: {{ include: [{{ env: dev, id: a1 }}, {{ env: prod, id: b2 }}] }} }}\n\
          {IN_APP}"
     );
-    let script = "tofu init -backend-config=bucket=st-${{ matrix.id }}-${{ matrix.env }} \
-                  -backend-config=key=${{ matrix.env }}\ntofu apply -var-file=${{ matrix.env \
-                  }}.tfvars";
+    let script = indoc! {"
+        tofu init -backend-config=bucket=st-${{ matrix.id }}-${{ matrix.env }} -backend-config=key=${{ matrix.env }}
+        tofu apply -var-file=${{ matrix.env }}.tfvars"};
     check(
         &format!(
             "app/ var.size\napp/dev.tfvars: size\napp/prod.tfvars: size{}",
@@ -87,7 +97,7 @@ fn a_value_without_a_pattern_goes_into_the_block_of_its_environment() {
 }
 
 #[test]
-fn a_computed_directory_counts_if_the_key_has_it_too() {
+fn computed_directory_is_used_only_if_the_state_key_contains_it_too() {
     let stacks = "live/app/\nlive/eu/net/\nlive/own/ bucket key\nother/ bucket";
     let other = "other? The backend is missing `key`, and no matching backend file was found";
     let init = "terraform init -backend-config=bucket=st -backend-config=key";
@@ -138,7 +148,7 @@ fn after_cd_only_the_new_directory_gets_the_arguments() {
 }
 
 #[test]
-fn a_secret_or_computed_value_is_a_question() {
+fn secret_or_computed_value_is_asked_about_instead_of_proposed() {
     let question = |name| format!("app? A pipeline passes a secret or computed value for `{name}`");
     let script = |options: &str| format!("terraform init {options}\nterraform apply");
     let options = "-backend-config=bucket=${{ secrets.BUCKET }} -backend-config=key=x";
@@ -147,7 +157,8 @@ fn a_secret_or_computed_value_is_a_question() {
         &format!("app/{pipeline}"),
         &["app { backend_config = { key = x } }", &question("bucket")],
     );
-    // The bucket of the block would give a wrong address.
+    // The pipeline overrides the backend block's bucket, so proposing only `key` would point at the
+    // wrong state.
     check(&format!("app/ bucket{pipeline}"), &[&question("bucket")]);
     let pipeline = workflow(
         IN_APP,
@@ -163,7 +174,7 @@ fn a_secret_or_computed_value_is_a_question() {
 }
 
 #[test]
-fn arguments_and_backend_files_complete_each_other() {
+fn arguments_are_combined_with_backend_files() {
     let job = format!("strategy: {{ matrix: {{ env: [dev, prod] }} }}\n{IN_APP}");
     let files = "app/\napp/dev.hcl: bucket\napp/prod.hcl: bucket";
     let script = indoc! {"
@@ -176,7 +187,7 @@ fn arguments_and_backend_files_complete_each_other() {
 }
 
 #[test]
-fn a_complete_block_that_is_also_applied_as_written_is_a_question() {
+fn backend_applied_both_with_and_without_overrides_is_asked_about() {
     let pipeline = workflow(
         IN_APP,
         "terraform init -backend-config=key=preview\nterraform apply",
@@ -192,7 +203,7 @@ fn a_complete_block_that_is_also_applied_as_written_is_a_question() {
 }
 
 #[test]
-fn atlantis_passes_the_directory() {
+fn atlantis_repo_rel_dir_becomes_the_directory_placeholder() {
     check(
         indoc! {"
             live/app/

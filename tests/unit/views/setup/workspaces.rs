@@ -1,3 +1,9 @@
+//! Tests that `init` finds the names of a stack's Terraform workspaces.
+//!
+//! In a fixture, `a/ bucket key var.v` is a root module with those backend arguments and that
+//! variable, and `a/dev.tfvars: v` is a file that sets `v`. An expected result is either a proposed
+//! `stack` block or, with `?`, a question for the user. See [`check`].
+
 use indoc::{formatdoc, indoc};
 
 use super::check;
@@ -5,13 +11,14 @@ use super::check;
 const GUESS: &str = "a? The names in `workspaces` are a guess";
 const UNNAMED: &str = "a? The configuration seems to use Terraform workspaces, but their names \
     weren't found in any file";
-const USE: &str = indoc! {r#"
+/// A file that shows that stack `a` uses Terraform workspaces.
+const USES_WORKSPACE: &str = indoc! {r#"
     #- a/name.tf
     output "name" { value = terraform.workspace }
 "#};
 
 #[test]
-fn variable_files_name_the_workspaces() {
+fn workspace_names_are_guessed_from_variable_files() {
     for pattern in [
         "etc/*.tfvars",
         "terraform-*.tfvars",
@@ -21,7 +28,7 @@ fn variable_files_name_the_workspaces() {
         let files = ["blue", "prod-eu"].map(|it| format!("a/{}: v\n", pattern.replace('*', it)));
         let files = files.concat().replace("a/../", "");
         check(
-            &format!("a/ bucket key var.v\n{files}{USE}"),
+            &format!("a/ bucket key var.v\n{files}{USES_WORKSPACE}"),
             &[
                 &format!("a {{ workspaces = [blue, prod-eu] var_files = [{pattern}] }}"),
                 GUESS,
@@ -29,7 +36,7 @@ fn variable_files_name_the_workspaces() {
         );
     }
     check(
-        &format!("a/ bucket key var.v var.w\na/dns.tfvars: v\na/net.tfvars: w\n{USE}"),
+        &format!("a/ bucket key var.v var.w\na/dns.tfvars: v\na/net.tfvars: w\n{USES_WORKSPACE}"),
         &[
             "a? It's unclear which stacks use these variable files: dns.tfvars, net.tfvars",
             UNNAMED,
@@ -38,7 +45,7 @@ fn variable_files_name_the_workspaces() {
 }
 
 #[test]
-fn variable_files_need_a_sign_of_workspaces() {
+fn variable_files_are_not_taken_for_workspaces_without_other_evidence() {
     let files = "a/ bucket key var.v\nb/ bucket key\na/dev.tfvars: v\na/prod.tfvars: v\n";
     let script = "Makefile\napply:\n\tterraform workspace select $(ENV)\n";
     check(
@@ -50,13 +57,13 @@ fn variable_files_need_a_sign_of_workspaces() {
     );
     let unclear = "a? It's unclear which stacks use these variable files: dev.tfvars, prod.tfvars";
     check(&format!("{files}#- b/{script}"), &[unclear]);
-    // `default` may be one of the two.
+    // The `default` workspace has state, so it may be one of the two environments.
     let state = "#- a/terraform.tfstate\ndata.aws_s3_bucket.b arn=arn:aws:s3:::b\n";
-    check(&format!("{files}{USE}{state}"), &[unclear]);
+    check(&format!("{files}{USES_WORKSPACE}{state}"), &[unclear]);
 }
 
 #[test]
-fn maps_and_files_that_the_workspace_selects_name_the_workspaces() {
+fn workspace_names_are_guessed_from_maps_and_files_indexed_by_workspace() {
     let files = |value: &str| {
         formatdoc! {r#"
             a/ bucket key
@@ -87,7 +94,7 @@ fn maps_and_files_that_the_workspace_selects_name_the_workspaces() {
 }
 
 #[test]
-fn pipelines_name_the_workspaces_of_their_directories() {
+fn workspace_names_are_taken_from_ci_pipelines() {
     check(
         indoc! {"
             a/ bucket key
@@ -117,12 +124,12 @@ fn pipelines_name_the_workspaces_of_their_directories() {
 }
 
 #[test]
-fn a_script_for_another_directory_names_no_workspace() {
+fn script_is_ignored_if_its_workspaces_are_computed_or_for_another_stack() {
     let files = |names: [&str; 2]| {
         let lines = names
             .map(|it| format!("tofu workspace new {it}\n"))
             .concat();
-        format!("a/ bucket key\nb/ bucket key\n{USE}#- create.sh\n{lines}")
+        format!("a/ bucket key\nb/ bucket key\n{USES_WORKSPACE}#- create.sh\n{lines}")
     };
     check(
         &files(["dev", "prod"]),
@@ -133,14 +140,14 @@ fn a_script_for_another_directory_names_no_workspace() {
 }
 
 #[test]
-fn a_file_that_only_contains_the_name_of_a_workspace_is_unclear() {
+fn file_whose_name_merely_contains_a_workspace_name_is_asked_about() {
     check(
         &formatdoc! {"
             a/ bucket key var.v
             a/etc/dev.tfvars: v
             a/etc/prod.tfvars: v
             a/non-prod.tfvars: v
-            {USE}"},
+            {USES_WORKSPACE}"},
         &[
             "a { workspaces = [dev, prod] }",
             "a? It's unclear which stacks use these variable files: non-prod.tfvars",

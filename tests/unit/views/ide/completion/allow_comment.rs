@@ -1,7 +1,10 @@
+//! Tests for completing `# gantrycd-ls: allow CODE -- REASON` comments, which suppress findings.
+//! `$0` marks the cursor.
+
 use gantrycd_support::fixture::Fixture;
 use indoc::formatdoc;
 
-/// The line after each completion.
+/// Returns what the line would become after accepting each of the offered completions.
 fn completed(line: &str) -> Vec<String> {
     let fixture = Fixture::new(&formatdoc! {"
         #- main.tf
@@ -28,7 +31,7 @@ fn the_keyword_is_completed_only_at_the_start_of_a_comment() {
 }
 
 #[test]
-fn new_codes_are_completed_before_the_reason() {
+fn check_codes_not_yet_listed_are_completed_before_the_reason() {
     let lines = completed("# gantrycd-ls: allow syntax, ba$0r -- why");
     assert!(lines.contains(&"# gantrycd-ls: allow syntax, bare-null -- why".to_owned()));
     assert_eq!(lines.len() + 1, completed("# gantrycd-ls: allow $0").len());

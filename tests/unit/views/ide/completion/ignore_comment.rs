@@ -1,8 +1,13 @@
+//! Tests for completing the ignore comment, which opts a resource or data source out of having an
+//! identity. `$0` marks the cursor.
+
 use gantrycd_support::fixture::completions;
 use indoc::{formatdoc, indoc};
 
 const COMMENT: &str = "# gantrycd:resource-identity: ignore=true";
 
+/// Returns what the cursor's line would become after accepting each completion, leaving out the
+/// completions for allow comments.
 fn lines(text: &str) -> Vec<String> {
     let offered = completions(&format!("#- a/main.tf\n{text}"));
     offered
@@ -13,7 +18,7 @@ fn lines(text: &str) -> Vec<String> {
 }
 
 #[test]
-fn above_a_block_and_directly_in_it() {
+fn ignore_comment_is_offered_above_a_block_and_directly_inside_it() {
     for text in [
         "$0\nresource \"aws_kms_alias\" \"k\" {}\n",
         "g$0\nresource \"aws_kms_alias\" \"k\" {}\n",
@@ -45,7 +50,7 @@ fn above_a_block_and_directly_in_it() {
 }
 
 #[test]
-fn in_a_comment_that_is_being_typed() {
+fn every_prefix_of_the_ignore_comment_is_completed_in_each_comment_style() {
     let directive = &COMMENT[2..];
     for length in 1..=directive.len() {
         let typed = &directive[..length];
@@ -79,14 +84,15 @@ fn in_a_comment_that_is_being_typed() {
                 format!("  {COMMENT}"),
             ),
         ] {
-            // `igno` behind a whole key is a near miss until it is written
+            // This includes prefixes that look like a misspelled comment, such as one ending in
+            // `igno`.
             assert_eq!(lines(&text), [line], "{text}");
         }
     }
 }
 
 #[test]
-fn no_comment_where_it_has_no_effect() {
+fn ignore_comment_is_not_offered_where_it_would_have_no_effect() {
     for text in [
         "# $0\nresource \"aws_kms_alias\" \"k\" {}\n",
         "# x$0\nresource \"aws_kms_alias\" \"k\" {}\n",

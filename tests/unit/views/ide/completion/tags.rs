@@ -1,10 +1,13 @@
+//! Tests for completing the keys and values of gantrycd's two tags: the realm tag and the ID tag.
+//! `$0` marks the cursor.
+
 use gantrycd_support::fixture::completions;
 use indoc::{formatdoc, indoc};
 
 const REALM: &str = "gantrycd:resource-identity-realm";
 const ID: &str = "gantrycd:resource-identity";
 
-/// Stacks of three realms, of which two use one.
+/// Three stacks that provide realms to complete: two use `live`, and one uses `dev`.
 const REALMS: &str = indoc! {"
     #- r1/terraform.tfstate
     aws_s3_bucket.b arn=arn:aws:s3:::b1 realm=live
@@ -14,6 +17,8 @@ const REALMS: &str = indoc! {"
     aws_s3_bucket.b arn=arn:aws:s3:::b3 realm=dev
 "};
 
+/// Returns the name and resulting line of each completion. `text` is the content of `a/main.tf`,
+/// unless it names its own files.
 fn completions_of(text: &str) -> Vec<(String, String)> {
     let file = if text.contains("#- ") {
         ""
@@ -54,7 +59,7 @@ fn queue(tags: &str) -> String {
 }
 
 #[test]
-fn the_two_keys_in_tags() {
+fn realm_and_id_keys_are_offered_in_tags_unless_already_set() {
     for tags in [
         "{ $0 }",
         "{$0}",
@@ -84,7 +89,7 @@ fn the_two_keys_in_tags() {
             "#};
         assert_eq!(names(&text), [REALM, ID], "{text}");
     }
-    // a tag that the map already has is not offered again
+    // A tag that the map already contains isn't offered again.
     for key in [REALM, ID] {
         let other = if key == ID { REALM } else { ID };
         let text = queue(&format!("{{\n    \"{key}\" = \"x\"\n    $0\n  }}"));
@@ -99,7 +104,7 @@ fn the_two_keys_in_tags() {
 }
 
 #[test]
-fn an_existing_part_of_a_key_is_kept() {
+fn completing_a_key_keeps_the_existing_quotes_separator_and_value() {
     let line = |tags: &str| chosen(&queue(tags), REALM);
     let key = "\"gantrycd:resource-identity-realm\"";
     assert_eq!(line("{ gan$0 }"), format!("  tags = {{ {key} =  }}"));
@@ -126,7 +131,7 @@ fn an_existing_part_of_a_key_is_kept() {
 }
 
 #[test]
-fn keys_are_offered_wherever_they_reach_tags() {
+fn tag_keys_are_offered_in_any_map_that_flows_into_tags() {
     let uses = queue(r#"merge(local.common, { Name = "q" })"#);
     for text in [
         formatdoc! {"
@@ -161,7 +166,7 @@ fn keys_are_offered_wherever_they_reach_tags() {
               common = {{ for k, v in {{ gan$0 }} : k => v }}
             }}
             {uses}"},
-        // each instance has its own tags
+        // Each instance has its own tags.
         indoc! {r#"
             locals {
               queues = {
@@ -193,7 +198,7 @@ fn keys_are_offered_wherever_they_reach_tags() {
             }
         "#}
         .to_owned(),
-        // tags that pass through a module's variable, a module's output or a variable file
+        // Tags that pass through a module's variable, a module's output or a variable file.
         indoc! {r#"
             module "m" {
               source = "../m"
@@ -244,7 +249,7 @@ fn keys_are_offered_wherever_they_reach_tags() {
 }
 
 #[test]
-fn no_keys_where_they_reach_no_tags() {
+fn tag_keys_are_not_offered_where_they_would_not_become_tags() {
     for text in [
         "$0",
         "gan$0",
@@ -253,7 +258,7 @@ fn no_keys_where_they_reach_no_tags() {
               gan$0
             }
         "},
-        // no resource uses these tags
+        // No resource uses these maps as tags.
         indoc! {"
             locals {
               common = { gan$0 }
@@ -275,7 +280,8 @@ fn no_keys_where_they_reach_no_tags() {
               tags = { Name = local.common.Name }
             }
         "#},
-        // untaggable, not supported, no tags
+        // Untaggable types, unknown types and providers, and places that aren't a resource's tag
+        // key.
         indoc! {r#"
             resource "aws_kms_alias" "k" {
               tags = { gan$0 }
@@ -386,13 +392,13 @@ fn no_keys_where_they_reach_no_tags() {
               }
             }
         "#},
-        // it is unknown which of the two maps sets the tag
+        // The data source's tags are unknown, and might override this one.
         indoc! {r#"
             resource "aws_sqs_queue" "q" {
               tags = merge({ gan$0 }, data.x.y.tags)
             }
         "#},
-        // the variable's type has no such attribute, so Terraform drops the tag
+        // The variable's type has no such attribute, so Terraform would drop the tag.
         indoc! {r#"
             variable "t" {
               type = object({ Name = string })
@@ -402,7 +408,7 @@ fn no_keys_where_they_reach_no_tags() {
               tags = var.t
             }
         "#},
-        // a variable file that Terraform does not load automatically, and a downloaded module
+        // A variable file that Terraform doesn't load automatically, and a downloaded module.
         indoc! {r#"
             #- a/main.tf
             variable "tags" {}
@@ -430,7 +436,7 @@ fn no_keys_where_they_reach_no_tags() {
 }
 
 #[test]
-fn realms_in_use_and_how_many_use_them() {
+fn existing_realms_are_offered_with_the_most_used_first() {
     let realm = |value: &str| queue(&format!(r#"{{ "{REALM}" = {value} }}"#));
     for value in ["\"$0\"", "\"li$0\"", "\"$0", "\"de$0v\"", "$0"] {
         assert_eq!(names(&realm(value)), ["live", "dev"], "{value}");
@@ -455,11 +461,11 @@ fn realms_in_use_and_how_many_use_them() {
         chosen(&realm("$0"), "live"),
         format!(r#"  tags = {{ "{REALM}" = "live" }}"#)
     );
-    // a word without quotes is the start of a reference
+    // An unquoted word is the start of a reference, not a realm.
     assert_eq!(names(&realm("li$0")), [""; 0]);
     assert_eq!(names(&realm("local.li$0")), [""; 0]);
     assert_eq!(names(&realm("\"${li$0}\"")), [""; 0]);
-    // no values for other tags, or for maps that do not reach any tags
+    // Realms aren't offered for other tags, or in maps that are never used as tags.
     assert_eq!(names(&queue(r#"{ "Name" = "$0" }"#)), [""; 0]);
     assert_eq!(
         names(&formatdoc! {r#"
@@ -469,7 +475,7 @@ fn realms_in_use_and_how_many_use_them() {
         "#}),
         [""; 0]
     );
-    // a half-typed realm is not offered, unless another stack uses it
+    // The realm being typed isn't offered unless another stack uses it too.
     let row = "aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q";
     let applied = |value: &str| {
         let text = realm(value);
@@ -484,7 +490,7 @@ fn realms_in_use_and_how_many_use_them() {
 }
 
 #[test]
-fn the_opt_out_and_what_it_means() {
+fn null_opt_out_is_offered_as_the_value_of_the_id_tag() {
     let id = |value: &str| format!(r#"{{ "{ID}" = {value} }}"#);
     for value in ["\"$0\"", "\"nu$0", "$0", "nu$0"] {
         let tags = id(value);
@@ -512,9 +518,9 @@ fn the_opt_out_and_what_it_means() {
     );
 }
 
-/// While the user types, quotes and brackets may not be closed yet.
 #[test]
-fn every_typed_prefix_is_completed() {
+fn every_prefix_of_a_tag_is_completed_even_with_unclosed_quotes_and_brackets() {
+    // The incomplete code before and after the cursor.
     let before = [
         "resource \"aws_sqs_queue\" \"q\" {\n  name = \"q\"\n  tags = { ",
         "resource \"aws_sqs_queue\" \"q\" {\n  tags = {\n    Name = \"x\"\n    ",
@@ -522,7 +528,7 @@ fn every_typed_prefix_is_completed() {
         "resource \"aws_sqs_queue\" \"q\" {\n  tags = local.t\n}\nlocals {\n  t = {\n    ",
         "provider \"aws\" {\n  default_tags {\n    tags = { ",
     ];
-    let behind = [
+    let after = [
         "",
         "\n",
         "\n}\n",
@@ -538,13 +544,13 @@ fn every_typed_prefix_is_completed() {
         "\n    Other = \"y\"\n  }\n}\n",
     ];
     for before in before {
-        // every prefix, each with a different text behind it
-        let mut behind = behind.iter().cycle();
+        // Cycle through the endings instead of trying every combination.
+        let mut after = after.iter().cycle();
         for quote in ["", "\""] {
             let longest = if quote.is_empty() { "gantrycd" } else { REALM };
             for length in 0..=longest.len() {
-                let behind = behind.next().unwrap();
-                let text = format!("{before}{quote}{}$0{behind}", &REALM[..length]);
+                let after = after.next().unwrap();
+                let text = format!("{before}{quote}{}$0{after}", &REALM[..length]);
                 let names = names(&text);
                 assert!(
                     names.iter().any(|label| label == REALM),
@@ -554,8 +560,8 @@ fn every_typed_prefix_is_completed() {
                 assert_eq!(names.len(), count, "{text}");
             }
         }
-        for (value, behind) in ["", "l", "li", "liv"].iter().zip(behind) {
-            let text = format!("{before}\"{REALM}\" = \"{value}$0{behind}");
+        for (value, after) in ["", "l", "li", "liv"].iter().zip(after) {
+            let text = format!("{before}\"{REALM}\" = \"{value}$0{after}");
             assert_eq!(names(&text), ["live", "dev"], "{text}");
         }
     }

@@ -1,9 +1,12 @@
 //! Tests for hovering over a name in the code to see its value, without revealing secrets.
+//!
+//! A hover has a line per value, such as `"dev" in a`, where `a` is the stack. The fixtures use
+//! `hunter2` for every secret, and `x_y` as an arbitrary resource type.
 
 use gantrycd_support::fixture;
 use indoc::{formatdoc, indoc};
 
-/// The hover at the start of the first `at`, without the marks of inline code.
+/// Returns the hover at the start of the first occurrence of `at`, without backticks.
 #[track_caller]
 fn hover(text: &str, at: &str) -> String {
     assert!(text.contains(at), "{at}");
@@ -14,7 +17,8 @@ fn hover(text: &str, at: &str) -> String {
         .replace("  \n", "\n")
 }
 
-/// Checks that each hover has a text. An empty text expects no hover.
+/// Checks pairs of a snippet to hover over and a string that the hover must contain. An empty
+/// string expects no hover at all.
 #[track_caller]
 fn check(text: &str, expected: &[(&str, &str)]) {
     let hovers = expected
@@ -46,7 +50,7 @@ fn assert_hides_secret(text: &str) {
 }
 
 #[test]
-fn a_shared_module_has_a_line_for_each_value() {
+fn hover_in_a_shared_module_lists_each_distinct_value() {
     let mut text = String::from(indoc! {r#"
         #- m/main.tf
         variable "stage" {}
@@ -91,7 +95,7 @@ fn a_shared_module_has_a_line_for_each_value() {
 }
 
 #[test]
-fn instances_have_their_own_values() {
+fn hover_shows_the_value_for_each_instance() {
     let text = indoc! {r#"
         #- a/main.tf
         locals { size = 1 }
@@ -153,7 +157,7 @@ fn instances_have_their_own_values() {
 }
 
 #[test]
-fn no_position_shows_a_secret() {
+fn no_hover_reveals_a_secret() {
     let text = indoc! {r#"
         #- a/main.tf
         variable "marked" {
@@ -220,7 +224,7 @@ fn no_position_shows_a_secret() {
 }
 
 #[test]
-fn a_value_is_short_and_stays_text() {
+fn long_value_is_truncated_and_markdown_in_it_is_escaped() {
     let hover = |value: &str| {
         fixture::hover(&format!(
             "#- main.tf\nresource \"x_y\" \"a\" {{ $0a = {value} }}\n"
@@ -236,7 +240,7 @@ fn a_value_is_short_and_stays_text() {
 }
 
 #[test]
-fn long_values_show_their_differences() {
+fn long_values_are_abbreviated_to_the_parts_that_differ() {
     let text = indoc! {r#"
         #- a/main.tf
         resource "x_y" "a" {
@@ -261,7 +265,7 @@ fn long_values_show_their_differences() {
 }
 
 #[test]
-fn an_uncertain_value_has_its_reason() {
+fn hover_explains_why_a_value_is_unknown_or_uncertain() {
     let text = indoc! {r#"
         #- a/main.tf
         variable "unset" {}
@@ -296,7 +300,7 @@ fn an_uncertain_value_has_its_reason() {
 }
 
 #[test]
-fn terragrunt_has_a_value_in_each_unit() {
+fn hover_in_terragrunt_files_shows_the_value_for_each_unit() {
     let text = indoc! {r#"
         #- env.hcl
         locals { stage = "prod" }
@@ -340,7 +344,7 @@ fn terragrunt_has_a_value_in_each_unit() {
 }
 
 #[test]
-fn references_calls_and_outputs_name_their_objects() {
+fn hover_on_references_module_calls_and_outputs_names_the_objects_behind_them() {
     let text = indoc! {r#"
         #- m/main.tf
         resource "aws_iam_role" "ci" {}
@@ -385,6 +389,8 @@ fn references_calls_and_outputs_name_their_objects() {
     );
 }
 
+/// Stack `net` outputs its VPC's ID, which `web` reads through `terraform_remote_state` and `app`
+/// through a Terragrunt dependency.
 const NETWORK: &str = indoc! {r#"
     #- m/main.tf
     variable "create" { default = true }
@@ -438,7 +444,7 @@ const NETWORK: &str = indoc! {r#"
 "#};
 
 #[test]
-fn the_owner_and_the_readers_see_one_id() {
+fn id_from_state_is_shown_in_the_owning_stack_and_in_its_readers() {
     let id = "\"vpc-0123456789abcdef0\"";
     let recorded = format!("{id} in net; taken from the state");
     check(
@@ -467,7 +473,7 @@ fn the_owner_and_the_readers_see_one_id() {
 }
 
 #[test]
-fn a_secret_is_hidden_at_its_source() {
+fn value_that_flows_into_a_sensitive_variable_is_hidden_where_it_is_defined() {
     let text = indoc! {r#"
         #- inner/main.tf
         variable "hidden" { sensitive = true }
@@ -534,7 +540,7 @@ fn a_secret_is_hidden_at_its_source() {
 }
 
 #[test]
-fn an_argument_that_its_provider_calls_sensitive_is_hidden_with_its_sources() {
+fn argument_marked_sensitive_by_its_provider_is_hidden_along_with_its_sources() {
     let text = indoc! {r#"
         #- a/main.tf
         variable "word" {}

@@ -1,8 +1,11 @@
+//! Tests for hovering over a gantrycd tag on a resource type that can't carry it. `$0` marks the
+//! cursor.
+
 use gantrycd_support::fixture::hover;
 use indoc::indoc;
 
 #[test]
-fn says_why_the_tag_has_no_effect() {
+fn hover_explains_why_the_tag_has_no_effect() {
     let in_map = indoc! {r#"
         #- main.tf
         resource "aws_kms_alias" "a" {
@@ -30,7 +33,7 @@ fn says_why_the_tag_has_no_effect() {
 }
 
 #[test]
-fn not_if_the_tag_also_reaches_another_type() {
+fn tag_shared_with_a_taggable_resource_is_described_as_effective() {
     let text = indoc! {r#"
         #- main.tf
         locals {

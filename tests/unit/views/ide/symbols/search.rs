@@ -1,19 +1,22 @@
+//! Tests the optimized workspace symbol search by comparing it with a naive implementation.
+
 use gantrycd_analysis::Snapshot;
 use gantrycd_support::fixture::Fixture;
 use gantrycd_views::ide::MAX_SYMBOLS;
 use gantrycd_views::ide::SymbolMatch;
 use gantrycd_views::internals::{SearchHit, search};
 
-/// The workspace has more matches than the result may have.
+/// The workspace has more than [`MAX_SYMBOLS`] matches, so the search has to keep the best ones.
 #[test]
-fn the_search_finds_the_same_as_a_simple_scan() {
+fn search_returns_the_same_results_as_a_naive_scan() {
     let names = [
         "abc", "xabc", "x-abc", "abcabc", "ab", "zz-abc-1", "aabc", "q",
     ];
     let mut text = String::new();
     for stack in 0..12 {
         text += &format!("#- s{stack:02}/only.tfstate\n");
-        // the shortest come last
+        // Count down, so that the shortest names, which rank highest, come last. The arithmetic
+        // only serves to mix names, lengths and IDs.
         for row in (0..600).rev() {
             let name = names[(row * 7 + stack) % names.len()];
             let filler = "y".repeat((row / 10 * 13 + stack * 5) % 17);
@@ -24,7 +27,7 @@ fn the_search_finds_the_same_as_a_simple_scan() {
     }
     let fixture = Fixture::new(&text);
     let snapshot = fixture.snapshot();
-    // So that the limit of one stack applies to the next.
+    // With one thread, the cutoff from one stack's results is reliably applied to the next stack.
     let one_thread = rayon::ThreadPoolBuilder::new()
         .num_threads(1)
         .build()
@@ -46,6 +49,8 @@ fn the_search_finds_the_same_as_a_simple_scan() {
     }
 }
 
+/// Ranks every occurrence of `query` in each resource's address, ID and realm, and returns the best
+/// [`MAX_SYMBOLS`] resources.
 fn simple_scan(snapshot: &Snapshot, query: &str) -> Vec<SearchHit> {
     let mut all = Vec::new();
     for (stack, stack_data) in snapshot.stacks.plan_all().enumerate() {
