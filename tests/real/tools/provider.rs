@@ -1,5 +1,5 @@
 //! Tests gantrycd-ls against OpenTofu and Terraform with real providers, mostly the AWS provider
-//! with moto emulating AWS.
+//! with moto emulating AWS. This file holds the helpers that those tests share.
 
 #![cfg(unix)]
 
@@ -24,11 +24,12 @@ use gantrycd_support::example::Example;
 use gantrycd_support::tools;
 use serde_json::Value as Json;
 
-/// Runs the binary in a workspace, and returns its JSON output.
+/// Runs gantrycd-ls in a workspace, and returns its JSON output.
 fn run_binary(workspace: &Path, arguments: &[&str]) -> Json {
     serde_json::from_str(&tools::run(&mut binary(workspace, arguments))).unwrap()
 }
 
+/// Builds a gantrycd-ls command that prints JSON and doesn't use the cache.
 fn binary(workspace: &Path, arguments: &[&str]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
     command
@@ -39,7 +40,7 @@ fn binary(workspace: &Path, arguments: &[&str]) -> Command {
     command
 }
 
-/// The findings of `check` with these options.
+/// Runs `check` with the given options, and returns its findings.
 pub fn check(workspace: &Path, options: &[&str]) -> Vec<Json> {
     let report = run_binary(
         workspace,
@@ -48,17 +49,19 @@ pub fn check(workspace: &Path, options: &[&str]) -> Vec<Json> {
     items(&report["findings"]).to_vec()
 }
 
+/// Returns the elements of a JSON value that must be an array.
 #[track_caller]
 pub fn items(array: &Json) -> &[Json] {
     array.as_array().unwrap()
 }
 
+/// Returns the contents of a JSON value that must be a string.
 #[track_caller]
 pub fn text(string: &Json) -> &str {
     string.as_str().unwrap()
 }
 
-/// The rows of the table for AWS, by type.
+/// Returns the entries of the built-in table of AWS resource types, keyed by type.
 fn aws_types() -> BTreeMap<String, Json> {
     let mut table: Json =
         serde_json::from_str(include_str!("../../../src/identity/aws/types.json")).unwrap();
@@ -69,7 +72,8 @@ pub fn read_state(workspace: &Example, stack: &str) -> Json {
     serde_json::from_str(&workspace.read(&format!("{stack}/terraform.tfstate"))).unwrap()
 }
 
-/// The ARN of each managed AWS resource in a state, or else its id, by address.
+/// Maps the address of each managed AWS resource in a state to its ARN, or to its ID if it has no
+/// ARN.
 pub fn managed_objects(state: &Json) -> BTreeMap<String, String> {
     let mut objects = BTreeMap::new();
     for resource in items(&state["resources"]) {

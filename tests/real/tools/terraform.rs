@@ -32,21 +32,20 @@ use gantrycd_identity::{Address, IdentityRegistry, InstanceKey};
 use gantrycd_inputs::project::Workspace;
 use serde_json::{Value as Json, json};
 
-/// Analyses a workspace with one root module.
-fn analyse(workspace: &Path, root_module: &str) -> Snapshot {
-    // the lock file marks a root module
+/// Analyzes a workspace, after adding a lock file so that `root_module` is recognized as a stack.
+fn analyze(workspace: &Path, root_module: &str) -> Snapshot {
     fs::write(workspace.join(root_module).join(".terraform.lock.hcl"), "").unwrap();
     let registry = Arc::new(IdentityRegistry::built_in());
     analysis::analyze(&mut Workspace::open(workspace, registry))
 }
 
-/// Writes a state with these addresses.
+/// Writes a state file that contains a resource without attributes at each address.
 fn write_state<'a>(path: &Path, addresses: impl Iterator<Item = &'a str>) {
     let instances = addresses.map(|address| (address, json!({ "attributes": {} })));
     write_instances(path, "terraform.io/builtin/terraform", instances);
 }
 
-/// Writes a state with these instances of one provider, by address.
+/// Writes a state file from `(address, instance)` pairs that all belong to `provider`.
 fn write_instances<'a>(
     path: &Path,
     provider: &str,

@@ -1,4 +1,8 @@
-//! Tests that the ARN predicted for a new resource matches the one that the real provider records.
+//! Tests that the ARN predicted for a new resource matches the one that the real provider recorded
+//! when it applied `arn_forms.tf`.
+//!
+//! The resources named `partial` in that file have an ARN that can't be predicted in full, but that
+//! contains their name.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,8 +16,8 @@ use crate::tools::provider::{aws_types, run_binary};
 pub const RESOURCES: &str = include_str!("arn_forms.tf");
 pub const RECORDING: &str = "arns";
 
-/// moto cannot create these types, or gives them ARNs without their name. For an OpenSearch domain,
-/// the provider sleeps too long.
+/// The types whose ARN format has no recording. moto either can't create them or leaves their name
+/// out of the ARN, except for OpenSearch domains, for which the provider waits too long.
 const UNCONFIRMED: &[&str] = &[
     "aws_accessanalyzer_analyzer",
     "aws_apigatewayv2_domain_name",
@@ -44,10 +48,10 @@ const UNCONFIRMED: &[&str] = &[
     "aws_sfn_state_machine",
 ];
 
-/// ARNs by address.
+/// ARNs, keyed by resource address.
 type Arns = BTreeMap<String, String>;
 
-/// A stack with this configuration, and with these ARNs in its state.
+/// Builds a stack with the given configuration, whose state contains the given ARNs.
 fn stack_with_arns(configuration: &str, arns: &Arns) -> Example {
     let resources = arns.iter().map(|(address, arn)| {
         let attribute = if address.starts_with("aws_cloudwatch_dashboard.") {
@@ -66,13 +70,14 @@ fn stack_with_arns(configuration: &str, arns: &Arns) -> Example {
     workspace
 }
 
+/// Returns what `explain` predicts for a resource after the next apply.
 fn predict(workspace: &Example, address: &str) -> Json {
     run_binary(workspace.root(), &["explain", address])["resources"][0]["planned"].take()
 }
 
 #[test]
 #[ignore = "slow"]
-fn new_resources_get_the_recorded_arns() {
+fn predicted_arns_of_new_resources_match_the_real_provider() {
     let mut arns: Arns = terraform::read_recorded(RECORDING);
     arns.retain(|address, _| !address.ends_with(".partial"));
     let workspace = stack_with_arns(RESOURCES, &Arns::new());
@@ -89,9 +94,9 @@ fn new_resources_get_the_recorded_arns() {
 
 #[test]
 #[ignore = "slow"]
-fn only_a_new_name_differs_from_a_recorded_arn() {
+fn arn_is_predicted_to_change_only_if_the_name_changes() {
     let arns: Arns = terraform::read_recorded(RECORDING);
-    // The state lacks these subnets, and their new ids would replace a node group.
+    // The subnets aren't in the state, so their new IDs would force a node group's replacement.
     let resources = RESOURCES.replace("aws_subnet.base[*].id", r#"["subnet-1"]"#);
     let unedited = stack_with_arns(&resources, &arns);
     let edited = stack_with_arns(&resources.replace("Named", "Other"), &arns);
@@ -108,7 +113,7 @@ fn only_a_new_name_differs_from_a_recorded_arn() {
 }
 
 #[test]
-fn each_arn_form_is_recorded_or_listed_as_unconfirmed() {
+fn each_arn_format_is_recorded_or_listed_as_unconfirmed() {
     let arns: Arns = terraform::read_recorded(RECORDING);
     let recorded: BTreeSet<_> = arns
         .keys()

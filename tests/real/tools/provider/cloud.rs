@@ -13,7 +13,7 @@ use serde_json::Value as Json;
 const PROVIDER: &str = "terraform-provider-aws";
 const PROVIDER_SOURCE: &str = "registry.terraform.io/hashicorp/aws";
 
-/// The provider sleeps after many requests, so all resources must sleep at the same time.
+/// The provider sleeps after many of its requests. High parallelism lets those waits overlap.
 const PARALLELISM: &str = "-parallelism=128";
 
 /// Fails unless the provider and moto are installed.
@@ -22,12 +22,15 @@ pub fn require() {
     programs::require(&[PROVIDER, "moto"]);
 }
 
-/// Runs one command at a time: all commands share a provider process, whose start takes seconds.
+/// A running moto server and AWS provider.
+///
+/// The provider takes seconds to start, so all commands share one process and must run one at a
+/// time.
 pub struct Cloud {
     tool: Tool,
     provider: Server,
     moto: Server,
-    /// Further variables for each command of the tool.
+    /// Additional environment variables for each Terraform or OpenTofu command.
     pub environment: Vec<(&'static str, String)>,
 }
 
@@ -36,7 +39,8 @@ impl Cloud {
         Self::start_with_moto(tool, "moto_server", &[])
     }
 
-    /// Starts moto with a program of its Python environment, which takes the options of `moto_server`.
+    /// Like [`Self::start`], but launches moto through `program`, which must be in moto's Python
+    /// environment and accept the options of `moto_server`.
     pub fn start_with_moto(tool: Tool, program: &str, arguments: &[&str]) -> Self {
         require();
         tool.require();
@@ -49,11 +53,12 @@ impl Cloud {
         }
     }
 
-    /// The URL of moto.
+    /// Returns moto's URL.
     pub fn address(&self) -> &str {
         &self.moto.address
     }
 
+    /// Builds a Terraform or OpenTofu command that uses the running provider and moto.
     pub fn command(&self, stack: &Path, arguments: &[&str]) -> Command {
         let address = match self.tool {
             Tool::Terraform => self.provider.address.clone(),
@@ -84,7 +89,7 @@ impl Cloud {
         tools::run(&mut self.command(stack, arguments))
     }
 
-    /// Runs a `plan` or an `apply` that may fail, and returns the events of its log.
+    /// Runs a `plan` or `apply` that is allowed to fail, and returns its JSON log events.
     pub fn attempt(&self, stack: &Path, command: &str, options: &[&str]) -> Vec<Json> {
         run_with_events(self.command(stack, &[command, "-json"]).args(options))
     }
@@ -95,7 +100,7 @@ impl Cloud {
         self.run(stack, &["apply", "-auto-approve"]);
     }
 
-    /// Saves a plan in the file `plan.bin`, also an errored one, and returns it as JSON.
+    /// Saves a plan to `plan.bin`, even if it has errors, and returns it as JSON.
     pub fn plan(&self, stack: &Path, options: &[&str]) -> Json {
         for error in errors(&self.save_plan(stack, options)) {
             println!("{:?}: {} {}", self.tool, error["summary"], error["detail"]);
@@ -103,19 +108,19 @@ impl Cloud {
         self.show_plan(stack)
     }
 
-    /// Saves a plan in the file `plan.bin`, and returns the events of its log.
+    /// Saves a plan to `plan.bin`, and returns the command's JSON log events.
     pub fn save_plan(&self, stack: &Path, options: &[&str]) -> Vec<Json> {
         _ = fs::remove_file(stack.join("plan.bin"));
         self.attempt(stack, "plan", &[&["-out=plan.bin"], options].concat())
     }
 
-    /// The saved plan as JSON.
+    /// Returns the saved plan as JSON.
     pub fn show_plan(&self, stack: &Path) -> Json {
         serde_json::from_str(&self.run(stack, &["show", "-json", "plan.bin"])).unwrap()
     }
 }
 
-/// Runs a command with `-json` that may fail, and returns the events of its log.
+/// Runs a `-json` command that is allowed to fail, and returns its log events.
 pub fn run_with_events(command: &mut Command) -> Vec<Json> {
     let output = command.output().unwrap();
     let events = serde_json::Deserializer::from_slice(&output.stdout).into_iter();
@@ -128,7 +133,7 @@ pub fn run_with_events(command: &mut Command) -> Vec<Json> {
     events
 }
 
-/// The diagnostics of a log that are errors.
+/// Returns the error diagnostics among the log events.
 pub fn errors(events: &[Json]) -> impl Iterator<Item = &Json> {
     let diagnostics = events.iter().map(|event| &event["diagnostic"]);
     diagnostics.filter(|diagnostic| diagnostic["severity"] == "error")
@@ -146,7 +151,8 @@ fn start_provider(moto: &str) -> Server {
     command.env_clear().arg("-debug").envs([
         ("AWS_REGION", "eu-west-1"),
         ("AWS_ENDPOINT_URL", moto),
-        // Some services put a prefix before the host. No request may leave this machine.
+        // Some services add a prefix to the endpoint's host name. Using moto as the proxy keeps
+        // those requests on this machine too.
         ("HTTP_PROXY", moto),
         ("HTTPS_PROXY", moto),
         // `-debug` would log megabytes for each command.

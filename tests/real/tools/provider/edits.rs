@@ -23,11 +23,12 @@ use self::edit::{Edit, Effects};
 use self::recording::{Cases, recording_name};
 use crate::tools::provider::{check, text};
 
-/// The stacks share objects of at least this many types.
+/// The minimum number of resource types that the two stacks must share.
 const SHARED_TYPES: usize = 40;
 
-/// The cases in which the prediction misses an effect. `docs/contributing/trials.md` counts them.
-const SILENT: &[&str] = &[
+/// The cases in which `check` is known to miss an effect unless it is given the plan.
+/// `docs/contributing/trials.md` reports how many there are.
+const MISSED_WITHOUT_PLAN: &[&str] = &[
     "deleted-key-in-default",
     "destroy-option",
     "replace-option",
@@ -37,16 +38,18 @@ const SILENT: &[&str] = &[
 
 #[test]
 #[ignore = "slow"]
-fn findings_equal_the_effects_of_terraform() {
+fn findings_match_the_effects_of_real_terraform_applies() {
     compare_cases(Tool::Terraform);
 }
 
 #[test]
 #[ignore = "slow"]
-fn findings_equal_the_effects_of_opentofu() {
+fn findings_match_the_effects_of_real_opentofu_applies() {
     compare_cases(Tool::OpenTofu);
 }
 
+/// Replays each round (a group of edits that were applied together) and each edit that was also
+/// planned on its own, and fails if the findings disagree with the recorded effects.
 fn compare_cases(tool: Tool) {
     let cases: Cases = packed::read_recording(&recording_name(tool));
     let real_effects = |name: &str| cases[name].effects.as_ref().unwrap();
@@ -55,8 +58,11 @@ fn compare_cases(tool: Tool) {
         let workspace = restore_workspace(tool, &cases, name, edits);
         let verdict = verdict::compare(name, workspace.root(), real);
         mistakes.extend(verdict.mistakes.iter().map(|it| format!("{name}: {it}")));
-        if verdict.is_silent != SILENT.contains(&name) {
-            mistakes.push(format!("{name}: is_silent is {}", verdict.is_silent));
+        if verdict.misses_without_plan != MISSED_WITHOUT_PLAN.contains(&name) {
+            mistakes.push(format!(
+                "{name}: misses_without_plan is {}",
+                verdict.misses_without_plan
+            ));
         }
         if name == rounds::REFUSED {
             assert!(count_shared_types(&workspace) >= SHARED_TYPES);
@@ -81,7 +87,8 @@ fn compare_cases(tool: Tool) {
     assert!(mistakes.is_empty(), "{}", mistakes.join("\n"));
 }
 
-/// The workspace of a case as it was before the apply, with the plan of `b` in `plan.json`.
+/// Rebuilds a case's workspace as it was just before the apply, with the plan for `b` in
+/// `plan.json`.
 fn restore_workspace(tool: Tool, cases: &Cases, name: &str, edits: &[Edit]) -> Example {
     let workspace = stacks::write(tool);
     let base = law_cases::read_files(&workspace);
@@ -104,7 +111,7 @@ fn restore_workspace(tool: Tool, cases: &Cases, name: &str, edits: &[Edit]) -> E
     workspace
 }
 
-/// The number of types for which the binary finds a duplicate.
+/// Counts the resource types for which `check` reports a duplicate.
 fn count_shared_types(workspace: &Example) -> usize {
     let duplicates = check(workspace.root(), &["--only=duplicate-identity"]);
     let types = duplicates.iter().filter_map(|finding| {

@@ -16,8 +16,8 @@ use crate::tools::provider::{arn_or_id, aws_types, check, items, read_state, tex
 
 const SHARED_OBJECTS: &str = include_str!("shared_objects.tf");
 
-/// The stacks `a` and `b`, which are applied and manage the same objects.
-fn apply_twice(aws: &Cloud, tool: Tool, files: &str) -> Example {
+/// Creates stacks `a` and `b` from the same files, both applied and managing the same objects.
+fn stacks_sharing_objects(aws: &Cloud, tool: Tool, files: &str) -> Example {
     let workspace = Example::empty();
     let (file, version) = tool.version_file();
     workspace.write(&file, version);
@@ -25,7 +25,7 @@ fn apply_twice(aws: &Cloud, tool: Tool, files: &str) -> Example {
         terraform::write_files(&workspace.path(stack), files);
     }
     aws.apply(&workspace.path("a"));
-    // As if `b` had imported each object: AWS chooses the ids of many of them.
+    // AWS generates many of the IDs, so copy the state as if `b` had imported every object.
     let mut state = read_state(&workspace, "a");
     state["lineage"] = "b".into();
     workspace.write("b/terraform.tfstate", state.to_string());
@@ -33,13 +33,15 @@ fn apply_twice(aws: &Cloud, tool: Tool, files: &str) -> Example {
     workspace
 }
 
-/// Applies the fixes with this title one after the other, and returns their number.
+/// Calls [`apply_fix`] until no matching fix is left, and returns how many were applied.
 fn apply_fixes(workspace: &Example, title: &str) -> usize {
     std::iter::from_fn(|| apply_fix(workspace, title))
         .take(100)
         .count()
 }
 
+/// Applies the first fix in stack `b` whose title starts with `title`, or returns `None` if there
+/// isn't one.
 fn apply_fix(workspace: &Example, title: &str) -> Option<()> {
     let findings = check(workspace.root(), &[]);
     let fix = findings
@@ -51,6 +53,7 @@ fn apply_fix(workspace: &Example, title: &str) -> Option<()> {
     Some(())
 }
 
+/// Writes the text edits of a fix from the JSON report to the workspace.
 pub fn apply_edits(workspace: &Example, fix: &Json) {
     let mut edits = items(&fix["edits"]).to_vec();
     edits.sort_by_key(edited_range);
@@ -68,14 +71,15 @@ pub fn apply_edits(workspace: &Example, fix: &Json) {
     }
 }
 
-/// Line and column of both ends. The files are ASCII, so a column counts bytes.
+/// Returns the `[line, column]` of an edit's start and end. The files are ASCII, so columns are
+/// byte offsets.
 fn edited_range(edit: &Json) -> [[usize; 2]; 2] {
     ["start", "end"].map(|end| {
         ["line", "character"].map(|part| edit["range"][end][part].as_u64().unwrap() as usize)
     })
 }
 
-/// The addresses in a plan, by their actions.
+/// Groups a plan's resource addresses by their actions, written as JSON such as `["delete"]`.
 pub fn actions(plan: &Json) -> BTreeMap<String, BTreeSet<&str>> {
     assert_eq!(plan["errored"], false);
     let mut actions: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
@@ -90,12 +94,13 @@ pub fn actions(plan: &Json) -> BTreeMap<String, BTreeSet<&str>> {
 
 #[test]
 #[ignore = "needs Terraform, the AWS provider and moto"]
-fn each_type_is_forgotten_and_read_as_data() {
-    // The types belong to the provider, so one tool is enough. The other tests of fixes use both.
+fn data_source_fix_forgets_and_then_reads_the_same_object_for_every_type() {
+    // Resource types behave the same in Terraform and OpenTofu, so one of them is enough.
     let tool = Tool::Terraform;
     let mut table = aws_types();
     table.retain(|_, row| row["data_source"].is_object());
-    // Terraform validates that the data source has each attribute of the table.
+    // Refer to every attribute that our table lists, so that Terraform verifies that the data
+    // source has it.
     let mut files = format!("#- main.tf\n{SHARED_OBJECTS}#- references.tf\n");
     for (name, row) in &table {
         let instance = match &**name {
@@ -118,7 +123,7 @@ fn each_type_is_forgotten_and_read_as_data() {
         ", references.join(", ")};
     }
     let aws = Cloud::start(tool);
-    let workspace = apply_twice(&aws, tool, &files);
+    let workspace = stacks_sharing_objects(&aws, tool, &files);
 
     assert_eq!(
         apply_fixes(
@@ -158,7 +163,7 @@ fn each_type_is_forgotten_and_read_as_data() {
 
 #[test]
 #[ignore = "needs OpenTofu, Terraform, the AWS provider and moto"]
-fn destroyed_objects_are_forgotten_or_moved_instead() {
+fn keep_object_fixes_turn_planned_destroys_into_forgets_or_moves() {
     with_each_tool(keep_destroyed_objects);
 }
 
@@ -201,7 +206,7 @@ fn keep_destroyed_objects(tool: Tool) {
         #- m/main.tf
     "#};
     let aws = Cloud::start(tool);
-    let workspace = apply_twice(&aws, tool, before);
+    let workspace = stacks_sharing_objects(&aws, tool, before);
     terraform::write_files(&workspace.path("b"), after);
     let count_actions = || -> Vec<_> {
         let plan = aws.plan(&workspace.path("b"), &[]);
@@ -210,7 +215,8 @@ fn keep_destroyed_objects(tool: Tool) {
             .map(|(action, it)| format!("{} {action}", it.len()))
             .collect()
     };
-    // For OpenTofu, a `removed` block without `destroy` forgets.
+    // OpenTofu forgets an object whose `removed` block doesn't set `destroy`, while Terraform
+    // destroys it.
     let destroyed = if tool == Tool::OpenTofu { 8 } else { 9 };
     assert_eq!(count_actions()[1], format!(r#"{destroyed} ["delete"]"#));
     assert!(
@@ -221,6 +227,8 @@ fn keep_destroyed_objects(tool: Tool) {
         )
         .is_some()
     );
+    // The fix above kept two objects: the bucket and its public access block.
     assert_eq!(apply_fixes(&workspace, "Keep the object"), destroyed - 2);
+    // The log group is moved to its new name, and everything else is forgotten.
     assert_eq!(count_actions(), [r#"8 ["forget"]"#, r#"1 ["no-op"]"#]);
 }

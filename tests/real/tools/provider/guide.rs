@@ -30,25 +30,25 @@ use crate::tools::provider::{check, items, text};
 
 #[test]
 #[ignore = "needs OpenTofu, the AWS provider and moto"]
-fn end_a_duplicate() {
+fn steps_to_resolve_a_duplicate_work_as_written() {
     follow(&read_page("end-a-duplicate"), 1);
 }
 
 #[test]
 #[ignore = "needs OpenTofu, the AWS provider and moto"]
-fn resolve_a_duplicate_of_one_instance() {
+fn steps_to_resolve_a_duplicate_of_one_instance_keep_the_object() {
     assert_owner_is_unharmed("One instance of a block", "live/orders");
 }
 
 #[test]
 #[ignore = "needs OpenTofu, the AWS provider and moto"]
-fn resolve_a_duplicate_inside_a_shared_module() {
+fn steps_to_resolve_a_duplicate_in_a_shared_module_keep_the_object() {
     assert_owner_is_unharmed("Inside a shared module", "live/api");
 }
 
 #[test]
 #[ignore = "needs OpenTofu, the AWS provider and moto"]
-fn resolve_a_duplicate_between_workspaces() {
+fn steps_to_resolve_a_duplicate_between_workspaces_work_as_written() {
     let page = read_page("special-duplicates");
     let section = page.split_once("## Between workspaces").unwrap().1;
     follow_in_workspaces(section, 1, &["dev", "prod"]);
@@ -56,32 +56,32 @@ fn resolve_a_duplicate_between_workspaces() {
 
 #[test]
 #[ignore = "needs OpenTofu, the AWS provider and moto"]
-fn keep_emulators_apart() {
+fn steps_to_keep_emulators_apart_work_as_written() {
     follow(&read_page("keep-emulators-apart"), 2);
 }
 
 #[test]
 #[ignore = "needs OpenTofu, the AWS provider and moto"]
-fn move_a_resource() {
+fn steps_to_move_a_resource_work_as_written() {
     follow(&read_page("move-a-resource"), 1);
 }
 
 #[test]
 #[ignore = "needs OpenTofu, the AWS provider and moto"]
-fn replace_a_shared_object() {
+fn steps_to_replace_a_shared_object_work_as_written() {
     follow(&read_page("replace-a-shared-object"), 1);
 }
 
 #[test]
 #[ignore = "needs OpenTofu, the AWS provider and moto"]
-fn retire_an_output() {
+fn steps_to_retire_an_output_work_as_written() {
     follow(&read_page("retire-an-output"), 1);
 }
 
-/// `packaging::recipes` runs the workflow of this page.
+/// The CI workflow in the first half of the page is tested by `packaging::recipes`.
 #[test]
 #[ignore = "needs OpenTofu, the AWS provider and moto"]
-fn mend_a_pull_request() {
+fn steps_to_fix_a_failing_pull_request_work_as_written() {
     let page = read_page("protect-pull-requests");
     follow(page.split_once("## When the check fails").unwrap().1, 1);
 }
@@ -102,6 +102,7 @@ fn read_page(name: &str) -> String {
     fs::read_to_string(path).unwrap()
 }
 
+/// Follows a page against `cloud_count` emulated AWS accounts.
 fn follow(page: &str, cloud_count: usize) {
     follow_in_workspaces(page, cloud_count, &[]);
 }
@@ -143,7 +144,7 @@ fn follow_in_workspaces(page: &str, cloud_count: usize, workspaces: &[&str]) {
     }
 }
 
-/// The comment in the first line, and the other lines.
+/// Splits a code block into the path in its leading comment and the remaining lines.
 fn split_header<'a>(block: &CodeBlock<'a>) -> (&'a str, &'a str) {
     let (header, rest) = block.code.split_once('\n').unwrap();
     (header.strip_prefix("# ").unwrap(), rest)
@@ -151,9 +152,9 @@ fn split_header<'a>(block: &CodeBlock<'a>) -> (&'a str, &'a str) {
 
 struct GuideRepository {
     files: Example,
-    /// In the order of the page, which shows an owner before its readers.
+    /// The stacks in page order, which puts each one before the stacks that depend on it.
     stacks: Vec<String>,
-    /// One for all stacks, or one for each.
+    /// Either one emulated account that all stacks share, or one per stack.
     clouds: Vec<Cloud>,
 }
 
@@ -203,6 +204,7 @@ impl GuideRepository {
         }
     }
 
+    /// Applies a `diff` block, using the quick fix that its introduction names, if any.
     fn edit(&self, block: &CodeBlock) {
         static FIX: LazyLock<Regex> =
             LazyLock::new(|| Regex::new(r"quick fix \*\*(.+?)\*\*").unwrap());
@@ -224,12 +226,14 @@ impl GuideRepository {
         assert_eq!(self.files.read(path), edited);
     }
 
+    /// Runs one line of an `sh` block. The output must contain both `expected` and the line's
+    /// trailing comment.
     fn run(&self, line: &str, expected: &str) {
         let (command, comment) = line.split_once(" # ").unwrap_or((line, ""));
         let words = Vec::from_iter(command.split_whitespace().map(|it| it.trim_matches('\'')));
         let output = self.command(words[0], &words[1..]).output().unwrap();
         let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-        println!("$ {line}\n{printed}"); // printed only if the test fails
+        println!("$ {line}\n{printed}"); // Only shown if the test fails.
         assert!(printed.contains(comment), "{comment}");
         assert!(printed.contains(expected), "{expected}");
         let must_fail = expected.starts_with("error[") || expected.starts_with("warning[");

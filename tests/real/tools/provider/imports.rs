@@ -10,7 +10,8 @@ use std::collections::BTreeSet;
 
 use crate::tools::provider::aws_types;
 
-/// The types with a template that claim a real import, or the AWS types that do not.
+/// With `is_run`, returns the types whose import ID template is marked as confirmed by a real
+/// import (`"evidence": "run"`). Otherwise, returns the AWS types whose template isn't.
 pub fn types_with_evidence(is_run: bool) -> BTreeSet<String> {
     let mut rows = aws_types();
     if is_run {
@@ -23,7 +24,7 @@ pub fn types_with_evidence(is_run: bool) -> BTreeSet<String> {
     rows.into_keys().collect()
 }
 
-/// The lines of a list, without its comments.
+/// Returns the lines of a list file, skipping blank lines and comments.
 fn parse_list(list: &str) -> BTreeSet<String> {
     let lines = list.lines();
     let entries = lines.filter(|line| !line.is_empty() && !line.starts_with('#'));

@@ -27,7 +27,8 @@ use super::cloud;
 
 pub const RECORDING: &str = "generated_changes";
 
-/// The single seeds have rare kinds of changes, or have had a wrong answer.
+/// The seeds in the committed recording. Those listed individually either generate a rare kind of
+/// change or once exposed a bug.
 const REPLAYED_SEEDS: &str = "outputs-0..110 units-0..40 objects-0..60 \
     objects-102 objects-168 objects-200 objects-241 objects-261 objects-277 objects-285 \
     objects-293 objects-20009 objects-20010 objects-20036 \
@@ -36,7 +37,7 @@ const REPLAYED_SEEDS: &str = "outputs-0..110 units-0..40 objects-0..60 \
     arguments-81 arguments-96 arguments-110 arguments-153 arguments-158 arguments-171 \
     arguments-176 arguments-183";
 
-/// Both tools, Terragrunt and the provider record these again in the full test run.
+/// The seeds that the full test run records again with the real tools, to verify the recording.
 const LIVE_SEEDS: &str = "objects-0 outputs-0..12 units-0";
 
 pub fn require_programs() {
@@ -44,7 +45,7 @@ pub fn require_programs() {
     cloud::require();
 }
 
-/// The names in a text such as `outputs-0..100 units-7`.
+/// Expands a list such as `outputs-0..100 units-7` into individual seed names.
 pub fn parse_seeds(seeds: &str) -> Vec<String> {
     let mut names = Vec::new();
     for word in seeds.split_whitespace() {
@@ -68,6 +69,7 @@ pub fn case_directory() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/real/tools/provider/judge/cases")
 }
 
+/// Returns the cases generated from [`REPLAYED_SEEDS`], followed by those in `judge/cases`.
 pub fn replayed_cases() -> Vec<Case> {
     let entries = fs::read_dir(case_directory()).unwrap();
     let paths: BTreeSet<PathBuf> = entries.map(|entry| entry.unwrap().path()).collect();
@@ -78,7 +80,8 @@ pub fn replayed_cases() -> Vec<Case> {
     generate(REPLAYED_SEEDS).into_iter().chain(files).collect()
 }
 
-/// Prints the figures and the wrong answers. Returns a line `CASE: LAW…` for each wrong case.
+/// Prints the totals and the wrong results. Returns one `CASE: INVARIANT…` line for each case that
+/// violates an invariant.
 pub fn report(recordings: &[Recording], judgements: &[Judgement]) -> String {
     let mut figures: BTreeMap<&str, BTreeMap<Verdict, usize>> = BTreeMap::new();
     let mut wrong = String::new();
@@ -105,7 +108,7 @@ pub fn report(recordings: &[Recording], judgements: &[Judgement]) -> String {
         }
     }
     println!(
-        "{figures:?}\n{} of {} cases break a law",
+        "{figures:?}\n{} of {} cases violate an invariant",
         wrong.lines().count(),
         recordings.len()
     );
@@ -114,7 +117,7 @@ pub fn report(recordings: &[Recording], judgements: &[Judgement]) -> String {
 
 #[test]
 #[ignore = "slow"]
-fn recorded_changes_get_right_answers() {
+fn findings_match_what_broke_in_the_recorded_changes() {
     let recordings: Vec<Recording> = packed::read_recording(RECORDING);
     let cases = recordings.iter().map(|recording| &recording.case);
     assert!(
@@ -126,7 +129,7 @@ fn recorded_changes_get_right_answers() {
 
 #[test]
 #[ignore = "needs OpenTofu, Terraform, Terragrunt, the AWS provider and moto"]
-fn the_real_tools_confirm_recorded_harms() {
+fn real_tools_break_the_same_stacks_as_in_the_recording() {
     require_programs();
     let recordings: Vec<Recording> = packed::read_recording(RECORDING);
     for live in record(&generate(LIVE_SEEDS)) {
@@ -139,7 +142,7 @@ fn the_real_tools_confirm_recorded_harms() {
 }
 
 #[test]
-fn a_case_file_keeps_the_whole_case() {
+fn case_round_trips_through_its_file_format() {
     for case in generate(LIVE_SEEDS) {
         assert!(Case::parse(&case.name, &case.to_string()) == case, "{case}");
     }

@@ -19,7 +19,8 @@ use crate::tools::provider::{check, items, managed_objects, read_state, text};
 const STACKS: [&str; 3] = ["legacy", "platform", "app"];
 pub const FEW_TYPES: &str = include_str!("moves/few_types.tf");
 
-/// Stands for the application, so it is outside of the workspace.
+/// Application data in the table and the bucket, which would be lost if they were recreated. It is
+/// applied from outside the workspace.
 const CONTENTS: &str = indoc! {r#"
     provider "aws" {
       s3_use_path_style = true
@@ -38,12 +39,13 @@ const CONTENTS: &str = indoc! {r#"
 
 #[test]
 #[ignore = "needs OpenTofu, the AWS provider and moto"]
-fn a_small_stack_is_split_without_a_loss() {
+fn splitting_a_stack_keeps_its_objects_and_their_data() {
     let tool = Tool::OpenTofu;
     assert_eq!(split_stack(&Cloud::start(tool), tool, FEW_TYPES).len(), 3);
 }
 
-/// Returns the imported types.
+/// Applies `blocks` as `legacy/moving.tf`, moves that file to `platform`, runs `finish-move`, and
+/// applies the stacks in the recommended order. Returns the resource types that were imported.
 pub fn split_stack(aws: &Cloud, tool: Tool, blocks: &str) -> BTreeSet<String> {
     let repository = apply_stacks(aws, tool, blocks);
     let contents = Example::empty();
@@ -59,7 +61,7 @@ pub fn split_stack(aws: &Cloud, tool: Tool, blocks: &str) -> BTreeSet<String> {
     assert_eq!(stacks, ["legacy", "platform"]);
     run(&repository, "check legacy --only=unfinished-move", 1);
     run(&repository, "finish-move --write", 0);
-    mend_references(&repository);
+    update_references(&repository);
     run(&repository, "check", 0);
 
     let order = run(&repository, "affected --since=HEAD --order", 0);
@@ -72,7 +74,7 @@ pub fn split_stack(aws: &Cloud, tool: Tool, blocks: &str) -> BTreeSet<String> {
     assert_eq!(list_objects(&repository), before);
     assert_eq!(managed_objects(&read_state(&repository, "legacy")).len(), 1);
     run(&repository, "check --fail-on=information", 0);
-    // This plan would create a lost item or file again.
+    // If the table item or the file had been lost, this plan would recreate it.
     aws.run(contents.root(), &["plan", "-detailed-exitcode"]);
     imported
 }
@@ -90,7 +92,9 @@ fn apply_stacks(aws: &Cloud, tool: Tool, blocks: &str) -> Repository {
     repository
 }
 
-fn mend_references(workspace: &Example) {
+/// Makes the edits that are left to the user: `app` reads the state of `platform` instead, and
+/// `legacy` looks the table up with a data source.
+fn update_references(workspace: &Example) {
     for (stack, old, new) in [
         ("app", "../legacy/", "../platform/"),
         (
@@ -106,7 +110,8 @@ fn mend_references(workspace: &Example) {
     Step::Append { text }.write(workspace, "legacy");
 }
 
-/// Returns the imported types.
+/// Plans, checks and applies a stack, which must not create or delete anything. Returns the
+/// resource types that it imports.
 fn check_and_apply(aws: &Cloud, workspace: &Example, stack: &str) -> BTreeSet<String> {
     let directory = workspace.path(stack);
     let plan = aws.plan(&directory, &[]);
@@ -134,16 +139,16 @@ fn check_and_apply(aws: &Cloud, workspace: &Example, stack: &str) -> BTreeSet<St
     imported
 }
 
-/// The ids in all states, by address.
+/// Returns the ARN or ID of every object in any of the states, keyed by address.
 fn list_objects(workspace: &Example) -> BTreeMap<String, String> {
     let states = STACKS.map(|stack| read_state(workspace, stack));
     let mut objects = BTreeMap::from_iter(states.iter().flat_map(managed_objects));
-    // The provider makes up the id of an attachment, so an import can give it another one.
+    // The provider generates an attachment's ID itself, so an import may change it.
     objects.retain(|address, _| !address.contains("_policy_attachment."));
     objects
 }
 
-/// Runs the binary, and returns its output.
+/// Runs gantrycd-ls, asserts its exit code, and returns its standard output.
 #[track_caller]
 fn run(workspace: &Example, arguments: &str, exit_code: i32) -> String {
     let mut command = test_editor::server();

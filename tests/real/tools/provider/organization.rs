@@ -25,7 +25,7 @@ use self::recording::{Case, Recording};
 
 pub const RECORDING_NAME: &str = "organization";
 
-// The files in `edits`.
+// The names of the files in `organization/edits`.
 pub const HARMFUL_INPUTS: &str = "harmful_inputs";
 pub const HARMFUL_OTHERS: &str = "harmful_others";
 pub const LEGITIMATE: &str = "legitimate";
@@ -36,7 +36,7 @@ pub static RECORDING: LazyLock<Recording> =
 
 #[test]
 #[ignore = "slow"]
-fn harmful_edits_are_found_and_legitimate_ones_pass() {
+fn harmful_edits_are_reported_and_legitimate_ones_pass() {
     let unedited = restore_unedited();
     assert_eq!(unedited.check("", [], &[]), BTreeSet::new());
     let files = [HARMFUL_INPUTS, HARMFUL_OTHERS, LEGITIMATE];
@@ -49,7 +49,7 @@ fn harmful_edits_are_found_and_legitimate_ones_pass() {
 
 #[test]
 #[ignore = "slow"]
-fn real_applies_succeed_in_the_printed_order() {
+fn recommended_apply_order_matches_the_order_that_really_succeeds() {
     let mut checker = restore_unedited();
     let edits = edit::read(HISTORY, &RECORDING.states);
     let judge = |edit| judge_applied_edit(edit, &mut checker);
@@ -57,14 +57,14 @@ fn real_applies_succeed_in_the_printed_order() {
     assert!(mistakes.is_empty(), "{}", mistakes.join("\n"));
 }
 
-/// The organization with its recorded states. Its modules are not installed.
+/// Rebuilds the organization with its recorded states, without installing its modules.
 pub fn restore_unedited() -> Checker {
     let mut checker = Checker::new(workspace::write(&RECORDING.states));
     checker.import_states(&RECORDING.states);
     checker
 }
 
-/// Edits the files, and returns the results of the real programs for them.
+/// Makes an edit in the workspace, and returns what the real tools recorded for it.
 fn restore_case(edit: &Edit, checker: &Checker) -> &'static Case {
     let (name, input) = (&edit.name, edit.write(&checker.workspace));
     let case = RECORDING.cases.get(name).filter(|case| case.input == input);
@@ -73,6 +73,7 @@ fn restore_case(edit: &Edit, checker: &Checker) -> &'static Case {
     })
 }
 
+/// Exports a case so that the invariants in `tests/laws` can run on it too.
 fn export_case(name: &str, base: &str, checker: &Checker, case: &Case) {
     let plans = case
         .plans
@@ -86,7 +87,8 @@ fn export_case(name: &str, base: &str, checker: &Checker, case: &Case) {
     );
 }
 
-/// The mistakes of the binary, and of the edit's label.
+/// Checks an edit with its recorded plans. Returns a message for each wrong result, and for a
+/// "harmful" label that the recording doesn't confirm.
 fn judge_planned_edit(edit: &Edit, checker: &Checker) -> Vec<String> {
     let base = law_cases::read_files(&checker.workspace);
     let (name, case) = (&edit.name, restore_case(edit, checker));
@@ -106,6 +108,8 @@ fn judge_planned_edit(edit: &Edit, checker: &Checker) -> Vec<String> {
     mistakes
 }
 
+/// Replays the applies of a legitimate edit, and returns a message for each false positive or wrong
+/// piece of advice about the apply order.
 fn judge_applied_edit(edit: &Edit, checker: &mut Checker) -> Vec<String> {
     let base = law_cases::read_files(&checker.workspace);
     let (name, case) = (&edit.name, restore_case(edit, checker));
@@ -124,7 +128,8 @@ fn judge_applied_edit(edit: &Edit, checker: &mut Checker) -> Vec<String> {
         if order != edit.order {
             mistakes.push(format!("{name}: the order is {order:?}"));
         }
-        // A reader that must wait has no plan yet, so only an owner can be applied too early.
+        // A downstream stack that has to wait can't be planned yet, so only an upstream stack can
+        // be applied too early.
         if let Some(plan) = case.plans.get(last) {
             let findings = checker.check_before_apply(last, plan);
             let must_wait = |it: &String| it.starts_with("error") && it.ends_with(first);
@@ -141,7 +146,8 @@ fn judge_applied_edit(edit: &Edit, checker: &mut Checker) -> Vec<String> {
     mistakes
 }
 
-/// The errors and warnings among the findings for a legitimate edit.
+/// Describes the errors and warnings in `findings`, which are false positives for a legitimate
+/// edit.
 pub fn false_findings(name: &str, findings: BTreeSet<String>) -> impl Iterator<Item = String> {
     let findings = findings.into_iter();
     findings

@@ -16,23 +16,27 @@ use super::text;
 
 pub const PROVIDERS: [&str; 2] = ["azurerm", "google"];
 
+/// How the predicted action for a resource compares with the real plan.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 enum Verdict {
+    /// Both the plan and the prediction replace the resource.
     Found,
     /// The plan replaces the resource, and its predicted action is `unknown`.
     Doubted,
+    /// The plan replaces the resource, but another action is predicted.
     Missed,
     /// Neither the plan nor the prediction replaces the resource.
     Kept,
     /// The plan keeps the resource, and its predicted action is `unknown`.
     KeptButDoubted,
+    /// The plan keeps the resource, but a replacement is predicted.
     False,
 }
 
 impl Verdict {
     fn new(is_replaced: bool, prediction: &Prediction) -> Self {
         let action = match text(&prediction.planned["action"]) {
-            // The provider's `deletion_policy` keeps the old object of a replacement.
+            // This is still a replacement, although `deletion_policy` keeps the old object.
             "forget" if prediction.planned["why"] == "replaced" => "replace",
             action => action,
         };
@@ -49,17 +53,18 @@ impl Verdict {
 
 #[test]
 #[ignore = "slow"]
-fn replacements_of_azure_are_predicted() {
+fn azure_replacements_are_predicted_without_false_positives() {
     assert_predictions("azurerm");
 }
 
 #[test]
-fn replacements_of_google_are_predicted() {
+fn google_cloud_replacements_are_predicted_without_false_positives() {
     assert_predictions("google");
 }
 
+/// Checks the test data itself, which needs plenty of edits of both kinds to be meaningful.
 #[test]
-fn only_edits_replace_and_about_half_of_them_do() {
+fn about_half_of_the_edits_force_replacement_and_no_unedited_stack_does() {
     for catalog in PROVIDERS.map(Catalog::read) {
         let recording = Recording::read(&catalog);
         let (mut edits, mut replacing) = (0, 0);
@@ -77,7 +82,8 @@ fn only_edits_replace_and_about_half_of_them_do() {
     }
 }
 
-/// Prints the figures, and each resource whose prediction differs from the plan.
+/// Asserts that at least 9 in 10 replacements are predicted, with no false positives. Prints the
+/// totals, and each resource whose prediction differs from the plan.
 fn assert_predictions(provider: &'static str) {
     let catalog = Catalog::read(provider);
     let recording = Recording::read(&catalog);

@@ -4,13 +4,13 @@ use std::fs;
 
 use gantrycd_support::example::Example;
 
-/// The first three change `main.tf`.
+/// One change to a stack. `Delete`, `Replace` and `Append` act on its `main.tf`.
 pub enum Step {
     /// Deletes the block of a resource, a module call or an output.
     Delete {
         address: String,
     },
-    /// Replaces each occurrence of a text.
+    /// Replaces every occurrence of `old`, which must occur at least once.
     Replace {
         old: String,
         new: String,
@@ -26,6 +26,7 @@ pub enum Step {
 }
 
 impl Step {
+    /// Makes this change to the stack in `directory`.
     pub fn write(&self, workspace: &Example, directory: &str) {
         let path = format!("{directory}/main.tf");
         let main = workspace.read(&path);
@@ -48,6 +49,7 @@ impl Step {
     }
 }
 
+/// Returns the opening line of the block with this address.
 fn header(address: &str) -> String {
     match address.split_once('.').unwrap() {
         (kind @ ("module" | "output"), label) => format!("{kind} {label:?} {{\n"),

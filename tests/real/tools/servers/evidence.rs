@@ -1,4 +1,5 @@
-//! Tests that each rule whose `evidence` is `run` is backed by a recording that shows its effect.
+//! Tests that each Kubernetes, Helm, Vault and PostgreSQL rule that claims to be confirmed by a
+//! real run (`"evidence": "run"`) is backed by a recording that shows its effect.
 
 use std::slice;
 
@@ -15,7 +16,7 @@ const PROVIDER_FILES: [&str; 5] = [
 ];
 
 #[test]
-fn each_rule_that_was_run_has_a_recording() {
+fn each_rule_marked_as_confirmed_has_a_recording_of_its_effect() {
     let files = PROVIDER_FILES.map(|text| serde_json::from_str::<Json>(text).unwrap());
     let rules = files.iter().flat_map(|file| elements(&file["rules"]));
     let mut unproven = Vec::new();
@@ -38,7 +39,10 @@ fn each_rule_that_was_run_has_a_recording() {
     assert!(unproven.is_empty(), "{}", unproven.join("\n"));
 }
 
+/// Whether a recording, in which stack `a` is edited and stack `b` isn't, shows the effect that
+/// `rule` describes for the resource type `name`.
 fn shows_effect(recording: &Recording, rule: &Json, name: &str) -> bool {
+    // Verdicts are keyed by `STACK ADDRESS`, so the prefix `b data.` selects a data source in `b`.
     let verdict = |prefix| {
         let start = format!("{prefix}{name}.");
         let mut verdicts = recording.verdicts.iter();
@@ -57,7 +61,7 @@ fn shows_effect(recording: &Recording, rule: &Json, name: &str) -> bool {
     }
 }
 
-/// Whether the plan has these actions for a resource of this type.
+/// Whether the recorded plan has exactly these actions for a resource of type `name`.
 fn plans(recording: &Recording, name: &str, actions: &Json) -> bool {
     let mut changes = elements(&recording.plan["resource_changes"]).iter();
     changes.any(|row| row["type"] == name && row["change"]["actions"] == *actions)

@@ -1,5 +1,6 @@
-//! Tests that gantrycd-ls reports exactly the resources that were affected in the recorded
-//! scenarios.
+//! Tests that gantrycd-ls reports exactly the resources that broke in the recorded scenarios. In
+//! each scenario, stacks `a` and `b` are applied to a real Kubernetes, Vault or PostgreSQL server,
+//! and then `a` is edited.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -14,10 +15,11 @@ use serde_json::{Value as Json, json};
 
 use super::scenario::{RECORDED, Recording, Scenario, elements, with_port};
 
-/// Each secret, Helm value, manifest body and role name of the scenarios has this text.
+/// A word in every secret, Helm value, manifest body and role name in the scenarios, which makes
+/// leaks easy to find.
 const PLANTED: &str = "planted";
 
-/// The stacks `ID/a` and `ID/b` of all scenarios.
+/// A workspace with the stacks `ID/a` and `ID/b` for every scenario.
 struct ReplayWorkspace {
     files: Example,
     home: Example,
@@ -25,13 +27,13 @@ struct ReplayWorkspace {
 
 #[test]
 #[ignore = "slow"]
-fn predictions_report_exactly_the_harmed_resources() {
+fn check_without_plans_reports_exactly_the_resources_that_broke() {
     let workspace = ReplayWorkspace::edited();
     assert_harm(&workspace.check(&[]), &recorded_harm());
 }
 
 #[test]
-fn plans_report_exactly_the_harmed_resources() {
+fn check_with_plans_reports_exactly_the_resources_that_broke() {
     let workspace = ReplayWorkspace::edited();
     let mut arguments = Vec::new();
     for (scenario, recording) in &*RECORDED {
@@ -60,7 +62,7 @@ fn stacks_with_different_declared_endpoints_have_no_finding() {
 
 #[test]
 #[ignore = "slow"]
-fn no_planted_text_is_stored() {
+fn secrets_are_not_written_to_cached_state_or_the_analysis_cache() {
     let workspace = ReplayWorkspace::edited();
     let names = ["same-name", "same-field-manager", "renamed", "no-list"];
     for (scenario, _) in RECORDED.iter().filter(|(it, _)| names.contains(&it.name)) {
@@ -86,6 +88,7 @@ fn no_planted_text_is_stored() {
         workspace.files.path(".gantrycd"),
         workspace.home.path("cache"),
     ] {
+        // Make sure that the files are searchable, or finding no secret would prove nothing.
         let types = search(&directory, "kubernetes_secret");
         assert!(!types.is_empty(), "{directory:?} has no readable state");
         leaks.extend(search(&directory, PLANTED));
@@ -94,7 +97,7 @@ fn no_planted_text_is_stored() {
     assert_harm(&reported, &recorded_harm());
 }
 
-/// Each occurrence of a text in the files at or below a path.
+/// Returns an excerpt for each occurrence of `text` in the files at or below `path`.
 fn search(path: &Path, text: &str) -> Vec<String> {
     if let Ok(entries) = fs::read_dir(path) {
         return Vec::from_iter(entries.flat_map(|it| search(&it.unwrap().path(), text)));
@@ -105,10 +108,10 @@ fn search(path: &Path, text: &str) -> Vec<String> {
     content.split(text).skip(1).map(describe).collect()
 }
 
-/// Each harmed resource, as `ID/STACK ADDRESS`.
+/// Returns each resource that broke in the real runs, as `ID/STACK ADDRESS`.
 fn recorded_harm() -> BTreeSet<String> {
     let resources = RECORDED.iter().flat_map(|(scenario, recording)| {
-        // A failed creation can also change the object of `b`. One finding covers both.
+        // A create that fails in `a` can also change the object in `b`. One finding covers both.
         let fails_in_a = |address| recording.verdicts.contains_key(&format!("a {address}"));
         let resources = recording.verdicts.keys();
         let resources = resources.filter(move |it| !it.strip_prefix("b ").is_some_and(fails_in_a));
@@ -117,7 +120,8 @@ fn recorded_harm() -> BTreeSet<String> {
     resources.collect()
 }
 
-/// The resources that a finding calls harmed: its own if the apply fails, or else those of `b`.
+/// Returns the resources that a finding says will break, as `ID/STACK ADDRESS`. These are the
+/// related resources in `b`, or the finding's own resource if there are none or its apply fails.
 fn reported_harm(finding: &Json) -> Vec<String> {
     let [stack, address] = ["stack", "address"].map(|it| finding[it].as_str().unwrap_or_default());
     let b = stack.replace("/a", "/b");
@@ -163,7 +167,8 @@ impl ReplayWorkspace {
         workspace
     }
 
-    /// The two stacks of a scenario have one endpoint if their numbers are equal.
+    /// Declares a server for each stack in `gantrycd.hcl`. A scenario's two stacks share a server
+    /// if `numbers` returns the same number for both.
     fn declare_endpoints(&self, numbers: impl Fn(&Recording) -> [u16; 2]) {
         let mut settings = String::new();
         for (scenario, recording) in &*RECORDED {
@@ -179,6 +184,7 @@ impl ReplayWorkspace {
         self.files.write("gantrycd.hcl", settings);
     }
 
+    /// Exports a scenario so that the invariants in `tests/laws` can run on it too.
     fn export_case(&self, scenario: &Scenario, recording: &Recording) {
         let (id, kind) = (scenario.id(), scenario.kind);
         let files = Example::copy_of(&self.files.path(&id));
@@ -203,7 +209,7 @@ impl ReplayWorkspace {
         command
     }
 
-    /// The resources that `check` calls harmed.
+    /// Runs `check`, and returns the resources that it says will break.
     fn check(&self, arguments: &[String]) -> BTreeSet<String> {
         let mut command = self.command();
         command.args([
@@ -215,7 +221,7 @@ impl ReplayWorkspace {
         command.arg("--only=same-slot,exclusive-list,destroys-parent,breaks-reader");
         let report: Json = serde_json::from_str(&tools::run(command.args(arguments))).unwrap();
         assert_eq!(report["summary"]["stacks"], 2 * RECORDED.len());
-        // Unrelated scenarios have equal texts, which give information.
+        // Unrelated scenarios reuse the same names, which produces informational findings.
         elements(&report["findings"])
             .iter()
             .filter(|finding| finding["severity"] != "information")

@@ -1,4 +1,5 @@
 //! Loads the scenarios from the `.txt` files in this folder, along with their recordings.
+//! `README.md` describes the format.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -7,7 +8,7 @@ use gantrycd_support::packed;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
-/// Each kind of endpoint, with its scenarios.
+/// Each kind of server, with the contents of its scenario file.
 const FILES: [(&str, &str); 3] = [
     ("kubernetes", include_str!("kubernetes.txt")),
     ("postgresql", include_str!("postgresql.txt")),
@@ -17,10 +18,11 @@ const FILES: [(&str, &str); 3] = [
 /// All scenarios, each with its recording.
 pub static RECORDED: LazyLock<Vec<(Scenario, Recording)>> = LazyLock::new(read_all);
 
-/// The blocks before this line of a configuration are applied first.
+/// Splits a configuration into stages: the blocks above this line are applied first.
 pub const NEXT_APPLY: &str = "# next apply\n";
 
-/// Stack `a` and then stack `b` are applied. Then `a` is edited.
+/// The configurations for one experiment: stack `a` is applied, then stack `b`, and then `a` is
+/// edited.
 pub struct Scenario {
     pub kind: &'static str,
     pub name: &'static str,
@@ -29,26 +31,26 @@ pub struct Scenario {
     pub edited_a: String,
 }
 
-/// The result of a scenario with the real programs.
+/// What happened when a scenario ran against a real server.
 #[derive(Serialize, Deserialize)]
 pub struct Recording {
     pub input_hash: String,
-    /// The ports of the servers of `a` and `b`.
+    /// The ports of the servers that `a` and `b` used.
     pub ports: [u16; 2],
     /// The states of `a` and `b` before the edit.
     pub states: [Json; 2],
-    /// The plan of `a` after the edit.
+    /// The plan for `a` after the edit.
     pub plan: Json,
-    /// The harmed resources, such as `b vault_policy.x`. All others are unharmed.
+    /// The resources that broke, keyed by stack and address, such as `b vault_policy.x`.
     pub verdicts: BTreeMap<String, Verdict>,
 }
 
 #[derive(Clone, Copy, PartialEq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Verdict {
-    /// The apply of `a`, or the next plan of `b`, has an error for the resource.
+    /// Applying `a`, or planning `b` afterwards, reports an error for the resource.
     Fails,
-    /// The next plan of `b` changes the resource, or reads other values.
+    /// The next plan for `b` changes the resource, or reads different values.
     Changes,
 }
 
@@ -78,7 +80,7 @@ impl Scenario {
     }
 }
 
-/// The recordings of one kind of endpoint, by the name of the scenario.
+/// Reads the recordings for one kind of server, keyed by scenario name.
 pub fn read_recordings(kind: &str) -> BTreeMap<String, Recording> {
     packed::read_recording(&recording_name(kind))
 }
@@ -110,16 +112,19 @@ pub fn with_port(configuration: &str, port: u16) -> String {
     configuration.replace("$PORT", &port.to_string())
 }
 
+/// Returns the elements of a JSON array, or nothing for any other value.
 pub fn elements(array: &Json) -> &[Json] {
     array.as_array().map_or(&[], Vec::as_slice)
 }
 
+/// Returns the text between the line `#- NAME` and the next section.
 fn section<'a>(text: &'a str, name: &str) -> &'a str {
     let (_, rest) = text.split_once(&format!("#- {name}\n")).expect(name);
     rest.split("#- ").next().unwrap()
 }
 
-/// Joins the sections that a cell names, as in `parents objects,NAME=two`.
+/// Builds a stack's configuration from a cell of the scenario table, such as
+/// `parents objects,NAME=two`, by joining the named sections and filling in their variables.
 fn configuration(text: &str, cell: &str, stack: &str) -> String {
     let mut configuration = section(text, "provider").to_owned();
     for word in cell.split_whitespace() {
@@ -144,7 +149,7 @@ fn configuration(text: &str, cell: &str, stack: &str) -> String {
     configuration
 }
 
-/// Makes one block for each type in the first label.
+/// Repeats a block once for each of the space-separated resource types in its first label.
 fn repeat_for_types(block: &str) -> String {
     let types = block.split('"').nth(1).unwrap_or_default();
     let for_type = |name: &str| {

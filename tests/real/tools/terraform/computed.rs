@@ -9,9 +9,10 @@ use gantrycd_support::terraform::{recorded_by, write_files};
 use indoc::indoc;
 use serde_json::Value as Json;
 
-use crate::tools::terraform::analyse;
+use crate::tools::terraform::analyze;
 
-/// `CONST` stands for the argument that only Terraform needs.
+/// Module calls with computed sources. `CONST` is a placeholder for `const = true`, which Terraform
+/// requires on these variables and OpenTofu doesn't.
 const SOURCES: &str = indoc! {r#"
 
     #- app/main.tf
@@ -58,20 +59,21 @@ const SOURCES: &str = indoc! {r#"
     resource "terraform_data" "topic" {}
 "#};
 
-/// The name of the only file of a module. `init` copies some modules, so their paths say nothing.
+/// Identifies a module by the name of its only file. Paths can't be compared, because `init` copies
+/// some modules.
 fn file_name(directory: &Path) -> String {
     let file = fs::read_dir(directory).unwrap().next().unwrap().unwrap();
     file.file_name().into_string().unwrap()
 }
 
 #[test]
-fn computed_sources_name_the_modules_that_init_installs() {
+fn computed_module_sources_resolve_to_the_modules_that_init_installs() {
     for (tool, constant) in [(Tool::Terraform, "const = true"), (Tool::OpenTofu, "")] {
         let root = tempfile::tempdir().unwrap();
         write_files(root.path(), &SOURCES.replace("CONST", constant));
         let app = root.path().join("app");
 
-        let snapshot = analyse(root.path(), "app");
+        let snapshot = analyze(root.path(), "app");
         assert_eq!(snapshot.stacks.len(), 1);
         let tree = snapshot.stacks.plan_at(0).tree.as_ref().unwrap();
         let nodes = tree.nodes().iter_enumerated().skip(1);
@@ -102,7 +104,7 @@ fn computed_sources_name_the_modules_that_init_installs() {
 
 #[test]
 #[ignore = "needs OpenTofu"]
-fn a_local_can_name_the_file_of_a_state() {
+fn state_is_found_when_the_backend_path_comes_from_a_local() {
     Tool::OpenTofu.require();
     let root = tempfile::tempdir().unwrap();
     let files = indoc! {r#"
@@ -119,7 +121,7 @@ fn a_local_can_name_the_file_of_a_state() {
     for command in [&["init"][..], &["apply", "-auto-approve"]] {
         Tool::OpenTofu.run(&root.path().join("net"), command, &[]);
     }
-    let snapshot = analyse(root.path(), "net");
+    let snapshot = analyze(root.path(), "net");
     let stacks = snapshot
         .stacks
         .plan_all()

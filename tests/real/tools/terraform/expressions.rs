@@ -23,11 +23,12 @@ use gantrycd_support::programs::Tool;
 use gantrycd_support::terraform;
 use indoc::{formatdoc, indoc};
 
-/// `main.tf` as a scope.
+/// An evaluation scope with the variables and locals of one file.
 struct Module {
     file: Arc<Path>,
     locals: HashMap<String, Arc<Expression>>,
     variables: HashMap<String, Value>,
+    /// The locals evaluated so far. `None` marks one that is being evaluated, which breaks cycles.
     memo: RefCell<HashMap<String, Option<Value>>>,
 }
 
@@ -119,8 +120,8 @@ fn ours(text: &str, module: &Module) -> Answer {
     }
 }
 
-/// Returns the wrong answers, the expressions that are unknown to the analysis, and the number of those
-/// that Terraform knows.
+/// Compares our value for each expression with Terraform's `answers`. Returns the mismatches, the
+/// expressions that only Terraform can evaluate, and how many Terraform can evaluate in total.
 fn compare(
     expressions: &[String],
     module: &Module,
@@ -135,7 +136,7 @@ fn compare(
         known += usize::from(matches!(theirs, Answer::Known { .. }));
         match (&ours, theirs) {
             (Answer::Unknown, Answer::Known { .. }) => missing.push(text.clone()),
-            // the analysis may know a value before Terraform does
+            // The analysis may know a value before Terraform does.
             (Answer::Unknown, _) | (_, Answer::Unknown) => {}
             (ours, theirs) if ours == theirs => {}
             _ => wrong.push(format!(
@@ -153,7 +154,8 @@ fn directory() -> &'static Path {
     ))
 }
 
-/// The module, with an expression that hcl-rs cannot parse. Another test parses all files with hcl-rs.
+/// Returns the `main.tf` in which expressions are evaluated. The empty heredoc is added here
+/// because hcl-rs can't parse it, and another test parses every file with hcl-rs.
 fn module() -> String {
     let text = std::fs::read_to_string(directory().join("main.tf.txt")).unwrap();
     text + indoc! {"
@@ -165,7 +167,8 @@ fn module() -> String {
     "}
 }
 
-fn written() -> Vec<String> {
+/// Returns the expressions listed in the text files, as opposed to the generated ones.
+fn listed_expressions() -> Vec<String> {
     let mut all = Vec::new();
     for name in ["operators.txt", "values.txt", "functions.txt"] {
         let text = std::fs::read_to_string(directory().join(name)).unwrap();
@@ -178,10 +181,10 @@ fn written() -> Vec<String> {
 }
 
 #[test]
-fn known_values_equal_those_of_terraform() {
+fn evaluated_expressions_match_terraform_console() {
     let main = module();
     let module = Module::read(&main);
-    let mut expressions = written();
+    let mut expressions = listed_expressions();
     expressions.extend(grammar::expressions(0x5eed, 800));
     let answers = terraform::recorded("expressions", || console::evaluate(&main, &expressions));
     let (wrong, mut missing, known) = compare(&expressions, &module, &answers);
@@ -194,7 +197,7 @@ fn known_values_equal_those_of_terraform() {
 }
 
 #[test]
-fn hashes_networks_times_and_encodings_equal_those_of_both_tools() {
+fn hash_cidr_time_and_encoding_functions_match_terraform_and_opentofu() {
     let (known, rest) = include_str!("expressions/computations.txt")
         .split_once("# Only the tools know these.\n")
         .unwrap();
@@ -230,12 +233,13 @@ fn yaml_is_decoded_as_in_terraform() {
     assert_eq!(missing, unknown.lines().collect::<Vec<_>>());
 }
 
-/// The analysis does not know `var.unset`. Terraform evaluates each expression with several values of it.
+/// The analysis doesn't know `var.unset`, so any result it produces must hold for every value that
+/// Terraform is given for it.
 #[test]
 fn known_values_do_not_depend_on_unknown_variables() {
     let main = module();
     let module = Module::read(&main);
-    let mut expressions: Vec<String> = written();
+    let mut expressions: Vec<String> = listed_expressions();
     expressions.retain(|it| it.contains("var.unset") && !it.contains("unset_text"));
     expressions.extend(grammar::with_unknown(0xbeef, 600));
     const VALUES: [&str; 8] = [
@@ -272,9 +276,11 @@ fn known_values_do_not_depend_on_unknown_variables() {
     }
 }
 
-/// The analysis does not know `var.unset`, and Terraform gets values of several types.
+/// Terraform converts both branches of a conditional to a common type, so even the branch that
+/// isn't taken can affect the result. Terraform is given values of several types for `var.unset`,
+/// and our result must be unknown exactly when its results differ.
 #[test]
-fn an_unknown_value_in_a_branch_that_is_not_taken_hides_only_the_type() {
+fn unknown_untaken_branch_makes_the_result_unknown_only_if_its_type_matters() {
     let text = include_str!("expressions/untaken.txt");
     let (known, unknown) = text
         .split_once("# The type of `var.unset` decides these.\n")

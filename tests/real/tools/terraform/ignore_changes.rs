@@ -3,18 +3,19 @@
 //! Every kind of `ignore_changes` entry is combined with every change to a small map. On the
 //! Terraform side, the map is the `input` of a `terraform_data` resource.
 
-use std::fmt::Write as _;
 use std::fs;
 
 use gantrycd_claims::RowRef;
 use gantrycd_identity::REALM_TAG;
 use gantrycd_plan::IdentityAfter;
 use gantrycd_support::terraform;
+use indoc::formatdoc;
 use serde_json::{Value as Json, json};
 
-use crate::tools::terraform::analyse;
+use crate::tools::terraform::analyze;
 
-/// Values of `ignore_changes`. `MAP` stands for the argument, `KEY` for the tag.
+/// The values of `ignore_changes` to try. `MAP` is a placeholder for the argument that holds the
+/// tags, and `KEY` for the key of the realm tag.
 const IGNORED: [&str; 15] = [
     "[]",
     "all",
@@ -33,7 +34,7 @@ const IGNORED: [&str; 15] = [
     "[triggers_replace]",
 ];
 
-/// Maps of tags, with and without a realm.
+/// Returns the tag maps to try, with and without a realm tag.
 fn maps() -> [Json; 6] {
     [
         json!({}),
@@ -45,7 +46,7 @@ fn maps() -> [Json; 6] {
     ]
 }
 
-/// The value of `ignore_changes`, and the map before and after the change.
+/// Returns every combination of `(ignore_changes, tags before, tags after)`.
 fn cases() -> Vec<(&'static str, Json, Json)> {
     let mut cases = Vec::new();
     for ignored in IGNORED {
@@ -58,7 +59,7 @@ fn cases() -> Vec<(&'static str, Json, Json)> {
     cases
 }
 
-/// A resource for each case. `value` returns its map.
+/// Generates a resource named `rINDEX` for each case, with `argument` set to the result of `value`.
 fn configuration(
     resource_type: &str,
     argument: &str,
@@ -68,16 +69,19 @@ fn configuration(
     for (index, case) in cases().iter().enumerate() {
         let ignored = case.0.replace("MAP", argument).replace("KEY", REALM_TAG);
         let value = value(case);
-        _ = writeln!(
-            text,
-            "resource \"{resource_type}\" \"r{index}\" {{\n  {argument} = {value}\n  lifecycle \
-             {{\n    ignore_changes = {ignored}\n  }}\n}}"
-        );
+        text += &formatdoc! {r#"
+            resource "{resource_type}" "r{index}" {{
+              {argument} = {value}
+              lifecycle {{
+                ignore_changes = {ignored}
+              }}
+            }}
+        "#};
     }
     text
 }
 
-/// The realm of each resource after Terraform's next apply.
+/// Returns each case's realm after the next apply, according to Terraform's plan.
 fn plan_realms() -> Vec<Option<String>> {
     let directory = tempfile::tempdir().unwrap();
     let root = directory.path();
@@ -98,8 +102,8 @@ fn plan_realms() -> Vec<Option<String>> {
     (0..cases().len()).map(realm).collect()
 }
 
-/// The realm of each resource after the next apply, as the analysis plans it.
-fn analyse_realms() -> Vec<Option<String>> {
+/// Returns each case's realm after the next apply, according to our analysis.
+fn predict_realms() -> Vec<Option<String>> {
     let directory = tempfile::tempdir().unwrap();
     let root = directory.path();
     let after = |(_, _, after): &(&str, Json, Json)| after.to_string();
@@ -119,7 +123,7 @@ fn analyse_realms() -> Vec<Option<String>> {
     let state = json!({ "version": 4, "serial": 1, "lineage": "l", "resources": resources });
     fs::write(root.join("terraform.tfstate"), state.to_string()).unwrap();
 
-    let snapshot = analyse(root, ".");
+    let snapshot = analyze(root, ".");
     let stack = snapshot.stacks.plan_at(0);
     let mut realms = vec![None; cases().len()];
     for (row, it) in stack.rows.unpack_all().iter_enumerated() {
@@ -144,7 +148,7 @@ fn analyse_realms() -> Vec<Option<String>> {
 #[test]
 fn ignored_tags_keep_their_value_as_in_terraform() {
     let theirs = terraform::recorded("ignore_changes", plan_realms);
-    let ours = analyse_realms();
+    let ours = predict_realms();
     assert_eq!(ours.len(), theirs.len());
     let realms = ours.iter().zip(&theirs);
     let wrong = cases()

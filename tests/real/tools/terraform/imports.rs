@@ -7,11 +7,11 @@ use std::collections::BTreeMap;
 
 use gantrycd_support::terraform::{self, write_files};
 
-use crate::tools::terraform::analyse;
+use crate::tools::terraform::analyze;
 
 const MODULES: &str = include_str!("imports.txt");
 
-/// The ids that Terraform imports, by address.
+/// Returns the IDs that Terraform plans to import, keyed by address.
 fn plan_imports() -> BTreeMap<String, String> {
     let directory = tempfile::tempdir().unwrap();
     let root = directory.path();
@@ -28,17 +28,18 @@ fn plan_imports() -> BTreeMap<String, String> {
 }
 
 #[test]
-fn resources_have_the_ids_that_terraform_imports() {
+fn import_blocks_resolve_to_the_same_addresses_and_ids_as_in_terraform() {
     let theirs = terraform::recorded("imports", plan_imports);
     let directory = tempfile::tempdir().unwrap();
     write_files(directory.path(), &MODULES.replace("TYPE", "aws_sqs_queue"));
-    // Without a provider, it may be a module whose caller overrides the defaults.
+    // Without a provider block, this could be a child module whose caller overrides the variable
+    // defaults.
     std::fs::write(
         directory.path().join("provider.tf"),
         "provider \"aws\" { region = \"eu-west-1\" }\n",
     )
     .unwrap();
-    let snapshot = analyse(directory.path(), ".");
+    let snapshot = analyze(directory.path(), ".");
     let stack = snapshot.stacks.plan_at(0);
     let imported = stack
         .rows

@@ -23,6 +23,7 @@ const UNIT: &str = indoc! {r#"
       config  = { path = "${get_terragrunt_dir()}/terraform.tfstate" }
     }"#};
 
+/// The part of the upstream stack `a` that doesn't change.
 const OWNER: &str = indoc! {r#"
 
     resource "terraform_data" "db" { input = local.db }
@@ -35,6 +36,7 @@ const OWNER: &str = indoc! {r#"
     }
 "#};
 
+/// The rest of stack `a`, before the change.
 pub const BEFORE: &str = indoc! {r#"
 
     output "vpc" { value = "v" }
@@ -43,6 +45,7 @@ pub const BEFORE: &str = indoc! {r#"
     locals { db = { vpc = "v", host = "h" } }
 "#};
 
+/// The rest of stack `a`, after the change.
 pub const AFTER: &str = indoc! {r#"
 
     output "new" { value = "v" }
@@ -50,9 +53,13 @@ pub const AFTER: &str = indoc! {r#"
     locals { db = { host = "h" } }
 "#};
 
+/// A downstream stack, parsed from a `RESULT ANSWER: CODE` line. The top of `indirect_reads.txt`
+/// explains the shorthand in the code.
 pub struct Reader {
     pub name: String,
+    /// Whether the stack's real plan fails after the change.
     fails: bool,
+    /// The expected result of [`find_answer`] after the change.
     answer: &'static str,
     pub code: &'static str,
 }
@@ -73,6 +80,8 @@ impl Reader {
         })
     }
 
+    /// Whether this is a Terragrunt unit, which uses `dependency` instead of
+    /// `terraform_remote_state`.
     pub fn is_unit(&self) -> bool {
         self.code.contains("inputs =")
     }
@@ -109,7 +118,8 @@ pub fn write_owner(workspace: &Example, outputs: &str) {
     workspace.write("a/main.tf", format!("{BACKEND}{OWNER}{outputs}"));
 }
 
-/// The outputs with a finding, or else `gap` or `quiet`.
+/// Runs `check` and lists the outputs it reports, with `?` after those that only get a warning. If
+/// there are none, returns `gap` if a reference couldn't be checked, and `quiet` otherwise.
 fn find_answer(workspace: &Example) -> String {
     let mut check = Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
     check
@@ -143,15 +153,18 @@ fn find_answer(workspace: &Example) -> String {
 
 #[test]
 #[ignore = "slow"]
-fn a_reader_that_starts_to_fail_gets_a_finding_or_a_gap() {
+fn output_change_that_breaks_a_consumer_is_reported_or_listed_as_unchecked() {
     let (recorded, mut wrong): (Json, _) = (read_recorded(RECORDING), Vec::new());
-    let state = json!({ "version": 4, "serial": 1, "lineage": "a", "resources": [], "outputs": recorded["outputs"] });
+    let state = json!({
+        "version": 4, "serial": 1, "lineage": "a", "resources": [], "outputs": recorded["outputs"],
+    });
     for reader in Reader::all() {
         assert_eq!(
             recorded["fails"][reader.code], reader.fails,
             "{}",
             reader.code
         );
+        // Unless the expected answer admits uncertainty, it must agree with the real plan.
         let has_doubt = reader.answer == "gap" || reader.answer.ends_with('?');
         assert!(has_doubt || reader.fails != (reader.answer == "quiet"));
         let workspace = Example::empty();

@@ -4,22 +4,22 @@
 //! Nothing is downloaded: the test writes the module manifest as `terraform init` would.
 
 use std::collections::BTreeSet;
-use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;
 
 use gantrycd_support::programs::Tool;
 use gantrycd_support::terraform;
+use indoc::formatdoc;
 use serde_json::{Value as Json, json};
 
-use crate::tools::terraform::analyse;
+use crate::tools::terraform::analyze;
 
 const VPC: &str = "registry.terraform.io/acme/vpc/aws";
 const GIT: &str = "git::https://github.com/acme/modules.git//vpc?ref=v1.2.0";
 const SSH: &str = "git::ssh://git@github.com/acme/modules.git?ref=v1.2.0";
 
-/// Source and version of each call, then source and version of the installed module. An empty version
-/// is none.
+/// Each entry is `[source, version, installed source, installed version]`, where the first two are
+/// the module call's arguments. An empty version means that there is none.
 const CALLS: &[[&str; 4]] = &[
     ["acme/vpc/aws", "", VPC, "5.1.0"],
     ["acme/vpc/aws", "5.1.0", VPC, "5.1.0"],
@@ -86,7 +86,11 @@ const CALLS: &[[&str; 4]] = &[
     ["acme/vpc/aws", "", "./vpc", ""],
 ];
 
-/// Writes a module call on four lines for each entry of the table, and the manifest.
+/// The length of each call that [`write_calls`] writes, used to trace an error back to its call.
+const LINES_PER_CALL: usize = 4;
+
+/// Writes a module call named `mINDEX` for each entry of [`CALLS`], and a manifest of the installed
+/// modules.
 fn write_calls(root: &Path) {
     let (mut main, mut modules) = (String::new(), Vec::new());
     for (at, [source, version, installed, installed_version]) in CALLS.iter().enumerate() {
@@ -97,10 +101,12 @@ fn write_calls(root: &Path) {
             "" => String::new(),
             version => format!(r#"version = "{version}""#),
         };
-        _ = writeln!(
-            main,
-            "module \"m{at}\" {{\nsource = \"{source}\"\n{version}\n}}"
-        );
+        main += &formatdoc! {r#"
+            module "m{at}" {{
+            source = "{source}"
+            {version}
+            }}
+        "#};
         let mut module = json!({ "Key": format!("m{at}"), "Source": installed, "Dir": directory });
         if !installed_version.is_empty() {
             module["Version"] = json!(installed_version);
@@ -113,7 +119,7 @@ fn write_calls(root: &Path) {
     fs::write(root.join(".terraform/modules/modules.json"), manifest).unwrap();
 }
 
-/// The calls for which Terraform finds another module installed.
+/// Returns the calls that `terraform validate` rejects because a different module is installed.
 fn validate(root: &Path) -> BTreeSet<String> {
     let mut terraform = Tool::Terraform.command(root);
     terraform.args(["validate", "-json"]);
@@ -125,19 +131,19 @@ fn validate(root: &Path) -> BTreeSet<String> {
         let is_expected = summary.starts_with("Module ") && summary.ends_with(" changed");
         assert!(is_expected, "{it}");
         let line = it["range"]["start"]["line"].as_u64().unwrap() as usize;
-        CALLS[(line - 1) / 4].join(" ")
+        CALLS[(line - 1) / LINES_PER_CALL].join(" ")
     });
     calls.collect()
 }
 
 #[test]
-fn modules_are_outdated_if_terraform_refuses_them() {
+fn installed_module_is_outdated_exactly_when_terraform_rejects_it() {
     let directory = tempfile::tempdir().unwrap();
     let root = directory.path();
     write_calls(root);
     let theirs = terraform::recorded("installed_modules", || validate(root));
 
-    let snapshot = analyse(root, ".");
+    let snapshot = analyze(root, ".");
     let tree = snapshot.stacks.plan_at(0).tree.as_ref().unwrap();
     assert_eq!(tree.nodes().len(), CALLS.len() + 1);
     let outdated = tree.nodes().iter().filter(|it| it.is_outdated);

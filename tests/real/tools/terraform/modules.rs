@@ -16,7 +16,7 @@ use regex::Regex;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
 
-use crate::tools::terraform::{analyse, write_state};
+use crate::tools::terraform::{analyze, write_state};
 
 /// The `input` of a resource in a plan.
 #[derive(Debug, PartialEq, Serialize, Deserialize)]
@@ -29,7 +29,7 @@ struct PlannedInput {
     applied: Json,
 }
 
-/// The inputs in a plan. `applied` has those of the state after the apply.
+/// Extracts each resource's `input` from a plan, and pairs it with its value in `applied`.
 fn planned_inputs(plan: &Json, applied: &HashMap<String, Json>) -> Vec<PlannedInput> {
     let changes = plan["resource_changes"].as_array().unwrap().iter();
     let remaining = changes.filter(|it| !it["change"]["after"].is_null());
@@ -45,7 +45,8 @@ fn planned_inputs(plan: &Json, applied: &HashMap<String, Json>) -> Vec<PlannedIn
     inputs.collect()
 }
 
-/// The inputs in the state, by address. Random ids and times are replaced.
+/// Returns each resource's `input` in the state, keyed by address. UUIDs and timestamps are masked
+/// so that the recording is reproducible.
 fn applied_inputs(root: &Path) -> HashMap<String, Json> {
     let state = String::from_utf8(terraform::run(root, &["show", "-json"])).unwrap();
     let random = r"[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f-]{22}|\d{4}-\d\d-\d\dT[0-9:]{8}Z";
@@ -63,7 +64,7 @@ fn applied_inputs(root: &Path) -> HashMap<String, Json> {
     inputs
 }
 
-/// A known value in the format of `terraform show -json`.
+/// Converts a known value to the format of `terraform show -json`.
 fn json(value: &Value) -> Json {
     match &value.data {
         ValueData::Null(_) => Json::Null,
@@ -81,6 +82,7 @@ fn json(value: &Value) -> Json {
     }
 }
 
+/// Whether a plan's `after_unknown` structure marks any part of a value as unknown.
 fn is_unknown(unknown: &Json) -> bool {
     match unknown {
         Json::Bool(it) => *it,
@@ -99,7 +101,7 @@ struct Comparison {
 }
 
 impl Comparison {
-    /// Compares the inputs of a plan with those of a stack.
+    /// Compares Terraform's planned inputs with the values that the analysis computes for `stack`.
     fn compare(&mut self, inputs: &[PlannedInput], snapshot: &Snapshot, stack: &str) {
         let mut names = snapshot.stacks.plan_all().map(|it| &*it.name);
         let stack = names.position(|it| it == stack).unwrap();
@@ -127,7 +129,7 @@ impl Comparison {
                         entry.map(|it| &it.value),
                     );
                 }
-                // the complete value shows missing and additional entries
+                // Also compare the whole value, to catch missing or extra entries.
                 if ours.as_ref().is_some_and(Value::is_wholly_known) {
                     self.add(address, (planned, unknown, applied), ours.as_ref());
                 }
@@ -150,7 +152,7 @@ impl Comparison {
             }
             return;
         };
-        // the analysis knows some values before the apply, unlike Terraform
+        // The analysis knows some values that Terraform only learns during the apply.
         let theirs = if is_unknown { applied } else { planned };
         if ours != *theirs {
             self.wrong.push(format!("{name}: {ours}, not {theirs}"));
@@ -159,7 +161,8 @@ impl Comparison {
         }
     }
 
-    /// Checks that no known value is wrong, and that few are unknown.
+    /// Asserts that no value is wrong, and that at most 5% of those Terraform knows are unknown to
+    /// us.
     fn finish(self) {
         assert_eq!(self.wrong, Vec::<String>::new());
         let known = self.equal + self.unknown.len();
@@ -172,7 +175,7 @@ impl Comparison {
 }
 
 #[test]
-fn values_in_modules_equal_those_of_terraform() {
+fn values_in_modules_match_terraform() {
     const MODULES: &str = include_str!("modules/modules.txt");
     let theirs = terraform::recorded("modules", || {
         let directory = tempfile::tempdir().unwrap();
@@ -186,13 +189,13 @@ fn values_in_modules_equal_those_of_terraform() {
     let directory = tempfile::tempdir().unwrap();
     write_files(directory.path(), MODULES);
     let mut comparison = Comparison::default();
-    comparison.compare(&theirs, &analyse(directory.path(), "."), ".");
+    comparison.compare(&theirs, &analyze(directory.path(), "."), ".");
     assert!(comparison.equal >= 300, "only {} values", comparison.equal);
     comparison.finish();
 }
 
 #[test]
-fn values_of_variable_files_equal_those_of_terraform() {
+fn values_from_variable_files_match_terraform() {
     const VARIABLES: &str = include_str!("modules/variables.txt");
     let theirs = terraform::recorded("variables", || {
         let directory = tempfile::tempdir().unwrap();
@@ -204,12 +207,12 @@ fn values_of_variable_files_equal_those_of_terraform() {
     let directory = tempfile::tempdir().unwrap();
     write_files(directory.path(), VARIABLES);
     let mut comparison = Comparison::default();
-    comparison.compare(&theirs, &analyse(directory.path(), "."), ".");
+    comparison.compare(&theirs, &analyze(directory.path(), "."), ".");
     comparison.finish();
 }
 
 #[test]
-fn values_in_workspaces_equal_those_of_terraform() {
+fn values_in_each_workspace_match_terraform() {
     const WORKSPACE: &str = include_str!("modules/workspace.txt");
     let [default, dev] = terraform::recorded("workspaces", || {
         let directory = tempfile::tempdir().unwrap();
@@ -231,7 +234,7 @@ fn values_in_workspaces_equal_those_of_terraform() {
     for (state, inputs) in states {
         write_state(&root.join(state), inputs.iter().map(|it| &*it.address));
     }
-    let snapshot = analyse(root, ".");
+    let snapshot = analyze(root, ".");
     let mut comparison = Comparison::default();
     comparison.compare(&default, &snapshot, ".");
     comparison.compare(&dev, &snapshot, ".@dev");

@@ -7,9 +7,10 @@ use std::fs;
 use gantrycd_plan::IdentityAfter;
 use gantrycd_support::terraform::{self, write_files};
 
-use crate::tools::terraform::{analyse, write_state};
+use crate::tools::terraform::{analyze, write_state};
 
-/// The new address of each address in the state, or `None` if the resource is removed.
+/// Maps each address in the state to its address in Terraform's plan, or to `None` if the resource
+/// is destroyed or forgotten.
 fn plan_moves() -> BTreeMap<String, Option<String>> {
     let directory = tempfile::tempdir().unwrap();
     let root = directory.path();
@@ -46,7 +47,7 @@ fn resources_move_to_the_addresses_that_terraform_plans() {
         theirs.keys().map(|it| &**it),
     );
 
-    let snapshot = analyse(root, ".");
+    let snapshot = analyze(root, ".");
     let stack = snapshot.stacks.plan_at(0);
     let (mut unknown, mut wrong) = (Vec::new(), Vec::new());
     for (at, row) in stack.rows.unpack_all().iter_enumerated() {
@@ -58,7 +59,8 @@ fn resources_move_to_the_addresses_that_terraform_plans() {
         };
         match theirs.get(&before) {
             Some(expected) if *expected == after => {}
-            // the analysis does not know that the resource will be removed
+            // The analysis couldn't tell that this resource is removed, which is tolerated for up
+            // to 5% of them.
             Some(None) if row.extras.moved_to.is_none() => unknown.push(before),
             expected => wrong.push(format!("{before}: {after:?}, not {expected:?}")),
         }

@@ -1,5 +1,6 @@
-//! Tests changes to the shape of an output, such as a renamed key. The downstream stack's real plan
-//! shows which of them are breaking.
+//! Tests changes to the shape of an output, such as a renamed key. Stack `net` (the *owner*)
+//! declares the outputs, and the real plan of stack `app` (the *reader*) shows which changes are
+//! breaking.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -14,16 +15,18 @@ use serde_json::Value as Json;
 
 #[derive(Clone, Copy, PartialEq)]
 enum Verdict {
-    /// The configuration proves that the reader's plan starts to fail.
+    /// The reader's plan starts to fail, and the configuration is enough to tell.
     Breaks,
-    /// Only the owner's plan proves it.
+    /// The reader's plan starts to fail, but it takes the owner's plan to tell.
     BreaksByPlan,
-    /// The plan starts to fail, but shapes do not show it.
+    /// The reader's plan starts to fail because of the value rather than its shape, so nothing is
+    /// reported.
     Unproven,
-    /// The plan works after the owner's apply, or has failed before it.
+    /// The reader's plan still works after the change, or was already failing before it.
     Passes,
 }
 
+// Each pair is an output's value before and after the change.
 const OBJECT: [&str; 2] = ["{ name = 't' }", "{ table_name = 't' }"];
 const MAP: [&str; 2] = ["tomap({ a = 'x', b = 'y' })", "tomap({ a = 'x' })"];
 const NESTED: [&str; 2] = ["{ a = { id = 'x' } }", "{ a = { arn = 'x' } }"];
@@ -38,8 +41,11 @@ const WITH_NEW_ID: [&str; 2] = [
     "{ id = terraform_data.new.id, ids = toset([terraform_data.new.id]) }",
 ];
 
-/// The value before and after, and the reader. `'` stands for `"`, and `OUT` for the output. The
-/// reader is an expression, an input as `TYPE <- EXPRESSION`, or the lines of a resource.
+/// Each case is `([old value, new value], usage, verdict)`, with `'` for `"` and `OUT` for the
+/// output.
+///
+/// The usage is an expression, the body of a resource, or `TYPE <- EXPRESSION`, which passes the
+/// expression to a module variable of that type.
 #[rustfmt::skip]
 const CASES: &[([&str; 2], &str, Verdict)] = &[
     (OBJECT, "OUT.name", Breaks),
@@ -116,6 +122,7 @@ fn cases_with(verdicts: &[Verdict]) -> BTreeSet<String> {
     cases.map(name).collect()
 }
 
+/// Writes one output per case, with the old values if `version` is 0 and the new ones if it is 1.
 fn write_owner(root: &Path, version: usize) {
     let mut text = "#- net/main.tf\nvariable 'empty' { default = {} }\n".to_owned();
     text += ["", "resource 'terraform_data' 'new' {}\n"][version];
@@ -129,7 +136,8 @@ fn write_owner(root: &Path, version: usize) {
     write_files(root, &text.replace('\'', "\""));
 }
 
-/// Each case has its own file, and reads its output through a local.
+/// Writes the downstream stack. Each case gets its own file, so that errors can be traced to it,
+/// and reads its output through a local.
 fn write_reader(root: &Path) {
     let mut text = indoc! {"
         #- app/main.tf
@@ -171,6 +179,7 @@ fn write_reader(root: &Path) {
     write_files(root, &text.replace('\'', "\""));
 }
 
+/// Returns the cases that cause an error in the reader's real plan.
 fn failing_cases(tool: Tool, reader: &Path) -> BTreeSet<String> {
     let log = tool.command(reader).args(["plan", "-json"]).output();
     let log = String::from_utf8(log.unwrap().stdout).unwrap();
@@ -182,6 +191,7 @@ fn failing_cases(tool: Tool, reader: &Path) -> BTreeSet<String> {
         .collect()
 }
 
+/// Returns the cases whose output `check` reports as a breaking change.
 fn reported_cases(root: &Path, arguments: &[&str]) -> BTreeSet<String> {
     let mut check = Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
     check.current_dir(root).env("GANTRYCD_LS_NO_CACHE", "1");
@@ -199,7 +209,7 @@ fn reported_cases(root: &Path, arguments: &[&str]) -> BTreeSet<String> {
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn the_reported_changes_of_shapes_fail_a_real_plan() {
+fn output_shape_change_is_reported_only_if_it_breaks_the_real_downstream_plan() {
     with_each_tool(|tool| {
         let directory = tempfile::tempdir().unwrap();
         let root = directory.path();

@@ -12,10 +12,11 @@ use gantrycd_support::programs::{Tool, with_each_tool};
 use gantrycd_support::terraform::write_files;
 use serde_json::Value as Json;
 
-use crate::tools::terraform::analyse;
+use crate::tools::terraform::analyze;
 
 const STACKS: &str = include_str!("outputs.txt");
 
+/// Returns the words in `text` that start with one of `prefixes`, in lowercase.
 fn names(text: &str, prefixes: &[&str]) -> BTreeSet<String> {
     text.to_lowercase()
         .split(|character: char| !character.is_alphabetic() && character != '_')
@@ -24,7 +25,7 @@ fn names(text: &str, prefixes: &[&str]) -> BTreeSet<String> {
         .collect()
 }
 
-/// The name that an error marks, or the name on its line.
+/// Returns the reference name that an error highlights, or else the one elsewhere on its line.
 fn failing_name(snippet: &Json) -> String {
     let line = snippet["code"].as_str().unwrap();
     let [start, end] = ["highlight_start_offset", "highlight_end_offset"]
@@ -35,6 +36,7 @@ fn failing_name(snippet: &Json) -> String {
         .expect(line)
 }
 
+/// Applies stack `net`, and returns the names of the references that fail the plan for stack `app`.
 fn plan_errors(tool: Tool) -> BTreeSet<String> {
     let directory = tempfile::tempdir().unwrap();
     write_files(directory.path(), STACKS);
@@ -58,17 +60,17 @@ fn plan_errors(tool: Tool) -> BTreeSet<String> {
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn the_names_tell_which_references_fail_a_real_plan() {
+fn real_plan_fails_on_exactly_the_references_labeled_as_failing() {
     with_each_tool(|tool| {
         assert_eq!(plan_errors(tool), names(STACKS, &["fails_", "unproven_"]));
     });
 }
 
 #[test]
-fn exactly_the_proven_failures_are_reported() {
+fn missing_output_is_reported_only_for_references_certain_to_fail() {
     let directory = tempfile::tempdir().unwrap();
     write_files(directory.path(), STACKS);
-    let findings = checks::run(&analyse(directory.path(), "app"), &Settings::default());
+    let findings = checks::run(&analyze(directory.path(), "app"), &Settings::default());
     let reported = findings.iter().map(|finding| {
         let name = finding
             .text

@@ -1,4 +1,7 @@
 //! Tests that the predicted identities match the real plans in `tests/data/cases/planned`.
+//!
+//! Each case ends with a `#- PLANNED` section, which has one `ADDRESS RESULT` line per resource.
+//! The result is its realm and ID after the apply, or a word such as `destroyed`.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -10,25 +13,25 @@ use gantrycd_identity::{Address, IdentityResult};
 use gantrycd_plan::{Action, IdentityAfter, PlanReason};
 use gantrycd_support::terraform;
 
-use crate::tools::terraform::analyse;
+use crate::tools::terraform::analyze;
 
-/// The resources of which the real plan knows more, by case.
+/// The `(case number, address)` of each resource that the real plan knows more about than we do.
 const UNKNOWN: [(&str, &str); 2] = [
-    // Attributes that identity does not need are never read from a state.
+    // We never read attributes from the state that aren't needed for identity.
     ("14", "aws_sqs_queue.jobs"),
-    // The source of the module is no literal, and `init` has not recorded it.
+    // The module's source isn't a literal, and `init` hasn't recorded it.
     ("17", "module.jobs.aws_sqs_queue.this"),
 ];
 
-/// The queues whose ARN the real plan does not know, by case. It follows from the name, and from the
-/// region and the account in the state.
+/// The `(case number, address, queue name)` of each queue whose ARN the real plan doesn't know. We
+/// derive it from the name, and from the region and account in the state.
 const PREDICTED: [(&str, &str, &str); 3] = [
     ("05", "module.mail.aws_sqs_queue.this", "mail"),
     ("07", "aws_sqs_queue.jobs", "shop-jobs"),
     ("10", "aws_sqs_queue.jobs", "jobs"),
 ];
 
-/// An identity as the cases write it.
+/// Formats an identity the way the case files write it.
 pub fn describe(identity: &IdentityResult) -> String {
     match identity {
         Ok(identity) => describe_id(identity.realm.as_ref().map(|it| it.as_str()), &identity.id),
@@ -43,11 +46,13 @@ fn describe_id(realm: Option<&str>, id: &str) -> String {
     }
 }
 
-/// What the analysis predicts for each row of the first stack, by its address after the apply.
+/// Returns the predicted identity and action for each resource instance in the first stack, keyed
+/// by its address after the apply.
 pub fn predictions(snapshot: &Snapshot) -> BTreeMap<String, (String, Action)> {
     let stack = snapshot.stacks.plan_at(0);
     let rows = stack.rows.unpack_all().iter_enumerated();
-    // These rows exist only for overlaps, and predict no identity.
+    // Skip new resources that are only tracked for overlap checks, since they have no predicted
+    // identity.
     let rows = rows.filter(|(_, row)| row.change.reason() != Some(PlanReason::OnlyKeys));
     rows.map(|(at, row)| {
         let reason = snapshot
@@ -75,7 +80,7 @@ pub fn predictions(snapshot: &Snapshot) -> BTreeMap<String, (String, Action)> {
 }
 
 #[test]
-fn planned_identities_equal_the_recorded_plans() {
+fn predicted_identities_match_the_recorded_plans() {
     let cases = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/cases/planned");
     let (mut compared, mut wrong) = (0, Vec::new());
     for case in fs::read_dir(cases).unwrap().flatten() {
@@ -86,7 +91,7 @@ fn planned_identities_equal_the_recorded_plans() {
         };
         let directory = tempfile::tempdir().unwrap();
         terraform::write_files(directory.path(), files);
-        let snapshot = analyse(directory.path(), ".");
+        let snapshot = analyze(directory.path(), ".");
         let mut predictions = predictions(&snapshot);
         for (address, mut theirs) in plan.lines().filter_map(|line| line.split_once(' ')) {
             let mut ours = predictions

@@ -14,20 +14,20 @@ use gantrycd_support::terraform;
 use indoc::formatdoc;
 use serde_json::Value as Json;
 
-use crate::tools::terraform::analyse;
+use crate::tools::terraform::analyze;
 
 const SOURCE: &str = "terraform.io/builtin/terraform";
 
-/// A module with provider configurations.
+/// Describes how a generated module declares its provider configurations.
 #[derive(Clone, Copy)]
 struct Module {
-    /// The start of its directory name.
+    /// The prefix of the module's directory name.
     name: &'static str,
-    /// Its local name of the provider.
+    /// The module's local name for the provider.
     provider: &'static str,
-    /// Whether callers must pass an alias `x`.
+    /// Whether callers must pass the alias `x`, because it is in `configuration_aliases`.
     wants: bool,
-    /// The aliases of its empty provider blocks.
+    /// The alias of each empty `provider` block, where `""` is the default configuration.
     blocks: &'static [&'static str],
 }
 
@@ -62,7 +62,7 @@ impl Module {
         self.wants || self.blocks.contains(&"x")
     }
 
-    /// Its provider configurations, by name.
+    /// Returns the names of the module's provider configurations, starting with the default one.
     fn configurations(&self) -> Vec<String> {
         let alias = self.has_alias().then(|| format!("{}.x", self.provider));
         [self.provider.to_owned()]
@@ -71,6 +71,8 @@ impl Module {
             .collect()
     }
 
+    /// Generates the module's provider requirements, its `provider` blocks, and one resource per
+    /// configuration.
     fn header(&self) -> String {
         let provider = self.provider;
         let aliases = if self.wants {
@@ -95,31 +97,34 @@ impl Module {
             _ = writeln!(text, r#"provider "{provider}" {{{alias}}}"#);
         }
         for (at, it) in self.configurations().iter().enumerate() {
-            _ = writeln!(
-                text,
-                "resource \"terraform_data\" \"r{at}\" {{\n  provider = {it}\n}}"
-            );
+            text += &formatdoc! {r#"
+                resource "terraform_data" "r{at}" {{
+                  provider = {it}
+                }}
+            "#};
         }
         text
     }
 
-    /// Calls of modules in all ways that are possible for a caller with these configurations.
-    fn calls(modules: &[Module], callers: &[String], kind: Kind) -> String {
+    /// Generates a call to each of `modules` for every valid `providers` argument. `callers` lists
+    /// the configurations that the calling module can pass.
+    fn calls(modules: &[Module], callers: &[String], kind: PickVariant) -> String {
         let mut text = String::new();
         for called in modules {
             for (at, map) in called.maps(callers).iter().enumerate() {
                 let (name, kind, map) = (called.name, kind(called, map), called.argument(map));
-                _ = writeln!(
-                    text,
-                    "module \"{name}_{at}\" {{\n  source = \"../{name}_{kind}\"\n{map}}}"
-                );
+                text += &formatdoc! {r#"
+                    module "{name}_{at}" {{
+                      source = "../{name}_{kind}"
+                    {map}}}
+                "#};
             }
         }
         text
     }
 
-    /// All `providers` arguments that are possible for a caller with these configurations.
-    fn maps(&self, callers: &[String]) -> Vec<Map> {
+    /// Returns every valid `providers` argument for this module, given the caller's configurations.
+    fn maps(&self, callers: &[String]) -> Vec<ProvidersArgument> {
         let with_nothing = || callers.iter().cloned().map(Some).chain([None]);
         let mut maps = Vec::new();
         if !self.wants {
@@ -137,7 +142,8 @@ impl Module {
         maps
     }
 
-    fn argument(&self, map: &Map) -> String {
+    /// Formats a `providers` argument as HCL.
+    fn argument(&self, map: &ProvidersArgument) -> String {
         let Some((default, alias)) = map else {
             return String::new();
         };
@@ -148,21 +154,22 @@ impl Module {
         format!("  providers = {{\n{entries}  }}\n")
     }
 
-    /// Whether it has a default configuration that it can pass on by name. Terraform refuses an
-    /// inherited one.
-    fn has_default(&self, map: &Map) -> bool {
+    /// Whether the module has a default configuration that it can pass on explicitly. Terraform
+    /// doesn't allow that for one that is only inherited.
+    fn has_default(&self, map: &ProvidersArgument) -> bool {
         self.blocks.contains(&"") || map.as_ref().is_some_and(|it| it.0.is_some())
     }
 }
 
-/// A `providers` argument, if there is one: the configurations that are passed as the default and as
-/// the alias.
-type Map = Option<(Option<String>, Option<String>)>;
+/// A module call's optional `providers` argument: the configurations passed as the default and as
+/// the alias `x`.
+type ProvidersArgument = Option<(Option<String>, Option<String>)>;
 
-/// Selects the directory for a module that is called with this argument.
-type Kind = fn(&Module, &Map) -> &'static str;
+/// Picks which variant of a module a call uses. See [`write_modules`] for the variants.
+type PickVariant = fn(&Module, &ProvidersArgument) -> &'static str;
 
-/// The provider of each resource in a state, such as `module.a.default.x` for the alias `x`.
+/// Returns each resource's provider configuration according to Terraform's state. For example,
+/// `module.a.default.x` is the alias `x` declared in `module.a`.
 fn recorded_providers(root: &Path) -> BTreeMap<String, String> {
     let state = fs::read(root.join("terraform.tfstate")).unwrap();
     let state: Json = serde_json::from_slice(&state).unwrap();
@@ -176,7 +183,7 @@ fn recorded_providers(root: &Path) -> BTreeMap<String, String> {
     providers.collect()
 }
 
-/// The provider of each resource as the analysis finds it, without unknown ones.
+/// Like [`recorded_providers`], but according to our analysis. Unknown providers are left out.
 fn providers(stack: &Stack) -> BTreeMap<String, String> {
     let tree = stack.tree.as_ref().unwrap();
     let mut found = BTreeMap::new();
@@ -212,8 +219,13 @@ fn default_of(tree: &ModuleTree, node: NodeId) -> String {
     }
 }
 
-/// Writes the modules. `root/` is the root module.
-fn write_modules(directory: &Path, blocks: &'static [&'static str], kind: Kind) {
+/// Writes a root module with the given `provider` blocks to `root/`, and three variants of every
+/// other module:
+///
+/// - `NAME_given` calls [`LEAVES`] with any of its configurations.
+/// - `NAME_inheriting` does the same, but never passes its default configuration explicitly.
+/// - `NAME_leaf` calls nothing.
+fn write_modules(directory: &Path, blocks: &'static [&'static str], kind: PickVariant) {
     let write = |name: &str, text: String| {
         fs::create_dir(directory.join(name)).unwrap();
         fs::write(directory.join(name).join("main.tf"), text).unwrap();
@@ -221,7 +233,7 @@ fn write_modules(directory: &Path, blocks: &'static [&'static str], kind: Kind) 
     let root = module("root", "terraform", false, blocks);
     let calls = Module::calls(&MODULES, &root.configurations(), kind);
     write("root", root.header() + &calls);
-    let leaf: Kind = |_, _| "leaf";
+    let leaf: PickVariant = |_, _| "leaf";
     for it in MODULES {
         let leaves = |callers: &[String]| Module::calls(&LEAVES, callers, leaf);
         let all = it.configurations();
@@ -233,15 +245,17 @@ fn write_modules(directory: &Path, blocks: &'static [&'static str], kind: Kind) 
 }
 
 #[test]
-fn resources_use_the_provider_that_terraform_records() {
-    let by_default: Kind = |module, map| {
+fn resources_use_the_same_provider_configuration_as_in_terraform() {
+    let by_default: PickVariant = |module, map| {
         if module.has_default(map) {
             "given"
         } else {
             "inheriting"
         }
     };
-    let cases: [(&str, &[&str], Kind); 2] = [
+    // Each case is the recording's name, the root module's `provider` blocks, and the variant to
+    // call.
+    let cases: [(&str, &[&str], PickVariant); 2] = [
         ("providers_of_nested_modules", &["", "x"], by_default),
         ("providers_of_modules", &["x"], |_, _| "leaf"),
     ];
@@ -253,7 +267,7 @@ fn resources_use_the_provider_that_terraform_records() {
             terraform::apply(&root);
             recorded_providers(&root)
         });
-        let snapshot = analyse(directory.path(), "root");
+        let snapshot = analyze(directory.path(), "root");
         let mut stacks = snapshot.stacks.plan_all();
         let stack = stacks.find(|it| &*it.name == "root").unwrap();
         assert_eq!(providers(stack), theirs);

@@ -21,24 +21,25 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
 use crate::tools::terraform::planned::{describe, predictions};
-use crate::tools::terraform::{analyse, write_instances};
+use crate::tools::terraform::{analyze, write_instances};
 
-/// This many configurations are modules of one root module, so that one command runs them all.
+/// How many configurations are called as modules of one root module, so that a single command runs
+/// them all.
 const BATCH: usize = 25;
 
-/// What the real program did with one configuration, by address.
+/// What Terraform or OpenTofu did with one configuration. Each map is keyed by resource address.
 #[derive(Default, PartialEq, Debug, Serialize, Deserialize)]
 struct Run {
     before: BTreeMap<String, Object>,
-    /// The actions of the plan that end the management of an object.
+    /// The plan's `delete` and `forget` actions.
     actions: BTreeMap<String, String>,
     after: BTreeMap<String, Object>,
 }
 
 impl Run {
-    /// The action for a resource that the plan neither deletes nor forgets. A run does not record
-    /// moves, so at a new address it can only refute the predicted action.
-    fn action_without_end(&self, address: &str, predicted: Action) -> Action {
+    /// Infers the real action for a resource that the plan neither deletes nor forgets. Moves
+    /// aren't recorded, so at a new address `predicted` is accepted unless the ARNs contradict it.
+    fn action_of_kept_resource(&self, address: &str, predicted: Action) -> Action {
         let arn = &self.after[address].0;
         let is_old_arn = self.before.values().any(|object| object.0 == *arn);
         match (self.before.get(address), predicted) {
@@ -51,7 +52,12 @@ impl Run {
     }
 }
 
-/// The ARN; id and realm in `tags` and in `tags_all`; whether it is tainted; `skip_destroy`.
+/// A resource instance in the compact form used by the recordings. The fields are:
+///
+/// - its ARN
+/// - the `[ID, realm]` tag values in `tags` and in `tags_all`, if it is taggable
+/// - whether it is tainted
+/// - its `skip_destroy` flag
 #[derive(PartialEq, Debug, Serialize, Deserialize)]
 struct Object(String, Option<[[Json; 2]; 2]>, bool, bool);
 
@@ -77,17 +83,21 @@ impl Object {
         for (name, [id, realm]) in ["tags", "tags_all"].into_iter().zip(tags.iter().flatten()) {
             attributes[name] = json!({ IDENTITY_TAG: id, REALM_TAG: realm });
         }
-        json!({ "attributes": attributes, "status": is_tainted.then_some("tainted"), "skip_destroy": skip_destroy })
+        json!({
+            "attributes": attributes,
+            "status": is_tainted.then_some("tainted"),
+            "skip_destroy": skip_destroy,
+        })
     }
 }
 
-/// Splits `module.c7.aws_vpc.a` into the position in the batch and the address in the configuration.
+/// Splits `module.c7.aws_vpc.a` into the position in the batch (7) and the rest of the address.
 fn split_address(address: &str) -> (usize, String) {
     let (position, address) = address["module.c".len()..].split_once('.').unwrap();
     (position.parse().unwrap(), address.to_owned())
 }
 
-/// Calls `visit` with each managed instance of the state, and saves its changes.
+/// Calls `visit` with each managed instance in the state, and writes back any changes it makes.
 fn visit_state(root: &Path, mut visit: impl FnMut((usize, String), &mut Json)) {
     let path = root.join("terraform.tfstate");
     let mut state: Json = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();
@@ -107,6 +117,8 @@ fn visit_state(root: &Path, mut visit: impl FnMut((usize, String), &mut Json)) {
     fs::write(path, state.to_string()).unwrap();
 }
 
+/// Applies a batch of configurations, taints every 15th instance, and then plans and applies the
+/// edited versions.
 fn run_batch(tool: Tool, first_seed: usize) -> Vec<Run> {
     let aws = SimulatedAws::start(tool, &configuration::TYPES);
     let directory = tempfile::tempdir().unwrap();
@@ -162,7 +174,7 @@ fn run_batch(tool: Tool, first_seed: usize) -> Vec<Run> {
     runs
 }
 
-/// Replaces the random ids of VPCs, so that each run has the same result.
+/// Replaces random VPC IDs with sequential numbers, so that runs are reproducible.
 fn number_random_ids(run: &mut Run) {
     let mut numbers = HashMap::new();
     for Object(arn, ..) in run.before.values_mut().chain(run.after.values_mut()) {
@@ -176,8 +188,8 @@ fn number_random_ids(run: &mut Run) {
     }
 }
 
-/// The runs of the real program. All of them take minutes, so it repeats only the first batch,
-/// unless `GANTRYCD_REGENERATE` is set.
+/// Returns the recorded runs. Repeating them all takes minutes, so only the first batch is verified
+/// against the real tool, unless `GANTRYCD_REGENERATE` is set.
 fn real_runs(tool: Tool, configurations: usize) -> Vec<Run> {
     let name = format!("random_edits_{}", tool.name());
     terraform::recorded_by(tool, &name, || {
@@ -193,8 +205,8 @@ fn real_runs(tool: Tool, configurations: usize) -> Vec<Run> {
     })
 }
 
-/// Analyses a configuration as a stack of its own.
-fn analyse_stack(root: &Path, files: &str, state: &BTreeMap<String, Object>) -> Snapshot {
+/// Analyzes a configuration as a standalone stack with the given state.
+fn analyze_stack(root: &Path, files: &str, state: &BTreeMap<String, Object>) -> Snapshot {
     terraform::write_files(root, files);
     let instances = state
         .iter()
@@ -204,10 +216,11 @@ fn analyse_stack(root: &Path, files: &str, state: &BTreeMap<String, Object>) -> 
         "registry.terraform.io/hashicorp/aws",
         instances,
     );
-    analyse(root, ".")
+    analyze(root, ".")
 }
 
-/// Compares the predictions with the runs. Returns the numbers of known and of unknown identities.
+/// Asserts that no prediction contradicts the runs, and returns how many identities were
+/// `(predicted, unknown)`. With `has_destroy`, some resources set `destroy = false`.
 fn compare(tool: Tool, runs: &[Run], has_destroy: bool) -> (usize, usize) {
     let program = tool.name();
     let (mut known, mut unknown, mut wrong) = (0, 0, Vec::new());
@@ -220,7 +233,7 @@ fn compare(tool: Tool, runs: &[Run], has_destroy: bool) -> (usize, usize) {
               tool = {program:?}
             }}
         "};
-        let after = analyse_stack(directory.path(), &files, &run.after);
+        let after = analyze_stack(directory.path(), &files, &run.after);
         let applied = after.stacks.plan_at(0);
         let identities: HashMap<_, _> = (applied.records().zip(applied.rows.unpack_all()))
             .map(|(record, row)| {
@@ -230,8 +243,9 @@ fn compare(tool: Tool, runs: &[Run], has_destroy: bool) -> (usize, usize) {
                 )
             })
             .collect();
-        let predictions = predictions(&analyse_stack(directory.path(), &files, &run.before));
-        // A new resource has a row only if it will claim a known object.
+        let predictions = predictions(&analyze_stack(directory.path(), &files, &run.before));
+        // A new resource only has a prediction if we know which object it will manage, so count the
+        // others as unknown.
         let claims = identities
             .iter()
             .filter(|(_, identity)| identity.contains("id="));
@@ -241,7 +255,9 @@ fn compare(tool: Tool, runs: &[Run], has_destroy: bool) -> (usize, usize) {
         for (address, (identity, effect)) in predictions {
             let action = run.actions.get(&address).map(String::as_str);
             let real = match (identities.get(&address), action) {
-                (Some(identity), None) => (&**identity, run.action_without_end(&address, effect)),
+                (Some(identity), None) => {
+                    (&**identity, run.action_of_kept_resource(&address, effect))
+                }
                 (Some(identity), Some("delete")) => (&**identity, Action::Replace),
                 (Some(identity), Some(_)) => (&**identity, Action::Forget),
                 (None, Some("delete")) => ("destroyed", Action::Destroy),
@@ -269,22 +285,23 @@ fn compare(tool: Tool, runs: &[Run], has_destroy: bool) -> (usize, usize) {
 
 #[test]
 #[ignore = "slow"]
-fn planned_identities_equal_those_of_terraform() {
+fn predicted_identities_and_actions_match_terraform() {
     let runs = real_runs(Tool::Terraform, 500);
     assert_eq!(compare(Tool::Terraform, &runs, false), (1981, 145));
 }
 
 #[test]
 #[ignore = "slow"]
-fn planned_identities_equal_those_of_opentofu() {
+fn predicted_identities_and_actions_match_opentofu() {
     let runs = real_runs(Tool::OpenTofu, 100);
     assert_eq!(compare(Tool::OpenTofu, &runs, false), (404, 29));
 }
 
-/// `destroy = false` in a resource needs OpenTofu 1.12, so the pinned version cannot repeat these runs.
+/// `destroy = false` in a resource requires OpenTofu 1.12, which is newer than the pinned version,
+/// so these runs are only replayed.
 #[test]
 #[ignore = "slow"]
-fn planned_identities_equal_a_recording_of_opentofu_1_12() {
+fn predictions_with_destroy_false_match_opentofu_1_12() {
     let runs: Vec<Run> = terraform::read_recorded("random_edits_tofu_1_12");
     assert_eq!(compare(Tool::OpenTofu, &runs, true), (404, 29));
 }

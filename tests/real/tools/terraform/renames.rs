@@ -20,7 +20,7 @@ const NAMES: [&str; 5] = ["aa", "bb", "cc", "dd", "ee"];
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn no_rename_changes_a_resource() {
+fn random_renames_cause_no_resource_changes_in_the_plan() {
     let seeds = std::env::var("GANTRYCD_SEEDS").unwrap_or("0..6".to_owned());
     let (first, end) = seeds.split_once("..").expect("a range such as 0..300");
     let seeds = first.parse::<u64>().unwrap()..end.parse().unwrap();
@@ -34,7 +34,8 @@ fn no_rename_changes_a_resource() {
     });
 }
 
-/// Returns the number of renames that were not refused.
+/// Applies a generated workspace, and then runs two rounds of random renames, checking the plans
+/// after each. Returns how many renames the server accepted.
 fn run_seed(tool: Tool, seed: u64) -> usize {
     let (workspace, random) = (Example::empty(), &mut Random(seed));
     let [owner, reader] = ["owner", "reader"].map(|it| workspace.path(it));
@@ -68,9 +69,11 @@ fn run_seed(tool: Tool, seed: u64) -> usize {
     log.len()
 }
 
-/// Renames one name up to three times, so that it often gets an earlier name back.
+/// Renames a random symbol up to three times, so that it often returns to an earlier name. Returns
+/// a description of each accepted rename.
 fn rename_somewhere(root: &Path, files: &[PathBuf], random: &mut Random) -> Vec<String> {
-    // Resources and calls are the hardest, so half of the renames start at their blocks.
+    // Resources and module calls are the hardest to rename, so half of the renames target their
+    // block labels.
     let prefix = random.pick(&[r"\b", r#"(?:terraform_data"|module)[ :{]+""#]);
     let pattern = Regex::new(&format!(r"{prefix}({})\b", NAMES.join("|"))).unwrap();
     let find = |path: &Path| {
@@ -117,7 +120,7 @@ fn assert_no_change(tool: Tool, stack: &Path, context: &str) {
 #[cfg(unix)]
 #[test]
 #[ignore = "needs Terragrunt and OpenTofu"]
-fn terragrunt_plans_no_change_after_the_owner_is_applied() {
+fn terragrunt_unit_plans_no_change_once_a_renamed_output_is_applied() {
     use gantrycd_support::terragrunt::AppliedUnits;
     use gantrycd_support::tools;
 

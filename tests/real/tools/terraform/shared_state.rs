@@ -10,8 +10,9 @@ use gantrycd_support::terraform::write_files;
 use indoc::indoc;
 use serde_json::Value as Json;
 
-use crate::tools::terraform::analyse;
+use crate::tools::terraform::analyze;
 
+/// The stack `audit`, which each test copies to `logs` without changing its state path.
 const ORIGINAL: &str = indoc! {r#"
 
     #- audit/main.tf
@@ -22,7 +23,8 @@ const ORIGINAL: &str = indoc! {r#"
     resource "terraform_data" "common" {}
 "#};
 
-/// The numbers of resources that the tool deletes in the directory `logs`, and that the check names.
+/// Returns how many resources the real plan for `logs` destroys, and how many the `shared-state`
+/// finding says it will.
 fn count_destroyed(tool: Tool, root: &Path) -> [usize; 2] {
     let logs = root.join("logs");
     tool.run(&logs, &["plan", "-out=plan"], &[]);
@@ -31,7 +33,7 @@ fn count_destroyed(tool: Tool, root: &Path) -> [usize; 2] {
     let changes = plan["resource_changes"].as_array().unwrap().iter();
     let deleted = changes.filter(|it| it["change"]["actions"][0] == "delete");
 
-    let findings = checks::run(&analyse(root, "logs"), &Settings::default());
+    let findings = checks::run(&analyze(root, "logs"), &Settings::default());
     let finding = findings
         .iter()
         .find(|it| it.code == "shared-state" && it.location.path.starts_with(&logs));
@@ -49,7 +51,7 @@ fn count_destroyed(tool: Tool, root: &Path) -> [usize; 2] {
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn a_copy_with_the_same_blocks_can_destroy_the_original() {
+fn finding_counts_destroyed_instances_when_a_copy_differs_only_in_for_each_keys() {
     with_each_tool(|tool| {
         for names in [
             r#"yamldecode(file("names.yaml"))"#,
@@ -73,7 +75,7 @@ fn a_copy_with_the_same_blocks_can_destroy_the_original() {
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn a_copy_destroys_the_original_until_it_gets_its_own_state() {
+fn copied_stack_is_reported_as_destructive_until_it_has_its_own_state() {
     with_each_tool(|tool| {
         let directory = tempfile::tempdir().unwrap();
         let root = directory.path();

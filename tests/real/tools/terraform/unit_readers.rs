@@ -21,9 +21,12 @@ use indoc::formatdoc;
 const CASES: &str = include_str!("unit_readers.txt");
 pub const RECORDING: &str = "unit_readers";
 
-/// By the name of the case.
+/// The recorded `VALUE: RESULT` lines for each case, keyed by case name.
 pub type Results = BTreeMap<String, Vec<String>>;
 
+/// The text of one case. Its `#> E=VALUE: RESULT` lines give the result of a real apply with the
+/// environment variable `E` set to `VALUE`, and its `#! TEXT` lines are parts of the expected
+/// finding.
 pub struct Case(&'static str);
 
 impl Case {
@@ -35,10 +38,12 @@ impl Case {
         self.0.lines().next().unwrap()
     }
 
+    /// Returns the lines that start with `mark`, without that prefix.
     pub fn lines(&self, mark: &'static str) -> impl Iterator<Item = &'static str> {
         self.0.lines().filter_map(move |it| it.strip_prefix(mark))
     }
 
+    /// Writes the files that all cases share, followed by this case's own.
     pub fn workspace(&self) -> Example {
         let workspace = Example::empty();
         write_files(workspace.root(), CASES.split("\n#= ").next().unwrap());
@@ -47,16 +52,18 @@ impl Case {
     }
 }
 
+/// Runs a Terragrunt command in `directory`, with the environment variable `E` set to `value`.
 pub fn terragrunt(workspace: &Example, directory: &str, command: &str, value: &str) -> Output {
     terragrunt::command(&workspace.path(directory), &workspace.path(".git/home"))
         .args(command.split(' '))
-        // Terragrunt 1.0 reads the outputs of a stack file only as an experiment.
+        // In Terragrunt 1.0, reading a stack file's outputs is an experimental feature.
         .env("TG_EXPERIMENT", "stack-dependencies")
         .env("E", value)
         .output()
         .unwrap()
 }
 
+/// Returns each finding as `SEVERITY CODE: MESSAGE`.
 fn describe_findings(workspace: &Example) -> Vec<String> {
     let registry = Arc::new(IdentityRegistry::built_in());
     let snapshot = analysis::analyze(&mut Workspace::open(workspace.root(), registry));
@@ -67,7 +74,7 @@ fn describe_findings(workspace: &Example) -> Vec<String> {
 }
 
 #[test]
-fn a_warning_means_that_a_real_apply_fails() {
+fn warning_about_a_dependency_output_is_reported_only_if_a_real_apply_fails() {
     let recorded: Results = read_recorded(RECORDING);
     assert_eq!(recorded.len(), Case::all().count());
     let mut wrong = Vec::new();
@@ -94,10 +101,11 @@ fn a_warning_means_that_a_real_apply_fails() {
     assert!(wrong.is_empty(), "{wrong:#?}");
 }
 
-/// Whether the real Terragrunt applies a unit, and whether its new resource is compared.
+/// The unit in `new` declares the same bucket as stack `old`. That duplicate must be reported
+/// exactly when the real `terragrunt run --all apply` would apply a unit with the same settings.
 #[test]
 #[ignore = "needs Terragrunt and OpenTofu"]
-fn a_unit_that_terragrunt_applies_is_checked() {
+fn unit_is_checked_exactly_when_terragrunt_applies_it() {
     programs::require(&["terragrunt", "opentofu"]);
     let exclude = |action| {
         formatdoc! {r#"
@@ -106,6 +114,7 @@ fn a_unit_that_terragrunt_applies_is_checked() {
             actions = ["{action}"]
             }}"#}
     };
+    // Each entry is the contents of `terragrunt.hcl`, and whether Terragrunt applies that unit.
     let units = [
         (exclude("destroy"), true),
         (exclude("plan"), true),

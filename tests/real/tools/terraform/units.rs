@@ -11,7 +11,7 @@ use gantrycd_support::terragrunt::search_path;
 use gantrycd_support::{programs, tools};
 use indoc::{formatdoc, indoc};
 
-use crate::tools::terraform::analyse;
+use crate::tools::terraform::analyze;
 
 const MODULE: &str = indoc! {r#"
     terraform {
@@ -21,10 +21,12 @@ const MODULE: &str = indoc! {r#"
     resource "terraform_data" "q" { count = var.on ? 1 : 0 }
 "#};
 
+/// Inputs that set the resource's `count` to 0, which destroys it unless something overrides them.
 const OFF: &str = "inputs = { on = false }\n";
 const LOCAL_SOURCE: &str = r#"source = "../module""#;
 
-/// The unit `a`, whose state has the resource. Its `download_dir` is in the workspace.
+/// A workspace with a unit `a` that was applied with `on = true`, so its state contains the
+/// resource. Terragrunt's `download_dir` is inside the workspace.
 struct AppliedUnit(Example);
 
 impl AppliedUnit {
@@ -43,7 +45,7 @@ impl AppliedUnit {
         unit
     }
 
-    /// `settings` are the content of the `terraform` block.
+    /// Writes `terragrunt.hcl`, with `settings` inside its `terraform` block and `rest` at the end.
     fn write(&self, settings: &str, rest: &str) {
         let text = formatdoc! {r#"
             terraform {{
@@ -69,11 +71,12 @@ impl AppliedUnit {
             .env("HOME", self.0.path(".git/home"))
             .env("CHECKPOINT_DISABLE", "1")
             .env("TG_NON_INTERACTIVE", "true")
-            // Terragrunt 1.0 merges `terragrunt.autoinclude.hcl` only as an experiment.
+            // In Terragrunt 1.0, merging `terragrunt.autoinclude.hcl` is an experimental feature.
             .env("TG_EXPERIMENT", "stack-dependencies");
         command
     }
 
+    /// Whether the real plan destroys the resource, given these environment variables.
     fn plans_a_destruction(&self, variables: &[(&str, &str)]) -> bool {
         let mut plan = self.command("terragrunt", "a");
         let output = plan
@@ -85,9 +88,10 @@ impl AppliedUnit {
         String::from_utf8_lossy(&output.stdout).contains("1 to destroy")
     }
 
-    /// Also confirms that Terragrunt's copies are no stacks.
+    /// Returns the action that we predict for the resource, and asserts that the copies in
+    /// Terragrunt's download directory aren't mistaken for stacks.
     fn predicted_action(&self) -> Action {
-        let snapshot = analyse(self.0.root(), "module");
+        let snapshot = analyze(self.0.root(), "module");
         let stacks = Vec::from_iter(snapshot.stacks.plan_all());
         assert_eq!(Vec::from_iter(stacks.iter().map(|it| &*it.name)), ["a"]);
         stacks[0]
@@ -103,7 +107,7 @@ impl AppliedUnit {
 
 #[test]
 #[ignore = "needs Terragrunt and OpenTofu"]
-fn no_destruction_is_predicted_if_something_overrides_the_input() {
+fn destroy_is_not_predicted_if_the_environment_an_include_or_a_hook_prevents_it() {
     let unit = AppliedUnit::create();
     unit.write(LOCAL_SOURCE, OFF);
     assert!(unit.plans_a_destruction(&[]));
@@ -113,6 +117,7 @@ fn no_destruction_is_predicted_if_something_overrides_the_input() {
         feature "q" { default = false }
         inputs = { on = feature.q.value }
     "#};
+    // Each case is the unit's inputs, an environment variable's name and value, and the prediction.
     for (rest, name, value, expected) in [
         (OFF, "TF_VAR_on", "true", Action::Keep),
         (OFF, "TF_CLI_ARGS_plan", "-var on=true", Action::Unknown),
@@ -126,6 +131,7 @@ fn no_destruction_is_predicted_if_something_overrides_the_input() {
         assert!(!unit.plans_a_destruction(&[(name, value)]), "{name}");
         assert_eq!(unit.predicted_action(), expected, "{name}");
     }
+    // Without a declared environment, the feature flag could have any value.
     unit.0.write("gantrycd.hcl", "");
     assert_eq!(unit.predicted_action(), Action::Unknown);
 
@@ -136,6 +142,8 @@ fn no_destruction_is_predicted_if_something_overrides_the_input() {
     assert_eq!(unit.predicted_action(), Action::Keep);
     fs::remove_file(unit.0.path("a/terragrunt.autoinclude.hcl")).unwrap();
 
+    // A hook can change the variables or the state before the plan. The fake `aws` writes a
+    // variable file that sets `on = true`.
     for command in [
         r#"["aws", "s3", "cp", "s3://c/a.auto.tfvars", "."]"#,
         r#"["tofu", "state", "rm", "terraform_data.q"]"#,
@@ -170,6 +178,7 @@ fn a_remote_module_is_read_from_the_download_directory() {
         OFF,
     );
     unit.0.write("gantrycd.hcl", "exclude = [\"module\"]\n");
+    // The module's code is unknown until the real plan downloads it.
     assert_eq!(unit.predicted_action(), Action::Unknown);
     assert!(unit.plans_a_destruction(&[]));
     assert_eq!(unit.predicted_action(), Action::Destroy);

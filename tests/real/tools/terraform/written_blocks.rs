@@ -11,14 +11,15 @@ use gantrycd_support::{test_editor, tools};
 use indoc::{formatdoc, indoc};
 use serde_json::Value;
 
-/// Stacks with local states, which need no provider.
+/// Three stacks, `a`, `b` and `c`, with local state and no external provider.
 struct Stacks {
     tool: Tool,
     workspace: Example,
 }
 
 impl Stacks {
-    /// Applies `a` with some files, and the empty stacks `b` and `c`.
+    /// Writes `files` and applies all three stacks. Each also gets an output, so that its state
+    /// isn't empty.
     fn apply(tool: Tool, files: &str) -> Self {
         let workspace = Example::empty();
         write_files(workspace.root(), &format!("#- gantrycd.hcl\n{files}"));
@@ -37,7 +38,8 @@ impl Stacks {
         run(&self.workspace, &["finish-move", "--write"])
     }
 
-    /// Takes the fix. The plans must then forget this many objects in `a`, and create and destroy none.
+    /// Runs `finish-move --write`. The files must stay formatted, and the plans must forget `count`
+    /// objects without creating or destroying any.
     #[track_caller]
     fn assert_moves(&self, count: usize) {
         let done = self.finish_move();
@@ -56,6 +58,7 @@ impl Stacks {
         assert_eq!(actions, vec![r#"["forget"]"#; count]);
     }
 
+    /// Asserts that `finish-move` refuses the move, with `advice` in its error message.
     #[track_caller]
     fn assert_refuses(&self, advice: &str) {
         let refused = self.finish_move();
@@ -74,6 +77,7 @@ fn run(workspace: &Example, arguments: &[&str]) -> Outcome {
     )
 }
 
+/// Returns a resource with one instance for each key.
 fn for_keys(keys: &[&str]) -> String {
     formatdoc! {r#"
         resource "terraform_data" "all" {{
@@ -84,8 +88,10 @@ fn for_keys(keys: &[&str]) -> String {
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn keys_with_one_spelling_get_different_labels() {
+fn finish_move_generates_unique_names_for_keys_that_sanitize_alike() {
     with_each_tool(|tool| {
+        // The first four keys move to `b` and `c`. Turned into resource names, they would collide
+        // with each other and with the existing `moved_all_a_b`.
         let keys = ["a.b", "日本", "a-b", "東京", "stays"];
         let other = "resource \"terraform_data\" \"moved_all_a_b\" {}\n";
         let files = formatdoc! {"
@@ -104,7 +110,7 @@ fn keys_with_one_spelling_get_different_labels() {
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn a_short_removed_block_is_completed() {
+fn finish_move_adds_destroy_false_to_an_existing_removed_block() {
     let block = "resource \"terraform_data\" \"x\" {}\n";
     with_each_tool(|tool| {
         let stacks = Stacks::apply(tool, &format!("#- a/main.tf\n{block}"));
@@ -129,7 +135,7 @@ fn a_short_removed_block_is_completed() {
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn the_old_stack_must_keep_its_provider_alias() {
+fn finish_move_refuses_until_the_old_stack_keeps_its_aliased_provider() {
     let provider = indoc! {r#"
         provider "terraform" {
           alias = "us"
@@ -153,7 +159,7 @@ fn the_old_stack_must_keep_its_provider_alias() {
         assert!(plan.stderr.contains("Provider configuration not present"));
         let advice = "`a` needs the `provider` block for `terraform.us`";
         stacks.assert_refuses(advice);
-        // A stored state knows the block too.
+        // The move is also refused when only cached state is available.
         let (state, aside) = (
             stacks.workspace.path("a/terraform.tfstate"),
             stacks.workspace.path("aside"),
@@ -173,7 +179,7 @@ fn the_old_stack_must_keep_its_provider_alias() {
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn a_call_with_its_own_provider_leaves_by_a_command() {
+fn finish_move_refuses_a_module_with_its_own_provider_but_state_rm_works() {
     let call = indoc! {r#"
         module "m" {
           source = "../m"

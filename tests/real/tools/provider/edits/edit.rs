@@ -7,7 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::tools::provider::step::Step;
 
-/// The effect of an apply of `b` on `a`. The first five are values of `harm` in a finding.
+/// What applying `b` does to `a`. All variants except `Resolves` are values of a finding's `harm`
+/// field.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Effect {
@@ -16,20 +17,21 @@ pub enum Effect {
     Breaks,
     Fails,
     TakesOver,
-    /// `b` no longer manages a shared object, and `a` still has it.
+    /// `b` stops managing a shared object without destroying it, which resolves the duplicate.
     Resolves,
 }
 
-/// Effects with their addresses in `b`.
+/// Effects, each paired with the address in `b` that causes it.
 pub type Effects = BTreeSet<(Effect, String)>;
 
+/// A named edit to `b`, built by chaining its steps and its expected effects.
 #[derive(Default)]
 pub struct Edit {
     pub name: &'static str,
     steps: Vec<Step>,
-    /// The options of `plan`.
+    /// Additional command-line options for `plan`.
     pub options: Vec<&'static str>,
-    /// The edit's part of the effects of its round. The real apply must confirm it.
+    /// The effects expected of this edit, which the real apply must confirm.
     pub effects: Effects,
 }
 
@@ -60,7 +62,7 @@ impl Edit {
         self
     }
 
-    /// Replaces the text of `terraform.tfvars`.
+    /// Overwrites `terraform.tfvars`.
     pub fn set_variables(mut self, text: &str) -> Self {
         let (file, text) = ("terraform.tfvars".to_owned(), text.to_owned());
         self.steps.push(Step::Write { file, text });
@@ -77,7 +79,7 @@ impl Edit {
         self
     }
 
-    /// Changes the files of `b`.
+    /// Makes the edit in the files of `b`.
     pub fn write(&self, workspace: &Example) {
         for step in &self.steps {
             step.write(workspace, "b");

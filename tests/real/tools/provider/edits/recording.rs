@@ -8,18 +8,19 @@ use serde_json::Value as Json;
 
 use super::edit::Effects;
 
-/// Cases by the name of their edit or round.
+/// Recorded cases, keyed by the name of their edit or round (a group of edits applied together).
 pub type Cases = BTreeMap<String, Case>;
 
-/// The results of the real programs for some edits.
+/// What Terraform or OpenTofu produced for one edit or round.
 #[derive(Serialize, Deserialize)]
 pub struct Case {
-    /// The hash of the edited configuration, which shows that a recording is outdated.
+    /// A hash of the edited configuration, used to detect an outdated recording.
     pub input: String,
     /// The states of `a` and `b` before the apply.
     pub states: [Json; 2],
+    /// The plan for the edited stack, `b`.
     pub plan: Json,
-    /// `None` if only the round of this edit was applied.
+    /// What the apply did to `a`, or `None` if the edit was only applied as part of its round.
     pub effects: Option<Effects>,
 }
 

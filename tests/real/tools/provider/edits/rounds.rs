@@ -1,4 +1,7 @@
-//! Lists the edits to test, grouped into rounds so that one apply can confirm several of them.
+//! Lists the edits to stack `b`, each with the effects it should have on stack `a`, which shares
+//! its objects. The edits are grouped into rounds so that one apply can confirm several of them.
+//!
+//! The configuration being edited is in the `stacks` directory.
 
 use gantrycd_support::programs::Tool;
 use indoc::indoc;
@@ -6,14 +9,15 @@ use indoc::indoc;
 use super::edit::Edit;
 use super::edit::Effect::{Breaks, Destroys, Fails, Renames, Resolves, TakesOver};
 
-/// Edits of different objects. One apply confirms the effects of all of them.
+/// A group of edits to different objects, whose effects are all confirmed by a single apply.
 pub struct Round {
     pub name: &'static str,
     pub edits: Vec<Edit>,
 }
 
 impl Round {
-    /// The edits that a tool also plans alone. A plan takes seconds, so the tools take turns.
+    /// Returns the edits that `tool` also plans one at a time. Each plan takes seconds, so the
+    /// edits alternate between Terraform and OpenTofu.
     pub fn separate_edits(&self, tool: Tool) -> impl Iterator<Item = &Edit> {
         let turns = self.edits.iter().zip(Tool::ALL.into_iter().cycle());
         let own = turns.filter(move |(_, turn)| *turn == tool && self.edits.len() > 1);
@@ -30,10 +34,11 @@ impl From<Edit> for Round {
     }
 }
 
-/// The round whose plan fails.
+/// The name of the round whose plan fails because of `prevent_destroy`.
 pub const REFUSED: &str = "prevent-destroy";
 
-/// Rounds that run in this order in one account. Only the last one changes objects.
+/// Returns the rounds that run, in order, in the same account. Only the last one changes any
+/// objects.
 pub fn everyday_rounds() -> Vec<Round> {
     let edits = [
         deletions(),
@@ -55,7 +60,8 @@ pub fn everyday_rounds() -> Vec<Round> {
     ]
 }
 
-/// Destroys all of `b`. Its effects are not listed: they are those of the real apply.
+/// Returns the round that destroys all of `b`. It lists no expected effects, so the findings are
+/// compared directly with the real apply.
 pub fn destroy_round() -> Round {
     Edit::new("destroy-option")
         .replace("prevent_destroy = true", "")
@@ -186,6 +192,7 @@ fn additions() -> Vec<Edit> {
     ]
 }
 
+/// Edits to objects and outputs of `b` that `a` may read through a data source.
 fn edits_with_readers() -> Vec<Edit> {
     vec![
         Edit::new("deleted-read-object")

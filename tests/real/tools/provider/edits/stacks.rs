@@ -12,7 +12,7 @@ const ONLY_B: &str = include_str!("stacks/only_b.tf");
 const READERS: &str = include_str!("stacks/readers.tf");
 const MODULE: &str = r#"resource "aws_sns_topic" "invoices" { name = "invoices" }"#;
 
-/// A workspace with the configuration of both stacks.
+/// Creates a workspace with the unedited configuration of both stacks.
 pub fn write(tool: Tool) -> Example {
     let workspace = Example::empty();
     let (file, version) = tool.version_file();
@@ -30,7 +30,8 @@ pub fn write(tool: Tool) -> Example {
     workspace
 }
 
-/// Edits `b`, and returns the hash of the inputs of the real programs.
+/// Makes the edits in `b`, and returns a hash of the resulting configuration and `plan` options,
+/// which is used to detect an outdated recording.
 pub fn edit(workspace: &Example, edits: &[Edit]) -> String {
     let mut input = String::new();
     for edit in edits {

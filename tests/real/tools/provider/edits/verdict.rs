@@ -1,4 +1,5 @@
-//! Compares the findings of gantrycd-ls with the effects of the real apply.
+//! Compares the findings for an edit to stack `b` with the effects that the real apply had on stack
+//! `a`. `check` runs twice: once with the real plan, and once without it (the *prediction*).
 
 use std::path::Path;
 
@@ -7,20 +8,22 @@ use serde_json::Value as Json;
 use super::edit::{Effect, Effects};
 use crate::tools::provider::{binary, check, text};
 
-/// The results of the binary for one case.
+/// How well the findings for one case match the real effects.
 pub struct Verdict {
     pub mistakes: Vec<String>,
-    /// Whether the prediction misses an effect.
-    pub is_silent: bool,
+    /// Whether `check` misses an effect when it has no plan, which isn't listed as a mistake.
+    pub misses_without_plan: bool,
 }
 
-/// The workspace has the plan of `b` in `plan.json`.
+/// Checks `workspace`, which must contain the plan for `b` in `plan.json`, and compares the
+/// findings with the `real` effects.
 pub fn compare(name: &str, workspace: &Path, real: &Effects) -> Verdict {
     let predicted = reported_effects(&check(workspace, &[]), real);
     let mut mistakes = describe("the prediction invents", &(&predicted - real));
 
     let option = "--plan=b=plan.json";
     if name == super::rounds::REFUSED {
+        // This round's plan has errors, so `check` must reject it.
         let output = binary(workspace, &["check", option]).output().unwrap();
         assert_eq!(output.status.code(), Some(2), "{output:?}");
     } else {
@@ -30,7 +33,7 @@ pub fn compare(name: &str, workspace: &Path, real: &Effects) -> Verdict {
     }
     Verdict {
         mistakes,
-        is_silent: !real.is_subset(&predicted),
+        misses_without_plan: !real.is_subset(&predicted),
     }
 }
 
@@ -48,15 +51,17 @@ fn reported_effects(findings: &[Json], real: &Effects) -> Effects {
         .collect()
 }
 
+/// Returns the effect that a finding reports and its address in `b`, if it reports one.
 fn reported_effect(finding: &Json, real: &Effects) -> Option<(Effect, String)> {
     let message = text(&finding["message"]);
     let address = finding["address"].as_str().unwrap_or_default().to_owned();
     let effect = match finding["harm"].as_str() {
         None if message.contains("resolves") => Effect::Resolves,
         None | Some("overwrites") => return None,
-        // `a` repeats the harm, at its own address.
+        // The finding in `a` only repeats the one in `b`, at its own address.
         Some(_) if finding["stack"] == "a" => return None,
-        // The finding for a queue names both results, because its settings decide.
+        // Creating an existing queue takes it over or fails, depending on its settings, so the
+        // finding mentions both outcomes.
         Some("takes-over")
             if message.contains("fails instead")
                 && real.contains(&(Effect::Fails, address.clone())) =>

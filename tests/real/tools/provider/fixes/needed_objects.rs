@@ -20,33 +20,35 @@ use crate::tools::provider::{check, items, text};
 const APPLIED: &str = include_str!("applied.txt");
 pub const EDITED: &str = include_str!("edited.txt");
 
-/// No other stack needs this resource, so no fix may keep it.
+/// A deleted resource that no other stack needs, so the fixes must let it be destroyed.
 const UNUSED: &str = "aws_sns_topic.unused";
 
-/// The addresses that a plan changes, by their actions.
+/// The addresses that a plan changes, grouped by their actions, such as `["delete"]`.
 pub type Changes = BTreeMap<String, BTreeSet<String>>;
 
 #[derive(Serialize, Deserialize)]
 pub struct Recording {
+    /// The states of `a` and `b` before the edit.
     pub states: [Json; 2],
-    /// The plan of `a` before the fixes.
+    /// The plan for `a` after the edit, but before the fixes.
     pub edited: Changes,
-    /// The files for which the other two plans were made.
+    /// The contents of each file after the fixes, from which the next two plans were made.
     pub fixed_files: BTreeMap<String, String>,
+    /// The plan for `a` after the fixes.
     pub fixed: Changes,
-    /// The plan of `b` after the apply of `a`.
+    /// The plan for `b` once the fixed `a` has been applied.
     pub other_stack: Changes,
 }
 
 #[test]
 #[ignore = "slow"]
-fn no_fix_of_terraform_leaves_harm() {
+fn terraform_destroys_no_needed_object_after_the_quick_fixes() {
     compare_with_recording(Tool::Terraform);
 }
 
 #[test]
 #[ignore = "slow"]
-fn no_fix_of_opentofu_leaves_harm() {
+fn opentofu_destroys_no_needed_object_after_the_quick_fixes() {
     compare_with_recording(Tool::OpenTofu);
 }
 
@@ -62,12 +64,14 @@ pub fn unedited_workspace(tool: Tool) -> Example {
     workspace
 }
 
-/// Applies the first fix of the first harm, until only the shared objects remain. Returns all files.
+/// Keeps applying the first fix of the first breaking change until none is left, and returns the
+/// contents of every file. Duplicates (`overwrites`) predate the edit, so they stay.
 pub fn fix_all_harm(workspace: &Example) -> BTreeMap<String, String> {
-    // No text of an output is kept, and the names are unrelated. So only the user knows of this rename.
+    // No fix can detect this renamed output, because output values aren't stored and the two names
+    // are unrelated. Update its consumer as the user would.
     let reader = workspace.read("b/main.tf");
     workspace.write("b/main.tf", reader.replace("old_name", "new_name"));
-    // Only the user knows that the new names haven't been applied, so no fix reverts them.
+    // No fix reverts a name, because only the user knows that the new one hasn't been applied yet.
     for (file, new, old) in [
         ("a/terraform.tfvars", "/edited", "/from-tfvars"),
         ("a/names.tf", "store", "shop"),
@@ -101,7 +105,8 @@ pub fn fix_all_harm(workspace: &Example) -> BTreeMap<String, String> {
         .collect()
 }
 
-/// The order of the findings decides that of the added blocks, which changes no plan.
+/// Splits the files into sorted `(path, block)` pairs. The order of added blocks depends on the
+/// order of the findings and doesn't affect a plan, so comparisons ignore it.
 fn sorted_blocks(files: &BTreeMap<String, String>) -> Vec<(&str, &str)> {
     let blocks = files.iter().flat_map(|(path, text)| {
         let blocks = text.trim_end().split("\n\n");
@@ -125,6 +130,8 @@ fn compare_with_recording(tool: Tool) {
         "the recording is outdated: run `cargo xtask record_the_plans_after_fixes`"
     );
 
+    // Without the fixes, the plan deletes or replaces dozens of objects. With them, it only forgets
+    // objects and deletes the unused one.
     let (delete, replace, forget) = (r#"["delete"]"#, r#"["delete","create"]"#, r#"["forget"]"#);
     assert_eq!(
         [delete, replace].map(|action| recording.edited[action].len()),

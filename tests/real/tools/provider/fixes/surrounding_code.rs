@@ -4,9 +4,11 @@
 use gantrycd_support::programs::Tool;
 use indoc::indoc;
 
-use super::{actions, apply_fixes, apply_twice};
+use super::{actions, apply_fixes, stacks_sharing_objects};
 use crate::tools::provider::cloud::Cloud;
 
+/// Applied in both stacks. `local.team` is an invalid realm, but it is also part of a name, so
+/// changing the local itself would force replacement.
 const MAIN: &str = indoc! {r#"
 
     locals { team = "shop/web" }
@@ -21,8 +23,10 @@ const MAIN: &str = indoc! {r#"
     }
 "#};
 
+/// Applied in both stacks, and then deleted from `b`.
 const DELETED: &str = r#"resource "aws_cloudwatch_log_group" "deleted" { name = "/deleted" }"#;
 
+/// Added to `b`: two blocks that refer to the deleted resource, and tags on an untaggable type.
 const ADDED: &str = indoc! {r#"
 
     import {
@@ -41,13 +45,14 @@ const ADDED: &str = indoc! {r#"
 
 #[test]
 #[ignore = "needs OpenTofu, the AWS provider and moto"]
-fn the_plan_succeeds_and_replaces_nothing() {
+fn plan_after_quick_fixes_succeeds_and_replaces_nothing() {
     let aws = Cloud::start(Tool::OpenTofu);
-    let workspace = apply_twice(
+    let workspace = stacks_sharing_objects(
         &aws,
         Tool::OpenTofu,
         &format!("#- main.tf{MAIN}{DELETED}\n"),
     );
+    // The edit also renames `second` to `third` without a `moved` block.
     workspace.write("b/main.tf", MAIN.replace("second", "third") + ADDED);
 
     for (title, count) in [

@@ -1,5 +1,7 @@
-//! Reads the recorded effects of an import on secrets and on optional arguments that force
-//! replacement. Tests that each of these arguments was either tried or listed as untried.
+//! Tests that each optional argument that forces replacement was either tried in a real import or
+//! is listed in `untried_arguments.txt`. If an import doesn't read such an argument back, the next
+//! apply can replace the object. This file also defines the format in which those trials are
+//! recorded.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
@@ -13,51 +15,55 @@ use crate::tools::provider::items;
 
 pub const RECORDING: &str = "import_effects";
 
-/// The facts about each replacing argument, by type and path.
+/// The built-in table of AWS arguments that force replacement, keyed by type and attribute path.
 pub static REPLACING_ARGUMENTS: LazyLock<Json> = LazyLock::new(|| {
     let table = include_str!("../../../../../src/identity/aws/replaces.json");
     serde_json::from_str::<Json>(table).unwrap()["types"].take()
 });
 
-/// The distinct trials, by type and path.
+/// The distinct trials, keyed by resource type and attribute path.
 #[derive(Default, Serialize, Deserialize)]
 pub struct Effects(pub BTreeMap<String, BTreeMap<String, Vec<Trial>>>);
 
+/// The result of importing a resource with one value for an argument.
 #[derive(PartialEq, Serialize, Deserialize)]
 pub struct Trial {
     pub result: Effect,
-    /// Null if the block omits the argument.
+    /// The value in the configuration, or null if the block omits the argument.
     pub written: Json,
+    /// The value after the import.
     pub imported: Json,
 }
 
-/// The effect of an import on an argument.
+/// What the first apply after an import does because of an argument.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Effect {
-    /// The next apply keeps the object and its secrets.
+    /// It keeps the object and its secrets.
     Read,
+    /// It replaces the object.
     Replaces,
-    /// The next apply writes a secret again.
+    /// It writes a secret again.
     Overwrites,
-    /// The old stack plans the same change, because moto returns another value than it was given.
+    /// The original stack plans the same change, because moto doesn't return the value it was
+    /// given.
     Emulator,
 }
 
-/// Whether a path is `outer`, or a part of it.
+/// Whether an attribute path is `outer` or is nested inside it.
 pub fn is_within(path: &str, outer: &str) -> bool {
     let rest = path.strip_prefix(outer);
     rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
 }
 
-/// Whether the facts of a replacing argument show that a resource can omit it.
+/// Whether an argument's entry in [`REPLACING_ARGUMENTS`] shows that a resource can omit it.
 fn is_optional(facts: &Json) -> bool {
     let mut facts = items(facts).iter().filter_map(Json::as_str);
     facts.any(|fact| matches!(fact, "removed" | "computed" | "new_block"))
 }
 
 #[test]
-fn each_optional_replacing_argument_is_tried_or_listed_as_untried() {
+fn each_optional_force_new_argument_was_imported_or_is_listed_as_untried() {
     let Effects(effects) = terraform::read_recorded(RECORDING);
     let mut untried = BTreeSet::new();
     for resource_type in types_with_evidence(true) {
@@ -71,7 +77,7 @@ fn each_optional_replacing_argument_is_tried_or_listed_as_untried() {
             }
         }
     }
-    // A line can name a whole block.
+    // A line in the list may name a nested block, which covers all of its arguments.
     let listed = parse_list(include_str!("untried_arguments.txt"));
     let mut missing = untried.clone();
     missing.retain(|path| !listed.iter().any(|line| is_within(path, line)));

@@ -16,15 +16,16 @@ pub const RECORDING: &str = "finished_moves";
 pub enum MoveResult {
     /// The plans keep the object and its secrets.
     Kept,
-    /// The fix has refused, for this reason.
+    /// `finish-move` refused the move, for the given reason.
     Refused(String),
-    /// The old stack had planned the same harm for these paths before the move.
+    /// The original stack already planned the same change to these attributes before the move, so
+    /// moto is to blame.
     Emulator(BTreeSet<String>),
-    /// The fix has failed in this way.
+    /// The move went wrong in the way described.
     Harmed(String),
 }
 
-/// By type, and then by batch and label.
+/// Results keyed by resource type, and then by the recorder's batch and the resource name.
 pub type MoveResults = BTreeMap<String, BTreeMap<String, MoveResult>>;
 
 pub fn assert_no_harm(results: &MoveResults) {
@@ -40,7 +41,7 @@ pub fn assert_no_harm(results: &MoveResults) {
 }
 
 #[test]
-fn each_confirmed_type_was_moved_without_harm() {
+fn finish_move_keeps_the_object_for_every_type_with_a_confirmed_import() {
     let mut results: MoveResults = terraform::read_recorded(RECORDING);
     assert_no_harm(&results);
     results.retain(|_, labels| labels.values().any(|result| *result == MoveResult::Kept));

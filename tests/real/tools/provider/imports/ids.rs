@@ -1,4 +1,5 @@
-//! Tests that the import ID templates produce the IDs that real imports accepted.
+//! Tests that the import ID templates in the provider tables produce the IDs that real imports
+//! accepted, and that the tables are right about which templates have been confirmed this way.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,19 +17,21 @@ pub const RECORDING: &str = "import_ids";
 pub struct ConfirmedImport {
     pub resource_type: String,
     pub id: String,
-    /// The short attributes in the state of `a`.
+    /// The resource's attributes in the original stack's state, without long values.
     pub attributes: Map<String, Json>,
 }
 
-/// By batch and address.
+/// Confirmed imports, keyed by the recorder's batch and the resource address.
 pub type Imports = BTreeMap<String, ConfirmedImport>;
 
+/// Returns the import ID that gantrycd-ls derives from a resource instance in the state.
 pub fn find_id(resource_type: &str, instance: &Json) -> Result<String, ImportRefusal> {
     let file = json!({ "version": 4, "resources": [
         { "mode": "managed", "type": resource_type, "name": "r", "instances": [instance] },
     ] });
     let state = state::read(file.to_string().as_bytes()).unwrap();
-    // A row has only the hash of an IAM user. The block has the name that the state records.
+    // Only a hash of an IAM user's name is stored, so the name has to come from the configuration.
+    // Simulate a block whose arguments match the state.
     state.rows.unpack_all()[0]
         .row
         .import_id_for_block(&|argument| {
@@ -37,9 +40,9 @@ pub fn find_id(resource_type: &str, instance: &Json) -> Result<String, ImportRef
         })
 }
 
-/// The recording has no Terraform identities, like a state of OpenTofu 1.11.
+/// Like state written by OpenTofu 1.11, the recording has no Terraform resource identities.
 #[test]
-fn each_template_gives_the_confirmed_id() {
+fn each_template_produces_the_id_that_a_real_import_accepted() {
     for (address, import) in terraform::read_recorded::<Imports>(RECORDING) {
         let id = find_id(
             &import.resource_type,

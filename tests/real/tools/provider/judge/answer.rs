@@ -1,4 +1,7 @@
 //! Compares what gantrycd-ls reports for a generated case with what broke in the recorded run.
+//!
+//! A *harm* is a stack that the change broke, and a *gap* is something that the report says it
+//! couldn't check.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -8,17 +11,18 @@ use serde_json::Value as Json;
 use super::recording::{Harms, Recording};
 use crate::tools::provider::text;
 
-/// The stack that has the object or the output.
+/// The stack that owns the shared object or output in every generated case.
 const OWNER: &str = "a";
 
-/// The gaps of a harmed stack that are about its use of the owner.
+/// The gap reasons that mean a broken stack's dependency on the owner wasn't checked.
 const USE_GAPS: [&str; 2] = ["unknown-read", "unknown-id"];
 
-/// The gaps of the owner that are about the name or the other arguments of the shared object.
+/// The gap reasons that mean the owner's change to the shared object's name or other arguments
+/// wasn't checked.
 const OBJECT_GAPS: [&str; 2] = ["unknown-value", "may-replace"];
 
-/// The words with which a warning names its doubt.
-const DOUBTS: [&str; 7] = [
+/// The phrases with which a warning admits that it is uncertain.
+const UNCERTAINTY_PHRASES: [&str; 7] = [
     " is unknown",
     " are unknown",
     "an unknown ",
@@ -28,36 +32,41 @@ const DOUBTS: [&str; 7] = [
     " still refers to it",
 ];
 
-/// The answer of `affected --order`.
+/// The apply order printed by `affected --order`.
 #[derive(Clone, Default)]
 pub struct Order {
     /// The number of the wave in which each stack is applied.
     pub waves: BTreeMap<String, u64>,
 }
 
+/// What gantrycd-ls reported for one case.
 #[derive(Clone, Default)]
 pub struct Answer {
     /// The errors and warnings.
     findings: Vec<Json>,
-    /// The stack and the reason of each gap.
+    /// The `(stack, reason)` of each gap.
     pub gaps: BTreeSet<(String, String)>,
 }
 
+/// How an [`Answer`] compares with what really broke. The first three variants are for breaking
+/// changes, from best to worst.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Verdict {
-    /// Each harmed stack is named in an error or a warning.
+    /// Every broken stack is named in an error or a warning.
     Found,
-    /// A harm has only a gap.
+    /// A broken stack isn't named, but the report admits that it couldn't check the dependency.
     Gap,
+    /// A broken stack isn't covered by a finding or a gap.
     Missed,
     /// A harmless change passes.
     Quiet,
-    /// A harmless change gets only warnings that name their doubt.
+    /// A harmless change only produces warnings that state their uncertainty.
     Doubted,
+    /// A harmless change produces an error, or a warning that doesn't state any uncertainty.
     FalseAlarm,
 }
 
-/// The harms of all orders that the waves allow.
+/// Returns the stacks that broke in any recorded apply order that `order` allows.
 pub fn find_harms(recording: &Recording, order: &Order) -> Harms {
     let outcomes = recording.outcomes.iter();
     outcomes
@@ -67,7 +76,8 @@ pub fn find_harms(recording: &Recording, order: &Order) -> Harms {
 }
 
 impl Answer {
-    /// Takes a finding of `check`, or a diagnostic of the protocol.
+    /// Adds a finding from `check` or an LSP diagnostic, if it is an error or a warning. LSP
+    /// numbers those severities 1 and 2.
     pub fn add_finding(&mut self, finding: &Json) {
         let severity = &finding["severity"];
         if severity == "error" || severity == "warning" || severity == 1 || severity == 2 {
@@ -79,13 +89,13 @@ impl Answer {
         !self.findings.is_empty()
     }
 
-    /// `directory` is that of the case.
+    /// Compares this answer with the real `harms` of the case in `directory`.
     pub fn judge(&self, harms: &Harms, directory: &str) -> Verdict {
         let verdicts = (harms.keys()).map(|victim| self.judge_harm(victim, directory));
         match verdicts.max() {
             Some(worst) => worst,
             None if !self.fails() => Verdict::Quiet,
-            None if self.findings.iter().all(names_doubt) => Verdict::Doubted,
+            None if self.findings.iter().all(states_uncertainty) => Verdict::Doubted,
             None => Verdict::FalseAlarm,
         }
     }
@@ -95,7 +105,8 @@ impl Answer {
         if (self.findings.iter()).any(|finding| finding.to_string().contains(&name)) {
             return Verdict::Found;
         }
-        // These stacks have only one object or read that can be unknown, so the gap is about it.
+        // A generated stack has only one object or reference that can be unknown, so any such gap
+        // must be about this dependency.
         let is_related = |(stack, reason): &(String, String)| {
             stack == victim && USE_GAPS.contains(&reason.as_str())
                 || stack == OWNER && OBJECT_GAPS.contains(&reason.as_str())
@@ -107,9 +118,12 @@ impl Answer {
     }
 }
 
-fn names_doubt(finding: &Json) -> bool {
+fn states_uncertainty(finding: &Json) -> bool {
     let message = text(&finding["message"]);
-    finding["severity"] == "warning" && DOUBTS.iter().any(|words| message.contains(words))
+    finding["severity"] == "warning"
+        && UNCERTAINTY_PHRASES
+            .iter()
+            .any(|words| message.contains(words))
 }
 
 impl fmt::Display for Answer {

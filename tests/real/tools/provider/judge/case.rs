@@ -1,11 +1,15 @@
 //! Defines a test case, which is a change to a few stacks, and its text file format.
+//!
+//! A case file starts with a `# description` line, followed by the sections `#= before`, `#= after`
+//! and `#= respelled`. Each lists, under `#- path` lines, the files that differ from the previous
+//! one.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// Texts by path. `@` stands for the [`mark`] of the case.
+/// File contents, keyed by path. In both, `@` is a placeholder for the case's [`mark`].
 pub type Files = BTreeMap<String, String>;
 
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
@@ -14,32 +18,36 @@ pub struct Case {
     pub description: String,
     pub before: Files,
     pub after: Files,
-    /// Means the same to Terraform as `after`.
+    /// The same configuration as `after`, written in a different but equivalent way.
     pub respelled: Files,
 }
 
-/// A word that keeps the names of a case apart from those of other cases.
+/// Returns the marker for a case number, such as `q0007`, which makes the case's names unique when
+/// many cases share a workspace.
 pub fn mark(number: usize) -> String {
     format!("q{number:04}")
 }
 
-/// The number of the first mark in a text.
+/// Returns the case number of the first [`mark`] in a string.
 pub fn find_mark(text: &str) -> Option<usize> {
     let mut rests = text.split('q').skip(1);
     rests.find_map(|rest| rest.get(..4)?.parse().ok())
 }
 
-/// Whether only the real tools get a file. It stands for `-var`, or for another repository.
+/// Whether a file is given to the real tools but not to gantrycd-ls. Hidden files simulate `-var`
+/// options and other repositories.
 pub fn is_hidden(path: &str) -> bool {
     path.contains("hidden")
 }
 
-/// The stack `a` has the directory `a`, and others such as `a-modules`.
+/// Returns the stack that a file belongs to. Stack `a` owns the directory `a`, as well as
+/// directories such as `a-modules`.
 pub fn stack_of(path: &str) -> Option<&str> {
     path.split_once('/')?.0.split('-').next()
 }
 
-/// The stacks in the order of their first applies.
+/// Returns the stack names in alphabetical order, which is also the order they are first applied
+/// in.
 pub fn stacks(files: &Files) -> BTreeSet<&str> {
     let code = files.keys().filter(|path| path.ends_with(".tf"));
     code.filter_map(|path| stack_of(path)).collect()
@@ -84,7 +92,7 @@ impl Case {
     }
 }
 
-/// Each section has the files that differ from the previous section.
+/// Writes the case file format, which [`Case::parse`] reads back.
 impl fmt::Display for Case {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "# {}", self.description)?;

@@ -1,4 +1,6 @@
-//! Expands the grammar choices in a `Recipe` into the files for one revision of a case.
+//! Expands the grammar choices in a `Recipe` into the files for one revision of a case, by
+//! replacing each `<…>` call in the templates. `README.md` describes slots, parts and the available
+//! calls.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,9 +16,10 @@ pub struct Expansion {
     pub used_choices: BTreeSet<String>,
 }
 
-/// Adds the choices that the recipe lacks: random parts, or else the simplest.
+/// Generates the files for `revision`. Any choice that the recipe hasn't made yet is added to it,
+/// using a random part if `random` is given and the simplest part otherwise.
 ///
-/// Returns `None` if the parts do not fit together, because one lacks a field that another calls.
+/// Returns `None` if the parts are incompatible, because one refers to a field that another lacks.
 pub fn expand(
     recipe: &mut Recipe,
     revision: Revision,
@@ -46,10 +49,13 @@ pub fn expand(
 struct Expander<'a> {
     recipe: &'a mut Recipe,
     random: Option<&'a mut Random>,
+    /// The HCL blocks generated so far, keyed by file path.
     blocks: BTreeMap<String, Vec<String>>,
     used_choices: BTreeSet<String>,
 }
 
+/// Where a call is being expanded, which provides the values of `<stack>`, `<file>`, `<it>` and so
+/// on.
 #[derive(Clone, Copy)]
 struct Context<'a> {
     revision: Revision,
@@ -71,6 +77,7 @@ impl Expander<'_> {
         Some(result + text)
     }
 
+    /// Expands the text between `<` and `>`, which names either a built-in or a slot.
     fn expand_call(&mut self, call: &str, mut context: Context) -> Option<String> {
         let (name, argument) = call.split_once(' ').unwrap_or((call, ""));
         let is_after = context.revision == Revision::After;
@@ -124,12 +131,13 @@ impl Expander<'_> {
     }
 }
 
+/// Returns the offset of the `>` that closes a call, given the text after its `<`.
 fn find_end_of_call(text: &str) -> usize {
     let mut depth = 0;
     for (offset, character) in text.char_indices() {
         match character {
             '<' => depth += 1,
-            // The arrow of a `for` expression ends no call.
+            // The `=>` in a `for` expression doesn't close a call.
             '>' if text[..offset].ends_with('=') => {}
             '>' if depth == 0 => return offset,
             '>' => depth -= 1,

@@ -4,24 +4,26 @@ use std::collections::BTreeMap;
 
 use gantrycd_support::random::Random;
 
-/// The slots of one family of cases, by name.
+/// The slots for one family of cases, keyed by name.
 pub struct Grammar(BTreeMap<String, Slot>);
 
-/// A decision of the generator, such as the place of a block.
+/// A decision that the generator makes, such as where to put a block.
 pub struct Slot {
-    /// How often an edit takes another part, relative to other slots.
+    /// How likely an edit is to pick a different part for this slot, relative to other slots.
     pub edit_weight: usize,
-    /// Whether all parts mean the same to Terraform.
+    /// Whether all the parts are equivalent ways to write the same configuration.
     pub is_spelling: bool,
-    /// The first part is the simplest.
+    /// The alternatives, starting with the simplest.
     pub parts: Vec<Part>,
 }
 
+/// One of the alternatives for a slot.
 pub struct Part {
     pub name: String,
     weight: usize,
+    /// Restricts the part to before or after the change.
     only: Option<Revision>,
-    /// The main text has the empty name.
+    /// The part's templates, keyed by field name. The main one has an empty name.
     pub fields: BTreeMap<String, Template>,
 }
 
@@ -33,9 +35,9 @@ pub enum Revision {
 
 #[derive(Clone)]
 pub struct Template {
-    /// Replaces the call.
+    /// The text that replaces the `<…>` call.
     pub text: String,
-    /// Paths, and the texts that the call adds to them.
+    /// The `(path, text)` pairs that the call also adds to files.
     pub files: Vec<(String, String)>,
 }
 
@@ -47,7 +49,7 @@ impl Grammar {
         Self(text.split("\n## ").skip(1).map(parse_slot).collect())
     }
 
-    /// The slot of a choice such as `b/route:name`.
+    /// Returns the slot for a choice written as `STACK/SLOT:INSTANCE`, such as `b/route:name`.
     pub fn slot(&self, choice: &str) -> &Slot {
         let name = choice.split(['/', ':']).nth(1).unwrap();
         (self.0.get(name)).unwrap_or_else(|| panic!("there is no slot {name}"))
@@ -55,7 +57,8 @@ impl Grammar {
 }
 
 impl Slot {
-    /// The index of a random part that the revision may have, other than `current`.
+    /// Picks a random part, other than `current`, that is allowed in `revision`, and returns its
+    /// index.
     pub fn draw(
         &self,
         random: &mut Random,
@@ -106,7 +109,7 @@ fn parse_part(text: &str, defaults: &BTreeMap<String, Template>) -> Part {
     part
 }
 
-/// The head of a slot or a part, and its fields.
+/// Parses a slot or a part into its heading and its fields.
 fn parse_fields(text: &str) -> (String, BTreeMap<String, Template>) {
     let mut sections = text.split("\n#. ").map(parse_template);
     let (head, main) = sections.next().unwrap();

@@ -1,5 +1,6 @@
 //! Runs gantrycd-ls on the recorded changes in many ways, such as with plans, with a cache or in an
-//! editor, and collects the invariants that it violates.
+//! editor, and collects the invariants (*laws*) that it violates. `README.md` explains each
+//! invariant by name.
 
 use std::collections::BTreeMap;
 
@@ -13,17 +14,18 @@ use super::workspace::{Backend, Workspace};
 /// The number of cases in one workspace.
 pub const BATCH_SIZE: usize = 80;
 
+/// How gantrycd-ls did on one case.
 pub struct Judgement {
-    /// For the advised order.
+    /// The stacks that really break when applied in the order that `affected --order` recommends.
     pub harms: Harms,
-    /// The wrong answer for each broken law.
+    /// The offending answer for each violated invariant.
     pub violations: BTreeMap<&'static str, String>,
     directory: String,
-    /// That of `check` with local states.
+    /// The answer from a plain `check` with local state, which other answers are compared with.
     answer: Answer,
 }
 
-/// The judgements are in the order of the recordings.
+/// Checks every invariant, and returns one judgement per recording, in the same order.
 pub fn judge(recordings: &[Recording]) -> Vec<Judgement> {
     let batches = recordings.par_chunks(BATCH_SIZE).flat_map(|batch| {
         let local = Workspace::create(batch, Backend::Local);
@@ -37,6 +39,7 @@ pub fn judge(recordings: &[Recording]) -> Vec<Judgement> {
     batches.collect()
 }
 
+/// Checks only the `truth` invariant: the findings must match what really broke.
 pub fn compare_with_truth(
     recordings: &[Recording],
     workspace: &Workspace,
@@ -57,7 +60,7 @@ pub fn compare_with_truth(
     judgements
 }
 
-/// Asks about the same files in other ways.
+/// Checks that the cache, the language server, `graph` and the report filters agree with `check`.
 fn check_interfaces(judgements: &mut [Judgement], workspace: &Workspace) {
     workspace.write(|case| case.before.clone());
     require(
@@ -71,7 +74,7 @@ fn check_interfaces(judgements: &mut [Judgement], workspace: &Workspace) {
     for name in ["outdated-cache", "current-cache"] {
         require(judgements, name, agrees, &workspace.check_with_cache());
     }
-    for (number, stack) in workspace.find_missing_lines() {
+    for (number, stack) in workspace.find_missing_edges() {
         judgements[number].violations.insert("graph", stack);
     }
     require(judgements, "editor", agrees, &workspace.ask_server("off"));
@@ -87,7 +90,8 @@ fn check_interfaces(judgements: &mut [Judgement], workspace: &Workspace) {
     }
 }
 
-/// Plans can change the advised order, and so the harm. That needs a second judgement.
+/// Checks the cases again with their real plans. Plans can change the recommended apply order, and
+/// therefore what breaks, so this needs a separate comparison with the recording.
 fn check_plans(judgements: &mut [Judgement], recordings: &[Recording], workspace: &Workspace) {
     let plans = workspace.write_plans();
     if plans.is_empty() {
@@ -105,7 +109,7 @@ fn check_plans(judgements: &mut [Judgement], recordings: &[Recording], workspace
     }
 }
 
-/// Asks about other files that mean the same.
+/// Checks that equivalent configurations produce the same result.
 fn check_variants(judgements: &mut [Judgement], workspace: &Workspace) {
     workspace.write(add_unrelated_edits);
     require(judgements, "unrelated-edit", agrees, &workspace.check(&[]));
@@ -118,6 +122,7 @@ fn check_variants(judgements: &mut [Judgement], workspace: &Workspace) {
     require(judgements, "variables", is_no_worse, &answers);
 }
 
+/// Checks that state fetched by `refresh` works as well as local state.
 fn check_stored_states(judgements: &mut [Judgement], workspace: &Workspace) {
     workspace.write(|case| case.after.clone());
     let without_states = workspace.check_since();
@@ -138,6 +143,7 @@ fn check_stored_states(judgements: &mut [Judgement], workspace: &Workspace) {
     }
 }
 
+/// Records a violation of the invariant `name` for each case whose answer doesn't satisfy `law`.
 fn require(judgements: &mut [Judgement], name: &'static str, law: Law, answers: &[Answer]) {
     for (judgement, answer) in judgements.iter_mut().zip(answers) {
         if !law(judgement, answer) {
@@ -156,7 +162,7 @@ impl Judgement {
     }
 }
 
-/// Whether another answer fits the judgement of the plain `check`.
+/// Decides whether another answer is consistent with the judgement of the plain `check`.
 type Law = fn(&Judgement, &Answer) -> bool;
 
 fn is_right(plain: &Judgement, other: &Answer) -> bool {
@@ -171,7 +177,8 @@ fn agrees(plain: &Judgement, other: &Answer) -> bool {
     other.fails() == plain.answer.fails()
 }
 
-/// A base can close a gap. An editor lists no gaps, so `is_right` cannot judge its silence.
+/// Accepts the same result, or one that names every broken stack, since a base revision can reveal
+/// more. [`is_right`] doesn't work here because the language server doesn't list what it skipped.
 fn adds_only_harm(plain: &Judgement, other: &Answer) -> bool {
     agrees(plain, other) || plain.judge(other) == Verdict::Found
 }
@@ -180,12 +187,13 @@ fn is_no_worse(plain: &Judgement, other: &Answer) -> bool {
     match plain.verdict() {
         Verdict::Found => other.fails(),
         Verdict::Gap | Verdict::Quiet | Verdict::Doubted => is_right(plain, other),
-        // The law `truth` reports these.
+        // The `truth` invariant already reports these.
         Verdict::Missed | Verdict::FalseAlarm => true,
     }
 }
 
-/// The gap of a missing state can give way to the next reason for the same resource.
+/// Whether `other` checks everything that the plain `check` does. A stack that had no state is
+/// exempt, because the same resource may now go unchecked for a different reason.
 fn has_no_further_gap(plain: &Judgement, other: &Answer) -> bool {
     let known = &plain.answer.gaps;
     let mut further = other.gaps.difference(known);
@@ -206,7 +214,8 @@ fn add_unrelated_edits(case: &Case) -> Files {
     files
 }
 
-/// Follows the advice for a variable without a value.
+/// Makes the hidden variable files visible, as if the user had followed the advice to supply values
+/// for unset variables.
 fn reveal_variables(case: &Case) -> Files {
     let files = case.after.iter();
     (files.map(|(path, text)| (path.replace("/hidden-", "/given-"), text.clone()))).collect()

@@ -1,4 +1,8 @@
 //! Makes the random grammar choices from which a case is generated.
+//!
+//! The grammar consists of *slots*, each with alternative *parts* (see `README.md`). A recipe picks
+//! a part for each use of a slot, and describes a change by picking different parts for a few of
+//! them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -29,7 +33,7 @@ static FAMILIES: LazyLock<BTreeMap<&str, Grammar>> = LazyLock::new(|| {
     ])
 });
 
-/// The index of a part for each choice, such as `b/route:name`.
+/// The index of the chosen part for each use of a slot, keyed by a name such as `b/route:name`.
 type Choices = BTreeMap<String, usize>;
 
 #[derive(Clone)]
@@ -37,14 +41,15 @@ pub struct Recipe {
     name: String,
     grammar: &'static Grammar,
     pub choices: Choices,
-    /// The choices that the change replaces.
+    /// The choices that are different after the change.
     pub edits: Choices,
-    /// Further edits, which must not change the verdict.
+    /// Further edits that only rewrite the code in an equivalent way, so they must not affect the
+    /// result.
     pub spellings: Choices,
 }
 
 impl Recipe {
-    /// The recipe of a name such as `outputs-17`: a family and a seed.
+    /// Generates the recipe for a name such as `outputs-17`, which consists of a family and a seed.
     pub fn generate(name: &str) -> Self {
         let (family, seed) = name.split_once('-').unwrap();
         let mut random = Random(seed.parse().unwrap());
@@ -72,7 +77,7 @@ impl Recipe {
         Some(recipe)
     }
 
-    /// Other parts for one to three of the choices.
+    /// Picks different parts for one to three of `choices`, favoring slots with a higher `weight`.
     fn draw_edits(
         &self,
         choices: &BTreeSet<String>,
@@ -91,7 +96,8 @@ impl Recipe {
         Some(edits)
     }
 
-    /// The part for a choice. The first call decides it.
+    /// Returns the part for a choice, picking and remembering one if the choice hasn't been made
+    /// yet.
     pub fn choose(
         &mut self,
         choice: &str,
@@ -111,14 +117,15 @@ impl Recipe {
         })]
     }
 
-    /// Returns `None` if the parts do not fit together, or if the edits change no file.
+    /// Expands the recipe into files. Returns `None` if the parts are incompatible, or if the edits
+    /// don't change any file.
     pub fn to_case(&self) -> Option<Case> {
         let mut recipe = self.clone();
         let mut before = expand(&mut recipe, Revision::Before, None)?.files;
         let mut after = expand(&mut recipe, Revision::After, None)?.files;
         recipe.edits.extend(self.spellings.clone());
         let mut respelled = expand(&mut recipe, Revision::After, None)?.files;
-        // The binary cannot see hidden files, so the change must not edit them.
+        // gantrycd-ls can't see hidden files, so they must be the same in every revision.
         let mut hidden = after.clone();
         hidden.extend(before.clone());
         hidden.retain(|path, _| is_hidden(path));
@@ -138,7 +145,8 @@ impl Recipe {
     }
 }
 
-/// The edits (`>`), the other spellings (`~`), and the parts that are not the simplest (`=`).
+/// Lists the edits (`>`), the choices that aren't the simplest part (`=`), and the equivalent
+/// spellings (`~`).
 impl fmt::Display for Recipe {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut parts = self.choices.clone();

@@ -11,7 +11,7 @@ use serde_json::Value as Json;
 use super::case::{Case, is_hidden, stacks};
 use super::runner::{Deployment, Documents, Operation, Programs, Runner, managed_attributes};
 
-/// A new bucket, log group, table or repository is empty, also if it has the old ARN.
+/// The services whose objects lose their data when they are recreated, even with the same ARN.
 const SERVICES_WITH_DATA: [&str; 4] = ["s3", "logs", "dynamodb", "ecr"];
 
 #[derive(Clone, Serialize, Deserialize)]
@@ -21,6 +21,7 @@ pub struct Recording {
     pub states: Documents,
     /// The plans of the edited stacks before any of them is applied. Only AWS cases have them.
     pub plans: Documents,
+    /// One outcome for each order in which the edited stacks can be applied.
     pub outcomes: Vec<Outcome>,
 }
 
@@ -30,18 +31,18 @@ pub struct Outcome {
     pub harms: Harms,
 }
 
-/// What happens to each harmed stack.
+/// A description of what went wrong, keyed by the name of each broken stack.
 pub type Harms = BTreeMap<String, String>;
 
-/// The recordings are in the order of the cases.
+/// Runs the cases with the real tools, and returns their recordings in the same order.
 pub fn record(cases: &[Case]) -> Vec<Recording> {
     let mut recordings: Vec<Recording> = cases.iter().map(Recording::prepare).collect();
     let mut pending: Vec<&mut Recording> = recordings.iter_mut().collect();
     while let Some(first) = pending.first() {
         let programs = Programs::for_case(&first.case);
         let batch = pending.extract_if(.., |other| Programs::for_case(&other.case) == programs);
-        // An apply writes the whole state after each resource. So only the slow start of a
-        // provider justifies a large batch.
+        // An apply rewrites the whole state after each resource, so a large batch only pays off
+        // when there is a slow provider to start.
         let size = match programs {
             Programs::Aws(_) => 220,
             Programs::Plain(_) | Programs::Terragrunt => 60,
@@ -81,12 +82,12 @@ fn permutations(stacks: &BTreeSet<&str>) -> Vec<Vec<String>> {
     orders
 }
 
-/// One order of one case.
+/// One case, applied in one particular order.
 struct Trial<'a> {
     case: &'a Case,
     outcome: &'a mut Outcome,
     deployment: Deployment<'a>,
-    /// The first trial of a case supplies the states and the plans of the recording.
+    /// Where to save the recording's states and plans. Only a case's first trial does this.
     documents: Option<(&'a mut Documents, &'a mut Documents)>,
 }
 
@@ -131,8 +132,10 @@ impl Batch<'_> {
         }
     }
 
+    /// Applies the configuration from before the change, and then switches each trial to the edited
+    /// files.
     fn apply_old_files(&mut self, has_cloud: bool) {
-        // Without a cloud, the states are all that an apply leaves. So the trials can share them.
+        // Without a cloud, an apply only produces state, so a case's trials can share one apply.
         self.run(Operation::Apply, |trial, _| {
             has_cloud || trial.documents.is_some()
         });
@@ -157,7 +160,8 @@ impl Batch<'_> {
             trial.documents.is_some() && trial.case.edited_stacks().contains(stack)
         });
         for trial in &mut self.trials {
-            // A stack that must wait for another one has no plan yet. That is no harm.
+            // A plan may fail because another stack has to be applied first, which isn't a
+            // breakage.
             trial.deployment.errors.clear();
             if let Some((_, plans)) = &mut trial.documents {
                 plans.clone_from(&trial.deployment.plans);
@@ -165,7 +169,7 @@ impl Batch<'_> {
         }
     }
 
-    /// Each trial ends at its first harm.
+    /// Applies the edited stacks in each trial's order, ending a trial as soon as something breaks.
     fn apply_change(&mut self) {
         let lengths = self.trials.iter().map(|trial| trial.outcome.order.len());
         for step in 0..lengths.max().unwrap() {
@@ -174,7 +178,7 @@ impl Batch<'_> {
             });
             self.end_harmed_trials(find_lost_objects);
         }
-        // Nothing has changed since the last apply, so its stack needs no plan.
+        // The stack that was applied last needs no plan, because nothing has changed since.
         self.run(Operation::Plan, |trial, stack| {
             !is_hidden(stack) && trial.outcome.order.last().unwrap() != stack
         });
@@ -183,7 +187,7 @@ impl Batch<'_> {
 
     fn end_harmed_trials(&mut self, find_harms: fn(&Deployment) -> Harms) {
         self.trials.retain_mut(|trial| {
-            // A failed apply may have only started a deletion.
+            // A failed apply may not have finished its deletions, so only its errors are reliable.
             trial.outcome.harms = if trial.deployment.errors.is_empty() {
                 find_harms(&trial.deployment)
             } else {
@@ -194,24 +198,25 @@ impl Batch<'_> {
     }
 }
 
-/// The stack and the attributes of each managed resource that the binary can see.
+/// Returns the stack and attributes of each managed resource that gantrycd-ls can see.
 fn objects<'a>(deployment: &'a Deployment) -> impl Iterator<Item = (&'a String, &'a Json)> {
     let states = deployment.states.iter();
     let states = states.filter(|(stack, _)| !is_hidden(stack));
     states.flat_map(|(stack, state)| managed_attributes(state).map(move |object| (stack, object)))
 }
 
-/// Finds the stacks whose states have the ARN or the id of an object that another stack has destroyed.
+/// Finds the stacks whose state holds the ARN or ID of an object that another stack destroyed.
 ///
-/// That includes an object which a stack has created again, without its data.
+/// This includes objects that were recreated but lost their data.
 fn find_lost_objects(deployment: &Deployment) -> Harms {
     let mut harms = Harms::new();
     for (owner, lost) in &deployment.destroyed {
         let Some(arn) = lost["arn"].as_str() else {
             continue;
         };
-        // A state that had the ARN right after the owner's apply has ended the trial. So a stack
-        // that has it later has created a new object, or has only started to use the owner's.
+        // If a state had held the ARN right after the owner's apply, the trial would have ended. So
+        // a stack that holds it later has either created a new object or only just started using
+        // the owner's.
         let is_just_destroyed = deployment.last_applied == *owner;
         let holds_data = arn
             .split(':')
@@ -227,7 +232,7 @@ fn find_lost_objects(deployment: &Deployment) -> Harms {
         if objects(deployment).any(|(stack, object)| object["arn"] == arn && is_successor(stack)) {
             continue;
         }
-        // Each name has the mark of its case, so AWS has generated an id without a mark.
+        // Every name we choose contains the case's marker, so an ID without one came from AWS.
         let generated_id = lost["id"].as_str().filter(|id| !id.contains('@'));
         for (stack, object) in objects(deployment).filter(|(stack, _)| *stack != owner) {
             let attributes = object.to_string();
@@ -239,7 +244,8 @@ fn find_lost_objects(deployment: &Deployment) -> Harms {
     harms
 }
 
-/// Finds the objects that two states manage. In the middle of a move, that is no harm.
+/// Finds the objects that two states manage. This is expected in the middle of a move, so it is
+/// only checked after the last apply.
 fn find_shared_objects(deployment: &Deployment) -> Harms {
     let mut owners: BTreeMap<&str, &String> = BTreeMap::new();
     let mut harms = Harms::new();

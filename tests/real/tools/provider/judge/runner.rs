@@ -18,13 +18,15 @@ use super::case::{Case, Files, find_mark, mark, stack_of};
 use crate::tools::provider::cloud::{Cloud, errors, run_with_events};
 use crate::tools::provider::{items, read_state, text};
 
-/// States or plans by stack, with `@` for the mark.
+/// States or plans keyed by stack, with the case's marker replaced by `@`.
 pub type Documents = BTreeMap<String, Json>;
 
 /// The programs that apply a case.
 #[derive(Clone, Copy, PartialEq)]
 pub enum Programs {
+    /// Terraform or OpenTofu, without a cloud provider.
     Plain(Tool),
+    /// Terraform or OpenTofu, with the AWS provider and moto.
     Aws(Tool),
     Terragrunt,
 }
@@ -44,7 +46,7 @@ impl Programs {
 pub enum Operation {
     Apply,
     Plan,
-    /// A plan whose JSON is kept.
+    /// Plans, and keeps the plan as JSON.
     SavePlan,
 }
 
@@ -76,9 +78,10 @@ impl Runner {
         Self { programs, cloud }
     }
 
+    /// Runs an operation on `stack` in all the deployments, and stores the results in them.
     pub fn run(&self, operation: Operation, stack: &str, mut deployments: Vec<&mut Deployment>) {
         if self.programs == Programs::Terragrunt {
-            // A directory has only one `terragrunt.hcl`, so units cannot be joined.
+            // A directory can only hold one `terragrunt.hcl`, so units can't be merged.
             for deployment in deployments {
                 run_unit(operation, stack, deployment);
             }
@@ -90,7 +93,7 @@ impl Runner {
         }
     }
 
-    /// Returns whether the command has succeeded.
+    /// Runs one command on the merged deployments, and returns whether it succeeded.
     fn run_joined(
         &self,
         operation: Operation,
@@ -143,7 +146,7 @@ impl Runner {
     }
 }
 
-/// A workspace in which one stack has the files and the resources of all deployments.
+/// Builds a workspace in which `stack` contains the files and state of all the deployments.
 fn join_stacks(stack: &str, deployments: &[&mut Deployment]) -> Example {
     let workspace = Example::empty();
     let mut resources: Vec<Json> = Vec::new();
@@ -165,6 +168,7 @@ fn join_stacks(stack: &str, deployments: &[&mut Deployment]) -> Example {
     workspace
 }
 
+/// Runs an operation on a single Terragrunt unit.
 fn run_unit(operation: Operation, stack: &str, deployment: &mut Deployment) {
     let workspace = Example::empty();
     deployment.write(&workspace, |_| true);
@@ -176,7 +180,7 @@ fn run_unit(operation: Operation, stack: &str, deployment: &mut Deployment) {
     let output = (command.args(["-input=false", "-no-color"]).output()).unwrap();
     if !output.status.success() {
         let log = String::from_utf8_lossy(&output.stderr);
-        // Terragrunt prints an error of HCL either as a block, or behind its position.
+        // Terragrunt prints an HCL error either after `Error:` or after its source position.
         let summary = Regex::new(r"(?:Error|\.hcl:[\d,-]+): ([^;\n]+)").unwrap();
         let found = summary.captures(&log).unwrap_or_else(|| panic!("{log}"));
         deployment.add_error(stack, &found[1]);
@@ -191,7 +195,7 @@ pub fn state_path(stack: &str) -> String {
     format!("{stack}/@.tfstate")
 }
 
-/// The attributes of each managed resource.
+/// Returns the attributes of each managed resource instance in a state.
 pub fn managed_attributes(state: &Json) -> impl Iterator<Item = &Json> {
     let resources = items(&state["resources"]).iter();
     let resources = resources.filter(|resource| resource["mode"] == "managed");
@@ -231,12 +235,13 @@ impl<'a> Deployment<'a> {
     }
 
     fn add_error(&mut self, stack: &str, summary: &str) {
-        // The rest has the random id of a request.
+        // Drop everything after the first colon, because it contains a random request ID.
         let summary = self.unmark(summary.split(": ").next().unwrap());
         self.errors.entry(stack.to_owned()).or_insert(summary);
     }
 
-    /// Needs the state from before the apply.
+    /// Records the objects that an apply deleted. Call this before updating the stack's state,
+    /// because their attributes come from the old one.
     fn add_destroyed_objects(&mut self, stack: &str, events: &[Json]) {
         for hook in events.iter().map(|event| &event["hook"]) {
             if hook["action"] == "delete"
@@ -252,11 +257,12 @@ impl<'a> Deployment<'a> {
         }
     }
 
-    /// The part of a joined state or plan that belongs to this deployment.
+    /// Returns the part of a merged state or plan that belongs to this deployment.
     fn extract(&self, document: &Json) -> Json {
         serde_json::from_str(&self.unmark(&self.select(document).to_string())).unwrap()
     }
 
+    /// Recursively drops the elements and keys that carry another deployment's marker.
     fn select(&self, value: &Json) -> Json {
         const ADDRESSES: [&str; 5] = ["address", "module", "name", "resource", "config_addr"];
         let is_own = |name: &str| find_mark(name).is_none_or(|number| number == self.number);

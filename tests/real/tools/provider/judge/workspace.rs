@@ -1,5 +1,7 @@
 //! Combines many cases into one repository, because starting gantrycd-ls takes longer than
-//! analyzing a case.
+//! analyzing a case, and splits the results by case again.
+//!
+//! Each case has a unique marker (see [`mark`]), which replaces `@` in its paths and files.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -19,18 +21,19 @@ use super::recording::Recording;
 use super::runner::state_path;
 use crate::tools::provider::{items, text};
 
-/// Without a scope, a new stack with a local backend counts as an example, and is not compared.
+/// Assigns an account to a case's stacks. Without one, a new stack with a local backend would be
+/// treated as an example and not compared with the others.
 const SETTINGS: &str = r#"stack "@/*" { scopes = { aws = "123456789012" } }
 "#;
 
 #[derive(Clone, Copy, PartialEq)]
 pub enum Backend {
     Local,
-    /// The stacks have no states until [`Workspace::fetch_states`].
+    /// The stacks have no state until [`Workspace::fetch_states`] is called.
     S3,
 }
 
-/// The directory of each case is its mark.
+/// A Git repository with one directory per case, named after the case's marker.
 pub struct Workspace<'a> {
     recordings: &'a [Recording],
     backend: Backend,
@@ -39,7 +42,7 @@ pub struct Workspace<'a> {
 }
 
 impl<'a> Workspace<'a> {
-    /// Commits the files from before the changes.
+    /// Creates the repository, and commits each case's files from before its change.
     pub fn create(recordings: &'a [Recording], backend: Backend) -> Self {
         let workspace = Self {
             recordings,
@@ -79,6 +82,7 @@ impl<'a> Workspace<'a> {
         }
     }
 
+    /// Serves the recorded states from a mock S3 bucket, and fetches them with `refresh`.
     pub fn fetch_states(&self) {
         let mut states: Vec<(String, String)> = Vec::new();
         for (number, recording) in self.recordings.iter().enumerate() {
@@ -110,7 +114,7 @@ impl<'a> Workspace<'a> {
         command
     }
 
-    /// The answer of `check` for each case.
+    /// Runs `check`, and returns one answer per case.
     pub fn check(&self, options: &[String]) -> Vec<Answer> {
         self.read_answers(self.binary(&["check"]).args(options))
     }
@@ -140,14 +144,14 @@ impl<'a> Workspace<'a> {
         answers
     }
 
-    /// Returns the option that reads the baseline.
+    /// Writes a baseline, and returns the `--baseline` option that reads it.
     pub fn write_baseline(&self) -> String {
         let file = self.home.path("baseline.json");
         tools::run(self.binary(&["check", "--write-baseline"]).arg(&file));
         format!("--baseline={}", file.display())
     }
 
-    /// Returns the options that read the plans.
+    /// Writes the recorded plans, and returns the `--plan` options that read them.
     pub fn write_plans(&self) -> Vec<String> {
         let mut options = Vec::new();
         for (number, recording) in self.recordings.iter().enumerate() {
@@ -160,7 +164,8 @@ impl<'a> Workspace<'a> {
         options
     }
 
-    /// The edited files, or with `levels` = 1 their directories. A deleted path gives its parent.
+    /// Returns the edited files if `levels` is 0, or their directories if it is 1. A deleted path
+    /// is replaced by its closest existing ancestor.
     pub fn edited_paths(&self, levels: usize) -> Vec<String> {
         let mut paths = BTreeSet::new();
         for (number, recording) in self.recordings.iter().enumerate() {
@@ -173,7 +178,7 @@ impl<'a> Workspace<'a> {
         paths.into_iter().collect()
     }
 
-    /// The advised order of each case.
+    /// Returns the apply order that `affected --order` recommends for each case.
     pub fn orders(&self, plans: &[String]) -> Vec<Order> {
         let report = read_report(self.binary(&["affected", "--order", "."]).args(plans));
         let mut orders = vec![Order::default(); self.recordings.len()];
@@ -186,8 +191,9 @@ impl<'a> Workspace<'a> {
         orders
     }
 
-    /// Each stack that another one breaks without a line between them in `graph`, with its case.
-    pub fn find_missing_lines(&self) -> Vec<(usize, String)> {
+    /// Returns the case number and name of each stack that `graph` reports as broken without an
+    /// edge to the stack that breaks it.
+    pub fn find_missing_edges(&self) -> Vec<(usize, String)> {
         let graph = read_report(&mut self.binary(&["graph"]));
         let mut missing = Vec::new();
         for harm in items(&graph["harms"])
@@ -204,7 +210,8 @@ impl<'a> Workspace<'a> {
         missing
     }
 
-    /// The answer of the language server for each case. It has no gaps.
+    /// Returns the language server's answer for each case, given a value for its `since` setting.
+    /// These answers have no gaps, because diagnostics don't say what wasn't checked.
     pub fn ask_server(&self, since: &str) -> Vec<Answer> {
         let capabilities = json!({
             "textDocument": { "diagnostic": {} },
@@ -228,7 +235,7 @@ impl<'a> Workspace<'a> {
     }
 }
 
-/// The path in `GANTRYCD_BINARY`, or else that of the built binary.
+/// Returns the binary under test: `GANTRYCD_BINARY` if it is set, or else the one Cargo built.
 pub fn judged_binary() -> String {
     std::env::var("GANTRYCD_BINARY").unwrap_or(env!("CARGO_BIN_EXE_gantrycd-ls").to_owned())
 }
@@ -239,17 +246,20 @@ fn isolate(text: &str, number: usize) -> String {
     text.replace('@', &mark(number))
 }
 
+/// Splits a stack name such as `q0007/a` into the case number and the stack.
 fn split_name(stack: &Json) -> (usize, String) {
     let (case, stack) = text(stack).split_once('/').unwrap();
     (find_mark(case).unwrap(), stack.to_owned())
 }
 
-/// The exit code is that of all cases together, so only the report counts.
+/// Runs a command and parses its JSON report. The exit code is ignored, since it covers all cases
+/// at once.
 fn read_report(command: &mut Command) -> Json {
     let output = command.arg("--format=json").output().unwrap();
     serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"))
 }
 
+/// Rewrites every local backend, and every reference to local state, to use S3.
 fn move_states_to_s3(files: &mut Files, local_state: &Regex) {
     for (path, text) in files {
         let moved = local_state.replace_all(text, |found: &Captures| {

@@ -13,7 +13,7 @@ use crate::tools::provider::{check, items, run_binary, text};
 
 pub struct Checker {
     pub workspace: Example,
-    /// The serials of the states that the binary has stored.
+    /// The serial of each stack's most recently imported state.
     serials: BTreeMap<String, u64>,
 }
 
@@ -32,7 +32,7 @@ impl Checker {
         }
     }
 
-    /// Stores the states that have changed.
+    /// Runs `import-state` for each state that has changed since the last call.
     pub fn import_states(&mut self, states: &States) {
         for (stack, state) in states {
             let serial = state["serial"].as_u64().unwrap();
@@ -49,7 +49,8 @@ impl Checker {
         }
     }
 
-    /// The edited stacks in the order of `affected --order`. Each must have its own wave.
+    /// Returns the edited stacks in the order printed by `affected --order`, and asserts that no
+    /// two of them may be applied at the same time.
     pub fn order(&self, edit: &Edit) -> Vec<String> {
         let directories = edit.stacks.iter().map(|it| workspace::directory(&it.stack));
         let directories: Vec<_> = directories.collect();
@@ -65,7 +66,7 @@ impl Checker {
         waves.into_values().collect()
     }
 
-    /// The findings of `check --before-apply`.
+    /// Summarizes the findings of `check --before-apply` for one stack's plan.
     pub fn check_before_apply(&self, stack: &str, plan: &Json) -> BTreeSet<String> {
         self.check(
             stack,
@@ -74,8 +75,10 @@ impl Checker {
         )
     }
 
-    /// The findings of `check`, each as `SEVERITY CODE STACK...`. The stacks are those that a finding
-    /// is in or names, without `cause`.
+    /// Runs `check` with the given plans, and summarizes each finding as `SEVERITY CODE STACK...`.
+    ///
+    /// The summary lists the stacks that the finding is in or mentions, except for `cause`, the
+    /// edited stack. Pass an empty `cause` to list them all.
     pub fn check<'a>(
         &self,
         cause: &str,
@@ -107,7 +110,7 @@ fn summarize(finding: &Json, cause: &str) -> String {
     words.join(" ")
 }
 
-/// Whether a finding of [`Checker::check`] would stop a pull request.
+/// Whether a finding summarized by [`Checker::check`] would block a pull request.
 pub fn is_error_or_warning(finding: &str) -> bool {
     finding.starts_with("error") || finding.starts_with("warning")
 }

@@ -26,6 +26,7 @@ use crate::tools::provider::step::Step;
 pub struct Edit {
     pub name: String,
     pub stacks: Vec<StackEdit>,
+    /// The stacks that the edit harms, which is empty for a legitimate edit.
     pub victims: Vec<String>,
     pub proof: Option<Proof>,
     pub findings: BTreeSet<String>,
@@ -40,19 +41,20 @@ pub struct StackEdit {
     steps: Vec<Step>,
 }
 
-/// The result of the real programs that justifies the label "harmful".
+/// The evidence from the real tools that justifies labeling an edit "harmful".
 pub enum Proof {
-    /// The plan removes this value, and the state of each victim has it.
+    /// The plan deletes or changes this attribute's value, which every affected stack has in its
+    /// state.
     Loses { address: String, attribute: String },
-    /// The plan imports an object that the victim manages.
+    /// The plan imports an object that the affected stack manages.
     Imports { address: String },
-    /// After the real apply, the victim's plan fails with this error.
+    /// After the real apply, the affected stack's plan fails with this error.
     Fails { error: String },
-    /// After the real apply, the victim's plan loses the entries of a list of this resource.
+    /// After the real apply, the affected stack's plan empties a list in this resource.
     Empties { address: String },
 }
 
-/// The edits of one file. Their pasted ids come from the states.
+/// Parses one file of edits, filling in its ID placeholders from `states`.
 pub fn read(file: &str, states: &States) -> Vec<Edit> {
     let path = workspace::source(&format!("edits/{file}.txt"));
     let text = workspace::paste_ids(&fs::read_to_string(path).unwrap(), states);
@@ -117,7 +119,8 @@ impl Edit {
         }
     }
 
-    /// Changes the files, and returns the hash of the input of the real programs.
+    /// Makes the edit, and returns a hash of the resulting configuration and `plan` options, which
+    /// is used to detect an outdated recording.
     pub fn write(&self, workspace: &Example) -> String {
         for StackEdit { stack, steps, .. } in &self.stacks {
             for step in steps {

@@ -7,6 +7,8 @@ use super::recording::Case;
 use super::workspace::States;
 use crate::tools::provider::{items, text};
 
+/// Whether the recording contains the evidence that the edit's [`Proof`] describes. The edit's
+/// `victims` are the stacks that it is said to harm.
 pub fn is_proven(edit: &Edit, case: &Case, states: &States) -> bool {
     let plan = case.plans.get(&edit.stacks[0].stack);
     let victims_have = |value: &Json| {
@@ -28,7 +30,7 @@ pub fn is_proven(edit: &Edit, case: &Case, states: &States) -> bool {
             let change = find_change(plan, address);
             is_emptied(&change["before"], &change["after"])
         }
-        // An edit of a state address has no plan that could show the harm.
+        // An edit that changes where state is stored has no plan, so it needs no proof.
         (None, _) => plan.is_none(),
         _ => false,
     }

@@ -11,19 +11,20 @@ use super::workspace::States;
 pub struct Recording {
     /// The states of the unedited organization.
     pub states: States,
-    /// The cases by the name of their edit.
+    /// The recorded cases, keyed by the name of their edit.
     pub cases: BTreeMap<String, Case>,
 }
 
+/// What the real tools produced for one edit.
 #[derive(Default, Serialize, Deserialize)]
 pub struct Case {
-    /// The hash of the edited configuration, which shows that a recording is outdated.
+    /// A hash of the edited configuration, used to detect an outdated recording.
     pub input: String,
-    /// The plans of the edited stacks before the first apply, without those that fail.
+    /// The plan for each edited stack before any of them is applied. Failed plans are left out.
     pub plans: BTreeMap<String, Json>,
-    /// The victim's plan after the apply, or its errors.
+    /// The affected stack's plan once the edit has been applied, or its errors if it fails.
     pub victim_plan: Option<Result<Json, String>>,
-    /// The errors of an apply in the wrong order.
+    /// The errors from applying the stacks in the wrong order.
     pub reversed_errors: String,
     pub applies: Vec<Apply>,
 }

@@ -12,25 +12,25 @@ use serde_json::Value as Json;
 
 use crate::tools::provider::{items, text};
 
-/// Each stack uses only the stacks before it.
+/// The stacks in dependency order: each one only uses those before it.
 pub const STACKS: [&str; 6] = ["security", "network", "dns", "data", "web", "worker"];
 
-/// States by the name of their stack.
+/// States, keyed by stack name.
 pub type States = BTreeMap<String, Json>;
 
-/// A path in the folder of this module.
+/// Resolves a path relative to this file's directory.
 pub fn source(path: &str) -> PathBuf {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     root.join("tests/real/tools/provider/organization")
         .join(path)
 }
 
-/// The directory of a stack, which is also its name for the binary.
+/// Returns a stack's directory, which is also what gantrycd-ls calls the stack.
 pub fn directory(stack: &str) -> String {
     format!("live/{stack}")
 }
 
-/// A workspace with the unedited root modules.
+/// Creates a workspace with the unedited root modules.
 pub fn write(states: &States) -> Example {
     let workspace = Example::empty();
     workspace.write("gantrycd.hcl", "");
@@ -40,7 +40,7 @@ pub fn write(states: &States) -> Example {
     workspace
 }
 
-/// Writes one root module. It needs only the states of the stacks before it.
+/// Writes one root module. `states` only needs to contain the stacks that it depends on.
 pub fn copy_root_module(workspace: &Example, stack: &str, states: &States) {
     let directory = directory(stack);
     for file in fs::read_dir(source(&directory)).unwrap() {
@@ -51,7 +51,8 @@ pub fn copy_root_module(workspace: &Example, stack: &str, states: &States) {
     }
 }
 
-/// Replaces each `{{STACK BLOCK ATTRIBUTE}}` with the value of the block's first instance.
+/// Replaces each `{{STACK BLOCK ATTRIBUTE}}` with that attribute of the block's first instance in
+/// the stack's state.
 pub fn paste_ids(template: &str, states: &States) -> String {
     let pattern = Regex::new(r"\{\{(\S+) (\S+) (\S+)\}\}").unwrap();
     let find_value = |found: &Captures| {
@@ -65,7 +66,7 @@ pub fn paste_ids(template: &str, states: &States) -> String {
     pattern.replace_all(template, find_value).into_owned()
 }
 
-/// The hash of the root modules and the options of `plan`.
+/// Hashes the root modules and the `plan` options, to detect an outdated recording.
 pub fn hash_input(workspace: &Example, options: &str) -> String {
     let files = STACKS.map(|stack| {
         let path = workspace.path(&directory(stack)).join("main.tf");

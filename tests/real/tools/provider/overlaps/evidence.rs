@@ -11,18 +11,20 @@ use serde_json::Value as Json;
 use crate::tools::provider::{aws_types, text};
 
 const REASONS: &str = include_str!("unconfirmed.txt");
+/// The groups of resources that are recorded separately.
 const BATCHES: [&str; 4] = ["common", "rare", "readers", "unnamed"];
 
-/// The run showed no effect. For example, moto creates a second object with a unique name.
+/// Recorded when a run shows no effect, for example because moto allows a second object with a name
+/// that should be unique.
 pub const UNCONFIRMED: &str = "unconfirmed";
 
-/// The effect of each rule, by `TYPE ROLE GROUP`.
+/// The observed effect of each rule, keyed by [`rule_name`].
 pub type Effects = BTreeMap<String, String>;
 
-/// One line of `unconfirmed.txt`.
+/// A `RULES: TEXT` line of `unconfirmed.txt`, which explains why some rules aren't confirmed.
 #[derive(Debug)]
 struct Reason {
-    /// The first words of the names of its rules.
+    /// The leading words of the [`rule_name`] of each rule that this line covers.
     rules: &'static str,
     text: &'static str,
 }
@@ -40,14 +42,15 @@ impl Reason {
         format!("{} ", rule_name(rule)).starts_with(&format!("{} ", self.rules))
     }
 
-    /// The service and the call that moto does not implement.
+    /// Returns the service and API call if the reason is `lacks SERVICE.CALL`, meaning that moto
+    /// doesn't implement it.
     fn missing_call(&self) -> Option<(&str, &str)> {
         self.text.strip_prefix("lacks ")?.split_once('.')
     }
 }
 
 #[test]
-fn each_rule_is_confirmed_or_has_a_reason() {
+fn each_rule_is_confirmed_by_a_real_run_or_listed_as_unconfirmed() {
     let recordings: [Effects; 4] =
         BATCHES.map(|batch| terraform::read_recorded(&recording_name(batch)));
     let reasons = Reason::all();
@@ -72,16 +75,17 @@ fn each_rule_is_confirmed_or_has_a_reason() {
 }
 
 #[test]
-fn each_reason_is_about_a_rule() {
+fn each_entry_in_the_unconfirmed_list_matches_an_existing_rule() {
     let (mut reasons, rules) = (Reason::all(), table_rules());
     reasons.retain(|reason| !rules.iter().any(|rule| reason.covers(rule)));
     assert!(reasons.is_empty(), "{reasons:#?}");
 }
 
-/// After an update of moto, this names the rules that can be run now.
+/// When a new version of moto implements one of the calls, this lists the rules that can now be
+/// confirmed.
 #[test]
 #[ignore = "needs moto"]
-fn moto_lacks_the_listed_calls() {
+fn api_calls_listed_as_missing_are_still_missing_from_moto() {
     programs::require(&["moto"]);
     let python = list_directory(&programs::directory("moto").join("lib")).remove(0);
     let moto = python.join("site-packages/moto");
@@ -94,7 +98,7 @@ fn moto_lacks_the_listed_calls() {
     assert!(reasons.is_empty(), "{reasons:#?}");
 }
 
-/// Whether the Python files of a service define a method.
+/// Whether any Python file at or below `path` defines the method `name`.
 fn has_method(path: &Path, name: &str) -> bool {
     if path.is_dir() {
         return list_directory(path).iter().any(|it| has_method(it, name));
@@ -108,7 +112,7 @@ fn list_directory(directory: &Path) -> Vec<PathBuf> {
     entries.map(|entry| entry.unwrap().path()).collect()
 }
 
-/// The results of a run that agree with a rule.
+/// Returns the observed effects that would confirm a rule.
 fn allowed_effects(rule: &Json) -> Vec<&str> {
     match rule["effect"].as_str().unwrap_or("deletes") {
         _ if rule["role"] == "parent" => vec!["deletes", "fails"],
@@ -123,7 +127,7 @@ pub fn recording_name(batch: &str) -> String {
     format!("overlaps_{batch}")
 }
 
-/// All rules, each with its `type`.
+/// Returns every overlap rule in the AWS table, with its resource type added as `type`.
 pub fn table_rules() -> Vec<Json> {
     let mut rules = Vec::new();
     for (name, row) in aws_types() {
@@ -135,6 +139,7 @@ pub fn table_rules() -> Vec<Json> {
     rules
 }
 
+/// Identifies a rule as `TYPE ROLE GROUP`. The group defaults to the type.
 pub fn rule_name(rule: &Json) -> String {
     let group = rule.get("group").unwrap_or(&rule["type"]);
     [&rule["type"], &rule["role"], group].map(text).join(" ")

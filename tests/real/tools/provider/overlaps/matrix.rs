@@ -1,5 +1,5 @@
-//! Tests that each kind of overlap is found through modules, `for_each` and data sources, with and
-//! without a plan.
+//! Tests that each kind of overlap (different resources that conflict through a shared setting,
+//! list or parent) is found through modules, `for_each` and data sources, with and without a plan.
 //!
 //! Each file in `matrix` describes a workspace for one cloud, whose `expected.txt` lists the
 //! findings. The plan for stack `b` was recorded with Terraform and the real provider.
@@ -18,11 +18,11 @@ const PROVIDERS: [&str; 3] = ["aws", "azurerm", "google"];
 const CHECKS: &str = "--only=same-slot,exclusive-list,destroys-parent";
 const PLAN: &str = "--plan=b=plan.json";
 
-/// The files that the real programs have written, by path.
+/// The states and the plan that Terraform produced, keyed by path.
 pub type Recording = BTreeMap<String, Json>;
 
 #[test]
-fn the_prediction_finds_each_overlap() {
+fn overlaps_are_reported_without_a_plan() {
     for provider in PROVIDERS {
         let workspace = recorded_workspace(provider);
         assert_findings(&workspace, &[CHECKS]);
@@ -30,7 +30,7 @@ fn the_prediction_finds_each_overlap() {
 }
 
 #[test]
-fn a_real_plan_finds_each_overlap() {
+fn overlaps_are_reported_from_a_real_plan_without_state() {
     for provider in PROVIDERS {
         let workspace = recorded_workspace(provider);
         workspace.remove("b/terraform.tfstate");
@@ -39,7 +39,7 @@ fn a_real_plan_finds_each_overlap() {
 }
 
 #[test]
-fn a_real_plan_needs_no_installed_modules() {
+fn overlaps_are_reported_from_a_real_plan_without_installed_modules() {
     for provider in PROVIDERS {
         let workspace = recorded_workspace(provider);
         for file in fs::read_dir(workspace.path("b")).unwrap() {
@@ -63,6 +63,8 @@ pub fn write_workspace(provider: &str) -> Example {
     workspace
 }
 
+/// Builds the workspace as it was when `b` was planned: with the recorded files, and without
+/// `b/before.tf`, which is only for the first apply.
 fn recorded_workspace(provider: &str) -> Example {
     let workspace = write_workspace(provider);
     _ = fs::remove_file(workspace.path("b/before.tf"));
@@ -73,6 +75,7 @@ fn recorded_workspace(provider: &str) -> Example {
     workspace
 }
 
+/// Asserts that `check` reports exactly the `STACK ADDRESS CODE` lines in `expected.txt`.
 #[track_caller]
 fn assert_findings(workspace: &Example, options: &[&str]) {
     let describe = |finding: &Json| {

@@ -16,9 +16,9 @@ const MIN_REPORTED_PERCENT: usize = 95;
 
 #[derive(PartialEq, Debug, Serialize, Deserialize)]
 pub struct Recording {
-    /// The resources of the copy that failed, or that got the object of the original.
+    /// The resources in the copy that either failed to apply or took over the original's object.
     pub collisions: BTreeSet<String>,
-    /// The state of the original, without long and empty values.
+    /// The resources in the original's state, without long or empty values.
     pub resources: Vec<Json>,
 }
 
@@ -32,6 +32,8 @@ fn nearly_all_collisions_are_reported_before_the_apply() {
         let errors = findings
             .iter()
             .filter(|it| it["stack"] == "copy" && it["severity"] == "error");
+        // A collision is reported either by its own error, or by another resource's error that
+        // lists its type as "duplicated too".
         let is_reported = |address: &&String| {
             let (resource_type, _) = address.split_once('.').unwrap();
             errors.clone().any(|error| {
@@ -57,6 +59,7 @@ pub fn recording_name(tool: Tool) -> String {
     format!("second_copy_{}", tool.name())
 }
 
+/// Builds a workspace with two identical stacks, `original` and `copy`, each with an empty state.
 pub fn original_and_copy() -> Example {
     let workspace = Example::empty();
     for stack in ["original", "copy"] {

@@ -13,16 +13,18 @@ use super::stacks::{Catalog, Edit, Stack};
 use crate::tools::provider::judge::workspace::judged_binary;
 use crate::tools::provider::{items, text};
 
-/// `explain` lists this many resources with one address. So a workspace has as many edits.
+/// The most resources that `explain` lists for one address, which limits how many edits can share a
+/// workspace.
 const MAX_MATCHES: usize = 10;
 
 pub struct Prediction<'a> {
     pub edit: &'a Edit,
     pub address: &'a str,
-    /// `planned` of `explain`.
+    /// The `planned` field in the output of `explain`.
     pub planned: Json,
 }
 
+/// Returns a prediction for every combination of an edit and a cloud resource in `stack`.
 pub fn predict<'a>(
     catalog: &Catalog,
     stack: &'a Stack,
@@ -49,11 +51,12 @@ pub fn predict<'a>(
     predictions.collect()
 }
 
-/// Each edit gets its own project or subscription, and a second stack that uses all objects.
+/// Writes two stacks per edit: `N/owner` has the edited configuration, and `N/user` uses all its
+/// objects. Replacing `000000` with `N` gives each edit its own project or subscription.
 fn write_workspace(catalog: &Catalog, edits: &[Edit], instances: &Instances) -> Example {
     let workspace = Example::empty();
     workspace.write("gantrycd.hcl", "");
-    let (user_configuration, user_instances) = describe_user(catalog, instances);
+    let (user_configuration, user_instances) = consumer_stack(catalog, instances);
     for (number, edit) in edits.iter().enumerate() {
         for (name, configuration, instances) in [
             ("owner", &edit.configuration, instances),
@@ -71,8 +74,9 @@ fn write_workspace(catalog: &Catalog, edits: &[Edit], instances: &Instances) -> 
     workspace
 }
 
-/// The binary doubts only objects that another stack needs. Returns the files of such a stack.
-fn describe_user(catalog: &Catalog, instances: &Instances) -> (String, Instances) {
+/// Returns the configuration and state of a stack that refers to all of `instances`. gantrycd-ls
+/// only reports a possible replacement for objects that another stack needs.
+fn consumer_stack(catalog: &Catalog, instances: &Instances) -> (String, Instances) {
     let (kind, argument) = match catalog.provider {
         "azurerm" => ("azurerm_monitor_activity_log_alert", "scopes"),
         _ => ("google_cloud_asset_project_feed", "asset_names"),

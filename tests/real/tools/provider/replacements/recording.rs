@@ -9,18 +9,22 @@ use serde_json::{Value as Json, json};
 
 use super::stacks::{Catalog, Stack};
 
-/// The instances of a state, by address.
+/// The resource instances in a state, keyed by address.
 pub type Instances = BTreeMap<String, Json>;
 
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Entry {
+    /// A hash of the provider's file of stacks and edits, used to detect an outdated recording.
     Hash(String),
+    /// A resource instance in the state, before any edit.
     Instance(Json),
+    /// The addresses that the plan for an edit replaces.
     Replaces(BTreeSet<String>),
 }
 
-/// Has one line for each instance and each edit. The keys start with the name of the stack.
+/// One provider's recording. The hash is stored under `input`, and each instance and edit under its
+/// [`key`].
 pub struct Recording(BTreeMap<String, Entry>);
 
 impl Recording {
@@ -36,16 +40,16 @@ impl Recording {
     pub fn instances(&self, stack: &Stack) -> Instances {
         let instance = |address: &String| match &self.0[&key(stack, address)] {
             Entry::Instance(instance) => (address.clone(), instance.clone()),
-            _ => panic!("{address} is no instance"),
+            _ => panic!("{address} is not an instance"),
         };
         stack.cloud.keys().map(instance).collect()
     }
 
-    /// The addresses that the real plan replaces.
+    /// Returns the addresses that the real plan replaces after the edit with this title.
     pub fn replaced(&self, stack: &Stack, title: &str) -> &BTreeSet<String> {
         match &self.0[&key(stack, title)] {
             Entry::Replaces(addresses) => addresses,
-            _ => panic!("{title} is no edit"),
+            _ => panic!("{title} is not an edit"),
         }
     }
 }
@@ -54,16 +58,17 @@ pub fn file_name(catalog: &Catalog) -> String {
     format!("replacements_{}", catalog.provider)
 }
 
+/// Returns the key of an entry, where `subject` is an instance's address or an edit's title.
 pub fn key(stack: &Stack, subject: &str) -> String {
     format!("{}: {subject}", stack.name)
 }
 
-/// The address of an instance without its key.
+/// Strips the instance key from an address.
 pub fn block_address(address: &str) -> &str {
     address.split('[').next().unwrap()
 }
 
-/// The resources of a state.
+/// Groups instances by block, to form the `resources` array of a state file.
 pub fn group_instances(catalog: &Catalog, instances: &Instances) -> Vec<Json> {
     let mut blocks: BTreeMap<&str, Vec<&Json>> = BTreeMap::new();
     for (address, instance) in instances {
@@ -83,6 +88,7 @@ pub fn group_instances(catalog: &Catalog, instances: &Instances) -> Vec<Json> {
     resources.collect()
 }
 
+/// Returns the contents of a state file with the given resources.
 pub fn write_state(lineage: &str, resources: &[Json]) -> String {
     json!({ "version": 4, "serial": 1, "lineage": lineage, "resources": resources }).to_string()
 }

@@ -10,25 +10,27 @@ use serde_json::Value as Json;
 /// The title of the edit that changes nothing.
 pub const UNEDITED: &str = "unedited";
 
+/// The parsed contents of `azurerm.txt` or `google.txt`.
 pub struct Catalog {
     pub provider: &'static str,
     pub provider_block: String,
     pub stacks: Vec<Stack>,
-    /// Shows that a recording is outdated.
+    /// A hash of the file, used to detect an outdated recording.
     pub hash: String,
 }
 
 pub struct Stack {
     pub name: String,
-    /// The attributes that the cloud adds or respells, by address.
+    /// The attributes that the cloud would add or normalize, keyed by resource address.
     pub cloud: BTreeMap<String, Json>,
-    /// The first is [`UNEDITED`].
+    /// The edits to try, starting with [`UNEDITED`].
     pub edits: Vec<Edit>,
 }
 
 pub struct Edit {
-    /// The lines of the edit, joined.
+    /// The edit's lines, joined into one.
     pub title: String,
+    /// The stack's configuration after the edit.
     pub configuration: String,
 }
 
@@ -70,6 +72,8 @@ impl Stack {
 }
 
 impl Edit {
+    /// Applies an edit to `configuration`. The `+` lines either replace the text after `-`, or are
+    /// inserted below the line that contains the text after `@`.
     fn apply(edit: &str, configuration: &str) -> Self {
         let title = edit.split_whitespace().collect::<Vec<_>>().join(" ");
         let mut configuration = configuration.to_owned();

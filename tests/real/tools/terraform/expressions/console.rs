@@ -7,7 +7,7 @@ use base64::Engine;
 use gantrycd_support::programs::Tool;
 use serde::{Deserialize, Serialize};
 
-/// The value of an expression.
+/// The result of evaluating an expression.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(from = "String", into = "String")]
 pub enum Answer {
@@ -20,7 +20,8 @@ pub enum Answer {
     Error,
 }
 
-/// Reads the short form for recordings: `=1` is known, `*1` is sensitive.
+/// Parses the compact form used in recordings: `=JSON` is a known value, `*JSON` is a sensitive
+/// one, `?` is unknown and `!` is an error.
 impl From<String> for Answer {
     fn from(text: String) -> Self {
         match text.split_at(1) {
@@ -47,7 +48,7 @@ impl From<Answer> for String {
     }
 }
 
-/// Evaluates expressions in a module with this `main.tf`.
+/// Evaluates expressions with Terraform, in a module whose `main.tf` contains `main`.
 pub fn evaluate(main: &str, expressions: &[String]) -> Vec<Answer> {
     evaluate_with(Tool::Terraform, main, expressions)
 }
@@ -58,7 +59,8 @@ pub fn evaluate_with(tool: Tool, main: &str, expressions: &[String]) -> Vec<Answ
     let template = include_str!("greeting.tftpl");
     std::fs::write(directory.path().join("greeting.tftpl"), template).unwrap();
     let mut answers = Vec::new();
-    // the console reads lines of up to 64 KiB, and prints only the last answer
+    // The console only prints the result of the last line, and limits lines to 64 KiB, so send the
+    // expressions in chunks. Each one appears twice in its query, along with a fixed wrapper.
     let mut rest = expressions;
     while !rest.is_empty() {
         let mut length = 0;
@@ -73,6 +75,7 @@ pub fn evaluate_with(tool: Tool, main: &str, expressions: &[String]) -> Vec<Answ
     answers
 }
 
+/// Evaluates `chunk` as a single list in one console run, and appends the results to `answers`.
 fn evaluate_chunk(
     tool: Tool,
     directory: &std::path::Path,
@@ -101,7 +104,8 @@ fn evaluate_chunk(
     drop(input);
     let output = console.wait_with_output().unwrap();
     if !output.status.success() {
-        // one of the expressions is invalid, or has an error that `try` does not catch
+        // One of the expressions is invalid or has an error that `try` doesn't catch, so bisect to
+        // find it.
         if let [_] = chunk {
             answers.push(Answer::Error);
             return;

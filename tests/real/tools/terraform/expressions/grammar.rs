@@ -1,8 +1,10 @@
-//! Generates random HCL expressions.
+//! Generates random HCL expressions, for comparing our evaluator with `terraform console`. They
+//! refer to the variables and locals in `main.tf.txt`.
 
 use gantrycd_support::random::Random;
 
-/// The intended type of an expression. Some expressions have another type.
+/// The type that an expression is meant to have. Some deliberately get a different one, to exercise
+/// conversions and errors.
 #[derive(Clone, Copy)]
 enum Kind {
     Text,
@@ -14,15 +16,16 @@ enum Kind {
 
 struct Grammar {
     random: Random,
-    /// An unknown value that sometimes replaces an expression.
+    /// A reference to an unknown value, which is sometimes used instead of a subexpression.
     unknown: Option<&'static str>,
 }
 
+/// Generates `count` distinct expressions.
 pub fn expressions(seed: u64, count: usize) -> Vec<String> {
     make(seed, count, None)
 }
 
-/// Expressions that all contain an unknown variable.
+/// Generates `count` distinct expressions that all refer to the unknown variable `var.unset`.
 pub fn with_unknown(seed: u64, count: usize) -> Vec<String> {
     make(seed, count, Some("var.unset"))
 }
@@ -49,13 +52,14 @@ impl Grammar {
         [Kind::Text, Kind::Number, Kind::Bool, Kind::List, Kind::Map][self.random.below(5)]
     }
 
+    /// Generates an expression that is nested at most `depth` levels deep.
     fn generate(&mut self, kind: Kind, depth: usize) -> String {
         if let Some(unknown) = self.unknown
             && self.random.below(8) == 0
         {
             return unknown.into();
         }
-        // sometimes a value of another type
+        // Occasionally use a random type instead of the requested one.
         let kind = if self.random.below(25) == 0 {
             self.kind()
         } else {

@@ -1,11 +1,13 @@
 //! Generates a small random configuration and an edited version of it.
+//!
+//! In the HCL fragments, `'` stands for `"`, and `REALM` and `IDENTITY` for the quoted tag keys.
 
 use gantrycd_identity::{IDENTITY_TAG, REALM_TAG};
 use gantrycd_support::random::Random;
 use indoc::{formatdoc, indoc};
 
-/// The types that the configurations use. Users are renamed, the ARN of a VPC is random, and an alias
-/// has no tags.
+/// The five resource types and two data sources that the configurations use. IAM users can be
+/// renamed in place, VPCs have random ARNs, and KMS aliases have no tags.
 pub const TYPES: [&str; 7] = [
     "aws_sqs_queue",
     "aws_cloudwatch_log_group",
@@ -58,7 +60,8 @@ const IGNORE_CHANGES: &[&str] = &[
     "[tags['Name']]",
 ];
 
-/// `count` or `for_each`, and the key of an instance in a template.
+/// Pairs of a `count` or `for_each` argument and the interpolation that keeps its instances' names
+/// unique.
 const REPETITIONS: &[(&str, &str)] = &[
     ("", ""),
     ("", ""),
@@ -70,15 +73,16 @@ const REPETITIONS: &[(&str, &str)] = &[
     ("for_each = { x = 1, y = 2 }", "${each.key}"),
 ];
 
-/// Both versions of a configuration draw the same random numbers, in the same order.
+/// Generates either version of a configuration. Both draw the same random numbers in the same
+/// order, so they only differ where [`Self::edit`] makes a change.
 struct Generator {
     random: Random,
     is_edited: bool,
     has_destroy: bool,
 }
 
-/// The files of a configuration, each after a line `#- path`. With `has_destroy`, some resources
-/// have `destroy = false`.
+/// Returns a configuration's files, each introduced by a `#- path` line. With `has_destroy`, some
+/// resources set `destroy = false`.
 pub fn generate(seed: usize, is_edited: bool, has_destroy: bool) -> String {
     let mut generator = Generator {
         random: Random(seed as u64),
@@ -91,17 +95,18 @@ pub fn generate(seed: usize, is_edited: bool, has_destroy: bool) -> String {
 }
 
 impl Generator {
-    /// A choice that the edit keeps.
+    /// Picks a value that is the same in both versions.
     fn fixed<T: Copy>(&mut self, choices: &[T]) -> T {
         choices[self.random.below(choices.len())]
     }
 
-    /// A choice that the edit may change.
+    /// Picks a value that may be different in the edited version.
     fn editable<T: Copy>(&mut self, choices: &[T]) -> T {
         let original = self.fixed(choices);
         self.edit(original, choices)
     }
 
+    /// Returns `original`, except that one time in three the edited version gets one of `edits`.
     fn edit<T: Copy>(&mut self, original: T, edits: &[T]) -> T {
         let edited = self.fixed(edits);
         if self.random.below(3) == 0 && self.is_edited {
@@ -158,7 +163,8 @@ impl Generator {
                 }"},
         ]);
         let default_tags = default_tags.replace("TAGS", tags);
-        // The edit never removes an entry, because no state shows the tags that it has hidden.
+        // The edit only ever adds to `ignore_tags`, because the state doesn't show the tags that a
+        // removed entry was hiding.
         let ignored = self.edit(
             "",
             &[
@@ -238,6 +244,7 @@ impl Generator {
         "}
     }
 
+    /// Generates a resource block, which the edit may change, rename, move, remove or delete.
     fn resource(&mut self, label: &str, module_key: &str, provider: &str) -> String {
         let resource_type = self.fixed(&TYPES[..5]);
         let (repetition, key) = self.editable(REPETITIONS);

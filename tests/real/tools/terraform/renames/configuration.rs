@@ -7,8 +7,14 @@ use gantrycd_support::random::Random;
 use indoc::indoc;
 use regex::{Captures, Regex};
 
-/// `<a|b>` is a random choice. In `@NAME{…}`, all choices with one name are equal. `‹old→new›` is an
-/// edit after the first apply.
+/// The workspace, written with these placeholders:
+///
+/// - `<a|b>` is a random choice.
+/// - `@NAME{a|b}` is also a random choice, but all those with the same name pick the same position.
+/// - `‹old→new›` is `old` for the first apply and `new` after the edit.
+/// - `MOVED(from, to)` is a `moved` block, in which `INNER` is the resource `cc` inside the module.
+/// - `REMOVED` is the block [`REMOVED`].
+/// - `HEREDOC` is `<<-EOT`, which would otherwise look like the start of a choice.
 const TEMPLATE: &str = indoc! {r#"
 
     #- m/main.tf
@@ -99,7 +105,8 @@ const REMOVED: &str = indoc! {"
       lifecycle { destroy = false }
     }"};
 
-/// The files for the first apply, and those after an edit that only moves or forgets resources.
+/// Returns the files for the first apply, and the files after an edit that only moves or forgets
+/// resources.
 pub fn generate(random: &mut Random) -> [String; 2] {
     let moved = indoc! {"
         moved {
@@ -121,6 +128,7 @@ pub fn generate(random: &mut Random) -> [String; 2] {
     ["$1", "$2"].map(|side| replace(&text, "(?s)‹(.*?)→(.*?)›", side).replace("HEREDOC", "<<-EOT"))
 }
 
+/// Resolves every `@NAME{…}` with the given name, using one random position for all of them.
 fn choose(text: &str, name: &str, random: &mut Random) -> String {
     let number = random.number() as usize;
     replace(
