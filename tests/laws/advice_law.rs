@@ -1,9 +1,11 @@
-//! Tests the invariant that following the advice for a coverage gap (something that couldn't be
-//! checked) makes the gap smaller.
+//! Tests the `advice` invariant: following the advice for a coverage gap (something that couldn't
+//! be checked) makes the gap smaller. For example, if the report asks for the value of `var.stage`,
+//! setting it in `gantrycd.hcl` must leave less unchecked.
 //!
-//! `tests/it/refresh/remedies.rs` follows each piece of advice once, using the real commands,
-//! whereas this invariant follows the common ones in every case. Because few cases have gaps, it
-//! also runs them with their state removed.
+//! The test supplies the state, scope, variable or plan that each gap asks for, and analyzes the
+//! case again. Because few cases have gaps, it also runs them with their state removed.
+//! `tests/it/refresh/remedies.rs` complements this by following each piece of advice once, using
+//! the real commands.
 
 use std::fs;
 use std::sync::LazyLock;
@@ -18,11 +20,13 @@ use super::case_run::CaseRun;
 use super::law::{Violations, join};
 use super::verdict::count_coverage;
 
+/// Captures the sample `stack "…" { scopes = … }` block in a piece of advice.
 static SCOPE_EXAMPLE: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r#"`(stack "[^`]*scopes = [^`]*)`"#).unwrap());
 
-/// The text that an advice asks for in gantrycd.hcl.
-fn write_settings(gap: &Gap, advice: &str) -> Option<String> {
+/// Returns the `gantrycd.hcl` settings that `advice` asks for, filled in with made-up values.
+/// Returns `None` if it asks for neither a scope nor variables.
+fn requested_settings(gap: &Gap, advice: &str) -> Option<String> {
     if let Some(example) = SCOPE_EXAMPLE.captures(advice) {
         return Some(
             example[1]
@@ -41,6 +45,7 @@ fn write_settings(gap: &Gap, advice: &str) -> Option<String> {
         .then(|| format!("variables = {{\n{values}}}"))
 }
 
+/// Returns `advice` as a violation unless `gap` is smaller or gone in `after`.
 fn require_smaller(gap: &Gap, advice: &str, after: &Snapshot) -> Vec<String> {
     let size = |gap: &Gap| gap.extent.resources + gap.extent.causes.len() + gap.stacks.len();
     let gaps = count_coverage(after).gaps;
@@ -50,7 +55,10 @@ fn require_smaller(gap: &Gap, advice: &str, after: &Snapshot) -> Vec<String> {
     Vec::from_iter(stays.then(|| advice.to_owned()))
 }
 
-/// `has_states` is false if the test has deleted those of the case.
+/// Follows the advice for each gap in `fixture`, and returns the violations of each attempt.
+///
+/// `has_states` is false if the case's state files have been deleted from `fixture`. `case.write()`
+/// supplies the state and the plans, because it writes the complete case.
 fn follow_advice(case: &Case, fixture: &Fixture, has_states: bool) -> Vec<Vec<String>> {
     let (snapshot, mut trials) = (fixture.snapshot(), Vec::new());
     let (coverage, path) = (count_coverage(&snapshot), fixture.path("gantrycd.hcl"));
@@ -58,14 +66,15 @@ fn follow_advice(case: &Case, fixture: &Fixture, has_states: bool) -> Vec<Vec<St
     for gap in &coverage.gaps {
         let printed = serde_json::json!(report.gap(gap.reason));
         let advice = printed["message"].as_str().unwrap();
-        // The first advice for such a gap is the state. A scope helps only for predictable ids.
+        // The main advice for this kind of gap is to fetch the state. Setting a scope isn't tried,
+        // because it only helps for resources with predictable IDs.
         if gap.reason.needs_state() {
             if !has_states {
                 trials.push(require_smaller(gap, advice, &case.write().snapshot()));
             }
             continue;
         }
-        if let Some(settings) = write_settings(gap, advice) {
+        if let Some(settings) = requested_settings(gap, advice) {
             let before = fs::read(&path).unwrap_or_default();
             append(&path, &format!("\n{settings}\n"));
             trials.push(require_smaller(gap, advice, &fixture.snapshot()));
@@ -87,6 +96,7 @@ pub fn following_the_advice_of_a_gap_makes_it_smaller(case: &CaseRun) -> Violati
     if !case.predict().gaps.is_empty() {
         trials = follow_advice(case, &fixture, true);
     }
+    // Create more gaps by deleting the state files.
     let snapshot = fixture.snapshot();
     let states = list_plain_stacks(&snapshot).filter_map(|stack| stack.local_state());
     if states

@@ -1,5 +1,9 @@
-//! Tests the invariant that an `allow` comment above the reported line suppresses the problem, in
-//! the editor and in `check --since`, both before and after the apply.
+//! Tests the `allow` invariant: an `allow` comment above the reported line suppresses the problem.
+//! For example, `# gantrycd-ls: allow breaks-reader` must be enough to delete a topic that another
+//! stack reads, without the problem reappearing somewhere else.
+//!
+//! The test inserts a comment at each problem of a case's edit, and then looks for those problems
+//! in the editor and in `check --since` (the *gate*), both before and after a simulated apply.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -14,10 +18,11 @@ use super::editor_laws::VIEWS;
 use super::editor_view::list_problems;
 use super::law::{Violations, join};
 
-/// One harm has these codes at its owner and at its reader, before and after the apply.
+/// The codes under which one removal can be reported, depending on whether the finding is in the
+/// upstream or the downstream stack, and on whether the removal has been applied.
 const REMOVALS: [&str; 3] = ["breaks-reader", "destroys-parent", "missing-output"];
 
-/// The codes to allow, by the name of the file and the start of the line.
+/// The codes to allow, keyed by relative file path and the byte offset at which the line starts.
 type Comments = BTreeMap<(Box<str>, u32), BTreeSet<&'static str>>;
 
 pub fn a_comment_above_the_shown_line_accepts_the_problem(case: &CaseRun) -> Violations {
@@ -26,7 +31,7 @@ pub fn a_comment_above_the_shown_line_accepts_the_problem(case: &CaseRun) -> Vio
         if reviewed.findings.is_empty() || reviewed.findings.iter().any(is_duplicate) {
             continue;
         }
-        // The user of an editor looks only at the edited files.
+        // In an editor, users only look at the files that they edited.
         let in_editor = list_problems(&reviewed.editor).filter(|it| {
             it.severity > Severity::Hint
                 && !is_duplicate(it.main())
@@ -40,6 +45,7 @@ pub fn a_comment_above_the_shown_line_accepts_the_problem(case: &CaseRun) -> Vio
             else {
                 continue;
             };
+            // Write a fresh copy of this variant of the edit. The order is that of `VIEWS`.
             let mut edit = match position {
                 0 => Edit::new(case)?,
                 1 => Edit::new(case)?.without_states(),
@@ -57,7 +63,8 @@ pub fn a_comment_above_the_shown_line_accepts_the_problem(case: &CaseRun) -> Vio
     join(trials)
 }
 
-/// A duplicate needs a comment at each block, and none hides the loss of its object.
+/// Whether several resources manage the same object. These findings are exempt, because they need a
+/// comment on every block, and even then the object's destruction is still reported.
 fn is_duplicate(finding: &Finding) -> bool {
     finding
         .conflict
@@ -65,7 +72,8 @@ fn is_duplicate(finding: &Finding) -> bool {
         .is_some_and(|it| it.is_about_managed_object())
 }
 
-/// `None` without problems, or if one is in a file that takes no comment.
+/// Works out which comments would suppress `problems`. Returns `None` if there are no problems, or
+/// if one is in a file that can't contain comments.
 fn place_comments(reviewed: &ReviewedEdit, problems: &[Problem]) -> Option<Comments> {
     let mut comments = Comments::new();
     for problem in problems {
@@ -83,6 +91,7 @@ fn place_comments(reviewed: &ReviewedEdit, problems: &[Problem]) -> Option<Comme
     (!comments.is_empty()).then_some(comments)
 }
 
+/// Inserts the comments as part of the edit, from last to first so that the offsets stay valid.
 fn write_comments(edit: &mut Edit, comments: &Comments) {
     for ((name, offset), codes) in comments.iter().rev() {
         let path = edit.fixture.path(name);
@@ -99,6 +108,7 @@ fn write_comments(edit: &mut Edit, comments: &Comments) {
     }
 }
 
+/// Describes each finding that is still reported although it belongs to an `accepted` problem.
 fn list_remaining(edit: &Edit, accepted: &[Problem]) -> Vec<String> {
     let is_accepted = |finding: &Finding| {
         let is_same = |old: &Finding| {
@@ -108,7 +118,8 @@ fn list_remaining(edit: &Edit, accepted: &[Problem]) -> Vec<String> {
                 && old.involved_stacks().any(|id| Some(id) == finding.stack())
         };
         accepted.iter().any(|problem| match problem.main().code {
-            // If the user gives up a move, the harm to a third stack becomes a problem of its own.
+            // Once an unfinished move is suppressed, its impact on a third stack is rightly
+            // reported as a separate problem.
             "unfinished-move" => problem.parts[0].findings().any(is_same),
             _ => problem.findings().any(is_same),
         })

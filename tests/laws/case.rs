@@ -1,5 +1,7 @@
 //! Loads the cases (test workspaces) that the invariants run on, from the case files and the
-//! recorded plans.
+//! recorded plans. Also provides helpers for reading a case's files and state.
+//!
+//! `tests/data/cases/README.md` describes the format of a case file.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -18,10 +20,12 @@ use serde_json::Value;
 
 use super::recordings::list_recorded_cases;
 
+/// All cases, loaded on first use.
 pub static CASES: LazyLock<Vec<Case>> = LazyLock::new(read_cases);
 
 fn read_cases() -> Vec<Case> {
     let mut cases = list_recorded_cases();
+    // Incidents get an empty `gantrycd.hcl`, which their files leave out.
     for (folder, settings) in [("findings", ""), ("incidents", "#- gantrycd.hcl\n")] {
         for path in list_files(&in_repository("tests/data/cases").join(folder)) {
             let name = format!("{folder}/{}", path.file_name().unwrap().display());
@@ -34,21 +38,26 @@ fn read_cases() -> Vec<Case> {
     cases
 }
 
+/// A test workspace, usually captured just after an edit and before its apply.
 #[derive(Default)]
 pub struct Case {
+    /// The case's origin and name, such as `findings/deleted-topic-with-reader.txt`.
     pub name: String,
+    /// The text before the first file, including any `EXCEPT` lines.
     pub description: String,
-    /// The text of a [`Fixture`].
+    /// The workspace, in the text format of a [`Fixture`].
     pub files: String,
-    /// The same before the edit, if the case has these files.
+    /// The workspace before the edit, in the same format, if the case provides it.
     pub base: Option<String>,
-    /// `None` if the case does not compare the gaps.
+    /// The `#- GAPS` section, which lists what is expected to go unchecked. `None` skips the
+    /// comparison.
     pub gaps: Option<String>,
-    /// The real plans, by stack.
+    /// The plans recorded from Terraform or OpenTofu, keyed by stack name.
     pub plans: BTreeMap<String, Value>,
 }
 
 impl Case {
+    /// Parses a case file, ignoring an incident's `#- EXPECT` section.
     pub fn parse(name: &str, text: &str) -> Self {
         let lines = text.split_inclusive('\n');
         let description = String::from_iter(lines.take_while(|line| !line.starts_with("#- ")));
@@ -66,7 +75,7 @@ impl Case {
         }
     }
 
-    /// The workspace with its real plans.
+    /// Writes the workspace to a temporary directory, and attaches its recorded plans.
     pub fn write(&self) -> Fixture {
         let mut fixture = self.write_without_plans();
         for (stack, plan) in &self.plans {
@@ -75,21 +84,24 @@ impl Case {
         fixture
     }
 
-    /// A plan does not fit an edited configuration.
+    /// Writes only the files. Use this if you edit the configuration, since the plans would no
+    /// longer match it.
     pub fn write_without_plans(&self) -> Fixture {
         Fixture::new(&self.files)
     }
 
-    /// The judge's changes without a real plan serve only the laws that need a base.
+    /// Whether this is a random edit from `tests/real/tools/provider/judge` that has no recorded
+    /// plan. These cases only run the laws that need a base revision.
     pub fn is_unplanned_change(&self) -> bool {
         self.name.starts_with("judge/") && self.plans.is_empty()
     }
 
+    /// Whether the case marks its expected findings with `^^^`.
     pub fn has_marks(&self) -> bool {
         self.name.starts_with("findings/")
     }
 
-    /// Whether a plain `cargo test` runs the laws on this case.
+    /// Whether a plain `cargo test` runs the laws on this case, which it does for about 1 in 25.
     pub fn is_sampled(&self) -> bool {
         is_sampled(&self.name, 25)
     }
@@ -99,8 +111,10 @@ impl Case {
     }
 }
 
-/// Separates the `#- BEFORE PATH` sections from a case's files. If there are any, also returns the
-/// files with these sections instead of the edited ones. An empty section means a new file.
+/// Splits a case's text into its current files and its base revision.
+///
+/// The base is the current files with each `#- BEFORE PATH` section substituted, or `None` if there
+/// are no such sections. An empty section means that the edit adds the file.
 fn split_off_base(text: &str) -> (String, Option<String>) {
     let Some(start) = text.find("#- BEFORE ") else {
         return (text.to_owned(), None);
@@ -126,7 +140,7 @@ pub fn in_repository(path: &str) -> PathBuf {
     paths::repository().join(path)
 }
 
-/// All files below a directory, sorted.
+/// Lists all files under `root` in sorted order, including hidden and ignored ones.
 pub fn list_files(root: &Path) -> Vec<PathBuf> {
     let mut walk = ignore::WalkBuilder::new(root);
     let entries = walk
@@ -137,7 +151,7 @@ pub fn list_files(root: &Path) -> Vec<PathBuf> {
     paths.filter(|path| path.is_file()).collect()
 }
 
-/// The `.tf` files without syntax errors.
+/// Parses a fixture's `.tf` files, skipping those with syntax errors.
 pub fn parse_files(fixture: &Fixture) -> Vec<ConfigFile> {
     let mut files = Vec::new();
     for path in list_files(&fixture.path("")) {
@@ -151,7 +165,7 @@ pub fn parse_files(fixture: &Fixture) -> Vec<ConfigFile> {
     files
 }
 
-/// Creates the file and its directory if they are missing.
+/// Appends `text` to a file, creating the file and its directory if necessary.
 pub fn append(path: &Path, text: &str) {
     fs::create_dir_all(path.parent().unwrap()).unwrap();
     fs::write(path, fs::read_to_string(path).unwrap_or_default() + text).unwrap();
@@ -161,22 +175,24 @@ pub fn read_json(path: &Path) -> Option<Value> {
     serde_json::from_slice(&fs::read(path).ok()?).ok()
 }
 
+/// Iterates over a JSON array. Any other value is treated as empty.
 pub fn elements(list: &Value) -> impl Iterator<Item = &Value> {
     list.as_array().into_iter().flatten()
 }
 
-/// The stacks that have `.tf` files in their own directory.
+/// Lists the stacks that have a root module and aren't Terragrunt units.
 pub fn list_plain_stacks(snapshot: &Snapshot) -> impl Iterator<Item = &Stack> {
     let stacks = snapshot.stacks.ids().map(|id| &**snapshot.stacks.plan(id));
     stacks.filter(|stack| stack.module().is_some() && stack.unit.is_none())
 }
 
-/// `None` unless the stack has a state file as Terraform writes it.
+/// Reads a stack's local state file, or returns `None` unless it is in Terraform's format version
+/// 4.
 pub fn read_state(stack: &Stack) -> Option<Value> {
     read_json(&stack.local_state()?.path).filter(|state| state["version"] == 4)
 }
 
-/// The address, the resource and the instance of each row in a state file.
+/// Lists each resource instance in a state file as `(address, resource JSON, instance JSON)`.
 pub fn list_instances(state: &Value) -> Vec<(Address, &Value, &Value)> {
     let mut instances = Vec::new();
     for resource in elements(&state["resources"]) {

@@ -1,5 +1,6 @@
-//! Tests that each fixture in `tests/data/cases/findings` produces the findings and coverage gaps
-//! it expects. `tests/data/cases/README.md` describes the format.
+//! Tests that each case in `tests/data/cases/findings` produces exactly the findings that it marks
+//! with `^^^`, and the coverage gaps (things that couldn't be checked) that it lists under
+//! `#- GAPS`. `tests/data/cases/README.md` describes the format.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_inputs::settings::Settings;
@@ -11,9 +12,11 @@ use super::case::{CASES, Case};
 use super::failures::{catch_panic, fail_if_any};
 use super::verdict::list_gaps;
 
-/// A line of the description, for a case that destroys data but is about something else.
+/// A line in a case's description that ignores `data-loss` findings, for a case that destroys data
+/// but is about something else.
 const WITHOUT_DATA_LOSS: &str = "\nWITHOUT data-loss\n";
 
+/// Creates one `marks::findings/NAME` test per case.
 pub fn list_trials() -> Vec<Trial> {
     CASES
         .iter()
@@ -35,6 +38,8 @@ fn assert_marks(case: &Case, fixture: &Fixture) {
     }
 }
 
+/// Asserts that the gaps are exactly those in `expected`, which has one `REASON STACK` per line. An
+/// optional `: TEXT` suffix must appear among the gap's causes.
 fn assert_gaps(snapshot: &Snapshot, expected: &str) {
     let found = list_gaps(snapshot);
     let mut unmatched = found.clone();
@@ -52,7 +57,8 @@ fn assert_gaps(snapshot: &Snapshot, expected: &str) {
     assert!(unmatched.is_empty(), "gaps not expected: {unmatched:#?}");
 }
 
-/// The message of each run that fails.
+/// Checks a case twice, as written and with [irrelevant noise](Fixture::noisy) added, and returns a
+/// message for each run that fails.
 fn find_failures(case: &Case) -> Vec<String> {
     let runs = [
         ("plain", Fixture::new as fn(&str) -> Fixture),
@@ -77,6 +83,7 @@ pub fn a_case_fails_unless_it_lists_exactly_its_gaps() {
         #- a/terraform.tfstate
         output.name
     "#};
+    // Each entry is a section to append to the case, and whether the case should then pass.
     for (gaps, is_right) in [
         ("", true),
         ("#- GAPS\nmodule-not-installed a\n", true),
@@ -101,6 +108,7 @@ pub fn a_case_fails_unless_it_lists_exactly_its_gaps() {
         ),
     ] {
         let failures = find_failures(&Case::parse("case", &format!("{stack}{gaps}")));
+        // A wrong expectation fails both the plain and the noisy run.
         assert_eq!(failures.len(), if is_right { 0 } else { 2 }, "{gaps}");
     }
 }

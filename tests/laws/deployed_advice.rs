@@ -1,5 +1,9 @@
-//! Tests the invariant that advice stays safe even if more is deployed than the state shows, such
-//! as the edit itself or other instances of the edited block.
+//! Tests the `deployed` invariant: advice stays safe even if more is deployed than the state shows.
+//! For example, "revert the rename" would destroy a bucket if the rename was applied after the
+//! state was last fetched, so that advice must start with a condition.
+//!
+//! The test reviews each edit as if it had already been applied, and again with a second stack
+//! calling the edited code. It then inspects every finding's help and tries every quick fix.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -31,7 +35,7 @@ pub fn advice_is_safe_if_more_is_deployed(case: &CaseRun) -> Violations {
         for (snapshot, finding) in
             reviewed.chain(without_base.iter().map(|it| (&part.snapshot, it)))
         {
-            let harm = judge_step(snapshot, finding);
+            let harm = find_danger_in_help(snapshot, finding);
             trials.push(Vec::from_iter(
                 harm.map(|it| format!("{view:?}: {it}: {}", finding.message())),
             ));
@@ -46,7 +50,11 @@ pub fn advice_is_safe_if_more_is_deployed(case: &CaseRun) -> Violations {
     join(trials)
 }
 
-fn judge_step(snapshot: &Snapshot, finding: &Finding) -> Option<&'static str> {
+/// Returns the reason why a finding's help is unsafe, or `None` if it is safe.
+///
+/// Help for a conflict or for data loss must be a predefined [`Step`], because free-form text can't
+/// be checked.
+fn find_danger_in_help(snapshot: &Snapshot, finding: &Finding) -> Option<&'static str> {
     let Some(step) = finding.text.help.as_ref()?.step() else {
         let is_between_stacks = finding.conflict.is_some() || finding.is_data_loss();
         return is_between_stacks.then_some("free-form help");
@@ -55,7 +63,8 @@ fn judge_step(snapshot: &Snapshot, finding: &Finding) -> Option<&'static str> {
         Step::Revise(_) if !step.describe().to_string().starts_with("if ") => {
             Some("reverts an applied edit without a condition")
         }
-        // An `import` block does nothing for the instances that are already in a state.
+        // Editing an `import` block is safe, because it has no effect on instances that are already
+        // in the state.
         Step::Revise(revise) if matches!(revise.revision, Revision::CheckImport(_)) => None,
         Step::Revise(revise) if count_instances(snapshot, &revise.target) > 1 => {
             let is_limited = snapshot.revision.is_some() && revise.target.is_shared;
@@ -83,7 +92,8 @@ fn count_instances(snapshot: &Snapshot, target: &Target) -> usize {
     blocks.values().filter(|block| Some(*block) == own).count()
 }
 
-/// The objects that a fix destroys or abandons if the current code is already deployed.
+/// Lists the objects, as `(stack, ID)`, that `fix` would destroy or leave unmanaged if the current
+/// code were already deployed.
 fn list_lost_objects(snapshot: &Snapshot, fix: &Fix) -> Vec<(StackId, String)> {
     let writes = |text| fix.edits.iter().any(|edit| edit.new_text.contains(text));
     // Comments, tags and settings change how an object is identified, but not the object.
@@ -103,6 +113,7 @@ fn list_lost_objects(snapshot: &Snapshot, fix: &Fix) -> Vec<(StackId, String)> {
         .collect()
 }
 
+/// Lists the objects, as `(stack, ID)`, that the stacks will manage after the next apply.
 fn list_declared(snapshot: &Snapshot) -> BTreeSet<(StackId, String)> {
     let mut declared = BTreeSet::new();
     for stack in snapshot.stacks.plan_all() {

@@ -1,5 +1,11 @@
-//! Tests the invariants that an edit is judged consistently, no matter which state is available,
-//! whether the owning stack has been applied yet, or which commit the branch started from.
+//! Tests five invariants which require that an edit is judged consistently, whatever is known about
+//! the deployment. Each is described on its function: `victim`, `knowledge`, `behind`, `applied`
+//! and `assumed`.
+//!
+//! Suppose that stack `a` (the *owner*) deletes a topic that stack `b` (a *consumer*) reads.
+//! `check --since` must point out `b` whether or not state is available, after `a` has been
+//! applied, and on a branch that is behind its base. The tests compare the *whole* case, which has
+//! all of its state, with variants such as the [`View`]s that withhold some.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -24,15 +30,17 @@ use crate::edit::ReviewedEdit;
 use crate::predicted_plan::write_plan;
 use crate::views::View;
 
-/// An owner, and a stack that its apply harms.
+/// An `(owner, consumer)` pair, in which applying the owner harms the consumer.
 type Pair = (StackId, StackId);
 
+/// Returns the errors and warnings, which are the findings that fail `check`.
 fn list_failures(findings: &[Finding]) -> impl Iterator<Item = &Finding> {
     findings
         .iter()
         .filter(|finding| finding.severity >= Severity::Warning)
 }
 
+/// Lists the pairs of stacks for which an error or warning reports a wanted kind of harm.
 fn list_affected_stacks(findings: &[Finding], is_wanted: impl Fn(Harm) -> bool) -> BTreeSet<Pair> {
     let mut pairs = BTreeSet::new();
     for finding in list_failures(findings) {
@@ -45,15 +53,16 @@ fn list_affected_stacks(findings: &[Finding], is_wanted: impl Fn(Harm) -> bool) 
     pairs
 }
 
-/// The pairs in which one stack uses what the other owns. Unlike two stacks that manage the same
-/// thing, they must also be found when accounts are only assumed.
+/// Lists the pairs in which one stack uses an object that the other owns. Unlike conflicts between
+/// two stacks that manage the same object, these must be found even when the accounts are only
+/// assumed.
 fn list_consumers(findings: &[Finding]) -> BTreeSet<Pair> {
     let mut findings = findings.to_vec();
     findings.retain(|it| ["breaks-reader", "destroys-parent"].contains(&it.code));
     list_affected_stacks(&findings, |_| true)
 }
 
-/// The pairs that no finding names, not even a note.
+/// Returns the `pairs` whose two stacks don't appear together in any finding, not even a note.
 fn list_unnamed(findings: &[Finding], pairs: &BTreeSet<Pair>) -> BTreeSet<Pair> {
     let mut unnamed = pairs.clone();
     for finding in findings {
@@ -63,6 +72,7 @@ fn list_unnamed(findings: &[Finding], pairs: &BTreeSet<Pair>) -> BTreeSet<Pair> 
     unnamed
 }
 
+/// Formats a violation for each pair that went unreported in `view`.
 fn describe(view: impl std::fmt::Debug, pairs: BTreeSet<Pair>) -> Vec<String> {
     let pairs = pairs.into_iter();
     Vec::from_iter(pairs.map(|(owner, consumer)| {
@@ -70,18 +80,21 @@ fn describe(view: impl std::fmt::Debug, pairs: BTreeSet<Pair>) -> Vec<String> {
     }))
 }
 
-/// The views that differ from the whole case only in their states and accounts.
+/// Returns the views that differ from the whole case only in which state and accounts are known.
 fn list_state_views(case: &CaseRun) -> impl Iterator<Item = &(View, ReviewedEdit)> {
     let views = View::WITH_FEWER_STATES.as_flattened();
     case.parts().iter().filter(|(view, _)| views.contains(view))
 }
 
+/// `victim`: if an edit causes a warning when all state is available, a finding still names the
+/// affected stack when either stack or both lack state.
 pub fn an_edit_that_warns_with_states_names_its_victim_without_them(case: &CaseRun) -> Violations {
     let with_states = case.whole()?;
     let without_states = case.part(View::WithoutStates)?;
     let mut pairs = list_affected_stacks(&with_states.findings, |_| true);
     if case.base.is_none() && !pairs.is_empty() {
-        // In many made-up cases, only the states have the link.
+        // Many synthetic cases only record the dependency in their state. It can't be found without
+        // state, so keep just the pairs that the configuration links too.
         let base = without_states.edit.analyze_base();
         let links = all_links(&base.claims, configured_uses(&base));
         pairs.retain(|pair| {
@@ -95,6 +108,7 @@ pub fn an_edit_that_warns_with_states_names_its_victim_without_them(case: &CaseR
     }
     let consumers = &pairs & &list_consumers(&with_states.findings);
     let mut violations = Vec::new();
+    // With known accounts, every pair must be found. With unknown accounts, only consumers must.
     for (views, pairs) in zip(View::WITH_FEWER_STATES, [pairs, consumers]) {
         for (view, part) in case.parts().iter().filter(|(view, _)| views.contains(view)) {
             violations.extend(describe(view, list_unnamed(&part.findings, &pairs)));
@@ -103,16 +117,20 @@ pub fn an_edit_that_warns_with_states_names_its_victim_without_them(case: &CaseR
     Some(violations)
 }
 
+/// Like [`list_unnamed`], but only considers errors and warnings.
 fn list_unwarned(findings: &[Finding], pairs: &BTreeSet<Pair>) -> BTreeSet<Pair> {
     let failures: Vec<_> = list_failures(findings).cloned().collect();
     list_unnamed(&failures, pairs)
 }
 
+/// `knowledge`: adding another state, plan or module never removes the warning about a breaking
+/// edit.
 pub fn a_further_state_plan_or_module_ends_no_warning(case: &CaseRun) -> Violations {
     let whole = case.whole()?;
-    // Otherwise the edit is harmless, and the law `stateless` decides.
+    // Skip harmless edits, which the `stateless` law covers.
     list_failures(&whole.findings).next()?;
     let mut violations = Vec::new();
+    // Going from no state to some state keeps every warning.
     for views in View::WITH_FEWER_STATES {
         let Some(stateless) = case.part(views[0]) else {
             continue;
@@ -122,6 +140,7 @@ pub fn a_further_state_plan_or_module_ends_no_warning(case: &CaseRun) -> Violati
             violations.extend(describe(view, list_unwarned(&part.findings, &pairs)));
         }
     }
+    // So does going from partial information to the whole case.
     for part in list_state_views(case)
         .map(|(_, part)| part)
         .chain(case.part(View::MissingModule))
@@ -134,6 +153,7 @@ pub fn a_further_state_plan_or_module_ends_no_warning(case: &CaseRun) -> Violati
             ),
         ));
     }
+    // So does adding the owner's plan, which is generated if none was recorded.
     let pairs = list_affected_stacks(&whole.findings, |_| true);
     if let Some((owner, _)) = pairs.first()
         && let Some(plan) = case
@@ -149,7 +169,8 @@ pub fn a_further_state_plan_or_module_ends_no_warning(case: &CaseRun) -> Violati
     Some(violations)
 }
 
-fn to_verdict(findings: &[Finding]) -> BTreeSet<String> {
+/// Summarizes findings for comparison, leaving out `branch-behind`, which is expected to differ.
+fn summarize_findings(findings: &[Finding]) -> BTreeSet<String> {
     let findings = findings.iter().filter(|it| it.code != "branch-behind");
     BTreeSet::from_iter(findings.map(|it| {
         let stacks = BTreeSet::from_iter(it.involved_stacks());
@@ -157,12 +178,14 @@ fn to_verdict(findings: &[Finding]) -> BTreeSet<String> {
     }))
 }
 
+/// `behind`: a branch that is behind its base gets the same findings as it would after merging,
+/// with or without state.
 pub fn a_branch_that_is_behind_has_the_verdict_of_its_merge(case: &CaseRun) -> Violations {
     let mut differences = Vec::new();
     for (reviewed, mut edit) in zip(case.edits()?, Edit::with_and_without_states(case)?) {
-        let merged = to_verdict(&reviewed.findings);
+        let merged = summarize_findings(&reviewed.findings);
         let newer = Some(edit.fall_behind()).filter(|it| !it.is_empty())?;
-        let behind = to_verdict(&review_branch(&edit.fixture, &edit.older, &newer));
+        let behind = summarize_findings(&review_branch(&edit.fixture, &edit.older, &newer));
         differences.extend(
             merged
                 .difference(&behind)
@@ -173,13 +196,15 @@ pub fn a_branch_that_is_behind_has_the_verdict_of_its_merge(case: &CaseRun) -> V
     Some(differences)
 }
 
-/// Takes the objects out of a state that its apply destroys for good. Returns whether there are any.
+/// Simulates an apply by removing from a stack's state file the objects that it destroys and
+/// doesn't recreate. Returns whether there were any.
 pub fn apply_destructions(stack: &Stack) -> bool {
     let Some(mut state) = read_state(stack) else {
         return false;
     };
     let rows = stack.rows.unpack_all();
-    // Only a provider can give a new object its generated id.
+    // A replacement with a generated ID can't be simulated, because only the provider knows the new
+    // ID.
     if rows
         .iter()
         .any(|row| row.change.action == Action::Replace && row.planned_claim().is_none())
@@ -205,7 +230,8 @@ pub fn apply_destructions(stack: &Stack) -> bool {
     !destroyed.is_empty()
 }
 
-/// Copies the objects that a stack takes over into its state. Returns whether there are any.
+/// Simulates an apply by copying into a stack's state file the objects that it takes over from
+/// other stacks. Returns whether there were any.
 fn apply_takeovers(stack: &Stack, before: &ReviewedEdit) -> bool {
     let Some(mut state) = read_state(stack) else {
         return false;
@@ -228,9 +254,10 @@ fn apply_takeovers(stack: &Stack, before: &ReviewedEdit) -> bool {
                 && address.to_string() == format!("{}.{}", recorded.resource_type, address.name)
             {
                 taken.push(serde_json::json!({
-"mode": "managed", "type": resource["type"], "name": address.name.as_str(),
-"provider": resource["provider"], "instances": [{ "attributes": instance["attributes"] }],
-}));
+                    "mode": "managed", "type": resource["type"], "name": address.name.as_str(),
+                    "provider": resource["provider"],
+                    "instances": [{ "attributes": instance["attributes"] }],
+                }));
             }
         }
     }
@@ -242,9 +269,12 @@ fn apply_takeovers(stack: &Stack, before: &ReviewedEdit) -> bool {
     !taken.is_empty()
 }
 
+/// `applied`: the affected stack is still named in a finding after the owner has destroyed or taken
+/// over the object.
 pub fn the_apply_of_the_owner_ends_no_finding(case: &CaseRun) -> Violations {
     let [with_states, without_states] = case.edits()?;
-    // After the apply of the old stack, a half move has no victim: the new stack creates an empty object.
+    // Unfinished moves are exempt. Once the old stack has been applied, the new one simply creates
+    // an empty object, so there is nothing left to break.
     let harms: Vec<_> = with_states
         .findings
         .iter()
@@ -257,7 +287,8 @@ pub fn the_apply_of_the_owner_ends_no_finding(case: &CaseRun) -> Violations {
     if pairs.is_empty() {
         return None;
     }
-    // After the apply, only the base shows the object.
+    // After the apply, the object only appears in the base revision's configuration, so skip the
+    // pairs that can't be found without state.
     pairs = &pairs - &list_unnamed(&without_states.findings, &pairs);
     let unnamed_after_apply = |edit: Edit| {
         let snapshot = edit.fixture.snapshot();
@@ -272,7 +303,8 @@ pub fn the_apply_of_the_owner_ends_no_finding(case: &CaseRun) -> Violations {
         (!applied.is_empty()).then(|| list_unnamed(&edit.review(), &applied))
     };
     let mut violations = describe("applied", unnamed_after_apply(Edit::new(case)?)?);
-    // Without its state, the account of the affected stack is unknown.
+    // With profiles instead of account IDs and without its state, the affected stack's account is
+    // unknown. That must not hide a consumer that is found when the account is known.
     let [known, unknown] = [View::WithoutConsumer, View::Profiles]
         .map(|view| unnamed_after_apply(view.write(case, with_states)?));
     if let Some((known, unknown)) = known.zip(unknown) {
@@ -282,24 +314,29 @@ pub fn the_apply_of_the_owner_ends_no_finding(case: &CaseRun) -> Violations {
     Some(violations)
 }
 
-/// Whether the real shape has each part that the assumed one knows.
-fn fits(assumed: &OutputShape, real: &OutputShape) -> bool {
+/// Whether an output's real shape (its type, length and keys) agrees with every known part of the
+/// assumed one.
+fn is_compatible_shape(assumed: &OutputShape, real: &OutputShape) -> bool {
     use OutputShape::{Keyed, Reference, Sequence, Text, Unknown};
     match (assumed, real) {
         (Unknown, _) | (Text, Reference(_)) => true,
         (Sequence(_, own), Sequence(_, real)) => {
-            own.len() == real.len() && own.iter().zip(real).all(|(own, real)| fits(own, real))
+            own.len() == real.len()
+                && own
+                    .iter()
+                    .zip(real)
+                    .all(|(own, real)| is_compatible_shape(own, real))
         }
         (Keyed(own), Keyed(real)) => {
             let mut pairs = own.iter().zip(real);
             own.len() == real.len()
-                && pairs.all(|(own, real)| own.0 == real.0 && fits(&own.1, &real.1))
+                && pairs.all(|(own, real)| own.0 == real.0 && is_compatible_shape(&own.1, &real.1))
         }
         _ => assumed == real,
     }
 }
 
-/// The values of an assumed state that the real one contradicts.
+/// Describes each value in the state assumed from `base` that the stack's real state contradicts.
 fn list_wrong_assumptions(base: &Snapshot, real: &Stack) -> Vec<String> {
     let (Some(old), Some(state)) = (base.stacks.get_lazy(real.id), &real.state) else {
         return Vec::new();
@@ -308,7 +345,7 @@ fn list_wrong_assumptions(base: &Snapshot, real: &Stack) -> Vec<String> {
     let mut wrong = Vec::new();
     for (address, assumed) in &applied.rows {
         let Some(record) = real.records().find(|it| it.row.address == *address) else {
-            // Recordings leave out the resources that only take a value.
+            // Recordings omit `terraform_data` resources, which only exist to consume a value.
             if address.resource_type != "terraform_data" {
                 wrong.push(format!("{} has no {address}", real.id));
             }
@@ -333,7 +370,8 @@ fn list_wrong_assumptions(base: &Snapshot, real: &Stack) -> Vec<String> {
             };
             let is_known =
                 !own.contains(&ValueDigest::Unknown) && !recorded.contains(&ValueDigest::Unknown);
-            // The state of a value of any type also has the names of its types.
+            // For a dynamically typed argument, the state also contains type names, so it may have
+            // more values than the configuration.
             let is_complete = argument.has(ArgumentTrait::Dynamic) || covers(&own, &recorded);
             if is_known && !(covers(&recorded, &own) && is_complete) {
                 wrong.push(format!(
@@ -348,7 +386,7 @@ fn list_wrong_assumptions(base: &Snapshot, real: &Stack) -> Vec<String> {
             .file
             .output_shapes
             .get(name)
-            .is_some_and(|real| !fits(shape, real))
+            .is_some_and(|real| !is_compatible_shape(shape, real))
         {
             wrong.push(format!("the output {name} of {} is no {shape:?}", real.id));
         }
@@ -356,6 +394,8 @@ fn list_wrong_assumptions(base: &Snapshot, real: &Stack) -> Vec<String> {
     wrong
 }
 
+/// `assumed`: when a stack has no state, we assume that its base revision has been applied. That
+/// assumed state never contradicts the real one about a resource, ID, tag, argument or output.
 pub fn an_assumed_state_agrees_with_the_recorded_one(case: &CaseRun) -> Violations {
     case.base.as_ref()?;
     let edit = Edit::new(case)?;

@@ -1,5 +1,6 @@
-//! Models a case as an edit to a base revision, and reviews that edit as `check --since` and the
-//! editor would.
+//! Models a case as an edit to a base revision, and reviews that edit as the editor and
+//! `check --since` (the *gate*) would. No Git repository is involved: the edited files are on disk,
+//! and their older versions are kept in memory.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -16,6 +17,8 @@ use super::editor_view::{EditorView, show};
 use super::evidence_laws::write_scope;
 use super::older_texts::list_older_texts;
 
+/// Returns the base revision of each file that the case edits. If the case doesn't provide a base,
+/// it is inferred from the state.
 fn find_older_files(case: &Case, fixture: &Fixture, snapshot: &Snapshot) -> OlderFiles {
     let mut files = OlderFiles::new();
     let Some(base) = case.base.as_deref().map(Fixture::new) else {
@@ -45,17 +48,23 @@ fn find_older_files(case: &Case, fixture: &Fixture, snapshot: &Snapshot) -> Olde
     files
 }
 
+/// Whether a path is a `.tf` or `.hcl` file, other than `gantrycd.hcl` or a symlink.
 pub fn is_code(path: &Path) -> bool {
     path.extension().is_some_and(|it| it == "tf" || it == "hcl")
         && !path.ends_with("gantrycd.hcl")
         && !path.is_symlink()
 }
 
+/// Whether a path is a state file, or cached state under `.gantrycd`.
 pub fn is_state(path: &Path) -> bool {
     path.extension() == Some("tfstate".as_ref()) || path.iter().any(|step| step == ".gantrycd")
 }
 
-/// Without its local state, a stack counts as applied only if it has a scope of its own.
+/// Adds a `stack` block to `gantrycd.hcl` for every stack, with the scope (such as the AWS account)
+/// from its state if possible.
+///
+/// Once its local state is removed, a stack is only considered deployed if it has a scope of its
+/// own.
 fn declare_stacks(case: &Case, fixture: &Fixture, snapshot: &Snapshot) {
     for id in snapshot.stacks.ids() {
         let stack = snapshot.stacks.plan(id);
@@ -67,26 +76,33 @@ fn declare_stacks(case: &Case, fixture: &Fixture, snapshot: &Snapshot) {
     }
 }
 
+/// Returns a `stack` block that marks a stack as deployed without revealing its account, by setting
+/// the scope of a provider alias that nothing uses.
 pub fn declare_without_scope(stack: &str) -> String {
     format!("\nstack {stack:?} {{ scopes = {{ \"aws.unused\" = \"unused\" }} }}\n")
 }
 
-/// A case with states and an edit.
+/// A workspace with an edit that is ready to be reviewed.
 pub struct Edit {
+    /// The workspace after the edit.
     pub fixture: Fixture,
+    /// The base revision of each edited file.
     pub older: OlderFiles,
 }
 
 impl Edit {
+    /// Writes the case with all of its stacks declared. Returns `None` if it has no edit or no
+    /// state.
     pub fn new(case: &Case) -> Option<Self> {
         Self::write(case, declare_stacks)
     }
 
-    /// The edit as a new user has it: without states, and without scopes for its stacks.
+    /// Writes the case as a new user would have it, with no state and without declaring its stacks.
     pub fn without_setup(case: &Case) -> Option<Self> {
         Some(Self::write(case, |_, _, _| {})?.without_states())
     }
 
+    /// Like [`Self::new`], but calls `set_up` instead of declaring the stacks.
     pub fn write(case: &Case, set_up: fn(&Case, &Fixture, &Snapshot)) -> Option<Self> {
         let fixture = case.write_without_plans();
         let snapshot = fixture.snapshot();
@@ -111,7 +127,7 @@ impl Edit {
         Some([Self::new(case)?, Self::new(case)?.without_states()])
     }
 
-    /// Adds a further edit to the change.
+    /// Overwrites an existing file as part of the edit.
     pub fn write_file(&mut self, name: &str, text: &str) {
         let path = self.fixture.path(name);
         let old = FileVersion::Content(fs::read(&path).unwrap().into());
@@ -119,7 +135,7 @@ impl Edit {
         self.older.entry(path).or_insert(old);
     }
 
-    /// Adds a further edit that changes the file at `path` from `old` to `new`.
+    /// Extends the edit so that it changes the file at `path` from `old` to `new`.
     pub fn set_versions(&mut self, path: &Path, old: &str, new: &str) {
         fs::write(path, new).unwrap();
         self.older
@@ -144,11 +160,12 @@ impl Edit {
         }
     }
 
+    /// Returns the full result of `check --since`, including preexisting findings.
     pub fn review_for_gate(&self) -> Review {
         review_for_gate(&self.fixture, &self.older, &OlderFiles::new())
     }
 
-    /// The findings of `check --since`.
+    /// Returns the findings that `check --since` reports as new.
     pub fn review(&self) -> Vec<Finding> {
         review(&self.fixture, &self.older)
     }
@@ -157,8 +174,11 @@ impl Edit {
         review_for_editor(self.fixture.workspace(), &self.older, &OlderFiles::new())
     }
 
-    /// Gives the checkout and its base an older version of most unedited blocks. Returns the files of the tip,
-    /// which adds, deletes or edits these blocks.
+    /// Simulates a branch that is behind its base, because a colleague has changed the blocks that
+    /// the edit doesn't touch.
+    ///
+    /// Most of those blocks are replaced with an older version, in both the checkout and the merge
+    /// base. Returns the files at the tip of the base branch, which still has the original blocks.
     pub fn fall_behind(&mut self) -> OlderFiles {
         let (snapshot, mut newer, mut count) = (self.fixture.snapshot(), OlderFiles::new(), 0);
         let files = BTreeMap::from_iter(
@@ -185,6 +205,8 @@ impl Edit {
                 let text = format!("{}\n", file.source().slice(block.span));
                 count += 1;
                 let label = format!("\"{}\"", block.labels.last().unwrap().text);
+                // Of every five blocks, the colleague has added two, changed a string in one,
+                // deleted a copy of one, and left the last one alone.
                 let older = match count % 5 {
                     1 | 4 => String::new(),
                     2 => text.replacen("= \"", "= \"older-", 1),
@@ -206,6 +228,7 @@ impl Edit {
         newer
     }
 
+    /// Analyzes the workspace as it was before the edit.
     pub fn analyze_base(&self) -> Snapshot {
         let mut workspace = self.fixture.workspace();
         let overlay = workspace.build_overlay(self.older.clone());
@@ -218,14 +241,19 @@ impl Edit {
     }
 }
 
-/// The laws of a case share it. A law that changes files needs an [`Edit`] of its own.
+/// An edit with its results in `check --since` and in the editor.
+///
+/// All of a case's laws share it, so a law that modifies files must create its own [`Edit`].
 pub struct ReviewedEdit {
     pub edit: Edit,
+    /// The analysis of the edited workspace. Unlike the one in `gate`, it assumes no state.
     pub snapshot: Snapshot,
+    /// The result of `check --since`.
     pub gate: Review,
-    /// The new findings of the gate.
+    /// The findings in `gate` that are new.
     pub findings: Vec<Finding>,
     pub editor: EditorProblems,
+    /// The problems in `editor`, reduced for comparison.
     pub shown: EditorView,
 }
 

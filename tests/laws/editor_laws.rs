@@ -1,5 +1,8 @@
-//! Tests the invariants that the editor reports the same problems as `check --since`, shows them in
-//! the edited file, and isn't affected by other open repositories.
+//! Tests five invariants about what the editor shows for an edit. Each is described on its
+//! function: `review`, `gate`, `proof`, `window` and `edited-file`.
+//!
+//! For example, if deleting a topic makes `check --since` (the *gate*) fail because another stack
+//! reads it, the editor must show the same problem, in the file that the topic was deleted from.
 
 use std::collections::BTreeSet;
 use std::iter::zip;
@@ -19,11 +22,12 @@ use super::edit::ReviewedEdit;
 use super::editor_view::{list_problems, list_verdicts, show};
 use super::law::{Violations, join};
 
+/// Labels for the variants of an edit that [`CaseRun::views`] returns, in the same order.
 pub const VIEWS: [&str; 3] = ["with states", "without states", "without set-up"];
 
-/// It has what changes the discovery of stacks, but shares no object with any case.
+/// A repository that shares no object with any case, but contains things that affect how stacks are
+/// discovered: settings, a backend and a Terragrunt unit.
 const OTHER_REPOSITORY: &str = indoc! {r#"
-
     #- gantrycd.hcl
     scopes = { aws = "unrelated" }
     #- plain/main.tf
@@ -37,7 +41,8 @@ const OTHER_REPOSITORY: &str = indoc! {r#"
     #- unit/main.tf
 "#};
 
-/// Tries each view of the edit.
+/// Runs `check` on the edit with state, without state and without any setup, and labels each
+/// violation accordingly.
 fn check_edits(case: &CaseRun, check: impl Fn(&ReviewedEdit) -> Violations) -> Violations {
     join(
         zip(VIEWS, case.views()?)
@@ -53,6 +58,8 @@ fn check_edits(case: &CaseRun, check: impl Fn(&ReviewedEdit) -> Violations) -> V
     )
 }
 
+/// `review`: the editor shows every problem and affected stack that `check --since` reports, with
+/// at least the same severity.
 pub fn the_editor_has_each_problem_and_victim_of_a_report(case: &CaseRun) -> Violations {
     check_edits(case, |reviewed| {
         let ReviewedEdit {
@@ -73,7 +80,8 @@ pub fn the_editor_has_each_problem_and_victim_of_a_report(case: &CaseRun) -> Vio
             )
         };
         for group in FindingGroup::by_subject(snapshot, &reviewed.findings) {
-            // The note at a typed block stands for both ends of a possible collision.
+            // A possible collision that depends on an unknown scope only needs a note on the edited
+            // block, rather than on both sides.
             if group.main.asks_for_scope() && group.findings().any(|it| list_missing(it).is_empty())
             {
                 continue;
@@ -84,6 +92,8 @@ pub fn the_editor_has_each_problem_and_victim_of_a_report(case: &CaseRun) -> Vio
     })
 }
 
+/// `gate`: `check --since` reports every problem that the editor shows, as either new or
+/// preexisting.
 pub fn a_report_has_each_problem_of_the_editor(case: &CaseRun) -> Violations {
     check_edits(case, |reviewed| {
         let stacks = |finding: &Finding| finding.involved_stacks().collect::<BTreeSet<_>>();
@@ -101,7 +111,7 @@ pub fn a_report_has_each_problem_of_the_editor(case: &CaseRun) -> Violations {
         };
         let mut missing = Vec::new();
         for problem in list_problems(&reviewed.editor) {
-            // Only an editor asks for the scope of a block that the user types.
+            // Only the editor asks for the scope of a block that is being typed.
             let unreported = problem
                 .findings()
                 .filter(|it| !it.asks_for_scope() && !is_reported(it));
@@ -111,6 +121,8 @@ pub fn a_report_has_each_problem_of_the_editor(case: &CaseRun) -> Violations {
     })
 }
 
+/// `proof`: assuming state for a stack that has none never removes or downgrades an error or
+/// warning that plain `check` finds without the assumption.
 pub fn an_assumption_weakens_no_finding(case: &CaseRun) -> Violations {
     check_edits(case, |reviewed| {
         let stacks = &reviewed.gate.snapshot.stacks;
@@ -141,6 +153,7 @@ pub fn an_assumption_weakens_no_finding(case: &CaseRun) -> Violations {
     })
 }
 
+/// `window`: opening an unrelated repository in the same editor window doesn't change any problem.
 pub fn an_unrelated_repository_changes_no_problem(case: &CaseRun) -> Violations {
     check_edits(case, |reviewed| {
         let other = Fixture::new(OTHER_REPOSITORY);
@@ -160,7 +173,8 @@ pub fn an_unrelated_repository_changes_no_problem(case: &CaseRun) -> Violations 
         window.read_configuration();
         window.load_all();
         let alone = &reviewed.shown;
-        // The other repository is behind, so the whole window is reviewed as a merge.
+        // Put the other repository behind its base, so that the whole window is reviewed as a
+        // merge.
         let newer = [(
             other.path("unit/main.tf"),
             FileVersion::Content(b"locals {}\n"[..].into()),
@@ -176,6 +190,7 @@ pub fn an_unrelated_repository_changes_no_problem(case: &CaseRun) -> Violations 
     })
 }
 
+/// `edited-file`: if only one file is edited, the editor shows every new problem in that file.
 pub fn each_new_problem_is_in_the_only_edited_file(case: &CaseRun) -> Violations {
     check_edits(case, |reviewed| {
         let ReviewedEdit {
@@ -191,7 +206,8 @@ pub fn each_new_problem_is_in_the_only_edited_file(case: &CaseRun) -> Violations
             .filter(|group| {
                 let mut verdicts = group.findings().flat_map(|it| list_verdicts(snapshot, it));
                 !verdicts.any(|(code, own, other)| {
-                    // An editor also marks a deleted output in its owner.
+                    // The editor also marks a deleted output in the stack that declared it, so
+                    // accept the two stacks in either order.
                     let sides = [(code, own.clone(), other.clone()), (code, other, own)];
                     shown
                         .iter()

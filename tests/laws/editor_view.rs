@@ -1,4 +1,5 @@
-//! Reduces the problems shown in an editor to the parts that the invariants compare.
+//! Reduces the problems shown in an editor to the parts that the invariants compare: the finding
+//! code, the stacks involved, the file and the severity. Messages and positions are left out.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -7,10 +8,11 @@ use std::sync::Arc;
 use gantrycd_analysis::Snapshot;
 use gantrycd_checks::{EditorProblems, Finding, Problem, Severity};
 
-/// The code of a finding, its stack, and one stack that has a part in it.
-type Verdict = (&'static str, String, String);
+/// A finding's code, the stack that it is reported in, and one of the stacks that it involves.
+type FindingKey = (&'static str, String, String);
 
-pub fn list_verdicts(snapshot: &Snapshot, finding: &Finding) -> Vec<Verdict> {
+/// Returns one entry for each stack that `finding` involves, including its own.
+pub fn list_verdicts(snapshot: &Snapshot, finding: &Finding) -> Vec<FindingKey> {
     let name = |id| {
         snapshot
             .stacks
@@ -27,9 +29,10 @@ pub fn list_verdicts(snapshot: &Snapshot, finding: &Finding) -> Vec<Verdict> {
         .collect()
 }
 
-/// The verdicts of all problems, each with the file and the severity of its diagnostic.
-pub type EditorView = BTreeSet<(Verdict, Arc<Path>, Severity)>;
+/// Everything that an editor shows, with the file and severity of each entry's diagnostic.
+pub type EditorView = BTreeSet<(FindingKey, Arc<Path>, Severity)>;
 
+/// Lists the problems in all files. A problem groups the findings that one edit causes.
 pub fn list_problems(editor: &EditorProblems) -> impl Iterator<Item = Problem<'_>> {
     editor
         .files()
@@ -38,6 +41,7 @@ pub fn list_problems(editor: &EditorProblems) -> impl Iterator<Item = Problem<'_
         .flat_map(|file| file.problems)
 }
 
+/// Reduces the problems in all files to an [`EditorView`].
 pub fn show(editor: &EditorProblems) -> EditorView {
     let mut shown = BTreeSet::new();
     for problem in list_problems(editor) {

@@ -1,5 +1,9 @@
-//! Tests the invariants that more evidence, such as a plan, state, a module or a scope, never hides
-//! a breaking change.
+//! Tests three invariants which require that more evidence never hides a breaking change (a
+//! *harm*). Each is described on its function: `plan`, `real-plan` and `evidence`.
+//!
+//! For example, if the configuration alone shows that stack `a` breaks stack `b`, passing `--plan`
+//! must not make that warning disappear. The tests analyze a case with and without one piece of
+//! evidence, and compare the pairs of stacks that are reported.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -15,8 +19,10 @@ use super::law::{Violations, join};
 use super::predicted_plan::write_plan;
 use super::verdict::{Verdict, compare, list_missing};
 
+/// `plan`: a plan that does exactly what the analysis predicts produces the same breaking changes.
+/// The test generates this plan itself, so it proves nothing about providers.
 pub fn a_plan_that_repeats_the_prediction_changes_no_harm(case: &CaseRun) -> Violations {
-    // The next law has the real ones.
+    // Cases with recorded plans are covered by `real-plan`.
     if !case.plans.is_empty() {
         return None;
     }
@@ -41,6 +47,7 @@ pub fn a_plan_that_repeats_the_prediction_changes_no_harm(case: &CaseRun) -> Vio
     join(trials)
 }
 
+/// Lists the resource instances whose object the next apply removes, or whose action is unknown.
 fn list_removals(snapshot: &Snapshot) -> BTreeSet<String> {
     let mut removals = BTreeSet::new();
     for stack in list_plain_stacks(snapshot) {
@@ -58,6 +65,8 @@ fn list_removals(snapshot: &Snapshot) -> BTreeSet<String> {
     removals
 }
 
+/// `real-plan`: a recorded plan never hides a predicted breaking change. It doesn't add one either
+/// if the prediction left nothing unchecked and removes the same objects.
 pub fn a_real_plan_hides_no_harm_and_adds_none_to_a_right_prediction(case: &CaseRun) -> Violations {
     if case.plans.is_empty() {
         return None;
@@ -71,7 +80,8 @@ pub fn a_real_plan_hides_no_harm_and_adds_none_to_a_right_prediction(case: &Case
     Some(list_missing("loses", &predicted.harms, &planned.harms))
 }
 
-/// The settings with the only account, project or subscription in the state of a stack.
+/// Returns a `stack` block for `gantrycd.hcl` that sets a stack's scope to the account, project or
+/// subscription in its state. Returns `None` unless the state contains exactly one.
 pub fn write_scope(stack: &Stack) -> Option<String> {
     let scopes = BTreeSet::from_iter(stack.records().filter_map(|record| {
         let rules = ProviderRules::for_type(&record.row.address.resource_type);
@@ -84,6 +94,8 @@ pub fn write_scope(stack: &Stack) -> Option<String> {
     ))
 }
 
+/// `evidence`: adding a state, module or scope never hides a breaking change that was found without
+/// it.
 pub fn a_state_a_module_or_a_scope_hides_no_harm(case: &CaseRun) -> Violations {
     let (fixture, harms) = (case.write_without_plans(), &case.predict().harms);
     let find_harms = |fixture: &Fixture| Verdict::new(&fixture.snapshot()).harms;
@@ -105,6 +117,7 @@ pub fn a_state_a_module_or_a_scope_hides_no_harm(case: &CaseRun) -> Violations {
             fs::write(&state.path, content).unwrap();
         }
     }
+    // Withhold the local modules by giving them a remote source that hasn't been downloaded.
     let remote = case
         .files
         .replace("source = \"../", "source = \"git::https://shop.example/");

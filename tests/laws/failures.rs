@@ -14,7 +14,8 @@ thread_local! {
     static LAST_PANIC: Cell<Option<String>> = const { Cell::new(None) };
 }
 
-/// Passes the panics inside of [`catch_panic`] to that function, and prints all others.
+/// Installs a hook that hands any panic inside [`catch_panic`] to that function, and prints all
+/// other panics as usual.
 pub fn install_panic_hook() {
     let print = panic::take_hook();
     panic::set_hook(Box::new(move |panic| {
@@ -29,7 +30,7 @@ pub fn install_panic_hook() {
     }));
 }
 
-/// The error is `panicked at LOCATION: MESSAGE`.
+/// Calls `run`, turning a panic into an error of the form `panicked at LOCATION: MESSAGE`.
 pub fn catch_panic<T>(run: impl FnOnce() -> T) -> Result<T, String> {
     let was_catching = IS_CATCHING.replace(true);
     let result = panic::catch_unwind(AssertUnwindSafe(run));
@@ -38,6 +39,7 @@ pub fn catch_panic<T>(run: impl FnOnce() -> T) -> Result<T, String> {
     result.map_err(|_| message.unwrap_or_else(|| "panicked in another thread, see above".into()))
 }
 
+/// Fails the test with all of `messages`, unless there are none.
 pub fn fail_if_any(messages: &[String]) -> Result<(), Failed> {
     if messages.is_empty() {
         Ok(())

@@ -1,5 +1,7 @@
-//! Tests the invariant that filtering `check` with `--since`, a baseline or the edited path never
-//! hides a breaking change.
+//! Tests the `filter` invariant: narrowing down the output of `check` never hides a breaking change
+//! (a *harm*) that an edit introduces. For example, deleting a topic that another stack reads must
+//! still fail with `--since`, with a baseline written before the edit, and when only the edited
+//! file is passed to `check`.
 //!
 //! The test reverts one file at a time, and uses the result as the base revision if that removes a
 //! breaking change.
@@ -20,7 +22,8 @@ use super::law::{Violations, join};
 use super::older_texts::list_older_texts;
 use super::verdict::{list_harms, list_missing};
 
-/// `None` if the older text of the file has all harms too.
+/// Treats `older` as the base revision of `file`, and lists the new breaking changes that each
+/// filter hides. Returns `None` if the edit to this file introduces none.
 fn check_filters(case: &CaseRun, fixture: &Fixture, file: &ConfigFile, older: &str) -> Violations {
     let (settings, paths) = (Settings::default(), [PathBuf::from(&*file.path)]);
     fs::write(&file.path, older).unwrap();

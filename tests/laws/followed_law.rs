@@ -1,4 +1,5 @@
-//! Tests the invariant that following our advice never hides a loss.
+//! Tests the `followed` invariant: following our advice never hides a loss. For example, if a
+//! suggested `moved` block doesn't actually save a bucket, adding it must not make the check pass.
 //!
 //! Each trial applies one quick fix, or the mechanical equivalent of one help text. If the next
 //! apply then takes over another stack's object, removes its access, or destroys data that the user
@@ -44,12 +45,19 @@ pub fn following_advice_never_hides_a_loss(case: &CaseRun) -> Violations {
     let trials = list_trials(case, whole).into_iter();
     let trials =
         trials.filter(|it| !it.edits.is_empty() && tried.insert(format!("{:?}", it.edits)));
-    join(trials.map(|trial| judge(case, whole, &trial)).collect())
+    join(
+        trials
+            .map(|trial| list_hidden_losses(case, whole, &trial))
+            .collect(),
+    )
 }
 
+/// Lists the ways to react to a case's findings: following the help, adding `ignore_changes`, or
+/// applying a quick fix. `whole` is the case's edit, reviewed with all of its state.
 fn list_trials(case: &CaseRun, whole: &ReviewedEdit) -> Vec<Trial> {
     let mut trials = Vec::new();
-    // A problem's rows refer to the snapshot of the review, which includes assumed state.
+    // A problem's resource instances refer to the `check --since` snapshot, which includes assumed
+    // state.
     let snapshot = &whole.gate.snapshot;
     trials.extend(list_problems(&whole.editor).filter_map(|it| follow_help(snapshot, &it)));
     trials.extend(
@@ -59,7 +67,8 @@ fn list_trials(case: &CaseRun, whole: &ReviewedEdit) -> Vec<Trial> {
             .filter_map(|it| ignore_changes(snapshot, it)),
     );
     for fix in list_fixes(case, whole) {
-        // A comment suppresses the finding on purpose, and says so.
+        // Skip fixes that add a `gantrycd` comment or tag, since those suppress the finding on
+        // purpose.
         if !fix.edits.iter().any(|it| it.new_text.contains("gantrycd")) {
             let moved = fix
                 .edits
@@ -113,7 +122,7 @@ fn follow_help(snapshot: &Snapshot, problem: &Problem) -> Option<Trial> {
             // Retiring an object is expected to lose its data, but changing its key is not.
             let causes = problem.findings().filter_map(causing_row);
             let renamed = causes.filter(|row| gains_instance(snapshot, *row));
-            kept_blocks.extend(renamed.map(|row| name_block(snapshot.address(row))));
+            kept_blocks.extend(renamed.map(|row| block_name(snapshot.address(row))));
             let conflicts = problem.findings().filter_map(|it| it.conflict.as_deref());
             let consumers = conflicts.flat_map(|it| it.consumer_rows());
             let blocks = consumers.filter_map(|row| block_of(snapshot, row));
@@ -156,7 +165,9 @@ fn ignore_changes(snapshot: &Snapshot, finding: &Finding) -> Option<Trial> {
     })
 }
 
-fn judge(case: &CaseRun, whole: &ReviewedEdit, trial: &Trial) -> Vec<String> {
+/// Applies a trial's edits to a fresh copy of the case, and describes the losses that remain if
+/// `check --since` now passes.
+fn list_hidden_losses(case: &CaseRun, whole: &ReviewedEdit, trial: &Trial) -> Vec<String> {
     let mut edit = Edit::new(case).unwrap();
     for path in BTreeSet::from_iter(trial.edits.iter().map(|it| &it.location.path)) {
         let edits = trial.edits.iter().filter(|it| it.location.path == *path);
@@ -182,11 +193,12 @@ fn judge(case: &CaseRun, whole: &ReviewedEdit, trial: &Trial) -> Vec<String> {
     losses.into_iter().map(describe).collect()
 }
 
+/// Lists the instances of `kept_blocks` whose data the next apply destroys anyway.
 fn list_lost_data(snapshot: &Snapshot, kept_blocks: &BTreeSet<BlockName>) -> Vec<String> {
     let mut lost = Vec::new();
     for stack in snapshot.stacks.plan_all() {
         for address in stack.rows_that_lose_data().map(|row| stack.address(row)) {
-            if kept_blocks.contains(&name_block(address)) {
+            if kept_blocks.contains(&block_name(address)) {
                 lost.push(format!("the loss of {address} in {}", stack.id));
             }
         }
@@ -219,21 +231,24 @@ fn list_takeovers(before: &Snapshot, after: &Snapshot) -> Vec<String> {
 
 /// Whether the block of a destroyed instance gets a new one, as when a `for_each` key changes.
 fn gains_instance(snapshot: &Snapshot, row: RowRef) -> bool {
-    let name = name_block(snapshot.address(row));
+    let name = block_name(snapshot.address(row));
     let mut rows = snapshot.stack(row).rows.unpack_all().iter();
-    rows.any(|it| it.change.action == Action::Create && name_block(&it.address) == name)
+    rows.any(|it| it.change.action == Action::Create && block_name(&it.address) == name)
 }
 
+/// Lists the resources that the `moved` blocks in `text` move from.
 fn list_moved_blocks(text: &str) -> impl Iterator<Item = BlockName> {
     let blocks = text.split("moved {").skip(1);
     let sources = blocks.filter_map(|block| block.split_once("from = ")?.1.lines().next());
-    sources.filter_map(|from| Some(name_block(&Address::parse(from)?)))
+    sources.filter_map(|from| Some(block_name(&Address::parse(from)?)))
 }
 
-fn name_block(address: &Address) -> BlockName {
+fn block_name(address: &Address) -> BlockName {
     (address.resource_type.to_string(), address.name.to_string())
 }
 
+/// Returns the resource instance that causes a finding's conflict, if the finding is reported on
+/// that side and in this repository.
 fn causing_row(finding: &Finding) -> Option<RowRef> {
     let row = finding.conflict.as_ref()?.causing_row()?;
     (finding.is_cause() && !row.stack.is_elsewhere()).then_some(row)

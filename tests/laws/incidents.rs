@@ -1,5 +1,6 @@
-//! Tests that `check` reports each incident in `tests/data/cases/incidents`, and passes on its
-//! harmless lookalike.
+//! Tests the binary against `tests/data/cases/incidents`. Each `KIND.txt` is a workspace in which
+//! one stack is about to break another, so `check` must fail with the findings under `#- EXPECT`.
+//! `KIND-quiet.txt` is a harmless lookalike, which expects `quiet` and must pass.
 
 use std::path::Path;
 use std::process::Command;
@@ -13,6 +14,7 @@ use serde_json::Value;
 use super::case::elements;
 use super::failures::catch_panic;
 
+/// Creates one `incident::NAME` test per file. Those outside the default sample are ignored.
 pub fn list_trials() -> Vec<Trial> {
     let mut trials = Vec::new();
     for file in list_incidents() {
@@ -33,12 +35,14 @@ fn assert_incident(file: &str) {
     }
     assert_eq!(code, Some(1), "{report:#}");
     for expected in expectations.lines() {
-        let is_found = elements(&report["findings"]).any(|finding| fits(finding, expected));
+        let is_found =
+            elements(&report["findings"]).any(|finding| matches_expectation(finding, expected));
         assert!(is_found, "no {expected} in {report:#}");
     }
 }
 
-/// Returns the exit code and the report.
+/// Runs `check`, and returns its exit code and JSON report. Also asserts that it neither panics nor
+/// prints a secret from the state.
 fn run_check(root: &Path) -> (Option<i32>, Value) {
     let output = Command::new(paths::binary())
         .args(["check", "--format", "json"])
@@ -56,8 +60,10 @@ fn run_check(root: &Path) -> (Option<i32>, Value) {
     (output.status.code(), report)
 }
 
-/// `expected` is `finding in DIRECTORY naming "TEXT"`, with one or more texts.
-fn fits(finding: &Value, expected: &str) -> bool {
+/// Whether `finding` is an error or warning that matches an expectation of the form
+/// `finding in DIRECTORY naming "TEXT"`. Each quoted text must appear in the message or the related
+/// locations, and the directory `.` matches any path.
+fn matches_expectation(finding: &Value, expected: &str) -> bool {
     let expected = expected.strip_prefix("finding in ").unwrap();
     let (directory, quoted) = expected.split_once(" naming ").unwrap();
     let mut names = quoted.split('"').skip(1).step_by(2);

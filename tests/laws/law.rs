@@ -1,5 +1,8 @@
-//! Defines `Law`, an invariant that must hold across test cases. A case can declare an exception,
-//! which fails once it is no longer needed.
+//! Defines `Law`, an invariant that must hold for every test case, such as "moving a value into a
+//! local doesn't change the findings". `table.rs` lists all laws.
+//!
+//! A case can opt out with an `EXCEPT LAW: REASON` line in its description. Its test fails once
+//! that exception is no longer needed.
 
 use std::fs;
 
@@ -7,17 +10,18 @@ use super::case::{CASES, Case, in_repository};
 use super::case_run::CaseRun;
 use super::table::LAWS;
 
-/// The violations of a law in one case. `None` if the law does not apply to the case.
+/// The messages that describe how one case violates a law. The list is empty if the law holds, and
+/// `None` if it doesn't apply to the case.
 pub type Violations = Option<Vec<String>>;
 
 type Check = fn(&CaseRun) -> Violations;
 
-/// The laws that run together in one test of a case.
+/// A set of laws that run together, as a single test per case.
 #[derive(Clone, Copy, PartialEq)]
 pub enum Group {
-    /// The laws about the verdict on an edit.
+    /// Laws about how an edit is reviewed against its base revision.
     Edit,
-    /// The same for a part of the truth.
+    /// Laws about how an edit is reviewed with incomplete information, such as missing state.
     View,
     Other,
 }
@@ -33,11 +37,13 @@ impl Group {
 }
 
 pub struct Law {
+    /// The name used in `EXCEPT` lines, `GANTRYCD_LAW` and the README.
     pub name: &'static str,
     pub group: Group,
-    /// The law must apply to at least this many of all cases.
+    /// How many cases the law must apply to in a full run, so that it can't pass vacuously.
     pub minimum: usize,
     pub check: Check,
+    /// Whether the law needs the files from before the edit.
     needs_base: bool,
 }
 
@@ -53,7 +59,7 @@ impl Law {
         }
     }
 
-    /// Marks a further law that needs the files before the edit.
+    /// Marks a law in [`Group::Other`] as needing the files from before the edit.
     pub const fn with_base(mut self) -> Self {
         self.needs_base = true;
         self
@@ -64,11 +70,14 @@ impl Law {
     }
 }
 
-/// Joins the violations of several trials. Without a trial, the law does not apply.
+/// Combines the violations from several attempts to break a law. If there were no attempts, the law
+/// doesn't apply.
 pub fn join(trials: Vec<Vec<String>>) -> Violations {
     (!trials.is_empty()).then(|| trials.concat())
 }
 
+/// Returns a failure message if `case` violates `law` without declaring an exception, or declares
+/// one that it doesn't need.
 pub fn find_mistake(law: &str, case: &Case, violations: &[String]) -> Option<String> {
     let is_excepted = list_exceptions(case).any(|name| name == law);
     match (violations.is_empty(), is_excepted) {
@@ -82,7 +91,7 @@ pub fn find_mistake(law: &str, case: &Case, violations: &[String]) -> Option<Str
     }
 }
 
-/// The laws in the lines `EXCEPT LAW, LAW: REASON`.
+/// Lists the laws named in a case's `EXCEPT LAW, LAW: REASON` lines.
 fn list_exceptions(case: &Case) -> impl Iterator<Item = &str> {
     let lines = case.description.lines();
     let exceptions = lines.filter_map(|line| line.trim_start_matches("# ").strip_prefix("EXCEPT "));

@@ -1,5 +1,6 @@
-//! Generates the tests for a group of invariants: one per case, plus one that checks that each
-//! invariant applied to enough cases.
+//! Generates the tests (*trials*, in `libtest-mimic`) for a group of invariants (*laws*): one per
+//! case, plus one that checks that each law applied to enough cases. Without that last test, a law
+//! that skipped every case would pass unnoticed.
 
 use std::sync::mpsc::{self, Sender};
 
@@ -11,9 +12,10 @@ use super::failures::{catch_panic, fail_if_any};
 use super::law::{Group, Law, find_mistake};
 use super::table::LAWS;
 
-/// The laws that have applied to one case.
+/// The laws that applied to one case, which its test sends to the test that counts them.
 struct AppliedLaws {
     names: Vec<&'static str>,
+    /// Whether the case is in the sample that a plain `cargo test` runs.
     is_sampled: bool,
 }
 
@@ -23,9 +25,10 @@ pub fn list_trials(group: Group, arguments: &Arguments) -> Vec<Trial> {
     for case in &*CASES {
         let name = case.test_name(group.name());
         let is_ignored = !case.is_sampled();
+        // The `stored` law needs files that are old enough to be cached, so write them up front.
         let needs_fixture = list_laws(group).any(|law| law.name == "stored" && law.runs_on(case));
         let early_fixture = if needs_fixture && will_run(&name, is_ignored, arguments) {
-            // The other laws report a case that cannot be written.
+            // If the case can't be written, the other laws will report it.
             catch_panic(|| case.write()).ok()
         } else {
             None
@@ -34,7 +37,7 @@ pub fn list_trials(group: Group, arguments: &Arguments) -> Vec<Trial> {
         let run = move || check_case(group, &CaseRun::new(case, early_fixture), &sender);
         trials.push(Trial::ignorable_test(name, run).with_ignored_flag(is_ignored));
     }
-    // Tests start in their order. This one must be the last, because it waits for the others.
+    // Tests start in order, and this one must come last because it waits for all the others.
     let name = format!("{}::each_law_applies_to_enough_cases", group.name());
     trials.push(Trial::ignorable_test(name, move || {
         let cases: Vec<_> = receiver.iter().collect();
@@ -43,6 +46,7 @@ pub fn list_trials(group: Group, arguments: &Arguments) -> Vec<Trial> {
     trials
 }
 
+/// Whether the command-line arguments select the test with this name.
 fn will_run(name: &str, is_ignored: bool, arguments: &Arguments) -> bool {
     let probe = Trial::test(name, || Ok(())).with_ignored_flag(is_ignored);
     !arguments.list && !arguments.is_filtered_out(&probe) && !arguments.is_ignored(&probe)
@@ -56,6 +60,7 @@ fn list_laws(group: Group) -> impl Iterator<Item = &'static Law> {
         .filter(move |law| law.group == group && is_wanted(law))
 }
 
+/// Runs a group's laws on one case, and sends the names of those that applied to `counter`.
 fn check_case(
     group: Group,
     case: &CaseRun,
@@ -79,12 +84,14 @@ fn check_case(
         Completion::Completed
     };
     let is_sampled = case.is_sampled();
-    // A filter can leave out the test that counts.
+    // Sending fails if the test that counts has been filtered out.
     _ = counter.send(AppliedLaws { names, is_sampled });
     fail_if_any(&mistakes)?;
     Ok(completion)
 }
 
+/// Fails if a law applied to too few cases. A full run requires the law's own minimum, the default
+/// sample requires one case, and any smaller selection is ignored.
 fn check_minimums(group: Group, cases: &[AppliedLaws]) -> Result<Completion, Failed> {
     let sample_size = CASES.iter().filter(|case| case.is_sampled()).count();
     if cases.iter().filter(|case| case.is_sampled).count() < sample_size {
@@ -107,7 +114,7 @@ fn check_minimums(group: Group, cases: &[AppliedLaws]) -> Result<Completion, Fai
 }
 
 pub fn a_law_with_too_few_cases_fails() {
-    // Each law applies to the first `count` of all cases.
+    // Simulates a full run in which every law applies to just the first `count` cases.
     let passes = |count: usize| {
         let apply = |case: &Case| AppliedLaws {
             names: LAWS.iter().map(|law| law.name).collect(),

@@ -1,5 +1,7 @@
-//! Tests the invariant that hitting a limit never turns a warning into a clean pass. With any limit
-//! set very low, a case must either keep its warnings and errors or report that limit.
+//! Tests the `limit` invariant: hitting an analysis limit never turns a warning into a clean pass.
+//! With any limit set very low, a case must either keep its warnings and errors or report that
+//! limit. For example, if a duplicate is missed because no module calls may be followed, the output
+//! must mention the limit on module calls.
 //!
 //! Limits apply to the whole process, so the test binary starts itself again for each set of
 //! lowered limits.
@@ -22,11 +24,13 @@ use serde_json::json;
 use super::case_run::CaseRun;
 use super::law::Violations;
 
-/// Makes this program call [`print_answer`] for a workspace, and run no test.
+/// If this environment variable is set, the binary calls [`print_answer`] for the workspace at that
+/// path instead of running tests.
 pub const ROOT_VARIABLE: &str = "GANTRYCD_LIMIT_ROOT";
 
-/// The limits that get a run of their own. Their maximums let most plans end, so that the searches
-/// after them meet the limit. Few cases reach any other limit, so those share one run with 0.
+/// The limits that are lowered one at a time, with their lowered values. These are high enough for
+/// most stacks to be planned, so that the searches that follow hit the limit. Few cases reach any
+/// other limit, so the rest are all set to 0 in one shared run.
 const RUNS: &[(Limit, usize)] = &[
     (Limit::Nesting, 1),
     (Limit::EvaluationDepth, 3),
@@ -43,10 +47,12 @@ const RUNS: &[(Limit, usize)] = &[
     (Limit::MoveOrigins, 0),
 ];
 
+/// What the child process reports back, as JSON.
 #[derive(Serialize, Deserialize)]
 struct Answer {
+    /// See [`list_failures`].
     failures: BTreeSet<String>,
-    /// The limits that a finding or a gap names.
+    /// The limits mentioned in a finding, or in the list of what wasn't checked.
     named_limits: Vec<Limit>,
 }
 
@@ -59,7 +65,7 @@ fn check(root: &Path) -> (Snapshot, Vec<Finding>) {
     (snapshot, findings)
 }
 
-/// The code and the stack of each finding that fails `check`.
+/// Lists each error and warning as `CODE STACK`.
 fn list_failures(findings: &[Finding]) -> BTreeSet<String> {
     let failing = findings
         .iter()
@@ -69,7 +75,7 @@ fn list_failures(findings: &[Finding]) -> BTreeSet<String> {
         .collect()
 }
 
-/// The job of a process with lowered limits.
+/// Checks the workspace at `root` and prints an [`Answer`]. This runs in the child process.
 pub fn print_answer(root: &Path) {
     let (snapshot, findings) = check(root);
     let failures = list_failures(&findings);
@@ -84,6 +90,7 @@ pub fn print_answer(root: &Path) {
     println!("{}", json!(answer));
 }
 
+/// Checks the workspace at `root` in a child process with lowered limits.
 fn check_with_limits(root: &Path, lowered: &BTreeMap<Limit, usize>) -> Answer {
     let mut command = Command::new(env::current_exe().unwrap());
     command.env(ROOT_VARIABLE, root);
@@ -91,6 +98,7 @@ fn check_with_limits(root: &Path, lowered: &BTreeMap<Limit, usize>) -> Answer {
     serde_json::from_str(&tools::run(&mut command)).unwrap()
 }
 
+/// Lists the limits to lower in each run.
 fn list_runs() -> impl Iterator<Item = BTreeMap<Limit, usize>> {
     let mut rare = BTreeMap::from(Limit::ALL.map(|limit| (limit, 0)));
     rare.retain(|limit, _| RUNS.iter().all(|(other, _)| other != limit));
@@ -117,5 +125,6 @@ pub fn a_case_has_its_findings_or_names_the_limit(case: &CaseRun) -> Violations 
             violations.push(format!("{lowered:?} silently loses {lost:?}"));
         }
     }
+    // The law only applies if some limit actually cost the case a finding.
     has_loss.then_some(violations)
 }

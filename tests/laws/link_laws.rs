@@ -1,5 +1,9 @@
-//! Tests two invariants about links between stacks: every consumer in a finding has an edge in the
-//! graph, and every stack whose state contains a destroyed ID or name appears in a finding.
+//! Tests two invariants about dependencies between stacks, `graph` and `destroyed-text`, by
+//! checking the findings against a second source.
+//!
+//! Suppose that stack `a` (the *owner*) destroys a queue whose ARN appears in the state of stack
+//! `b` (a *user*). A plain text search of the state files finds that ARN, so a finding must name
+//! both stacks. And because a finding does, the graph must have an edge from `b` to `a`.
 
 use std::collections::BTreeSet;
 
@@ -17,11 +21,12 @@ use super::case::{list_instances, read_state};
 use super::case_run::CaseRun;
 use super::law::Violations;
 
-/// The attributes that only describe a resource.
-const DESCRIPTIONS: [&str; 4] = ["description", "labels", "tags", "tags_all"];
+/// Attributes that merely describe a resource, so that an ID in them isn't a dependency.
+const DESCRIPTIVE_ATTRIBUTES: [&str; 4] = ["description", "labels", "tags", "tags_all"];
 
-/// Whether a case shows on purpose that an equal text means no harm.
-fn is_harmless_twin(name: &str) -> bool {
+/// Whether a case is an incident's harmless lookalike, in which a matching string deliberately
+/// isn't a breaking change.
+fn is_harmless_lookalike(name: &str) -> bool {
     name.ends_with("-quiet.txt")
 }
 
@@ -29,7 +34,8 @@ fn find(snapshot: &Snapshot) -> Vec<Finding> {
     checks::run(snapshot, &Settings::default())
 }
 
-/// Each pair is a reader or a user, and an owner.
+/// Lists the `(consumer, owner)` pairs in the findings about one stack using another's objects or
+/// values.
 fn list_pairs(findings: &[Finding]) -> BTreeSet<(StackId, StackId)> {
     let conflicts = findings.iter().filter_map(|it| it.conflict.as_deref());
     let about_uses = conflicts.filter(|conflict| {
@@ -46,6 +52,7 @@ fn list_pairs(findings: &[Finding]) -> BTreeSet<(StackId, StackId)> {
     pairs.map(|(owner, user)| (user, owner)).collect()
 }
 
+/// `graph`: every consumer named in a finding has an edge to the owner in the dependency graph.
 pub fn each_reader_and_user_in_a_finding_is_a_line_of_the_graph(case: &CaseRun) -> Violations {
     let fixture = case.write();
     let snapshot = fixture.snapshot();
@@ -62,7 +69,8 @@ pub fn each_reader_and_user_in_a_finding_is_a_line_of_the_graph(case: &CaseRun) 
     (!pairs.is_empty()).then(|| missing.collect())
 }
 
-/// The attributes of each resource in the file of a state. It knows no type.
+/// Returns the raw attributes of each resource instance in a stack's state file. This deliberately
+/// uses no knowledge of resource types.
 fn read_resources(stack: &Stack) -> Vec<Value> {
     let state = read_state(stack).unwrap_or_default();
     let instances = list_instances(&state).into_iter();
@@ -71,22 +79,27 @@ fn read_resources(stack: &Stack) -> Vec<Value> {
         .collect()
 }
 
-fn has_text(value: &Value, text: &str) -> bool {
+/// Whether `value` contains a string equal to `text`, even within embedded JSON. Attributes in
+/// [`DESCRIPTIVE_ATTRIBUTES`] are skipped.
+fn contains_string(value: &Value, text: &str) -> bool {
     match value {
         Value::String(own) if own.starts_with(['{', '[']) => {
-            own.parse().is_ok_and(|it| has_text(&it, text))
+            own.parse().is_ok_and(|it| contains_string(&it, text))
         }
         Value::String(own) => own == text,
-        Value::Array(elements) => elements.iter().any(|it| has_text(it, text)),
+        Value::Array(elements) => elements.iter().any(|it| contains_string(it, text)),
         Value::Object(members) => {
             let mut members = members.iter();
-            members.any(|(key, it)| !DESCRIPTIONS.contains(&&**key) && has_text(it, text))
+            members.any(|(key, it)| {
+                !DESCRIPTIVE_ATTRIBUTES.contains(&&**key) && contains_string(it, text)
+            })
         }
         _ => false,
     }
 }
 
-/// The ids and names that the next apply of a stack destroys, and that no other of its resources has.
+/// Lists the ARNs, IDs and names that a stack's next apply destroys, except those shared with
+/// another of its resources that isn't destroyed.
 fn list_destroyed_texts(stack: &Stack) -> Vec<String> {
     let (mut destroyed, mut kept) = (Vec::new(), Vec::new());
     let resources = read_resources(stack);
@@ -103,10 +116,12 @@ fn list_destroyed_texts(stack: &Stack) -> Vec<String> {
     destroyed.into_iter().map(str::to_owned).collect()
 }
 
+/// `destroyed-text`: every stack whose state contains a destroyed ID or name appears in a finding
+/// together with the owner.
 pub fn a_finding_names_each_stack_whose_state_has_a_destroyed_id_or_name(
     case: &CaseRun,
 ) -> Violations {
-    if is_harmless_twin(&case.name) {
+    if is_harmless_lookalike(&case.name) {
         return None;
     }
     let (mut count, mut missing) = (0, Vec::new());
@@ -120,7 +135,10 @@ pub fn a_finding_names_each_stack_whose_state_has_a_destroyed_id_or_name(
     for owner in &stacks {
         for text in list_destroyed_texts(owner) {
             for user in stacks.iter().filter(|user| user.id != owner.id) {
-                if !read_resources(user).iter().any(|it| has_text(it, &text)) {
+                if !read_resources(user)
+                    .iter()
+                    .any(|it| contains_string(it, &text))
+                {
                     continue;
                 }
                 count += 1;

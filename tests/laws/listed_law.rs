@@ -1,5 +1,9 @@
-//! Tests the invariant that an edit which produces a finding given full information never passes
-//! silently with less. It must still produce a finding, or be listed as not checked.
+//! Tests the `listed` and `toggle` invariants: an edit that produces a finding given full
+//! information never passes silently with less. For example, if deleting a topic breaks another
+//! stack, then without that stack's state `check --since` must still report a finding, or list the
+//! edit as not checked.
+//!
+//! The tests compare the *whole* case with its [`View`]s, each of which withholds some information.
 
 use gantrycd_analysis::ChangeReach;
 use gantrycd_checks::{Finding, Review};
@@ -12,12 +16,13 @@ use crate::law::Violations;
 use crate::toggles::Toggle;
 use crate::views::View;
 
+/// `listed`: no view of an edit with a finding is silent.
 pub fn each_view_has_a_finding_or_lists_the_edit(case: &CaseRun) -> Violations {
     let whole = case.whole()?;
     let finding = whole.findings.iter().max_by_key(|it| it.severity)?;
     let mut silent = Vec::new();
     for (view, part) in case.parts() {
-        // After a colleague's apply, the user has no edit to list.
+        // In the view where a colleague applied the change, the user has no edit to list.
         if !part.edit.older.is_empty() && is_silent(&part.edit, &part.gate) {
             silent.push(*view);
         }
@@ -32,12 +37,16 @@ pub fn each_view_has_a_finding_or_lists_the_edit(case: &CaseRun) -> Violations {
     Some(describe_silence(&silent, finding))
 }
 
+/// `toggle`: an edit isn't silent either if it switches a block off, for example with `count`,
+/// instead of deleting it.
 pub fn switching_a_block_off_has_a_finding_or_lists_the_edit(case: &CaseRun) -> Violations {
     let whole = case.whole()?;
     let finding = whole.findings.iter().max_by_key(|it| it.severity)?;
+    // Skip the case unless it deletes a block that could be switched off.
     Toggle::Count.apply(Edit::new(case)?, &whole.snapshot)?;
     let mut silent = Vec::new();
     let views = View::WITH_FEWER_STATES.into_iter().flatten().map(Some);
+    // `None` stands for the whole case.
     for view in views.chain([None]) {
         for toggle in Toggle::ALL {
             let edit = view.map_or_else(|| Edit::new(case), |it| it.write(case, whole));
@@ -51,6 +60,7 @@ pub fn switching_a_block_off_has_a_finding_or_lists_the_edit(case: &CaseRun) -> 
     Some(describe_silence(&silent, finding))
 }
 
+/// Returns one violation that lists the variants in which `finding` went unmentioned, if any.
 fn describe_silence(silent: &[impl std::fmt::Debug], finding: &Finding) -> Vec<String> {
     let violation = format!(
         "{silent:?} says nothing about {}: {}",

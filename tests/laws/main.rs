@@ -1,5 +1,9 @@
-//! Runs the cases in `tests/data/cases` as named tests, checking both their expected findings and
-//! the invariants that must hold across cases. See the README in that folder.
+//! Runs the cases (test workspaces) in `tests/data/cases` as named tests. The README in that folder
+//! describes their format.
+//!
+//! A case is checked against its expected findings, and against the *laws*: invariants such as
+//! "adding a comment never changes a finding", which need no expected output. `table.rs` lists
+//! them. The cases are read at run time, so this binary uses `libtest-mimic` instead of `#[test]`.
 
 mod advice_law;
 mod allow_law;
@@ -48,11 +52,12 @@ use case::{in_repository, list_files};
 use failures::{catch_panic, install_panic_hook};
 use law::Group;
 
-/// As in the product. The laws would spend a tenth of their time in the allocator of the system.
+/// The allocator that the product uses. The laws would otherwise spend a tenth of their time in the
+/// system allocator.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// Makes a test of each function, with its path as the name.
+/// Turns each function into a test that is named after its path.
 macro_rules! trials {
     ($($test:path,)*) => {
         vec![$(Trial::test(stringify!($test), || Ok(catch_panic($test)?))),*]
@@ -60,6 +65,7 @@ macro_rules! trials {
 }
 
 fn main() -> ExitCode {
+    // The `limit` law restarts this binary to analyze one workspace with lowered limits.
     if let Some(root) = env::var_os(limit_law::ROOT_VARIABLE) {
         limit_law::print_answer(root.as_ref());
         return ExitCode::SUCCESS;
@@ -79,6 +85,7 @@ fn main() -> ExitCode {
     conclusion.exit_code()
 }
 
+/// Lists every test: first the standalone ones, then those generated for each case.
 fn list_trials(arguments: &Arguments) -> Vec<Trial> {
     let mut trials = trials![
         no_function_has_a_test_attribute,
@@ -99,7 +106,8 @@ fn list_trials(arguments: &Arguments) -> Vec<Trial> {
     trials
 }
 
-/// Without the usual harness, the compiler drops such a function silently.
+/// Without the standard test harness, the compiler silently drops a `#[test]` function, so it would
+/// never run.
 fn no_function_has_a_test_attribute() {
     let files = list_files(&in_repository("tests/laws"));
     for path in files

@@ -1,7 +1,9 @@
-//! Reconstructs a case's files as they were before its edit.
+//! Reconstructs a case's files as they were before its edit, for the invariants that need a base
+//! revision.
 //!
 //! Most cases only contain the edited files, so the older versions are inferred from the
-//! differences between the configuration and the state.
+//! differences between the configuration and the state. For example, a resource that is in the
+//! state but not in the configuration must have been deleted, so its block is restored.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_identity::Mode;
@@ -11,7 +13,7 @@ use serde_json::Value;
 
 use super::case::{list_instances, list_plain_stacks, read_state};
 
-/// A restored block gets these arguments from its state.
+/// The arguments that are copied from the state into a restored block.
 const NAMING_ARGUMENTS: [&str; 9] = [
     "name",
     "identifier",
@@ -24,7 +26,8 @@ const NAMING_ARGUMENTS: [&str; 9] = [
     "archive_on_destroy",
 ];
 
-/// Each file of a root module that differs from its state, with a text that agrees with the state.
+/// Lists each root module file that disagrees with its stack's state, along with a version that
+/// agrees. Deleted blocks are restored in the module's first HCL file.
 pub fn list_older_texts(snapshot: &Snapshot) -> Vec<(&ConfigFile, String)> {
     let mut texts = Vec::new();
     for stack in list_plain_stacks(snapshot) {
@@ -41,7 +44,8 @@ pub fn list_older_texts(snapshot: &Snapshot) -> Vec<(&ConfigFile, String)> {
     texts
 }
 
-/// The text of a file without its new blocks, and with the recorded texts in the others.
+/// Returns a file's text without the blocks that aren't in the state yet, and with the string
+/// arguments and tags of the other blocks reset to their values in the state.
 fn undo_edits(file: &ConfigFile, state: &Value) -> String {
     let (mut text, instances) = (file.source().text().to_owned(), list_instances(state));
     for block in Vec::from_iter(file.blocks()).iter().rev() {
@@ -49,7 +53,8 @@ fn undo_edits(file: &ConfigFile, state: &Value) -> String {
             block.resource() == Some((address.mode, &*address.resource_type, &*address.name))
         });
         let Some((.., instance)) = recorded else {
-            // Most made-up states leave these out, although they are applied.
+            // Most synthetic states omit `terraform_remote_state`, so its absence doesn't mean that
+            // the block is new.
             let is_remote_state = block
                 .resource()
                 .is_some_and(|it| it.1 == "terraform_remote_state");
@@ -58,13 +63,14 @@ fn undo_edits(file: &ConfigFile, state: &Value) -> String {
             }
             continue;
         };
-        // One instance does not show the values of the others.
+        // With `count` or `for_each`, one instance's values don't apply to the whole block.
         if instance.get("index_key").is_some() {
             continue;
         }
         for argument in file.body(block.id).attributes.iter().rev() {
             let old = &instance["attributes"][&*argument.name.text];
-            // The state has the value of a data source, so that is no difference.
+            // The state contains the value that a data source reference resolved to, so a
+            // difference there isn't an edit.
             let is_read = file.source().slice(argument.value.span).contains("data.");
             if !is_read && (old.is_string() || argument.name.text == "tags") {
                 text.replace_range(
@@ -77,7 +83,8 @@ fn undo_edits(file: &ConfigFile, state: &Value) -> String {
     text
 }
 
-/// The blocks of the deleted resources and outputs of a root module.
+/// Generates blocks for the resources and outputs that are in the state but no longer in the root
+/// module.
 fn restore_blocks(stack: &Stack, state: &Value) -> String {
     let (root, mut text) = (stack.module().unwrap(), String::new());
     for (address, _, instance) in list_instances(state) {

@@ -1,4 +1,8 @@
 //! Generates `terraform show -json` output for a plan that does exactly what the analysis predicts.
+//! The invariants use it to check that passing `--plan` doesn't change a result, on cases that have
+//! no recorded plan.
+//!
+//! A *row* is the analysis's record of one resource instance, including its predicted action.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_identity::{Address, Mode};
@@ -12,15 +16,16 @@ use serde_json::{Value, json};
 
 use super::case::{list_instances, read_state};
 
-/// `None` if a real plan would know more: the result of a new data source, an imported object, or a
-/// new value that the configuration does not show.
+/// Returns the predicted plan for `stack`, or `None` if a real plan would know more than we do,
+/// such as the result of a new data source, an imported object, or a new value that the
+/// configuration doesn't determine.
 pub fn write_plan(snapshot: &Snapshot, stack: &Stack) -> Option<Value> {
     let state = read_state(stack)?;
     let instances = list_instances(&state);
     let (mut modules, mut changes) = (Vec::new(), Vec::new());
     for row in stack.rows.unpack_all() {
         let address = row.planned_address();
-        // The outputs come from the state of their owner.
+        // The analysis reads these outputs from the upstream stack's own state.
         if address.resource_type == "terraform_remote_state" {
             continue;
         }
@@ -68,7 +73,8 @@ pub fn write_plan(snapshot: &Snapshot, stack: &Stack) -> Option<Value> {
     }))
 }
 
-/// A new resource has a row only if a rule needs it.
+/// Lists the new resources that the analysis has no row for, because no rule needs one. Returns
+/// `None` if module calls, data sources or repeated blocks make the list uncertain.
 fn list_blocks_without_rows(stack: &Stack) -> Option<Vec<Address>> {
     let (root, mut addresses) = (stack.module()?, Vec::new());
     if root.calls.names().next().is_some() {
@@ -88,19 +94,27 @@ fn list_blocks_without_rows(stack: &Stack) -> Option<Vec<Address>> {
     Some(addresses)
 }
 
+/// Builds an element of `resource_changes`.
 fn write_entry(address: &Address, provider: &str, change: Value) -> Value {
-    json!({ "address": address.to_string(), "mode": "managed", "provider_name": provider, "change": change })
+    json!({
+        "address": address.to_string(), "mode": "managed", "provider_name": provider,
+        "change": change,
+    })
 }
 
+/// Builds the element of `resource_changes` that creates a resource.
 fn write_creation(stack: &Stack, address: &Address) -> Option<Value> {
     let provider = stack
         .module()?
         .provider_source(address.resource_type.split('_').next()?)?;
     let after = apply_block(stack, address, &json!({}))?;
-    let change = json!({ "actions": ["create"], "after": after, "after_unknown": { "id": true, "arn": true } });
+    let change = json!({
+        "actions": ["create"], "after": after, "after_unknown": { "id": true, "arn": true },
+    });
     Some(write_entry(address, &provider, change))
 }
 
+/// Builds the `change` object for an `instance` that is already in the state.
 fn write_change(stack: &Stack, row: &ResolvedRow, instance: &Value) -> Option<Value> {
     let before = &instance["attributes"];
     let mut change = json!({ "before": before, "before_identity": instance["identity"] });
@@ -120,7 +134,7 @@ fn write_change(stack: &Stack, row: &ResolvedRow, instance: &Value) -> Option<Va
             }
             json!(["delete", "create"])
         }
-        // Like most providers, it keeps the old ids of a renamed object.
+        // A renamed object keeps its old IDs in the plan, as it does with most providers.
         Action::Keep | Action::Update | Action::Rename => {
             change["after"] = apply_block(stack, &row.address, before)?;
             json!([if change["after"] == *before {
@@ -134,7 +148,7 @@ fn write_change(stack: &Stack, row: &ResolvedRow, instance: &Value) -> Option<Va
     Some(change)
 }
 
-/// The attributes of an object with the arguments of its block.
+/// Returns the attributes in `before`, overwritten with the arguments of the block at `address`.
 fn apply_block(stack: &Stack, address: &Address, before: &Value) -> Option<Value> {
     let block = stack
         .module()?
@@ -143,7 +157,7 @@ fn apply_block(stack: &Stack, address: &Address, before: &Value) -> Option<Value
     for name in block.provider_arguments() {
         if before.get(&*name).is_none() || !block.may_ignore_path(&name) {
             let configured = value_to_json(&argument_or_blocks_value(stack, address, &name)?);
-            // Like the prediction, it takes an unknown value from the state.
+            // An unknown value falls back to the one in the state, as it does in the prediction.
             let value = configured.or_else(|| before.get(&*name).cloned())?;
             if &*name == "tags" && address.mode == Mode::Managed {
                 after["tags_all"] = value.clone();
@@ -154,6 +168,7 @@ fn apply_block(stack: &Stack, address: &Address, before: &Value) -> Option<Value
     Some(after)
 }
 
+/// Builds `output_changes` by comparing each output's configured value with the one in the state.
 fn write_outputs(stack: &LazyStack, state: &Value) -> Option<Value> {
     let (blocks, mut changes) = (&stack.module()?.outputs, json!({}));
     let recorded = state["outputs"]

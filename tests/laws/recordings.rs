@@ -1,4 +1,5 @@
-//! Converts plans recorded with the real providers into cases for the invariants.
+//! Converts plans recorded with the real providers into cases (test workspaces) for the invariants.
+//! A case's name shows where it comes from: `plans/`, `overlaps/`, `judge/` or `replay/`.
 
 use std::collections::BTreeMap;
 use std::{env, fs};
@@ -8,6 +9,8 @@ use serde_json::Value;
 
 use super::case::{Case, elements, in_repository, list_files, read_json};
 
+/// Loads all recorded cases. Replays are only included if `GANTRYCD_LAW_CASES` names their
+/// directory.
 pub fn list_recorded_cases() -> Vec<Case> {
     let mut cases = read_plan_folders();
     cases.extend(["aws", "azurerm", "google"].map(read_overlaps));
@@ -17,7 +20,8 @@ pub fn list_recorded_cases() -> Vec<Case> {
     for path in replays.iter().flat_map(|it| list_files(it.as_ref())) {
         cases.push(read_replay(read_json(&path).unwrap()));
     }
-    // A recording has no description, and the next one would overwrite it.
+    // A case normally declares its exceptions in its description. Recordings keep theirs in a
+    // separate file, because recording again would overwrite them.
     let exceptions = fs::read_to_string(in_repository("tests/data/cases/exceptions.txt")).unwrap();
     for line in exceptions.lines().filter(|line| !line.starts_with('#')) {
         let (name, exception) = line.split_once(' ').unwrap();
@@ -30,9 +34,10 @@ pub fn list_recorded_cases() -> Vec<Case> {
     cases
 }
 
+/// Converts a workspace that a test in `tests/real` exported with `law_cases::export`.
 fn read_replay(mut case: Value) -> Case {
     let mut plans: BTreeMap<String, Value> = serde_json::from_value(case["plans"].take()).unwrap();
-    // `check` refuses a plan that has failed.
+    // `check` rejects a plan that failed.
     plans.retain(|_, plan| plan["errored"] != true);
     Case {
         name: case["name"].as_str().unwrap().to_owned(),
@@ -43,6 +48,7 @@ fn read_replay(mut case: Value) -> Case {
     }
 }
 
+/// Loads each directory in `tests/data/cases/plans`, whose `plan.json` is for stack `live/b`.
 fn read_plan_folders() -> Vec<Case> {
     let mut cases = Vec::new();
     for folder in fs::read_dir(in_repository("tests/data/cases/plans")).unwrap() {
@@ -64,6 +70,8 @@ fn read_plan_folders() -> Vec<Case> {
     cases
 }
 
+/// Loads a provider's matrix of overlapping resources, with its recorded state and the plan for
+/// stack `b`.
 fn read_overlaps(provider: &str) -> Case {
     let path = in_repository(&format!(
         "tests/real/tools/provider/overlaps/matrix/{provider}.txt"
@@ -86,7 +94,10 @@ fn read_overlaps(provider: &str) -> Case {
     case
 }
 
-/// `tests/real/tools/provider/judge/README.md` explains `@` and the hidden files.
+/// Converts one of the random edits recorded by `tests/real/tools/provider/judge`.
+///
+/// In those recordings, `@` is a placeholder for a word that identifies the case, and files with
+/// `hidden` in their path are meant only for the real tools.
 fn read_generated_change(recording: &Value) -> Case {
     let fill = |text: &str| {
         text.replace('@', "q0000")
@@ -119,6 +130,7 @@ fn read_generated_change(recording: &Value) -> Case {
     }
 }
 
+/// Reads a packed recording: a list of shared values, the last of which is the recording itself.
 fn read_recording(name: &str) -> Value {
     let recording = read_json(&in_repository(&format!(
         "tests/data/recordings/{name}.json"
@@ -129,7 +141,7 @@ fn read_recording(name: &str) -> Value {
     whole
 }
 
-/// In a recording, `{"@": N}` stands for its element N.
+/// Replaces each `{"@": N}` in `value` with element `N` of the packed `recording`.
 pub fn unpack(value: &mut Value, recording: &Value) {
     if let Some(position) = value["@"].as_u64() {
         *value = recording[position as usize].clone();
@@ -139,6 +151,7 @@ pub fn unpack(value: &mut Value, recording: &Value) {
     }
 }
 
+/// Returns the elements of a JSON array or the values of an object, and nothing for a scalar.
 pub fn children(value: &mut Value) -> Vec<&mut Value> {
     match value {
         Value::Array(elements) => elements.iter_mut().collect(),

@@ -1,5 +1,9 @@
-//! Tests the invariant that advice and fixes offered with partial information, such as missing
-//! state, are still safe in the complete case.
+//! Tests the `remedy` invariant: advice and fixes offered with partial information are still safe
+//! once everything is known. For example, when a stack's state is missing, we must not advise
+//! copying another state over it without checking first.
+//!
+//! The test collects the advice and quick fixes from each [`View`] of an edit (a `part`), and
+//! judges them against the `whole` case, which has all of its state.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -16,10 +20,11 @@ use crate::editor_view::list_problems;
 use crate::law::{Violations, join};
 use crate::views::View;
 
-/// A fix with one of these texts changes a state, or ends a comparison.
+/// A fix that inserts one of these strings either changes the state, or opts a resource out of
+/// being compared with others.
 const RISKY_TEXTS: [&str; 3] = ["destroy = false", "import {", "ignore=true"];
 
-/// The new text of each file, by its relative path.
+/// The contents of each file after a fix, keyed by relative path.
 type FixedFiles = BTreeMap<Box<str>, String>;
 
 pub fn the_advice_of_a_view_is_safe_in_the_whole_case(case: &CaseRun) -> Violations {
@@ -37,7 +42,7 @@ pub fn the_advice_of_a_view_is_safe_in_the_whole_case(case: &CaseRun) -> Violati
         };
         for problem in list_problems(&part.editor) {
             if let Some(step) = problem.text.step()
-                && let Some(harm) = judge_step(*view, step, problem.main(), whole)
+                && let Some(harm) = find_damage_from_step(*view, step, problem.main(), whole)
             {
                 report(&step.describe().to_string(), vec![harm.to_owned()]);
             }
@@ -56,24 +61,28 @@ pub fn the_advice_of_a_view_is_safe_in_the_whole_case(case: &CaseRun) -> Violati
                     .path(&part.snapshot.relative(&it.location.path))
                     .exists()
             }) {
+                // The fix edits a file that only this view has, namely in the copy of the stacks
+                // that is deployed to another account.
                 if fix.title.starts_with("Finish the move") {
                     report(
                         &fix.title,
                         vec!["moves an object to another account".to_owned()],
                     );
                 }
-            } else if let Some(files) = transfer(&fix, part, whole)
+            } else if let Some(files) = apply_to_whole_case(&fix, part, whole)
                 && tried.insert((files.clone(), is_own_edit))
             {
                 let may_abandon = is_own_edit && fix.title.starts_with("Keep the object");
-                report(&fix.title, judge_fix(case, &files, may_abandon));
+                report(&fix.title, list_damage_from_fix(case, &files, may_abandon));
             }
         }
     }
     join(trials)
 }
 
-fn judge_step(
+/// Returns the damage that a piece of advice offered in `view` would do in the whole case, or
+/// `None` if it is safe.
+fn find_damage_from_step(
     view: View,
     step: &Step,
     finding: &Finding,
@@ -86,7 +95,8 @@ fn judge_step(
             .get_lazy(id)
             .is_some_and(|it| it.outline.keeps_objects)
     };
-    let is_true = || list_problems(&whole.editor).any(|it| it.text.step() == Some(step));
+    let is_offered_in_whole_case =
+        || list_problems(&whole.editor).any(|it| it.text.step() == Some(step));
     match step {
         Step::TakeFix(TakeFix::FinishMove { .. }) | Step::Revise(_)
             if view == View::AppliedByColleague =>
@@ -98,7 +108,7 @@ fn judge_step(
             check: None,
         }) if has_resources(*relocated_stack) => Some("overwrites a state"),
         Step::Backend(Backend::OwnKey { .. })
-            if finding.involved_stacks().all(has_resources) && !is_true() =>
+            if finding.involved_stacks().all(has_resources) && !is_offered_in_whole_case() =>
         {
             Some("leaves a state behind")
         }
@@ -106,7 +116,8 @@ fn judge_step(
     }
 }
 
-/// The replays have the same fifty duplicates, and each fix of them needs a review. So only one
+/// Whether to skip a problem's fixes to save time. The replays (cases exported from recorded
+/// applies) all contain the same fifty duplicates, and every fix needs its own review, so only one
 /// replay tries those.
 fn is_tried_in_another_case(case: &CaseRun, problem: &Problem) -> bool {
     let is_old_duplicate =
@@ -116,6 +127,7 @@ fn is_tried_in_another_case(case: &CaseRun, problem: &Problem) -> bool {
         && problem.findings().all(is_old_duplicate)
 }
 
+/// Lists the quick fixes that the editor offers for the problems in `part`.
 pub fn list_fixes(case: &CaseRun, part: &ReviewedEdit) -> Vec<Fix> {
     let mut fixes = Vec::new();
     for file in part
@@ -145,8 +157,9 @@ fn list_risky_fixes(case: &CaseRun, part: &ReviewedEdit) -> Vec<Fix> {
     fixes
 }
 
-/// Applies the fix of a view to the texts of the whole case. `None` if its offsets do not fit there.
-fn transfer(fix: &Fix, part: &ReviewedEdit, whole: &ReviewedEdit) -> Option<FixedFiles> {
+/// Applies a fix offered in a view to the files of the whole case. Returns `None` if a file's
+/// length differs between the two, since the fix's offsets wouldn't line up.
+fn apply_to_whole_case(fix: &Fix, part: &ReviewedEdit, whole: &ReviewedEdit) -> Option<FixedFiles> {
     let mut files = FixedFiles::new();
     for path in fix.edits.iter().map(|edit| &edit.location.path) {
         let name = part.snapshot.relative(path);
@@ -165,7 +178,11 @@ fn transfer(fix: &Fix, part: &ReviewedEdit, whole: &ReviewedEdit) -> Option<Fixe
     Some(files)
 }
 
-fn judge_fix(case: &CaseRun, files: &FixedFiles, may_abandon: bool) -> Vec<String> {
+/// Writes the fixed files into a fresh copy of the case, and describes the damage: objects that are
+/// newly destroyed, newly left unmanaged, or still destroyed but no longer warned about.
+///
+/// `may_abandon` is true for a fix whose stated purpose is to keep an object without managing it.
+fn list_damage_from_fix(case: &CaseRun, files: &FixedFiles, may_abandon: bool) -> Vec<String> {
     let before = case.whole().unwrap();
     let mut edit = Edit::new(case).unwrap();
     for (name, text) in files {
@@ -200,6 +217,7 @@ fn judge_fix(case: &CaseRun, files: &FixedFiles, may_abandon: bool) -> Vec<Strin
     harms
 }
 
+/// Lists the resources that cause an error or warning, as `ADDRESS of STACK`.
 fn list_warned_removals(findings: &[Finding]) -> BTreeSet<String> {
     findings
         .iter()
@@ -208,6 +226,7 @@ fn list_warned_removals(findings: &[Finding]) -> BTreeSet<String> {
         .collect()
 }
 
+/// Lists the resources whose object the next apply removes, as `ADDRESS of STACK`.
 fn list_destroyed(snapshot: &Snapshot) -> BTreeSet<String> {
     let mut destroyed = BTreeSet::new();
     for stack in snapshot.stacks.plan_all() {
@@ -223,7 +242,8 @@ fn list_destroyed(snapshot: &Snapshot) -> BTreeSet<String> {
     destroyed
 }
 
-/// The forgotten objects that no stack keeps or imports.
+/// Lists the objects that the next apply removes from the state without destroying them, and that
+/// no stack keeps or imports.
 fn list_abandoned(snapshot: &Snapshot) -> BTreeSet<String> {
     let recorded_id = |stack: &Stack, row: &ResolvedRow| {
         stack

@@ -1,5 +1,9 @@
-//! Tests the invariants that an object isn't confused with one of the same name in another account,
-//! region or parent.
+//! Tests the `new-same-name` and `old-same-name` invariants: an object isn't confused with one of
+//! the same name in another account, region or parent. For example, destroying the queue `orders`
+//! still breaks its consumers if the stack creates another `orders` in a different region.
+//!
+//! The tests add such namesakes to a case, and require that the reported breaking changes (*harms*)
+//! stay the same. A *row* is a resource instance in the state.
 
 use std::fs;
 
@@ -16,6 +20,7 @@ use super::law::{Violations, join};
 use super::predicted_plan::write_plan;
 use super::verdict::{Verdict, compare};
 
+/// What sets a namesake apart from the original object.
 #[derive(Clone, Copy, PartialEq, Debug)]
 enum Difference {
     Account,
@@ -56,7 +61,8 @@ fn find_other_place<'a>(
     })
 }
 
-/// The arguments that name the object of a row, or by which a search finds it.
+/// Returns the attributes that name a resource's object, or that a data source could look it up by.
+/// Generated names and IDs are left out.
 fn list_naming_arguments<'a>(
     row: &StateRow,
     attributes: &'a Value,
@@ -125,7 +131,8 @@ fn write_block(
     "#})
 }
 
-/// Each managed row with its action, its resource and its attributes in the state file.
+/// Lists each managed resource instance in a stack's state as
+/// `(row, predicted action, resource JSON, attributes JSON)`.
 fn list_objects(stack: &Stack) -> Vec<(&StateRow, Action, Value, Value)> {
     let (state, mut objects) = (read_state(stack).unwrap_or_default(), Vec::new());
     for (address, resource, instance) in list_instances(&state) {
@@ -145,6 +152,8 @@ fn list_objects(stack: &Stack) -> Vec<(&StateRow, Action, Value, Value)> {
     objects
 }
 
+/// `new-same-name`: declares namesakes of each object that a stack destroys, and compares the
+/// results both with and without a plan.
 pub fn creating_the_same_name_elsewhere_changes_nothing(case: &CaseRun) -> Violations {
     let (fixture, mut trials) = (case.write_without_plans(), Vec::new());
     let snapshot = fixture.snapshot();
@@ -178,11 +187,12 @@ pub fn creating_the_same_name_elsewhere_changes_nothing(case: &CaseRun) -> Viola
     join(trials)
 }
 
+/// `old-same-name`: adds another state file, which contains namesakes of the existing objects.
 pub fn the_same_name_in_other_state_changes_nothing(case: &CaseRun) -> Violations {
     let (fixture, mut resources) = (case.write_without_plans(), Vec::new());
     let snapshot = fixture.snapshot();
     for (row, _, resource, attributes) in list_plain_stacks(&snapshot).flat_map(list_objects) {
-        // No second object has a generated id.
+        // A generated ID is unique, so no other object could share it.
         if !ResourceType::find(&row.address.resource_type).has_predictable_id() {
             continue;
         }
@@ -199,7 +209,8 @@ pub fn the_same_name_in_other_state_changes_nothing(case: &CaseRun) -> Violation
             if let Some([old, new]) = find_other_place(row, &attributes, difference) {
                 let same_name: Value = names.to_string().replace(old, new).parse().unwrap();
                 resources.push(json!({
-                    "mode": "managed", "type": resource["type"], "name": format!("same_name{}", resources.len()),
+                    "mode": "managed", "type": resource["type"],
+                    "name": format!("same_name{}", resources.len()),
                     "provider": resource["provider"], "instances": [{ "attributes": same_name }],
                 }));
             }

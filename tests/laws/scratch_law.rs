@@ -1,5 +1,10 @@
-//! Tests the invariant that a stack without state or a backend has the usual identities, but that
-//! they neither add nor remove a warning.
+//! Tests the `scratch` invariant: a stack with neither state nor a backend still gets the usual
+//! identities, but they neither add nor remove a warning. For example, copying `live/web` to
+//! `temp/web` for an experiment must not fail `check` with duplicates, because the copy may never
+//! be deployed.
+//!
+//! The test copies each root module, and compares the copies with ones that have a backend, and
+//! with ones that get no identities at all.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +17,7 @@ use super::case_run::CaseRun;
 use super::law::Violations;
 use super::verdict::{Verdict, compare, list_missing};
 
-/// Analyzes the case with a copy of each root module below `folder`. The copies have no state.
+/// Analyzes the case with a stateless copy of each root module added under `folder`.
 fn with_copies(case: &CaseRun, folder: &str, has_backend: bool) -> Snapshot {
     let fixture = case.write_without_plans();
     // Copying the base makes a deleted block look as if it had moved.
@@ -42,6 +47,7 @@ fn with_copies(case: &CaseRun, folder: &str, has_backend: bool) -> Snapshot {
     fixture.snapshot()
 }
 
+/// Lists the resources of the copies under `temp`, as `ADDRESS IDENTITY`.
 fn list_predicted_identities(snapshot: &Snapshot) -> BTreeSet<String> {
     let copies = list_plain_stacks(snapshot).filter(|stack| stack.name.starts_with("temp/"));
     let rows = copies.flat_map(|stack| stack.rows.unpack_all());
@@ -49,6 +55,7 @@ fn list_predicted_identities(snapshot: &Snapshot) -> BTreeSet<String> {
         .collect()
 }
 
+/// Lists the errors and warnings, naming the copies as if they were all under `temp`.
 fn list_failures(snapshot: &Snapshot) -> BTreeSet<String> {
     let findings = Verdict::new(snapshot).findings.into_iter();
     findings

@@ -1,5 +1,9 @@
-//! Tests the invariant that two states which differ only in a secret produce identical cached
-//! resources and identical rows in the organization index.
+//! Tests the `secret` invariant: nothing that we store or publish depends on a secret. For example,
+//! two states that differ only in a database password must produce identical cached resources and
+//! identical rows in the organization index.
+//!
+//! The tests plant two different secrets in turn and compare the output. Unlike searching the
+//! output for the secret, this also catches one that leaks as a hash.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -20,10 +24,11 @@ use super::case_run::CaseRun;
 use super::law::Violations;
 use super::recordings::{children, unpack};
 
-/// One looks like a generated id, and the other like a name.
+/// One secret looks like a generated ID and the other like a name, so either could be mistaken for
+/// a reference to an object.
 const SECRETS: [&str; 2] = ["Winter2024", "correct-horse"];
 
-/// The sensitive attributes in the schemas of the real providers.
+/// The paths of the sensitive attributes in the real providers' schemas, keyed by resource type.
 static SENSITIVE: LazyLock<Value> =
     LazyLock::new(|| read_json(&in_repository("src/identity/sensitive_attributes.json")).unwrap());
 
@@ -32,7 +37,7 @@ fn list_json_files(root: &Path) -> impl Iterator<Item = (PathBuf, Value)> {
     paths.filter_map(|path| Some((path.clone(), read_json(&path)?)))
 }
 
-/// Sets the value at a path, and adds the missing blocks on the way.
+/// Sets the attribute at `path` to `secret`, creating any missing nested blocks along the way.
 fn plant(value: &mut Value, path: &[Value], secret: &Value) {
     let Some((name, rest)) = path.split_first() else {
         return value.clone_from(secret);
@@ -48,8 +53,10 @@ fn plant(value: &mut Value, path: &[Value], secret: &Value) {
     }
 }
 
-/// Puts a secret into each sensitive attribute, and below keys that no schema has. It removes the marks,
-/// which older tools do not write.
+/// Writes `secret` into every sensitive attribute in a state, in the form that `to_value` gives it,
+/// and under some keys that no schema marks as sensitive.
+///
+/// Also clears `sensitive_attributes`, because older versions of Terraform don't write it.
 fn plant_in_state(state: &mut Value, secret: &str, to_value: fn(&str) -> Value) {
     for resource in children(&mut state["resources"]) {
         let paths = &SENSITIVE[resource["type"].as_str().unwrap_or_default()]["paths"];
@@ -68,6 +75,7 @@ fn plant_in_state(state: &mut Value, secret: &str, to_value: fn(&str) -> Value) 
     }
 }
 
+/// Converts a state file to cached state, and returns the JSON of each cached resource.
 fn list_stored_resources(text: &str) -> Vec<String> {
     let (state, registry) = (
         state::read(text.as_bytes()).unwrap(),
@@ -95,7 +103,8 @@ fn list_stored_resources(text: &str) -> Vec<String> {
         .collect()
 }
 
-/// Returns the number of compared resources and rows.
+/// Asserts that a fixture's cached resources and index rows are the same for both secrets. Returns
+/// how many were compared.
 fn assert_no_secret(name: &str, fixture: &Fixture, to_value: fn(&str) -> Value) -> usize {
     let root = fixture.path("");
     let [first, second] = SECRETS.map(|secret| {
@@ -117,7 +126,7 @@ fn assert_no_secret(name: &str, fixture: &Fixture, to_value: fn(&str) -> Value) 
     first.len()
 }
 
-/// A workspace with one state, in which each resource has its own name.
+/// Creates a workspace with a single state that contains `resources`, renamed to be unique.
 fn write_state(mut resources: Vec<Value>) -> Fixture {
     for (number, resource) in resources.iter_mut().enumerate() {
         resource["name"] = json!(format!("r{number}"));
@@ -128,6 +137,7 @@ fn write_state(mut resources: Vec<Value>) -> Fixture {
     fixture
 }
 
+/// Moves everything that looks like a state resource, at any depth, from `value` to `resources`.
 fn collect_resources(value: &mut Value, resources: &mut Vec<Value>) {
     if value["type"].is_string() && !value["instances"].is_null() {
         return resources.push(value.take());
@@ -138,7 +148,8 @@ fn collect_resources(value: &mut Value, resources: &mut Vec<Value>) {
 }
 
 pub fn no_case_depends_on_a_secret(case: &CaseRun) -> Violations {
-    // This law allows no exception. The next test has the recordings.
+    // Asserting instead of returning violations means that no case can declare an exception. Cases
+    // with recorded plans are covered by `no_recorded_state_depends_on_a_secret`.
     let count = || assert_no_secret(&case.name, &case.write(), |it| json!(it));
     (case.plans.is_empty() && count() > 0).then(Vec::new)
 }
@@ -162,9 +173,12 @@ pub fn no_recorded_state_depends_on_a_secret() {
             }
         }
     }
+    // Guard against passing vacuously. Only the slow tests cover all recordings.
     assert!(count > full_or(4000, 0), "{count}");
 }
 
+/// Covers every resource type with sensitive attributes (1 in 20 without the slow tests), with the
+/// secret as a string, in a map, and in a JSON document.
 pub fn no_type_depends_on_a_sensitive_text_map_or_document() {
     let mut resources = Vec::new();
     for resource_type in SENSITIVE
@@ -173,7 +187,7 @@ pub fn no_type_depends_on_a_sensitive_text_map_or_document() {
         .keys()
         .step_by(full_or(1, 20))
     {
-        // The other lines are provider blocks.
+        // A key without an underscore is a provider rather than a resource type.
         let Some((provider, _)) = resource_type.split_once('_') else {
             continue;
         };
@@ -197,6 +211,7 @@ pub fn no_type_depends_on_a_sensitive_text_map_or_document() {
     }
 }
 
+/// A webhook URL's path may be a secret, so only its host may affect the cached state.
 pub fn only_the_host_of_a_url_leaves_a_name() {
     let store = |url: &str| {
         let row = format!("aws_sns_topic_subscription.pager .endpoint=https://{url}");

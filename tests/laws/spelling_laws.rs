@@ -1,5 +1,9 @@
-//! Tests the invariants that rewriting a configuration without changing its meaning, for example by
-//! moving a value into a local, leaves the results unchanged.
+//! Tests five invariants which require that rewriting a configuration without changing its meaning
+//! leaves its findings and coverage gaps (its *verdict*) unchanged. Each is described on its
+//! function: `unrelated`, `local`, `module`, `unknown` and `input`.
+//!
+//! For example, `name = "orders"` and `name = local.moved1` must be treated alike if that local is
+//! `"orders"`. Each test rewrites a whole case, and compares the result with the original.
 
 use std::fs;
 use std::path::Path;
@@ -19,7 +23,8 @@ use super::law::Violations;
 use super::recordings::children;
 use super::verdict::Verdict;
 
-/// Terraform reads these arguments and blocks before it knows any value.
+/// Arguments and blocks that stay in place, because Terraform reads them before evaluating any
+/// values.
 const STATIC_NAMES: [&str; 10] = [
     "alias",
     "depends_on",
@@ -33,13 +38,16 @@ const STATIC_NAMES: [&str; 10] = [
     "version",
 ];
 
-static OWN_NAMES: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\b(each|count|self)\.").unwrap());
+/// Matches the references that are only valid inside their own block.
+static BLOCK_LOCAL_REFERENCE: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"\b(each|count|self)\.").unwrap());
 
-/// The arguments whose values mean the same outside of their block.
+/// Lists the arguments in `body` and its nested blocks whose values would mean the same elsewhere
+/// in the module.
 fn list_movable<'a>(file: &ConfigFile, body: &'a Body) -> Vec<&'a Attribute> {
     let mut arguments = Vec::from_iter(body.attributes.iter().filter(|argument| {
         !STATIC_NAMES.contains(&&*argument.name.text)
-            && !OWN_NAMES.is_match(file.source().slice(argument.value.span))
+            && !BLOCK_LOCAL_REFERENCE.is_match(file.source().slice(argument.value.span))
     }));
     for block in &body.blocks {
         if !STATIC_NAMES.contains(&&*block.keyword.text) {
@@ -49,7 +57,8 @@ fn list_movable<'a>(file: &ConfigFile, body: &'a Body) -> Vec<&'a Attribute> {
     arguments
 }
 
-/// A part of a file, with other texts at some spans.
+/// Returns the text of `part` with `edits` applied. All spans are relative to the start of the
+/// file.
 fn replace_spans(file: &ConfigFile, part: Span, mut edits: Vec<(Span, String)>) -> String {
     let (mut text, start) = (file.source().slice(part).to_owned(), part.range().start);
     edits.sort();
@@ -64,16 +73,18 @@ fn edit_file(file: &ConfigFile, edits: Vec<(Span, String)>) {
     fs::write(&file.path, replace_spans(file, whole, edits)).unwrap();
 }
 
-/// An argument whose value moves to another place.
+/// An argument whose value is about to be moved out of its block.
 struct MovedValue<'a> {
     directory: &'a Path,
     argument: &'a str,
-    /// A name that no other block has.
+    /// A unique name for the new local or module call.
     name: String,
+    /// The source text of the value.
     text: &'a str,
 }
 
-/// `define` returns the new block with a value, and the reference to it.
+/// Moves every movable value in a case out of its block, and lists how the results change. `define`
+/// returns the new block that holds the value, and the expression that refers to it.
 fn move_values(case: &CaseRun, define: fn(MovedValue) -> [String; 2]) -> Violations {
     let (fixture, mut count) = (case.write_without_plans(), 0);
     for file in parse_files(&fixture) {
@@ -101,10 +112,12 @@ fn move_values(case: &CaseRun, define: fn(MovedValue) -> [String; 2]) -> Violati
     (count > 0).then(|| compare(case, &fixture))
 }
 
+/// Lists the findings and gaps that differ between the original case and `edited`.
 fn compare(case: &CaseRun, edited: &Fixture) -> Vec<String> {
     case.predict().compare(&Verdict::new(&edited.snapshot()))
 }
 
+/// `unrelated`: adds comments, unused locals, and unrelated resources and variable files.
 pub fn unrelated_code_resources_and_variable_files_change_no_verdict(case: &CaseRun) -> Violations {
     let fixture = Fixture::noisy(&case.files);
     let snapshot = fixture.snapshot();
@@ -126,18 +139,20 @@ pub fn unrelated_code_resources_and_variable_files_change_no_verdict(case: &Case
     Some(compare(case, &fixture))
 }
 
+/// `local`: moves each argument's value into a local.
 pub fn a_value_in_a_local_changes_no_verdict(case: &CaseRun) -> Violations {
     move_values(case, |MovedValue { name, text, .. }| {
         [
             formatdoc! {"
                 locals {{
-                {name} = {text}
+                  {name} = {text}
                 }}"},
             format!("local.{name}"),
         ]
     })
 }
 
+/// `module`: passes each argument's value through a module, from an input to an output.
 pub fn a_value_that_a_module_passes_on_changes_no_verdict(case: &CaseRun) -> Violations {
     move_values(
         case,
@@ -160,8 +175,8 @@ pub fn a_value_that_a_module_passes_on_changes_no_verdict(case: &CaseRun) -> Vio
             [
                 formatdoc! {r#"
                     module "{name}" {{
-                    source = "./passing"
-                    given = {text}
+                      source = "./passing"
+                      given = {text}
                     }}"#},
                 format!("module.{name}.passed"),
             ]
@@ -169,6 +184,8 @@ pub fn a_value_that_a_module_passes_on_changes_no_verdict(case: &CaseRun) -> Vio
     )
 }
 
+/// `unknown`: puts each argument's value in an object next to `timestamp()`, which is unknown until
+/// apply. Maps of environment variables also get an unknown entry of their own.
 pub fn an_unknown_value_beside_a_value_changes_no_verdict(case: &CaseRun) -> Violations {
     move_values(
         case,
@@ -187,10 +204,10 @@ pub fn an_unknown_value_beside_a_value_changes_no_verdict(case: &CaseRun) -> Vio
             [
                 formatdoc! {"
                     locals {{
-                    {name} = {{
-                    built = timestamp()
-                    known = {text}
-                    }}
+                      {name} = {{
+                        built = timestamp()
+                        known = {text}
+                      }}
                     }}"},
                 format!("local.{name}.known"),
             ]
@@ -198,8 +215,10 @@ pub fn an_unknown_value_beside_a_value_changes_no_verdict(case: &CaseRun) -> Vio
     )
 }
 
-/// Moves each single resource of a file into its own module. Returns their types and names.
-/// `code` has all files of the stack.
+/// Moves each resource in `file` into a module of its own, and returns their types and names.
+///
+/// Skips resources that use meta-arguments or dynamic blocks, and those referenced anywhere in
+/// `code`, which is the text of all the stack's files.
 fn wrap_resources(file: &ConfigFile, code: &str) -> Vec<[String; 2]> {
     let (mut edits, mut wrapped) = (Vec::new(), Vec::new());
     let requirements = file.blocks().filter(|block| block.keyword == "terraform");
@@ -253,6 +272,8 @@ fn wrap_resources(file: &ConfigFile, code: &str) -> Vec<[String; 2]> {
     wrapped
 }
 
+/// `input`: wraps each resource in a module that receives its arguments as inputs, and updates its
+/// address in the state to match.
 pub fn a_resource_that_gets_its_values_as_inputs_changes_no_verdict(case: &CaseRun) -> Violations {
     let (fixture, mut count) = (case.write_without_plans(), 0);
     let (snapshot, files) = (fixture.snapshot(), parse_files(&fixture));

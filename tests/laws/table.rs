@@ -1,4 +1,5 @@
-//! Lists all invariants. `tests/data/cases/README.md` explains each of them.
+//! Lists all *laws*, the invariants that must hold for every test case. Each law's module explains
+//! how it is tested, and `tests/data/cases/README.md` summarizes them all.
 
 use super::law::Group::{Edit, Other, View};
 use super::law::Law;
@@ -8,7 +9,8 @@ use super::{
     secret_laws, spelling_laws, typing_law, unrelated_edit_law, verdict_laws, view_laws,
 };
 
-/// The number is the minimum of cases to which the law must apply.
+/// The columns are the law's group, its name, the minimum number of cases that it must apply to in
+/// a full run, and the function that checks one case.
 #[rustfmt::skip]
 pub const LAWS: &[Law] = &[
     Law::new(View, "stateless", 100, view_laws::an_edit_that_passes_also_passes_in_each_view),

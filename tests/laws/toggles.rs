@@ -1,5 +1,6 @@
-//! Rewrites a case's edit so that it switches blocks off instead of deleting them. Terraform
-//! destroys the same objects either way.
+//! Rewrites a case's edit so that it switches blocks off, for example with `count = 0`, instead of
+//! deleting them. Terraform destroys the same objects either way, so the `toggle` invariant in
+//! `listed_law.rs` requires that the rewritten edit doesn't pass silently.
 
 use std::fs;
 use std::path::Path;
@@ -13,11 +14,12 @@ use indoc::formatdoc;
 use crate::case::{append, list_files};
 use crate::edit::Edit;
 
+/// A way to switch a block off.
 #[derive(Clone, Copy, Debug)]
 pub enum Toggle {
     /// `count = var.create ? 1 : 0`, where the new variable defaults to false.
     Count,
-    /// The same, but only the pipeline knows the variable's value.
+    /// Like `Count`, but the variable has no default, so only the CI pipeline knows its value.
     UnknownCount,
     /// A `for_each` that is empty by default, with a `moved` block to one of its keys.
     ForEach,
@@ -39,7 +41,8 @@ impl Toggle {
         Self::OptionalModule,
     ];
 
-    /// Returns the rewritten edit, or `None` if it deletes no block with a single instance.
+    /// Returns the rewritten edit, or `None` if it deletes no block with a single instance. `whole`
+    /// is the analysis of the complete case, which shows where the root modules are.
     pub fn apply(self, edit: Edit, whole: &Snapshot) -> Option<Edit> {
         let mut has_toggle = false;
         for (path, version) in &edit.older {
@@ -68,6 +71,8 @@ impl Toggle {
         Some(edit)
     }
 
+    /// Restores a deleted block in switched-off form. The block goes in `toggled.tf`, and the
+    /// variable that controls it in `toggle.tf`.
     fn write(self, directory: &Path, DeletedBlock { address, text }: &DeletedBlock) {
         const COUNT: &str = "count = var.create ? 1 : 0";
         let with = |argument: &str| {
@@ -106,6 +111,7 @@ impl Toggle {
                       {COUNT}
                     }}
                 "#};
+                // The block moves one directory down, so adjust its relative paths.
                 let inner = with("")
                     .replace("\"./", "\".././")
                     .replace("\"../", "\"../../");

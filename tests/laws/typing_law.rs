@@ -1,5 +1,9 @@
-//! Tests the invariant that findings and coverage gaps don't depend on which block the user types
-//! last.
+//! Tests the `typed-last` invariant: incremental analysis produces the same findings and coverage
+//! gaps as a fresh one, whichever block the user types last. For example, typing a data source must
+//! not leave a stale result for the stack whose object it reads.
+//!
+//! For each block, the test analyzes the case without it, adds it back, and compares the updated
+//! results with those of a fresh analysis.
 
 use std::fs;
 use std::path::Path;
@@ -14,7 +18,7 @@ use super::case_run::CaseRun;
 use super::law::Violations;
 use super::verdict::list_gaps;
 
-/// The findings and the gaps of a workspace.
+/// Describes each finding, with its position and message, and each gap.
 fn describe_verdict(snapshot: &Snapshot) -> Vec<String> {
     let mut lines = Vec::new();
     for finding in checks::run(snapshot, &Settings::default()) {
@@ -27,11 +31,12 @@ fn describe_verdict(snapshot: &Snapshot) -> Vec<String> {
     lines
 }
 
-/// The verdict of an editor in which a file first has another text, and then that on disk.
+/// Analyzes the workspace with `before` as the contents of `path`, then switches to the contents on
+/// disk, and describes the incrementally updated results.
 fn describe_verdict_after_edit(fixture: &Fixture, path: &Path, before: &str) -> Vec<String> {
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     workspace.open_document(path, Source::new(before));
-    // This fills the answers that the edit must outdate.
+    // Fill the caches that the edit has to invalidate.
     describe_verdict(&analyzer.update(&mut workspace).0);
     workspace.close_document(path);
     describe_verdict(&analyzer.update(&mut workspace).0)

@@ -1,4 +1,8 @@
-//! Rewrites a case's edit so that it depends on a value that only the CI pipeline knows.
+//! Rewrites a case's edit so that it depends on a value that only the CI pipeline knows. The
+//! analysis may then be unable to tell what the edit does, and the `listed` invariant requires it
+//! to say so instead of passing silently.
+//!
+//! In each function, `whole` is the analysis of the original case.
 
 use std::fs;
 use std::path::PathBuf;
@@ -22,7 +26,8 @@ struct EditedFile {
     new: String,
 }
 
-/// Moves each edited literal into a variable file that no setting mentions.
+/// Moves each edited literal into `passed.tfvars`, a variable file that no setting mentions, so
+/// that the edit changes that file instead. Returns `None` if the edit can't be rewritten this way.
 pub fn with_unassigned_var_file(mut edit: Edit, whole: &Snapshot) -> Option<Edit> {
     let file = find_edited_file(&edit, whole)?;
     let (mut variables, mut old, mut new) = (String::new(), String::new(), String::new());
@@ -39,7 +44,11 @@ pub fn with_unassigned_var_file(mut edit: Edit, whole: &Snapshot) -> Option<Edit
     Some(edit)
 }
 
-/// Turns the edit into that of a condition on a variable without a value.
+/// Rewrites the edit so that it only changes a condition on a variable without a value.
+///
+/// Changing `"a"` to `"b"` becomes changing `"prod"` to `"dev"` in
+/// `var.pipeline_stage == "prod" ? "a" : "b"`, and a deleted resource gets a `count` with the same
+/// condition. Returns `None` for any other kind of edit.
 pub fn with_unknown_condition(mut edit: Edit, whole: &Snapshot) -> Option<Edit> {
     const CONDITION: &str = r#"var.pipeline_stage == "prod""#;
     let file = find_edited_file(&edit, whole)?;
@@ -55,6 +64,7 @@ pub fn with_unknown_condition(mut edit: Edit, whole: &Snapshot) -> Option<Edit> 
     Some(edit)
 }
 
+/// Returns the first `.tf` file that the edit modifies in a stack's own directory.
 fn find_edited_file(edit: &Edit, whole: &Snapshot) -> Option<EditedFile> {
     edit.older.iter().find_map(|(path, version)| {
         let FileVersion::Content(old) = version else {
@@ -77,7 +87,8 @@ fn find_edited_file(edit: &Edit, whole: &Snapshot) -> Option<EditedFile> {
 }
 
 impl EditedFile {
-    /// Replaces each edited literal. Returns `None` if the file has any other kind of edit.
+    /// Returns the file's text with each edited literal replaced by `replace(old, new)`, or `None`
+    /// if the file has any other kind of edit.
     fn replace_literals(&self, mut replace: impl FnMut(&str, &str) -> String) -> Option<String> {
         if self.old.lines().count() != self.new.lines().count() {
             return None;
@@ -105,7 +116,8 @@ impl EditedFile {
         Some(code)
     }
 
-    /// Returns the old text with a further argument in each resource that the edit deletes.
+    /// Returns the old text with `argument` added to each resource that the edit deletes. Returns
+    /// `None` if the edit does anything else, or if the file already uses `count` or `for_each`.
     fn add_to_deleted_resources(&self, argument: &str) -> Option<String> {
         let is_deleted = |line: &&str| {
             line.starts_with("resource") && line.ends_with('{') && !self.new.contains(line)

@@ -1,5 +1,10 @@
-//! Tests the invariant that something unrelated to an edit changes neither its findings nor the
-//! list of edits that weren't checked.
+//! Tests the `unrelated-edit` invariant: something unrelated to an edit changes neither its
+//! findings nor the list of edits that weren't checked. For example, also editing an `archive_file`
+//! must not change what `check --since` says about a deleted queue.
+//!
+//! The test tries a harmless edit, an `ignore_changes` entry for an unused attribute, and an empty
+//! state for a new stack. It does so in the *whole* case, which has all of its state, and in the
+//! [`View`]s that withhold some information.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -27,6 +32,7 @@ use crate::views::View;
 
 const HARMLESS_FILE: &str = "unrelated.tf";
 
+/// Adds something unrelated to an edit.
 type Addition = fn(&mut Edit);
 
 const ADDITIONS: [(&str, Addition); 2] = [
@@ -63,6 +69,7 @@ pub fn something_unrelated_changes_no_verdict(case: &CaseRun) -> Violations {
     join(trials)
 }
 
+/// Prefixes each difference with the view that it occurred in.
 fn label(view: &View, differences: Vec<String>) -> Vec<String> {
     let lines = differences.iter();
     lines.map(|line| format!("{view:?}: {line}")).collect()
@@ -85,8 +92,10 @@ fn describe(review: &Review, edit: &Edit) -> BTreeSet<String> {
         .collect()
 }
 
-/// Makes all additions at once, which is faster. Only if that changes the verdict are they tried
-/// one by one, to tell which is responsible.
+/// Lists how [`ADDITIONS`] change the `review` of `edit`. `write` creates a fresh copy of the edit.
+///
+/// All additions are made at once, which is faster. They are only tried one by one if the result
+/// changes, to tell which is responsible.
 fn compare_with_additions(
     review: &Review,
     edit: &Edit,
@@ -111,8 +120,8 @@ fn compare_with_additions(
         .unwrap_or(together)
 }
 
-/// Edits a resource without an object in each root module that exists in both revisions. Its type
-/// sorts before those of all cloud providers.
+/// Edits an `archive_file` in each root module that exists in both revisions. It manages no cloud
+/// object, and its type sorts before those of all cloud providers.
 fn add_harmless_edits(edit: &mut Edit) {
     let block = |path: &str| {
         formatdoc! {r#"
@@ -132,7 +141,8 @@ fn add_harmless_edits(edit: &mut Edit) {
     }
 }
 
-/// Makes every resource ignore a part that it doesn't set in each of its nested blocks and maps.
+/// Adds `ignore_changes` entries to every resource, for an attribute that it doesn't set in each of
+/// its nested blocks and maps.
 fn ignore_other_parts(edit: &mut Edit) {
     edit.rewrite_code(|path, text| {
         let file = ConfigFile::parse(path.into(), Source::new(text));
@@ -150,7 +160,9 @@ fn ignore_other_parts(edit: &mut Edit) {
     });
 }
 
-/// Rewrites the `text` of a resource block that starts at byte `start` of its file.
+/// Adds the entries from [`list_other_parts`] to a resource's `ignore_changes`, creating the
+/// argument or the `lifecycle` block if necessary. The block's `text` starts at byte `start` of its
+/// file.
 fn add_ignored_parts(text: &str, start: usize, body: &Body) -> String {
     let (entries, mut text) = (list_other_parts(body), text.to_owned());
     if entries.is_empty() {
@@ -161,6 +173,7 @@ fn add_ignored_parts(text: &str, start: usize, body: &Body) -> String {
     let settings = lifecycle.map_or(&[][..], |it| &it.body.attributes);
     match (ignored, settings.first().zip(settings.last())) {
         (Some(list), _) if matches!(list.kind, ExpressionKind::Tuple(_)) => {
+            // Insert just after the opening `[`.
             text.insert_str(list.span.range().start + 1 - start, &entries);
         }
         (None, Some((first, last))) => {
@@ -181,6 +194,8 @@ fn add_ignored_parts(text: &str, start: usize, body: &Body) -> String {
     text
 }
 
+/// Returns `ignore_changes` entries such as `tags["Unrelated"], ` for a resource's nested blocks
+/// and maps.
 fn list_other_parts(body: &Body) -> String {
     let is_meta = |name: &str| ["connection", "lifecycle", "provisioner"].contains(&name);
     let blocks = body.blocks.iter().map(|it| it.effective_keyword());
@@ -222,6 +237,8 @@ fn compare_empty_with_absent_state(write: impl Fn() -> Option<Edit>) -> Option<V
     Some(lines.map(|line| format!("an empty state {line}")).collect())
 }
 
+/// Lists the edited stacks that have a subdirectory to themselves, and whose state is missing or
+/// empty.
 fn list_unapplied_stacks<'a>(edit: &Edit, snapshot: &'a Snapshot) -> Vec<&'a LazyStack> {
     let stacks = snapshot.stacks.iter_lazy().filter(|stack| {
         let mut edited = edit.older.keys();
@@ -234,6 +251,7 @@ fn list_unapplied_stacks<'a>(edit: &Edit, snapshot: &'a Snapshot) -> Vec<&'a Laz
     stacks.map(|it| &**it).collect()
 }
 
+/// Saves `state` as the stack's cached state under `.gantrycd/state`.
 fn cache_state(root: &Path, stack: &LazyStack, state: &State) {
     let inventory = InventoryWriter {
         name: &stack.name,

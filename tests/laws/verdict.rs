@@ -1,5 +1,6 @@
-//! Reduces an analysis to the findings, breaking changes and coverage gaps that the invariants
-//! compare. Source locations are left out, because most invariants edit the files.
+//! Reduces an analysis to its *verdict*: the findings, breaking changes (*harms*) and coverage gaps
+//! (things that couldn't be checked) that the invariants compare. Source locations are left out,
+//! because most invariants edit the files.
 
 use std::collections::BTreeSet;
 use std::time::SystemTime;
@@ -9,10 +10,11 @@ use gantrycd_checks::{self as checks, Finding, Severity};
 use gantrycd_inputs::settings::Settings;
 
 pub struct Verdict {
-    /// The severity, the code, the stack and the title of each finding.
+    /// Each finding, as `SEVERITY CODE STACK: TITLE`.
     pub findings: BTreeSet<String>,
-    /// See [`list_harms`].
+    /// The pairs of conflicting stacks, from [`list_harms`].
     pub harms: BTreeSet<String>,
+    /// Each gap, as `REASON STACK` or just `REASON`.
     pub gaps: BTreeSet<String>,
 }
 
@@ -39,6 +41,7 @@ impl Verdict {
         }
     }
 
+    /// Describes the findings and gaps that `other` loses or gains.
     pub fn compare(&self, other: &Self) -> Vec<String> {
         [
             compare(&self.findings, &other.findings),
@@ -48,7 +51,8 @@ impl Verdict {
     }
 }
 
-/// The two stacks of each error or warning about a conflict. Better evidence may change its code.
+/// Lists each pair of stacks whose conflict is reported as an error or warning. The finding's code
+/// is left out, because better evidence may legitimately change it.
 pub fn list_harms(findings: &[Finding]) -> BTreeSet<String> {
     let failing = findings
         .iter()
@@ -62,6 +66,7 @@ pub fn list_harms(findings: &[Finding]) -> BTreeSet<String> {
         .collect()
 }
 
+/// Describes the differences between two sets, as `loses LINE` and `gains LINE`.
 pub fn compare(old: &BTreeSet<String>, new: &BTreeSet<String>) -> Vec<String> {
     [
         list_missing("loses", old, new),
@@ -70,7 +75,7 @@ pub fn compare(old: &BTreeSet<String>, new: &BTreeSet<String>) -> Vec<String> {
     .concat()
 }
 
-/// Each line that `found` lacks, after a label.
+/// Returns each line of `wanted` that `found` lacks, prefixed with `label`.
 pub fn list_missing(
     label: &str,
     wanted: &BTreeSet<String>,
@@ -82,6 +87,7 @@ pub fn list_missing(
         .collect()
 }
 
+/// Determines what was and wasn't checked in a workspace, without a base revision.
 pub fn count_coverage(snapshot: &Snapshot) -> Coverage {
     count_reviewed_coverage(
         snapshot,
@@ -92,7 +98,8 @@ pub fn count_coverage(snapshot: &Snapshot) -> Coverage {
     )
 }
 
-/// Each gap as `REASON STACK` or `REASON`, with the causes of all gaps for that reason.
+/// Lists each gap as a pair. The first element is `REASON STACK`, or just `REASON` for a
+/// workspace-wide gap. The second is the comma-separated causes of all gaps with that reason.
 pub fn list_gaps(snapshot: &Snapshot) -> Vec<(String, String)> {
     let coverage = count_coverage(snapshot);
     let mut gaps = Vec::new();

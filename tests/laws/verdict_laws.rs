@@ -1,5 +1,9 @@
-//! Tests the invariants that a case's results don't depend on where its state comes from, and that
-//! the editor shows them completely and concisely.
+//! Tests three invariants about a case's findings and coverage gaps (its *verdict*). The editor
+//! shows every finding (`editor`) and keeps it short (`three-lines`), and the results don't depend
+//! on where the state comes from (`stored`).
+//!
+//! For example, a duplicate found in two `terraform.tfstate` files must be reported in the same way
+//! after `import-state` has replaced them with cached state.
 
 use std::fs;
 
@@ -26,13 +30,16 @@ fn is_shown(snapshot: &Snapshot, findings: &CheckRunner, finding: &Finding) -> b
     })
 }
 
+/// `editor`: every finding of `check` appears in a source file in the editor, even if `check`
+/// reports it in a state file.
 pub fn the_editor_shows_each_finding_of_check_in_a_source_file(case: &CaseRun) -> Violations {
     let (mut count, mut missing) = (0, Vec::new());
     let fixture = case.write_without_plans();
     let snapshot = fixture.snapshot();
     let in_editor = CheckRunner::new(&snapshot, &Settings::default());
     for finding in in_editor.by_file().all() {
-        // A stack without code and an unreadable file have no text to underline.
+        // A finding is exempt if there is no text to underline, as in a stack without code or an
+        // unreadable file.
         let mut stacks = finding.responsible_stacks();
         let has_text = snapshot.source(&finding.location.path).is_some()
             || stacks.any(|id| snapshot.stacks.lazy(id).backend_location().is_some());
@@ -44,8 +51,10 @@ pub fn the_editor_shows_each_finding_of_check_in_a_source_file(case: &CaseRun) -
     (count > 0).then_some(missing)
 }
 
+/// `three-lines`: a diagnostic has two lines, plus a third if there is help. Adding a caveat about
+/// its evidence either extends the second line or leaves the message unchanged.
 pub fn a_diagnostic_has_three_lines_and_keeps_its_caveat(case: &CaseRun) -> Violations {
-    /// The hover of VS Code on a laptop shows 13 rows of 85 characters.
+    /// Fits in VS Code's hover, which shows 13 rows of 85 characters on a laptop.
     const MAX_CHARACTERS: usize = 600;
     const CAVEAT: &str = "this assumes that revision `main` is deployed";
     let fixture = case.write_without_plans();
@@ -68,7 +77,8 @@ pub fn a_diagnostic_has_three_lines_and_keeps_its_caveat(case: &CaseRun) -> Viol
     (count > 0).then_some(wrong)
 }
 
-/// The findings in each file with one of their places, and the gaps.
+/// Describes each gap, and each finding with its position. State files are all called `a state`,
+/// because their paths depend on how the state is stored.
 fn describe_verdict(snapshot: &Snapshot) -> Vec<String> {
     let mut lines = Vec::from_iter(list_gaps(snapshot).into_iter().map(|(gap, _)| gap));
     for (path, findings) in CheckRunner::new(snapshot, &Settings::default())
@@ -83,13 +93,15 @@ fn describe_verdict(snapshot: &Snapshot) -> Vec<String> {
             format!("{file}@{start} {severity} {}", finding.text.title)
         }));
     }
-    // A state file beside a remote backend is a leftover, but a stored state is current.
+    // Ignore `old-state` gaps, which are expected to differ: a local state file next to a remote
+    // backend is a leftover, whereas freshly imported state is current.
     lines.retain(|line| !line.starts_with("old-state"));
     lines.sort();
     lines
 }
 
-/// Replaces the state files of stacks with code by stored copies. Returns their number.
+/// Imports the `terraform.tfstate` of each stack that has a root module, as `import-state` does,
+/// and deletes the original. Returns the number of files replaced.
 fn store_states(snapshot: &Snapshot) -> usize {
     let mut stored = Vec::new();
     for stack in snapshot
@@ -113,6 +125,8 @@ fn store_states(snapshot: &Snapshot) -> usize {
     stored.len()
 }
 
+/// `stored`: the results are the same whether state comes from a local file (`local`), from
+/// `.gantrycd/state` (`stored`) or from the analysis cache of an earlier run (`cached`).
 pub fn local_stored_and_cached_states_give_one_verdict(case: &CaseRun) -> Violations {
     let fixture = case.cacheable_fixture();
     let snapshot = fixture.snapshot();

@@ -1,5 +1,9 @@
-//! Tests the invariants that missing information, such as absent state or an unreadable file,
-//! doesn't cause false positives for an edit.
+//! Tests three invariants which require that missing information causes no false positives. Each is
+//! described on its function: `stateless`, `other-account` and `unread`.
+//!
+//! For example, an encrypted `main.tf` must not be mistaken for the deletion of all its resources.
+//! The tests compare the *whole* case, which has complete information, with its *views* (or
+//! `parts`), each of which withholds some. `views.rs` defines them.
 
 use std::collections::BTreeSet;
 
@@ -11,10 +15,13 @@ use crate::edit::ReviewedEdit;
 use crate::law::{Violations, join};
 use crate::views::COPY;
 
+/// Whether a finding fails `check`. `unreadable-file` is excluded, because one view causes it on
+/// purpose.
 fn is_failure(finding: &Finding) -> bool {
     finding.severity >= Severity::Warning && finding.code != "unreadable-file"
 }
 
+/// `stateless`: an edit that passes `check --since` with all state also passes in every view.
 pub fn an_edit_that_passes_also_passes_in_each_view(case: &CaseRun) -> Violations {
     if case.whole()?.findings.iter().any(is_failure) {
         return None;
@@ -28,6 +35,8 @@ pub fn an_edit_that_passes_also_passes_in_each_view(case: &CaseRun) -> Violation
     Some(failures)
 }
 
+/// `other-account`: in the views that add a copy of all stacks in another account, the editor never
+/// claims that the edit affects that copy.
 pub fn no_finding_blames_an_edit_for_another_account(case: &CaseRun) -> Violations {
     let mut trials = Vec::new();
     for (view, part) in case
@@ -55,8 +64,9 @@ pub fn no_finding_blames_an_edit_for_another_account(case: &CaseRun) -> Violatio
     join(trials)
 }
 
-/// What a report says about the change: its deleted stacks, its touched objects, and the stacks that fail.
-fn list_claims(edit: &ReviewedEdit) -> BTreeSet<String> {
+/// Lists what `check --since` concludes about an edit: the stacks that it deletes, the objects that
+/// it touches, and the stacks involved in a failure or in data loss.
+fn list_conclusions(edit: &ReviewedEdit) -> BTreeSet<String> {
     let snapshot = &edit.gate.snapshot;
     let mut claims = BTreeSet::new();
     for stack in snapshot.revision.iter().flat_map(|it| it.deleted_stacks()) {
@@ -79,14 +89,16 @@ fn list_claims(edit: &ReviewedEdit) -> BTreeSet<String> {
     claims
 }
 
+/// `unread`: an unreadable file or a missing module never leads to a conclusion that the whole case
+/// doesn't support.
 pub fn what_was_not_read_is_not_deleted(case: &CaseRun) -> Violations {
-    let truth = list_claims(case.whole()?);
+    let truth = list_conclusions(case.whole()?);
     let trials = case
         .parts()
         .iter()
         .filter(|(view, _)| view.has_unread_code())
         .map(|(view, part)| {
-            list_claims(part)
+            list_conclusions(part)
                 .difference(&truth)
                 .map(|claim| format!("{view:?}: {claim}"))
                 .collect()

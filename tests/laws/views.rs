@@ -1,5 +1,6 @@
-//! Derives more realistic variants of a case, called views. A case contains complete information,
-//! whereas users often lack some state, account IDs or modules.
+//! Derives more realistic variants of a case, called *views*. The *whole* case contains complete
+//! information, whereas users often lack some state, account IDs or modules. Invariants such as
+//! those in `view_laws.rs` check that an edit is still judged sensibly in each view.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -15,7 +16,7 @@ use crate::edit::{Edit, ReviewedEdit, declare_without_scope, is_code, is_state};
 use crate::unknown_values::{with_unassigned_var_file, with_unknown_condition};
 use crate::verdict::Verdict;
 
-/// The directory with the stacks of another account.
+/// The directory in which the `BesideCopy` views put their copy of the stacks.
 pub const COPY: &str = "other-account";
 
 static ACCOUNT: LazyLock<Regex> =
@@ -23,27 +24,32 @@ static ACCOUNT: LazyLock<Regex> =
 
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub enum View {
-    /// Without the states of the edited stacks.
+    /// The edited stacks have no state.
     WithoutOwner,
-    /// Without those of the other stacks.
+    /// Only the edited stacks have state.
     WithoutConsumer,
+    /// No stack has state.
     WithoutStates,
-    /// Without states, and without the settings that the test adds.
+    /// No stack has state, and the `stack` blocks that tests normally add to `gantrycd.hcl` are
+    /// left out.
     WithoutSettings,
-    /// With a `profile` in place of each account, and only the states of the edited stacks.
+    /// Providers set a `profile` instead of an account ID, and only the edited stacks have state.
     Profiles,
-    /// With profiles, and only the states of the other stacks.
+    /// Providers use profiles, and the edited stacks have no state.
     ProfilesWithoutOwner,
+    /// Providers use profiles, and no stack has state.
     ProfilesWithoutStates,
-    /// Beside an unedited copy of all stacks, which has another profile and no states.
+    /// Providers use profiles, and there is an unedited copy of all stacks, with a different
+    /// profile and no state.
     BesideCopy,
-    /// The same if the edited stacks have only a profile too.
+    /// Like `BesideCopy`, but the original stacks have no state either.
     BesideCopyWithoutStates,
-    /// The base has today's files. So the states look as if a colleague had applied the opposite edit.
+    /// The base revision already contains the edit, so the state looks as if a colleague had
+    /// applied the opposite edit.
     AppliedByColleague,
-    /// The first edited file is unreadable.
+    /// The first edited file is unreadable, as if encrypted by git-crypt.
     UnreadableFile,
-    /// The change gives each local module a remote source.
+    /// The edit also switches each local module to a remote source, which hasn't been downloaded.
     MissingModule,
     /// The edit has been applied, but the state predates it. Users see the same as in the whole
     /// case, so only the truth behind it differs.
@@ -57,6 +63,8 @@ pub enum View {
 }
 
 impl View {
+    /// The views whose results can be compared directly with those of the whole case. The others
+    /// are in [`Self::WITH_MORE_DEPLOYED`] and [`Self::WITH_UNKNOWN_VALUES`].
     pub const ALL: [Self; 12] = [
         Self::WithoutOwner,
         Self::WithoutConsumer,
@@ -94,7 +102,8 @@ impl View {
     /// The views that rewrite the edit itself, so that their fixes don't fit the whole case.
     pub const WITH_UNKNOWN_VALUES: [Self; 2] = [Self::UnassignedVarFile, Self::UnknownCondition];
 
-    /// `None` if the case does not have the part that the view changes.
+    /// Writes a fresh copy of the case's edit in this view. Returns `None` if the view doesn't
+    /// apply, for example `MissingModule` to a case without modules.
     pub fn write(self, case: &Case, whole: &ReviewedEdit) -> Option<Edit> {
         match self {
             Self::WithoutOwner => without_states_of(Edit::new(case)?, whole, Side::Edited),
@@ -135,6 +144,8 @@ enum Side {
     Unedited,
 }
 
+/// Deletes the state files of either the edited or the unedited stacks. Returns `None` if they have
+/// none.
 fn without_states_of(edit: Edit, whole: &ReviewedEdit, side: Side) -> Option<Edit> {
     let revision = whole.gate.snapshot.revision.as_ref()?;
     let states: BTreeSet<_> = whole
@@ -150,7 +161,9 @@ fn without_states_of(edit: Edit, whole: &ReviewedEdit, side: Side) -> Option<Edi
     (!states.is_empty()).then_some(edit)
 }
 
-/// Each text keeps its length, so that a fix also fits the whole case.
+/// Replaces each `allowed_account_ids` with a `profile`, so that only state reveals the account.
+/// The replacement is padded to the same length, so that a fix's offsets also apply to the whole
+/// case.
 fn with_profiles(case: &Case) -> Option<Edit> {
     if !case.files.contains(r#"provider "aws""#) || case.files.contains("scopes") {
         return None;
@@ -174,6 +187,8 @@ fn with_profiles(case: &Case) -> Option<Edit> {
     Some(edit)
 }
 
+/// Copies the base revision of all stacks to [`COPY`], as if they were also deployed to another
+/// account.
 fn beside_copy(edit: Edit, whole: &Snapshot) -> Option<Edit> {
     let root = edit.fixture.path("");
     let paths: BTreeSet<_> = list_files(&root)
@@ -198,11 +213,13 @@ fn beside_copy(edit: Edit, whole: &Snapshot) -> Option<Edit> {
             &declare_without_scope(&format!("{COPY}/{}", id.name())),
         );
     }
-    // The copy must share nothing with the original, such as the name of a bucket in a variable.
+    // Skip the view if the copy already conflicts with the original before the edit, for example
+    // through a bucket name in a variable.
     let harms = Verdict::new(&edit.analyze_base()).harms;
     (!harms.iter().any(|harm| harm.matches(COPY).count() == 1)).then_some(edit)
 }
 
+/// Rewrites a file to use a different profile, different bucket names and different account IDs.
 fn to_other_account(text: &str) -> String {
     static REPLACEMENTS: LazyLock<[(Regex, &str); 4]> = LazyLock::new(|| {
         [
@@ -256,6 +273,7 @@ fn with_missing_modules(mut edit: Edit) -> Option<Edit> {
     has_module.then_some(edit)
 }
 
+/// Adds a stack in another account that calls each edited directory as a module, with `count = 2`.
 fn with_second_caller(edit: Edit) -> Option<Edit> {
     let root = edit.fixture.path("");
     let directories: BTreeSet<_> = edit
