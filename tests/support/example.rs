@@ -10,28 +10,28 @@ use tempfile::TempDir;
 
 use super::paths;
 
-/// A workspace that is deleted when it is dropped.
+/// A workspace in a temporary directory, which is deleted on drop.
 pub struct Example {
     root: PathBuf,
     _directory: TempDir,
 }
 
 impl Example {
-    /// A copy of `tests/example`, without its `gantrycd.hcl`.
+    /// Copies `tests/example`, leaving out its `gantrycd.hcl`.
     pub fn copy() -> Self {
         let example = Self::copy_of(&original());
         example.remove("gantrycd.hcl");
         example
     }
 
-    /// A copy of a directory, outside of this repository and its `.git`.
+    /// Copies `directory` to a temporary location, where this repository's `.git` can't affect it.
     pub fn copy_of(directory: &Path) -> Self {
         let example = Self::empty();
         copy(directory, &example.root);
         example
     }
 
-    /// One stack with a backend file.
+    /// Creates a stack `a` with an empty `s3` backend block, whose key is in `a/prod.tfbackend`.
     pub fn with_backend_file() -> Self {
         let workspace = Self::empty();
         workspace.write("gantrycd.hcl", "");
@@ -48,7 +48,8 @@ impl Example {
         workspace
     }
 
-    /// A copy in which `live/web/remote.tf` reads an output of `live/account/remote.tf`.
+    /// Like [`Self::copy`], but stack `live/web` also reads an output of `live/account`. Both new
+    /// blocks are in files named `remote.tf`.
     pub fn with_remote_state() -> Self {
         let example = Self::copy();
         example.write(
@@ -68,10 +69,10 @@ impl Example {
         example
     }
 
-    /// An empty directory.
+    /// Creates an empty workspace.
     pub fn empty() -> Self {
         let directory = tempfile::tempdir().unwrap();
-        // the server and editors resolve links, and the temporary directory may be one
+        // The temporary directory may be behind a symlink, which the server and editors resolve.
         let root = canonical_path(directory.path()).unwrap();
         Self {
             root,
@@ -96,14 +97,14 @@ impl Example {
         fs::read_to_string(self.path(file)).unwrap()
     }
 
-    /// Writes a file, and creates its directory.
+    /// Writes a file, creating its directory if necessary.
     pub fn write(&self, file: &str, content: impl AsRef<[u8]>) {
         let path = self.path(file);
         fs::create_dir_all(path.parent().unwrap()).unwrap();
         fs::write(path, content).unwrap();
     }
 
-    /// Replaces a file as Terraform does with states: a new file gets the name of the old one.
+    /// Replaces a file atomically, by writing a new one and renaming it over the old one.
     pub fn replace(&self, file: &str, content: impl AsRef<[u8]>) {
         let new = self.path(&format!("{file}.new"));
         fs::write(&new, content).unwrap();
@@ -115,7 +116,7 @@ impl Example {
     }
 }
 
-/// The path of the example workspace.
+/// Returns the path of `tests/example` itself.
 pub fn original() -> PathBuf {
     paths::repository().join("tests/example")
 }

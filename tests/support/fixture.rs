@@ -5,6 +5,18 @@
 //! in its message. The code may be preceded by a severity. A test fails if any finding is missing
 //! or unexpected. `$0` marks the cursor.
 //!
+//! ```text
+//! #- a/main.tf
+//! provider "aws" {
+//! ^^^^^^^^^^^^^^^^ error breaks-reader: destroys a topic that stack `b` reads
+//!   region = "eu-west-1"
+//! }
+//! #- a/terraform.tfstate
+//! aws_sns_topic.orders arn=arn:aws:sns:eu-west-1:111122223333:orders .name=orders
+//! #- b/main.tf
+//! …
+//! ```
+//!
 //! A state file can be written with one line per resource instance: its address, followed by any of
 //! these words, in which `␣` stands for a space:
 //!
@@ -64,7 +76,8 @@ use serde_json::{Map, Value, json};
 use formatter::terraform_fmt;
 use noise::Noise;
 
-/// Two stacks that use the module `m`.
+/// The start of a fixture in which stacks `a` and `b` both call the module in `m`. Append the
+/// module's files to it.
 pub const TWO_STACKS: &str = indoc! {r#"
 
     #- a/main.tf
@@ -77,10 +90,11 @@ pub const TWO_STACKS: &str = indoc! {r#"
     }
 "#};
 
-/// The end of the name of a file that is saved in UTF-16.
+/// The suffix on a `#- path` line that saves the file as UTF-16.
 pub const UTF16_SUFFIX: &str = " (UTF-16)";
 
-/// Its path has no links, like the root of a workspace. On macOS, `TMPDIR` is behind a link.
+/// Creates a temporary directory whose path contains no symlinks, like a real workspace root. On
+/// macOS, `TMPDIR` is behind a symlink.
 fn temporary_directory() -> tempfile::TempDir {
     tempfile::tempdir_in(canonical_path(std::env::temp_dir()).unwrap()).unwrap()
 }
@@ -88,24 +102,27 @@ fn temporary_directory() -> tempfile::TempDir {
 /// A workspace in a temporary directory.
 pub struct Fixture {
     directory: tempfile::TempDir,
+    /// The directory for the files under `github.com/acme/payments/`, if there are any.
     other_repository: OnceLock<tempfile::TempDir>,
     expected: Vec<ExpectedFinding>,
     plans: Vec<Arc<GivenPlan>>,
-    /// The file with the cursor, and the byte offset.
+    /// The file that contained `$0`, and the marker's byte offset.
     cursor: Option<(String, u32)>,
 }
 
-/// `path:line:column..column code`, columns in characters.
+/// A finding that a `^^^` line expects.
 struct ExpectedFinding {
+    /// `PATH:LINE:START..END CODE`, as [`describe_finding`] formats it.
     location: String,
     severity: Option<String>,
+    /// A substring of the expected message.
     text: String,
 }
 
 /// How configuration files are written.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum LineEndings {
-    /// Unchanged.
+    /// Exactly as they appear in the fixture.
     Plain,
     /// With a byte order mark and `\r\n`, as some editors on Windows do.
     Windows,
@@ -135,20 +152,21 @@ fn has_only_providers(file: &str) -> bool {
 }
 
 impl Fixture {
+    /// Writes the files in `text`, which uses the format described in the module docs.
     pub fn new(text: &str) -> Self {
         Self::write(text, LineEndings::Plain, None)
     }
 
-    /// Writes the files like some editors on Windows.
+    /// Like [`Self::new`], but writes configuration files with a byte order mark and `\r\n`.
     pub fn windows(text: &str) -> Self {
         Self::write(text, LineEndings::Windows, None)
     }
 
-    /// Like [`Self::windows`], with comments, unused locals and unrelated recorded resources that
-    /// must change no finding.
+    /// Like [`Self::windows`], but also adds comments, unused locals and unrelated applied
+    /// resources, none of which should affect any finding.
     pub fn noisy(text: &str) -> Self {
         let fixture = Self::write(text, LineEndings::Windows, Some(Noise::new(text)));
-        // The search for the stacks takes an analysis, and most fixtures have no state.
+        // Finding the stacks requires an analysis, so skip it for the many fixtures without state.
         if text.contains(".tfstate") {
             unrelated_resources::add_to(&fixture);
         }
@@ -236,6 +254,7 @@ impl Fixture {
         fixture
     }
 
+    /// Resolves a path as written in the fixture to its location on disk.
     pub fn path(&self, path: &str) -> std::path::PathBuf {
         match path.strip_prefix(elsewhere::OTHER_REPOSITORY) {
             Some(rest) => {
@@ -246,7 +265,7 @@ impl Fixture {
         }
     }
 
-    /// The file with the cursor, and the byte offset.
+    /// Returns the file that contained `$0`, and the marker's byte offset.
     #[track_caller]
     pub fn cursor(&self) -> (std::path::PathBuf, u32) {
         let (name, at) = self.cursor.as_ref().expect("a cursor");
@@ -260,18 +279,20 @@ impl Fixture {
         workspace
     }
 
+    /// Analyzes the files as they currently are on disk.
     pub fn snapshot(&self) -> Snapshot {
         self.analyze(&mut self.workspace())
     }
 
-    /// The snapshot with the output of `show -json` for the plan of a stack.
+    /// Analyzes the workspace with a plan for `stack`, given as the output of
+    /// `terraform show -json`.
     pub fn snapshot_with_plan(&self, stack: &str, plan: &Value) -> Snapshot {
         let mut workspace = self.workspace();
         workspace.use_plans(&[self.read_plan(stack, plan)]);
         self.analyze(&mut workspace)
     }
 
-    /// Gives a plan to all later snapshots.
+    /// Adds a plan for `stack` that all later snapshots use.
     pub fn add_plan(&mut self, stack: &str, plan: &Value) {
         self.plans.push(self.read_plan(stack, plan));
     }
@@ -279,7 +300,7 @@ impl Fixture {
     fn read_plan(&self, stack: &str, plan: &Value) -> Arc<GivenPlan> {
         let text = plan.to_string();
         let (state, saved) = read_plan(&mut text.as_bytes(), is_needed_argument).unwrap();
-        // Two stacks with one file would share their state.
+        // Give each plan its own path, or else the stacks would appear to share a state.
         let name = format!("plan{}.json", "+".repeat(self.plans.len()));
         Arc::new(GivenPlan {
             scopes: Default::default(),
@@ -290,12 +311,16 @@ impl Fixture {
         })
     }
 
-    /// The snapshot of a second run. A stack is not cached while its state is only seconds old.
+    /// Returns the snapshot from a second run that reuses the first one's cache.
+    ///
+    /// A stack isn't cached while its state is only seconds old. To cover such a stack, call
+    /// [`wait_until_cacheable`](crate::tools::wait_until_cacheable) first.
     pub fn cached_snapshot(&self) -> Snapshot {
         self.run_twice(Snapshot::clone)
     }
 
-    /// The result of the second of two runs with one cache.
+    /// Analyzes the workspace twice with a shared cache, calling `inspect` each time, and returns
+    /// the second result.
     pub fn run_twice<T>(&self, inspect: impl Fn(&Snapshot) -> T) -> T {
         let directory = temporary_directory();
         let run = || {
@@ -324,14 +349,16 @@ impl Fixture {
         analyzer.update(workspace).0
     }
 
-    /// `None` unless the fixture has a second repository.
+    /// Returns what the organization index would report about the second repository, or `None` if
+    /// the fixture doesn't have one.
     pub fn index_facts(&self, snapshot: &Snapshot) -> Option<IndexFacts> {
         let root = self.other_repository.get()?.path();
         Some(elsewhere::index_facts(snapshot, root))
     }
 }
 
-/// A state in format 4 with these rows.
+/// Expands `rows`, in the one-line-per-instance format described in the module docs, into a version
+/// 4 state file. `path` becomes its lineage.
 pub fn state_json(path: &str, rows: &str) -> String {
     let outputs = rows.lines().filter_map(|line| line.strip_prefix("output."));
     let outputs = outputs.map(|line| {
@@ -432,7 +459,8 @@ pub fn state_json(path: &str, rows: &str) -> String {
         .to_string()
 }
 
-/// Checks a table of lines `ROW => IDENTITY` and `ROW => REASON by RULE`.
+/// Checks a table with one resource instance per line, written as in a fixture's state. Each line
+/// is `INSTANCE => IDENTITY`, or `INSTANCE => REASON by RULE` if that rule denies it an identity.
 #[track_caller]
 pub fn check_identities(table: &str) {
     for line in table.trim().lines() {
@@ -453,13 +481,14 @@ pub fn check_identities(table: &str) {
     }
 }
 
-/// Checks that a workspace has exactly the marked findings, also as a [noisy](Fixture::noisy) fixture.
+/// Checks that a fixture produces exactly the marked findings, both as written and [with noise
+/// added](Fixture::noisy).
 #[track_caller]
 pub fn check(text: &str) {
     check_with(&json!({}), text);
 }
 
-/// Like [`check`], with the settings of an editor.
+/// Like [`check`], but with the given editor settings.
 #[track_caller]
 pub fn check_with(editor: &Value, text: &str) {
     let (editor, problems) = read_editor_settings(editor);
@@ -468,13 +497,14 @@ pub fn check_with(editor: &Value, text: &str) {
     assert_findings(&Fixture::noisy(text), &editor, |_| true);
 }
 
-/// Like [`check`], for a test that destroys a bucket or a table, but is not about its data.
+/// Like [`check`], but turns off `data-loss`, for a test that destroys a bucket or table but is
+/// about something else.
 #[track_caller]
 pub fn check_without_data_loss(text: &str) {
     check_with(&json!({"checks": {"data-loss": {"severity": "off"}}}), text);
 }
 
-/// Like [`check`], but accepts syntax errors that are not marked.
+/// Like [`check`], but ignores `syntax` and `workspace-file` findings, and skips the noisy run.
 #[track_caller]
 pub fn check_with_syntax_errors(text: &str) {
     assert_findings(&Fixture::new(text), &Settings::default(), |finding| {
@@ -482,20 +512,23 @@ pub fn check_with_syntax_errors(text: &str) {
     });
 }
 
-/// The findings with this code.
+/// Runs all checks, and returns the findings with this code.
 pub fn run_check(snapshot: &Snapshot, code: &str) -> Vec<Finding> {
     let mut findings = checks::run(snapshot, &Settings::default());
     findings.retain(|finding| finding.code == code);
     findings
 }
 
-/// The findings of a test that is not about data. Many fixtures destroy a bucket or a table.
+/// Returns all findings except `data-loss`, which many fixtures trigger incidentally by destroying
+/// a bucket or table.
 pub fn run_without_data_loss(snapshot: &Snapshot, editor: &Settings) -> Vec<Finding> {
     let mut findings = checks::run(snapshot, editor);
     findings.retain(|finding| finding.code != "data-loss");
     findings
 }
 
+/// Asserts that the findings selected by `is_counted` are exactly the marked ones, and that all
+/// findings follow the wording conventions. Returns the snapshot for further assertions.
 #[track_caller]
 pub fn assert_findings(
     fixture: &Fixture,
@@ -550,9 +583,11 @@ pub fn assert_findings(
     snapshot
 }
 
-/// Applies the action at the cursor whose title contains `title`, and compares the file with
-/// `after`. Also checks that the file has no syntax errors, stays formatted, and does not offer the
-/// action again. Runs with both kinds of line endings.
+/// Applies the code action at the cursor whose title contains `title`, and compares the file with
+/// `after`.
+///
+/// Also checks that the result has no syntax errors, stays formatted, and no longer offers the
+/// action. Runs with both Unix and Windows line endings.
 #[track_caller]
 pub fn check_action(before: &str, title: &str, after: &str) {
     check_action_in(Fixture::new(before), title, after);
@@ -574,7 +609,8 @@ fn check_action_in(mut fixture: Fixture, title: &str, after: &str) {
             &[],
         );
         let fixes = actions.iter().map(|it| it.fix.clone());
-        // The plans must confirm each fix that has passed the trial without them.
+        // A fix may be offered without planning the edited stacks, so confirm that it also passes
+        // that full validation.
         for fix in fixes.clone() {
             checks::try_edits(&snapshot, &fix.edits).expect(&fix.title);
         }
@@ -611,7 +647,8 @@ fn check_action_in(mut fixture: Fixture, title: &str, after: &str) {
     assert!(again.is_empty(), "offered again: {again:#?}");
 }
 
-/// Applies edits to a file. All of them must be in this file.
+/// Returns the contents of `path` with `edits` applied, without saving them. Panics if an edit is
+/// for another file.
 #[track_caller]
 pub fn apply_edits(path: &Path, edits: &[checks::Edit]) -> String {
     let mut text = std::fs::read_to_string(path).unwrap();
@@ -626,7 +663,7 @@ pub fn apply_edits(path: &Path, edits: &[checks::Edit]) -> String {
     text
 }
 
-/// The titles of the actions at the cursor, in order.
+/// Returns the titles of the code actions at the cursor, in order.
 #[track_caller]
 pub fn actions(text: &str) -> Vec<String> {
     let fixture = Fixture::new(text);
@@ -650,13 +687,13 @@ pub fn check_no_action(text: &str) {
     assert!(offered.is_empty(), "{offered:#?}");
 }
 
-/// The hover at the cursor. Its links have the form `<path:line>`.
+/// Returns the Markdown of the hover at the cursor, with link targets written as `<path:line>`.
 #[track_caller]
 pub fn hover(text: &str) -> Option<String> {
     hover_with(&json!({}), text)
 }
 
-/// Like [`hover`], with the settings of an editor.
+/// Like [`hover`], but with the given editor settings.
 #[track_caller]
 pub fn hover_with(editor: &Value, text: &str) -> Option<String> {
     let fixture = Fixture::new(text);
@@ -672,7 +709,7 @@ pub fn hover_with(editor: &Value, text: &str) -> Option<String> {
     };
     let (editor, _) = read_editor_settings(editor);
     let hover = ide::hover(&snapshot, &editor, &fixture.path(&name), cursor, &link)?;
-    // The state file was just written.
+    // Drop the state's age, which is always the same because the file was just written.
     Some(
         hover
             .markdown
@@ -680,7 +717,7 @@ pub fn hover_with(editor: &Value, text: &str) -> Option<String> {
     )
 }
 
-/// The completions at the cursor: the name of each, and the line after it is accepted.
+/// Returns each completion at the cursor as its name, and the line that results from accepting it.
 #[track_caller]
 pub fn completions(text: &str) -> Vec<(String, String)> {
     let fixture = Fixture::new(text);
@@ -712,8 +749,8 @@ pub fn completions(text: &str) -> Vec<(String, String)> {
     completions.map(accept).collect()
 }
 
-/// Writes each target as `path:line text`, with lines counted from 1. Targets outside of the
-/// configuration are only a path.
+/// Formats each navigation target as `path:line text`, with 1-based lines. A target outside the
+/// configuration is shown as just its path.
 pub fn describe_targets(snapshot: &Snapshot, targets: &[ide::NavigationTarget]) -> Vec<String> {
     let describe = |target: &ide::NavigationTarget| {
         let location = &target.location;
@@ -732,6 +769,8 @@ pub fn describe_targets(snapshot: &Snapshot, targets: &[ide::NavigationTarget]) 
     targets.iter().map(describe).collect()
 }
 
+/// Formats a finding as `PATH:LINE:START..END CODE`, with a 1-based line and 0-based columns in
+/// characters. If the file's source isn't available, the format is just `PATH CODE`.
 fn describe_finding(snapshot: &Snapshot, finding: &Finding) -> String {
     let path: &Path = &finding.location.path;
     let Some(source) = snapshot.source(path) else {
@@ -753,7 +792,7 @@ fn describe_finding(snapshot: &Snapshot, finding: &Finding) -> String {
     )
 }
 
-/// One file as an editor without a base shows it.
+/// Returns the problems that an editor shows in one file when there is no base revision.
 pub fn show_file<'a>(findings: &'a checks::CheckRunner, path: &Path) -> checks::FileProblems<'a> {
     checks::FileProblems::new(findings.snapshot(), path, findings.by_file().all())
 }

@@ -6,8 +6,11 @@ use std::time::UNIX_EPOCH;
 
 use crate::tools;
 
+/// Returns a Git command that runs in `directory` as a test user, and dates its commits an hour
+/// ago.
 pub fn command(directory: &Path) -> Command {
-    // Whether a cached state is older than a commit must not depend on how fast a test runs.
+    // Backdating ensures that state cached during a test is newer than the commits, however fast
+    // the test runs.
     let an_hour_ago = UNIX_EPOCH.elapsed().unwrap().as_secs() - 3600;
     let mut git = Command::new("git");
     git.current_dir(directory)
@@ -17,7 +20,7 @@ pub fn command(directory: &Path) -> Command {
     git
 }
 
-/// Runs a command that must succeed, and returns its output. Spaces separate the arguments.
+/// Runs Git with space-separated `arguments`, and returns its standard output. Panics if it fails.
 pub fn run(directory: &Path, arguments: &str) -> String {
     tools::run(command(directory).args(arguments.split(' ')))
 }

@@ -1,12 +1,13 @@
-//! Generates workspaces that scale with a single size parameter. Tests count the work needed to
-//! analyze them, and a benchmark measures the time.
+//! Generates workspaces that scale with a single size parameter, called *shapes*, to catch work
+//! that grows faster than the input. `tests/it/cli/growth.rs` counts the work needed to analyze
+//! them, and the `growth` benchmark measures time and memory.
 
 mod changes;
 mod layouts;
 mod maps;
 mod shapes;
 
-#[allow(unused_imports)] // each binary uses a part of it
+#[allow(unused_imports)] // Each binary only uses some of these.
 pub use layouts::ENVIRONMENTS;
 pub use maps::MAPS;
 #[allow(unused_imports)]
@@ -20,5 +21,6 @@ pub fn list_shapes() -> impl Iterator<Item = &'static GrowingShape> {
         .flatten()
 }
 
-/// The shapes whose stacks all read one file that grows with them. The page of limits admits them.
+/// The shapes in which every stack reads one file that has an entry for each stack. The bytes read
+/// grow quadratically, so these shapes are exempt from the usual bound.
 pub const WITH_SHARED_FILE: [&str; 2] = ["stacks with one YAML file", "units with one YAML file"];

@@ -1,5 +1,5 @@
 //! Loads the workspaces in `tests/data/cases/incidents`, in which one stack is about to break
-//! another.
+//! another, and their harmless `-quiet` lookalikes.
 
 use std::fs;
 use std::path::PathBuf;
@@ -11,7 +11,7 @@ fn directory() -> PathBuf {
     paths::repository().join("tests/data/cases/incidents")
 }
 
-/// The names of all files, sorted.
+/// Lists the file names of all incidents, in sorted order.
 pub fn list_incidents() -> Vec<String> {
     let mut files: Vec<_> = fs::read_dir(directory())
         .unwrap()
@@ -22,11 +22,14 @@ pub fn list_incidents() -> Vec<String> {
     files
 }
 
+/// Whether this run should test an incident. That is about 1 in 4, or all of them with the slow
+/// tests.
 pub fn is_sampled(file: &str) -> bool {
     tools::is_sampled(file, 4)
 }
 
-/// The workspace and the expected findings of one case.
+/// Writes an incident's files to a temporary workspace, and returns it along with the text of the
+/// `#- EXPECT` section.
 pub fn read_incident(file: &str) -> (Example, String) {
     let text = fs::read_to_string(directory().join(file)).unwrap();
     let (files, expectations) = text.split_once("#- EXPECT\n").unwrap();

@@ -9,7 +9,7 @@ use gantrycd_organization_index::client::{
 };
 use tokio::runtime::{Builder, Runtime};
 
-/// A connection for one thread.
+/// A blocking connection to the index, with its own single-threaded runtime.
 pub struct IndexClient {
     pub runtime: Runtime,
     pub connection: IndexConnection,
@@ -26,7 +26,8 @@ impl IndexClient {
         }
     }
 
-    /// Publishes from a commit whose id is its time.
+    /// Publishes `stacks` for `repository`. `commit` serves as both the commit's ID and its Unix
+    /// timestamp, so a higher number is a newer commit.
     pub fn publish(&self, repository: &str, commit: u64, stacks: &[StackToPublish]) {
         let publisher = PublishSource {
             repository: repository.to_owned(),
@@ -44,11 +45,13 @@ impl IndexClient {
     }
 }
 
+/// Returns the key under which the index stores the SQS queue with this ID.
 pub fn queue_key(id: &str) -> IndexKey {
     IndexKey::for_object("aws_sqs_queue", None, id)
 }
 
-/// A stack that manages queues with these ids. Each row has the serial as its line.
+/// Builds a stack that manages an SQS queue for each of `ids`. The state's `serial` is also used as
+/// every queue's line number, which shows which version of the stack a row came from.
 pub fn stack_with_queues(
     name: &str,
     serial: u32,

@@ -1,15 +1,21 @@
-//! Generates stacks that approach or exceed each analysis limit, for tests and for the `growth`
-//! benchmark.
+//! Generates stacks that approach or exceed each analysis limit, for `tests/it/cli/limits.rs` and
+//! the `growth` benchmark.
+//!
+//! Most inputs feed an expensive expression into a bucket's realm tag, because the analysis has to
+//! evaluate that tag. An input within the limits yields the invalid realm `a/b`, so a
+//! `malformed-realm` finding proves that it was fully evaluated.
 
 use indoc::{formatdoc, indoc};
 
-/// Paths and their texts.
+/// A list of `(path, contents)` pairs.
 pub type Files = Vec<(String, String)>;
 
-/// A stack `c` beside two stacks with one duplicate.
+/// A workspace with an expensive stack `c`. Stacks `a` and `b` manage the same bucket, so that
+/// tests can confirm that the rest of the workspace is still checked.
 pub struct LargeInput {
     pub name: &'static str,
-    /// The limit that it exceeds. Without one, its realm must be known, and is `a/b`.
+    /// The limit that the input exceeds, as worded in the finding, or `None` if it is within all
+    /// limits.
     pub limit: Option<&'static str>,
     files: fn() -> Files,
 }
@@ -32,7 +38,7 @@ pub fn file(path: impl Into<String>, text: impl Into<String>) -> (String, String
     (path.into(), text.into())
 }
 
-/// Joins the texts for `0..count`.
+/// Concatenates `text(0)` through `text(count - 1)`.
 pub fn repeat(count: usize, text: impl Fn(usize) -> String) -> String {
     (0..count).map(text).collect()
 }
@@ -51,6 +57,7 @@ fn state(bucket: &str) -> String {
     state.to_string()
 }
 
+/// Returns a bucket block with extra `arguments`, whose realm tag is the HCL expression `realm`.
 fn bucket(name: &str, arguments: &str, realm: &str) -> String {
     formatdoc! {r#"
         resource "aws_s3_bucket" "{name}" {{
@@ -60,28 +67,34 @@ fn bucket(name: &str, arguments: &str, realm: &str) -> String {
     "#}
 }
 
-/// The stack with a realm, more blocks and more files.
+/// Adds stack `c` to `files`. It contains a bucket with the given `realm` expression, followed by
+/// `blocks`.
 fn stack(realm: &str, blocks: &str, mut files: Files) -> Files {
     files.push(file("c/main.tf", bucket("b", "", realm) + blocks));
     files
 }
 
-/// The realm `a/b`, which is known only if the value is. No check of literals can see it.
-fn needing(value: &str) -> String {
+/// Returns an expression that evaluates to `a/b`, but only once `value` is known. The result is
+/// Base64-encoded so that a check of string literals can't spot it.
+fn realm_depending_on(value: &str) -> String {
     format!(r#"base64decode(length({value}) >= 0 ? "YS9i" : "eHh4")"#)
 }
 
+/// Like [`stack`], with `local.text` set to the contents of a file of `bytes` bytes.
 fn with_text(bytes: usize, realm: &str, blocks: &str) -> Files {
     let blocks = format!("locals {{ text = file(\"text\") }}\n{blocks}");
     stack(realm, &blocks, vec![file("c/text", "x".repeat(bytes))])
 }
 
+/// Generates a stack that decodes a data file with `function` to get its realm. `more` is the bulky
+/// or deeply nested value that the file also contains.
 fn data_file(function: &str, more: &str) -> Files {
     let text = format!(r#"{{"r": "a/b", "more": {more}}}"#);
     let realm = format!(r#"{function}(file("data")).r"#);
     stack(&realm, "", vec![file("c/data", text)])
 }
 
+/// Returns a JSON array with `count` objects of about 60 bytes each.
 fn records(count: usize) -> String {
     let record = |it| format!("{{\"name\": \"service-{it:06}\", \"owner\": \"{it:020}\"}},\n");
     format!("[{}1]", repeat(count, record))
@@ -91,13 +104,15 @@ fn brackets(levels: usize) -> String {
     "[".repeat(levels) + &"]".repeat(levels)
 }
 
+/// Generates a stack whose realm depends on a `fileset` call that matches `count` files.
 fn fileset(count: usize) -> Files {
     let files = (0..count).map(|it| file(format!("c/files/{it}.txt"), ""));
-    let realm = needing(r#"fileset(path.module, "files/*.txt")"#);
+    let realm = realm_depending_on(r#"fileset(path.module, "files/*.txt")"#);
     stack(&realm, "", files.collect())
 }
 
-/// Each local is `link` with the next local in place of `NEXT`.
+/// Generates a stack with the locals `l0` through `l{length}`. Each is defined as `link`, with
+/// `NEXT` standing for the following local, and the final one as `last`.
 fn chain(length: usize, link: &str, last: &str, realm: &str) -> Files {
     let local = |it| {
         let value = link.replace("NEXT", &format!("local.l{}", it + 1));
@@ -111,7 +126,8 @@ fn chain(length: usize, link: &str, last: &str, realm: &str) -> Files {
     stack(realm, &locals, Vec::new())
 }
 
-/// Modules that each call the next one `calls` times. The last one has a bucket.
+/// Generates `levels` nested modules, the innermost of which has a bucket. Each level calls the
+/// next one `calls` times, with `arguments` in every call.
 fn modules(levels: usize, calls: usize, arguments: &str) -> Files {
     let call = |level: usize| {
         repeat(calls, |it| {
@@ -133,6 +149,7 @@ fn modules(levels: usize, calls: usize, arguments: &str) -> Files {
     stack("\"fine\"", &call(1), files)
 }
 
+/// Defines an input that is large, but must still be fully evaluated.
 const fn within(name: &'static str, files: fn() -> Files) -> LargeInput {
     LargeInput {
         name,
@@ -141,6 +158,7 @@ const fn within(name: &'static str, files: fn() -> Files) -> LargeInput {
     }
 }
 
+/// Defines an input that must be reported as exceeding `limit`.
 const fn beyond(name: &'static str, limit: &'static str, files: fn() -> Files) -> LargeInput {
     LargeInput {
         name,
@@ -168,7 +186,7 @@ pub const LARGE_INPUTS: &[LargeInput] = &[
     within("sets of 2,000 names", || {
         let names =
             r#"locals { names = [for it in setproduct(range(50), range(40)) : join("-", it)] }"#;
-        let realm = needing("setsubtract(distinct(local.names), local.names)");
+        let realm = realm_depending_on("setsubtract(distinct(local.names), local.names)");
         stack(&realm, names, Vec::new())
     }),
     within("40 resources that double", || {
@@ -188,7 +206,11 @@ pub const LARGE_INPUTS: &[LargeInput] = &[
         stack("aws_vpc.v0.name", &(repeat(40, link) + last), Vec::new())
     }),
     within("fileexists of a large file", || {
-        with_text(9 << 20, &needing(r#"fileexists("text") ? "a" : "bb""#), "")
+        with_text(
+            9 << 20,
+            &realm_depending_on(r#"fileexists("text") ? "a" : "bb""#),
+            "",
+        )
     }),
     beyond("2 levels of count = 1000", INSTANCES, || {
         modules(2, 1, "count = 1000")
@@ -213,7 +235,11 @@ pub const LARGE_INPUTS: &[LargeInput] = &[
         "64 MiB of text from the functions of one stack",
         || {
             let copies = "[for i in range(1000) : [for j in range(20) : base64encode(local.text)]]";
-            with_text(512 << 10, &needing(&format!("{copies}[0][0]")), "")
+            with_text(
+                512 << 10,
+                &realm_depending_on(&format!("{copies}[0][0]")),
+                "",
+            )
         },
     ),
     beyond(
@@ -270,13 +296,13 @@ pub const LARGE_INPUTS: &[LargeInput] = &[
     }),
     beyond("setproduct of 10^9", ELEMENTS, || {
         stack(
-            &needing("setproduct(range(1000), range(1000), range(1000))"),
+            &realm_depending_on("setproduct(range(1000), range(1000), range(1000))"),
             "",
             Vec::new(),
         )
     }),
     beyond("split of 4 MiB", ELEMENTS, || {
-        with_text(4 << 20, &needing(r#"split("", local.text)"#), "")
+        with_text(4 << 20, &realm_depending_on(r#"split("", local.text)"#), "")
     }),
     beyond("templates that double", TEXT, || {
         chain(40, "\"${NEXT}${NEXT}\"", "\"x\"", "local.l0")
@@ -294,18 +320,18 @@ pub const LARGE_INPUTS: &[LargeInput] = &[
     beyond("formatlist of 512 MB", STEPS, || {
         with_text(
             512 << 10,
-            &needing(r#"formatlist("${local.text}%d", range(1000))"#),
+            &realm_depending_on(r#"formatlist("${local.text}%d", range(1000))"#),
             "",
         )
     }),
     beyond("10^6 ranges", STEPS, || {
         let ranges = "[for i in range(1000) : [for j in range(1000) : range(1000)]]";
-        stack(&needing(ranges), "", Vec::new())
+        stack(&realm_depending_on(ranges), "", Vec::new())
     }),
     beyond("10^6 regular expressions", STEPS, || {
         let matches =
             r#"[for i in range(1000) : [for j in range(1000) : regexall("\\w{9}${i}-${j}", "x")]]"#;
-        stack(&needing(matches), "", Vec::new())
+        stack(&realm_depending_on(matches), "", Vec::new())
     }),
     beyond(
         "1,000 searches in 4 MiB",
@@ -355,7 +381,7 @@ pub const LARGE_INPUTS: &[LargeInput] = &[
     ),
 ];
 
-/// These need many seconds in a debug build, so only the benchmark runs them.
+/// Inputs that take many seconds in a debug build, so that only the benchmark runs them.
 #[allow(dead_code)]
 pub const SLOW_INPUTS: &[LargeInput] = &[
     beyond(

@@ -1,5 +1,5 @@
-//! Exports workspaces from the large replay tests, so that the invariants in `tests/laws` can run
-//! on them. See `tests/data/cases/README.md`.
+//! Exports workspaces from the tests that replay recorded applies, so that the invariants (*laws*)
+//! in `tests/laws` can run on them too. See `tests/data/cases/README.md`.
 
 use std::path::PathBuf;
 use std::{env, fs};
@@ -8,8 +8,11 @@ use serde_json::{Value as Json, json};
 
 use crate::example::Example;
 
-/// Does nothing unless `GANTRYCD_LAW_CASES` names a directory. `base` is the result of
-/// [`read_files`] before the edit. `plans` has the real plans by stack.
+/// Saves `workspace` as the case `replay/{name}` in the directory that `GANTRYCD_LAW_CASES` names.
+/// Does nothing if that variable isn't set.
+///
+/// `base` is what [`read_files`] returned before the edit, and `plans` maps stack names to their
+/// recorded plans.
 pub fn export(name: &str, base: &str, workspace: &Example, plans: Json) {
     let Some(directory) = env::var_os("GANTRYCD_LAW_CASES").map(PathBuf::from) else {
         return;
@@ -21,7 +24,8 @@ pub fn export(name: &str, base: &str, workspace: &Example, plans: Json) {
     fs::write(directory.join(name), case.to_string()).unwrap();
 }
 
-/// All files, as the text of a fixture.
+/// Returns all files in a workspace as one string, each introduced by a `#- path` line as in a
+/// fixture.
 pub fn read_files(workspace: &Example) -> String {
     let mut files = String::new();
     for entry in ignore::WalkBuilder::new(workspace.root())

@@ -1,4 +1,8 @@
 //! Helpers shared by the tests and benchmarks.
+//!
+//! Most tests start from one of three modules: [`fixture`] builds a workspace from a string and
+//! checks its findings, [`example`] provides a temporary directory to run the binary in, and
+//! [`test_editor`] drives the language server.
 
 pub mod example;
 pub mod fixture;

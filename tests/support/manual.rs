@@ -1,5 +1,6 @@
 //! Extracts the code blocks from a page of the manual, so that tests can run them.
 
+/// A fenced code block in a Markdown page.
 pub struct CodeBlock<'a> {
     /// The text between the previous block and this one.
     pub introduction: &'a str,
@@ -7,7 +8,8 @@ pub struct CodeBlock<'a> {
     pub code: &'a str,
 }
 
-/// The blocks whose fences start a line. Other fences are part of an example.
+/// Lists a page's code blocks. A fence only counts at the start of a line, because any other is
+/// part of an example.
 pub fn code_blocks(page: &str) -> impl Iterator<Item = CodeBlock<'_>> {
     let mut parts = page.split_inclusive("\n```");
     std::iter::from_fn(move || {

@@ -15,18 +15,20 @@ use super::paths;
 use crate::example::Example;
 use crate::programs::Tool;
 
-/// Without a token, the tools would ask the metadata server.
+/// A dummy token, without which Terraform and OpenTofu would ask Google's metadata server for one.
 const GOOGLE_TOKEN: (&str, &str) = ("GOOGLE_OAUTH_ACCESS_TOKEN", "dummy");
 
-/// Serves reads. It records and refuses all other requests.
+/// An HTTP server that answers `GET` and `HEAD` requests. It rejects and records all others, so
+/// that a test can assert that nothing tried to write.
 pub struct ReadOnlyServer {
-    /// `127.0.0.1:PORT`
+    /// The server's address, as `127.0.0.1:PORT`.
     pub host: String,
     writes: Arc<Mutex<Vec<String>>>,
 }
 
 impl ReadOnlyServer {
-    /// `read` gets the host, the decoded path and the decoded query. `None` is "not found".
+    /// Starts a server that calls `read(host, path, query)` for each request, with the path and
+    /// query percent-decoded. `read` returns the response body, or `None` for a 404.
     pub fn start(
         read: impl Fn(&str, &str, &str) -> Option<String> + Send + Sync + 'static,
     ) -> Self {
@@ -45,17 +47,17 @@ impl ReadOnlyServer {
         server
     }
 
-    /// The writes since the last call.
+    /// Returns the requests rejected since the last call, as `METHOD TARGET`.
     pub fn take_writes(&self) -> Vec<String> {
         std::mem::take(&mut self.writes.lock())
     }
 }
 
-/// The S3 bucket `states`, which cannot be written.
+/// A read-only mock of an S3 bucket named `states`.
 pub struct StateBucket(pub ReadOnlyServer);
 
 impl StateBucket {
-    /// Each object has a key and a content.
+    /// Starts a bucket that serves and lists `objects`, given as `(key, contents)` pairs.
     pub fn start(objects: Vec<(&str, String)>) -> Self {
         let objects = objects
             .into_iter()
@@ -74,6 +76,7 @@ impl StateBucket {
         }))
     }
 
+    /// Returns a `terraform` block whose backend stores its state under `key` in this bucket.
     pub fn backend(&self, key: &str) -> String {
         let host = &self.0.host;
         formatdoc! {r#"
@@ -95,6 +98,7 @@ impl StateBucket {
     }
 }
 
+/// Handles one HTTP request. Returns `None` if it is malformed or the connection fails.
 fn answer(
     mut stream: &TcpStream,
     read: &impl Fn(&str, &str, &str) -> Option<String>,
@@ -138,8 +142,9 @@ fn answer(
     stream.write_all(response.as_bytes()).ok()
 }
 
-/// The command of the binary with a real tool. It sees no credentials of the user, and takes the
-/// tool's settings from `tool.tfrc` in the workspace.
+/// Returns a gantrycd-ls command with space-separated `arguments` and only `tool` on its `PATH`. It
+/// can't see the user's credentials, and the tool reads its CLI configuration from `tool.tfrc` in
+/// the workspace.
 pub fn isolated_command(tool: Tool, world: &Example, arguments: &str) -> Command {
     let mut command = Command::new(paths::binary());
     command
@@ -155,7 +160,8 @@ pub fn isolated_command(tool: Tool, world: &Example, arguments: &str) -> Command
     command
 }
 
-/// Runs `init` as a pipeline does, with the workspace in `TF_WORKSPACE`.
+/// Runs `init` in `stack` as a CI pipeline would, selecting the Terraform workspace through
+/// `TF_WORKSPACE`.
 pub fn init(tool: Tool, world: &Example, stack: &str, workspace: &str) {
     let settings = world.path("tool.tfrc");
     let environment = [
@@ -166,7 +172,8 @@ pub fn init(tool: Tool, world: &Example, stack: &str, workspace: &str) {
     tool.run(&world.path(stack), &["init", "-input=false"], &environment);
 }
 
-/// A state with one resource that needs no provider.
+/// Returns a state file with a sensitive output and one `terraform_data` resource, which needs no
+/// provider. `name` is both the lineage and the resource's ID.
 pub fn state(name: &str, serial: u64) -> String {
     let state = serde_json::json!({
         "version": 4, "terraform_version": "1.5.0", "serial": serial, "lineage": name,

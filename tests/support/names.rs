@@ -1,7 +1,11 @@
 //! Provides names that could inject Markdown, terminal escape sequences or CI commands, and
 //! assertions that they are printed as plain text.
 
-/// Each is a valid file name on Unix. No line of an output for people may start with `BREAK`.
+/// Names that try to inject, in order: a Markdown link, other Markdown and HTML, line breaks, CI
+/// commands, terminal escape sequences, and table and Mermaid syntax.
+///
+/// All are valid file names on Unix. A line of output that starts with `BREAK` reveals an unescaped
+/// line break.
 pub const AWKWARD_NAMES: &[&str] = &[
     "x`[Z](e.example)",
     "``a`](e.example) ![Z](e.example) <img src=z> www.e.example *Z*",
@@ -11,7 +15,8 @@ pub const AWKWARD_NAMES: &[&str] = &[
     "a|b\\|[Z](e.example) \"%%{init: {}}%% &lt;",
 ];
 
-/// Asserts that an output has no control character and no command of a pipeline.
+/// Asserts that `output` contains no control characters, and no GitHub Actions or Azure Pipelines
+/// commands.
 #[track_caller]
 pub fn assert_no_commands(output: &str) {
     for line in output.split('\n') {
@@ -25,7 +30,7 @@ pub fn assert_no_commands(output: &str) {
     }
 }
 
-/// Also asserts that no name continues on a new line.
+/// Like [`assert_no_commands`], but also asserts that no name spills onto a new line.
 #[track_caller]
 pub fn assert_names_stay_text(output: &str) {
     assert_no_commands(output);

@@ -1,5 +1,5 @@
-//! Sets up an organization index in a real PostgreSQL server, and Git repositories that publish to
-//! it.
+//! Sets up an organization index (the database through which repositories see each other's stacks)
+//! in a real PostgreSQL server, and Git repositories that publish to it.
 
 use std::ops::Deref;
 use std::process::Command;
@@ -13,13 +13,14 @@ use super::example::Example;
 use super::postgres::Postgres;
 use super::{git, test_editor, tools};
 
-/// Gives PostgreSQL an hour. On a busy machine, the binary would otherwise give up on it.
+/// Environment variables that raise the database timeouts to an hour, so that the binary doesn't
+/// give up on a busy machine.
 pub const DATABASE_TIMEOUTS: [(&str, &str); 2] = [
     ("GANTRYCD_LS_TEST_CONNECT_MS", "3600000"),
     ("GANTRYCD_LS_TEST_ANSWER_MS", "3600000"),
 ];
 
-/// One database with the schema. Its users are `publisher`, `reader` and `auditor`.
+/// A database that contains the index schema, with the users `publisher`, `reader` and `auditor`.
 pub struct Index {
     pub postgres: Arc<Postgres>,
     pub database: String,
@@ -33,7 +34,7 @@ fn command_with_index(url: &str) -> Command {
     command
 }
 
-/// Creates the index and its users in a database.
+/// Creates `database`, initializes the index in it, and creates the three users.
 pub fn set_up(postgres: &Postgres, database: &str) {
     postgres.sql("postgres", &format!("create database {database}"));
     let mut init = command_with_index(&postgres.url("postgres", database));
@@ -44,7 +45,7 @@ pub fn set_up(postgres: &Postgres, database: &str) {
 }
 
 impl Index {
-    /// An empty index.
+    /// Creates an empty index in its own database, on a server that all tests in the process share.
     #[expect(clippy::new_without_default, reason = "it starts a server")]
     pub fn new() -> Self {
         static COUNT: AtomicUsize = AtomicUsize::new(0);
@@ -62,7 +63,8 @@ impl Index {
         Self { postgres, database }
     }
 
-    /// An index to which [`Repository::events`] and [`Repository::orders`] have published.
+    /// Creates an index, and returns it with [`Repository::events`] and [`Repository::orders`],
+    /// which have both published to it.
     pub fn with_two_repositories() -> (Self, Repository, Repository) {
         let index = Self::new();
         let (events, orders) = (Repository::events(Example::empty()), Repository::orders());
@@ -71,17 +73,19 @@ impl Index {
         (index, events, orders)
     }
 
+    /// Returns the connection URL for `login`, which is `USER` or `USER:PASSWORD`.
     pub fn url(&self, login: &str) -> String {
         self.postgres.url(login, &self.database)
     }
 
-    /// Runs statements as the superuser, in the schema of the index.
+    /// Runs SQL as the superuser in the index's schema, and returns the resulting rows.
     pub fn sql(&self, statements: &str) -> String {
         let statements = format!("set search_path = gantrycd_index; {statements}");
         self.postgres.sql(&self.database, &statements)
     }
 
-    /// The output of a `publish` that succeeds.
+    /// Runs `publish` in `repository`, asserts that it succeeds without warnings, and returns its
+    /// output.
     #[track_caller]
     pub fn publish(&self, repository: &Repository, arguments: &[&str]) -> String {
         let outcome = repository.run(&self.url("publisher"), &[&["publish"], arguments].concat());
@@ -94,7 +98,7 @@ impl Index {
         outcome.stdout
     }
 
-    /// The JSON of `check` for a reader.
+    /// Runs `check` in `repository` as the user `reader`, and returns the JSON report.
     #[track_caller]
     pub fn check(&self, repository: &Repository, arguments: &[&str]) -> Value {
         let arguments = [&["check", "--require-index", "--format", "json"], arguments].concat();
@@ -102,7 +106,7 @@ impl Index {
     }
 }
 
-/// The result of a command.
+/// The exit code and output of a finished command.
 #[derive(Debug)]
 pub struct Outcome {
     pub code: i32,
@@ -111,6 +115,7 @@ pub struct Outcome {
 }
 
 impl Outcome {
+    /// Runs `command` to completion.
     pub fn new(command: &mut Command) -> Self {
         let output = command.output().unwrap();
         Self {
@@ -126,7 +131,7 @@ impl Outcome {
     }
 }
 
-/// A Git checkout. Its states are not committed.
+/// A Git checkout in a temporary directory. Git ignores its state files.
 pub struct Repository(Example);
 
 impl Deref for Repository {
@@ -137,11 +142,11 @@ impl Deref for Repository {
     }
 }
 
-/// The time of the first commit, in seconds since 1970.
+/// The Unix timestamp of a repository's first commit.
 pub const FIRST_COMMIT: u64 = 1_700_000_000;
 
 impl Repository {
-    /// `github.com/acme/NAME`, without a commit.
+    /// Turns `files` into a repository with no commits, whose remote is `github.com/acme/{name}`.
     pub fn new(name: &str, files: Example) -> Self {
         let repository = Self(files);
         repository.write(".gitignore", "*.tfstate\n");
@@ -155,7 +160,8 @@ impl Repository {
         repository
     }
 
-    /// A repository with one committed stack `live/NAME`.
+    /// Creates a repository with one committed stack, `live/{name}`. See [`Self::write_state`] for
+    /// the format of `rows`.
     pub fn with_stack(name: &str, blocks: &str, rows: &[(&str, Value)]) -> Self {
         let repository = Self::new(name, Example::empty());
         repository.write_applied_stack(&format!("live/{name}"), blocks, rows);
@@ -163,8 +169,9 @@ impl Repository {
         repository
     }
 
-    /// Adds `live/alerts` and `live/sales` to some files. Each has a topic in lines 7 to 9, and an
-    /// output in line 10.
+    /// Creates the upstream repository by adding the stacks `live/alerts` and `live/sales` to
+    /// `files`. Each manages a topic named after it on lines 7 to 9, and has an output `arn` on
+    /// line 10.
     pub fn events(files: Example) -> Self {
         let repository = Self::new("events", files);
         for name in ["alerts", "sales"] {
@@ -182,8 +189,8 @@ impl Repository {
         repository
     }
 
-    /// `live/orders` reads the topic `sales` in line 7, `alerts` in line 10, and the output of
-    /// `live/sales` in line 17.
+    /// Creates the downstream repository. Its stack `live/orders` reads the topic `sales` on line
+    /// 7, the topic `alerts` on line 10, and the output of `live/sales` on line 17.
     pub fn orders() -> Self {
         let blocks = [
             &topic("data", "sales"),
@@ -204,17 +211,19 @@ impl Repository {
         Self::with_stack("orders", &blocks.concat(), &rows)
     }
 
-    /// Writes `main.tf` and the state. The blocks start in line 7, after a backend.
+    /// Writes a stack's `main.tf` and its state.
     pub fn write_applied_stack(&self, stack: &str, blocks: &str, rows: &[(&str, Value)]) {
         self.write_blocks(stack, blocks);
         self.write_state(stack, stack, 1, rows);
     }
 
+    /// Writes a stack's `main.tf`. It begins with an S3 backend, so `blocks` start on line 7.
     pub fn write_blocks(&self, stack: &str, blocks: &str) {
         self.stack(stack).s3_backend(stack).blocks(blocks).write();
     }
 
-    /// A row is an address with its attributes, or `output.NAME` with its value.
+    /// Writes a stack's state. Each of `rows` is a resource address with its attributes, or
+    /// `output.NAME` with its value.
     pub fn write_state(&self, stack: &str, lineage: &str, serial: u64, rows: &[(&str, Value)]) {
         let outputs = rows.iter().filter_map(|(address, value)| {
             Some((address.strip_prefix("output.")?, json!({ "value": value })))
@@ -232,7 +241,7 @@ impl Repository {
         self.write(&format!("{stack}/terraform.tfstate"), state.to_string());
     }
 
-    /// Commits all files at a time in seconds since 1970.
+    /// Commits all files, with `time` as the commit's Unix timestamp.
     pub fn commit(&self, time: u64) {
         self.git(&["add", "-A"]);
         let mut git = git::command(self.root());
@@ -240,13 +249,13 @@ impl Repository {
         tools::run(git.args(["commit", "-q", "--allow-empty", "-m", "Change"]));
     }
 
-    /// The link to a line of the last commit.
+    /// Returns the GitHub permalink to a line at `HEAD`. `name` is the repository's name.
     pub fn link(&self, name: &str, path: &str, line: u32) -> String {
         let commit = self.git(&["rev-parse", "HEAD"]);
         format!("https://github.com/acme/{name}/blob/{commit}/{path}#L{line}")
     }
 
-    /// A clone with the same remote. It has no states.
+    /// Clones the repository, keeping the same remote. The clone has no state files.
     pub fn fresh_clone(&self) -> Self {
         let clone = Self(Example::empty());
         clone.git(&["clone", "-q", self.root().to_str().unwrap(), "."]);
@@ -261,7 +270,8 @@ impl Repository {
             .to_owned()
     }
 
-    /// gantrycd-ls in this checkout, with an index and without a password file.
+    /// Returns a gantrycd-ls command that runs in this checkout against the index at `url`,
+    /// isolated from the user's password file and cache.
     pub fn command(&self, url: &str) -> Command {
         let mut command = command_with_index(url);
         command.current_dir(self.root());
@@ -275,6 +285,7 @@ impl Repository {
     }
 }
 
+/// Returns the state's entry for a resource or data source with one instance.
 fn resource(address: &str, attributes: &Value) -> Value {
     let data = address.strip_prefix("data.");
     let (resource_type, name) = data.unwrap_or(address).split_once('.').unwrap();
@@ -288,7 +299,7 @@ fn resource(address: &str, attributes: &Value) -> Value {
     })
 }
 
-/// A `resource` or `data` block of three lines.
+/// Returns a three-line block for an SNS topic. `keyword` is `resource` or `data`.
 pub fn topic(keyword: &str, name: &str) -> String {
     formatdoc! {r#"
         {keyword} "aws_sns_topic" "{name}" {{

@@ -13,10 +13,11 @@ use sha2::{Digest, Sha256};
 
 use crate::terraform;
 
-/// A shorter value stays where it is.
+/// Values whose JSON is shorter than this stay inline.
 const MIN_BYTES: usize = 80;
 
-/// Replaces a recording. Two runs are never equal, because AWS chooses random ids.
+/// Packs `answer` and saves it as the recording `name`. It isn't compared with the previous
+/// recording, because AWS generates different IDs on every run.
 pub fn write_recording(name: &str, answer: &impl Serialize) {
     let mut values = Vec::new();
     let mut whole = json!(answer);
@@ -25,6 +26,7 @@ pub fn write_recording(name: &str, answer: &impl Serialize) {
     terraform::write_recorded(name, &values);
 }
 
+/// Reads and unpacks the recording `name` from `tests/data/recordings`.
 pub fn read_recording<T: DeserializeOwned>(name: &str) -> T {
     let mut values: Vec<Json> = terraform::read_recorded(name);
     let mut whole = values.pop().unwrap();
@@ -32,12 +34,15 @@ pub fn read_recording<T: DeserializeOwned>(name: &str) -> T {
     serde_json::from_value(whole).unwrap()
 }
 
-/// The hash of the input of the real programs, which shows that a recording is outdated.
+/// Hashes the input given to the real programs. Storing this hash in a recording lets a test detect
+/// when the recording is out of date.
 pub fn hash_input(input: &str) -> String {
     let hash = Sha256::digest(input);
     hash[..8].iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
+/// Moves each large part of `value` into `values`, innermost first, and leaves a reference in its
+/// place. `positions` maps the JSON of each stored value to its index.
 fn pack(value: &mut Json, values: &mut Vec<Json>, positions: &mut HashMap<String, usize>) {
     children(value).for_each(|child| pack(child, values, positions));
     let text = value.to_string();

@@ -24,7 +24,7 @@ pub fn scratch() -> PathBuf {
     target().join("tmp")
 }
 
-/// A test program is `target/PROFILE/deps/NAME`.
+/// Returns `target/PROFILE`, given that the running test binary is `target/PROFILE/deps/NAME`.
 fn profile() -> PathBuf {
     let program = env::current_exe().unwrap();
     program.ancestors().nth(2).unwrap().to_owned()

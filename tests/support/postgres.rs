@@ -10,15 +10,16 @@ use std::time::{Duration, Instant};
 
 use super::tools;
 
-/// Ends the server when its standard input closes, so also if the test process is killed. Unless it
-/// gets a line first, it then deletes the directory.
+/// A shell script that runs the server, and stops it when a line arrives on standard input or the
+/// input closes. The latter also happens if the test process is killed, so in that case the script
+/// deletes the server's directory too.
 const WATCHDOG: &str =
     r#""$@" 2>>log & read -r _ || gone=$PWD; kill -QUIT $!; wait; rm -rf "${gone:-none}""#;
 
-/// These users need no password. All others do.
+/// The users that can log in without a password.
 const TRUSTED_USERS: &str = "postgres,publisher,reader,auditor";
 
-/// A server that stops when this is dropped, or when the process ends.
+/// A server that stops on drop, or when the test process exits.
 pub struct Postgres {
     directory: PathBuf,
     pub port: u16,
@@ -27,7 +28,8 @@ pub struct Postgres {
 }
 
 impl Postgres {
-    /// Creates the data directory. The superuser is `postgres`.
+    /// Creates the data directory, with `postgres` as the superuser, but doesn't start the server.
+    /// Each of `settings` is a `NAME=VALUE` server parameter.
     pub fn create(settings: &[&str]) -> Self {
         tools::require(&["postgresql"]);
         let postgres = Self {
@@ -36,7 +38,7 @@ impl Postgres {
             settings: settings.iter().map(ToString::to_string).collect(),
             watchdog: None,
         };
-        postgres.hand_over();
+        postgres.chown_to_server_user();
         let mut initdb = postgres.command(program("initdb"));
         tools::run(initdb.args([
             "-U",
@@ -54,18 +56,20 @@ impl Postgres {
         postgres
     }
 
+    /// Creates and starts a server with the default settings.
     pub fn started() -> Self {
         let mut postgres = Self::create(&[]);
         postgres.start();
         postgres
     }
 
-    /// Takes a free port the first time, and keeps it after a stop.
+    /// Starts the server and waits until it accepts connections. It picks a free port the first
+    /// time, and reuses it after a restart.
     pub fn start(&mut self) {
         if self.port == 0 {
             self.port = free_port();
         }
-        self.hand_over();
+        self.chown_to_server_user();
         let mut server = self.command("sh");
         server.args(["-c", WATCHDOG, "sh"]).arg(program("postgres"));
         server.args([
@@ -92,7 +96,7 @@ impl Postgres {
             if log.contains("ready to accept connections") {
                 return;
             }
-            // A client that connects too early also gets a line with FATAL.
+            // A client that connects too early also logs a `FATAL` line, which is harmless.
             let is_fatal =
                 |line: &str| line.contains("FATAL") && !line.contains("database system is");
             assert!(
@@ -111,24 +115,25 @@ impl Postgres {
         }
     }
 
-    /// A file beside the data directory.
+    /// Returns a path in the server's temporary directory, which contains `data` and `log`.
     pub fn path(&self, file: &str) -> PathBuf {
         self.directory.join(file)
     }
 
-    /// `login` is a user, or `USER:PASSWORD`.
+    /// Returns the connection URL for `login`, which is `USER` or `USER:PASSWORD`.
     pub fn url(&self, login: &str, database: &str) -> String {
         format!("postgres://{login}@127.0.0.1:{}/{database}", self.port)
     }
 
-    /// Runs statements as the superuser, and returns their rows.
+    /// Runs SQL as the superuser, and returns the resulting rows as [`psql`] does.
     pub fn sql(&self, database: &str, statements: &str) -> String {
         psql(&self.url("postgres", database), statements).unwrap()
     }
 
-    /// A program that runs in the directory, as the owner of the server.
+    /// Returns a command that runs `program` in the server's directory, as the user who owns the
+    /// server.
     pub fn command(&self, program: impl Into<PathBuf>) -> Command {
-        // the server refuses to run as root
+        // PostgreSQL refuses to run as root.
         let mut command = Command::new(if is_root() { "setpriv" } else { "env" });
         if is_root() {
             command.args(["--reuid=nobody", "--regid=nogroup", "--clear-groups"]);
@@ -137,7 +142,8 @@ impl Postgres {
         command
     }
 
-    fn hand_over(&self) {
+    /// When running as root, transfers the directory to `nobody`, the user that the server runs as.
+    fn chown_to_server_user(&self) {
         if is_root() {
             tools::run(
                 Command::new("chown")
@@ -155,7 +161,8 @@ impl Drop for Postgres {
     }
 }
 
-/// The rows of some statements with `|` between their columns, or the error.
+/// Runs SQL with `psql`. Returns one line per row with `|` between the columns, or the error
+/// output.
 pub fn psql(url: &str, statements: &str) -> Result<String, String> {
     let mut script = tempfile::NamedTempFile::new().unwrap();
     script.write_all(statements.as_bytes()).unwrap();

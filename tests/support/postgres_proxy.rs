@@ -13,7 +13,8 @@ pub struct PostgresProxy {
 }
 
 impl PostgresProxy {
-    /// Passes on the login and `limit` round trips. The client then waits forever.
+    /// Starts a proxy for the server on `server_port`. It forwards logins and the first `limit`
+    /// round trips, after which clients wait forever.
     pub fn start(server_port: u16, limit: usize) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let proxy = Self {
@@ -34,12 +35,14 @@ impl PostgresProxy {
         proxy
     }
 
-    /// The number of times that clients have asked for an answer, without their logins.
+    /// Returns how many round trips all clients have started, not counting logins.
     pub fn round_trips(&self) -> usize {
         self.round_trips.load(Ordering::SeqCst)
     }
 }
 
+/// Forwards one client's messages to the server, a round trip at a time. Responses are copied back
+/// unchanged.
 fn relay(
     mut client: &TcpStream,
     mut server: &TcpStream,
@@ -50,13 +53,15 @@ fn relay(
     server.set_nodelay(true)?;
     let (mut answers, mut receiver) = (server.try_clone()?, client.try_clone()?);
     thread::spawn(move || io::copy(&mut answers, &mut receiver));
+    // The startup message is the only one without a tag byte.
     server.write_all(&read_with_length(client)?)?;
     let mut pending = Vec::new();
     loop {
         let mut tag = [0];
         client.read_exact(&mut tag)?;
         pending.extend(tag.into_iter().chain(read_with_length(client)?));
-        // `Sync` and `Query` end a round trip. `p` is a part of the login.
+        // `S` (Sync) and `Q` (Query) make the client wait for a response, and `p` is an
+        // authentication message. Anything else is buffered until one of those arrives.
         let is_passed = match &tag {
             b"S" | b"Q" => round_trips.fetch_add(1, Ordering::SeqCst) < limit,
             tag => tag == b"p",
@@ -67,6 +72,7 @@ fn relay(
     }
 }
 
+/// Reads a message that starts with a four-byte length, which includes those four bytes.
 fn read_with_length(mut stream: &TcpStream) -> io::Result<Vec<u8>> {
     let mut length = [0; 4];
     stream.read_exact(&mut length)?;

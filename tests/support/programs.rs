@@ -13,6 +13,7 @@ use serde_json::Value as Json;
 use super::paths;
 use super::tools;
 
+/// The pinned versions, as `PACKAGE=VERSION` lines.
 const VERSIONS: &str = concat!(
     include_str!("../../.ci/versions"),
     include_str!("../../.ci/provider-versions")
@@ -24,7 +25,8 @@ pub fn version(package: &str) -> &'static str {
     versions.find(|(name, _)| *name == package).unwrap().1
 }
 
-/// The directory into which a package is installed.
+/// Returns the directory that a package is installed in, under `GANTRYCD_PROGRAMS` or else
+/// `target/programs`.
 pub fn directory(package: &str) -> PathBuf {
     let default = paths::target().join("programs");
     let programs = std::env::var_os("GANTRYCD_PROGRAMS").map_or(default, PathBuf::from);
@@ -43,7 +45,7 @@ pub fn require(packages: &[&str]) {
     }
 }
 
-/// A program that applies stacks.
+/// Terraform or OpenTofu, at its pinned version.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub enum Tool {
     Terraform,
@@ -68,7 +70,8 @@ impl Tool {
         }
     }
 
-    /// The name and the text of the file that selects this tool for the stacks below it.
+    /// Returns the name and contents of the version file, such as `.terraform-version`, that
+    /// selects this tool for the stacks under its directory.
     pub fn version_file(self) -> (String, &'static str) {
         (
             format!(".{}-version", self.package()),
@@ -76,12 +79,12 @@ impl Tool {
         )
     }
 
-    /// A directory that contains this tool and not the other one.
+    /// Returns a directory to use as `PATH`, which contains this tool but not the other one.
     pub fn search_path(self) -> PathBuf {
         directory(self.package()).join("bin")
     }
 
-    /// Fails unless the tool is installed.
+    /// Fails unless the tool is installed and reports the pinned version.
     #[track_caller]
     pub fn require(self) {
         require(&[self.package()]);
@@ -90,7 +93,7 @@ impl Tool {
         assert_eq!(output["terraform_version"], version(self.package()));
     }
 
-    /// A command that sees neither the settings nor the credentials of the user.
+    /// Returns a command that runs the tool in `root`, without the user's settings or credentials.
     pub fn command(self, root: &Path) -> Command {
         let mut command = Command::new(self.search_path().join(self.name()));
         command
@@ -111,7 +114,8 @@ impl Tool {
     }
 }
 
-/// Runs a test with both tools at the same time. A failure names the tool as its thread.
+/// Runs `test` with Terraform and OpenTofu in parallel. Each thread is named after its tool, so
+/// that a panic shows which one failed.
 pub fn with_each_tool(test: impl Fn(Tool) + Sync) {
     let test = &test;
     thread::scope(|scope| {

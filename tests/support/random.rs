@@ -1,6 +1,7 @@
-//! Generates pseudorandom numbers that are the same on every machine.
+//! Generates pseudorandom numbers that are the same on every machine, so that a randomized test can
+//! be reproduced from its seed.
 
-/// A small generator of pseudo-random numbers (SplitMix64).
+/// A SplitMix64 generator. Construct it with a seed, as in `Random(1)`.
 pub struct Random(pub u64);
 
 impl Random {
@@ -12,6 +13,7 @@ impl Random {
         z ^ (z >> 31)
     }
 
+    /// Returns a number in `0..bound`.
     pub fn below(&mut self, bound: usize) -> usize {
         (self.number() % bound as u64) as usize
     }
@@ -20,7 +22,8 @@ impl Random {
         of[self.below(of.len())]
     }
 
-    /// One of the items, with the chance of its weight. `None` if no item has a weight.
+    /// Picks from `(item, weight)` pairs, with a probability proportional to the weight. Returns
+    /// `None` if the weights add up to 0.
     pub fn pick_weighted<T: Copy>(&mut self, items: impl Iterator<Item = (T, usize)>) -> Option<T> {
         let lots = items.flat_map(|(item, weight)| std::iter::repeat_n(item, weight));
         let lots: Vec<T> = lots.collect();

@@ -7,7 +7,10 @@ use serde_json::{Value as Json, json};
 
 use super::test_editor::{TestEditor, uri};
 
-/// Renames the name at a byte of an ASCII file. Returns whether there is one, or else the refusal.
+/// Renames the symbol at offset `byte` of `file`, which must be ASCII.
+///
+/// Returns `Ok(false)` if there is nothing to rename at that position, and the server's message as
+/// an error if it refuses the rename.
 pub fn rename(root: &Path, file: &str, byte: usize, new_name: &str) -> Result<bool, String> {
     let text = fs::read_to_string(root.join(file)).unwrap();
     let line_start = text[..byte].rfind('\n').map_or(0, |it| it + 1);
@@ -18,6 +21,7 @@ pub fn rename(root: &Path, file: &str, byte: usize, new_name: &str) -> Result<bo
     });
     let answer = TestEditor::start(root).try_request("textDocument/rename", params);
     let edit = answer.map_err(|refusal| {
+        // This is the LSP error code `RequestFailed`.
         assert_eq!(refusal["code"], -32803, "{refusal}");
         refusal["message"].as_str().unwrap().to_owned()
     })?;
@@ -32,6 +36,7 @@ pub fn rename(root: &Path, file: &str, byte: usize, new_name: &str) -> Result<bo
     Ok(changes.is_some())
 }
 
+/// Applies LSP text edits to an ASCII file on disk. They must be sorted by position.
 fn apply(path: &Path, edits: &[Json]) {
     let mut text = fs::read_to_string(path).unwrap();
     for edit in edits.iter().rev() {

@@ -1,5 +1,6 @@
-//! Compares a fixture with a base revision as `check --since` and the language server do, but
-//! without Git.
+//! Compares a fixture with a base revision as `check --since` (the *gate*) and the language server
+//! do, but without Git. The fixture contains the edited files, and the caller supplies their older
+//! versions.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -13,19 +14,22 @@ use gantrycd_inputs::settings::Settings;
 
 use crate::fixture::Fixture;
 
-/// The older version of each edited file.
+/// The files that differ in another revision, with their contents there, keyed by absolute path.
 pub type OlderFiles = BTreeMap<PathBuf, FileVersion>;
 
-/// The findings of `check --since`.
+/// Returns the findings that `check --since` reports as new, given the base revision of the edited
+/// `files`.
 pub fn review(fixture: &Fixture, files: &OlderFiles) -> Vec<Finding> {
     review_branch(fixture, files, &OlderFiles::new())
 }
 
-/// The same if the revision has `newer` files than the merge base.
+/// Like [`review`], for a branch that is behind its base. `older` contains the edited files as of
+/// the merge base, and `newer` the files that have changed on the base branch since then.
 pub fn review_branch(fixture: &Fixture, older: &OlderFiles, newer: &OlderFiles) -> Vec<Finding> {
     list_new(&review_for_gate(fixture, older, newer))
 }
 
+/// Returns a review's new findings, leaving out the preexisting ones.
 pub fn list_new(review: &Review) -> Vec<Finding> {
     review
         .findings
@@ -35,11 +39,13 @@ pub fn list_new(review: &Review) -> Vec<Finding> {
         .collect()
 }
 
+/// Like [`review_branch`], but returns the full result, including preexisting findings.
 pub fn review_for_gate(fixture: &Fixture, older: &OlderFiles, newer: &OlderFiles) -> Review {
     run(fixture.workspace(), Analyzer::default(), older, newer).1
 }
 
-/// The value from which the server takes its diagnostics and actions.
+/// Returns the problems from which the language server derives its diagnostics and code actions.
+/// See [`review_branch`] for `older` and `newer`.
 pub fn review_for_editor(
     mut workspace: Workspace,
     older: &OlderFiles,
@@ -54,7 +60,8 @@ pub fn review_for_editor(
     problems
 }
 
-/// Returns the problems without the review, and the review.
+/// Checks the workspace, and returns its problems on their own along with the comparison against
+/// the base.
 fn run(
     mut workspace: Workspace,
     mut analyzer: Analyzer,

@@ -9,18 +9,20 @@ use regex::Regex;
 
 use super::example::Example;
 
-/// Longer than the start of a server takes, on the slowest machine.
+/// Generous enough for any server to start on the slowest machine.
 const START_TIMEOUT: Duration = Duration::from_secs(600);
 
-/// A process that chooses its own address. It stops when this is dropped.
+/// A server process that picks its own address, and is killed on drop.
 pub struct Server {
     process: Child,
     pub address: String,
+    /// A temporary directory that serves as `HOME` and `TMPDIR`, and holds the log.
     home: Example,
 }
 
 impl Server {
-    /// Waits until the process prints its address, which is the first group of the pattern.
+    /// Spawns `command` with dummy AWS credentials, and waits until its output matches the regex
+    /// `pattern`, whose first group must capture the address.
     pub fn start(command: &mut Command, pattern: &str) -> Self {
         let home = Example::empty();
         let log = File::create(home.path("log")).unwrap();
@@ -56,7 +58,7 @@ impl Server {
         }
     }
 
-    /// All output so far.
+    /// Returns everything that the server has printed so far.
     pub fn log(&self) -> String {
         self.home.read("log")
     }

@@ -14,9 +14,10 @@ use super::paths;
 use super::programs::Tool;
 use super::tools;
 
+/// The Python packages that the provider needs.
 const PACKAGES: [&str; 2] = ["grpcio==1.86.1", "msgpack==1.2.4"];
 
-/// A running provider. It stops when this is dropped.
+/// A running provider, which stops on drop.
 pub struct SimulatedAws {
     tool: Tool,
     server: Child,
@@ -25,7 +26,8 @@ pub struct SimulatedAws {
 }
 
 impl SimulatedAws {
-    /// Starts a provider with these resource and data source types, or with all if there are none.
+    /// Starts a provider that offers the given resource and data source types, or all of them if
+    /// `types` is empty.
     pub fn start(tool: Tool, types: &[&str]) -> Self {
         let script = "tests/support/simulated_aws/simulated_aws.py";
         let mut server = Command::new(install_python())
@@ -57,7 +59,8 @@ impl SimulatedAws {
         self.run(root, &["apply", "-auto-approve", "-no-color"]);
     }
 
-    /// Installs the modules of a root module and plans it. The plan stays in the file `plan`.
+    /// Installs a root module's modules, plans it, and returns the plan as JSON. The saved plan is
+    /// left in the file `plan`.
     pub fn plan(&self, root: &Path) -> Json {
         self.run(root, &["get", "-no-color"]);
         self.run(root, &["plan", "-out=plan", "-input=false", "-no-color"]);
@@ -67,12 +70,12 @@ impl SimulatedAws {
 
 impl Drop for SimulatedAws {
     fn drop(&mut self) {
-        // `wait` closes the server's input, which ends it.
+        // `wait` closes the server's standard input, which makes it exit.
         _ = self.server.wait();
     }
 }
 
-/// A Python with the packages that the provider needs.
+/// Creates a virtual environment with [`PACKAGES`] unless one exists, and returns its interpreter.
 fn install_python() -> PathBuf {
     let (directory, _lock) = tools::install_directory("simulated-aws");
     let environment = directory.join("venv");

@@ -9,19 +9,24 @@ use serde_json::{Value, json};
 
 use crate::example::Example;
 
+/// The AWS account ID that most tests use.
 pub const ACCOUNT: &str = "111122223333";
 
+/// Collects a stack's blocks and state. Nothing is saved until you call [`Self::write`].
 #[must_use]
 pub struct StackBuilder<'a> {
     workspace: &'a Example,
     directory: &'a str,
-    /// The blocks for `main.tf`, in the order of the calls.
+    /// The blocks for `main.tf`, in the order they were added.
     main: String,
+    /// The contents of `setup.tf`, if there is one.
     setup: Option<String>,
+    /// The resources in `terraform.tfstate`, or `None` for a stack without a state file.
     resources: Option<Vec<Value>>,
 }
 
 impl Example {
+    /// Starts building a stack in `directory`, relative to the workspace root.
     pub fn stack<'a>(&'a self, directory: &'a str) -> StackBuilder<'a> {
         StackBuilder {
             workspace: self,
@@ -39,7 +44,7 @@ impl StackBuilder<'_> {
         self
     }
 
-    /// Each argument is one line, such as `key = "a"`.
+    /// Adds a backend of the given kind. Each of `arguments` is one line, such as `key = "a"`.
     pub fn backend(self, kind: &str, arguments: &[&str]) -> Self {
         let body = arguments.join("\n    ");
         self.blocks(&formatdoc! {"
@@ -64,19 +69,19 @@ impl StackBuilder<'_> {
         "#})
     }
 
-    /// Adds a provider whose account and region are known without a state.
+    /// Adds an AWS provider whose account and region are known even without state.
     pub fn aws_account(self, account: &str) -> Self {
         let allowed = format!("allowed_account_ids = [{account:?}]");
         self.aws_provider(&[r#"region = "eu-west-1""#, &allowed])
     }
 
-    /// Puts the blocks so far into `setup.tf`.
+    /// Moves the blocks added so far to `setup.tf`, so that `main.tf` contains only the later ones.
     pub fn in_setup_file(mut self) -> Self {
         self.setup = Some(std::mem::take(&mut self.main));
         self
     }
 
-    /// Adds a local state. [`aws_resource`] makes its resources.
+    /// Adds a local state file with these resources, which you can build with [`aws_resource`].
     pub fn state(mut self, resources: impl IntoIterator<Item = Value>) -> Self {
         self.resources = Some(resources.into_iter().collect());
         self
@@ -101,7 +106,8 @@ impl StackBuilder<'_> {
     }
 }
 
-/// A resource of a state, with one instance. The address is `TYPE.NAME` or `data.TYPE.NAME`.
+/// Returns the state's entry for an AWS resource with one instance. `address` is `TYPE.NAME` or
+/// `data.TYPE.NAME`.
 pub fn aws_resource(address: &str, attributes: Value) -> Value {
     let (mode, rest) = match address.strip_prefix("data.") {
         Some(rest) => ("data", rest),

@@ -1,4 +1,5 @@
-//! Provides state files for tests, and a server for the `http` backend.
+//! Provides a state file that is full of secrets, to test that they never leak, and a local server
+//! for Terraform's `http` backend.
 
 use std::collections::HashMap;
 use std::io::{BufRead, BufReader, Read, Write};
@@ -12,7 +13,10 @@ use serde_json::{Value, json};
 /// A secret that must not appear in any output.
 pub const SECRET: &str = "not-a-real-secret";
 
-/// A state with one bucket, and secrets everywhere else.
+/// Returns a state that contains the bucket `aws_s3_bucket.b` with this ARN.
+///
+/// [`SECRET`] appears in an output, in the bucket's other attributes, and in the ARN and tags of a
+/// queue, which are marked as sensitive.
 pub fn bucket(arn: &str, serial: u64) -> Value {
     json!({
         "version": 4, "terraform_version": "1.11.4", "serial": serial, "lineage": format!("of {arn}"),
@@ -54,7 +58,7 @@ pub fn bucket(arn: &str, serial: u64) -> Value {
     })
 }
 
-/// A local state server with locking and basic authentication.
+/// An in-memory server for the `http` backend, with locking and basic authentication.
 pub struct StateServer {
     port: u16,
     storage: Arc<Mutex<Storage>>,
@@ -64,11 +68,11 @@ pub struct StateServer {
 struct Storage {
     states: HashMap<String, Vec<u8>>,
     locks: HashMap<String, Vec<u8>>,
-    /// Method and path of each authorized request.
+    /// Each authorized request, as `METHOD PATH`.
     requests: Vec<String>,
 }
 
-/// `user:` and [`SECRET`], as a client sends it.
+/// The `Authorization` header for the user `user` with [`SECRET`] as the password.
 const AUTHORIZATION: &str = "Basic dXNlcjpub3QtYS1yZWFsLXNlY3JldA==";
 
 impl StateServer {
@@ -86,12 +90,13 @@ impl StateServer {
         Self { port, storage }
     }
 
-    /// The URL of a state.
+    /// Returns the URL of the state called `name`.
     pub fn address(&self, name: &str) -> String {
         format!("http://127.0.0.1:{}/{name}", self.port)
     }
 
-    /// The `backend` block of a stack. Its credentials are in the environment.
+    /// Returns a `terraform` block whose backend uses the state called `name`. Pass
+    /// [`Self::credentials`] in the environment to access it.
     pub fn backend(&self, name: &str) -> String {
         let port = self.port;
         formatdoc! {r#"
@@ -106,12 +111,12 @@ impl StateServer {
         "#}
     }
 
-    /// Environment variables with valid credentials.
+    /// Returns the environment variables that authenticate a client.
     pub fn credentials() -> [(&'static str, &'static str); 2] {
         [("TF_HTTP_USERNAME", "user"), ("TF_HTTP_PASSWORD", SECRET)]
     }
 
-    /// Locks a state.
+    /// Locks the state called `name`, as if someone else were running an apply.
     pub fn lock(&self, name: &str) {
         let lock = br#"{"ID":"1","Who":"alice"}"#.to_vec();
         self.storage
@@ -121,12 +126,13 @@ impl StateServer {
             .insert(format!("/{name}"), lock);
     }
 
-    /// The authorized requests since the last call.
+    /// Returns the authorized requests since the last call, as `METHOD PATH`.
     pub fn requests(&self) -> Vec<String> {
         std::mem::take(&mut self.storage.lock().unwrap().requests)
     }
 }
 
+/// Handles one HTTP request. Returns `None` if it is malformed or the connection fails.
 fn answer(stream: TcpStream, storage: &Mutex<Storage>) -> Option<()> {
     let mut reader = BufReader::new(stream);
     let mut line = String::new();

@@ -6,16 +6,17 @@ use std::process::Command;
 use std::thread;
 use std::time::{Duration, Instant};
 
-/// Longer than any step takes, on the slowest machine.
+/// Generous enough for any step to finish on the slowest machine.
 const TIMEOUT: Duration = Duration::from_secs(180);
 
-/// A terminal with a program. The program is killed when the terminal is dropped.
+/// A private tmux server that runs one program, which is killed on drop.
 pub struct Terminal {
     socket: PathBuf,
 }
 
 impl Terminal {
-    /// Starts a program with its arguments. `socket` is the path of a new file.
+    /// Starts `program`, a command followed by its arguments, in a terminal of 160 columns and 48
+    /// rows. `socket` is an unused path at which tmux creates its socket.
     pub fn start(
         socket: PathBuf,
         directory: &Path,
@@ -34,7 +35,7 @@ impl Terminal {
         terminal
     }
 
-    /// Changes the width.
+    /// Resizes the terminal to this width.
     pub fn set_columns(&self, columns: u16) {
         let status = self
             .tmux(&["resize-window", "-x", &columns.to_string()])
@@ -42,13 +43,14 @@ impl Terminal {
         assert!(status.unwrap().success());
     }
 
-    /// Types keys, each given by its name or as text.
+    /// Sends keystrokes. Each element is a tmux key name such as `Enter`, or literal text.
     pub fn press(&self, keys: &[&str]) {
         let status = self.tmux(&["send-keys"]).args(keys).status().unwrap();
         assert!(status.success(), "the program ended before {keys:?}");
     }
 
-    /// Waits until the screen meets a condition.
+    /// Waits until the text on the screen satisfies `condition`. On timeout, panics with
+    /// `description` and the screen's contents.
     pub fn wait_until(&self, description: &str, condition: impl Fn(&str) -> bool) {
         let until = Instant::now() + TIMEOUT;
         loop {
@@ -62,7 +64,7 @@ impl Terminal {
         }
     }
 
-    /// Waits until the screen shows a text.
+    /// Waits until `text` appears on the screen.
     pub fn wait_for(&self, text: &str) {
         self.wait_until(text, |screen| screen.contains(text));
     }

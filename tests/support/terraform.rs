@@ -1,4 +1,5 @@
-//! Runs the real Terraform, and records its results so that tests can replay them.
+//! Runs the real Terraform, and records its results in `tests/data/recordings` so that tests can
+//! replay them without having it installed.
 
 use std::fmt::Debug;
 use std::path::{Path, PathBuf};
@@ -11,9 +12,10 @@ use super::paths;
 use super::programs::Tool;
 use super::tools::are_slow_tests_on;
 
-/// Returns Terraform's recorded answer. With the slow tests, Terraform must confirm it.
+/// Returns the recording called `name`. With the slow tests on, also calls `ask_terraform` and
+/// asserts that its result still matches.
 ///
-/// `GANTRYCD_REGENERATE=1` records the answer.
+/// Set `GANTRYCD_REGENERATE=1` to record the result again.
 pub fn recorded<T>(name: &str, ask_terraform: impl FnOnce() -> T) -> T
 where
     T: Serialize + DeserializeOwned + PartialEq + Debug,
@@ -21,7 +23,7 @@ where
     recorded_by(Tool::Terraform, name, ask_terraform)
 }
 
-/// Like [`recorded`], for `terraform` or `tofu`.
+/// Like [`recorded`], but for either Terraform or OpenTofu.
 pub fn recorded_by<T>(tool: Tool, name: &str, ask: impl FnOnce() -> T) -> T
 where
     T: Serialize + DeserializeOwned + PartialEq + Debug,
@@ -33,7 +35,8 @@ where
     confirm_recording(name, ask())
 }
 
-/// Fails unless the answer of a real program equals the recorded one.
+/// Asserts that a real program's `answer` matches the recording, after updating the recording if
+/// `GANTRYCD_REGENERATE` is set.
 fn confirm_recording<T>(name: &str, answer: T) -> T
 where
     T: Serialize + DeserializeOwned + PartialEq + Debug,
@@ -50,13 +53,13 @@ where
     answer
 }
 
-/// Replaces the recorded answer with this name.
+/// Saves `answer` as the recording called `name`.
 pub fn write_recorded(name: &str, answer: &impl Serialize) {
-    let text = lines(&serde_json::to_value(answer).unwrap());
+    let text = format_one_entry_per_line(&serde_json::to_value(answer).unwrap());
     std::fs::write(recorded_path(name), text).unwrap();
 }
 
-/// The recorded answer with this name.
+/// Reads the recording called `name`.
 pub fn read_recorded<T: DeserializeOwned>(name: &str) -> T {
     serde_json::from_str(&std::fs::read_to_string(recorded_path(name)).unwrap()).unwrap()
 }
@@ -65,8 +68,8 @@ fn recorded_path(name: &str) -> PathBuf {
     paths::repository().join(format!("tests/data/recordings/{name}.json"))
 }
 
-/// JSON with a line for each entry.
-fn lines(answer: &Json) -> String {
+/// Formats JSON with one top-level entry per line, which keeps diffs readable.
+fn format_one_entry_per_line(answer: &Json) -> String {
     let (open, entries, close) = match answer {
         Json::Array(items) => (
             "[",
@@ -84,7 +87,8 @@ fn lines(answer: &Json) -> String {
     format!("{open}\n{}\n{close}\n", entries.join(",\n"))
 }
 
-/// Writes the files of a text, each after a line `#- path`.
+/// Writes the files in `text`, each introduced by a `#- path` line, under `root`. Returns their
+/// paths.
 pub fn write_files(root: &Path, text: &str) -> Vec<PathBuf> {
     let write = |file: &str| {
         let (name, text) = file.split_once('\n').unwrap();
@@ -96,7 +100,7 @@ pub fn write_files(root: &Path, text: &str) -> Vec<PathBuf> {
     text.split("#- ").skip(1).map(write).collect()
 }
 
-/// Runs a command that must succeed, and returns its output.
+/// Runs Terraform in `root`, and returns its standard output. Panics if it fails.
 pub fn run(root: &Path, arguments: &[&str]) -> Vec<u8> {
     Tool::Terraform.run(root, arguments, &[])
 }
@@ -107,7 +111,7 @@ pub fn apply(root: &Path) {
     run(root, &["apply", "-auto-approve", "-no-color"]);
 }
 
-/// The plan of an initialized root module.
+/// Plans an initialized root module, and returns the output of `terraform show -json`.
 pub fn plan(root: &Path) -> Json {
     run(root, &["plan", "-out=plan", "-input=false", "-no-color"]);
     let plan = run(root, &["show", "-json", "plan"]);

@@ -14,7 +14,8 @@ use super::programs::{self, Tool};
 use super::states::StateServer;
 use super::tools;
 
-/// The hook and `run_cmd` print around the state. `ADDRESS` is that of the server.
+/// The shared `root.hcl`, in which `ADDRESS` is a placeholder for the state server's URL. Its
+/// `run_cmd` and hook deliberately print JSON-like noise before and after the state.
 const ROOT: &str = indoc! {r#"
     locals {
       noise = run_cmd("echo", "{\"version\": 4, \"team\": \"shop\"}")
@@ -70,7 +71,8 @@ const APP_UNIT: &str = indoc! {r#"
     }
 "#};
 
-/// A fresh clone in which `live/app` reads an output of `live/network`.
+/// Two applied units, in which `live/app` reads an output of `live/network`. Like a fresh clone,
+/// the workspace has no `.terragrunt-cache`.
 pub struct AppliedUnits {
     pub workspace: Example,
     pub server: StateServer,
@@ -78,6 +80,7 @@ pub struct AppliedUnits {
 }
 
 impl AppliedUnits {
+    /// Writes both units and applies them.
     pub fn create() -> Self {
         programs::require(&["terragrunt", "opentofu"]);
         let units = Self {
@@ -104,17 +107,19 @@ impl AppliedUnits {
         for unit in ["live/network", "live/app"] {
             fs::remove_dir_all(units.workspace.path(unit).join(".terragrunt-cache")).unwrap();
         }
+        // Discard the requests made by the applies, so that tests only see their own.
         units.server.requests();
         units
     }
 
-    /// The same after `refresh --all`.
+    /// Like [`Self::create`], but also caches the units' state with `refresh --all`.
     pub fn refreshed() -> Self {
         let units = Self::create();
         tools::run(units.gantrycd_ls("").args(["refresh", "--all"]));
         units
     }
 
+    /// Returns a Terragrunt command that runs in `directory`, with access to the state server.
     pub fn terragrunt(&self, directory: &str) -> Command {
         let program = programs::directory("terragrunt").join("bin/terragrunt");
         let mut command = self.command(&program, directory);
@@ -124,7 +129,8 @@ impl AppliedUnits {
         command
     }
 
-    /// The binary, with both programs on its `PATH`.
+    /// Returns a gantrycd-ls command that runs in `directory`, with Terragrunt and OpenTofu on its
+    /// `PATH`.
     pub fn gantrycd_ls(&self, directory: &str) -> Command {
         self.command(&paths::binary(), directory)
     }
@@ -142,7 +148,7 @@ impl AppliedUnits {
     }
 }
 
-/// The real Terragrunt, without the settings and credentials of the user.
+/// Returns a command that runs the pinned Terragrunt without the user's settings or credentials.
 pub fn command(directory: &Path, home: &Path) -> Command {
     let mut command = Command::new(programs::directory("terragrunt").join("bin/terragrunt"));
     command
@@ -155,7 +161,7 @@ pub fn command(directory: &Path, home: &Path) -> Command {
     command
 }
 
-/// A `PATH` with the pinned Terragrunt and OpenTofu.
+/// Returns a `PATH` with the pinned Terragrunt and OpenTofu, followed by the system directories.
 pub fn search_path() -> OsString {
     let pinned = [
         programs::directory("terragrunt").join("bin"),

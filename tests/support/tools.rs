@@ -1,4 +1,5 @@
-//! Finds and installs the editors and other tools that tests drive.
+//! Finds and installs the editors and other tools that tests drive, and provides helpers for
+//! running commands, waiting, and scaling tests down for a quick run.
 //!
 //! Tools that are available from a package registry are installed under the target directory.
 //! Everything else must already be present, and `.ci/full` installs it on Debian.
@@ -11,7 +12,7 @@ use std::time::{Duration, Instant};
 
 use super::paths;
 
-/// Fails unless these Debian packages are installed, or the same programs from elsewhere.
+/// Fails unless these Debian packages, or equivalent programs from another source, are installed.
 #[track_caller]
 pub fn require(packages: &[&str]) {
     for package in packages {
@@ -19,21 +20,22 @@ pub fn require(packages: &[&str]) {
     }
 }
 
-/// Gives each test its full size, and lets the real tools confirm their recorded answers. `.ci/full`
-/// sets it.
+/// Setting this environment variable to `1` runs every test at full size, and checks recordings
+/// against the real tools. `.ci/full` sets it.
 const SLOW_TESTS: &str = "GANTRYCD_SLOW_TESTS";
 
 pub fn are_slow_tests_on() -> bool {
     std::env::var_os(SLOW_TESTS).is_some_and(|value| value == "1")
 }
 
-/// The size of a test: `full` with the slow tests, or else `small`.
+/// Chooses a test's size: `full` if the slow tests are on, and `small` otherwise.
 pub fn full_or<T>(full: T, small: T) -> T {
     if are_slow_tests_on() { full } else { small }
 }
 
-/// Selects about one of `count` inputs, and all with the slow tests. Only the name decides, so a new
-/// input does not change the rest of the sample.
+/// Whether to test the input called `name`. This selects about one in `count` inputs, or all of
+/// them if the slow tests are on. It depends only on the name, so adding an input doesn't change
+/// the rest of the sample.
 pub fn is_sampled(name: &str, count: u32) -> bool {
     are_slow_tests_on() || crc32fast::hash(name.as_bytes()).is_multiple_of(count)
 }
@@ -49,7 +51,7 @@ fn is_installed(package: &str) -> bool {
         "emacs-nox" => find_program(&["emacs"]).is_some(),
         "fonts-dejavu-core" => Path::new("/usr/share/fonts").exists(),
         "libkrb5-dev" => Path::new("/usr/include/krb5.h").exists(),
-        // the graph page's tests need version 20
+        // The graph page's tests need Node.js 20 or later.
         "nodejs" => succeeds(
             "node",
             &[
@@ -87,7 +89,7 @@ fn succeeds(program: &str, arguments: &[&str]) -> bool {
     command.output().is_ok_and(|it| it.status.success())
 }
 
-/// The first program on the `PATH` that has one of these names.
+/// Returns the first program on the `PATH` with one of these names.
 fn find_program(names: &[&str]) -> Option<PathBuf> {
     let path = std::env::var_os("PATH")?;
     let files =
@@ -95,20 +97,20 @@ fn find_program(names: &[&str]) -> Option<PathBuf> {
     files.into_iter().find(|it| it.is_file())
 }
 
-/// Chromium, or Chrome.
+/// Returns the path of Chromium or Chrome, if either is installed.
 pub fn chromium() -> Option<PathBuf> {
     find_program(&["chromium", "chromium-browser", "google-chrome"])
 }
 
-/// The directory with the programs of the newest PostgreSQL.
+/// Returns the `bin` directory of the newest PostgreSQL installation.
 pub fn postgresql() -> Option<PathBuf> {
     let versions = fs::read_dir("/usr/lib/postgresql").ok()?.flatten();
     let directories = versions.map(|it| it.path().join("bin"));
     directories.filter(|it| it.join("initdb").is_file()).max()
 }
 
-/// The directory into which a tool is installed. Tests run in parallel: it is locked until the file
-/// is dropped.
+/// Returns the directory to install `tool` in, and a lock file that keeps parallel tests out until
+/// it is dropped.
 pub fn install_directory(tool: &str) -> (PathBuf, File) {
     let target = paths::target();
     let directory = target.join("editors").join(tool);
@@ -118,15 +120,15 @@ pub fn install_directory(tool: &str) -> (PathBuf, File) {
     (directory, lock)
 }
 
-/// Installs a program of Debian 13, and returns a script that starts it. `variable` is what the program
-/// needs in its environment, as `NAME=path/in/the/package`.
+/// Installs `program` from a Debian 13 package, and returns a script that starts it. `variable` is
+/// an environment variable that the program needs, as `NAME=path/in/the/package`.
 pub fn from_debian_13(package: &str, program: &str, variable: &str) -> PathBuf {
     let (_, _lock) = install_directory("debian-13");
     let mut script = Command::new(paths::repository().join(".ci/debian-13"));
     run(script.args([package, program, variable])).trim().into()
 }
 
-/// Runs a command that must succeed, and returns its output.
+/// Runs a command, and returns its standard output. Panics with all of its output if it fails.
 pub fn run(command: &mut Command) -> String {
     let output = command
         .output()
@@ -141,7 +143,8 @@ pub fn run(command: &mut Command) -> String {
     stdout
 }
 
-/// Waits for a condition. The deadline only ends a test that hangs.
+/// Polls until `is_met` returns true. `condition` describes it in the panic message if that takes
+/// five minutes, a deadline that only serves to stop a hung test.
 #[track_caller]
 pub fn wait_until(condition: &str, mut is_met: impl FnMut() -> bool) {
     let deadline = Instant::now() + Duration::from_secs(300);
@@ -151,13 +154,13 @@ pub fn wait_until(condition: &str, mut is_met: impl FnMut() -> bool) {
     }
 }
 
-/// Waits until the cache takes the files that exist now. It omits those that have changed within two
-/// seconds, and a test cannot set their `ctime`.
+/// Sleeps until all existing files are old enough to be cached. The cache skips files that changed
+/// in the last two seconds, and a test can't backdate their `ctime`.
 pub fn wait_until_cacheable() {
     thread::sleep(Duration::from_millis(2100));
 }
 
-/// Waits until a process ends, or kills it at the deadline.
+/// Waits for a process to exit, killing it if it is still running at `deadline`.
 pub fn wait_or_kill(process: &mut Child, deadline: Instant) -> ExitStatus {
     loop {
         if let Some(status) = process.try_wait().unwrap() {

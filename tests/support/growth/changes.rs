@@ -1,4 +1,6 @@
-//! Generates workspaces in which one edit affects many stacks or objects.
+//! Generates workspaces of adjustable size `n` in which one edit affects many stacks or objects, to
+//! check that the analysis scales. A *reader* is a stack that consumes another stack's outputs or
+//! objects.
 
 use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
@@ -6,17 +8,14 @@ use serde_json::{Value, json};
 use super::large_inputs::{Files, file, repeat};
 use super::maps::remote_stack;
 use super::shapes::{
-    GrowingShape, Usage, buckets, for_each_block, keyed_buckets, remote_state, resource, shape,
-    stack, stacks, state, two_stacks,
+    GrowingShape, LOCAL_BACKEND, Usage, buckets, for_each_block, keyed_buckets, remote_state,
+    resource, shape, stack, stacks, state, two_stacks,
 };
 
 const JSON: &[Usage] = &[Usage::Json];
-const BACKEND: &str = indoc! {r#"
-    terraform {
-      backend "local" {}
-    }
-"#};
 
+/// Each entry lists a name, the commands to measure, the expected finding code with its count for
+/// size `n`, and a function that generates the files.
 pub const CHANGES: &[GrowingShape] = &[
     shape(
         "one reader of a renamed key",
@@ -41,7 +40,8 @@ pub const CHANGES: &[GrowingShape] = &[
         &[Usage::Json, Usage::Move],
         ("unfinished-move", |n| n / 10 * 2),
         |n| {
-            // Each pair of stacks is compared, and a split has far fewer stacks than a repository.
+            // Use fewer stacks, because every pair is compared. A real split involves far fewer
+            // stacks than a whole repository has.
             let n = n / 10;
             let block = |it| {
                 formatdoc! {r#"
@@ -51,7 +51,7 @@ pub const CHANGES: &[GrowingShape] = &[
                 "#}
             };
             let mut files = stacks(n, |it| (block(it), state(Vec::new())));
-            files.extend(stack("a", (BACKEND.into(), state(buckets("b", n)))));
+            files.extend(stack("a", (LOCAL_BACKEND.into(), state(buckets("b", n)))));
             files
         },
     ),
@@ -116,7 +116,7 @@ pub const CHANGES: &[GrowingShape] = &[
         JSON,
         ("breaks-reader", |n| n / 10),
         |n| {
-            // A stack with more removals gets no fix.
+            // Use fewer buckets, because no fix is offered for a stack with too many removals.
             let n = n / 10;
             let blocks = repeat(n, |it| {
                 formatdoc! {r#"
@@ -137,13 +137,13 @@ pub const CHANGES: &[GrowingShape] = &[
     ),
     shape("new subnets of one VPC", JSON, ("same-slot", |_| 0), |n| {
         let subnet = |it: usize| {
+            let (high, low) = (it / 256, it % 256);
             formatdoc! {r#"
                 resource "aws_subnet" "s{it}" {{
                   vpc_id = "vpc-0123456789abcdef0"
-                  cidr_block = "10.{}.{}.0/24"
+                  cidr_block = "10.{high}.{low}.0/24"
                 }}
-            "#, it / 256,
-            it % 256}
+            "#}
         };
         Vec::from_iter((0..n / 5).map(|stack| {
             remote_stack(
@@ -171,8 +171,10 @@ pub const CHANGES: &[GrowingShape] = &[
     ),
 ];
 
-/// Each stack has the output of one module, whose recorded value has the keys `a` and `b`. The
-/// stack `hub` reads `a` from all.
+/// Generates `count` stacks that export a shared module's output as `x`, and a stack `hub` that
+/// reads `x.a` from all of them.
+///
+/// In the state, `x` has the keys `a` and `b`. `value` is the module's new expression for it.
 pub fn with_one_reader(count: usize, value: &str) -> Files {
     let with_outputs = |outputs: Value| {
         state(Vec::new()).replace("\"outputs\":{}", &format!("\"outputs\":{outputs}"))
@@ -213,6 +215,7 @@ pub fn with_one_reader(count: usize, value: &str) -> Files {
     files
 }
 
+/// Generates `count` Terragrunt units that all inherit the same backend key.
 fn with_one_state_for_all_units(count: usize) -> Files {
     let root = indoc! {r#"
         remote_state {
@@ -239,14 +242,17 @@ fn with_one_state_for_all_units(count: usize) -> Files {
     files
 }
 
-/// Each stack is in another account, and renames its role `deploy`.
+/// Generates `count` stacks in different accounts, each of which renames its own IAM role `deploy`.
 fn with_one_name_in_many_accounts(count: usize) -> Files {
     stacks(count, |number| {
         let arn = format!("arn:aws:iam::{:012}:role/deploy", number + 1);
         let rows = [
             (
                 "aws_iam_role",
-                json!({ "arn": arn, "id": "deploy", "name": "deploy", "unique_id": "a1b2c3d4e5f6a7b8c9d0e" }),
+                json!({
+                    "arn": arn, "id": "deploy", "name": "deploy",
+                    "unique_id": "a1b2c3d4e5f6a7b8c9d0e",
+                }),
             ),
             (
                 "aws_iam_instance_profile",

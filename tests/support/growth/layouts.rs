@@ -1,4 +1,5 @@
-//! Generates workspaces in which all stacks share one folder, file, output or object.
+//! Generates workspaces of adjustable size `n` in which all stacks share one folder, file, output
+//! or object, to check that the analysis scales.
 
 use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
@@ -6,6 +7,7 @@ use serde_json::{Value, json};
 use super::large_inputs::{Files, file, repeat};
 use super::shapes::{GrowingShape, Usage, resource, shape, stack, stacks, state};
 
+/// The environments that each stack has in the shape "backend files in one folder".
 pub const ENVIRONMENTS: [&str; 3] = ["dev", "prod", "stage"];
 
 const REPORTS: &[Usage] = &[Usage::Json, Usage::Sarif];
@@ -17,6 +19,8 @@ const PROVIDER: &str = indoc! {r#"
     }
 "#};
 
+/// Each entry lists a name, the commands to measure, the expected finding code with its count for
+/// size `n`, and a function that generates the files.
 pub const LAYOUTS: &[GrowingShape] = &[
     shape(
         "backend files in one folder",
@@ -51,7 +55,9 @@ pub const LAYOUTS: &[GrowingShape] = &[
             stacks(n, |it| {
                 applied(
                     "aws_iam_policy_attachment",
-                    json!({ "name": format!("a{it}"), "roles": [format!("r{it}")], "policy_arn": policy }),
+                    json!({
+                        "name": format!("a{it}"), "roles": [format!("r{it}")], "policy_arn": policy,
+                    }),
                 )
             })
         },
@@ -76,7 +82,7 @@ pub const LAYOUTS: &[GrowingShape] = &[
     ),
 ];
 
-/// The configuration and the state of one resource.
+/// Returns the `(configuration, state)` of a stack with one resource that has been applied.
 fn applied(resource_type: &str, attributes: Value) -> (String, String) {
     let arguments = attributes.as_object().into_iter().flatten();
     let arguments =
@@ -96,7 +102,7 @@ fn notification() -> (String, String) {
     applied("aws_s3_bucket_notification", json!({ "bucket": "uploads" }))
 }
 
-/// `name` is an expression.
+/// Returns a provider block and a bucket, whose `name` is an HCL expression.
 fn bucket(name: &str) -> String {
     formatdoc! {r#"
         {PROVIDER}resource "aws_s3_bucket" "b" {{
@@ -105,6 +111,7 @@ fn bucket(name: &str) -> String {
     "#}
 }
 
+/// Returns a root module with an empty backend block and a bucket named `var.name`.
 fn module_with_name() -> String {
     bucket("var.name")
         + indoc! {r#"
@@ -115,6 +122,8 @@ fn module_with_name() -> String {
         "#}
 }
 
+/// Generates `count` root modules, each with a backend file and a variable file in
+/// `config/ENVIRONMENT` for every environment.
 fn with_backend_files(count: usize) -> Files {
     let mut files = Files::new();
     for number in 0..count {
@@ -139,16 +148,23 @@ fn with_backend_files(count: usize) -> Files {
     files
 }
 
-/// An entry for each stack. The first two have the same name.
+/// Generates `stacks.yaml`, with a bucket name for each stack. The first two names are the same,
+/// which creates a duplicate.
 fn yaml_file(count: usize) -> (String, String) {
     file(
         "stacks.yaml",
         repeat(count, |it| {
-            format!("s{it}:\n  name: files-{}\n  team: t{it}\n", it.max(1))
+            let bucket = it.max(1);
+            formatdoc! {"
+                s{it}:
+                  name: files-{bucket}
+                  team: t{it}
+            "}
         }),
     )
 }
 
+/// Generates `count` Terragrunt units that look up their bucket name in `stacks.yaml`.
 fn units_with_yaml(count: usize) -> Files {
     let root = indoc! {r#"
         locals {
@@ -178,6 +194,7 @@ fn units_with_yaml(count: usize) -> Files {
         .collect()
 }
 
+/// Generates `count` plain stacks that look up their bucket name in `stacks.yaml`.
 fn stacks_with_yaml(count: usize) -> Files {
     let locals = indoc! {r#"
         locals {
@@ -194,10 +211,14 @@ fn stacks_with_yaml(count: usize) -> Files {
     files
 }
 
+/// Generates `count` stacks that read the output `vpc_id`, which stack `network` is renaming.
 fn with_renamed_output(count: usize) -> Files {
     let with_output = |name: &str| {
         let outputs = json!({ name: { "value": "x", "type": "string" } });
-        json!({ "version": 4, "serial": 1, "lineage": "LINEAGE", "outputs": outputs, "resources": [] }).to_string()
+        let state = json!({
+            "version": 4, "serial": 1, "lineage": "LINEAGE", "outputs": outputs, "resources": [],
+        });
+        state.to_string()
     };
     let reader = indoc! {r#"
         data "terraform_remote_state" "network" {

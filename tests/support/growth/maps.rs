@@ -1,5 +1,5 @@
-//! Generates workspaces with one large map. The number of evaluation steps must grow at most
-//! linearly with its entries.
+//! Generates workspaces that use one map with `n` entries in various ways. The number of evaluation
+//! steps must grow at most linearly with `n`.
 
 use indoc::{formatdoc, indoc};
 
@@ -8,25 +8,31 @@ use super::large_inputs::{Files, file, repeat};
 use super::shapes::{GrowingShape, Usage, shape};
 
 const SINCE: &[Usage] = &[Usage::Since];
-const HARM: (&str, fn(usize) -> usize) = ("breaks-reader", |_| 1);
+/// The one finding that every workspace from [`with_rules`] produces, whatever its size.
+const ONE_BROKEN_READER: (&str, fn(usize) -> usize) = ("breaks-reader", |_| 1);
 
+/// Each entry lists a name, the commands to measure, the expected finding code with its count for
+/// size `n`, and a function that generates the files.
 pub const MAPS: &[GrowingShape] = &[
-    shape("a map as the input of a module", SINCE, HARM, |n| {
-        with_rules(n, &rule("var.rules", "each.value"))
-    }),
-    shape("a merged map", SINCE, HARM, |n| {
+    shape(
+        "a map as the input of a module",
+        SINCE,
+        ONE_BROKEN_READER,
+        |n| with_rules(n, &rule("var.rules", "each.value")),
+    ),
+    shape("a merged map", SINCE, ONE_BROKEN_READER, |n| {
         with_rules(n, &rule("merge(var.rules, {})", "each.value"))
     }),
-    shape("a map from a loop", SINCE, HARM, |n| {
+    shape("a map from a loop", SINCE, ONE_BROKEN_READER, |n| {
         with_rules(n, &rule("{ for k, v in var.rules : k => v }", "each.value"))
     }),
-    shape("a lookup for each key", SINCE, HARM, |n| {
+    shape("a lookup for each key", SINCE, ONE_BROKEN_READER, |n| {
         with_rules(
             n,
             &rule("toset(keys(var.rules))", "lookup(var.rules, each.key)"),
         )
     }),
-    shape("the position of each key", SINCE, HARM, |n| {
+    shape("the position of each key", SINCE, ONE_BROKEN_READER, |n| {
         with_rules(
             n,
             &rule(
@@ -35,7 +41,7 @@ pub const MAPS: &[GrowingShape] = &[
             ),
         )
     }),
-    shape("a search among the keys", SINCE, HARM, |n| {
+    shape("a search among the keys", SINCE, ONE_BROKEN_READER, |n| {
         with_rules(
             n,
             &rule(
@@ -47,7 +53,7 @@ pub const MAPS: &[GrowingShape] = &[
     shape(
         "the whole map as the input of each call",
         SINCE,
-        HARM,
+        ONE_BROKEN_READER,
         |n| {
             let call = indoc! {r#"
                 module "e" {
@@ -69,20 +75,25 @@ pub const MAPS: &[GrowingShape] = &[
             files
         },
     ),
-    shape("a map below an index", SINCE, HARM, |n| {
+    shape("a map below an index", SINCE, ONE_BROKEN_READER, |n| {
         let all = "locals { all = { prod = { rules = var.rules } } }\n".to_owned();
         with_rules(
             n,
             &(all + &rule("var.rules", r#"local.all["prod"].rules[each.key]"#)),
         )
     }),
-    shape("lookups with an unknown key", SINCE, HARM, |n| {
-        let block = rule(r#"toset(["a"])"#, "lookup(var.rules, var.unset)");
-        with_rules(
-            n,
-            &repeat(n / 10, |it| block.replace("\"r\"", &format!("\"r{it}\""))),
-        )
-    }),
+    shape(
+        "lookups with an unknown key",
+        SINCE,
+        ONE_BROKEN_READER,
+        |n| {
+            let block = rule(r#"toset(["a"])"#, "lookup(var.rules, var.unset)");
+            with_rules(
+                n,
+                &repeat(n / 10, |it| block.replace("\"r\"", &format!("\"r{it}\""))),
+            )
+        },
+    ),
     shape(
         "a map of states with a renamed key",
         &[Usage::Json],
@@ -106,6 +117,8 @@ pub const MAPS: &[GrowingShape] = &[
     ),
 ];
 
+/// Returns a security group rule with `for_each = instances`, which takes its arguments from the
+/// expression `entry`.
 fn rule(instances: &str, entry: &str) -> String {
     formatdoc! {r#"
         resource "aws_security_group_rule" "r" {{
@@ -116,6 +129,8 @@ fn rule(instances: &str, entry: &str) -> String {
     "#}
 }
 
+/// Returns the path and contents of a stack's `main.tf`, with an S3 backend, an AWS provider and
+/// `blocks`.
 pub fn remote_stack(name: &str, blocks: &str) -> (String, String) {
     let start = formatdoc! {r#"
         terraform {{
@@ -132,7 +147,12 @@ pub fn remote_stack(name: &str, blocks: &str) -> (String, String) {
     file(format!("{name}/main.tf"), start + blocks)
 }
 
-/// After the users of the map, `a` names a role that `b` replaces. Neither has a state.
+/// Generates a stack `a` that passes a map with `count` entries, as `var.rules`, to a module that
+/// contains the blocks in `users`.
+///
+/// Stack `a` then calls a second module, which refers to the role `ci-y`. Stack `b` renames that
+/// role, because `EDITED` is `y` in the base revision. The resulting finding shows that the
+/// analysis got past the map. Neither stack has state.
 fn with_rules(count: usize, users: &str) -> Files {
     let entries = repeat(count, |it| {
         format!("r{it} = {{ group = data.aws_vpc.v.id, cidr = data.aws_vpc.v.cidr_block }}\n")

@@ -1,5 +1,6 @@
-//! Defines `GrowingShape`, a workspace of adjustable size with its expected findings, and the basic
-//! set of shapes.
+//! Defines `GrowingShape`, a workspace of adjustable size `n` with its expected findings, which is
+//! used to check that the analysis scales. Also provides the basic set of shapes, and the helpers
+//! that build their configuration and state.
 
 use std::fs;
 use std::path::Path;
@@ -10,38 +11,43 @@ use serde_json::{Value, json};
 
 use super::large_inputs::{Files, file, repeat};
 
-/// The way in which the binary is used.
+/// A command or editor interaction to measure on a workspace.
 #[derive(Clone, Copy, Debug)]
 pub enum Usage {
+    /// `check`, with its default output.
     Text,
+    /// `check --format json`.
     Json,
+    /// `check --format sarif`.
     Sarif,
     Fix,
-    /// `check --since`, against a commit in which each `EDITED` is `y`.
+    /// `check --since`, against a commit in which every `EDITED` in the files reads `y`.
     Since,
-    /// The command `finish-move --write`.
+    /// `finish-move --write`.
     Move,
-    /// The command `init`.
+    /// `init`.
     Init,
-    /// Requests for the code actions in the first line of `a/main.tf`.
+    /// Requesting the code actions on the first line of `a/main.tf`.
     Actions,
-    /// Key presses in the value `PREFIX`, in the first line of `a/main.tf`.
+    /// Typing in the string `PREFIX` on the first line of `a/main.tf`.
     Typing,
 }
 
-/// A workspace that grows.
+/// A workspace that can be generated at any size.
 pub struct GrowingShape {
     pub name: &'static str,
     pub usages: &'static [Usage],
     pub files: fn(usize) -> Files,
-    /// The code of its findings.
+    /// The code of the findings that the workspace produces.
     pub code: &'static str,
-    /// The number of these findings in JSON. Two duplicates are one problem in the text.
+    /// How many of those findings the JSON output contains at a given size. The text output may
+    /// show fewer, because it groups both sides of a duplicate into one problem.
     pub findings: fn(usize) -> usize,
 }
 
 impl GrowingShape {
-    /// Writes the workspace into an empty directory.
+    /// Writes the workspace into the empty directory `root`. If the shape is used with `--since`,
+    /// this first commits its base revision.
     pub fn write(&self, root: &Path, size: usize) {
         let files = (self.files)(size);
         let write_all = |edited: &str| {
@@ -69,7 +75,7 @@ impl GrowingShape {
 }
 
 impl Usage {
-    /// `None` for a session of the server.
+    /// Returns the command-line arguments, or `None` for an interaction with the language server.
     pub fn arguments(self) -> Option<&'static [&'static str]> {
         Some(match self {
             Self::Text => &["check"],
@@ -95,6 +101,13 @@ const JSON: &[Usage] = &[Usage::Json];
 const MOVE: &[Usage] = &[Usage::Json, Usage::Move];
 const DUPLICATE: &str = "duplicate-identity";
 
+/// All that is left of a stack's configuration once its resources have been deleted.
+pub const LOCAL_BACKEND: &str = indoc! {r#"
+    terraform {
+      backend "local" {}
+    }
+"#};
+
 pub const fn shape(
     name: &'static str,
     usages: &'static [Usage],
@@ -110,6 +123,8 @@ pub const fn shape(
     }
 }
 
+/// Each entry lists a name, the commands to measure, the expected finding code with its count for
+/// size `n`, and a function that generates the files.
 pub const SHAPES: &[GrowingShape] = &[
     shape(
         "duplicates with for_each",
@@ -231,16 +246,7 @@ pub const SHAPES: &[GrowingShape] = &[
         beside_owner(n, removed, buckets("b", n))
     }),
     shape("deleted blocks", JSON, (DUPLICATE, |n| 2 * n), |n| {
-        beside_owner(
-            n,
-            indoc! {r#"
-                terraform {
-                  backend "local" {}
-                }
-            "#}
-            .into(),
-            buckets("b", n),
-        )
+        beside_owner(n, LOCAL_BACKEND.into(), buckets("b", n))
     }),
     shape("renamed blocks", JSON, (DUPLICATE, |n| 2 * n), |n| {
         beside_owner(n, blocks("b", n), buckets("old", n))
@@ -357,14 +363,7 @@ pub const SHAPES: &[GrowingShape] = &[
             "#};
             let read = state(buckets("b", 1)).replace("\"managed\"", "\"data\"");
             let mut files = stacks(n, |_| (data.to_owned(), read.clone()));
-            files.push(file(
-                "a/main.tf",
-                indoc! {r#"
-                    terraform {
-                      backend "local" {}
-                    }
-                "#},
-            ));
+            files.push(file("a/main.tf", LOCAL_BACKEND));
             files.push(file("a/terraform.tfstate", state(buckets("b", 1))));
             files
         },
@@ -375,12 +374,7 @@ pub const SHAPES: &[GrowingShape] = &[
         ("breaks-reader", |_| 1),
         |n| {
             let mut files = stacks(n, bucket_user);
-            let backend = indoc! {r#"
-                terraform {
-                  backend "local" {}
-                }
-            "#}
-            .into();
+            let backend = LOCAL_BACKEND.into();
             files.extend(stack("a", (backend, state(buckets("b", 1)))));
             files
         },
@@ -393,12 +387,7 @@ pub const SHAPES: &[GrowingShape] = &[
             let pair = |number: usize| {
                 let rename = |text: String| text.replace("files-0", &format!("files-{number}"));
                 let (block, uses) = bucket_user(number);
-                let backend = indoc! {r#"
-                    terraform {
-                      backend "local" {}
-                    }
-                "#}
-                .into();
+                let backend = LOCAL_BACKEND.into();
                 let owner = (backend, rename(state(buckets("b", 1))));
                 [
                     stack(&format!("a{number}"), owner),
@@ -415,15 +404,7 @@ pub const SHAPES: &[GrowingShape] = &[
         |n| {
             let read = state(buckets("b", n)).replace("\"managed\"", "\"data\"");
             two_stacks([
-                (
-                    indoc! {r#"
-                        terraform {
-                          backend "local" {}
-                        }
-                    "#}
-                    .into(),
-                    state(buckets("b", n)),
-                ),
+                (LOCAL_BACKEND.into(), state(buckets("b", n))),
                 (blocks("b", n).replace("resource", "data"), read),
             ])
         },
@@ -468,20 +449,13 @@ pub const SHAPES: &[GrowingShape] = &[
         let recorded =
             state(Vec::new()).replace("\"outputs\":{}", &format!("\"outputs\":{outputs}"));
         two_stacks([
-            (
-                indoc! {r#"
-                    terraform {
-                      backend "local" {}
-                    }
-                "#}
-                .into(),
-                recorded,
-            ),
+            (LOCAL_BACKEND.into(), recorded),
             (remote_state("a", "a") + &output_reads(n), state(Vec::new())),
         ])
     }),
 ];
 
+/// Declares the buckets `files-0`, `files-1`, … in separate blocks named `{name}0`, `{name}1`, …
 fn blocks(name: &str, count: usize) -> String {
     repeat(count, |it| {
         formatdoc! {r#"
@@ -492,6 +466,7 @@ fn blocks(name: &str, count: usize) -> String {
     })
 }
 
+/// Declares the buckets `files-0`, `files-1`, … in a single `for_each` block named `b`.
 pub fn for_each_block(count: usize) -> String {
     let keys = repeat(count, |it| format!("    \"files-{it}\",\n"));
     formatdoc! {r#"
@@ -521,6 +496,7 @@ fn import(to: &str, number: usize) -> String {
     "#}
 }
 
+/// Returns a `terraform_remote_state` block called `name` that reads the local state of `stack`.
 pub fn remote_state(name: &str, stack: &str) -> String {
     formatdoc! {r#"
         data "terraform_remote_state" "{name}" {{
@@ -530,6 +506,7 @@ pub fn remote_state(name: &str, stack: &str) -> String {
     "#}
 }
 
+/// Returns blocks that read the outputs `o0`, `o1`, … of the remote state `a`.
 fn output_reads(count: usize) -> String {
     repeat(count, |it| {
         formatdoc! {r#"
@@ -540,7 +517,8 @@ fn output_reads(count: usize) -> String {
     })
 }
 
-/// A stack whose function has the ARN of the first bucket.
+/// Returns the `(configuration, state)` of a stack whose Lambda function refers to the bucket
+/// `files-0` by ARN.
 fn bucket_user(number: usize) -> (String, String) {
     let bucket = "arn:aws:s3:::files-0";
     let block = formatdoc! {r#"
@@ -559,12 +537,15 @@ fn bucket_user(number: usize) -> (String, String) {
     (block, state(vec![function]))
 }
 
+/// Returns the state's instance object for the bucket `files-{number}`.
 fn instance(number: usize) -> Value {
     let name = format!("files-{number}");
     let arn = format!("arn:aws:s3:::{name}");
     json!({ "attributes": { "arn": arn, "id": name, "bucket": name, "tags": {}, "tags_all": {} } })
 }
 
+/// Returns the state's entry for `aws_s3_bucket.{name}`. Callers overwrite `type` or `mode` to get
+/// other kinds of resource.
 pub fn resource(name: &str, instances: Vec<Value>) -> Value {
     json!({
         "mode": "managed", "type": "aws_s3_bucket", "name": name, "instances": instances,
@@ -572,12 +553,14 @@ pub fn resource(name: &str, instances: Vec<Value>) -> Value {
     })
 }
 
+/// Returns the state resources that correspond to [`blocks`].
 pub fn buckets(name: &str, count: usize) -> Vec<Value> {
     (0..count)
         .map(|it| resource(&format!("{name}{it}"), vec![instance(it)]))
         .collect()
 }
 
+/// Returns the state resource that corresponds to [`for_each_block`].
 pub fn keyed_buckets(name: &str, count: usize) -> Vec<Value> {
     let keyed = |number| {
         let mut instance = instance(number);
@@ -587,11 +570,15 @@ pub fn keyed_buckets(name: &str, count: usize) -> Vec<Value> {
     vec![resource(name, (0..count).map(keyed).collect())]
 }
 
+/// Returns a state file with a placeholder for its lineage, which [`stack`] fills in.
 pub fn state(resources: Vec<Value>) -> String {
-    let state = json!({ "version": 4, "serial": 1, "lineage": "LINEAGE", "outputs": {}, "resources": resources });
+    let state = json!({
+        "version": 4, "serial": 1, "lineage": "LINEAGE", "outputs": {}, "resources": resources,
+    });
     state.to_string()
 }
 
+/// Returns the `main.tf` and `terraform.tfstate` of the stack `name`.
 pub fn stack(name: &str, (configuration, state): (String, String)) -> [(String, String); 2] {
     [
         file(format!("{name}/main.tf"), configuration),
@@ -602,18 +589,20 @@ pub fn stack(name: &str, (configuration, state): (String, String)) -> [(String, 
     ]
 }
 
-/// The stacks `s0`, `s1`, … with their configuration and state.
+/// Generates the stacks `s0`, `s1`, …, calling `content` for each one's `(configuration, state)`.
 pub fn stacks(count: usize, content: impl Fn(usize) -> (String, String)) -> Files {
     (0..count)
         .flat_map(|it| stack(&format!("s{it}"), content(it)))
         .collect()
 }
 
+/// Generates the stacks `a` and `b` from their `(configuration, state)`.
 pub fn two_stacks([a, b]: [(String, String); 2]) -> Files {
     [stack("a", a), stack("b", b)].concat()
 }
 
-/// Stack `a`, and a stack `b` that manages the buckets in separate blocks.
+/// Generates a stack `a` from `configuration` and `resources`, next to a stack `b` that already
+/// manages `count` buckets in separate blocks.
 fn beside_owner(count: usize, configuration: String, resources: Vec<Value>) -> Files {
     two_stacks([
         (configuration, state(resources)),
