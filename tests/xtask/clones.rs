@@ -9,7 +9,8 @@ use crate::tools::provider::cloud::Cloud;
 
 const PUBLIC_MODULES: &str = "https://github.com/terraform-aws-modules/";
 
-/// Starts a cloud whose tool installs modules from the clones.
+/// Starts an emulated AWS account, with `tool` set up to install the public modules from the
+/// clones.
 pub fn start_cloud(tool: Tool) -> Cloud {
     let environment = git_environment();
     let mut cloud = Cloud::start(tool);
@@ -17,7 +18,8 @@ pub fn start_cloud(tool: Tool) -> Cloud {
     cloud
 }
 
-/// Makes git take the public modules from the clones, and refuse all other addresses.
+/// Returns the environment variables that make Git fetch the public modules from the clones and
+/// refuse every remote URL.
 pub fn git_environment() -> Vec<(&'static str, String)> {
     let directory = env::var("GANTRYCD_MODULE_CLONES").expect("set GANTRYCD_MODULE_CLONES");
     vec![

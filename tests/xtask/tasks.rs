@@ -6,12 +6,14 @@ use crate::recorders::{
 };
 use crate::trials;
 
+/// A task, as `cargo xtask` lists and runs it.
 pub struct Task {
     pub name: &'static str,
     pub summary: &'static str,
-    /// The approximate time, and the inputs besides the programs of `.ci/versions`.
+    /// Roughly how long the task takes, and what it requires besides the programs in
+    /// `.ci/versions`.
     pub needs: &'static str,
-    /// Panics if the task fails.
+    /// Runs the task, and panics if it fails.
     pub run: fn(),
 }
 

@@ -10,16 +10,21 @@ use crate::tools::provider::arn_forms::{RECORDING, RESOURCES};
 use crate::tools::provider::cloud::{self, Cloud};
 use crate::tools::provider::{managed_objects, read_state};
 
+/// Applies the sample resources against moto, an AWS emulator, and records each one's ARN by
+/// address.
 pub fn record_the_arns() {
     let workspace = Example::empty();
     workspace.write("main.tf", RESOURCES);
-    // moto lacks some later requests, mostly for tags. The state then has the ARN of a tainted object.
+    // moto doesn't support some of the requests that follow a creation, mostly for tags. Those
+    // errors are harmless, because the state still contains the tainted object's ARN.
     let log = Cloud::start(Tool::Terraform).attempt(workspace.root(), "apply", &["-auto-approve"]);
     for error in cloud::errors(&log) {
         println!("{}: {}", error["address"], error["summary"]);
     }
     let mut arns = managed_objects(&read_state(&workspace, "."));
+    // Resources named `base` only exist so that the samples can refer to them.
     arns.retain(|address, _| !address.contains(".base"));
+    // Mask generated IDs, so that the recording is the same on every run.
     let random_id = Regex::new("[0-9a-f-]{16,}|(-secret-).{6}$").unwrap();
     for arn in arns.values_mut() {
         *arn = random_id.replace_all(arn, "${1}random").into_owned();

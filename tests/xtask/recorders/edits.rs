@@ -1,5 +1,7 @@
-//! Edits one of two stacks that share objects, and records the real plans and the effects that
-//! applying them has on the other stack.
+//! Applies two stacks, `a` and `b`, that manage the same objects, and then edits `b`. Records the
+//! real plan for each edit, and what applying it does to `a`.
+//!
+//! The edits are grouped into rounds, so that one apply can confirm the effects of several edits.
 
 mod applies;
 
@@ -14,7 +16,7 @@ use crate::tools::provider::edits::rounds::{self, Round};
 use crate::tools::provider::edits::stacks;
 use crate::tools::provider::read_state;
 
-/// An account in which both stacks are applied.
+/// An emulated AWS account in which both stacks have been applied, and the cases recorded so far.
 struct Run {
     cloud: Cloud,
     applied: Example,
@@ -32,7 +34,7 @@ pub fn record_the_plans_and_effects() {
 fn run_everyday_rounds(tool: Tool) -> Cases {
     let mut run = Run::start(tool);
     for round in rounds::everyday_rounds() {
-        // Nothing has changed since the last refresh.
+        // The account hasn't changed since the last refresh, so these plans can skip it.
         for edit in round.separate_edits(tool) {
             run.plan(edit.name, std::slice::from_ref(edit), "-refresh=false");
         }
@@ -41,6 +43,7 @@ fn run_everyday_rounds(tool: Tool) -> Cases {
     run.cases
 }
 
+/// Destroys all of `b`, in an account of its own.
 fn run_destroy_round(tool: Tool) -> Cases {
     let mut run = Run::start(tool);
     run.apply(&rounds::destroy_round());
@@ -58,13 +61,15 @@ impl Run {
         }
     }
 
+    /// Plans and applies all of a round's edits together, and records their effects on `a`.
     fn apply(&mut self, round: &Round) {
         let workspace = self.plan(round.name, &round.edits, "-refresh=true");
         let effects = applies::observe_apply(&self.cloud, &workspace);
         self.cases.get_mut(round.name).unwrap().effects = Some(effects);
     }
 
-    /// Edits a copy of the workspace, and plans `b` in it.
+    /// Applies `edits` to a copy of the workspace, records the plan for `b` as the case `name`, and
+    /// returns the copy. `refresh` is the `-refresh` option for the plan.
     fn plan(&mut self, name: &str, edits: &[Edit], refresh: &str) -> Example {
         let workspace = Example::copy_of(self.applied.root());
         let input = stacks::edit(&workspace, edits);

@@ -15,6 +15,8 @@ use crate::tools::provider::fixes::needed_objects::{
 };
 use crate::tools::provider::read_state;
 
+/// Edits stack `a` and plans it, applies the quick fixes and plans it again. Then applies `a` and
+/// plans `b`, to show whether the other stack was affected.
 pub fn record_the_plans_after_fixes() {
     with_each_tool(|tool| {
         let (aws, workspace) = (Cloud::start(tool), unedited_workspace(tool));
@@ -39,6 +41,7 @@ pub fn record_the_plans_after_fixes() {
     });
 }
 
+/// Groups the addresses in a plan by action, leaving out the resources that don't change.
 fn changes(plan: &Json) -> Changes {
     let mut actions = actions(plan);
     actions.remove(r#"["no-op"]"#);

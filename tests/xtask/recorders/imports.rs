@@ -31,6 +31,8 @@ pub fn record_the_imports() {
     terraform::write_recorded(EFFECTS_RECORDING, &effects);
 }
 
+/// Plans the import of a batch into `b`, and returns the import IDs that the provider accepted and
+/// the effects on each argument. Panics if any import is missing from the plan.
 fn import_batch(batch: &AppliedBatch) -> (Imports, Effects) {
     let imports = ids::write_imports(batch);
     let plan = batch.plan("b");

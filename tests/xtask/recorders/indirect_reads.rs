@@ -12,6 +12,8 @@ use serde_json::{Value as Json, json};
 
 use crate::tools::terraform::indirect_reads::{AFTER, BEFORE, RECORDING, Reader, write_owner};
 
+/// Applies the upstream stack `a`, checks that every consumer can plan, applies `a` again with
+/// changed outputs, and records which consumers' plans now fail.
 pub fn record_the_indirect_reads() {
     programs::require(&["terragrunt", "opentofu"]);
     let workspace = Example::empty();
@@ -39,6 +41,7 @@ pub fn record_the_indirect_reads() {
     );
 }
 
+/// Runs a program in a clean environment, and returns whether it succeeded.
 fn run(workspace: &Example, directory: &str, program: &str, arguments: &[&str]) -> bool {
     let mut command = Command::new(program);
     command
@@ -56,7 +59,7 @@ fn run(workspace: &Example, directory: &str, program: &str, arguments: &[&str]) 
     command.output().unwrap().status.success()
 }
 
-/// Whether the plan works.
+/// Plans a consumer with Terragrunt or OpenTofu, and returns whether the plan succeeded.
 fn plan(reader: &Reader, workspace: &Example) -> bool {
     let program = if reader.is_unit() {
         "terragrunt"

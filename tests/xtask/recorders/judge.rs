@@ -1,5 +1,6 @@
-//! Tasks that record the real outcome of generated changes, check our findings against it, and
-//! shrink failing cases. See `tests/real/tools/provider/judge/README.md`.
+//! Tasks for the judge, a differential test that generates changes, records their real outcome and
+//! checks our findings against it. A seed such as `objects-7` determines one generated change. See
+//! `tests/real/tools/provider/judge/README.md`.
 
 mod laws;
 mod shrink;
@@ -18,14 +19,17 @@ use crate::tools::provider::judge::{
     RECORDING, case_directory, generate, parse_seeds, replayed_cases, report, require_programs,
 };
 
+/// Writes the committed recording, which the tests replay.
 pub fn record_the_replayed_changes() {
     packed::write_recording(RECORDING, &load_or_record(&replayed_cases()));
 }
 
+/// Records each seed in `GANTRYCD_SEEDS` that has no up-to-date recording.
 pub fn record_the_seeds() {
     load_or_record(&generate(&variable("GANTRYCD_SEEDS")));
 }
 
+/// Checks our findings for each seed in `GANTRYCD_SEEDS`, and fails if any are wrong.
 pub fn judge_the_seeds() {
     let recordings = load_or_record(&generate(&variable("GANTRYCD_SEEDS")));
     let laws = match std::env::var_os("GANTRYCD_ONLY_TRUTH") {
@@ -35,6 +39,7 @@ pub fn judge_the_seeds() {
     assert!(report(&recordings, &judge(&recordings, laws)).is_empty());
 }
 
+/// Shrinks each seed in `GANTRYCD_SEEDS`, all of which must fail, and saves it as a case file.
 pub fn shrink_the_seeds() {
     require_programs();
     for name in parse_seeds(&variable("GANTRYCD_SEEDS")) {
@@ -44,7 +49,8 @@ pub fn shrink_the_seeds() {
     }
 }
 
-/// Writes a repository for each seed, with its states and the uncommitted change.
+/// Writes a repository for each seed to `GANTRYCD_WORKSPACES`, with its state and with the change
+/// left uncommitted.
 pub fn write_the_seeds() {
     let directory = PathBuf::from(variable("GANTRYCD_WORKSPACES"));
     for recording in load_or_record(&generate(&variable("GANTRYCD_SEEDS"))) {
@@ -58,7 +64,8 @@ fn variable(name: &str) -> String {
     std::env::var(name).unwrap_or_else(|_| panic!("set {name}"))
 }
 
-/// Takes the recordings from a directory. Records those that are missing or outdated.
+/// Loads the cases' recordings from `GANTRYCD_RECORDINGS` or the target directory, after recording
+/// any that are missing or outdated.
 fn load_or_record(cases: &[Case]) -> Vec<Recording> {
     let default = Path::new(env!("CARGO_TARGET_TMPDIR")).join("judge");
     let directory = std::env::var_os("GANTRYCD_RECORDINGS").map_or(default, PathBuf::from);

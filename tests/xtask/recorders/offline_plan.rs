@@ -9,7 +9,7 @@ use std::path::Path;
 use gantrycd_support::programs::{self, Tool};
 use serde_json::Value as Json;
 
-/// The plan of a stack against its state file.
+/// Plans a stack against its state file without refreshing, and returns the plan as JSON.
 pub fn plan_offline(stack: &Path, provider: &str) -> Json {
     let package = format!("terraform-provider-{provider}");
     programs::require(&[&package]);

@@ -24,15 +24,16 @@ use crate::tools::provider::organization::{
     HARMFUL_INPUTS, HARMFUL_OTHERS, HISTORY, LEGITIMATE, RECORDING_NAME,
 };
 
+/// Creates the bucket for the stacks' S3 backends.
 const STATE_BUCKET: &str = r#"resource "aws_s3_bucket" "states" { bucket = "acme-states" }"#;
 
-/// Only these runs change the account, so a refresh would find nothing new.
+/// Nothing but this recorder changes the account, so a refresh would find nothing new.
 const NO_REFRESH: &str = "-refresh=false";
 
-/// An account in which the organization is applied.
+/// An emulated AWS account in which the organization's stacks have been applied.
 struct Run {
     cloud: Cloud,
-    /// The workspace with the installed modules.
+    /// The workspace in which Terraform runs, with the modules installed.
     live: Checker,
     states: States,
 }
@@ -47,13 +48,15 @@ pub fn record_the_organization() {
         let case = run.plan_edit(edit, &workspace::write(&states));
         cases.insert(edit.name.clone(), case);
     }
-    // These applies change some ids, so they follow all plans.
+    // Some breaking changes only show in the downstream stack's plan after a real apply. Those
+    // applies change some IDs, so they must come after all the plans above.
     for edit in edits.iter().flatten() {
         if let Some(Proof::Fails { .. } | Proof::Empties { .. }) = edit.proof {
-            let plan = run.plan_victim(edit, &workspace::write(&states));
+            let plan = run.plan_affected_stack(edit, &workspace::write(&states));
             cases.get_mut(&edit.name).unwrap().victim_plan = Some(plan);
         }
     }
+    // The edits in the history build on each other, so they share one set of files.
     let files = workspace::write(&states);
     for edit in edit::read(HISTORY, &states) {
         let mut case = run.plan_edit(&edit, &files);
@@ -64,6 +67,7 @@ pub fn record_the_organization() {
 }
 
 impl Run {
+    /// Applies every stack in a new account.
     fn start() -> Self {
         let mut run = Self {
             cloud: clones::start_cloud(Tool::Terraform),
@@ -78,14 +82,15 @@ impl Run {
             run.cloud.run(&run.path(stack), &["init"]);
             run.apply(stack, &[]);
         }
-        // As in an older organization, the states then also list the rules of other stacks.
+        // Refresh every stack, so that its state also lists the rules that other stacks added, as
+        // it would in a long-lived organization.
         for stack in STACKS {
             run.apply(stack, &["-refresh-only"]);
         }
         run
     }
 
-    /// Edits the files, and plans the edited stacks.
+    /// Applies an edit to `files`, and plans the edited stacks.
     fn plan_edit(&self, edit: &Edit, files: &Example) -> Case {
         println!("{}", edit.name);
         let input = edit.write(files);
@@ -105,8 +110,9 @@ impl Run {
         }
     }
 
-    /// Applies a harmful edit, plans its victim, and restores the edited stack.
-    fn plan_victim(&mut self, edit: &Edit, files: &Example) -> Result<Json, String> {
+    /// Applies a breaking change, and returns the first affected stack's plan or its errors.
+    /// Restores the edited stack afterward.
+    fn plan_affected_stack(&mut self, edit: &Edit, files: &Example) -> Result<Json, String> {
         println!("{}: the victim", edit.name);
         let stack = &edit.stacks[0].stack;
         let path = self.path(stack);
@@ -117,7 +123,7 @@ impl Run {
         self.apply(stack, &[NO_REFRESH]);
         let plan = self.plan(&edit.victims[0], &[]);
 
-        // The old state undoes a `moved` block.
+        // Push the old state back, because reverting the code wouldn't undo a `moved` block.
         original.copy_to(self.live.workspace.root());
         self.cloud.run(&path, &["get"]);
         original.write("state.json", state);
@@ -128,6 +134,11 @@ impl Run {
         plan
     }
 
+    /// Applies the edited stacks in the order that gantrycd-ls prints, and adds each apply to
+    /// `case`. Panics if the check before an apply reports an error or warning.
+    ///
+    /// If the edit expects the reverse order to fail, that order is tried first to record the
+    /// errors.
     fn apply_in_order(&mut self, edit: &Edit, case: &mut Case) {
         if edit.reversed_error.is_some() {
             let last = self.path(edit.order.last().unwrap());
@@ -158,7 +169,7 @@ impl Run {
         }
     }
 
-    /// Saves a plan, and returns it or its errors.
+    /// Saves a plan as `plan.bin`, and returns either its trimmed JSON or its errors.
     fn plan(&self, stack: &str, options: &[&str]) -> Result<Json, String> {
         let path = self.path(stack);
         self.cloud.run(&path, &["get"]);

@@ -13,7 +13,7 @@ use serde_json::Value as Json;
 use crate::tools::provider::cloud::{self, Cloud};
 use crate::tools::provider::{items, read_state, text};
 
-/// Applies a stack, and returns the addresses of the resources that failed.
+/// Applies a stack, prints its errors, and returns the addresses of the resources that failed.
 fn apply(cloud: &Cloud, workspace: &Example, stack: &str, options: &[&str]) -> BTreeSet<String> {
     let log = cloud.attempt(
         &workspace.path(stack),
@@ -32,7 +32,8 @@ fn apply(cloud: &Cloud, workspace: &Example, stack: &str, options: &[&str]) -> B
     failed.collect()
 }
 
-/// The attributes of the resources in a state, by address. No block has `count` or `for_each`.
+/// Returns the attributes of each resource in a stack's state, by address. Assumes that no block
+/// uses `count` or `for_each`.
 fn recorded_attributes(workspace: &Example, stack: &str) -> BTreeMap<String, Json> {
     let state = read_state(workspace, stack);
     let resources = items(&state["resources"]).iter();

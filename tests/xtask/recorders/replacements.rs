@@ -18,7 +18,7 @@ use crate::tools::provider::replacements::recording::{
 use crate::tools::provider::replacements::stacks::{Catalog, Stack};
 use crate::tools::provider::{items, text};
 
-/// The longest chain of references in a stack has this many resources.
+/// The number of resources in the longest chain of references in any stack.
 const MAX_DEPTH: usize = 3;
 
 pub fn record_the_replacements() {
@@ -27,6 +27,7 @@ pub fn record_the_replacements() {
     }
 }
 
+/// Records each stack's state, and the addresses that each of its edits would replace.
 fn record(catalog: &Catalog) {
     let states = build_states(catalog);
     let mut entries = BTreeMap::from([("input".to_owned(), Entry::Hash(catalog.hash.clone()))]);
@@ -48,9 +49,11 @@ fn record(catalog: &Catalog) {
     terraform::write_recorded(&file_name(catalog), &entries);
 }
 
-/// Plays the applies: the provider plans each resource, and the catalog adds the cloud's answers.
+/// Simulates applying each stack: the provider plans the resources, and the catalog supplies the
+/// attributes that the cloud would return.
 ///
-/// A reference is known only if its target is in the state. So each round completes one more level.
+/// A reference is only known once its target is in the state, so each round resolves one more
+/// level.
 fn build_states(catalog: &Catalog) -> Vec<Instances> {
     let mut states = vec![Instances::new(); catalog.stacks.len()];
     for _ in 0..MAX_DEPTH {
@@ -65,6 +68,7 @@ fn build_states(catalog: &Catalog) -> Vec<Instances> {
     states
 }
 
+/// Turns a stack's planned changes into state by adding the attributes that the cloud would return.
 fn apply(stack: &Stack, changes: BTreeMap<String, Change>) -> Instances {
     let instances = changes.into_iter().map(|(address, change)| {
         let mut instance = change.instance;
@@ -74,7 +78,7 @@ fn apply(stack: &Stack, changes: BTreeMap<String, Change>) -> Instances {
     instances.collect()
 }
 
-/// A list of blocks is merged block by block.
+/// Deeply merges `source` into `target`. Lists of equal length are merged element by element.
 fn merge(target: &mut Json, source: &Json) {
     match (target, source) {
         (Json::Object(target), Json::Object(source)) => {
@@ -95,7 +99,8 @@ struct Change {
     instance: Json,
 }
 
-/// The changes of each pair of a configuration and a state, by address.
+/// Plans all the `(configuration, state)` pairs in one run, and returns each one's changes by
+/// address.
 fn plan_copies(catalog: &Catalog, copies: &[(&str, &Instances)]) -> Vec<BTreeMap<String, Change>> {
     let root = Example::empty();
     let mut main = catalog.provider_block.clone();
@@ -128,6 +133,7 @@ fn plan_copies(catalog: &Catalog, copies: &[(&str, &Instances)]) -> Vec<BTreeMap
             instance["index_key"] = index.clone();
         }
         let change = Change {
+            // Only a replacement has two actions, `delete` and `create`.
             is_replacement: items(&change["change"]["actions"]).len() == 2,
             instance,
         };

@@ -1,5 +1,6 @@
 //! Records the Kubernetes, PostgreSQL and Vault scenarios by running Terraform with the real
-//! providers against real servers.
+//! providers against real servers. Each scenario applies two stacks, `a` and `b`, and then applies
+//! an edit to `a` to see which resources fail or change.
 
 mod processes;
 
@@ -16,6 +17,7 @@ use serde_json::Value as Json;
 use self::processes::{RunningServer, package_directory};
 use crate::tools::servers::scenario::{self, Recording, Scenario, Verdict, elements, with_port};
 
+/// A minimal Helm chart, as a fixture, for the scenarios to install.
 const CHART: &str = indoc! {"
     #- chart/Chart.yaml
     {apiVersion: v2, name: demo, version: 0.1.0}
@@ -28,9 +30,10 @@ const CHART: &str = indoc! {"
       team: {{ .Values.team | quote }}
 "};
 
-/// Error messages, by the address of the resource.
+/// Error messages, keyed by resource address.
 type ResourceErrors = BTreeMap<String, String>;
 
+/// A stack's directory, and the port of the server that it deploys to.
 struct LiveStack {
     root: PathBuf,
     port: u16,
@@ -48,6 +51,9 @@ pub fn record_vault() {
     record_changed_scenarios("vault");
 }
 
+/// Records the scenarios for one kind of server whose recordings are missing or outdated, or all of
+/// them if `GANTRYCD_REGENERATE` is set. Saves after each scenario, so that a failure doesn't lose
+/// the others.
 fn record_changed_scenarios(kind: &str) {
     let scenarios = Vec::from_iter(Scenario::all().filter(|scenario| scenario.kind == kind));
     let mut recordings = scenario::read_recordings(kind);
@@ -67,6 +73,7 @@ fn record_changed_scenarios(kind: &str) {
     assert_eq!(recordings.len(), scenarios.len(), "some scenarios failed");
 }
 
+/// Runs one scenario against a new server. Verdicts are keyed by `STACK ADDRESS`.
 fn record(scenario: &Scenario) -> Recording {
     println!("== {}", scenario.id());
     let server = RunningServer::start(scenario.kind);
@@ -109,7 +116,8 @@ fn record(scenario: &Scenario) -> Recording {
     }
 }
 
-/// conda-forge has the PostgreSQL provider below `hashicorp`, so it is copied to its real source.
+/// Creates a workspace with the Helm chart and the PostgreSQL provider. conda-forge installs that
+/// provider in the `hashicorp` namespace, so it is copied to its real one, `cyrilgdn`.
 fn workspace_with_providers() -> Example {
     let workspace = Example::empty();
     terraform::write_files(workspace.root(), CHART);
@@ -120,11 +128,13 @@ fn workspace_with_providers() -> Example {
     workspace
 }
 
-/// The resources that `after` changes, and the data sources whose values differ from `before`.
+/// Returns the addresses of the resources that the plan `after` changes, and of the data sources
+/// whose values differ from those in the plan `before`.
 fn changed_resources<'a>(before: &'a Json, after: &'a Json) -> Vec<&'a str> {
     let rows =
         |plan: &'a Json| elements(&plan["prior_state"]["values"]["root_module"]["resources"]);
-    // The Helm provider reads the overwritten values of a release, but plans no change.
+    // The Helm provider reads a release's overwritten values but plans no change, so compare
+    // releases like data sources.
     let only_reads = |row: &&Json| row["mode"] == "data" || row["type"] == "helm_release";
     let readers = rows(before).iter().filter(only_reads);
     let readers = readers.filter(|row| !rows(after).contains(row));
@@ -134,7 +144,8 @@ fn changed_resources<'a>(before: &'a Json, after: &'a Json) -> Vec<&'a str> {
     changed.filter_map(|it| it["address"].as_str()).collect()
 }
 
-/// A missing `kubernetes_resource` has its address only in the text of the error.
+/// Returns the address of the resource that an error is about. For a missing `kubernetes_resource`,
+/// the address only appears in the error's text.
 fn failed_address(error: &Json) -> Option<&str> {
     error["address"].as_str().or_else(|| {
         let (_, rest) = error["detail"].as_str()?.split_once("a null value for ")?;
@@ -143,6 +154,8 @@ fn failed_address(error: &Json) -> Option<&str> {
 }
 
 impl LiveStack {
+    /// Writes, initializes and applies a stack. If the configuration contains
+    /// [`scenario::NEXT_APPLY`], the blocks above that line are applied first.
     fn create(root: PathBuf, port: u16, configuration: &str) -> Self {
         fs::create_dir(&root).unwrap();
         let stack = Self { root, port };
@@ -184,12 +197,12 @@ impl LiveStack {
         assert!(self.root.join("plan").exists(), "{errors:#?}");
         let plan = terraform::run(&self.root, &["show", "-json", "plan"]);
         let mut plan: Json = serde_json::from_slice(&plan).unwrap();
-        // This large part repeats `resource_changes`.
+        // Drop this large section, which only repeats `resource_changes`.
         plan["planned_values"] = serde_json::json!({});
         (plan, errors)
     }
 
-    /// Runs a command in which only resources may fail.
+    /// Runs Terraform and returns its errors. Panics on an error that isn't about a resource.
     fn run(&self, arguments: &[&str]) -> ResourceErrors {
         let mut command = Tool::Terraform.command(&self.root);
         let output = command.env("HOME", &self.root).args(arguments).output();
@@ -205,7 +218,8 @@ impl LiveStack {
                     &format!("{} {} ", error["summary"], error["detail"]);
             }
         }
-        // If the provider crashes, its errors also name unharmed resources.
+        // A provider crash also produces errors for unaffected resources, which would be recorded
+        // as failures.
         assert!(stderr.is_empty() || errors.len() == 1, "{stderr}");
         errors
     }

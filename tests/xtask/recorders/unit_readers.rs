@@ -6,7 +6,7 @@ use gantrycd_support::terraform::write_recorded;
 
 use crate::tools::terraform::unit_readers::{Case, RECORDING, Results, terragrunt};
 
-/// The parts of Terragrunt's messages for a missing output or unit.
+/// Fragments of Terragrunt's errors for a missing output or unit, the only expected failures.
 const ERRORS: [&str; 3] = [
     "does not have an attribute named \"subnet",
     "has no attribute \"subnet",
@@ -16,6 +16,7 @@ const ERRORS: [&str; 3] = [
 pub fn record_the_readers_of_units() {
     programs::require(&["terragrunt", "opentofu"]);
     let results = Case::all().map(|case| {
+        // A line `#> E=VALUE: RESULT` asks for one apply with the variable `E` set to `VALUE`.
         let values = case.lines("#> E=").map(|it| it.split_once(':').unwrap().0);
         let results = values.map(|value| format!("{value}: {}", apply(&case, value)));
         (case.name().to_owned(), results.collect())
@@ -23,7 +24,8 @@ pub fn record_the_readers_of_units() {
     write_recorded(RECORDING, &results.collect::<Results>());
 }
 
-/// Applies the owner, and then the reader.
+/// Applies the upstream unit or stack and then the downstream unit `app`, with the variable `E` set
+/// to `value`. Returns whether the second apply `works` or `fails`.
 fn apply(case: &Case, value: &str) -> &'static str {
     let workspace = case.workspace();
     let run = |directory, command| terragrunt(&workspace, directory, command, value);

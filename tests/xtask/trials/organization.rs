@@ -14,6 +14,7 @@ use crate::tools::provider::organization::{
     HARMFUL_INPUTS, HARMFUL_OTHERS, LEGITIMATE, RECORDING, edit, false_findings, restore_unedited,
 };
 
+/// Prints the findings for every edit, and fails if a harmless edit produces a false positive.
 pub fn predict_the_organization() {
     let unedited = restore_unedited();
     download_modules(unedited.workspace.root());
@@ -36,7 +37,7 @@ pub fn predict_the_organization() {
     assert!(mistakes.is_empty(), "{}", mistakes.join("\n"));
 }
 
-/// Stores the public modules. They come from the clones.
+/// Runs `refresh --modules` to download the public modules from the local clones.
 fn download_modules(workspace: &Path) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
     command

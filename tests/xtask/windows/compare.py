@@ -1,6 +1,7 @@
-"""Runs each scenario with both binaries, and compares their results. `.ci/compare-windows` starts it.
+"""Runs each scenario with the Linux and Windows binaries, and compares the results.
 
-The workspace has a space in its path, and all its files have CRLF.
+`.ci/compare-windows` starts this script. To expose platform differences, the workspace has a space
+in its path and all its files use CRLF.
 """
 
 import difflib
@@ -29,6 +30,7 @@ def write_example(session: Session) -> None:
 
 
 def check_example(session: Session) -> None:
+    """Runs the read-only commands on the README's example, with native path separators."""
     write_example(session)
     for name in ["text", "json", "sarif", "github", "gitlab", "markdown"]:
         session.run("check", "--format", name, expect="duplicate-identity")
@@ -41,6 +43,7 @@ def check_example(session: Session) -> None:
 
 
 def change_example(session: Session) -> None:
+    """Checks an edit against a Git commit, and verifies that a fix preserves CRLF."""
     write_example(session)
     session.commit()
     session.replace(SECURITY, "HTTPS from anywhere", "Web servers")
@@ -51,9 +54,10 @@ def change_example(session: Session) -> None:
 
 
 def update_cache(session: Session) -> None:
+    """Verifies that the cache is saved after each edit, without leaving temporary files."""
     write_example(session)
     before = session.fill_cache(expect="3 errors")
-    # The first edit may add a file to the cache. The second one replaces an open file.
+    # The first edit may only add a file to the cache, but the second must replace an open one.
     for word in ["anywhere", "everything"]:
         session.replace(SECURITY, word, "other")
         after = session.fill_cache(expect="breaks-reader")
@@ -63,6 +67,7 @@ def update_cache(session: Session) -> None:
 
 
 def follow_paths(session: Session) -> None:
+    """Checks stacks whose names, modules, state and dependencies come from absolute paths."""
     session.write_case(PATHS)
     session.commit()
     session.run("check", expect="0 errors, 0 warnings")
@@ -81,13 +86,14 @@ def check_terragrunt_case(case: Path, session: Session) -> None:
     session.write_case(case)
     session.run("check", "--format", "json", expect='"coverage"')
     session.run("graph", "--format", "json", expect='"stacks"')
-    # Most cases have no finding, so only their values show a wrong path.
+    # Most cases have no findings, so a wrong path would only show in their variables' values.
     answers = re.findall(r"^#- RECORDED .*\n((?:[^#].*\n)+)", case.read_text(), flags=re.MULTILINE)
     for name in sorted({name for answer in answers for name in json.loads(answer).get("variables", [])}):
         session.run("explain", f"var.{name}", expect="exits with 0")
 
 
 def edit_example(session: Session) -> None:
+    """Exercises diagnostics, hover and an unsaved edit in the language server."""
     write_example(session)
     with start_editor(session, ".") as editor:
         editor.open("live/legacy/main.tf")
@@ -99,6 +105,7 @@ def edit_example(session: Session) -> None:
 
 
 def edit_unit(session: Session) -> None:
+    """Edits a Terragrunt unit in the language server."""
     session.write_case(PATHS)
     session.commit()
     with start_editor(session, ".") as editor:
@@ -110,6 +117,7 @@ def edit_unit(session: Session) -> None:
 
 
 def edit_two_repositories(session: Session) -> None:
+    """Makes an edit in one workspace folder that breaks a data source in another."""
     provider = 'provider "aws" {\n  region = "eu-west-1"\n  allowed_account_ids = ["111122223333"]\n}\n'
     for name, keyword in [("platform", "resource"), ("shop", "data")]:
         backend = f'terraform {{\n  backend "s3" {{\n    bucket = "states"\n    key = "{name}"\n  }}\n}}\n'
@@ -133,7 +141,7 @@ def list_scenarios() -> dict[str, Scenario]:
 
 
 def compare(scenario: Scenario, binaries: list[str]) -> int:
-    """Returns the number of equal results."""
+    """Asserts that both binaries produce the same results, and returns how many were compared."""
     outputs = []
     for binary in binaries:
         session = Session(binary)
@@ -146,6 +154,7 @@ def compare(scenario: Scenario, binaries: list[str]) -> int:
 
 
 def main(linux: str, windows: str, *filters: str) -> int:
+    """Runs the scenarios whose names contain one of `filters`, or all of them by default."""
     equal = failed = 0
     for name, scenario in list_scenarios().items():
         if filters and not any(text in name for text in filters):

@@ -1,4 +1,4 @@
-"""A client of the language server that spells URIs as VS Code does."""
+"""A minimal LSP client for the Windows comparison, which encodes file URIs as VS Code does."""
 
 import json
 import subprocess
@@ -28,6 +28,7 @@ class Editor:
         self.server.stdin.flush()
 
     def receive(self, is_wanted: Callable[[Message], bool]) -> Message:
+        """Reads messages until one is wanted, storing diagnostics and answering server requests."""
         while header := self.server.stdout.readline():
             self.server.stdout.readline()
             message = json.loads(self.server.stdout.read(int(header.removeprefix(b"Content-Length:"))))
@@ -52,29 +53,32 @@ class Editor:
         self.send(method="textDocument/didOpen", params={"textDocument": document})
 
     def type_before(self, name: str, word: str, text: str) -> None:
+        """Inserts `text` before the first occurrence of `word` in a file, without saving."""
         self.last_number += 1
         document = {"uri": self.uri(name), "version": self.last_number}
         change = {"range": dict.fromkeys(["start", "end"], find_position(name, word)), "text": text}
         self.send(method="textDocument/didChange", params={"textDocument": document, "contentChanges": [change]})
 
     def ask(self, method: str, name: str, word: str, expect: str) -> None:
+        """Sends a request at the first occurrence of `word`, and records the response."""
         params = {"textDocument": {"uri": self.uri(name)}, "position": find_position(name, word)}
         answer = self.request(f"textDocument/{method}", params=params)
         self.session.record(json.dumps(answer, indent=1), expect)
 
     def wait_for_finding(self, name: str, code: str) -> None:
-        """Waits until the server has pushed a finding, to the client's own URI of an open file."""
+        """Waits for a diagnostic published under the client's spelling of a URI, and records it."""
 
         def find() -> list[Message]:
             return [item for item in self.diagnostics.get(self.uri(name), []) if item["code"] == code]
 
         if not find():
             self.receive(lambda _: bool(find()))
-        # The link to the help leads into the cache.
+        # Drop the help link, because it points into the cache, whose path differs by platform.
         self.session.record(json.dumps(find()[0] | {"codeDescription": None}, indent=1), code)
 
 
 def find_position(name: str, word: str) -> Message:
+    """Returns the LSP position of the first occurrence of `word` in the saved file `name`."""
     text = (ROOT / name).read_text()
     *above, start = text[: text.index(word)].split("\n")
     return {"line": len(above), "character": len(start)}
@@ -82,6 +86,7 @@ def find_position(name: str, word: str) -> Message:
 
 @contextmanager
 def start_editor(session: Session, *folders: str) -> Iterator[Editor]:
+    """Starts the language server on the given workspace folders, and expects a clean exit."""
     pipe = subprocess.PIPE
     with subprocess.Popen([*session.command, "--stdio"], env=session.environment, stdin=pipe, stdout=pipe) as server:
         deadline = threading.Timer(TIMEOUT_SECONDS, server.kill)

@@ -1,4 +1,7 @@
-"""Runs one binary in a new workspace, and records its results with a placeholder for the root."""
+"""Runs the Linux or Windows binary in a fresh workspace, and records its output for comparison.
+
+Both binaries use the same directory on Wine's drive C, whose path is replaced with a placeholder.
+"""
 
 import os
 import re
@@ -12,9 +15,9 @@ DRIVE = Path(os.environ["WINEPREFIX"]).resolve() / "drive_c"
 ROOT = DRIVE / "My Infra"
 CACHE = DRIVE / "cache"
 TIMEOUT_SECONDS = 180
-# The cache trusts no file that is newer than two seconds.
+# The cache doesn't trust a file that was modified in the last two seconds.
 SETTLE_SECONDS = 2.5
-# Results show the age of a state, so both binaries need the same one.
+# The output includes the age of the state, so both binaries must see the same timestamp.
 STATE_TIME = int(time.time()) - 24 * 60 * 60
 
 
@@ -40,13 +43,14 @@ class Session:
         ROOT.mkdir()
 
     def write(self, name: str, text: str) -> None:
+        """Writes a file with CRLF line endings, expanding `$ROOT` to the workspace's path."""
         (ROOT / name).parent.mkdir(parents=True, exist_ok=True)
         (ROOT / name).write_text(text.replace("$ROOT", self.root), newline="\r\n")
         if name.endswith(".tfstate"):
             os.utime(ROOT / name, (STATE_TIME, STATE_TIME))
 
     def write_case(self, case: Path) -> None:
-        """Writes the files of a case, without its answers."""
+        """Writes the files in a test case, skipping its recorded and expected results."""
         _, *parts = re.split(r"^#- ", case.read_text(), flags=re.MULTILINE)
         for part in parts:
             name, _, text = part.partition("\n")
@@ -59,7 +63,7 @@ class Session:
         self.write(name, text.replace(old, new))
 
     def commit(self, directory: str = ".") -> None:
-        """Makes a repository that has LF in its commit, as Git for Windows does."""
+        """Creates a repository and commits the files with LF endings, as Git for Windows does."""
         for arguments in ["init -b main", "config core.autocrlf true", "add --all", "commit -m start"]:
             git = ["git", "-c", "user.name=test", "-c", "user.email=test@example.com"]
             dates = dict.fromkeys(["GIT_AUTHOR_DATE", "GIT_COMMITTER_DATE"], "2025-01-01T00:00:00Z")
@@ -68,6 +72,7 @@ class Session:
             )
 
     def native(self, path: str) -> str:
+        """Expands `$ROOT` in a path, and converts it to the platform's separators."""
         return path.replace("$ROOT", self.root).replace("/", self.separator)
 
     def run(self, *arguments: str, expect: str, directory: str = ".") -> None:
@@ -83,13 +88,14 @@ class Session:
         self.record(f"{arguments[0]} exits with {done.returncode}\n{(done.stdout + done.stderr).decode()}", expect)
 
     def record(self, result: str, expect: str) -> None:
-        """The result must contain `expect`, so that two equal failures do not pass."""
+        """Saves a result, which must contain `expect` so that two identical failures can't pass."""
         assert expect in result, f"{self.command[-1]} does not give {expect!r}:\n{result}"
-        # Editors take both cases of a drive letter for the same.
+        # Editors treat drive letters as case-insensitive.
         result = result.replace("file:///C%3A/", "file:///c%3A/")
         self.results.append(result.replace(self.root_uri, "$URI").replace(self.root, "$ROOT"))
 
     def fill_cache(self, expect: str) -> dict[Path, bytes]:
+        """Runs `check` once the files are old enough to cache, and returns the cache's contents."""
         time.sleep(SETTLE_SECONDS)
         self.run("check", expect=expect)
         return {file: file.read_bytes() for file in self.cache.glob("states/*")}

@@ -1,6 +1,7 @@
-"""Reads from the manual of a provider which arguments take the id of which type.
+"""Finds out from a provider's documentation which arguments take which type's ID.
 
-These facts choose the values of a trial, and can refute a form. They never give one.
+This is only used to choose trial values and to reject a wrong ID format. It is never the
+source of a format.
 """
 
 import re
@@ -14,8 +15,10 @@ AZURE_IMPORT = re.compile(r"""terraform import (\w+)\.\S+ +["']?(/subscriptions/
 
 class Documentation:
     def __init__(self, checkout: Path) -> None:
+        # The ID in each Azure type's import example.
         self.sample_ids: dict[str, str] = {}
-        # By `TYPE.ARGUMENT`, and by `ARGUMENT` for all types.
+        # How often the examples pass each type's ID to an argument. Keyed by
+        # `TYPE.ARGUMENT`, and by `ARGUMENT` alone for the total across types.
         self.owners: dict[str, Counter[str]] = defaultdict(Counter)
         pages = sorted((checkout / "website/docs/r").glob("*.markdown"))
         if not pages:
@@ -29,7 +32,7 @@ class Documentation:
                     self.owners[argument][owner] += 1
 
     def find_owner(self, resource_type: str, argument: str) -> str | None:
-        """The type whose id the argument takes."""
+        """Returns the type whose ID the examples most often pass to this argument."""
         owners = self.owners.get(f"{resource_type}.{argument}")
         if not owners and argument.endswith("_id"):
             owners = self.owners.get(argument)

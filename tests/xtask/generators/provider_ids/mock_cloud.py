@@ -1,6 +1,6 @@
-"""A server on the loopback interface that stands for Azure or Google Cloud.
+"""A loopback server that mocks the Azure or Google Cloud API.
 
-It is also the proxy for all other requests of a provider, and refuses them.
+It also acts as the proxy for all of a provider's other requests, and refuses them.
 """
 
 import base64
@@ -15,16 +15,17 @@ from urllib.parse import unquote, urlsplit
 
 GUID = "11111111-1111-1111-1111-111111111111"
 CONFLICT = "the mock has this object already"
-# An id with this text has a part that the cloud generates.
+# The name that the mock returns for new objects, which reveals IDs that the cloud generates.
 GENERATED = "generated-by-the-cloud"
 
+# An HTTP status and a JSON body.
 Answer = tuple[int, dict[str, Any]]
 
 
 class Request(NamedTuple):
     method: str
     path: str
-    # The query and the body.
+    # The query string followed by the body.
     content: str
 
 
@@ -32,14 +33,16 @@ class MockCloud:
     def __init__(self, provider: str, home: Path) -> None:
         self.provider = provider
         self.requests: list[Request] = []
+        # Whether the Google mock rejects writes because the object already exists.
         self.has_object = False
         self.certificate = home / "certificate.pem"
         self.host = self.listen(None)
         self.url = f"http://{self.host}"
-        # The Azure provider reads the addresses of its cloud only through TLS.
+        # The Azure provider will only fetch its cloud's endpoint metadata over TLS.
         self.tls_host = self.listen(create_tls_context(self.certificate))
 
     def listen(self, context: ssl.SSLContext | None) -> str:
+        """Starts a server in the background, and returns its host and port."""
         server = Server(self)
         if context:
             server.socket = context.wrap_socket(server.socket, server_side=True)
@@ -57,6 +60,7 @@ class MockCloud:
         return answer_as_google(request, has_object=self.has_object)
 
     def describe_azure(self) -> dict[str, Any]:
+        """Returns endpoint metadata that points every Azure service at this mock."""
         services = ["microsoftGraphResourceId", "synapseAnalyticsResourceId", "batch"]
         return {
             "name": "Mock",
@@ -72,7 +76,7 @@ class MockCloud:
 
 
 def answer_as_azure(request: Request) -> Answer:
-    """Each object exists."""
+    """Pretends that every object exists, so that creating one fails with an error naming its ID."""
     if request.method not in ("GET", "HEAD"):
         return refuse(400, "the mock changes nothing")
     name = request.path.rpartition("/")[2]
@@ -81,7 +85,7 @@ def answer_as_azure(request: Request) -> Answer:
 
 
 def answer_as_google(request: Request, *, has_object: bool) -> Answer:
-    """A write gets a finished operation. A read fails, and the provider still returns the id."""
+    """Completes every write immediately. Reads fail, but the provider still returns the ID."""
     if request.method == "GET":
         return refuse(400, "the mock returns no object")
     if has_object:
@@ -94,7 +98,7 @@ def refuse(status: int, message: str) -> Answer:
 
 
 def create_token() -> dict[str, Any]:
-    """The provider reads the ids of the caller from the token, and does not verify it."""
+    """Builds an unsigned token. The provider reads the caller's IDs without verifying it."""
     claims = json.dumps(dict.fromkeys(["oid", "tid", "appid"], GUID)).encode()
     token = f"e30.{base64.urlsafe_b64encode(claims).decode().rstrip('=')}.e30"
     return {"access_token": token, "token_type": "Bearer", "expires_in": 36000}

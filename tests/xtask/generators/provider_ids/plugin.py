@@ -1,6 +1,7 @@
-"""Runs a real provider against a mock, and calls it with version 5 of the plugin protocol.
+"""Runs a real provider against the mock cloud, and calls it over plugin protocol 5.
 
-`terraform apply` would refuse the invented values of a trial.
+`terraform apply` can't be used, because it would reject the trials' made-up values. Requests and
+responses are keyed by their protobuf field numbers in `tfplugin5.proto`.
 """
 
 import json
@@ -17,22 +18,22 @@ from mock_cloud import GUID, MockCloud
 
 Schema = dict[str, Any]
 Config = dict[str, Any]
-# The values of each field of a protobuf message, by its number.
+# A decoded protobuf message, which maps each field number to that field's values.
 Message = dict[int, list[Any]]
 
-# The values in the provider blocks, by their input in a template.
+# The values in each provider block, keyed by the name that an ID template uses for them.
 PLACEMENTS = {
     "azurerm": {"@account": GUID},
     "google": {"@account": "probe-project", "@region": "europe-west1", "@zone": "asia-east1-b"},
 }
 START_SECONDS = 300
-# A call takes milliseconds, unless the provider sleeps or repeats a refused request.
+# A call normally takes milliseconds, unless the provider sleeps or retries a rejected request.
 CALL_SECONDS = 8
 LOGS = ["", "_SDK", "_SDK_FRAMEWORK", "_SDK_HELPER_SCHEMA", "_SDK_MUX", "_SDK_PROTO"]
 
 
 class NoAnswerError(Exception):
-    """The provider has crashed, or still waits."""
+    """The provider crashed or timed out."""
 
 
 class Creation(NamedTuple):
@@ -47,7 +48,7 @@ class Provider:
         self.start()
 
     def start(self) -> None:
-        """The provider gets an empty home and environment, so it finds no real credentials."""
+        """Starts and configures the provider, isolated so that it can't find real credentials."""
         self.process = subprocess.Popen(
             [self.executable, "-debuggable" if self.name == "azurerm" else "-debug"],
             env=self.list_environment(),
@@ -67,7 +68,7 @@ class Provider:
         if error := read_errors(self.send("Configure", request, START_SECONDS)[1]):
             self.stop()
             raise RuntimeError(f"{self.name} refuses its provider block: {error}")
-        # The first call for a type loads all schemas.
+        # The first call about a resource type loads every schema, so make it with the long timeout.
         name, schema = min(self.schemas["resource_schemas"].items())
         request = {1: name, 2: encode_value(create_empty(schema["block"]))}
         self.send("ValidateResourceTypeConfig", request, START_SECONDS)
@@ -105,11 +106,11 @@ class Provider:
         return block | dict.fromkeys(endpoints, f"{self.cloud.url}/v1/") | dict(placement)
 
     def create(self, resource_type: str, config: Config) -> Creation:
-        """Plans and applies a new resource. `cloud.requests` then has the requests of the apply."""
+        """Plans and applies a new resource, leaving the apply's requests in `cloud.requests`."""
         value = encode_value(config)
         request = {1: resource_type, 2: encode_value(None), 3: value, 4: value}
         plan = self.call("PlanResourceChange", request)
-        # A plan can refuse the invented values of arguments that the id does not need.
+        # Apply even if the plan fails, since it may only reject values that the ID doesn't use.
         if not read_errors(plan[4]):
             request[3] = plan[1][0]
         self.cloud.requests.clear()
@@ -119,10 +120,11 @@ class Provider:
         return Creation(recorded if isinstance(recorded, str) else None, read_errors(result[3]))
 
     def import_object(self, resource_type: str, import_id: str) -> str:
-        """Returns the errors."""
+        """Imports an object, and returns the provider's errors, or an empty string on success."""
         return read_errors(self.call("ImportResourceState", {1: resource_type, 2: import_id})[2])
 
     def call(self, method: str, request: dict[int, str | bytes]) -> Message:
+        """Calls the provider, restarting it before raising an error if it crashed."""
         try:
             return self.send(method, request, CALL_SECONDS)
         except grpc.RpcError as error:
@@ -137,6 +139,7 @@ class Provider:
 
 
 def create_empty(block: Schema) -> Config:
+    """Returns the value of a block in which nothing is set."""
     empty: Config = dict.fromkeys(block.get("attributes", {}))
     for name, nested in block.get("block_types", {}).items():
         empty[name] = [] if nested["nesting_mode"] in ("list", "set") else None
@@ -144,6 +147,7 @@ def create_empty(block: Schema) -> Config:
 
 
 def read_errors(diagnostics: list[bytes]) -> str:
+    """Joins the summary (field 2) and detail (3) of each diagnostic whose severity (1) is error."""
     errors = [it for it in map(decode, diagnostics) if it[1] == [1]]
     return " ".join(text.decode() for it in errors for text in it[2] + it[3])
 
@@ -157,7 +161,7 @@ def decode_value(data: bytes) -> Config | None:
 
 
 def encode(fields: dict[int, str | bytes]) -> bytes:
-    """The requests have only texts and messages, so they need no generated code."""
+    """Encodes a protobuf message. Requests only contain strings and nested messages."""
     data = b""
     for number, value in fields.items():
         content = value.encode() if isinstance(value, str) else value
@@ -166,12 +170,14 @@ def encode(fields: dict[int, str | bytes]) -> bytes:
 
 
 def encode_number(number: int) -> bytes:
+    """Encodes a protobuf varint."""
     if number < 0x80:
         return bytes([number])
     return bytes([number & 0x7F | 0x80]) + encode_number(number >> 7)
 
 
 def decode(data: bytes) -> Message:
+    """Decodes a protobuf message that only has varint and length-delimited fields."""
     message: Message = defaultdict(list)
     while data:
         key, data = decode_number(data)
@@ -183,6 +189,7 @@ def decode(data: bytes) -> Message:
 
 
 def decode_number(data: bytes) -> tuple[int, bytes]:
+    """Decodes a protobuf varint, and returns it with the remaining bytes."""
     if data[0] < 0x80:
         return data[0], data[1:]
     high, rest = decode_number(data[1:])

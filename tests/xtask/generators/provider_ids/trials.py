@@ -1,4 +1,8 @@
-"""Finds the id form of one type. Each trial creates a resource whose arguments are marked."""
+"""Finds the ID format, or "form", of one resource type.
+
+Each trial creates a resource with a unique marker in every argument, and then looks for those
+markers in the resulting ID. An argument's "owner" is the type whose ID it takes.
+"""
 
 import itertools
 import re
@@ -11,39 +15,42 @@ from plugin import PLACEMENTS, Config, NoAnswerError, Provider, Schema, create_e
 
 PLACEHOLDER = re.compile(r"\{([^}|,]+)([^}]*)\}")
 AZURE_CONFLICT = re.compile(r'resource with the ID "(.*?)" already exists', re.IGNORECASE)
-# It differs from that of the provider block, to show which of them an id has.
+# This differs from the provider block's subscription, to reveal which of the two an ID uses.
 PARENT_SUBSCRIPTION = "22222222-2222-2222-2222-222222222222"
+# The ID of a made-up type, for testing whether an argument accepts a parent of any type.
 FOREIGN_ID = "/subscriptions/{}/resourceGroups/{}/providers/Microsoft.Probe/things/thing"
+# Matches the object names in an ID from the documentation.
 SAMPLE_NAME = re.compile(r"(?i)(?<=/resourceGroups/)[^/]+|(?<=/)[a-z][\w-]*\d(?=/|$)")
 PLACEMENT_ARGUMENTS = {"project": "@account", "region": "@region", "zone": "@zone"}
 
-# No two trials share a mark, because an abandoned call can still hold a lock on its name.
+# Markers are never reused, because a call that timed out may still hold a lock on its name.
 MARKS = itertools.count(1_000_000)
 
 
 class DoubtError(Exception):
-    """The reason why a type gets no line."""
+    """The evidence is too weak to add the type to the table, for the given reason."""
 
 
 @dataclass
 class Knowledge:
     documentation: Documentation
-    # The lines of `replaces.json`.
+    # The entries of `replaces.json`, by type.
     replaces: dict[str, dict[str, list[Any]]]
-    # The first id form of each type that has one so far.
+    # The first ID format of each type for which one is known so far.
     forms: dict[str, str]
 
     def create_id(self, owner: str) -> str | None:
-        """A marked id of an object of this type."""
+        """Makes up an ID for an object of the type `owner`, with markers for its names."""
         if owner in self.forms:
             return PLACEHOLDER.sub(lambda it: self.fill(owner, it), self.forms[owner])
         if sample := self.documentation.sample_ids.get(owner):
             sample = re.sub("^/subscriptions/[^/]*", f"/subscriptions/{PARENT_SUBSCRIPTION}", sample)
-            # An unmarked name would pass for a fixed word in the id of a child.
+            # An unmarked name would be mistaken for a fixed segment of the child's ID.
             return SAMPLE_NAME.sub(lambda _: create_mark(), sample)
         return None
 
     def fill(self, owner: str, placeholder: re.Match[str]) -> str:
+        """Makes up a value for one placeholder in the ID format of `owner`."""
         if placeholder[2] == "|id:*":
             return create_foreign_id()
         if placeholder[2].startswith("|id:"):
@@ -53,9 +60,10 @@ class Knowledge:
 
 
 class Outcome(NamedTuple):
-    # The id, with `{ARGUMENT}` for each marked value and `{@account}` for the provider's own.
+    # The ID, with `{ARGUMENT}` for each marker and placeholders such as `{@account}` for values
+    # from the provider block.
     form: str
-    # The id itself, and the configuration that gave it.
+    # The actual ID, and the configuration that produced it.
     id: str
     config: Config
 
@@ -79,10 +87,11 @@ class TypeTrials:
         self.block: Schema = provider.schemas["resource_schemas"][name]["block"]
         self.attributes: dict[str, Schema] = self.block["attributes"]
         self.traits = knowledge.replaces.get(name, {})
-        # The arguments that get an id, each with the type of that id.
+        # The arguments that are given an ID rather than a plain marker, each with that ID's type.
         self.owners: dict[str, str] = {}
 
     def find_line(self) -> dict[str, Any]:
+        """Returns the type's entry for `ids.json`, or raises `DoubtError`."""
         try:
             outcome = self.find_outcome()
             self.check_form(outcome.form)
@@ -96,7 +105,7 @@ class TypeTrials:
     def find_outcome(self) -> Outcome:
         find_owner = self.knowledge.documentation.find_owner
         owners = {it: owner for it in self.attributes if (owner := find_owner(self.name, it))}
-        # Most arguments of Google take a name as well as an id.
+        # Most Google arguments accept a name as well as an ID, so try plain names first.
         if not self.is_azure:
             try:
                 outcome = self.find_stable_outcome()
@@ -107,13 +116,13 @@ class TypeTrials:
                     raise
         self.owners = owners
         outcome = self.find_stable_outcome()
-        # An argument within a path, such as `product_id`, takes a name after all.
+        # An argument in the middle of the path, such as `product_id`, really takes a name.
         names = re.findall(r"/\{(\w+)\|id\}", outcome.form)
         self.owners = {it: owner for it, owner in owners.items() if it not in names}
         return self.find_stable_outcome() if names else outcome
 
     def find_stable_outcome(self) -> Outcome:
-        """An outcome whose form no other optional argument changes."""
+        """Finds the ID format, and verifies that no other optional argument changes it."""
         optional = {
             name
             for name, attribute in self.attributes.items()
@@ -124,13 +133,13 @@ class TypeTrials:
             if self.run(optional & set(list_arguments(full.form))).form == full.form:
                 return full
         except (DoubtError, NoAnswerError):
-            # The provider cannot parse one of the optional values, so each gets its own trial.
+            # The provider can't parse one of the optional values, so try them one at a time.
             pass
         needed = optional & {"name", *PLACEMENT_ARGUMENTS, "location"}
         outcome = self.run(needed)
         for name in sorted(optional - needed):
             form = self.find_form(needed | {name})
-            # A refused id may be that of another kind of parent.
+            # If an `_id` argument is rejected, it may be for a different kind of parent.
             if form != outcome.form and (form or name.endswith("_id") and name in self.traits):
                 raise DoubtError(f"an optional argument may change the id: {name}")
         return outcome
@@ -142,7 +151,7 @@ class TypeTrials:
             return None
 
     def run(self, optional: set[str], **values: str) -> Outcome:
-        """Creates a resource with the required arguments and these optional ones."""
+        """Creates a resource with its required arguments, the `optional` ones and `values`."""
         config = fill_required(self.block) | {name: create_mark() for name in optional}
         for name, owner in self.owners.items():
             if isinstance(config[name], str):
@@ -158,10 +167,11 @@ class TypeTrials:
         return Outcome(self.to_form(found, config), found, config)
 
     def to_form(self, text: str, config: Config) -> str:
+        """Turns an ID into a format by replacing each configured value with a placeholder."""
         for name, value in config.items():
             if isinstance(value, str) and "/" in value:
-                # Providers correct the case of the fixed words in an id. Some take the subscription
-                # from their block, and so cannot reach a parent in another one.
+                # Providers normalize the case of an ID's fixed segments. Some also substitute the
+                # provider block's subscription, so they can't reach a parent in another one.
                 for parent in value, value.replace(PARENT_SUBSCRIPTION, GUID):
                     text = re.sub(re.escape(parent), f"{{{name}|id}}", text, flags=re.IGNORECASE)
             elif type(value) in (str, int):
@@ -172,6 +182,7 @@ class TypeTrials:
         return text
 
     def check_form(self, form: str) -> None:
+        """Raises `DoubtError` unless the format is safe to use for predicting IDs."""
         fixed = PLACEHOLDER.sub("\0", form)
         if re.search(f"(?i)\\d{{7}}|{GENERATED}|//|/$|/[01](/|$)", fixed):
             raise DoubtError(f"a part of the id is no whole argument: {form}")
@@ -188,7 +199,8 @@ class TypeTrials:
         for name in list_arguments(form):
             if name not in self.traits:
                 raise DoubtError(f"an argument does not replace the object: {name}")
-            # Names are compared with the recorded id. Placements and the ids of parents are not.
+            # gantrycd-ls compares names with the ID in the state, but not projects or parent IDs,
+            # so only names must be certain to force replacement.
             is_compared = f"{{{name}|id}}" not in form and (self.is_azure or name != "project")
             if is_compared and "may" in self.traits[name]:
                 raise DoubtError(f"an argument only may replace the object: {name}")
@@ -196,17 +208,25 @@ class TypeTrials:
                 raise DoubtError(f"a location has several spellings: {form}")
 
     def find_azure_conflict(self, outcome: Outcome) -> str:
-        """The error can name another object than the resource, so the importer must accept its id."""
+        """Confirms that a duplicate fails to create.
+
+        The "already exists" error might name a different object, so the importer must accept the ID
+        too.
+        """
         requests = self.provider.cloud.requests
         requests.clear()
         error = self.provider.import_object(self.name, outcome.id)
-        # Some importers go on to read the object, and find that the mock has another kind.
+        # Some importers accept the ID but then fail, because the mock returns the wrong kind of
+        # object.
         if error and not any(it.path.lower() == outcome.id.lower() for it in requests):
             raise DoubtError(f"the importer refuses the id: {outcome.form} {error[:200]!r}")
         return "fails"
 
     def find_google_conflict(self, outcome: Outcome) -> str:
-        """Only the standard methods of Google's APIs have a known result for an existing object."""
+        """Finds out whether a duplicate "fails" or "adopts" the existing object.
+
+        This is only known for the standard methods of Google's APIs.
+        """
         cloud = self.provider.cloud
         self.provider.create(self.name, outcome.config)
         collection, _, name = outcome.id.rpartition("/")
@@ -228,6 +248,7 @@ class TypeTrials:
         return "fails"
 
     def write_template(self, placeholder: re.Match[str], form: str) -> str:
+        """Completes a placeholder for the table, adding its parent type or confirmed default."""
         name, normal_form = placeholder.groups()
         if name.startswith("@"):
             if not self.is_azure:
@@ -238,7 +259,8 @@ class TypeTrials:
             return f"{{{name}|id:{self.find_id_type(name, optional, form)}}}"
         if name not in optional:
             return placeholder[0]
-        # Without a confirmed default, a block that omits the argument gets no id.
+        # Unless a trial confirms the default, no ID is predicted for a block that omits the
+        # argument.
         constants = [it["default"] for it in self.traits[name] if isinstance(it, dict)]
         kind = "=" if "removed" in self.traits[name] else "?"
         defaults = {f"{kind}{constant}": constant for constant in constants}
@@ -251,6 +273,7 @@ class TypeTrials:
         return placeholder[0]
 
     def find_id_type(self, name: str, optional: set[str], form: str) -> str:
+        """Returns the type whose ID an argument takes, or `*` if it accepts any type."""
         if self.is_azure and self.find_form(optional, **{name: create_foreign_id()}) == form:
             return "*"
         if self.owners[name] not in self.knowledge.forms:
@@ -259,6 +282,7 @@ class TypeTrials:
 
 
 def fill_required(block: Schema) -> Config:
+    """Builds a block with marker values for its required arguments and nested blocks."""
     config = create_empty(block)
     for name, attribute in block.get("attributes", {}).items():
         if attribute.get("required"):

@@ -7,6 +7,9 @@ SCHEMAS.json comes from `terraform providers schema -json`. PROGRAMS is the dire
 The reason for each type without a line is printed.
 """
 
+# An ID format, or "form", is a template that predicts a resource's ID from its arguments. Each
+# type's entry in the table is a "line". `README.md` describes the method.
+
 import argparse
 import json
 import re
@@ -23,15 +26,17 @@ from trials import DoubtError, Knowledge, TypeTrials
 
 REPOSITORY = Path(__file__).parents[4]
 HINTS = json.loads((Path(__file__).parent / "hints.json").read_text("utf-8"))
-# The providers mostly wait, so they need no core of their own.
+# How many providers run at once. They mostly wait, so this can exceed the number of cores.
 PROCESSES = 5
-# With one of these fields, a row has an id form, or an id that does not identify its own object.
+# If a type has any of these fields in `types.json`, its ID format is already known or its ID
+# doesn't identify its own object.
 DECIDING_FIELDS = {"id", "id_from", "foreign_id", "carries_id", "generated_id", "on_conflict"}
 
 Line = dict[str, Any]
 
 
 def is_decided(name: str, rows: dict[str, Line]) -> bool:
+    """Whether `types.json` already covers a type, by name or through a `*_SUFFIX` pattern."""
     endings = [key for key in rows if key.startswith("*_") and name.endswith(key[1:])]
     return any(DECIDING_FIELDS & set(rows.get(key, ())) for key in [name, *endings])
 
@@ -39,6 +44,7 @@ def is_decided(name: str, rows: dict[str, Line]) -> bool:
 def find_lines(
     schemas: dict[str, Schema], knowledge: Knowledge, providers: SimpleQueue[Provider]
 ) -> dict[str, Line]:
+    """Runs the trials for every type, and prints the reason for each one that is skipped."""
     def find_line(name: str) -> Line | str:
         provider = providers.get()
         try:
@@ -60,7 +66,7 @@ def find_lines(
     pending = set(schemas)
     with ThreadPoolExecutor(PROCESSES) as pool:
         while pending:
-            # Parents come first, because the form of a child names the type of its parent.
+            # Probe parents first, because a child's ID format refers to its parent's.
             names = sorted([name for name in pending if not needs_parent(name)] or pending)
             for name, result in zip(names, pool.map(find_line, names), strict=True):
                 if isinstance(result, str):
@@ -73,7 +79,7 @@ def find_lines(
 
 
 def write_table(path: Path, version: str, lines: dict[str, Line]) -> None:
-    """An interrupted run must not leave a part of a table."""
+    """Writes the table atomically, so that an interrupted run can't leave a partial file."""
     members = [("version", version), *sorted(lines.items())]
     texts = (f'"{key}":' + json.dumps(value, separators=(",", ":")) for key, value in members)
     draft = path.with_suffix(".draft")

@@ -1,7 +1,7 @@
 """Finds the arguments that refer to an attribute of another resource.
 
-The scanner reads HCL inside any text, such as Markdown or a Go string. It counts a
-reference only if it is the whole value of an argument, or a whole element of its list.
+The scanner handles HCL embedded in other text, such as Markdown or a Go string. It only
+counts a reference that is an argument's entire value, or an entire list element.
 """
 
 import re
@@ -26,7 +26,7 @@ INDEX = re.compile(r"\[[^\[\]]*\]|\.(?:\d+|\*)(?=\.|$)")
 REFERENCE = re.compile(r"(data\.)?([a-z0-9]+_\w+)\.[\w%-]+\.([a-z_][\w.]*)")
 PLAIN_KEY = re.compile(r"[A-Za-z_][\w:./-]*")
 
-# These arguments belong to Terraform, so they say nothing about the provider's type.
+# These arguments belong to Terraform, so they say nothing about the resource type.
 META_ARGUMENTS = {
     "connection",
     "count",
@@ -36,13 +36,13 @@ META_ARGUMENTS = {
     "provider",
     "provisioner",
 }
-# These functions return the values that they get.
+# These functions pass their arguments' values through unchanged.
 TRANSPARENT_CALLS = {"jsonencode", "yamlencode", "tolist", "toset", "concat", "flatten"}
 VALUE_ENDS = {"\n", ",", "]", "}", ")"}
 
 
 class Reference(NamedTuple):
-    """An argument of the user whose value is an attribute of the owner."""
+    """An argument of `user_type` whose value is an attribute of `owner_type`."""
 
     mode: str
     user_type: str
@@ -69,13 +69,13 @@ class Scope:
 
 
 def normalize_key(token: str) -> str:
-    """Removes the quotes. A key that is an expression becomes `*`."""
+    """Unquotes a key, or returns `*` if it is an expression."""
     key = token.strip('"')
     return key if PLAIN_KEY.fullmatch(key) else "*"
 
 
 def parse_reference(token: str) -> tuple[str, str] | None:
-    """Returns the owner's type and attribute, if the token is one reference."""
+    """Returns the referenced type and attribute, if the token is a single reference."""
     if token.startswith('"${') and token.endswith('}"'):
         token = token[3:-2].strip()
     match = REFERENCE.fullmatch(INDEX.sub("", token))
@@ -89,7 +89,7 @@ def open_scope(parent: Scope, opener: str) -> Scope:
     if opener == "{" and parent.closer == "}" and parent.key is None and before:
         is_dynamic = before[0] == "dynamic"
         name = normalize_key(before[-1] if is_dynamic else before[0])
-        # The `content` of a dynamic block is no key of the provider's schema.
+        # A dynamic block's `content` isn't part of the path in the provider's schema.
         path = parent.path if parent.is_dynamic else (*parent.path, name)
         return Scope(closer, path, parent.is_plain, is_dynamic)
     is_call = opener == "(" and len(before) == 1 and before[0] in TRANSPARENT_CALLS
@@ -129,7 +129,7 @@ def scan_values(body: str) -> Iterator[tuple[tuple[str, ...], str]]:
 def scan_text(text: str) -> Iterator[Reference]:
     """Yields the references of each `resource` and `data` block."""
     headers = list(HEADER.finditer(text))
-    # A block with unbalanced brackets ends at the next header at the latest.
+    # Stop at the next header, in case a block's brackets are unbalanced.
     ends = [header.start() for header in headers[1:]] + [len(text)]
     for header, end in zip(headers, ends, strict=False):
         mode = "managed" if header[1] == "resource" else "data"

@@ -6,6 +6,9 @@ SCHEMAS come from `terraform providers schema -json`. DIRECTORY has checkouts of
 providers and of public modules. Only their facts end up in the table.
 """
 
+# In this file, a "user" is the type that contains a reference, and an "owner" is the type that it
+# refers to. A "line" is one entry in the table. `README.md` lists the sources.
+
 import argparse
 import json
 import re
@@ -19,30 +22,31 @@ from scan import Reference, scan_text
 SUFFIXES = {".tf", ".markdown", ".md", ".go"}
 HINTS = json.loads((Path(__file__).parent / "hints.json").read_text("utf-8"))
 
-# `src/identity/mention/keys.rs` reads keys with the same words.
+# Shared with `src/identity/mention/keys.rs`, so that both split argument names the same way.
 KEYS = json.loads(
     (Path(__file__).parents[4] / "src/identity/mention/keys.json").read_text("utf-8")
 )
 FILLERS, VAGUE_NOUNS = set(KEYS["fillers"]), set(KEYS["vague_nouns"])
 ADDRESS_WORDS = {*KEYS["address_words"], "domain", "host"}
 
-# A pointer has room for this many types.
+# The most target types that gantrycd-ls can store for one argument.
 MAX_TYPES = 3
-# Ends a list of types that may lack some.
+# Appended to a list of types that may be incomplete.
 ANY_TYPE = "*"
 
 FULL_IDS = {"arn", "id", "self_link"}
-# The last word of a computed attribute by which others know the object or one of its parts.
+# Matches the last word of a computed attribute that identifies the object or one of its parts.
 NAMING_WORD = re.compile(
     r"(^|[._])(id|arn|ip|address|fqdn|name|dns|endpoint|url|uri|host|hostname|suffix"
     r"|slug|accessor|identity_path)$"
 )
-# The objects of one account or region have these values in common, or they change.
+# Matches attributes that identify nothing, because their values change or are shared across an
+# account or region.
 SHARED_WORD = re.compile(
     r"zone_id|owner|account_id|registry|tenant|subscription|version|revision|master|org_"
     r"|catalog|location|engine|database_name|db_name|user_?name|resource_record|project"
 )
-# These nouns of types are also the names of arguments with content.
+# These words end a type's name, but an argument with the same name holds content, not a name.
 CONTENT_NOUNS = {"certificate", "ciphertext", "key", "member", "policy", "service", "version"}
 
 Schema = dict[str, Any]
@@ -50,14 +54,14 @@ Line = dict[str, Any]
 
 
 def split_words(key: str) -> list[str]:
-    """The words of a key in the singular, without those that only say "name"."""
+    """Splits a key into singular words, dropping fillers that only mean "name"."""
     words = re.split(r"[^a-z0-9]+", re.sub(r"(?<=[a-z])(?=[A-Z])", "_", key).lower())
     singular = (re.sub(r"(?<![sua])s$", "", re.sub(r"ies$", "y", word)) for word in words)
     return [word for word in singular if word and word not in FILLERS]
 
 
 def to_table_path(path: str) -> str:
-    """The top-level attribute and the innermost key. A key like `name` keeps its parent."""
+    """Shortens a path to its first and last keys. A generic last key keeps its parent's name."""
     steps = path.split(".")
     if len(steps) > 2 and not split_words(steps[-1]):
         return f"{steps[0]}.{steps[-2]}_{steps[-1]}"
@@ -65,7 +69,7 @@ def to_table_path(path: str) -> str:
 
 
 def find_attribute(block: Schema, path: str) -> Schema | None:
-    """The schema of an attribute. A part of a map or an object has that of the whole."""
+    """Finds an attribute's schema. A path into a map or object yields the whole attribute."""
     name, _, rest = path.partition(".")
     if name in block.get("block_types", {}):
         return find_attribute(block["block_types"][name]["block"], rest)
@@ -74,7 +78,7 @@ def find_attribute(block: Schema, path: str) -> Schema | None:
 
 
 def is_usual_name(resource_type: str, attribute: str) -> bool:
-    """Whether the product takes an attribute for a name without this table."""
+    """Whether gantrycd-ls recognizes an attribute as a name even without this table."""
     noun = re.sub(r"_(name|identifier|id)$", "", attribute)
     return attribute in ("name", "identifier") or (
         noun != attribute and resource_type.endswith(f"_{noun}")
@@ -82,6 +86,7 @@ def is_usual_name(resource_type: str, attribute: str) -> bool:
 
 
 def is_further_name(owner: str, path: str, attribute: Schema) -> bool:
+    """Whether an attribute identifies its object, although it isn't one of the usual names."""
     if attribute.get("sensitive") or f"{owner}.{path}" in HINTS["shared_attributes"]:
         return False
     if path == "metadata.name" or (path == "path" and owner.startswith("vault_")):
@@ -102,7 +107,7 @@ class Table:
             lambda: defaultdict(Counter)
         )
         confirmed = dict(self.confirm(references))
-        # An owner that got a value from a third object only passes it on.
+        # An attribute that is itself set from another object's ID or name doesn't name its owner.
         passed_on = {
             (it.user_type, it.path)
             for it in confirmed
@@ -122,6 +127,7 @@ class Table:
                 self.add_argument(reference, count)
 
     def confirm(self, references: Counter[Reference]) -> Iterator[tuple[Reference, int]]:
+        """Yields the references whose attributes exist in the schemas, with their counts."""
         for reference, count in references.items():
             user = self.blocks.get(to_line_key(reference), {})
             owner = self.blocks.get(reference.owner_type.removeprefix("data."), {})
@@ -132,9 +138,10 @@ class Table:
                 yield reference._replace(owner_type=owner_type), count
 
     def add_argument(self, reference: Reference, count: int) -> None:
+        """Counts a reference, unless it is a copied name, full ID, free text or cross-provider."""
         user, path = reference.user_type, reference.path
         is_copy = reference.mode == "managed" and (
-            # Many examples give one object the name of another.
+            # Many examples simply reuse one object's name for another.
             path in ("name", "identifier", "metadata.name") and "_iam_" not in user[6:]
             or user == reference.owner_type and path == reference.owner_attribute
         )
@@ -148,7 +155,7 @@ class Table:
             types[strip_version(reference.owner_type)] += count
 
     def list_general_keys(self) -> dict[str, dict[str, list[str]]]:
-        """For each provider, the keys that mean the same in several of its types."""
+        """Finds each provider's keys that have the same meaning in several of its types."""
         found: dict[str, dict[str, Counter[str]]] = defaultdict(lambda: defaultdict(Counter))
         for user, arguments in self.arguments.items():
             for path, types in arguments.items():
@@ -172,7 +179,8 @@ class Table:
             for path, types in arguments.items():
                 words = find_key_words(path)
                 chosen = choose_types(types, words)
-                # The product asks the general line only for plain keys that are no secrets.
+                # gantrycd-ls only falls back to the provider-wide entry for lowercase keys that
+                # don't look like secrets, so the others need an entry for their type.
                 needs_row = re.search(r"[A-Z]|secret|token|key|credential|passw", user + path)
                 if needs_row or general[to_general_key(user)].get("_".join(words)) != chosen:
                     lines[user].setdefault("arguments", {})[path] = chosen
@@ -192,6 +200,7 @@ def find_key_words(path: str) -> list[str]:
 
 
 def to_general_key(user: str) -> str:
+    """Returns the key of the provider-wide entry for a type, such as `aws.*`."""
     return user.removeprefix("data.").partition("_")[0] + ".*"
 
 
@@ -200,18 +209,21 @@ def to_line_key(reference: Reference) -> str:
 
 
 def strip_version(resource_type: str) -> str:
-    """Kubernetes has most types twice, with and without `_v1`."""
+    """Removes `_v1`, because most Kubernetes types exist both with and without it."""
     return resource_type.removesuffix("_v1")
 
 
 def choose_types(types: Counter[str], words: list[str]) -> list[str]:
-    """The most frequent types. The list is complete only if the key describes them."""
+    """Picks an argument's most frequent target types.
+
+    The list ends with `ANY_TYPE` unless the `words` of the argument's name describe them.
+    """
     fitting = [name for name in types if split_words(name)[-1:] == words[-1:]] or [
         name for name in types if set(words) & set(split_words(name)[1:])
     ]
-    # If the key says "role", an example with the name of a bucket only reuses that name.
+    # If the key says "role", an example that passes a bucket's name is just reusing that name.
     ranked = sorted(fitting or types, key=lambda name: (-types[name], name))
-    # An argument for a host takes that of any object.
+    # An argument that takes a host or address can refer to any type of object.
     is_complete = 0 < len(fitting) <= MAX_TYPES and ADDRESS_WORDS.isdisjoint(words[-1:])
     return sorted(ranked[:MAX_TYPES]) + ([] if is_complete else [ANY_TYPE])
 

@@ -12,16 +12,18 @@ use crate::tools::provider::edits::edit::{Effect, Effects};
 use crate::tools::provider::edits::stacks;
 use crate::tools::provider::{managed_objects, read_state, text};
 
-/// Terraform creates this resource while it deletes the same object under its old label. Timing
-/// decides whether the creation fails.
+/// A renamed resource that Terraform creates while it is deleting the same object under its old
+/// name. Whether the creation fails depends on timing, so its errors are ignored.
 const RACING: &str = "aws_cloudwatch_log_group.new_label";
 
-/// A workspace in which both stacks are applied.
+/// Creates a workspace in which both stacks are applied and manage the same objects. Resources
+/// whose names start with `own_` belong to `b` alone.
 pub fn create(cloud: &Cloud, tool: Tool) -> Example {
     let workspace = stacks::write(tool);
     cloud.apply(&workspace.path("b"));
 
-    // As if `a` had imported each shared object: AWS chooses the ids of many of them.
+    // AWS generates the IDs of many shared objects, so `a` can't simply declare them again. Copy
+    // them into its state instead, as if it had imported them.
     let mut state = read_state(&workspace, "b");
     state["lineage"] = "a".into();
     let resources = state["resources"].as_array_mut().unwrap();
@@ -31,13 +33,14 @@ pub fn create(cloud: &Cloud, tool: Tool) -> Example {
     workspace
 }
 
-/// Applies the saved plan of `b`, and then asks `a` what it has lost.
+/// Applies the saved plan for `b`, then plans and refreshes `a` to find out how it was affected.
 pub fn observe_apply(cloud: &Cloud, workspace: &Example) -> Effects {
     let [a_before, b_before] =
         ["a", "b"].map(|stack| managed_objects(&read_state(workspace, stack)));
     let log = cloud.attempt(&workspace.path("b"), "apply", &["plan.bin"]);
     let mut effects = failed_creations(&log);
     effects.extend(broken_readers(cloud, workspace));
+    // Data sources that now fail would also make the refresh fail.
     workspace.remove("a/readers.tf");
     cloud.run(
         &workspace.path("a"),
@@ -50,7 +53,8 @@ pub fn observe_apply(cloud: &Cloud, workspace: &Example) -> Effects {
         let in_b = b_after.iter().find(|(_, other)| *other == object);
         let was_shared = b_before.get(address) == Some(object);
         let is_lost = a_after.get(address) != Some(object);
-        // `a` cannot tell a new object from a deleted one with the same name.
+        // A refresh of `a` can't tell that an object was deleted and recreated with the same name,
+        // so look for that in the apply log.
         let is_recreated = deleted.contains(&**address) && in_b.is_some();
         let (effect, address) = match in_b {
             _ if is_lost && updated.contains(&**address) => (Effect::Renames, address),
@@ -64,7 +68,7 @@ pub fn observe_apply(cloud: &Cloud, workspace: &Example) -> Effects {
     effects
 }
 
-/// The addresses for which an apply has completed this action.
+/// Returns the addresses of the resources on which the apply in `log` completed `action`.
 fn completed<'a>(log: &'a [Json], action: &str) -> BTreeSet<&'a str> {
     log.iter()
         .filter(|event| event["type"] == "apply_complete" && event["hook"]["action"] == action)
@@ -72,6 +76,8 @@ fn completed<'a>(log: &'a [Json], action: &str) -> BTreeSet<&'a str> {
         .collect()
 }
 
+/// Returns an [`Effect::Fails`] for each resource that couldn't be created because its object
+/// already exists. Panics on an unexpected error.
 fn failed_creations(log: &[Json]) -> Effects {
     let mut effects = Effects::new();
     for error in errors(log).filter(|error| error["address"] != RACING) {
@@ -88,7 +94,8 @@ fn failed_creations(log: &[Json]) -> Effects {
     effects
 }
 
-/// The blocks of `b` whose readers make the plan of `a` fail.
+/// Plans `a`, and returns an [`Effect::Breaks`] for each data source that fails. A data source has
+/// the same type and name as the resource in `b` that it reads.
 fn broken_readers(cloud: &Cloud, workspace: &Example) -> Effects {
     let log = cloud.attempt(&workspace.path("a"), "plan", &["-refresh=false"]);
     let blocks = errors(&log).map(|error| {

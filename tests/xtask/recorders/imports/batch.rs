@@ -19,6 +19,7 @@ use crate::tools::provider::cloud::{self, Cloud};
 use crate::tools::provider::imports::types_with_evidence;
 use crate::tools::provider::{arn_forms, items};
 
+/// The provider block and its shared locals, which expect the stack's number in `local.n`.
 const PROVIDER: &str = concat!(
     include_str!("../../../real/tools/provider/overlaps/provider.tf"),
     indoc! {"
@@ -27,17 +28,21 @@ const PROVIDER: &str = concat!(
         }
     "}
 );
+/// Supporting resources, such as a VPC, that the imported resources can refer to.
 const COMMON_BASE: &str = include_str!("../overlaps/common/base.tf");
 const CORRECTED_MOTO: &str = include_str!("corrected_moto.py");
 
-/// The provider mostly sleeps. But each batch needs up to 2 GB, and with too many of them moto
-/// answers after the provider's timeouts.
+/// How many batches run at once. The provider spends most of its time sleeping, but each batch
+/// needs up to 2 GB of memory, and under more load moto responds too late for the provider's
+/// timeouts.
 const PARALLEL_BATCHES: usize = 5;
 
-/// On a busy machine, a request to moto sometimes fails or times out.
+/// How many times to try applying a batch, since requests to moto sometimes fail or time out on a
+/// busy machine.
 const APPLY_ATTEMPTS: usize = 3;
 
-/// All resources of these files are imported.
+/// The batches written specifically for import tests, as `(name, resources)`. Every resource in
+/// these files is imported.
 const OWN_BATCHES: [(&str, &str); 7] = [
     ("own", include_str!("resources.tf")),
     ("compute", include_str!("arguments/compute.tf")),
@@ -48,7 +53,8 @@ const OWN_BATCHES: [(&str, &str); 7] = [
     ("unusual", include_str!("arguments/unusual.tf")),
 ];
 
-/// The configurations of other recordings. A type is imported from the first one that has it.
+/// The batches that reuse the configuration of other recordings, as `(name, files)`. If several of
+/// them declare a type, it is only imported from the first.
 const SHARED_BATCHES: [(&str, &[&str]); 3] = [
     (
         "common",
@@ -69,7 +75,8 @@ const SHARED_BATCHES: [(&str, &[&str]); 3] = [
     ),
 ];
 
-/// Their shared blocks add no trial, or moto returns other arguments than they have.
+/// Types that are skipped in [`SHARED_BATCHES`], because their blocks there test nothing new or
+/// moto returns different arguments from the configured ones.
 const ONLY_IN_OWN_BATCHES: [&str; 6] = [
     "aws_acm_certificate",
     "aws_backup_vault_lock_configuration",
@@ -79,13 +86,14 @@ const ONLY_IN_OWN_BATCHES: [&str; 6] = [
     "aws_key_pair",
 ];
 
+/// A configuration, and the addresses of the blocks to import from it.
 struct Batch {
     name: &'static str,
     configuration: String,
     blocks: Vec<String>,
 }
 
-/// A workspace whose stack `a` has created the objects of one configuration.
+/// A workspace in which stack `a` has created a batch's objects.
 pub struct AppliedBatch {
     pub name: &'static str,
     pub configuration: String,
@@ -93,12 +101,13 @@ pub struct AppliedBatch {
     pub blocks: Vec<String>,
     pub workspace: Repository,
     pub schemas: &'static Schemas,
-    /// The plan of `a` after its apply. Each of its changes is a fault of moto.
+    /// The plan for `a` immediately after its apply. It should be empty, so any change in it is
+    /// caused by an inaccuracy in moto.
     second_plan: Json,
     cloud: Cloud,
 }
 
-/// Applies and tests each batch.
+/// Applies the batches in parallel, calls `test` on each, and collects the results.
 pub fn apply_each<T: Send>(test: impl Fn(&AppliedBatch) -> T + Sync) -> Vec<T> {
     let pool = ThreadPoolBuilder::new().num_threads(PARALLEL_BATCHES);
     let batches = list_batches().into_par_iter().with_max_len(1);
@@ -106,6 +115,8 @@ pub fn apply_each<T: Send>(test: impl Fn(&AppliedBatch) -> T + Sync) -> Vec<T> {
     pool.build().unwrap().install(|| runs.collect())
 }
 
+/// Lists the batches, which only import the types that our tables mark as confirmed by a real
+/// import.
 fn list_batches() -> Vec<Batch> {
     let mut types = types_with_evidence(true);
     let mut batches = Vec::from_iter(OWN_BATCHES.map(|(name, resources)| Batch {
@@ -127,7 +138,7 @@ fn list_batches() -> Vec<Batch> {
     batches
 }
 
-/// The addresses of the resources with these types.
+/// Returns the addresses of the resources in `configuration` that have one of the given types.
 fn find_blocks(configuration: &str, types: &BTreeSet<String>) -> Vec<String> {
     let header = Regex::new(r#"(?m)^resource "(\w+)" "(\w+)""#).unwrap();
     let headers = header.captures_iter(configuration);
@@ -156,7 +167,7 @@ impl Batch {
         }
     }
 
-    /// Applies `a` in a new account. Prints the errors if that fails.
+    /// Applies `a` in a new account. If that fails, prints the errors and returns `None`.
     fn create_objects(&self, targets: &[&str]) -> Option<(Cloud, Repository)> {
         let cloud = Cloud::start_with_moto(Tool::Terraform, "python", &["-c", CORRECTED_MOTO]);
         let workspace = Repository::new("shop", Example::empty());
@@ -172,7 +183,7 @@ impl Batch {
     }
 }
 
-/// Writes `certificate.pem` and `key.pem` beside the stacks.
+/// Writes a self-signed `certificate.pem` and its `key.pem` to the workspace root.
 fn create_certificate(workspace: &Example) {
     let arguments = "req -x509 -newkey rsa:2048 -nodes -subj /CN=base.example \
                      -keyout key.pem -out certificate.pem";
@@ -187,21 +198,22 @@ fn list_targets(blocks: &[String]) -> Vec<String> {
 }
 
 impl AppliedBatch {
-    /// Plans the applied blocks in a stack. The plan must succeed.
+    /// Plans only this batch's blocks in `stack`. Panics if the plan fails.
     pub fn plan(&self, stack: &str) -> Json {
         let targets = list_targets(&self.blocks);
         let targets = Vec::from_iter(targets.iter().map(String::as_str));
         self.plan_with(stack, &targets)
     }
 
-    /// Plans a stack with these options. The plan must succeed.
+    /// Plans `stack` with the given options. Panics if the plan fails.
     pub fn plan_with(&self, stack: &str, options: &[&str]) -> Json {
         let plan = self.cloud.plan(&self.workspace.path(stack), options);
         assert_eq!(plan["errored"], false, "{} {stack}", self.name);
         plan
     }
 
-    /// The change that `a` plans for a resource right after its apply.
+    /// Returns the change that `a` planned for a resource immediately after its apply, which
+    /// reveals any drift caused by moto.
     pub fn second_change(&self, address: &str) -> &Json {
         let mut resources = items(&self.second_plan["resource_changes"]).iter();
         let resource = resources.find(|resource| resource["address"] == address);

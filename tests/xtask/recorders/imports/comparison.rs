@@ -10,7 +10,9 @@ use super::batch::AppliedBatch;
 use crate::tools::provider::imports::effects::{Effect, is_within};
 use crate::tools::provider::text;
 
-/// The harmful changes of an imported resource, by the path that `ignore_changes` would need.
+/// Finds the arguments that would replace an imported resource or overwrite one of its secrets,
+/// keyed by the path to list in `ignore_changes`. `resource` is an element of the plan's
+/// `resource_changes`.
 pub fn find_harm(batch: &AppliedBatch, resource: &Json) -> BTreeMap<String, Effect> {
     let (resource_type, change) = (text(&resource["type"]), &resource["change"]);
     let old_change = batch.second_change(text(&resource["address"]));
@@ -22,7 +24,7 @@ pub fn find_harm(batch: &AppliedBatch, resource: &Json) -> BTreeMap<String, Effe
         } else {
             effect
         };
-        // Harm in one part of a block counts, even if moto is at fault in another part.
+        // Real damage in one part of a block takes precedence over a moto inaccuracy in another.
         let known = harm.entry(path).or_insert(effect);
         *known = effect.min(*known);
     };
@@ -33,7 +35,7 @@ pub fn find_harm(batch: &AppliedBatch, resource: &Json) -> BTreeMap<String, Effe
     }
     for argument in batch.schemas.list_arguments(resource_type) {
         let path = &argument.path;
-        // A replacement generates its own secrets. That is no further harm.
+        // A replacement object generates its own secrets, which doesn't count as extra damage.
         let is_generated = find_values(&change["after_unknown"], path).contains(&&Json::Bool(true));
         if argument.is_secret && is_changed(change, path) && !is_generated {
             add(path, Effect::Overwrites, is_changed(old_change, path));
@@ -42,7 +44,8 @@ pub fn find_harm(batch: &AppliedBatch, resource: &Json) -> BTreeMap<String, Effe
     harm
 }
 
-/// Ends a path at a set, or at a block that the import lacks. `ignore_changes` has no effect inside them.
+/// Truncates a path at the first set, or at the first block that is missing from the imported
+/// state, because `ignore_changes` has no effect inside those.
 fn shorten_path(batch: &AppliedBatch, resource: &Json, path: &str) -> String {
     let mut blocks = path.match_indices('.').map(|(end, _)| &path[..end]);
     let last_block = blocks.find(|block| {
@@ -52,6 +55,7 @@ fn shorten_path(batch: &AppliedBatch, resource: &Json, path: &str) -> String {
     last_block.unwrap_or(path).to_owned()
 }
 
+/// Returns the paths that force replacement in a planned change, dotted and without indices.
 pub fn list_replacing_paths(change: &Json) -> BTreeSet<String> {
     let paths = change["replace_paths"].as_array().into_iter().flatten();
     let join_names = |path: &Json| {
@@ -65,7 +69,8 @@ pub fn is_changed(change: &Json, path: &str) -> bool {
     find_values(&change["before"], path) != find_values(&change["after"], path)
 }
 
-/// The values or expressions at a path, from all its blocks.
+/// Returns the non-null values or expressions at a dotted path, across all repetitions of its
+/// blocks.
 pub fn follow_path<'a>(object: &'a Json, path: &str) -> Vec<&'a Json> {
     let mut values = vec![object];
     for name in path.split('.') {
@@ -79,7 +84,7 @@ pub fn follow_path<'a>(object: &'a Json, path: &str) -> Vec<&'a Json> {
     values
 }
 
-/// Omits empty values, because the provider does not distinguish them from null.
+/// Like [`follow_path`], but also omits empty values, which the provider treats like null.
 pub fn find_values<'a>(object: &'a Json, path: &str) -> Vec<&'a Json> {
     let mut values = follow_path(object, path);
     values.retain(|value| match value {

@@ -1,6 +1,6 @@
-"""Starts moto with a few corrections, without which it cannot serve common arguments.
+"""Starts moto, an AWS emulator, with patches that some common arguments need.
 
-Each correction follows the API reference of AWS. The options are those of `moto_server`.
+Each patch follows the AWS API reference. Takes the same options as `moto_server`.
 """
 
 import hashlib
@@ -20,13 +20,13 @@ create_cluster = EKSResponse.create_cluster
 
 
 def get_instance_id(instance: DBInstance) -> str:
-    """moto gives all database instances one id, so the provider finds none of them."""
+    """Derives a unique ID, because moto's shared one breaks the provider's lookup."""
     digest = hashlib.sha256(instance.db_instance_identifier.encode()).hexdigest()
     return f"db-{digest[:26].upper()}"
 
 
 def describe_named_global_clusters(self: RDSResponse) -> ActionResult:
-    """moto ignores the name in the request."""
+    """Filters the clusters by the name in the request, which moto ignores."""
     name = self.params.get("GlobalClusterIdentifier")
     clusters = self.global_backend.describe_global_clusters()
     named = [it for it in clusters if name in (None, it.global_cluster_identifier)]
@@ -34,7 +34,10 @@ def describe_named_global_clusters(self: RDSResponse) -> ActionResult:
 
 
 def create_cluster_with_access(self: EKSResponse) -> ActionResult:
-    """AWS returns the mode of authentication, but not the permissions of the creator."""
+    """Makes a cluster report its authentication mode.
+
+    Like AWS, it doesn't report whether its creator was granted admin permissions.
+    """
     result = create_cluster(self)
     access = self._get_param("accessConfig") or {}
     mode = access.get("authenticationMode", "CONFIG_MAP")
@@ -44,7 +47,7 @@ def create_cluster_with_access(self: EKSResponse) -> ActionResult:
 
 
 def with_address_pool(action: Action) -> Action:
-    """moto has no IPAM pool that chooses a range of addresses."""
+    """Supplies an action's CIDR block, since moto can't allocate one from IPAM."""
 
     def run_with_range(self: BaseResponse) -> ActionResult:
         if length := self._get_param("Ipv4NetmaskLength"):

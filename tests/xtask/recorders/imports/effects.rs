@@ -13,13 +13,14 @@ use crate::tools::provider::imports::effects::{
 };
 use crate::tools::provider::{items, text};
 
-/// Stands for a value that is long, or that differs between two runs.
+/// Replaces a recorded value that is too long, or that would differ between runs.
 const PLACEHOLDER: &str = "...";
 
 const MAX_VALUE_BYTES: usize = 42;
 
 impl Effects {
-    /// Takes the trials from the plan that imports a batch.
+    /// Collects a trial for each relevant argument from the plan that imports a batch. A trial is
+    /// an argument's configured value, its imported value and the resulting effect.
     pub fn from_plan(batch: &AppliedBatch, plan: &Json) -> Self {
         let mut effects = Self::default();
         let blocks = items(&plan["configuration"]["root_module"]["resources"]);
@@ -60,7 +61,8 @@ impl Effects {
     }
 }
 
-/// The harmful arguments of a resource, and the other written ones that could have done harm.
+/// Returns the effect of the import on each argument that causes damage, and on each other
+/// configured argument that would have caused damage if the import hadn't read it.
 fn find_effects(
     batch: &AppliedBatch,
     resource: &Json,
@@ -72,7 +74,7 @@ fn find_effects(
     for argument in batch.schemas.list_arguments(resource_type) {
         let path = argument.path;
         let is_replacing = !REPLACING_ARGUMENTS[resource_type][&path].is_null();
-        // The table of replacing arguments has no maps.
+        // `replaces.json` doesn't cover maps, so assume that any map could force replacement.
         let is_read_map = argument.is_map && !is_changed(&resource["change"], &path);
         let could_harm =
             argument.is_secret || !argument.is_required && (is_replacing || is_read_map);
@@ -97,7 +99,7 @@ impl Trial {
             .iter()
             .map(|expression| expression.get("constant_value").unwrap_or(&placeholder));
         let written = shorten_values(&Vec::from_iter(constants));
-        // The value of a reference can be random without looking so.
+        // A reference can evaluate to a random value that doesn't look random, so mask it too.
         let imported = if written == placeholder && !imported.is_empty() {
             placeholder
         } else {
@@ -111,6 +113,8 @@ impl Trial {
     }
 }
 
+/// Returns the value to record: null if there is none, the value itself if there is exactly one and
+/// it is short and reproducible, and otherwise [`PLACEHOLDER`].
 fn shorten_values(values: &[&Json]) -> Json {
     static RANDOM: LazyLock<Regex> = LazyLock::new(|| Regex::new("[0-9a-f]{8}").unwrap());
     let is_stable = |json: &str| json.len() <= MAX_VALUE_BYTES && !RANDOM.is_match(json);

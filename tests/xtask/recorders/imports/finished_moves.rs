@@ -29,7 +29,7 @@ pub fn record_the_moves_with_the_fix() {
     assert_no_harm(&results);
 }
 
-/// Returns the result for each address.
+/// Moves a batch from `a` to `b`, and returns the result for each resource address.
 fn move_batch(batch: &AppliedBatch) -> BTreeMap<String, MoveResult> {
     cut_and_paste(batch);
     let mut results = finish_move(batch);
@@ -49,6 +49,8 @@ fn move_batch(batch: &AppliedBatch) -> BTreeMap<String, MoveResult> {
     results
 }
 
+/// Commits the workspace with an empty stack `b`, and then moves the applied resource blocks there
+/// from `a`, as a user would before running `finish-move`.
 fn cut_and_paste(batch: &AppliedBatch) {
     let workspace = &batch.workspace;
     let provider = Regex::new(r"(?ms)^provider .*?^\}\n").unwrap();
@@ -70,7 +72,8 @@ fn cut_and_paste(batch: &AppliedBatch) {
     workspace.write("b/main.tf", &*pasted);
 }
 
-/// Runs the fix until it accepts, and returns its refusals by address.
+/// Runs `finish-move` until it succeeds, and returns the resources that it refused to move along
+/// the way. Those are moved directly in the state before each retry.
 fn finish_move(batch: &AppliedBatch) -> BTreeMap<String, MoveResult> {
     let refusal = Regex::new(r"(?m)^  `(\w+\.\w+(?:\[.*?\])?)`: (.*)$").unwrap();
     let mut refusals = BTreeMap::new();
@@ -90,7 +93,8 @@ fn finish_move(batch: &AppliedBatch) -> BTreeMap<String, MoveResult> {
     }
 }
 
-/// Does the work of `state mv` for a refused block. It must stay in `b`, because other blocks refer to it.
+/// Does the equivalent of `terraform state mv` for a block that `finish-move` refused. The block
+/// can't just be dropped from `b`, because other blocks refer to it.
 fn move_in_states(batch: &AppliedBatch, block: &str) {
     let workspace = &batch.workspace;
     let [mut old, mut new] = ["a", "b"].map(|stack| read_state(workspace, stack));
@@ -101,13 +105,14 @@ fn move_in_states(batch: &AppliedBatch, block: &str) {
     workspace.write("b/terraform.tfstate", new.to_string());
 }
 
+/// Classifies the change that the new stack plans for a moved resource.
 fn judge_import(batch: &AppliedBatch, resource: &Json) -> MoveResult {
     let actions = &resource["change"]["actions"];
     if !resource["change"]["importing"].is_object() {
         return judge_loss(batch, resource);
     }
     let harm = find_harm(batch, resource);
-    // A replacement shows each secret as changed, also one in `ignore_changes`.
+    // A replacement shows every secret as changed, even those listed in `ignore_changes`.
     let is_replaced = items(actions).iter().any(|action| action == "delete");
     let has_effect = |effect: Effect| harm.values().any(|found| *found == effect);
     if has_effect(Effect::Replaces) || has_effect(Effect::Overwrites) && !is_replaced {
@@ -121,8 +126,10 @@ fn judge_import(batch: &AppliedBatch, resource: &Json) -> MoveResult {
     }
 }
 
-/// Judges a resource that got no `import` or no `removed` block. The fix does not pair a block with
-/// a state that has other replacing arguments, and moto can cause such a state.
+/// Classifies a resource for which the fix wrote no `import` or no `removed` block.
+///
+/// This is a bug, unless moto caused it: the fix won't match a block to a resource whose state
+/// differs in an argument that forces replacement, and moto sometimes produces such a state.
 fn judge_loss(batch: &AppliedBatch, resource: &Json) -> MoveResult {
     let paths = list_replacing_paths(batch.second_change(text(&resource["address"])));
     if paths.is_empty() {
@@ -136,6 +143,7 @@ fn block_address(resource: &Json) -> String {
     format!("{}.{}", text(&resource["type"]), text(&resource["name"]))
 }
 
+/// Removes the instance key from an address, turning `aws_vpc.main[0]` into `aws_vpc.main`.
 fn strip_key(address: &str) -> &str {
     address.split_once('[').map_or(address, |(block, _)| block)
 }

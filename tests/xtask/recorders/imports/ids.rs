@@ -8,12 +8,14 @@ use super::batch::AppliedBatch;
 use crate::tools::provider::imports::ids::{ConfirmedImport, Imports, find_id};
 use crate::tools::provider::{items, read_state, text};
 
+/// The region in the provider block. An object in any other region is imported as `ID@REGION`.
 const REGION: &str = "eu-west-1";
 
-/// A longer value is a document, and no part of an id.
+/// Strings of this length or more are assumed to be documents, which can't be part of an ID.
 const MAX_VALUE_BYTES: usize = 200;
 
-/// Lets `b` import the blocks of a batch. The other resources that they need are copied into its state.
+/// Writes stack `b` with an `import` block for each of the batch's resources, and returns those
+/// imports by address. The other resources that they depend on are copied into its state.
 pub fn write_imports(batch: &AppliedBatch) -> Imports {
     let workspace = &batch.workspace;
     let mut state = read_state(workspace, "a");
@@ -51,6 +53,7 @@ pub fn write_imports(batch: &AppliedBatch) -> Imports {
     imports
 }
 
+/// Whether an attribute could be part of an import ID, and is therefore worth recording.
 fn may_be_in_id(value: &Json) -> bool {
     match value {
         Json::String(text) => (1..MAX_VALUE_BYTES).contains(&text.len()) && !text.starts_with('{'),

@@ -8,14 +8,15 @@ use serde_json::Value as Json;
 
 use crate::tools::provider::cloud::Cloud;
 
-/// The schema does not mark these as sensitive. But the provider uploads them together with the
-/// private key, so a change of them overwrites the certificate.
+/// Arguments that we treat as secrets although the schema doesn't mark them as sensitive. The
+/// provider uploads them together with the private key, so changing one overwrites the certificate.
 const UNMARKED_SECRETS: [&str; 2] = [
     "aws_acm_certificate.certificate_body",
     "aws_acm_certificate.certificate_chain",
 ];
 
-/// These are sensitive, but only permit a request. AWS does not store them.
+/// Sensitive arguments that we don't treat as secrets, because they only authorize a request and
+/// AWS doesn't store them.
 const REQUEST_TOKENS: [&str; 2] = [
     "aws_s3_bucket_object_lock_configuration.token",
     "aws_s3_bucket_replication_configuration.token",
@@ -60,12 +61,12 @@ struct Attribute {
 
 /// An argument of a resource, or of one of its nested blocks.
 pub struct Argument {
-    /// The names of its blocks and its own name, with dots and without indexes.
+    /// The argument's dotted path without indices, such as `access_config.authentication_mode`.
     pub path: String,
-    /// Whether each resource of the type must set it.
+    /// Whether every resource of this type must set the argument.
     pub is_required: bool,
     pub is_map: bool,
-    /// Whether a change of it writes a secret.
+    /// Whether changing the argument writes a secret.
     pub is_secret: bool,
 }
 
@@ -74,10 +75,11 @@ impl Schemas {
         serde_json::from_str(&cloud.run(stack, &["providers", "schema", "-json"])).unwrap()
     }
 
-    /// Omits write-only values, because no plan shows them. Their versions stand for them.
+    /// Lists a type's arguments, including those in nested blocks. Plans never show write-only
+    /// arguments, so each of those is represented by its `_wo_version` argument instead.
     pub fn list_arguments(&self, resource_type: &str) -> Vec<Argument> {
         let Some(block) = self.find_block(resource_type) else {
-            // `terraform_data` belongs to no provider, and has no secret.
+            // `terraform_data` is built in, so it has no provider schema. It has no secrets either.
             return Vec::new();
         };
         let mut arguments = block.list_arguments("", true);
@@ -89,7 +91,8 @@ impl Schemas {
         arguments
     }
 
-    /// Whether a path names a list of blocks. Only then can `ignore_changes` name a part of it.
+    /// Whether every block along `path` is a list, which `ignore_changes` needs in order to address
+    /// something inside it.
     pub fn is_block_list(&self, resource_type: &str, path: &str) -> bool {
         let mut block = self.find_block(resource_type).expect(resource_type);
         for name in path.split('.') {

@@ -7,14 +7,15 @@ use crate::tools::provider::judge::laws::{self, BATCH_SIZE, Judgement, compare_w
 use crate::tools::provider::judge::recording::Recording;
 use crate::tools::provider::judge::workspace::{Backend, Workspace};
 
+/// Which invariants to check.
 #[derive(Clone, Copy, PartialEq)]
 pub enum Laws {
-    /// About ten times faster.
+    /// Only compare our findings with the real outcome, which is about ten times faster.
     OnlyTruth,
     All,
 }
 
-/// The judgements are in the order of the recordings.
+/// Checks the invariants, and returns one judgment per recording, in the same order.
 pub fn judge(recordings: &[Recording], laws: Laws) -> Vec<Judgement> {
     match laws {
         Laws::All => laws::judge(recordings),

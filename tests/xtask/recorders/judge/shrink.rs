@@ -7,14 +7,16 @@ use crate::tools::provider::judge::laws::Judgement;
 use crate::tools::provider::judge::recipe::Recipe;
 use crate::tools::provider::judge::recording::record;
 
-/// Simplifies a recipe for as long as it keeps its verdict and breaks the same law.
+/// Simplifies a recipe, the random choices behind a generated case, for as long as the case keeps
+/// its verdict and violates the same invariant.
 pub fn shrink(mut recipe: Recipe) -> Case {
     let original = judge(&record(&[recipe.to_case().unwrap()]), Laws::All).remove(0);
     assert!(!original.violations.is_empty(), "the answers are right");
     loop {
         let steps = recipe.simplifications();
         let steps = keep_failing(&recipe, steps.chunks(1), &original).concat();
-        // Most steps are independent, so one more batch usually takes all of them.
+        // Most steps are independent, so they usually still fail when combined. Try every prefix of
+        // them in a single batch, and keep the longest that fails.
         let combinations = (1..=steps.len()).map(|length| &steps[..length]);
         match keep_failing(&recipe, combinations, &original).last() {
             Some(longest) => recipe = recipe.simplify(longest),
@@ -23,6 +25,7 @@ pub fn shrink(mut recipe: Recipe) -> Case {
     }
 }
 
+/// Returns the candidates, each a list of steps, after which `recipe` still fails like `original`.
 fn keep_failing<'a>(
     recipe: &Recipe,
     candidates: impl Iterator<Item = &'a [Simplification]>,
@@ -43,11 +46,14 @@ fn keep_failing<'a>(
         .collect()
 }
 
-/// One step towards a smaller case.
+/// One step toward a smaller case. Each variant holds the name of a choice in the recipe.
 #[derive(Clone)]
 enum Simplification {
+    /// Drops one of the edits that make up the change.
     UndoEdit(String),
+    /// Drops an edit that only rewrites the code in an equivalent way.
     UndoSpelling(String),
+    /// Picks the grammar's first alternative, which is the simplest.
     TakeFirstPart(String),
 }
 

@@ -23,7 +23,7 @@ pub fn trim_plan(mut plan: Json) -> Json {
     plan
 }
 
-/// A module of which only the addresses and providers of the blocks remain.
+/// Reduces a module's configuration to the address and provider of each resource.
 fn block_addresses(module: &mut Json) -> Json {
     let resources = elements(&mut module["resources"]).map(|resource| {
         let (address, provider) = (&resource["address"], &resource["provider_config_key"]);

@@ -9,6 +9,8 @@ use crate::tools::provider::cloud::Cloud;
 use crate::tools::provider::overlaps::matrix::{Recording, write_workspace};
 use crate::tools::provider::read_state;
 
+/// Applies three stacks against moto, swaps `before.tf` for `after.tf` in stack `b`, and records
+/// all three states and the plan for `b`.
 pub fn record_the_plan_for_aws() {
     let (cloud, workspace) = (Cloud::start(Tool::Terraform), write_workspace("aws"));
     let edit = workspace.read("b/after.tf");
@@ -28,6 +30,7 @@ pub fn record_the_plan_for_aws() {
     record("aws", recording);
 }
 
+/// Records only the plan for `b`, offline, because we have no emulator for these clouds.
 pub fn record_the_plans_for_azure_and_google() {
     for provider in ["azurerm", "google"] {
         let plan = plan_offline(&write_workspace(provider).path("b"), provider);

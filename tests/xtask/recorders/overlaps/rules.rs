@@ -1,10 +1,12 @@
-//! Records the real effect of the AWS overlap rules by applying two conflicting stacks. Stack `a`
-//! declares slots, lists and parents. Stack `b` declares the same slots, plus children of the
-//! lists, contents of the parents, and data sources.
+//! Records the real effect of the AWS overlap rules by applying two conflicting stacks.
 //!
-//! A resource's name, up to an optional `__`, identifies the group of the rule that it tests. In
-//! `b`, references to resources in `a` are replaced with their values. Each batch of types is a
-//! directory with its own account and recording.
+//! Stack `a` declares slots (settings that hold one value), authoritative lists, and parents
+//! (objects that contain others). Stack `b` declares the same slots, plus children of the lists,
+//! contents of the parents, and data sources. In `b`, references to resources in `a` are replaced
+//! with their values.
+//!
+//! A resource's name, up to an optional `__`, identifies the group of the rule that it tests. Each
+//! batch of types is a directory with its own account and recording.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -40,6 +42,10 @@ pub fn record_the_effects_on_readers() {
     record_effects("readers");
 }
 
+/// Applies both stacks of a batch, and then removes the slots from `b` and the parents from `a`.
+/// The errors and plans along the way show each rule's effect.
+///
+/// Fails if `check` missed a confirmed effect or reported a wrong one.
 fn record_effects(batch: &'static str) {
     let mut run = Run::start(batch);
     let in_a = run.apply_first_stack();
@@ -53,6 +59,7 @@ fn record_effects(batch: &'static str) {
     let failed_reads = run.remove_readers();
     let without_parents = run.plan("b");
 
+    // A second resource for a slot either fails or adopts it, which `a` sees as drift.
     for slot in declared(batch, "slots.tf").filter(|slot| in_a.contains_key(slot)) {
         let has_drift = |plan: &Json| {
             plan.get(&slot)
@@ -66,6 +73,7 @@ fn record_effects(batch: &'static str) {
             .or(is_adopted.then_some("adopts"));
         run.record(&slot, "slot", effect, &slot);
     }
+    // A list deletes foreign children if its plan only shows a change once `b` has added one.
     for (child, list) in pairs(batch, "children.tf", &["lists.tf", "slots.tf"]) {
         if in_b.contains_key(&child) && in_a.contains_key(&list) {
             let is_deleted = before[&list]["actions"][0] == "no-op"
@@ -76,6 +84,7 @@ fn record_effects(batch: &'static str) {
             run.record(&list, "list", is_deleted.then_some("deletes"), &list);
         }
     }
+    // Destroying a parent either fails, or deletes contents that `b` then plans to recreate.
     for (content, parent) in pairs(batch, "contents.tf", &["parents.tf"]) {
         if in_b.contains_key(&content) && in_a.contains_key(&parent) {
             let is_deleted = without_parents[&content]["actions"][0] == "create";
@@ -87,6 +96,7 @@ fn record_effects(batch: &'static str) {
             run.record(&parent, "parent", effect, &parent);
         }
     }
+    // A data source fails once the resource that it reads is gone.
     for (reader, slot) in pairs(batch, "readers.tf", &["parents.tf"]) {
         let has_failed = failed_reads.contains(&format!("data.{reader}"));
         let is_confirmed = has_failed && in_b.contains_key(&reader);
@@ -96,14 +106,15 @@ fn record_effects(batch: &'static str) {
     assert_eq!(run.mistakes, BTreeSet::new());
 }
 
+/// The emulated account and workspace for one batch, and the results so far.
 struct Run {
-    /// The directory with the files of both stacks.
+    /// The name of the directory that contains the files for both stacks.
     batch: &'static str,
     cloud: Cloud,
     workspace: Example,
-    /// The addresses that had an error of `check` at any step.
+    /// The addresses that `check` has reported at any step.
     reported: BTreeSet<String>,
-    /// The wrong results of `check`.
+    /// Descriptions of wrong results from `check`, and of resources that moto doesn't support.
     mistakes: BTreeSet<String>,
     effects: Effects,
 }
@@ -120,6 +131,8 @@ impl Run {
         }
     }
 
+    /// Writes a stack's provider block. `number` becomes `local.n`, which makes the two stacks
+    /// write different settings.
     fn write_provider(&self, stack: &str, number: u8) {
         let provider = read_configuration("provider.tf");
         self.workspace.write(
@@ -133,7 +146,7 @@ impl Run {
         );
     }
 
-    /// Returns the attributes of the resources that were created.
+    /// Applies `a`, and returns the attributes of the resources that it created, by address.
     fn apply_first_stack(&mut self) -> BTreeMap<String, Json> {
         self.write_provider("a", 1);
         for name in ["base.tf", "slots.tf", "lists.tf", "parents.tf"] {
@@ -151,7 +164,11 @@ impl Run {
         created
     }
 
-    /// Returns the addresses that failed.
+    /// Applies `b`, and returns the addresses of the resources that failed. `in_a` supplies the
+    /// values for its references to `a`.
+    ///
+    /// Also verifies that a real plan confirms every error that `check` predicts, and that `check`
+    /// reports no destruction while nothing has been edited.
     fn apply_second_stack(&mut self, in_a: &BTreeMap<String, Json>) -> BTreeSet<String> {
         let reference = Regex::new(r"(aws_\w+\.\w+)\.(\w+)").unwrap();
         self.write_provider("b", 2);
@@ -187,7 +204,8 @@ impl Run {
         failed
     }
 
-    /// Deletes a file and destroys its resources. Returns the addresses that stay.
+    /// Deletes a file from a stack and destroys its resources. Returns the addresses that remain in
+    /// the state.
     fn remove(&mut self, stack: &str, file: &str) -> BTreeSet<String> {
         fs::remove_file(self.workspace.path(&format!("{stack}/{file}"))).unwrap();
         self.check(&[]);
@@ -205,7 +223,7 @@ impl Run {
             .collect()
     }
 
-    /// Returns the addresses of the data sources that failed before.
+    /// Plans `b` and then deletes its data sources. Returns the addresses that failed in that plan.
     fn remove_readers(&self) -> BTreeSet<String> {
         let log = self.cloud.save_plan(&self.workspace.path("b"), &[]);
         fs::remove_file(self.workspace.path("b/readers.tf")).unwrap();
@@ -213,7 +231,7 @@ impl Run {
         addresses.map(String::from).collect()
     }
 
-    /// The `change` of each resource in a plan, by address.
+    /// Plans a stack, and returns the `change` of each resource by address.
     fn plan(&self, stack: &str) -> Json {
         let plan = self.cloud.plan(&self.workspace.path(stack), &[]);
         let changes = plan["resource_changes"].as_array().into_iter().flatten();
@@ -222,10 +240,12 @@ impl Run {
             .collect()
     }
 
-    /// Returns the errors, as `STACK ADDRESS CODE HARM`.
+    /// Runs `check`, remembers the reported addresses, and returns each error as
+    /// `STACK ADDRESS CODE HARM`.
     fn check(&mut self, options: &[&str]) -> BTreeSet<String> {
         let mut errors = check(self.workspace.root(), options);
-        // A reader whose key only the state shows gets a warning.
+        // If a data source's key is only known from the state, the finding is a warning, which
+        // still counts as reported.
         let is_read =
             |it: &Json| it["code"] == "breaks-reader" && it.to_string().contains("is read by");
         errors.retain(|it| it["severity"] == "error" || is_read(it));
@@ -243,7 +263,9 @@ impl Run {
         errors.iter().map(describe).collect()
     }
 
-    /// `cause` is the resource at which `check` must report a confirmed effect.
+    /// Records `effect` for the rule that the resource at `address` tests in the given `role`.
+    /// `None` means that no effect was observed. Otherwise, `check` must have reported the resource
+    /// `cause`.
     fn record(&mut self, address: &str, role: &str, effect: Option<&str>, cause: &str) {
         let (resource_type, label) = address.split_once('.').unwrap();
         let group = label.split("__").next().unwrap();
@@ -270,13 +292,14 @@ impl Run {
     }
 }
 
-/// A batch needs no file for a role that it lacks.
+/// Reads one of a batch's files. A batch may omit the files that it doesn't need, so a missing file
+/// reads as empty.
 fn read_batch_file(batch: &str, file: &str) -> String {
     let directory = paths::repository().join("tests/xtask/recorders/overlaps");
     fs::read_to_string(directory.join(batch).join(file)).unwrap_or_default()
 }
 
-/// The types and labels of the blocks in a file.
+/// Returns `TYPE.NAME` for each `resource` and `data` block in a file.
 fn declared(batch: &str, file: &str) -> impl Iterator<Item = String> + use<> {
     let header = Regex::new(r#"(?m)^(?:resource|data) "(\w+)" "(\w+)""#).unwrap();
     let configuration = read_batch_file(batch, file);
@@ -284,7 +307,7 @@ fn declared(batch: &str, file: &str) -> impl Iterator<Item = String> + use<> {
     Vec::from_iter(headers.map(|found| format!("{}.{}", &found[1], &found[2]))).into_iter()
 }
 
-/// Each resource of one file, with each resource of the other files that has the same label.
+/// Pairs each block in `file` with every block in `other_files` that has the same name.
 fn pairs(batch: &str, file: &str, other_files: &[&str]) -> Vec<(String, String)> {
     let label = |address: &str| address.split_once('.').unwrap().1.to_owned();
     let others: Vec<_> = other_files

@@ -1,4 +1,5 @@
-//! Applies a stack and its unchanged copy, and records the resources that collide.
+//! Applies a stack and an unchanged copy of it, and records which resources collide: either the
+//! copy fails to create them, or both stacks end up managing the same object.
 
 use std::collections::BTreeSet;
 
@@ -18,7 +19,8 @@ pub fn record_the_collisions_of_a_second_copy() {
         assert_eq!(apply(&cloud, &workspace, "original", &[]), BTreeSet::new());
         let original = items(&read_state(&workspace, "original")["resources"]).to_vec();
         let mut collisions = BTreeSet::new();
-        // A failure hides the resources that depend on it. So the copy adopts the object and goes on.
+        // A failure hides the resources that depend on it, so add each failed resource to the
+        // copy's state and apply again, until there are no new failures.
         loop {
             let failed = apply(&cloud, &workspace, "copy", &[]);
             if failed.is_subset(&collisions) {
@@ -55,6 +57,7 @@ pub fn record_the_collisions_of_a_second_copy() {
     });
 }
 
+/// Trims a resource in the state for the recording, dropping metadata and empty or long attributes.
 fn shorten(resource: &Json) -> Json {
     let mut resource = resource.clone();
     let instance = resource["instances"][0].as_object_mut().unwrap();

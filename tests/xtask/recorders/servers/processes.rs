@@ -29,14 +29,16 @@ impl RunningServer {
     }
 }
 
-/// The directory into which `.ci/install-programs` installs a package of `versions`.
+/// Returns the directory where `.ci/install-programs` installs a package that is pinned in the
+/// `versions` file next to this one.
 pub fn package_directory(package: &str) -> PathBuf {
     let mut lines = include_str!("versions").lines();
     let line = lines.find(|line| line.starts_with(&format!("{package}=")));
     programs::directory("terraform").with_file_name(line.unwrap().replace('=', "-"))
 }
 
-/// Starts a command line in `home`, and waits until it prints `ready`.
+/// Starts the command `line` in `home` with a program from `package`, and waits until it prints
+/// `ready`.
 fn start_program(home: &Example, package: &str, line: &str, ready: &str) -> Server {
     let mut words = line.split_whitespace();
     let directory = package_directory(package).join("bin");
@@ -61,7 +63,7 @@ fn start_vault(port: u16) -> (Server, Example) {
     (start_program(&home, "vault", &line, "Root Token"), home)
 }
 
-/// A cluster without nodes.
+/// Starts a control plane without any nodes: etcd, the API server and the controller manager.
 fn start_kubernetes(port: u16) -> ([Server; 3], Example) {
     let home = Example::empty();
     let key = tools::run(Command::new("openssl").args(["genrsa", "2048"]));

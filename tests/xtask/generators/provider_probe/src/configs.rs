@@ -11,10 +11,10 @@ use crate::protocol::{Block, Diagnostic};
 use crate::schema::{Kind, Scalar};
 use crate::value;
 
-/// Each invented text contains one of these.
+/// The words that all made-up strings are built from, so that they can be recognized in a plan.
 pub const TEXTS: [&str; 2] = ["alpha1", "bravo2"];
 
-/// An argument that the trials change.
+/// An argument to probe, with the values to try for it.
 #[derive(Clone)]
 pub struct Argument {
     pub path: String,
@@ -22,7 +22,7 @@ pub struct Argument {
     pub is_required: bool,
     pub is_computed: bool,
     pub is_enumeration: bool,
-    /// At least two.
+    /// The values to try, of which there are at least two.
     pub values: Vec<Json>,
 }
 
@@ -35,13 +35,14 @@ impl Argument {
         &self.values[self.values.len() - 1]
     }
 
-    /// Up to six values, because the number of their pairs grows quickly.
+    /// Returns at most six of the values, including the first and last. Trials use every pair, so
+    /// more would be too slow.
     pub fn few_values(&self) -> Vec<&Json> {
         let others = &self.values[..self.values.len() - 1];
         others.iter().take(5).chain([self.last_value()]).collect()
     }
 
-    /// The value that consists of this one text or number.
+    /// Turns a string or number into a value for this argument, by wrapping it in a list if needed.
     pub fn wrap(&self, element: impl Into<Json>) -> Json {
         wrap(self.kind, element.into())
     }
@@ -55,17 +56,21 @@ fn wrap(kind: Kind, element: Json) -> Json {
     }
 }
 
+/// Builds configurations for one resource type.
 pub struct Configs<'a> {
     pub type_name: &'a str,
     pub schema: &'a Block,
     pub hints: &'a Hints,
     pub type_hints: TypeHints,
-    /// The values that the errors of a validation ask for, by path.
+    /// What validation errors have revealed about each argument's allowed values, by path.
     demands: BTreeMap<String, Demand>,
 }
 
+/// What the provider's validation requires of an argument.
 enum Demand {
+    /// One of these values.
     Enumeration(Vec<Json>),
+    /// A string in a particular format, such as an ARN or JSON. Holds two examples.
     Form([Json; 2]),
 }
 
@@ -80,7 +85,7 @@ impl<'a> Configs<'a> {
         }
     }
 
-    /// The arguments directly in a block, except those that the schema marks as secret.
+    /// Lists the arguments directly inside `block`, except sensitive and write-only ones.
     pub fn arguments(&self, block: &str) -> Vec<Argument> {
         let schema = self.schema.block(block);
         let attributes = schema.into_iter().flat_map(|it| &it.attributes);
@@ -96,7 +101,7 @@ impl<'a> Configs<'a> {
                 path,
             })
         });
-        // The SDK declares `id` as optional in each type.
+        // The plugin SDK declares an optional `id` on every type, but it isn't a real argument.
         arguments.filter(|it| it.path != "id").collect()
     }
 
@@ -104,7 +109,8 @@ impl<'a> Configs<'a> {
         matches!(self.demands.get(path), Some(Demand::Enumeration(_)))
     }
 
-    /// The values to try for any attribute, including secrets and maps. Empty for an object.
+    /// Returns the values to try for any attribute, including secrets and string maps. The result
+    /// is empty for other complex types, such as objects.
     pub fn samples(&self, path: &str) -> Vec<Json> {
         let Some(attribute) = self.schema.attribute(path) else {
             return Vec::new();
@@ -118,6 +124,8 @@ impl<'a> Configs<'a> {
         }
     }
 
+    /// Chooses an argument's values from the type's hints, or else from validation errors, general
+    /// samples or made-up defaults, in that order.
     fn values(&self, path: &str, kind: Kind) -> Vec<Json> {
         let mut samples = self.hints.samples.iter();
         let elements = match (self.type_hints.values.get(path), self.demands.get(path)) {
@@ -136,7 +144,8 @@ impl<'a> Configs<'a> {
         elements.into_iter().map(|it| wrap(kind, it)).collect()
     }
 
-    /// Reads the allowed values from an error about `block`. Returns whether they are new.
+    /// Learns an argument's allowed values from a validation error about `block`. Returns whether
+    /// it learned anything new.
     pub fn read_demand(&mut self, block: &str, error: &Diagnostic) -> bool {
         let text = error.text();
         let paths = paths_in_error(block, error);
@@ -156,13 +165,14 @@ impl<'a> Configs<'a> {
         }
     }
 
-    /// The smallest configuration that has `block`, and these values at their paths.
+    /// Builds the smallest configuration that contains `block` and the given `(path, value)`
+    /// settings, along with any seeds that they need.
     pub fn build(&self, block: &str, settings: &[(&str, &Json)]) -> Json {
         let mut config = self.required(self.schema, "");
-        self.sow(&mut config, "", &self.type_hints.seed);
+        self.apply_seed(&mut config, "", &self.type_hints.seed);
         for (path, seed) in &self.type_hints.with {
             if value::is_within(block, path) {
-                self.sow(&mut config, "", seed);
+                self.apply_seed(&mut config, "", seed);
             }
         }
         self.add_block(&mut config, block);
@@ -173,7 +183,7 @@ impl<'a> Configs<'a> {
                 let mut seed = seed.clone();
                 seed.values_mut()
                     .for_each(|it| value::substitute(it, "$value", content));
-                self.sow(&mut config, "", &seed);
+                self.apply_seed(&mut config, "", &seed);
             }
         }
         for (path, content) in settings {
@@ -182,7 +192,7 @@ impl<'a> Configs<'a> {
         config
     }
 
-    /// Sets a value in a configuration or a state, and adds its block if that is absent.
+    /// Sets a value in a configuration or state, adding the enclosing block if it is missing.
     pub fn set(&self, object: &mut Json, path: &str, content: &Json) {
         self.add_block(object, value::split(path).0);
         if let Some(target) = value::first_mut(object, path) {
@@ -198,7 +208,7 @@ impl<'a> Configs<'a> {
         }
     }
 
-    /// A block with only its required arguments and blocks.
+    /// Builds the block at the path `block` with only its required arguments and nested blocks.
     fn required(&self, schema: &Block, block: &str) -> Json {
         let mut object = schema.empty_value();
         for attribute in schema.attributes.iter().filter(|it| it.is_required) {
@@ -212,14 +222,15 @@ impl<'a> Configs<'a> {
         object
     }
 
-    /// Writes a seed into a block. Names that an older provider lacks are skipped.
-    fn sow(&self, object: &mut Json, block: &str, seed: &Seed) {
+    /// Merges a seed from `hints.json` into a block, skipping names that this provider version
+    /// lacks.
+    fn apply_seed(&self, object: &mut Json, block: &str, seed: &Seed) {
         for (name, content) in seed {
             let path = value::join(block, name);
             if let (Some(nested), Some(seeds)) = (self.schema.nested(&path), content.as_array()) {
                 let blocks = seeds.iter().filter_map(Json::as_object).map(|seed| {
                     let mut inner = self.required(&nested.block, &path);
-                    self.sow(&mut inner, &path, seed);
+                    self.apply_seed(&mut inner, &path, seed);
                     inner
                 });
                 object[name] = blocks.collect();
@@ -230,7 +241,8 @@ impl<'a> Configs<'a> {
     }
 }
 
-/// The paths that an error can mean. Its attribute ends at a set of blocks, but its text goes on.
+/// Returns the paths that an error might refer to. The diagnostic's attribute path stops at a set
+/// of blocks, so the rest has to be parsed from the message.
 fn paths_in_error(block: &str, error: &Diagnostic) -> Vec<String> {
     static PATH: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r#"expected "?([\w.]+)"? to be|Path: (.*)"#).unwrap());
@@ -258,6 +270,7 @@ fn without_indexes(path: &str) -> String {
     Vec::from_iter(path.split('.').filter(|name| name.parse::<u32>().is_err())).join(".")
 }
 
+/// Extracts the allowed values or the required format from a validation error's message.
 fn parse_demand(error: &str, scalar: Scalar) -> Option<Demand> {
     static LIST: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r"(?is)(?:one of|valid values(?: are)?):? \[(.*?)\]").unwrap());
@@ -267,7 +280,7 @@ fn parse_demand(error: &str, scalar: Scalar) -> Option<Demand> {
             .find_iter(&list[1])
             .map(|it| it.as_str().trim_matches('"'));
         let mut items = Vec::from_iter(items.filter(|item| !item.is_empty()));
-        // Some lists come from a map of Go, whose order is random.
+        // Some lists are printed from a Go map, so their order is random.
         items.sort_by_key(|item| (item.to_lowercase(), *item));
         items.dedup_by_key(|item| item.to_lowercase());
         let (mut values, other): (Vec<Json>, _) = match scalar {
@@ -275,7 +288,7 @@ fn parse_demand(error: &str, scalar: Scalar) -> Option<Demand> {
             Scalar::Number => (items.iter().flat_map(|it| it.parse()).collect(), json!(99)),
             Scalar::Switch => return None,
         };
-        // A trial needs two values, and most types plan one that is not allowed.
+        // A trial needs two values. Most types will plan a value even if it isn't allowed.
         if values.len() == 1 {
             values.push(other);
         }

@@ -14,14 +14,16 @@ use crate::probe::{self, Arguments};
 use crate::provider::{Package, Provider};
 use crate::table;
 
-/// The raw result for one type.
+/// The raw result of probing one type, which is saved for later runs.
 #[derive(Serialize, Deserialize)]
 pub struct Answer {
+    /// The hints that were used. The result is stale once they change.
     hints: TypeHints,
     pub arguments: Result<Arguments, String>,
 }
 
-/// Returns the text of the table. Keeps the raw answers below `answers`, and reuses those that are there.
+/// Probes every type of the provider `name`, and returns the contents of its `replaces.json`. Raw
+/// results are cached in the directory `answers`.
 pub fn generate(name: &str, programs: &Path, answers: &Path) -> Result<String> {
     let hints = Hints::read()?;
     let package = Package::find(programs, name, &["versions", "provider-versions"])?;
@@ -54,6 +56,8 @@ pub fn generate(name: &str, programs: &Path, answers: &Path) -> Result<String> {
     Ok(table::render(&package.version, &unanswered, &types, &hints))
 }
 
+/// Loads a type's result from `file`. If it is missing or the type's hints have changed, probes the
+/// type and saves the result there.
 pub fn load_or_probe(
     provider: &mut Provider,
     type_name: &str,
@@ -76,6 +80,7 @@ pub fn load_or_probe(
     Ok(answer)
 }
 
+/// Fails if the hints name a type or argument that the provider doesn't have.
 pub fn check_hints(provider: &Provider, hints: &Hints) -> Result<()> {
     let prefix = format!("{}_", provider.package.name);
     for (type_name, type_hints) in hints.types.iter().filter(|it| it.0.starts_with(&prefix)) {
@@ -87,7 +92,7 @@ pub fn check_hints(provider: &Provider, hints: &Hints) -> Result<()> {
     Ok(())
 }
 
-/// Each type that the product describes needs an answer, or a written reason.
+/// Fails if a type in `types.json` couldn't be probed and its hints don't say why.
 pub fn check_unanswered(provider: &str, unanswered: &[&str], hints: &Hints) -> Result<()> {
     let rows = fs::read(table::path(provider).with_file_name("types.json"))?;
     let rows: Json = serde_json::from_slice(&rows)?;

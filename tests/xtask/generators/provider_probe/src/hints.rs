@@ -13,26 +13,28 @@ use crate::protocol::Block;
 use crate::value;
 use crate::versions::Effect;
 
-/// Arguments and blocks, as a state has them. The required arguments of each block are added.
+/// Arguments and blocks to add to a configuration, in the JSON format of state. Each block's
+/// required arguments are filled in automatically.
 pub type Seed = Map<String, Json>;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Hints {
-    /// The first rule that matches gives the values of a text.
+    /// Values to try for string arguments. The first matching rule wins.
     pub samples: Vec<Samples>,
     pub spellings: Vec<Spelling>,
-    /// For each trait of the table, the arguments that have it although no trial shows that.
+    /// For each trait in `replaces.json`, the arguments that have it even though no trial shows it.
     pub traits: BTreeMap<String, Vec<Exception>>,
-    /// Changes in versions that cannot be installed, and so are not asked.
+    /// Behavior changes in provider versions that we can't install, and therefore can't probe.
     pub releases: Vec<Release>,
     pub secrets: Secrets,
-    /// The arguments for which a provider file may differ from the pinned provider.
+    /// The arguments for which a rule in `src/identity/providers` may contradict the pinned
+    /// provider.
     pub keys: Vec<Exception>,
     pub types: BTreeMap<String, TypeHints>,
 }
 
-/// A regular expression. It is searched in `TYPE.PATH`, such as `aws_vpc.cidr_block`.
+/// A regular expression that is searched for in `TYPE.PATH`, such as `aws_vpc.cidr_block`.
 #[derive(Deserialize)]
 #[serde(try_from = "String")]
 pub struct Pattern(Regex);
@@ -62,7 +64,8 @@ pub struct Samples {
     pub values: Vec<Json>,
 }
 
-/// Two texts that a provider can take as equal, although the product sees a difference.
+/// Two strings that gantrycd-ls considers different but a provider may treat as equal: one
+/// `recorded` in the state, and one `written` in the configuration.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Spelling {
@@ -71,6 +74,8 @@ pub struct Spelling {
     pub written: String,
 }
 
+/// A pattern of arguments that need special treatment. The reason is only there for readers of the
+/// JSON file.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Exception {
@@ -79,7 +84,7 @@ pub struct Exception {
     _reason: String,
 }
 
-/// A version from which on a new value has another effect.
+/// The effect of changing the matching arguments, starting with a given provider version.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Release {
@@ -90,12 +95,13 @@ pub struct Release {
     _reason: String,
 }
 
-/// Names of texts that can be a secret, a script or a document. The schemas do not mark them all.
+/// Patterns for string arguments that may hold a secret, script or document, because schemas don't
+/// mark all of those as sensitive.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Secrets {
     names: Vec<Pattern>,
-    /// Names that only refer to such a thing, as `secret_id` does.
+    /// Names that merely refer to a secret, such as `secret_id`.
     except: Vec<Pattern>,
 }
 
@@ -106,20 +112,22 @@ impl Secrets {
     }
 }
 
+/// The hints for one resource type.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct TypeHints {
-    /// Part of each configuration, because the provider refuses or crashes without it.
+    /// Added to every configuration, because the provider fails or crashes without it.
     pub seed: Seed,
-    /// Further seeds for the trials of one argument or block. `"$value"` is the argument's value.
+    /// Additional seeds for probing one argument or block, by path. `"$value"` is replaced with the
+    /// value being tried.
     pub with: BTreeMap<String, Seed>,
     /// The values to try for an argument. For a list, these are single elements.
     pub values: BTreeMap<String, Vec<Json>>,
-    /// Arguments that may replace whatever the trials say, each with the reason.
+    /// Arguments to mark as `may` regardless of the trials, each with the reason.
     pub may: BTreeMap<String, String>,
-    /// Restricts the trials to these arguments, if the others are too slow or need too many seeds.
+    /// Limits probing to these arguments, for when the others are too slow or need too many seeds.
     pub only: Vec<String>,
-    /// The reason why the type is not probed.
+    /// Skips the type, for the given reason.
     pub unanswered: Option<String>,
 }
 
@@ -129,6 +137,7 @@ impl Hints {
         serde_json::from_slice(&fs::read(&path)?).with_context(|| format!("cannot read {path:?}"))
     }
 
+    /// Whether the hints give the trait `name` to an argument.
     pub fn adds_trait(&self, name: &str, type_name: &str, path: &str) -> bool {
         let mut exceptions = self.traits.get(name).into_iter().flatten();
         exceptions.any(|it| it.arguments.matches(type_name, path))
@@ -146,7 +155,8 @@ impl Hints {
 }
 
 impl TypeHints {
-    /// Fails for a name that the schema lacks, because such a hint would have no effect.
+    /// Fails if a hint names something that isn't in the schema, since it would silently do
+    /// nothing.
     pub fn check_names(&self, schema: &Block) -> Result<()> {
         let keys = self.with.keys().chain(self.values.keys());
         let mut paths = Vec::from_iter(keys.chain(self.may.keys()).chain(&self.only).cloned());

@@ -30,13 +30,15 @@ use evidence::{Evidence, Runs};
 use hints::ImportHints;
 use line::{Line, LineBuilder};
 
+/// The recorded effects of real imports, which `cargo xtask record_the_imports` writes.
 const RECORDING: &str = "tests/data/recordings/import_effects.json";
 
 pub fn path(provider: &str) -> PathBuf {
     table::path(provider).with_file_name("imports.json")
 }
 
-/// Returns the text of the table, and prints the evidence for each unread argument.
+/// Returns the contents of a provider's `imports.json`, and prints the evidence for each argument
+/// that an import doesn't read.
 pub fn generate(name: &str, programs: &Path, sources: &Path) -> Result<String> {
     let (hints, import_hints) = (Hints::read()?, ImportHints::read()?);
     let package = Package::find(programs, name, &["versions", "provider-versions"])?;
@@ -89,14 +91,15 @@ fn read_json<T: DeserializeOwned>(path: &Path) -> Result<T> {
     read().with_context(|| format!("cannot read {path:?}"))
 }
 
-/// Whether the version is newer than the oldest one that the tables describe.
+/// Whether `version` is newer than the oldest provider version that the tables cover.
 fn is_recent(provider: &str, version: &str) -> bool {
     let oldest = if provider == "azurerm" { 3 } else { 4 };
     let numbers = version.split('.').map_while(|it| it.parse::<u32>().ok());
     numbers.gt([oldest, 0, 0])
 }
 
-/// A hint without an effect is misspelled, or the provider has changed.
+/// Fails if an `unread` hint had no effect, which means that it is misspelled or the provider has
+/// changed.
 fn report_unused_hints(
     name: &str,
     hints: &ImportHints,

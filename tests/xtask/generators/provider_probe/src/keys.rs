@@ -14,7 +14,7 @@ use crate::provider::{Package, Provider, Refusal};
 use crate::provider_file::{ProviderFile, Rule};
 use crate::value;
 
-/// The providers that have a provider file and a pinned package.
+/// The providers that have both a rule file and a pinned version to check it against.
 const PROVIDERS: [&str; 9] = [
     "azuread",
     "datadog",
@@ -27,10 +27,10 @@ const PROVIDERS: [&str; 9] = [
     "vault",
 ];
 
-/// An argument for which the real provider does not confirm a rule.
+/// A place where the real provider doesn't confirm a rule.
 pub struct Difference {
     pub type_name: String,
-    /// The argument, or `renames`.
+    /// The argument's path, or `renames` if the rule's `renames` flag is wrong.
     pub path: String,
     pub problem: String,
 }
@@ -54,7 +54,8 @@ pub fn check_all(programs: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Describes each difference without a reason, and each reason without a difference.
+/// Returns an error for each difference that no exception in `reasons` explains, and for each
+/// exception that no longer matches a difference.
 pub fn find_errors(differences: &[Difference], reasons: &[Exception]) -> Vec<String> {
     let explains = |reason: &Exception, difference: &Difference| {
         (reason.arguments).matches(&difference.type_name, &difference.path)
@@ -70,7 +71,9 @@ pub fn find_errors(differences: &[Difference], reasons: &[Exception]) -> Vec<Str
     unexplained.chain(outdated).collect()
 }
 
-/// Skips the types and attributes that the schema lacks, because `unconfirmed.txt` lists them.
+/// Compares each slot and parent rule in `file` with the provider's plans. Types and attributes
+/// that aren't in the schema are skipped, because `tests/data/schemas/unconfirmed.txt` tracks
+/// those.
 pub fn compare(
     provider: &mut Provider,
     file: &ProviderFile,
@@ -129,7 +132,8 @@ fn compare_rule(
     Ok(differences)
 }
 
-/// Two configurations that differ in one attribute. `None` if no configuration can set it.
+/// Builds two configurations that differ only in the attribute at `path`, or returns `None` if it
+/// can't be configured.
 fn find_edit(configs: &Configs, path: &str) -> Option<[Json; 2]> {
     let block = value::split(path).0;
     let mut arguments = configs.arguments(block).into_iter();
@@ -137,7 +141,8 @@ fn find_edit(configs: &Configs, path: &str) -> Option<[Json; 2]> {
         let values = [argument.first_value(), argument.last_value()];
         return Some(values.map(|content| configs.build(block, &[(path, content)])));
     }
-    // The provider derives the attribute from a document, which has `$value` in its place.
+    // The provider may derive the attribute from a document. If so, the hints supply that document,
+    // with `$value` where the attribute goes.
     let (argument, document) = configs.type_hints.with.get(path)?.iter().next()?;
     let document = document.as_str()?;
     Some(
@@ -146,12 +151,15 @@ fn find_edit(configs: &Configs, path: &str) -> Option<[Json; 2]> {
     )
 }
 
-/// Whether a path leads into an argument such as `manifest`, whose value has any type.
+/// Whether `path` points inside a dynamically typed argument such as `manifest`, which the probe
+/// can't fill in.
 fn is_unreachable(configs: &Configs, path: &str) -> bool {
     let argument = path.split_once('.').map(|(argument, _)| argument);
     argument.is_some_and(|argument| configs.schema.attribute(argument).is_some())
 }
 
+/// Returns whether changing the configuration from `old` to `new` forces replacement because of
+/// `path`. The inner error means that the provider rejected the change.
 fn plan_edit(
     planner: &mut Planner,
     path: &str,

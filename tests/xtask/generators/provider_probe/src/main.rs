@@ -2,7 +2,7 @@
 //! writes the answers to `replaces.json`. It also generates `replaces_by_version.json` and
 //! `imports.json`, and verifies what the rules in `src/identity/providers` say about replacement.
 //!
-//! The method is described in `docs/contributing/providers.md`.
+//! The method is described in `README.md`, in this crate's folder.
 
 mod configs;
 mod generate;
@@ -72,13 +72,13 @@ fn main() -> Result<()> {
     Ok(())
 }
 
-/// All providers, unless the command names some.
+/// Validates the providers named on the command line, defaulting to all of them.
 fn select<'a>(names: &'a [&'a str]) -> Result<&'a [&'a str]> {
     ensure!(names.iter().all(|it| PROVIDERS.contains(it)), USAGE);
     Ok(if names.is_empty() { &PROVIDERS } else { names })
 }
 
-/// An interrupted run must not leave a part of a table.
+/// Writes a table atomically, so that an interrupted run can't leave a partial file.
 fn write_table(path: &Path, text: &str) -> Result<()> {
     let draft = path.with_extension("draft");
     fs::write(&draft, text)?;

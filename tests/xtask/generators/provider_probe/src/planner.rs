@@ -9,16 +9,18 @@ use crate::configs::{Argument, Configs, TEXTS};
 use crate::provider::{PLACEMENTS, Plan, Provider, Refusal};
 use crate::value::{self, UNKNOWN};
 
-/// A crash counts as a refusal. But each restart takes seconds, so a type with more has no answer.
+/// How many provider crashes to tolerate for one type. A crash is treated as a rejected plan, but
+/// each restart takes seconds, so beyond this limit the probe gives up on the type.
 const MAX_CRASHES: usize = 8;
 
-/// Whether a change replaces the object. `None` if the provider refuses the change.
+/// Whether a change forces replacement, or `None` if the provider rejects the change.
 pub type Outcome = Option<bool>;
 
 pub struct Planner<'a> {
     provider: &'a mut Provider,
     pub configs: Configs<'a>,
-    /// By the text of the prior state and the configuration. Many trials share a creation.
+    /// Cached plans, keyed by the JSON of the prior state and the configuration. Many trials start
+    /// by creating the same resource.
     plans: HashMap<String, Result<Plan, Refusal>>,
     crashes: usize,
 }
@@ -33,22 +35,25 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// Validates invented values for all arguments of a block, because the errors list the real ones.
+    /// Learns the allowed values for a block's arguments by validating made-up ones and reading the
+    /// errors.
     pub fn read_demands(&mut self, block: &str) -> Result<()> {
         let arguments = self.configs.arguments(block);
         let settings = Vec::from_iter(arguments.iter().map(|it| (&*it.path, it.first_value())));
         let config = self.configs.build(block, &settings);
-        let mut has_news = false;
+        let mut has_learned = false;
         for error in self.provider.validate(self.configs.type_name, &config)? {
-            has_news |= self.configs.read_demand(block, &error);
+            has_learned |= self.configs.read_demand(block, &error);
         }
-        // One error can hide another.
-        if has_news {
+        // One error can hide another, so repeat until there is nothing new to learn.
+        if has_learned {
             self.read_demands(block)?;
         }
         Ok(())
     }
 
+    /// Plans a change, or a creation if `prior` is null. The inner error means that the provider
+    /// rejected it, and the outer one that the provider crashed too often.
     pub fn plan(&mut self, prior: &Json, config: &Json) -> Result<Result<Plan, Refusal>> {
         let key = format!("{prior}{config}");
         if let Some(plan) = self.plans.get(&key) {
@@ -72,7 +77,8 @@ impl<'a> Planner<'a> {
         self.crashes > 0
     }
 
-    /// The state after a creation. Some retired types refuse a creation, but still plan updates.
+    /// Simulates creating a resource, and returns its state. If the provider rejects the creation,
+    /// the configuration is used as the state, because some retired types can still be updated.
     pub fn create(&mut self, config: &Json) -> Result<Json> {
         let plan = self.plan(&Json::Null, config)?;
         let mut state = plan.map_or_else(|_| config.clone(), |plan| plan.state);
@@ -85,32 +91,35 @@ impl<'a> Planner<'a> {
         Ok(state)
     }
 
-    /// Why the provider refuses to plan an unchanged resource with this configuration.
+    /// Returns the provider's error, if any, when planning an unchanged resource with `config`.
     pub fn refusal(&mut self, config: &Json) -> Result<Option<Refusal>> {
         let state = self.create(config)?;
         Ok(self.plan(&state, config)?.err())
     }
 
-    /// Whether the plan replaces the object because of the argument at `path`.
+    /// Whether the argument at `path` forces replacement when `config` is planned against `prior`.
     pub fn replaces(&mut self, path: &str, prior: &Json, config: &Json) -> Result<Outcome> {
         let plan = self.plan(prior, config)?.ok();
         let is_cause = |cause: &String| value::is_within(path, cause);
         Ok(plan.map(|plan| plan.replacing_paths.iter().any(is_cause)))
     }
 
-    /// The same for an object that was created with the configuration `old`.
+    /// Like [`Self::replaces`], for a resource that was created with the configuration `old`.
     pub fn edit_replaces(&mut self, path: &str, old: &Json, new: &Json) -> Result<Outcome> {
         let prior = self.create(old)?;
         self.replaces(path, &prior, new)
     }
 
-    /// The smallest configuration in which an argument has this value.
+    /// Builds the smallest configuration that sets the argument at `path` to `content`.
     pub fn config(&self, path: &str, content: &Json) -> Json {
         self.configs.build(value::split(path).0, &[(path, content)])
     }
 
-    /// The value that a creation plans if the argument is not written, or null for an empty one.
-    /// `None` if it is not the same for each user, or if the provider refuses the creation.
+    /// Returns the value that the provider plans when an argument is omitted, with empty values
+    /// normalized to null.
+    ///
+    /// Returns `None` if the provider rejects the creation, or if the default depends on other
+    /// arguments or on the provider block.
     pub fn default(&mut self, path: &str) -> Result<Option<Json>> {
         let config = self.config(path, &Json::Null);
         if self.plan(&Json::Null, &config)?.is_err() {
@@ -123,8 +132,9 @@ impl<'a> Planner<'a> {
         Ok((!is_derived).then(|| default.into()))
     }
 
-    /// Extends the seed by the first value with which the provider accepts the type. Many types
-    /// need one of several optional arguments.
+    /// Makes the provider accept the minimal configuration by adding the first argument value that
+    /// helps to the seed, since many types require one of several optional arguments. Returns the
+    /// provider's error if nothing helps.
     pub fn complete_seed(&mut self) -> Result<Option<Refusal>> {
         let Some(refusal) = self.refusal(&self.configs.build("", &[]))? else {
             return Ok(None);

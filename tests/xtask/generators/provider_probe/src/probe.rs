@@ -12,10 +12,10 @@ use crate::schema::Scalar;
 use crate::trials::{self, REFUSED, Traits};
 use crate::value;
 
-/// The arguments that replace or may replace, by path.
+/// The arguments that always or sometimes force replacement, by path.
 pub type Arguments = BTreeMap<String, Traits>;
 
-/// Fails if the type has no answer.
+/// Probes one resource type. Fails if its hints skip it, or if the provider can't plan it.
 pub fn probe(provider: &mut Provider, type_name: &str, hints: &Hints) -> Result<Arguments> {
     let schema = provider.schema(type_name)?.context("no such type")?;
     let configs = Configs::new(type_name, &schema, hints);
@@ -40,7 +40,8 @@ pub fn probe(provider: &mut Provider, type_name: &str, hints: &Hints) -> Result<
     let mut found = Arguments::new();
     for block in &blocks {
         let mut arguments = planner.configs.arguments(block);
-        // AWS adds `region` to each regional type. Its trials would show only the provider block.
+        // The AWS provider adds `region` to every regional type. Trials would only reflect the
+        // provider block, so list it as forcing replacement without running any.
         let is_region = |it: &Argument| is_aws && it.path == "region" && it.is_computed;
         if let Some(index) = arguments.iter().position(is_region) {
             found.insert("region".to_owned(), Traits::new(&arguments.remove(index)));
@@ -51,7 +52,8 @@ pub fn probe(provider: &mut Provider, type_name: &str, hints: &Hints) -> Result<
     Ok(found)
 }
 
-/// The arguments that [`probe`] changes, and that a table may have. Empty if the provider lacks the type.
+/// Lists the arguments that [`probe`] tries and that are eligible for a table. The result is empty
+/// if the provider doesn't have the type.
 pub fn list_tried_paths(
     provider: &Provider,
     type_name: &str,
@@ -72,6 +74,8 @@ pub fn list_tried_paths(
     Ok(tried.map(|argument| argument.path).collect())
 }
 
+/// Runs the full trials on those `arguments` that might force replacement, and adds the results to
+/// `found`.
 fn probe_block(
     planner: &mut Planner,
     block: &str,
@@ -102,16 +106,19 @@ fn probe_block(
     Ok(())
 }
 
-/// Most arguments never replace. A few plans sort them out, so that they need no trials.
+/// A cheap first pass. Most arguments never force replacement, and a few plans are enough to rule
+/// them out before the full trials.
 #[derive(Default)]
 struct Screening {
+    /// The arguments that forced replacement in at least one plan.
     suspects: BTreeSet<String>,
-    /// The arguments of which the provider plans no change, each with the error.
+    /// The arguments for which the provider rejected every change, each with its error.
     refusals: BTreeMap<String, String>,
 }
 
 impl Screening {
-    /// Changes all arguments at once, in both directions. Halves them if the provider refuses.
+    /// Changes all the arguments at once, in both directions. If the provider rejects that, splits
+    /// them in half and tries each half.
     fn change_together(
         &mut self,
         planner: &mut Planner,
@@ -149,7 +156,8 @@ impl Screening {
     }
 }
 
-/// One argument can hide the effect of another, and an enumeration has more values than two.
+/// Whether changing just this argument forces replacement. Screening can miss that, because one
+/// argument can mask another's effect, and because it only tries two of an enum's values.
 fn replaces_alone(planner: &mut Planner, argument: &Argument) -> Result<bool> {
     let mut prior = planner.create(&planner.configs.build("", &[]))?;
     let values = if argument.is_enumeration {
@@ -167,8 +175,11 @@ fn replaces_alone(planner: &mut Planner, argument: &Argument) -> Result<bool> {
     Ok(false)
 }
 
-/// A state that the previous major version wrote has that version's defaults. If one differs, an
-/// argument that was never written would look as if the user had removed it.
+/// Clears `replaces_if_removed` for each argument whose default is different in the `previous`
+/// major version.
+///
+/// State written by that version contains the old default, so an argument that was never set would
+/// look as if the user had removed it.
 pub fn compare_defaults(
     previous: &mut Provider,
     type_name: &str,

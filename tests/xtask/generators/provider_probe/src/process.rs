@@ -22,10 +22,12 @@ use tonic_prost::ProstCodec;
 use crate::protocol::{Method, Protocol};
 use crate::refusing_server;
 
-/// Only a provider that hangs takes this long, so the load of the machine changes no answer.
+/// The time limit for one call. It is long enough that only a hung provider reaches it, so that
+/// results don't depend on how busy the machine is.
 const TIMEOUT: Duration = Duration::from_secs(120);
 
-/// Without these, a provider spends most of its time on logs and on collecting garbage.
+/// Environment variables that stop a provider from spending most of its time on logging and garbage
+/// collection.
 const TUNING: [(&str, &str); 8] = [
     ("GOGC", "400"),
     ("GOMAXPROCS", "1"),
@@ -37,7 +39,8 @@ const TUNING: [(&str, &str); 8] = [
     ("TF_LOG_SDK_PROTO", "off"),
 ];
 
-/// Terraform sets these for each plugin. The cookie is a public constant of the protocol.
+/// The environment variables that Terraform sets for every plugin. The cookie is a public constant
+/// of the protocol, not a secret.
 const HANDSHAKE: [(&str, &str); 2] = [
     ("PLUGIN_PROTOCOL_VERSIONS", "5,6"),
     (
@@ -46,6 +49,7 @@ const HANDSHAKE: [(&str, &str); 2] = [
     ),
 ];
 
+/// A running provider, which is killed when this is dropped.
 pub struct Process {
     pub protocol: Protocol,
     client: Grpc<Channel>,
@@ -64,7 +68,8 @@ impl Drop for KillOnDrop {
 }
 
 impl Process {
-    /// The provider gets an empty home and environment, so it finds no real credentials.
+    /// Starts a provider with its requests redirected to the URL `server`. It runs with an empty
+    /// home directory and a clean environment, so that it can't find real credentials.
     pub fn start(name: &str, executable: &Path, server: &str) -> Result<Self> {
         let home = tempfile::tempdir()?;
         let flag = match name {
@@ -118,7 +123,8 @@ impl Process {
         }
     }
 
-    /// The message of the provider's panic, and the lines of the provider that led to it.
+    /// Summarizes the provider's panic, if any: the message and the first stack frames in the
+    /// provider's own code.
     fn panic(&self) -> String {
         let log = fs::read_to_string(self.home.path().join("stderr")).unwrap_or_default();
         let lines = log.lines().skip_while(|line| !line.starts_with("panic"));
@@ -127,14 +133,15 @@ impl Process {
     }
 }
 
-/// Returns the protocol and the socket that the provider prints.
+/// Reads the provider's output until it announces its protocol version and socket path.
 fn read_address(child: &mut Child) -> Option<(Protocol, String)> {
     let lines = BufReader::new(child.stdout.as_mut()?).lines();
     let mut lines = lines.map_while(Result::ok);
     lines.find_map(|line| parse_debug_line(&line).or_else(|| parse_handshake(&line)))
 }
 
-/// Reads `TF_REATTACH_PROVIDERS='{"NAME": {"ProtocolVersion": 5, "Addr": {"String": "SOCKET"}}}'`.
+/// Parses the line that a provider prints in debug mode:
+/// `TF_REATTACH_PROVIDERS='{"NAME": {"ProtocolVersion": 5, "Addr": {"String": "SOCKET"}}}'`.
 fn parse_debug_line(line: &str) -> Option<(Protocol, String)> {
     let (_, quoted) = line.split_once("TF_REATTACH_PROVIDERS='")?;
     let providers: Json = serde_json::from_str(quoted.split('\'').next()?).ok()?;
@@ -143,7 +150,7 @@ fn parse_debug_line(line: &str) -> Option<(Protocol, String)> {
     Some((protocol, provider["Addr"]["String"].as_str()?.to_owned()))
 }
 
-/// Reads `1|5|unix|SOCKET|grpc|`.
+/// Parses the plugin handshake, such as `1|5|unix|SOCKET|grpc|`.
 fn parse_handshake(line: &str) -> Option<(Protocol, String)> {
     match Vec::from_iter(line.split('|'))[..] {
         [_, version, "unix", socket, ..] => Some((Protocol::parse(version)?, socket.to_owned())),

@@ -64,7 +64,8 @@ pub struct SchemaResponse {
 
 #[derive(Message, PartialEq)]
 pub struct Schema {
-    /// An encoded [`Block`]. All schemas together have many megabytes, so each is decoded on demand.
+    /// An encoded [`Block`]. A provider's schemas total many megabytes, so they are decoded on
+    /// demand.
     #[prost(bytes = "bytes", tag = 2)]
     pub block: Bytes,
 }
@@ -81,7 +82,7 @@ pub struct Block {
 pub struct Attribute {
     #[prost(string, tag = 1)]
     pub name: String,
-    /// JSON, such as `["list","string"]`.
+    /// The type as JSON, such as `["list","string"]`.
     #[prost(string, tag = 2)]
     pub value_type: String,
     #[prost(bool, tag = 4)]
@@ -102,6 +103,7 @@ pub struct NestedBlock {
     pub name: String,
     #[prost(message, required, tag = 2)]
     pub block: Block,
+    /// The nesting mode, where 2 is a list and 3 is a set.
     #[prost(int32, tag = 3)]
     pub nesting: i32,
     #[prost(int64, tag = 4)]
@@ -110,8 +112,8 @@ pub struct NestedBlock {
     pub max_items: i64,
 }
 
-/// The request of `Configure`, whose name is Terraform's version, and of
-/// `ValidateResourceTypeConfig`, whose name is the type.
+/// The request for both `Configure` and `ValidateResourceTypeConfig`, which have the same layout.
+/// `name` is Terraform's version in the former, and the resource type in the latter.
 #[derive(Message)]
 pub struct ConfigRequest {
     #[prost(string, tag = 1)]
@@ -183,13 +185,14 @@ struct Step {
 }
 
 impl AttributePath {
-    /// The names without indexes, such as `boot_disk.size`.
+    /// Returns the dotted path without indices, such as `boot_disk.size`.
     pub fn dotted(&self) -> String {
         let steps = self.steps.iter();
         Vec::from_iter(steps.filter_map(|step| step.attribute_name.as_deref())).join(".")
     }
 }
 
+/// A Terraform value encoded as MessagePack.
 #[derive(Message)]
 pub struct DynamicValue {
     #[prost(bytes = "vec", tag = 1)]
@@ -208,6 +211,7 @@ impl DynamicValue {
     }
 }
 
+/// Converts JSON to MessagePack, where Terraform represents an unknown value as an extension type.
 fn pack(value: &Json) -> Packed {
     match value {
         Json::Null => Packed::Nil,

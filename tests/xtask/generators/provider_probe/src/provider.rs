@@ -16,7 +16,8 @@ use crate::protocol::{
 use crate::refusing_server::{self, GUID};
 use crate::value;
 
-/// Parts of the values in the provider blocks. No sample contains them.
+/// Fragments of the regions, projects and IDs in the probe's provider blocks. No sample value
+/// contains them, so a planned value that does must come from the provider block.
 pub const PLACEMENTS: [&str; 4] = ["eu-west-1", "probe-project", "europe-west1", GUID];
 
 /// A provider that `.ci/install-programs` has installed.
@@ -28,7 +29,7 @@ pub struct Package {
 }
 
 impl Package {
-    /// Finds the first version that these lists in `.ci` pin.
+    /// Finds the first version of a provider that is pinned in `lists`, which name files in `.ci`.
     pub fn find(programs: &Path, name: &str, lists: &[&str]) -> Result<Self> {
         let first = Self::find_all(programs, name, lists)?.into_iter().next();
         first.with_context(|| format!("{lists:?} in .ci pin no version of {name}"))
@@ -58,7 +59,8 @@ impl Package {
     }
 }
 
-/// The first file below a directory. The directories below `plugins` name the platform.
+/// Finds the first file under `path`, recursively, because the directories under `plugins` vary by
+/// platform.
 fn find_file(path: &Path) -> Option<PathBuf> {
     if path.is_file() {
         return Some(path.to_owned());
@@ -70,19 +72,21 @@ fn find_file(path: &Path) -> Option<PathBuf> {
 #[derive(Clone)]
 pub struct Plan {
     pub state: Json,
-    /// The paths whose change replaces the object. Of a set of blocks, only the set is named.
+    /// The paths that force replacement. For a change inside a set of blocks, this only names the
+    /// set.
     pub replacing_paths: Vec<String>,
 }
 
-/// The error of a provider that refuses a configuration.
+/// The error message with which a provider rejects a configuration.
 pub type Refusal = String;
 
 pub struct Provider {
     pub package: Package,
+    /// The URL of the loopback server that receives the provider's requests.
     server: String,
     protocol: Protocol,
     schemas: SchemaResponse,
-    /// `None` after a crash.
+    /// The running process, or `None` after a crash.
     process: Option<Process>,
 }
 
@@ -110,7 +114,7 @@ impl Provider {
         schema.map(|it| self.protocol.decode_block(it)).transpose()
     }
 
-    /// Returns the errors.
+    /// Validates a resource's configuration, and returns the errors.
     pub fn validate(&mut self, type_name: &str, config: &Json) -> Result<Vec<Diagnostic>> {
         let request = ConfigRequest {
             name: type_name.to_owned(),
@@ -121,7 +125,8 @@ impl Provider {
         Ok(response.diagnostics)
     }
 
-    /// Plans a creation if `prior` is null. Unlike `terraform plan`, this validates no value.
+    /// Plans a change, or a creation if `prior` is null. Unlike `terraform plan`, this doesn't
+    /// validate the configuration first. The inner error means that the provider rejected the plan.
     pub fn plan(
         &mut self,
         type_name: &str,
@@ -140,7 +145,7 @@ impl Provider {
             return Ok(Err(error.text()));
         }
         let state = response.planned_state.to_json()?;
-        // Terraform ignores a path whose value does not change.
+        // Like Terraform, ignore the paths whose values don't actually change.
         let paths = response.requires_replace.iter().map(|path| path.dotted());
         let paths = paths.filter(|path| value::all(prior, path) != value::all(&state, path));
         Ok(Ok(Plan {
@@ -149,7 +154,7 @@ impl Provider {
         }))
     }
 
-    /// Restarts the provider if the previous call crashed it.
+    /// Calls the provider, first restarting it if the previous call crashed it.
     fn call<Response: Message + Default + 'static>(
         &mut self,
         method: Method,
@@ -196,7 +201,7 @@ fn configure(
     }
 }
 
-/// Each address is that of the refusing server.
+/// Returns a dummy provider block, in which every endpoint points to the loopback `server`.
 fn provider_block(name: &str, schema: &Block, server: &str) -> Json {
     match name {
         "aws" => json!({
@@ -231,11 +236,12 @@ fn provider_block(name: &str, schema: &Block, server: &str) -> Json {
             "skip_child_token": true,
             "vault_version_override": "2.0.1",
         }),
+        // The only remaining provider is `azurerm`.
         _ => json!({
             "subscription_id": GUID,
             "tenant_id": GUID,
             "features": [schema.block("features").map(Block::empty_value)],
-            // Version 4 has another switch for this, and refuses both together.
+            // Version 4 has a different setting for this, and rejects using both.
             "skip_provider_registration":
                 schema.attribute("resource_provider_registrations").is_none(),
         }),

@@ -18,7 +18,7 @@ pub struct ProviderFile {
 
 #[derive(Deserialize)]
 pub struct Rule {
-    /// One name, or a list.
+    /// A resource type, or a list of them.
     #[serde(rename = "type")]
     types: Json,
     pub role: String,
@@ -38,14 +38,15 @@ impl ProviderFile {
         serde_json::from_slice(&fs::read(&path)?).with_context(|| format!("cannot read {path:?}"))
     }
 
-    /// The rules whose object other stacks can lose.
+    /// Returns the slot and parent rules, which describe objects that other stacks lose if they are
+    /// replaced.
     pub fn slots_and_parents(&self) -> impl Iterator<Item = &Rule> {
         let rules = self.rules.iter();
         rules.filter(|rule| matches!(&*rule.role, "slot" | "parent"))
     }
 
-    /// The names in the key, the scope and `replaced_by` of a rule. Some are no attributes, such as
-    /// `@endpoint` and `=default`.
+    /// Returns the names used in a rule's key, scope and `replaced_by`. Not all of them are
+    /// attributes: they can also be terms such as `@endpoint` and `=default`.
     pub fn names<'a>(&'a self, rule: &'a Rule) -> BTreeSet<&'a str> {
         let scope = rule.scope.iter().filter_map(|name| self.scopes.get(name));
         let parts = rule.key.iter().chain(scope.flatten());
@@ -63,6 +64,7 @@ impl Rule {
         value::elements(&self.types).iter().filter_map(Json::as_str)
     }
 
+    /// Whether the rule claims that changing `path` forces replacement.
     pub fn is_replaced_by(&self, path: &str) -> bool {
         self.replaces || self.replaced_by.iter().any(|it| it == path)
     }

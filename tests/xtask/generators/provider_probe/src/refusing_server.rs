@@ -13,9 +13,10 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde_json::{Value as Json, json};
 
+/// The dummy value for every Azure subscription, tenant and client ID.
 pub const GUID: &str = "11111111-1111-1111-1111-111111111111";
 
-/// Returns its URL.
+/// Starts the server on a background thread, and returns its URL.
 pub fn start() -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
@@ -23,7 +24,7 @@ pub fn start() -> String {
     url
 }
 
-/// The variables that send all requests of a provider to the server at `url`.
+/// Returns the environment variables that send all of a provider's requests to the server at `url`.
 pub fn environment(url: &str) -> [(&'static str, &str); 11] {
     [
         ("HTTP_PROXY", url),
@@ -40,6 +41,8 @@ pub fn environment(url: &str) -> [(&'static str, &str); 11] {
     ]
 }
 
+/// Handles one request. A direct `GET` is assumed to ask for a token, since proxied requests don't
+/// start with a path.
 fn answer(mut stream: TcpStream) {
     let head = read_request(&stream);
     let (status, body) = if head.first().is_some_and(|line| line.starts_with("get /")) {
@@ -56,13 +59,14 @@ fn answer(mut stream: TcpStream) {
     );
 }
 
-/// Returns the lines of the head in lower case.
+/// Reads a request, and returns its request line and headers in lowercase.
 fn read_request(stream: &TcpStream) -> Vec<String> {
     let mut reader = BufReader::new(stream);
     let lines = reader.by_ref().lines().map_while(Result::ok);
     let lines = lines.take_while(|line| !line.is_empty());
     let head: Vec<_> = lines.map(|line| line.to_lowercase()).collect();
-    // An unread body would reset the connection, and the provider would lose the answer.
+    // Closing with an unread body would reset the connection before the provider reads the
+    // response.
     let length = head
         .iter()
         .find_map(|line| line.strip_prefix("content-length: ")?.parse().ok());
@@ -70,7 +74,8 @@ fn read_request(stream: &TcpStream) -> Vec<String> {
     head
 }
 
-/// The provider reads the ids of the caller from the token, and does not verify it.
+/// Builds an unsigned Azure access token. The provider reads the caller's IDs from it without
+/// verifying it.
 fn token() -> Json {
     let claims = json!({ "oid": GUID, "tid": GUID, "appid": GUID });
     let token = format!("e30.{}.e30", URL_SAFE_NO_PAD.encode(claims.to_string()));

@@ -11,9 +11,11 @@ use crate::value;
 pub enum Scalar {
     Text,
     Number,
+    /// A boolean.
     Switch,
 }
 
+/// The type of an argument that the probe can change: a scalar, or a list or set of scalars.
 #[derive(Clone, Copy, Serialize, Deserialize)]
 pub struct Kind {
     pub scalar: Scalar,
@@ -21,7 +23,8 @@ pub struct Kind {
 }
 
 impl Attribute {
-    /// `None` for a map, an object, and an attribute that a configuration cannot set.
+    /// Returns the attribute's type, or `None` if it is read-only or has a type that the probe
+    /// doesn't change, such as a map or object.
     pub fn kind(&self) -> Option<Kind> {
         let (scalar, is_list) = match self.value_type.as_str() {
             r#""string""# => (Scalar::Text, false),
@@ -40,7 +43,7 @@ impl NestedBlock {
         self.nesting == 2
     }
 
-    /// Whether the value is a list or a set. Nearly all other blocks are `timeouts`.
+    /// Whether the blocks form a list or a set. Almost the only block that doesn't is `timeouts`.
     pub fn is_sequence(&self) -> bool {
         matches!(self.nesting, 2 | 3)
     }
@@ -70,7 +73,8 @@ impl Block {
         self.blocks.iter().filter(|nested| nested.is_sequence())
     }
 
-    /// The paths of this block, and of two levels of blocks in it.
+    /// Returns `""` for this block, followed by the paths of its nested blocks up to two levels
+    /// deep.
     pub fn block_paths(&self) -> Vec<String> {
         let mut paths = vec![String::new()];
         for outer in self.sequences() {
@@ -81,7 +85,7 @@ impl Block {
         paths
     }
 
-    /// The value of a block in which nothing is written.
+    /// Returns the value of this block when nothing is set in it.
     pub fn empty_value(&self) -> Json {
         let attributes = self.attributes.iter();
         let attributes = attributes.map(|attribute| (attribute.name.clone(), Json::Null));
@@ -92,7 +96,8 @@ impl Block {
         attributes.chain(blocks).collect()
     }
 
-    /// The state that Terraform proposes: computed attributes that are not written stay.
+    /// Builds the proposed new state as Terraform does: the configuration, with prior values for
+    /// the computed attributes that it omits.
     pub fn propose(&self, prior: &Json, config: &Json) -> Json {
         let mut proposed = config.clone();
         for attribute in &self.attributes {
@@ -109,7 +114,8 @@ impl Block {
         proposed
     }
 
-    /// Turns the null blocks of a plan into absent blocks, as a state has them.
+    /// Removes null blocks from a planned state, since real state represents absent blocks as an
+    /// empty list.
     pub fn drop_null_blocks(&self, state: &mut Json) {
         for nested in self.sequences() {
             let blocks = state[&nested.name].take();

@@ -14,7 +14,7 @@ pub fn path(provider: &str) -> PathBuf {
     crate::in_repository(&format!("src/identity/{provider}/replaces.json"))
 }
 
-/// Has one line for each type, so that a diff shows which types changed.
+/// Renders the table with one line per type, so that a diff shows which types changed.
 pub fn render(
     version: &str,
     unanswered: &[&str],
@@ -33,7 +33,7 @@ pub fn render(
     )
 }
 
-/// The arguments of one type, without those that can be secret.
+/// Builds one type's entry in the table, leaving out arguments that might hold a secret.
 pub fn line(type_name: &str, arguments: &Arguments, hints: &Hints) -> Map<String, Json> {
     let mut line = Map::new();
     for (path, traits) in arguments {
@@ -47,6 +47,8 @@ pub fn line(type_name: &str, arguments: &Arguments, hints: &Hints) -> Map<String
     line
 }
 
+/// Lists an argument's traits by their names in the table, followed by its default if it has one.
+/// `is_added` says whether the hints add a trait, which is the only source of the last two.
 fn words(traits: &Traits, is_added: impl Fn(&str) -> bool) -> Json {
     let words = [
         ("may", traits.doubt.is_some()),

@@ -13,7 +13,7 @@ use crate::provider_file::ProviderFile;
 use crate::versions::{TypeAnswer, find_differences};
 use crate::{PROVIDERS, generate, in_repository, keys, probe, table};
 
-/// Both SDKs, nested blocks, seeds, exceptions and secrets.
+/// A sample of types that covers both plugin SDKs, nested blocks, seeds, exceptions and secrets.
 const SAMPLE: [&str; 10] = [
     "aws_dynamodb_table",
     "aws_ebs_volume",
@@ -31,14 +31,14 @@ fn read_table(provider: &str) -> Json {
     serde_json::from_slice(&fs::read(table::path(provider)).unwrap()).unwrap()
 }
 
-/// Where `.ci/install-programs` puts the providers.
+/// Returns the directory where `.ci/install-programs` installs the providers.
 fn programs() -> PathBuf {
     let target = env::var_os("CARGO_TARGET_DIR").map_or(in_repository("target"), PathBuf::from);
     env::var_os("GANTRYCD_PROGRAMS").map_or(target.join("programs"), PathBuf::from)
 }
 
 #[test]
-fn the_real_provider_gives_the_committed_answers() {
+fn committed_aws_table_matches_the_real_provider_for_sample_types() {
     let (hints, table) = (Hints::read().unwrap(), read_table("aws"));
     let package = Package::find(&programs(), "aws", &["versions"]).unwrap();
     assert_eq!(table["version"], package.version);
@@ -47,7 +47,8 @@ fn the_real_provider_gives_the_committed_answers() {
     for type_name in SAMPLE {
         let committed = &table["types"][type_name];
         let mut arguments = probe::probe(&mut provider, type_name, &hints).unwrap();
-        // The previous major version, which CI lacks, can only take this trait away.
+        // The generator also compares defaults with the previous major version, which CI doesn't
+        // install. That step can only clear this trait, so take its result from the table.
         for (path, traits) in &mut arguments {
             let words = committed[path].as_array();
             traits.replaces_if_removed &= words.is_some_and(|it| it.contains(&json!("removed")));
@@ -58,7 +59,7 @@ fn the_real_provider_gives_the_committed_answers() {
 }
 
 #[test]
-fn each_type_with_a_row_has_an_answer_or_a_reason() {
+fn each_type_in_types_json_is_probed_or_skipped_with_a_reason() {
     let hints = Hints::read().unwrap();
     for provider in PROVIDERS {
         let table = read_table(provider);
@@ -71,7 +72,9 @@ fn each_type_with_a_row_has_an_answer_or_a_reason() {
 }
 
 #[test]
-fn only_the_differences_of_versions_are_stored() {
+fn version_table_only_lists_arguments_that_differ_between_versions() {
+    // `line` holds the arguments that force replacement in a version, and `tried` holds others that
+    // were probed and don't. An argument in neither doesn't exist in that version.
     let answer = |version: &str, line: Json, tried: &[&str]| TypeAnswer {
         version: version.to_owned(),
         line: line.as_object().unwrap().clone(),
@@ -97,7 +100,7 @@ fn only_the_differences_of_versions_are_stored() {
 }
 
 #[test]
-fn secrets_are_left_out_and_references_to_them_stay() {
+fn secret_patterns_match_secrets_but_not_references_to_them() {
     let secrets = Hints::read().unwrap().secrets;
     for path in [
         "admin_password",
@@ -117,17 +120,18 @@ fn secrets_are_left_out_and_references_to_them_stay() {
 }
 
 #[test]
-fn a_key_that_differs_from_the_real_provider_is_reported() {
+fn replacement_rule_that_contradicts_the_real_provider_is_reported() {
     let hints = Hints::read().unwrap();
     let package = Package::find(&programs(), "aws", &["versions"]).unwrap();
     let mut provider = Provider::start(package).unwrap();
-    // A new name replaces a queue, and a new delay does not.
-    let both = ["=queue", "name|lower, @endpoint", "delay_seconds + arn"];
+    // Changing a queue's `name` forces replacement, but changing `delay_seconds` doesn't. Each case
+    // is a rule and the path at which the provider should contradict it, if any.
+    let key = ["=queue", "name|lower, @endpoint", "delay_seconds + arn"];
     for (mut rule, expected) in [
-        (json!({ "key": both, "replaced_by": ["name"] }), None),
-        (json!({ "key": both }), Some("name")),
+        (json!({ "key": key, "replaced_by": ["name"] }), None),
+        (json!({ "key": key }), Some("name")),
         (
-            json!({ "key": both, "replaces": true }),
+            json!({ "key": key, "replaces": true }),
             Some("delay_seconds"),
         ),
         (json!({ "key": ["id"], "replaced_by": ["name"] }), None),
@@ -153,7 +157,7 @@ fn a_key_that_differs_from_the_real_provider_is_reported() {
 }
 
 #[test]
-fn a_difference_needs_a_reason_and_a_reason_needs_a_difference() {
+fn unexplained_differences_and_unused_exceptions_are_errors() {
     let reasons = json!([{ "arguments": "^vault_mount\\.path$", "because": "a test" }]);
     let reasons: Vec<_> = serde_json::from_value(reasons).unwrap();
     let difference = |path: &str| keys::Difference {

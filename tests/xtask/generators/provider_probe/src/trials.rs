@@ -9,16 +9,17 @@ use crate::planner::{Outcome, Planner};
 use crate::schema::{Kind, Scalar};
 use crate::value::{self, UNKNOWN};
 
-/// Setting and removing an argument is tried with up to this number of values.
+/// The maximum number of values with which to try setting and removing an argument.
 const MAX_VALUES: usize = 12;
 
-/// The start of the doubt about an argument of which the provider plans no change.
+/// The prefix of [`Traits::doubt`] when the provider rejects every change to the argument.
 pub const REFUSED: &str = "refused: ";
 
-/// The result of the trials of an argument that can replace its object.
+/// What the trials found out about an argument that can force replacement.
 #[derive(Serialize, Deserialize)]
 pub struct Traits {
-    /// Why the argument only may replace: the first trial that did not.
+    /// Why the argument is marked `may` rather than certain to force replacement. This usually
+    /// describes the first trial that didn't force it.
     pub doubt: Option<String>,
     pub kind: Kind,
     pub is_computed: bool,
@@ -37,7 +38,7 @@ impl Traits {
             .is_some_and(|it| it.starts_with(REFUSED))
     }
 
-    /// Only the facts of the schema.
+    /// Creates traits from the schema alone, before any trials have run.
     pub fn new(argument: &Argument) -> Self {
         Self {
             doubt: None,
@@ -53,6 +54,7 @@ impl Traits {
     }
 }
 
+/// Runs every trial on one argument.
 pub fn run(planner: &mut Planner, argument: &Argument) -> Result<Traits> {
     let mut trials = Trials {
         planner,
@@ -72,7 +74,7 @@ pub fn run(planner: &mut Planner, argument: &Argument) -> Result<Traits> {
     Ok(trials.traits)
 }
 
-/// Whether the provider planned at least one of the changes, and each planned one replaces.
+/// Whether the provider accepted at least one change, and every accepted change forces replacement.
 fn all_replace(outcomes: &[Outcome]) -> bool {
     outcomes.contains(&Some(true)) && !outcomes.contains(&Some(false))
 }
@@ -85,6 +87,7 @@ struct Trials<'a, 'planner> {
 }
 
 impl Trials<'_, '_> {
+    /// Marks the argument as `may` if `condition` holds. Only the first reason is kept.
     fn doubt_if(&mut self, condition: bool, reason: &str) {
         if condition {
             self.traits.doubt.get_or_insert_with(|| reason.to_owned());
@@ -100,6 +103,7 @@ impl Trials<'_, '_> {
         self.planner.edit_replaces(self.path, &old, &new)
     }
 
+    /// Tries every pair of sample values, in both directions.
     fn change_value(&mut self) -> Result<()> {
         let values = self.argument.few_values();
         let mut outcomes = Vec::new();
@@ -112,7 +116,8 @@ impl Trials<'_, '_> {
         Ok(())
     }
 
-    /// The product compares the written value with the state, so the state must repeat it.
+    /// Checks that the state stores the configured value as is, since gantrycd-ls compares the two,
+    /// and that an unchanged value doesn't force replacement.
     fn keep_value(&mut self) -> Result<()> {
         let normal = |content: &Json| content.to_string().to_lowercase().replace(' ', "");
         let configs = &self.planner.configs;
@@ -129,8 +134,9 @@ impl Trials<'_, '_> {
         Ok(())
     }
 
-    /// One argument can turn off another. Turns on all other switches, and then also takes the last
-    /// value of each enumeration. Other texts stay unset, because many exclude each other.
+    /// Repeats a change in different contexts, because one argument can disable another. First
+    /// enables all other booleans, and then also sets each enum to its last value. Other strings
+    /// stay unset, because many of them are mutually exclusive.
     fn change_among_other_settings(&mut self) -> Result<()> {
         let block = value::split(self.path).0;
         let mut others = self.planner.configs.arguments("");
@@ -154,6 +160,7 @@ impl Trials<'_, '_> {
         Ok(())
     }
 
+    /// Changes the value, or a list's element, to one that is only known after the apply.
     fn make_unknown(&mut self) -> Result<()> {
         if self.argument.kind.scalar == Scalar::Switch {
             return Ok(());
@@ -167,6 +174,7 @@ impl Trials<'_, '_> {
         Ok(())
     }
 
+    /// Adds an element to a list, and removes it again.
     fn change_length(&mut self) -> Result<()> {
         if !self.argument.kind.is_list {
             return Ok(());
@@ -179,7 +187,8 @@ impl Trials<'_, '_> {
         Ok(())
     }
 
-    /// Tries many values, because a provider can take one of them as equal to none.
+    /// Sets and removes an optional argument. This tries many values, because a provider may treat
+    /// one of them as equivalent to omitting the argument.
     fn set_and_remove(&mut self) -> Result<()> {
         if self.argument.is_required {
             return Ok(());
@@ -205,7 +214,8 @@ impl Trials<'_, '_> {
         values
     }
 
-    /// Adds the argument's block, and then also the block around it.
+    /// Adds the optional block that contains the argument, and then does the same for its parent
+    /// block.
     fn add_block(&mut self) -> Result<()> {
         let inner = value::split(self.path).0;
         let mut outcomes = Vec::new();
@@ -223,7 +233,8 @@ impl Trials<'_, '_> {
         Ok(())
     }
 
-    /// The product sees a value in a second block as it sees a changed value in the first.
+    /// Adds a second block with a different value, which looks to gantrycd-ls just like changing
+    /// the value in the first block.
     fn repeat_block(&mut self) -> Result<()> {
         let inner = value::split(self.path).0;
         for block in [inner, value::split(inner).0] {
@@ -241,7 +252,8 @@ impl Trials<'_, '_> {
         Ok(())
     }
 
-    /// A cloud can answer `5.7.38` to `5.7`. The provider then hides the difference.
+    /// Checks whether the provider ignores a different spelling in the state, as when the cloud
+    /// returns `5.7.38` for a configured `5.7`.
     fn respell(&mut self) -> Result<()> {
         if self.argument.kind.scalar != Scalar::Text {
             return Ok(());

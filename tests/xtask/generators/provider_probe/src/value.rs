@@ -3,7 +3,7 @@
 
 use serde_json::Value as Json;
 
-/// Stands for a value that is known only after the apply.
+/// A placeholder for a value that is only known after the apply.
 pub const UNKNOWN: &str = "<unknown>";
 
 pub fn join(block: &str, name: &str) -> String {
@@ -14,23 +14,23 @@ pub fn join(block: &str, name: &str) -> String {
     }
 }
 
-/// Splits a path into its block and its last name. The block of the resource itself is `""`.
+/// Splits a path into its enclosing block and its last name. The top-level block is `""`.
 pub fn split(path: &str) -> (&str, &str) {
     path.rsplit_once('.').unwrap_or(("", path))
 }
 
-/// Whether `path` is `outer`, or lies in that block.
+/// Whether `path` is equal to `outer` or nested inside it.
 pub fn is_within(path: &str, outer: &str) -> bool {
     let rest = path.strip_prefix(outer);
     rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
 }
 
-/// The JSON pointer that leads through the first block of each level.
+/// Converts a path to a JSON pointer that follows the first block at each level.
 fn pointer(path: &str) -> String {
     format!("/{}", path.replace('.', "/0/"))
 }
 
-/// The value in the first block, or null.
+/// Returns the value at `path`, following the first block at each level, or null if there is none.
 pub fn first<'a>(object: &'a Json, path: &str) -> &'a Json {
     object.pointer(&pointer(path)).unwrap_or(&Json::Null)
 }
@@ -39,7 +39,7 @@ pub fn first_mut<'a>(object: &'a mut Json, path: &str) -> Option<&'a mut Json> {
     object.pointer_mut(&pointer(path))
 }
 
-/// The values in all blocks.
+/// Returns the values at `path` across all repetitions of its blocks.
 pub fn all<'a>(object: &'a Json, path: &str) -> Vec<&'a Json> {
     path.split('.').fold(vec![object], |parents, name| {
         let blocks = parents.into_iter().flat_map(elements);
@@ -47,7 +47,7 @@ pub fn all<'a>(object: &'a Json, path: &str) -> Vec<&'a Json> {
     })
 }
 
-/// The elements of a list, or else the value itself.
+/// Returns the elements of a list, treating any other value as a list of one.
 pub fn elements(value: &Json) -> &[Json] {
     match value {
         Json::Array(items) => items,
@@ -55,7 +55,8 @@ pub fn elements(value: &Json) -> &[Json] {
     }
 }
 
-/// Whether the value is null, `""`, `false`, 0 or `[]`. States do not tell these apart reliably.
+/// Whether a value is null, `""`, `false`, 0, `[]` or `{}`. State doesn't reliably distinguish
+/// these from each other.
 pub fn is_empty(value: &Json) -> bool {
     match value {
         Json::Null => true,
@@ -67,7 +68,7 @@ pub fn is_empty(value: &Json) -> bool {
     }
 }
 
-/// Replaces each occurrence of the text `placeholder`.
+/// Recursively replaces every string that equals `placeholder`.
 pub fn substitute(value: &mut Json, placeholder: &str, replacement: &Json) {
     let substitute = |inner| substitute(inner, placeholder, replacement);
     match value {

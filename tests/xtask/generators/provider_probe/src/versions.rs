@@ -15,7 +15,7 @@ use crate::probe::{self, Arguments};
 use crate::provider::{Package, Provider};
 use crate::table;
 
-/// The result of a new value in one version.
+/// Whether changing an argument forces replacement in a given provider version.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Effect {
@@ -24,12 +24,12 @@ pub enum Effect {
     Never,
 }
 
-/// The answer of one version for one type.
+/// The result of probing one type with one provider version.
 pub struct TypeAnswer {
     pub version: String,
-    /// In the form of `replaces.json`.
+    /// The arguments that can force replacement, in the format of `replaces.json`.
     pub line: Map<String, Json>,
-    /// The arguments whose change the provider has planned, with or without a replacement.
+    /// The arguments for which the provider planned a change, whether or not it forced replacement.
     pub tried: BTreeSet<String>,
 }
 
@@ -37,7 +37,8 @@ pub fn path(provider: &str) -> PathBuf {
     table::path(provider).with_file_name("replaces_by_version.json")
 }
 
-/// Returns the text of the table. It depends on `replaces.json`.
+/// Returns the contents of a provider's `replaces_by_version.json`. Its `replaces.json` must be up
+/// to date.
 pub fn generate(name: &str, programs: &Path, answers: &Path) -> Result<String> {
     let hints = Hints::read()?;
     let pinned = Package::find(programs, name, &["versions", "provider-versions"])?;
@@ -69,7 +70,8 @@ pub fn generate(name: &str, programs: &Path, answers: &Path) -> Result<String> {
     ))
 }
 
-/// `previous` can have written the states that `package` works on.
+/// Probes every type in one provider version. `previous` is the next older version, whose defaults
+/// may still appear in state.
 fn ask(
     package: &Package,
     previous: Option<&Package>,
@@ -83,7 +85,8 @@ fn ask(
     let mut types = Vec::new();
     for type_name in provider.type_names() {
         let file = answers.join(format!("{type_name}.json"));
-        // The seeds fit the pinned version. A type that refuses them gives no evidence.
+        // The seeds are written for the pinned version. If an older one rejects them, we learn
+        // nothing about the type.
         let Ok(mut arguments) = load_or_probe(&mut provider, &type_name, hints, &file)?.arguments
         else {
             continue;
@@ -104,6 +107,7 @@ fn ask(
     Ok(types)
 }
 
+/// Forgets the arguments for which the provider rejected every change, as if they weren't tried.
 fn drop_refused(arguments: &mut Arguments, tried: &mut BTreeSet<String>) {
     arguments.retain(|path, traits| {
         if traits.is_refused() {
@@ -113,6 +117,7 @@ fn drop_refused(arguments: &mut Arguments, tried: &mut BTreeSet<String>) {
     });
 }
 
+/// Reads the pinned version's result for a type from `table`, which is its `replaces.json`.
 fn read_pinned(
     provider: &Provider,
     table: &Json,
@@ -132,8 +137,8 @@ fn read_pinned(
     })
 }
 
-/// The arguments that the pinned version lacks, and those about which two versions disagree.
-/// `older` starts with the newest version.
+/// Builds a type's entry from the arguments that the pinned version lacks, and those on which the
+/// versions disagree. `older` is sorted from newest to oldest.
 pub fn find_differences(
     type_name: &str,
     pinned: &TypeAnswer,
@@ -176,12 +181,14 @@ pub fn find_differences(
 }
 
 impl TypeAnswer {
-    /// `None` if the version has no such argument. The product compares with the facts in `newest`.
+    /// Returns the effect of changing an argument in this version, or `None` if it wasn't probed.
+    /// `newest` holds the argument's traits in the newest version that lists it, which are the ones
+    /// that gantrycd-ls uses.
     fn find_effect(&self, path: &str, newest: &[Json]) -> Option<Effect> {
         let Some(facts) = self.line.get(path).and_then(Json::as_array) else {
             return self.tried.contains(path).then_some(Effect::Never);
         };
-        // With another default, an argument that was never written would look removed.
+        // If the default differs, an argument that was never set would look as if it was removed.
         let unwritten = |facts: &[Json]| {
             let facts = facts
                 .iter()

@@ -6,15 +6,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::go::{self, Function, GoPackage};
 use crate::value;
 
-/// The paths of one type in the import steps.
+/// What the acceptance tests' import steps say about one type's arguments.
 #[derive(Default)]
 pub struct ImportTests {
-    /// A step leaves them out of the comparison.
+    /// The paths that some step excludes from the comparison.
     pub skipped: BTreeSet<String>,
-    /// A step compares them, and its configuration sets them.
+    /// The paths that some step both sets in its configuration and compares.
     pub verified: BTreeSet<String>,
 }
 
+/// Collects the import steps of all the tests in a Go package, by resource type.
 pub fn read(package: &GoPackage) -> BTreeMap<String, ImportTests> {
     let mut types = BTreeMap::new();
     for test in package
@@ -31,7 +32,7 @@ fn read_test<'a>(
     test: &Function<'a>,
     types: &mut BTreeMap<String, ImportTests>,
 ) {
-    // An import step checks the objects of the configuration before it.
+    // An import step applies to the objects created by the preceding configuration.
     for step in test.text.split("\tConfig:").skip(1) {
         let imports = find_imports(package, test, step);
         if imports.is_empty() {
@@ -54,19 +55,20 @@ fn read_test<'a>(
     }
 }
 
-/// The address of each import in `step`, with the paths that it skips.
+/// Returns the resource address of each import in `step`, with the paths that it skips.
 fn find_imports(package: &GoPackage, test: &Function, step: &str) -> Vec<(String, Vec<String>)> {
     let paths = |list: &str| {
         let code = list.lines().flat_map(|line| line.split("//").next());
         Vec::from_iter(code.flat_map(go::literals).map(go::without_indexes))
     };
-    // The field has an address, or the name of a variable in the test.
+    // `ResourceName` is either a literal address or a variable defined in the test.
     let address = |field: &str| {
         let definition = test.text.split_once(&format!("\t{field} := "));
         let mut literals = go::literals(definition.map_or(field, |(_, rest)| rest));
         literals.next().map(str::to_owned)
     };
     let mut imports = Vec::new();
+    // Azure's tests call `data.ImportStep` with the paths to skip.
     if let Some((_, rest)) = test.text.split_once("BuildTestData(") {
         let address = Vec::from_iter(go::literals(rest).take(2)).join(".");
         for call in step.split("\tdata.ImportStep(").skip(1) {
@@ -80,13 +82,14 @@ fn find_imports(package: &GoPackage, test: &Function, step: &str) -> Vec<(String
         }
         let list = match fields.split_once("ImportStateVerifyIgnore:") {
             Some((_, rest)) if rest.trim_start().starts_with("[]string{") => rest.split('}').next(),
-            // A list in a variable can skip any path.
+            // We can't see into a variable, so ignore this import: it might skip any path.
             Some(_) => None,
             None => Some(""),
         };
         imports.extend(address(first_expression(fields)).zip(list.map(paths)));
     }
-    // A function can build the step. Then each of its texts and of the call's can be a skipped path.
+    // If a helper function builds the step, treat every string literal in the helper and in the
+    // call as a skipped path.
     for line in step.lines().filter(|it| it.contains("ImportStep(")) {
         if let Some((name, arguments)) = line.trim().split_once('(')
             && let Some(helper) = package.find(name, test.file)
@@ -106,7 +109,8 @@ fn first_expression(code: &str) -> &str {
     code.split([',', ')']).next().unwrap_or_default().trim()
 }
 
-/// The arguments and blocks in the body of a resource, up to its closing brace.
+/// Lists the paths of the arguments and blocks that a resource's body sets, up to its closing
+/// brace.
 fn written_paths(body: &str) -> Vec<String> {
     let (mut paths, mut open) = (Vec::new(), Vec::new());
     for line in body.lines().map(str::trim) {

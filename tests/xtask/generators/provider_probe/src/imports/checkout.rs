@@ -12,13 +12,14 @@ use super::acceptance::{self, ImportTests};
 use super::go::{self, Files, GoPackage};
 use super::reading::{self, ImportCode};
 
+/// What a provider's source says about importing each resource type.
 #[derive(Default)]
 pub struct Checkout {
     /// The newest version in the changelog.
     pub version: String,
     pub code: BTreeMap<String, ImportCode>,
     pub tests: BTreeMap<String, ImportTests>,
-    /// The version that added the import of a type.
+    /// The version that added import support, by type.
     pub first_imports: BTreeMap<String, String>,
 }
 
@@ -33,7 +34,7 @@ impl Checkout {
             checkout.first_imports.extend(first_imports(text));
         }
 
-        // Only AWS has these constants.
+        // Only the AWS provider uses constants for attribute names.
         let names = fs::read_to_string(root.join("names/attr_consts_gen.go"));
         let names = go::name_constants(&names.unwrap_or_default());
         let places = ["internal/service", "internal/services", "google/services"];
@@ -64,6 +65,7 @@ impl Checkout {
     }
 }
 
+/// Reads the files directly inside `directory` whose names end with `ending`.
 fn read_files(directory: &Path, ending: &str) -> Result<Files> {
     let mut files = Files::new();
     for entry in fs::read_dir(directory)? {
@@ -77,12 +79,13 @@ fn read_files(directory: &Path, ending: &str) -> Result<Files> {
     Ok(files)
 }
 
-/// Each version of a changelog with its notes, the newest first.
+/// Splits a changelog into `(version, notes)` pairs, newest first.
 fn releases(changelog: &str) -> impl Iterator<Item = (&str, &str)> {
     let sections = changelog.split("## ").filter_map(|it| it.split_once(' '));
     sections.filter(|(version, _)| version.starts_with(|it: char| it.is_ascii_digit()))
 }
 
+/// Finds the version in which each type gained import support, according to a changelog.
 pub fn first_imports(changelog: &str) -> BTreeMap<String, String> {
     static NOTE: LazyLock<Regex> = LazyLock::new(|| {
         let adds = r"add(ed|s)? (resource )?import (support|capabilities)\W*\(\[";

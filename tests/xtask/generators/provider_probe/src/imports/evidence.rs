@@ -12,7 +12,7 @@ use super::reading::{ImportCode, Reading};
 use crate::protocol::Block;
 use crate::value;
 
-/// The real imports of one type in `import_effects.json`, by path.
+/// One type's recorded imports from `import_effects.json`, by argument path.
 pub type Runs = BTreeMap<String, RunList>;
 
 #[derive(Deserialize)]
@@ -22,10 +22,11 @@ pub enum RunList {
     One(Run),
 }
 
+/// What happened to one argument in a recorded import.
 #[derive(Deserialize)]
 pub struct Run {
     pub result: RunResult,
-    /// Null if the argument was left out.
+    /// The configured value, or null if the argument was omitted.
     #[serde(default)]
     pub written: Json,
     #[serde(default)]
@@ -38,10 +39,12 @@ pub enum RunResult {
     Read,
     Replaces,
     Overwrites,
-    /// The plan differs without an import too, so the run says nothing.
+    /// The same change is planned without an import, so it is the emulator's fault and proves
+    /// nothing.
     Emulator,
 }
 
+/// Everything that we know about importing one resource type.
 pub struct Evidence<'a> {
     pub type_name: &'a str,
     pub schema: &'a Block,
@@ -49,17 +52,18 @@ pub struct Evidence<'a> {
     pub runs: Option<&'a Runs>,
     pub code: Option<&'a ImportCode>,
     pub tests: Option<&'a ImportTests>,
-    /// Whether the checkout has the version of the provider.
+    /// Whether the source checkout is at the pinned provider version.
     pub is_current: bool,
 }
 
-/// The reasons to think that an import does not read an argument.
+/// A conclusion that an import probably doesn't read an argument.
 pub struct Suspicion {
+    /// The value that the state contains after an import.
     pub recorded: Json,
     pub is_certain: bool,
-    /// For a block: whether an import lacks all of it.
+    /// For a block, whether the import omits the entire block rather than part of it.
     pub covers_block: bool,
-    /// For the log.
+    /// A summary of the evidence, for the log.
     pub origin: String,
 }
 
@@ -72,15 +76,19 @@ impl Evidence<'_> {
         }
     }
 
+    /// Returns the recorded imports in which this argument forced replacement or overwrote a
+    /// secret.
     pub fn harmful_runs(&self, path: &str) -> impl Iterator<Item = &Run> {
         let harms = [RunResult::Replaces, RunResult::Overwrites];
         let runs = self.runs(path).iter();
-        // Such a text is the value of another argument, as `user_data` has that of `user_data_base64`.
+        // A string that was imported but never configured comes from another argument, as when
+        // `user_data_base64` is imported into `user_data`.
         let is_side_effect = |run: &Run| run.written.is_null() && run.imported.is_string();
         runs.filter(move |run| harms.contains(&run.result) && !is_side_effect(run))
     }
 
-    /// Whether a real import has read the argument, or the id has it.
+    /// Whether an argument is known to be safe, because a recorded import or an acceptance test
+    /// read it, it is part of the import ID, or a hint says so.
     pub fn is_confirmed(&self, path: &str) -> bool {
         self.is_read_in_run(path)
             || self.is_verified(path) && !self.is_skipped(path)
@@ -89,7 +97,8 @@ impl Evidence<'_> {
             || hints::has_match(&self.hints.harmless, self.type_name, path)
     }
 
-    /// Whether a change of this argument makes the provider send a write-only one.
+    /// Whether this is the version number of a write-only argument. Changing it makes the provider
+    /// send the write-only value again.
     pub fn is_write_only_version(&self, path: &str) -> bool {
         let secret = path
             .strip_suffix("_version")
@@ -129,12 +138,15 @@ impl Evidence<'_> {
             Reading::Copied => true,
             Reading::Never | Reading::Constant(_) => is_skipped || !is_verified,
             Reading::Mixed | Reading::Unclear => is_skipped || is_secret && !is_verified,
-            // Google's generated tests skip each reference to another object.
+            // Google's generated tests skip every reference to another object, so a skip only means
+            // something for a secret.
             Reading::Read if self.type_name.starts_with("google_") => is_skipped && is_secret,
             Reading::Read => is_skipped && (is_secret || !is_verified),
         }
     }
 
+    /// Weighs all the evidence, and returns `None` if nothing suggests that an import fails to read
+    /// the argument.
     pub fn suspicion(&self, path: &str) -> Option<Suspicion> {
         let reading = self.reading(path);
         let run = self.harmful_runs(path).next();
@@ -145,10 +157,11 @@ impl Evidence<'_> {
         let is_certain = if let Some(hint) = hint {
             !hint.may
         } else if is_version {
-            // Only the configuration has this number.
+            // The version number only exists in the configuration, so no import can read it.
             true
         } else if run.is_some() {
-            // An emulator can omit a value that the cloud returns.
+            // The emulator may omit a value that the real cloud returns, so the source or the tests
+            // must agree.
             is_unset || is_skipped && reading != Reading::Read
         } else if self.looks_unread(path, &reading) && !self.is_read_in_run(path) {
             let is_clear = is_unset && is_skipped || reading == Reading::Copied;

@@ -10,11 +10,11 @@ pub struct Function<'a> {
     pub file: &'a str,
     pub name: &'a str,
     pub is_method: bool,
-    /// Up to the next function, so it includes the declarations in between.
+    /// The source from after `func` up to the next function, including any declarations in between.
     pub text: &'a str,
 }
 
-/// The texts of one directory, by file name.
+/// The contents of the files in one directory, by file name.
 pub type Files = BTreeMap<String, String>;
 
 pub struct GoPackage<'a> {
@@ -45,15 +45,16 @@ impl<'a> GoPackage<'a> {
         self.functions.values().flatten()
     }
 
-    /// The function that a name means in `file`. Many types of a package have the same methods, so a
-    /// method of another file counts only if its name is unique.
+    /// Resolves a function or method name used in `file`. Many types in a package have methods with
+    /// the same name, so a definition in another file is only used if it is unique.
     pub fn find(&self, name: &str, file: &str) -> Option<&Function<'a>> {
         let functions = self.functions.get(name)?;
         let local = functions.iter().find(|it| it.file == file);
         local.or(functions.first().filter(|_| functions.len() == 1))
     }
 
-    /// The functions that `code` names, and those that they name in turn.
+    /// Returns the source of every function that `code` mentions, directly or transitively,
+    /// following only those that pass `is_wanted`.
     pub fn reach(
         &self,
         code: &'a str,
@@ -74,17 +75,18 @@ impl<'a> GoPackage<'a> {
     }
 }
 
+/// Splits code into identifiers and numbers.
 pub fn words(code: &str) -> impl Iterator<Item = &str> {
     let words = code.split(|letter: char| !letter.is_ascii_alphanumeric() && letter != '_');
     words.filter(|word| !word.is_empty())
 }
 
-/// The contents of the string literals.
+/// Returns the contents of the double-quoted string literals in `code`.
 pub fn literals(code: &str) -> impl Iterator<Item = &str> {
     code.split('"').skip(1).step_by(2)
 }
 
-/// Each line that starts with `start`, together with the rest of its expression.
+/// Returns each line that starts with `start`, along with the lines that continue its expression.
 pub fn sections<'a>(code: &'a str, start: &str) -> Vec<&'a str> {
     let indentation = |line: &str| line.len() - line.trim_start_matches('\t').len();
     let mut sections = Vec::new();
@@ -103,14 +105,16 @@ pub fn sections<'a>(code: &'a str, start: &str) -> Vec<&'a str> {
     sections
 }
 
-/// Turns `disk.0.size` into `disk.size`. `#` and `%` stand for the length of a list or a map.
+/// Turns `disk.0.size` into `disk.size`. Also drops `#` and `%`, which the SDK uses for the length
+/// of a list or map.
 pub fn without_indexes(path: &str) -> String {
     let names = path.split('.');
     let names = names.filter(|name| name.starts_with(|it: char| it.is_ascii_alphabetic()));
     Vec::from_iter(names).join(".")
 }
 
-/// Writes `"kms_key_id"` for `names.AttrKMSKeyID`, given the text that declares these constants.
+/// Replaces constants such as `names.AttrKMSKeyID` with their literals, such as `"kms_key_id"`.
+/// `constants` comes from [`name_constants`].
 pub fn inline_names(code: &str, constants: &BTreeMap<String, String>) -> String {
     let mut parts = code.split("names.Attr");
     let mut code = parts.next().unwrap_or_default().to_owned();
@@ -122,7 +126,8 @@ pub fn inline_names(code: &str, constants: &BTreeMap<String, String>) -> String 
     code
 }
 
-/// Reads lines such as `AttrKMSKeyID = "kms_key_id"`.
+/// Parses declarations such as `AttrKMSKeyID = "kms_key_id"` into a map from the name after `Attr`
+/// to the quoted literal.
 pub fn name_constants(code: &str) -> BTreeMap<String, String> {
     static CONSTANT: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r#"\bAttr(\w+) += ("\w+")"#).unwrap());

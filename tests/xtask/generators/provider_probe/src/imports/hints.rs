@@ -13,34 +13,38 @@ use crate::hints::Exception;
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ImportHints {
+    /// Arguments that an import doesn't read, but that the analysis misses or is unsure about.
     pub unread: Vec<UnreadHint>,
-    /// Arguments that look unread, but that an import reads or that a plain update sets.
+    /// False positives: arguments that an import does read, or that a harmless update sets.
     pub harmless: Vec<Exception>,
-    /// Arguments that the import id gives, so that they need no confirmation.
+    /// Arguments that come from the import ID, and therefore need no confirmation.
     pub id_parts: Vec<Exception>,
-    /// Arguments for which an update writes a password again.
+    /// Arguments whose update sends a password again.
     pub passwords: Vec<Exception>,
+    /// The first provider version that accepts each type's import ID. This overrides the changelog.
     pub since: BTreeMap<String, Since>,
 }
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct UnreadHint {
-    /// Each is `TYPE.PATH`.
+    /// The arguments that this hint applies to, as `TYPE.PATH`.
     pub arguments: Vec<String>,
-    /// The value after an import, if it is not empty.
+    /// The value in the state after an import, if it isn't empty.
     #[serde(default)]
     pub recorded: Json,
-    /// Further values that an import records, for objects that have them. A last `*` is any text.
+    /// Other values that an import does record for objects that have them, and that are therefore
+    /// harmless. A trailing `*` matches any text.
     #[serde(default)]
     pub imported: Vec<Json>,
-    /// Whether an update of the argument writes a secret or content again.
+    /// Whether updating the argument overwrites a secret or other content.
     #[serde(default)]
     pub overwrites: bool,
-    /// The switch without which the argument does not replace.
+    /// A boolean argument that must be enabled for this one to force replacement.
     pub with: Option<String>,
-    /// The argument into which an import puts the value, so that `ignore_changes` needs it too.
+    /// Another argument that the import stores the value in, which `ignore_changes` must also list.
     pub imported_as: Option<String>,
+    /// Whether the damage is only possible, as opposed to confirmed.
     #[serde(default)]
     pub may: bool,
     #[serde(rename = "because")]

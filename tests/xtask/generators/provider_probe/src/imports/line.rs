@@ -12,9 +12,12 @@ use crate::planner::Planner;
 use crate::protocol::{Attribute, Block};
 use crate::value;
 
-/// The schemas of some firewalls and dashboards nest much deeper, with millions of paths.
+/// How deep to follow nested blocks. Some firewall and dashboard schemas nest far deeper, and have
+/// millions of paths.
 const MAX_DEPTH: usize = 5;
 
+/// One type's entry. The fields are documented on `ImportEffects` in
+/// `src/identity/import/effects.rs`, which reads it.
 #[derive(Default, PartialEq, Serialize)]
 pub struct Line {
     #[serde(skip_serializing_if = "is_default")]
@@ -29,6 +32,8 @@ pub struct Line {
     generates_secret: bool,
 }
 
+/// An argument that an import doesn't read. The fields are documented on `UnreadRule` in
+/// `src/identity/import/effects.rs`.
 #[derive(PartialEq, Serialize)]
 pub struct Unread {
     effect: &'static str,
@@ -51,7 +56,7 @@ pub fn is_default<T: Default + PartialEq>(value: &T) -> bool {
 pub struct LineBuilder<'a, 'planner> {
     evidence: &'a Evidence<'a>,
     planner: Planner<'planner>,
-    /// The line of the type in `replaces.json`.
+    /// The type's entry in `replaces.json`.
     replacing: &'a Json,
     has_seed: bool,
     line: Line,
@@ -75,7 +80,8 @@ impl<'a, 'planner> LineBuilder<'a, 'planner> {
         Ok(builder.line)
     }
 
-    /// `outer` is the suspicion against a block around this one, whose mere presence is harmless.
+    /// Examines a block's arguments and nested blocks. `outer` is set if an import seems to omit an
+    /// enclosing block, but adding that block does no damage by itself.
     fn visit_block(&mut self, block: &Block, path: &str, outer: Option<&Suspicion>) -> Result<()> {
         for attribute in &block.attributes {
             self.visit_attribute(attribute, &value::join(path, &attribute.name), outer)?;
@@ -86,7 +92,8 @@ impl<'a, 'planner> LineBuilder<'a, 'planner> {
         for nested in block.sequences() {
             let path = value::join(path, &nested.name);
             let own = self.evidence.suspicion(&path);
-            // Tests often skip a whole block because of one secret in it.
+            // Tests often skip a whole block because of one secret inside it, which doesn't mean
+            // that the block is unread.
             let own = own.filter(|it| it.covers_block);
             let suspicion = outer.or(own.as_ref());
             if let Some(suspicion) = suspicion
@@ -120,20 +127,21 @@ impl<'a, 'planner> LineBuilder<'a, 'planner> {
             }
             return Ok(());
         }
-        // Some arguments replace only when they are first set, so `replaces.json` cannot rule any out.
+        // Some arguments only force replacement when they are first set, so being absent from
+        // `replaces.json` doesn't rule one out.
         let own = evidence.suspicion(path);
         if let Some(suspicion) = own.as_ref().or(outer)
             && self.add_unread(path, suspicion, outer.is_some())?
         {
             return Ok(());
         }
-        // `replaces.json` has neither maps nor secrets, and only two levels of blocks.
+        // `replaces.json` excludes maps and secrets, and only goes two blocks deep.
         let is_listed = self.replacing.get(path).is_some();
         let is_unlisted = attribute.is_sensitive
             || attribute.kind().is_none()
             || self.planner.configs.hints.secrets.contains(type_name, path);
         let is_deep = path.split('.').count() > 3;
-        // A required argument of an optional block is optional too.
+        // A required argument in an optional block is effectively optional.
         let top = path
             .split('.')
             .next()
@@ -149,6 +157,8 @@ impl<'a, 'planner> LineBuilder<'a, 'planner> {
         Ok(())
     }
 
+    /// Plans the argument against a state in which it has the value `recorded`. The result is
+    /// inconclusive if the provider has crashed on this type.
     fn run_trial(
         &mut self,
         path: &str,
@@ -166,7 +176,8 @@ impl<'a, 'planner> LineBuilder<'a, 'planner> {
         trial::run(&mut self.planner, path, recorded, with)
     }
 
-    /// Returns whether it does harm that an import does not read the argument.
+    /// Adds a suspected argument or block to the entry if leaving it unread does damage, and
+    /// returns whether it did. `lacks_block` says that the import omits the enclosing block too.
     fn add_unread(&mut self, path: &str, suspicion: &Suspicion, lacks_block: bool) -> Result<bool> {
         let (evidence, type_name) = (self.evidence, self.evidence.type_name);
         let hint = evidence.hints.find_unread(type_name, path);
@@ -174,9 +185,9 @@ impl<'a, 'planner> LineBuilder<'a, 'planner> {
         let trial = self.run_trial(path, &suspicion.recorded, with.as_deref())?;
         let has_run = |result| evidence.runs(path).iter().any(|it| it.result == result);
         let is_version = evidence.is_write_only_version(path);
-        // Terraform cannot ignore a part of a block that the state lacks.
+        // `ignore_changes` can't address something inside a block that is missing from the state.
         let mut ignore = ignore_entry(evidence.schema, path).filter(|_| !lacks_block);
-        // A doubt about a password does not justify ignoring the other arguments of its block.
+        // A mere suspicion about a password doesn't justify ignoring the rest of its block.
         let is_password = hints::has_match(&evidence.hints.passwords, type_name, path)
             && evidence
                 .schema
@@ -221,7 +232,8 @@ impl<'a, 'planner> LineBuilder<'a, 'planner> {
     }
 }
 
-/// `disk[0].size` for `disk.size`, if each block on the way is a list with at most one element.
+/// Converts `disk.size` to the `ignore_changes` entry `disk[0].size`. Returns `None` for a
+/// top-level argument, or unless every enclosing block is a list of at most one element.
 fn ignore_entry(schema: &Block, path: &str) -> Option<String> {
     let mut blocks = path
         .match_indices('.')

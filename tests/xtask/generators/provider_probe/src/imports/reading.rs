@@ -10,41 +10,44 @@ use serde_json::Value as Json;
 use super::go::{self, Function, GoPackage};
 use crate::value;
 
-/// The way in which the importer and the Read function fill one argument.
+/// How a type's importer and Read function populate an argument.
 #[derive(Clone, PartialEq, Debug)]
 pub enum Reading {
-    /// From the cloud's answer or from the import id.
+    /// It is set from the cloud's response or from the import ID.
     Read,
-    /// They set it, but also look at its value in the old state.
+    /// It is set, but the code also looks at its value in the prior state.
     Mixed,
-    /// Always to this value.
+    /// It is always set to this value.
     Constant(Json),
-    /// From the old state, which an import lacks.
+    /// It is copied from the prior state, which is empty during an import.
     Copied,
+    /// It is never set.
     Never,
-    /// The source lacks the argument, or fills it in code that this reader does not follow.
+    /// It isn't in the source, or it is set by code that this analysis doesn't follow.
     Unclear,
 }
 
-/// The statements of the code that runs in an import.
+/// The assignments and state lookups in the code that runs during an import.
 #[derive(Default)]
 pub struct ImportCode {
-    /// The expressions that are assigned to each top-level argument.
+    /// The expressions assigned to each top-level argument.
     top_level: BTreeMap<String, Vec<String>>,
-    /// The same for the keys of blocks, by their last name.
+    /// The expressions assigned to arguments in nested blocks, keyed by the last name in the path.
     nested: BTreeMap<String, Vec<String>>,
-    /// Whether a loop sets the keys of a map as top-level arguments.
+    /// Whether the code loops over a map and sets each key as a top-level argument.
     has_dynamic_set: bool,
-    /// The paths that are looked up in the old state, and those that a flattener returns from there.
+    /// The paths that are looked up in the prior state.
     looked_up: BTreeSet<String>,
+    /// The paths that a function returns straight from the prior state.
     copied: BTreeSet<String>,
-    /// The named groups in the patterns of the import id.
+    /// The named capture groups in the patterns that parse the import ID.
     pub id_parts: BTreeSet<String>,
-    /// The string literals in the file of the type, and in the functions that its schema names.
+    /// The string literals in the type's file and in the schema functions that it calls, which
+    /// include the names of all its arguments.
     declared: BTreeSet<String>,
 }
 
-/// The types of a package, each with the file that defines it.
+/// Maps each resource type in a package to the file that defines it.
 pub fn find_types<'a>(package: &GoPackage<'a>) -> BTreeMap<String, &'a str> {
     static DEFINITION: LazyLock<Regex> = LazyLock::new(|| {
         let starts = r"// @(?:SDK|Framework)Resource\(|[\w. ]+Name = |Name: +|return ";
@@ -83,7 +86,8 @@ pub fn find_types<'a>(package: &GoPackage<'a>) -> BTreeMap<String, &'a str> {
 }
 
 impl ImportCode {
-    /// `None` if the type has no import, or if its code is not where it usually is.
+    /// Analyzes the resource type defined in `file`. Returns `None` if it doesn't support
+    /// importing, or doesn't declare its importer in the usual way.
     pub fn find<'a>(package: &GoPackage<'a>, file: &'a str) -> Option<Self> {
         let text = package.files[file].as_str();
         let fields = ["Importer:", "Read:", "ReadContext:", "ReadWithoutTimeout:"];
@@ -118,6 +122,8 @@ impl ImportCode {
         Some(found)
     }
 
+    /// Records the lookups and assignments in one line of Go. `models` comes from
+    /// [`struct_fields`].
     fn read_line(&mut self, line: &str, models: &BTreeMap<&str, Vec<&str>>) {
         if line.starts_with("//") {
             return;
@@ -145,7 +151,7 @@ impl ImportCode {
         };
         let key = |start: &str, end: &str| line.split_once(start)?.1.split_once(end);
         if let Some((name, expression)) = key(".Set(\"", "\",") {
-            // The identity of a resource repeats arguments, but is no part of its attributes.
+            // A resource identity repeats some arguments, but setting it doesn't populate them.
             if !line.contains("identity.Set(") {
                 add(&mut self.top_level, name, expression);
             }
@@ -155,7 +161,7 @@ impl ImportCode {
         {
             for field in go::words(target) {
                 for name in models.get(field).into_iter().flatten() {
-                    // By convention, these variables have the decoded old state.
+                    // By convention, `state` and `config` hold the decoded prior state.
                     let copies = ["state", "config"].map(|it| format!("{it}.{field}"));
                     let lookup = format!(".Get(\"{name}\")");
                     let is_copy = copies
@@ -169,7 +175,8 @@ impl ImportCode {
         }
     }
 
-    /// `siblings` are the other names in the block of the argument.
+    /// Works out how an import populates the argument at `path`. `siblings` are the names of the
+    /// attributes in the same block.
     pub fn reading(&self, path: &str, siblings: &[&str]) -> Reading {
         let (block, name) = value::split(path);
         let assignments = match block {
@@ -184,7 +191,7 @@ impl ImportCode {
         }
         let in_loop = self.nested.get(name).filter(|_| self.has_dynamic_set);
         let Some(expressions) = assignments.get(name).or(in_loop) else {
-            // Another package can fill a whole block.
+            // If no sibling is assigned either, another package may be populating the whole block.
             let is_followed = siblings.iter().any(|it| assignments.contains_key(*it));
             return match is_followed && self.declared.contains(name) {
                 true => Reading::Never,
@@ -192,13 +199,15 @@ impl ImportCode {
             };
         };
         let is_copy = |it: &&String| it.contains(".Get(") && it.contains(&format!("{name}\")"));
-        // A flattener with further inputs only takes some parts from the old state.
+        // A `flatten` function has other inputs too, and only takes some parts from the prior
+        // state.
         let is_copy = |it: &&String| is_copy(it) && !it.to_lowercase().contains("flatten");
         let others = expressions.iter().filter(|it| !is_copy(it));
         let constants = Option::<Vec<_>>::from_iter(others.map(|it| constant(it)));
         match constants.as_deref() {
             Some([]) => Reading::Copied,
-            // Code that sets `true` in one branch and `false` in another reads the argument.
+            // Several constants, such as `true` in one branch and `false` in another, mean that the
+            // argument is read.
             Some([only]) if block.is_empty() => Reading::Constant(only.clone()),
             _ if self.looked_up.contains(path) => Reading::Mixed,
             _ => Reading::Read,
@@ -206,13 +215,14 @@ impl ImportCode {
     }
 }
 
-/// The value of an expression such as `true); err != nil {`, if it is a literal.
+/// Parses the literal at the start of an expression such as `true); err != nil {`, if there is one.
 fn constant(expression: &str) -> Option<Json> {
     let literal = expression.split([')', ',']).next()?;
     literal.parse().ok()
 }
 
-/// Azure's typed resources fill structs. Returns the arguments for each name of a field.
+/// Maps Go field names to the arguments in their `tfschema` tags. Azure's typed resources populate
+/// structs instead of calling `d.Set`.
 fn struct_fields<'a>(package: &GoPackage<'a>) -> BTreeMap<&'a str, Vec<&'a str>> {
     let mut fields = BTreeMap::<_, Vec<_>>::new();
     for text in package.files.values() {

@@ -9,6 +9,7 @@ use super::go::{self, Files, GoPackage};
 use super::reading::{self, ImportCode, Reading};
 use super::{acceptance, checkout, is_recent};
 
+/// A resource that populates its arguments with `d.Set`, each in a different way.
 const SDK_RESOURCE: &str = r#"package shop
 // @SDKResource("aws_shop")
 func resourceShop() *schema.Resource {
@@ -52,6 +53,7 @@ func flattenPin(d *schema.ResourceData) any {
 }
 "#;
 
+/// One of Azure's typed resources, which populates a model struct.
 const TYPED_RESOURCE: &str = r#"package shop
 type Model struct {
 	Size    int    `tfschema:"size"`
@@ -79,6 +81,8 @@ func (r Shop) Read() sdk.ResourceFunc {
 }
 "#;
 
+/// Acceptance tests with three kinds of import step: a literal, a helper function and Azure's
+/// `data.ImportStep`. No import follows the step of `TestShop` that sets `origin`.
 const ACCEPTANCE_TESTS: &str = r#"package shop
 func TestShop(t *testing.T) {
 	resourceName := "aws_shop.test"
@@ -153,6 +157,7 @@ fn files(name: &str, text: &str) -> Files {
     Files::from([(name.to_owned(), text.to_owned())])
 }
 
+/// Analyzes `type_name` in a package whose only file contains `text`.
 fn import_code(type_name: &str, text: &str) -> Option<ImportCode> {
     let files = files("shop.go", text);
     let package = GoPackage::new(&files);
@@ -160,7 +165,7 @@ fn import_code(type_name: &str, text: &str) -> Option<ImportCode> {
 }
 
 #[test]
-fn the_importer_and_read_decide_how_an_argument_is_filled() {
+fn arguments_are_classified_by_how_the_importer_and_read_function_set_them() {
     let code = import_code("aws_shop", SDK_RESOURCE).unwrap();
     for (path, expected) in [
         ("name", Reading::Read),
@@ -176,6 +181,7 @@ fn the_importer_and_read_decide_how_an_argument_is_filled() {
     ] {
         assert_eq!(code.reading(path, &["size", "count"]), expected, "{path}");
     }
+    // Nothing in the block `foreign` is assigned, so another package might populate it.
     assert_eq!(code.reading("foreign.code", &["code"]), Reading::Unclear);
 }
 
@@ -186,14 +192,14 @@ fn a_type_without_an_importer_has_no_import_code() {
 }
 
 #[test]
-fn the_fields_of_a_model_stand_for_arguments() {
+fn model_fields_of_a_typed_azure_resource_are_mapped_to_arguments() {
     let code = import_code("azurerm_shop", TYPED_RESOURCE).unwrap();
     let readings = ["size", "origin", "partner"].map(|path| code.reading(path, &["size"]));
     assert_eq!(readings, [Reading::Read, Reading::Never, Reading::Copied]);
 }
 
 #[test]
-fn an_import_step_verifies_the_configuration_before_it() {
+fn import_steps_verify_the_preceding_configuration_except_skipped_paths() {
     let files = files("shop_test.go", ACCEPTANCE_TESTS);
     let types = acceptance::read(&GoPackage::new(&files));
     let paths = |list: &str| BTreeSet::from_iter(list.split(' ').map(str::to_owned));
@@ -204,19 +210,22 @@ fn an_import_step_verifies_the_configuration_before_it() {
 }
 
 #[test]
-fn constants_for_names_become_literals() {
+fn attribute_name_constants_are_inlined_as_string_literals() {
     let constants = go::name_constants("\tAttrKMSKeyID    = \"kms_key_id\"\n");
     let code = go::inline_names("d.Set(names.AttrKMSKeyID, key)", &constants);
     assert_eq!(code, "d.Set(\"kms_key_id\", key)");
 }
 
 #[test]
-fn the_changelog_dates_an_import() {
-    let changelog = "## 5.10.0 (May 1, 2023)\n\
-        * resource/aws_shop: Add import support ([#2](link))\n\
-        * resource/aws_stall: Support import of `name_prefix` ([#3](link))\n\
-        ## 4.0.0 (May 1, 2022)\n\
-        * resource/aws_till: Support import ([#1](link))\n";
+fn version_that_added_import_support_is_read_from_the_changelog() {
+    // The note on `aws_stall` is about one argument, not about importing the type.
+    let changelog = "\
+## 5.10.0 (May 1, 2023)
+* resource/aws_shop: Add import support ([#2](link))
+* resource/aws_stall: Support import of `name_prefix` ([#3](link))
+## 4.0.0 (May 1, 2022)
+* resource/aws_till: Support import ([#1](link))
+";
     let versions = checkout::first_imports(changelog);
     assert_eq!(
         json!(versions),

@@ -8,16 +8,19 @@ use crate::planner::{Outcome, Planner};
 use crate::schema::Scalar;
 use crate::value;
 
+/// The results of planning an argument against a state that an import produced.
 #[derive(Default)]
 pub struct Trial {
-    /// Whether any written value replaces the object. `None` if the provider refuses each plan.
+    /// Whether any configured value forces replacement, or `None` if the provider rejects every
+    /// plan.
     pub replaces: Outcome,
-    /// The written values that keep the object.
+    /// The configured values that don't force replacement.
     pub harmless: Vec<Json>,
     pub replaces_if_omitted: bool,
 }
 
-/// `recorded` is the value after the import, and `with` is a switch that both sides have on.
+/// Tries several values for the argument or block at `path`, against a state in which it has the
+/// value `recorded`. `with` names a boolean to enable in both the configuration and the state.
 pub fn run(
     planner: &mut Planner,
     path: &str,
@@ -32,7 +35,7 @@ pub fn run(
     let switch = Vec::from_iter(with.map(|name| (name, &on)));
     let mut trial = Trial::default();
     if is_block {
-        // The SDK sees no change in a block without values.
+        // The SDK doesn't see an empty block as a change, so set one argument in it.
         let arguments = planner.configs.arguments(path);
         let first = arguments.first().map(|it| (&*it.path, it.last_value()));
         let settings = [switch, Vec::from_iter(first)].concat();
@@ -51,7 +54,7 @@ pub fn run(
         Scalar::Number => json!(0),
         Scalar::Switch => json!(false),
     });
-    // The SDK records a zero for each missing key of a block.
+    // The SDK stores a zero value for each missing argument in a block.
     let recorded = match &zero {
         Some(zero) if recorded.is_null() && !block.is_empty() => zero,
         _ => recorded,
@@ -83,7 +86,8 @@ pub fn run(
     Ok(trial)
 }
 
-/// Gives a value to a block that has only maps, secrets or further blocks.
+/// Sets something in the block at `path` if it is still empty, which happens when it only contains
+/// maps, secrets or nested blocks.
 fn fill_empty_block(planner: &Planner, path: &str, mut config: Json) -> Json {
     let written = value::first(&config, path)[0].as_object();
     let is_empty = written.is_some_and(|it| it.values().all(value::is_empty));
@@ -102,6 +106,7 @@ fn fill_empty_block(planner: &Planner, path: &str, mut config: Json) -> Json {
     config
 }
 
+/// Whether `config` forces replacement because of `path`, when the state has `recorded` there.
 fn plan(planner: &mut Planner, path: &str, recorded: &Json, config: &Json) -> Result<Outcome> {
     let mut prior = planner.create(config)?;
     planner.configs.set(&mut prior, path, recorded);
