@@ -24,7 +24,7 @@ const INTRODUCTION: &str = "\
 
 This page lists the resource types that gantrycd-ls has extra rules for, beyond reading their \
 [identity](identity.md) from state. For an introduction to slots, lists and parents, see \
-[Overlaps](../contributing/rules/harm.md#shared-settings-lists-and-parents).
+[Overlaps](identity.md#overlaps).
 
 - **New ID**: whether a new resource's identity can be \
 [predicted before its first apply](../guide/next-apply.md).
@@ -145,8 +145,8 @@ fn describe_type(name: &str, row: &ResourceType) -> String {
             .second_resource
             .filter(|_| roles.contains(&OverlapRole::Slot));
         texts.extend(second.map(|second| match second {
-            SecondResource::Separate => "a second one is a separate object".to_owned(),
-            SecondResource::Repeats => "a second one repeats it".to_owned(),
+            SecondResource::Separate => "a second resource creates a separate object".to_owned(),
+            SecondResource::Repeats => "a second resource changes nothing".to_owned(),
         }));
         texts.dedup();
         texts.join("; ")
@@ -174,7 +174,7 @@ fn describe_deletion(deletion: &Deletion) -> String {
         Deletion::Forgets => "always".to_owned(),
         Deletion::Unknown => "unknown".to_owned(),
         Deletion::KeepsNames(_, kept) => format!("`{}`", kept.join("`, `")),
-        Deletion::KeepsApex(_) => "`SOA`, and `NS` of the apex".to_owned(),
+        Deletion::KeepsApex(_) => "`SOA` records, and `NS` records at the zone apex".to_owned(),
     }
 }
 
@@ -219,7 +219,7 @@ const IMPORT_EFFECTS: &str = indoc! {"
 
     ## Arguments that an import does not read
 
-    After an import, these arguments force replacement or overwrite the object's secret, unless they are [listed in `ignore_changes`](../contributing/rules/moves.md#an-import-is-not-a-copy). A question mark means that the argument may have this effect, but it isn't certain.
+    After an import, the arguments below force replacement or overwrite the object's secret, unless they are [listed in `ignore_changes`](../guide/move-a-resource.md#2-finish-the-move). A question mark means that the argument may have this effect, but it isn't certain.
 
     Every AWS type with a ✓ after its import ID has been tested: the fix moved it using the real provider and moto, and the resulting plans kept the object and its secrets. A ✓ in the table below means that the test also set optional arguments that force replacement or are write-only, and the last column lists the ones it couldn't confirm. Everything else is based on the providers' source code and on offline plans.
 
