@@ -73,7 +73,7 @@ fn find_failures(case: &Case) -> Vec<String> {
     failures
 }
 
-pub fn a_case_fails_unless_it_lists_exactly_its_gaps() {
+pub fn case_fails_unless_it_lists_exactly_the_expected_gaps() {
     let stack = indoc! {r#"
         A stack without its module.
         #- a/main.tf

@@ -121,7 +121,7 @@ pub fn each_exception_names_a_law() {
     }
 }
 
-pub fn a_case_needs_an_exception_exactly_if_it_breaks_the_law() {
+pub fn missing_or_unnecessary_exception_fails_the_case() {
     let case = Case::parse("case", "EXCEPT local, plan: a reason\n#- main.tf\n");
     let broken = ["a violation".to_owned()];
     assert!(find_mistake("plan", &case, &broken).is_none());

@@ -88,15 +88,15 @@ fn main() -> ExitCode {
 /// Lists every test: first the standalone ones, then those generated for each case.
 fn list_trials(arguments: &Arguments) -> Vec<Trial> {
     let mut trials = trials![
-        no_function_has_a_test_attribute,
-        case_files::a_case_fails_unless_it_lists_exactly_its_gaps,
-        law::a_case_needs_an_exception_exactly_if_it_breaks_the_law,
+        law_files_contain_no_test_attribute_that_the_runner_would_skip,
+        case_files::case_fails_unless_it_lists_exactly_the_expected_gaps,
+        law::missing_or_unnecessary_exception_fails_the_case,
         law::each_exception_names_a_law,
         law::each_law_is_documented,
         law_trials::a_law_with_too_few_cases_fails,
-        secret_laws::no_recorded_state_depends_on_a_secret,
-        secret_laws::no_type_depends_on_a_sensitive_text_map_or_document,
-        secret_laws::only_the_host_of_a_url_leaves_a_name,
+        secret_laws::secrets_in_recorded_state_never_affect_cached_state_or_index_rows,
+        secret_laws::sensitive_attributes_never_affect_cached_state_or_index_rows,
+        secret_laws::cached_state_depends_on_a_url_host_but_not_its_path,
     ];
     trials.extend(case_files::list_trials());
     trials.extend(incidents::list_trials());
@@ -108,7 +108,7 @@ fn list_trials(arguments: &Arguments) -> Vec<Trial> {
 
 /// Without the standard test harness, the compiler silently drops a `#[test]` function, so it would
 /// never run.
-fn no_function_has_a_test_attribute() {
+fn law_files_contain_no_test_attribute_that_the_runner_would_skip() {
     let files = list_files(&in_repository("tests/laws"));
     for path in files
         .iter()

@@ -149,12 +149,12 @@ fn collect_resources(value: &mut Value, resources: &mut Vec<Value>) {
 
 pub fn no_case_depends_on_a_secret(case: &CaseRun) -> Violations {
     // Asserting instead of returning violations means that no case can declare an exception. Cases
-    // with recorded plans are covered by `no_recorded_state_depends_on_a_secret`.
+    // with recorded plans are covered by `secrets_in_recorded_state_never_affect_cached_state_or_index_rows`.
     let count = || assert_no_secret(&case.name, &case.write(), |it| json!(it));
     (case.plans.is_empty() && count() > 0).then(Vec::new)
 }
 
-pub fn no_recorded_state_depends_on_a_secret() {
+pub fn secrets_in_recorded_state_never_affect_cached_state_or_index_rows() {
     let mut count = 0;
     for folder in ["tests/data/cases", "tests/data/recordings"] {
         for (path, recording) in list_json_files(&in_repository(folder)) {
@@ -179,7 +179,7 @@ pub fn no_recorded_state_depends_on_a_secret() {
 
 /// Covers every resource type with sensitive attributes (1 in 20 without the slow tests), with the
 /// secret as a string, in a map, and in a JSON document.
-pub fn no_type_depends_on_a_sensitive_text_map_or_document() {
+pub fn sensitive_attributes_never_affect_cached_state_or_index_rows() {
     let mut resources = Vec::new();
     for resource_type in SENSITIVE
         .as_object()
@@ -212,7 +212,7 @@ pub fn no_type_depends_on_a_sensitive_text_map_or_document() {
 }
 
 /// A webhook URL's path may be a secret, so only its host may affect the cached state.
-pub fn only_the_host_of_a_url_leaves_a_name() {
+pub fn cached_state_depends_on_a_url_host_but_not_its_path() {
     let store = |url: &str| {
         let row = format!("aws_sns_topic_subscription.pager .endpoint=https://{url}");
         list_stored_resources(&state_json("a", &row))

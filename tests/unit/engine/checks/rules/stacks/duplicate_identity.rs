@@ -694,7 +694,7 @@ fn new_resources_from_an_outdated_installed_module_are_not_duplicates() {
 }
 
 #[test]
-fn a_resource_of_an_installed_module_is_shown_at_the_call() {
+fn duplicate_in_an_installed_module_is_reported_at_the_module_call() {
     let text = indoc! {r#"
         #- a/main.tf
         module "logs" {
