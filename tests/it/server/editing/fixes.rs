@@ -8,7 +8,7 @@ use indoc::indoc;
 use serde_json::{Value, json};
 
 use super::{
-    IGNORE_COMMENT, IN_KMS_ALIAS, KMS_ALIAS, LEGACY_STATE, MAIN, UPLOADS, UPLOADS_FILES,
+    IGNORE_COMMENT, IN_KMS_ALIAS, KMS_ALIAS, LEGACY_STATE, MAIN, UPLOADS, UPLOADS_FILES, WORKERS,
     example_diagnostics_without, modern_capabilities, modern_editor, read_hover, start, state,
     titles,
 };
@@ -354,6 +354,45 @@ fn fix_all_applies_every_safe_fix_of_a_file() {
         assert_eq!(fixes, [json!(null); 0]);
         editor.finish();
     }
+}
+
+/// The editor plugins request this kind of code action for their "ignore all" command.
+const IGNORE_UNREACHED: &str = "source.ignoreUnreached.gantrycd";
+
+#[test]
+fn ignore_unreached_action_covers_every_resource_that_default_tags_do_not_reach() {
+    let (_example, mut editor) = start(modern_capabilities());
+    editor.open(WORKERS);
+    let second_group = "resource \"aws_autoscaling_group\" \"spare\" {}\n";
+    editor.prepend(WORKERS, second_group);
+    // In `MAIN`, the finding is a duplicate that exists because the realm doesn't reach the alias.
+    for (file, resources) in [(WORKERS, 2), (MAIN, 1)] {
+        let actions = editor.code_actions(file, FILE_START, Some(&[IGNORE_UNREACHED]));
+        let [action] = &actions[..] else {
+            panic!("{file}: {actions:#?}");
+        };
+        let edits = action["edit"]["documentChanges"][0]["edits"].as_array();
+        let texts = Vec::from_iter(edits.unwrap().iter().map(|edit| &edit["newText"]));
+        assert_eq!(texts, vec![IGNORE_COMMENT; resources], "{file}");
+    }
+    editor.finish();
+}
+
+#[test]
+fn ignore_unreached_action_is_not_offered_for_other_duplicates_or_broader_kinds() {
+    let (_example, mut editor) = start(modern_capabilities());
+    for (file, only) in [
+        // This file has a duplicate bucket, which has nothing to do with `default_tags`.
+        ("live/legacy/main.tf", Some(&[IGNORE_UNREACHED][..])),
+        // An editor may run all `source` actions on save, which mustn't suppress findings.
+        (WORKERS, Some(&["source"])),
+        (WORKERS, None),
+    ] {
+        let actions = editor.code_actions(file, WHOLE_FILE, only);
+        let is_offered = actions.iter().any(|it| it["kind"] == IGNORE_UNREACHED);
+        assert!(!is_offered, "{file} {only:?}");
+    }
+    editor.finish();
 }
 
 #[test]
