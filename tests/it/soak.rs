@@ -4,8 +4,7 @@
 //! A random script edits, opens, closes and saves documents, replaces state, renames and deletes
 //! files, adds and removes folders, and cancels requests. At regular intervals, the client's
 //! diagnostics must match those of a new server, and every request must have been answered. If slow
-//! tests are enabled and there is no base revision, the test also checks that memory use doesn't
-//! keep growing.
+//! tests are enabled, sessions outside Git also check that memory use doesn't keep growing.
 //!
 //! The seed determines the whole session. If it is even, the server watches files itself, and if it
 //! is divisible by three, the client uses pull diagnostics. To run the test for longer:
@@ -40,7 +39,7 @@ const MEMORY_SAMPLES: usize = 9;
 #[test]
 fn after_a_long_session_diagnostics_equal_those_of_a_new_server() {
     let seed = number_from_environment("GANTRYCD_SOAK_SEED", 1);
-    run_session(seed, false);
+    run_session(seed, Workspace::Plain);
 }
 
 #[test]
@@ -48,18 +47,28 @@ fn after_a_long_session_diagnostics_equal_those_of_a_new_server() {
 fn after_a_long_session_pulled_diagnostics_equal_those_of_a_new_server() {
     let seed = number_from_environment("GANTRYCD_SOAK_SEED", 1);
     // A seed that is divisible by three selects pull diagnostics.
-    run_session(3 * seed, false);
+    run_session(3 * seed, Workspace::Plain);
 }
 
 #[test]
-fn after_a_long_session_in_a_git_repository_diagnostics_equal_those_of_a_new_server() {
-    run_session(number_from_environment("GANTRYCD_SOAK_SEED", 1), true);
+fn after_a_long_session_in_git_diagnostics_equal_those_of_a_new_server() {
+    run_session(
+        number_from_environment("GANTRYCD_SOAK_SEED", 1),
+        Workspace::InGit,
+    );
 }
 
-/// Runs one session. With `has_base`, one folder is a Git repository, so the server also compares
-/// the edits with a base revision.
-fn run_session(seed: usize, has_base: bool) {
+#[derive(PartialEq)]
+enum Workspace {
+    Plain,
+    /// One folder is a Git repository, so the server also compares the edits with a base revision.
+    InGit,
+}
+
+fn run_session(seed: usize, workspace: Workspace) {
+    let has_base = workspace == Workspace::InGit;
     let interval = number_from_environment("GANTRYCD_SOAK_EVERY", 50);
+    // By default, a session is only long enough for the memory check if slow tests are enabled.
     let step_limit = number_from_environment(
         "GANTRYCD_SOAK_STEPS",
         full_or(MEMORY_SAMPLES * interval, 20),
@@ -78,7 +87,7 @@ fn run_session(seed: usize, has_base: bool) {
             recent.steps.pop_front();
         }
         if recent.step.is_multiple_of(interval) || recent.step == step_limit {
-            compare(&mut script);
+            assert_matches_new_server(&mut script);
             memory.push(gantrycd_support::process::memory(
                 script.editor.connection.process_id(),
             ));
@@ -97,8 +106,9 @@ fn number_from_environment(name: &str, default: usize) -> usize {
     text.map_or(default, |it| it.parse().unwrap())
 }
 
-/// Compares the client's diagnostics with those of a new server.
-fn compare(script: &mut Script) {
+fn assert_matches_new_server(script: &mut Script) {
+    // First remove the differences that are expected, because a new server lacks the session's
+    // history.
     script.repair_states();
     script.edit_differing_documents();
     script.release_job();
@@ -132,13 +142,16 @@ fn all_diagnostics(editor: &mut TestEditor) -> Diagnostics {
     for (file, diagnostics) in editor.all_diagnostics() {
         for diagnostic in &diagnostics.list {
             let range = &diagnostic["range"];
-            if diagnostic["code"] == "breaks-reader"
+            let is_about_deleted_block = diagnostic["code"] == "breaks-reader"
                 || diagnostic
                     .to_string()
-                    .contains("it is no longer in the configuration")
-            {
+                    .contains("it is no longer in the configuration");
+            // An empty range stands in for the deleted `output` block. These findings are skipped.
+            let is_at_deleted_output =
+                diagnostic["code"] == "missing-output" && range["start"] == range["end"];
+            if is_about_deleted_block {
                 deletions.extend(diagnostic["message"].as_str().unwrap().lines().next());
-            } else if diagnostic["code"] != "missing-output" || range["start"] != range["end"] {
+            } else if !is_at_deleted_output {
                 all.entry(file.to_owned())
                     .or_default()
                     .push(diagnostic.clone());
@@ -156,17 +169,15 @@ fn all_diagnostics(editor: &mut TestEditor) -> Diagnostics {
 }
 
 /// Describes the diagnostics that only one of the two servers reports.
-fn difference(warm: &Diagnostics, fresh: &Diagnostics) -> String {
+fn difference(old: &Diagnostics, fresh: &Diagnostics) -> String {
     let mut text = String::from("the diagnostics differ from those of a new server:\n");
-    let mut files: Vec<_> = warm.keys().chain(fresh.keys()).collect();
+    let mut files: Vec<_> = old.keys().chain(fresh.keys()).collect();
     files.sort();
     files.dedup();
     for file in files {
-        let of =
-            |all_diagnostics: &Diagnostics| all_diagnostics.get(file).cloned().unwrap_or_default();
-        let (warm, fresh) = (of(warm), of(fresh));
-        for (whose, these, others) in [("old server", &warm, &fresh), ("new server", &fresh, &warm)]
-        {
+        let in_file = |all: &Diagnostics| all.get(file).cloned().unwrap_or_default();
+        let (old, fresh) = (in_file(old), in_file(fresh));
+        for (whose, these, others) in [("old server", &old, &fresh), ("new server", &fresh, &old)] {
             for it in these.iter().filter(|it| !others.contains(it)) {
                 text += &format!("  {file}: only {whose}: {it:#}\n");
             }

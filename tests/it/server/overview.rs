@@ -1,5 +1,9 @@
 //! Tests for our LSP extensions, mostly on a copy of `tests/example`: the workspace status, the
 //! sidebar's tree of stacks, and the `gantrycd.explain` command.
+//!
+//! The example has eight stacks and two duplicates (objects that more than one stack manages). One
+//! is a bucket in both `live/legacy` and `live/account`. In a quoted snippet, `$0` marks the
+//! cursor.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::{TestEditor, error_code, uri};
@@ -18,12 +22,12 @@ const BUCKET: &str = indoc! {r#"
       }
     }
 "#};
+/// Excludes the resource below it from the comparison, which resolves its duplicate.
 const IGNORE_COMMENT: &str = "# gantrycd:resource-identity: ignore=true\n";
 
-/// The number of files with diagnostics in the example.
-const FILES: usize = 6;
+const FILES_WITH_DIAGNOSTICS: usize = 6;
 
-/// A client that shows the status of the workspace.
+/// The capabilities of a client that asks for `gantrycd/status` notifications.
 fn status_capabilities() -> Value {
     json!({ "experimental": { "gantrycd": { "status": true } } })
 }
@@ -34,7 +38,7 @@ fn start(capabilities: Value) -> (Example, TestEditor) {
     let mut editor = TestEditor::builder(example.root())
         .capabilities(capabilities)
         .start();
-    assert_eq!(editor.all_diagnostics().len(), FILES);
+    assert_eq!(editor.all_diagnostics().len(), FILES_WITH_DIAGNOSTICS);
     (example, editor)
 }
 
@@ -61,17 +65,21 @@ fn find_node(editor: &mut TestEditor, node: Option<&Value>, label: &str) -> Valu
 fn status_reports_the_number_of_stacks_and_findings() {
     let (example, mut editor) = start(status_capabilities());
     let mut status = editor.status();
-    let oldest = ["live/web", "live/account", "emulators/bob"].map(|it| {
+    let state_times = ["live/web", "live/account", "emulators/bob"].map(|it| {
         let state = example.path(&format!("{it}/terraform.tfstate"));
         let written = std::fs::metadata(state).unwrap().modified().unwrap();
         let since = written.duration_since(std::time::UNIX_EPOCH).unwrap();
         since.as_secs()
     });
-    let state = status["oldestState"].take().as_u64().unwrap();
+    // `take` leaves null in the fields that the final comparison should skip.
+    let oldest = status["oldestState"].take().as_u64().unwrap();
     // All state files were copied at nearly the same time, so any of them may be the oldest.
-    assert!(oldest.iter().any(|it| it.abs_diff(state) <= 5), "{state}");
-    // `take` leaves null in the fields that can't be compared exactly.
+    assert!(
+        state_times.iter().any(|it| it.abs_diff(oldest) <= 5),
+        "{oldest}"
+    );
     status["tree"].take();
+    // The gaps explain why only 45 of the 50 resources were compared.
     let gaps = status["coverage"]["gaps"].take();
     assert_eq!(
         gaps[0],
@@ -104,16 +112,19 @@ fn edits_and_changed_files_update_the_status() {
     editor.open(LEGACY);
     editor.edit_at(LEGACY, "$0resource ", IGNORE_COMMENT);
     let after = editor.status();
+    // The resolved duplicate had an error in each of its two stacks.
     assert_eq!(after["errors"], 3);
     assert_eq!(after["duplicates"], 1);
+    // A new `tree` value tells the client to reload the sidebar.
     assert_ne!(after["tree"], before["tree"]);
 
+    // Truncate a state file, so that it can no longer be parsed.
     example.write("live/web/terraform.tfstate", r#"{ "version": 4,"#);
     let after = editor.status();
     assert_eq!(after["unreadable"], 1);
     assert_eq!(
         after["stacks"], 8,
-        "the resources of its last state are used"
+        "`live/web` should keep its last readable state"
     );
     assert_eq!(after["warnings"], 1);
 }
@@ -123,6 +134,8 @@ fn breaking_change_is_shown_in_the_status_and_at_the_top_of_the_tree() {
     let (_example, mut editor) = start(status_capabilities());
     assert_eq!(editor.status()["errors"], 5);
     editor.open(LEGACY);
+    // Deleting the block would destroy a bucket that `live/account` still manages. The protocol
+    // calls such a breaking change a "harm".
     editor.replace(LEGACY, BUCKET, "");
     assert_eq!(editor.status()["harm"], "1 deletion");
     let first = &request_tree(&mut editor, None)[0];
@@ -138,7 +151,8 @@ fn breaking_change_is_shown_in_the_status_and_at_the_top_of_the_tree() {
          (`aws_s3_bucket.customer_uploads` was deleted)"
     );
 
-    let forget = indoc! {"
+    // This block keeps the bucket, so the change no longer breaks anything.
+    let removed_block = indoc! {"
         removed {
           from = aws_s3_bucket.customer_uploads
           lifecycle {
@@ -146,7 +160,7 @@ fn breaking_change_is_shown_in_the_status_and_at_the_top_of_the_tree() {
           }
         }
     "};
-    editor.edit_at(LEGACY, "$0\nresource ", forget);
+    editor.edit_at(LEGACY, "$0\nresource ", removed_block);
     assert_eq!(editor.status().get("harm"), None);
     assert_eq!(request_tree(&mut editor, None)[0]["kind"], "duplicates");
 }
@@ -165,7 +179,7 @@ fn changing_an_unrelated_file_does_not_update_the_status() {
 // The tree
 
 #[test]
-fn the_tree_loads_each_node_on_request() {
+fn tree_returns_the_children_of_a_node_on_request() {
     let (example, mut editor) = start(json!({}));
     let top = request_tree(&mut editor, None);
     let labels: Vec<_> = top.iter().map(|it| it["label"].as_str().unwrap()).collect();
@@ -173,8 +187,9 @@ fn the_tree_loads_each_node_on_request() {
     assert_eq!(top[0]["isOpen"], true);
 
     let bucket = find_node(&mut editor, Some(&top[0]["id"]), "aws_s3_bucket");
-    let claimants = request_tree(&mut editor, Some(&bucket["id"]));
-    let legacy = &claimants[1];
+    // A duplicate's children are the resources that manage the object.
+    let resources = request_tree(&mut editor, Some(&bucket["id"]));
+    let legacy = &resources[1];
     let header = editor.range_at(LEGACY, r#"resource "aws_s3_bucket" "customer_uploads""#);
     assert_eq!(
         *legacy,
@@ -202,6 +217,7 @@ fn tree_nodes_keep_their_id_after_an_edit() {
     assert_eq!(request_tree(&mut editor, Some(&duplicates["id"])).len(), 1);
 
     editor.open(LEGACY);
+    // Once the duplicate is resolved, its parent's ID is still accepted but has no children.
     editor.edit_at(LEGACY, "$0resource ", IGNORE_COMMENT);
     assert_eq!(
         request_tree(&mut editor, Some(&duplicates["id"])),
@@ -223,7 +239,7 @@ fn several_workspace_folders_share_one_tree() {
     let mut editor = TestEditor::builder(example.root())
         .folders(&["emulators", "live"])
         .start();
-    assert_eq!(editor.all_diagnostics().len(), FILES);
+    assert_eq!(editor.all_diagnostics().len(), FILES_WITH_DIAGNOSTICS);
     let top = request_tree(&mut editor, None);
     let kinds = Vec::from_iter(top.iter().map(|it| &it["kind"]));
     assert_eq!(kinds, ["duplicates", "stacks", "gaps"]);
@@ -237,16 +253,17 @@ fn several_workspace_folders_share_one_tree() {
 }
 
 #[test]
-fn an_invalid_tree_node_is_refused() {
+fn malformed_tree_node_id_is_refused() {
     let (_example, mut editor) = start(json!({}));
     for node in ["", "live/web", "{}", r#"{"root":"/","node":{"stack":1}}"#] {
-        let answer = editor.try_request("gantrycd/tree", json!({ "node": node }));
+        let response = editor.try_request("gantrycd/tree", json!({ "node": node }));
         assert_eq!(
-            answer.unwrap_err()["code"],
+            response.unwrap_err()["code"],
             error_code::INVALID_PARAMS,
             "{node}"
         );
     }
+    // A node ID is a JSON string. One that is well-formed but unknown just has no children.
     let elsewhere = json!(r#"{"root":"/nowhere","node":"duplicates"}"#);
     assert_eq!(
         request_tree(&mut editor, Some(&elsewhere)),
@@ -261,23 +278,23 @@ fn an_invalid_tree_node_is_refused() {
 #[test]
 fn explain_accepts_a_position_or_an_address() {
     let (example, mut editor) = start(json!({}));
-    let at = json!([{
+    let by_position = json!([{
         "uri": uri(&example.path(LEGACY)),
         "position": editor.params_at(LEGACY, "b$0ucket = ")["position"],
     }]);
-    let subject = json!([{ "subject": "live/legacy/aws_s3_bucket.customer_uploads" }]);
-    for asked in [at, subject] {
-        let answer = editor.execute("gantrycd.explain", asked).unwrap();
-        assert_eq!(answer["title"], "aws_s3_bucket.customer_uploads");
-        assert_eq!(answer["root"], uri(example.root()));
-        let text = answer["text"].as_str().unwrap();
+    let by_address = json!([{ "subject": "live/legacy/aws_s3_bucket.customer_uploads" }]);
+    for arguments in [by_position, by_address] {
+        let response = editor.execute("gantrycd.explain", arguments).unwrap();
+        assert_eq!(response["title"], "aws_s3_bucket.customer_uploads");
+        assert_eq!(response["root"], uri(example.root()));
+        let text = response["text"].as_str().unwrap();
         assert!(
             text.starts_with("`aws_s3_bucket.customer_uploads` in stack `live/legacy`\n──"),
             "{text}"
         );
         assert!(text.contains("live/legacy/main.tf:4:1"), "{text}");
-        assert!(text.contains("duplicate-identity"), "its findings: {text}");
-        assert!(!text.contains('\u{1b}'), "colors are for terminals");
+        assert!(text.contains("duplicate-identity"), "no finding in {text}");
+        assert!(!text.contains('\u{1b}'), "the text contains ANSI colors");
     }
     editor.finish();
 }
@@ -301,9 +318,9 @@ fn explain_returns_a_reason_if_there_is_no_resource() {
             "`aws_sqs_queue.missing` was not found; did you mean `aws_sqs_queue.orders`?",
         ),
     ];
-    for (asked, why) in cases {
-        let answer = editor.execute("gantrycd.explain", asked).unwrap();
-        assert_eq!(answer, json!({ "why": why }));
+    for (arguments, why) in cases {
+        let response = editor.execute("gantrycd.explain", arguments).unwrap();
+        assert_eq!(response, json!({ "why": why }));
     }
     editor.finish();
 }
@@ -330,6 +347,8 @@ fn unknown_commands_and_invalid_arguments_are_refused() {
 
 #[test]
 fn unfetched_stack_in_the_tree_offers_a_fetch_if_its_backend_is_complete() {
+    // Each case has the arguments of the backend block, and the expected `refresh` field of the
+    // tree node: the argument of the command that fetches state, or null if none is offered.
     let complete = "bucket = \"states\"\nkey = \"a\"";
     for (arguments, mut refresh) in [(complete, json!({ "stacks": "all" })), ("", Value::Null)] {
         let example = Example::empty();
@@ -350,6 +369,7 @@ fn unfetched_stack_in_the_tree_offers_a_fetch_if_its_backend_is_complete() {
         if refresh.is_object() {
             refresh["uri"] = uri(example.root()).into();
         }
+        // The "Compared" node lists what wasn't checked. Its first child is the missing state.
         let gaps = find_node(&mut editor, None, "Compared");
         assert_eq!(
             request_tree(&mut editor, Some(&gaps["id"]))[0]["refresh"],

@@ -1,5 +1,8 @@
 //! Tests the language server's protocol handling, especially when the client, the file system or
 //! the server itself misbehaves.
+//!
+//! This file holds the fixtures that the submodules share. Most tests use a workspace with a single
+//! finding, and check that the server still reports it in the right place.
 
 mod commands;
 mod documents;
@@ -20,9 +23,10 @@ use serde_json::{Value, json};
 const TEXT_WITH_FINDING: &str = "# gantrycd:resource-identity: ignore=true\nlocals {}\n";
 /// The first line of [`TEXT_WITH_FINDING`].
 const COMMENT: &str = "# gantrycd:resource-identity: ignore=true\n";
-/// A cursor inside [`COMMENT`].
+/// A snippet of [`COMMENT`], in which `$0` marks the cursor.
 const IN_COMMENT: &str = "# g$0antrycd:";
-/// The finding in [`TEXT_WITH_FINDING`], as the test editor formats it.
+/// The finding in [`TEXT_WITH_FINDING`], formatted as `SEVERITY CODE START-END`. Each position is a
+/// zero-based `LINE:COLUMN`.
 const DIAGNOSTIC: &str = "  warning misplaced-ignore 0:2-0:41\n";
 const FINDING_CODE: &str = "misplaced-ignore";
 
@@ -39,6 +43,7 @@ fn modern_capabilities() -> Value {
     })
 }
 
+/// Configures an editor with [`modern_capabilities`].
 fn modern_editor(example: &Example) -> EditorBuilder {
     TestEditor::builder(example.root()).capabilities(modern_capabilities())
 }
@@ -56,6 +61,7 @@ fn open_main_with_finding() -> (Example, TestEditor) {
     let mut editor = modern_editor(&example).start();
     assert_eq!(editor.diagnostics("main.tf").to_string(), DIAGNOSTIC);
     editor.open("main.tf");
+    // Diagnostics carry a version only while the server uses the open document.
     assert_eq!(editor.diagnostics("main.tf").version, Some(1));
     editor.take_all();
     (example, editor)

@@ -1,6 +1,9 @@
-//! Tests that a mistake made while editing a user-defined provider file is underlined and disables
-//! that file's rules. The workspace has one such rule, under which two stacks conflict over the
-//! same feature flag.
+//! Tests that a mistake in a provider file is reported, and disables that file's rules. A provider
+//! file is JSON in which users define identity rules for a Terraform provider of their own.
+//!
+//! In the fixture, `live/web` and `live/shop` declare a feature flag with the same name. The only
+//! rule, with `"role": "slot"` and `"effect": "adopts"`, makes that a `same-slot` conflict.
+//! Mistakes in the provider file itself are reported as `workspace-file`.
 
 use gantrycd_support::test_editor::TestEditor;
 
@@ -9,6 +12,7 @@ use crate::cli::incidents::read_incident;
 const RULES: &str = "rules/flags.json";
 const STACK: &str = "live/web/main.tf";
 
+/// Returns the codes of a file's diagnostics.
 fn list_codes<'a>(editor: &'a mut TestEditor, file: &str) -> Vec<&'a str> {
     let diagnostics = editor.diagnostics(file).list.iter();
     diagnostics

@@ -1,5 +1,8 @@
 //! Tests backward compatibility with the capabilities, commands and requests that released versions
 //! offered to editors, and with the commands and settings of their editor plugins.
+//!
+//! `tests/released` stores what each release wrote or responded with. `Release::that_changed` lists
+//! the releases that have their own version of the given paths there.
 
 use gantrycd_support::released::Release;
 use gantrycd_support::test_editor::TestEditor;
@@ -8,11 +11,13 @@ use serde_json::{Value, json};
 #[test]
 fn every_released_command_and_request_still_returns_its_fields() {
     for release in Release::that_changed(&["stored", "server"]) {
-        assert_answers(release);
+        assert_responses_have_released_fields(release);
     }
 }
 
-fn assert_answers(release: Release) {
+/// Starts today's server on a workspace with the release's cached state, and checks that each
+/// response has all the fields that the release sent.
+fn assert_responses_have_released_fields(release: Release) {
     let workspace = release.mixed_workspace();
     let recorded = |name: &str| format!("server/{name}.json");
     let mut editor = TestEditor::builder(workspace.root())
@@ -21,6 +26,7 @@ fn assert_answers(release: Release) {
     let new = editor.server_capabilities.clone();
     release.assert_has_fields(&new, &recorded("capabilities"));
     let old = release.read_json(&recorded("capabilities"));
+    // These JSON pointers lead to lists that must still contain every released name.
     for list in [
         "/executeCommandProvider/commands",
         "/codeActionProvider/codeActionKinds",
@@ -30,7 +36,10 @@ fn assert_answers(release: Release) {
     }
 
     let status = editor.status();
-    assert_ne!(status["errors"], 0);
+    assert_ne!(
+        status["errors"], 0,
+        "the cached state should reveal duplicates"
+    );
     release.assert_has_fields(&status, &recorded("notification"));
     release.assert_has_fields(
         &editor.request("gantrycd/tree", json!({})),
@@ -41,8 +50,8 @@ fn assert_answers(release: Release) {
         ("explain", json!({ "subject": "a/aws_s3_bucket.files" })),
         ("showGraph", json!({ "format": "dot" })),
     ] {
-        let answer = editor.execute(&format!("gantrycd.{name}"), json!([argument]));
-        release.assert_has_fields(&answer.unwrap(), &recorded(name));
+        let response = editor.execute(&format!("gantrycd.{name}"), json!([argument]));
+        release.assert_has_fields(&response.unwrap(), &recorded(name));
     }
 }
 
@@ -51,6 +60,7 @@ fn github_variables_cached_by_a_release_appear_in_the_hover() {
     const WORKFLOW: &str = ".github/workflows/apply.yml";
     for release in Release::that_changed(&["stored/github.json"]) {
         let workspace = release.mixed_workspace();
+        // The remote identifies the GitHub repository that the variables belong to.
         workspace.write(
             ".git/config",
             "[remote \"origin\"]\nurl = git@github.com:acme/infra.git\n",
@@ -58,12 +68,14 @@ fn github_variables_cached_by_a_release_appear_in_the_hover() {
         workspace.write(WORKFLOW, "jobs:\n  apply:\n    name: ${{ vars.REALM }}\n");
         let mut editor = TestEditor::start(workspace.root());
         editor.open(WORKFLOW);
+        // Hover over `vars.REALM`, whose value in the release's cache is `a/b`.
         let (text, _) = editor.hover(WORKFLOW, 2, 21).expect(release.0);
         assert!(text.contains("a/b"), "{release:?}: {text}");
     }
 }
 
-/// Joins every release's version of a list in `editors`. Each line is one name.
+/// Concatenates every release's copy of `editors/{file}`, which lists one command or setting per
+/// line.
 fn read_plugin_lists(file: &str) -> String {
     let path = format!("editors/{file}");
     let releases = Release::that_changed(&[&path]);

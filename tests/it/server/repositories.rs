@@ -1,7 +1,10 @@
 //! Tests for several repositories in one editor window, files outside the workspace folders, and
 //! paths that go through symbolic links.
 //!
-//! In `two_repositories`, stack `platform/events` manages a topic that `shop/orders` reads.
+//! `two_repositories` creates the Git repositories `platform` and `shop`. Stack `platform/events`
+//! manages an SNS topic named `events` (`TOPIC`), which `shop/orders` reads with a data source
+//! (`READER`). `add_stack` takes a directory, a state key and the contents of `main.tf`. In a
+//! snippet, `$0` marks the cursor, and a pair of them marks a range.
 
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -13,13 +16,14 @@ use gantrycd_support::test_editor::{FileEvents, TestEditor, uri};
 use indoc::indoc;
 use serde_json::json;
 
-const NOTHING: [&str; 0] = [];
+const NO_PROBLEMS: [&str; 0] = [];
+/// The warning for renaming the topic, as [`list_problems`] formats it after the location.
 const BREAKING_CHANGE: &str = "warning breaks-reader: The next apply destroys a topic that stack \
                     `shop/orders` reads";
+/// The same warning as `TestEditor::problems` formats it: `LINE SEVERITY CODE`.
 const BROKEN_READER: &str = "2 warning breaks-reader";
 const DUPLICATE: &str = "1 error duplicate-identity";
-/// The file that declares the topic.
-const OWNER: &str = "platform/events/main.tf";
+const TOPIC_FILE: &str = "platform/events/main.tf";
 
 /// A cursor in the header of the topic's block.
 const IN_HEADER: &str = r#""aws_sns_topic" "ev$0ents""#;
@@ -45,9 +49,10 @@ fn rename_topic(editor: &mut TestEditor, file: &str) {
 
 #[test]
 fn edit_in_any_checkout_warns_that_it_breaks_another_repository() {
+    // `fix` is a worktree of `platform`, and `platform-clone` is a clone of it.
     let parent = with_second_checkouts();
     let mut editor = start(&parent, &["fix", "platform", "platform-clone", "shop"]);
-    assert_eq!(list_problems(&mut editor), NOTHING);
+    assert_eq!(list_problems(&mut editor), NO_PROBLEMS);
     for checkout in ["fix", "platform", "platform-clone"] {
         let file = format!("{checkout}/events/main.tf");
         rename_topic(&mut editor, &file);
@@ -57,26 +62,28 @@ fn edit_in_any_checkout_warns_that_it_breaks_another_repository() {
         );
         editor.close(&file);
     }
-    rename_topic(&mut editor, OWNER);
-    assert_eq!(editor.problems(OWNER), [BROKEN_READER]);
+    rename_topic(&mut editor, TOPIC_FILE);
+    assert_eq!(editor.problems(TOPIC_FILE), [BROKEN_READER]);
+    // Once `shop` is removed from the window, no known stack reads the topic.
     editor.change_folders(&[], &["shop"]);
-    assert_eq!(list_problems(&mut editor), NOTHING);
+    assert_eq!(list_problems(&mut editor), NO_PROBLEMS);
 }
 
 #[test]
-fn opening_the_parent_directory_compares_each_repository_with_its_own_base() {
+fn breaking_edit_is_reported_when_the_parent_of_the_repositories_is_opened() {
     let parent = with_second_checkouts();
     let mut editor = TestEditor::start(parent.root());
-    rename_topic(&mut editor, OWNER);
+    rename_topic(&mut editor, TOPIC_FILE);
     assert_eq!(
         list_problems(&mut editor),
-        [format!("{OWNER}:2 {BREAKING_CHANGE}")]
+        [format!("{TOPIC_FILE}:2 {BREAKING_CHANGE}")]
     );
 }
 
 #[test]
-fn findings_within_one_repository_appear_once() {
+fn opening_a_second_repository_does_not_repeat_the_findings_of_the_first() {
     let parent = two_repositories();
+    // Add two stacks to `shop` that are duplicates of each other.
     for name in ["a", "b"] {
         add_stack(
             &parent,
@@ -85,33 +92,36 @@ fn findings_within_one_repository_appear_once() {
             &TOPIC.replace("events", "own"),
         );
     }
+    // This copy of the topic is outside the open folders, so it must not be reported.
     add_stack(&parent, "not-open", "not-open", TOPIC);
     let alone = list_problems(&mut start(&parent, &["shop"]));
     assert_eq!(alone.len(), 2);
     let mut editor = start(&parent, &["platform", "shop"]);
+    // With two repositories open, stack names start with their repository. Nothing else differs.
     let together = list_problems(&mut editor).into_iter();
     assert_eq!(
         Vec::from_iter(together.map(|it| it.replace("`shop/", "`"))),
         alone
     );
 
+    // A duplicate across the repositories is reported for as long as it exists.
     add_stack(&parent, "shop/c", "c", TOPIC);
-    assert_eq!(editor.problems(OWNER), [DUPLICATE]);
+    assert_eq!(editor.problems(TOPIC_FILE), [DUPLICATE]);
     fs::remove_dir_all(parent.path("shop/c")).unwrap();
-    assert_eq!(editor.problems(OWNER), NOTHING);
+    assert_eq!(editor.problems(TOPIC_FILE), NO_PROBLEMS);
 }
 
 #[test]
-fn a_lens_and_the_references_lead_to_the_other_repository() {
+fn code_lens_and_references_find_a_consumer_in_another_repository() {
     let parent = two_repositories();
     let capabilities = json!({ "experimental": { "gantrycd": { "resolvedLenses": true } } });
     let mut editor = TestEditor::builder(parent.root())
         .folders(&["platform", "shop"])
         .capabilities(capabilities)
         .start();
-    editor.open(OWNER);
-    assert_eq!(list_problems(&mut editor), NOTHING);
-    let mut at = editor.params_at(OWNER, IN_HEADER);
+    editor.open(TOPIC_FILE);
+    assert_eq!(list_problems(&mut editor), NO_PROBLEMS);
+    let mut at = editor.params_at(TOPIC_FILE, IN_HEADER);
     at["context"] = json!({ "includeDeclaration": false });
     assert_eq!(
         editor.request("textDocument/codeLens", at.clone())[0]["command"]["title"],
@@ -126,7 +136,8 @@ fn a_lens_and_the_references_lead_to_the_other_repository() {
 #[test]
 fn stack_cannot_read_files_outside_its_own_repository() {
     let parent = two_repositories();
-    // If the file can be read, both stacks declare a topic named `events` and are duplicates.
+    // `../name` is inside `shop`, so it is read. Both stacks then declare a topic named `events`,
+    // and each reports the duplicate. `../../name` is outside, so the name stays unknown.
     for (path, count) in [("../name", 2), ("../../name", 0)] {
         parent.write(&format!("shop/orders/{path}"), "events");
         parent.write(
@@ -144,9 +155,11 @@ fn stack_cannot_read_files_outside_its_own_repository() {
 #[test]
 fn opening_a_file_outside_the_workspace_folders_loads_its_repository() {
     let parent = two_repositories();
+    // Each case has the open folders, and a file that is in another repository or in a nested
+    // worktree.
     git::run(&parent.path("platform"), "worktree add inner");
     for (folders, file) in [
-        (&["shop"][..], OWNER),
+        (&["shop"][..], TOPIC_FILE),
         (&["platform", "shop"], "platform/inner/events/main.tf"),
     ] {
         let mut editor = start(&parent, folders);
@@ -164,7 +177,11 @@ fn file_opened_directly_and_through_a_symlink_has_findings_under_both_paths() {
     let parent = two_repositories();
     symlink("platform", parent.path("link")).unwrap();
     let linked = "link/events/main.tf";
-    for (folder, [edited, other]) in [("link", [OWNER, linked]), ("platform", [linked, OWNER])] {
+    // In each case, the file is edited through the path that is outside the workspace folder.
+    for (folder, [edited, other]) in [
+        ("link", [TOPIC_FILE, linked]),
+        ("platform", [linked, TOPIC_FILE]),
+    ] {
         let mut editor = start(&parent, &[folder, "shop"]);
         editor.open(other);
         rename_topic(&mut editor, edited);
@@ -174,7 +191,7 @@ fn file_opened_directly_and_through_a_symlink_has_findings_under_both_paths() {
         assert!(editor.hover_at(edited, IN_HEADER).is_some());
         editor.close(edited);
         for file in [edited, other] {
-            assert_eq!(editor.problems(file), NOTHING);
+            assert_eq!(editor.problems(file), NO_PROBLEMS);
         }
         editor.edit_at(other, r#"name = "$0events$0""#, "sales");
         assert_eq!(editor.problems(other), [BROKEN_READER]);
@@ -183,10 +200,12 @@ fn file_opened_directly_and_through_a_symlink_has_findings_under_both_paths() {
 
 #[test]
 fn breaking_edit_to_a_symlink_target_is_reported_in_that_file() {
+    // The topic's name comes from a symlinked file, whose target is either in a plain directory or
+    // in the stack that reads the topic.
     for directory in ["shared", "reader"] {
         let (parent, file) = (two_repositories(), format!("platform/{directory}/names.tf"));
         add_stack(&parent, "platform/reader", "reader", READER);
-        parent.write(OWNER, TOPIC.replace(r#"= "events""#, "= local.name"));
+        parent.write(TOPIC_FILE, TOPIC.replace(r#"= "events""#, "= local.name"));
         parent.write(
             &file,
             indoc! {r#"
@@ -216,7 +235,9 @@ fn breaking_edit_to_a_symlink_target_is_reported_in_that_file() {
 #[test]
 fn opening_a_file_in_the_home_directory_does_not_scan_its_subdirectories() {
     let home = two_repositories();
+    // Scanning subdirectories would report this stack and `platform/events` as duplicates.
     add_stack(&home, "Downloads/old", "old", TOPIC);
+    // The malformed realm in this file must be the only finding.
     home.write(
         "scratch.tf",
         TOPIC.replace(
@@ -251,8 +272,9 @@ fn gitignored_directory_is_watched_only_where_it_contains_a_stack() {
         .folders(&["platform"])
         .file_events(FileEvents::RealWatcher)
         .start();
-    assert_eq!(editor.problems(OWNER), [DUPLICATE]);
-    // Count the server's inotify watches. The 50 ignored directories must not add any.
+    assert_eq!(editor.problems(TOPIC_FILE), [DUPLICATE]);
+    // Count the server's inotify watches. There is one each for `platform`, `events`, `out` and
+    // `out/generated`, and none for the 50 other ignored directories.
     let files = fs::read_dir(format!("/proc/{}/fdinfo", editor.connection.process_id()))
         .unwrap()
         .flatten();
@@ -260,6 +282,6 @@ fn gitignored_directory_is_watched_only_where_it_contains_a_stack() {
     assert_eq!(lines.matches("inotify wd").count(), 4);
     parent.write("platform/out/generated/main.tf", "");
     editor.wait_until("the duplicate is gone", |editor| {
-        editor.problems(OWNER).is_empty()
+        editor.problems(TOPIC_FILE).is_empty()
     });
 }

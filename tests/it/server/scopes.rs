@@ -1,6 +1,8 @@
-//! Tests for the `unknown-scope` note and its quick fixes, for edits to the `scopes` setting, and
-//! for scratch folders in the editor. The note appears when two stacks declare the same name, but
-//! it's unknown whether they deploy to the same *scope*, such as an AWS account.
+//! Tests for the `unknown-scope` note and its quick fixes. The note appears when two stacks declare
+//! a resource with the same name, but it's unknown whether they deploy to the same *scope*, such as
+//! an AWS account. The "Declare …" fixes settle that by setting `scopes` in `gantrycd.hcl`.
+//!
+//! A problem is written as `LINE SEVERITY CODE`, and `$0` marks the cursor in a snippet.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::git;
@@ -23,9 +25,10 @@ fn declaring_a_shared_account_creates_gantrycd_hcl_and_reveals_the_duplicate() {
         workspace.write(&format!("{name}/main.tf"), text);
     }
     // The fix isn't offered to a client that can't create files.
-    let resolves = json!({ "dataSupport": true, "resolveSupport": { "properties": ["edit"] } });
+    let resolve_support =
+        json!({ "dataSupport": true, "resolveSupport": { "properties": ["edit"] } });
     let mut without_files = TestEditor::builder(workspace.root())
-        .capabilities(json!({ "textDocument": { "codeAction": resolves } }))
+        .capabilities(json!({ "textDocument": { "codeAction": resolve_support } }))
         .start();
     let offered = json!(without_files.code_actions_at("b/main.tf", "res$0ource"));
     assert!(!offered.to_string().contains("Declare"), "{offered}");
@@ -46,6 +49,7 @@ fn declaring_a_shared_account_creates_gantrycd_hcl_and_reveals_the_duplicate() {
         actions[1]["title"],
         "Declare that stack `b` uses the same account as stack `a`"
     );
+    // Apply the fix by hand: its first change creates the file, and its second fills it.
     let changes = &actions[1]["edit"]["documentChanges"];
     assert_eq!(changes[0]["kind"], "create");
     workspace.write(
@@ -106,24 +110,28 @@ fn declaring_the_account_resolves_the_note_for_stacks_without_a_backend() {
 
 #[test]
 fn same_name_in_another_stack_is_noted_unless_the_objects_must_differ() {
-    let block = |kind: &str, rest: &str| {
+    let block = |kind: &str, arguments: &str| {
         formatdoc! {r#"
             resource "aws_{kind}" "x" {{
               name = "shop"
-              {rest}
+              {arguments}
             }}
         "#}
     };
     let group = |vpc: &str| block("security_group", &format!("vpc_id = {vpc}"));
-    let queue = |rest: &str| block("sqs_queue", rest);
+    let queue = |arguments: &str| block("sqs_queue", arguments);
     let ignored = "# gantrycd:resource-identity: ignore=true\n".to_owned() + &queue("");
     // Each case has the block in stack `a`, the block typed into `b`, and whether that is noted.
-    for (owner, typed, is_marked) in [
+    for (existing, typed, is_noted) in [
+        // The data source could find the VPC of stack `a`.
         (group("aws_vpc.v.id"), group("data.aws_vpc.d.id"), true),
+        // Each stack creates its own VPC, or names a different one.
         (group("aws_vpc.v.id"), group("aws_vpc.v.id"), false),
         (group("aws_vpc.v.id"), group("one(aws_vpc.v[*].id)"), false),
         (group("\"vpc-1\""), group("\"vpc-2\""), false),
+        // This argument doesn't affect which queue it is.
         (queue(""), queue("delay_seconds = 1"), true),
+        // The name, region or realm differs, or the block has no instances.
         (queue(""), QUEUE.to_owned(), false),
         (queue(""), queue(r#"region = "us-east-1""#), false),
         (queue(""), queue("count = 0"), false),
@@ -132,30 +140,34 @@ fn same_name_in_another_stack_is_noted_unless_the_objects_must_differ() {
             queue(r#"tags = { "gantrycd:resource-identity-realm" = "b" }"#),
             false,
         ),
+        // The block is ignored, or has a different type.
         (queue(""), ignored, false),
         (queue(""), block("sns_topic", ""), false),
+        // AWS allows several zones with the same name.
         (block("route53_zone", ""), block("route53_zone", ""), false),
     ] {
-        let rest = formatdoc! {r#"
+        let shared_blocks = formatdoc! {r#"
             {PROVIDER}resource "aws_vpc" "v" {{}}
             data "aws_vpc" "d" {{}}
         "#};
         let workspace = Example::empty();
-        workspace.write("a/main.tf", owner + &rest);
-        workspace.write("b/main.tf", rest);
+        workspace.write("a/main.tf", existing + &shared_blocks);
+        workspace.write("b/main.tf", shared_blocks);
         let (_, found) = type_block(&workspace, &typed);
         assert_eq!(
             found.contains("has the same name"),
-            is_marked,
+            is_noted,
             "{typed}{found}"
         );
     }
 }
 
 #[test]
-fn note_says_what_is_unknown_and_offers_a_fix_only_for_an_unknown_scope() {
+fn note_names_the_unknown_value_that_prevents_proving_a_duplicate() {
     let account = "provider \"aws\" { allowed_account_ids = [\"111122223333\"] }\n";
     let google = "provider \"google\" { region = \"europe-west1\" }\n";
+    // Both stacks use the same provider and resource. `uncertainty` is part of the expected note. A
+    // "Declare …" fix is only offered if an unknown account is what prevents the proof.
     for (provider, kind, arguments, uncertainty, offers_declaration) in [
         (
             "provider \"aws\" { profile = \"p\" }\n",
@@ -216,7 +228,7 @@ fn note_says_what_is_unknown_and_offers_a_fix_only_for_an_unknown_scope() {
 }
 
 #[test]
-fn note_names_the_likeliest_stack_and_is_replaced_by_a_proven_duplicate() {
+fn note_names_the_stack_whose_copy_has_the_fewest_unknown_values() {
     let workspace = Example::empty();
     workspace.write(
         "a/main.tf",
@@ -224,12 +236,14 @@ fn note_names_the_likeliest_stack_and_is_replaced_by_a_proven_duplicate() {
     );
     workspace.write("b/main.tf", PROVIDER);
     workspace.write("c/main.tf", format!("{QUEUE}{PROVIDER}"));
+    // Both `a` and `c` declare the queue, but only `c` also has a known region.
     let (_, note) = type_block(&workspace, QUEUE);
     assert!(
         note.contains("has the same name as one in stack `c`\n"),
         "{note}"
     );
 
+    // Putting `b` and `c` in one account proves the duplicate, which replaces the note.
     workspace.write(
         "gantrycd.hcl",
         "stack \"{b,c}\" { scopes = { aws = \"one\" } }\n",
@@ -242,7 +256,7 @@ fn note_names_the_likeliest_stack_and_is_replaced_by_a_proven_duplicate() {
 }
 
 #[test]
-fn users_with_the_same_name_conflict_even_if_their_paths_differ() {
+fn iam_users_with_the_same_name_conflict_even_if_their_paths_differ() {
     let user = indoc! {r#"
         resource "aws_iam_user" "u" {
           name = "ci"
@@ -265,6 +279,8 @@ fn users_with_the_same_name_conflict_even_if_their_paths_differ() {
 #[test]
 fn a_globally_unique_name_conflicts_in_any_scope() {
     const UNIQUE: &str = "must be globally unique";
+    // A storage account's name is unique across Azure, but a role's only within its AWS account.
+    // The message must contain `wanted` and must not contain `unwanted`.
     for (provider, kind, arguments, wanted, unwanted) in [
         (
             indoc! {r#"
@@ -299,8 +315,9 @@ fn a_globally_unique_name_conflicts_in_any_scope() {
 }
 
 #[test]
-fn single_directory_outside_git_says_that_nothing_else_is_checked() {
-    for (files, is_repository, is_lone) in [
+fn hover_and_check_point_out_when_only_one_directory_is_checked() {
+    // The hint only appears for a single stack outside a Git repository.
+    for (files, is_repository, expects_hint) in [
         (&["main.tf"][..], false, true),
         (&["main.tf"], true, false),
         (&["main.tf", "b/main.tf"], false, false),
@@ -316,13 +333,13 @@ fn single_directory_outside_git_says_that_nothing_else_is_checked() {
         let (hover, _) = editor.hover_at("main.tf", "res$0ource").unwrap();
         assert_eq!(
             hover.contains("Only this directory is being checked"),
-            is_lone,
+            expects_hint,
             "{hover}"
         );
         let report = cli::run(workspace.root(), &["check"]).out;
         assert_eq!(
             report.contains("Only this directory was checked"),
-            is_lone,
+            expects_hint,
             "{report}"
         );
     }

@@ -3,6 +3,9 @@
 //!
 //! Searching the responses for the secret would miss encoded forms of it. Instead, the test creates
 //! two workspaces that differ only in the secret, and requires identical responses from both.
+//!
+//! The only test is at the end. `generate_files` builds a workspace that passes the secret through
+//! random expressions, and `collect_responses` asks the language server about all of them.
 
 use gantrycd_support::test_editor::{FileEvents, TestEditor, WHOLE_FILE};
 use gantrycd_support::{example::Example, random::Random, terraform::write_files};
@@ -10,7 +13,8 @@ use indoc::{formatdoc, indoc};
 use regex::Regex;
 use serde_json::{Value, json};
 
-/// The fixed part of the workspace. `SECRET` is replaced with a different value in each run.
+/// The fixed part of the workspace, in which a `#- path` line starts each file. `SECRET` is
+/// replaced with a different value in each of the two workspaces.
 const FILES: &str = indoc! {r#"
     #- m/main.tf
     variable "hidden" { sensitive = true }
@@ -61,7 +65,7 @@ const SOURCES: [&str; 15] = [
 ];
 
 /// Expressions that derive a new string from the string `X`.
-const STEPS: [&str; 18] = [
+const TRANSFORMS: [&str; 18] = [
     "base64encode(X)",
     "upper(X)",
     "md5(X)",
@@ -82,18 +86,18 @@ const STEPS: [&str; 18] = [
     r#"templatefile("../data/wrap.tpl", { text = X })"#,
 ];
 
-/// Wraps an expression in `depth` randomly chosen [`STEPS`].
+/// Wraps an expression in `depth` randomly chosen [`TRANSFORMS`].
 fn transform(random: &mut Random, source: &str, depth: usize) -> String {
     (0..depth).fold(source.to_owned(), |inner, _| {
-        random.pick(&STEPS).replace('X', &inner)
+        random.pick(&TRANSFORMS).replace('X', &inner)
     })
 }
 
 /// Generates the arguments `v0`, `v1` and so on, which transform each of [`SOURCES`] and
-/// `own_sources` at depths 0 to 3.
-fn generate_arguments(random: &mut Random, own_sources: &[&str]) -> String {
+/// `extra_sources` at depths 0 to 3.
+fn generate_arguments(random: &mut Random, extra_sources: &[&str]) -> String {
     let mut lines = Vec::new();
-    for source in SOURCES.iter().chain(own_sources) {
+    for source in SOURCES.iter().chain(extra_sources) {
         for depth in 0..4 {
             lines.push(format!(
                 "v{} = {}\n",
@@ -105,7 +109,8 @@ fn generate_arguments(random: &mut Random, own_sources: &[&str]) -> String {
     lines.concat()
 }
 
-/// Extends [`FILES`] with a Terragrunt unit and a root module that use the secret in many ways.
+/// Extends [`FILES`] with a Terragrunt unit and a root module that use the secret in many ways. The
+/// locals from `yaml` to `switches` aren't secret, and contain the word `visible`.
 fn generate_files(random: &mut Random) -> String {
     let in_module = generate_arguments(
         random,
@@ -128,6 +133,7 @@ fn generate_files(random: &mut Random) -> String {
         switches = upper(jsonencode([{{ use_token = "yes" }}, {{ name = "USE_TOKEN", value = "no" }}, "visible"]))
         {in_module}}}
     "#};
+    // The slash makes these realms malformed, so that diagnostics and fixes involve the secret too.
     for number in 0..12 {
         let name = transform(random, "var.marked", number % 3);
         files += &formatdoc! {r#"
@@ -140,37 +146,39 @@ fn generate_files(random: &mut Random) -> String {
     files
 }
 
+/// Returns the text that the `gantrycd.explain` command shows for an address.
 fn explain(editor: &mut TestEditor, subject: &str) -> Value {
-    let answer = editor.execute("gantrycd.explain", json!([{ "subject": subject }]));
-    answer.unwrap()["text"].take()
+    let response = editor.execute("gantrycd.explain", json!([{ "subject": subject }]));
+    response.unwrap()["text"].take()
 }
 
 /// Collects everything that the server shows for a workspace: the hover of each argument and key,
 /// the diagnostics and their fixes, explanations, and the sidebar tree.
-fn collect_answers(files: &str) -> Vec<String> {
+fn collect_responses(files: &str) -> Vec<String> {
     let workspace = Example::empty();
     write_files(workspace.root(), files);
     let mut editor = TestEditor::builder(workspace.root())
         .file_events(FileEvents::Manual)
         .start();
-    let mut answers = Vec::new();
+    let mut responses = Vec::new();
     let key = Regex::new(r"\w+ += ").unwrap();
     for file in ["a/main.tf", "a/terraform.tfvars", "unit/terragrunt.hcl"] {
         for (line, text) in (0..).zip(workspace.read(file).lines()) {
             for found in key.find_iter(text) {
-                answers.push(json!(editor.hover(file, line, found.start() as u32)));
+                responses.push(json!(editor.hover(file, line, found.start() as u32)));
             }
         }
         let params = editor.document_params(file);
-        answers.push(editor.request("textDocument/diagnostic", params));
-        answers.extend(editor.code_actions(file, WHOLE_FILE, None));
+        responses.push(editor.request("textDocument/diagnostic", params));
+        responses.extend(editor.code_actions(file, WHOLE_FILE, None));
     }
+    // Each source has four locals, so `4 * number + 1` is the one that transforms it once.
     for number in 0..12 {
-        answers.push(explain(
+        responses.push(explain(
             &mut editor,
             &format!("a/local.v{}", 4 * number + 1),
         ));
-        answers.push(explain(&mut editor, &format!("aws_s3_bucket.b{number}")));
+        responses.push(explain(&mut editor, &format!("aws_s3_bucket.b{number}")));
     }
     // Values that only resemble secrets, or sit next to one, must stay visible.
     for (subject, visible) in [
@@ -184,19 +192,21 @@ fn collect_answers(files: &str) -> Vec<String> {
         let text = explain(&mut editor, subject).to_string();
         assert!(text.contains(visible), "{text}");
     }
+    // Walk the whole sidebar tree, starting from its root.
     let mut nodes = vec![json!({})];
     while let Some(node) = nodes.pop() {
-        let lines = editor.request("gantrycd/tree", node);
-        let parents = lines
+        let children = editor.request("gantrycd/tree", node);
+        let parents = children
             .as_array()
             .unwrap()
             .iter()
-            .filter(|line| line["hasChildren"] == true);
-        nodes.extend(parents.map(|line| json!({ "node": line["id"] })));
-        answers.push(lines);
+            .filter(|child| child["hasChildren"] == true);
+        nodes.extend(parents.map(|parent| json!({ "node": parent["id"] })));
+        responses.push(children);
     }
+    // Remove the temporary directory, which differs between the two workspaces.
     let root = workspace.root().to_str().unwrap();
-    Vec::from_iter(answers.iter().map(|it| it.to_string().replace(root, "")))
+    Vec::from_iter(responses.iter().map(|it| it.to_string().replace(root, "")))
 }
 
 #[test]
@@ -204,7 +214,8 @@ fn responses_are_identical_for_workspaces_that_differ_only_in_a_secret() {
     let seed = std::env::var("GANTRYCD_SEED").map_or(1, |it| it.parse().unwrap());
     let files = generate_files(&mut Random(seed));
     let [first, second] =
-        ["hunter2", "qwzxjk7"].map(|it| collect_answers(&files.replace("SECRET", it)));
+        ["hunter2", "qwzxjk7"].map(|it| collect_responses(&files.replace("SECRET", it)));
+    // Many responses must show a redacted value, or the comparison would prove nothing.
     assert!(first.iter().filter(|it| it.contains("`sensitive`")).count() > 100);
     assert_eq!(first.len(), second.len());
     for (first, second) in first.iter().zip(&second) {

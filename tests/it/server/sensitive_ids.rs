@@ -1,4 +1,5 @@
-//! Tests that the server doesn't reveal an ID if the state marks the name in that ID as sensitive.
+//! Tests for resource IDs that contain a secret. An SNS topic's ARN includes its `name`, so if the
+//! state marks `name` as sensitive, the language server must hide the ARN too.
 
 use std::process::Command;
 
@@ -10,9 +11,9 @@ use serde_json::{Value, json};
 
 const SECRET: &str = "hidden-heron";
 
-/// Adds a stack whose cached state contains a topic called `name`, with the attribute `marked`
-/// flagged as sensitive.
-fn add_stack(workspace: &Example, stack: &str, name: &str, marked: &str) {
+/// Adds a stack whose cached state contains a topic called `name`, and lists `sensitive_attribute`
+/// as sensitive.
+fn add_stack(workspace: &Example, stack: &str, name: &str, sensitive_attribute: &str) {
     let text = indoc! {r#"
         resource "aws_sns_topic" "t" {
           name = var.name
@@ -31,14 +32,15 @@ fn add_stack(workspace: &Example, stack: &str, name: &str, marked: &str) {
         "instances": [{
             "attributes": { "arn": arn, "id": arn, "name": name },
             "identity": { "arn": arn },
-            "sensitive_attributes": [[{ "type": "get_attr", "value": marked }]],
+            "sensitive_attributes": [[{ "type": "get_attr", "value": sensitive_attribute }]],
         }],
     }]});
     workspace.write("state", state.to_string());
-    tools::run(binary(workspace).args(["import-state", stack, "state"]));
+    tools::run(gantrycd_ls(workspace).args(["import-state", stack, "state"]));
 }
 
-fn binary(workspace: &Example) -> Command {
+/// Returns a command that runs `gantrycd-ls` in the workspace.
+fn gantrycd_ls(workspace: &Example) -> Command {
     let mut command = server();
     command.current_dir(workspace.root());
     command
@@ -61,12 +63,14 @@ fn read_tree(editor: &mut TestEditor, node: &Value) -> String {
 }
 
 #[test]
-fn id_is_hidden_in_every_response_only_if_state_marks_its_name_sensitive() {
-    for (marked, is_shown) in [("name", false), ("policy", true)] {
+fn arn_that_contains_a_sensitive_value_is_hidden_in_every_response() {
+    // `policy` is the control case: it isn't part of the ARN, so nothing is hidden.
+    for (sensitive_attribute, is_shown) in [("name", false), ("policy", true)] {
         let workspace = Example::empty();
         workspace.write("gantrycd.hcl", "");
-        // Only `a` may mark the name, but `b` has the same name and `c` has one that contains it.
-        add_stack(&workspace, "a", SECRET, marked);
+        // Only `a` ever marks the name as sensitive, but that must also hide the ARN in `b`, which
+        // has the same name, and in `c`, whose name contains it.
+        add_stack(&workspace, "a", SECRET, sensitive_attribute);
         add_stack(&workspace, "b", SECRET, "policy");
         add_stack(&workspace, "c", &format!("{SECRET}-dlq"), "policy");
         let mut editor = TestEditor::builder(workspace.root())
@@ -89,29 +93,31 @@ fn id_is_hidden_in_every_response_only_if_state_marks_its_name_sensitive() {
             command("gantrycd.explain", json!({ "subject": "aws_sns_topic.t" })),
             command("gantrycd.showGraph", json!({ "format": "html" })),
         ];
-        let mut answers = requests
+        let mut responses = requests
             .map(|(method, params)| editor.request(method, params).to_string())
             .to_vec();
-        answers.push(editor.hover_at("b/main.tf", "aw$0s_sns_topic").unwrap().0);
-        answers.push(read_tree(&mut editor, &Value::Null));
-        for answer in answers {
+        responses.push(editor.hover_at("b/main.tf", "aw$0s_sns_topic").unwrap().0);
+        responses.push(read_tree(&mut editor, &Value::Null));
+        for response in responses {
             assert_eq!(
-                answer.contains(SECRET) || answer.contains("-dlq"),
+                response.contains(SECRET) || response.contains("-dlq"),
                 is_shown,
-                "{answer}"
+                "{response}"
             );
         }
     }
 }
 
 #[test]
-fn cached_check_does_not_replan_stacks_because_of_a_sensitive_id() {
+fn sensitive_id_does_not_prevent_check_from_using_its_cache() {
     let workspace = Example::empty();
     workspace.write("gantrycd.hcl", "");
     add_stack(&workspace, "a", SECRET, "name");
     add_stack(&workspace, "b", "other", "policy");
-    let counts = [(); 2].map(|()| {
-        let output = binary(&workspace)
+    // Run `check` twice. The `plans` counter says how many stacks it had to analyze: both at first,
+    // and none once they are cached.
+    let plan_counts = [(); 2].map(|()| {
+        let output = gantrycd_ls(&workspace)
             .args(["check", "--stats"])
             .output()
             .unwrap();
@@ -121,5 +127,5 @@ fn cached_check_does_not_replan_stacks_because_of_a_sensitive_id() {
             .find_map(|line| line.trim().strip_prefix("plans"));
         count.expect(&stats).trim().to_owned()
     });
-    assert_eq!(counts, ["2", "0"]);
+    assert_eq!(plan_counts, ["2", "0"]);
 }

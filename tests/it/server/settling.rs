@@ -1,5 +1,8 @@
-//! Tests the two mechanisms that the other server tests rely on: the signal that the server is
-//! idle, and the clock that tests can control.
+//! Tests the two mechanisms that the other language server tests rely on.
+//!
+//! Before the test editor returns a result, it *settles*: it sends `gantrycd/settle`, which the
+//! server answers once it is idle. The server's clock is also frozen, and only moves when a test
+//! calls `advance`. Debounce delays are skipped, unless a test enables them with `Hold::Pauses`.
 
 use std::time::Duration;
 
@@ -8,6 +11,7 @@ use gantrycd_support::repositories::{TOPIC, add_stack};
 use gantrycd_support::test_editor::{Hold, TestEditor};
 use serde_json::json;
 
+/// The error on line 1 when both topics have the same name.
 const DUPLICATE: &str = "1 error duplicate-identity";
 
 /// Creates stack `a` with a topic named `orders`, and stack `b` with one named `events`. Giving
@@ -28,6 +32,7 @@ fn two_topics() -> Example {
 fn test_editor_always_sees_the_result_of_the_last_edit_or_write() {
     let workspace = two_topics();
     let mut editor = TestEditor::start(workspace.root());
+    // Repeat the changes, so that a race would be likely to show up.
     for _ in 0..25 {
         editor.replace("a/main.tf", "orders", "events");
         assert_eq!(editor.problems("b/main.tf"), [DUPLICATE]);
@@ -58,6 +63,7 @@ fn stacks_are_compared_after_a_second_of_edits_without_a_pause() {
     let mut editor = TestEditor::start(workspace.root());
     editor.hold(Hold::Pauses);
     editor.replace("a/main.tf", "orders", "events");
+    // An edit every 100 ms never leaves the 150 ms pause that would start a comparison.
     for _ in 0..10 {
         assert!(editor.problems("b/main.tf").is_empty());
         editor.replace("a/main.tf", "}", "/* note */ }");
@@ -67,9 +73,10 @@ fn stacks_are_compared_after_a_second_of_edits_without_a_pause() {
 }
 
 #[test]
-fn progress_is_shown_only_if_startup_takes_300_milliseconds() {
+fn progress_is_shown_once_startup_has_taken_300_milliseconds() {
     let workspace = two_topics();
     for (milliseconds, expected) in [(299, &[][..]), (300, &["begin", "report", "end"])] {
+        // Pause the first analysis, so that startup takes exactly this long.
         let mut editor = TestEditor::builder(workspace.root())
             .capabilities(json!({ "window": { "workDoneProgress": true } }))
             .hold(Hold::Plans)
@@ -86,6 +93,7 @@ fn progress_is_shown_only_if_startup_takes_300_milliseconds() {
 #[test]
 fn settle_request_is_unavailable_outside_of_tests() {
     let workspace = two_topics();
+    // With the real clock, the server runs as it does for users.
     let mut editor = TestEditor::builder(workspace.root()).real_clock().start();
     let params = json!({ "milliseconds": 0, "held": ["Job"] });
     let refusal = editor.try_request("gantrycd/settle", params).unwrap_err();

@@ -1,12 +1,13 @@
-//! Tests for editing a module that many stacks share. The server first reports draft findings from
-//! a single stack, and then replaces them with the findings from all stacks.
+//! Tests for editing a module that many stacks share. To respond quickly, the language server first
+//! evaluates the module for a single stack and publishes *draft* findings. It replaces them once it
+//! has planned (evaluated) every stack that calls the module.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::{Hold, TestEditor};
 use indoc::indoc;
 
 const MODULE: &str = "m/main.tf";
-const TEXT: &str = indoc! {r#"
+const MODULE_TEXT: &str = indoc! {r#"
     resource "aws_sqs_queue" "q" {
       tags = { "gantrycd:resource-identity-realm" = "ab" }
     }
@@ -14,12 +15,12 @@ const TEXT: &str = indoc! {r#"
 /// An insertion that makes the realm malformed, because it contains spaces.
 const PASTED: &str = " pasted ";
 /// The part of the finding that only the full analysis can know.
-const ALL_STACKS: &str = "20 resources in 20 stacks";
+const ALL_STACKS_MESSAGE: &str = "20 resources in 20 stacks";
 
 /// Creates [`MODULE`] and 20 stacks that call it.
 fn workspace() -> Example {
     let example = Example::empty();
-    example.write(MODULE, TEXT);
+    example.write(MODULE, MODULE_TEXT);
     for stack in 0..20 {
         example.write(
             &format!("s{stack}/main.tf"),
@@ -40,6 +41,7 @@ fn workspace() -> Example {
 fn describe_finding(editor: &mut TestEditor) -> String {
     assert_eq!(editor.problems(MODULE), ["2 error malformed-realm"]);
     let diagnostics = editor.diagnostics(MODULE);
+    // Opening the file was version 1, so this is the result of the edit.
     assert_eq!(diagnostics.version, Some(2));
     diagnostics.list[0].to_string()
 }
@@ -48,8 +50,9 @@ fn describe_finding(editor: &mut TestEditor) -> String {
 fn show_draft(editor: &mut TestEditor) {
     editor.open(MODULE);
     editor.hold(Hold::Plans);
+    // Paste into the middle of the realm, at `$0`.
     editor.edit_at(MODULE, r#""a$0b""#, PASTED);
-    assert!(!describe_finding(editor).contains(ALL_STACKS));
+    assert!(!describe_finding(editor).contains(ALL_STACKS_MESSAGE));
 }
 
 #[test]
@@ -58,7 +61,7 @@ fn draft_finding_is_replaced_once_all_stacks_are_planned() {
     let mut editor = TestEditor::start(example.root());
     show_draft(&mut editor);
     editor.release(Hold::Plans);
-    assert!(describe_finding(&mut editor).contains(ALL_STACKS));
+    assert!(describe_finding(&mut editor).contains(ALL_STACKS_MESSAGE));
 
     editor.replace(MODULE, PASTED, "");
     assert!(editor.problems(MODULE).is_empty());
@@ -72,6 +75,7 @@ fn an_undo_during_the_analysis_removes_the_draft() {
     show_draft(&mut editor);
     editor.replace(MODULE, PASTED, "");
     assert!(editor.problems(MODULE).is_empty());
+    // Resuming the analysis must not publish the outdated finding.
     editor.take_all();
     editor.release(Hold::Plans);
     assert!(editor.take_all().is_empty());
@@ -79,7 +83,7 @@ fn an_undo_during_the_analysis_removes_the_draft() {
 }
 
 #[test]
-fn client_that_pulled_a_draft_is_asked_to_refresh() {
+fn client_that_pulled_draft_diagnostics_is_asked_to_pull_again() {
     let example = workspace();
     let mut editor = TestEditor::builder(example.root())
         .pull_diagnostics()
@@ -87,6 +91,6 @@ fn client_that_pulled_a_draft_is_asked_to_refresh() {
     show_draft(&mut editor);
     editor.release(Hold::Plans);
     // There was no further edit, so the editor only pulled again because the server asked it to.
-    assert!(describe_finding(&mut editor).contains(ALL_STACKS));
+    assert!(describe_finding(&mut editor).contains(ALL_STACKS_MESSAGE));
     editor.finish();
 }

@@ -1,4 +1,7 @@
 //! Tests that new findings are held back until the user has stopped typing for 500 ms.
+//!
+//! A diagnostic is written as `LINE SEVERITY CODE`. To cause one, most tests type `!` into the
+//! realm tag of the first queue, which makes the realm malformed.
 
 use std::time::Duration;
 
@@ -7,11 +10,11 @@ use gantrycd_support::repositories::{TOPIC, add_stack};
 use gantrycd_support::test_editor::{Hold, TestEditor};
 use indoc::indoc;
 
-const FILE: &str = "a/main.tf";
-const OTHER: &str = "b/main.tf";
+const EDITED_FILE: &str = "a/main.tf";
+const OTHER_FILE: &str = "b/main.tf";
 const MALFORMED: &str = "3 error malformed-realm";
 const DUPLICATE: &str = "1 error duplicate-identity";
-const CODE: &str = indoc! {r#"
+const QUEUES: &str = indoc! {r#"
     resource "aws_sqs_queue" "first" {
       name = "first"
       tags = { "gantrycd:resource-identity-realm" = "dev" }
@@ -30,11 +33,11 @@ fn start() -> (Example, TestEditor) {
         &workspace,
         "a",
         "a",
-        &(CODE.to_owned() + &TOPIC.replace("= \"events", "= \"even")),
+        &(QUEUES.to_owned() + &TOPIC.replace("= \"events", "= \"even")),
     );
     add_stack(&workspace, "b", "b", TOPIC);
     let mut editor = TestEditor::start(workspace.root());
-    editor.open(FILE);
+    editor.open(EDITED_FILE);
     editor.hold(Hold::Pauses);
     (workspace, editor)
 }
@@ -42,9 +45,13 @@ fn start() -> (Example, TestEditor) {
 /// Types `keys` after the first occurrence of `before`. Each keystroke is followed by 200 ms, which
 /// is long enough for the server to compare the stacks.
 fn type_after(editor: &mut TestEditor, before: &str, keys: &str) {
-    let start = editor.text(FILE).find(before).unwrap() + before.len();
+    let start = editor.text(EDITED_FILE).find(before).unwrap() + before.len();
     for (offset, key) in keys.char_indices() {
-        editor.replace_bytes(FILE, start + offset..start + offset, &key.to_string());
+        editor.replace_bytes(
+            EDITED_FILE,
+            start + offset..start + offset,
+            &key.to_string(),
+        );
         wait(editor, 200);
     }
 }
@@ -53,8 +60,9 @@ fn wait(editor: &mut TestEditor, milliseconds: u64) {
     editor.advance(Duration::from_millis(milliseconds));
 }
 
+/// Returns the errors that are currently shown in [`EDITED_FILE`].
 fn errors(editor: &mut TestEditor) -> Vec<String> {
-    let mut problems = editor.problems(FILE);
+    let mut problems = editor.problems(EDITED_FILE);
     problems.retain(|it| it.contains("error"));
     problems
 }
@@ -68,15 +76,17 @@ fn new_finding_is_delayed_by_500_ms_but_a_resolved_one_disappears_at_once() {
     assert!(errors(&mut editor).is_empty());
     wait(&mut editor, 1);
     assert_eq!(errors(&mut editor), [MALFORMED]);
-    editor.replace(FILE, "!", "");
+    editor.replace(EDITED_FILE, "!", "");
     assert!(errors(&mut editor).is_empty());
 }
 
 #[test]
 fn existing_finding_stays_visible_while_a_new_one_is_delayed() {
     let (_workspace, mut editor) = start();
-    editor.replace(FILE, "\"test\"", "\"a pasted test\"");
+    // A paste isn't treated as typing, so its finding appears at once.
+    editor.replace(EDITED_FILE, "\"test\"", "\"a pasted test\"");
     assert_eq!(errors(&mut editor), ["7 error malformed-realm"]);
+    // Keep typing in that realm, and then make the other one malformed too.
     type_after(&mut editor, "pasted test", "s");
     type_after(&mut editor, "\"dev", "!");
     assert_eq!(errors(&mut editor), ["7 error malformed-realm"]);
@@ -89,25 +99,27 @@ fn half_typed_name_is_not_reported_as_a_duplicate_in_another_file() {
     let (_workspace, mut editor) = start();
     // On the way to `events2`, the name briefly matches the topic in the other stack.
     type_after(&mut editor, "= \"even", "ts");
-    assert!(editor.problems(OTHER).is_empty());
-    // Pause comparisons, so that the most recent one is the one that found the duplicate.
+    assert!(editor.problems(OTHER_FILE).is_empty());
+    // Pause the background job that compares stacks, so that its latest result still contains the
+    // duplicate when the delay ends. That outdated result must not be shown.
     editor.hold(Hold::Job);
     type_after(&mut editor, "= \"events", "2");
     wait(&mut editor, 1000);
-    assert!(editor.problems(OTHER).is_empty());
+    assert!(editor.problems(OTHER_FILE).is_empty());
     editor.release(Hold::Job);
-    assert!(editor.problems(OTHER).is_empty());
+    assert!(editor.problems(OTHER_FILE).is_empty());
 
-    editor.replace(FILE, "2\"", "\"");
+    // If the user goes back to `events` and stops there, the duplicate is reported.
+    editor.replace(EDITED_FILE, "2\"", "\"");
     wait(&mut editor, 500);
-    assert_eq!(editor.problems(OTHER), [DUPLICATE]);
+    assert_eq!(editor.problems(OTHER_FILE), [DUPLICATE]);
 }
 
 #[test]
 fn pasting_or_saving_shows_delayed_findings_at_once() {
     let steps: [fn(&mut TestEditor); 2] = [
-        |editor| editor.replace(FILE, "= \"second", "= \"pasted"),
-        |editor| editor.save(FILE),
+        |editor| editor.replace(EDITED_FILE, "= \"second", "= \"pasted"),
+        |editor| editor.save(EDITED_FILE),
     ];
     for step in steps {
         let (_workspace, mut editor) = start();
@@ -123,16 +135,20 @@ fn syntax_error_is_reported_without_delay() {
     let (_workspace, mut editor) = start();
 
     type_after(&mut editor, r#"= "first""#, ")");
-    assert!(editor.problems(FILE).contains(&"2 hint syntax".to_owned()));
+    assert!(
+        editor
+            .problems(EDITED_FILE)
+            .contains(&"2 hint syntax".to_owned())
+    );
 }
 
 #[test]
-fn pulling_client_is_asked_to_refresh_when_the_delay_ends() {
+fn client_with_pull_diagnostics_shows_new_findings_when_the_delay_ends() {
     let (workspace, _) = start();
     let mut editor = TestEditor::builder(workspace.root())
         .pull_diagnostics()
         .start();
-    editor.open(FILE);
+    editor.open(EDITED_FILE);
     editor.hold(Hold::Pauses);
     type_after(&mut editor, "\"dev", "!");
     assert!(errors(&mut editor).is_empty());

@@ -1,6 +1,9 @@
 //! Tests that when the "Finish the move" fix edits a file that the user isn't looking at, that file
 //! is either saved or brought to the user's attention. The fix completes the move of a resource
 //! between stacks, by adding an `import` block to `NEW` and a `removed` block to `OLD`.
+//!
+//! Saving only `NEW` would be dangerous, because applying the old stack would then destroy the
+//! resource. Like Neovim, an editor may edit `OLD` in a hidden buffer without telling the server.
 
 use std::time::Duration;
 
@@ -12,13 +15,14 @@ use serde_json::{Value, json};
 const OLD: &str = "split/old/main.tf";
 const NEW: &str = "split/new/main.tf";
 const TABLE: &str = "resource \"aws_dynamodb_table\" \"carts\" { name = \"carts\" }\n";
-const WARNING: &str = "warning: gantrycd: split/old/main.tf was also changed but not saved. Save \
-                       it before you apply.";
+const UNSAVED_WARNING: &str = "warning: gantrycd: split/old/main.tf was also changed but not \
+                               saved. Save it before you apply.";
 
 /// How long the server waits for the editor to save the other files by itself.
 const SAVE_PAUSE: Duration = Duration::from_secs(1);
 
-/// Creates a workspace in which the table's block was cut from [`OLD`] and pasted into [`NEW`].
+/// Creates a workspace in which the table's block was cut from [`OLD`] and pasted into [`NEW`]. The
+/// table is still in the state of the old stack.
 fn workspace_with_moved_table() -> Example {
     let workspace = Example::empty();
     write_files(
@@ -31,7 +35,7 @@ fn workspace_with_moved_table() -> Example {
 }
 
 /// Opens [`NEW`], and returns its "Finish the move" code action.
-fn find_fix(editor: &mut TestEditor) -> Value {
+fn find_move_fix(editor: &mut TestEditor) -> Value {
     editor.open(NEW);
     let mut actions = editor.code_actions(NEW, FILE_START, None).into_iter();
     let is_fix = |action: &Value| action["title"].as_str().unwrap().starts_with("Finish");
@@ -40,7 +44,7 @@ fn find_fix(editor: &mut TestEditor) -> Value {
 
 /// Applies the fix to the new stack, and leaves the other file closed.
 fn apply_fix_to_new_stack(editor: &mut TestEditor) {
-    let fix = find_fix(editor);
+    let fix = find_move_fix(editor);
     apply_to_file(editor, &fix, NEW);
 }
 
@@ -65,29 +69,29 @@ fn start_saving_client(workspace: &Example) -> TestEditor {
 }
 
 #[test]
-fn warning_names_the_unsaved_file_after_the_fix_and_again_after_a_save() {
+fn warning_about_the_unsaved_file_is_repeated_when_the_other_one_is_saved() {
     let workspace = workspace_with_moved_table();
     let mut editor = TestEditor::start(workspace.root());
     apply_fix_to_new_stack(&mut editor);
-    assert_eq!(take_notices_after_pause(&mut editor), [WARNING]);
+    assert_eq!(take_notices_after_pause(&mut editor), [UNSAVED_WARNING]);
     editor.save(NEW);
-    assert_eq!(take_notices_after_pause(&mut editor), [WARNING]);
+    assert_eq!(take_notices_after_pause(&mut editor), [UNSAVED_WARNING]);
 }
 
 #[test]
-fn warning_appears_even_if_the_other_file_is_edited_late() {
+fn unsaved_file_warning_waits_until_the_fix_has_reached_both_open_files() {
     let workspace = workspace_with_moved_table();
     let mut editor = TestEditor::start(workspace.root());
     editor.open(OLD);
-    let fix = find_fix(&mut editor);
+    let fix = find_move_fix(&mut editor);
     apply_to_file(&mut editor, &fix, NEW);
     assert_eq!(take_notices_after_pause(&mut editor), [""; 0]);
     apply_to_file(&mut editor, &fix, OLD);
-    assert_eq!(take_notices_after_pause(&mut editor), [WARNING]);
+    assert_eq!(take_notices_after_pause(&mut editor), [UNSAVED_WARNING]);
 }
 
 #[test]
-fn client_that_supports_it_is_asked_to_save_the_other_file() {
+fn saving_one_file_of_a_fix_asks_the_client_to_save_the_other() {
     let workspace = workspace_with_moved_table();
     let mut editor = start_saving_client(&workspace);
     apply_fix_to_new_stack(&mut editor);
@@ -110,7 +114,7 @@ fn file_with_the_removed_block_is_saved_before_the_one_with_the_import() {
     let workspace = workspace_with_moved_table();
     let mut editor = start_saving_client(&workspace);
     editor.open(OLD);
-    let fix = find_fix(&mut editor);
+    let fix = find_move_fix(&mut editor);
     apply_to_file(&mut editor, &fix, NEW);
     apply_to_file(&mut editor, &fix, OLD);
     assert_eq!(
@@ -125,6 +129,7 @@ fn file_with_the_removed_block_is_saved_before_the_one_with_the_import() {
     assert_eq!(files_to_save(&mut editor, NEW)["before"], json!([]));
     editor.save(NEW);
     assert_eq!(take_notices_after_pause(&mut editor), [""; 0]);
+    // The client has asked for the order itself, so the server doesn't also tell it to save.
     assert!(editor.take("gantrycd/saveFiles").is_empty());
 }
 
@@ -134,6 +139,7 @@ fn redoing_the_fix_lists_the_other_file_for_saving_again() {
     let mut editor = start_saving_client(&workspace);
     apply_fix_to_new_stack(&mut editor);
     let fixed = editor.text(NEW).to_owned();
+    // Undo the fix, and then redo it.
     editor.set_text(NEW, &workspace.read(NEW));
     assert_eq!(files_to_save(&mut editor, NEW)["before"], json!([]));
     editor.set_text(NEW, &fixed);
@@ -148,15 +154,18 @@ fn other_file_is_not_saved_after_the_fix_is_undone() {
     let workspace = workspace_with_moved_table();
     let mut editor = start_saving_client(&workspace);
     apply_fix_to_new_stack(&mut editor);
+    // Undo the fix in `NEW` only. `OLD` still has its half, so the user is warned, but saving `OLD`
+    // would apply part of an edit that they rejected.
     editor.set_text(NEW, &workspace.read(NEW));
     editor.save(NEW);
-    assert_eq!(take_notices_after_pause(&mut editor), [WARNING]);
+    assert_eq!(take_notices_after_pause(&mut editor), [UNSAVED_WARNING]);
     assert!(editor.take("gantrycd/saveFiles").is_empty());
 }
 
 #[test]
 fn fix_title_warns_if_the_cached_state_is_stale() {
     let workspace = workspace_with_moved_table();
+    // Replace the local state file with cached state, since only that can become stale.
     let state = "split/old/terraform.tfstate";
     let mut import = server();
     import.current_dir(workspace.root());
@@ -164,6 +173,7 @@ fn fix_title_warns_if_the_cached_state_is_stale() {
     gantrycd_support::tools::run(import.args(["import-state", "split/old", state]));
     workspace.remove(state);
     let title = "Finish the move of 1 resource from stack `split/old` to stack `split/new`";
+    // The state was cached just now, so it is only too old if the limit is 0 days.
     for (days, warning) in [
         (7, ""),
         (
@@ -175,6 +185,9 @@ fn fix_title_warns_if_the_cached_state_is_stale() {
         let mut editor = TestEditor::builder(workspace.root())
             .settings(settings)
             .start();
-        assert_eq!(find_fix(&mut editor)["title"], [title, warning].concat());
+        assert_eq!(
+            find_move_fix(&mut editor)["title"],
+            [title, warning].concat()
+        );
     }
 }

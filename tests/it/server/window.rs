@@ -1,7 +1,10 @@
 //! Tests that a single analysis covers all repositories in an editor window, and that activity in
 //! one repository causes no unnecessary work in the others.
 //!
-//! In `two_repositories`, stack `platform/events` manages a topic that `shop/orders` reads.
+//! `two_repositories` creates the Git repositories `platform` and `shop`, without state. Stack
+//! `platform/events` manages an SNS topic named `events` (`TOPIC`), which `shop/orders` reads with
+//! a data source (`READER`). Each stack has its S3 backend and its provider in `setup.tf`. In a
+//! snippet, `$0` marks the cursor. To *plan* a stack is to predict its next apply.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -14,8 +17,8 @@ use gantrycd_support::test_editor::{EditorBuilder, FileEvents, Hold, TestEditor,
 use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
 
-const OWNER: &str = "platform/events/main.tf";
-const CONSUMER: &str = "shop/orders/main.tf";
+const TOPIC_FILE: &str = "platform/events/main.tf";
+const CONSUMER_FILE: &str = "shop/orders/main.tf";
 const DUPLICATE: &str = "1 error duplicate-identity";
 const BOTH: [&str; 2] = ["platform", "shop"];
 
@@ -27,11 +30,12 @@ fn open_both(parent: &Example) -> TestEditor {
 /// committing it. Each address is `aws_sns_topic.NAME` or `data.aws_sns_topic.NAME`.
 fn apply(parent: &Example, stack: &str, addresses: &[&str]) {
     let setup = parent.read(&format!("{stack}/setup.tf"));
+    // Drop the backend block, which comes before the provider.
     parent.write(
         &format!("{stack}/setup.tf"),
         &setup[setup.find("provider").unwrap()..],
     );
-    let rows = addresses.iter().map(|address| {
+    let resources = addresses.iter().map(|address| {
         let name = address.rsplit('.').next().unwrap();
         let attributes =
             json!({ "arn": format!("arn:aws:sns:eu-west-1:111122223333:{name}"), "name": name });
@@ -43,8 +47,8 @@ fn apply(parent: &Example, stack: &str, addresses: &[&str]) {
             "instances": [{ "attributes": attributes }],
         })
     });
-    let state =
-        json!({ "version": 4, "serial": 1, "lineage": stack, "resources": Vec::from_iter(rows) });
+    let resources = Vec::from_iter(resources);
+    let state = json!({ "version": 4, "serial": 1, "lineage": stack, "resources": resources });
     parent.write(&format!("{stack}/terraform.tfstate"), state.to_string());
     git::commit_all(&parent.path(stack));
 }
@@ -56,10 +60,10 @@ fn list_titles(editor: &mut TestEditor, file: &str, snippet: &str) -> String {
 }
 
 #[test]
-fn one_diagnostic_names_affected_stacks_with_and_without_state_across_repositories() {
+fn one_diagnostic_names_the_affected_stacks_of_both_repositories() {
     let parent = two_repositories();
     let audit = TOPIC.replace("events", "audit");
-    parent.write(OWNER, format!("{TOPIC}{audit}"));
+    parent.write(TOPIC_FILE, format!("{TOPIC}{audit}"));
     add_stack(
         &parent,
         "platform/logs",
@@ -73,11 +77,13 @@ fn one_diagnostic_names_affected_stacks_with_and_without_state_across_repositori
     );
     apply(&parent, "platform/logs", &["data.aws_sns_topic.audit"]);
     let mut editor = open_both(&parent);
-    editor.open_with(OWNER, "\n");
+    // Deleting both topics breaks `platform/logs`, which has state, and `shop/orders`, which has
+    // none.
+    editor.open_with(TOPIC_FILE, "\n");
     let shown = editor.all_problems();
     assert_eq!(shown.len(), 1, "{shown:#?}");
     assert!(
-        shown[0].starts_with(&format!("{OWNER}:1 error")),
+        shown[0].starts_with(&format!("{TOPIC_FILE}:1 error")),
         "{shown:#?}"
     );
     assert!(
@@ -92,20 +98,22 @@ fn hover_commands_and_tree_include_the_other_repository() {
     apply(&parent, "platform/events", &["aws_sns_topic.events"]);
     apply(&parent, "shop/orders", &["data.aws_sns_topic.events"]);
     let mut editor = open_both(&parent);
-    let (text, _) = editor.hover_at(CONSUMER, "aw$0s_sns_topic").unwrap();
+    let (text, _) = editor.hover_at(CONSUMER_FILE, "aw$0s_sns_topic").unwrap();
     assert!(text.contains("platform/events"), "{text}");
     let mut run =
         |command: &str, argument: Value| editor.execute(command, json!([argument])).unwrap();
+    // A stack can be named with or without its repository.
     for stack in ["events", "platform/events"] {
-        let answer = run(
+        let response = run(
             "gantrycd.explain",
             json!({ "subject": format!("{stack}/aws_sns_topic.events") }),
         );
         assert!(
-            answer["text"].to_string().contains("shop/orders"),
-            "{answer}"
+            response["text"].to_string().contains("shop/orders"),
+            "{response}"
         );
-        let graph = json!({ "format": "dot", "stack": stack, "uri": uri(&parent.path(OWNER)) });
+        let graph =
+            json!({ "format": "dot", "stack": stack, "uri": uri(&parent.path(TOPIC_FILE)) });
         assert!(
             run("gantrycd.showGraph", graph)
                 .to_string()
@@ -126,7 +134,7 @@ fn hover_commands_and_tree_include_the_other_repository() {
 fn renaming_an_output_updates_its_reader_in_another_repository() {
     let parent = two_repositories();
     parent.write(
-        OWNER,
+        TOPIC_FILE,
         indoc! {r#"
             output "topic" {
               value = 1
@@ -134,7 +142,7 @@ fn renaming_an_output_updates_its_reader_in_another_repository() {
         "#},
     );
     parent.write(
-        CONSUMER,
+        CONSUMER_FILE,
         indoc! {r#"
             data "terraform_remote_state" "s" {
               backend = "s3"
@@ -146,11 +154,11 @@ fn renaming_an_output_updates_its_reader_in_another_repository() {
         "#},
     );
     let mut editor = open_both(&parent);
-    let mut params = editor.params_at(OWNER, "t$0opic");
+    let mut params = editor.params_at(TOPIC_FILE, "t$0opic");
     params["newName"] = json!("subject");
     let edit = editor.request("textDocument/rename", params);
     assert!(
-        edit["changes"][uri(&parent.path(CONSUMER))]
+        edit["changes"][uri(&parent.path(CONSUMER_FILE))]
             .to_string()
             .contains("subject"),
         "{edit}"
@@ -158,25 +166,30 @@ fn renaming_an_output_updates_its_reader_in_another_repository() {
 }
 
 #[test]
-fn deleted_block_is_named_and_its_fixes_are_offered_on_the_whole_line() {
+fn fixes_for_a_deleted_block_are_offered_anywhere_on_the_line_of_its_finding() {
     let parent = two_repositories();
     let audit = TOPIC.replace("events", "audit");
-    parent.write(OWNER, format!("{TOPIC}{audit}"));
+    parent.write(TOPIC_FILE, format!("{TOPIC}{audit}"));
     git::commit_all(&parent.path("platform"));
     let mut editor = open_both(&parent);
-    editor.open_with(OWNER, &audit);
+    // Delete the first topic. Its finding appears on the line that takes its place.
+    editor.open_with(TOPIC_FILE, &audit);
     assert!(editor.all_problems()[0].contains("reads (`aws_sns_topic.events` was deleted)\n"));
-    let at_start = list_titles(&mut editor, OWNER, "$0resource");
+    let at_start = list_titles(&mut editor, TOPIC_FILE, "$0resource");
     assert!(
         at_start.contains("Fetch state for repository `shop`"),
         "{at_start}"
     );
-    assert_eq!(list_titles(&mut editor, OWNER, "aws_$0sns_topic"), at_start);
+    assert_eq!(
+        list_titles(&mut editor, TOPIC_FILE, "aws_$0sns_topic"),
+        at_start
+    );
 }
 
 #[test]
-fn scope_label_does_not_hide_a_consumer_in_another_repository() {
+fn consumer_in_another_repository_is_found_if_accounts_only_have_a_label() {
     let parent = two_repositories();
+    // In both repositories, comment out the account ID and label the account `prod` instead.
     for (repository, stack) in [("platform", "events"), ("shop", "orders")] {
         let setup = format!("{repository}/{stack}/setup.tf");
         parent.write(
@@ -190,7 +203,7 @@ fn scope_label_does_not_hide_a_consumer_in_another_repository() {
         git::commit_all(&parent.path(repository));
     }
     let mut editor = open_both(&parent);
-    editor.open_with(OWNER, "\n");
+    editor.open_with(TOPIC_FILE, "\n");
     let shown = editor.all_problems().concat();
     assert!(shown.contains("warning breaks-reader"), "{shown}");
 }
@@ -211,13 +224,15 @@ fn saving_runs_git_only_the_first_time_and_only_in_that_repository() {
         .env("PATH", parent.path("bin"))
         .file_events(FileEvents::Manual)
         .start();
-    editor.open(OWNER);
+    editor.open(TOPIC_FILE);
     editor.settle();
+    // Edit and save twice, and record the Git calls that each save causes.
     let [first, second] = [(); 2].map(|()| {
         parent.write("calls", "");
-        editor.prepend(OWNER, "#\n");
-        editor.save(OWNER);
-        editor.report_files(&[OWNER]);
+        editor.prepend(TOPIC_FILE, "#\n");
+        editor.save(TOPIC_FILE);
+        editor.report_files(&[TOPIC_FILE]);
+        // Some editors also write a backup file on each save.
         editor.report_files(&["platform/events/main.tf~"]);
         editor.settle();
         parent.read("calls")
@@ -256,7 +271,8 @@ fn count_plans(parent: &Example) -> u32 {
 }
 
 #[test]
-fn keystrokes_are_checked_while_the_comparison_is_paused_and_compared_once_after() {
+fn keystrokes_are_checked_without_waiting_for_the_comparison_of_stacks() {
+    // The server sends this at startup and after comparing the stacks in its background job.
     const REFRESH: &str = "workspace/codeLens/refresh";
     // Startup plans both stacks, each of the 11 versions of the text plans one, and the comparison
     // with the base revision plans three. If Git delivers the base after the first edit, the edited
@@ -269,22 +285,24 @@ fn keystrokes_are_checked_while_the_comparison_is_paused_and_compared_once_after
             .hold(Hold::Job)
             .start();
         assert_eq!(editor.take(REFRESH).len(), 1);
+        // Renaming the topic breaks its consumer, which only the comparison can find. The malformed
+        // realm can be found without it.
         let tags = "  tags = { \"gantrycd:resource-identity-realm\" = \"a b\" }\n}";
         let text = TOPIC.replace("events", "other").replace('}', tags);
         if is_git_first {
             editor.release(Hold::Git);
-            editor.open_with(OWNER, &text);
+            editor.open_with(TOPIC_FILE, &text);
         } else {
-            editor.open_with(OWNER, &text);
+            editor.open_with(TOPIC_FILE, &text);
             editor.release(Hold::Git);
         }
         // Otherwise, the server could plan this text together with the first keystroke.
         editor.settle();
         for _ in 0..10 {
-            let version = editor.edit_at(OWNER, r#"realm" = "a$0"#, "x");
+            let version = editor.edit_at(TOPIC_FILE, r#"realm" = "a$0"#, "x");
             // Reading the diagnostics skips the debounce delay, so each keystroke starts a job.
-            assert_eq!(editor.problems(OWNER), ["3 error malformed-realm"]);
-            assert_eq!(editor.diagnostics(OWNER).version, Some(version));
+            assert_eq!(editor.problems(TOPIC_FILE), ["3 error malformed-realm"]);
+            assert_eq!(editor.diagnostics(TOPIC_FILE).version, Some(version));
         }
         assert!(editor.take(REFRESH).is_empty());
 
@@ -306,10 +324,11 @@ fn new_commit_is_noticed_even_if_the_client_does_not_report_its_files() {
     assert!(editor.all_problems().is_empty());
     add_stack(&parent, "platform/copy", "copy", TOPIC);
     git::commit_all(&parent.path("platform"));
+    // The new duplicate isn't noticed yet, because the client has reported no files.
     assert!(editor.all_problems().is_empty());
     // The server polls the Git branches once a second.
     editor.advance(Duration::from_secs(1));
-    assert_eq!(editor.problems(OWNER), [DUPLICATE]);
+    assert_eq!(editor.problems(TOPIC_FILE), [DUPLICATE]);
 }
 
 #[test]
@@ -332,6 +351,7 @@ fn newly_installed_module_is_noticed_by_the_servers_own_watcher() {
         .file_events(FileEvents::RealWatcher)
         .start();
     assert!(editor.all_problems().is_empty());
+    // The module only takes effect once `terraform init` has listed it in its manifest.
     let manifest =
         json!({ "Modules": [{ "Key": "m", "Source": source, "Dir": ".terraform/modules/m" }] });
     parent.write(
@@ -339,13 +359,14 @@ fn newly_installed_module_is_noticed_by_the_servers_own_watcher() {
         manifest.to_string(),
     );
     editor.wait_until("the duplicate appears", |editor| {
-        editor.problems(OWNER) == [DUPLICATE]
+        editor.problems(TOPIC_FILE) == [DUPLICATE]
     });
 }
 
 #[test]
 fn client_without_our_plugin_is_shown_a_notice_instead_of_the_fetch_prompt() {
     let parent = two_repositories();
+    // The first client can't show buttons, and in plain Neovim a prompt would swallow keystrokes.
     for (name, capabilities) in [
         ("helix", json!({})),
         ("Neovim", json!({ "window": { "showMessage": {} } })),

@@ -1,5 +1,8 @@
 //! Tests for hovers and newly typed duplicates in a fresh clone, where there is no state and no
 //! account is known.
+//!
+//! Without the account, equal names in two stacks don't prove a duplicate, so they only get the
+//! `unknown-scope` note. A test that says "is noted" expects that note.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::git;
@@ -7,7 +10,7 @@ use gantrycd_support::test_editor::{FILE_START, TestEditor};
 use indoc::{formatdoc, indoc};
 use serde_json::json;
 
-/// A cursor in the header of a file's first resource.
+/// A snippet that puts the cursor (`$0`) in the header of a file's first resource.
 const IN_HEADER: &str = "res$0ource";
 
 const QUEUE: &str = indoc! {r#"
@@ -16,8 +19,9 @@ const QUEUE: &str = indoc! {r#"
     }
 "#};
 
-/// Creates a repository with four stacks and no state. The three under `live` share a backend
-/// bucket, and only `live/a` declares [`QUEUE`].
+/// Creates a repository with four stacks and no state. Each has a `setup.tf` with its backend, its
+/// provider and a topic of its own. The three under `live` share a backend bucket. Every `main.tf`
+/// is empty, except that `live/a` declares [`QUEUE`].
 fn fresh_clone() -> Example {
     let clone = Example::empty();
     for (stack, bucket) in [
@@ -50,7 +54,7 @@ fn fresh_clone() -> Example {
 }
 
 #[test]
-fn hover_shows_the_known_part_of_an_id_what_is_missing_and_one_remedy() {
+fn hover_explains_what_is_missing_from_an_incomplete_id() {
     let clone = fresh_clone();
     let mut editor = TestEditor::start(clone.root());
     let variables = indoc! {r#"
@@ -63,45 +67,46 @@ fn hover_shows_the_known_part_of_an_id_what_is_missing_and_one_remedy() {
           sensitive = true
         }
     "#};
-    const FETCH: Option<&str> = Some(r#"Quick fix: "Fetch state""#);
-    const VARIABLES: Option<&str> = Some("`var_files`");
-    // After the resource come the hover's first line, then the reason and the remedy that its
-    // second line must contain.
-    for (resource_type, argument, heading, reason, step) in [
+    const FETCH_STATE: Option<&str> = Some(r#"Quick fix: "Fetch state""#);
+    const SET_VAR_FILES: Option<&str> = Some("`var_files`");
+    // Each case has a resource's type and arguments, and the hover's exact first line. Then come
+    // fragments of the second line: the reason why the ID is incomplete, and the remedy.
+    for (resource_type, argument, heading, reason, remedy) in [
         (
             "aws_sqs_queue",
             r#"name = "jobs""#,
             "Incomplete ID `arn:aws:sqs:eu-west-1:<account>:jobs`",
             Some("account is unknown"),
-            FETCH,
+            FETCH_STATE,
         ),
         (
             "aws_iam_role",
             r#"name = "${var.env}-ci""#,
             "Incomplete ID `arn:aws:iam::<account>:role/dev-ci`, assuming variable defaults",
             Some("account is unknown"),
-            FETCH,
+            FETCH_STATE,
         ),
         (
             "aws_iam_role",
             r#"name = lower(join("-", [var.open, "CI"]))"#,
             "Role: `*-ci` (`*` is an unknown part)",
             Some("`var.open` is unknown"),
-            VARIABLES,
+            SET_VAR_FILES,
         ),
+        // A name that contains a sensitive value is not shown.
         (
             "aws_iam_role",
             r#"name = format("%s-ci", var.secret)"#,
             "Identity unknown",
             Some("comes from the state"),
-            FETCH,
+            FETCH_STATE,
         ),
         (
             "aws_iam_account_alias",
             r#"account_alias = "acme""#,
             "Setting: `acme`",
             Some("account is unknown"),
-            FETCH,
+            FETCH_STATE,
         ),
         (
             "fastly_service_vcl",
@@ -120,13 +125,15 @@ fn hover_shows_the_known_part_of_an_id_what_is_missing_and_one_remedy() {
             Some("cluster is unknown"),
             Some("`scopes = "),
         ),
+        // AWS assigns a VPC's ID, so it can't be predicted.
         (
             "aws_vpc",
             "",
             "Identity unknown",
             Some("comes from the state"),
-            FETCH,
+            FETCH_STATE,
         ),
+        // A bucket's ARN has no account or region, so nothing is missing.
         (
             "aws_s3_bucket",
             r#"bucket = "files""#,
@@ -156,17 +163,21 @@ fn hover_shows_the_known_part_of_an_id_what_is_missing_and_one_remedy() {
         let (text, _) = editor.hover_at("live/b/main.tf", IN_HEADER).unwrap();
         let lines = Vec::from_iter(text.split("  \n"));
         assert_eq!(lines[0], heading);
+        // There is only a second line if there is a reason.
         assert_eq!(lines.len(), 1 + usize::from(reason.is_some()), "{text}");
         assert!(
             reason
                 .into_iter()
-                .chain(step)
+                .chain(remedy)
                 .all(|it| lines[1].contains(it)),
             "{text}"
         );
-        let sentences = text.matches(". ").count();
-        assert_eq!(sentences, usize::from(step.is_some()), "{text}");
+        // The remedy is one more sentence, so this checks that there is at most one remedy.
+        let sentence_breaks = text.matches(". ").count();
+        assert_eq!(sentence_breaks, usize::from(remedy.is_some()), "{text}");
     }
+    // Without a provider block the region is unknown too, and with an incomplete backend the state
+    // can't be fetched, so the remedy changes.
     editor.open_with(
         "live/a/setup.tf",
         indoc! {r#"
@@ -202,10 +213,12 @@ fn copied_resource_is_noted_and_becomes_a_duplicate_once_the_account_is_declared
         actions[0]["title"],
         "Declare that stack `live/b` uses the same account as stack `live/a`"
     );
+    // The stacks that share a backend bucket can also be declared together.
     assert_eq!(
         actions[3]["title"],
         "Declare that 3 stacks (`live/*`) use the same `aws` account"
     );
+    // Apply that fix. Its first change creates `gantrycd.hcl`, and its second fills it.
     let settings = &actions[3]["edit"]["documentChanges"][1]["edits"][0]["newText"];
     editor.open_with("gantrycd.hcl", settings.as_str().unwrap());
     let shown = editor.all_problems().concat();
@@ -226,11 +239,12 @@ fn unrelated_edit_to_a_block_leaves_the_notes_unchanged() {
         "live/b/main.tf",
         &QUEUE.replace('}', "  delay_seconds = 1\n}"),
     );
-    assert_eq!((editor.all_problems(), before.len()), (before, 2));
+    assert_eq!(before.len(), 2, "each copy of the queue should have a note");
+    assert_eq!(editor.all_problems(), before);
 }
 
 #[test]
-fn resource_copied_into_a_module_is_noted_but_its_callers_do_not_conflict() {
+fn resource_copied_into_a_shared_module_is_noted_only_against_the_original() {
     let clone = fresh_clone();
     clone.write("shared/main.tf", "");
     for name in ["dev", "prod"] {
@@ -247,6 +261,8 @@ fn resource_copied_into_a_module_is_noted_but_its_callers_do_not_conflict() {
         clone.write(&format!("{name}/main.tf"), text);
     }
     git::commit_all(clone.root());
+    // The queue is typed into a module that `dev` and `prod` both call. They must not be reported
+    // against each other, so a name that `live/a` doesn't use has no note.
     for (text, expected) in [
         (
             QUEUE.to_owned(),
@@ -275,6 +291,8 @@ fn copied_launch_template_is_reported_in_the_edited_stack() {
     let clone = fresh_clone();
     let template = QUEUE.replace("sqs_queue", "launch_template");
     clone.write("live/a/main.tf", &template);
+    // With a known account, the conflict is an error. `same-slot` means that two resources need a
+    // name that only one of them can have.
     clone.write("gantrycd.hcl", "scopes = { aws = \"111122223333\" }\n");
     git::commit_all(clone.root());
     let mut editor = TestEditor::start(clone.root());
@@ -289,6 +307,8 @@ fn copied_launch_template_is_reported_in_the_edited_stack() {
 fn hover_hides_secrets_and_policy_documents() {
     let clone = fresh_clone();
     let queue = |name: &str| QUEUE.replace("orders", name);
+    // `plumtree` is the secret. It reaches one queue through a sensitive variable, another through
+    // a variable whose name suggests a token, and a bucket through its policy document.
     clone.write(
         "m/main.tf",
         queue("jobs-${var.customer}") + "variable \"customer\" { sensitive = true }\n",
@@ -319,14 +339,14 @@ fn hover_hides_secrets_and_policy_documents() {
         "#},
     );
     let mut editor = TestEditor::start(clone.root());
-    for (file, has_name) in [
+    for (file, shows_masked_name) in [
         ("m/main.tf", true),
         ("live/b/queue.tf", true),
         ("live/b/policy.tf", false),
     ] {
         let (text, _) = editor.hover_at(file, IN_HEADER).unwrap();
         assert!(
-            !text.contains("plumtree") && text.contains("`jobs-*`") == has_name,
+            !text.contains("plumtree") && text.contains("`jobs-*`") == shows_masked_name,
             "{text}"
         );
     }
@@ -353,22 +373,23 @@ fn hover_in_a_shared_module_mentions_the_unknown_account_once() {
 }
 
 #[test]
-fn copied_name_with_an_unknown_variable_is_noted_if_its_literal_part_matches() {
-    for (old, new, is_marked) in [
+fn names_with_an_unknown_variable_are_noted_if_their_literal_parts_match() {
+    for (existing_name, typed_name, is_noted) in [
         ("${var.env}-jobs", "${var.env}-jobs", true),
         ("${var.env}-jobs", "${var.env}-mails", false),
+        // With no literal part, nothing suggests that the names are equal.
         ("${var.env}", "${var.env}", false),
     ] {
         let code = |name| QUEUE.replace("orders", name) + "variable \"env\" {}\n";
         let clone = fresh_clone();
-        clone.write("live/a/main.tf", code(old));
+        clone.write("live/a/main.tf", code(existing_name));
         git::commit_all(clone.root());
         let mut editor = TestEditor::start(clone.root());
-        editor.open_with("live/b/main.tf", &code(new));
+        editor.open_with("live/b/main.tf", &code(typed_name));
         let shown = editor.all_problems().concat();
         assert_eq!(
             shown.contains("information unknown-scope") && shown.contains("var.env"),
-            is_marked,
+            is_noted,
             "{shown}"
         );
     }
@@ -384,6 +405,7 @@ fn hover_finds_the_only_module_call_that_enables_a_resource() {
         variable "on" {}
     "#};
     clone.write("modules/network/main.tf", module);
+    // Builds nine calls to the module, of which only number `enabled` sets `on`.
     let calls = |enabled: usize| {
         let call = |n: usize| {
             let on = n == enabled;

@@ -18,6 +18,13 @@ use versions::{EMPTY_STACKS, FIXED_FILES, Version, changing_files, state};
 use crate::soak::generate::Random;
 use crate::soak::number_from_environment;
 
+/// The result of a cached run of `check`.
+struct CachedRun {
+    output: String,
+    /// How many stacks had to be planned, which means predicting their next apply.
+    stacks_planned: usize,
+}
+
 /// A temporary directory that holds the workspace and the user's cache.
 struct Workspace(tempfile::TempDir);
 
@@ -46,19 +53,23 @@ impl Workspace {
         }
     }
 
-    /// Runs `check` with and without the cache, and asserts that the output is the same. Returns
-    /// that output, and how many stacks the cached run had to plan (predict the next apply of).
-    fn compare(&self, format: &str, step: &str) -> (String, usize) {
+    /// Runs `check` with and without the cache, and asserts that the output is the same. `step`
+    /// describes the last change, for failure messages.
+    fn compare(&self, format: &str, step: &str) -> CachedRun {
         let cached = check(&self.root(), Some(&self.0.path().join("cache")), format);
         let fresh = check(&self.root(), None, format);
         let [cached_text, text] = [&cached, &fresh].map(|it| String::from_utf8_lossy(&it.stdout));
         assert_eq!(cached_text, text, "{step}");
+        // The workspace always has at least one error.
         assert_eq!(cached.status.code(), Some(1), "{step}: {cached:?}");
         let stats = String::from_utf8_lossy(&cached.stderr);
         let planned = stats
             .lines()
             .find_map(|it| it.strip_prefix("stacks planned"));
-        (text.into_owned(), planned.unwrap().trim().parse().unwrap())
+        CachedRun {
+            output: text.into_owned(),
+            stacks_planned: planned.unwrap().trim().parse().unwrap(),
+        }
     }
 }
 
@@ -89,7 +100,7 @@ pub fn check(root: &Path, cache: Option<&Path>, format: &str) -> Output {
 
 #[test]
 #[ignore = "slow"]
-fn the_output_is_the_same_with_and_without_the_cache() {
+fn check_prints_the_same_output_with_and_without_the_cache() {
     let (workspace, files) = (Workspace(tempfile::tempdir().unwrap()), changing_files());
     for (file, text) in FIXED_FILES {
         workspace.write(file, &Version::Text((*text).into()));
@@ -101,25 +112,30 @@ fn the_output_is_the_same_with_and_without_the_cache() {
         workspace.write(file, &versions[0]);
     }
     wait_until_cacheable();
-    let (mut last, all_stacks) = workspace.compare("json", "first check");
+    let first = workspace.compare("json", "first check");
+    let (mut last_output, stack_count) = (first.output, first.stacks_planned);
     // Only the two stacks with a duplicate are planned again. The other formats would also plan the
     // stacks that their fixes affect.
-    assert_eq!(workspace.compare("text", "second check").1, 2);
+    assert_eq!(workspace.compare("text", "second check").stacks_planned, 2);
     workspace.compare("sarif", "third check");
 
+    // Go through the versions in order. Each must change the output, or it couldn't reveal a stale
+    // cache.
     let mut without_effect = BTreeSet::new();
     for (file, versions) in &files {
         for (number, version) in versions.iter().enumerate().skip(1) {
             let step = format!("version {number} of {file}");
             workspace.write(file, version);
-            let (_, planned) = workspace.compare("text", &step);
-            let (output, _) = workspace.compare("json", &step);
+            let planned = workspace.compare("text", &step).stacks_planned;
+            let output = workspace.compare("json", &step).output;
+            // These files only affect a few stacks, so the others must come from the cache.
             if ["b/main.tf", "b/terraform.tfstate", "module/main.tf"].contains(file) {
-                assert!(planned < all_stacks, "{step}");
+                assert!(planned < stack_count, "{step}");
             }
-            if std::mem::replace(&mut last, output) == last {
+            if output == last_output {
                 without_effect.insert(step);
             }
+            last_output = output;
         }
     }
     assert_eq!(without_effect, BTreeSet::new(), "these steps prove nothing");
@@ -130,6 +146,8 @@ fn the_output_is_the_same_with_and_without_the_cache() {
         let (file, versions) = &files[random.below(files.len())];
         let number = random.below(versions.len());
         workspace.write(file, &versions[number]);
+        // Files that changed in the last two seconds aren't cached, so sometimes wait for them to
+        // age.
         if step % 10 == 0 {
             wait_until_cacheable();
         }

@@ -1,5 +1,9 @@
 //! Implements the soak test's steps that change files on disk. Each step returns a description of
 //! what it did for the failure log, or `None` if there was nothing to do.
+//!
+//! The soak test runs a long random session, and checks that the language server still agrees with
+//! a freshly started one. `random.below(n)` picks a number in `0..n`, `disk.original` holds the
+//! initial contents of each file, and `report_files` tells the server what changed.
 
 use std::fs;
 
@@ -31,8 +35,8 @@ const SETTINGS: [&str; 6] = [
     "",
 ];
 
-/// Contents that aren't valid state.
-const GARBAGE: [&[u8]; 5] = [
+/// An empty file, truncated JSON, a Git LFS pointer, an old state version, and UTF-16.
+const INVALID_STATES: [&[u8]; 5] = [
     b"",
     b"{",
     b"version https://git-lfs.github.com/spec/v1\n",
@@ -43,41 +47,42 @@ const GARBAGE: [&[u8]; 5] = [
 impl Script {
     /// Overwrites a state file with its original, another stack's state, a truncated state or
     /// garbage.
-    pub(super) fn state(&mut self) -> Option<String> {
+    pub(super) fn overwrite_state(&mut self) -> Option<String> {
         let states: Vec<_> = self.disk.original.keys().cloned().collect();
         let states: Vec<_> = states.into_iter().filter(|it| is_state(it)).collect();
-        let (to, from) = (self.one_of(&states)?, self.one_of(&states)?);
+        let (to, from) = (self.pick(&states)?, self.pick(&states)?);
         let mut content = match self.random.below(3) {
             0 => self.disk.original[&from].clone(),
             _ => self.disk.original[&to].clone(),
         };
-        let what = match self.random.below(5) {
+        let description = match self.random.below(5) {
             0 => {
-                content = GARBAGE[self.random.below(GARBAGE.len())].to_vec();
+                content = INVALID_STATES[self.random.below(INVALID_STATES.len())].to_vec();
                 "garbage"
             }
             1 => {
                 content.truncate(self.random.below(content.len()));
-                "a part of a state"
+                "truncated state"
             }
-            _ => "a state",
+            _ => "state",
         };
-        let how = match self.random.below(2) {
+        // Write either in place or atomically, since a file watcher sees different events for each.
+        let write = match self.random.below(2) {
             0 => Disk::write,
             _ => Disk::replace,
         };
-        how(&self.disk, &to, &content);
+        write(&self.disk, &to, &content);
         self.editor.report_files(&[&to]);
-        Some(format!("wrote {what} of {from} to {to}"))
+        Some(format!("wrote {description} from {from} to {to}"))
     }
 
     /// Renames, deletes or edits a file outside of the editor.
-    pub(super) fn file(&mut self) -> Option<String> {
-        let files: Vec<_> = self.disk.files("");
-        let file = self.one_of(&files)?;
+    pub(super) fn change_file(&mut self) -> Option<String> {
+        let files: Vec<_> = self.disk.all_files();
+        let file = self.pick(&files)?;
         match self.random.below(3) {
             0 => {
-                let to = format!("{}_{}", file.trim_end_matches(".tf"), "renamed.tf");
+                let to = format!("{}_renamed.tf", file.trim_end_matches(".tf"));
                 fs::rename(self.disk.path(&file), self.disk.path(&to)).unwrap();
                 self.editor.report_files(&[&file, &to]);
                 Some(format!("renamed {file} to {to}"))
@@ -89,7 +94,7 @@ impl Script {
             }
             _ => {
                 let mut text = self.disk.text(&file);
-                let at = self.random_line(&text);
+                let at = self.random_line_start(&text);
                 text.insert_str(at, SNIPPETS[self.random.below(SNIPPETS.len())]);
                 self.disk.replace(&file, text.as_bytes());
                 self.editor.report_files(&[&file]);
@@ -99,18 +104,18 @@ impl Script {
     }
 
     /// Renames or deletes the directory of a stack or of a module.
-    pub(super) fn directory(&mut self) -> Option<String> {
+    pub(super) fn change_directory(&mut self) -> Option<String> {
         let files = self.disk.files("/main.tf");
-        let file = self.one_of(&files)?;
+        let file = self.pick(&files)?;
         let directory = file.trim_end_matches("/main.tf");
-        let within = self.disk.files("");
-        let within = within
+        let all_files = self.disk.all_files();
+        let files_inside = all_files
             .iter()
             .filter(|it| it.starts_with(&format!("{directory}/")));
         // Some clients report each file, and others only the directory.
         let mut changes: Vec<_> = match self.random.below(2) {
             0 => vec![directory],
-            _ => within.map(String::as_str).collect(),
+            _ => files_inside.map(String::as_str).collect(),
         };
         if self.random.below(2) == 0 {
             self.disk.remove(directory);
@@ -127,15 +132,16 @@ impl Script {
         Some(format!("renamed {directory} to {to}"))
     }
 
-    /// Restores the original content of a directory.
-    pub(super) fn put_back(&mut self) -> Option<String> {
+    /// Restores the original contents of a directory, and deletes any files or renamed copy that
+    /// earlier steps created.
+    pub(super) fn restore_directory(&mut self) -> Option<String> {
         let files: Vec<_> = self.disk.original.keys().cloned().collect();
-        let file = self.one_of(&files)?;
+        let file = self.pick(&files)?;
         let (directory, _) = file.rsplit_once('/')?;
-        let below = format!("{directory}/");
+        let prefix = format!("{directory}/");
         let mut changes = Vec::new();
-        for file in self.disk.files("") {
-            if file.starts_with(&below) && !self.disk.original.contains_key(&file) {
+        for file in self.disk.all_files() {
+            if file.starts_with(&prefix) && !self.disk.original.contains_key(&file) {
                 self.disk.remove(&file);
                 changes.push(file);
             }
@@ -146,21 +152,22 @@ impl Script {
             changes.push(renamed);
         }
         for (file, content) in &self.disk.original {
-            if file.starts_with(&below) {
+            if file.starts_with(&prefix) {
                 self.disk.replace(file, content);
                 changes.push(file.clone());
             }
         }
         let changes: Vec<_> = changes.iter().map(String::as_str).collect();
         self.editor.report_files(&changes);
-        Some(format!("put back {directory}"))
+        Some(format!("restored {directory}"))
     }
 
     /// Replaces or deletes a `gantrycd.hcl`, in the editor if it is open and otherwise on disk.
-    pub(super) fn settings(&mut self) -> Option<String> {
+    pub(super) fn change_settings(&mut self) -> Option<String> {
+        // `one` and `two` are the generated workspaces.
         let file = ["one/gantrycd.hcl", "two/gantrycd.hcl"][self.random.below(2)];
         let text = SETTINGS[self.random.below(SETTINGS.len())];
-        if self.editor.documents().any(|it| it.0 == file) {
+        if self.editor.documents().any(|(path, ..)| path == file) {
             self.editor.set_text(file, text);
         } else if text.is_empty() && self.disk.path(file).exists() {
             self.disk.remove(file);
@@ -169,6 +176,6 @@ impl Script {
             self.disk.replace(file, text.as_bytes());
             self.editor.report_files(&[file]);
         }
-        Some(format!("made {file} {text:?}"))
+        Some(format!("set {file} to {text:?}"))
     }
 }

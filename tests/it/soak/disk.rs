@@ -1,4 +1,5 @@
-//! Manages the files that the soak test changes, and remembers their original contents.
+//! Manages the files that the soak test changes during its long random editing session, and
+//! remembers their original contents so that steps can restore them.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -17,21 +18,26 @@ pub struct Disk {
     root: PathBuf,
     /// The initial contents of each file, by relative path.
     pub original: BTreeMap<String, Vec<u8>>,
+    /// Contains `root` and the caches, and deletes them on drop.
     directory: TempDir,
 }
 
 impl Disk {
+    /// Generates the workspaces. `seed` determines the names and values in them.
     pub fn new(seed: u64) -> Self {
         let directory = tempfile::tempdir().unwrap();
         // The server resolves symlinks, and the temporary directory may be one.
         let root = canonical_path(directory.path()).unwrap().join("workspace");
         for (folder, stacks) in [("one", 40), ("two", 10)] {
             let shape = Shape {
+                // A settled workspace would have no duplicates to report.
                 is_settled: false,
                 stacks,
                 files_per_stack: 5,
+                // The number of resource instances in each state.
                 rows_per_stack: 16,
                 state_bytes: 38_000,
+                // Queues that several stacks manage, which are reported as duplicates.
                 shared_queues: stacks / 10,
                 largest_file: 20_000,
                 seed,
@@ -44,7 +50,7 @@ impl Disk {
             original: BTreeMap::new(),
             directory,
         };
-        for file in disk.files("") {
+        for file in disk.all_files() {
             disk.original
                 .insert(file.clone(), fs::read(disk.path(&file)).unwrap());
         }
@@ -62,6 +68,10 @@ impl Disk {
 
     pub fn path(&self, file: &str) -> PathBuf {
         self.root.join(file)
+    }
+
+    pub fn all_files(&self) -> Vec<String> {
+        self.files("")
     }
 
     /// Lists the relative paths that end with `suffix`, sorted.
@@ -109,6 +119,7 @@ impl Disk {
         fs::rename(self.path(&new), self.path(file)).unwrap();
     }
 
+    /// Deletes a file or a whole directory.
     pub fn remove(&self, file: &str) {
         let path = self.path(file);
         if path.is_dir() {

@@ -1,5 +1,9 @@
 //! Tests that with a cache from the base revision, checking a pull request only plans (predicts the
 //! next apply of) the stacks that it affects. The work is measured with the counters of `--stats`.
+//!
+//! The generated workspace has no duplicates, and its stacks read each other's outputs and
+//! parameters. Each `PullRequest` is a typical edit, such as changing an argument of a stack that
+//! many others read (the *owner*) or of one of those readers.
 
 use std::path::Path;
 use std::process::{Command, Output};
@@ -46,58 +50,67 @@ fn cached_check_of_a_pull_request_plans_only_the_affected_stacks() {
         files_per_stack: 5,
         ..Shape::settled(stacks)
     };
-    let workspace = SavedWorkspace::new(shape, false).unwrap();
+    let is_kept_after_test = false;
+    let workspace = SavedWorkspace::new(shape, is_kept_after_test).unwrap();
     commit_all(workspace.root()).unwrap();
-    let base = workspace.beside("cache").unwrap();
-    let first = check(&workspace, Some(&base), &[]);
-    // Even with an empty cache, each resource is unpacked at most 1.5 times on average.
+    let base_cache = workspace.beside("cache").unwrap();
+    let cold_run = check(&workspace, Some(&base_cache), &[]);
+    // A resource is "unpacked" when it is decoded from the compact form in which state is kept.
+    // Even with an empty cache, that happens at most 1.5 times per resource on average.
     assert!(
-        2 * count(&first, "resources unpacked") <= 3 * count(&first, "resources"),
-        "{first:?}"
+        2 * count(&cold_run, "resources unpacked") <= 3 * count(&cold_run, "resources"),
+        "{cold_run:?}"
     );
-    assert_eq!(count(&check(&workspace, Some(&base), &[]), "plans"), 0);
+    // If nothing has changed, everything comes from the cache.
+    assert_eq!(
+        count(&check(&workspace, Some(&base_cache), &[]), "plans"),
+        0
+    );
 
-    for request in PullRequest::ALL {
-        let (cache, _restored) = (
-            workspace.beside("restored").unwrap(),
-            request.apply(workspace.root()).unwrap(),
-        );
-        copy_cache(&base, &cache).unwrap();
+    for pull_request in PullRequest::ALL {
+        let cache = workspace.beside("restored").unwrap();
+        let _undo_on_drop = pull_request.apply(workspace.root()).unwrap();
+        copy_cache(&base_cache, &cache).unwrap();
         let [cached, fresh] =
             [Some(&*cache), None].map(|it| check(&workspace, it, &["--since", "HEAD"]));
         assert_eq!(
             String::from_utf8_lossy(&cached.stdout),
             String::from_utf8_lossy(&fresh.stdout)
         );
+        // `check` exits with 1 if the pull request breaks another stack, and with 0 otherwise.
         assert_eq!(
             cached.status.code(),
-            Some(request.is_harmful().into()),
-            "{request:?}: {cached:?}"
+            Some(pull_request.is_harmful().into()),
+            "{pull_request:?}: {cached:?}"
         );
         // Pick the counter to check and its limit, which grows with the number of stacks that the
         // change reaches.
-        let (name, limit) = match request {
+        let (name, limit) = match pull_request {
+            // These edits affect no other stack, so most resources must stay packed.
             PullRequest::OwnerArgument | PullRequest::ReaderArgument | PullRequest::NewOutput => {
                 let unpacked = count(&cached, "resources unpacked");
                 assert!(
                     2 * unpacked < count(&cached, "resources"),
-                    "{request:?}: {unpacked}"
+                    "{pull_request:?}: {unpacked}"
                 );
                 ("plans", 4)
             }
+            // Allow two more plans for each stack that reads the deleted topic.
             PullRequest::Deletion => ("plans", 4 + 2 * CONSUMER_COUNT),
+            // One stack in 20 reads the changed value.
             PullRequest::ParameterValue | PullRequest::OutputValue => {
                 ("plans", 4 + 2 * stacks / 20)
             }
+            // Allow twice the share of the cold run's work that falls to the module's callers.
             PullRequest::ModuleTag | PullRequest::ModuleComment => (
                 "evaluation steps",
-                2 * count(&first, "evaluation steps") * count_callers(stacks) / stacks,
+                2 * count(&cold_run, "evaluation steps") * count_callers(stacks) / stacks,
             ),
         };
         let counted = count(&cached, name);
         assert!(
             counted <= limit,
-            "{request:?}: {counted} {name}, not {limit}"
+            "{pull_request:?}: {counted} {name}, but the limit is {limit}"
         );
     }
 }

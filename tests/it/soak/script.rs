@@ -1,4 +1,8 @@
-//! Generates and runs the steps of a soak test session, which depend only on the seed.
+//! Generates and runs the steps of a soak test: a long random editing session, after which the
+//! language server must agree with a freshly started one. The steps depend only on the seed.
+//!
+//! `Script::step` picks each step. Those that edit documents are in `edits`, and those that change
+//! files on disk are in `changes`. The session uses two generated workspaces, `one` and `two`.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -28,6 +32,7 @@ const ERROR_MESSAGE: i64 = 1;
 pub struct Script {
     pub(super) random: Random,
     pub(super) disk: Disk,
+    /// The workspace folders that are currently open.
     folders: BTreeSet<&'static str>,
     pub file_events: FileEvents,
     /// Whether the server's background job, which compares stacks, is paused.
@@ -41,6 +46,9 @@ pub struct Script {
 }
 
 impl Script {
+    /// Generates the workspaces and starts the server. With `has_base`, the server has a Git
+    /// revision to compare edits with. The seed also decides who watches files, and whether the
+    /// client pulls diagnostics.
     pub fn begin(seed: u64, has_base: bool) -> Self {
         let disk = Disk::new(seed);
         let folders = BTreeSet::from(["one", "two"]);
@@ -95,23 +103,24 @@ impl Script {
 
     /// Runs a step, and returns its description.
     pub fn step(&mut self) -> String {
-        let did = match self.random.below(100) {
-            0..=24 => self.typing(),
-            25..=36 => self.snippet(),
-            37..=41 => self.paste(),
-            42..=46 => self.delete(),
-            47..=49 => self.revert(),
-            50..=57 => self.open(),
-            58..=61 => self.close(),
-            62..=66 => self.save(),
-            67..=73 => self.state(),
-            74..=77 => self.file(),
-            78..=79 => self.directory(),
-            80..=83 => self.put_back(),
-            84..=85 => self.settings(),
-            86..=87 => self.folder(),
+        // The size of each range is that step's probability in percent.
+        let description = match self.random.below(100) {
+            0..=24 => self.type_characters(),
+            25..=36 => self.insert_snippet(),
+            37..=41 => self.paste_block(),
+            42..=46 => self.delete_range(),
+            47..=49 => self.revert_document(),
+            50..=57 => self.open_document(),
+            58..=61 => self.close_document(),
+            62..=66 => self.save_document(),
+            67..=73 => self.overwrite_state(),
+            74..=77 => self.change_file(),
+            78..=79 => self.change_directory(),
+            80..=83 => self.restore_directory(),
+            84..=85 => self.change_settings(),
+            86..=87 => self.toggle_folder(),
             88 => self.report_unchanged_file(),
-            _ => self.request(),
+            _ => self.send_random_request(),
         };
         if self.random.below(4) == 0 {
             self.pause();
@@ -119,7 +128,7 @@ impl Script {
             // An editor also answers the server while the user types.
             while self.editor.read_message(Duration::ZERO) {}
         }
-        did.unwrap_or_else(|| "nothing to do".into())
+        description.unwrap_or_else(|| "nothing to do".into())
     }
 
     /// Ends a burst of steps by letting time pass. Every other pause holds back the server's
@@ -136,6 +145,7 @@ impl Script {
         }
     }
 
+    /// Lets the server's background job continue, if it is paused.
     pub fn release_job(&mut self) {
         if std::mem::take(&mut self.is_job_held) {
             self.editor.release_in_background(Hold::Job);
@@ -167,10 +177,10 @@ impl Script {
             if state.is_ok_and(|it| it["version"] == 4) {
                 continue;
             }
-            let first = self.disk.original.iter();
-            let mut states = first.filter(|(it, _)| is_state(it));
-            let own = self.disk.original.get(&file);
-            let state = own.or_else(|| states.next().map(|it| it.1));
+            // A renamed file has no original, so any valid state will do.
+            let mut states = self.disk.original.iter().filter(|(path, _)| is_state(path));
+            let original = self.disk.original.get(&file);
+            let state = original.or_else(|| states.next().map(|(_, content)| content));
             self.disk.replace(&file, state.expect("there are states"));
             self.editor.report_files(&[&file]);
         }
@@ -191,18 +201,19 @@ impl Script {
     }
 
     /// Picks a random open document, opening one first if necessary.
-    pub(super) fn document(&mut self) -> Option<String> {
+    pub(super) fn pick_document(&mut self) -> Option<String> {
         if self.editor.documents().next().is_none() {
-            self.open();
+            self.open_document();
         }
         let all: Vec<_> = self.editor.documents().map(|it| it.0.to_owned()).collect();
-        self.one_of(&all)
+        self.pick(&all)
     }
 
-    pub(super) fn one_of(&mut self, all: &[String]) -> Option<String> {
+    /// Picks a random item, or returns `None` if there are none.
+    pub(super) fn pick(&mut self, all: &[String]) -> Option<String> {
         match all.len() {
             0 => None,
-            some => Some(all[self.random.below(some)].clone()),
+            count => Some(all[self.random.below(count)].clone()),
         }
     }
 
@@ -216,55 +227,57 @@ impl Script {
     }
 
     /// Picks the offset of a random line, often the first one inside `tags` or a `terraform` block.
-    pub(super) fn random_line(&mut self, text: &str) -> usize {
-        let starts = |wanted: &[&str]| -> Vec<usize> {
+    pub(super) fn random_line_start(&mut self, text: &str) -> usize {
+        // Returns the start of each line whose preceding line contains one of these strings.
+        let lines_after = |wanted: &[&str]| -> Vec<usize> {
             let ends = text.match_indices('\n').map(|(at, _)| at);
             let lines = ends.filter(|at| {
-                let random_line = text[..*at].rsplit('\n').next().unwrap_or_default();
-                wanted.iter().any(|it| random_line.contains(it))
+                let line = text[..*at].rsplit('\n').next().unwrap_or_default();
+                wanted.iter().any(|it| line.contains(it))
             });
             lines.map(|it| it + 1).collect()
         };
-        let mut lines = starts(&["tags ", "default_tags", "terraform {"]);
+        let mut lines = lines_after(&["tags ", "default_tags", "terraform {"]);
         if lines.is_empty() || self.random.below(2) == 0 {
-            lines = starts(&[""]);
+            lines = lines_after(&[""]);
         }
         match lines.len() {
             0 => 0,
-            some => lines[self.random.below(some)],
+            count => lines[self.random.below(count)],
         }
     }
 
-    fn open(&mut self) -> Option<String> {
+    fn open_document(&mut self) -> Option<String> {
         let open: Vec<_> = self.editor.documents().map(|it| it.0.to_owned()).collect();
         if open.len() >= MAX_OPEN {
-            return self.close();
+            return self.close_document();
         }
         let mut files = self.disk.files(".tf");
         files.extend(self.disk.files("gantrycd.hcl"));
         files.retain(|it| !open.contains(it));
-        let file = self.one_of(&files)?;
+        let file = self.pick(&files)?;
         let text = self.disk.text(&file);
+        // Leave room for the versions that this document's edits will use.
         self.version += 1000;
         self.editor.open_version(&file, self.version, &text);
         Some(format!("opened {file}"))
     }
 
-    fn close(&mut self) -> Option<String> {
-        let file = self.document()?;
+    fn close_document(&mut self) -> Option<String> {
+        let file = self.pick_document()?;
         self.editor.close(&file);
         Some(format!("closed {file}"))
     }
 
-    fn save(&mut self) -> Option<String> {
-        let file = self.document()?;
+    fn save_document(&mut self) -> Option<String> {
+        let file = self.pick_document()?;
         self.editor.save(&file);
         self.editor.report_files(&[&file]);
         Some(format!("saved {file}"))
     }
 
     /// Adds or removes a workspace folder.
-    fn folder(&mut self) -> Option<String> {
+    fn toggle_folder(&mut self) -> Option<String> {
         let folder = FOLDERS[self.random.below(FOLDERS.len())];
         if !self.disk.path(folder).exists() {
             return None;
@@ -283,19 +296,19 @@ impl Script {
 
     /// Reports a change of a file that has not changed.
     fn report_unchanged_file(&mut self) -> Option<String> {
-        let file = self.one_of(&self.disk.files(""))?;
+        let file = self.pick(&self.disk.all_files())?;
         self.editor.report_files(&[&file]);
         Some(format!("touched {file}"))
     }
 
     /// Sends a request at a random position, and cancels it half of the time.
-    fn request(&mut self) -> Option<String> {
+    fn send_random_request(&mut self) -> Option<String> {
         const METHODS: [&str; 3] = [
             "textDocument/hover",
             "textDocument/codeAction",
             "textDocument/completion",
         ];
-        let file = self.document()?;
+        let file = self.pick_document()?;
         let text = self.editor.text(&file).to_owned();
         let at = self.random_offset(&text);
         let method = METHODS[self.random.below(METHODS.len())];
@@ -321,6 +334,7 @@ fn fill_cache(disk: &Disk) {
     }
 }
 
+/// Configures an editor with these folders, whose server uses the cache directory named `cache`.
 fn build_editor(disk: &Disk, folders: &BTreeSet<&str>, cache: &str) -> EditorBuilder {
     let folders: Vec<_> = folders.iter().copied().collect();
     let capabilities = json!({

@@ -6,8 +6,8 @@ use std::process::Command;
 
 use gantrycd_support::tools;
 
-/// Lists each crate with its version and enabled features, following these kinds of dependency
-/// edges.
+/// Lists each crate with its version and enabled features. `kinds` is passed to `cargo tree
+/// --edges`.
 fn list_crates(kinds: &str) -> BTreeSet<String> {
     let mut cargo = Command::new(env!("CARGO"));
     cargo
@@ -15,6 +15,7 @@ fn list_crates(kinds: &str) -> BTreeSet<String> {
         .args(["tree", "--frozen", "--color=never", "--prefix=none"])
         .args(["--format={p} {f}", "--edges", kinds]);
     let tree = tools::run(&mut cargo);
+    // Cargo appends `(*)` to a crate that it has already listed.
     let crates = tree.lines().map(|line| line.trim_end_matches(" (*)"));
     crates.map(str::to_owned).collect()
 }
@@ -24,6 +25,8 @@ fn dev_dependencies_enable_no_extra_features_in_the_product() {
     let (product, tests) = (list_crates("normal,build"), list_crates("normal,build,dev"));
     // Make sure that the output was parsed, so that the test can't pass vacuously.
     assert!(product.iter().any(|line| line.starts_with("tokio ")));
+    // A crate that gains a feature has a different line in `tests`, so its original line is
+    // missing.
     let changed = Vec::from_iter(product.difference(&tests));
     assert!(
         changed.is_empty(),

@@ -32,6 +32,7 @@ fn pages() -> Vec<PathBuf> {
 /// Returns the text of a page without its code blocks.
 fn prose(page: &Path) -> String {
     let text = fs::read_to_string(page).unwrap();
+    // Splitting at the fences alternates between prose and code.
     let parts = text.split("```").step_by(2);
     parts.collect()
 }
@@ -43,10 +44,10 @@ fn anchors(page: &Path) -> BTreeSet<String> {
     let headings = prose.lines().filter(|line| line.starts_with('#'));
     let anchors = headings.map(|heading| {
         let title = heading.trim_start_matches('#').trim().to_lowercase();
-        let kept = |letter: &char| letter.is_alphanumeric() || "-_ ".contains(*letter);
+        let is_in_slug = |letter: &char| letter.is_alphanumeric() || "-_ ".contains(*letter);
         title
             .chars()
-            .filter(kept)
+            .filter(is_in_slug)
             .collect::<String>()
             .replace(' ', "-")
     });
@@ -107,14 +108,15 @@ fn tests_named_on_the_security_page_exist() {
         .map(|path| fs::read_to_string(path).unwrap())
         .collect();
     let page = prose(&repository().join("tests/security.md"));
+    // Treat any snake_case name of three or more words in backticks as the name of a test.
     let name = Regex::new(r"`([a-z]+(?:_[a-z]+){2,})`").unwrap();
     let mut names: Vec<_> = name
         .captures_iter(&page)
         .map(|it| it[1].to_owned())
         .collect();
-    assert!(names.len() > 30, "{names:?}");
+    assert!(names.len() > 30, "the regex found too few names: {names:?}");
     names.retain(|name| !code.contains(&format!("fn {name}(")));
-    assert!(names.is_empty(), "{names:#?}");
+    assert!(names.is_empty(), "these tests don't exist: {names:#?}");
 }
 
 #[test]
@@ -125,8 +127,12 @@ fn the_help_and_the_manual_list_all_commands() {
     // The fish completion script is a convenient list of every command and its description.
     let command = Regex::new(r#"needs_command" -f -a "([a-z-]+)" -d '(.*)'"#).unwrap();
     let commands = command.captures_iter(&script).map(|it| it.extract::<2>().1);
+    // `help` and the debugging command `replay` don't need to be documented.
     let commands = Vec::from_iter(commands.filter(|[name, _]| !["help", "replay"].contains(name)));
-    assert!(commands.len() > 10, "{script}");
+    assert!(
+        commands.len() > 10,
+        "the regex found too few commands: {script}"
+    );
     for [name, about] in commands {
         assert!(
             help.contains(&format!("\n  {name:<12}  {about}\n")),
@@ -176,13 +182,18 @@ fn json_reference_documents_every_output_field() {
             &mut fields,
         );
         fields.retain(|field| !words.contains(&**field));
-        assert!(fields.is_empty(), "{command}: {fields:?}");
+        assert!(
+            fields.is_empty(),
+            "undocumented fields of `{command}`: {fields:?}"
+        );
     }
 }
 
 #[test]
 fn json_reference_documents_every_reason_code() {
     let page = fs::read_to_string(repository().join("docs/reference/json.md")).unwrap();
+    // A reason code explains a resource's predicted action, or why it has no identity. The codes
+    // are read from the match arms that name each variant of these two enums.
     let name = Regex::new(r#"(?:PlanReason|NoIdentity)::\S+ => "([a-z-]+)","#).unwrap();
     for file in [
         "src/engine/plan/model/reason.rs",
@@ -193,8 +204,8 @@ fn json_reference_documents_every_reason_code() {
             .captures_iter(&code)
             .map(|it| it[1].to_owned())
             .collect();
-        assert!(names.len() > 10, "{file}: {names:?}");
+        assert!(names.len() > 10, "too few codes in {file}: {names:?}");
         names.retain(|name| !page.contains(&format!("`{name}`")));
-        assert!(names.is_empty(), "{names:?}");
+        assert!(names.is_empty(), "undocumented codes: {names:?}");
     }
 }

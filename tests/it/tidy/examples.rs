@@ -1,14 +1,14 @@
-//! Tests that the HCL examples in the engine's module headers parse, and that each folder of the
-//! `plan` crate starts with one.
+//! Tests the HCL examples in the `//!` comments under `src/engine`. They must all parse, and each
+//! top-level module of the `plan` crate must have one.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// Lists each Rust file under `src/{below}` with the HCL code blocks in its module header.
-fn list_examples(below: &str) -> Vec<(PathBuf, Vec<String>)> {
+/// Lists each Rust file under `src/{folder}` with the HCL code blocks in its module header.
+fn list_examples(folder: &str) -> Vec<(PathBuf, Vec<String>)> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("src")
-        .join(below);
+        .join(folder);
     let mut files = Vec::new();
     for entry in ignore::Walk::new(root) {
         let path = entry.unwrap().into_path();
@@ -16,15 +16,16 @@ fn list_examples(below: &str) -> Vec<(PathBuf, Vec<String>)> {
             continue;
         }
         let text = fs::read_to_string(&path).unwrap();
-        // A check's header is its help page, whose examples have their own test.
+        // Skip the files that define a check. Their headers are help pages, whose examples have
+        // their own test.
         if text.contains("CHECK: Check") {
             continue;
         }
-        let head: String = text
+        let header: String = text
             .split_inclusive('\n')
             .map_while(|line| line.strip_prefix("//!"))
             .collect();
-        let examples = head
+        let examples = header
             .split("```")
             .filter_map(|part| part.strip_prefix("hcl"))
             .map(String::from)
@@ -47,10 +48,11 @@ fn examples_in_engine_module_headers_are_valid_hcl() {
 
 #[test]
 fn each_top_level_module_of_the_plan_crate_starts_with_an_example() {
-    let mut roots = list_examples("engine/plan");
-    roots.retain(|(path, _)| path.parent().unwrap().ends_with("plan") && !path.ends_with("lib.rs"));
-    assert!(!roots.is_empty());
-    for (path, examples) in roots {
-        assert!(!examples.is_empty(), "{}", path.display());
+    let mut top_level_modules = list_examples("engine/plan");
+    top_level_modules
+        .retain(|(path, _)| path.parent().unwrap().ends_with("plan") && !path.ends_with("lib.rs"));
+    assert!(!top_level_modules.is_empty(), "no modules were found");
+    for (path, examples) in top_level_modules {
+        assert!(!examples.is_empty(), "{} has no example", path.display());
     }
 }

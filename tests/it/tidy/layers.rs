@@ -2,6 +2,9 @@
 //!
 //! Cargo already enforces the order of the crates, so these tests add the order of the folders
 //! within them. They also check other structural rules, such as which module may start Git.
+//!
+//! The tests search the source text with regular expressions. Several also assert that a search
+//! found something, so that they can't pass just because a pattern is out of date.
 
 use std::fs;
 use std::path::Path;
@@ -62,7 +65,7 @@ const LAYERS: &[&str] = &[
 ];
 
 /// Pairs in which the first folder must not use the second, although their order would allow it.
-const SEPARATE: &[(&str, &str)] = &[
+const FORBIDDEN_PAIRS: &[(&str, &str)] = &[
     ("inputs/state", "language"),
     ("inputs/published", "language"),
     ("features/fetch", "views/ide"),
@@ -73,7 +76,7 @@ const SEPARATE: &[(&str, &str)] = &[
 ];
 
 /// These folders start programs or send requests, which the analysis must never do.
-const OUTSIDE_WORLD: &[&str] = &["base/programs", "base/https", "inputs/git"];
+const SIDE_EFFECT_LAYERS: &[&str] = &["base/programs", "base/https", "inputs/git"];
 
 /// The folders that contain several crates.
 const CRATE_GROUPS: &[&str] = &["engine", "features"];
@@ -156,18 +159,23 @@ impl SourceFile {
             Regex::new(r"\b(crate|super|gantrycd_\w+)(::\w+)*(::\{[^;]*)?").unwrap()
         });
         let code = self.product_code();
+        // A crate is at `src/NAME`, or at `src/GROUP/NAME` in one of the groups.
         let crate_depth = 1 + usize::from(CRATE_GROUPS.iter().any(|it| self.is_in(it)));
         let mut items = Vec::new();
         for found in PATH.find_iter(&code) {
+            // Resolve each name relative to this module. `open_braces` remembers the length of the
+            // path at each `{`, so that the next entry in that list can start from there.
             let mut path: Vec<_> = self.module.split('/').collect();
             let mut open_braces = Vec::new();
             for part in found.as_str().split_inclusive(['{', ',', '}']) {
                 for name in part.split([':', '{', ',', '}']).map(str::trim) {
                     match name {
+                        // Adjacent separators leave empty pieces.
                         "" => {}
                         "crate" => path.truncate(crate_depth),
                         name if name.starts_with("gantrycd_") => path = crate_folder(name),
                         "super" => _ = path.pop(),
+                        // Drop any `as ALIAS`.
                         name => path.push(name.split(' ').next().unwrap()),
                     }
                 }
@@ -193,7 +201,7 @@ impl SourceFile {
                 |(user, used): &(&str, &str)| self.is_in(user) && is_in(LAYERS[*other], used);
             // A file that only groups layers, such as a crate root, has no rank and may not use
             // any.
-            Some(*other) > rank(&self.module) || SEPARATE.iter().any(separates)
+            Some(*other) > rank(&self.module) || FORBIDDEN_PAIRS.iter().any(separates)
         };
         let items = self.used_items();
         let ranks = items.iter().filter_map(|item| rank(item));
@@ -331,6 +339,7 @@ fn layering_check_detects_every_form_of_a_forbidden_import() {
         let (module, text) = ("inputs/state/rows".to_owned(), text.to_owned());
         SourceFile { module, text }.forbidden_layers()
     };
+    // `inputs/state` comes before `inputs/config`, so none of these spellings is allowed.
     for text in [
         "use crate::config::Module;",
         "fn read() { crate::config::read(a, b) }",
@@ -348,6 +357,7 @@ fn layering_check_detects_every_form_of_a_forbidden_import() {
     assert_eq!(forbidden("use gantrycd_language::eval;"), ["language/eval"]);
     assert_eq!(forbidden("use gantrycd_plan::Stack;"), ["engine/plan"]);
     assert_eq!(forbidden("use gantrycd_graph::Graph;"), ["features/graph"]);
+    // These are allowed: a lower layer, a sibling within `inputs/state`, a comment, and test code.
     for text in [
         "use gantrycd_base::{files, text};",
         "use super::config::Module;",
@@ -386,8 +396,8 @@ fn only_the_server_and_the_cli_use_lsp_types() {
 
 /// Tests can only wait for tasks and control timers that go through `lsp/runtime`.
 #[test]
-fn the_server_takes_its_tasks_and_timers_from_its_runtime() {
-    let direct = Regex::new(
+fn language_server_starts_tasks_and_timers_only_through_its_runtime_module() {
+    let direct_use = Regex::new(
         r"tokio::(spawn|task)|time::(\{[^}]*)?(sleep|timeout|interval)|thread::sleep|Instant::now",
     )
     .unwrap();
@@ -395,13 +405,19 @@ fn the_server_takes_its_tasks_and_timers_from_its_runtime() {
     let exempt = ["lsp/runtime", "lsp/protocol", "lsp/replay", "lsp/transport"];
     for file in source_files() {
         if file.is_in("lsp") && !exempt.iter().any(|it| file.is_in(it)) {
-            assert_eq!(direct.find(&file.product_code()), None, "{}", file.module);
+            assert_eq!(
+                direct_use.find(&file.product_code()),
+                None,
+                "{}",
+                file.module
+            );
         }
     }
 }
 
 #[test]
 fn only_the_command_line_sends_requests_to_github() {
+    // Matches uses of our GitHub `api` module, and of the HTTP client `ureq`.
     let client = Regex::new(r"\bapi::|::api\b|\bureq\b").unwrap();
     let mut files = source_files();
     files.retain(|file| client.is_match(&file.text));
@@ -420,14 +436,14 @@ fn only_the_command_line_sends_requests_to_github() {
 
 #[test]
 fn analysis_layers_never_run_programs_or_send_requests() {
-    let is_outside = |path: &str| OUTSIDE_WORLD.iter().any(|folder| is_in(path, folder));
+    let has_side_effects = |path: &str| SIDE_EFFECT_LAYERS.iter().any(|folder| is_in(path, folder));
     let mut files = source_files();
-    files.retain(|file| file.used_items().iter().any(|item| is_outside(item)));
+    files.retain(|file| file.used_items().iter().any(|item| has_side_effects(item)));
     assert!(!files.is_empty());
     for file in files {
         let is_above_views = rank(&file.module) > rank("views/ide");
         assert!(
-            is_above_views || is_outside(&file.module),
+            is_above_views || has_side_effects(&file.module),
             "{}",
             file.module
         );
@@ -529,9 +545,10 @@ fn each_crate_is_a_default_member() {
     );
 }
 
-/// These crates have `test = false`, so that they compile only once.
+/// These crates have `test = false`, so that they compile only once. Their tests belong in
+/// `tests/unit`.
 #[test]
-fn crates_without_a_test_binary_keep_their_tests_in_tests_unit() {
+fn crates_whose_test_harness_is_disabled_contain_no_inline_tests() {
     for file in source_files() {
         if [
             "identity",
@@ -553,15 +570,24 @@ fn crates_without_a_test_binary_keep_their_tests_in_tests_unit() {
     }
 }
 
+/// Advice that changes state can orphan an object if it is given in the wrong situation, so it is
+/// confined to the modules that check the evidence first. A `Remedy` permits a finding to offer
+/// such a fix.
 #[test]
 fn state_changing_advice_appears_only_in_the_remedy_and_fix_modules() {
-    let commands = regex::Regex::new(r"-reconfigure|-migrate-state|state (push|rm|mv)|lifecycle \{ destroy = false|= Remedy::[A-Z]\w+[(; ]").unwrap();
+    let commands = Regex::new(concat!(
+        r"-reconfigure|-migrate-state|state (push|rm|mv)",
+        r"|lifecycle \{ destroy = false",
+        r"|= Remedy::[A-Z]\w+[(; ]",
+    ))
+    .unwrap();
     let mut count = 0;
     for file in source_files() {
         let is_remedy = ["remedies", "fixes", "model/steps", "model/fix"]
             .iter()
             .any(|folder| file.is_in(&format!("engine/checks/{folder}")));
-        // `init` warns against the migration that Terraform proposes.
+        // `gantrycd-ls init` names these flags to warn against the migration that Terraform
+        // proposes.
         let may_change = is_remedy || file.is_in("features/fetch/init");
         for line in file
             .text
@@ -572,5 +598,5 @@ fn state_changing_advice_appears_only_in_the_remedy_and_fix_modules() {
             count += 1;
         }
     }
-    assert!(count > 10);
+    assert!(count > 10, "the regex found too little advice");
 }

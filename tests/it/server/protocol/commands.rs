@@ -1,5 +1,6 @@
-//! Tests for the commands that a client can ask the server to execute, such as showing the graph of
-//! the stacks in a copy of `tests/example`.
+//! Tests for `workspace/executeCommand`, mostly with `gantrycd.showGraph`, which draws the
+//! dependencies between stacks. Most tests run on a copy of `tests/example`. In a quoted snippet,
+//! `$0` marks the cursor.
 
 use std::path::Path;
 
@@ -42,85 +43,96 @@ fn the_server_announces_its_commands() {
 #[test]
 fn graph_is_rendered_in_the_requested_format() {
     let (example, mut editor) = start();
-    let begins = [
+    let prefixes = [
         ("html", "<!DOCTYPE html>\n"),
         ("svg", r#"<svg xmlns="http://www.w3.org/2000/svg" "#),
         ("dot", "digraph stacks {\n"),
         ("mermaid", "flowchart RL\n"),
         ("json", "{\n  \"coverage\": "),
     ];
-    for (format, begin) in begins {
-        let answer = show_graph(&mut editor, &json!({ "format": format, "open": false }));
-        assert_eq!(answer["format"], format);
+    for (format, prefix) in prefixes {
+        let response = show_graph(&mut editor, &json!({ "format": format, "open": false }));
+        assert_eq!(response["format"], format);
         assert!(
-            answer["text"].as_str().unwrap().starts_with(begin),
-            "{answer}"
+            response["text"].as_str().unwrap().starts_with(prefix),
+            "{response}"
         );
-        assert_eq!(answer["root"], uri(example.root()));
-        assert_eq!(answer.as_object().unwrap().len(), 3);
+        assert_eq!(response["root"], uri(example.root()));
+        // There are no fields besides `format`, `text` and `root`.
+        assert_eq!(response.as_object().unwrap().len(), 3);
     }
     // HTML is the default.
-    let nothing = json!({ "command": "gantrycd.showGraph" });
-    let answer = editor.request("workspace/executeCommand", nothing);
-    assert_eq!(answer["format"], "html");
+    let without_arguments = json!({ "command": "gantrycd.showGraph" });
+    let response = editor.request("workspace/executeCommand", without_arguments);
+    assert_eq!(response["format"], "html");
     editor.finish();
 }
 
 #[test]
 fn the_graph_can_be_limited_to_some_stacks() {
     let (example, mut editor) = start();
+    // Requests the graph as JSON with these extra arguments, and returns the names of its stacks.
     let mut stacks = |arguments: Value| -> Vec<String> {
-        let mut asked = json!({ "format": "json" });
+        let mut merged = json!({ "format": "json" });
         for (key, value) in arguments.as_object().unwrap() {
-            asked[key] = value.clone();
+            merged[key] = value.clone();
         }
-        let answer = show_graph(&mut editor, &asked);
-        let document: Value = serde_json::from_str(answer["text"].as_str().unwrap()).unwrap();
+        let response = show_graph(&mut editor, &merged);
+        let document: Value = serde_json::from_str(response["text"].as_str().unwrap()).unwrap();
         let stacks = document["stacks"].as_array().unwrap().iter();
         stacks
             .map(|it| it["name"].as_str().unwrap().to_owned())
             .collect()
     };
-    let near = ["live/account", "live/orders", "live/web"];
-    assert_eq!(stacks(json!({ "stack": "live/web" })), near);
+    let web_and_neighbors = ["live/account", "live/orders", "live/web"];
+    assert_eq!(stacks(json!({ "stack": "live/web" })), web_and_neighbors);
     assert_eq!(
         stacks(json!({ "stack": "live/web", "depth": 0 })),
         ["live/web"]
     );
-    let alone = json!({ "realm": "localstack-alice" });
-    assert_eq!(stacks(alone), [""; 0]);
+    // The only stack in this realm has no links to other stacks, so nothing is drawn.
+    let isolated_realm = json!({ "realm": "localstack-alice" });
+    assert_eq!(stacks(isolated_realm), [""; 0]);
+    // `uri` only selects the workspace to draw.
     let uri = uri(&example.path("live/web/main.tf"));
-    assert_eq!(stacks(json!({ "uri": uri, "stack": "live/web" })), near);
+    assert_eq!(
+        stacks(json!({ "uri": uri, "stack": "live/web" })),
+        web_and_neighbors
+    );
     editor.finish();
 }
 
 #[test]
 fn graph_reflects_unsaved_changes() {
     let (_example, mut editor) = start();
-    // Lists when each duplicate in the graph exists.
-    let groups = |editor: &mut TestEditor| -> Vec<String> {
+    // Returns the `when` field of each duplicate in the graph. `now` means that several stacks
+    // already manage the object.
+    let duplicates = |editor: &mut TestEditor| -> Vec<String> {
         let params = graph_command(&json!({ "format": "json" }));
-        let answer = editor
+        let response = editor
             .request_at_once("workspace/executeCommand", params)
             .unwrap();
-        let document: Value = serde_json::from_str(answer["text"].as_str().unwrap()).unwrap();
-        let groups = document["duplicates"].as_array().unwrap().iter();
-        groups
+        let document: Value = serde_json::from_str(response["text"].as_str().unwrap()).unwrap();
+        let duplicates = document["duplicates"].as_array().unwrap().iter();
+        duplicates
             .map(|it| it["when"].as_str().unwrap().to_owned())
             .collect()
     };
-    assert_eq!(groups(&mut editor), ["now", "now"]);
+    assert_eq!(duplicates(&mut editor), ["now", "now"]);
+    // An unsaved ignore comment resolves one of the two duplicates.
     let file = "live/legacy/main.tf";
     editor.open(file);
     let comment = "# gantrycd:resource-identity: ignore=true\n";
     editor.edit_at(file, "$0resource ", comment);
-    assert_eq!(groups(&mut editor), ["now"]);
+    assert_eq!(duplicates(&mut editor), ["now"]);
 }
 
 #[test]
 fn invalid_graph_arguments_are_refused() {
     let (_example, mut editor) = start();
     let mut refused = |params: Value| editor.request_error("workspace/executeCommand", params);
+    // Malformed requests: an unknown command, format or argument, an invalid glob, and a negative
+    // depth.
     assert_eq!(
         refused(json!({ "command": "gantrycd.other" })),
         INVALID_PARAMS
@@ -141,6 +153,7 @@ fn invalid_graph_arguments_are_refused() {
         refused(graph_command(&json!({ "depth": -1 }))),
         INVALID_PARAMS
     );
+    // Well-formed requests for a stack, realm or file that the workspace doesn't have.
     assert_eq!(
         refused(graph_command(&json!({ "stack": "missing" }))),
         REQUEST_FAILED
@@ -155,8 +168,9 @@ fn invalid_graph_arguments_are_refused() {
     );
     editor.finish();
 
-    let nowhere = Example::empty();
-    let mut editor = modern_editor(&nowhere).folders(&[]).start();
+    // Without a workspace folder, there is nothing to draw.
+    let empty = Example::empty();
+    let mut editor = modern_editor(&empty).folders(&[]).start();
     assert_eq!(
         editor.request_error("workspace/executeCommand", graph_command(&json!({}))),
         REQUEST_FAILED
@@ -179,7 +193,7 @@ fn start_with_cache(capabilities: Value) -> (Example, Example, TestEditor) {
 
 /// Checks that `path` is a rendered graph in the cache that only its owner can read.
 #[track_caller]
-fn check_page(path: &str, cache: &Example) {
+fn assert_private_graph_file(path: &str, cache: &Example) {
     assert!(
         Path::new(path).starts_with(cache.path("gantrycd-ls")),
         "{path}"
@@ -217,6 +231,7 @@ fn quick_fix_opens_the_manual_section_that_the_help_text_refers_to() {
     editor
         .execute("gantrycd.openLink", open["arguments"].clone())
         .unwrap();
+    // The server writes the section to its cache, and asks the client to show that file.
     let request = editor.answer_question("window/showDocument", json!({ "success": true }));
     let page = format!(
         "gantrycd-ls/{}/if-the-edit-may-be-applied.md",
@@ -228,6 +243,7 @@ fn quick_fix_opens_the_manual_section_that_the_help_text_refers_to() {
             .read(&page)
             .starts_with("# If the edit may be applied")
     );
+    // `recipe` must name a known section of the manual, and can't be a path.
     let unknown = editor.execute("gantrycd.openLink", json!([{ "recipe": "../other" }]));
     assert_eq!(unknown.unwrap_err()["code"], INVALID_PARAMS);
     editor.finish();
@@ -238,10 +254,10 @@ fn client_is_asked_to_open_the_saved_graph() {
     let mut capabilities = modern_capabilities();
     capabilities["window"] = json!({ "showDocument": { "support": true } });
     let (_example, cache, mut editor) = start_with_cache(capabilities.clone());
-    let answer = show_graph(&mut editor, &json!({ "open": true }));
-    let path = answer["path"].as_str().unwrap().to_owned();
-    assert_eq!(answer, json!({ "path": path }));
-    check_page(&path, &cache);
+    let response = show_graph(&mut editor, &json!({ "open": true }));
+    let path = response["path"].as_str().unwrap().to_owned();
+    assert_eq!(response, json!({ "path": path }));
+    assert_private_graph_file(&path, &cache);
     let shown = json!({ "success": true });
     let request = editor.answer_question("window/showDocument", shown);
     let uri = uri(Path::new(&path));
@@ -254,18 +270,18 @@ fn client_is_asked_to_open_the_saved_graph() {
 
     // If the client fails to open the file, the user is shown its path.
     let (_example, cache, mut editor) = start_with_cache(capabilities);
-    let answer = show_graph(&mut editor, &json!({ "open": true, "format": "mermaid" }));
-    let path = answer["path"].as_str().unwrap().to_owned();
+    let response = show_graph(&mut editor, &json!({ "open": true, "format": "mermaid" }));
+    let path = response["path"].as_str().unwrap().to_owned();
     assert!(path.ends_with(".mmd"), "{path}");
-    check_page(&path, &cache);
+    assert_private_graph_file(&path, &cache);
     editor.answer_question("window/showDocument", json!({ "success": false }));
-    expect_message(&mut editor, &path);
+    assert_path_is_shown(&mut editor, &path);
     editor.finish();
 }
 
 /// Checks that the user was told where the graph was saved.
 #[track_caller]
-fn expect_message(editor: &mut TestEditor, path: &str) {
+fn assert_path_is_shown(editor: &mut TestEditor, path: &str) {
     let notice = format!("information: The stack graph was saved to {path}");
     assert_eq!(editor.take_notices(), [notice]);
 }
@@ -273,13 +289,13 @@ fn expect_message(editor: &mut TestEditor, path: &str) {
 #[test]
 fn graph_path_is_shown_if_the_client_cannot_open_documents() {
     let (_example, cache, mut editor) = start_with_cache(modern_capabilities());
-    let answer = show_graph(&mut editor, &json!({ "open": true }));
-    let path = answer["path"].as_str().unwrap().to_owned();
-    check_page(&path, &cache);
-    expect_message(&mut editor, &path);
+    let response = show_graph(&mut editor, &json!({ "open": true }));
+    let path = response["path"].as_str().unwrap().to_owned();
+    assert_private_graph_file(&path, &cache);
+    assert_path_is_shown(&mut editor, &path);
     // A second request reuses the same file.
     let again = show_graph(&mut editor, &json!({ "open": true }));
-    assert_eq!(again, answer);
-    expect_message(&mut editor, &path);
+    assert_eq!(again, response);
+    assert_path_is_shown(&mut editor, &path);
     editor.finish();
 }

@@ -1,5 +1,5 @@
-//! Tests that the server exits when its streams close or its client's process ends, and that `exit`
-//! without `shutdown` is an error.
+//! Tests that the language server exits with code 1 if its session ends abnormally: stdin or stdout
+//! closes, the editor's process ends, or `exit` arrives without `shutdown`.
 
 use std::io::Write as _;
 use std::process::{Command, Stdio};
@@ -11,7 +11,7 @@ use serde_json::json;
 use super::open_main_with_finding;
 
 #[test]
-fn the_server_exits_if_its_input_closes_within_a_message() {
+fn server_exits_if_stdin_closes_in_the_middle_of_a_message() {
     let message = "Content-Length: 60\r\n\r\n{\"jsonrpc\":\"2.0\",\"method\":";
     // Cut the message off at several points in the header, right after it, and in the body.
     for end in [3, 17, 22, 23, 30, message.len()] {
@@ -30,7 +30,7 @@ fn exit_without_shutdown_is_an_error() {
 }
 
 #[test]
-fn the_server_exits_if_its_output_is_closed() {
+fn server_exits_if_stdout_is_closed() {
     let example = Example::empty();
     let mut command = server();
     let command = command.stdin(Stdio::piped()).stdout(Stdio::piped());
@@ -44,6 +44,7 @@ fn the_server_exits_if_its_output_is_closed() {
         "params": { "capabilities": {} },
     });
     let body = body.to_string();
+    // The server notices the closed pipe when it tries to respond.
     write!(stdin, "Content-Length: {}\r\n\r\n{body}", body.len()).unwrap();
     assert_eq!(server.wait().unwrap().code(), Some(1));
     // Keep the input open until here, so that it can't be the reason for the exit.
@@ -53,13 +54,14 @@ fn the_server_exits_if_its_output_is_closed() {
 #[cfg(unix)]
 #[test]
 fn the_server_exits_when_the_process_of_its_client_ends() {
-    let mut parent = Command::new("sleep").arg("1000").spawn().unwrap();
+    // `sleep` stands in for the editor, whose process ID the server is told in `initialize`.
+    let mut client_process = Command::new("sleep").arg("1000").spawn().unwrap();
     let example = Example::empty();
     let mut editor = TestEditor::builder(example.root()).spawn();
     let mut params = editor.initialize_params();
-    params["processId"] = json!(parent.id());
+    params["processId"] = json!(client_process.id());
     editor.initialize(params);
-    parent.kill().unwrap();
-    parent.wait().unwrap();
+    client_process.kill().unwrap();
+    client_process.wait().unwrap();
     assert_eq!(editor.connection.wait_for_exit(), Some(1));
 }

@@ -1,5 +1,10 @@
-//! Tests that errors, panics and very large inputs don't affect other requests. The workspace has
-//! one file with one finding, `DIAGNOSTIC`, which shows that the server is still working.
+//! Tests that the language server keeps working after protocol errors, panics and very large
+//! inputs.
+//!
+//! The workspace has one file, `TEXT_WITH_FINDING`, with a misplaced ignore comment on its first
+//! line. As long as that finding (`DIAGNOSTIC`) is reported, the server is working. Diagnostics
+//! have a `version` if they come from the open document, and none if they come from the file on
+//! disk.
 
 use std::fs;
 use std::process::Stdio;
@@ -22,14 +27,14 @@ fn cancelled_requests_are_answered_immediately() {
     let mut editor = TestEditor::builder(example.root()).spawn();
     editor.request("initialize", editor.initialize_params());
     // The server analyzes nothing before `initialized`, so all these requests stay pending.
-    let at = editor.params_at("main.tf", IN_COMMENT);
-    let asked: Vec<_> = (0..200)
-        .map(|_| editor.send_request("textDocument/hover", at.clone()))
+    let cursor = editor.params_at("main.tf", IN_COMMENT);
+    let request_ids: Vec<_> = (0..200)
+        .map(|_| editor.send_request("textDocument/hover", cursor.clone()))
         .collect();
-    for id in &asked {
+    for id in &request_ids {
         editor.cancel(*id);
     }
-    for id in &asked {
+    for id in &request_ids {
         assert_eq!(
             editor.answer(*id).unwrap_err()["code"],
             error_code::REQUEST_CANCELLED
@@ -38,7 +43,7 @@ fn cancelled_requests_are_answered_immediately() {
     // The test editor would panic if a canceled request were now answered a second time.
     editor.notify("initialized", json!({}));
     assert_eq!(editor.diagnostics("main.tf").to_string(), DIAGNOSTIC);
-    editor.request("textDocument/hover", at);
+    editor.request("textDocument/hover", cursor);
     editor.finish();
 }
 
@@ -46,14 +51,14 @@ fn cancelled_requests_are_answered_immediately() {
 fn server_keeps_reading_edits_while_its_output_pipe_is_full() {
     const CHANGES: i64 = 5_000;
     let (_example, mut editor) = open_main_with_finding();
-    let at = editor.params_at("main.tf", IN_COMMENT);
+    let cursor = editor.params_at("main.tf", IN_COMMENT);
     // The editor reads nothing in this loop, so the server's output pipe fills up. If the server
     // blocked on writing, this thread would never finish.
     let typing = thread::spawn(move || {
         for _ in 0..CHANGES {
             let version = editor.prepend("main.tf", "\n");
             if version % 10 == 0 {
-                editor.send_request("textDocument/completion", at.clone());
+                editor.send_request("textDocument/completion", cursor.clone());
             }
         }
         editor
@@ -61,6 +66,7 @@ fn server_keeps_reading_edits_while_its_output_pipe_is_full() {
     tools::wait_until("the server has read the edits", || typing.is_finished());
     let mut editor = typing.join().unwrap();
 
+    // Every tenth edit was followed by a request.
     assert_eq!(editor.take_answers().len(), 500);
     let last = editor.diagnostics("main.tf");
     assert_eq!(last.version, Some(CHANGES + 1));
@@ -70,7 +76,7 @@ fn server_keeps_reading_edits_while_its_output_pipe_is_full() {
     let count = last.update_count;
     assert!(
         count < 1_000,
-        "the server kept {count} lists for the client"
+        "the server queued {count} diagnostic updates"
     );
     editor.finish();
 }
@@ -88,23 +94,23 @@ fn panic_in_a_request_handler_returns_an_internal_error() {
     let example = workspace_with_finding("main.tf");
     let mut editor = editor_with_panic(&example, "textDocument/hover").start();
     assert_eq!(editor.diagnostics("main.tf").to_string(), DIAGNOSTIC);
-    let at = editor.params_at("main.tf", IN_COMMENT);
+    let cursor = editor.params_at("main.tf", IN_COMMENT);
     for _ in 0..3 {
         assert_eq!(
-            editor.request_error("textDocument/hover", at.clone()),
+            editor.request_error("textDocument/hover", cursor.clone()),
             error_code::INTERNAL_ERROR
         );
         assert_eq!(
             editor.take_log_line(),
             "error: textDocument/hover failed because of a bug in gantrycd-ls"
         );
-        editor.request("textDocument/completion", at.clone());
+        editor.request("textDocument/completion", cursor.clone());
     }
     editor.finish();
 }
 
 #[test]
-fn after_a_panic_in_an_edit_the_saved_text_is_used() {
+fn panic_during_an_edit_makes_the_server_fall_back_to_the_file_on_disk() {
     let example = workspace_with_finding("main.tf");
     let mut editor = editor_with_panic(&example, "textDocument/didChange").start();
     assert_eq!(editor.diagnostics("main.tf").to_string(), DIAGNOSTIC);
@@ -114,9 +120,9 @@ fn after_a_panic_in_an_edit_the_saved_text_is_used() {
     let [failure, advice]: [String; 2] = editor.take_log().try_into().unwrap();
     assert!(failure.contains("didChange failed"), "{failure}");
     assert!(advice.contains("out of sync"), "{advice}");
-    let pushed = editor.diagnostics("main.tf");
-    assert_eq!(pushed.version, None);
-    assert_eq!(pushed.to_string(), DIAGNOSTIC);
+    let published = editor.diagnostics("main.tf");
+    assert_eq!(published.version, None);
+    assert_eq!(published.to_string(), DIAGNOSTIC);
     editor.finish();
 }
 
@@ -126,6 +132,8 @@ fn failed_analysis_is_reported_and_the_previous_findings_are_kept() {
     let mut editor = editor_with_panic(&example, "analysis")
         .capabilities(json!({ "experimental": { "gantrycd": { "status": true } } }))
         .start();
+    // Checks whether the status reports a failure, and returns its numbers of stacks, errors and
+    // warnings.
     let read_counts = |editor: &mut TestEditor, has_failed: bool| {
         let status = editor.status();
         assert_eq!(status["loading"], false);
@@ -134,7 +142,7 @@ fn failed_analysis_is_reported_and_the_previous_findings_are_kept() {
     };
 
     let before = read_counts(&mut editor, false);
-    assert_ne!(before[1..], [0, 0]);
+    assert_ne!(before[1..], [0, 0], "there are no findings to keep");
     editor.open_with("main.tf", &format!("# panic\n{TEXT_WITH_FINDING}"));
     assert_eq!(read_counts(&mut editor, true), before);
     let message = editor.take_log_line();
@@ -151,9 +159,9 @@ fn failed_analysis_is_reported_and_the_previous_findings_are_kept() {
 
     editor.replace("main.tf", "panic", "calm");
     assert_eq!(read_counts(&mut editor, false), before);
-    let pushed = editor.diagnostics("main.tf");
-    assert_eq!(pushed.version, Some(2));
-    assert_eq!(pushed.to_string(), diagnostic_moved_down(1));
+    let published = editor.diagnostics("main.tf");
+    assert_eq!(published.version, Some(2));
+    assert_eq!(published.to_string(), diagnostic_moved_down(1));
     editor.finish();
 }
 
@@ -166,6 +174,8 @@ fn fix_is_offered_outside_its_range_only_if_the_request_lists_the_diagnostic() {
     let mut editor = TestEditor::builder(example.root())
         .capabilities(capabilities)
         .start();
+    // The slash makes this realm malformed. The cursor will be at the start of the line, outside
+    // the range of the finding.
     let line = r#"  tags = { "gantrycd:resource-identity-realm" = "a/b" }"#;
     let text = formatdoc! {r#"
         resource "aws_vpc" "v" {{
@@ -196,10 +206,11 @@ fn invalid_headers_are_logged_and_skipped() {
         "Content-Type: none\r\n\r\n",
         "\r\n",
         "\n\n",
-        "no header at all\r\n\r\n",
+        "no header cursor all\r\n\r\n",
         "Content-Length: -1\r\n\r\n",
     ] {
         editor.connection.write(frame.as_bytes());
+        // Each blank line ends a header, so two blank lines are two invalid messages.
         let count = if frame == "\n\n" { 2 } else { 1 };
         let line = "error: a message without a valid Content-Length was ignored";
         assert_eq!(editor.take_log(), vec![line; count], "{frame:?}");
@@ -223,12 +234,12 @@ fn invalid_headers_are_logged_and_skipped() {
 #[test]
 fn responses_to_unknown_requests_are_ignored() {
     let (_example, mut editor) = open_main_with_finding();
-    for answer in [
+    for response in [
         json!({ "jsonrpc": "2.0", "id": 777, "result": null }),
         json!({ "jsonrpc": "2.0", "id": null, "result": 1 }),
         json!({ "jsonrpc": "2.0", "id": "x", "error": { "code": 1, "message": "" } }),
     ] {
-        editor.connection.send(answer.to_string().as_bytes());
+        editor.connection.send(response.to_string().as_bytes());
     }
     editor.assert_silent();
     editor.prepend("main.tf", "\n");
@@ -239,7 +250,7 @@ fn responses_to_unknown_requests_are_ignored() {
 #[test]
 fn deeply_nested_text_is_analyzed() {
     let (_example, mut editor) = open_main_with_finding();
-    let deep = 10_000;
+    let depth = 10_000;
     for (open, close) in [
         ("[", "]"),
         ("{a=", "}"),
@@ -247,8 +258,9 @@ fn deeply_nested_text_is_analyzed() {
         ("\"${", "}\""),
         ("b {\n", "}\n"),
     ] {
+        // Try it both unclosed and properly closed.
         for close in ["", close] {
-            let nested = [open.repeat(deep), close.repeat(deep)].concat();
+            let nested = [open.repeat(depth), close.repeat(depth)].concat();
             let text = formatdoc! {r#"
                 {TEXT_WITH_FINDING}resource "a" "b" {{
                   x = {nested}
@@ -256,8 +268,11 @@ fn deeply_nested_text_is_analyzed() {
             "#};
             editor.open_with("main.tf", &text);
             assert_eq!(editor.diagnostics("main.tf").version, Some(1));
-            let pushed = editor.diagnostics("main.tf").to_string();
-            assert!(pushed.contains(FINDING_CODE), "{open}{close}: {pushed}");
+            let published = editor.diagnostics("main.tf").to_string();
+            assert!(
+                published.contains(FINDING_CODE),
+                "{open}{close}: {published}"
+            );
             editor.close("main.tf");
             assert_eq!(editor.diagnostics("main.tf").version, None);
         }
@@ -281,14 +296,16 @@ fn file_of_50_megabytes_is_analyzed() {
     example.write("large.tf", &large);
     let mut editor = modern_editor(&example).start();
     assert_eq!(editor.diagnostics("large.tf").to_string(), DIAGNOSTIC);
+    // Removing the comment resolves the finding.
     editor.open_with("large.tf", &large[COMMENT.len()..]);
     assert_eq!(editor.diagnostics("large.tf").to_string(), "");
     editor.finish();
 }
 
 #[test]
-fn unknown_dollar_requests_are_refused_and_such_notifications_are_ignored() {
+fn unknown_method_is_refused_in_a_request_but_ignored_in_a_notification() {
     let (_example, mut editor) = open_main_with_finding();
+    // LSP lets a server ignore notifications that start with `$/`, but not requests.
     editor.notify("$/unknown", json!({}));
     assert_eq!(
         editor.request_error("$/unknown", json!({})),
@@ -302,6 +319,8 @@ fn unknown_dollar_requests_are_refused_and_such_notifications_are_ignored() {
 fn server_recovers_after_a_message_with_the_wrong_content_length() {
     let (_example, mut editor) = open_main_with_finding();
     // The body is 30 bytes long, so the first length is too short and the others are too long.
+    // `version` is that of the valid edit that follows. A short length logs two errors: one for the
+    // truncated body and one for the leftover bytes.
     for (version, length, log_count) in [(2, 5, 2), (3, 40, 1), (4, 1_000_000, 1)] {
         let body = r#"{"jsonrpc":"2.0","method":"a"}"#;
         editor
@@ -323,6 +342,7 @@ fn server_disables_transparent_huge_pages() {
     let (_example, editor) = open_main_with_finding();
     let process = editor.connection.process_id();
     let status = fs::read_to_string(format!("/proc/{process}/status")).unwrap();
+    // `THP_enabled` is 1 unless the process has opted out.
     assert!(!status.contains("THP_enabled:\t1"), "{status}");
     editor.finish();
 }

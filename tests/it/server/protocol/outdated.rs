@@ -1,4 +1,8 @@
 //! Tests for open documents whose files are changed or deleted on disk.
+//!
+//! `open_main_with_finding` opens a `main.tf` that consists of a misplaced ignore comment, reported
+//! as `DIAGNOSTIC`, and `locals {}`. In a quoted snippet, `$0` marks the cursor, and a pair of them
+//! marks a range.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::terraform::write_files;
@@ -15,6 +19,7 @@ fn open_file_deleted_on_disk_is_analyzed_only_while_it_has_unsaved_edits() {
     assert_eq!(editor.diagnostics("main.tf").to_string(), "");
     editor.edit_at("main.tf", "locals {}\n$0", "# new\n");
     assert_eq!(editor.diagnostics("main.tf").to_string(), DIAGNOSTIC);
+    // Undoing the edit leaves no unsaved changes, so the file is treated as deleted again.
     editor.replace("main.tf", "# new\n", "");
     assert_eq!(editor.diagnostics("main.tf").to_string(), "");
 }
@@ -31,6 +36,7 @@ fn findings_in_a_newer_file_on_disk_are_mapped_to_the_open_document() {
     };
     let before = list_ranges(&mut editor);
 
+    // On disk, add a comment that has a finding of its own, and that moves the existing one down.
     example.write(
         "main.tf",
         format!("\n# gantrycd-ls: allow nothing\n\n{text}"),
@@ -45,15 +51,19 @@ fn findings_in_a_newer_file_on_disk_are_mapped_to_the_open_document() {
 #[test]
 fn finding_for_a_deleted_block_moves_to_main_tf_once_the_deletion_is_saved() {
     let example = Example::empty();
+    // In this workspace, `a/bucket.tf` declares a bucket that stack `c` reads.
     write_files(
         example.root(),
         include_str!("../../../real/editors/session.txt"),
     );
     let mut editor = TestEditor::start(example.root());
+    // While the deletion is unsaved, the finding appears where the block was.
     editor.open("a/bucket.tf");
     editor.set_text("a/bucket.tf", "# gone\n");
     assert_eq!(list_reported_files(&mut editor), ["a/bucket.tf"]);
 
+    // Save it, with a different line ending. A fresh server can't know where the block was, so it
+    // uses `main.tf`, and the running server must agree.
     example.write("a/bucket.tf", "# gone\r\n");
     let mut fresh = TestEditor::start(example.root());
     assert_eq!(list_reported_files(&mut fresh), ["a/main.tf"]);
@@ -87,9 +97,10 @@ fn rename_is_refused_while_an_open_document_is_older_than_its_file() {
         .start();
     let mut params = editor.params_at("a.tf", "o$0ld");
     params["newName"] = json!("new");
+    // Returns the response as JSON text, which contains `newText` if the rename succeeded.
     let rename = |editor: &mut TestEditor| {
-        let answer = editor.request_at_once("textDocument/rename", params.clone());
-        answer.unwrap_or_else(|error| error).to_string()
+        let response = editor.request_at_once("textDocument/rename", params.clone());
+        response.unwrap_or_else(|error| error).to_string()
     };
     editor.open("b.tf");
     assert!(rename(&mut editor).contains("newText"));

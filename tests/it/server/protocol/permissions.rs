@@ -13,6 +13,8 @@ use serde_json::{Value, json};
 fn editor_settings_cannot_name_a_program_or_a_file() {
     let example = Example::with_backend_file();
     let mut editor = TestEditor::start(example.root());
+    // Each case has settings that name a program or a file, and the key that the warning must
+    // mention.
     for (settings, key) in [
         (json!({ "states": { "tool": "./a/run.sh" } }), "tool"),
         (
@@ -55,13 +57,15 @@ fn execute(editor: &mut TestEditor, command: &str, argument: Value) -> String {
 }
 
 #[test]
-fn session_without_a_refresh_writes_no_files_and_leaks_no_state_secrets() {
+fn session_that_fetches_no_state_writes_no_files_and_reveals_no_secrets() {
     const FILE: &str = "live/orders/database.tf";
     let example = Example::copy();
+    // The example has a secret in its state, which no response may contain.
     let state = example.read("live/orders/terraform.tfstate");
     assert!(state.contains("not-a-real-secret"));
     let before = read_all_files(example.root());
     let mut editor = TestEditor::start(example.root());
+    // Use a range of features, and collect all the responses in one string.
     let graph = execute(
         &mut editor,
         "gantrycd.showGraph",
@@ -71,16 +75,17 @@ fn session_without_a_refresh_writes_no_files_and_leaks_no_state_secrets() {
     editor.prepend(FILE, "# gantrycd:ignore\n");
     let document = editor.document_params(FILE);
     editor.notify("textDocument/didSave", document);
-    let mut answers = graph + &json!(editor.code_actions(FILE, WHOLE_FILE, None)).to_string();
+    let mut responses = graph + &json!(editor.code_actions(FILE, WHOLE_FILE, None)).to_string();
     // Hover over every line, in a column that is inside the block type or argument name.
     for (line, _) in (0..).zip(example.read(FILE).lines()) {
-        answers += &format!("{:?}", editor.hover(FILE, line, 3));
+        responses += &format!("{:?}", editor.hover(FILE, line, 3));
     }
     let subject = json!({ "subject": "aws_db_instance.orders" });
-    answers += &execute(&mut editor, "gantrycd.explain", subject);
-    answers += &execute(&mut editor, "gantrycd.status", json!({}));
-    assert!(answers.contains("decided by"), "{answers}");
-    assert!(!answers.contains("not-a-real-secret"));
+    responses += &execute(&mut editor, "gantrycd.explain", subject);
+    responses += &execute(&mut editor, "gantrycd.status", json!({}));
+    // This phrase shows that `explain` described the resource's entry in the state.
+    assert!(responses.contains("decided by"), "{responses}");
+    assert!(!responses.contains("not-a-real-secret"));
     // Timers must write nothing either.
     editor.advance(Duration::from_secs(60));
     assert!(read_all_files(example.root()) == before);

@@ -1,5 +1,8 @@
 //! Tests for clients that use LSP pull diagnostics, requesting reports instead of having the server
 //! push them.
+//!
+//! A *refresh* is the server's request that the client pull again. `workspace_with_finding` creates
+//! a file whose only finding is the misplaced ignore comment `COMMENT`.
 
 use std::time::Duration;
 
@@ -38,29 +41,29 @@ fn workspace_report(editor: &mut TestEditor, previous: &[Value]) -> Vec<Value> {
     report["items"].as_array().unwrap().clone()
 }
 
-/// Formats each file in a workspace report as `FILE: CODES` or `FILE: unchanged`, sorted.
+/// Formats each file in a workspace report as `FILE: CODES` or `FILE: unchanged`, sorted. A file
+/// without findings is `FILE: `.
 fn format_items(items: &[Value]) -> Vec<String> {
-    let one = |it: &Value| {
+    let format_item = |it: &Value| {
         let file = it["uri"].as_str().unwrap().rsplit('/').next().unwrap();
-        let found = match it["items"].as_array() {
+        let summary = match it["items"].as_array() {
             None => it["kind"].as_str().unwrap().to_owned(),
-            Some(found) => {
-                let codes = found.iter().map(|it| it["code"].as_str().unwrap());
+            Some(diagnostics) => {
+                let codes = diagnostics.iter().map(|it| it["code"].as_str().unwrap());
                 codes.collect::<Vec<_>>().join(" ")
             }
         };
-        format!("{file}: {found}")
+        format!("{file}: {summary}")
     };
-    let mut format_items: Vec<_> = items.iter().map(one).collect();
-    format_items.sort();
-    format_items
+    let mut lines: Vec<_> = items.iter().map(format_item).collect();
+    lines.sort();
+    lines
 }
 
 /// Builds the `previousResultIds` for the request that follows this workspace report.
 fn result_ids(items: &[Value]) -> Vec<Value> {
-    let result_ids = items.iter();
-    let result_ids = result_ids.map(|it| json!({ "uri": it["uri"], "value": it["resultId"] }));
-    result_ids.collect()
+    let result_id = |it: &Value| json!({ "uri": it["uri"], "value": it["resultId"] });
+    items.iter().map(result_id).collect()
 }
 
 #[test]
@@ -72,6 +75,7 @@ fn diagnostics_are_not_pushed_to_a_client_that_only_pulls() {
     let provider = &editor.server_capabilities["diagnosticProvider"];
     assert_eq!(provider["workspaceDiagnostics"], true);
     assert_eq!(provider["interFileDependencies"], true);
+    // Take the two messages from startup, so that `assert_silent` would notice any push.
     editor.take("client/registerCapability");
     assert_eq!(editor.take(REFRESH).len(), 1);
     editor.open("main.tf");
@@ -120,7 +124,7 @@ fn workspace_report_covers_all_files_and_clears_deleted_ones() {
 }
 
 #[test]
-fn client_that_supports_push_and_pull_is_pushed_to_but_can_still_pull() {
+fn client_that_supports_push_and_pull_receives_pushed_diagnostics() {
     let example = workspace_with_finding("main.tf");
     let mut capabilities = pulling_capabilities();
     capabilities["textDocument"]["publishDiagnostics"] = json!({});
@@ -131,6 +135,7 @@ fn client_that_supports_push_and_pull_is_pushed_to_but_can_still_pull() {
     assert_eq!(editor.server_capabilities.get("diagnosticProvider"), None);
     let pushed = json!(editor.diagnostics("main.tf").list);
     assert_eq!(pushed[0]["code"], FINDING_CODE);
+    // Pulling still works, and returns the same diagnostics.
     let report = document_report(&mut editor, "main.tf", &Value::Null);
     assert_eq!(report["items"], pushed);
     assert_eq!(workspace_report(&mut editor, &[])[0]["items"], pushed);
@@ -154,14 +159,17 @@ fn after_an_edit_the_server_asks_for_a_refresh_of_other_files() {
     let before = workspace_report(&mut editor, &[]);
     let file = "emulators/bob/providers.tf";
     editor.open(file);
-    // With Alice's realm, Bob's stack manages the same objects as hers. The server asks for one
-    // refresh after checking the edited stack, and for another after comparing the stacks.
+    // The example has the same stack twice, under `emulators/alice` and `emulators/bob`, kept apart
+    // only by their realm tags. Giving Bob's stack Alice's realm makes them duplicates. The server
+    // asks for one refresh after checking the edited stack, and for another after the background
+    // job has compared the stacks.
     editor.hold(Hold::Job);
     editor.replace(file, "localstack/bob", "localstack-alice");
     assert_eq!(editor.take(REFRESH).len(), 1);
     editor.release(Hold::Job);
     assert_eq!(editor.take(REFRESH).len(), 1);
     let after = format_items(&workspace_report(&mut editor, &result_ids(&before)));
+    // Some files are unaffected, but at least one besides the edited file has changed.
     assert!(after.iter().any(|it| it.ends_with(": unchanged")));
     let mut changed = after.iter().filter(|it| !it.ends_with("unchanged"));
     assert!(

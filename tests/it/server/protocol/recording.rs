@@ -1,4 +1,7 @@
 //! Tests for logging (`--log`), recording (`--record`) and replaying a language server session.
+//!
+//! The workspace's `main.tf` is `TEXT_WITH_FINDING`: a misplaced ignore comment, reported as
+//! `DIAGNOSTIC`, followed by `locals {}`.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::{FILE_START, TEST_SWITCH, server, uri};
@@ -11,15 +14,14 @@ use super::{
 
 /// Runs a session that edits non-ASCII text and sends one invalid message, both containing the
 /// secret `hunter2`. Writes the files `log` and `record` to `output`.
-fn record(example: &Example, output: &Example, redact: bool) {
+fn record(example: &Example, output: &Example, extra_arguments: &[&str]) {
     let mut command = server();
     command.arg("--log").arg(output.path("log"));
     command.arg("--record").arg(output.path("record"));
-    if redact {
-        command.arg("--redact");
-    }
+    command.args(extra_arguments);
     let mut editor = modern_editor(example).command(command).spawn();
-    // Don't settle first, so that this request has the ID 1.
+    // `request` would first send a request of its own. Avoid that, so that `initialize` has the ID
+    // 1 in the log.
     editor
         .request_at_once("initialize", editor.initialize_params())
         .unwrap();
@@ -33,8 +35,8 @@ fn record(example: &Example, output: &Example, redact: bool) {
     // Replace the emoji, which takes two UTF-16 code units, and add a line in the same message.
     let emoji = editor.locate("main.tf", "😀");
     editor.edit("main.tf", &[(emoji, "😀é"), (FILE_START, "\n")]);
-    let pushed = editor.diagnostics("main.tf");
-    assert_eq!(pushed.to_string(), diagnostic_moved_down(2));
+    let published = editor.diagnostics("main.tf");
+    assert_eq!(published.to_string(), diagnostic_moved_down(2));
     editor.connection.send(b"hunter2 is no message");
     editor.take_log_line();
     editor.hover_at("main.tf", IN_COMMENT);
@@ -52,7 +54,7 @@ fn replay(output: &Example) -> Vec<Value> {
     lines.collect()
 }
 
-fn is_log(message: &Value) -> bool {
+fn is_log_message(message: &Value) -> bool {
     message["method"] == "window/logMessage"
 }
 
@@ -60,7 +62,7 @@ fn is_log(message: &Value) -> bool {
 fn log_contains_methods_and_timings_but_no_document_content() {
     let example = workspace_with_finding("main.tf");
     let output = Example::empty();
-    record(&example, &output, false);
+    record(&example, &output, &[]);
     let log = output.read("log");
     for line in [
         "received initialize 1",
@@ -85,39 +87,41 @@ fn recording_contains_document_content_and_is_readable_only_by_its_owner() {
     use std::os::unix::fs::PermissionsExt as _;
     let example = workspace_with_finding("main.tf");
     let output = Example::empty();
-    record(&example, &output, false);
+    record(&example, &output, &[]);
     assert!(output.read("record").contains("hunter2 pässwörd"));
     let permissions = output.path("record").metadata().unwrap().permissions();
     assert_eq!(permissions.mode() & 0o077, 0);
 }
 
 #[test]
-fn a_recording_can_be_replayed() {
+fn replaying_a_recording_reproduces_its_diagnostics_and_responses() {
     let example = workspace_with_finding("main.tf");
     let output = Example::empty();
-    record(&example, &output, false);
+    record(&example, &output, &[]);
     let messages = replay(&output);
-    let pushed = messages
+    let published = messages
         .iter()
         .rfind(|it| it["method"] == "textDocument/publishDiagnostics");
-    let pushed = &pushed.unwrap()["params"];
-    assert_eq!(pushed["uri"], uri(&example.path("main.tf")));
-    assert_eq!(pushed["version"], 2);
-    assert_eq!(pushed["diagnostics"][0]["code"], FINDING_CODE);
+    let published = &published.unwrap()["params"];
+    assert_eq!(published["uri"], uri(&example.path("main.tf")));
+    assert_eq!(published["version"], 2);
+    assert_eq!(published["diagnostics"][0]["code"], FINDING_CODE);
+    // Only the invalid message is logged.
     assert_eq!(
-        messages.iter().filter(|it| is_log(it)).count(),
+        messages.iter().filter(|it| is_log_message(it)).count(),
         1,
         "{messages:#?}"
     );
-    let answers = messages.iter().filter(|it| it.get("result").is_some());
-    assert_eq!(answers.count(), 3, "{messages:#?}");
+    // These respond to `initialize`, the hover and `shutdown`.
+    let responses = messages.iter().filter(|it| it.get("result").is_some());
+    assert_eq!(responses.count(), 3, "{messages:#?}");
 }
 
 #[test]
 fn redacted_recording_omits_document_content_and_can_be_replayed() {
     let example = workspace_with_finding("main.tf");
     let output = Example::empty();
-    record(&example, &output, true);
+    record(&example, &output, &["--redact"]);
     let record = output.read("record");
     for secret in ["hunter2", "locals", "gantrycd:", "pässwörd", "名"] {
         assert!(!record.contains(secret), "{secret}:\n{record}");
@@ -126,7 +130,7 @@ fn redacted_recording_omits_document_content_and_can_be_replayed() {
     // registration.
     assert_eq!(record.lines().count(), 9, "{record}");
     let messages = replay(&output);
-    let logs: Vec<_> = messages.iter().filter(|it| is_log(it)).collect();
+    let logs: Vec<_> = messages.iter().filter(|it| is_log_message(it)).collect();
     // Only the invalid message is logged, so the edits still fit the redacted text.
     assert_eq!(logs.len(), 1, "{logs:?}");
     let message = logs[0]["params"]["message"].as_str().unwrap();
@@ -154,6 +158,7 @@ fn unusable_log_or_recording_file_is_reported_as_an_error() {
             "{error}"
         );
     }
+    // This file exists, but isn't a recording.
     example.write("record", "{\"at\":0}\n");
     let mut command = server();
     let command = command

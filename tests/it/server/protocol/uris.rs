@@ -1,6 +1,9 @@
 //! Tests that the server recognizes different spellings of the same URI and replies with the
 //! client's spelling, and that it ignores URIs it can't use. Each workspace has one file with one
 //! finding, `DIAGNOSTIC`.
+//!
+//! Diagnostics have a `version` if they come from the open document, and none if they come from the
+//! file on disk.
 
 use gantrycd_support::test_editor::{FileEvents, TestEditor, uri};
 use serde_json::json;
@@ -11,30 +14,31 @@ use super::{
 };
 
 /// A directory name that must be escaped in a URI.
-const ODD: &str = "a b [c] {d}^|";
-const ODD_ESCAPED: &str = "a%20b%20%5Bc%5D%20%7Bd%7D%5E%7C";
+const SPECIAL_DIRECTORY: &str = "a b [c] {d}^|";
+const ESCAPED_DIRECTORY: &str = "a%20b%20%5Bc%5D%20%7Bd%7D%5E%7C";
 
 #[test]
 fn diagnostics_use_the_uri_as_the_client_spelled_it() {
-    let file = format!("{ODD}/main.tf");
+    let file = format!("{SPECIAL_DIRECTORY}/main.tf");
     let example = workspace_with_finding(&file);
-    let mut editor = TestEditor::builder(&example.path(ODD))
+    let mut editor = TestEditor::builder(&example.path(SPECIAL_DIRECTORY))
         .capabilities(modern_capabilities())
         .start();
-    let escaped = uri(&example.path(&format!("{ODD_ESCAPED}/main.tf")));
+    let escaped = uri(&example.path(&format!("{ESCAPED_DIRECTORY}/main.tf")));
     // While the file is closed, the server escapes the path itself.
     assert_eq!(editor.diagnostics(&escaped).to_string(), DIAGNOSTIC);
+    // The test editor sends the path unescaped, and must get that spelling back.
     editor.open("main.tf");
-    let pushed = editor.diagnostics("main.tf");
-    assert_eq!(pushed.version, Some(1));
-    assert_eq!(pushed.to_string(), DIAGNOSTIC);
+    let published = editor.diagnostics("main.tf");
+    assert_eq!(published.version, Some(1));
+    assert_eq!(published.to_string(), DIAGNOSTIC);
     editor.prepend("main.tf", "\n");
     assert_eq!(editor.diagnostics("main.tf").version, Some(2));
     editor.finish();
 }
 
 #[test]
-fn two_spellings_of_a_uri_are_one_document() {
+fn different_spellings_of_a_uri_refer_to_the_same_document() {
     let example = workspace_with_finding("a b/main.tf");
     let mut editor = modern_editor(&example).start();
     assert_eq!(editor.diagnostics("a%20b/main.tf").to_string(), DIAGNOSTIC);
@@ -50,13 +54,13 @@ fn two_spellings_of_a_uri_are_one_document() {
         let change = json!({ "text": format!("{}{TEXT_WITH_FINDING}", "\n".repeat(version)) });
         editor.send_changes(&uri(&spelling), version as i64, json!([change]));
         // Diagnostics keep using the spelling from `didOpen`.
-        let pushed = editor.diagnostics("a%20b/main.tf");
-        assert_eq!(pushed.version, Some(version as i64));
+        let published = editor.diagnostics("a%20b/main.tf");
+        assert_eq!(published.version, Some(version as i64));
     }
     editor.close("a b/main.tf");
-    let pushed = editor.diagnostics("a%20b/main.tf");
-    assert_eq!(pushed.version, None);
-    assert_eq!(pushed.to_string(), DIAGNOSTIC);
+    let published = editor.diagnostics("a%20b/main.tf");
+    assert_eq!(published.version, None);
+    assert_eq!(published.to_string(), DIAGNOSTIC);
     assert_eq!(editor.all_diagnostics().len(), 1);
     editor.finish();
 }
@@ -79,16 +83,20 @@ fn documents_with_non_file_or_malformed_uris_are_ignored() {
     let mut editor = modern_editor(&example).start();
     editor.take_all();
     for unusable in [
+        // Schemes other than `file`.
         "untitled:Untitled-1",
         "untitled:a [b]",
         r#"git:/a/main.tf?{"ref":"HEAD"}"#,
         "vscode-notebook-cell:/a.ipynb#1",
+        // Windows paths, which are outside the workspace.
         "file:///c%3A/a/main.tf",
         "file:///C:/a/main.tf",
         "file://server/share/a b.tf",
+        // Malformed `file` URIs.
         "file:///100%/main.tf",
         "file:///%00.tf",
         "file:",
+        // Strings that aren't valid URIs at all.
         "C:\\a\\main.tf",
         "/a/main.tf",
         "main.tf",
@@ -111,7 +119,7 @@ fn documents_with_non_file_or_malformed_uris_are_ignored() {
 }
 
 #[test]
-fn an_invalid_uri_does_not_affect_other_changes() {
+fn invalid_uri_in_a_batch_of_file_events_does_not_hide_the_valid_ones() {
     let example = workspace_with_finding("main.tf");
     let mut editor = modern_editor(&example)
         .file_events(FileEvents::Manual)
@@ -124,6 +132,7 @@ fn an_invalid_uri_does_not_affect_other_changes() {
         "file:///[",
         &uri(&example.path("main.tf")),
     ];
+    // Type 2 is `FileChangeType.Changed`.
     let changes: Vec<_> = changes
         .iter()
         .map(|it| json!({ "uri": it, "type": 2 }))
@@ -132,7 +141,7 @@ fn an_invalid_uri_does_not_affect_other_changes() {
         "workspace/didChangeWatchedFiles",
         json!({ "changes": changes }),
     );
-    let pushed = editor.diagnostics("main.tf").to_string();
-    assert_eq!(pushed, diagnostic_moved_down(1));
+    let published = editor.diagnostics("main.tf").to_string();
+    assert_eq!(published, diagnostic_moved_down(1));
     editor.finish();
 }

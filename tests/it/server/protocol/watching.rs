@@ -1,5 +1,9 @@
 //! Tests for file watching, whether the server detects changes itself (`FileEvents::RealWatcher`)
 //! or the client reports them (`FileEvents::Manual`).
+//!
+//! `FileEvents::BOTH_WATCHERS` runs a test both ways, and `report_files` does nothing when the
+//! server watches. A file that contains `TEXT_WITH_FINDING` has one finding, `DIAGNOSTIC`, which
+//! shows that the server has read it.
 
 use std::fs;
 use std::process::Command;
@@ -35,9 +39,9 @@ fn expect_findings(editor: &mut TestEditor, files: &[&str]) {
 fn server_asks_the_client_to_watch_all_files_and_directories() {
     let example = Example::empty();
     let mut editor = start(&example, FileEvents::Manual);
-    let asked = editor.take("client/registerCapability");
-    assert_eq!(asked.len(), 1);
-    let watchers = &asked[0]["registrations"][0]["registerOptions"]["watchers"];
+    let requests = editor.take("client/registerCapability");
+    assert_eq!(requests.len(), 1);
+    let watchers = &requests[0]["registrations"][0]["registerOptions"]["watchers"];
     assert_eq!(*watchers, json!([{ "globPattern": "**/*" }]));
     editor.finish();
 }
@@ -46,6 +50,8 @@ fn server_asks_the_client_to_watch_all_files_and_directories() {
 #[ignore = "needs strace"]
 fn exhausted_inotify_limit_is_reported_once_and_saving_rescans_all_files() {
     tools::require(&["strace"]);
+    // Each case has the system call failure that strace injects, and the kernel setting that the
+    // warning must name.
     for (fault, limit) in [
         (
             "inject=inotify_init1:error=EMFILE",
@@ -85,8 +91,8 @@ fn an_unreadable_file_has_a_diagnostic_and_is_logged_once() {
         let example = workspace_with_finding("main.tf");
         example.write("other.tf", UTF_16);
         let mut editor = start(&example, file_events);
-        let other = "warning: other.tf: the file is UTF-16; save it as UTF-8";
-        assert_eq!(editor.take_log_line(), other);
+        let log_line = "warning: other.tf: the file is UTF-16; save it as UTF-8";
+        assert_eq!(editor.take_log_line(), log_line);
         let unreadable = "  warning unreadable-file 0:0-0:0\n";
         let before = format!("main.tf\n{DIAGNOSTIC}other.tf\n{unreadable}");
         editor.expect_diagnostics(&before);
@@ -95,7 +101,7 @@ fn an_unreadable_file_has_a_diagnostic_and_is_logged_once() {
         editor.report_files(&["third.tf"]);
         editor.expect_diagnostics(&format!("{before}third.tf\n{unreadable}"));
         // The first file isn't logged again.
-        assert_eq!(editor.take_log(), [other.replace("other", "third")]);
+        assert_eq!(editor.take_log(), [log_line.replace("other", "third")]);
         editor.finish();
     }
 }
@@ -123,6 +129,7 @@ fn a_directory_that_was_replaced_is_still_watched() {
     let example = workspace_with_finding("a/main.tf");
     let mut editor = start(&example, FileEvents::RealWatcher);
     let finding_in = |line: usize| format!("a/main.tf\n{}", diagnostic_moved_down(line));
+    // Replace the directory twice. After each swap, an edit inside it must move the finding.
     for (old_line, new_line) in [(0, 1), (1, 0)] {
         // Swap in a new directory with the same name and contents.
         example.write("new/main.tf", example.read("a/main.tf"));
@@ -144,7 +151,7 @@ fn a_directory_that_was_replaced_is_still_watched() {
 }
 
 #[test]
-fn thousands_of_files_can_change_at_once() {
+fn diagnostics_stay_correct_when_1500_files_change_at_once() {
     const FILES: usize = 1_500;
     for file_events in FileEvents::BOTH_WATCHERS {
         let example = workspace_with_finding("main.tf");
@@ -236,6 +243,8 @@ fn an_invalid_state_is_reported_until_it_is_valid_again() {
             example.replace("a/terraform.tfstate", garbage);
             editor.report_files(&["a/terraform.tfstate"]);
             // The duplicate remains, because the server keeps using the last valid state.
+            // Insert the warning as the last diagnostic of `a/main.tf`, just before `b/main.tf` is
+            // listed.
             let with_warning = "  warning unreadable-state 0:0-0:31\nb/main.tf";
             editor.expect_diagnostics(&DUPLICATES.replace("b/main.tf", with_warning));
             example.replace("a/terraform.tfstate", state("one"));
@@ -247,7 +256,7 @@ fn an_invalid_state_is_reported_until_it_is_valid_again() {
 }
 
 #[test]
-fn a_decoded_yaml_file_has_diagnostics_until_it_is_corrected() {
+fn diagnostic_in_a_yaml_file_disappears_when_the_file_is_corrected() {
     let example = Example::empty();
     let queue = indoc! {r#"
         resource "aws_sqs_queue" "q" {
@@ -255,6 +264,7 @@ fn a_decoded_yaml_file_has_diagnostics_until_it_is_corrected() {
         }
     "#};
     example.write("main.tf", queue);
+    // A realm can't contain a slash.
     example.write("tags.yaml", "\ngantrycd:resource-identity-realm: a/b\n");
     let mut editor = start(&example, FileEvents::Manual);
     let diagnostics = editor.diagnostics("tags.yaml").to_string();
@@ -272,6 +282,7 @@ fn directory_is_watched_once_an_unsaved_edit_stops_excluding_it() {
     example.write("gantrycd.hcl", "exclude = [\"b\"]\n");
     let mut editor = start(&example, FileEvents::RealWatcher);
     expect_findings(&mut editor, &["a/main.tf"]);
+    // Remove the exclusion, without saving.
     editor.open_with("gantrycd.hcl", "");
     expect_findings(&mut editor, &["a/main.tf", "b/main.tf"]);
     example.write("b/main.tf", "");
@@ -286,6 +297,7 @@ fn retargeted_symlink_is_watched_at_its_new_target_outside_the_workspace() {
     let first = workspace_with_finding("x");
     let second = Example::empty();
     second.write("x", "");
+    // Atomically makes `main.tf` a symlink to the file `x` in another directory.
     let link_to = |outside: &Example| {
         std::os::unix::fs::symlink(outside.path("x"), example.path("link")).unwrap();
         fs::rename(example.path("link"), example.path("main.tf")).unwrap();
@@ -337,8 +349,9 @@ fn each_file_that_the_analysis_reads_is_watched() {
                 .file_events(file_events)
                 .start();
             assert_eq!(editor.all_problems().len(), 1, "{file}");
-            // The server rereads a directory when it starts watching it, so the first change could
-            // be noticed without a watcher. Each of these realms is malformed because of its slash.
+            // Each of these realms is malformed because of its slash, so it is quoted in a
+            // diagnostic. Change the file several times, since the server rereads a directory when
+            // it starts watching it, and could notice the first change that way.
             for realm in ["first/realm", "second/realm", "third/realm"] {
                 example.write(file, content.replace("REALM", realm));
                 if let Some(inside) = file.strip_prefix("repo/") {
@@ -370,6 +383,7 @@ fn change_to_the_log_file_is_not_itself_logged() {
     editor.report_files(&["log", "main.tf"]);
     editor.finish();
     let log = example.read("log");
+    // Only the second notification is logged, because it includes another file.
     assert_eq!(
         log.matches("received workspace/didChange").count(),
         1,

@@ -1,5 +1,10 @@
-//! Defines the files of the cache soak test and their versions. When applied in order, every
-//! version must change the output of `check`.
+//! Defines the workspace for the parent module's test, which checks that the cache of `check` never
+//! goes stale. The test applies the versions of each file in order, and every version must change
+//! the output.
+//!
+//! Stacks `a` and `b` both manage the bucket `logs`. Most other stacks get a bucket name from one
+//! kind of input, such as a symlink or a variable file. Changing that name to or from `logs` adds
+//! or removes a duplicate.
 
 use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
@@ -8,12 +13,14 @@ use serde_json::{Value, json};
 pub enum Version {
     Missing,
     Text(String),
+    /// A symlink to this relative path.
     Link(&'static str),
 }
 
 /// The path and contents of each file that never changes.
 pub const FIXED_FILES: &[(&str, &str)] = &[
     (".git/HEAD", ""),
+    // The two targets of the symlink `linked/link.tf`.
     (
         "shared/one.tf",
         indoc! {r#"
@@ -82,6 +89,7 @@ pub const FIXED_FILES: &[(&str, &str)] = &[
             }
         "#},
     ),
+    // Reads the output `url` of stack `a`.
     (
         "reader/main.tf",
         indoc! {r#"
@@ -97,6 +105,7 @@ pub const FIXED_FILES: &[(&str, &str)] = &[
             }
         "#},
     ),
+    // Adds a notification to whichever bucket an output of stack `owner` names.
     (
         "follower/main.tf",
         indoc! {r#"
@@ -109,6 +118,7 @@ pub const FIXED_FILES: &[(&str, &str)] = &[
             }
         "#},
     ),
+    // Has a remote backend, so its bucket is only known from cached state.
     (
         "remote/main.tf",
         indoc! {r#"
@@ -142,7 +152,7 @@ const POLICY: &str = indoc! {r#"
       bucket = "logs"
     }
 "#};
-const CALL: &str = indoc! {r#"
+const MODULE_CALL: &str = indoc! {r#"
     module "m" {
       source = "../module"
     }
@@ -157,7 +167,7 @@ const BACKEND: &str = indoc! {r#"
       backend "local" {}
     }
 "#};
-const IN_MODULE: &str = indoc! {r#"
+const MODULE_QUEUE: &str = indoc! {r#"
     resource "aws_sqs_queue" "q" {
       name = "jobs"
     }
@@ -196,25 +206,27 @@ pub fn changing_files() -> Vec<(&'static str, Vec<Version>)> {
             "a/terraform.tfstate",
             vec![state("a", &[&logs, &policy, &queue, &notification])],
         ),
+        // Move the findings down a line, add an output, add a conflicting notification, and finally
+        // break the syntax.
         (
             "b/main.tf",
             vec![
-                text(&[BUCKET, POLICY, CALL]),
-                text(&["\n", BUCKET, POLICY, CALL]),
+                text(&[BUCKET, POLICY, MODULE_CALL]),
+                text(&["\n", BUCKET, POLICY, MODULE_CALL]),
                 text(&[
                     BUCKET,
                     POLICY,
-                    CALL,
+                    MODULE_CALL,
                     indoc! {r#"
                         output "x" {
                           value = aws_s3_bucket.logs.arn
                         }
                     "#},
                 ]),
-                text(&[BUCKET, POLICY, CALL, NOTIFICATION]),
+                text(&[BUCKET, POLICY, MODULE_CALL, NOTIFICATION]),
                 text(&[
                     BUCKET,
-                    CALL,
+                    MODULE_CALL,
                     indoc! {"
                         locals {
                           a =
@@ -232,16 +244,22 @@ pub fn changing_files() -> Vec<(&'static str, Vec<Version>)> {
                 state("b", &[&logs, &policy, &queue]),
             ],
         ),
+        // A new stack appears, and then stops calling the module.
         (
             "c/main.tf",
-            vec![Version::Missing, text(&[BACKEND, CALL]), text(&[BACKEND])],
+            vec![
+                Version::Missing,
+                text(&[BACKEND, MODULE_CALL]),
+                text(&[BACKEND]),
+            ],
         ),
+        // Move the module's resource down a line, and then add a malformed realm.
         (
             "module/main.tf",
             vec![
-                text(&[IN_MODULE]),
-                text(&["# moved\n", IN_MODULE]),
-                text(&[IN_MODULE, &realm("\"two words\"")]),
+                text(&[MODULE_QUEUE]),
+                text(&["# moved\n", MODULE_QUEUE]),
+                text(&[MODULE_QUEUE, &vpc_with_realm("\"two words\"")]),
             ],
         ),
         (
@@ -263,19 +281,24 @@ pub fn changing_files() -> Vec<(&'static str, Vec<Version>)> {
             "variables/terraform.tfvars",
             vec![text(&["name = \"more\"\n"]), text(&["name = \"logs\"\n"])],
         ),
+        // The workflow sets a realm, which a slash makes malformed.
         (
             ".github/workflows/apply.yml",
             vec![workflow("fine"), workflow("a/b"), workflow("a/b/c")],
         ),
-        ("units/root.hcl", vec![inputs("unit"), inputs("logs")]),
+        (
+            "units/root.hcl",
+            vec![terragrunt_root("unit"), terragrunt_root("logs")],
+        ),
         (
             ".gantrycd/state/remote.json",
-            vec![inventory("none"), inventory("logs")],
+            vec![cached_state("none"), cached_state("logs")],
         ),
         (
             "owner/terraform.tfstate",
             vec![owner_state("other"), owner_state("owned")],
         ),
+        // The output that `follower` reads names another bucket, and then loses the key `main`.
         (
             "owner/main.tf",
             [
@@ -283,24 +306,26 @@ pub fn changing_files() -> Vec<(&'static str, Vec<Version>)> {
                 r#"main = "other""#,
                 r#"first = "owned""#,
             ]
-            .map(owner)
+            .map(owner_configuration)
             .into(),
         ),
         (
             "b/.terraform-version",
             vec![Version::Missing, text(&["1.5.0"])],
         ),
+        // Delete the output that `reader` needs, delete the bucket, and finally suppress the
+        // duplicate.
         (
             "a/main.tf",
             vec![
-                text(&[BUCKET, POLICY, CALL, NOTIFICATION, OUTPUT]),
-                text(&[BUCKET, POLICY, CALL, NOTIFICATION]),
-                text(&[POLICY, CALL, NOTIFICATION, OUTPUT]),
+                text(&[BUCKET, POLICY, MODULE_CALL, NOTIFICATION, OUTPUT]),
+                text(&[BUCKET, POLICY, MODULE_CALL, NOTIFICATION]),
+                text(&[POLICY, MODULE_CALL, NOTIFICATION, OUTPUT]),
                 text(&[
                     "# gantrycd-ls: allow duplicate-identity\n",
                     BUCKET,
                     POLICY,
-                    CALL,
+                    MODULE_CALL,
                     OUTPUT,
                 ]),
             ],
@@ -341,7 +366,7 @@ fn owner_state(output: &str) -> Version {
 }
 
 /// Builds the configuration of `owner`, with `entry` as the only entry in its `buckets` output.
-fn owner(entry: &str) -> Version {
+fn owner_configuration(entry: &str) -> Version {
     Version::Text(formatdoc! {r#"
         resource "aws_s3_bucket" "b" {{}}
         resource "aws_s3_bucket_notification" "n" {{}}
@@ -351,6 +376,7 @@ fn owner(entry: &str) -> Version {
     "#})
 }
 
+/// Builds a version by concatenating `parts`.
 fn text(parts: &[&str]) -> Version {
     Version::Text(parts.concat())
 }
@@ -360,7 +386,7 @@ fn bucket_arn(name: &str) -> String {
 }
 
 /// Returns a resource whose realm tag is the HCL expression `value`.
-fn realm(value: &str) -> String {
+fn vpc_with_realm(value: &str) -> String {
     formatdoc! {r#"
         resource "aws_vpc" "v" {{
           tags = {{ "gantrycd:resource-identity-realm" = {value} }}
@@ -369,7 +395,7 @@ fn realm(value: &str) -> String {
 }
 
 /// Builds a Terragrunt `root.hcl` that sets the input `name`.
-fn inputs(name: &str) -> Version {
+fn terragrunt_root(name: &str) -> Version {
     Version::Text(formatdoc! {r#"
         inputs = {{ name = "{name}" }}
         remote_state {{
@@ -393,7 +419,7 @@ fn workflow(realm: &str) -> Version {
 }
 
 /// Builds the cached state of the stack `remote`, which manages `bucket`.
-fn inventory(bucket: &str) -> Version {
+fn cached_state(bucket: &str) -> Version {
     let resource = json!({
         "address": "aws_s3_bucket.b",
         "provider": "registry.terraform.io/hashicorp/aws",
@@ -405,6 +431,7 @@ fn inventory(bucket: &str) -> Version {
 /// Builds an entry for a state's `resources`, with a single instance.
 fn resource_state(address: &str, mut attributes: Value) -> Value {
     let (resource_type, name) = address.split_once('.').unwrap();
+    // In this fixture, the resources with an ARN are the ones that support tags.
     if attributes["arn"].is_string() {
         (attributes["tags"], attributes["tags_all"]) = (json!({}), json!({}));
     }
