@@ -1,4 +1,7 @@
 //! Tests for the release packages, the GitHub Action and the CI recipes in the docs.
+//!
+//! This file only holds the helpers with which its modules read the files of gantrycd-ls's own
+//! repository, such as `action.yml`.
 
 #![cfg(target_os = "linux")]
 

@@ -49,7 +49,9 @@ fn baselined_duplicate_passes_but_a_plan_that_replaces_it_fails_the_job() {
     );
     assert!(!job.log.contains("::error"), "{}", job.log);
 
-    let inputs = json!({ "baseline": "known.json", "plans": "\n live/b=plan.json\r\n\n", "sarif": "a.sarif" });
+    // The action must ignore the blank lines, the indentation and the `\r`.
+    let plans = "\n live/b=plan.json\r\n\n";
+    let inputs = json!({ "baseline": "known.json", "plans": plans, "sarif": "a.sarif" });
     let job = run(&workspace, inputs, 1);
     assert!(job.log.contains("\n::error file=live/b/"), "{}", job.log);
     assert!(
@@ -65,6 +67,8 @@ fn baselined_duplicate_passes_but_a_plan_that_replaces_it_fails_the_job() {
 #[test]
 #[ignore = "needs binutils, curl and jq"]
 fn shell_metacharacters_in_inputs_are_not_interpreted() {
+    // Every input that takes a path uses this name. A shell that evaluated it would create the file
+    // `ran`.
     let name = "-a \"'$(touch ran)`touch ran`; * \\n";
     let workspace = Example::empty();
     planned_replacement().copy_to(&workspace.path(name));
@@ -72,6 +76,7 @@ fn shell_metacharacters_in_inputs_are_not_interpreted() {
     for (old, new) in [("known.json", ".known"), ("plan.json", ".plan")] {
         fs::rename(in_directory(old), in_directory(&format!("{name}{new}"))).unwrap();
     }
+    // The second entry in `paths` is a directory with that name too.
     fs::create_dir(in_directory(name)).unwrap();
     let inputs = json!({
         "working-directory": name,
@@ -80,6 +85,7 @@ fn shell_metacharacters_in_inputs_are_not_interpreted() {
         "paths": format!("live\n{name}"),
         "sarif": format!("{name}.sarif"),
     });
+    // This marks the working directory as the root of the workspace.
     workspace.write(&format!("{name}/gantrycd.hcl"), "");
     assert!(
         run(&workspace, inputs, 1)
@@ -89,7 +95,8 @@ fn shell_metacharacters_in_inputs_are_not_interpreted() {
     assert!(in_directory(&format!("{name}.sarif")).exists());
     assert!(!in_directory("ran").exists());
 
-    // An expression inside a script would be expanded before the shell parses it.
+    // No script may contain a `${{ … }}` expression, because GitHub would paste its value into the
+    // script before the shell parses it.
     let steps = &yaml::parse(&read("action.yml"))["runs"]["steps"];
     assert!(
         yaml::items(steps)
@@ -124,6 +131,8 @@ fn incomplete_check_fails_the_job_even_with_fail_on_never() {
         let start = format!("> [!CAUTION]\n> gantrycd-ls: {message}");
         assert!(job.summary().starts_with(&start), "{}", job.summary());
     }
+
+    // An invalid value is an error too, rather than being treated as `false`.
     let job = run(&workspace, json!({ "require-states": "yes" }), 2);
     assert!(
         job.log
@@ -136,6 +145,7 @@ fn incomplete_check_fails_the_job_even_with_fail_on_never() {
 fn only_an_archive_with_the_right_checksum_is_installed() {
     let (workspace, mirror) = (Example::empty(), Example::empty());
     let url = serve(mirror.root());
+    // Asserts that the action fails with `message`, and doesn't add a binary to `PATH`.
     let assert_refused = |inputs: Value, message: &str| {
         let job = run(&workspace, inputs, 2);
         assert!(job.log.contains(message), "{}", job.log);
@@ -148,6 +158,8 @@ fn only_an_archive_with_the_right_checksum_is_installed() {
     );
     assert_refused(json!({ "version": "../1" }), "must look like 1.2.3");
     assert_refused(json!({ "sha256": "0".repeat(64) }), "unexpected checksum");
+    // The mirror serves a corrupt archive: first without `SHA256SUMS`, then with one that doesn't
+    // list the archive, and finally with the real one.
     mirror.write(&archive_name(), "cut off");
     assert_refused(json!({ "release-url": url }), "Cannot download SHA256SUMS");
     mirror.write("SHA256SUMS", sums.replace("linux", "other"));
@@ -155,11 +167,12 @@ fn only_an_archive_with_the_right_checksum_is_installed() {
     mirror.write("SHA256SUMS", &sums);
     assert_refused(json!({ "release-url": url }), "unexpected checksum");
 
-    // The `sha256` input is case-insensitive. The hash is the first 64 characters of `SHA256SUMS`.
+    // The intact archive is installed, even if its checksum is given in uppercase.
+    let checksum = sums.split(' ').next().unwrap().to_uppercase();
     let local = format!("file://{}/", release().display());
-    let inputs =
-        json!({ "release-url": local, "sha256": sums[..64].to_uppercase(), "check": "false" });
+    let inputs = json!({ "release-url": local, "sha256": checksum, "check": "false" });
     let mut job = run(&workspace, inputs, 0);
+    // A later step can run the binary, and `check: false` means that there is no summary.
     assert_eq!(
         job.run_script(&json!({ "run": "gantrycd-ls explain same-slot" })),
         0

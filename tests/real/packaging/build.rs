@@ -1,6 +1,8 @@
 //! Tests that the GitHub Action builds the binary from source when there is no release to download.
 //!
-//! A real build takes minutes, so the tests replace Cargo with a script.
+//! A real build takes minutes, so the tests replace Cargo with a script. The action exits with 0 if
+//! it only installs the binary, with 1 if it also checks the workspace (which has problems), and
+//! with 2 if the installation fails.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -16,6 +18,8 @@ use crate::packaging::runner::Job;
 use crate::packaging::{in_repository, read};
 
 /// A fake `cargo` that records its arguments, and installs a wrapper for the binary under test.
+/// It fails if `BUILD_FAILS` is set or a source file is missing. The empty `for` loop leaves the
+/// last argument, which is the installation directory, in `root`.
 const CARGO: &str = indoc! {r#"
     #!/bin/sh
     set -e
@@ -32,7 +36,7 @@ const CARGO: &str = indoc! {r#"
 struct Project {
     workspace: Example,
     /// Contains the action's copy in `action`, the fake Cargo in `bin`, GitHub's cache in `cache`,
-    /// and the files available for download in `server`.
+    /// the files available for download in `server`, and Cargo's arguments in `calls`.
     outside: Example,
 }
 
@@ -45,7 +49,7 @@ impl Project {
         for directory in ["action", "cache", "server"] {
             fs::create_dir(outside.path(directory)).unwrap();
         }
-        // The exceptions in `.dockerignore` are the inputs of a build.
+        // The `!` lines in `.dockerignore` list the files that a build needs.
         let listed = read(".dockerignore");
         let mut copy = Command::new("cp");
         copy.args(["-R", "--parents", ".dockerignore", ".github/action"])
@@ -83,18 +87,20 @@ impl Project {
 
     /// Runs the action, asserts that it exits with `code`, and returns whether it called Cargo.
     #[track_caller]
-    fn builds(&self, job: &mut Job, inputs: Value, code: i32) -> bool {
+    fn runs_cargo(&self, job: &mut Job, inputs: Value, code: i32) -> bool {
         self.outside.write("calls", "");
         assert_eq!(job.run_action(&inputs), code, "{}", job.log);
         !self.outside.read("calls").is_empty()
     }
 
+    /// Returns the names of the entries in the emulated GitHub cache.
     fn cache_keys(&self) -> Vec<String> {
         let entries = fs::read_dir(self.outside.path("cache")).unwrap();
         Vec::from_iter(entries.map(|it| it.unwrap().file_name().into_string().unwrap()))
     }
 }
 
+/// Returns the inputs that make the action install the binary without running a check.
 fn install_only() -> Value {
     json!({ "check": "false" })
 }
@@ -103,9 +109,10 @@ fn install_only() -> Value {
 #[ignore = "needs binutils, curl and jq"]
 fn built_binary_is_cached_even_if_the_check_fails() {
     let project = Project::new();
+    // The first job builds the binary, and the second one finds it in the cache.
     for should_build in [true, false] {
         let mut job = project.local_job();
-        assert_eq!(project.builds(&mut job, json!({}), 1), should_build);
+        assert_eq!(project.runs_cargo(&mut job, json!({}), 1), should_build);
         assert!(job.log.contains("\n::error file="), "{}", job.log);
         if should_build {
             let calls = project.outside.read("calls");
@@ -116,40 +123,40 @@ fn built_binary_is_cached_even_if_the_check_fails() {
 
 #[test]
 #[ignore = "needs binutils, curl and jq"]
-fn a_pull_request_reuses_the_build_of_a_push() {
+fn later_job_reuses_the_binary_that_an_install_only_job_built() {
     let project = Project::new();
     let mut job = project.job();
     let code = job.run_action(&install_only());
     assert_eq!((code, project.cache_keys().len()), (0, 1), "{}", job.log);
-    assert!(!project.builds(&mut project.job(), json!({}), 1));
+    assert!(!project.runs_cargo(&mut project.job(), json!({}), 1));
 }
 
 #[test]
 #[ignore = "needs binutils, curl and jq"]
 fn cached_binary_is_rebuilt_when_its_sources_change() {
     let project = Project::new();
-    let (outside, builds) = (&project.outside, || {
-        project.builds(&mut project.local_job(), install_only(), 0)
-    });
-    assert!(builds());
-    let [first]: [String; 1] = project.cache_keys().try_into().unwrap();
+    let outside = &project.outside;
+    let runs_cargo = || project.runs_cargo(&mut project.local_job(), install_only(), 0);
+    assert!(runs_cargo());
+    let [first_key]: [String; 1] = project.cache_keys().try_into().unwrap();
     outside.write("action/docs/guide/ci.md", "not an input of the build");
-    assert!(!builds());
+    assert!(!runs_cargo());
+    // The pages in `docs/checks` are sources, because the binary embeds them.
     for file in ["Cargo.lock", "docs/checks/syntax.md", "src/new.rs"] {
         outside.write(&format!("action/{file}"), "changed");
-        assert!(builds(), "{file}");
+        assert!(runs_cargo(), "{file}");
     }
 
     // Give the other entries the first one's stamp, as if GitHub had restored the wrong entry. The
     // stamp is the file that ties a binary to its cache key.
-    for key in project.cache_keys().iter().filter(|key| **key != first) {
+    for key in project.cache_keys().iter().filter(|key| **key != first_key) {
         outside.write(
             &format!("cache/{key}/stamp"),
-            outside.read(&format!("cache/{first}/stamp")),
+            outside.read(&format!("cache/{first_key}/stamp")),
         );
     }
     let mut job = project.local_job();
-    assert!(project.builds(&mut job, install_only(), 0));
+    assert!(project.runs_cargo(&mut job, install_only(), 0));
     assert!(job.log.contains("::warning"), "{}", job.log);
 }
 
@@ -157,11 +164,11 @@ fn cached_binary_is_rebuilt_when_its_sources_change() {
 #[ignore = "needs binutils, curl and jq"]
 fn corrupted_binary_in_the_cache_is_rebuilt_instead_of_run() {
     let project = Project::new();
-    assert!(project.builds(&mut project.local_job(), install_only(), 0));
+    assert!(project.runs_cargo(&mut project.local_job(), install_only(), 0));
     let binary = format!("cache/{}/bin/gantrycd-ls", project.cache_keys()[0]);
     project.outside.write(&binary, "#!/bin/sh\necho it ran\n");
     let mut job = project.local_job();
-    assert!(project.builds(&mut job, json!({}), 1));
+    assert!(project.runs_cargo(&mut job, json!({}), 1));
     assert!(!job.log.contains("it ran"), "{}", job.log);
 }
 
@@ -169,14 +176,15 @@ fn corrupted_binary_in_the_cache_is_rebuilt_instead_of_run() {
 #[ignore = "needs binutils, curl and jq"]
 fn build_is_not_cached_if_caching_is_off_or_on_pull_request_target() {
     let project = Project::new();
+    // `pull_request_target` may run the code of a fork, which must not write to the cache.
     for (event, cache) in [("push", "false"), ("pull_request_target", "auto")] {
         let mut job = project.local_job();
         job.environment
             .insert("GITHUB_EVENT_NAME".into(), event.into());
         let inputs = json!({ "check": "false", "cache": cache });
-        assert!(project.builds(&mut job, inputs.clone(), 0));
+        assert!(project.runs_cargo(&mut job, inputs.clone(), 0));
         assert!(
-            !project.builds(&mut job, inputs, 0),
+            !project.runs_cargo(&mut job, inputs, 0),
             "a second run in the same job reuses the binary"
         );
         assert!(project.cache_keys().is_empty(), "{event}");
@@ -189,12 +197,13 @@ fn a_failed_build_fails_the_job_and_saves_nothing() {
     let project = Project::new();
     let mut job = project.local_job();
     job.environment.insert("BUILD_FAILS".into(), "1".into());
-    assert!(project.builds(&mut job, json!({}), 2));
+    assert!(project.runs_cargo(&mut job, json!({}), 2));
     assert!(job.log.contains("Building gantrycd-ls failed"));
 
+    // If a source file is missing, the action fails before it even calls Cargo.
     project.outside.remove("action/Cargo.lock");
     let mut job = project.local_job();
-    assert!(!project.builds(&mut job, json!({}), 2));
+    assert!(!project.runs_cargo(&mut job, json!({}), 2));
     assert!(job.log.contains("is missing Cargo.lock"), "{}", job.log);
     assert!(project.cache_keys().is_empty());
 }
@@ -204,9 +213,10 @@ fn a_failed_build_fails_the_job_and_saves_nothing() {
 fn failed_download_does_not_fall_back_to_building_from_source() {
     let project = Project::new();
     let outside = &project.outside;
+    // Asserts that the action fails with `message`, without calling Cargo.
     let assert_refused = |inputs: Value, message: &str| {
         let mut job = project.job();
-        assert!(!project.builds(&mut job, inputs, 2), "{}", job.log);
+        assert!(!project.runs_cargo(&mut job, inputs, 2), "{}", job.log);
         assert!(job.log.contains(message), "{}", job.log);
     };
     let no_archive = "Cannot download gantrycd-ls-v";
@@ -227,6 +237,8 @@ fn failed_download_does_not_fall_back_to_building_from_source() {
         assert_refused(json!({}), no_archive);
         fs::remove_dir(outside.path(denied)).unwrap();
     }
+    // A release that is incomplete or corrupt is an error too. This one first lacks `SHA256SUMS`,
+    // then has the wrong checksum, and finally lacks the archive.
     outside.write(&archive, "cut off");
     assert_refused(json!({}), "Cannot download SHA256SUMS");
     outside.write(&sums, format!("{}  {}\n", "0".repeat(64), archive_name()));

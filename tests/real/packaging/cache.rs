@@ -1,6 +1,9 @@
 //! Tests how the GitHub Action and the CI recipes in the manual use the cache provided by GitHub or
 //! GitLab. The cache holds fetched state and analysis results, so that a pull request only has to
 //! analyze the stacks that it affects.
+//!
+//! The recipes run in a [`Repository`], where stack `live/reader` reads an output of `live/web`. A
+//! job exits with 1 if it finds a problem, and with 2 if it lacks state that it needs.
 
 use std::fs;
 
@@ -16,6 +19,7 @@ use crate::packaging::yaml::{items, text};
 #[test]
 #[ignore = "needs binutils, curl and jq"]
 fn state_restored_from_the_cache_is_used_only_if_its_backend_confirms_it() {
+    // Stacks `a`, `b` and `c` keep their state in a mock S3 bucket.
     let bucket = StateBucket::start(["a", "b", "c"].map(|key| (key, state(key, 1))).into());
     let (workspace, cache) = (Example::empty(), Example::empty());
     workspace.write("gantrycd.hcl", "");
@@ -37,18 +41,21 @@ fn state_restored_from_the_cache_is_used_only_if_its_backend_confirms_it() {
         assert_eq!(job.run_action(&inputs), code, "{}", job.log);
         job.log
     };
+    let (private, public) = (true, false);
     let refresh = || json!({ "refresh": "true" });
     // Nothing is saved in a public repository, with caching off, or on `pull_request_target`.
-    run("push", false, refresh(), 0);
-    run("push", true, json!({ "cache": "false" }), 0);
-    run("pull_request_target", true, refresh(), 0);
-    assert_eq!(newest_entry(cache.root(), ""), None);
-    let saved = |path: &str| newest_entry(cache.root(), "").unwrap().join(path);
+    run("push", public, refresh(), 0);
+    run("push", private, json!({ "cache": "false" }), 0);
+    run("pull_request_target", private, refresh(), 0);
+    let newest_cache_entry = || newest_entry(cache.root(), "");
+    assert_eq!(newest_cache_entry(), None);
+    let saved = |path: &str| newest_cache_entry().unwrap().join(path);
 
-    run("push", true, refresh(), 0);
+    // A push to a private repository fills the cache.
+    run("push", private, refresh(), 0);
     assert!(saved("analysis/gantrycd-ls").exists());
     // Without a refresh, the saved state isn't used.
-    run("push", true, json!({ "require-states": "true" }), 2);
+    run("push", private, json!({ "require-states": "true" }), 2);
     assert!(!workspace.path(".gantrycd/state").exists());
 
     // Now `b` can't be fetched and `c` is deleted, so only the state of `a` may remain.
@@ -61,7 +68,7 @@ fn state_restored_from_the_cache_is_used_only_if_its_backend_confirms_it() {
         "#},
     );
     workspace.remove("c/main.tf");
-    let log = run("pull_request", true, refresh(), 2);
+    let log = run("pull_request", private, refresh(), 2);
     assert!(
         log.contains("1 of 2 stacks refreshed (1 unchanged)"),
         "{log}"
@@ -111,16 +118,16 @@ fn commit_edit(repository: &Repository) {
     run_in(repository, script);
 }
 
-/// Returns a job in a clean checkout of a new commit. Unless `keep` is true, the plan for
+/// Returns a job in a clean checkout of a new commit. Unless `is_harmless` is true, the plan for
 /// `live/web` removes an output that another stack reads.
-fn next_job(repository: &Repository, keep: bool) -> Job<'_> {
+fn next_job(repository: &Repository, is_harmless: bool) -> Job<'_> {
     run_in(repository, "git clean -fdx; rm -r live; git checkout .");
     commit_edit(repository);
-    repository.job_with_binary(keep)
+    repository.job_with_binary(is_harmless)
 }
 
-/// Asserts whether the job started with a warm cache, in which case `--stats` shows that it planned
-/// fewer stacks than [`OTHER_STACKS`].
+/// Asserts whether the job started with a warm cache, in which case it analyzed fewer stacks than
+/// [`OTHER_STACKS`]. The `plans` line that `--stats` prints is the number of analyzed stacks.
 #[track_caller]
 fn assert_cache_use(job: &Job, is_warm: bool) {
     let mut lines = job.log.lines();
@@ -146,18 +153,23 @@ fn github_workflows_reuse_the_cache_of_a_push_in_a_pull_request() {
         repository.files.write(&path, &call);
     }
     commit_edit(&repository);
-    // The columns are the workflow for the push, the exit code, the workflow and job for the pull
-    // request, and the final number of cache entries. Only code scanning reports existing findings.
-    for (pushed, code, heading, name, entries) in [
+    // Workflows are named by their heading in the manual.
+    for (push_workflow, code, pull_request_workflow, pull_request_job, cache_entries) in [
         (FIRST_WORKFLOW, 0, FIRST_WORKFLOW, "check", 2),
         (STATE_WORKFLOW, 0, STATE_WORKFLOW, "check", 2),
+        // This workflow only runs on pull requests, so it uses the cache of another one.
         (STATE_WORKFLOW, 0, "With plans", "plan", 1),
+        // Only code scanning reports the existing warnings, so only it exits with 1.
         ("Code scanning", 1, "Code scanning", "check", 2),
     ] {
         let cache = Example::empty();
-        for (event, heading, name) in [("push", pushed, "check"), ("pull_request", heading, name)] {
+        for (event, heading, name) in [
+            ("push", push_workflow, "check"),
+            ("pull_request", pull_request_workflow, pull_request_job),
+        ] {
             let workflow = recipe(heading);
-            assert!(workflow["on"] == event || workflow["on"].get(event).is_some());
+            let runs_on_event = workflow["on"] == event || workflow["on"].get(event).is_some();
+            assert!(runs_on_event);
             let mut job = next_job(&repository, true);
             job.skip_installation();
             job.cache = Some(cache.root().to_owned());
@@ -168,6 +180,7 @@ fn github_workflows_reuse_the_cache_of_a_push_in_a_pull_request() {
             for (variable, value) in [
                 ("GITHUB_EVENT_NAME", event),
                 ("GITHUB_JOB", name),
+                // This makes the action pass `--stats`.
                 ("RUNNER_DEBUG", "1"),
             ] {
                 job.environment.insert(variable.into(), value.into());
@@ -176,7 +189,7 @@ fn github_workflows_reuse_the_cache_of_a_push_in_a_pull_request() {
             assert_eq!(job.run_steps(steps), code, "{}", job.log);
             assert_cache_use(&job, event == "pull_request");
         }
-        assert_eq!(fs::read_dir(cache.root()).unwrap().count(), entries);
+        assert_eq!(fs::read_dir(cache.root()).unwrap().count(), cache_entries);
     }
 }
 
@@ -189,6 +202,8 @@ fn gitlab_merge_request_reuses_the_cache_of_the_default_branch() {
     assert!(text(&recipe["rules"][0]["if"]).contains("merge_request_event"));
     assert!(text(&recipe["rules"][1]["if"]).contains("$CI_DEFAULT_BRANCH"));
     let cache = &recipe["cache"];
+    // The default branch has no merge request number, so its key is the rest. Merge requests must
+    // fall back to that key.
     let default_key = text(&cache["key"]).strip_suffix("$CI_MERGE_REQUEST_IID");
     assert_eq!(default_key, Some(text(&cache["fallback_keys"][0])));
     assert_eq!(cache["when"], "always");
@@ -201,11 +216,17 @@ fn gitlab_merge_request_reuses_the_cache_of_the_default_branch() {
     assert_cache_use(&push, false);
     let saved = Example::copy_of(&directory);
 
-    for keep in [true, false] {
-        let mut job = next_job(&repository, keep);
+    // Each merge request starts from the push's cache, which must not hide a breaking change.
+    for is_harmless in [true, false] {
+        let mut job = next_job(&repository, is_harmless);
         saved.copy_to(&directory);
         crate::packaging::recipes::open_merge_request(&mut job);
-        assert_eq!(job.run_script(&step), i32::from(!keep), "{}", job.log);
+        assert_eq!(
+            job.run_script(&step),
+            i32::from(!is_harmless),
+            "{}",
+            job.log
+        );
         assert_cache_use(&job, true);
     }
 }

@@ -32,13 +32,7 @@ fn find_included(directory: &Path, found: &mut BTreeSet<PathBuf>) {
             };
             if matches!(macro_name, "include_str" | "include_bytes") {
                 let (name, _) = rest.split_once('"').unwrap();
-                let mut normalized = PathBuf::new();
-                for part in directory.join(name).components() {
-                    match part {
-                        Component::ParentDir => assert!(normalized.pop()),
-                        part => normalized.push(part),
-                    }
-                }
+                let normalized = normalize(&directory.join(name));
                 let relative = normalized.strip_prefix(in_repository("")).unwrap();
                 if !relative.starts_with("src") {
                     found.insert(relative.to_owned());
@@ -48,21 +42,35 @@ fn find_included(directory: &Path, found: &mut BTreeSet<PathBuf>) {
     }
 }
 
+/// Resolves each `..` in a path.
+fn normalize(path: &Path) -> PathBuf {
+    let mut normalized = PathBuf::new();
+    for part in path.components() {
+        match part {
+            Component::ParentDir => assert!(normalized.pop()),
+            part => normalized.push(part),
+        }
+    }
+    normalized
+}
+
 #[test]
 fn dockerfile_copies_every_file_embedded_in_the_binary() {
-    let mut wanted = BTreeSet::from(["Cargo.toml", "Cargo.lock", "src"].map(PathBuf::from));
-    find_included(&in_repository("src"), &mut wanted);
-    let (file, ignored) = (read("Dockerfile"), read(".dockerignore"));
-    let copied = file
+    let mut build_inputs = BTreeSet::from(["Cargo.toml", "Cargo.lock", "src"].map(PathBuf::from));
+    find_included(&in_repository("src"), &mut build_inputs);
+    let (dockerfile, dockerignore) = (read("Dockerfile"), read(".dockerignore"));
+    // In `COPY SOURCE... DESTINATION`, every word but the last is a source.
+    let copied = dockerfile
         .lines()
         .filter_map(|it| it.strip_prefix("COPY ")?.rsplit_once(' '))
         .flat_map(|(from, _)| from.split(' '));
     let copied: BTreeSet<_> = copied.collect();
-    let not_ignored: BTreeSet<_> = ignored
+    let not_ignored: BTreeSet<_> = dockerignore
         .lines()
         .filter_map(|it| it.strip_prefix('!'))
         .collect();
-    for path in wanted {
+    // A file is also covered if one of its parent directories is listed.
+    for path in build_inputs {
         assert!(
             path.ancestors()
                 .any(|it| copied.contains(it.to_str().unwrap())),
@@ -76,12 +84,14 @@ fn dockerfile_copies_every_file_embedded_in_the_binary() {
     }
 }
 
-/// Both the container image and the GitHub Action build from only these files.
+/// Both the container image and the GitHub Action build from only the files that `.dockerignore`
+/// lists, so those must include every crate's manifest.
 #[test]
-fn cargo_resolves_the_workspace_from_only_the_listed_build_inputs() {
+fn files_allowed_by_dockerignore_are_enough_for_cargo_to_resolve_all_crates() {
     let copy = tempfile::tempdir().unwrap();
     let listed = read(".dockerignore");
     for path in listed.lines().filter_map(|it| it.strip_prefix('!')) {
+        // The Dockerfile has to copy each of them too.
         assert!(read("Dockerfile").contains(&format!(" {path} ")), "{path}");
         let target = copy.path().join(path);
         fs::create_dir_all(target.parent().unwrap()).unwrap();
@@ -93,6 +103,7 @@ fn cargo_resolves_the_workspace_from_only_the_listed_build_inputs() {
     }
     let mut cargo = Command::new(env!("CARGO"));
     cargo.args(["tree", "--frozen", "--package=gantrycd-ls"]);
+    // `gantrycd-checks` is one of the other crates in the Cargo workspace.
     assert!(tools::run(cargo.current_dir(&copy)).contains("gantrycd-checks"));
 }
 

@@ -10,6 +10,7 @@ use gantrycd_support::tools;
 use crate::packaging::release::VERSION;
 use crate::packaging::{in_repository, read};
 
+/// Returns a command that runs `script` in `directory`, stopping at the first error.
 fn shell(directory: &Example, script: &str) -> Command {
     let mut shell = Command::new("sh");
     shell.args(["-ec", script]).current_dir(directory.root());
@@ -47,6 +48,7 @@ fn unpack_extension(out: &Example, platform: &str) -> PathBuf {
     out.path(&format!("{platform}/extension/server/gantrycd-ls"))
 }
 
+/// Unpacks the release archive for the Rust `target`, and returns the path of its binary.
 fn unpack_archive(out: &Example, target: &str) -> PathBuf {
     let name = format!("gantrycd-ls-v{VERSION}-{target}");
     tools::run(&mut shell(out, &format!("tar -xzf {name}.tar.gz")));
@@ -82,9 +84,11 @@ fn each_package_contains_a_working_static_binary() {
     // Make sure that `is_static` can fail, using the dynamically linked binary under test.
     assert!(!is_static(Path::new(env!("CARGO_BIN_EXE_gantrycd-ls"))));
     let out = Example::empty();
-    // The `dist` profile links the same libraries, but takes much longer to build.
+    // Build all the packages. Releases use the `dist` profile, which links the same libraries but
+    // takes much longer.
     tools::run(package(&out).args(["--profile", "dev"]));
     let archived = unpack_archive(&out, "x86_64-unknown-linux-gnu");
+    // Package the same binary again as the VS Code extension for Alpine.
     let for_alpine = ["vscode", "--target", "x86_64-unknown-linux-musl"];
     tools::run(
         package(&out)
@@ -95,7 +99,7 @@ fn each_package_contains_a_working_static_binary() {
     tools::run(&mut shell(&out, "python3 -m venv venv"));
     for binary in [
         archived,
-        // This platform has glibc 2.17.
+        // This platform stands for old distributions, with glibc 2.17.
         install_wheel(&out, "manylinux2014_x86_64"),
         install_wheel(&out, "musllinux_1_2_x86_64"),
         unpack_extension(&out, "linux-x64"),
@@ -106,10 +110,12 @@ fn each_package_contains_a_working_static_binary() {
     }
 }
 
-/// Runs the Dockerfile's `git` commands on this machine, so that the test doesn't need Docker.
+/// A repository that is mounted into a container usually belongs to another user, so Git refuses to
+/// read it by default. This test runs the Dockerfile's `git` commands directly, without Docker.
 #[test]
-fn image_git_config_lets_check_since_read_a_repository_owned_by_another_user() {
+fn container_image_can_read_the_git_history_of_a_repository_owned_by_another_user() {
     let (workspace, system) = (copy_example(), Example::empty());
+    // Returns a command whose system-wide Git configuration is a temporary file.
     let in_image = |script: &str| {
         let mut command = shell(&workspace, script);
         command
@@ -128,6 +134,7 @@ fn image_git_config_lets_check_since_read_a_repository_owned_by_another_user() {
     let refused = check.output().unwrap();
     assert_eq!(refused.status.code(), Some(2), "{refused:?}");
 
+    // Once the image's `git` commands have run, the same check succeeds.
     let dockerfile = read("Dockerfile");
     let (_, last_stage) = dockerfile.rsplit_once("\nFROM ").unwrap();
     assert!(last_stage.contains("\nRUN apk add --no-cache git\n"));

@@ -1,6 +1,10 @@
 //! Lints this repository's workflows and dependencies, and runs the CI recipes from the manual on
-//! an emulated runner. A recipe is the workflow or job below a heading, such as "GitLab". Most
-//! tests check that it fails when stack `live/web` removes an output that `live/reader` reads.
+//! an emulated runner. A recipe is the workflow or job below a heading, such as "GitLab".
+//!
+//! Most tests use a [`Repository`] in which stack `live/reader` reads the output `queue` of
+//! `live/web`. They check that a recipe passes a harmless change, but fails if `live/web` removes
+//! that output, which emptying `live/web/main.tf` does. A job exits with 1 if it finds a problem,
+//! and with 2 if it can't complete the check.
 
 use std::fs;
 use std::process::Command;
@@ -17,11 +21,13 @@ use crate::packaging::runner::{ACTION, Job};
 use crate::packaging::yaml::{self, items, text};
 use crate::packaging::{in_repository, read};
 
+/// What a job must print if `live/web` removes its output.
 const FINDING: &str = "The next apply breaks stack `live/reader` by removing the output `queue`";
 /// The heading of the introductory workflow, which needs no state.
 pub const FIRST_WORKFLOW: &str = "Protect your pull requests";
 /// The heading of the workflow that also fetches state.
 pub const STATE_WORKFLOW: &str = "Add state";
+/// The variable in which GitLab passes a merge request's target branch.
 const TARGET_BRANCH: &str = "CI_MERGE_REQUEST_TARGET_BRANCH_NAME";
 const FIRST_WORKFLOW_PAGE: &str = "docs/guide/protect-pull-requests.md";
 
@@ -42,6 +48,7 @@ pub fn recipe(heading: &str) -> Value {
 fn actionlint_accepts_all_workflows() {
     programs::require(&["actionlint"]);
     let project = Example::empty();
+    // actionlint finds the root of a project by its `.git` directory.
     project.write(".git/HEAD", "");
     project.write("action.yml", read("action.yml"));
     Example::copy_of(&in_repository(".github")).copy_to(&project.path(".github"));
@@ -52,6 +59,7 @@ fn actionlint_accepts_all_workflows() {
     let workflows: Vec<_> = yaml_blocks(&pages)
         .filter(|block| block.contains("jobs:"))
         .collect();
+    // Make sure that the search above still finds the workflows in the docs.
     assert!(workflows.len() >= 4);
     for (number, workflow) in workflows.iter().enumerate() {
         // Refer to the action by path, because actionlint can check the inputs of a local action.
@@ -92,6 +100,7 @@ fn every_dependency_has_an_allowed_license_and_source() {
 /// their state on a local HTTP server.
 pub struct Repository {
     pub files: Example,
+    /// The directory that the server reads, which is deleted when it is dropped.
     _states: Example,
 }
 
@@ -135,6 +144,7 @@ impl Repository {
                 output "queue" {{ value = data.terraform_remote_state.web.outputs.queue }}
             "#},
         );
+        // Commit the files as `origin/main`, and add an empty commit so that `HEAD^` exists.
         let commit = "git -c user.name=a -c user.email=a commit -qm a --allow-empty";
         let script = format!(
             "git init -q && git add -A && {commit} && git update-ref refs/remotes/origin/main HEAD \
@@ -158,16 +168,16 @@ impl Repository {
         self
     }
 
-    /// Returns a job on a runner that already has the binary. If `keep` is false, the output
-    /// `queue` becomes null, which only a real plan reveals.
-    pub fn job_with_binary(&self, keep: bool) -> Job<'_> {
+    /// Returns a job on a runner that already has the binary. Unless `is_harmless` is true, a
+    /// variable makes the output `queue` null, which only a real plan reveals.
+    pub fn job_with_binary(&self, is_harmless: bool) -> Job<'_> {
         let mut job = Job::new(&self.files);
         let directory = std::path::Path::new(env!("CARGO_BIN_EXE_gantrycd-ls"))
             .parent()
             .unwrap();
         *job.environment.get_mut("PATH").unwrap() += &format!(":{}", directory.display());
         job.environment
-            .insert("TF_VAR_keep".to_owned(), keep.to_string());
+            .insert("TF_VAR_keep".to_owned(), is_harmless.to_string());
         job
     }
 }
@@ -189,10 +199,11 @@ fn getting_started_guide_produces_a_workflow_that_blocks_a_breaking_change() {
     let repository = Repository::new();
     let files = &repository.files;
     let pages = read("docs/guide/start.md") + &read(FIRST_WORKFLOW_PAGE);
-    // The rest needs a cloud, so `tools::provider::guide` runs it.
+    // The rest of the page needs a cloud, so `tools::provider::guide` runs it.
     let (page, _) = pages.split_once("## When the check fails").unwrap();
     let blocks = manual::code_blocks(page).filter(|block| block.language == "sh");
     let blocks = blocks.map(|block| json!({ "run": block.code }));
+    // The shell blocks on the two pages, in order.
     let [version, history, set_up, try_edit, commit] = &Vec::from_iter(blocks)[..] else {
         panic!("the guide's commands no longer match the ones that this test runs");
     };
@@ -203,11 +214,12 @@ fn getting_started_guide_produces_a_workflow_that_blocks_a_breaking_change() {
     files.write("live/reader/backend.hcl", address);
     let mut user = repository.job_with_binary(true);
     let commit_all = json!({ "run": "git add -A && git commit -qm a" });
-    let log_in = json!({ "run": "git config user.name a && git config user.email a" });
-    let steps = json!([log_in, commit_all, version, set_up, try_edit]);
+    let set_git_user = json!({ "run": "git config user.name a && git config user.email a" });
+    let steps = json!([set_git_user, commit_all, version, set_up, try_edit]);
     assert_eq!(user.run_steps(&steps), 0, "{}", user.log);
     assert!(files.read("gantrycd.hcl").contains("backend.hcl"));
 
+    // The guide's local check reports the deleted output, with the message that the guide shows.
     let original = files.read("live/web/main.tf");
     files.write("live/web/main.tf", "");
     let code = user.run_script(try_edit);
@@ -215,6 +227,7 @@ fn getting_started_guide_produces_a_workflow_that_blocks_a_breaking_change() {
     assert!(page.contains(FINDING));
     files.write("live/web/main.tf", original);
 
+    // Once the guide's workflow is committed, it passes until a commit deletes the output.
     let check_fresh_checkout = |is_harmless| {
         let mut job = Job::new(files);
         assert_eq!(job.run_script(&json!({ "run": "git clean -fdx" })), 0);
@@ -259,13 +272,14 @@ fn action_with_since_finds_a_breaking_change_without_state() {
     let mut job = Job::new(&files);
     let code = job.run_action(&json!({ "since": "HEAD^" }));
     assert_job_result(&job, code, false);
+    // Without state, the summary must say that it assumes the base revision is deployed.
     let summary = job.summary();
     assert!(summary.contains("is deployed"), "{summary}");
 }
 
 #[test]
 #[ignore = "needs OpenTofu, binutils, curl and jq"]
-fn the_action_downloads_modules_and_fails_only_if_they_are_required() {
+fn failed_module_download_fails_the_action_only_if_modules_are_required() {
     let Repository { files, _states } = Repository::new();
     let module = Example::empty();
     module.write("here/main.tf", "output \"o\" { value = 1 }\n");
@@ -273,6 +287,7 @@ fn the_action_downloads_modules_and_fails_only_if_they_are_required() {
         let source = format!("file://{}", module.path(name).display());
         format!("module \"{name}\" {{ source = \"{source}\" }}\n")
     };
+    // The module `gone` doesn't exist. Without `require-modules`, that is only a warning.
     files.write("live/web/calls.tf", call("here") + &call("gone"));
     let mut job = Job::new(&files);
     let code = job.run_action(&json!({ "modules": "true", "since": "HEAD^" }));
@@ -304,6 +319,7 @@ fn the_action_downloads_modules_and_fails_only_if_they_are_required() {
             "{heading}"
         );
     }
+    // `require-modules` implies `modules` if that input is unset, and conflicts with `false`.
     for (modules, message) in [("", "1 failed"), ("false", "Remove the modules input")] {
         let mut job = Job::new(&files);
         job.skip_installation();
@@ -331,12 +347,15 @@ fn plan_workflow_checks_the_stack_affected_by_a_changed_var_file() {
             }
         "#},
     );
-    let commit = json!({ "run": "git init -q && git add -A && git -c user.name=a -c user.email=a commit -qm a" });
+    let script = "git init -q && git add -A && git -c user.name=a -c user.email=a commit -qm a";
+    let commit = json!({ "run": script });
     let mut job = Job::new(&files);
     job.run_script(&commit);
+    // This makes the output `queue` null.
     files.write("my values/prod.tfvars", "keep = false\n");
     job.run_script(&commit);
 
+    // The job `affected` lists the stacks to plan, and the job `plan` runs once for each of them.
     let jobs = &recipe("With plans")["jobs"];
     assert_eq!(job.run_steps(&jobs["affected"]["steps"]), 0, "{}", job.log);
     let stacks = job.expand(text(&jobs["affected"]["outputs"]["stacks"]));
@@ -359,15 +378,16 @@ fn gitlab_job_fails_only_if_the_plan_breaks_another_stack() {
     let repository = Repository::new();
     let recipe = &recipe("GitLab")["gantrycd"];
     let script = Vec::from_iter(items(&recipe["script"]).iter().map(text)).join("\n");
-    for keep in [true, false] {
-        let mut job = repository.job_with_binary(keep);
+    for is_harmless in [true, false] {
+        let mut job = repository.job_with_binary(is_harmless);
         open_merge_request(&mut job);
         let code = job.run_script(&json!({ "run": script, "env": recipe["variables"] }));
-        assert_job_result(&job, code, keep);
+        assert_job_result(&job, code, is_harmless);
+        // `blocker` is the highest severity in GitLab's Code Quality report.
         let report = repository
             .files
             .read(text(&recipe["artifacts"]["reports"]["codequality"]));
-        assert_eq!(report.contains("blocker"), !keep);
+        assert_eq!(report.contains("blocker"), !is_harmless);
     }
 }
 
@@ -380,7 +400,8 @@ pub fn open_merge_request(job: &mut Job) {
 }
 
 /// Returns a repository on the branch `change`, whose first of two commits edits the output of
-/// `live/web`. Meanwhile, the branch `target` has started reading that output.
+/// `live/web`. Meanwhile, the branch `target` has started reading that output. Unless
+/// `is_harmless` is true, the edit renames the output.
 fn with_branch_behind(is_harmless: bool) -> Repository {
     let repository = Repository::new();
     let files = &repository.files;
@@ -439,11 +460,13 @@ fn gitlab_job_finds_a_consumer_that_was_added_on_the_target_branch() {
 
 #[test]
 #[ignore = "needs OpenTofu, binutils, curl and jq"]
-fn a_merge_queue_that_rebases_checks_all_commits() {
+fn merge_queue_run_finds_a_breaking_change_before_the_last_commit() {
     assert_checks_merge_queue(&recipe(FIRST_WORKFLOW));
     assert_checks_merge_queue(&recipe(STATE_WORKFLOW));
 }
 
+/// Runs `workflow` as a merge queue that rebases would. The edit is in the first of two commits, so
+/// comparing with `HEAD^` would miss it.
 fn assert_checks_merge_queue(workflow: &Value) {
     assert!(workflow["on"].get("merge_group").is_some());
     let steps = &workflow["jobs"]["check"]["steps"];
@@ -462,7 +485,8 @@ fn assert_checks_merge_queue(workflow: &Value) {
     }
 }
 
-/// Converts an Atlantis stage into runner steps that do what Atlantis would for one project.
+/// Converts an Atlantis stage into runner steps that do what Atlantis would for the stack in
+/// `directory` and the Terraform `workspace`.
 fn atlantis_steps(stage: &Value, directory: &str, workspace: &str) -> Value {
     let to_step = |step: &Value| {
         let script = match step.as_str() {
@@ -474,7 +498,12 @@ fn atlantis_steps(stage: &Value, directory: &str, workspace: &str) -> Value {
             _ => text(&step["run"]),
         };
         let file = format!("{workspace}.json");
-        let variables = json!({ "WORKSPACE": workspace, "TF_WORKSPACE": workspace, "SHOWFILE": file, "BASE_BRANCH_NAME": "main" });
+        let variables = json!({
+            "WORKSPACE": workspace,
+            "TF_WORKSPACE": workspace,
+            "SHOWFILE": file,
+            "BASE_BRANCH_NAME": "main",
+        });
         json!({ "run": script, "working-directory": directory, "env": variables })
     };
     items(&stage["steps"]).iter().map(to_step).collect()
@@ -485,14 +514,14 @@ fn atlantis_steps(stage: &Value, directory: &str, workspace: &str) -> Value {
 fn atlantis_workflow_applies_only_a_harmless_plan() {
     let repository = Repository::new();
     let workflow = &recipe("Atlantis")["workflows"]["gantrycd"];
-    for keep in [true, false] {
+    for is_harmless in [true, false] {
         for stage in ["plan", "apply"] {
-            let mut job = repository.job_with_binary(keep);
+            let mut job = repository.job_with_binary(is_harmless);
             let code = job.run_steps(&atlantis_steps(&workflow[stage], "live/web", "default"));
-            assert_job_result(&job, code, keep);
+            assert_job_result(&job, code, is_harmless);
             assert_eq!(
                 job.log.contains("reached the apply"),
-                keep && stage == "apply"
+                is_harmless && stage == "apply"
             );
         }
     }
@@ -502,12 +531,11 @@ fn atlantis_workflow_applies_only_a_harmless_plan() {
 /// that hasn't been applied yet.
 fn unapplied_output() -> Example {
     let Repository { files, .. } = Repository::new();
-    let state =
-        json!({ "version": 4, "serial": 1, "lineage": "a", "outputs": {}, "resources": [] });
     for name in ["web", "reader"] {
         files.remove(&format!("live/{name}/backend.tf"));
-        let state = state.to_string().replace("\"a\"", &format!("{name:?}"));
-        files.write(&format!("live/{name}/terraform.tfstate"), state);
+        let state =
+            json!({ "version": 4, "serial": 1, "lineage": name, "outputs": {}, "resources": [] });
+        files.write(&format!("live/{name}/terraform.tfstate"), state.to_string());
     }
     files.write(
         "live/web/main.tf",
@@ -534,9 +562,11 @@ fn apply_workflow_applies_an_upstream_stack_before_its_consumer() {
     let commit = "git -c user.name=a -c user.email=a commit -qm a --allow-empty";
     job.run_script(&json!({ "run": format!("git init -q && {commit} && git add -A && {commit}") }));
     let workflow = recipe("Apply in waves");
+    // Each run only applies the changes of its own push, so GitHub must not cancel a waiting run.
     assert_eq!(workflow["concurrency"]["queue"], "max");
     let code = job.run_steps(&workflow["jobs"]["apply"]["steps"]);
     assert_eq!(code, 0, "{}", job.log);
+    // The consumer can only have read this value after `live/web` was applied.
     assert!(
         files
             .read("live/reader/terraform.tfstate")
@@ -554,6 +584,7 @@ fn before_apply_input_fails_the_job_if_another_stack_must_be_applied_first() {
         let mut job = Job::new(&files);
         let inputs = json!({ "plans": "live/reader=reader.plan", "before-apply": before_apply });
         assert_eq!(job.run_action(&inputs), code, "{}", job.log);
+        // The summary shows the apply order either way.
         assert!(job.summary().contains("1. `live/web`\n2. `live/reader`\n"));
     }
 }
@@ -587,7 +618,7 @@ fn apply_steps(heading: &str) -> Value {
 
 #[test]
 #[ignore = "needs OpenTofu, binutils, curl and jq"]
-fn the_apply_jobs_pass_a_deletion_only_if_the_pull_request_suppressed_it() {
+fn apply_jobs_block_deleting_a_consumed_output_unless_a_comment_allows_it() {
     for heading in ["Before each apply", "Apply in waves", "Atlantis"] {
         for comment in ["# gantrycd-ls: allow breaks-reader\n", ""] {
             let files = unapplied_output();
@@ -597,6 +628,7 @@ fn the_apply_jobs_pass_a_deletion_only_if_the_pull_request_suppressed_it() {
             files.write("live/web/other.tf", "output \"other\" { value = 1 }\n");
             assert_eq!(job.run_script(&json!({ "run": deploy })), 0, "{}", job.log);
             commit_base(&files);
+            // This deletes the output, leaving only the comment, if any.
             files.write("live/web/main.tf", comment);
             git::commit_all(files.root());
             let code = job.run_steps(&apply_steps(heading));
@@ -607,10 +639,11 @@ fn the_apply_jobs_pass_a_deletion_only_if_the_pull_request_suppressed_it() {
 
 #[test]
 #[ignore = "needs OpenTofu, binutils, curl and jq"]
-fn apply_order_blocks_an_apply_even_if_the_base_branch_has_the_same_finding() {
+fn atlantis_blocks_an_out_of_order_apply_even_if_the_finding_is_not_new() {
     let files = unapplied_output();
     commit_base(&files);
     let plan = json!({ "format_version": "1.2", "planned_values": {}, "resource_changes": [] });
+    // This is the plan that the plan stage would have left in `$SHOWFILE`.
     files.write("live/reader/default.json", plan.to_string());
     let stage = &recipe("Atlantis")["workflows"]["gantrycd"]["apply"];
     let mut job = Job::new(&files);
@@ -622,7 +655,7 @@ fn apply_order_blocks_an_apply_even_if_the_base_branch_has_the_same_finding() {
 
 /// Asserts that a recipe passes in a repository with a stack that was never applied, and one that
 /// only has a named Terraform workspace.
-fn assert_passes_without_defaults(run: impl Fn(&mut Job) -> i32) {
+fn assert_passes_without_default_state(run: impl Fn(&mut Job) -> i32) {
     let repository = Repository::new().with_unapplied_defaults();
     let mut job = repository.job_with_binary(true);
     assert_eq!(run(&mut job), 0, "{}", job.log);
@@ -633,18 +666,20 @@ fn assert_passes_without_defaults(run: impl Fn(&mut Job) -> i32) {
 
 #[test]
 #[ignore = "needs OpenTofu, binutils, curl and jq"]
-fn the_workflows_without_plans_pass_for_new_stacks_and_named_workspaces() {
+fn workflows_without_plans_pass_for_new_stacks_and_named_workspaces() {
     for heading in [STATE_WORKFLOW, "Code scanning"] {
         let steps = &recipe(heading)["jobs"]["check"]["steps"];
-        assert_passes_without_defaults(|job| job.run_steps(steps));
+        assert_passes_without_default_state(|job| job.run_steps(steps));
     }
 }
 
 #[test]
 #[ignore = "needs OpenTofu, binutils, curl and jq"]
 fn plan_workflow_passes_for_new_stacks_and_named_workspaces() {
+    // The workflow only plans the `default` Terraform workspace, so it skips a stack that only uses
+    // named ones.
     for (name, is_planned) in [("live/new", true), ("live/named", false)] {
-        assert_passes_without_defaults(|job| {
+        assert_passes_without_default_state(|job| {
             job.context["matrix"]["stack"] =
                 json!({ "name": name, "directory": name, "backend_files": [], "var_files": [] });
             let code = job.run_steps(&recipe("With plans")["jobs"]["plan"]["steps"]);
@@ -661,7 +696,7 @@ fn gitlab_job_passes_for_new_stacks_and_named_workspaces() {
     let script = Vec::from_iter(items(&recipe["script"]).iter().map(text)).join("\n");
     let variables = json!({ "STACK": "live/named", "TF_WORKSPACE": "prod" });
     let step = json!({ "run": script, "env": variables });
-    assert_passes_without_defaults(|job| job.run_script(&step));
+    assert_passes_without_default_state(|job| job.run_script(&step));
 }
 
 #[test]
@@ -670,6 +705,6 @@ fn atlantis_workflow_passes_for_new_stacks_and_named_workspaces() {
     let stage = &recipe("Atlantis")["workflows"]["gantrycd"]["plan"];
     for (directory, workspace) in [("live/new", "default"), ("live/named", "prod")] {
         let steps = atlantis_steps(stage, directory, workspace);
-        assert_passes_without_defaults(|job| job.run_steps(&steps));
+        assert_passes_without_default_state(|job| job.run_steps(&steps));
     }
 }

@@ -16,7 +16,8 @@ use crate::packaging::{in_repository, read};
 
 pub const VERSION: &str = env!("CARGO_PKG_VERSION");
 
-/// The target that the action downloads on Linux. The binary under test stands in for it.
+/// The Rust target whose archive the GitHub Action downloads on Linux. The archive built here has
+/// that name, but contains the binary under test.
 const TARGET: &str = "x86_64-unknown-linux-musl";
 
 pub fn archive_name() -> String {
@@ -51,15 +52,16 @@ pub fn serve(directory: &Path) -> String {
     let directory = directory.to_owned();
     thread::spawn(move || {
         for stream in listener.incoming().flatten() {
-            _ = answer(&stream, &directory);
+            _ = respond(&stream, &directory);
         }
     });
     url
 }
 
 /// Responds to one request with the file's contents, 403 for a directory, or 404.
-fn answer(mut stream: &TcpStream, directory: &Path) -> std::io::Result<()> {
+fn respond(mut stream: &TcpStream, directory: &Path) -> std::io::Result<()> {
     let (mut reader, mut head) = (BufReader::new(stream), String::new());
+    // Read the request up to the blank line that ends its headers.
     while reader.read_line(&mut head)? > "\r\n".len() {}
     let path = head
         .strip_prefix("GET /")
@@ -86,7 +88,9 @@ fn package_script_rejects_a_wrong_tag_binary_or_argument() {
     let version_only = programs.path("version-only");
     tools::run(Command::new("chmod").arg("+x").arg(&version_only));
     for (arguments, message) in [
+        // The tag doesn't match the version in `Cargo.toml`.
         (&["--tag", "v0.0.1", "checksums"][..], "the tag is v0.0.1"),
+        // The binary must print the right version, and then the right report for `tests/example`.
         (
             &["--binary", "/bin/true", "archive"],
             "does not have the version",
@@ -95,7 +99,9 @@ fn package_script_rejects_a_wrong_tag_binary_or_argument() {
             &["--binary", version_only.to_str().unwrap(), "archive"],
             "gives another report for the example",
         ),
+        // With no package named, the script builds them all, but a wheel can't take `--binary`.
         (&["--binary", "/bin/true"], "maturin builds the binary"),
+        // This is a misspelling of `archive`.
         (&["archives"], "unknown argument archives"),
     ] {
         let mut package = Command::new(in_repository(".ci/package"));
@@ -110,6 +116,7 @@ fn package_script_rejects_a_wrong_tag_binary_or_argument() {
             String::from_utf8_lossy(&output.stderr).contains(message),
             "{output:?}"
         );
+        // The script leaves no incomplete package behind.
         assert_eq!(fs::read_dir(out.root()).unwrap().count(), 0);
     }
 }

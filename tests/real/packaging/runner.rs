@@ -40,10 +40,13 @@ pub struct Job<'a> {
     pub log: String,
     /// The directory that emulates GitHub's cache. Each entry is named `SEQUENCE_NUMBER KEY`.
     pub cache: Option<PathBuf>,
+    /// Whether [`Self::skip_installation`] was called.
     is_installed: bool,
 }
 
 impl<'a> Job<'a> {
+    /// Creates a job that runs in `workspace`. A local server stands in for GitHub, and serves a
+    /// release of the binary under test.
     pub fn new(workspace: &'a Example) -> Self {
         tools::require(&["binutils", "curl", "git", "jq"]);
         let scratch = Example::empty();
@@ -120,13 +123,16 @@ impl<'a> Job<'a> {
         }
         assert!(
             members(with).all(|(name, _)| action["inputs"].get(name).is_some()),
-            "{with}"
+            "the action doesn't declare one of these inputs: {with}"
         );
         let mut code = 0;
         for step in items(&action["runs"]["steps"]) {
+            let is_skipped = self.is_installed && step["name"] == "Install gantrycd-ls";
+            if is_skipped || !self.should_run(step, code) {
+                continue;
+            }
             match step["uses"].as_str() {
-                _ if self.is_installed && step["name"] == "Install gantrycd-ls" => {}
-                _ if !self.should_run(step, code) => {}
+                // The cache actions are the only ones that `action.yml` uses.
                 Some(name) => self.run_cache_action(name, &step["with"]),
                 None => code = self.run_script(step),
             }
@@ -137,8 +143,8 @@ impl<'a> Job<'a> {
         code
     }
 
-    /// Evaluates a step's `if`, given the previous exit code. Only conditions of the form `always()
-    /// && a.b` are supported.
+    /// Evaluates a step's `if`, given the previous exit code. The condition must consist of
+    /// `always()` and names such as `steps.a.outputs.b`, joined by `&&`.
     fn should_run(&self, step: &Value, code: i32) -> bool {
         let Some(condition) = step["if"].as_str() else {
             return code == 0;
@@ -155,8 +161,8 @@ impl<'a> Job<'a> {
         let path = PathBuf::from(self.expand(text(&with["path"])));
         let (from, to) = match name.split_once('@').unwrap().0 {
             "actions/cache/restore" => {
-                let others = self.expand(with["restore-keys"].as_str().unwrap_or(""));
-                let mut prefixes = key.lines().chain(others.lines());
+                let restore_keys = self.expand(with["restore-keys"].as_str().unwrap_or(""));
+                let mut prefixes = key.lines().chain(restore_keys.lines());
                 let entry = prefixes.find_map(|prefix| newest_entry(cache, prefix));
                 (entry, path)
             }
@@ -204,8 +210,11 @@ impl<'a> Job<'a> {
         self.scratch.read("summary")
     }
 
-    /// Evaluates the expressions in `template`. The supported forms are `${{ a.b }}`, `${{
-    /// toJSON(a.b) }}` and `${{ a.b && 'c' || 'd' }}`.
+    /// Evaluates the expressions in `template`. Only these forms are supported:
+    ///
+    /// - `${{ a.b }}`
+    /// - `${{ toJSON(a.b) }}`
+    /// - `${{ a.b && 'if set' || 'if unset' }}`
     pub fn expand(&self, template: &str) -> String {
         let expression =
             Regex::new(r"\$\{\{ (toJSON\()?([\w.-]+)\)?(?: && '(.+?)')?(?: \|\| '(.+?)')? \}\}")
@@ -214,11 +223,12 @@ impl<'a> Job<'a> {
             let value = found[2]
                 .split('.')
                 .fold(&self.context, |value, key| &value[key]);
-            // Groups 3 and 4 are the strings after `&&` and `||`.
-            if let Some(literal) = found.get(if value.is_null() { 4 } else { 3 }) {
+            let (to_json, if_set, if_unset) = (found.get(1), found.get(3), found.get(4));
+            let literal = if value.is_null() { if_unset } else { if_set };
+            if let Some(literal) = literal {
                 return literal.as_str().to_owned();
             }
-            match found.get(1) {
+            match to_json {
                 Some(_) => format!("{value:#}"),
                 None => value.as_str().unwrap_or_default().to_owned(),
             }

@@ -12,7 +12,8 @@ pub fn parse(text: &str) -> Value {
     next_value(&mut events.skip(2), &mut HashMap::new()).unwrap()
 }
 
-/// Parses the next value, or returns `None` at the end of a sequence or mapping.
+/// Parses the next value, or returns `None` at the end of a sequence or mapping. `anchors`
+/// collects the values marked with `&anchor`, so that a later `*alias` can copy them.
 fn next_value<'a>(
     events: &mut impl Iterator<Item = Event<'a>>,
     anchors: &mut HashMap<usize, Value>,
@@ -41,10 +42,12 @@ pub fn members(mapping: &Value) -> impl Iterator<Item = (&String, &Value)> {
     mapping.as_object().into_iter().flatten()
 }
 
+/// Returns the elements of a value that must be a sequence.
 pub fn items(sequence: &Value) -> &[Value] {
     sequence.as_array().unwrap()
 }
 
+/// Returns the string in a value that must be a scalar.
 pub fn text(scalar: &Value) -> &str {
     scalar.as_str().unwrap()
 }

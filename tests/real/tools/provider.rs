@@ -68,6 +68,7 @@ fn aws_types() -> BTreeMap<String, Json> {
     serde_json::from_value(table["types"].take()).unwrap()
 }
 
+/// Parses the local `terraform.tfstate` of a stack.
 pub fn read_state(workspace: &Example, stack: &str) -> Json {
     serde_json::from_str(&workspace.read(&format!("{stack}/terraform.tfstate"))).unwrap()
 }
@@ -80,6 +81,7 @@ pub fn managed_objects(state: &Json) -> BTreeMap<String, String> {
         if resource["mode"] != "managed" || !text(&resource["type"]).starts_with("aws_") {
             continue;
         }
+        // The address is `[MODULE.]TYPE.NAME`, followed by the instance key, if any.
         let parts = ["module", "type", "name"].map(|part| resource[part].as_str());
         let block = parts.into_iter().flatten().collect::<Vec<_>>().join(".");
         for instance in items(&resource["instances"]) {
@@ -91,6 +93,8 @@ pub fn managed_objects(state: &Json) -> BTreeMap<String, String> {
     objects
 }
 
+/// Returns the ARN among a resource instance's attributes, or else its ID. A few types keep their
+/// ARN in an attribute with a different name.
 fn arn_or_id(attributes: &Json) -> &str {
     let values =
         ["arn", "dashboard_arn", "db_instance_arn", "id"].map(|name| attributes[name].as_str());

@@ -1,8 +1,9 @@
-//! Tests that the ARN predicted for a new resource matches the one that the real provider recorded
-//! when it applied `arn_forms.tf`.
+//! Tests that the ARN that gantrycd-ls predicts for a new resource matches the one from a recorded
+//! apply of `arn_forms.tf`, which used the real AWS provider and the AWS emulator moto.
 //!
-//! The resources named `partial` in that file have an ARN that can't be predicted in full, but that
-//! contains their name.
+//! Resources with the address `TYPE.partial` have an ARN that can't be predicted in full, for
+//! example because AWS adds a random ID. It still contains the object's name, which includes the
+//! word `Named`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,8 +17,9 @@ use crate::tools::provider::{aws_types, run_binary};
 pub const RESOURCES: &str = include_str!("arn_forms.tf");
 pub const RECORDING: &str = "arns";
 
-/// The types whose ARN format has no recording. moto either can't create them or leaves their name
-/// out of the ARN, except for OpenSearch domains, for which the provider waits too long.
+/// The types whose ARN format has no recording, mostly because moto can't create them or leaves
+/// their name out of the ARN. OpenSearch domains are here because the provider waits too long for
+/// them.
 const UNCONFIRMED: &[&str] = &[
     "aws_accessanalyzer_analyzer",
     "aws_apigatewayv2_domain_name",
@@ -70,7 +72,8 @@ fn stack_with_arns(configuration: &str, arns: &Arns) -> Example {
     workspace
 }
 
-/// Returns what `explain` predicts for a resource after the next apply.
+/// Returns what `gantrycd-ls explain` predicts for a resource after the next apply: its ARN in
+/// `cloud_identity_id`, whether that changes in `outcome`, and the reason in `why`.
 fn predict(workspace: &Example, address: &str) -> Json {
     run_binary(workspace.root(), &["explain", address])["resources"][0]["planned"].take()
 }
@@ -82,7 +85,7 @@ fn predicted_arns_of_new_resources_match_the_real_provider() {
     arns.retain(|address, _| !address.ends_with(".partial"));
     let workspace = stack_with_arns(RESOURCES, &Arns::new());
     for (address, arn) in arns {
-        // The provider removes slashes from this key, so its ARN is not predicted.
+        // The provider removes slashes from this object's key, so no ARN must be predicted.
         let expected = (address != "aws_s3_object.with_slashes").then_some(arn);
         assert_eq!(
             predict(&workspace, &address)["cloud_identity_id"],
@@ -96,17 +99,22 @@ fn predicted_arns_of_new_resources_match_the_real_provider() {
 #[ignore = "slow"]
 fn arn_is_predicted_to_change_only_if_the_name_changes() {
     let arns: Arns = terraform::read_recorded(RECORDING);
-    // The subnets aren't in the state, so their new IDs would force a node group's replacement.
+    // Hard-code the subnet IDs. The subnets aren't in this state, so their IDs would be unknown,
+    // which would force the replacement of the EKS node group that uses them.
     let resources = RESOURCES.replace("aws_subnet.base[*].id", r#"["subnet-1"]"#);
     let unedited = stack_with_arns(&resources, &arns);
     let edited = stack_with_arns(&resources.replace("Named", "Other"), &arns);
     let mut wrong = Vec::new();
     for (address, arn) in &arns {
         if predict(&unedited, address)["outcome"] == "changed" {
-            wrong.push(format!("{address} seems to differ from {arn}"));
+            wrong.push(format!(
+                "{address} is unedited, but predicted to differ from {arn}"
+            ));
         }
         if address.ends_with(".partial") && predict(&edited, address)["why"] != "replaced" {
-            wrong.push(format!("the name of {address} is not found in {arn}"));
+            wrong.push(format!(
+                "{address} is renamed, but not predicted to replace {arn}"
+            ));
         }
     }
     assert!(wrong.is_empty(), "{wrong:#?}");
@@ -120,6 +128,7 @@ fn each_arn_format_is_recorded_or_listed_as_unconfirmed() {
         .filter_map(|address| address.split('.').next())
         .collect();
     let mut table = aws_types();
-    table.retain(|name, row| row["id"].is_array() && !recorded.contains(&**name));
+    // An entry's `id` lists the formats of that type's ARNs.
+    table.retain(|name, entry| entry["id"].is_array() && !recorded.contains(&**name));
     assert_eq!(table.into_keys().collect::<Vec<_>>(), UNCONFIRMED);
 }

@@ -1,5 +1,5 @@
-//! Emulates an empty AWS account on the loopback interface, and runs Terraform or OpenTofu against
-//! it with the real provider.
+//! Runs Terraform or OpenTofu with the real AWS provider against an empty account in moto, an AWS
+//! emulator that listens on the loopback interface.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -60,7 +60,9 @@ impl Cloud {
 
     /// Builds a Terraform or OpenTofu command that uses the running provider and moto.
     pub fn command(&self, stack: &Path, arguments: &[&str]) -> Command {
-        let address = match self.tool {
+        // `TF_REATTACH_PROVIDERS` makes the command use the running provider. Its value names the
+        // provider by its registry, which is a different one for OpenTofu.
+        let reattach = match self.tool {
             Tool::Terraform => self.provider.address.clone(),
             Tool::OpenTofu => self
                 .provider
@@ -69,7 +71,7 @@ impl Cloud {
         };
         let mut command = self.tool.command(stack);
         command.args(arguments).envs([
-            ("TF_REATTACH_PROVIDERS", &*address),
+            ("TF_REATTACH_PROVIDERS", &*reattach),
             ("TF_CLI_ARGS", "-no-color"),
             ("TF_CLI_ARGS_apply", PARALLELISM),
             // An `s3` backend also uses moto.
@@ -120,7 +122,8 @@ impl Cloud {
     }
 }
 
-/// Runs a `-json` command that is allowed to fail, and returns its log events.
+/// Runs a `-json` command that is allowed to fail, and returns its log events. Asserts that it
+/// fails exactly if it logs an error.
 pub fn run_with_events(command: &mut Command) -> Vec<Json> {
     let output = command.output().unwrap();
     let events = serde_json::Deserializer::from_slice(&output.stdout).into_iter();
@@ -139,6 +142,7 @@ pub fn errors(events: &[Json]) -> impl Iterator<Item = &Json> {
     diagnostics.filter(|diagnostic| diagnostic["severity"] == "error")
 }
 
+/// Starts moto on a free port. The server's `address` is the URL that moto prints.
 fn start_moto(program: &str, arguments: &[&str]) -> Server {
     let mut command = Command::new(programs::directory("moto").join("bin").join(program));
     command.env_clear().args(arguments);
@@ -146,6 +150,8 @@ fn start_moto(program: &str, arguments: &[&str]) -> Server {
     Server::start(&mut command, r"Running on (http://127\.0\.0\.1:\d+)\s")
 }
 
+/// Starts the provider in debug mode, in which it keeps running between commands. The server's
+/// `address` is the value that it prints for `TF_REATTACH_PROVIDERS`.
 fn start_provider(moto: &str) -> Server {
     let mut command = Command::new(provider_binary());
     command.env_clear().arg("-debug").envs([
@@ -158,6 +164,7 @@ fn start_provider(moto: &str) -> Server {
         // `-debug` would log megabytes for each command.
         ("TF_LOG_SDK", "off"),
         ("TF_LOG_PROVIDER_AWS", "off"),
+        // Collect garbage less often, which trades memory for speed.
         ("GOGC", "300"),
     ]);
     Server::start(&mut command, "TF_REATTACH_PROVIDERS='(.*)'")
@@ -167,6 +174,7 @@ fn provider_binary() -> PathBuf {
     let version = programs::version(PROVIDER);
     let platforms =
         programs::directory(PROVIDER).join(format!("plugins/{PROVIDER_SOURCE}/{version}"));
+    // Only the build for this platform is installed.
     let platform = fs::read_dir(platforms).unwrap().next().unwrap().unwrap();
     platform.path().join(format!("{PROVIDER}_v{version}"))
 }

@@ -1,9 +1,10 @@
-//! Tests edits to stack `b`, which shares objects with stack `a`. `check --plan` must report
-//! exactly the effects that the real apply has on `a`. Without a plan, `check` may miss an effect,
-//! but must not report a false one.
+//! Tests edits to stack `b`, which manages many of the same objects as stack `a`. `check --plan`
+//! must report exactly the effects that the real apply has on `a`, such as destroying one of its
+//! objects. Without a plan, `check` may miss an effect, but must not report a false one.
 //!
-//! The real runs take minutes, so they are recorded with
-//! `cargo xtask record_the_plans_and_effects`.
+//! The edits are listed in [`rounds`], where a *round* is a group of edits that are applied
+//! together. The real runs take minutes, so they are recorded with `cargo xtask
+//! record_the_plans_and_effects`.
 
 pub mod edit;
 pub mod recording;
@@ -23,17 +24,21 @@ use self::edit::{Edit, Effects};
 use self::recording::{Cases, recording_name};
 use crate::tools::provider::{check, text};
 
-/// The minimum number of resource types that the two stacks must share.
+/// The minimum number of resource types that the two stacks must share, so that the test can't
+/// lose its coverage unnoticed.
 const SHARED_TYPES: usize = 40;
 
 /// The cases in which `check` is known to miss an effect unless it is given the plan.
 /// `docs/contributing/trials.md` reports how many there are.
 const MISSED_WITHOUT_PLAN: &[&str] = &[
+    // This edits a variable's default, which the pipeline might override.
     "deleted-key-in-default",
+    // These pass an option to `plan`, which the configuration doesn't show.
     "destroy-option",
     "replace-option",
-    "together",
     "var-option",
+    // This round includes some of the edits above.
+    "together",
 ];
 
 #[test]
@@ -48,8 +53,8 @@ fn findings_match_the_effects_of_real_opentofu_applies() {
     compare_cases(Tool::OpenTofu);
 }
 
-/// Replays each round (a group of edits that were applied together) and each edit that was also
-/// planned on its own, and fails if the findings disagree with the recorded effects.
+/// Replays each round, and each edit that was also planned on its own, and fails if the findings
+/// disagree with the recorded effects.
 fn compare_cases(tool: Tool) {
     let cases: Cases = packed::read_recording(&recording_name(tool));
     let real_effects = |name: &str| cases[name].effects.as_ref().unwrap();
@@ -64,11 +69,13 @@ fn compare_cases(tool: Tool) {
                 verdict.misses_without_plan
             ));
         }
+        // Counting once is enough, and this round leaves all the shared resources in place.
         if name == rounds::REFUSED {
             assert!(count_shared_types(&workspace) >= SHARED_TYPES);
         }
     };
     for round in rounds::everyday_rounds() {
+        // The real apply must confirm the effects that the edits are expected to have.
         let listed = round.edits.iter().flat_map(|edit| edit.effects.clone());
         assert_eq!(
             *real_effects(round.name),
@@ -82,6 +89,7 @@ fn compare_cases(tool: Tool) {
         }
     }
     let round = rounds::destroy_round();
+    // Destroying `b` destroys at least one object of each shared type.
     assert!(real_effects(round.name).len() > SHARED_TYPES);
     compare(round.name, &round.edits, real_effects(round.name));
     assert!(mistakes.is_empty(), "{}", mistakes.join("\n"));
@@ -92,8 +100,8 @@ fn compare_cases(tool: Tool) {
 fn restore_workspace(tool: Tool, cases: &Cases, name: &str, edits: &[Edit]) -> Example {
     let workspace = stacks::write(tool);
     let base = law_cases::read_files(&workspace);
-    let input = stacks::edit(&workspace, edits);
-    let Some(case) = cases.get(name).filter(|case| case.input == input) else {
+    let input_hash = stacks::edit(&workspace, edits);
+    let Some(case) = cases.get(name).filter(|case| case.input == input_hash) else {
         panic!(
             "the recording of {name} is outdated: run `cargo xtask record_the_plans_and_effects`"
         );
@@ -101,6 +109,7 @@ fn restore_workspace(tool: Tool, cases: &Cases, name: &str, edits: &[Edit]) -> E
     for (stack, state) in ["a", "b"].iter().zip(&case.states) {
         workspace.write(&format!("{stack}/terraform.tfstate"), state.to_string());
     }
+    // Export the case, so that the invariants in `tests/laws` can be checked on it too.
     law_cases::export(
         &format!("{}-{name}", tool.name()),
         &base,

@@ -1,4 +1,8 @@
-//! Tests that the real plan after a quick fix destroys nothing that another stack manages.
+//! Tests that the real plan after a quick fix destroys nothing that another stack manages. Stacks
+//! `a` and `b` start out managing the same objects, and the fixes edit `b`.
+//!
+//! To *forget* an object is Terraform's term for removing it from the state without destroying it.
+//! In the strings of files, a `#- path` line starts each file.
 
 pub mod needed_objects;
 mod surrounding_code;
@@ -14,6 +18,7 @@ use serde_json::Value as Json;
 use crate::tools::provider::cloud::Cloud;
 use crate::tools::provider::{arn_or_id, aws_types, check, items, read_state, text};
 
+/// A resource named `this` for each type that the data source fix supports.
 const SHARED_OBJECTS: &str = include_str!("shared_objects.tf");
 
 /// Creates stacks `a` and `b` from the same files, both applied and managing the same objects.
@@ -33,7 +38,8 @@ fn stacks_sharing_objects(aws: &Cloud, tool: Tool, files: &str) -> Example {
     workspace
 }
 
-/// Calls [`apply_fix`] until no matching fix is left, and returns how many were applied.
+/// Calls [`apply_fix`] until no matching fix is left, and returns how many were applied. It stops
+/// at 100, in case a fix never resolves its finding.
 fn apply_fixes(workspace: &Example, title: &str) -> usize {
     std::iter::from_fn(|| apply_fix(workspace, title))
         .take(100)
@@ -57,6 +63,7 @@ fn apply_fix(workspace: &Example, title: &str) -> Option<()> {
 pub fn apply_edits(workspace: &Example, fix: &Json) {
     let mut edits = items(&fix["edits"]).to_vec();
     edits.sort_by_key(edited_range);
+    // Work backward, so that the positions of the remaining edits stay valid.
     for edit in edits.iter().rev() {
         let mut file = workspace.read(text(&edit["path"]));
         let [start, end] = edited_range(edit).map(|[line, column]| {
@@ -94,22 +101,23 @@ pub fn actions(plan: &Json) -> BTreeMap<String, BTreeSet<&str>> {
 
 #[test]
 #[ignore = "needs Terraform, the AWS provider and moto"]
-fn data_source_fix_forgets_and_then_reads_the_same_object_for_every_type() {
+fn data_source_fix_reads_the_object_that_the_resource_managed_for_every_type() {
     // Resource types behave the same in Terraform and OpenTofu, so one of them is enough.
     let tool = Tool::Terraform;
     let mut table = aws_types();
-    table.retain(|_, row| row["data_source"].is_object());
+    table.retain(|_, entry| entry["data_source"].is_object());
     // Refer to every attribute that our table lists, so that Terraform verifies that the data
     // source has it.
     let mut files = format!("#- main.tf\n{SHARED_OBJECTS}#- references.tf\n");
-    for (name, row) in &table {
+    for (name, entry) in &table {
+        // These resources use `for_each` or `count`.
         let instance = match &**name {
             "aws_security_group" => r#"["api"]"#,
             "aws_sqs_queue" => r#"["jobs"]"#,
             "aws_subnet" => "[*]",
             _ => "",
         };
-        let attributes = row["data_source"]["attributes"]
+        let attributes = entry["data_source"]["attributes"]
             .as_str()
             .unwrap()
             .split(' ');
@@ -133,11 +141,13 @@ fn data_source_fix_forgets_and_then_reads_the_same_object_for_every_type() {
         table.len()
     );
 
+    // The fixes leave the code formatted.
     aws.run(&workspace.path("b"), &["fmt", "-check"]);
     let plan = aws.plan(&workspace.path("b"), &[]);
     let resources = plan["prior_state"]["values"]["root_module"]["resources"]
         .as_array()
         .unwrap();
+    // Maps the address of each resource or data source, without `data.`, to its ARN or ID.
     let arns = |mode: &str| -> BTreeMap<&str, &str> {
         let resources = resources.iter().filter(|it| it["mode"] == mode);
         let arns = resources.map(|it| {
@@ -146,11 +156,13 @@ fn data_source_fix_forgets_and_then_reads_the_same_object_for_every_type() {
         });
         arns.collect()
     };
+    // The plan forgets every resource, and does nothing else.
     let forgotten = (
         r#"["forget"]"#.to_owned(),
         arns("managed").into_keys().collect(),
     );
     assert_eq!(actions(&plan), [forgotten].into());
+    // Each data source finds the object that the resource with the same address managed.
     let (managed, read) = (arns("managed"), arns("data"));
     let wrong = managed
         .iter()
@@ -163,10 +175,12 @@ fn data_source_fix_forgets_and_then_reads_the_same_object_for_every_type() {
 
 #[test]
 #[ignore = "needs OpenTofu, Terraform, the AWS provider and moto"]
-fn keep_object_fixes_turn_planned_destroys_into_forgets_or_moves() {
+fn plan_destroys_nothing_after_the_keep_the_object_fixes() {
     with_each_tool(keep_destroyed_objects);
 }
 
+/// Edits `b` so that it would destroy all nine shared objects, in the ways that the resource names
+/// describe, and then applies the "Keep the object" fixes.
 fn keep_destroyed_objects(tool: Tool) {
     let before = indoc! {r#"
         #- main.tf
@@ -208,6 +222,7 @@ fn keep_destroyed_objects(tool: Tool) {
     let aws = Cloud::start(tool);
     let workspace = stacks_sharing_objects(&aws, tool, before);
     terraform::write_files(&workspace.path("b"), after);
+    // Summarizes the plan as one `COUNT ACTIONS` string per kind of change, sorted by action.
     let count_actions = || -> Vec<_> {
         let plan = aws.plan(&workspace.path("b"), &[]);
         actions(&plan)
@@ -218,7 +233,9 @@ fn keep_destroyed_objects(tool: Tool) {
     // OpenTofu forgets an object whose `removed` block doesn't set `destroy`, while Terraform
     // destroys it.
     let destroyed = if tool == Tool::OpenTofu { 8 } else { 9 };
+    // The first entry is the creation of `new_label`.
     assert_eq!(count_actions()[1], format!(r#"{destroyed} ["delete"]"#));
+    // The fix for the bucket also offers to keep one related resource, its public access block.
     assert!(
         apply_fix(
             &workspace,
@@ -227,7 +244,7 @@ fn keep_destroyed_objects(tool: Tool) {
         )
         .is_some()
     );
-    // The fix above kept two objects: the bucket and its public access block.
+    // That kept two objects, and each of the others needs a fix of its own.
     assert_eq!(apply_fixes(&workspace, "Keep the object"), destroyed - 2);
     // The log group is moved to its new name, and everything else is forgotten.
     assert_eq!(count_actions(), [r#"8 ["forget"]"#, r#"1 ["no-op"]"#]);

@@ -28,10 +28,14 @@ use crate::tools::provider::cloud::Cloud;
 use crate::tools::provider::fixes::apply_edits;
 use crate::tools::provider::{check, items, text};
 
+/// How many emulated AWS accounts a page needs. With two, each stack has its own.
+const ONE_ACCOUNT: usize = 1;
+const TWO_ACCOUNTS: usize = 2;
+
 #[test]
 #[ignore = "needs OpenTofu, the AWS provider and moto"]
 fn steps_to_resolve_a_duplicate_work_as_written() {
-    follow(&read_page("end-a-duplicate"), 1);
+    follow(&read_page("end-a-duplicate"), ONE_ACCOUNT);
 }
 
 #[test]
@@ -51,31 +55,31 @@ fn steps_to_resolve_a_duplicate_in_a_shared_module_keep_the_object() {
 fn steps_to_resolve_a_duplicate_between_workspaces_work_as_written() {
     let page = read_page("special-duplicates");
     let section = page.split_once("## Between workspaces").unwrap().1;
-    follow_in_workspaces(section, 1, &["dev", "prod"]);
+    follow_in_workspaces(section, ONE_ACCOUNT, &["dev", "prod"]);
 }
 
 #[test]
 #[ignore = "needs OpenTofu, the AWS provider and moto"]
-fn steps_to_keep_emulators_apart_work_as_written() {
-    follow(&read_page("keep-emulators-apart"), 2);
+fn steps_to_use_a_separate_emulator_per_stack_work_as_written() {
+    follow(&read_page("keep-emulators-apart"), TWO_ACCOUNTS);
 }
 
 #[test]
 #[ignore = "needs OpenTofu, the AWS provider and moto"]
 fn steps_to_move_a_resource_work_as_written() {
-    follow(&read_page("move-a-resource"), 1);
+    follow(&read_page("move-a-resource"), ONE_ACCOUNT);
 }
 
 #[test]
 #[ignore = "needs OpenTofu, the AWS provider and moto"]
 fn steps_to_replace_a_shared_object_work_as_written() {
-    follow(&read_page("replace-a-shared-object"), 1);
+    follow(&read_page("replace-a-shared-object"), ONE_ACCOUNT);
 }
 
 #[test]
 #[ignore = "needs OpenTofu, the AWS provider and moto"]
 fn steps_to_retire_an_output_work_as_written() {
-    follow(&read_page("retire-an-output"), 1);
+    follow(&read_page("retire-an-output"), ONE_ACCOUNT);
 }
 
 /// The CI workflow in the first half of the page is tested by `packaging::recipes`.
@@ -83,18 +87,23 @@ fn steps_to_retire_an_output_work_as_written() {
 #[ignore = "needs OpenTofu, the AWS provider and moto"]
 fn steps_to_fix_a_failing_pull_request_work_as_written() {
     let page = read_page("protect-pull-requests");
-    follow(page.split_once("## When the check fails").unwrap().1, 1);
+    follow(
+        page.split_once("## When the check fails").unwrap().1,
+        ONE_ACCOUNT,
+    );
 }
 
-/// Follows a section of `special-duplicates.md`. The recipe may not edit or reapply the owner, so
-/// the owner's final empty plan proves that its objects and their attached policies survived.
+/// Follows a section of `special-duplicates.md`, in which the stack `owner` keeps the shared
+/// object. The steps may not edit or reapply that stack, so its final empty plan proves that its
+/// objects and their attached policies survived.
 fn assert_owner_is_unharmed(heading: &str, owner: &str) {
     let page = read_page("special-duplicates");
     let mut sections = page.split("\n## ");
     let section = sections.find(|it| it.starts_with(heading)).unwrap();
+    // Only the block that creates the owner's file names it, so no later block edits it.
     assert_eq!(section.matches(&format!("# {owner}/")).count(), 1);
     assert!(!section.contains(&format!("-chdir={owner} apply")));
-    follow(section, 1);
+    follow(section, ONE_ACCOUNT);
 }
 
 fn read_page(name: &str) -> String {
@@ -107,8 +116,8 @@ fn follow(page: &str, cloud_count: usize) {
     follow_in_workspaces(page, cloud_count, &[]);
 }
 
-/// Follows a page whose stacks start out applied in each of `workspaces`, or in `default` if there
-/// are none.
+/// Follows a page whose stacks start out applied in each of the Terraform `workspaces`, or in
+/// `default` if there are none.
 fn follow_in_workspaces(page: &str, cloud_count: usize, workspaces: &[&str]) {
     let mut blocks = manual::code_blocks(page).peekable();
     let mut repository = GuideRepository {
@@ -119,7 +128,9 @@ fn follow_in_workspaces(page: &str, cloud_count: usize, workspaces: &[&str]) {
     while let Some(block) = blocks.next_if(|block| block.language == "hcl") {
         repository.add_files(&block);
     }
-    assert!(repository.stacks.len() + workspaces.len() > 1 && blocks.peek().is_some());
+    let has_several_states = repository.stacks.len() + workspaces.len() > 1;
+    let has_steps = blocks.peek().is_some();
+    assert!(has_several_states && has_steps);
     repository.apply_and_commit(workspaces);
     while let Some(block) = blocks.next() {
         match block.language {
@@ -150,6 +161,7 @@ fn split_header<'a>(block: &CodeBlock<'a>) -> (&'a str, &'a str) {
     (header.strip_prefix("# ").unwrap(), rest)
 }
 
+/// The Git repository that a reader of the page would be working in.
 struct GuideRepository {
     files: Example,
     /// The stacks in page order, which puts each one before the stacks that depend on it.
@@ -159,6 +171,7 @@ struct GuideRepository {
 }
 
 impl GuideRepository {
+    /// Writes an `hcl` block to each file in its header, which is `# PATH` or `# PATH and PATH`.
     fn add_files(&mut self, block: &CodeBlock) {
         let (paths, code) = split_header(block);
         for path in paths.split(" and ") {
@@ -209,6 +222,8 @@ impl GuideRepository {
         static FIX: LazyLock<Regex> =
             LazyLock::new(|| Regex::new(r"quick fix \*\*(.+?)\*\*").unwrap());
         let (path, diff) = split_header(block);
+        // The old text is the diff without its `+` lines, and the new text is the diff without its
+        // `-` lines.
         let [old, new] = ['+', '-'].map(|other_side| {
             let lines = diff.lines().filter(|line| !line.starts_with(other_side));
             String::from_iter(lines.flat_map(|line| [line.get(1..).unwrap_or(""), "\n"]))
@@ -240,6 +255,7 @@ impl GuideRepository {
         assert_eq!(output.status.code(), Some(must_fail.into()));
     }
 
+    /// Builds a command from the page. A `tofu` command uses its stack's emulated account.
     fn command(&self, program: &str, arguments: &[&str]) -> Command {
         if program == "tofu" {
             let stack = arguments[0].strip_prefix("-chdir=").unwrap();

@@ -1,5 +1,9 @@
 //! A differential test that generates changes across stacks, and compares our findings with what
-//! breaks in the real Terraform, OpenTofu and Terragrunt. See `judge/README.md` for the method and
+//! breaks in the real Terraform, OpenTofu and Terragrunt.
+//!
+//! A *seed* such as `outputs-17` names a family of changes and a number, and always generates the
+//! same case. The real runs are recorded, and gantrycd-ls must then satisfy several invariants on
+//! each case, such as naming every stack that broke. See `judge/README.md` for the method and
 //! commands.
 
 mod answer;
@@ -60,11 +64,13 @@ pub fn parse_seeds(seeds: &str) -> Vec<String> {
     names
 }
 
+/// Generates the case for each seed in a list that [`parse_seeds`] accepts.
 pub fn generate(seeds: &str) -> Vec<Case> {
     let names = parse_seeds(seeds).into_iter();
     (names.map(|name| Recipe::generate(&name).to_case().unwrap())).collect()
 }
 
+/// Returns the directory of saved cases, which are minimal versions of seeds that exposed a bug.
 pub fn case_directory() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/real/tools/provider/judge/cases")
 }
@@ -83,32 +89,34 @@ pub fn replayed_cases() -> Vec<Case> {
 /// Prints the totals and the wrong results. Returns one `CASE: INVARIANT…` line for each case that
 /// violates an invariant.
 pub fn report(recordings: &[Recording], judgements: &[Judgement]) -> String {
-    let mut figures: BTreeMap<&str, BTreeMap<Verdict, usize>> = BTreeMap::new();
+    let mut totals: BTreeMap<&str, BTreeMap<Verdict, usize>> = BTreeMap::new();
     let mut wrong = String::new();
     for (Recording { case, .. }, judgement) in recordings.iter().zip(judgements) {
         let (name, verdict) = (&case.name, judgement.verdict());
+        // The saved cases have no `-` in their names, and are counted together.
         let family = name.split_once('-').map_or("files", |(family, _)| family);
-        *figures
+        *totals
             .entry(family)
             .or_default()
             .entry(verdict)
             .or_default() += 1;
+        // Also show the breaking changes that gantrycd-ls admits it couldn't check.
         if verdict == Verdict::Gap || !judgement.violations.is_empty() {
             println!(
                 "{name}: {verdict:?} {:?} {}",
                 judgement.harms, case.description
             );
         }
-        for (law, answer) in &judgement.violations {
-            println!("  {law}: {answer}");
+        for (invariant, answer) in &judgement.violations {
+            println!("  {invariant}: {answer}");
         }
-        let laws: Vec<&str> = judgement.violations.keys().copied().collect();
-        if !laws.is_empty() {
-            wrong += &format!("{name}: {}\n", laws.join(" "));
+        let invariants: Vec<&str> = judgement.violations.keys().copied().collect();
+        if !invariants.is_empty() {
+            wrong += &format!("{name}: {}\n", invariants.join(" "));
         }
     }
     println!(
-        "{figures:?}\n{} of {} cases violate an invariant",
+        "{totals:?}\n{} of {} cases violate an invariant",
         wrong.lines().count(),
         recordings.len()
     );
@@ -117,14 +125,15 @@ pub fn report(recordings: &[Recording], judgements: &[Judgement]) -> String {
 
 #[test]
 #[ignore = "slow"]
-fn findings_match_what_broke_in_the_recorded_changes() {
+fn findings_name_the_stacks_that_generated_changes_really_broke() {
     let recordings: Vec<Recording> = packed::read_recording(RECORDING);
     let cases = recordings.iter().map(|recording| &recording.case);
     assert!(
         cases.eq(&replayed_cases()),
-        "run `cargo xtask record_the_replayed_changes`"
+        "the recording is outdated: run `cargo xtask record_the_replayed_changes`"
     );
-    assert_eq!(report(&recordings, &judge(&recordings)), "");
+    let violations = report(&recordings, &judge(&recordings));
+    assert_eq!(violations, "");
 }
 
 #[test]
@@ -134,6 +143,7 @@ fn real_tools_break_the_same_stacks_as_in_the_recording() {
     let recordings: Vec<Recording> = packed::read_recording(RECORDING);
     for live in record(&generate(LIVE_SEEDS)) {
         let recorded = recordings.iter().find(|other| other.case == live.case);
+        // There is one outcome per apply order, and the keys of its `harms` are the broken stacks.
         let outcomes = live.outcomes.iter().zip(&recorded.unwrap().outcomes);
         for (new, old) in outcomes {
             assert!(new.harms.keys().eq(old.harms.keys()), "{}", live.case);
@@ -142,7 +152,7 @@ fn real_tools_break_the_same_stacks_as_in_the_recording() {
 }
 
 #[test]
-fn case_round_trips_through_its_file_format() {
+fn generated_case_round_trips_through_its_file_format() {
     for case in generate(LIVE_SEEDS) {
         assert!(Case::parse(&case.name, &case.to_string()) == case, "{case}");
     }

@@ -1,7 +1,9 @@
 //! Tests that splitting a stack the way a user would doesn't create or destroy any object.
 //!
-//! The file `moving.tf` moves from stack `legacy` to stack `platform`. `legacy` refers to the table
-//! in that file, and stack `app` reads the file's output and one of its topics.
+//! The file `moving.tf` moves from stack `legacy` to stack `platform`, and `gantrycd-ls
+//! finish-move` adds the `removed` and `import` blocks. `legacy` keeps one SSM parameter, which
+//! refers to the DynamoDB table in that file. A third stack, `app`, reads the file's output and one
+//! of its topics.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -17,6 +19,7 @@ use crate::tools::provider::step::Step;
 use crate::tools::provider::{check, items, managed_objects, read_state, text};
 
 const STACKS: [&str; 3] = ["legacy", "platform", "app"];
+/// The contents of `moving.tf`: a DynamoDB table, an S3 bucket, SNS topics and an output.
 pub const FEW_TYPES: &str = include_str!("moves/few_types.tf");
 
 /// Application data in the table and the bucket, which would be lost if they were recreated. It is
@@ -41,7 +44,8 @@ const CONTENTS: &str = indoc! {r#"
 #[ignore = "needs OpenTofu, the AWS provider and moto"]
 fn splitting_a_stack_keeps_its_objects_and_their_data() {
     let tool = Tool::OpenTofu;
-    assert_eq!(split_stack(&Cloud::start(tool), tool, FEW_TYPES).len(), 3);
+    let imported_types = split_stack(&Cloud::start(tool), tool, FEW_TYPES);
+    assert_eq!(imported_types.len(), 3);
 }
 
 /// Applies `blocks` as `legacy/moving.tf`, moves that file to `platform`, runs `finish-move`, and
@@ -53,6 +57,7 @@ pub fn split_stack(aws: &Cloud, tool: Tool, blocks: &str) -> BTreeSet<String> {
     aws.apply(contents.root());
     let before = list_objects(&repository);
 
+    // Moving only the file is reported in both stacks, until the move is finished.
     let [old, new] = ["legacy/moving.tf", "platform/moving.tf"].map(|it| repository.path(it));
     fs::rename(old, new).unwrap();
     aws.run(&repository.path("platform"), &["get"]);
@@ -64,6 +69,7 @@ pub fn split_stack(aws: &Cloud, tool: Tool, blocks: &str) -> BTreeSet<String> {
     update_references(&repository);
     run(&repository, "check", 0);
 
+    // `platform` must import the objects before the other stacks can rely on it.
     let order = run(&repository, "affected --since=HEAD --order", 0);
     assert_eq!(order.lines().next(), Some("platform"), "{order}");
     let mut imported = BTreeSet::new();
@@ -71,6 +77,7 @@ pub fn split_stack(aws: &Cloud, tool: Tool, blocks: &str) -> BTreeSet<String> {
         imported.extend(check_and_apply(aws, &repository, stack));
     }
 
+    // The objects are the same, `legacy` only has its SSM parameter, and no finding is left.
     assert_eq!(list_objects(&repository), before);
     assert_eq!(managed_objects(&read_state(&repository, "legacy")).len(), 1);
     run(&repository, "check --fail-on=information", 0);
@@ -79,6 +86,7 @@ pub fn split_stack(aws: &Cloud, tool: Tool, blocks: &str) -> BTreeSet<String> {
     imported
 }
 
+/// Creates a Git repository with the three stacks from `moves/stacks.txt`, and applies them.
 fn apply_stacks(aws: &Cloud, tool: Tool, blocks: &str) -> Repository {
     let repository = Repository::new("shop", Example::empty());
     terraform::write_files(repository.root(), include_str!("moves/stacks.txt"));
@@ -128,6 +136,7 @@ fn check_and_apply(aws: &Cloud, workspace: &Example, stack: &str) -> BTreeSet<St
             imported.insert(text(&resource["type"]).to_owned());
         }
     }
+    // Inside `.git`, the plan doesn't show up as a changed file.
     workspace.write(".git/plan.json", plan.to_string());
     let options = "--require-states --before-apply";
     run(

@@ -1,11 +1,11 @@
-//! Tests edits to an organization of six stacks built from public modules. `check` should report
-//! the harmful edits and pass the legitimate ones.
-//!
-//! The modules come from <https://github.com/terraform-aws-modules> (Apache-2.0), at the versions
-//! named by the files in `live`. The recording contains none of their code. The edits are
+//! Tests edits to a realistic organization of six stacks built from public modules. `check` should
+//! report the harmful edits and pass the legitimate ones. Each edit is listed in
+//! `organization/edits` with the stacks that it harms and the findings to expect, which are
 //! model-labelled.
 //!
-//! The real runs take minutes, so they are recorded with `cargo xtask record_the_organization`.
+//! The modules come from <https://github.com/terraform-aws-modules> (Apache-2.0), at the versions
+//! named in `organization/live`. The real plans and applies take minutes, so they are recorded with
+//! `cargo xtask record_the_organization`. The recording contains none of the modules' code.
 
 pub mod checker;
 pub mod edit;
@@ -26,9 +26,14 @@ use self::recording::{Case, Recording};
 pub const RECORDING_NAME: &str = "organization";
 
 // The names of the files in `organization/edits`.
+
+/// Harmful edits to the modules' input variables.
 pub const HARMFUL_INPUTS: &str = "harmful_inputs";
+/// Harmful edits to block names, outputs, backends and imports.
 pub const HARMFUL_OTHERS: &str = "harmful_others";
+/// Harmless edits, which are only planned.
 pub const LEGITIMATE: &str = "legitimate";
+/// Harmless edits that were applied one after another.
 pub const HISTORY: &str = "history";
 
 pub static RECORDING: LazyLock<Recording> =
@@ -38,7 +43,8 @@ pub static RECORDING: LazyLock<Recording> =
 #[ignore = "slow"]
 fn harmful_edits_are_reported_and_legitimate_ones_pass() {
     let unedited = restore_unedited();
-    assert_eq!(unedited.check("", [], &[]), BTreeSet::new());
+    let findings_before_any_edit = unedited.check("", [], &[]);
+    assert_eq!(findings_before_any_edit, BTreeSet::new());
     let files = [HARMFUL_INPUTS, HARMFUL_OTHERS, LEGITIMATE];
     let edits = files.map(|file| edit::read(file, &RECORDING.states));
     let edits = edits.par_iter().flatten();
@@ -73,7 +79,8 @@ fn restore_case(edit: &Edit, checker: &Checker) -> &'static Case {
     })
 }
 
-/// Exports a case so that the invariants in `tests/laws` can run on it too.
+/// Exports a case so that the invariants in `tests/laws` can run on it too. `base` holds the
+/// files from before the edit.
 fn export_case(name: &str, base: &str, checker: &Checker, case: &Case) {
     let plans = case
         .plans
@@ -93,8 +100,10 @@ fn judge_planned_edit(edit: &Edit, checker: &Checker) -> Vec<String> {
     let base = law_cases::read_files(&checker.workspace);
     let (name, case) = (&edit.name, restore_case(edit, checker));
     export_case(name, &base, checker, case);
-    let findings = checker.check(&edit.stacks[0].stack, &case.plans, &[]);
-    if edit.victims.is_empty() {
+    let edited_stack = &edit.stacks[0].stack;
+    let findings = checker.check(edited_stack, &case.plans, &[]);
+    let is_legitimate = edit.victims.is_empty();
+    if is_legitimate {
         assert_eq!(case.plans.len(), edit.stacks.len(), "{name}: a plan fails");
         return false_findings(name, findings).collect();
     }
@@ -102,6 +111,7 @@ fn judge_planned_edit(edit: &Edit, checker: &Checker) -> Vec<String> {
     if !proof::is_proven(edit, case, &RECORDING.states) {
         mistakes.push(format!("{name}: the real programs do not confirm the harm"));
     }
+    // A harmful edit may only go unreported if it is labeled as a known miss.
     if findings != edit.findings || findings.is_empty() != edit.is_missed {
         mistakes.push(format!("{name}: {findings:?}"));
     }
@@ -113,6 +123,7 @@ fn judge_planned_edit(edit: &Edit, checker: &Checker) -> Vec<String> {
 fn judge_applied_edit(edit: &Edit, checker: &mut Checker) -> Vec<String> {
     let base = law_cases::read_files(&checker.workspace);
     let (name, case) = (&edit.name, restore_case(edit, checker));
+    // The recording must confirm the expected order, and the error when that order is reversed.
     let applied = case.applies.iter().map(|apply| &apply.stack);
     assert!(applied.eq(&edit.order), "{name}");
     if let Some(error) = &edit.reversed_error {
@@ -122,14 +133,15 @@ fn judge_applied_edit(edit: &Edit, checker: &mut Checker) -> Vec<String> {
     let mut mistakes = Vec::new();
     checker.import_states(&case.applies[0].states_before);
     export_case(name, &base, checker, case);
+    // If several stacks are edited, gantrycd-ls must recommend the same order.
     if let [first, .., last] = &edit.order[..] {
         mistakes.extend(false_findings(name, checker.check("", &case.plans, &[])));
         let order = checker.order(edit);
         if order != edit.order {
             mistakes.push(format!("{name}: the order is {order:?}"));
         }
-        // A downstream stack that has to wait can't be planned yet, so only an upstream stack can
-        // be applied too early.
+        // Applying the last stack first must be an error that names the stack to wait for. If its
+        // plan already fails at this point, it can't be applied too early.
         if let Some(plan) = case.plans.get(last) {
             let findings = checker.check_before_apply(last, plan);
             let must_wait = |it: &String| it.starts_with("error") && it.ends_with(first);
@@ -138,6 +150,7 @@ fn judge_applied_edit(edit: &Edit, checker: &mut Checker) -> Vec<String> {
             }
         }
     }
+    // In the right order, every apply passes the check.
     for apply in &case.applies {
         checker.import_states(&apply.states_before);
         let findings = checker.check_before_apply(&apply.stack, &apply.plan);

@@ -1,8 +1,12 @@
-//! Tests that the overlap tables match the real provider's behavior. An overlap is a conflict
-//! between different resources through a slot (a bucket's only policy), a list or a parent.
+//! Tests that the built-in overlap rules match the real provider's behavior. An *overlap* is a
+//! conflict between resources that manage different objects:
 //!
-//! The real runs take minutes, so `tests/xtask/recorders/overlaps` records them. The tests compare
-//! both the tables and the findings with these recordings.
+//! - Two resources compete for a *slot*, such as a bucket's only policy.
+//! - One resource manages a whole *list*, and removes the entries that another adds.
+//! - One resource destroys a *parent*, such as a DNS zone, that contains another.
+//!
+//! The real runs take minutes, so `tests/xtask/recorders/overlaps` records them. The tests in the
+//! submodules compare both the rules and the findings with these recordings.
 
 pub mod evidence;
 pub mod matrix;
@@ -16,6 +20,7 @@ const DIRECTORY: &str = concat!(
     "/tests/real/tools/provider/overlaps"
 );
 
+/// Reads a Terraform configuration file from the `overlaps` directory.
 pub fn read_configuration(name: &str) -> String {
     fs::read_to_string(Path::new(DIRECTORY).join(name)).unwrap()
 }

@@ -1,4 +1,5 @@
-//! Describes an edit to stack `b` and its expected effects on stack `a`.
+//! Describes an edit to stack `b` and its expected effects on stack `a`, which manages or reads
+//! some of the same objects.
 
 use std::collections::BTreeSet;
 
@@ -12,10 +13,15 @@ use crate::tools::provider::step::Step;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Effect {
+    /// `b` destroys an object that `a` also manages.
     Destroys,
+    /// `b` renames an object that `a` also manages.
     Renames,
+    /// `b` removes an object or output that `a` reads.
     Breaks,
+    /// The apply fails, because `b` tries to create an object that `a` already manages.
     Fails,
+    /// `b` starts managing an object that belongs to `a`.
     TakesOver,
     /// `b` stops managing a shared object without destroying it, which resolves the duplicate.
     Resolves,
@@ -50,12 +56,14 @@ impl Edit {
         self
     }
 
+    /// Replaces text in the configuration.
     pub fn replace(mut self, old: &str, new: &str) -> Self {
         let (old, new) = (old.to_owned(), new.to_owned());
         self.steps.push(Step::Replace { old, new });
         self
     }
 
+    /// Adds a block to the configuration.
     pub fn append(mut self, block: &str) -> Self {
         let text = block.to_owned();
         self.steps.push(Step::Append { text });
@@ -69,11 +77,13 @@ impl Edit {
         self
     }
 
+    /// Passes a command-line option to `terraform plan` or `tofu plan`.
     pub fn option(mut self, option: &'static str) -> Self {
         self.options.push(option);
         self
     }
 
+    /// Expects the resource or output at `address` in `b` to have `effect` on `a`.
     pub fn expect(mut self, effect: Effect, address: &str) -> Self {
         self.effects.insert((effect, address.to_owned()));
         self

@@ -1,4 +1,5 @@
-//! Defines the format in which each edit's state, plan and effects are recorded.
+//! Defines the format in which the real results of edits to stack `b` are recorded: the state, the
+//! plan, and the effects on stack `a`, which manages many of the same objects.
 
 use std::collections::BTreeMap;
 

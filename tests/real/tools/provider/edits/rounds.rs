@@ -1,7 +1,9 @@
-//! Lists the edits to stack `b`, each with the effects it should have on stack `a`, which shares
-//! its objects. The edits are grouped into rounds so that one apply can confirm several of them.
+//! Lists the edits to stack `b`, each with the effects it should have on stack `a`, which manages
+//! many of the same objects. An edit without `.expect(…)` must have no effect. The edits are
+//! grouped into rounds so that one apply can confirm several of them.
 //!
-//! The configuration being edited is in the `stacks` directory.
+//! The edits change `stacks/shared.tf`, which both stacks start from, and `stacks/only_b.tf`. The
+//! recordings contain a hash of the edited text, so even reindenting a block here outdates them.
 
 use gantrycd_support::programs::Tool;
 use indoc::indoc;
@@ -20,6 +22,7 @@ impl Round {
     /// edits alternate between Terraform and OpenTofu.
     pub fn separate_edits(&self, tool: Tool) -> impl Iterator<Item = &Edit> {
         let turns = self.edits.iter().zip(Tool::ALL.into_iter().cycle());
+        // If a round has only one edit, the round's own plan already covers it.
         let own = turns.filter(move |(_, turn)| *turn == tool && self.edits.len() > 1);
         own.map(|(edit, _)| edit)
     }
@@ -49,7 +52,9 @@ pub fn everyday_rounds() -> Vec<Round> {
         harmless_edits(),
     ];
     vec![
+        // This removes a `for_each` key from a log group that sets `prevent_destroy`.
         Edit::new(REFUSED).replace(r#", "tax""#, "").into(),
+        // Changing the provider's region doesn't destroy the objects in the old region.
         Edit::new("provider-region")
             .replace(r#""eu-west-1""#, r#""eu-north-1""#)
             .into(),
@@ -83,12 +88,15 @@ fn deletions() -> Vec<Edit> {
         Edit::new("lower-count")
             .replace("count = 3", "count = 2")
             .expect(Destroys, "aws_ssm_parameter.shards[2]"),
+        // This edit and the next remove a `for_each` key: one from a literal, and one from the
+        // default of a variable.
         Edit::new("deleted-key")
             .replace(r#", "support""#, "")
             .expect(Destroys, r#"aws_iam_group.teams["support"]"#),
         Edit::new("deleted-key-in-default")
             .replace(r#", "fr""#, "")
             .expect(Destroys, r#"aws_sns_topic.countries["fr"]"#),
+        // This renames the resource without a `moved` block.
         Edit::new("new-label")
             .replace("old_label", "new_label")
             .expect(Destroys, "aws_cloudwatch_log_group.old_label"),
@@ -103,14 +111,17 @@ fn deletions() -> Vec<Edit> {
     ]
 }
 
+/// Edits that change the name of an object, which usually forces replacement.
 fn new_names() -> Vec<Edit> {
     vec![
         Edit::new("new-name")
             .replace("alias/data", "alias/files")
             .expect(Destroys, "aws_kms_alias.data"),
+        // An IAM user is renamed in place.
         Edit::new("new-name-of-user")
             .replace(r#"= "ci""#, r#"= "robot""#)
             .expect(Renames, "aws_iam_user.ci"),
+        // The name is `"/${var.project}/app"`.
         Edit::new("new-name-with-variable")
             .replace("}/app", "}/web")
             .expect(Destroys, "aws_cloudwatch_log_group.app"),
@@ -120,6 +131,7 @@ fn new_names() -> Vec<Edit> {
         Edit::new("new-name-of-dns-record")
             .replace("www.example", "web.example")
             .expect(Destroys, "aws_route53_record.www"),
+        // This edit and the next change a variable that is part of a name.
         Edit::new("new-value-in-tfvars")
             .set_variables(r#"environment = "test""#)
             .expect(Destroys, "aws_key_pair.admin"),
@@ -129,6 +141,7 @@ fn new_names() -> Vec<Edit> {
     ]
 }
 
+/// Edits that force replacement without changing a name. Most are named after the edited argument.
 fn replacements() -> Vec<Edit> {
     vec![
         Edit::new("hash-key")
@@ -160,12 +173,17 @@ fn replacements() -> Vec<Edit> {
     ]
 }
 
+/// Edits that add a resource to `b` with the name `of-a`, which an object of `a` already has.
 fn additions() -> Vec<Edit> {
     vec![
+        // Creating a topic that already exists succeeds. The provider's region is removed, so that
+        // it comes from the environment.
         Edit::new("added-topic-without-region")
             .replace(r#"region = "eu-west-1""#, "")
             .append(r#"resource "aws_sns_topic" "added" { name = "of-a" }"#)
             .expect(TakesOver, "aws_sns_topic.added"),
+        // Creating an existing log group fails, and so does creating an existing queue with
+        // different settings.
         Edit::new("added-log-group")
             .append(r#"resource "aws_cloudwatch_log_group" "added" { name = "/of-a" }"#)
             .expect(Fails, "aws_cloudwatch_log_group.added"),
@@ -184,6 +202,7 @@ fn additions() -> Vec<Edit> {
                 id = "of-a"
                 }"#})
             .expect(TakesOver, "aws_iam_user.added"),
+        // In another region, the same name is a different topic.
         Edit::new("added-in-other-region").append(indoc! {r#"
             resource "aws_sns_topic" "north" {
             name = "of-a"
@@ -192,7 +211,8 @@ fn additions() -> Vec<Edit> {
     ]
 }
 
-/// Edits to objects and outputs of `b` that `a` may read through a data source.
+/// Edits to objects and outputs of `b` that `a` may read through a data source. Only `b` manages
+/// the resources whose names start with `own_`.
 fn edits_with_readers() -> Vec<Edit> {
     vec![
         Edit::new("deleted-read-object")
@@ -204,7 +224,9 @@ fn edits_with_readers() -> Vec<Edit> {
         Edit::new("deleted-read-output")
             .delete("output.endpoint")
             .expect(Breaks, "output.endpoint"),
+        // The lookup in `a` finds the new role by its name.
         Edit::new("read-object-replaced-with-same-name").option("-replace=aws_iam_role.own_worker"),
+        // `a` doesn't read the first two, and only reads `optional` inside `try`.
         Edit::new("deleted-unread-blocks")
             .delete("aws_sns_topic.own_unread")
             .delete("output.unread")
@@ -212,6 +234,7 @@ fn edits_with_readers() -> Vec<Edit> {
     ]
 }
 
+/// Edits that destroy nothing.
 fn harmless_edits() -> Vec<Edit> {
     vec![
         Edit::new("moved")
@@ -221,6 +244,7 @@ fn harmless_edits() -> Vec<Edit> {
                 from = aws_cognito_user_pool.customers
                 to = aws_cognito_user_pool.users
                 }"}),
+        // Adding `count` moves the existing object to index 0.
         Edit::new("added-count").replace(r#""lake" {"#, "\"lake\" {\ncount = 1"),
         Edit::new("removed-and-kept")
             .delete("aws_api_gateway_rest_api.shop")
@@ -230,11 +254,13 @@ fn harmless_edits() -> Vec<Edit> {
                 lifecycle { destroy = false }
                 }"})
             .expect(Resolves, "aws_api_gateway_rest_api.shop"),
+        // This log group sets `skip_destroy`, so deleting its block keeps the object.
         Edit::new("skip-destroy")
             .delete("aws_cloudwatch_log_group.audit")
             .expect(Resolves, "aws_cloudwatch_log_group.audit"),
         Edit::new("tags").replace(r#""alerts" {"#, "\"alerts\" {\ntags = { Team = \"shop\" }"),
         Edit::new("update-in-place").replace("1 day", "2 days"),
+        // This resource lists `name` in `ignore_changes`.
         Edit::new("ignored-new-name").replace(r#"= "approve""#, r#"= "confirm""#),
     ]
 }

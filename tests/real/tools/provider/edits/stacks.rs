@@ -1,4 +1,5 @@
-//! Writes and edits the configuration of the test stacks `a` and `b`.
+//! Writes and edits the configuration of the test stacks `a` and `b`. Both manage the objects in
+//! `shared.tf` and a few of their own, and `a` also reads some objects and outputs of `b`.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::packed;
@@ -10,11 +11,13 @@ const SHARED: &str = include_str!("stacks/shared.tf");
 const ONLY_A: &str = include_str!("stacks/only_a.tf");
 const ONLY_B: &str = include_str!("stacks/only_b.tf");
 const READERS: &str = include_str!("stacks/readers.tf");
+/// The module that `shared.tf` calls as `module.billing`.
 const MODULE: &str = r#"resource "aws_sns_topic" "invoices" { name = "invoices" }"#;
 
 /// Creates a workspace with the unedited configuration of both stacks.
 pub fn write(tool: Tool) -> Example {
     let workspace = Example::empty();
+    // A file such as `.terraform-version` tells gantrycd-ls which of the two tools is in use.
     let (file, version) = tool.version_file();
     workspace.write(&file, version);
     workspace.write("gantrycd.hcl", "");

@@ -10,20 +10,22 @@ use crate::tools::provider::{binary, check, text};
 
 /// How well the findings for one case match the real effects.
 pub struct Verdict {
+    /// A message for each effect that is reported falsely, or missed despite the plan.
     pub mistakes: Vec<String>,
     /// Whether `check` misses an effect when it has no plan, which isn't listed as a mistake.
     pub misses_without_plan: bool,
 }
 
 /// Checks `workspace`, which must contain the plan for `b` in `plan.json`, and compares the
-/// findings with the `real` effects.
+/// findings with the `real` effects. `name` is the name of the edit, or of the group of edits (the
+/// round) that was applied together.
 pub fn compare(name: &str, workspace: &Path, real: &Effects) -> Verdict {
     let predicted = reported_effects(&check(workspace, &[]), real);
     let mut mistakes = describe("the prediction invents", &(&predicted - real));
 
     let option = "--plan=b=plan.json";
     if name == super::rounds::REFUSED {
-        // This round's plan has errors, so `check` must reject it.
+        // This plan failed because of `prevent_destroy`, so `check` must reject it.
         let output = binary(workspace, &["check", option]).output().unwrap();
         assert_eq!(output.status.code(), Some(2), "{output:?}");
     } else {
@@ -37,6 +39,7 @@ pub fn compare(name: &str, workspace: &Path, real: &Effects) -> Verdict {
     }
 }
 
+/// Returns one message per effect, starting with `mistake`.
 fn describe(mistake: &str, effects: &Effects) -> Vec<String> {
     effects
         .iter()
@@ -51,12 +54,16 @@ fn reported_effects(findings: &[Json], real: &Effects) -> Effects {
         .collect()
 }
 
-/// Returns the effect that a finding reports and its address in `b`, if it reports one.
+/// Returns the effect that a finding reports and its address in `b`, if it reports one. The `real`
+/// effects only serve to choose between the outcomes of a finding that mentions two.
 fn reported_effect(finding: &Json, real: &Effects) -> Option<(Effect, String)> {
     let message = text(&finding["message"]);
     let address = finding["address"].as_str().unwrap_or_default().to_owned();
     let effect = match finding["harm"].as_str() {
+        // A finding's `harm` field says what the apply does to the other stack. A finding that
+        // announces the end of a duplicate has none.
         None if message.contains("resolves") => Effect::Resolves,
+        // `overwrites` marks an existing duplicate, which is not an effect of the edit.
         None | Some("overwrites") => return None,
         // The finding in `a` only repeats the one in `b`, at its own address.
         Some(_) if finding["stack"] == "a" => return None,
@@ -70,6 +77,7 @@ fn reported_effect(finding: &Json, real: &Effects) -> Option<(Effect, String)> {
         }
         Some(_) => serde_json::from_value(finding["harm"].clone()).unwrap(),
     };
+    // Every effect except `Resolves` must be reported as an error.
     assert_eq!(
         finding["severity"] == "error",
         effect != Effect::Resolves,

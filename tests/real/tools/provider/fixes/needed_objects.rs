@@ -17,7 +17,9 @@ use serde_json::Value as Json;
 use super::apply_edits;
 use crate::tools::provider::{check, items, text};
 
+/// The files of both stacks before the edit, each starting with a `#- path` line.
 const APPLIED: &str = include_str!("applied.txt");
+/// The files that the edit changes, in the same format.
 pub const EDITED: &str = include_str!("edited.txt");
 
 /// A deleted resource that no other stack needs, so the fixes must let it be destroyed.
@@ -64,15 +66,16 @@ pub fn unedited_workspace(tool: Tool) -> Example {
     workspace
 }
 
-/// Keeps applying the first fix of the first breaking change until none is left, and returns the
-/// contents of every file. Duplicates (`overwrites`) predate the edit, so they stay.
+/// Resolves every breaking change, and returns the contents of every file. It first makes the edits
+/// that are left to the user, and then applies quick fixes one at a time.
 pub fn fix_all_harm(workspace: &Example) -> BTreeMap<String, String> {
     // No fix can detect this renamed output, because output values aren't stored and the two names
     // are unrelated. Update its consumer as the user would.
     let reader = workspace.read("b/main.tf");
     workspace.write("b/main.tf", reader.replace("old_name", "new_name"));
-    // No fix reverts a name, because only the user knows that the new one hasn't been applied yet.
-    for (file, new, old) in [
+    // Change the renamed objects back by hand. No fix does that, because only the user knows that
+    // the new name hasn't been applied yet.
+    for (file, edited_name, applied_name) in [
         ("a/terraform.tfvars", "/edited", "/from-tfvars"),
         ("a/names.tf", "store", "shop"),
         ("a/names.tf", "shop-edited", "shop-uploads"),
@@ -81,10 +84,15 @@ pub fn fix_all_harm(workspace: &Example) -> BTreeMap<String, String> {
         ("a/names.tf", "edited", "input"),
     ] {
         let text = workspace.read(file);
-        workspace.write(file, text.replace(&format!("{new:?}"), &format!("{old:?}")));
+        workspace.write(
+            file,
+            text.replace(&format!("{edited_name:?}"), &format!("{applied_name:?}")),
+        );
     }
-    for round in 0.. {
+    for fix_count in 0.. {
         let mut findings = check(workspace.root(), &[]);
+        // A finding's `harm` field says what the apply does to the other stack. `overwrites` marks
+        // a duplicate that existed before the edit, so it stays.
         findings.retain(|finding| {
             finding["harm"]
                 .as_str()
@@ -96,7 +104,11 @@ pub fn fix_all_harm(workspace: &Example) -> BTreeMap<String, String> {
         let Some(finding) = findings.first() else {
             break;
         };
-        assert!(round < 30 && finding["fixes"][0].is_object(), "{finding}");
+        // Every breaking change must have a fix, and the fixes must not go on forever.
+        assert!(
+            fix_count < 30 && finding["fixes"][0].is_object(),
+            "{finding}"
+        );
         apply_edits(workspace, &finding["fixes"][0]);
     }
     let paths = APPLIED.lines().filter_map(|line| line.strip_prefix("#- "));
@@ -117,6 +129,8 @@ fn sorted_blocks(files: &BTreeMap<String, String>) -> Vec<(&str, &str)> {
     blocks
 }
 
+/// Asserts that today's fixes produce the recorded files, and then checks the real plans that were
+/// recorded for those files.
 fn compare_with_recording(tool: Tool) {
     let mut recording: Recording = packed::read_recording(&recording_name(tool));
     let workspace = unedited_workspace(tool);

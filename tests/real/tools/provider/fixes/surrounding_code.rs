@@ -1,5 +1,8 @@
-//! Tests with a real plan that fixes account for the surrounding code, such as existing `moved` and
-//! `import` blocks and other uses of a value.
+//! Tests with a real plan that quick fixes account for the surrounding code, such as existing
+//! `moved` and `import` blocks and other uses of a value.
+//!
+//! Stacks `a` and `b` start out managing the same objects. The test edits `b`, applies the fixes
+//! there, and expects a plan that destroys nothing.
 
 use gantrycd_support::programs::Tool;
 use indoc::indoc;
@@ -7,8 +10,8 @@ use indoc::indoc;
 use super::{actions, apply_fixes, stacks_sharing_objects};
 use crate::tools::provider::cloud::Cloud;
 
-/// Applied in both stacks. `local.team` is an invalid realm, but it is also part of a name, so
-/// changing the local itself would force replacement.
+/// Applied in both stacks. `local.team` isn't a valid value for the realm tag, but it is also part
+/// of a name, so a fix that changed the local itself would force replacement.
 const MAIN: &str = indoc! {r#"
 
     locals { team = "shop/web" }
@@ -56,8 +59,11 @@ fn plan_after_quick_fixes_succeeds_and_replaces_nothing() {
     workspace.write("b/main.tf", MAIN.replace("second", "third") + ADDED);
 
     for (title, count) in [
+        // One fix is for `deleted`, and the other for the renamed `second`.
         ("Keep the object", 2),
+        // This corrects the realm tag of `team`, which the plan then updates in place.
         ("Change the realm", 1),
+        // `aws_kms_alias` doesn't support tags.
         ("Delete the tags", 1),
     ] {
         assert_eq!(apply_fixes(&workspace, title), count, "{title}");
@@ -70,6 +76,7 @@ fn plan_after_quick_fixes_succeeds_and_replaces_nothing() {
         ("no-op", "aws_cloudwatch_log_group.third"),
         ("update", "aws_cloudwatch_log_group.team"),
     ];
+    // `actions` groups the addresses by a JSON list of actions, such as `["create"]`.
     let expected = expected.map(|(action, address)| (format!("[{action:?}]"), [address].into()));
     assert_eq!(actions(&plan), expected.into());
 }

@@ -1,7 +1,9 @@
 //! Tests that each optional argument that forces replacement was either tried in a real import or
-//! is listed in `untried_arguments.txt`. If an import doesn't read such an argument back, the next
-//! apply can replace the object. This file also defines the format in which those trials are
-//! recorded.
+//! is listed in `untried_arguments.txt`. This matters because an import that doesn't read such an
+//! argument back leaves a difference, so that the next apply replaces the object.
+//!
+//! This file also defines the format in which those trials are recorded. They ran against the AWS
+//! emulator moto.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
@@ -39,14 +41,14 @@ pub struct Trial {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Effect {
-    /// It keeps the object and its secrets.
+    /// The import read the argument back, so the apply keeps the object and its secrets.
     Read,
-    /// It replaces the object.
+    /// The apply replaces the object.
     Replaces,
-    /// It writes a secret again.
+    /// The apply writes a secret again.
     Overwrites,
-    /// The original stack plans the same change, because moto doesn't return the value it was
-    /// given.
+    /// The trial is inconclusive. moto doesn't return the value it was given, so the stack that
+    /// created the object plans the same change.
     Emulator,
 }
 
@@ -56,17 +58,20 @@ pub fn is_within(path: &str, outer: &str) -> bool {
     rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
 }
 
-/// Whether an argument's entry in [`REPLACING_ARGUMENTS`] shows that a resource can omit it.
+/// Whether an argument's entry in [`REPLACING_ARGUMENTS`] shows that a resource can omit it. The
+/// entry is a list of flags, and these three describe what happens if the argument or its block is
+/// absent.
 fn is_optional(facts: &Json) -> bool {
     let mut facts = items(facts).iter().filter_map(Json::as_str);
     facts.any(|fact| matches!(fact, "removed" | "computed" | "new_block"))
 }
 
 #[test]
-fn each_optional_force_new_argument_was_imported_or_is_listed_as_untried() {
+fn each_optional_force_new_argument_has_an_import_trial_or_is_listed_as_untried() {
     let Effects(effects) = terraform::read_recorded(RECORDING);
     let mut untried = BTreeSet::new();
-    for resource_type in types_with_evidence(true) {
+    let types_with_confirmed_import = types_with_evidence(true);
+    for resource_type in types_with_confirmed_import {
         let tried = effects.get(&resource_type).into_iter().flatten();
         let tried = Vec::from_iter(tried.map(|(path, _)| path));
         let arguments = REPLACING_ARGUMENTS[&resource_type].as_object();
@@ -86,6 +91,7 @@ fn each_optional_force_new_argument_was_imported_or_is_listed_as_untried() {
         "untried_arguments.txt lacks {missing:#?}"
     );
 
+    // Conversely, the list must not name an argument that has been tried.
     let is_tried = |line: &&String| {
         let (resource_type, path) = line.split_once('.').unwrap();
         (effects.get(resource_type)).is_some_and(|paths| paths.contains_key(path))

@@ -1,6 +1,7 @@
-//! Tests recorded moves in which all applied blocks are cut from stack `a` and pasted into stack
-//! `b`. After `finish-move --write`, the real plans must not replace an object or overwrite a
-//! secret.
+//! Tests the recorded results of moving resources between stacks. The recorder applies stack `a`
+//! against the AWS emulator moto, moves all its blocks to stack `b`, and runs `gantrycd-ls
+//! finish-move --write`, which adds the `removed` and `import` blocks. The real plans must then not
+//! replace an object or overwrite a secret.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,9 +26,11 @@ pub enum MoveResult {
     Harmed(String),
 }
 
-/// Results keyed by resource type, and then by the recorder's batch and the resource name.
+/// Results keyed by resource type, and then by a label made of the resource's name and the batch
+/// of resources that it was recorded with.
 pub type MoveResults = BTreeMap<String, BTreeMap<String, MoveResult>>;
 
+/// Fails if any result is [`MoveResult::Harmed`].
 pub fn assert_no_harm(results: &MoveResults) {
     let mut harmed = Vec::new();
     for (resource_type, labels) in results {
@@ -44,6 +47,8 @@ pub fn assert_no_harm(results: &MoveResults) {
 fn finish_move_keeps_the_object_for_every_type_with_a_confirmed_import() {
     let mut results: MoveResults = terraform::read_recorded(RECORDING);
     assert_no_harm(&results);
+    // Other moves may be refused or inconclusive, but each type whose import is marked as confirmed
+    // needs at least one that kept the object.
     results.retain(|_, labels| labels.values().any(|result| *result == MoveResult::Kept));
     let mut missing = types_with_evidence(true);
     missing.retain(|resource_type| !results.contains_key(resource_type));

@@ -1,5 +1,7 @@
-//! Tests that the import ID templates in the provider tables produce the IDs that real imports
-//! accepted, and that the tables are right about which templates have been confirmed this way.
+//! Tests the import ID templates in the built-in provider tables, such as
+//! `{user_pool_id}:{provider_name}`, against a recording of real imports. Each template must
+//! produce the ID that the import accepted, and must be marked as confirmed exactly if it has such
+//! a recording.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,7 +23,7 @@ pub struct ConfirmedImport {
     pub attributes: Map<String, Json>,
 }
 
-/// Confirmed imports, keyed by the recorder's batch and the resource address.
+/// Confirmed imports, keyed by the resource's address and the batch that it was recorded with.
 pub type Imports = BTreeMap<String, ConfirmedImport>;
 
 /// Returns the import ID that gantrycd-ls derives from a resource instance in the state.
@@ -30,8 +32,9 @@ pub fn find_id(resource_type: &str, instance: &Json) -> Result<String, ImportRef
         { "mode": "managed", "type": resource_type, "name": "r", "instances": [instance] },
     ] });
     let state = state::read(file.to_string().as_bytes()).unwrap();
-    // Only a hash of an IAM user's name is stored, so the name has to come from the configuration.
-    // Simulate a block whose arguments match the state.
+    // The state has a single resource instance (a row). gantrycd-ls only keeps a hash of some
+    // values, such as an IAM user's name, and reads those from the configuration instead. The
+    // closure simulates a resource block whose arguments match the state.
     state.rows.unpack_all()[0]
         .row
         .import_id_for_block(&|argument| {
@@ -40,9 +43,10 @@ pub fn find_id(resource_type: &str, instance: &Json) -> Result<String, ImportRef
         })
 }
 
-/// Like state written by OpenTofu 1.11, the recording has no Terraform resource identities.
+/// The IDs must come from the attributes alone. Like state written by OpenTofu 1.11, the recording
+/// lacks the `identity` object that Terraform stores for imports.
 #[test]
-fn each_template_produces_the_id_that_a_real_import_accepted() {
+fn each_import_id_template_produces_the_id_that_a_real_import_accepted() {
     for (address, import) in terraform::read_recorded::<Imports>(RECORDING) {
         let id = find_id(
             &import.resource_type,
@@ -53,12 +57,14 @@ fn each_template_produces_the_id_that_a_real_import_accepted() {
 }
 
 #[test]
-fn each_template_is_confirmed_or_listed_as_unconfirmed() {
+fn each_import_id_template_has_a_recorded_import_or_is_listed_as_unconfirmed() {
     let imports: Imports = terraform::read_recorded(RECORDING);
     let recorded = BTreeSet::from_iter(imports.into_values().map(|import| import.resource_type));
-    let wrong = &recorded ^ &types_with_evidence(true);
+    let (confirmed, unconfirmed) = (types_with_evidence(true), types_with_evidence(false));
+    // `^` leaves the types that are in only one of the two sets.
+    let wrong = &recorded ^ &confirmed;
     assert!(wrong.is_empty(), "the evidence is wrong for {wrong:#?}");
 
-    let wrong = &parse_list(include_str!("unconfirmed.txt")) ^ &types_with_evidence(false);
+    let wrong = &parse_list(include_str!("unconfirmed.txt")) ^ &unconfirmed;
     assert!(wrong.is_empty(), "unconfirmed.txt is wrong for {wrong:#?}");
 }

@@ -1,7 +1,9 @@
-//! Compares what gantrycd-ls reports for a generated case with what broke in the recorded run.
+//! Compares what gantrycd-ls reports for a generated case (its *answer*) with what broke in the
+//! recorded run. In each case, a change to one stack may break others that use its object or
+//! output.
 //!
 //! A *harm* is a stack that the change broke, and a *gap* is something that the report says it
-//! couldn't check.
+//! couldn't check, with a reason code such as `unknown-read`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -15,7 +17,7 @@ use crate::tools::provider::text;
 const OWNER: &str = "a";
 
 /// The gap reasons that mean a broken stack's dependency on the owner wasn't checked.
-const USE_GAPS: [&str; 2] = ["unknown-read", "unknown-id"];
+const DEPENDENCY_GAPS: [&str; 2] = ["unknown-read", "unknown-id"];
 
 /// The gap reasons that mean the owner's change to the shared object's name or other arguments
 /// wasn't checked.
@@ -35,7 +37,8 @@ const UNCERTAINTY_PHRASES: [&str; 7] = [
 /// The apply order printed by `affected --order`.
 #[derive(Clone, Default)]
 pub struct Order {
-    /// The number of the wave in which each stack is applied.
+    /// The number of the wave in which each stack is applied. Stacks in the same wave may be
+    /// applied in any order.
     pub waves: BTreeMap<String, u64>,
 }
 
@@ -49,7 +52,7 @@ pub struct Answer {
 }
 
 /// How an [`Answer`] compares with what really broke. The first three variants are for breaking
-/// changes, from best to worst.
+/// changes, from best to worst, and the last three are for harmless ones.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Verdict {
     /// Every broken stack is named in an error or a warning.
@@ -70,6 +73,7 @@ pub enum Verdict {
 pub fn find_harms(recording: &Recording, order: &Order) -> Harms {
     let outcomes = recording.outcomes.iter();
     outcomes
+        // An order is allowed if no stack comes before a stack from an earlier wave.
         .filter(|outcome| outcome.order.is_sorted_by_key(|stack| order.waves[stack]))
         .flat_map(|outcome| outcome.harms.clone())
         .collect()
@@ -85,13 +89,15 @@ impl Answer {
         }
     }
 
+    /// Whether the answer contains an error or a warning.
     pub fn fails(&self) -> bool {
         !self.findings.is_empty()
     }
 
     /// Compares this answer with the real `harms` of the case in `directory`.
     pub fn judge(&self, harms: &Harms, directory: &str) -> Verdict {
-        let verdicts = (harms.keys()).map(|victim| self.judge_harm(victim, directory));
+        let verdicts = (harms.keys()).map(|broken_stack| self.judge_harm(broken_stack, directory));
+        // The worst verdict for a broken stack wins. If there is none, the change is harmless.
         match verdicts.max() {
             Some(worst) => worst,
             None if !self.fails() => Verdict::Quiet,
@@ -100,15 +106,16 @@ impl Answer {
         }
     }
 
-    fn judge_harm(&self, victim: &str, directory: &str) -> Verdict {
-        let name = format!("{directory}/{victim}");
+    /// Returns the verdict for one broken stack.
+    fn judge_harm(&self, broken_stack: &str, directory: &str) -> Verdict {
+        let name = format!("{directory}/{broken_stack}");
         if (self.findings.iter()).any(|finding| finding.to_string().contains(&name)) {
             return Verdict::Found;
         }
         // A generated stack has only one object or reference that can be unknown, so any such gap
         // must be about this dependency.
         let is_related = |(stack, reason): &(String, String)| {
-            stack == victim && USE_GAPS.contains(&reason.as_str())
+            stack == broken_stack && DEPENDENCY_GAPS.contains(&reason.as_str())
                 || stack == OWNER && OBJECT_GAPS.contains(&reason.as_str())
         };
         if self.gaps.iter().any(is_related) {
@@ -118,6 +125,7 @@ impl Answer {
     }
 }
 
+/// Whether a finding is a warning that admits it may be wrong.
 fn states_uncertainty(finding: &Json) -> bool {
     let message = text(&finding["message"]);
     finding["severity"] == "warning"

@@ -1,15 +1,16 @@
 //! Defines a test case, which is a change to a few stacks, and its text file format.
 //!
 //! A case file starts with a `# description` line, followed by the sections `#= before`, `#= after`
-//! and `#= respelled`. Each lists, under `#- path` lines, the files that differ from the previous
-//! one.
+//! and `#= respelled`. Each section lists only the files that differ from the previous section. A
+//! file starts with a `#- path` line, and `#- path is deleted` removes one.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// File contents, keyed by path. In both, `@` is a placeholder for the case's [`mark`].
+/// File contents, keyed by path. In paths and contents, `@` is a placeholder for the case's marker
+/// (see [`mark`]).
 pub type Files = BTreeMap<String, String>;
 
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
@@ -34,8 +35,8 @@ pub fn find_mark(text: &str) -> Option<usize> {
     rests.find_map(|rest| rest.get(..4)?.parse().ok())
 }
 
-/// Whether a file is given to the real tools but not to gantrycd-ls. Hidden files simulate `-var`
-/// options and other repositories.
+/// Whether a file is given to the real tools but not to gantrycd-ls. Such files have `hidden` in
+/// their path, and simulate `-var` options and other repositories.
 pub fn is_hidden(path: &str) -> bool {
     path.contains("hidden")
 }
@@ -53,6 +54,7 @@ pub fn stacks(files: &Files) -> BTreeSet<&str> {
     code.filter_map(|path| stack_of(path)).collect()
 }
 
+/// Returns the paths that were added, edited or deleted.
 fn changed_paths<'a>(old: &'a Files, new: &'a Files) -> BTreeSet<&'a str> {
     let paths = old.keys().chain(new.keys()).map(String::as_str);
     (paths.filter(|path| old.get(*path) != new.get(*path))).collect()
@@ -68,9 +70,11 @@ impl Case {
         paths.filter_map(stack_of).collect()
     }
 
+    /// Parses a case file. A missing section at the end has the same files as the one before it.
     pub fn parse(name: &str, text: &str) -> Self {
         let mut sections = text.split("\n#= ");
         let description = sections.next().unwrap().trim_start_matches("# ").trim();
+        // Each section is applied on top of the previous ones.
         let mut files = Files::new();
         let [before, after, respelled] = std::array::from_fn(|_| {
             for file in sections.next().unwrap_or("").split("#- ").skip(1) {

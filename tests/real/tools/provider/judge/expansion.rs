@@ -1,6 +1,10 @@
-//! Expands the grammar choices in a `Recipe` into the files for one revision of a case, by
-//! replacing each `<…>` call in the templates. `README.md` describes slots, parts and the available
-//! calls.
+//! Generates the files of a test case, before or after its change, by expanding templates.
+//!
+//! A template contains *calls* in angle brackets. A call names either a built-in, such as
+//! `<stack>`, or a *slot* of the grammar, such as `<route:name "orders">`. A slot has several
+//! alternative *parts*, and the [`Recipe`] holds the *choice* of a part for each use of a slot. The
+//! call expands to that part's template, in which `<it>` is the call's argument. `README.md` lists
+//! all the calls.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,13 +17,15 @@ use super::recipe::Recipe;
 
 pub struct Expansion {
     pub files: Files,
+    /// The choices that these files depend on, named like `b/route:name`.
     pub used_choices: BTreeSet<String>,
 }
 
 /// Generates the files for `revision`. Any choice that the recipe hasn't made yet is added to it,
 /// using a random part if `random` is given and the simplest part otherwise.
 ///
-/// Returns `None` if the parts are incompatible, because one refers to a field that another lacks.
+/// Returns `None` if the parts are incompatible, because one refers to a field (a named extra
+/// template) that another lacks.
 pub fn expand(
     recipe: &mut Recipe,
     revision: Revision,
@@ -38,6 +44,7 @@ pub fn expand(
         choice: "",
         argument: "",
     };
+    // `case` is the slot that every grammar starts from.
     expander.expand_call("case", context)?;
     let files = expander.blocks.into_iter();
     Some(Expansion {
@@ -60,12 +67,15 @@ struct Expander<'a> {
 struct Context<'a> {
     revision: Revision,
     stack: &'a str,
+    /// The path of the file that the text is being added to.
     file: &'a str,
+    /// The use of a slot that is being expanded, as `STACK/SLOT:INSTANCE`.
     choice: &'a str,
     argument: &'a str,
 }
 
 impl Expander<'_> {
+    /// Replaces every call in `text` with its expansion.
     fn expand_text(&mut self, mut text: &str, context: Context) -> Option<String> {
         let mut result = String::new();
         while let Some((start, rest)) = text.split_once('<') {
@@ -87,11 +97,15 @@ impl Expander<'_> {
             "file" => context.file,
             "directory" => context.file.rsplit_once('/').unwrap().0,
             "instance" => context.choice.split_once(':').unwrap().1,
+            // The pinned version of the program that the argument names.
             "version" => programs::version(argument),
+            // A conditional call expands to nothing if its condition is false, and otherwise to its
+            // argument. `if-edited` means after the change, if that edited the current choice.
             "if-before" if is_after => "",
             "if-after" | "if-edited" if !is_after => "",
             "if-edited" if !self.recipe.edits.contains_key(context.choice) => "",
             "if-before" | "if-after" | "if-edited" => return self.expand_text(argument, context),
+            // Expands the argument with the parts that were chosen before the change.
             "before" => {
                 context.revision = Revision::Before;
                 return self.expand_text(argument, context);
@@ -104,7 +118,8 @@ impl Expander<'_> {
         Some(text.to_owned())
     }
 
-    /// Expands `STACK/SLOT:INSTANCE.FIELD`, of which only the slot is required.
+    /// Expands `STACK/SLOT:INSTANCE.FIELD`, of which only the slot is required. The instance tells
+    /// apart several uses of one slot. Also adds the part's blocks to their files.
     fn expand_slot(&mut self, name: &str, argument: &str, caller: Context) -> Option<String> {
         let (stack, name) = name.split_once('/').unwrap_or((caller.stack, name));
         let (name, field) = name.split_once('.').unwrap_or((name, ""));

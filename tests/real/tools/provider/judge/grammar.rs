@@ -1,10 +1,19 @@
-//! Parses the grammar in `parts`, from which cases are generated. `README.md` describes the format.
+//! Parses the grammar in the `parts` directory, from which test cases are generated. It consists of
+//! *slots*, each with alternative *parts*, whose text may call other slots with `<…>`:
+//!
+//! - `## NAME KIND` starts a slot. The kind is `fixed`, `spelling` or `edited WEIGHT`.
+//! - `#= NAME: TEXT` starts a part. `xWEIGHT`, `only-before` or `only-after` may follow the name.
+//! - `#. NAME: TEXT` adds a *field*, which is an extra text that a call can ask for by name. Before
+//!   a slot's first part, it is a default for all of them.
+//! - `#- PATH` starts text that the part or field adds to a file.
+//!
+//! `README.md` has an example.
 
 use std::collections::BTreeMap;
 
 use gantrycd_support::random::Random;
 
-/// The slots for one family of cases, keyed by name.
+/// The slots for one family of cases, such as changes to outputs, keyed by name.
 pub struct Grammar(BTreeMap<String, Slot>);
 
 /// A decision that the generator makes, such as where to put a block.
@@ -20,6 +29,7 @@ pub struct Slot {
 /// One of the alternatives for a slot.
 pub struct Part {
     pub name: String,
+    /// How likely this part is to be picked, relative to the slot's other parts.
     weight: usize,
     /// Restricts the part to before or after the change.
     only: Option<Revision>,
@@ -27,6 +37,7 @@ pub struct Part {
     pub fields: BTreeMap<String, Template>,
 }
 
+/// Whether files are generated for before or after the change under test.
 #[derive(Clone, Copy, PartialEq)]
 pub enum Revision {
     Before,
@@ -49,7 +60,8 @@ impl Grammar {
         Self(text.split("\n## ").skip(1).map(parse_slot).collect())
     }
 
-    /// Returns the slot for a choice written as `STACK/SLOT:INSTANCE`, such as `b/route:name`.
+    /// Returns the slot for a choice written as `STACK/SLOT:INSTANCE`, such as `b/route:name`,
+    /// which is the use `name` of the slot `route` in stack `b`.
     pub fn slot(&self, choice: &str) -> &Slot {
         let name = choice.split(['/', ':']).nth(1).unwrap();
         (self.0.get(name)).unwrap_or_else(|| panic!("there is no slot {name}"))
@@ -116,6 +128,8 @@ fn parse_fields(text: &str) -> (String, BTreeMap<String, Template>) {
     (head, sections.chain([(String::new(), main)]).collect())
 }
 
+/// Parses a `HEADING: TEXT` section and the `#- PATH` sections below it. The text may also start on
+/// the line after the heading.
 fn parse_template(text: &str) -> (String, Template) {
     let mut sections = text.split("\n#- ").map(|section| {
         let (head, body) = section.split_once([':', '\n']).unwrap_or((section, ""));

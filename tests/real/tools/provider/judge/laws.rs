@@ -1,6 +1,10 @@
 //! Runs gantrycd-ls on the recorded changes in many ways, such as with plans, with a cache or in an
-//! editor, and collects the invariants (*laws*) that it violates. `README.md` explains each
-//! invariant by name.
+//! editor, and collects the invariants (*laws*) that it violates.
+//!
+//! What one run reports for a case is an [`Answer`]. The answer from a plain `check` is compared
+//! with the stacks that really broke, which gives a [`Verdict`], and every other answer must be
+//! consistent with it. `README.md` explains each invariant under the name that is passed to
+//! [`require`].
 
 use std::collections::BTreeMap;
 
@@ -20,9 +24,71 @@ pub struct Judgement {
     pub harms: Harms,
     /// The offending answer for each violated invariant.
     pub violations: BTreeMap<&'static str, String>,
+    /// The case's directory in the workspace.
     directory: String,
     /// The answer from a plain `check` with local state, which other answers are compared with.
     answer: Answer,
+}
+
+/// Records a violation of the invariant `name` for each case whose answer doesn't satisfy `law`.
+fn require(judgements: &mut [Judgement], name: &'static str, law: Law, answers: &[Answer]) {
+    for (judgement, answer) in judgements.iter_mut().zip(answers) {
+        if !law(judgement, answer) {
+            judgement.violations.insert(name, answer.to_string());
+        }
+    }
+}
+
+impl Judgement {
+    pub fn verdict(&self) -> Verdict {
+        self.judge(&self.answer)
+    }
+
+    fn judge(&self, answer: &Answer) -> Verdict {
+        answer.judge(&self.harms, &self.directory)
+    }
+}
+
+/// Decides whether another answer is consistent with the judgement of the plain `check`.
+type Law = fn(&Judgement, &Answer) -> bool;
+
+/// Whether `other` neither misses a broken stack nor reports a false positive.
+fn is_right(plain: &Judgement, other: &Answer) -> bool {
+    !matches!(plain.judge(other), Verdict::Missed | Verdict::FalseAlarm)
+}
+
+fn passes(_: &Judgement, other: &Answer) -> bool {
+    !other.fails()
+}
+
+/// Whether both answers fail, or both pass.
+fn agrees(plain: &Judgement, other: &Answer) -> bool {
+    other.fails() == plain.answer.fails()
+}
+
+/// Accepts the same result, or one that names every broken stack, since a base revision can reveal
+/// more. [`is_right`] doesn't work here because the language server doesn't list what it skipped.
+fn agrees_or_finds_the_break(plain: &Judgement, other: &Answer) -> bool {
+    agrees(plain, other) || plain.judge(other) == Verdict::Found
+}
+
+/// Whether `other` still fails if the plain `check` found the breaking change, and otherwise makes
+/// no new mistake.
+fn is_no_worse(plain: &Judgement, other: &Answer) -> bool {
+    match plain.verdict() {
+        Verdict::Found => other.fails(),
+        Verdict::Gap | Verdict::Quiet | Verdict::Doubted => is_right(plain, other),
+        // The `truth` invariant already reports these.
+        Verdict::Missed | Verdict::FalseAlarm => true,
+    }
+}
+
+/// Whether `other` checks everything that the plain `check` does. A stack that had no state is
+/// exempt, because the same resource may now go unchecked for a different reason.
+fn has_no_further_gap(plain: &Judgement, other: &Answer) -> bool {
+    let known = &plain.answer.gaps;
+    let mut further = other.gaps.difference(known);
+    further.all(|(stack, _)| known.contains(&(stack.clone(), "no-state".to_owned())))
 }
 
 /// Checks every invariant, and returns one judgement per recording, in the same order.
@@ -33,13 +99,14 @@ pub fn judge(recordings: &[Recording]) -> Vec<Judgement> {
         check_interfaces(&mut judgements, &local);
         check_plans(&mut judgements, batch, &local);
         check_variants(&mut judgements, &local);
-        check_stored_states(&mut judgements, &Workspace::create(batch, Backend::S3));
+        check_fetched_states(&mut judgements, &Workspace::create(batch, Backend::S3));
         judgements
     });
     batches.collect()
 }
 
-/// Checks only the `truth` invariant: the findings must match what really broke.
+/// Checks only the `truth` invariant: the findings must match what really broke. `plans` holds the
+/// `--plan` options, if any.
 pub fn compare_with_truth(
     recordings: &[Recording],
     workspace: &Workspace,
@@ -71,20 +138,27 @@ fn check_interfaces(judgements: &mut [Judgement], workspace: &Workspace) {
     );
     let baseline = workspace.write_baseline();
     workspace.write(|case| case.after.clone());
+    // The first run finds the cache from before the change, and updates it for the second.
     for name in ["outdated-cache", "current-cache"] {
         require(judgements, name, agrees, &workspace.check_with_cache());
     }
     for (number, stack) in workspace.find_missing_edges() {
         judgements[number].violations.insert("graph", stack);
     }
+    // The argument is the language server's `since` setting, which is the base revision.
     require(judgements, "editor", agrees, &workspace.ask_server("off"));
     let answers = workspace.ask_server("HEAD");
-    require(judgements, "editor-since", adds_only_harm, &answers);
+    require(
+        judgements,
+        "editor-since",
+        agrees_or_finds_the_break,
+        &answers,
+    );
     require(judgements, "since", is_no_worse, &workspace.check_since());
     for (name, options) in [
         ("baseline", vec![baseline]),
-        ("edited-files", workspace.edited_paths(0)),
-        ("edited-directories", workspace.edited_paths(1)),
+        ("edited-files", workspace.edited_files()),
+        ("edited-directories", workspace.edited_directories()),
     ] {
         require(judgements, name, is_no_worse, &workspace.check(&options));
     }
@@ -102,8 +176,9 @@ fn check_plans(judgements: &mut [Judgement], recordings: &[Recording], workspace
         if recording.plans.is_empty() {
             continue;
         }
-        let is_hidden = plain.verdict() == Verdict::Found && planned.verdict() == Verdict::Gap;
-        if is_hidden || !planned.violations.is_empty() {
+        let plans_hide_finding =
+            plain.verdict() == Verdict::Found && planned.verdict() == Verdict::Gap;
+        if plans_hide_finding || !planned.violations.is_empty() {
             plain.violations.insert("plans", planned.answer.to_string());
         }
     }
@@ -123,7 +198,7 @@ fn check_variants(judgements: &mut [Judgement], workspace: &Workspace) {
 }
 
 /// Checks that state fetched by `refresh` works as well as local state.
-fn check_stored_states(judgements: &mut [Judgement], workspace: &Workspace) {
+fn check_fetched_states(judgements: &mut [Judgement], workspace: &Workspace) {
     workspace.write(|case| case.after.clone());
     let without_states = workspace.check_since();
     workspace.fetch_states();
@@ -135,6 +210,7 @@ fn check_stored_states(judgements: &mut [Judgement], workspace: &Workspace) {
         has_no_further_gap,
         &answers,
     );
+    // A breaking change that `--since` finds without state must still fail the check with state.
     let pairs = without_states.iter().zip(workspace.check_since());
     for (judgement, (without, with)) in judgements.iter_mut().zip(pairs) {
         if judgement.judge(without) == Verdict::Found && !with.fails() {
@@ -143,63 +219,7 @@ fn check_stored_states(judgements: &mut [Judgement], workspace: &Workspace) {
     }
 }
 
-/// Records a violation of the invariant `name` for each case whose answer doesn't satisfy `law`.
-fn require(judgements: &mut [Judgement], name: &'static str, law: Law, answers: &[Answer]) {
-    for (judgement, answer) in judgements.iter_mut().zip(answers) {
-        if !law(judgement, answer) {
-            judgement.violations.insert(name, answer.to_string());
-        }
-    }
-}
-
-impl Judgement {
-    pub fn verdict(&self) -> Verdict {
-        self.judge(&self.answer)
-    }
-
-    fn judge(&self, answer: &Answer) -> Verdict {
-        answer.judge(&self.harms, &self.directory)
-    }
-}
-
-/// Decides whether another answer is consistent with the judgement of the plain `check`.
-type Law = fn(&Judgement, &Answer) -> bool;
-
-fn is_right(plain: &Judgement, other: &Answer) -> bool {
-    !matches!(plain.judge(other), Verdict::Missed | Verdict::FalseAlarm)
-}
-
-fn passes(_: &Judgement, other: &Answer) -> bool {
-    !other.fails()
-}
-
-fn agrees(plain: &Judgement, other: &Answer) -> bool {
-    other.fails() == plain.answer.fails()
-}
-
-/// Accepts the same result, or one that names every broken stack, since a base revision can reveal
-/// more. [`is_right`] doesn't work here because the language server doesn't list what it skipped.
-fn adds_only_harm(plain: &Judgement, other: &Answer) -> bool {
-    agrees(plain, other) || plain.judge(other) == Verdict::Found
-}
-
-fn is_no_worse(plain: &Judgement, other: &Answer) -> bool {
-    match plain.verdict() {
-        Verdict::Found => other.fails(),
-        Verdict::Gap | Verdict::Quiet | Verdict::Doubted => is_right(plain, other),
-        // The `truth` invariant already reports these.
-        Verdict::Missed | Verdict::FalseAlarm => true,
-    }
-}
-
-/// Whether `other` checks everything that the plain `check` does. A stack that had no state is
-/// exempt, because the same resource may now go unchecked for a different reason.
-fn has_no_further_gap(plain: &Judgement, other: &Answer) -> bool {
-    let known = &plain.answer.gaps;
-    let mut further = other.gaps.difference(known);
-    further.all(|(stack, _)| known.contains(&(stack.clone(), "no-state".to_owned())))
-}
-
+/// Returns the edited files, with a comment added to each file and a resource added to each stack.
 fn add_unrelated_edits(case: &Case) -> Files {
     let mut files = case.after.clone();
     for (path, text) in &mut files {
@@ -214,8 +234,8 @@ fn add_unrelated_edits(case: &Case) -> Files {
     files
 }
 
-/// Makes the hidden variable files visible, as if the user had followed the advice to supply values
-/// for unset variables.
+/// Renames the `hidden-` variable files, which gantrycd-ls normally isn't given, as if the user had
+/// followed the advice to supply values for unset variables.
 fn reveal_variables(case: &Case) -> Files {
     let files = case.after.iter();
     (files.map(|(path, text)| (path.replace("/hidden-", "/given-"), text.clone()))).collect()

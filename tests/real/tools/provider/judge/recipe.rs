@@ -1,8 +1,8 @@
-//! Makes the random grammar choices from which a case is generated.
+//! Makes the random choices from which a test case, a change to a few stacks, is generated.
 //!
-//! The grammar consists of *slots*, each with alternative *parts* (see `README.md`). A recipe picks
-//! a part for each use of a slot, and describes a change by picking different parts for a few of
-//! them.
+//! The grammar consists of *slots*, such as where to put a block, each with alternative *parts*
+//! (see `README.md`). A [`Recipe`] picks a part for each use of a slot, and describes the change by
+//! picking different parts for a few of them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -14,6 +14,7 @@ use super::case::{Case, is_hidden};
 use super::expansion::expand;
 use super::grammar::{Grammar, Part, Revision, Slot};
 
+/// The grammar for each family of cases. The `outputs` family changes outputs, for example.
 static FAMILIES: LazyLock<BTreeMap<&str, Grammar>> = LazyLock::new(|| {
     let common = include_str!("parts/common.txt");
     let stacks = include_str!("parts/stacks.txt");
@@ -33,13 +34,15 @@ static FAMILIES: LazyLock<BTreeMap<&str, Grammar>> = LazyLock::new(|| {
     ])
 });
 
-/// The index of the chosen part for each use of a slot, keyed by a name such as `b/route:name`.
+/// The index of the chosen part for each use of a slot, keyed by `STACK/SLOT:INSTANCE`. For
+/// example, `b/route:name` is the use `name` of the slot `route` in stack `b`.
 type Choices = BTreeMap<String, usize>;
 
 #[derive(Clone)]
 pub struct Recipe {
     name: String,
     grammar: &'static Grammar,
+    /// The choices before the change.
     pub choices: Choices,
     /// The choices that are different after the change.
     pub edits: Choices,
@@ -62,6 +65,8 @@ impl Recipe {
         }
     }
 
+    /// Makes one attempt at a random recipe, which fails if the parts turn out to be incompatible.
+    /// Expanding the recipe makes its choices, and reveals which ones are available to edit.
     fn draw(name: &str, grammar: &'static Grammar, random: &mut Random) -> Option<Self> {
         let mut recipe = Self {
             name: name.to_owned(),
@@ -97,7 +102,7 @@ impl Recipe {
     }
 
     /// Returns the part for a choice, picking and remembering one if the choice hasn't been made
-    /// yet.
+    /// yet. Without `random`, that is the first part, which is the simplest.
     pub fn choose(
         &mut self,
         choice: &str,
@@ -125,7 +130,8 @@ impl Recipe {
         let mut after = expand(&mut recipe, Revision::After, None)?.files;
         recipe.edits.extend(self.spellings.clone());
         let mut respelled = expand(&mut recipe, Revision::After, None)?.files;
-        // gantrycd-ls can't see hidden files, so they must be the same in every revision.
+        // Hidden files are only given to the real tools. gantrycd-ls couldn't notice a change to
+        // one, so they must be the same in every revision.
         let mut hidden = after.clone();
         hidden.extend(before.clone());
         hidden.retain(|path, _| is_hidden(path));
@@ -145,8 +151,8 @@ impl Recipe {
     }
 }
 
-/// Lists the edits (`>`), the choices that aren't the simplest part (`=`), and the equivalent
-/// spellings (`~`).
+/// Lists the edits as `CHOICE>PART`, the choices that aren't the simplest part as `CHOICE=PART`,
+/// and the equivalent spellings as `CHOICE~PART`.
 impl fmt::Display for Recipe {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut parts = self.choices.clone();

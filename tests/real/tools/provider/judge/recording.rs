@@ -1,7 +1,10 @@
-//! Records what a change breaks by running real applies and plans, without involving gantrycd-ls.
+//! Records what a generated change breaks by running real applies and plans, without involving
+//! gantrycd-ls. A stack is broken (*harmed*) if its plan or apply fails, if it refers to an object
+//! that another stack has destroyed, or if another stack ends up managing one of its objects.
 //!
-//! The edited stacks are applied in every possible order, so a recording stays valid when the
-//! advised order changes.
+//! The edited stacks are applied in every possible order, so a recording stays valid when
+//! gantrycd-ls recommends a different order. *Hidden* stacks simulate other repositories, which
+//! gantrycd-ls can't see.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,6 +28,7 @@ pub struct Recording {
     pub outcomes: Vec<Outcome>,
 }
 
+/// What broke when the edited stacks were applied in one order.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct Outcome {
     pub order: Vec<String>,
@@ -39,20 +43,22 @@ pub fn record(cases: &[Case]) -> Vec<Recording> {
     let mut recordings: Vec<Recording> = cases.iter().map(Recording::prepare).collect();
     let mut pending: Vec<&mut Recording> = recordings.iter_mut().collect();
     while let Some(first) = pending.first() {
+        // Cases that need the same programs are recorded together.
         let programs = Programs::for_case(&first.case);
         let batch = pending.extract_if(.., |other| Programs::for_case(&other.case) == programs);
         // An apply rewrites the whole state after each resource, so a large batch only pays off
         // when there is a slow provider to start.
-        let size = match programs {
+        let batch_size = match programs {
             Programs::Aws(_) => 220,
             Programs::Plain(_) | Programs::Terragrunt => 60,
         };
-        record_batch(programs, batch.take(size).collect());
+        record_batch(programs, batch.take(batch_size).collect());
     }
     recordings
 }
 
 impl Recording {
+    /// Creates an empty recording, with an outcome for each apply order.
     fn prepare(case: &Case) -> Self {
         let orders = permutations(&case.edited_stacks()).into_iter();
         let outcomes = orders.map(|order| Outcome {
@@ -91,6 +97,7 @@ struct Trial<'a> {
     documents: Option<(&'a mut Documents, &'a mut Documents)>,
 }
 
+/// Trials that advance in step, so that one command can plan or apply a stack for all of them.
 struct Batch<'a> {
     runner: Runner,
     trials: Vec<Trial<'a>>,
@@ -139,11 +146,16 @@ impl Batch<'_> {
         self.run(Operation::Apply, |trial, _| {
             has_cloud || trial.documents.is_some()
         });
+        // A case's trials are adjacent, so this holds the states from the current case's first
+        // trial.
         let mut shared = Documents::new();
         for trial in &mut self.trials {
             let (case, deployment) = (trial.case, &mut trial.deployment);
             let errors = &deployment.errors;
-            assert!(errors.is_empty(), "invalid parts: {errors:?}\n{case}");
+            assert!(
+                errors.is_empty(),
+                "the unedited case fails: {errors:?}\n{case}"
+            );
             if let Some((states, _)) = &mut trial.documents {
                 shared.clone_from(&deployment.states);
                 states.clone_from(&shared);
@@ -185,6 +197,7 @@ impl Batch<'_> {
         self.end_harmed_trials(find_shared_objects);
     }
 
+    /// Stores each trial's broken stacks in its outcome, and drops the trials that have any.
     fn end_harmed_trials(&mut self, find_harms: fn(&Deployment) -> Harms) {
         self.trials.retain_mut(|trial| {
             // A failed apply may not have finished its deletions, so only its errors are reliable.
@@ -214,25 +227,28 @@ fn find_lost_objects(deployment: &Deployment) -> Harms {
         let Some(arn) = lost["arn"].as_str() else {
             continue;
         };
-        // If a state had held the ARN right after the owner's apply, the trial would have ended. So
-        // a stack that holds it later has either created a new object or only just started using
-        // the owner's.
         let is_just_destroyed = deployment.last_applied == *owner;
-        let holds_data = arn
-            .split(':')
-            .nth(2)
-            .is_some_and(|service| SERVICES_WITH_DATA.contains(&service));
+        // An ARN starts with `arn:PARTITION:SERVICE`.
+        let service = arn.split(':').nth(2);
+        let holds_data = service.is_some_and(|service| SERVICES_WITH_DATA.contains(&service));
+        // Whether an object with the same ARN in `stack` is a harmless replacement for the lost
+        // one.
         let is_successor = |stack: &String| {
             if stack == owner {
+                // The owner recreated the object. Losing its data only harms the stacks that use it
+                // right after that apply, and any of those would have ended the trial by now.
                 !(holds_data && is_just_destroyed)
             } else {
+                // Right after the owner's apply, this can only be the lost object. Later, it is one
+                // that the stack has created, which is only as good if there was no data.
                 !holds_data && !is_just_destroyed
             }
         };
         if objects(deployment).any(|(stack, object)| object["arn"] == arn && is_successor(stack)) {
             continue;
         }
-        // Every name we choose contains the case's marker, so an ID without one came from AWS.
+        // Every name that a case chooses contains the placeholder `@`, so any other ID came from
+        // AWS.
         let generated_id = lost["id"].as_str().filter(|id| !id.contains('@'));
         for (stack, object) in objects(deployment).filter(|(stack, _)| *stack != owner) {
             let attributes = object.to_string();

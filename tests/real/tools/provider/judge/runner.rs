@@ -1,9 +1,9 @@
-//! Plans or applies the same stack of many cases with a single command, because starting a provider
-//! takes seconds.
+//! Plans or applies the same stack of many generated test cases with a single command, because
+//! starting a provider takes seconds.
 //!
-//! Every name in a case contains a marker unique to that case. This makes it possible to merge the
-//! files and states of the cases, and then trace each error and each part of the new state back to
-//! its case.
+//! Every name in a case contains the placeholder `@`, which is replaced by a unique *marker* such
+//! as `q0007`. This makes it possible to merge the files and states of the cases, and then trace
+//! each error and each part of the new state back to its case.
 
 use std::collections::BTreeMap;
 use std::process::Command;
@@ -32,6 +32,8 @@ pub enum Programs {
 }
 
 impl Programs {
+    /// Chooses by the case's files: a version file such as `.terraform-version` selects the tool,
+    /// and only AWS cases have a `provider.tf`.
     pub fn for_case(case: &Case) -> Self {
         let has_file = |tool: &Tool| case.before.contains_key(&tool.version_file().0);
         match Tool::ALL.into_iter().find(has_file) {
@@ -53,6 +55,7 @@ pub enum Operation {
 /// One copy of a case, with its own objects in the cloud.
 #[derive(Clone)]
 pub struct Deployment<'a> {
+    /// The number in this deployment's marker.
     pub number: usize,
     pub files: &'a Files,
     pub states: Documents,
@@ -61,6 +64,7 @@ pub struct Deployment<'a> {
     pub errors: BTreeMap<String, String>,
     /// The stack and the attributes of each object that an apply has destroyed.
     pub destroyed: Vec<(String, Json)>,
+    /// The name of the stack that was applied most recently.
     pub last_applied: String,
 }
 
@@ -102,6 +106,7 @@ impl Runner {
     ) -> bool {
         let workspace = join_stacks(stack, deployments);
         let command = |arguments: &[&str]| self.command(&workspace, stack, arguments);
+        // A stack that calls modules keeps them in this directory, and has to install them first.
         if workspace.path(&format!("{stack}-modules")).exists() {
             tools::run(&mut command(&["get"]));
         }
@@ -111,6 +116,7 @@ impl Runner {
             Operation::SavePlan => &["plan", "-json", "-out=plan"],
         }));
         for error in errors(&events) {
+            // Look for the marker in the error's location first, and then anywhere in the error.
             let number = find_mark(&format!("{} {error}", error["range"]));
             let mut candidates = deployments.iter_mut();
             let deployment = candidates.find(|deployment| Some(deployment.number) == number);
@@ -152,6 +158,7 @@ fn join_stacks(stack: &str, deployments: &[&mut Deployment]) -> Example {
     let mut resources: Vec<Json> = Vec::new();
     let mut outputs = serde_json::Map::new();
     for deployment in deployments {
+        // Without the cases' own backends, the merged stack uses `terraform.tfstate`.
         deployment.write(&workspace, |path| {
             stack_of(path) == Some(stack) && !path.ends_with("/backend.tf")
         });
@@ -191,6 +198,7 @@ fn run_unit(operation: Operation, stack: &str, deployment: &mut Deployment) {
     }
 }
 
+/// Returns where a case's own local backend keeps the state of `stack`.
 pub fn state_path(stack: &str) -> String {
     format!("{stack}/@.tfstate")
 }
@@ -216,14 +224,17 @@ impl<'a> Deployment<'a> {
         }
     }
 
+    /// Replaces each `@` with this deployment's marker.
     fn mark(&self, text: &str) -> String {
         text.replace('@', &mark(self.number))
     }
 
+    /// Replaces this deployment's marker with `@`.
     fn unmark(&self, text: &str) -> String {
         text.replace(&mark(self.number), "@")
     }
 
+    /// Writes the files whose path satisfies `is_needed`, and the state of every stack.
     fn write(&self, workspace: &Example, is_needed: impl Fn(&str) -> bool) {
         for (path, text) in self.files.iter().filter(|(path, _)| is_needed(path)) {
             workspace.write(&self.mark(path), self.mark(text));
@@ -264,6 +275,7 @@ impl<'a> Deployment<'a> {
 
     /// Recursively drops the elements and keys that carry another deployment's marker.
     fn select(&self, value: &Json) -> Json {
+        // The keys that name an array element in a state or plan.
         const ADDRESSES: [&str; 5] = ["address", "module", "name", "resource", "config_addr"];
         let is_own = |name: &str| find_mark(name).is_none_or(|number| number == self.number);
         match value {

@@ -1,7 +1,9 @@
-//! Combines many cases into one repository, because starting gantrycd-ls takes longer than
-//! analyzing a case, and splits the results by case again.
+//! Runs gantrycd-ls on many generated test cases at once, because starting it takes longer than
+//! analyzing a case. The cases are combined into one repository, and the report is split into one
+//! [`Answer`] per case.
 //!
-//! Each case has a unique marker (see [`mark`]), which replaces `@` in its paths and files.
+//! Each case has a unique *marker* such as `q0007`, which replaces `@` in its paths and files. Its
+//! hidden files, which only the real tools may see, are left out.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -38,6 +40,7 @@ pub struct Workspace<'a> {
     recordings: &'a [Recording],
     backend: Backend,
     pub files: Example,
+    /// The home directory for gantrycd-ls, which also holds the baseline and the plans.
     home: Example,
 }
 
@@ -59,8 +62,10 @@ impl<'a> Workspace<'a> {
         workspace
     }
 
-    /// Replaces the files of each case.
+    /// Replaces the files of each case with those that `files` returns for it.
     pub fn write(&self, files: impl Fn(&Case) -> Files) {
+        // This matches the settings of a local backend or `terraform_remote_state`, and captures
+        // the state file's directory.
         let local_state = Regex::new(r#"\{ path = "(.*)@\.tfstate" \}"#).unwrap();
         for (number, recording) in self.recordings.iter().enumerate() {
             let mut files = files(&recording.case);
@@ -133,6 +138,7 @@ impl<'a> Workspace<'a> {
         for finding in items(&report["findings"]) {
             answers[find_mark(text(&finding["path"])).unwrap()].add_finding(finding);
         }
+        // A gap is something that the report says it couldn't check.
         for gap in items(&report["summary"]["coverage"]["gaps"]) {
             for name in items(&gap["stack_names"]) {
                 let (number, stack) = split_name(name);
@@ -164,9 +170,17 @@ impl<'a> Workspace<'a> {
         options
     }
 
-    /// Returns the edited files if `levels` is 0, or their directories if it is 1. A deleted path
-    /// is replaced by its closest existing ancestor.
-    pub fn edited_paths(&self, levels: usize) -> Vec<String> {
+    pub fn edited_files(&self) -> Vec<String> {
+        self.edited_paths(0)
+    }
+
+    pub fn edited_directories(&self) -> Vec<String> {
+        self.edited_paths(1)
+    }
+
+    /// Returns the path that is `levels` directories above each edited file. A deleted path is
+    /// replaced by its closest existing ancestor.
+    fn edited_paths(&self, levels: usize) -> Vec<String> {
         let mut paths = BTreeSet::new();
         for (number, recording) in self.recordings.iter().enumerate() {
             for path in recording.case.edited_paths() {
@@ -200,10 +214,10 @@ impl<'a> Workspace<'a> {
             .iter()
             .filter(|it| it["harm"] == "breaks")
         {
-            for victim in items(&harm["victims"]) {
-                let mut lines = items(&graph["dependencies"]).iter();
-                if !lines.any(|it| it["reader"] == *victim && it["owner"] == harm["stack"]) {
-                    missing.push(split_name(victim));
+            for broken_stack in items(&harm["victims"]) {
+                let mut edges = items(&graph["dependencies"]).iter();
+                if !edges.any(|it| it["reader"] == *broken_stack && it["owner"] == harm["stack"]) {
+                    missing.push(split_name(broken_stack));
                 }
             }
         }
@@ -241,6 +255,7 @@ pub fn judged_binary() -> String {
 }
 
 /// Gives a case its own names and its own account, so that no two cases share an object.
+/// `123456789012` is the account in which every case was recorded.
 fn isolate(text: &str, number: usize) -> String {
     let text = text.replace("123456789012", &format!("11112222{number:04}"));
     text.replace('@', &mark(number))
@@ -264,8 +279,11 @@ fn move_states_to_s3(files: &mut Files, local_state: &Regex) {
     for (path, text) in files {
         let moved = local_state.replace_all(text, |found: &Captures| {
             let stack = match &found[1] {
+                // A stack's own backend.
                 "" => stack_of(path).unwrap(),
+                // A backend that Terragrunt units inherit.
                 "${get_terragrunt_dir()}/" => "${path_relative_to_include()}",
+                // Another stack's state, such as `../a/`.
                 relative => relative.trim_matches(['.', '/']),
             };
             formatdoc! {r#"

@@ -1,4 +1,5 @@
-//! Runs gantrycd-ls in the test organization's workspace and summarizes its findings.
+//! Runs gantrycd-ls on the test organization, six stacks in `live` that are built from public
+//! modules, and summarizes each finding as a short string such as `error breaks-reader web`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::Command;
@@ -25,6 +26,7 @@ impl Checker {
         }
     }
 
+    /// Returns an independent copy of the workspace, including its cached state.
     pub fn copy(&self) -> Self {
         Self {
             workspace: Example::copy_of(self.workspace.root()),
@@ -32,7 +34,8 @@ impl Checker {
         }
     }
 
-    /// Runs `import-state` for each state that has changed since the last call.
+    /// Caches the recorded states with `gantrycd-ls import-state`, skipping those that haven't
+    /// changed since the last call.
     pub fn import_states(&mut self, states: &States) {
         for (stack, state) in states {
             let serial = state["serial"].as_u64().unwrap();
@@ -61,6 +64,8 @@ impl Checker {
             let name = text(&stack["name"]).trim_start_matches("live/");
             (stack["wave"].as_u64().unwrap(), name.to_owned())
         });
+        // Stacks that may be applied at the same time share a wave, and would collapse into one
+        // entry.
         let waves: BTreeMap<_, _> = waves.collect();
         assert_eq!(waves.len(), edit.stacks.len(), "{}: {report}", edit.name);
         waves.into_values().collect()
@@ -77,11 +82,11 @@ impl Checker {
 
     /// Runs `check` with the given plans, and summarizes each finding as `SEVERITY CODE STACK...`.
     ///
-    /// The summary lists the stacks that the finding is in or mentions, except for `cause`, the
-    /// edited stack. Pass an empty `cause` to list them all.
+    /// The summary lists the stacks that the finding is in or mentions, except for `edited_stack`.
+    /// Pass an empty string to list them all.
     pub fn check<'a>(
         &self,
-        cause: &str,
+        edited_stack: &str,
         plans: impl IntoIterator<Item = (&'a String, &'a Json)>,
         options: &[&str],
     ) -> BTreeSet<String> {
@@ -92,18 +97,23 @@ impl Checker {
             format!("--plan={directory}={}", file.display())
         });
         let plans: Vec<_> = plans.collect();
+        // `data-loss` is about a single stack, while these tests are about effects on other stacks.
         let mut arguments = [options, &["--exclude=data-loss"]].concat();
         arguments.extend(plans.iter().map(String::as_str));
         let findings = check(self.workspace.root(), &arguments);
-        let summaries = findings.iter().map(|finding| summarize(finding, cause));
+        let summaries = findings
+            .iter()
+            .map(|finding| summarize(finding, edited_stack));
         summaries.collect()
     }
 }
 
-fn summarize(finding: &Json, cause: &str) -> String {
+/// Formats a finding as described for [`Checker::check`].
+fn summarize(finding: &Json, edited_stack: &str) -> String {
     let is_named = |stack: &&str| {
         let name = workspace::directory(stack);
-        *stack != cause && (finding["stack"] == name || text(&finding["message"]).contains(&name))
+        *stack != edited_stack
+            && (finding["stack"] == name || text(&finding["message"]).contains(&name))
     };
     let mut words = vec![text(&finding["severity"]), text(&finding["code"])];
     words.extend(STACKS.into_iter().filter(is_named));

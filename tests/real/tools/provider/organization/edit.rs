@@ -3,14 +3,15 @@
 //!
 //! - `== NAME` starts an edit.
 //! - `edit STACK [OPTION]` selects the stack for the following steps. `OPTION` is either an option
-//!   for `plan` or the word `unplanned`.
-//! - `- OLD`, `append` and `write FILE` are steps that take their new text from the `+ TEXT` lines
-//!   below them.
+//!   for `plan`, or the word `unplanned` if no plan should be recorded.
+//! - `- OLD` replaces text, `append` adds text, and `write FILE` writes a file. Each takes its new
+//!   text from the `+ TEXT` lines below it.
 //! - `delete ADDRESS` deletes a block, and `remove` deletes the stack's directory.
-//! - `harms STACK...` lists the affected stacks, and `proof ...` is the [`Proof`] for that label.
+//! - `harms STACK...` lists the stacks that the edit harms, and `proof ...` says how the real tools
+//!   confirm that (see [`Proof`]).
 //! - `finds SEVERITY CODE STACK...` expects a finding from `check` with the plans, and lists the
 //!   other stacks that the finding names.
-//! - `missed REASON` means that `check` finds nothing.
+//! - `missed REASON` marks a harmful edit that `check` is known not to report.
 //! - `order STACK...` is the order in which the real applies succeed.
 //! - `reversed fails TEXT` is the error that the last stack fails with if it is applied first.
 
@@ -29,12 +30,16 @@ pub struct Edit {
     /// The stacks that the edit harms, which is empty for a legitimate edit.
     pub victims: Vec<String>,
     pub proof: Option<Proof>,
+    /// The expected findings, from the `finds` lines.
     pub findings: BTreeSet<String>,
     pub is_missed: bool,
+    /// The order in which to apply the stacks.
     pub order: Vec<String>,
+    /// The error to expect if they are applied in the opposite order.
     pub reversed_error: Option<String>,
 }
 
+/// The part of an edit that changes one stack.
 pub struct StackEdit {
     pub stack: String,
     pub option: Option<String>,
@@ -54,7 +59,7 @@ pub enum Proof {
     Empties { address: String },
 }
 
-/// Parses one file of edits, filling in its ID placeholders from `states`.
+/// Parses one file of edits, replacing each `{{STACK BLOCK ATTRIBUTE}}` with its value in `states`.
 pub fn read(file: &str, states: &States) -> Vec<Edit> {
     let path = workspace::source(&format!("edits/{file}.txt"));
     let text = workspace::paste_ids(&fs::read_to_string(path).unwrap(), states);
@@ -70,6 +75,7 @@ impl Edit {
         };
         while let Some(line) = lines.next() {
             let (word, rest) = split_word(line);
+            // Consumes the following lines that start with `prefix`, and returns them without it.
             let mut take = |prefix: &str| -> Vec<&str> {
                 let taken = std::iter::from_fn(|| lines.next_if(|line| line.starts_with(prefix)));
                 taken.map(|line| &line[prefix.len()..]).collect()
@@ -114,6 +120,7 @@ impl Edit {
             "missed" => self.is_missed = true,
             "order" => self.order = words.collect(),
             "reversed" => self.reversed_error = Some(split_word(rest).1.to_owned()),
+            // Skip comments and blank lines.
             "#" | "" => {}
             _ => panic!("{}: unknown word {word}", self.name),
         }
@@ -155,6 +162,7 @@ impl Proof {
     }
 }
 
+/// Splits a line into its first word and the rest.
 fn split_word(line: &str) -> (&str, &str) {
     line.split_once(' ').unwrap_or((line, ""))
 }

@@ -1,4 +1,6 @@
-//! Uses the recorded plans and errors to confirm that an edit labeled "harmful" really is.
+//! Uses the recorded plans and errors to confirm that an edit labeled "harmful" really harms other
+//! stacks. Each such edit names the evidence to look for, as a [`Proof`], so that the test doesn't
+//! have to trust the label.
 
 use serde_json::{Value as Json, json};
 
@@ -8,23 +10,28 @@ use super::workspace::States;
 use crate::tools::provider::{items, text};
 
 /// Whether the recording contains the evidence that the edit's [`Proof`] describes. The edit's
-/// `victims` are the stacks that it is said to harm.
+/// `victims` are the stacks that it is said to harm, and `states` are from before the edit.
 pub fn is_proven(edit: &Edit, case: &Case, states: &States) -> bool {
     let plan = case.plans.get(&edit.stacks[0].stack);
-    let victims_have = |value: &Json| {
+    // Whether the state of every harmed stack contains this string, such as an ID.
+    let is_in_harmed_states = |value: &Json| {
         let mut states = edit.victims.iter().map(|victim| states[victim].to_string());
         states.all(|state| state.contains(text(value)))
     };
+    // `victim_plan` is the harmed stack's plan, or its errors, once the edit has been applied.
     match (&edit.proof, &case.victim_plan) {
+        // The edit deletes or changes a value that the harmed stacks rely on.
         (Some(Proof::Loses { address, attribute }), _) => {
             let change = find_change(plan.unwrap(), address);
             let (before, after) = (&change["before"][attribute], &change["after"][attribute]);
             let is_deleted = items(&change["actions"]).contains(&json!("delete"));
-            (is_deleted || before != after) && victims_have(before)
+            (is_deleted || before != after) && is_in_harmed_states(before)
         }
+        // The edit imports an object that the harmed stacks manage.
         (Some(Proof::Imports { address }), _) => {
-            victims_have(&find_change(plan.unwrap(), address)["importing"]["id"])
+            is_in_harmed_states(&find_change(plan.unwrap(), address)["importing"]["id"])
         }
+        // The harmed stack's next plan fails, or silently empties a list.
         (Some(Proof::Fails { error }), Some(Err(errors))) => errors.contains(error),
         (Some(Proof::Empties { address }), Some(Ok(plan))) => {
             let change = find_change(plan, address);
@@ -36,6 +43,7 @@ pub fn is_proven(edit: &Edit, case: &Case, states: &States) -> bool {
     }
 }
 
+/// Returns the planned change for the resource at `address`.
 fn find_change<'a>(plan: &'a Json, address: &str) -> &'a Json {
     let mut changes = items(&plan["resource_changes"]).iter();
     let found = changes.find(|change| change["address"] == address);

@@ -1,4 +1,5 @@
-//! Defines the format in which the test organization's real states, plans and errors are recorded.
+//! Defines the format in which real states, plans and errors are recorded for the test
+//! organization, a set of six stacks to which the tests make harmful and harmless edits.
 
 use std::collections::BTreeMap;
 
@@ -22,10 +23,12 @@ pub struct Case {
     pub input: String,
     /// The plan for each edited stack before any of them is applied. Failed plans are left out.
     pub plans: BTreeMap<String, Json>,
-    /// The affected stack's plan once the edit has been applied, or its errors if it fails.
+    /// The plan of the stack that the edit harms, once the edit has been applied, or its errors if
+    /// it fails. Only recorded if it is needed to prove the harm.
     pub victim_plan: Option<Result<Json, String>>,
     /// The errors from applying the stacks in the wrong order.
     pub reversed_errors: String,
+    /// The applies in the right order. Empty if the edit was only planned.
     pub applies: Vec<Apply>,
 }
 
@@ -33,6 +36,7 @@ pub struct Case {
 #[derive(Serialize, Deserialize)]
 pub struct Apply {
     pub stack: String,
+    /// The states from just before this apply.
     pub states_before: States,
     pub plan: Json,
 }

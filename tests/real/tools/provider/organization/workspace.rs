@@ -1,5 +1,8 @@
-//! Writes the test organization's root modules, filling in hard-coded IDs from the state as if an
-//! engineer had pasted them.
+//! Writes the root modules of the test organization, six stacks whose templates are in `live`.
+//!
+//! Some stacks hard-code the ID of another stack's object, as if an engineer had pasted it. Those
+//! IDs are only known after an apply, so the templates have placeholders that [`paste_ids`] fills
+//! in.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -51,8 +54,8 @@ pub fn copy_root_module(workspace: &Example, stack: &str, states: &States) {
     }
 }
 
-/// Replaces each `{{STACK BLOCK ATTRIBUTE}}` with that attribute of the block's first instance in
-/// the stack's state.
+/// Replaces each `{{STACK BLOCK ATTRIBUTE}}` with a value from that stack's state. `BLOCK` is a
+/// resource address without an instance key, and the value comes from its first instance.
 pub fn paste_ids(template: &str, states: &States) -> String {
     let pattern = Regex::new(r"\{\{(\S+) (\S+) (\S+)\}\}").unwrap();
     let find_value = |found: &Captures| {

@@ -1,5 +1,9 @@
-//! Tests that each AWS overlap rule was either confirmed by a real run or is listed with the reason
-//! moto can't confirm it.
+//! Tests that each AWS overlap rule was either confirmed by a real run, or is listed in
+//! `unconfirmed.txt` with the reason why the AWS emulator moto can't confirm it.
+//!
+//! An overlap rule describes how a resource can conflict with a different one in another stack. It
+//! gives a type a `role`, such as `slot` for a bucket's only policy, and the `effect` of the
+//! conflict, such as `fails`. A confirmed rule must be marked with `"evidence": "run"`.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -21,7 +25,8 @@ pub const UNCONFIRMED: &str = "unconfirmed";
 /// The observed effect of each rule, keyed by [`rule_name`].
 pub type Effects = BTreeMap<String, String>;
 
-/// A `RULES: TEXT` line of `unconfirmed.txt`, which explains why some rules aren't confirmed.
+/// A `RULES: TEXT` line of `unconfirmed.txt`, which explains why some rules aren't confirmed. For
+/// example: `aws_api_gateway_method slot: ran, but moto accepts a second one`.
 #[derive(Debug)]
 struct Reason {
     /// The leading words of the [`rule_name`] of each rule that this line covers.
@@ -50,7 +55,7 @@ impl Reason {
 }
 
 #[test]
-fn each_rule_is_confirmed_by_a_real_run_or_listed_as_unconfirmed() {
+fn each_overlap_rule_is_confirmed_by_a_real_run_or_listed_as_unconfirmed() {
     let recordings: [Effects; 4] =
         BATCHES.map(|batch| terraform::read_recorded(&recording_name(batch)));
     let reasons = Reason::all();
@@ -60,12 +65,14 @@ fn each_rule_is_confirmed_by_a_real_run_or_listed_as_unconfirmed() {
         let recorded = recordings.iter().filter_map(|effects| effects.get(&name));
         let seen: Vec<_> = recorded.clone().filter(|it| *it != UNCONFIRMED).collect();
         let allowed = allowed_effects(&rule);
-        let is_confirmed = !seen.is_empty() && seen.iter().all(|it| allowed.contains(&&***it));
+        let is_confirmed = !seen.is_empty() && seen.iter().all(|it| allowed.contains(&it.as_str()));
+        let is_marked_confirmed = rule["evidence"] == "run";
         let reason = reasons.iter().find(|reason| reason.covers(&rule));
         let mistake = match reason {
-            _ if is_confirmed != (rule["evidence"] == "run") => "has the wrong evidence",
+            _ if is_confirmed != is_marked_confirmed => "has the wrong evidence",
             None if !is_confirmed => "needs a run or a reason",
             Some(_) if is_confirmed => "needs no reason",
+            // A reason that starts with "ran" describes a run, so that run must be in a recording.
             Some(reason) if reason.text.starts_with("ran") && recorded.count() == 0 => "never ran",
             _ => continue,
         };
@@ -87,8 +94,10 @@ fn each_entry_in_the_unconfirmed_list_matches_an_existing_rule() {
 #[ignore = "needs moto"]
 fn api_calls_listed_as_missing_are_still_missing_from_moto() {
     programs::require(&["moto"]);
+    // `lib` contains a single `python3.X` directory.
     let python = list_directory(&programs::directory("moto").join("lib")).remove(0);
     let moto = python.join("site-packages/moto");
+    // Make sure that `has_method` can find a call that moto does implement.
     assert!(has_method(&moto.join("ec2"), "create_vpc"));
     let mut reasons = Reason::all();
     reasons.retain(|reason| {
@@ -115,9 +124,11 @@ fn list_directory(directory: &Path) -> Vec<PathBuf> {
 /// Returns the observed effects that would confirm a rule.
 fn allowed_effects(rule: &Json) -> Vec<&str> {
     match rule["effect"].as_str().unwrap_or("deletes") {
+        // What destroying a parent does depends on its content, so either effect confirms it.
         _ if rule["role"] == "parent" => vec!["deletes", "fails"],
         "deletes-or-fails" => vec!["deletes", "fails"],
         "adopts-if-equal" => vec!["adopts", "fails"],
+        // Sharing a slot looks like taking it over, since the second apply succeeds.
         "shares" => vec!["adopts"],
         effect => vec![effect],
     }
@@ -130,8 +141,8 @@ pub fn recording_name(batch: &str) -> String {
 /// Returns every overlap rule in the AWS table, with its resource type added as `type`.
 pub fn table_rules() -> Vec<Json> {
     let mut rules = Vec::new();
-    for (name, row) in aws_types() {
-        for mut rule in row["overlaps"].as_array().cloned().unwrap_or_default() {
+    for (name, entry) in aws_types() {
+        for mut rule in entry["overlaps"].as_array().cloned().unwrap_or_default() {
             rule["type"] = name.clone().into();
             rules.push(rule);
         }
@@ -139,7 +150,8 @@ pub fn table_rules() -> Vec<Json> {
     rules
 }
 
-/// Identifies a rule as `TYPE ROLE GROUP`. The group defaults to the type.
+/// Identifies a rule as `TYPE ROLE GROUP`. The group connects the rules that can conflict with each
+/// other, and defaults to the type.
 pub fn rule_name(rule: &Json) -> String {
     let group = rule.get("group").unwrap_or(&rule["type"]);
     [&rule["type"], &rule["role"], group].map(text).join(" ")
