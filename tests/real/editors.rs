@@ -1,6 +1,7 @@
 //! Tests the language server in real editors, and the graph page in a real browser. Each editor is
-//! configured as the manual describes, and the server runs with its real timers. An `Example` is a
-//! temporary directory, and "the example" is a copy of the workspace in `tests/example`.
+//! configured as the manual describes, and the server runs with its real timers. The tests are in
+//! the submodules, and this file has their shared helpers and workspaces. An `Example` is a
+//! temporary directory, which starts out empty or as a copy of the workspace in `tests/example`.
 
 #![cfg(unix)]
 
@@ -35,6 +36,7 @@ const TIMEOUT: Duration = Duration::from_secs(600);
 /// Returns an editor's configuration by joining the `language` code blocks in its setup guide.
 fn configuration(language: &str) -> String {
     let path = match language {
+        // Neovim's manual setup has a page of its own.
         "lua" => "editors/neovim/without-plugin.md",
         _ => "docs/guide/editors.md",
     };
@@ -47,15 +49,17 @@ fn configuration(language: &str) -> String {
     blocks.concat()
 }
 
-/// Returns the example, with `live/web` reading the output `deploy_role_arn` of `live/account`.
+/// Returns a copy of `tests/example` in which stack `live/web` reads the output `deploy_role_arn`
+/// of stack `live/account`.
 fn with_output_reader() -> Example {
     let (example, file) = (Example::with_remote_state(), "live/web/remote.tf");
+    // As created, the file reads an output named `shop` through `terraform_remote_state`.
     example.write(file, example.read(file).replace("shop", "deploy_role_arn"));
     example
 }
 
-/// Like [`with_output_reader`], but `live/account` also manages two subnets, and `live/web` refers
-/// to the first one by its ID.
+/// Like [`with_output_reader`], but `live/account` also declares the subnets `old` and `new`. The
+/// first has been applied, and a network interface in `live/web` refers to it by ID.
 fn with_output_and_subnet_consumer() -> Example {
     let (example, id) = (with_output_reader(), "subnet-0123456789abcdef0");
     example.write(
@@ -76,6 +80,7 @@ fn with_output_and_subnet_consumer() -> Example {
             }}
         "#},
     );
+    // Add the subnet and the interface, both named `old`, to the state of their stacks.
     for (stack, resource_type, attribute) in [
         ("account", "aws_subnet", "id"),
         ("web", "aws_network_interface", "subnet_id"),
@@ -113,7 +118,8 @@ fn script(name: &str) -> String {
 const SIGPIPE: i32 = 13;
 
 /// Runs an editor in `workspace`, asserts that it succeeds, and returns its standard output. The
-/// editor's configuration and caches go in `home`.
+/// editor's caches go in `home`, as does `configuration`, which the test script loads from the path
+/// in `GANTRYCD_CONFIGURATION`.
 fn run_editor(
     editor: &mut Command,
     workspace: &Example,
@@ -144,17 +150,18 @@ fn run_editor(
     let status = tools::wait_or_kill(&mut editor, Instant::now() + TIMEOUT);
     let log = fs::read_to_string(home.path("nvim/lsp.log")).unwrap_or_default();
     let (stdout, stderr) = (home.read("stdout"), home.read("stderr"));
-    // Neovim 0.10 can die of SIGPIPE while quitting, by writing to a server that has exited.
-    let has_passed = status.signal() == Some(SIGPIPE) && stdout.ends_with("passed\n");
+    // Neovim 0.10 can die of SIGPIPE while quitting, by writing to a server that has exited. That
+    // is harmless if the test script has already printed `passed`.
+    let died_after_passing = status.signal() == Some(SIGPIPE) && stdout.ends_with("passed\n");
     assert!(
-        status.success() || has_passed,
+        status.success() || died_after_passing,
         "{status}\n{stdout}\n{stderr}\n{log}"
     );
     stdout
 }
 
-/// Returns the example with two more stacks for testing moves: `split/old`, which manages a table
-/// and an access key, and the empty `split/new`.
+/// Returns a copy of `tests/example` with two more stacks, for moving resources between them:
+/// `split/old` manages a DynamoDB table and an IAM access key, and `split/new` is empty.
 fn with_stack_to_split() -> Example {
     let example = Example::copy();
     gantrycd_support::terraform::write_files(example.root(), include_str!("editors/move.txt"));

@@ -1,6 +1,6 @@
 //! Tests the organization index, the database that repositories publish their stacks to, against a
-//! real PostgreSQL server. This file has the helpers that the submodules share. The server and the
-//! repositories come from `gantrycd_support::organization`.
+//! real PostgreSQL server. This file has the helpers that the submodules share. An `Index` is one
+//! such database, and a `Repository` is a temporary Git checkout that gantrycd-ls can run in.
 
 #![cfg(unix)]
 
@@ -36,14 +36,14 @@ fn titles(report: &Value) -> Vec<String> {
     findings.map(|it| title(it).replace('"', "")).collect()
 }
 
-/// Creates the repository `github.com/acme/{name}`, whose stack `live/{name}` manages one SNS
-/// topic.
+/// Creates the repository `github.com/acme/{name}`, whose stack `live/{name}` manages the SNS topic
+/// `topic_name`. The stack has state and is committed, but isn't published yet.
 fn with_topic(name: &str, topic_name: &str) -> Repository {
-    let row = (
+    let in_state = (
         &*format!("aws_sns_topic.{topic_name}"),
         topic_attributes(topic_name),
     );
-    Repository::with_stack(name, &topic("resource", topic_name), &[row])
+    Repository::with_stack(name, &topic("resource", topic_name), &[in_state])
 }
 
 /// Renames a repository by pointing its `origin` at `github.com/acme/{name}`.
@@ -52,7 +52,8 @@ fn rename(repository: &Repository, name: &str) {
     repository.git(&["remote", "set-url", "origin", &url]);
 }
 
-/// Imports the state file in `directory` as the cached state of `stack`, and deletes the file.
+/// Turns the local state file in `directory` into the cached state of `stack`, as if it had been
+/// fetched from a backend. The local file is deleted.
 fn store_state(repository: &Repository, directory: &str, stack: &str) {
     let file = format!("{directory}/terraform.tfstate");
     repository.write(".git/state.json", repository.read(&file));
@@ -61,17 +62,20 @@ fn store_state(repository: &Repository, directory: &str, stack: &str) {
     assert_eq!(outcome.code, 0, "{outcome:?}");
 }
 
-/// Deletes the topic `sales` in a fresh clone of `events`, and returns the sorted names of the
-/// published stacks that `check` says this would break.
+/// Returns the sorted names of the published stacks that read the topic `sales`, which `events`
+/// manages. It finds them by deleting the topic in a fresh clone and seeing what `check` reports.
 fn readers_of_sales(index: &Index, events: &Repository) -> Vec<String> {
     let clone = events.fresh_clone();
+    // Keep only the output, so that its consumers aren't reported too.
     clone.write_blocks("live/sales", "output \"arn\" { value = 1 }\n");
     let report = index.check(&clone, &["--only", "breaks-reader"]);
     let findings = report["findings"].as_array().unwrap().iter();
-    let rows = findings.flat_map(|it| it["elsewhere"].as_array().unwrap());
-    let mut names = Vec::from_iter(rows.map(|it| it["stack"].as_str().unwrap().to_owned()));
+    // `elsewhere` lists the affected blocks in other repositories.
+    let consumers = findings.flat_map(|it| it["elsewhere"].as_array().unwrap());
+    let mut names = Vec::from_iter(consumers.map(|it| it["stack"].as_str().unwrap().to_owned()));
     names.sort();
     names
 }
 
+/// What [`titles`] returns for a clean report.
 const NO_FINDINGS: [&str; 0] = [];

@@ -1,5 +1,6 @@
-//! Provides two stacks that manage the same two topics, applied by OpenTofu with the real AWS
-//! provider.
+//! Gives the editor tests two stacks with real state, which OpenTofu and the AWS provider produce
+//! by applying them to a local AWS emulator (`Cloud`). Both stacks manage the SNS topics `orders`
+//! and `news`, so these are duplicates. Each also has a topic of its own.
 
 use std::sync::LazyLock;
 
@@ -7,6 +8,7 @@ use gantrycd_support::{example::Example, programs::Tool, terraform::write_files}
 
 use crate::tools::provider::cloud::{self, Cloud};
 
+/// The configuration of both stacks. Each `#- path` line in it starts a new file.
 const FILES: &str = include_str!("applied.txt");
 
 /// The path and contents of each stack's state file. Applying is slow, so all tests share them.

@@ -1,5 +1,5 @@
 //! Tests the language server in Emacs with Eglot, configured as in `docs/guide/editors.md`. The
-//! steps and assertions are in `emacs.el`.
+//! steps and assertions are in `emacs.el`, which runs in a copy of `tests/example`.
 
 use std::process::Command;
 
@@ -15,11 +15,7 @@ fn diagnostics_hover_fixes_and_definitions_work() {
     // Don't pass `-Q`, or Emacs won't find Debian's packages.
     let mut emacs = Command::new("emacs");
     emacs.args(["--batch", "-l", &script("emacs.el")]);
+    let (workspace, home) = (Example::copy(), Example::empty());
     let configuration = configuration("elisp");
-    run_editor(
-        &mut emacs,
-        &Example::copy(),
-        &Example::empty(),
-        &configuration,
-    );
+    run_editor(&mut emacs, &workspace, &home, &configuration);
 }

@@ -1,6 +1,7 @@
-//! Creates a workspace for testing the editor support for the GitHub settings file and workflows.
-//! The settings file sets the variable `REALM` to `live/eu`, and a workflow passes it to the stack
-//! `web` as its realm tag, where the slash makes it malformed.
+//! Creates a workspace for editor tests of GitHub workflows and `.github/settings.*`, the file from
+//! which gantrycd-ls manages GitHub environments and variables. That file sets the variable `REALM`
+//! to `live/eu`, and a workflow passes it to stack `web`, which uses it as its realm tag. A realm
+//! can't contain a slash, so the editor has a malformed tag to report.
 
 use gantrycd_support::example::Example;
 use indoc::indoc;
@@ -14,6 +15,7 @@ const HCL_SETTINGS: &str = indoc! {r#"
     }
 "#};
 
+/// The same settings as [`HCL_SETTINGS`].
 const YAML_SETTINGS: &str = indoc! {"
     environments:
       prune: true
@@ -23,7 +25,8 @@ const YAML_SETTINGS: &str = indoc! {"
             - { name: REALM, value: live/eu }
 "};
 
-/// The job `other` uses an environment that the settings file doesn't declare.
+/// The job `deploy` applies stack `web`. The job `other` uses an environment that the settings file
+/// doesn't declare, which is a second thing to report.
 const WORKFLOW: &str = indoc! {r#"
     jobs:
       deploy:
@@ -45,7 +48,8 @@ const STACK: &str = indoc! {r#"
     resource "aws_vpc" "main" {}
 "#};
 
-/// The cached copy of the values on GitHub, where `REALM` is still `old`.
+/// The cached copy of the values on GitHub. The settings file hasn't been applied yet, so `REALM`
+/// still has the value `old` there.
 const CACHE: &str = indoc! {r#"
     {"version": 1, "repository": "acme/infra", "scopes": [
       {"environment": "production", "read_at": 0, "variables": {"REALM": "old"}}]}"#};

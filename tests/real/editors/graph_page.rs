@@ -51,7 +51,8 @@ fn state_resource(mode: &str, address: &str, arn: &str, realm: Option<&str>) -> 
 }
 
 /// Writes the configuration and state of a stack. Each resource and data source is given as its
-/// address and ARN. In the `shared/*` stacks, they are also tagged with the realm `live`.
+/// address and ARN, and a data source depends on the stack that manages the same ARN. Blocks in the
+/// `shared/*` stacks are tagged with the realm `live`, so that there is a realm to search for.
 fn add_stack(
     workspace: &Example,
     name: &str,
@@ -59,8 +60,9 @@ fn add_stack(
     data_sources: &[(&str, &str)],
 ) {
     let realm = name.starts_with("shared").then_some("live");
+    // The comment keeps the blocks off the first line of the file.
     let mut configuration = String::from("# a comment\n");
-    let mut rows = Vec::new();
+    let mut state = Vec::new();
     for (keyword, mode, list) in [
         ("resource", "managed", resources),
         ("data", "data", data_sources),
@@ -72,13 +74,13 @@ fn add_stack(
                 configuration += "\n  tags = { \"gantrycd:resource-identity-realm\" = \"live\" }\n";
             }
             configuration += "}\n";
-            rows.push(state_resource(mode, address, arn, realm));
+            state.push(state_resource(mode, address, arn, realm));
         }
     }
     workspace
         .stack(name)
         .blocks(&configuration)
-        .state(rows)
+        .state(state)
         .write();
 }
 
@@ -86,32 +88,38 @@ fn add_stack(
 fn workspace() -> Example {
     const VPC: &str = "arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-1";
     const SUBNET: &str = "arn:aws:ec2:eu-west-1:111122223333:subnet/subnet-1";
-    const LB: &str = "arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/web/1";
+    const BALANCER: &str =
+        "arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/web/1";
     const LOGS: &str = "arn:aws:s3:::logs";
     const DATA: &str = "arn:aws:s3:::data";
-    const A: &str = "arn:aws:sqs:eu-west-1:111122223333:a";
-    const B: &str = "arn:aws:sqs:eu-west-1:111122223333:b";
+    const QUEUE_A: &str = "arn:aws:sqs:eu-west-1:111122223333:a";
+    const QUEUE_B: &str = "arn:aws:sqs:eu-west-1:111122223333:b";
     let workspace = Example::empty();
-    // A chain of dependencies.
+    // A chain of dependencies: `shop/orders` reads from `shop/web`, which reads from `network`.
     let network = [("aws_vpc.main", VPC), ("aws_subnet.a", SUBNET)];
     add_stack(&workspace, "network", &network, &[]);
-    add_stack(&workspace, "shop/web", &[("aws_lb.web", LB)], &network);
-    add_stack(&workspace, "shop/orders", &[], &[("aws_lb.web", LB)]);
-    // A duplicate.
+    add_stack(
+        &workspace,
+        "shop/web",
+        &[("aws_lb.web", BALANCER)],
+        &network,
+    );
+    add_stack(&workspace, "shop/orders", &[], &[("aws_lb.web", BALANCER)]);
+    // A duplicate: both stacks manage the same bucket.
     add_stack(&workspace, "shared/a", &[("aws_s3_bucket.x", LOGS)], &[]);
     add_stack(&workspace, "shared/b", &[("aws_s3_bucket.x", LOGS)], &[]);
-    // A dependency cycle.
+    // A dependency cycle: each stack reads the other's queue.
     add_stack(
         &workspace,
         "ring/a",
-        &[("aws_sqs_queue.q", A)],
-        &[("aws_sqs_queue.r", B)],
+        &[("aws_sqs_queue.q", QUEUE_A)],
+        &[("aws_sqs_queue.r", QUEUE_B)],
     );
     add_stack(
         &workspace,
         "ring/b",
-        &[("aws_sqs_queue.q", B)],
-        &[("aws_sqs_queue.r", A)],
+        &[("aws_sqs_queue.q", QUEUE_B)],
+        &[("aws_sqs_queue.r", QUEUE_A)],
     );
     // A duplicate whose block `loss/a` has deleted, so that its next apply destroys the bucket.
     add_stack(&workspace, "loss/a", &[("aws_s3_bucket.x", DATA)], &[]);
@@ -129,9 +137,9 @@ fn workspace() -> Example {
         }
     "#};
     workspace.write("unfetched/main.tf", backend);
-    // A name that needs escaping.
-    let odd = "odd \"<img src=x onerror=alert(1)>&amp; {{script}}";
-    add_stack(&workspace, odd, &[], &[]);
+    // A stack whose name the page has to escape.
+    let name_with_markup = "odd \"<img src=x onerror=alert(1)>&amp; {{script}}";
+    add_stack(&workspace, name_with_markup, &[], &[]);
     workspace
 }
 
@@ -146,7 +154,7 @@ fn write_graph(workspace: &Example, format: &str, path: &Path) {
 }
 
 /// Generates the page for [`workspace`], and tests it with the script `graph_page/{name}.mjs`.
-fn run(name: &str) {
+fn run_browser_script(name: &str) {
     tools::require(&["chromium", "nodejs", "npm"]);
     let (workspace, output) = (workspace(), Example::empty());
     let (page, graph) = (output.path("graph.html"), output.path("graph.json"));
@@ -165,41 +173,41 @@ fn run(name: &str) {
 #[test]
 #[ignore = "needs Chromium and Node"]
 fn the_page_shows_stacks_dependencies_and_duplicates() {
-    run("drawing");
+    run_browser_script("drawing");
 }
 
 #[test]
 #[ignore = "needs Chromium and Node"]
 fn a_click_on_a_stack_shows_its_details() {
-    run("panel");
+    run_browser_script("panel");
 }
 
 #[test]
 #[ignore = "needs Chromium and Node"]
 fn search_finds_stacks_by_name_address_id_and_realm() {
-    run("find");
+    run_browser_script("find");
 }
 
 #[test]
 #[ignore = "needs Chromium and Node"]
 fn the_page_works_without_a_mouse() {
-    run("keys");
+    run_browser_script("keys");
 }
 
 #[test]
 #[ignore = "needs Chromium and Node"]
 fn the_page_follows_the_light_or_dark_theme() {
-    run("looks");
+    run_browser_script("looks");
 }
 
 #[test]
 #[ignore = "needs Chromium and Node"]
-fn a_webview_opens_sources_in_the_editor() {
-    run("webview");
+fn page_in_a_vscode_webview_opens_source_files_in_the_editor() {
+    run_browser_script("webview");
 }
 
 #[test]
 #[ignore = "needs Chromium and Node"]
-fn the_page_runs_no_other_scripts_and_sends_no_requests() {
-    run("shut");
+fn page_blocks_injected_scripts_and_network_requests() {
+    run_browser_script("shut");
 }

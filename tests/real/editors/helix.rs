@@ -1,4 +1,6 @@
-//! Tests the language server in Helix. Helix has no headless mode, so it runs inside tmux.
+//! Tests the language server in Helix. Helix has no headless mode, so it runs inside tmux, and
+//! the test presses keys and waits for text to appear on the screen. In the workspace, a copy of
+//! `tests/example`, the stacks `live/legacy` and `live/account` manage the same bucket.
 
 use std::fs;
 
@@ -30,11 +32,11 @@ fn diagnostics_hover_fixes_and_definitions_work() {
         &[helix.to_str().unwrap(), file],
     );
 
-    // Wait until the status line counts one diagnostic, then view it and the hover on line 4, which
-    // declares the duplicate bucket.
+    // The status line counts one diagnostic. Going to the bucket on line 4 shows its message.
     editor.wait_for("● 1 ");
     editor.press(&["4", "G"]);
     editor.wait_for("This bucket is also managed by stack `live/account`");
+    // Open the hover, and close it again.
     editor.press(&["Space", "k"]);
     editor.wait_for("Identity arn:aws:s3");
     editor.press(&["Escape"]);
@@ -42,13 +44,14 @@ fn diagnostics_hover_fixes_and_definitions_work() {
         !screen.contains("Identity arn:aws:s3")
     });
 
-    // Apply the quick fix that inserts the ignore comment, and save.
+    // Open the quick fixes, pick the second one, which inserts the ignore comment, and save.
     let before = workspace.read(file);
     let header = r#"resource "aws_s3_bucket" "customer_uploads" {"#;
     let comment = "# gantrycd:resource-identity: ignore=true";
     editor.press(&["Space", "a"]);
     editor.wait_for("Ignore aws_s3_bucket.customer_uploads with a comment");
     editor.press(&["Down", "Enter"]);
+    // The comment appears next to the line number 4.
     editor.wait_for(&format!("4  {comment}"));
     editor.wait_until("the diagnostic disappears", |screen| {
         !screen.contains("is also managed by")
@@ -58,7 +61,8 @@ fn diagnostics_hover_fixes_and_definitions_work() {
     let after = before.replace(header, &format!("{comment}\n{header}"));
     assert_eq!(workspace.read(file), after);
 
-    // Go from the data source on line 2 to the resource in another stack that it reads.
+    // "Go to definition" (`gd`) leads from the data source on line 2 to the resource that it reads,
+    // which is in another stack.
     editor.press(&[":o live/web/data.tf", "Enter"]);
     editor.wait_for(r#"data "aws_acm_certificate" "wildcard""#);
     editor.press(&["2", "G", "g", "d"]);

@@ -1,6 +1,7 @@
 //! Tests the language server and the plugin in two versions of Neovim: 0.11 from the Python package
 //! index, and the newer one pinned in `.ci/versions`. Each test sets up a workspace and runs one
-//! Lua script from `neovim/` in it, which contains the steps and assertions.
+//! Lua script from `neovim/` in it, which contains the steps and assertions. `Example::copy` is a
+//! temporary copy of `tests/example`, a workspace in which two stacks manage the same bucket.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -18,6 +19,7 @@ use crate::editors::applied::with_applied_stacks;
 use crate::editors::upgrade::Upgrade;
 use crate::editors::{configuration, run_editor, script};
 
+/// The version to install from the Python package index.
 const VERSION: &str = "0.11.4";
 
 /// Returns the path of each Neovim binary to test.
@@ -79,7 +81,8 @@ fn run(name: &str, workspace: &Example, neovim: &Path, commands: &[&str], config
     editor.env("GANTRYCD_SCENARIOS", script("neovim"));
     let output = run_editor(&mut editor, workspace, &Example::empty(), configuration);
 
-    // The script prints `left PID` for each server that was still running when Neovim quit.
+    // The script prints `left PID` for each language server that was still running when Neovim
+    // quit. They must all exit by themselves.
     for process in output.lines().filter_map(|it| it.strip_prefix("left ")) {
         tools::wait_until("the server exits", || !is_running(process));
     }
@@ -101,12 +104,12 @@ fn run_without_plugin(name: &str, workspace: &Example) {
     }
 }
 
-/// Runs a script with the plugin loaded, in a copy of `tests/example`.
+/// Like [`run_with_plugin_in`], in a copy of `tests/example`.
 fn run_with_plugin(name: &str, neovim: &Path, commands: &[&str]) {
     run_with_plugin_in(&Example::copy(), name, neovim, commands);
 }
 
-/// Runs a script with the plugin loaded, in `workspace`.
+/// Runs a script in `workspace` with the plugin, which is loaded after the Ex `commands` have run.
 fn run_with_plugin_in(workspace: &Example, name: &str, neovim: &Path, commands: &[&str]) {
     let plugin = Path::new(env!("CARGO_MANIFEST_DIR")).join("editors/neovim");
     let install = format!("set runtimepath^={}", plugin.display());
@@ -135,7 +138,7 @@ fn duplicate_hover_and_fix_work_in_a_folder_without_git_or_state() {
 
 #[test]
 #[ignore = "needs Neovim"]
-fn applied_stacks_are_checked_while_typing() {
+fn unsaved_edits_are_checked_against_state_from_a_real_apply() {
     for neovim in neovims() {
         let workspace = with_applied_stacks(Example::empty());
         run_with_plugin_in(&workspace, "applied", &neovim, &[]);
@@ -144,7 +147,7 @@ fn applied_stacks_are_checked_while_typing() {
 
 #[test]
 #[ignore = "needs Neovim"]
-fn a_backend_file_is_checked_on_disk_and_while_typing() {
+fn syntax_error_in_a_tfbackend_file_is_reported_until_it_is_fixed() {
     for neovim in neovims() {
         run_with_plugin_in(&Example::with_backend_file(), "backend_file", &neovim, &[]);
     }
@@ -152,10 +155,12 @@ fn a_backend_file_is_checked_on_disk_and_while_typing() {
 
 #[test]
 #[ignore = "needs Neovim"]
-fn same_account_fix_creates_gantrycd_hcl_and_reveals_the_duplicate() {
+fn declaring_a_shared_account_by_quick_fix_reveals_a_duplicate() {
     for neovim in neovims() {
         let workspace = Example::empty();
         workspace.write(".git/HEAD", "");
+        // The script declares this user in stack `b` too. Neither stack says which AWS account it
+        // uses, so that only becomes a duplicate once a quick fix records that they share one.
         workspace.write(
             "a/user.tf",
             "resource \"aws_iam_user\" \"ci\" { name = \"deploy\" }\n",
@@ -190,13 +195,16 @@ fn hover_shows_values_and_rename_adds_a_moved_block() {
 #[ignore = "needs Neovim"]
 fn diagnostics_match_a_fresh_server_throughout_a_random_session() {
     for neovim in neovims() {
-        run_with_plugin_in(&super::session::generate(4), "session", &neovim, &[]);
+        let rounds = 4;
+        run_with_plugin_in(&super::session::generate(rounds), "session", &neovim, &[]);
     }
 }
 
 #[test]
 #[ignore = "needs Neovim"]
 fn edit_that_breaks_another_open_repository_is_reported() {
+    // The repository `shop` reads a topic that `platform` manages. Test both with and without the
+    // plugin.
     let parent = with_second_checkouts();
     for neovim in neovims() {
         run_with_plugin_in(&parent, "repositories", &neovim, &[]);
@@ -228,15 +236,18 @@ fn deletion_replacement_and_takeover_are_reported_while_editing() {
     run_without_plugin("before_apply", &Example::copy());
 }
 
+/// Importing an access key into another stack would lose its secret.
 #[test]
 #[ignore = "needs Neovim"]
 fn finish_move_fix_is_offered_for_a_table_but_not_for_an_access_key() {
     run_without_plugin("move", &crate::editors::with_stack_to_split());
 }
 
+/// A quick fix or rename can also change hidden buffers. With the plugin, one save writes them all.
+/// Without it, a warning names the unsaved ones.
 #[test]
 #[ignore = "needs Neovim"]
-fn saving_writes_or_warns_about_hidden_buffers_changed_by_the_same_edit() {
+fn hidden_buffers_changed_by_a_fix_are_saved_or_named_in_a_warning() {
     run_without_plugin("unsaved", &crate::editors::with_stack_to_split());
     for neovim in neovims() {
         let workspace = crate::editors::with_stack_to_split();
@@ -254,10 +265,12 @@ fn saving_writes_or_warns_about_hidden_buffers_changed_by_the_same_edit() {
 fn deleting_a_topic_warns_about_its_consumer_in_another_repository() {
     let neovim = newest_neovim();
     let (index, events, orders) = Index::with_two_repositories();
-    // Line 7 is the data source that reads the topic. The script reads the index's URL and the
-    // expected link from `.git/expected.json`.
+    // The repository `events` manages the topic, and `orders` reads it on line 7. They find each
+    // other through the organization index, a shared database. The script takes the index's URL and
+    // the expected link from `.git/expected.json`.
     let link = orders.link("orders", "live/orders/main.tf", 7);
     let expected = serde_json::json!({ "server": index.url("reader"), "link": link });
+    // The warning must appear both without local state and with it.
     for checkout in [&events.fresh_clone(), &events] {
         checkout.write(".git/expected.json", expected.to_string());
         run_with_plugin_in(checkout, "elsewhere", &neovim, &[]);
@@ -272,7 +285,7 @@ fn fix_all_applies_every_safe_fix_of_a_file() {
 
 #[test]
 #[ignore = "needs Neovim"]
-fn diagnostics_of_other_blocks_stay_while_typing() {
+fn unfinished_line_does_not_affect_diagnostics_in_other_blocks() {
     run_without_plugin("typing", &Example::copy());
 }
 
@@ -284,7 +297,7 @@ fn a_new_state_on_disk_updates_diagnostics() {
 
 #[test]
 #[ignore = "needs Neovim"]
-fn a_realm_is_completed_inside_merge() {
+fn realm_is_completed_in_a_local_that_is_merged_into_tags() {
     run_without_plugin("completion", &Example::copy());
 }
 
@@ -309,9 +322,10 @@ fn plugin_commands_status_and_lenses_work_with_default_options() {
     }
 }
 
+/// `vim.lsp.enable` and `vim.lsp.config` were added in Neovim 0.11.
 #[test]
 #[ignore = "needs Neovim"]
-fn plugin_works_without_vim_lsp_enable_and_vim_lsp_config() {
+fn plugin_works_without_the_lsp_config_api_of_neovim_0_11() {
     let neovim = neovim_0_11();
     let remove = "lua vim.lsp.enable = nil; vim.lsp.config = nil";
     run_with_plugin("plugin", &neovim, &[remove]);
@@ -331,7 +345,7 @@ fn the_plugin_works_in_neovim_0_10() {
 
 #[test]
 #[ignore = "needs Neovim"]
-fn another_server_for_the_same_files_still_works() {
+fn second_language_server_for_the_same_files_keeps_working() {
     for neovim in neovims() {
         run_with_plugin("beside", &neovim, &[]);
     }
@@ -350,30 +364,31 @@ fn refresh_downloads_remote_states() {
         workspace.write(&main, server.backend(stack));
         workspace.write("state.json", bucket("arn:aws:s3:::shared", 1).to_string());
         let state = workspace.path("state.json");
-        let run = |arguments: &[&str]| {
+        let tofu = |arguments: &[&str]| {
             let directory = workspace.path(stack);
             tool.run(&directory, arguments, &StateServer::credentials());
         };
-        run(&["init", "-input=false"]);
-        run(&["state", "push", state.to_str().unwrap()]);
+        tofu(&["init", "-input=false"]);
+        tofu(&["state", "push", state.to_str().unwrap()]);
         workspace.remove("state.json");
-        let bucket = "resource \"aws_s3_bucket\" \"b\" {}\n";
-        workspace.write(&main, server.backend(stack) + bucket);
+        let resource = "resource \"aws_s3_bucket\" \"b\" {}\n";
+        workspace.write(&main, server.backend(stack) + resource);
     }
-    let path = format!("let $PATH = '{}:' . $PATH", tool.search_path().display());
+    let add_tool = format!("let $PATH = '{}:' . $PATH", tool.search_path().display());
     run(
         "refresh",
         &workspace,
         &neovim,
-        &[&path],
+        &[&add_tool],
         &configuration("lua"),
     );
+    // The state was really downloaded from the backend.
     assert!(server.requests().iter().any(|it| it == "GET /remote/b"));
 }
 
 #[test]
 #[ignore = "needs Neovim"]
-fn module_upgrade_is_checked_without_credentials() {
+fn breaking_module_upgrade_is_reported_without_cloud_credentials() {
     for neovim in neovims() {
         let upgrade = Upgrade::new();
         let add_tool = format!("let $PATH = '{}:' . $PATH", upgrade.tools);

@@ -1,5 +1,6 @@
 //! Tests what Neovim displays with the plugin and default settings. Neovim runs in tmux, 100 or 80
-//! columns wide, and the tests press keys and wait for text to appear on the screen.
+//! columns wide, and the tests press keys and wait for text to appear on the screen. Most
+//! use a copy of `tests/example`, where `live/legacy` and `live/account` manage the same bucket.
 
 use std::path::Path;
 
@@ -23,7 +24,7 @@ fn breaking_change_and_affected_stack_are_visible_without_hovering() {
 #[ignore = "needs Neovim and tmux"]
 fn finding_titles_are_fully_visible_in_80_columns() {
     tools::require(&["tmux"]);
-    let other = "a-stack-with-a-name-that-is-so-long-that-the-title-needs-a-second-line";
+    let long_stack_name = "a-stack-with-a-name-that-is-so-long-that-the-title-needs-a-second-line";
     for neovim in neovims() {
         let (workspace, home) = (Example::empty(), Example::empty());
         let bucket = indoc! {r#"
@@ -37,19 +38,22 @@ fn finding_titles_are_fully_visible_in_80_columns() {
             }
         "#};
         workspace.write("a/main.tf", format!("{bucket}{realm}"));
-        workspace.write(&format!("{other}/main.tf"), bucket);
+        workspace.write(&format!("{long_stack_name}/main.tf"), bucket);
         let editor = start(&neovim, [&workspace, &home], "", "a/main.tf");
         editor.set_columns(80);
         editor.wait_for(r#"The realm "feature/login" is malformed"#);
         editor.wait_until("the long title is wrapped", |screen| {
+            // Ignore whitespace, since the line can break anywhere.
             let text: String = screen.split_whitespace().collect();
-            text.contains(&format!("Thisbucketisalsodeclaredinstack`{other}`"))
+            text.contains(&format!(
+                "Thisbucketisalsodeclaredinstack`{long_stack_name}`"
+            ))
         });
     }
 }
 
 /// Starts Neovim with the plugin in a 100-column terminal, and opens `file`. `options` is an Ex
-/// command that runs before the plugin is loaded.
+/// command that runs before the plugin is loaded, and `home` becomes Neovim's home directory.
 fn start(neovim: &Path, [workspace, home]: [&Example; 2], options: &str, file: &str) -> Terminal {
     let setup = format!(
         "set number runtimepath^={}/editors/neovim",
@@ -80,6 +84,7 @@ fn check_breaking_changes_on_screen(neovim: &Path) {
     workspace.write("gantrycd.hcl", "");
     let editor = start(neovim, [&workspace, &home], "", "live/legacy/main.tf");
     editor.wait_for("also managed by live/account");
+    // Wait until Neovim has noticed the terminal's new width.
     editor.press(&[":echo 'columns:' &columns", "Enter"]);
     editor.wait_for("columns: 100");
 
@@ -93,7 +98,7 @@ fn check_breaking_changes_on_screen(neovim: &Path) {
         !screen.contains(destroys)
     });
 
-    // Delete the output `deploy_role_arn`.
+    // Delete the output `deploy_role_arn`, which `live/web` reads.
     editor.press(&[":edit live/account/outputs.tf", "Enter"]);
     editor.wait_for("read by live/web");
     editor.press(&[":6,10delete", "Enter"]);
@@ -101,7 +106,8 @@ fn check_breaking_changes_on_screen(neovim: &Path) {
         "The next apply breaks stack `live/web` by removing the output `deploy_role_arn`",
     );
 
-    // Delete the subnet `old`. Its consumer must be listed as a reference both before and after.
+    // Delete the subnet `old`. "Find references" must list the network interface in `live/web` that
+    // uses it, both before and after.
     editor.press(&[":edit live/account/subnets.tf", "Enter"]);
     editor.wait_for("used by live/web");
     check_references_list_the_consumer(&editor);
@@ -110,7 +116,7 @@ fn check_breaking_changes_on_screen(neovim: &Path) {
     check_references_list_the_consumer(&editor);
 
     // Change the bucket's name, which forces replacement. The message must appear only once, even
-    // with the hover open or with Neovim's own virtual lines enabled.
+    // with the bucket's hover open (`2GK`).
     editor.press(&[
         ":edit live/account/storage.tf",
         "Enter",
@@ -125,6 +131,8 @@ fn check_breaking_changes_on_screen(neovim: &Path) {
         screen.matches(message).count() == 1
     });
 
+    // Close the hover, turn on Neovim's own display of diagnostics as virtual lines, and undo.
+    // After the same edit, the message must again appear only once.
     editor.press(&[
         "0j:lua vim.diagnostic.config({ virtual_lines = true })",
         "Enter",
@@ -148,11 +156,13 @@ fn check_references_list_the_consumer(editor: &Terminal) {
     editor.wait_until("the list is closed", |screen| !screen.contains(consumer));
 }
 
+/// The files of the two stacks that a DynamoDB table is moved between.
 const OLD: &str = "split/old/main.tf";
 const NEW: &str = "split/new/main.tf";
 
 /// Moves a table from [`OLD`] to [`NEW`] and applies the "Finish the move" quick fix, without
-/// saving. Neovim appends the name of every file that it saves to the file `writes`.
+/// saving. The fix adds a `removed` block to the old file and an `import` block to the new one.
+/// Neovim appends the name of every file that it saves to the file `writes`.
 fn finish_move(neovim: &Path, [workspace, home]: [&Example; 2]) -> Terminal {
     let table = "resource \"aws_dynamodb_table\" \"carts\" { name = \"carts\" }\n";
     workspace.write("gantrycd.hcl", "");
@@ -162,6 +172,7 @@ fn finish_move(neovim: &Path, [workspace, home]: [&Example; 2]) -> Terminal {
     let editor = start(neovim, [workspace, home], log, NEW);
     editor.set_columns(80);
     editor.wait_for("Stack `split/old` destroys a table");
+    // Open the list of quick fixes, and pick the first.
     editor.press(&["gra"]);
     editor.wait_for("1: Finish the move");
     editor.press(&["1", "Enter"]);
@@ -188,7 +199,7 @@ fn check_one_save(editor: &mut Terminal, workspace: &Example, file: &str) {
 
 #[test]
 #[ignore = "needs Neovim and tmux"]
-fn saving_either_file_of_a_move_writes_both_with_the_removed_block_first() {
+fn saving_either_file_of_a_resource_move_writes_the_old_and_then_the_new() {
     tools::require(&["tmux"]);
     for neovim in neovims() {
         for file in [NEW, OLD] {
@@ -199,15 +210,17 @@ fn saving_either_file_of_a_move_writes_both_with_the_removed_block_first() {
     }
 }
 
+/// Saving only the new file would leave the move half finished.
 #[test]
 #[ignore = "needs Neovim and tmux"]
-fn import_block_is_not_saved_while_the_removed_block_is_read_only() {
+fn new_file_of_a_resource_move_is_not_saved_while_the_old_is_read_only() {
     tools::require(&["tmux"]);
     for neovim in neovims() {
         let (workspace, home) = (with_stack_to_split(), Example::empty());
         let mut editor = finish_move(&neovim, [&workspace, &home]);
         let set_read_only = |value: u8| format!(":call setbufvar('{OLD}', '&readonly', {value})");
         editor.press(&[&set_read_only(1), "Enter", ":w", "Enter"]);
+        // Unlike `Screen::wait_for`, this allows the "Press ENTER" prompt that follows the error.
         Terminal::wait_for(&editor, "cannot save split/old/main.tf");
         Terminal::wait_for(&editor, "Press ENTER");
         assert!(!workspace.read(NEW).contains("import {"));
@@ -216,6 +229,7 @@ fn import_block_is_not_saved_while_the_removed_block_is_read_only() {
     }
 }
 
+/// A `statusline` expression that shows the plugin's status.
 const STATUS_LINE: &str = "%{v:lua.require'gantrycd'.status()}";
 
 /// The steps are in [`WorkingDay::play`].
@@ -232,6 +246,7 @@ fn screen_stays_up_to_date_through_edits_applies_pulls_and_expired_credentials()
     day.play(&mut start(&neovim, [&day.own, &home], &options, FIRST_FILE));
 }
 
+/// Performs the steps of a [`WorkingDay`] with Neovim keystrokes.
 impl Screen for Terminal {
     fn open(&mut self, file: &str) {
         self.press(&[&format!(":edit {file}"), "Enter"]);
@@ -245,7 +260,7 @@ impl Screen for Terminal {
         self.press(&["u"]);
     }
 
-    fn choose(&mut self, _: &str, command: &str) {
+    fn choose(&mut self, _button: &str, command: &str) {
         self.press(&[command, "Enter"]);
     }
 
@@ -256,6 +271,7 @@ impl Screen for Terminal {
     fn read_hover(&mut self, text: &str) {
         self.press(&["gg0K"]);
         Terminal::wait_for(self, text);
+        // Moving the cursor closes the hover.
         self.press(&["j"]);
     }
 

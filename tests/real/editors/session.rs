@@ -8,13 +8,17 @@ use gantrycd_support::test_editor::TestEditor;
 use gantrycd_support::{example::Example, git, random::Random, terraform::write_files};
 use serde_json::{Value, json};
 
-/// The files that the session edits. `session.txt` contains the initial workspace.
+/// The files that the session edits. In the initial workspace (`session.txt`), `a/bucket.tf`
+/// declares a bucket, and `a/store.tf` calls a module that creates two more. Stack `c` reads two of
+/// the three, and uses a subnet from stack `a`. `b/store.tf` only exists on the branch `other`.
 const FILES: [&str; 3] = ["a/bucket.tf", "a/store.tf", "b/store.tf"];
 
+/// The contents of a file after the action `empty`.
 const EMPTY: &str = "# no blocks\n";
 
 /// Short sequences of actions on one file. Each starts with the file open, and leaves no unsaved
-/// edits. `empty` deletes all blocks from the file, and `switch` checks out the other branch.
+/// edits. `edit` renames the buckets, `empty` deletes all blocks from the file, `delete` deletes
+/// the file itself, and `switch` checks out the other branch.
 const EPISODES: [&[&str]; 7] = [
     &["edit", "close"],
     &["switch"],
@@ -34,46 +38,51 @@ pub(super) fn generate(rounds: usize) -> Example {
     let mut random = Random(std::env::var("GANTRYCD_SEED").map_or(1, |it| it.parse().unwrap()));
     // The expected diagnostics come from this second repository, where even unsaved edits are
     // written to disk so that a fresh server sees them.
-    let model = create_repository();
+    let mirror = create_repository();
     let mut branches = ["other", "main"].into_iter().cycle();
-    let mut steps = edit_and_undo_cidr_block(&model);
+    let mut steps = edit_and_undo_cidr_block(&mirror);
+    // Starting a server is slow, so do it only once for each combination of file contents.
     let mut diagnostics_by_contents = HashMap::new();
     for _ in 0..rounds {
         let mut episodes = EPISODES.to_vec();
         while !episodes.is_empty() {
             let episode = episodes.swap_remove(random.below(episodes.len()));
-            let files = Vec::from_iter(FILES.into_iter().filter(|it| model.path(it).exists()));
+            let files = Vec::from_iter(FILES.into_iter().filter(|it| mirror.path(it).exists()));
             let file = random.pick(&files);
-            let saved = model.read(file);
-            let (edited, mut previous) = (swap_name(&saved), "");
+            let saved = mirror.read(file);
+            let edited = toggle_bucket_names(&saved);
+            let mut previous_action = "";
             for &action in ["open"].iter().chain(episode) {
                 let mut target = file;
                 match action {
-                    "edit" => model.write(file, &edited),
-                    "empty" => model.write(file, EMPTY),
-                    "revert" | "close" if previous == "edit" => model.write(file, &saved),
-                    "delete" => model.remove(file),
+                    "edit" => mirror.write(file, &edited),
+                    "empty" => mirror.write(file, EMPTY),
+                    // Both discard the unsaved edit.
+                    "revert" | "close" if previous_action == "edit" => mirror.write(file, &saved),
+                    "delete" => mirror.remove(file),
                     "switch" => {
                         target = branches.next().unwrap();
-                        git::run(model.root(), &format!("checkout -qf {target}"));
+                        git::run(mirror.root(), &format!("checkout -qf {target}"));
                     }
+                    // Otherwise, opening, saving and closing don't change a file's contents.
                     _ => {}
                 }
-                let texts = FILES.map(|file| std::fs::read(model.path(file)).ok());
+                let contents = FILES.map(|file| std::fs::read(mirror.path(file)).ok());
                 let expected = diagnostics_by_contents
-                    .entry(texts)
-                    .or_insert_with(|| list_fresh_diagnostics(&model));
+                    .entry(contents)
+                    .or_insert_with(|| list_fresh_diagnostics(&mirror));
                 steps.push(match action {
                     // Don't compare diagnostics, because a fresh server can't know where the
                     // deleted block was.
                     "empty" => json!({ "action": "edit", "target": target, "text": EMPTY }),
                     _ => json!({ "action": action, "target": target, "text": edited, "expected": expected }),
                 });
-                previous = action;
+                previous_action = action;
             }
         }
     }
     let steps = Value::from(steps).to_string();
+    // The session would prove little if no step produced a finding.
     assert!(steps.contains("destroys a bucket"), "{steps}");
     let workspace = create_repository();
     workspace.write(".git/steps.json", steps);
@@ -82,13 +91,14 @@ pub(super) fn generate(rounds: usize) -> Example {
 
 /// Returns the steps that change a CIDR block in a variable file and then undo the edit. The change
 /// forces replacement of a subnet that another stack uses.
-fn edit_and_undo_cidr_block(model: &Example) -> Vec<Value> {
+fn edit_and_undo_cidr_block(mirror: &Example) -> Vec<Value> {
     let file = "a/terraform.tfvars";
-    let (saved, unedited) = (model.read(file), list_fresh_diagnostics(model));
+    let (saved, unedited) = (mirror.read(file), list_fresh_diagnostics(mirror));
     let text = saved.replace("10.0.1.", "10.0.2.");
-    model.write(file, &text);
-    let edited = list_fresh_diagnostics(model);
-    model.write(file, &saved);
+    mirror.write(file, &text);
+    let edited = list_fresh_diagnostics(mirror);
+    mirror.write(file, &saved);
+    // Make sure that the edit, and only the edit, produces the intended warning.
     let warning = format!(
         "{file}:0 The next apply fails to replace a subnet that stack `c` uses\n\
          this stack replaces `aws_subnet.jobs`, because `cidr_block` changes"
@@ -110,7 +120,7 @@ fn edit_and_undo_cidr_block(model: &Example) -> Vec<Value> {
 }
 
 /// Toggles the bucket names in `text` between `shop` and `market`.
-fn swap_name(text: &str) -> String {
+fn toggle_bucket_names(text: &str) -> String {
     if text.contains("shop") {
         text.replace("shop", "market")
     } else {
@@ -131,17 +141,18 @@ fn create_repository() -> Example {
     ] {
         git::run(workspace.root(), command);
     }
-    let call = swap_name(&workspace.read("a/store.tf"));
+    let module_call = toggle_bucket_names(&workspace.read("a/store.tf"));
     workspace.remove("a/bucket.tf");
-    workspace.write("a/store.tf", &call);
-    workspace.write("b/store.tf", &call);
+    workspace.write("a/store.tf", &module_call);
+    workspace.write("b/store.tf", &module_call);
     for command in ["add -A", "commit -qm other", "checkout -q main"] {
         git::run(workspace.root(), command);
     }
     workspace
 }
 
-/// Starts a new server, and returns its diagnostics as sorted `FILE:LINE MESSAGE` strings.
+/// Starts a new server, and returns its diagnostics as sorted `FILE:LINE MESSAGE` strings, with
+/// zero-based lines.
 fn list_fresh_diagnostics(workspace: &Example) -> Vec<String> {
     let mut editor = TestEditor::start(workspace.root());
     let mut lines = Vec::new();

@@ -1,5 +1,6 @@
-//! Creates a clone without state for testing module upgrades. Stack `orders` calls a module that
-//! creates a topic, and stack `billing` reads that topic.
+//! Creates a Git repository without any state, in which the editor tests upgrade a module by
+//! changing its `ref`. Stack `orders` calls the module, which creates a topic, and stack `billing`
+//! looks that topic up by name.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::git;
@@ -10,13 +11,13 @@ pub(super) struct Upgrade {
     pub(super) workspace: Example,
     /// The directory that contains `tofu`, to be added to `PATH`.
     pub(super) tools: String,
-    /// Keeps the module's Git repository alive.
+    /// The module's own Git repository, which is deleted when this is dropped.
     _module: Example,
 }
 
 impl Upgrade {
-    /// Tags three versions of the module, and calls `v1`. Upgrading to `v2` is harmless, whereas
-    /// `v3` renames the topic.
+    /// Tags three versions of the module, and makes `orders` use `v1`. Upgrading to `v2` only
+    /// changes a comment, whereas `v3` renames the topic and so breaks `billing`.
     pub(super) fn new() -> Self {
         Tool::OpenTofu.require();
         let module = Example::empty();

@@ -1,5 +1,5 @@
 //! Tests the language server in Vim with ALE, configured as in `docs/guide/editors.md`. The steps
-//! and assertions are in `vim.vim`.
+//! and assertions are in `vim.vim`, which runs in a copy of `tests/example`.
 
 use std::process::Command;
 
@@ -16,11 +16,7 @@ fn diagnostics_hover_and_fixes_work() {
     // Run the script in silent batch mode, without any user configuration or swap files.
     vim.args("-N -u NONE -i NONE -n -es --not-a-term -S".split(' '))
         .arg(script("vim.vim"));
+    let (workspace, home) = (Example::copy(), Example::empty());
     let configuration = configuration("vim");
-    run_editor(
-        &mut vim,
-        &Example::copy(),
-        &Example::empty(),
-        &configuration,
-    );
+    run_editor(&mut vim, &workspace, &home, &configuration);
 }

@@ -1,6 +1,7 @@
 //! Scripts a user's working day, which the Neovim and VS Code tests both replay: editing, fetching
 //! state, applying in a terminal, pulling, switching branches and renewing expired credentials. It
-//! uses OpenTofu, the real AWS provider and an S3 backend on the loopback interface.
+//! uses OpenTofu and the real AWS provider against a local AWS emulator, which also hosts the S3
+//! backend. Start reading at [`WorkingDay::play`].
 
 use std::io::{self, BufRead as _, BufReader, Write as _};
 use std::net::{TcpListener, TcpStream};
@@ -31,30 +32,39 @@ pub(super) trait Screen {
     fn read_hover(&mut self, text: &str);
     /// Applies the first block's quick fix whose title starts with `title`.
     fn take_fix(&mut self, title: &str);
+    /// Waits until `text` appears anywhere on the screen.
     fn wait_for(&mut self, text: &str);
     fn wait_until_gone(&mut self, text: &str);
+    /// Restarts the language server.
     fn restart(&mut self);
 }
 
-/// A user's fresh clone (`own`), and the clone of a colleague who has applied both stacks.
+/// Two clones of a repository with two applied stacks. `live/alerts` manages the topic `events`,
+/// which `live/billing` reads. Both stacks manage the topic `oncall`, so it's a duplicate.
 pub(super) struct WorkingDay {
+    /// The user's fresh clone, which starts without any cached state.
     pub(super) own: Example,
+    /// The clone in which a colleague applies and pushes changes.
     colleague: Example,
     /// Contains an untrusted repository, `other`, for which the user declines to fetch state.
     downloads: Example,
+    /// The remote of both clones.
     _origin: Example,
+    /// Holds the AWS credentials, and the answers that the user gives to fetch prompts.
     home: Example,
+    /// The AWS emulator.
     cloud: Cloud,
     proxy: AwsProxy,
 }
 
+// Fragments of the messages to look for on the screen.
 const FETCH_PROMPT: &str = "2 stacks have no cached state.";
 const DUPLICATE: &str = "also managed by ";
 /// The end of the warning about destroying a topic that `live/billing` reads. The start is left out
 /// because the stack's name gains a repository prefix once a second repository is open.
 const BREAKS_BILLING: &str = "live/billing` reads";
 
-/// The file that the editor opens at startup.
+/// The file that the editor opens at startup. It declares the topic `events`.
 pub(super) const FIRST_FILE: &str = "live/alerts/events.tf";
 
 /// Returns a file whose first four lines are a `resource` or `data` block and a blank line.
@@ -84,6 +94,7 @@ fn backend_and_provider(bucket: &str, stack: &str) -> String {
     "#}
 }
 
+/// Commits all files, and pushes the current branch.
 fn push(clone: &Example) {
     git::commit_all(clone.root());
     git::run(clone.root(), "push origin HEAD");
@@ -126,6 +137,7 @@ impl WorkingDay {
         Tool::OpenTofu.require();
         cloud::require();
         let cloud = Cloud::start(Tool::OpenTofu);
+        // Create the S3 bucket for the state.
         let bucket = ureq::put(format!("{}/states", cloud.address()));
         bucket.config().proxy(None).build().send_empty().unwrap();
         let [origin, colleague, own, home] = [(); 4].map(|()| Example::empty());
@@ -163,6 +175,7 @@ impl WorkingDay {
         day
     }
 
+    /// Applies both stacks in the colleague's clone, and pushes their configuration.
     fn let_colleague_apply(&self) {
         for stack in ["live/alerts", "live/billing"] {
             self.cloud.apply(&self.colleague.path(stack));
@@ -196,7 +209,7 @@ impl WorkingDay {
         screen.wait_for(BREAKS_BILLING);
         screen.undo();
         screen.wait_until_gone(BREAKS_BILLING);
-        assert_eq!(*self.proxy.requests.lock(), [""; 0]);
+        assert_eq!(*self.proxy.requests.lock(), [""; 0], "AWS was contacted");
 
         // The user declines to fetch state for the untrusted repository.
         screen.open(self.downloads.path("other/a/stranger.tf").to_str().unwrap());
@@ -204,7 +217,8 @@ impl WorkingDay {
         screen.choose("Not for this repository", ":GantrycdFetch never");
         screen.wait_for("fetching is turned off for other");
 
-        // Fetching state for the user's own repository reveals a duplicate.
+        // Fetching state for the user's own repository reveals the duplicate. The ignore comment
+        // suppresses it until that fix is undone.
         screen.open(FIRST_FILE);
         screen.choose("Fetch and keep current", ":GantrycdFetch keep");
         screen.wait_for("2 of 2 stacks refreshed");
@@ -234,13 +248,15 @@ impl WorkingDay {
         screen.restart();
         self.wait_for_cached_state("billing", "sales");
         screen.wait_until_gone(FETCH_PROMPT);
-        // Nothing was fetched from the unknown bucket, and the user's refusal was saved.
+
+        // All day, nothing was fetched from the untrusted bucket, and Terragrunt never ran.
         let requests = self.proxy.requests.lock();
         assert!(
             !requests.iter().any(|it| it.contains("stranger")),
             "{requests:?}"
         );
         assert!(!self.downloads.path("ran").exists());
+        // The user's refusal to fetch state for `other` was saved.
         let files = self
             .home
             .path("gantrycd-ls/repositories")
@@ -266,7 +282,8 @@ impl WorkingDay {
         "};
         self.own.write("live/billing/paging.tf", removed);
         self.cloud.apply(&billing);
-        // If the editor kept using the old state, it would now warn that the topic is destroyed.
+        // Delete the `removed` block again. If the editor kept using the old state, it would now
+        // warn that the topic is destroyed.
         self.own.remove("live/billing/paging.tf");
         let cached = || self.own.read(".gantrycd/state/live/billing.json");
         wait_until("the apply shows up", || !cached().contains("oncall"));
@@ -276,8 +293,8 @@ impl WorkingDay {
         push(&self.own);
     }
 
-    /// Pulls a topic and its consumer, which the colleague has applied. Their state must be
-    /// fetched.
+    /// Pulls a topic and its consumer, which the colleague has applied. The server must fetch their
+    /// new state by itself, and warn when the user deletes the topic.
     fn pull_an_applied_change(&self, screen: &mut impl Screen) {
         git::run(self.colleague.root(), "pull --ff-only origin main");
         self.colleague
@@ -289,6 +306,7 @@ impl WorkingDay {
         self.wait_for_cached_state("alerts", "sales");
         self.wait_for_cached_state("billing", "sales");
         screen.open("live/alerts/sales.tf");
+        // The code lens names the consumer, prefixed with its repository now that two are open.
         let repository = self.own.root().file_name().unwrap().display();
         screen.wait_for(&format!("by {repository}/live/billing"));
         screen.delete_first_lines(4);
@@ -306,6 +324,7 @@ impl WorkingDay {
         push(&self.colleague);
         git::run(self.own.root(), "fetch");
         git::run(self.own.root(), "checkout stranger");
+        // The status counts the stacks whose state isn't fetched automatically.
         screen.wait_for("1 not kept current");
         git::run(self.own.root(), "checkout main");
         screen.wait_until_gone("not kept current");
@@ -337,8 +356,9 @@ impl AwsProxy {
         };
         let (requests, has_expired) = (proxy.requests.clone(), proxy.has_expired.clone());
         let service = service.trim_start_matches("http://").to_owned();
-        let pass_on = move |mut stream: TcpStream| -> io::Result<()> {
+        let forward = move |mut stream: TcpStream| -> io::Result<()> {
             let (mut reader, mut head) = (BufReader::new(stream.try_clone()?), String::new());
+            // Read the request line and headers, up to the blank line.
             while reader.read_line(&mut head)? > "\r\n".len() {}
             requests
                 .lock()
@@ -346,7 +366,7 @@ impl AwsProxy {
             if has_expired.load(Ordering::SeqCst) {
                 let error = "<Error><Code>ExpiredToken</Code><Message>The provided token has \
                              expired.</Message></Error>";
-                // OpenTofu calls STS first, which wraps its errors differently from S3.
+                // OpenTofu first sends a POST to STS, which wraps its errors differently from S3.
                 let body = if head.starts_with("POST") {
                     format!("<ErrorResponse>{error}</ErrorResponse>")
                 } else {
@@ -358,6 +378,7 @@ impl AwsProxy {
                     body.len()
                 );
             }
+            // Allow only one request per connection, so that every request is recorded.
             let mut service = TcpStream::connect(&service)?;
             service.write_all(
                 head.replacen("\r\n", "\r\nConnection: close\r\n", 1)
@@ -370,8 +391,8 @@ impl AwsProxy {
         };
         thread::spawn(move || {
             for stream in listener.incoming().flatten() {
-                let pass_on = pass_on.clone();
-                thread::spawn(move || pass_on(stream));
+                let forward = forward.clone();
+                thread::spawn(move || forward(stream));
             }
         });
         proxy

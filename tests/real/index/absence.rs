@@ -1,6 +1,7 @@
 //! Tests how the language server copes when the organization index's database is down or
-//! unresponsive, and that it closes an idle connection. The server runs on a test clock, which
-//! `advance` moves forward.
+//! unresponsive, and that it closes an idle connection. It runs on a test clock, which `advance`
+//! moves forward, and `expect_state` checks the connection status that it reports. The editor opens
+//! the repository `events`, whose topic `sales` is read by the repository `orders`.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -14,14 +15,15 @@ use gantrycd_support::test_editor::{Hold, TestEditor};
 use gantrycd_support::tools::wait_until;
 use serde_json::{Value, json};
 
-use crate::index::editor::{EDIT_DELAY, IndexEditor, SALES, message};
+use crate::index::editor::{EDIT_DELAY, FIRST_BLOCK_LINE, IndexEditor, SALES, message};
 
-const PUBLISH: &str = "textDocument/publishDiagnostics";
+const PUBLISH_DIAGNOSTICS: &str = "textDocument/publishDiagnostics";
 
-/// How long the server keeps an unused connection open.
+/// How long the language server keeps an unused connection open.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
-/// How long the server waits before reconnecting after a failure.
+/// How long the language server waits before reconnecting after a failure.
 const FIRST_RETRY: Duration = Duration::from_secs(30);
+/// The smallest step of the clock, for checking just before and exactly at a deadline.
 const MOMENT: Duration = Duration::from_millis(1);
 
 #[test]
@@ -31,19 +33,22 @@ fn connection_is_closed_after_the_idle_timeout() {
     let checkout = Repository::events(Example::empty());
     let mut editor = IndexEditor::start(&checkout, &index.url("reader"), SALES);
     editor.expect_state("answered");
-    let count = "select count(*) from pg_stat_activity \
-                 where datname = current_database() and usename = 'reader'";
+    let count_connections = "select count(*) from pg_stat_activity \
+                             where datname = current_database() and usename = 'reader'";
     editor.advance(IDLE_TIMEOUT - MOMENT);
-    assert_eq!(index.sql(count), "1");
+    assert_eq!(index.sql(count_connections), "1");
     editor.advance(MOMENT);
     // PostgreSQL doesn't acknowledge a disconnect, so poll for it.
-    wait_until("the connection is closed", || index.sql(count) == "0");
+    wait_until("the connection is closed", || {
+        index.sql(count_connections) == "0"
+    });
 }
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn cached_responses_are_used_while_the_database_is_down_even_after_a_restart() {
+fn editor_uses_cached_responses_while_the_database_is_down() {
     let mut postgres = Postgres::started();
+    // This test stops PostgreSQL, so it can't use the instance that the other tests share.
     set_up(&postgres, "own");
     let (events, orders) = (Repository::events(Example::empty()), Repository::orders());
     let (reader, publisher) = (
@@ -53,50 +58,47 @@ fn cached_responses_are_used_while_the_database_is_down_even_after_a_restart() {
     assert_eq!(orders.run(&publisher, &["publish"]).code, 0);
     // Delete the topic that `orders` reads.
     events.write_blocks("live/sales", "output \"arn\" { value = 1 }\n");
-    let is_outdated =
+    let has_outage_caveat =
         |it: &[Value]| message(it).contains("its last response is less than a minute old");
 
     let mut first = IndexEditor::start(&events, &reader, SALES);
-    assert!(!is_outdated(&first.expect_diagnostics()));
+    assert!(!has_outage_caveat(&first.expect_diagnostics()));
     first.expect_state("answered");
-    first.take(PUBLISH);
+    // Discard the notifications so far, so that the loop below only sees those from the outage.
+    first.take(PUBLISH_DIAGNOSTICS);
     postgres.stop();
-    // Append an output, so that the server has something new to look up.
-    first.replace_lines(7, 7, "output \"new\" { value = 1 }\n");
+    // Append an output, so that the language server has something new to look up.
+    let end = FIRST_BLOCK_LINE + 1;
+    first.replace_lines(end, end, "output \"new\" { value = 1 }\n");
     first.advance(EDIT_DELAY);
+    // The status says when the index last responded. The finding stays, with a caveat.
     assert!(first.expect_state("unreachable")["answered_at"].is_u64());
-    assert!(is_outdated(&first.expect_diagnostics()));
-    for published in first.take(PUBLISH) {
+    assert!(has_outage_caveat(&first.expect_diagnostics()));
+    for published in first.take(PUBLISH_DIAGNOSTICS) {
         let is_cleared =
             published["uri"] == first.uri(SALES) && published["diagnostics"] == json!([]);
         assert!(!is_cleared, "the finding was cleared");
     }
 
-    // A new server uses the responses cached on disk, in a file that only its owner can read.
+    // A second language server uses the responses cached on disk, in a file that only its owner can
+    // read.
     let mut second = IndexEditor::start(&events, &reader, SALES);
-    assert!(is_outdated(&second.expect_diagnostics()));
+    assert!(has_outage_caveat(&second.expect_diagnostics()));
     let file = fs::read_dir(events.path(".git/cache/gantrycd-ls/index"))
         .unwrap()
         .next();
-    assert_eq!(
-        file.unwrap()
-            .unwrap()
-            .metadata()
-            .unwrap()
-            .permissions()
-            .mode()
-            & 0o777,
-        0o600
-    );
+    let permissions = file.unwrap().unwrap().metadata().unwrap().permissions();
+    assert_eq!(permissions.mode() & 0o777, 0o600);
     drop(second);
 
-    // The first server reconnects by itself. It logs the outage, but never shows a notification.
+    // The first language server reconnects by itself.
     postgres.start();
     first.advance(FIRST_RETRY - MOMENT);
     first.expect_state("unreachable");
     first.advance(MOMENT);
     first.expect_state("answered");
-    assert!(!is_outdated(&first.expect_diagnostics()));
+    assert!(!has_outage_caveat(&first.expect_diagnostics()));
+    // It has logged each status (answered, unreachable, answered), but never shown a notification.
     let log = first.take_log();
     assert_eq!(log.len(), 3, "{log:#?}");
     assert_eq!(first.take_notices(), [""; 0]);
@@ -112,19 +114,20 @@ fn lsp_requests_are_answered_while_the_database_hangs() {
         "postgres://reader@127.0.0.1:{}/{}",
         proxy.port, index.database
     );
+    // `Hold::Network` stops the test editor from waiting for the query to finish.
     let builder = TestEditor::builder(events.root())
         .command(events.command(&url))
         .hold(Hold::Network);
     let mut editor = IndexEditor::start_from(builder, SALES);
-    editor.wait_until("the editor asks", |_| proxy.round_trips() > 0);
-    // Insert a stray brace above the topic, which moves it to zero-based line 7.
-    editor.replace_lines(6, 6, "}\n");
+    editor.wait_until("the index is queried", |_| proxy.round_trips() > 0);
+    // A syntax error above the topic is reported, and the topic, now one line down, has a hover.
+    editor.replace_lines(FIRST_BLOCK_LINE, FIRST_BLOCK_LINE, "}\n");
     editor.expect_diagnostics();
-    assert!(editor.hover_line(7).contains("Identity"));
+    assert!(editor.hover_line(FIRST_BLOCK_LINE + 1).contains("Identity"));
     // The query was still pending throughout.
     editor.expect_state("waiting");
 
-    // With a short timeout, the server gives up and reports the index as unreachable.
+    // With a short timeout, the language server gives up without ever receiving a response.
     let mut command = events.command(&url);
     command.env("GANTRYCD_LS_TEST_ANSWER_MS", "100");
     let mut impatient = IndexEditor::start_with(command, &events, json!({}), SALES);

@@ -1,6 +1,7 @@
 //! Tests the organization index's database roles, hidden repositories, and the handling of
 //! untrusted strings from the index. The stacks of a repository published with `hidden = true` are
-//! still compared, but users with the `reader` role mustn't learn their names.
+//! still compared, but users with the `reader` role mustn't learn their names. The checks
+//! run in the repository `events`, whose stack `live/sales` manages the topic `sales`.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::organization::{FIRST_COMMIT, Index, Repository, topic};
@@ -15,7 +16,7 @@ use crate::index::{titles, with_topic};
 #[ignore = "needs PostgreSQL"]
 fn each_database_role_has_only_the_privileges_it_needs() {
     let (index, events, _) = Index::with_two_repositories();
-    let may = |user: &str, statement: &str| match psql(&index.url(user), statement) {
+    let is_allowed = |user: &str, statement: &str| match psql(&index.url(user), statement) {
         Ok(_) => true,
         Err(error) if error.contains("permission denied") || error.contains("must be owner") => {
             false
@@ -31,7 +32,8 @@ fn each_database_role_has_only_the_privileges_it_needs() {
         "located_stack",
         "current_stack",
     ];
-    // Each statement is paired with whether the reader, publisher and auditor may run it.
+    // Each statement is paired with whether the reader, publisher and auditor may run it. `table x`
+    // is short for `select * from x`. Readers are limited to the two views that mask hidden names.
     let reads = tables.map(|table| (format!("table gantrycd_index.{table}"), [false, true, true]));
     let others = [
         ("table gantrycd_index.visible_resource", [true; 3]),
@@ -48,9 +50,10 @@ fn each_database_role_has_only_the_privileges_it_needs() {
         .into_iter()
         .chain(others.map(|(it, roles)| (it.to_owned(), roles)))
     {
-        let allowed = ["reader", "publisher", "auditor"].map(|user| may(user, &statement));
+        let allowed = ["reader", "publisher", "auditor"].map(|user| is_allowed(user, &statement));
         assert_eq!(allowed, expected, "{statement}");
     }
+    // The commands for publishers and auditors fail for a reader.
     for command in [
         &["publish"][..],
         &["index", "status"],
@@ -98,7 +101,7 @@ fn all_output(index: &Index, events: &Repository) -> Vec<String> {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn a_hidden_repository_shows_only_its_contact() {
+fn hidden_repository_reveals_its_contact_but_not_its_name() {
     let index = Index::new();
     let (events, vault) = (
         Repository::events(Example::empty()),
@@ -125,6 +128,7 @@ fn a_hidden_repository_shows_only_its_contact() {
     );
     index.publish(&vault, &[]);
 
+    // Both repositories manage the topic. The finding reveals only a contact and a date.
     let report = index.check(&events, &[]);
     assert_eq!(
         titles(&report),
@@ -133,11 +137,12 @@ fn a_hidden_repository_shows_only_its_contact() {
              you may not see"
         ]
     );
-    let mut row = report["findings"][0]["elsewhere"][0].clone();
-    row.as_object_mut()
+    let mut other_stack = report["findings"][0]["elsewhere"][0].clone();
+    other_stack
+        .as_object_mut()
         .unwrap()
         .retain(|name, value| !value.is_null() && name != "published_at");
-    assert_eq!(row, json!({ "contact": "keys-team" }));
+    assert_eq!(other_stack, json!({ "contact": "keys-team" }));
     let commit = vault.git(&["rev-parse", "HEAD"]);
     for output in all_output(&index, &events) {
         assert!(
@@ -149,6 +154,7 @@ fn a_hidden_repository_shows_only_its_contact() {
             "{output}"
         );
     }
+    // Querying the database directly doesn't reveal any names either.
     let visible = psql(
         &index.url("reader"),
         "table gantrycd_index.visible_resource",
@@ -158,12 +164,13 @@ fn a_hidden_repository_shows_only_its_contact() {
         !visible.contains("vault") && !visible.contains("sales"),
         "{visible}"
     );
+    // Even the repository's own clone can't use its published resources instead of state.
     assert_eq!(
-        // Even the repository's own clone can't use its published resources instead of state.
         index.check(&vault.fresh_clone(), &[])["summary"]["stacks_without_state"],
         1
     );
 
+    // Without a contact, the finding says whom to ask instead.
     index.sql("update repository set contact = null");
     assert!(
         index
@@ -194,7 +201,8 @@ fn breaking_a_consumer_in_a_hidden_repository_is_still_reported() {
     );
     orders.commit(FIRST_COMMIT);
     index.publish(&orders, &[]);
-    // Remove both the topic and the output that `orders` reads.
+    // Replace the topic and the output that `orders` reads with an unrelated block. Each of the two
+    // removals is reported.
     events.write_blocks("live/sales", &topic("data", "other"));
     let titles = titles(&index.check(&events, &[]));
     assert!(
@@ -209,6 +217,8 @@ fn strings_from_the_index_cannot_inject_markup_links_or_terminal_escapes() {
     let index = Index::new();
     let events = Repository::events(Example::empty());
     index.publish(&with_topic("other", "sales"), &[]);
+    // Plant a script link, terminal escapes, an overlong string, HTML, Markdown links and a GitHub
+    // Actions command. The `insert` adds a kind of entry that only a future version would know.
     index.sql(
         "update repository set links = 'javascript:alert(1)', contact = E'\\x1b[31m' || repeat('x', 400);
          update stack set name = E'<img src=x> [a](command:b)\\n::error::c';
@@ -223,12 +233,15 @@ fn strings_from_the_index_cannot_inject_markup_links_or_terminal_escapes() {
             is_clean && !output.contains("javascript:") && !output.contains("\n::error"),
             "{output}"
         );
+        // Strings from the index are truncated to 300 characters.
         assert!(!output.contains(&"x".repeat(301)), "{output}");
     }
-    let (svg, html) = (&outputs[9], &outputs[10]);
+    let [.., svg, html, _diagnostics, _lenses, hover] = &outputs[..] else {
+        panic!("{outputs:?}");
+    };
     assert!(!svg.contains("<img") && !html.contains("<img"));
-    let hover = pulldown_cmark::Parser::new(outputs.last().unwrap());
-    let markup = hover.filter(|event| {
+    // Rendered as Markdown, the hover contains no links, images or HTML.
+    let markup = pulldown_cmark::Parser::new(hover).filter(|event| {
         use pulldown_cmark::{Event, Tag};
         matches!(
             event,
@@ -237,5 +250,5 @@ fn strings_from_the_index_cannot_inject_markup_links_or_terminal_escapes() {
                 | Event::Html(_)
         )
     });
-    assert_eq!(markup.count(), 0, "{}", outputs.last().unwrap());
+    assert_eq!(markup.count(), 0, "{hover}");
 }

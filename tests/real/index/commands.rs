@@ -1,6 +1,7 @@
 //! Tests `index init`, `index status`, `index duplicates`, `explain` and `graph --index` against a
 //! real organization index. In `Index::with_two_repositories`, the repository `events` manages the
 //! topics `sales` and `alerts`, and `orders` reads both, as well as an output of `live/sales`.
+//! `with_topic(name, topic)` creates a repository whose one stack manages that topic.
 
 use std::collections::BTreeSet;
 
@@ -16,7 +17,7 @@ use crate::index::with_topic;
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn init_is_idempotent_and_its_printed_sql_creates_a_working_index() {
+fn index_init_is_idempotent_and_can_print_working_sql() {
     let index = Index::new();
     let web = with_topic("web", "a");
     let init = |database: &str| {
@@ -25,11 +26,13 @@ fn init_is_idempotent_and_its_printed_sql_creates_a_working_index() {
             &["index", "init"],
         )
     };
+    // `Index::new` has already run `index init`, so running it again changes nothing.
     assert!(
         init(&index.database)
             .stdout
             .ends_with(" already has version 2 of the index\n")
     );
+    // An index from a future version is refused.
     index.sql("update version set version = 3");
     assert!(
         init(&index.database)
@@ -37,7 +40,8 @@ fn init_is_idempotent_and_its_printed_sql_creates_a_working_index() {
             .contains("needs a newer gantrycd-ls")
     );
 
-    // Run only the schema part of the script, because this server already has the roles.
+    // `--print` outputs the SQL instead of running it. Run only its schema part in a new database,
+    // because this PostgreSQL server already has the roles.
     let script = web.run("", &["index", "init", "--print"]).stdout;
     let (roles, schema) = script.split_once("begin;").unwrap();
     assert_eq!(roles.matches("create role").count(), 3);
@@ -53,7 +57,7 @@ fn init_is_idempotent_and_its_printed_sql_creates_a_working_index() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn status_and_duplicates_show_an_auditor_even_hidden_stacks() {
+fn auditor_sees_hidden_stacks_in_index_status_and_index_duplicates() {
     let (index, events, _) = Index::with_two_repositories();
     let web = with_topic("web", "sales");
     web.write(
@@ -65,6 +69,7 @@ fn status_and_duplicates_show_an_auditor_even_hidden_stacks() {
             }
         "#},
     );
+    // `--instance` tells apart several deployments of one stack.
     index.publish(&web, &["--instance", "blue"]);
     index.sql("update stack set published_at = now() - interval '3 days'");
     let audit = |command| {
@@ -72,6 +77,7 @@ fn status_and_duplicates_show_an_auditor_even_hidden_stacks() {
             .run(&index.url("auditor"), &["index", command])
             .stdout
     };
+    // Skip the part before the colon, which identifies the database.
     let status = audit("status");
     assert_eq!(
         status.split_once(": ").unwrap().1,
@@ -89,7 +95,8 @@ fn status_and_duplicates_show_an_auditor_even_hidden_stacks() {
               live/web (blue)  published 3 days ago
         "}
     );
-    // In both repositories, the topic is on line 7, after the backend.
+    // `events` and `web` both manage the topic `sales`. In each, it is on line 7, after the
+    // backend.
     let arn = topic_arn("sales");
     let link = events.link("events", "live/sales/main.tf", 7);
     let commit = web.git(&["rev-parse", "HEAD"]);
@@ -110,7 +117,8 @@ fn status_and_duplicates_show_an_auditor_even_hidden_stacks() {
 fn index_duplicates_agrees_with_export_on_random_repositories() {
     let index = Index::new();
     let count = std::env::var("GANTRYCD_REPOSITORIES").map_or(30, |it| it.parse().unwrap());
-    let (all, mut random) = (Repository::new("all", Example::empty()), Random(29));
+    let (all, seed) = (Repository::new("all", Example::empty()), 29);
+    let mut random = Random(seed);
     all.commit(FIRST_COMMIT);
     let addresses = [
         "aws_sns_topic.a",
@@ -119,10 +127,12 @@ fn index_duplicates_agrees_with_export_on_random_repositories() {
         "data.aws_sns_topic.d",
     ];
     for number in 0..count {
-        let rows = addresses.iter().enumerate().map(|(position, address)| {
-            // Alternate even and odd names, so that no state manages the same object twice.
+        let resources = addresses.iter().enumerate().map(|(position, address)| {
+            // Random names make repositories collide. Alternating even and odd numbers keeps one
+            // state from managing the same topic twice.
             let mut attributes =
                 topic_attributes(&format!("t{}", random.below(count) * 2 + position % 2));
+            // A third of the objects get a realm tag, and only collide within that realm.
             if random.below(3) == 0 {
                 let tags = json!({ "gantrycd:resource-identity-realm": random.pick(&["a", "b"]) });
                 (attributes["tags"], attributes["tags_all"]) = (tags.clone(), tags);
@@ -130,7 +140,12 @@ fn index_duplicates_agrees_with_export_on_random_repositories() {
             (*address, attributes)
         });
         let name = format!("r{number}");
-        all.write_state(&format!("{name}/stack"), &name, 1, &Vec::from_iter(rows));
+        all.write_state(
+            &format!("{name}/stack"),
+            &name,
+            1,
+            &Vec::from_iter(resources),
+        );
         all.write(
             &format!("{name}/gantrycd.hcl"),
             formatdoc! {r#"
@@ -141,6 +156,7 @@ fn index_duplicates_agrees_with_export_on_random_repositories() {
         );
         index.publish(&all, &["-C", &name]);
     }
+    // Describes each duplicate by its identity and the blocks that manage it (its `claims`).
     let duplicates = |document: Value| -> BTreeSet<String> {
         let describe = |it: &Value| {
             let claims = it["claims"].as_array().unwrap().iter();
@@ -164,6 +180,7 @@ fn index_duplicates_agrees_with_export_on_random_repositories() {
         &["index", "duplicates", "--format", "json"],
     );
     assert_eq!(duplicates(listed.json()), exported);
+    // Make sure that there were enough duplicates for the comparison to mean something.
     assert!(exported.len() > count / 5, "{exported:?}");
 }
 
@@ -171,7 +188,7 @@ fn index_duplicates_agrees_with_export_on_random_repositories() {
 #[ignore = "needs PostgreSQL"]
 fn explain_finds_the_stack_that_manages_an_arn_from_any_directory() {
     let (index, events, orders) = Index::with_two_repositories();
-    let owner = format!(
+    let owner_line = format!(
         "  owned by `aws_sns_topic.sales` in stack `live/sales in github.com/acme/events` \
          (published less than a minute ago) {}\n",
         events.link("events", "live/sales/main.tf", 7)
@@ -183,6 +200,7 @@ fn explain_finds_the_stack_that_manages_an_arn_from_any_directory() {
     let explain = |checkout: &Repository, subject: &str| {
         checkout.run(&index.url("reader"), &["explain", subject])
     };
+    // It works without stacks, in an unrelated repository, and in a consumer with or without state.
     for checkout in [
         &empty,
         &with_topic("web", "a"),
@@ -191,22 +209,25 @@ fn explain_finds_the_stack_that_manages_an_arn_from_any_directory() {
     ] {
         let outcome = explain(checkout, &arn);
         assert!(
-            outcome.code == 0 && outcome.stdout.contains(&owner),
+            outcome.code == 0 && outcome.stdout.contains(&owner_line),
             "{outcome:?}"
         );
     }
+    // A data source's address works as well as the ARN.
     assert!(
         explain(&orders.fresh_clone(), "data.aws_sns_topic.sales")
             .stdout
-            .ends_with(&owner)
+            .ends_with(&owner_line)
     );
+    // An ARN that no stack manages fails.
     assert_eq!(explain(&orders, &topic_arn("none")).code, 1);
+    // The JSON lists both the owner and the consumer.
     let document = empty
         .run(&index.url("reader"), &["explain", &arn, "--format", "json"])
         .json();
-    let users = document["elsewhere"].as_array().unwrap().iter();
+    let stacks = document["elsewhere"].as_array().unwrap().iter();
     assert_eq!(
-        users
+        stacks
             .map(|it| json!([it["relation"], it["stack"]]))
             .collect::<Value>(),
         json!([["owner", "live/sales"], ["reader", "live/orders"]])
@@ -217,6 +238,8 @@ fn explain_finds_the_stack_that_manages_an_arn_from_any_directory() {
 #[ignore = "needs PostgreSQL"]
 fn graph_includes_adjacent_stacks_from_other_repositories_even_without_state() {
     let (index, events, orders) = Index::with_two_repositories();
+    // Two hidden repositories also manage the topic `alerts`. Graphs merge them into one node,
+    // `hidden stacks: ask keys`.
     for name in ["one", "two"] {
         let hidden = with_topic(name, "alerts");
         hidden.write(
@@ -238,7 +261,7 @@ fn graph_includes_adjacent_stacks_from_other_repositories_even_without_state() {
     };
     // Describes each dependency as `CONSUMER reads OBJECT_COUNT of OWNER`, each duplicate as
     // `[STACK,STACK]`, and each data source without a known owner as `unowned`.
-    let lines = |checkout: &Repository, arguments: &[&str]| {
+    let edges = |checkout: &Repository, arguments: &[&str]| {
         let graph = graph(checkout, &[&["json"], arguments].concat()).json();
         let reads = graph["dependencies"].as_array().unwrap().iter();
         let reads = reads.map(|it| {
@@ -266,10 +289,12 @@ fn graph_includes_adjacent_stacks_from_other_repositories_even_without_state() {
                 .map(|line| line.replace('"', "")),
         )
     };
+    // The consumer appears with and without local state. From `live/sales`, it reads both the topic
+    // and the output.
     let reader = "live/orders in github.com/acme/orders";
     for checkout in [&events, &events.fresh_clone()] {
         assert_eq!(
-            lines(checkout, &["--index"]),
+            edges(checkout, &["--index"]),
             [
                 format!("{reader} reads 1 of live/alerts"),
                 format!("{reader} reads 2 of live/sales"),
@@ -278,12 +303,13 @@ fn graph_includes_adjacent_stacks_from_other_repositories_even_without_state() {
         );
     }
     assert_eq!(
-        lines(&events, &["--index", "--stack", "live/sales"]),
+        edges(&events, &["--index", "--stack", "live/sales"]),
         [format!("{reader} reads 2 of live/sales")]
     );
-    assert_eq!(lines(&orders, &[]), ["unowned"]);
+    // From the other side, the owners are only known with `--index`.
+    assert_eq!(edges(&orders, &[]), ["unowned"]);
     assert_eq!(
-        lines(&orders, &["--index"]),
+        edges(&orders, &["--index"]),
         [
             "live/orders reads 2 of hidden stacks: ask keys",
             "live/orders reads 1 of live/alerts in github.com/acme/events",

@@ -14,12 +14,18 @@ use gantrycd_support::tools::wait_until;
 
 use crate::index::with_topic;
 
-/// Returns a stack that manages two queues: `{name}-{serial}` and `{name}`. Their line number is
-/// set to `serial`, which reveals which publication a row came from.
+// The repository and commit to publish from, in tests where they don't matter.
+const REPOSITORY: &str = "a";
+const COMMIT: u64 = 1;
+
+/// Returns a stack whose state has the version number `serial`, and contains two queues:
+/// `{name}-{serial}` and `{name}`. Their line number is also set to `serial`, so the `line` column
+/// of a row reveals which publication wrote it.
 fn stack_at_serial(name: &str, serial: u32) -> StackToPublish {
     stack_with_queues(name, serial, [format!("{name}-{serial}"), name.to_owned()])
 }
 
+/// Returns every possible ordering of `items`.
 fn permutations<T: Copy>(items: &[T]) -> Vec<Vec<T>> {
     let with_first = |at: usize| {
         let rest = permutations(&[&items[..at], &items[at + 1..]].concat());
@@ -37,27 +43,30 @@ fn permutations<T: Copy>(items: &[T]) -> Vec<Vec<T>> {
 fn highest_serial_and_newest_commit_win_in_any_publishing_order() {
     let index = Index::new();
     let client = IndexClient::open(&index.url("publisher"));
-    // Each entry is a state serial and a commit time. The last one applies an older commit again.
+    // Each entry is a state serial and a commit, where a higher number is a newer commit. The last
+    // one applies an older commit again, and must still win because of its serial.
     let history = [(3, 30), (4, 40), (4, 41), (5, 50), (6, 10)];
-    // Each permutation gets its own stack with two queues, so there are 2 × 5! and 2 × 3! rows.
-    for (name, versions, expected) in [
+    // The expected result is `SERIAL|COMMIT|LINE|ROW_COUNT`. Each permutation gets its own stack
+    // with two queues, so there are 2 × 5! and 2 × 3! rows.
+    for (repository, versions, expected) in [
         ("all", &history[..], "6|10|6|240"),
+        // Of two publications with the same serial, the newer commit wins.
         ("tie", &history[..3], "4|41|4|12"),
     ] {
         for (number, order) in permutations(versions).into_iter().enumerate() {
             for (serial, commit) in order {
                 client.publish(
-                    name,
+                    repository,
                     commit,
                     &[stack_at_serial(&number.to_string(), serial)],
                 );
             }
         }
-        let result = "select serial, commit_id, line, count(*) from resource_index \
+        let query = "select serial, commit_id, line, count(*) from resource_index \
                       join stack s on s.id = stack_id join repository r on r.id = repository_id";
         assert_eq!(
             index.sql(&format!(
-                "{result} where r.name = '{name}' group by 1, 2, 3"
+                "{query} where r.name = '{repository}' group by 1, 2, 3"
             )),
             expected
         );
@@ -73,20 +82,21 @@ fn highest_serial_wins_when_eight_publishers_race_for_one_stack() {
         for publisher in 0..8 {
             let (client, start) = (IndexClient::open(&url), &start);
             scope.spawn(move || {
+                // In each round, the publishers race for a new stack with the serials 1 to 8.
                 for round in 0..200 {
+                    let serial = 1 + (publisher + round) % 8;
                     start.wait();
                     client.publish(
-                        "a",
-                        1,
-                        &[stack_at_serial(
-                            &format!("s{round}"),
-                            1 + (publisher + round) % 8,
-                        )],
+                        REPOSITORY,
+                        COMMIT,
+                        &[stack_at_serial(&format!("s{round}"), serial)],
                     );
                 }
             });
         }
     });
+    // All 200 stacks must have serial 8 and only its two queues. `NAME` stands for the stack's
+    // name.
     let rows = "select serial, line, replace(cloud_identity_id, name, 'NAME'), count(*) \
                 from resource_index join stack s on s.id = stack_id group by 1, 2, 3 order by 3";
     assert_eq!(index.sql(rows), "8|8|NAME|200\n8|8|NAME-8|200");
@@ -108,11 +118,12 @@ fn publishing_the_same_stacks_in_opposite_orders_does_not_deadlock() {
                     if is_reversed {
                         stacks.reverse();
                     }
-                    client.publish("a", 1, &stacks);
+                    client.publish(REPOSITORY, COMMIT, &stacks);
                 }
             });
         }
     });
+    // Both queues of all ten stacks come from the last serial, 9.
     assert_eq!(
         index.sql("select line, count(*) from resource_index group by 1"),
         "9|20"
@@ -133,6 +144,7 @@ fn killed_publisher_leaves_the_index_unchanged() {
     let rows =
         || index.sql("select serial from stack; select address from visible_resource order by 1");
     let before = rows();
+    // The state to publish has serial 2, and replaces the topic `old` with `new`.
     web.write_state(
         "live/web",
         "live/web",
@@ -157,6 +169,7 @@ fn killed_publisher_leaves_the_index_unchanged() {
         });
         publish.kill().unwrap();
         if publish.wait().unwrap().success() {
+            // It was killed at many different points, and the complete run did publish the state.
             assert!(
                 statements > 10 && rows().starts_with("2\naws_sns_topic.new\n"),
                 "{statements}"
@@ -172,7 +185,12 @@ fn killed_publisher_leaves_the_index_unchanged() {
 fn lookup_takes_one_round_trip_unless_the_result_exceeds_the_row_limit() {
     let index = Index::new();
     let ids = || (0..2000).map(|number| number.to_string());
-    IndexClient::open(&index.url("publisher")).publish("a", 1, &[stack_with_queues("a", 1, ids())]);
+    IndexClient::open(&index.url("publisher")).publish(
+        REPOSITORY,
+        COMMIT,
+        &[stack_with_queues("a", 1, ids())],
+    );
+    // This proxy never stalls, and only counts the round trips.
     let proxy = PostgresProxy::start(index.postgres.port, usize::MAX);
     let reader = IndexClient::open(&format!(
         "postgres://reader@127.0.0.1:{}/{}",
@@ -182,6 +200,7 @@ fn lookup_takes_one_round_trip_unless_the_result_exceeds_the_row_limit() {
         keys: ids().map(|id| queue_key(&id)).collect(),
         ..IndexQuery::default()
     };
+    // Looks up all 2,000 queues, and returns the number of rows found for each.
     let row_counts = || {
         let answers = reader
             .runtime
@@ -190,8 +209,8 @@ fn lookup_takes_one_round_trip_unless_the_result_exceeds_the_row_limit() {
         Vec::from_iter(answers.by_key.values().map(|answer| answer.rows.len()))
     };
     assert_eq!((row_counts(), proxy.round_trips()), (vec![1; 2000], 1));
-    // 22,000 rows exceed the limit of 20,000, so the lookup is repeated for each half of the keys.
-    // That adds three round trips to the one above.
+    // Add ten copies of each row. The 22,000 rows exceed the limit of 20,000, so the first attempt
+    // is followed by one for each half of the keys. That adds three round trips to the one above.
     index.sql(
         "insert into resource_index select identity_key, stack_id, n, line, type, \
          cloud_identity_id, null, address from resource_index, generate_series(1, 10) n",

@@ -1,5 +1,6 @@
 //! Tests connecting to the organization index's database, including TLS, passwords, a connection
-//! pooler and unresponsive servers.
+//! pooler and unresponsive servers. `Repository::command` and `Repository::run` start gantrycd-ls
+//! with the given database URL in `GANTRYCD_LS_INDEX`, where an empty URL means no index.
 
 use std::fs;
 use std::net::TcpListener;
@@ -36,9 +37,10 @@ fn tls_verifies_the_certificate_and_the_hostname() {
     postgres.start();
     set_up(&postgres, "tls");
     let (web, root) = (with_topic("web", "a"), postgres.path("root.pem"));
+    // Runs `check`, and returns its error output, which is empty if it could connect.
     let error =
         |command: &mut Command| Outcome::new(command.args(["check", "--require-index"])).stderr;
-    let check = |host: &str, options: &str| {
+    let connect_to = |host: &str, options: &str| {
         web.command(&format!(
             "postgres://reader@{host}:{}/tls?{options}",
             postgres.port
@@ -47,46 +49,51 @@ fn tls_verifies_the_certificate_and_the_hostname() {
     let with_root = format!("sslrootcert={}", root.display());
     for mode in ["sslmode=verify-full", "sslmode=require"] {
         assert_eq!(
-            error(&mut check("localhost", &format!("{mode}&{with_root}"))),
+            error(&mut connect_to("localhost", &format!("{mode}&{with_root}"))),
             ""
         );
+        // The certificate is only valid for `localhost`.
         assert!(
-            error(&mut check("127.0.0.1", &format!("{mode}&{with_root}")))
+            error(&mut connect_to("127.0.0.1", &format!("{mode}&{with_root}")))
                 .contains("not valid for name")
         );
-        assert!(error(&mut check("localhost", mode)).contains("UnknownIssuer"));
+        // Without `sslrootcert`, its issuer isn't trusted.
+        assert!(error(&mut connect_to("localhost", mode)).contains("UnknownIssuer"));
     }
     // On Linux, `SSL_CERT_FILE` overrides the system's root certificates.
     if cfg!(target_os = "linux") {
         assert_eq!(
-            error(check("localhost", "sslmode=require").env("SSL_CERT_FILE", &root)),
+            error(connect_to("localhost", "sslmode=require").env("SSL_CERT_FILE", &root)),
             ""
         );
     }
+    // The root certificate's file must exist.
     assert!(
-        error(&mut check(
+        error(&mut connect_to(
             "localhost",
             "sslmode=require&sslrootcert=none.pem"
         ))
         .contains("`sslrootcert`")
     );
-    assert!(error(&mut check("localhost", "sslmode=prefer")).contains("`sslmode` must be"));
+    // `prefer` is rejected, because it wouldn't verify the certificate.
+    assert!(error(&mut connect_to("localhost", "sslmode=prefer")).contains("`sslmode` must be"));
+    // There is no fallback to an unencrypted connection.
     let url = without_tls.url("reader") + "?sslmode=require";
     assert!(error(&mut web.command(&url)).contains("server does not support TLS"));
 }
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn password_is_read_from_url_then_environment_then_pgpass_and_never_leaks() {
+fn password_sources_are_tried_in_order_without_leaking_the_password() {
     let (index, events, _) = Index::with_two_repositories();
     index.sql(&format!(
         "create role guarded login password '{PASSWORD}' in role gantrycd_reader"
     ));
-    // Runs `check` as `login` (`USER` or `USER:PASSWORD`), with `variable` as the password in the
-    // environment, and returns the index status from its report.
-    let state = |login: &str, variable: &str| {
+    // Runs `check` as `login` (`USER` or `USER:PASSWORD`), with `env_password` in the environment.
+    // Returns the index status from its report, which is `answered` if the login succeeded.
+    let status = |login: &str, env_password: &str| {
         let mut command = events.command(&index.url(login));
-        let command = command.env("GANTRYCD_LS_INDEX_PASSWORD", variable);
+        let command = command.env("GANTRYCD_LS_INDEX_PASSWORD", env_password);
         let outcome = Outcome::new(command.args(["check", "--format", "json", "--stats"]));
         assert!(!format!("{outcome:?}").contains(PASSWORD), "{outcome:?}");
         outcome.json()["summary"]["index"]["state"].clone()
@@ -95,17 +102,19 @@ fn password_is_read_from_url_then_environment_then_pgpass_and_never_leaks() {
         format!("guarded:{PASSWORD}"),
         format!("guarded:{PASSWORD}-2"),
     );
-    assert_eq!(state("guarded", ""), "denied");
-    assert_eq!(state(&right, "wrong"), "answered");
-    assert_eq!(state(&wrong, PASSWORD), "denied");
-    assert_eq!(state("guarded", PASSWORD), "answered");
+    assert_eq!(status("guarded", ""), "denied");
+    // A password in the URL takes precedence over the environment.
+    assert_eq!(status(&right, "wrong"), "answered");
+    assert_eq!(status(&wrong, PASSWORD), "denied");
+    assert_eq!(status("guarded", PASSWORD), "answered");
     events.write(".git/pgpass", format!("127.0.0.1:*:*:guarded:{PASSWORD}\n"));
     // A password file that others can read is ignored.
     for (mode, expected) in [(0o644, "denied"), (0o600, "answered")] {
         fs::set_permissions(events.path(".git/pgpass"), fs::Permissions::from_mode(mode)).unwrap();
-        assert_eq!(state("guarded", ""), expected);
+        assert_eq!(status("guarded", ""), expected);
     }
-    assert_eq!(state("guarded", "wrong"), "denied");
+    // The environment takes precedence over the password file.
+    assert_eq!(status("guarded", "wrong"), "denied");
     events.remove(".git/pgpass");
 
     // The language server must keep the password out of its messages, logs and recordings, even
@@ -122,6 +131,7 @@ fn password_is_read_from_url_then_environment_then_pgpass_and_never_leaks() {
     editor.expect_state("denied");
     editor.configure(setting(index.url(&right)));
     editor.expect_state("answered");
+    // An unescaped slash after the password makes the URL invalid.
     editor.configure(setting(index.url(&format!("{right}/2"))));
     let [warning] = editor.take_notices().try_into().unwrap();
     assert!(warning.starts_with("warning: "), "{warning}");
@@ -132,6 +142,7 @@ fn password_is_read_from_url_then_environment_then_pgpass_and_never_leaks() {
     for message in editor.take_all() {
         assert!(!message.to_string().contains(PASSWORD), "{message}");
     }
+    // The recording includes the settings changes, yet no file contains the password.
     assert!(
         events
             .read(".git/lsp.json")
@@ -171,10 +182,12 @@ fn child_processes_do_not_inherit_the_index_url_or_password() {
     }
     for program in ["git", "tofu"] {
         let environment = web.read(&format!(".git/{program}.env"));
+        // `PGPASSFILE` proves that other variables are inherited.
         assert!(environment.contains("PGPASSFILE") && !environment.contains("GANTRYCD_LS_INDEX"));
     }
 }
 
+/// Otherwise, a repository's author could choose where the user's password is sent.
 #[test]
 fn index_server_in_gantrycd_hcl_is_rejected_and_never_contacted() {
     let (web, listener) = (
@@ -203,19 +216,17 @@ fn index_server_in_gantrycd_hcl_is_rejected_and_never_contacted() {
         json!({ "state": "off", "answered_at": null })
     );
     listener.set_nonblocking(true).unwrap();
-    assert!(listener.accept().is_err());
+    assert!(listener.accept().is_err(), "the server was contacted");
 }
 
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn unavailable_index_is_a_warning_by_default_and_an_error_with_require_index() {
     let index = Index::new();
-    let (web, silent) = (
-        with_topic("web", "a"),
-        TcpListener::bind("127.0.0.1:0").unwrap(),
-    );
+    let web = with_topic("web", "a");
+    let unresponsive = TcpListener::bind("127.0.0.1:0").unwrap();
     let on_port = |port| format!("postgres://reader@127.0.0.1:{port}/a");
-    let mut check = web.command(&on_port(silent.local_addr().unwrap().port()));
+    let mut check = web.command(&on_port(unresponsive.local_addr().unwrap().port()));
     // Use the real connection timeout instead of the long one for tests.
     check.env_remove("GANTRYCD_LS_TEST_CONNECT_MS");
     let outcome = Outcome::new(check.args(["check", "--format", "json"]));
@@ -231,6 +242,7 @@ fn unavailable_index_is_a_warning_by_default_and_an_error_with_require_index() {
         outcome.json()["summary"]["index"],
         json!({ "state": "unreachable", "answered_at": null })
     );
+    // A Markdown report also mentions the failure. Here, the database `typo` doesn't exist.
     let summary = web.run(
         &index.postgres.url("reader", "typo"),
         &["check", "--format", "markdown"],
@@ -241,7 +253,9 @@ fn unavailable_index_is_a_warning_by_default_and_an_error_with_require_index() {
             .contains("the organization index didn't respond"),
         "{summary:?}"
     );
+    // With `--require-index`, every kind of failure exits with 2.
     for (url, reason) in [
+        // The database `postgres` exists, but contains no index.
         (
             index.postgres.url("reader", "postgres"),
             "must run `gantrycd-ls index init`",
@@ -292,5 +306,6 @@ fn publish_and_check_work_through_pgbouncer_in_transaction_mode() {
     let published = with_topic("orders", "a").run(&url("publisher"), &["publish", "--prune"]);
     assert_eq!(published.code, 0, "{published:?}");
     let report = with_topic("web", "a").run(&url("reader"), &["check", "--format", "json"]);
+    // Both repositories manage the topic `a`, so `check` finds one duplicate.
     assert_eq!(titles(&report.json()).len(), 1);
 }

@@ -11,6 +11,7 @@ use gantrycd_support::organization::{Index, Repository, topic, topic_attributes}
 use gantrycd_support::test_editor::{EditorBuilder, TestEditor};
 use serde_json::{Value, json};
 
+/// The file in `events` that declares the topic `sales` and, three lines below it, an output.
 pub(crate) const SALES: &str = "live/sales/main.tf";
 
 /// The zero-based line of a stack's first block, which follows six lines of backend configuration.
@@ -19,7 +20,7 @@ pub(crate) const FIRST_BLOCK_LINE: u32 = 6;
 /// How long the server waits after an edit before it queries the index.
 pub(crate) const EDIT_DELAY: Duration = Duration::from_secs(2);
 
-/// An editor with one open file.
+/// A test editor with one open file, whose language server uses an organization index.
 pub(crate) struct IndexEditor {
     editor: TestEditor,
     file: &'static str,
@@ -61,6 +62,7 @@ impl IndexEditor {
         Self::start_from(builder.command(command).settings(settings), file)
     }
 
+    /// Starts the server from a partly configured editor, and opens `file`.
     pub(crate) fn start_from(builder: EditorBuilder, file: &'static str) -> Self {
         let capabilities = json!({
             "window": { "showDocument": { "support": true } },
@@ -68,6 +70,7 @@ impl IndexEditor {
         });
         let mut editor = builder
             .capabilities(capabilities)
+            // `opened_link` responds to these requests itself.
             .leave_open("window/showDocument")
             .start();
         editor.open(file);
@@ -110,6 +113,7 @@ impl IndexEditor {
             .collect()
     }
 
+    /// Like [`Self::lenses`], but also asserts that the lenses have these titles.
     #[track_caller]
     fn expect_lenses(&mut self, titles: &[&str]) -> Vec<Value> {
         let lenses = self.lenses();
@@ -137,6 +141,7 @@ pub(crate) fn message(diagnostics: &[Value]) -> &str {
         .map_or("", |it| it["message"].as_str().unwrap())
 }
 
+/// The title of the code lens on a block that only `orders` reads.
 const READ_BY: &str = "read by live/orders in github.com/acme/orders";
 
 /// LSP's `DiagnosticSeverity.Warning`.
@@ -154,6 +159,7 @@ fn deleting_a_topic_warns_about_its_consumer_in_another_repository() {
     // The fresh clone has no state, so it relies on what `events` has published.
     for checkout in [&events, &events.fresh_clone()] {
         let mut editor = IndexEditor::start(checkout, &index.url("reader"), SALES);
+        // The lenses and hovers of the topic and the output link to where `orders` reads them.
         let lenses = editor.expect_lenses(&[READ_BY, READ_BY]);
         assert_eq!(editor.opened_link(&lenses[0]), link(7));
         assert!(
@@ -163,6 +169,7 @@ fn deleting_a_topic_warns_about_its_consumer_in_another_repository() {
         );
         assert!(editor.hover_line(output_line).contains(&link(17)));
 
+        // Deleting the topic produces a warning in its place, with two quick fixes to check.
         editor.replace_lines(topic_line, output_line, "");
         let found = editor.expect_diagnostics();
         let title = "The next apply destroys a topic that stack \
@@ -179,8 +186,8 @@ fn deleting_a_topic_warns_about_its_consumer_in_another_repository() {
                 .unwrap()
                 .starts_with("Keep the object")
         );
-        let opens = |it: &&Value| it["title"] == "Open the other stack in the browser";
-        let open = actions.iter().find(opens).unwrap();
+        let is_open_action = |it: &&Value| it["title"] == "Open the other stack in the browser";
+        let open = actions.iter().find(is_open_action).unwrap();
         assert_eq!(editor.opened_link(&open["command"]), link(7));
 
         // Turning the index off clears the finding.
@@ -194,15 +201,16 @@ fn deleting_a_topic_warns_about_its_consumer_in_another_repository() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn consumer_links_to_upstream_stacks_and_checks_a_newly_typed_output() {
+fn lenses_and_output_checks_reach_upstream_stacks_in_another_repository() {
     let (index, events, orders) = Index::with_two_repositories();
     // Without an editor setting, the index's URL comes from the environment.
     let command = orders.command(&index.url("reader"));
     let mut editor = IndexEditor::start_with(command, &orders, json!({}), "live/orders/main.tf");
     let [sales, alerts] =
         ["sales", "alerts"].map(|it| format!("owned by live/{it} in github.com/acme/events"));
-    // The third lens is on the `terraform_remote_state` block (zero-based line 12), and links to
-    // the upstream stack's backend.
+    // The first two lenses are on the topics' data sources. The third is on the
+    // `terraform_remote_state` block, and links to the upstream stack's backend on line 2.
+    let (remote_state_line, last_line) = (12, 16);
     let lenses = editor.expect_lenses(&[&sales, &alerts, &sales]);
     assert_eq!(
         editor.opened_link(&lenses[2]),
@@ -210,14 +218,14 @@ fn consumer_links_to_upstream_stacks_and_checks_a_newly_typed_output() {
     );
     assert!(
         !editor
-            .hover_line(12)
+            .hover_line(remote_state_line)
             .contains("can't be linked to an upstream stack")
     );
 
     // Replace the last line with a reference to an output that `live/sales` doesn't have.
     editor.replace_lines(
-        16,
-        17,
+        last_line,
+        last_line + 1,
         "locals { a = data.terraform_remote_state.sales.outputs.name }\n",
     );
     editor.advance(EDIT_DELAY);
@@ -229,6 +237,7 @@ fn consumer_links_to_upstream_stacks_and_checks_a_newly_typed_output() {
 #[ignore = "needs PostgreSQL"]
 fn code_lens_counts_consumers_inside_and_outside_the_workspace() {
     let (index, events, _) = Index::with_two_repositories();
+    // Besides `orders`, a stack in the same repository now reads the topic, but not the output.
     events.write_blocks("live/mail", &topic("data", "sales"));
     events.write_state(
         "live/mail",
@@ -238,12 +247,13 @@ fn code_lens_counts_consumers_inside_and_outside_the_workspace() {
     );
     let mut editor = IndexEditor::start(&events, &index.url("reader"), SALES);
     let lenses = editor.expect_lenses(&["read by 2 stacks, 1 outside this workspace", READ_BY]);
+    // With several consumers, the lens lists them instead of opening a link.
     assert_eq!(lenses[0]["command"], "gantrycd.showReferences");
 }
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn renaming_an_output_checks_the_index_for_consumers_even_in_a_closed_file() {
+fn renaming_an_output_is_refused_if_another_repository_may_read_it() {
     let (index, events, _) = Index::with_two_repositories();
     let alerts = "live/alerts/main.tf";
     // Renames the output in `file` while only `alerts` is open, and returns the result or error.
@@ -255,27 +265,29 @@ fn renaming_an_output_checks_the_index_for_consumers_even_in_a_closed_file() {
         let mut editor = IndexEditor::start(&events, &index.url(role), alerts);
         let params = json!({
             "textDocument": { "uri": editor.uri(file) },
-            "position": { "line": line, "character": 9 },
+            "position": { "line": line, "character": r#"output "a"#.len() },
             "newName": "topic",
         });
-        let (Ok(answer) | Err(answer)) = editor.try_request("textDocument/rename", params);
-        answer.to_string()
+        let (Ok(response) | Err(response)) = editor.try_request("textDocument/rename", params);
+        response.to_string()
     };
-    // Only the output of `live/sales` has a consumer. The database has no role `stranger`.
     for (role, file, expected) in [
+        // `orders` reads this output, so the rename is refused.
         (
             "reader",
             SALES,
             "github.com/acme/orders` reads it from another repository",
         ),
+        // Nothing reads this one, so it's renamed.
         ("reader", alerts, r#""newText":"topic""#),
+        // This role doesn't exist, so consumers can't be ruled out.
         (
             "stranger",
             alerts,
             "the organization index isn't responding",
         ),
     ] {
-        let answer = rename(role, file);
-        assert!(answer.contains(expected), "{answer}");
+        let response = rename(role, file);
+        assert!(response.contains(expected), "{response}");
     }
 }

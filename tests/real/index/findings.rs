@@ -1,7 +1,8 @@
 //! Tests what `check` finds across repositories through the organization index: with state, in a
 //! fresh clone, and with a saved plan. In `Index::with_two_repositories`, the repository `events`
 //! manages the topics `sales` and `alerts`. The repository `orders` reads them on lines 7 and 10,
-//! and an output of `live/sales` on line 17.
+//! and an output of `live/sales` on line 17. `titles` formats findings as `SEVERITY CODE: TITLE`,
+//! and a finding's `elsewhere` field lists the blocks involved in other repositories.
 
 use gantrycd_support::organization::{Index, Repository, topic, topic_attributes};
 use indoc::{formatdoc, indoc};
@@ -9,6 +10,7 @@ use serde_json::{Value, json};
 
 use crate::index::{NO_FINDINGS, titles, with_topic};
 
+/// How findings refer to the stack in the repository `orders`.
 const ORDERS: &str = "stack `live/orders in github.com/acme/orders`";
 /// The output of `live/sales`, for edits that should keep it.
 const OUTPUT: &str = "output \"arn\" { value = 1 }\n";
@@ -31,10 +33,12 @@ fn check_edit(index: &Index, repository: &Repository, stack: &str, blocks: &str)
 #[ignore = "needs PostgreSQL"]
 fn removing_a_topic_breaks_its_reader_in_another_repository() {
     let (index, events, orders) = Index::with_two_repositories();
+    // Checks `live/sales` with its topic replaced by `blocks`.
     let check =
         |blocks: &str| check_edit(&index, &events, "live/sales", &[blocks, OUTPUT].concat());
     assert_eq!(titles(&check(&topic("resource", "sales"))), NO_FINDINGS);
 
+    // Delete the topic.
     let report = check("");
     let expected = [format!(
         "warning breaks-reader: The next apply destroys a topic that {ORDERS} reads"
@@ -59,6 +63,7 @@ fn removing_a_topic_breaks_its_reader_in_another_repository() {
             link
         ])
     );
+    // `related` is empty, because it only lists locations in this repository.
     assert_eq!(
         (&finding["harm"], &finding["related"]),
         (&json!("breaks"), &json!([]))
@@ -70,10 +75,10 @@ fn removing_a_topic_breaks_its_reader_in_another_repository() {
     assert_eq!(titles(&index.check(&events, &["live/alerts"])), NO_FINDINGS);
     assert_eq!(events.run("", &["check"]).code, 0);
 
-    // Changing the topic's name destroys it too. Forgetting it, or recreating it under another
-    // resource name, leaves the consumer working.
+    // Changing the topic's name destroys it too.
     let renamed = topic("resource", "sales").replace(r#"= "sales""#, r#"= "sold""#);
     assert_eq!(titles(&check(&renamed)), expected);
+    // Forgetting the topic leaves it in place for the consumer.
     let forgotten = indoc! {"
         removed {
           from = aws_sns_topic.sales
@@ -83,8 +88,13 @@ fn removing_a_topic_breaks_its_reader_in_another_repository() {
         }
     "};
     assert_eq!(titles(&check(forgotten)), NO_FINDINGS);
-    let created_again = topic("resource", "sales").replace("\" \"sales\"", "\" \"new\"");
-    assert_eq!(titles(&check(&created_again)), NO_FINDINGS);
+    // Under another resource name, the topic is recreated and the consumer still finds it.
+    let created_again = indoc! {r#"
+        resource "aws_sns_topic" "new" {
+          name = "sales"
+        }
+    "#};
+    assert_eq!(titles(&check(created_again)), NO_FINDINGS);
 }
 
 #[test]
@@ -92,6 +102,7 @@ fn removing_a_topic_breaks_its_reader_in_another_repository() {
 fn saved_plan_that_deletes_a_consumed_topic_is_reported_without_state() {
     let (index, events, orders) = Index::with_two_repositories();
     let clone = events.fresh_clone();
+    // Checks a plan that performs `actions` on the topic, leaving it with the attributes `after`.
     let check = |actions: Value, after: Value| {
         let resource = |key: &str, value: Value| {
             json!({
@@ -128,6 +139,7 @@ fn saved_plan_that_deletes_a_consumed_topic_is_reported_without_state() {
 #[ignore = "needs PostgreSQL"]
 fn removing_a_consumed_output_and_reading_a_missing_one_are_both_reported() {
     let (index, events, orders) = Index::with_two_repositories();
+    // Keep only the topic, which removes the output.
     let report = check_edit(&index, &events, "live/sales", &topic("resource", "sales"));
     assert_eq!(
         titles(&report),
@@ -137,6 +149,7 @@ fn removing_a_consumed_output_and_reading_a_missing_one_are_both_reported() {
     );
     let link = orders.link("orders", "live/orders/main.tf", 17);
     assert_eq!(report["findings"][0]["elsewhere"][0]["url"], link);
+    // Restore it, and remove the output of `live/alerts` instead, which nothing reads.
     events.write_blocks("live/sales", &(topic("resource", "sales") + OUTPUT));
     let unread = check_edit(&index, &events, "live/alerts", &topic("resource", "alerts"));
     assert_eq!(titles(&unread), NO_FINDINGS);
@@ -147,15 +160,16 @@ fn removing_a_consumed_output_and_reading_a_missing_one_are_both_reported() {
         .split_inclusive('\n')
         .skip(6)
         .collect::<String>();
-    let check = |read: &str| {
-        let blocks = blocks.replace("data.terraform_remote_state.sales.outputs.arn", read);
+    // Checks the consumer with its reference to the output replaced by `expression`.
+    let check = |expression: &str| {
+        let blocks = blocks.replace("data.terraform_remote_state.sales.outputs.arn", expression);
         titles(&check_edit(&index, &orders, "live/orders", &blocks))
     };
-    let read = "data.terraform_remote_state.sales.outputs";
-    assert_eq!(check(&format!("{read}.arn")), NO_FINDINGS);
-    assert_eq!(check(&format!("try({read}.name, 1)")), NO_FINDINGS);
+    let outputs = "data.terraform_remote_state.sales.outputs";
+    assert_eq!(check(&format!("{outputs}.arn")), NO_FINDINGS);
+    assert_eq!(check(&format!("try({outputs}.name, 1)")), NO_FINDINGS);
     assert_eq!(
-        check(&format!("{read}.name")),
+        check(&format!("{outputs}.name")),
         [
             "warning missing-output: Stack `live/sales in github.com/acme/events` has no output \
              named `name`"
@@ -165,9 +179,10 @@ fn removing_a_consumed_output_and_reading_a_missing_one_are_both_reported() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn existing_duplicate_is_a_note_but_destroying_or_taking_it_over_is_a_warning() {
+fn duplicate_is_a_warning_only_if_the_next_apply_destroys_or_takes_it_over() {
     let index = Index::new();
     let (web, orders) = (with_topic("web", "sales"), with_topic("orders", "sales"));
+    // Both manage the same topic, which only shows once `orders` has published it.
     index.publish(&web, &[]);
     assert_eq!(titles(&index.check(&web, &[])), NO_FINDINGS);
     index.publish(&orders, &[]);
@@ -185,13 +200,14 @@ fn existing_duplicate_is_a_note_but_destroying_or_taking_it_over_is_a_warning() 
         *fix,
         format!("Replace with a data source, and keep it in {ORDERS}")
     );
-    let baseline = ["--write-baseline", ".git/baseline.json"];
-    assert_eq!(
-        web.run(&index.url("reader"), &[&["check"], &baseline[..]].concat())
-            .code,
-        0
+    // A baseline suppresses the existing duplicate.
+    let baseline = ".git/baseline.json";
+    let written = web.run(
+        &index.url("reader"),
+        &["check", "--write-baseline", baseline],
     );
-    let with_baseline = || titles(&index.check(&web, &["--baseline", baseline[1]]));
+    assert_eq!(written.code, 0);
+    let with_baseline = || titles(&index.check(&web, &["--baseline", baseline]));
     assert_eq!(with_baseline(), NO_FINDINGS);
 
     // A baseline that contains the duplicate doesn't suppress its destruction.
@@ -200,6 +216,7 @@ fn existing_duplicate_is_a_note_but_destroying_or_taking_it_over_is_a_warning() 
     )];
     assert_eq!(titles(&check("")), loss);
     assert_eq!(with_baseline(), loss);
+    // The ignore comment suppresses the duplicate.
     let ignored = format!(
         "# gantrycd:resource-identity: ignore=true\n{}",
         topic("resource", "sales")
@@ -227,15 +244,17 @@ fn existing_duplicate_is_a_note_but_destroying_or_taking_it_over_is_a_warning() 
 #[ignore = "needs PostgreSQL"]
 fn findings_within_the_workspace_do_not_depend_on_the_index() {
     let (index, events, _) = Index::with_two_repositories();
-    let row = ("data.aws_sns_topic.sales", topic_attributes("sales"));
-    events.write_applied_stack("live/mail", &topic("data", "sales"), &[row]);
-    events.commit(2_000_000_000);
+    // Add a consumer of the topic `sales` to the same repository, and then delete the topic.
+    let applied = ("data.aws_sns_topic.sales", topic_attributes("sales"));
+    events.write_applied_stack("live/mail", &topic("data", "sales"), &[applied]);
+    let later = 2_000_000_000;
+    events.commit(later);
     index.publish(&events, &[]);
     let report = check_edit(&index, &events, "live/sales", OUTPUT);
-    let mut alone = events.run("", &["check", "--format", "json"]).json();
+    let mut without_index = events.run("", &["check", "--format", "json"]).json();
     // Only `group` may differ, because it also counts the affected stacks in other repositories.
-    alone["findings"][0]["group"] = report["findings"][0]["group"].clone();
-    assert_eq!(alone["findings"], json!([report["findings"][0]]));
+    without_index["findings"][0]["group"] = report["findings"][0]["group"].clone();
+    assert_eq!(without_index["findings"], json!([report["findings"][0]]));
     assert_eq!(
         titles(&report),
         [
@@ -261,7 +280,7 @@ fn findings_within_the_workspace_do_not_depend_on_the_index() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn recreating_an_object_with_the_name_that_a_consumer_looks_up_is_not_reported() {
+fn recreating_an_object_under_the_same_name_does_not_break_lookups_by_name() {
     let index = Index::new();
     let group = |keyword: &str, label: &str, name: &str| {
         formatdoc! {r#"
@@ -273,16 +292,16 @@ fn recreating_an_object_with_the_name_that_a_consumer_looks_up_is_not_reported()
     // A security group's ARN doesn't contain its name, and the name isn't published in plain text.
     let arn = "arn:aws:ec2:eu-west-1:111122223333:security-group/sg-1";
     let attributes = json!({ "arn": arn, "name": "not-in-the-id" });
-    let row = |address| [(address, attributes.clone())];
+    let applied = |address| [(address, attributes.clone())];
     let owner = Repository::with_stack(
         "network",
         &group("resource", "a", "not-in-the-id"),
-        &row("aws_security_group.a"),
+        &applied("aws_security_group.a"),
     );
     let reader = Repository::with_stack(
         "orders",
         &group("data", "a", "not-in-the-id"),
-        &row("data.aws_security_group.a"),
+        &applied("data.aws_security_group.a"),
     );
     index.publish(&owner, &[]);
     index.publish(&reader, &[]);
@@ -291,6 +310,8 @@ fn recreating_an_object_with_the_name_that_a_consumer_looks_up_is_not_reported()
             .sql("table visible_resource")
             .contains("not-in-the-id")
     );
+    // Renaming the resource from `a` to `b` destroys the group and creates one called `name`. The
+    // lookup only keeps working if that is the same name as before.
     let check = |name| {
         titles(&check_edit(
             &index,
@@ -303,11 +324,12 @@ fn recreating_an_object_with_the_name_that_a_consumer_looks_up_is_not_reported()
     assert_eq!(check("other").len(), 1);
 }
 
-/// `orders` manages a bucket's notification configuration, which only one resource can own (a
-/// slot), and a record in a DNS zone that `network` manages (its parent).
+/// `orders` manages a bucket's notification configuration. A bucket has only one, so a second
+/// resource would overwrite it (`same-slot`). `orders` also has a record in a DNS zone that
+/// `network` manages, and can't do without that zone (`destroys-parent`).
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn same_slot_and_destroys_parent_are_reported_across_repositories() {
+fn overwritten_setting_and_destroyed_parent_are_reported_across_repositories() {
     let index = Index::new();
     let notification = |bucket: &str| {
         formatdoc! {r#"
@@ -317,12 +339,12 @@ fn same_slot_and_destroys_parent_are_reported_across_repositories() {
         "#}
     };
     let zone = "resource \"aws_route53_zone\" \"shop\" {}\n";
-    let zone_row = (
+    let applied_zone = (
         "aws_route53_zone.shop",
         json!({ "arn": "arn:aws:route53:::hostedzone/Z1" }),
     );
-    let network = Repository::with_stack("network", zone, std::slice::from_ref(&zone_row));
-    let notification_row = (
+    let network = Repository::with_stack("network", zone, std::slice::from_ref(&applied_zone));
+    let applied_notification = (
         "aws_s3_bucket_notification.n",
         json!({ "bucket": "uploads" }),
     );
@@ -330,13 +352,14 @@ fn same_slot_and_destroys_parent_are_reported_across_repositories() {
         "orders",
         &(notification("uploads") + "resource \"aws_route53_record\" \"www\" {}\n"),
         &[
-            notification_row.clone(),
+            applied_notification.clone(),
             ("aws_route53_record.www", json!({ "zone_id": "Z1" })),
         ],
     );
     index.publish(&network, &[]);
     index.publish(&orders, &[]);
     let check = |blocks: &str| titles(&check_edit(&index, &network, "live/network", blocks));
+    // Adding a notification to `network` only conflicts if it's for the same bucket.
     assert_eq!(check(&(notification("other") + zone)), NO_FINDINGS);
     assert_eq!(
         check(&(notification("uploads") + zone)),
@@ -344,6 +367,7 @@ fn same_slot_and_destroys_parent_are_reported_across_repositories() {
             "warning same-slot: The next apply takes over this setting from {ORDERS}"
         )]
     );
+    // Delete the zone.
     let parent = check("");
     assert!(
         parent.len() == 1
@@ -358,7 +382,7 @@ fn same_slot_and_destroys_parent_are_reported_across_repositories() {
         "live/network",
         "live/network",
         2,
-        &[zone_row, notification_row],
+        &[applied_zone, applied_notification],
     );
     index.publish(&network, &[]);
     assert_eq!(
@@ -367,6 +391,7 @@ fn same_slot_and_destroys_parent_are_reported_across_repositories() {
             "information same-slot: This setting is also managed by {ORDERS}"
         )]
     );
+    // Deleting it from `network` would also remove it for `orders`.
     assert_eq!(
         check(zone),
         [format!(
@@ -375,9 +400,11 @@ fn same_slot_and_destroys_parent_are_reported_across_repositories() {
     );
 }
 
+/// A `google_project_iam_binding` lists all the members of a role, so applying it removes any that
+/// another stack added with `google_project_iam_member`.
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn authoritative_iam_binding_and_the_member_it_removes_are_both_reported() {
+fn iam_binding_that_removes_a_member_is_reported_in_both_repositories() {
     let index = Index::new();
     let grant = |kind: &str, argument: &str| {
         formatdoc! {r#"
@@ -394,17 +421,17 @@ fn authoritative_iam_binding_and_the_member_it_removes_are_both_reported() {
         "\"group:dba@shop.example\"",
         "\"group:orders@shop.example\"",
     );
-    let key = json!({ "project": "shop", "role": "roles/sql" });
+    let attributes = json!({ "project": "shop", "role": "roles/sql" });
     let access = Repository::with_stack(
         "access",
         &binding(dba),
-        &[("google_project_iam_binding.sql", key)],
+        &[("google_project_iam_binding.sql", attributes)],
     );
     index.publish(&access, &[]);
 
     let orders = with_topic("orders", "own");
     index.publish(&orders, &[]);
-    let check = |blocks: String| {
+    let check_orders = |blocks: String| {
         titles(&check_edit(
             &index,
             &orders,
@@ -414,20 +441,26 @@ fn authoritative_iam_binding_and_the_member_it_removes_are_both_reported() {
     };
     let removes = "exclusive-list: Every apply of stack `live/access in github.com/acme/access` \
                    removes this grant";
-    assert_eq!(check(member(dba)), NO_FINDINGS);
-    assert_eq!(check(member(team)), [format!("warning {removes}")]);
+    // The binding lists `dba` but not `team`.
+    assert_eq!(check_orders(member(dba)), NO_FINDINGS);
+    assert_eq!(check_orders(member(team)), [format!("warning {removes}")]);
     // Once the member has been applied, the conflict is only a note on its side.
-    let row = json!({ "project": "shop", "role": "roles/sql", "member": team.trim_matches('"') });
+    let applied =
+        json!({ "project": "shop", "role": "roles/sql", "member": team.trim_matches('"') });
     orders.write_state(
         "live/orders",
         "live/orders",
         2,
-        &[("google_project_iam_member.sql", row)],
+        &[("google_project_iam_member.sql", applied)],
     );
     index.publish(&orders, &[]);
-    assert_eq!(check(member(team)), [format!("information {removes}")]);
+    assert_eq!(
+        check_orders(member(team)),
+        [format!("information {removes}")]
+    );
 
-    let check = |members: &str| {
+    // On the binding's side, it's a warning until the binding lists `team` too.
+    let check_binding = |members: &str| {
         titles(&check_edit(
             &index,
             &access,
@@ -436,12 +469,13 @@ fn authoritative_iam_binding_and_the_member_it_removes_are_both_reported() {
         ))
     };
     assert_eq!(
-        check(dba),
+        check_binding(dba),
         [format!(
             "warning exclusive-list: The next apply removes a grant managed by {ORDERS}"
         )]
     );
-    assert_eq!(check(&format!("{dba}, {team}")), NO_FINDINGS);
+    assert_eq!(check_binding(&format!("{dba}, {team}")), NO_FINDINGS);
+    // The members' email addresses aren't published.
     assert!(!index.sql("table visible_resource").contains("shop.example"));
 }
 
@@ -452,6 +486,7 @@ fn a_finding_says_how_old_the_published_state_is() {
     let web = with_topic("web", "sales");
     index.publish(&with_topic("orders", "sales"), &[]);
     index.sql("update stack set published_at = now() - interval '9 days'");
+    // The message only mentions `max_age_days` if the state is older than that.
     for (days, is_old) in [(7, true), (10, false)] {
         web.write(
             "gantrycd.hcl",

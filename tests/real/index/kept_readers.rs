@@ -1,6 +1,7 @@
 //! Tests that `publish` keeps a previously published consumer in the organization index when it
 //! can't evaluate that consumer, for example because its module isn't installed. In each test, the
 //! repository `web` reads both a topic and an output of `live/sales` in the repository `events`.
+//! While those consumers are in the index, `events` is warned if it removes what they read.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::organization::{FIRST_COMMIT, Index, Repository, topic, topic_attributes};
@@ -9,6 +10,7 @@ use serde_json::{Value, json};
 
 use crate::index::{readers_of_sales, rename};
 
+/// The file in which `terraform init` lists the installed modules.
 const MODULES: &str = "live/web/.terraform/modules/modules.json";
 
 /// Returns a `terraform_remote_state` block whose state key is the expression `key`, and an output
@@ -43,6 +45,19 @@ fn write_state(web: &Repository, serial: u64, module: Option<&str>) {
     web.write(path, state.to_string());
 }
 
+/// Which removals from `live/sales` produce a warning about breaking a consumer.
+#[derive(PartialEq, Debug)]
+struct Warnings {
+    topic: bool,
+    output: bool,
+}
+
+const BOTH: Warnings = Warnings {
+    topic: true,
+    output: true,
+};
+
+/// An index, and the two repositories that publish to it.
 struct Organization {
     index: Index,
     events: Repository,
@@ -60,28 +75,30 @@ impl Organization {
         Self { index, events, web }
     }
 
-    /// Returns whether `events` gets a warning for removing the topic, and for removing the output.
-    fn warnings(&self) -> [bool; 2] {
+    /// Tries removing the topic and the output, each in its own clone of `events`.
+    fn warnings(&self) -> Warnings {
         let clone = self.events.fresh_clone();
+        // Keep only the topic, which removes the output.
         clone.write_blocks("live/sales", &topic("resource", "sales"));
         let report = self.index.check(&clone, &["--only", "breaks-reader"]);
-        [
-            !readers_of_sales(&self.index, &self.events).is_empty(),
-            report["findings"] != json!([]),
-        ]
+        Warnings {
+            topic: !readers_of_sales(&self.index, &self.events).is_empty(),
+            output: report["findings"] != json!([]),
+        }
     }
 
-    /// Publishes `web` before and after `lose_input` makes its consumers impossible to evaluate.
-    /// Asserts that they stay in the index unchanged, and that `publish` prints `reason`.
+    /// Publishes `web` before and after `break_evaluation` makes its consumers impossible to
+    /// evaluate. Asserts that they stay in the index unchanged, and that `publish` prints `reason`.
     #[track_caller]
-    fn assert_kept(&self, lose_input: impl Fn(&Repository), reason: &str) {
+    fn assert_kept(&self, break_evaluation: impl Fn(&Repository), reason: &str) {
         let rows = "select distinct address, identity_key, details, path, line from \
                     visible_resource where stack = 'live/web' and details like '%reads%' order by \
                     1, 2";
         let output = self.index.publish(&self.web, &[]);
         assert!(!output.contains("Kept"), "{output}");
         let before = self.index.sql(rows);
-        lose_input(&self.web);
+        break_evaluation(&self.web);
+        // Publish twice, because entries that were kept once must be kept again.
         for _ in 0..2 {
             let output = self.index.publish(&self.web, &["--prune"]);
             assert!(
@@ -90,13 +107,13 @@ impl Organization {
             );
         }
         assert_eq!(self.index.sql(rows), before);
-        assert_eq!(self.warnings(), [true; 2]);
+        assert_eq!(self.warnings(), BOTH);
     }
 }
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn consumers_in_a_module_that_is_not_installed_stay_published() {
+fn publish_keeps_earlier_consumers_if_their_module_is_not_installed() {
     let source = "git::https://git.acme.example/shop.git";
     let call = formatdoc! {r#"
         module "shop" {{
@@ -116,14 +133,14 @@ fn consumers_in_a_module_that_is_not_installed_stay_published() {
     write_state(web, 1, Some("module.shop"));
     organization.assert_kept(uninstall, "`module.shop` is not installed");
 
-    // They also survive a rename of the repository.
+    // The consumers also stay published when the repository is renamed.
     rename(web, "renamed");
     write_state(web, 2, Some("module.shop"));
     index.publish(web, &["--prune"]);
-    assert_eq!(organization.warnings(), [true; 2]);
+    assert_eq!(organization.warnings(), BOTH);
 
-    // The state is enough to prove that the data source is gone, but only the module's source can
-    // prove that the output is no longer read.
+    // Publish a state without the data sources. That proves that the topic is no longer read, but
+    // only the module's source can prove the same for the output.
     web.write_state(
         "live/web",
         "web",
@@ -131,15 +148,28 @@ fn consumers_in_a_module_that_is_not_installed_stay_published() {
         &[("aws_sns_topic.a", topic_attributes("a"))],
     );
     index.publish(web, &[]);
-    assert_eq!(organization.warnings(), [false, true]);
+    assert_eq!(
+        organization.warnings(),
+        Warnings {
+            topic: false,
+            output: true
+        }
+    );
+    // An installed but empty module provides that proof.
     install("");
     assert!(!index.publish(web, &[]).contains("Kept"));
-    assert_eq!(organization.warnings(), [false; 2]);
+    assert_eq!(
+        organization.warnings(),
+        Warnings {
+            topic: false,
+            output: false
+        }
+    );
 }
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn consumers_in_a_terragrunt_unit_that_is_not_downloaded_stay_published() {
+fn publish_keeps_earlier_consumers_if_their_terragrunt_source_is_not_downloaded() {
     let organization = Organization::new("");
     let write_unit = |web: &Repository, source: &str| {
         let unit = formatdoc! {r#"
@@ -151,13 +181,15 @@ fn consumers_in_a_terragrunt_unit_that_is_not_downloaded_stay_published() {
     };
     organization.web.write("modules/shop/readers.tf", readers());
     write_unit(&organization.web, "../../modules/shop");
+    // Switch the unit from a local module to a remote one, which hasn't been downloaded.
     let use_remote = |web: &Repository| write_unit(web, "git::https://git.acme.example/shop.git");
     organization.assert_kept(use_remote, "download");
 }
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn consumers_in_a_file_with_a_syntax_error_stay_published() {
+fn publish_keeps_earlier_consumers_if_their_file_has_a_syntax_error() {
+    // The errors are a missing operand, an unclosed block and an unterminated string.
     for (valid, broken) in [
         ("outputs.arn }", "outputs.arn + }"),
         ("outputs.arn }", "outp"),
@@ -169,24 +201,26 @@ fn consumers_in_a_file_with_a_syntax_error_stay_published() {
         web.write_blocks("live/web", &readers().replace(valid, broken));
         let output = index.publish(web, &[]);
         assert!(output.contains("has a syntax error"), "{output}");
-        assert_eq!(organization.warnings(), [true; 2], "{broken}");
+        assert_eq!(organization.warnings(), BOTH, "{broken}");
     }
 }
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn consumers_that_depend_on_an_unknown_variable_stay_published() {
-    let object = indoc! {r#"
+fn publish_keeps_earlier_consumers_if_they_use_an_unknown_variable() {
+    let topic_reader = indoc! {r#"
         data "aws_sns_topic" "sales" {
           name = var.name
         }
     "#};
+    // A variable provides either the state key or the output's name. Deleting `terraform.tfvars`
+    // makes it unknown.
     for (key, reference) in [
         ("\"live/${var.name}\"", "outputs.arn"),
         ("\"live/sales\"", "outputs[var.output]"),
     ] {
         let variables = "variable \"name\" {}\nvariable \"output\" {}\n";
-        let blocks = [variables, object, &output_reader(key, reference)].concat();
+        let blocks = [variables, topic_reader, &output_reader(key, reference)].concat();
         let organization = Organization::new(&blocks);
         let values = "live/web/terraform.tfvars";
         organization
@@ -198,7 +232,7 @@ fn consumers_that_depend_on_an_unknown_variable_stay_published() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn removed_output_reference_is_unpublished_despite_an_unrelated_unknown_state_key() {
+fn publish_drops_a_removed_consumer_even_if_another_cannot_be_evaluated() {
     // A second `terraform_remote_state` block, whose key can never be evaluated.
     let unknown = output_reader("var.key", "outputs.a")
         .replace("sales", "other")
@@ -207,9 +241,16 @@ fn removed_output_reference_is_unpublished_despite_an_unrelated_unknown_state_ke
     let organization = Organization::new(&(readers() + &unknown));
     let (index, web) = (&organization.index, &organization.web);
     index.publish(web, &[]);
+    // Stop reading the output. The unknown block is no reason to keep that consumer.
     let blocks = readers().replace("outputs.arn", "backend") + &unknown;
     web.write_blocks("live/web", &blocks);
     web.commit(FIRST_COMMIT + 1);
     assert!(!index.publish(web, &[]).contains("Kept"));
-    assert_eq!(organization.warnings(), [true, false]);
+    assert_eq!(
+        organization.warnings(),
+        Warnings {
+            topic: true,
+            output: false
+        }
+    );
 }

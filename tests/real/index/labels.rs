@@ -13,10 +13,12 @@ const PASSWORD_POLICY: &str = "resource \"aws_iam_account_password_policy\" \"p\
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn repositories_conflict_if_they_share_an_account_id_but_not_a_scope_label() {
-    for (scope, finding_count) in [("prod", 0), ("111122223333", 1)] {
+    let (label, account_id) = ("prod", "111122223333");
+    for (scope, finding_count) in [(label, 0), (account_id, 1)] {
         let index = Index::new();
-        let row = ("aws_iam_account_password_policy.p", json!({ "id": "iam" }));
-        let owner = Repository::with_stack("owner", PASSWORD_POLICY, &[row]);
+        // `owner` has applied the policy, and `other` is about to.
+        let applied = ("aws_iam_account_password_policy.p", json!({ "id": "iam" }));
+        let owner = Repository::with_stack("owner", PASSWORD_POLICY, &[applied]);
         let other = Repository::with_stack("other", PASSWORD_POLICY, &[]);
         for repository in [&owner, &other] {
             let settings = format!("scopes = {{ aws = \"{scope}\" }}\n");

@@ -22,6 +22,8 @@ const PASSWORD: &str = "not-a-real-password";
 
 /// A shell script that creates the certificates for these tests.
 ///
+/// The table in the first test says what is special about each one.
+///
 /// `sign NAME ISSUER HOST [EXTENSION]…` writes `NAME.crt` with its chain. All certificates share
 /// one key, except for `other`, `forger` and `p521`. Without an extension, OpenSSL 3.0 writes a
 /// version 1 certificate, which is what you get by following the PostgreSQL manual.
@@ -156,56 +158,81 @@ fn certificates_are_accepted_or_rejected_like_in_psql() {
     // to trust, and whether connecting succeeds.
     #[rustfmt::skip]
     let cases = [
+        // A self-signed certificate for `localhost`. `other` is an unrelated one with the same
+        // name.
         ("self", "localhost", "verify-full", "self", true),
         ("self", "127.0.0.1", "verify-full", "self", false),
         ("self", "127.0.0.1", "verify-ca", "self", true),
         ("self", "127.0.0.1", "require", "self", true),
         ("self", "localhost", "require", "other", false),
         ("self", "localhost", "verify-ca", "root", false),
+        // A version 1 certificate, signed by `root`. Trusting the certificate itself isn't enough.
         ("plain", "localhost", "verify-full", "root", true),
         ("plain", "localhost", "verify-full", "plain", false),
         ("plain", "127.0.0.1", "verify-full", "root", false),
+        // The common name is an IP address.
         ("address", "127.0.0.1", "verify-full", "root", true),
+        // A version 3 certificate with the host only in its common name.
         ("common", "localhost", "verify-full", "root", true),
+        // The host is a subject alternative name (SAN).
         ("named", "localhost", "verify-full", "root", true),
+        // Variants of `root` that aren't a CA, may not sign certificates, or have expired.
         ("named", "localhost", "verify-full", "noauthority", false),
         ("named", "localhost", "verify-ca", "noauthority", false),
         ("named", "localhost", "verify-full", "nosigner", false),
         ("named", "localhost", "verify-full", "outdated", false),
         ("named", "localhost", "require", "outdated", false),
+        // Usable variants of `root`: bundled with an expired copy, marked as a CA only by its key
+        // usage, and version 1.
         ("named", "localhost", "verify-full", "renewed", true),
         ("named", "localhost", "verify-full", "onlyusage", true),
         ("named", "localhost", "verify-full", "oldroot", true),
+        // A self-signed certificate that isn't a CA, and is trusted directly.
         ("pinned", "localhost", "verify-full", "pinned", true),
         ("pinned", "127.0.0.1", "verify-full", "pinned", false),
+        // Signed by an intermediate CA.
         ("bymiddle", "localhost", "verify-full", "root", true),
+        // Signed by an intermediate CA whose key usage doesn't allow that.
         ("byunfit", "localhost", "verify-full", "root", false),
         ("byunfit", "localhost", "verify-ca", "root", false),
+        // The SAN is another host, which overrides the common name. The file `missing` doesn't
+        // exist.
         ("elsewhere", "localhost", "verify-full", "root", false),
         ("elsewhere", "localhost", "verify-ca", "root", true),
         ("elsewhere", "localhost", "require", "root", true),
         ("elsewhere", "localhost", "require", "other", false),
         ("elsewhere", "localhost", "verify-ca", "missing", false),
+        // A version 1 certificate, signed by an intermediate CA.
         ("chained", "localhost", "verify-full", "root", true),
+        // Only valid for client authentication.
         ("client", "localhost", "verify-ca", "root", false),
+        // Has an unknown critical extension.
         ("critical", "localhost", "verify-ca", "root", false),
+        // Signed by a CA with the same name as `root`, but another key.
         ("forged", "localhost", "verify-ca", "root", false),
         ("expired", "localhost", "verify-ca", "root", false),
+        // The chain exceeds an intermediate CA's path length limit.
         ("deep", "localhost", "verify-ca", "root", false),
+        // Signed by certificates that aren't CAs: one says so, and the other is version 1.
         ("byleaf", "localhost", "verify-ca", "root", false),
         ("byold", "localhost", "verify-ca", "root", false),
+        // The host violates the issuer's name constraints.
         ("outside", "localhost", "verify-full", "root", false),
     ];
-    let mut wrong = Vec::new();
+    let mut mismatches = Vec::new();
+    // Group the cases by the server's certificate, so that each is only loaded once.
     for group in cases.chunk_by(|a, b| a.0 == b.0) {
         server.present(group[0].0);
         for case @ (_, host, mode, root, expected) in group {
             let query = format!("sslmode={mode}&sslrootcert=~{root}.crt");
             let result = server.connects(&format!("guarded:{PASSWORD}@{host}"), &query, &[]);
-            wrong.extend((result != [*expected; 2]).then_some((case, result)));
+            if result != [*expected; 2] {
+                mismatches.push((case, result));
+            }
         }
     }
-    assert!(wrong.is_empty(), "{wrong:?}");
+    assert!(mismatches.is_empty(), "{mismatches:?}");
+
     // A pinned certificate works on a system without any root certificates.
     server.present("pinned");
     let no_system_roots = [("SSL_CERT_FILE", "/dev/null"), ("SSL_CERT_DIR", "~none")];
@@ -242,26 +269,33 @@ fn certificates_are_accepted_or_rejected_like_in_psql() {
 #[ignore = "needs PostgreSQL and OpenSSL"]
 fn url_parameters_and_environment_variables_work_like_in_psql() {
     let server = TlsServer::start();
+    // This certificate is for `localhost`, and is signed by `root`.
     server.present("named");
     let (root, password) = (("PGSSLROOTCERT", "~root.crt"), ("PGPASSWORD", PASSWORD));
     let system = ("SSL_CERT_FILE", "~root.crt");
     // The columns are the user, the URL's query, the environment, and whether connecting succeeds.
     #[rustfmt::skip]
     let cases: [(_, _, &[_], _); _] = [
+        // `PGSSLROOTCERT` provides the CA file, but the URL overrides it. `verify-ca` doesn't trust
+        // the system's root certificates.
         ("reader", "sslmode=verify-full", &[root], true),
         ("reader", "sslmode=verify-ca", &[root], true),
         ("reader", "sslmode=verify-ca", &[system], false),
         ("reader", "sslmode=verify-ca&sslrootcert=~other.crt", &[root, system], false),
+        // The timeout must be a number.
         ("guarded", "connect_timeout=300", &[password], true),
         ("guarded", "connect_timeout=soon", &[password], false),
+        // `PGPASSWORD` provides the password, but the URL overrides it.
         ("guarded", "", &[("PGPASSWORD", "wrong")], false),
         ("guarded:wrong", "", &[password], false),
+        // Requiring channel binding only works with both TLS and SCRAM.
         ("guarded", "sslmode=require&channel_binding=require", &[root, password], true),
         ("guarded", "channel_binding=require", &[root, password], true),
         ("guarded", "sslmode=disable&channel_binding=require", &[password], false),
         ("clear", "sslmode=require&channel_binding=require", &[root, password], false),
         ("clear", "sslmode=require&channel_binding=prefer", &[root, password], true),
         ("reader", "sslmode=require&channel_binding=require", &[root], false),
+        // `always` isn't a valid value.
         ("reader", "channel_binding=always", &[], false),
     ];
     for (user, query, variables, expected) in cases {
@@ -271,18 +305,25 @@ fn url_parameters_and_environment_variables_work_like_in_psql() {
 
     // `sslrootcert=system` needs `psql` 16 or later, so only gantrycd-ls is checked. On Linux,
     // `SSL_CERT_FILE` overrides the system's root certificates.
-    let by_system = |host, variables| server.connects(host, "sslrootcert=system", variables)[1];
+    let connects_with_system_roots =
+        |login, variables| server.connects(login, "sslrootcert=system", variables)[1];
     let (with_system, with_root) = ([system], [root]);
     assert_eq!(
-        by_system("reader@localhost", &with_system),
+        connects_with_system_roots("reader@localhost", &with_system),
         cfg!(target_os = "linux")
     );
-    assert!(!by_system("reader@127.0.0.1", &with_system));
-    assert!(!by_system("reader@localhost", &with_root));
+    // The hostname is verified, `PGSSLROOTCERT` is ignored, and a weaker `sslmode` is rejected.
+    assert!(!connects_with_system_roots(
+        "reader@127.0.0.1",
+        &with_system
+    ));
+    assert!(!connects_with_system_roots("reader@localhost", &with_root));
     let weak = "sslmode=require&sslrootcert=system";
     assert!(!server.connects("reader@localhost", weak, &with_system)[1]);
 
-    // Unlike `psql`, gantrycd-ls won't log in to a server that hasn't proven its identity.
+    // Unlike `psql`, gantrycd-ls won't log in to a server that hasn't proven its identity. In the
+    // first case there is no CA file, and in the others the hostname doesn't match and the login
+    // doesn't use SCRAM.
     for (login, variables) in [
         ("clear@localhost", &[password][..]),
         ("clear@127.0.0.1", &[password, root]),
@@ -294,7 +335,7 @@ fn url_parameters_and_environment_variables_work_like_in_psql() {
         );
     }
 
-    // The CA file defaults to `~/.postgresql/root.crt`.
+    // The CA file defaults to `$HOME/.postgresql/root.crt`, and `connects` sets `HOME` to `.git`.
     let certificate = fs::read(server.postgres.path("root.crt")).unwrap();
     server.web.write(".git/.postgresql/root.crt", certificate);
     assert_eq!(
@@ -304,14 +345,16 @@ fn url_parameters_and_environment_variables_work_like_in_psql() {
 
     // `psql` ignores the password file when `PGPASSWORD` is set. gantrycd-ls connects if either one
     // is right, because `PGPASSWORD` may be meant for a `pg` backend.
-    for (in_file, variable, expected) in [("wrong", PASSWORD, true), (PASSWORD, "wrong", false)] {
+    for (in_file, variable, psql_connects) in
+        [("wrong", PASSWORD, true), (PASSWORD, "wrong", false)]
+    {
         server
             .web
             .write(".git/pgpass", format!("*:*:*:*:{in_file}\n"));
         let private = fs::Permissions::from_mode(0o600);
         fs::set_permissions(server.web.path(".git/pgpass"), private).unwrap();
         let result = server.connects("guarded@localhost", "", &[("PGPASSWORD", variable)]);
-        assert_eq!(result, [expected, true]);
+        assert_eq!(result, [psql_connects, true]);
     }
 }
 
@@ -325,7 +368,8 @@ fn pgpassword_is_never_sent_to_a_server_configured_in_the_editor() {
         "create role editing login password '{PASSWORD}' in role gantrycd_reader"
     ));
     let url = index.url("editing");
-    // The URL comes from the editor's setting first, and then from the environment.
+    // The login fails if the URL comes from the editor's setting, but works if it comes from the
+    // environment.
     for (variable, setting, state) in [("", json!(url), "denied"), (&url, json!(null), "answered")]
     {
         let mut command = web.command(variable);
@@ -361,16 +405,17 @@ fn require_index_waits_longer_than_the_default_connect_timeout() {
     });
     let check = |url: &str| {
         let mut command = web.command(url);
+        // Use the real connection timeout instead of the long one for tests.
         command.env_remove("GANTRYCD_LS_TEST_CONNECT_MS");
         Outcome::new(command.args(["check", "--require-index"]))
     };
     let outcome = check(&url);
     assert_eq!(outcome.code, 0, "{outcome:?}");
     // An explicit `connect_timeout` still applies.
-    let silent = TcpListener::bind("127.0.0.1:0").unwrap();
+    let unresponsive = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!(
         "postgres://a@{}/a?connect_timeout=1",
-        silent.local_addr().unwrap()
+        unresponsive.local_addr().unwrap()
     );
     assert!(check(&url).stderr.contains("waited 1 s"));
 }

@@ -1,6 +1,7 @@
 //! Tests that renamed and deleted stacks leave no stale rows in the organization index, and that
 //! publishing old state doesn't make it look current. Terraform identifies a state by its lineage
 //! and numbers its versions with a serial, which `write_state` takes after the stack's directory.
+//! By default, a stack's lineage and backend key are both its directory, such as `live/web`.
 
 use std::fs;
 
@@ -11,6 +12,7 @@ use serde_json::{Value, json};
 
 use crate::index::{readers_of_sales, rename, store_state, titles, with_topic};
 
+/// A backend without a bucket or key, so that only the lineage can identify the stack's state.
 const PARTIAL_BACKEND: &str = indoc! {r#"
     terraform {
       backend "s3" {}
@@ -42,15 +44,17 @@ fn owner_and_reader(index: &Index) -> (Repository, Repository) {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn newer_state_under_a_new_repository_name_supersedes_the_old_name() {
+fn publishing_from_a_renamed_repository_supersedes_its_old_entries() {
     let index = Index::new();
     let (events, web) = owner_and_reader(&index);
     assert_eq!(readers_of_sales(&index, &events), ["live/web"]);
+    // Rename the repository, and apply a change that removes the consumer.
     rename(&web, "shop");
     web.write_blocks("live/web", "");
     web.write_state("live/web", "live/web", 2, &[]);
     index.publish(&web, &[]);
     assert!(readers_of_sales(&index, &events).is_empty());
+    // The old name is no longer compared, but stays in the table until it's pruned.
     assert_eq!(stack_names(&index), "shop:live/web web:live/web");
     let output = index.publish(&web, &["--prune"]);
     assert!(output.ends_with("live/web in github.com/acme/web  pruned\n"));
@@ -62,6 +66,7 @@ fn newer_state_under_a_new_repository_name_supersedes_the_old_name() {
 fn moved_stack_replaces_its_old_name_even_with_a_partial_backend() {
     let index = Index::new();
     let (events, web) = owner_and_reader(&index);
+    // Move the stack, and apply a change that removes the consumer. The lineage stays the same.
     fs::rename(web.path("live/web"), web.path("live/shop")).unwrap();
     web.write("live/shop/main.tf", PARTIAL_BACKEND);
     web.write_state("live/shop", "live/web", 2, &[]);
@@ -75,6 +80,8 @@ fn moved_stack_replaces_its_old_name_even_with_a_partial_backend() {
 fn states_with_the_same_lineage_in_different_backends_stay_separate_stacks() {
     let index = Index::new();
     let (events, web) = owner_and_reader(&index);
+    // Make three copies of the state of `live/web`, all with higher serials. One has its own
+    // backend key, and two have partial backends and still read the topic.
     let copy = Repository::with_stack("copy", "", &[]);
     copy.write_state("live/copy", "live/web", 9, &[]);
     for (name, serial) in [("live/partial", 3), ("live/later", 4)] {
@@ -82,7 +89,7 @@ fn states_with_the_same_lineage_in_different_backends_stay_separate_stacks() {
         copy.write(&format!("{name}/main.tf"), blocks);
         copy.write_state(name, "live/web", serial, &sales_data_source());
     }
-    // This copy has the lineage of the stack that manages the topic, and is still a consumer.
+    // A fourth stack has the lineage of `live/sales`, which manages the topic, but only reads it.
     copy.write_blocks("live/split", &topic("data", "sales"));
     copy.write_state("live/split", "live/sales", 1, &sales_data_source());
     for repository in [&copy, &web] {
@@ -112,6 +119,7 @@ fn states_with_the_same_lineage_in_different_backends_stay_separate_stacks() {
 fn object_in_a_copied_state_is_reported_as_a_duplicate() {
     let index = Index::new();
     let (web, copy) = (with_topic("web", "a"), with_topic("copy", "a"));
+    // The copy has the original's lineage, but its own backend key.
     let rows = [("aws_sns_topic.a", topic_attributes("a"))];
     copy.write_state("live/copy", "live/web", 2, &rows);
     index.publish(&web, &[]);
@@ -132,6 +140,7 @@ fn deleted_stack_is_pruned_even_if_its_cached_state_remains() {
     fs::remove_dir_all(web.path("live/old")).unwrap();
     let output = index.publish(&web, &["--prune"]);
     assert!(output.starts_with("live/old  pruned\n"), "{output}");
+    // The leftover cached state doesn't bring the stack back.
     let output = index.publish(&web, &[]);
     assert!(output.starts_with("live/old  skipped"), "{output}");
     assert_eq!(stack_names(&index), "web:live/web");
@@ -147,15 +156,18 @@ fn deleting_a_tracked_backend_file_prunes_its_stack() {
     let web = Repository::new("web", Example::empty());
     web.write(".gitignore", ".gantrycd\ngenerated.*\n");
     web.write("a/main.tf", PARTIAL_BACKEND);
+    // Each backend file makes the directory `a` a separate stack, named `a@NAME`.
     for name in ["dev", "generated", "prod"] {
         let arguments = format!("bucket = \"states\"\nkey = \"{name}\"\n");
         web.write(&format!("a/{name}.tfbackend"), arguments);
+        // `.git` only serves as a scratch directory for the state to import.
         web.write_state(".git", name, 1, &[]);
         store_state(&web, ".git", &format!("a@{name}"));
     }
     web.commit(FIRST_COMMIT);
     index.publish(&web, &[]);
     web.remove("a/dev.tfbackend");
+    // The second run must not bring the pruned stack back from its cached state.
     for _ in 0..2 {
         index.publish(&web, &["--prune"]);
         assert_eq!(stack_names(&index), "web:a@generated web:a@prod");
@@ -170,22 +182,25 @@ fn deleting_a_tracked_backend_file_prunes_its_stack() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn last_stack_is_pruned_only_if_it_was_deleted_rather_than_not_checked_out() {
+fn stack_missing_from_an_incomplete_checkout_is_not_pruned() {
     let index = Index::new();
     let web = with_topic("web", "a");
     index.publish(&web, &[]);
     fs::remove_dir_all(web.path("live")).unwrap();
+    // Without `--prune`, having no stacks to publish is an error.
     assert_eq!(web.run(&index.url("publisher"), &["publish"]).code, 2);
 
-    // Nothing is pruned in a clone without a checkout, or in an uninitialized submodule.
+    // Nothing is pruned without Git's own index file, as after `git clone --no-checkout`.
     web.remove(".git/index");
     let outcome = web.run(&index.url("publisher"), &["publish", "--prune"]);
     assert!(outcome.stderr.contains("aren't checked out"), "{outcome:?}");
+    // Nothing is pruned if `live` is an uninitialized submodule (Git mode 160000).
     let submodule = format!("160000,{},live", web.git(&["rev-parse", "HEAD"]));
     web.git(&["update-index", "--add", "--cacheinfo", &submodule]);
     fs::create_dir(web.path("live")).unwrap();
     assert_eq!(index.publish(&web, &["--prune"]), "");
 
+    // Once Git no longer tracks `live`, the stack really has been deleted.
     web.git(&["update-index", "--force-remove", "live"]);
     assert_eq!(index.publish(&web, &["--prune"]), "live/web  pruned\n");
 }
@@ -193,11 +208,12 @@ fn last_stack_is_pruned_only_if_it_was_deleted_rather_than_not_checked_out() {
 /// Makes the cached state of `live/web` look as if it was fetched `seconds` ago.
 fn set_age(web: &Repository, seconds: u64) {
     let path = ".gantrycd/state/live/web.json";
-    let mut inventory: Value = serde_json::from_str(&web.read(path)).unwrap();
+    let mut cached_state: Value = serde_json::from_str(&web.read(path)).unwrap();
     let now = std::time::UNIX_EPOCH.elapsed().unwrap().as_secs();
-    inventory["cached_at"] = json!(now - seconds);
-    inventory["checksum"].take();
-    web.write(path, inventory.to_string());
+    cached_state["cached_at"] = json!(now - seconds);
+    // Drop the checksum, so that the rewritten file isn't rejected as corrupt.
+    cached_state["checksum"].take();
+    web.write(path, cached_state.to_string());
 }
 
 #[test]
@@ -218,10 +234,12 @@ fn published_age_reflects_when_the_state_was_fetched() {
     let clone = web.fresh_clone();
     let check_clone = || clone.run(&index.url("reader"), &["check", "--require-states"]);
     set_age(&web, 200 * 24 * 60 * 60);
+    // Publishing the old state, even for a second time, doesn't make it fresh.
     for _ in 0..2 {
         index.publish(&web, &[]);
         assert!(check_clone().stderr.contains("older than 7 days"));
     }
+    // Another repository's finding and `index status` both show the state's age.
     let other = index.check(&with_topic("orders", "a"), &[]).to_string();
     let status = web.run(&index.url("auditor"), &["index", "status"]).stdout;
     for output in [other, status] {
@@ -237,6 +255,7 @@ fn published_age_reflects_when_the_state_was_fetched() {
 fn local_state_file_is_published_as_current_however_old_it_is() {
     let index = Index::new();
     let web = with_topic("web", "a");
+    // Without a backend, the local file is the real state rather than a copy that can be outdated.
     web.write("live/web/main.tf", topic("resource", "a"));
     let file = fs::File::open(web.path("live/web/terraform.tfstate")).unwrap();
     file.set_modified(std::time::UNIX_EPOCH).unwrap();
@@ -250,7 +269,8 @@ fn most_recently_fetched_state_wins_if_one_has_no_lineage() {
     let index = Index::new();
     let web = with_topic("web", "a");
     // Publishes a state with one topic, fetched `minutes_ago`. Without a lineage, the state has the
-    // format of `show -json`. Returns the result of `publish`, and the topic now in the index.
+    // format of `terraform show -json`. Returns the result of `publish`, and the topic now in the
+    // index. `kept` means that the index keeps what it had.
     let publish = |lineage: Option<&str>, topic: &str, minutes_ago: u64| {
         let rows = [("aws_sns_topic.a", topic_attributes(topic))];
         web.write_state("live/web", lineage.unwrap_or_default(), 1, &rows);
@@ -265,6 +285,7 @@ fn most_recently_fetched_state_wins_if_one_has_no_lineage() {
         store_state(&web, "live/web", "live/web");
         set_age(&web, 60 * minutes_ago);
         let outcome = web.run(&index.url("publisher"), &["publish"]);
+        // The topic's name is the sixth field of its ARN.
         let id = index.sql(
             "select split_part(cloud_identity_id, ':', 6) from resource_index where address <> \
              'backend'",
@@ -277,7 +298,7 @@ fn most_recently_fetched_state_wins_if_one_has_no_lineage() {
     assert_eq!(publish(Some("one"), "a", 9), "kept b");
     assert_eq!(publish(Some("one"), "c", 7), "published c");
     assert_eq!(publish(None, "d", 6), "published d");
-    // Two known lineages still can't take turns under one stack name.
+    // A new lineage can replace the old one, but the old one can't come back.
     assert_eq!(publish(Some("two"), "e", 5), "published e");
     assert_eq!(publish(Some("one"), "f", 4), "refused e");
 }

@@ -1,6 +1,6 @@
 //! Tests that a checkout without state finds its own stacks in the organization index, and that
 //! `--require-index` and `--require-states` fail the check when it can't. `check` exits with 1 if
-//! it finds a problem, and with 2 if it's incomplete.
+//! it finds a problem, and with 2 if it's incomplete. A `fresh_clone` never has state.
 
 use gantrycd_support::organization::{FIRST_COMMIT, Index, Outcome, Repository, topic_attributes};
 use indoc::indoc;
@@ -16,21 +16,23 @@ fn check_requiring_index(index: &Index, repository: &Repository, arguments: &[&s
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn moved_or_renamed_stack_is_found_in_the_index_by_its_backend() {
+    // `events` manages a topic in `live/sales`, which a second repository reads.
     let (index, events, _) = Index::with_two_repositories();
+    // Each of these changes the name under which the stack was published.
     let changes: [fn(&Repository); _] = [
         |clone| _ = clone.git(&["mv", "live/sales", "live/moved"]),
         |clone| rename(clone, "renamed"),
         |clone| _ = clone.git(&["remote", "remove", "origin"]),
     ];
     for change in changes {
-        let (unchanged, deleted) = (events.fresh_clone(), events.fresh_clone());
-        // Delete the topic that the other repository reads.
-        deleted.write_blocks("live/sales", "output \"arn\" { value = 1 }\n");
-        change(&unchanged);
-        change(&deleted);
-        let outcome = check_requiring_index(&index, &unchanged, &["--require-states"]);
+        let (with_topic_kept, with_topic_deleted) = (events.fresh_clone(), events.fresh_clone());
+        with_topic_deleted.write_blocks("live/sales", "output \"arn\" { value = 1 }\n");
+        change(&with_topic_kept);
+        change(&with_topic_deleted);
+        // The published resources stand in for state, and reveal what the deletion breaks.
+        let outcome = check_requiring_index(&index, &with_topic_kept, &["--require-states"]);
         assert_eq!(outcome.code, 0, "{outcome:?}");
-        let outcome = check_requiring_index(&index, &deleted, &[]);
+        let outcome = check_requiring_index(&index, &with_topic_deleted, &[]);
         assert!(
             outcome.code == 1 && outcome.stdout.contains("breaks-reader"),
             "{outcome:?}"
@@ -53,6 +55,7 @@ fn require_index_fails_if_no_stack_has_state_or_is_published() {
         check_requiring_index(&index, &clone, &["--write-baseline", "b.json"]).code,
         2
     );
+    // The check passes without the flag, or in the checkout that has state.
     assert_eq!(clone.run(&index.url("reader"), &["check"]).code, 0);
     assert_eq!(check_requiring_index(&index, &web, &[]).code, 0);
 
@@ -70,12 +73,13 @@ fn require_index_fails_if_no_stack_has_state_or_is_published() {
 fn stack_with_an_edited_backend_key_does_not_use_its_old_published_state() {
     let (index, events, _) = Index::with_two_repositories();
     let clone = events.fresh_clone();
-    // Point `live/alerts` at the state of `live/sales`.
+    // Each stack's backend key is its directory. Point `live/alerts` at the state of `live/sales`.
     let text = clone.read("live/alerts/main.tf");
     clone.write(
         "live/alerts/main.tf",
         text.replace("live/alerts", "live/sales"),
     );
+    // That is an error, whether all stacks are checked or only the edited one.
     for path in [".", "live/alerts"] {
         let report = index.check(&clone, &[path, "--only", "shared-state"]);
         assert_eq!(report["findings"][0]["severity"], "error", "{report:#}");
@@ -99,29 +103,27 @@ fn stack_with_an_edited_backend_key_does_not_use_its_old_published_state() {
 #[ignore = "needs PostgreSQL"]
 fn cached_state_older_than_the_index_warns_and_fails_require_states() {
     let index = Index::new();
-    for backend in [
-        None,
-        Some(indoc! {r#"
-            terraform {
-              backend "s3" {}
-            }
-        "#}),
-    ] {
-        let name = backend.map_or("web", |_| "partial");
-        let (web, stack) = (
-            Repository::with_stack(name, "", &[]),
-            &format!("live/{name}"),
-        );
-        backend.inspect(|it| web.write(&format!("{stack}/main.tf"), it));
+    let partial_backend = indoc! {r#"
+        terraform {
+          backend "s3" {}
+        }
+    "#};
+    // The published state must be recognized even if the backend's key is unknown.
+    for (name, has_partial_backend) in [("web", false), ("partial", true)] {
+        let web = Repository::with_stack(name, "", &[]);
+        let stack = &format!("live/{name}");
+        if has_partial_backend {
+            web.write(&format!("{stack}/main.tf"), partial_backend);
+        }
         web.commit(FIRST_COMMIT);
-        let (clone, rows) = (
-            web.fresh_clone(),
-            [("aws_sns_topic.a", topic_attributes(name))],
-        );
-        web.write_state(stack, stack, 5, &rows);
+        let clone = web.fresh_clone();
+        let (lineage, published_serial) = (stack, 5);
+        let resources = [("aws_sns_topic.a", topic_attributes(name))];
+        web.write_state(stack, lineage, published_serial, &resources);
         index.publish(&web, &[]);
+        // Caches the version `serial` of the same state in the clone, and checks the clone.
         let check_with = |serial, arguments: &[&str]| {
-            clone.write_state(stack, stack, serial, &[]);
+            clone.write_state(stack, lineage, serial, &[]);
             store_state(&clone, stack, stack);
             check_requiring_index(&index, &clone, arguments)
         };
@@ -132,7 +134,7 @@ fn cached_state_older_than_the_index_warns_and_fails_require_states() {
             "{outcome:?}"
         );
         assert_eq!(check_with(2, &["--require-states"]).code, 2);
-        for serial in [5, 6] {
+        for serial in [published_serial, published_serial + 1] {
             let outcome = check_with(serial, &["--require-states"]);
             assert_eq!((outcome.code, &*outcome.stderr), (0, ""));
         }

@@ -1,4 +1,6 @@
 //! Tests what `publish` writes to the organization index, and what it keeps, refuses and prunes.
+//! Terraform identifies a state by its lineage, and numbers its versions with a serial.
+//! `Index::sql` returns one line per row with `|` between the columns, and `t` for true.
 
 use std::fs;
 use std::time::{Duration, SystemTime};
@@ -31,26 +33,31 @@ fn only_changed_rows_are_written() {
         "live/web  published  3 objects: 3 new, 0 removed\n"
     );
     // PostgreSQL changes a row's `xmin` when it's written, and its `xmax` when it's locked.
-    let versions = |condition: &str| {
+    let row_versions = |condition: &str| {
         index.sql(&format!(
             "select xmin, xmax, address from resource_index where {condition} order by 3"
         ))
     };
-    let (all, kept) = (versions("true"), versions("address < 'aws_sns_topic.c'"));
+    let (all, a_and_b) = (
+        row_versions("true"),
+        row_versions("address < 'aws_sns_topic.c'"),
+    );
+    // Publishing the same state again only updates the stack's timestamp.
     index.sql("update stack set published_at = '2020-01-01'");
     assert_eq!(index.publish(&web, &[]), "live/web  unchanged  3 objects\n");
-    assert_eq!(versions("true"), all);
+    assert_eq!(row_versions("true"), all);
     assert_eq!(
         index.sql("select published_at > '2020-01-02' from stack"),
         "t"
     );
 
+    // Replacing `c` with `d` leaves the rows of `a` and `b` untouched, despite their new order.
     write_topics(&web, "one", 2, &["d", "b", "a"]);
     assert_eq!(
         index.publish(&web, &[]),
         "live/web  published  3 objects: 1 new, 1 removed\n"
     );
-    assert_eq!(versions("address < 'aws_sns_topic.d'"), kept);
+    assert_eq!(row_versions("address < 'aws_sns_topic.d'"), a_and_b);
 
     // Moving a block down, from line 7 to line 8, updates its location.
     web.write_blocks("live/web", &format!("\n{}", topic("resource", "a")));
@@ -72,7 +79,7 @@ fn only_changed_rows_are_written() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn older_state_is_not_published_and_a_superseded_lineage_is_refused() {
+fn outdated_state_does_not_replace_the_published_state() {
     let index = Index::new();
     let web = with_topic("web", "a");
     // Publishes a state that was written `minutes_ago`, and returns the exit code and the output.
@@ -84,11 +91,13 @@ fn older_state_is_not_published_and_a_superseded_lineage_is_refused() {
         let outcome = web.run(&index.url("publisher"), &["publish"]);
         format!("{} {}", outcome.code, outcome.stdout.trim_end())
     };
+    // Within a lineage, the higher serial wins.
     publish("old", 41, 9);
     assert_eq!(
         publish("old", 40, 8),
         "0 live/web  kept       The index has newer state (serial 41; yours is 40)."
     );
+    // Between lineages, the more recent state wins.
     assert_eq!(
         publish("new", 1, 10),
         "0 live/web  kept       The index has a different state that was fetched more recently."
@@ -97,23 +106,26 @@ fn older_state_is_not_published_and_a_superseded_lineage_is_refused() {
         publish("new", 1, 7),
         "0 live/web  published  1 object: 1 new, 1 removed"
     );
+    // Once a lineage has been replaced, it can't come back.
     let refused = "1 live/web  refused    Two different states are being published";
     assert!(publish("old", 42, 6).starts_with(refused));
-    // After `index forget`, the old lineage can be published again.
+    // After `index forget`, which also accepts a Git URL, the old lineage can be published again.
     let forget = ["index", "forget", "git@github.com:Acme/Web.git", "live/web"];
     assert_eq!(
         web.run(&index.url("publisher"), &forget).stdout,
         "removed stack `live/web` in github.com/acme/web\n"
     );
+    // Forgetting it twice is an error.
     assert_eq!(web.run(&index.url("publisher"), &forget).code, 2);
     assert!(publish("old", 42, 6).starts_with("0 live/web  published"));
 }
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn publish_selects_stacks_by_argument_and_fails_on_missing_state_or_bad_setup() {
+fn publish_fails_if_a_selected_stack_lacks_state_or_the_setup_is_invalid() {
     let index = Index::new();
     let events = Repository::events(Example::empty());
+    // Of its two stacks, only `live/sales` has state.
     events.remove("live/alerts/terraform.tfstate");
     let publish = |arguments: &[&str]| {
         events.run(&index.url("publisher"), &[&["publish"], arguments].concat())
@@ -135,6 +147,7 @@ fn publish_selects_stacks_by_argument_and_fails_on_missing_state_or_bad_setup() 
         assert_eq!(publish(&[argument]).code, code, "{argument}");
     }
 
+    // Asserts that `publish` fails without publishing anything, and returns its error message.
     let error = || {
         let outcome = publish(&[]);
         assert!(
@@ -143,6 +156,7 @@ fn publish_selects_stacks_by_argument_and_fails_on_missing_state_or_bad_setup() 
         );
         outcome.stderr
     };
+    // The settings contain a typo.
     events.write(
         "gantrycd.hcl",
         indoc! {"
@@ -153,12 +167,16 @@ fn publish_selects_stacks_by_argument_and_fails_on_missing_state_or_bad_setup() 
     );
     assert!(error().contains("gantrycd.hcl has errors"));
     events.remove("gantrycd.hcl");
+    // The index only accepts publishers from a future version.
     index.sql("update version set version = 3, oldest_writer = 3");
     assert!(error().contains("needs a newer gantrycd-ls"));
+    // The repository has no commits.
     events.git(&["update-ref", "-d", "HEAD"]);
     assert!(error().contains("no Git commit"));
+    // The repository has no remote to take its name from.
     events.git(&["remote", "remove", "origin"]);
     assert!(error().contains("Set `index.repository`"));
+    // No index is configured.
     assert!(
         events
             .run("", &["publish"])
@@ -177,6 +195,7 @@ fn attribute_tag_and_output_values_are_never_published() {
             "aws_sns_topic.a",
             json!({ "arn": "arn:aws:sns:eu-west-1:111122223333:a", "policy": "not-a-real-secret", "tags": tags }),
         ),
+        // PostgreSQL can't store a NUL character, so this resource is left out.
         (
             "aws_sns_topic.nul",
             json!({ "tags": { "gantrycd:resource-identity": "a\0b" } }),
@@ -189,6 +208,7 @@ fn attribute_tag_and_output_values_are_never_published() {
         ("output.password", json!("not-a-real-secret")),
     ];
     index.publish(&Repository::with_stack("web", "", &rows), &[]);
+    // Addresses are published, as is an entry for the backend, but none of the secret values.
     let addresses = "select string_agg(distinct address, ' ') from visible_resource";
     assert_eq!(
         index.sql(addresses),
@@ -202,10 +222,11 @@ fn attribute_tag_and_output_values_are_never_published() {
     );
 }
 
-/// The keys and details are a stored format, so every release must compute the same ones.
+/// Repositories match each other's rows by their hashed keys and JSON `details`, so every release
+/// must compute the same ones. `published_rows.txt` lists the expected rows.
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn the_published_format_stays_the_same() {
+fn published_keys_and_details_match_the_recorded_format() {
     let (index, ..) = Index::with_two_repositories();
     let row = json!({ "project": "shop", "role": "roles/sql", "member": "group:a@shop.example" });
     index.publish(
@@ -236,20 +257,22 @@ fn the_published_format_stays_the_same() {
 fn prune_removes_only_deleted_and_excluded_stacks() {
     let index = Index::new();
     let repository = Repository::new("all", Example::empty());
-    // Only the first two will be pruned. The other published stacks still exist, or belong to
-    // another root, Terraform workspace, `--instance` or newer commit.
-    let stacks = ["a/gone", "a/excluded", "a/kept", "a/nested/own", "b/other"];
-    stacks
-        .iter()
-        .for_each(|stack| repository.write_applied_stack(stack, "", &[]));
+    // The test prunes in the directory `a`, where only `a/gone` and `a/excluded` must be removed.
+    for stack in ["a/gone", "a/excluded", "a/kept", "a/nested/own", "b/other"] {
+        repository.write_applied_stack(stack, "", &[]);
+    }
+    // The Terraform workspace `a/kept@blue` must stay, although a clone has no trace of it.
     repository.write_state("a/kept/terraform.tfstate.d/blue", "blue", 1, &[]);
+    // The stacks in `a/nested` and `b` must stay, because those have their own `gantrycd.hcl`.
     for root in ["a", "a/nested", "b"] {
         repository.write(&format!("{root}/gantrycd.hcl"), "");
     }
     repository.commit(FIRST_COMMIT);
     index.publish(&repository, &["-C", "a"]);
     index.publish(&repository, &["-C", "b"]);
+    // A second deployment of `a/gone` must stay. It's listed below as `a/gonepr-1`.
     index.publish(&repository, &["-C", "a", "gone", "--instance", "pr-1"]);
+    // `a/newer` must stay, because it comes from a later commit than the clone that prunes.
     let old = repository.fresh_clone();
     repository.write_applied_stack("a/newer", "", &[]);
     repository.commit(FIRST_COMMIT + 60);
@@ -269,6 +292,7 @@ fn prune_removes_only_deleted_and_excluded_stacks() {
             }
         "#},
     );
+    // In a sparse checkout, a missing directory doesn't prove that its stack was deleted.
     old.git(&["config", "core.sparseCheckout", "true"]);
     let sparse = old.run(&index.url("publisher"), &["publish", "-C", "a", "--prune"]);
     assert_eq!(

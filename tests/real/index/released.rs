@@ -1,4 +1,7 @@
 //! Tests that the current version works with an index that released versions have published to.
+//! For each release, `tests/released` has a database dump and the reports that its `check` wrote.
+//! The dump covers three repositories: every stack in `shop` breaks one in `platform`, and `types`
+//! contains made-up resources that exercise every format of hashed key.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +13,7 @@ use gantrycd_support::terraform::write_files;
 
 use crate::index::{NO_FINDINGS, rename, titles, with_topic};
 
-/// The only release that wrote version 1 of the index.
+/// The only release that used version 1 of the index's schema. Releases are named by their commit.
 const VERSION_1: Release = Release("1aa028a");
 const DUMP: &str = "organization/index.sql";
 
@@ -24,6 +27,7 @@ fn load_dump(release: Release, path: &str) -> Index {
     index
 }
 
+/// Upgrades the schema by running `index init`.
 fn migrate(index: &Index) {
     let init =
         Repository::new("empty", Example::empty()).run(&index.url("postgres"), &["index", "init"]);
@@ -39,6 +43,7 @@ fn restored_index(release: Release) -> Index {
     index
 }
 
+/// Creates a checkout of `shop`, `platform` or `types`, with state.
 fn repository(name: &str) -> Repository {
     let repository = Repository::new(name, Example::empty());
     repository.write("gantrycd.hcl", "");
@@ -56,6 +61,7 @@ fn breaking_changes_are_found_in_an_index_that_a_release_published() {
         let report = index.check(&shop, &[]);
         release.assert_same_findings(&report, "organization/shop-check.json");
 
+        // The release's baseline still suppresses all of them.
         let baseline = release.file("organization/shop-baseline.json");
         let report = index.check(&shop, &["--baseline", baseline.to_str().unwrap()]);
         assert_eq!(titles(&report), NO_FINDINGS);
@@ -76,7 +82,7 @@ fn clone_without_state_uses_the_rows_that_a_release_published_for_it() {
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn every_key_and_row_that_a_release_published_is_still_published() {
-    let parent = regex::Regex::new(r#""parent":"\w+","#).unwrap();
+    let parent_field = regex::Regex::new(r#""parent":"\w+","#).unwrap();
     for release in Release::that_changed(&[DUMP]) {
         let old = restored_index(release);
         let new = Index::new();
@@ -90,15 +96,16 @@ fn every_key_and_row_that_a_release_published_is_still_published() {
             );
             BTreeSet::from_iter(rows.lines().map(str::to_owned))
         });
-        assert!(old.len() > 1000, "{}", old.len());
-        // A later version may publish more.
+        assert!(old.len() > 1000, "the dump has only {} rows", old.len());
+        // The current version may add rows, but must not lose any.
         let (mut lost, added) = (&old - &new, &new - &old);
-        // It may also know the parent of a name, such as the role of an inline policy.
+        // A row isn't lost if it has only gained a `parent` field, which identifies the object that
+        // a name belongs to, such as the role of an inline policy.
         for row in &added {
-            lost.remove(&*parent.replace(row, ""));
+            lost.remove(&*parent_field.replace(row, ""));
         }
-        // This key was corrected on purpose. It only contained the last part of the repository's
-        // name, so `a/app` matched `b/app`.
+        // This key was corrected on purpose. It only contained the last part of a Google source
+        // repository's name, so `a/app` matched `b/app`.
         if release == VERSION_1 {
             lost.retain(|row| !row.starts_with("types|google_sourcerepo_repository_iam_member."));
         }
@@ -115,6 +122,7 @@ const RELEASED_COLUMNS: &str = "identity_key, is_lookup, details, address, path,
 #[ignore = "needs PostgreSQL"]
 fn migration_changes_nothing_that_released_clients_read() {
     let index = load_dump(VERSION_1, DUMP);
+    // Returns what a version 1 reader sees, followed by the tables that a publisher reads.
     let read = || {
         let statement = format!(
             "select {RELEASED_COLUMNS} from gantrycd_index.visible_resource order by \
@@ -124,8 +132,9 @@ fn migration_changes_nothing_that_released_clients_read() {
         psql(&index.url("reader"), &statement).unwrap() + &index.sql(tables)
     };
     let before = read();
-    assert!(before.lines().count() > 1000);
+    assert!(before.lines().count() > 1000, "the dump is nearly empty");
     migrate(&index);
+    // `assert_eq!` would print thousands of lines.
     assert!(read() == before);
 }
 
@@ -133,6 +142,7 @@ fn migration_changes_nothing_that_released_clients_read() {
 #[ignore = "needs PostgreSQL"]
 fn commands_work_on_a_version_1_index_and_ask_for_the_migration() {
     let index = load_dump(VERSION_1, DUMP);
+    // Runs a command, and asserts that it completes and asks for the migration.
     let run = |repository: &Repository, user, arguments: &[&str]| {
         let outcome = repository.run(&index.url(user), arguments);
         assert!(
@@ -155,22 +165,27 @@ fn commands_work_on_a_version_1_index_and_ask_for_the_migration() {
     let web = with_topic("web", "a");
     let published = run(&web, "publisher", &["publish", "--prune"]).stdout;
     assert!(published.starts_with("live/web  published"), "{published}");
+    // A clone without state still finds its published stack after a rename.
     let renamed = web.fresh_clone();
     rename(&renamed, "renamed");
     let report = run(&renamed, "reader", &check).json();
     assert_eq!(report["summary"]["stacks_without_state"], 0);
     let status = run(&web, "auditor", &["index", "status"]).stdout;
     assert!(status.contains("version 1") && status.contains("live/web"));
+    // `index duplicates` prints the same before and after the migration.
     let duplicates = || web.run(&index.url("auditor"), &["index", "duplicates"]);
     let before = duplicates();
     migrate(&index);
     assert_eq!((before.code, before.stdout), (0, duplicates().stdout));
 }
 
+/// One release mistook a password for the name of an object, and both cached and published its
+/// hash. In `secrets.txt`, stack `db` has that password in an SSM parameter's `value`, and a queue
+/// that refers to a KMS key by name.
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn password_hash_stored_by_a_release_is_removed_even_if_the_state_is_unchanged() {
-    const INVENTORY: &str = ".gantrycd/state/db.json";
+fn publish_removes_a_password_hash_that_an_older_release_stored() {
+    const CACHED_STATE: &str = ".gantrycd/state/db.json";
     let release = Release("8ba7de5");
     let index = load_dump(release, "secrets/index.sql");
     let repository = Repository::new("secrets", Example::empty());
@@ -180,24 +195,27 @@ fn password_hash_stored_by_a_release_is_removed_even_if_the_state_is_unchanged()
     );
     repository.commit(FIRST_COMMIT);
     release.restore_cache("secrets/stored", &repository);
-    let inventory: serde_json::Value = repository.read(INVENTORY).parse().unwrap();
+    let cached_state: serde_json::Value = repository.read(CACHED_STATE).parse().unwrap();
     // The hash of the key ID is harmless and must stay. The hash of the password must go.
     let hashes = [(0, "kms_master_key_id"), (1, "value")].map(|(row, attribute)| {
-        let names = inventory["resources"][row]["mentioned_names"]
+        let names = cached_state["resources"][row]["mentioned_names"]
             .as_array()
             .unwrap();
         let name = names.iter().find(|name| name["attribute"] == attribute);
         name.unwrap()["hash"].as_str().unwrap()
     });
+    // Returns whether `text` contains the hash of the key ID, and that of the password.
     let find_hashes = |text: String| hashes.map(|hash| text.contains(hash));
     let publish = || repository.run(&index.url("publisher"), &["publish"]).stderr;
     assert_eq!(find_hashes(index.sql("table resource_use")), [true, true]);
 
+    // Even from the old cached state, `publish` removes the hash, and asks for a refresh.
     assert!(publish().contains("Run `gantrycd-ls refresh --changed`"));
     assert_eq!(find_hashes(index.sql("table resource_use")), [true, false]);
 
+    // Importing the same state again removes the hash from the cache too, and ends the warning.
     repository.run("", &["import-state", "db", "db.state"]);
-    assert_eq!(find_hashes(repository.read(INVENTORY)), [true, false]);
+    assert_eq!(find_hashes(repository.read(CACHED_STATE)), [true, false]);
     assert_eq!(publish(), "");
     assert_eq!(find_hashes(index.sql("table resource_use")), [true, false]);
 }

@@ -1,6 +1,7 @@
 //! Tests that a state published to the organization index under several names, as after a rename or
 //! a fork, isn't reported as a duplicate of itself. The same goes for objects in separate
 //! emulators, which have identical IDs unless a realm tag tells them apart.
+//! `with_topic(name, topic)` creates a repository whose stack `live/{name}` manages that topic.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::organization::{FIRST_COMMIT, Index, Repository, topic, topic_attributes};
@@ -30,6 +31,7 @@ fn renamed_forked_or_moved_stack_is_not_a_duplicate_of_itself() {
     index.publish(&web, &[]);
     let audit = |command| web.run(&index.url("auditor"), &["index", command]).stdout;
     assert_eq!(audit("duplicates"), "0 duplicates\n");
+    // `index status` points out that the two names belong to the same state.
     let pair = "  live/web in github.com/acme/shop, live/web in github.com/acme/web\n";
     assert!(audit("status").ends_with(pair), "{}", audit("status"));
     // A real duplicate lists the stack once, although it's published under two names.
@@ -39,13 +41,15 @@ fn renamed_forked_or_moved_stack_is_not_a_duplicate_of_itself() {
         1
     );
 
+    // A fork has no state, so its topic looks new. It still isn't reported.
     let fork = web.fresh_clone();
     rename(&fork, "fork");
     assert_eq!(titles(&index.check(&fork, &[])), NO_FINDINGS);
     // After the move, only the backend identifies this as the published stack.
     fork.git(&["mv", "live/web", "live/moved"]);
     assert_eq!(titles(&index.check(&fork, &[])), NO_FINDINGS);
-    // This also changes the backend's key to `live/moved`.
+    // Rewriting the file changes the backend's key to `live/moved`. That makes it a separate stack,
+    // whose topic is a real duplicate.
     fork.write_blocks("live/moved", &topic("resource", "sales"));
     assert_eq!(
         titles(&index.check(&fork, &[])).len(),
@@ -54,9 +58,11 @@ fn renamed_forked_or_moved_stack_is_not_a_duplicate_of_itself() {
     );
 }
 
+/// A partial backend has no key to recognize the stack by. A clone without state is assumed to be
+/// the published stack as long as either the repository's name or the directory matches.
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn partial_backend_is_a_duplicate_only_if_both_repository_and_directory_differ() {
+fn stack_with_a_partial_backend_is_recognized_by_its_repository_or_directory() {
     let index = Index::new();
     let web = with_topic("web", "sales");
     let blocks = [
@@ -77,23 +83,25 @@ fn partial_backend_is_a_duplicate_only_if_both_repository_and_directory_differ()
     for clone in [&fork, &moved] {
         assert_eq!(titles(&index.check(clone, &[])), NO_FINDINGS);
     }
+    // Without a remote, the repository has no name, so `check` passes and asks for one.
     fork.git(&["remote", "remove", "origin"]);
     let nameless = fork.run(&index.url("reader"), &["check"]);
     assert!(
         nameless.code == 0 && nameless.stderr.contains("Set `index.repository`"),
         "{nameless:?}"
     );
+    // If both differ, it's another stack, and its topic is a duplicate.
     rename(&moved, "other");
     assert_eq!(titles(&index.check(&moved, &[])).len(), 1, "another stack");
 }
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn state_without_lineage_is_not_a_duplicate_of_its_own_published_instances() {
+fn stack_whose_state_has_no_lineage_is_not_a_duplicate_of_itself() {
     let index = Index::new();
     let web = with_topic("web", "sales");
     web.remove("live/web/terraform.tfstate");
-    // The output of `show -json` has no lineage.
+    // Import the output of `terraform show -json`, which lacks the lineage that identifies a state.
     let resource = json!({
         "address": "aws_sns_topic.sales", "mode": "managed", "type": "aws_sns_topic", "name": "sales",
         "provider_name": "registry.terraform.io/hashicorp/aws", "values": topic_attributes("sales"),
@@ -111,6 +119,7 @@ fn state_without_lineage_is_not_a_duplicate_of_its_own_published_instances() {
     );
     assert_eq!(titles(&index.check(&web, &[])), NO_FINDINGS);
 
+    // `--instance` publishes the stack again, as a second deployment.
     index.publish(&web, &["--instance", "blue"]);
     assert_eq!(titles(&index.check(&web, &[])), NO_FINDINGS);
     // A fresh clone can't tell which of the two instances it is, so it has no state.
@@ -121,13 +130,13 @@ fn state_without_lineage_is_not_a_duplicate_of_its_own_published_instances() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn objects_of_emulators_are_published_only_with_a_realm() {
+fn objects_in_a_cloud_emulator_are_published_only_if_they_have_a_realm_tag() {
     let index = Index::new();
     let repository = Repository::new("app", Example::empty());
     // LocalStack uses the account `000000000000`. Ten repositories publish the same three objects.
     let realm = json!({ "gantrycd:resource-identity-realm": "shared" });
     let arn = |name| format!("arn:aws:sns:eu-west-1:000000000000:{name}");
-    let rows = [
+    let resources = [
         ("aws_sns_topic.plain", json!({ "arn": arn("plain") })),
         (
             "aws_s3_bucket.files",
@@ -140,16 +149,19 @@ fn objects_of_emulators_are_published_only_with_a_realm() {
     ];
     repository.commit(FIRST_COMMIT);
     for number in 0..10 {
-        repository.write_state("local", &format!("lineage-{number}"), 1, &rows);
+        repository.write_state("local", &format!("lineage-{number}"), 1, &resources);
         rename(&repository, &format!("app-{number}"));
         index.publish(&repository, &[]);
     }
+    // Only the topic with a realm tag was published, once by each repository.
     let addresses =
         "select address, count(*) from visible_resource where type is not null group by 1";
     assert_eq!(index.sql(addresses), "aws_sns_topic.shared|10");
 
-    // The emulator's bucket isn't looked up either, so it doesn't conflict with a real one.
-    let real = Repository::with_stack("real", "", &rows[1..2]);
+    // The emulator's bucket isn't looked up either, so it doesn't conflict with a real one of
+    // the same name. The only duplicate is the tagged topic.
+    let only_the_bucket = &resources[1..2];
+    let real = Repository::with_stack("real", "", only_the_bucket);
     index.publish(&real, &[]);
     let report = index.check(&repository, &["--only", "duplicate-elsewhere"]);
     assert_eq!(titles(&report).len(), 1);

@@ -1,5 +1,6 @@
-//! Tests that a resource name marked as sensitive in the state is still compared with other stacks,
-//! but is neither printed nor published to the organization index.
+//! Tests that an object whose name is marked as sensitive in the state is still compared with other
+//! stacks, but that the name is neither printed nor published to the organization index. Every
+//! stack here manages or reads the same SNS topic, and a `twin` is a second stack that manages it.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::organization::{FIRST_COMMIT, Index, Repository, topic_attributes};
@@ -24,15 +25,26 @@ fn secret_topic(keyword: &str) -> String {
     "#}
 }
 
-/// Writes a stack with [`secret_topic`], whose state marks the attribute `marked` as sensitive.
-/// Marking `policy` instead of `name` leaves the name visible in that state.
-fn write_marked_topic(repository: &Repository, stack: &str, keyword: &str, marked: &str) {
+/// How a state treats the topic's name.
+#[derive(Clone, Copy)]
+enum Name {
+    Sensitive,
+    /// Only an unrelated attribute is marked as sensitive.
+    Visible,
+}
+
+/// Writes a stack with [`secret_topic`], and its state.
+fn write_topic_stack(repository: &Repository, stack: &str, keyword: &str, name: Name) {
+    let marked = match name {
+        Name::Sensitive => "name",
+        Name::Visible => "policy",
+    };
     let prefix = if keyword == "data" { "data." } else { "" };
-    let row = (
+    let applied = (
         &*format!("{prefix}aws_sns_topic.t"),
         topic_attributes(SECRET),
     );
-    repository.write_applied_stack(stack, &secret_topic(keyword), &[row]);
+    repository.write_applied_stack(stack, &secret_topic(keyword), &[applied]);
     let path = format!("{stack}/terraform.tfstate");
     let mut state: Value = serde_json::from_str(&repository.read(&path)).unwrap();
     state["resources"][0]["instances"][0]["sensitive_attributes"] =
@@ -40,10 +52,16 @@ fn write_marked_topic(repository: &Repository, stack: &str, keyword: &str, marke
     repository.write(&path, state.to_string());
 }
 
-/// Creates a repository with one stack, whose state marks the topic's name as sensitive.
+/// Creates a repository whose stack `live/{name}` manages the topic (`resource`) or reads it
+/// (`data`). Its state marks the topic's name as sensitive.
 fn repository(name: &str, keyword: &str) -> Repository {
     let repository = Repository::new(name, Example::empty());
-    write_marked_topic(&repository, &format!("live/{name}"), keyword, "name");
+    write_topic_stack(
+        &repository,
+        &format!("live/{name}"),
+        keyword,
+        Name::Sensitive,
+    );
     repository.commit(FIRST_COMMIT);
     repository
 }
@@ -53,8 +71,9 @@ fn repository(name: &str, keyword: &str) -> Repository {
 fn name_marked_sensitive_in_one_state_is_hidden_from_all_output() {
     let index = Index::new();
     let web = repository("web", "resource");
-    write_marked_topic(&web, "live/twin", "resource", "policy");
-    write_marked_topic(&web, "live/reader", "data", "policy");
+    write_topic_stack(&web, "live/twin", "resource", Name::Visible);
+    write_topic_stack(&web, "live/reader", "data", Name::Visible);
+    // Returns one command line for each of the space-separated formats.
     let formats = |command, formats: &str| {
         Vec::from_iter(
             formats
@@ -72,6 +91,7 @@ fn name_marked_sensitive_in_one_state_is_hidden_from_all_output() {
         formats("graph", "html svg dot mermaid json"),
         formats("status", "text json"),
     ];
+    // The mark must be honored both in a local state file and in cached state.
     for is_cached in [false, true] {
         if is_cached {
             store_state(&web, "live/web", "live/web");
@@ -83,12 +103,14 @@ fn name_marked_sensitive_in_one_state_is_hidden_from_all_output() {
                 "{command}: {outcome:?}"
             );
         }
+        // Hiding the name doesn't hide the duplicate.
         assert!(
             web.run("", &["check"])
                 .stdout
                 .contains("duplicate-identity")
         );
     }
+    // The editor hides the name too, even in the stack whose own state doesn't mark it.
     let mut editor = IndexEditor::start(&web, &index.url("reader"), "live/twin/main.tf");
     let diagnostics = json!(editor.expect_diagnostics());
     for text in [
@@ -101,7 +123,7 @@ fn name_marked_sensitive_in_one_state_is_hidden_from_all_output() {
 
     // If only another attribute is sensitive, the name is shown.
     web.remove(".gantrycd/state/live/web.json");
-    write_marked_topic(&web, "live/web", "resource", "policy");
+    write_topic_stack(&web, "live/web", "resource", Name::Visible);
     assert!(web.run("", &["check"]).stdout.contains(SECRET));
 }
 
@@ -111,10 +133,11 @@ fn sensitive_name_is_published_as_a_hash_and_breaking_changes_are_still_found() 
     let index = Index::new();
     let (web, orders) = (repository("web", "resource"), repository("orders", "data"));
     let published = || index.sql("table visible_resource");
-    write_marked_topic(&web, "live/web", "resource", "policy");
+    // The name is published in plain text at first, and disappears once it's marked.
+    write_topic_stack(&web, "live/web", "resource", Name::Visible);
     index.publish(&web, &[]);
     assert!(published().contains(SECRET));
-    write_marked_topic(&web, "live/web", "resource", "name");
+    write_topic_stack(&web, "live/web", "resource", Name::Sensitive);
     index.publish(&web, &[]);
     // The consumer spells out the name, which must match the redacted one in its state.
     let reader = secret_topic("data").replace("var.name", &format!("{SECRET:?}"));
@@ -122,6 +145,7 @@ fn sensitive_name_is_published_as_a_hash_and_breaking_changes_are_still_found() 
     index.publish(&orders, &[]);
     assert!(!published().contains(SECRET), "{}", published());
 
+    // Deleting the topic breaks the consumer, both without local state and with it.
     for checkout in [&web.fresh_clone(), &web] {
         assert_eq!(titles(&index.check(checkout, &[])), NO_FINDINGS);
         checkout.write_blocks("live/web", "");
@@ -130,8 +154,10 @@ fn sensitive_name_is_published_as_a_hash_and_breaking_changes_are_still_found() 
         assert!(!report.to_string().contains(SECRET));
     }
 
+    // Another repository publishes the name in plain text. `index duplicates` matches it with the
+    // hash, and still doesn't print it.
     let twin = repository("twin", "resource");
-    write_marked_topic(&twin, "live/twin", "resource", "policy");
+    write_topic_stack(&twin, "live/twin", "resource", Name::Visible);
     index.publish(&twin, &[]);
     let listed = web
         .run(&index.url("auditor"), &["index", "duplicates"])
@@ -144,12 +170,13 @@ fn sensitive_name_is_published_as_a_hash_and_breaking_changes_are_still_found() 
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn hashed_id_in_the_index_is_a_duplicate_of_the_plain_id_in_local_state() {
+fn duplicate_is_found_even_if_the_index_only_has_a_hash_of_its_id() {
     let index = Index::new();
     let web = repository("web", "resource");
     index.publish(&web, &[]);
+    // The clone only knows `live/web` from the index, but has local state for the twin.
     let clone = web.fresh_clone();
-    write_marked_topic(&clone, "live/twin", "resource", "policy");
+    write_topic_stack(&clone, "live/twin", "resource", Name::Visible);
     let report = index.check(&clone, &["--only", "duplicate-identity"]);
     // The duplicate is reported in both stacks.
     assert_eq!(titles(&report).len(), 2, "{report:#}");
@@ -161,13 +188,15 @@ fn hashed_id_in_the_index_is_a_duplicate_of_the_plain_id_in_local_state() {
 fn fresh_clone_finds_a_consumer_of_a_sensitive_name_in_its_own_repository() {
     let index = Index::new();
     let web = repository("web", "resource");
-    write_marked_topic(&web, "live/reader", "data", "policy");
+    write_topic_stack(&web, "live/reader", "data", Name::Visible);
+    // The consumer spells out the name, whereas `live/web` only publishes its hash.
     let reader = secret_topic("data").replace("var.name", &format!("{SECRET:?}"));
     web.write_blocks("live/reader", &reader);
     web.commit(FIRST_COMMIT);
     index.publish(&web, &[]);
     let clone = web.fresh_clone();
     assert_eq!(titles(&index.check(&clone, &[])), NO_FINDINGS);
+    // Delete the topic.
     clone.write_blocks("live/web", "");
     let report = index.check(&clone, &[]);
     assert_eq!(report["findings"][0]["code"], "breaks-reader", "{report:#}");

@@ -9,11 +9,13 @@ use indoc::indoc;
 
 use crate::index::{NO_FINDINGS, rename, titles, with_topic};
 
+/// The finding for a copy that no longer declares the original's topic.
 const DESTROYS: &str = "warning shared-state: The next apply destroys 1 resource managed by \
                         stack `live/web in github.com/acme/web`";
 
 /// Returns the published repository `web`, and a copy of it that declares the topic `search`
-/// instead of `sales`. The copy has no state.
+/// instead of `sales`. The copy has no local state. Both use the backend key `live/web`, which is
+/// also the lineage (Terraform's unique ID) of the original's state.
 fn original_and_copy(index: &Index) -> (Repository, Repository) {
     let web = with_topic("web", "sales");
     index.publish(&web, &[]);
@@ -31,16 +33,18 @@ fn write_state(repository: &Repository, lineage: &str, serial: u64, name: &str) 
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn copy_with_the_same_backend_is_warned_that_it_destroys_the_originals_resources() {
+fn copied_repository_with_the_same_backend_is_warned_about_destroying_resources() {
     let index = Index::new();
     let (web, copy) = original_and_copy(&index);
     assert_eq!(titles(&index.check(&copy, &[])), [DESTROYS]);
+    // The same happens once the copy has the original's state.
     write_state(&copy, "live/web", 1, "sales");
     let report = index.check(&copy, &[]);
     assert_eq!(titles(&report), [DESTROYS]);
     // Line 2 is the original's `backend` block.
     let link = web.link("web", "live/web/main.tf", 2);
     assert_eq!(report["findings"][0]["elsewhere"][0]["url"], link);
+    // Other commands cope with this finding, instead of failing with exit code 2.
     for command in [
         &["graph", "--index"][..],
         &["check", "--format", "markdown"],
@@ -49,6 +53,7 @@ fn copy_with_the_same_backend_is_warned_that_it_destroys_the_originals_resources
         let outcome = copy.run(&index.url("reader"), command);
         assert!(outcome.code < 2, "{outcome:?}");
     }
+    // A baseline can suppress the finding.
     let baseline = ".git/baseline.json";
     copy.run(
         &index.url("reader"),
@@ -70,7 +75,7 @@ fn copy_with_the_same_backend_is_warned_that_it_destroys_the_originals_resources
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn copy_that_only_adds_resources_is_reported_as_a_note() {
+fn copied_repository_that_only_adds_resources_is_reported_as_a_note() {
     let index = Index::new();
     let (_, copy) = original_and_copy(&index);
     let bucket = indoc! {r#"
@@ -97,6 +102,7 @@ fn shared_state_is_not_reported_for_a_clone_a_fork_or_a_different_lineage() {
     let index = Index::new();
     let (_, copy) = original_and_copy(&index);
     let check = || titles(&index.check(&copy, &["--only", "shared-state"]));
+    // A state with another lineage can't be the original's, whatever the backend says.
     write_state(&copy, "another", 1, "sales");
     assert_eq!(check(), NO_FINDINGS);
     copy.remove("live/web/terraform.tfstate");
@@ -106,7 +112,8 @@ fn shared_state_is_not_reported_for_a_clone_a_fork_or_a_different_lineage() {
     assert_eq!(check(), NO_FINDINGS);
     copy.git(&["remote", "remove", "upstream"]);
 
-    // A plain clone isn't a copy, even after moving the stack or removing the remote.
+    // Under the original's name, it's a plain clone rather than a copy, even after moving the stack
+    // or removing the remote.
     rename(&copy, "web");
     assert_eq!(check(), NO_FINDINGS);
     copy.git(&["mv", "live/web", "live/moved"]);
@@ -118,17 +125,19 @@ fn shared_state_is_not_reported_for_a_clone_a_fork_or_a_different_lineage() {
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn stack_moved_to_another_repository_is_not_reported_once_the_old_entry_is_gone() {
-    // There are three ways to retire the old entry: prune it, publish a newer state from the new
-    // repository, or run the command that the finding suggests.
+    // Each of these retires the old entry, given the index and the old and new repositories.
     let removals: [fn(&Index, &Repository, &Repository); _] = [
+        // Delete the stack from the old repository, and prune it.
         |index, old, _| {
             fs::remove_dir_all(old.path("live")).unwrap();
             index.publish(old, &["--prune"]);
         },
+        // Publish a newer state from the new repository.
         |index, _, new| {
             write_state(new, "live/web", 2, "sales");
             index.publish(new, &[]);
         },
+        // Run the command that the finding suggests in backticks.
         |index, _, new| {
             let report = index.check(new, &[]).to_string();
             let (_, rest) = report.split_once("`gantrycd-ls ").unwrap();
@@ -156,6 +165,7 @@ fn shared_state_uses_the_backend_config_from_gantrycd_hcl() {
     "#}
     .to_owned();
     copy.write("live/web/main.tf", backend + &topic("resource", "search"));
+    // `{directory}` expands to `live/web`, so only the first key is the same as the original's.
     for (key, expected) in [("{directory}", &[DESTROYS][..]), ("copy/{directory}", &[])] {
         let arguments = format!(r#"{{ bucket = "states", key = "{key}" }}"#);
         let settings = format!("stack \"live/*\" {{ backend_config = {arguments} }}\n");

@@ -1,6 +1,7 @@
-//! Tests that the organization index protects an object whose ID or name appears in an attribute of
-//! another repository's resource, without any data source. In most tests, `network` manages a
-//! subnet, and a Lambda function in `web` refers to it by ID.
+//! Tests that `check` warns before destroying an object whose ID or name appears in an attribute of
+//! another repository's resource, without any data source. The repositories see each other through
+//! the organization index. In most tests, `network` manages a subnet, and a Lambda function in
+//! `web` refers to it by ID. `write_state` takes a stack, a lineage, a serial and the resources.
 
 use gantrycd_support::organization::{FIRST_COMMIT, Index, Repository};
 use indoc::{formatdoc, indoc};
@@ -14,11 +15,12 @@ const NETWORK: &str = indoc! {r#"
     resource "aws_nat_gateway" "a" {}
 "#};
 /// Replaces a stack's blocks to delete all of its resources.
-const EMPTY: &str = "output \"a\" { value = 1 }\n";
+const NO_RESOURCES: &str = "output \"a\" { value = 1 }\n";
+/// How findings refer to the stack in the repository `web`.
 const WEB: &str = "stack `live/web in github.com/acme/web`";
 
-/// Returns the state entries for [`NETWORK`]. The gateway has an ID, but no ARN and so no identity.
-fn network_rows(subnet: &str) -> Vec<(&'static str, Value)> {
+/// Returns the state entries for [`NETWORK`]. The gateway has no ARN, so only its ID identifies it.
+fn network_state(subnet: &str) -> Vec<(&'static str, Value)> {
     let arn = format!("arn:aws:ec2:eu-west-1:111122223333:subnet/{subnet}");
     vec![
         ("aws_subnet.a", json!({ "arn": arn, "id": subnet })),
@@ -30,7 +32,7 @@ fn network_rows(subnet: &str) -> Vec<(&'static str, Value)> {
 }
 
 /// Returns the state entry of a Lambda function in `account` that uses `subnet`.
-fn function_row(account: &str, subnet: &str) -> (&'static str, Value) {
+fn function_state(account: &str, subnet: &str) -> (&'static str, Value) {
     let attributes = json!({
         "arn": format!("arn:aws:lambda:eu-west-1:{account}:function:web"),
         "vpc_config": [{ "subnet_ids": [subnet] }],
@@ -38,49 +40,52 @@ fn function_row(account: &str, subnet: &str) -> (&'static str, Value) {
     ("aws_lambda_function.web", attributes)
 }
 
-/// Returns the block of a Lambda function that uses `subnet`, with the lines in `more` appended.
-fn function_block(subnet: &str, more: &str) -> String {
+/// Returns the block of a Lambda function that uses `subnet`, with the lines in `extra_lines`
+/// appended.
+fn function_block(subnet: &str, extra_lines: &str) -> String {
     formatdoc! {r#"
         resource "aws_lambda_function" "web" {{
           vpc_config {{ subnet_ids = ["{subnet}"] }}
-        {more}}}
+        {extra_lines}}}
     "#}
 }
 
 /// Creates the unpublished repository `web`, which contains [`function_block`] and its state.
-fn web(subnet: &str, more: &str) -> Repository {
-    let rows = [function_row("111122223333", subnet)];
-    Repository::with_stack("web", &function_block(subnet, more), &rows)
+fn web_repository(subnet: &str, extra_lines: &str) -> Repository {
+    let resources = [function_state("111122223333", subnet)];
+    Repository::with_stack("web", &function_block(subnet, extra_lines), &resources)
 }
 
 /// Publishes the repository `network`, and then deletes its resources in the working tree.
 fn deleted_network(index: &Index, subnet: &str) -> Repository {
-    let network = Repository::with_stack("network", NETWORK, &network_rows(subnet));
+    let network = Repository::with_stack("network", NETWORK, &network_state(subnet));
     index.publish(&network, &[]);
-    network.write_blocks("live/network", EMPTY);
+    network.write_blocks("live/network", NO_RESOURCES);
     network
 }
 
-/// Returns the expected finding for destroying an `object` that the stack `user` depends on.
-fn destroys(severity: &str, object: &str, user: &str) -> String {
-    format!("{severity} breaks-reader: The next apply destroys a {object} that {user} uses")
+/// Returns the expected finding for destroying an `object` that the stack `consumer` depends on.
+fn destroys(severity: &str, object: &str, consumer: &str) -> String {
+    format!("{severity} breaks-reader: The next apply destroys a {object} that {consumer} uses")
 }
 
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn destroying_an_object_whose_id_another_repository_uses_is_reported() {
     let index = Index::new();
+    // Besides the function in the subnet, `web` has a route through the NAT gateway.
     let route = json!({ "nat_gateway_id": "nat-0123456789abcdef0" });
-    let (web, network) = (web(SUBNET, ""), deleted_network(&index, SUBNET));
-    let rows = [
-        function_row("111122223333", SUBNET),
+    let (web, network) = (web_repository(SUBNET, ""), deleted_network(&index, SUBNET));
+    let resources = [
+        function_state("111122223333", SUBNET),
         ("aws_route.out", route),
     ];
-    web.write_state("live/web", "live/web", 1, &rows);
+    web.write_state("live/web", "live/web", 1, &resources);
     index.publish(&web, &[]);
+    // The deletion isn't committed, so a clone is clean until it repeats it.
     let clone = network.fresh_clone();
     assert_eq!(titles(&index.check(&clone, &[])), NO_FINDINGS);
-    clone.write_blocks("live/network", EMPTY);
+    clone.write_blocks("live/network", NO_RESOURCES);
     for checkout in [&network, &clone] {
         let report = index.check(checkout, &[]);
         let mut found = titles(&report);
@@ -89,6 +94,7 @@ fn destroying_an_object_whose_id_another_repository_uses_is_reported() {
             found,
             ["gateway", "subnet"].map(|it| destroys("warning", it, WEB))
         );
+        // The finding names the attribute, and links to the function's block on line 7.
         let text = report.to_string();
         let note = format!("`aws_lambda_function.web` in {WEB} refers to it by ID in `vpc_config`");
         assert!(text.contains(&note), "{text}");
@@ -97,6 +103,7 @@ fn destroying_an_object_whose_id_another_repository_uses_is_reported() {
             "{text}"
         );
     }
+    // `explain` lists the consumer too, and the consumer itself has no findings.
     let explained = network
         .run(&index.url("reader"), &["explain", SUBNET])
         .stdout;
@@ -126,16 +133,16 @@ fn recreating_a_service_account_breaks_its_grant_in_another_repository() {
         "#}
     };
     let id = format!("projects/shop-4821/serviceAccounts/{address}");
-    let rows = [(
+    let resources = [(
         "google_service_account.old",
         json!({ "id": id, "email": address }),
     )];
-    let accounts = Repository::with_stack("network", &account("old"), &rows);
+    let accounts = Repository::with_stack("network", &account("old"), &resources);
     let member = format!("serviceAccount:{address}");
     let grant =
         format!("resource \"google_project_iam_member\" \"m\" {{ member = \"{member}\" }}\n");
-    let rows = [("google_project_iam_member.m", json!({ "member": member }))];
-    index.publish(&Repository::with_stack("web", &grant, &rows), &[]);
+    let resources = [("google_project_iam_member.m", json!({ "member": member }))];
+    index.publish(&Repository::with_stack("web", &grant, &resources), &[]);
     index.publish(&accounts, &[]);
     let title =
         format!("warning breaks-reader: The next apply replaces a service account that {WEB} uses");
@@ -151,14 +158,18 @@ fn recreating_a_service_account_breaks_its_grant_in_another_repository() {
 #[ignore = "needs PostgreSQL"]
 fn fresh_clone_finds_id_references_between_its_own_stacks_in_the_index() {
     let index = Index::new();
-    let all = Repository::with_stack("network", NETWORK, &network_rows(SUBNET));
+    let all = Repository::with_stack("network", NETWORK, &network_state(SUBNET));
     // The subnet's ID is only in the state, which the clone doesn't have.
     let block = function_block("${data.aws_ssm_parameter.subnet.value}", "");
-    all.write_applied_stack("live/web", &block, &[function_row("111122223333", SUBNET)]);
+    all.write_applied_stack(
+        "live/web",
+        &block,
+        &[function_state("111122223333", SUBNET)],
+    );
     all.commit(FIRST_COMMIT);
     index.publish(&all, &[]);
     let clone = all.fresh_clone();
-    clone.write_blocks("live/network", EMPTY);
+    clone.write_blocks("live/network", NO_RESOURCES);
     let report = index.check(&clone, &["live/network"]);
     assert_eq!(
         titles(&report),
@@ -166,7 +177,8 @@ fn fresh_clone_finds_id_references_between_its_own_stacks_in_the_index() {
     );
     assert!(!report.to_string().contains("unknown-uses"));
 
-    // Older releases didn't publish these IDs, so the report has to say that they weren't checked.
+    // Imitate an older release, which didn't publish these IDs. The report has to say that they
+    // weren't checked, which it does with the code `unknown-uses`.
     index.sql("delete from resource_use where details like '%-id\"%'");
     assert!(
         index
@@ -181,12 +193,13 @@ fn fresh_clone_finds_id_references_between_its_own_stacks_in_the_index() {
 fn id_used_only_in_an_ignored_argument_or_a_policy_is_reported_as_a_note() {
     let index = Index::new();
     let network = deleted_network(&index, SUBNET);
-    let web = web(SUBNET, "  lifecycle { ignore_changes = [vpc_config] }\n");
+    let web = web_repository(SUBNET, "  lifecycle { ignore_changes = [vpc_config] }\n");
     index.publish(&web, &[]);
     let expected = [destroys("information", "subnet", WEB)];
     assert_eq!(titles(&index.check(&network, &[])), expected);
 
-    let arn = &network_rows(SUBNET)[0].1["arn"];
+    // Replace the function with an IAM policy that mentions the subnet's ARN.
+    let arn = &network_state(SUBNET)[0].1["arn"];
     let policy = json!({ "Statement": [{ "Effect": "Allow", "Resource": arn }] }).to_string();
     web.write_state(
         "live/web",
@@ -200,16 +213,20 @@ fn id_used_only_in_an_ignored_argument_or_a_policy_is_reported_as_a_note() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn short_id_only_matches_within_the_same_account_and_realm() {
+fn short_subnet_id_only_matches_consumers_in_the_same_account_and_realm() {
     let index = Index::new();
+    // Unlike an ARN, this ID doesn't include an account, and is only unique within one.
     let short = "subnet-0123abcd";
-    let (web, network) = (web(short, ""), deleted_network(&index, short));
-    let mut with_realm = function_row("111122223333", short);
+    let (web, network) = (web_repository(short, ""), deleted_network(&index, short));
+    let mut with_realm = function_state("111122223333", short);
     with_realm.1["tags_all"] = json!({ "gantrycd:resource-identity-realm": "test" });
     // The columns are the state's serial, the consumer, and the expected number of findings.
     for (serial, row, count) in [
-        (2, function_row("444455556666", short), 0),
-        (3, function_row("111122223333", short), 1),
+        // The function is in another account.
+        (2, function_state("444455556666", short), 0),
+        // The function is in the subnet's account.
+        (3, function_state("111122223333", short), 1),
+        // The account is the same, but only the function has a realm tag.
         (4, with_realm.clone(), 0),
     ] {
         web.write_state("live/web", "live/web", serial, &[row]);
@@ -217,9 +234,9 @@ fn short_id_only_matches_within_the_same_account_and_realm() {
         assert_eq!(titles(&index.check(&network, &[])).len(), count, "{serial}");
     }
     // With the subnet in the consumer's realm, they match again.
-    let mut rows = network_rows(short);
-    rows[0].1["tags_all"] = with_realm.1["tags_all"].take();
-    network.write_state("live/network", "live/network", 2, &rows);
+    let mut resources = network_state(short);
+    resources[0].1["tags_all"] = with_realm.1["tags_all"].take();
+    network.write_state("live/network", "live/network", 2, &resources);
     assert_eq!(titles(&index.check(&network, &[])).len(), 1);
 }
 
@@ -227,7 +244,12 @@ fn short_id_only_matches_within_the_same_account_and_realm() {
 #[ignore = "needs PostgreSQL"]
 fn ids_and_names_found_in_attributes_are_published_only_as_hashes() {
     let index = Index::new();
-    let (web, mut function) = (web(SUBNET, ""), function_row("111122223333", SUBNET));
+    let (web, mut function) = (
+        web_repository(SUBNET, ""),
+        function_state("111122223333", SUBNET),
+    );
+    // Put a person's name and a password in the function's environment, the name in the caller's
+    // ARN too, and the subnet's ID in an output.
     let user = "arn:aws:iam::111122223333:user/name-of-a-person";
     let variables = json!({ "name-of-a-person": user, "PASSWORD": "not-a-real-secret" });
     let session = "arn:aws:sts::111122223333:assumed-role/admin/name-of-a-person";
@@ -248,6 +270,8 @@ fn ids_and_names_found_in_attributes_are_published_only_as_hashes() {
         "},
     );
     index.publish(&web, &[]);
+    // The tables say which attribute contains an ID, and which account the caller is in, but
+    // contain none of the values.
     let stored =
         index.sql("table resource_index; table resource_lookup; table resource_use; table stack");
     assert!(
@@ -258,6 +282,8 @@ fn ids_and_names_found_in_attributes_are_published_only_as_hashes() {
     for value in [SUBNET, "name-of-a-person", "not-a-real-secret"] {
         assert!(!stored.contains(value), "{stored}");
     }
+    // Since the repository is hidden, readers don't even see the attribute's name. Deleting the
+    // subnet is still reported.
     assert!(!index.sql("table visible_resource").contains("vpc_config"));
     assert_eq!(
         titles(&index.check(&deleted_network(&index, SUBNET), &[])),
@@ -273,10 +299,11 @@ fn ids_and_names_found_in_attributes_are_published_only_as_hashes() {
 #[ignore = "needs PostgreSQL"]
 fn publishing_cached_state_from_an_older_release_warns_about_missing_dependencies() {
     let index = Index::new();
-    let web = web(SUBNET, "");
+    let web = web_repository(SUBNET, "");
     store_state(&web, "live/web", "live/web");
     let path = ".gantrycd/state/live/web.json";
     // Imitate an older release's file by renaming the fields that list referenced IDs and names.
+    // The checksum has to go too, or the edited file would be rejected as corrupt.
     let without_checksum = web.read(path).replacen("\"checksum\"", "\"unused\"", 1);
     web.write(
         path,
@@ -303,18 +330,19 @@ fn destroying_an_object_used_by_name_warns_only_about_consumers_in_its_account()
     let block = "resource \"aws_kms_alias\" \"a\" { name = \"alias/data\" }\n";
     let keys = Repository::with_stack("keys", block, &[("aws_kms_alias.a", alias)]);
     index.publish(&keys, &[]);
+    // Two repositories refer to the alias by name, but only `web` is in the alias's account.
     for (name, account) in [("web", "111122223333"), ("other", "444455556666")] {
         let arn = format!("arn:aws:sqs:eu-west-1:{account}:jobs");
-        let rows = [(
+        let resources = [(
             "aws_sqs_queue.q",
             json!({ "arn": arn, "kms_master_key_id": "alias/data" }),
         )];
         let block = "resource \"aws_sqs_queue\" \"q\" { kms_master_key_id = \"alias/data\" }\n";
-        index.publish(&Repository::with_stack(name, block, &rows), &[]);
+        index.publish(&Repository::with_stack(name, block, &resources), &[]);
     }
     for checkout in [&keys, &keys.fresh_clone()] {
         assert_eq!(titles(&index.check(checkout, &[])), NO_FINDINGS);
-        checkout.write_blocks("live/keys", EMPTY);
+        checkout.write_blocks("live/keys", NO_RESOURCES);
         let found = titles(&index.check(checkout, &[]));
         assert!(
             found.len() == 1 && found[0].starts_with("warning breaks-reader"),
