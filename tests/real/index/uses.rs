@@ -215,7 +215,7 @@ fn id_used_only_in_an_ignored_argument_or_a_policy_is_reported_as_a_note() {
 #[ignore = "needs PostgreSQL"]
 fn short_subnet_id_only_matches_consumers_in_the_same_account_and_realm() {
     let index = Index::new();
-    // Unlike an ARN, this ID doesn't include an account, and is only unique within one.
+    // An ID with 17 hex digits is treated as globally unique, but one with only 8 isn't.
     let short = "subnet-0123abcd";
     let (web, network) = (web_repository(short, ""), deleted_network(&index, short));
     let mut with_realm = function_state("111122223333", short);
