@@ -2,10 +2,12 @@
 //! be checked) makes the gap smaller. For example, if the report asks for the value of `var.stage`,
 //! setting it in `gantrycd.hcl` must leave less unchecked.
 //!
-//! The test supplies the state, scope, variable or plan that each gap asks for, and analyzes the
-//! case again. Because few cases have gaps, it also runs them with their state removed.
-//! `tests/it/refresh/remedies.rs` complements this by following each piece of advice once, using
-//! the real commands.
+//! The test supplies the state, scope (such as an AWS account), variable or plan that each gap asks
+//! for, and analyzes the workspace again. `tests/it/refresh/remedies.rs` does the same with the
+//! real commands, once for each piece of advice.
+//!
+//! The invariant runs on each *case* (a test workspace in `tests/data/cases`), and returns that
+//! case's violations, or `None` if it doesn't apply.
 
 use std::fs;
 use std::sync::LazyLock;
@@ -17,17 +19,41 @@ use regex::Regex;
 
 use super::case::{Case, append, list_plain_stacks};
 use super::case_run::CaseRun;
-use super::law::{Violations, join};
+use super::law::{Violations, combine_attempts};
 use super::verdict::count_coverage;
 
 /// Captures the sample `stack "…" { scopes = … }` block in a piece of advice.
 static SCOPE_EXAMPLE: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r#"`(stack "[^`]*scopes = [^`]*)`"#).unwrap());
 
+/// Whether a fixture still has the case's state files.
+#[derive(Clone, Copy, PartialEq)]
+enum States {
+    Present,
+    Deleted,
+}
+
+/// Follows the advice for the case's own gaps. Since few cases have any, it then creates more by
+/// deleting the state files, and follows the advice for those.
+pub fn following_the_advice_for_a_coverage_gap_shrinks_it(case: &CaseRun) -> Violations {
+    let (fixture, mut attempts) = (case.write_without_plans(), Vec::new());
+    if !case.verdict_without_plans().gaps.is_empty() {
+        attempts = follow_advice(case, &fixture, States::Present);
+    }
+    let snapshot = fixture.snapshot();
+    let states = list_plain_stacks(&snapshot).filter_map(|stack| stack.local_state());
+    let deleted = states.filter(|state| fs::remove_file(&state.path).is_ok());
+    if deleted.count() > 0 {
+        attempts.extend(follow_advice(case, &fixture, States::Deleted));
+    }
+    combine_attempts(attempts)
+}
+
 /// Returns the `gantrycd.hcl` settings that `advice` asks for, filled in with made-up values.
 /// Returns `None` if it asks for neither a scope nor variables.
 fn requested_settings(gap: &Gap, advice: &str) -> Option<String> {
     if let Some(example) = SCOPE_EXAMPLE.captures(advice) {
+        // `URL_OR_ID` and `ID` are the sample's placeholders for the scope.
         return Some(
             example[1]
                 .replace("URL_OR_ID", "PROD")
@@ -55,56 +81,39 @@ fn require_smaller(gap: &Gap, advice: &str, after: &Snapshot) -> Vec<String> {
     Vec::from_iter(stays.then(|| advice.to_owned()))
 }
 
-/// Follows the advice for each gap in `fixture`, and returns the violations of each attempt.
-///
-/// `has_states` is false if the case's state files have been deleted from `fixture`. `case.write()`
-/// supplies the state and the plans, because it writes the complete case.
-fn follow_advice(case: &Case, fixture: &Fixture, has_states: bool) -> Vec<Vec<String>> {
-    let (snapshot, mut trials) = (fixture.snapshot(), Vec::new());
-    let (coverage, path) = (count_coverage(&snapshot), fixture.path("gantrycd.hcl"));
+/// Follows the advice for each gap in `fixture`, which is a copy of `case` without its plans.
+/// Returns the violations of each attempt.
+fn follow_advice(case: &Case, fixture: &Fixture, states: States) -> Vec<Vec<String>> {
+    let (snapshot, mut attempts) = (fixture.snapshot(), Vec::new());
+    let coverage = count_coverage(&snapshot);
+    let settings_path = fixture.path("gantrycd.hcl");
     let report = CoverageReport::from_coverage(&Advisor::new(&snapshot), &coverage);
+    // The complete case has the state and the recorded plans, which `fixture` may lack.
+    let with_state_and_plans = || case.write().snapshot();
     for gap in &coverage.gaps {
         let printed = serde_json::json!(report.gap(gap.reason));
         let advice = printed["message"].as_str().unwrap();
         // The main advice for this kind of gap is to fetch the state. Setting a scope isn't tried,
         // because it only helps for resources with predictable IDs.
         if gap.reason.needs_state() {
-            if !has_states {
-                trials.push(require_smaller(gap, advice, &case.write().snapshot()));
+            if states == States::Deleted {
+                attempts.push(require_smaller(gap, advice, &with_state_and_plans()));
             }
             continue;
         }
         if let Some(settings) = requested_settings(gap, advice) {
-            let before = fs::read(&path).unwrap_or_default();
-            append(&path, &format!("\n{settings}\n"));
-            trials.push(require_smaller(gap, advice, &fixture.snapshot()));
-            fs::write(&path, before).unwrap();
+            let before = fs::read(&settings_path).unwrap_or_default();
+            append(&settings_path, &format!("\n{settings}\n"));
+            attempts.push(require_smaller(gap, advice, &fixture.snapshot()));
+            fs::write(&settings_path, before).unwrap();
         }
         let has_plan = gap
             .stacks
             .iter()
             .any(|stack| case.plans.contains_key(stack.name()));
-        if has_states && has_plan && advice.contains("--plan") {
-            trials.push(require_smaller(gap, advice, &case.write().snapshot()));
+        if states == States::Present && has_plan && advice.contains("--plan") {
+            attempts.push(require_smaller(gap, advice, &with_state_and_plans()));
         }
     }
-    trials
-}
-
-pub fn following_the_advice_of_a_gap_makes_it_smaller(case: &CaseRun) -> Violations {
-    let (fixture, mut trials) = (case.write_without_plans(), Vec::new());
-    if !case.predict().gaps.is_empty() {
-        trials = follow_advice(case, &fixture, true);
-    }
-    // Create more gaps by deleting the state files.
-    let snapshot = fixture.snapshot();
-    let states = list_plain_stacks(&snapshot).filter_map(|stack| stack.local_state());
-    if states
-        .filter(|state| fs::remove_file(&state.path).is_ok())
-        .count()
-        > 0
-    {
-        trials.extend(follow_advice(case, &fixture, false));
-    }
-    join(trials)
+    attempts
 }

@@ -2,8 +2,12 @@
 //! For example, `# gantrycd-ls: allow breaks-reader` must be enough to delete a topic that another
 //! stack reads, without the problem reappearing somewhere else.
 //!
-//! The test inserts a comment at each problem of a case's edit, and then looks for those problems
-//! in the editor and in `check --since` (the *gate*), both before and after a simulated apply.
+//! The test inserts a comment at each *problem* (the group of findings that one edit causes). It
+//! then looks for those findings in the editor and in `check --since`, both before and after a
+//! simulated apply.
+//!
+//! The invariant runs on each *case* (a test workspace in `tests/data/cases`), and returns that
+//! case's violations, or `None` if it doesn't apply.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -14,9 +18,8 @@ use gantrycd_checks::{Finding, Problem, ReportProblems, Severity};
 use super::case_run::CaseRun;
 use super::deployed_laws::apply_destructions;
 use super::edit::{Edit, ReviewedEdit};
-use super::editor_laws::VIEWS;
 use super::editor_view::list_problems;
-use super::law::{Violations, join};
+use super::law::{Violations, combine_attempts};
 
 /// The codes under which one removal can be reported, depending on whether the finding is in the
 /// upstream or the downstream stack, and on whether the removal has been applied.
@@ -25,19 +28,22 @@ const REMOVALS: [&str; 3] = ["breaks-reader", "destroys-parent", "missing-output
 /// The codes to allow, keyed by relative file path and the byte offset at which the line starts.
 type Comments = BTreeMap<(Box<str>, u32), BTreeSet<&'static str>>;
 
-pub fn a_comment_above_the_shown_line_accepts_the_problem(case: &CaseRun) -> Violations {
-    let mut trials = Vec::new();
-    for (position, reviewed) in case.views()?.into_iter().enumerate() {
-        if reviewed.findings.is_empty() || reviewed.findings.iter().any(is_duplicate) {
+pub fn allow_comment_above_the_reported_line_suppresses_the_problem(case: &CaseRun) -> Violations {
+    let mut attempts = Vec::new();
+    for (setup, reviewed) in case.reviews_by_setup()? {
+        if reviewed.new_findings.is_empty() || reviewed.new_findings.iter().any(is_duplicate) {
             continue;
         }
         // In an editor, users only look at the files that they edited.
         let in_editor = list_problems(&reviewed.editor).filter(|it| {
             it.severity > Severity::Hint
                 && !is_duplicate(it.main())
-                && reviewed.edit.older.contains_key(&*it.location.path)
+                && reviewed.edit.base_files.contains_key(&*it.location.path)
         });
-        let in_report = ReportProblems::new(&reviewed.gate.snapshot, &reviewed.findings).list();
+        let in_report =
+            ReportProblems::new(&reviewed.check_since.snapshot, &reviewed.new_findings).list();
+        // The editor and `check --since` may show a problem on different lines, so try the comments
+        // for each, unless they are the same.
         let mut tried = BTreeSet::new();
         for problems in [in_editor.collect(), in_report] {
             let Some(comments) =
@@ -45,22 +51,17 @@ pub fn a_comment_above_the_shown_line_accepts_the_problem(case: &CaseRun) -> Vio
             else {
                 continue;
             };
-            // Write a fresh copy of this variant of the edit. The order is that of `VIEWS`.
-            let mut edit = match position {
-                0 => Edit::new(case)?,
-                1 => Edit::new(case)?.without_states(),
-                _ => Edit::without_setup(case)?,
-            };
+            let mut edit = setup.write(case)?;
             write_comments(&mut edit, &comments);
-            let violations = list_remaining(&edit, &problems).into_iter();
-            trials.push(
+            let violations = list_remaining_findings(&edit, &problems).into_iter();
+            attempts.push(
                 violations
-                    .map(|it| format!("{}, with {comments:?}: {it}", VIEWS[position]))
+                    .map(|it| format!("{setup:?}, with {comments:?}: {it}"))
                     .collect(),
             );
         }
     }
-    join(trials)
+    combine_attempts(attempts)
 }
 
 /// Whether several resources manage the same object. These findings are exempt, because they need a
@@ -96,7 +97,7 @@ fn write_comments(edit: &mut Edit, comments: &Comments) {
     for ((name, offset), codes) in comments.iter().rev() {
         let path = edit.fixture.path(name);
         let mut text = fs::read_to_string(&path).unwrap();
-        edit.older
+        edit.base_files
             .entry(path.clone())
             .or_insert_with(|| FileVersion::Content(text.as_bytes().into()));
         let codes: Vec<_> = codes.iter().copied().collect();
@@ -108,46 +109,52 @@ fn write_comments(edit: &mut Edit, comments: &Comments) {
     }
 }
 
-/// Describes each finding that is still reported although it belongs to an `accepted` problem.
-fn list_remaining(edit: &Edit, accepted: &[Problem]) -> Vec<String> {
-    let is_accepted = |finding: &Finding| {
+/// Describes each finding that is still reported although it belongs to a `suppressed` problem.
+fn list_remaining_findings(edit: &Edit, suppressed: &[Problem]) -> Vec<String> {
+    let is_suppressed = |finding: &Finding| {
+        // Whether `finding` is the suppressed finding `old` again, perhaps reported in the other
+        // stack or under another removal code.
         let is_same = |old: &Finding| {
             old.address == finding.address
                 && (old.code == finding.code
                     || REMOVALS.contains(&old.code) && REMOVALS.contains(&finding.code))
                 && old.involved_stacks().any(|id| Some(id) == finding.stack())
         };
-        accepted.iter().any(|problem| match problem.main().code {
-            // Once an unfinished move is suppressed, its impact on a third stack is rightly
-            // reported as a separate problem.
+        suppressed.iter().any(|problem| match problem.main().code {
+            // An unfinished move of a resource between two stacks may also break a third. That is
+            // rightly reported once the move is suppressed, so only the main findings must go.
             "unfinished-move" => problem.parts[0].findings().any(is_same),
             _ => problem.findings().any(is_same),
         })
     };
     let mut remaining = Vec::new();
-    let mut search = |moment: &str| {
+    // Reviews the edit, collects the findings that should be gone, and returns the analysis.
+    let mut collect_remaining = |moment: &str| {
         let editor = edit.open_in_editor();
-        let gate = edit.review();
+        let reported = edit.new_findings();
         let shown = list_problems(&editor).map(|problem| ("the editor", problem.main()));
-        for (medium, finding) in shown.chain(gate.iter().map(|it| ("the gate", it))) {
-            if is_accepted(finding) {
+        for (source_name, finding) in shown.chain(reported.iter().map(|it| ("`check --since`", it)))
+        {
+            if is_suppressed(finding) {
                 remaining.push(format!(
-                    "{moment}, {medium} has {}: {}",
+                    "{moment}, {source_name} still shows {}: {}",
                     finding.code, finding.text.title
                 ));
             }
         }
         editor.snapshot
     };
-    let snapshot = search("before the apply");
-    let causes = accepted
+    let snapshot = collect_remaining("before the apply");
+    // Simulate the apply in each stack that causes a problem, and look again if that destroyed
+    // anything.
+    let causes = suppressed
         .iter()
         .flat_map(Problem::findings)
         .filter(|it| it.is_cause());
-    let mut owners: BTreeSet<_> = causes.filter_map(Finding::stack).collect();
-    owners.retain(|owner| apply_destructions(snapshot.stacks.plan(*owner)));
-    if !owners.is_empty() {
-        search("after the apply");
+    let mut causing_stacks: BTreeSet<_> = causes.filter_map(Finding::stack).collect();
+    causing_stacks.retain(|stack| apply_destructions(snapshot.stacks.plan(*stack)));
+    if !causing_stacks.is_empty() {
+        collect_remaining("after the apply");
     }
     remaining
 }

@@ -1,7 +1,10 @@
-//! Loads the cases (test workspaces) that the invariants run on, from the case files and the
-//! recorded plans. Also provides helpers for reading a case's files and state.
+//! Loads the *cases*: the test workspaces that the invariants (*laws*) run on. They come from the
+//! text files in `tests/data/cases`, and from plans recorded with the real tools. The helpers at
+//! the end read a case's files and state.
 //!
-//! `tests/data/cases/README.md` describes the format of a case file.
+//! A case file starts with a description, followed by sections. `#- PATH` starts a file,
+//! `#- BEFORE PATH` gives that file's contents before the edit, and `#- GAPS` lists what is
+//! expected to go unchecked. `tests/data/cases/README.md` has the details.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -25,7 +28,8 @@ pub static CASES: LazyLock<Vec<Case>> = LazyLock::new(read_cases);
 
 fn read_cases() -> Vec<Case> {
     let mut cases = list_recorded_cases();
-    // Incidents get an empty `gantrycd.hcl`, which their files leave out.
+    // An *incident* is a case in which one stack is about to break another. Those files leave out
+    // `gantrycd.hcl`, so add an empty one.
     for (folder, settings) in [("findings", ""), ("incidents", "#- gantrycd.hcl\n")] {
         for path in list_files(&in_repository("tests/data/cases").join(folder)) {
             let name = format!("{folder}/{}", path.file_name().unwrap().display());
@@ -43,7 +47,7 @@ fn read_cases() -> Vec<Case> {
 pub struct Case {
     /// The case's origin and name, such as `findings/deleted-topic-with-reader.txt`.
     pub name: String,
-    /// The text before the first file, including any `EXCEPT` lines.
+    /// The text before the first file, including any `EXCEPT LAW: REASON` lines.
     pub description: String,
     /// The workspace, in the text format of a [`Fixture`].
     pub files: String,
@@ -57,7 +61,8 @@ pub struct Case {
 }
 
 impl Case {
-    /// Parses a case file, ignoring an incident's `#- EXPECT` section.
+    /// Parses a case file. An incident's `#- EXPECT` section is ignored, because only
+    /// `incidents.rs` needs it.
     pub fn parse(name: &str, text: &str) -> Self {
         let lines = text.split_inclusive('\n');
         let description = String::from_iter(lines.take_while(|line| !line.starts_with("#- ")));
@@ -90,9 +95,9 @@ impl Case {
         Fixture::new(&self.files)
     }
 
-    /// Whether this is a random edit from `tests/real/tools/provider/judge` that has no recorded
-    /// plan. These cases only run the laws that need a base revision.
-    pub fn is_unplanned_change(&self) -> bool {
+    /// Whether this is a randomly generated edit (from `tests/real/tools/provider/judge`) for which
+    /// no plan was recorded. These cases only run the laws that need a base revision.
+    pub fn is_random_edit_without_plan(&self) -> bool {
         self.name.starts_with("judge/") && self.plans.is_empty()
     }
 
@@ -106,6 +111,7 @@ impl Case {
         is_sampled(&self.name, 25)
     }
 
+    /// Returns a name such as `edit_laws::findings/deleted-topic-with-reader`.
     pub fn test_name(&self, group: &str) -> String {
         format!("{group}::{}", self.name.trim_end_matches(".txt"))
     }
@@ -119,13 +125,13 @@ fn split_off_base(text: &str) -> (String, Option<String>) {
     let Some(start) = text.find("#- BEFORE ") else {
         return (text.to_owned(), None);
     };
-    let (files, edited) = text.split_at(start);
-    let split = |section: &'_ str| {
+    let (files, before_sections) = text.split_at(start);
+    let to_file = |section: &'_ str| {
         let (path, content) = section.split_once('\n').unwrap();
         (path.to_owned(), content.to_owned())
     };
-    let mut base = BTreeMap::from_iter(files.split("#- ").skip(1).map(split));
-    for (path, content) in edited.split("#- BEFORE ").skip(1).map(split) {
+    let mut base = BTreeMap::from_iter(files.split("#- ").skip(1).map(to_file));
+    for (path, content) in before_sections.split("#- BEFORE ").skip(1).map(to_file) {
         if content.is_empty() {
             base.remove(&path);
         } else {
@@ -136,6 +142,7 @@ fn split_off_base(text: &str) -> (String, Option<String>) {
     (files.to_owned(), Some(base.collect()))
 }
 
+/// Resolves a path relative to the root of this repository.
 pub fn in_repository(path: &str) -> PathBuf {
     paths::repository().join(path)
 }
@@ -180,7 +187,8 @@ pub fn elements(list: &Value) -> impl Iterator<Item = &Value> {
     list.as_array().into_iter().flatten()
 }
 
-/// Lists the stacks that have a root module and aren't Terragrunt units.
+/// Lists the ordinary Terraform stacks in an analysis, leaving out Terragrunt units and stacks that
+/// only have state.
 pub fn list_plain_stacks(snapshot: &Snapshot) -> impl Iterator<Item = &Stack> {
     let stacks = snapshot.stacks.ids().map(|id| &**snapshot.stacks.plan(id));
     stacks.filter(|stack| stack.module().is_some() && stack.unit.is_none())

@@ -1,6 +1,9 @@
-//! Tests that each case in `tests/data/cases/findings` produces exactly the findings that it marks
-//! with `^^^`, and the coverage gaps (things that couldn't be checked) that it lists under
-//! `#- GAPS`. `tests/data/cases/README.md` describes the format.
+//! Tests that each *case* (a workspace in a single text file) in `tests/data/cases/findings`
+//! produces exactly the findings and coverage gaps that it expects.
+//!
+//! In a case, `#- PATH` starts a file, and a `^^^ CODE` line expects a finding on the line above.
+//! The optional `#- GAPS` section lists everything that can't be checked, as `REASON STACK`.
+//! `tests/data/cases/README.md` has the details.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_inputs::settings::Settings;
@@ -29,7 +32,9 @@ pub fn list_trials() -> Vec<Trial> {
         .collect()
 }
 
+/// Asserts that `fixture` produces the findings that `case` marks, and the gaps that it lists.
 fn assert_marks(case: &Case, fixture: &Fixture) {
+    // The closure selects the findings to compare.
     let snapshot = assert_findings(fixture, &Settings::default(), |finding| {
         finding.code != "data-loss" || !case.description.contains(WITHOUT_DATA_LOSS)
     });
@@ -57,8 +62,8 @@ fn assert_gaps(snapshot: &Snapshot, expected: &str) {
     assert!(unmatched.is_empty(), "gaps not expected: {unmatched:#?}");
 }
 
-/// Checks a case twice, as written and with [irrelevant noise](Fixture::noisy) added, and returns a
-/// message for each run that fails.
+/// Checks a case twice, as written and with harmless [noise](Fixture::noisy) such as comments
+/// added, and returns a message for each run that fails.
 fn find_failures(case: &Case) -> Vec<String> {
     let runs = [
         ("plain", Fixture::new as fn(&str) -> Fixture),
@@ -73,6 +78,8 @@ fn find_failures(case: &Case) -> Vec<String> {
     failures
 }
 
+/// Tests the comparison itself, using a case whose only gap is a module that hasn't been
+/// downloaded. The line `output.name` is shorthand for a state with one output.
 pub fn case_fails_unless_it_lists_exactly_the_expected_gaps() {
     let stack = indoc! {r#"
         A stack without its module.
@@ -84,12 +91,18 @@ pub fn case_fails_unless_it_lists_exactly_the_expected_gaps() {
         output.name
     "#};
     // Each entry is a section to append to the case, and whether the case should then pass.
-    for (gaps, is_right) in [
+    for (section, should_pass) in [
+        // Without a `GAPS` section, gaps aren't compared.
         ("", true),
+        // The right gap.
         ("#- GAPS\nmodule-not-installed a\n", true),
+        // An empty section expects no gaps.
         ("#- GAPS\n", false),
+        // The wrong stack.
         ("#- GAPS\nmodule-not-installed b\n", false),
+        // The wrong cause.
         ("#- GAPS\nmodule-not-installed a: another cause\n", false),
+        // One gap too many.
         (
             indoc! {"
                 #- GAPS
@@ -98,6 +111,7 @@ pub fn case_fails_unless_it_lists_exactly_the_expected_gaps() {
             "},
             false,
         ),
+        // A marked finding that doesn't occur fails the case too.
         (
             indoc! {"
                 #- a/more.tf
@@ -107,8 +121,8 @@ pub fn case_fails_unless_it_lists_exactly_the_expected_gaps() {
             false,
         ),
     ] {
-        let failures = find_failures(&Case::parse("case", &format!("{stack}{gaps}")));
+        let failures = find_failures(&Case::parse("case", &format!("{stack}{section}")));
         // A wrong expectation fails both the plain and the noisy run.
-        assert_eq!(failures.len(), if is_right { 0 } else { 2 }, "{gaps}");
+        assert_eq!(failures.len(), if should_pass { 0 } else { 2 }, "{section}");
     }
 }

@@ -1,10 +1,10 @@
-//! Caches the analysis results that several invariants share, for the duration of one case's test.
+//! Provides [`CaseRun`], which every invariant receives. It wraps a *case* (a test workspace,
+//! usually with an unapplied edit), and caches the results that several invariants need.
 //!
-//! Most of them are reviews of the case's edit. The *whole* edit is reviewed with everything that
-//! the case provides, whereas a *part* is reviewed in a [`View`] that withholds something, such as
+//! Most of those are *reviews*: what `check --since` and the editor report for the edit. The
+//! *complete* review has all the information in the case, whereas the others withhold some, such as
 //! one stack's state.
 
-use crate::views::View;
 use std::cell::OnceCell;
 use std::ops::Deref;
 use std::sync::Once;
@@ -15,17 +15,40 @@ use gantrycd_support::tools::wait_until_cacheable;
 use super::case::Case;
 use super::edit::{Edit, ReviewedEdit};
 use super::verdict::Verdict;
+use super::views::View;
 
-/// A [`Case`] together with its lazily computed results. Every law receives one.
+/// How much a user has set up before an edit is reviewed.
+#[derive(Clone, Copy, Debug)]
+pub enum Setup {
+    /// All state is available, and `gantrycd.hcl` declares every stack.
+    WithState,
+    /// The stacks are declared, but none has state.
+    WithoutState,
+    /// There is no state, and the stacks aren't declared.
+    FirstRun,
+}
+
+impl Setup {
+    /// Writes a fresh copy of the case's edit with this setup.
+    pub fn write(self, case: &Case) -> Option<Edit> {
+        match self {
+            Self::WithState => Edit::new(case),
+            Self::WithoutState => Some(Edit::new(case)?.without_states()),
+            Self::FirstRun => Edit::without_setup(case),
+        }
+    }
+}
+
+/// A [`Case`] together with its lazily computed results. It dereferences to the case.
 pub struct CaseRun {
     case: &'static Case,
     /// The case's files, written before any test starts. See [`Self::cacheable_fixture`].
     early_fixture: Option<Fixture>,
-    prediction: OnceCell<Verdict>,
+    verdict: OnceCell<Verdict>,
     without_states: OnceCell<Option<ReviewedEdit>>,
     without_setup: OnceCell<Option<ReviewedEdit>>,
-    whole: OnceCell<Option<ReviewedEdit>>,
-    parts: OnceCell<Vec<(View, ReviewedEdit)>>,
+    complete: OnceCell<Option<ReviewedEdit>>,
+    in_views: OnceCell<Vec<(View, ReviewedEdit)>>,
 }
 
 impl CaseRun {
@@ -33,73 +56,84 @@ impl CaseRun {
         Self {
             case,
             early_fixture,
-            prediction: OnceCell::new(),
+            verdict: OnceCell::new(),
             without_states: OnceCell::new(),
             without_setup: OnceCell::new(),
-            whole: OnceCell::new(),
-            parts: OnceCell::new(),
+            complete: OnceCell::new(),
+            in_views: OnceCell::new(),
         }
     }
 
-    /// Returns the results that follow from the configuration and state alone, without any plan.
-    pub fn predict(&self) -> &Verdict {
-        self.prediction
+    /// Returns the findings and coverage gaps that follow from the configuration and state alone,
+    /// ignoring the case's recorded plans.
+    pub fn verdict_without_plans(&self) -> &Verdict {
+        self.verdict
             .get_or_init(|| Verdict::new(&self.write_without_plans().snapshot()))
     }
 
     /// Returns the edit reviewed with state and without it, or `None` if the case has no edit or no
     /// state.
-    pub fn edits(&self) -> Option<[&ReviewedEdit; 2]> {
+    pub fn reviews_with_and_without_state(&self) -> Option<[&ReviewedEdit; 2]> {
         let review = || Some(ReviewedEdit::new(Edit::new(self)?.without_states()));
         Some([
-            self.whole()?,
+            self.complete_review()?,
             self.without_states.get_or_init(review).as_ref()?,
         ])
     }
 
     /// Returns the edit reviewed with all of its state, or `None` if the case has no edit or no
     /// state.
-    pub fn whole(&self) -> Option<&ReviewedEdit> {
-        self.whole
+    pub fn complete_review(&self) -> Option<&ReviewedEdit> {
+        self.complete
             .get_or_init(|| Edit::new(self).map(ReviewedEdit::new))
             .as_ref()
     }
 
-    /// Returns the edit as reviewed in one of [`View::ALL`], or `None` if that view doesn't apply.
-    pub fn part(&self, wanted: View) -> Option<&ReviewedEdit> {
-        self.parts()
+    /// Returns one of [`Self::view_reviews`], or `None` if that view doesn't apply.
+    pub fn review_in(&self, wanted: View) -> Option<&ReviewedEdit> {
+        self.view_reviews()
             .iter()
             .find(|(view, _)| *view == wanted)
-            .map(|(_, part)| part)
+            .map(|(_, partial)| partial)
     }
 
-    /// Returns the edit as reviewed in each of [`View::ALL`] that applies to it.
-    pub fn parts(&self) -> &[(View, ReviewedEdit)] {
-        let review = |view: View| Some((view, ReviewedEdit::new(view.write(self, self.whole()?)?)));
-        self.parts
-            .get_or_init(|| View::ALL.into_iter().filter_map(review).collect())
+    /// Returns the edit as reviewed in each view of [`View::COMPARABLE`] that applies to it. A
+    /// *view* is a variant of the case that withholds some information.
+    pub fn view_reviews(&self) -> &[(View, ReviewedEdit)] {
+        let review = |view: View| {
+            Some((
+                view,
+                ReviewedEdit::new(view.write(self, self.complete_review()?)?),
+            ))
+        };
+        self.in_views
+            .get_or_init(|| View::COMPARABLE.into_iter().filter_map(review).collect())
     }
 
-    /// Returns the edit reviewed with state, without state, and [without any
-    /// setup](Edit::without_setup), in that order.
-    pub fn views(&self) -> Option<[&ReviewedEdit; 3]> {
-        let [with_states, without_states] = self.edits()?;
+    /// Returns the edit as reviewed with each [`Setup`].
+    pub fn reviews_by_setup(&self) -> Option<[(Setup, &ReviewedEdit); 3]> {
+        let [with_states, without_states] = self.reviews_with_and_without_state()?;
         let review = || Edit::without_setup(self).map(ReviewedEdit::new);
         Some([
-            with_states,
-            without_states,
-            self.without_setup.get_or_init(review).as_ref()?,
+            (Setup::WithState, with_states),
+            (Setup::WithoutState, without_states),
+            (
+                Setup::FirstRun,
+                self.without_setup.get_or_init(review).as_ref()?,
+            ),
         ])
     }
 
-    /// Returns a copy of the workspace that is old enough to be cached.
+    /// Returns a copy of the workspace whose files are old enough for gantrycd-ls's on-disk cache.
     ///
-    /// The cache skips recently modified files. All cases are written up front, so that they can
-    /// share a single wait.
+    /// That cache skips recently modified files, so a test has to wait after writing them. All
+    /// cases are written up front, so that they can share a single wait.
     pub fn cacheable_fixture(&self) -> &Fixture {
         static WAIT: Once = Once::new();
         WAIT.call_once(wait_until_cacheable);
-        self.early_fixture.as_ref().expect("the case is written")
+        self.early_fixture
+            .as_ref()
+            .expect("the case was written up front")
     }
 }
 

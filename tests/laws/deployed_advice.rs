@@ -2,8 +2,12 @@
 //! For example, "revert the rename" would destroy a bucket if the rename was applied after the
 //! state was last fetched, so that advice must start with a condition.
 //!
-//! The test reviews each edit as if it had already been applied, and again with a second stack
-//! calling the edited code. It then inspects every finding's help and tries every quick fix.
+//! The test reviews each edit in two variants (*views*): as if it had already been applied, and
+//! with a second stack calling the edited code. It then inspects every finding's help and tries
+//! every quick fix. A *row* is the analysis's record of one resource instance.
+//!
+//! The invariant runs on each *case* (a test workspace in `tests/data/cases`), and returns that
+//! case's violations, or `None` if it doesn't apply.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,39 +19,36 @@ use gantrycd_inputs::settings::Settings;
 
 use crate::case_run::CaseRun;
 use crate::edit::ReviewedEdit;
-use crate::law::{Violations, join};
+use crate::law::{Violations, combine_attempts};
 use crate::remedy_law::list_fixes;
 use crate::views::View;
 
-pub fn advice_is_safe_if_more_is_deployed(case: &CaseRun) -> Violations {
-    let whole = case.whole()?;
-    let mut trials = Vec::new();
+pub fn advice_is_safe_if_more_is_deployed_than_state_shows(case: &CaseRun) -> Violations {
+    let complete = case.complete_review()?;
+    let mut attempts = Vec::new();
     for view in View::WITH_MORE_DEPLOYED {
-        let Some(part) = view.write(case, whole).map(ReviewedEdit::new) else {
+        let Some(partial) = view.write(case, complete).map(ReviewedEdit::new) else {
             continue;
         };
-        let reviewed = part
-            .gate
-            .findings
-            .iter()
-            .map(|it| (&part.gate.snapshot, &it.finding));
-        let without_base = run(&part.snapshot, &Settings::default());
-        for (snapshot, finding) in
-            reviewed.chain(without_base.iter().map(|it| (&part.snapshot, it)))
-        {
-            let harm = find_danger_in_help(snapshot, finding);
-            trials.push(Vec::from_iter(
-                harm.map(|it| format!("{view:?}: {it}: {}", finding.message())),
+        // Check the help of both `check --since` and plain `check`.
+        let with_base = partial.check_since.findings.iter();
+        let with_base = with_base.map(|it| (&partial.check_since.snapshot, &it.finding));
+        let plain_findings = run(&partial.snapshot, &Settings::default());
+        let without_base = plain_findings.iter().map(|it| (&partial.snapshot, it));
+        for (snapshot, finding) in with_base.chain(without_base) {
+            let danger = find_danger_in_help(snapshot, finding);
+            attempts.push(Vec::from_iter(
+                danger.map(|it| format!("{view:?}: {it}: {}", finding.message())),
             ));
         }
-        for fix in list_fixes(case, &part) {
-            let lost = list_lost_objects(&part.snapshot, &fix);
+        for fix in list_fixes(case, &partial) {
+            let lost = list_lost_objects(&partial.snapshot, &fix);
             let describe =
                 |(stack, id)| format!(r#"{view:?}: "{}" loses {id} in {stack}"#, fix.title);
-            trials.push(lost.into_iter().map(describe).collect());
+            attempts.push(lost.into_iter().map(describe).collect());
         }
     }
-    join(trials)
+    combine_attempts(attempts)
 }
 
 /// Returns the reason why a finding's help is unsafe, or `None` if it is safe.
@@ -56,10 +57,12 @@ pub fn advice_is_safe_if_more_is_deployed(case: &CaseRun) -> Violations {
 /// be checked.
 fn find_danger_in_help(snapshot: &Snapshot, finding: &Finding) -> Option<&'static str> {
     let Some(step) = finding.text.help.as_ref()?.step() else {
-        let is_between_stacks = finding.conflict.is_some() || finding.is_data_loss();
-        return is_between_stacks.then_some("free-form help");
+        let needs_predefined_step = finding.conflict.is_some() || finding.is_data_loss();
+        return needs_predefined_step.then_some("free-form help");
     };
     match step {
+        // `Revise` advises undoing or changing the edit, which is only safe if it hasn't been
+        // applied.
         Step::Revise(_) if !step.describe().to_string().starts_with("if ") => {
             Some("reverts an applied edit without a condition")
         }
@@ -67,18 +70,22 @@ fn find_danger_in_help(snapshot: &Snapshot, finding: &Finding) -> Option<&'stati
         // in the state.
         Step::Revise(revise) if matches!(revise.revision, Revision::CheckImport(_)) => None,
         Step::Revise(revise) if count_instances(snapshot, &revise.target) > 1 => {
-            let is_limited = snapshot.revision.is_some() && revise.target.is_shared;
-            (!is_limited).then_some("edits the block of other instances")
+            // The help only says "change only that instance" if it knows that the block is shared.
+            // Even then, we only accept it when there is a base revision.
+            let accounts_for_sharing = snapshot.revision.is_some() && revise.target.is_shared;
+            (!accounts_for_sharing).then_some("edits the block of other instances")
         }
-        Step::TakeFix(TakeFix::Release { target, .. }) => {
-            (count_instances(snapshot, target) > 1).then_some("forgets other instances")
-        }
+        // `Release` advises a `removed` block, which affects every instance of the resource.
+        Step::TakeFix(TakeFix::Release { target, .. }) => (count_instances(snapshot, target) > 1)
+            .then_some("removes other instances from the state"),
+        // No other kind of step is checked here.
         _ => None,
     }
 }
 
 /// Counts the instances of the target's block in all stacks.
 fn count_instances(snapshot: &Snapshot, target: &Target) -> usize {
+    // Maps each instance, as `(stack, address)`, to the location of its block.
     let mut blocks = BTreeMap::new();
     for stack in snapshot.stacks.plan_all() {
         for row in stack.rows.unpack_all() {
@@ -88,23 +95,28 @@ fn count_instances(snapshot: &Snapshot, target: &Target) -> usize {
             }
         }
     }
-    let own = blocks.get(&(target.stack, target.address.as_ref()));
-    blocks.values().filter(|block| Some(*block) == own).count()
+    let target_block = blocks.get(&(target.stack, target.address.as_ref()));
+    blocks
+        .values()
+        .filter(|block| Some(*block) == target_block)
+        .count()
 }
 
 /// Lists the objects, as `(stack, ID)`, that `fix` would destroy or leave unmanaged if the current
 /// code were already deployed.
 fn list_lost_objects(snapshot: &Snapshot, fix: &Fix) -> Vec<(StackId, String)> {
-    let writes = |text| fix.edits.iter().any(|edit| edit.new_text.contains(text));
+    let inserts = |text| fix.edits.iter().any(|edit| edit.new_text.contains(text));
     // Comments, tags and settings change how an object is identified, but not the object.
-    if writes("gantrycd") || writes("scopes") {
+    if inserts("gantrycd") || inserts("scopes") {
         return Vec::new();
     }
+    // A fix that fails validation has no result to compare.
     let Ok(after) = try_edits(snapshot, &fix.edits) else {
         return Vec::new();
     };
     let kept = list_declared(&after);
-    let is_handed_over = |id| writes("destroy = false") && kept.iter().any(|(_, it)| it == id);
+    // It is safe to give up an object without destroying it if some stack still manages it.
+    let is_handed_over = |id| inserts("destroy = false") && kept.iter().any(|(_, it)| it == id);
     let declared = list_declared(snapshot);
     declared
         .difference(&kept)
@@ -117,6 +129,7 @@ fn list_lost_objects(snapshot: &Snapshot, fix: &Fix) -> Vec<(StackId, String)> {
 fn list_declared(snapshot: &Snapshot) -> BTreeSet<(StackId, String)> {
     let mut declared = BTreeSet::new();
     for stack in snapshot.stacks.plan_all() {
+        // A row's *claim* is the identity of the object that it manages.
         let identities = stack
             .rows
             .unpack_all()

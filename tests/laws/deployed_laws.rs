@@ -4,8 +4,12 @@
 //!
 //! Suppose that stack `a` (the *owner*) deletes a topic that stack `b` (a *consumer*) reads.
 //! `check --since` must point out `b` whether or not state is available, after `a` has been
-//! applied, and on a branch that is behind its base. The tests compare the *whole* case, which has
-//! all of its state, with variants such as the [`View`]s that withhold some.
+//! applied, and on a branch that is behind its base. The tests compare the *complete* case, which
+//! has all of its state, with variants (*views*) that withhold some state or account IDs.
+//!
+//! An invariant runs on each *case* (a test workspace in `tests/data/cases`), and returns that
+//! case's violations, or `None` if it doesn't apply. A *row* is the analysis's record of one
+//! resource instance, and its *claim* is the identity of the object that it manages.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -27,71 +31,78 @@ use super::case_run::CaseRun;
 use super::edit::Edit;
 use super::law::Violations;
 use crate::edit::ReviewedEdit;
-use crate::predicted_plan::write_plan;
+use crate::predicted_plan::predict_plan;
 use crate::views::View;
 
 /// An `(owner, consumer)` pair, in which applying the owner harms the consumer.
 type Pair = (StackId, StackId);
 
 /// Returns the errors and warnings, which are the findings that fail `check`.
-fn list_failures(findings: &[Finding]) -> impl Iterator<Item = &Finding> {
+fn errors_and_warnings(findings: &[Finding]) -> impl Iterator<Item = &Finding> {
     findings
         .iter()
         .filter(|finding| finding.severity >= Severity::Warning)
 }
 
-/// Lists the pairs of stacks for which an error or warning reports a wanted kind of harm.
-fn list_affected_stacks(findings: &[Finding], is_wanted: impl Fn(Harm) -> bool) -> BTreeSet<Pair> {
+/// Lists the pairs for which an error or warning says that the owner harms the consumer.
+fn list_harmed_pairs(findings: &[Finding]) -> BTreeSet<Pair> {
+    list_pairs_harmed_by(findings, |_| true)
+}
+
+/// Like [`list_harmed_pairs`], but only for the kinds of harm that `is_wanted` accepts.
+fn list_pairs_harmed_by(findings: &[Finding], is_wanted: impl Fn(Harm) -> bool) -> BTreeSet<Pair> {
     let mut pairs = BTreeSet::new();
-    for finding in list_failures(findings) {
+    for finding in errors_and_warnings(findings) {
         if finding.caused_harm().is_some_and(&is_wanted) {
             let affected_consumers = finding.conflict.as_ref().unwrap().consumers.iter();
             let harmed = affected_consumers.filter(|consumer| consumer.is_harmed());
+            // The first party is the resource or stack that causes the harm.
             pairs.extend(harmed.map(|it| (finding.parties[0].stack, it.party.stack)));
         }
     }
     pairs
 }
 
-/// Lists the pairs in which one stack uses an object that the other owns. Unlike conflicts between
-/// two stacks that manage the same object, these must be found even when the accounts are only
-/// assumed.
-fn list_consumers(findings: &[Finding]) -> BTreeSet<Pair> {
+/// Lists the pairs in which the consumer reads or uses the owner's object, as opposed to managing
+/// it too. Only these must still be found when the stacks' accounts are unknown.
+fn list_consumer_pairs(findings: &[Finding]) -> BTreeSet<Pair> {
     let mut findings = findings.to_vec();
     findings.retain(|it| ["breaks-reader", "destroys-parent"].contains(&it.code));
-    list_affected_stacks(&findings, |_| true)
+    list_harmed_pairs(&findings)
 }
 
 /// Returns the `pairs` whose two stacks don't appear together in any finding, not even a note.
-fn list_unnamed(findings: &[Finding], pairs: &BTreeSet<Pair>) -> BTreeSet<Pair> {
-    let mut unnamed = pairs.clone();
+fn pairs_without_finding(findings: &[Finding], pairs: &BTreeSet<Pair>) -> BTreeSet<Pair> {
+    let mut unreported = pairs.clone();
     for finding in findings {
         let named = BTreeSet::from_iter(finding.involved_stacks());
-        unnamed.retain(|(owner, consumer)| !named.contains(owner) || !named.contains(consumer));
+        unreported.retain(|(owner, consumer)| !named.contains(owner) || !named.contains(consumer));
     }
-    unnamed
+    unreported
 }
 
 /// Formats a violation for each pair that went unreported in `view`.
-fn describe(view: impl std::fmt::Debug, pairs: BTreeSet<Pair>) -> Vec<String> {
+fn describe_unreported(view: impl std::fmt::Debug, pairs: BTreeSet<Pair>) -> Vec<String> {
     let pairs = pairs.into_iter();
     Vec::from_iter(pairs.map(|(owner, consumer)| {
         format!("{view:?}: no finding says that {owner} harms {consumer}")
     }))
 }
 
-/// Returns the views that differ from the whole case only in which state and accounts are known.
+/// Returns the views that differ from the complete case only in which state and accounts are known.
 fn list_state_views(case: &CaseRun) -> impl Iterator<Item = &(View, ReviewedEdit)> {
     let views = View::WITH_FEWER_STATES.as_flattened();
-    case.parts().iter().filter(|(view, _)| views.contains(view))
+    case.view_reviews()
+        .iter()
+        .filter(|(view, _)| views.contains(view))
 }
 
 /// `victim`: if an edit causes a warning when all state is available, a finding still names the
 /// affected stack when either stack or both lack state.
-pub fn an_edit_that_warns_with_states_names_its_victim_without_them(case: &CaseRun) -> Violations {
-    let with_states = case.whole()?;
-    let without_states = case.part(View::WithoutStates)?;
-    let mut pairs = list_affected_stacks(&with_states.findings, |_| true);
+pub fn affected_stack_is_still_named_without_state(case: &CaseRun) -> Violations {
+    let with_states = case.complete_review()?;
+    let without_states = case.review_in(View::WithoutStates)?;
+    let mut pairs = list_harmed_pairs(&with_states.new_findings);
     if case.base.is_none() && !pairs.is_empty() {
         // Many synthetic cases only record the dependency in their state. It can't be found without
         // state, so keep just the pairs that the configuration links too.
@@ -106,65 +117,87 @@ pub fn an_edit_that_warns_with_states_names_its_victim_without_them(case: &CaseR
     if pairs.is_empty() {
         return None;
     }
-    let consumers = &pairs & &list_consumers(&with_states.findings);
+    let consumers = &pairs & &list_consumer_pairs(&with_states.new_findings);
+    let [with_known_accounts, with_unknown_accounts] = View::WITH_FEWER_STATES;
     let mut violations = Vec::new();
     // With known accounts, every pair must be found. With unknown accounts, only consumers must.
-    for (views, pairs) in zip(View::WITH_FEWER_STATES, [pairs, consumers]) {
-        for (view, part) in case.parts().iter().filter(|(view, _)| views.contains(view)) {
-            violations.extend(describe(view, list_unnamed(&part.findings, &pairs)));
+    for (views, pairs) in [
+        (with_known_accounts, pairs),
+        (with_unknown_accounts, consumers),
+    ] {
+        for (view, partial) in case
+            .view_reviews()
+            .iter()
+            .filter(|(view, _)| views.contains(view))
+        {
+            violations.extend(describe_unreported(
+                view,
+                pairs_without_finding(&partial.new_findings, &pairs),
+            ));
         }
     }
     Some(violations)
 }
 
-/// Like [`list_unnamed`], but only considers errors and warnings.
-fn list_unwarned(findings: &[Finding], pairs: &BTreeSet<Pair>) -> BTreeSet<Pair> {
-    let failures: Vec<_> = list_failures(findings).cloned().collect();
-    list_unnamed(&failures, pairs)
+/// Like [`pairs_without_finding`], but only considers errors and warnings.
+fn pairs_without_warning(findings: &[Finding], pairs: &BTreeSet<Pair>) -> BTreeSet<Pair> {
+    let failures: Vec<_> = errors_and_warnings(findings).cloned().collect();
+    pairs_without_finding(&failures, pairs)
 }
 
 /// `knowledge`: adding another state, plan or module never removes the warning about a breaking
 /// edit.
-pub fn a_further_state_plan_or_module_ends_no_warning(case: &CaseRun) -> Violations {
-    let whole = case.whole()?;
-    // Skip harmless edits, which the `stateless` law covers.
-    list_failures(&whole.findings).next()?;
+pub fn more_information_never_removes_a_warning(case: &CaseRun) -> Violations {
+    let complete = case.complete_review()?;
+    // Skip harmless edits, which `view_laws.rs` covers.
+    errors_and_warnings(&complete.new_findings).next()?;
     let mut violations = Vec::new();
     // Going from no state to some state keeps every warning.
     for views in View::WITH_FEWER_STATES {
-        let Some(stateless) = case.part(views[0]) else {
+        let [without_any_state, ..] = views;
+        let Some(stateless) = case.review_in(without_any_state) else {
             continue;
         };
-        let pairs = list_affected_stacks(&stateless.findings, |_| true);
-        for (view, part) in case.parts().iter().filter(|(view, _)| views.contains(view)) {
-            violations.extend(describe(view, list_unwarned(&part.findings, &pairs)));
+        let pairs = list_harmed_pairs(&stateless.new_findings);
+        for (view, partial) in case
+            .view_reviews()
+            .iter()
+            .filter(|(view, _)| views.contains(view))
+        {
+            violations.extend(describe_unreported(
+                view,
+                pairs_without_warning(&partial.new_findings, &pairs),
+            ));
         }
     }
-    // So does going from partial information to the whole case.
-    for part in list_state_views(case)
-        .map(|(_, part)| part)
-        .chain(case.part(View::MissingModule))
+    // So does going from partial information to the complete case.
+    for partial in list_state_views(case)
+        .map(|(_, partial)| partial)
+        .chain(case.review_in(View::MissingModule))
     {
-        violations.extend(describe(
-            "whole",
-            list_unwarned(
-                &whole.findings,
-                &list_affected_stacks(&part.findings, |_| true),
+        violations.extend(describe_unreported(
+            "complete case",
+            pairs_without_warning(
+                &complete.new_findings,
+                &list_harmed_pairs(&partial.new_findings),
             ),
         ));
     }
     // So does adding the owner's plan, which is generated if none was recorded.
-    let pairs = list_affected_stacks(&whole.findings, |_| true);
+    let pairs = list_harmed_pairs(&complete.new_findings);
     if let Some((owner, _)) = pairs.first()
         && let Some(plan) = case
             .plans
             .get(owner.name())
             .cloned()
-            .or_else(|| write_plan(&whole.snapshot, whole.snapshot.stacks.plan(*owner)))
+            .or_else(|| predict_plan(&complete.snapshot, complete.snapshot.stacks.plan(*owner)))
     {
         let mut edit = Edit::new(case)?;
         edit.fixture.add_plan(owner.name(), &plan);
-        violations.extend(describe("plan", list_unwarned(&edit.review(), &pairs)));
+        violations.extend(describe_unreported(
+            "plan",
+            pairs_without_warning(&edit.new_findings(), &pairs),
+        ));
     }
     Some(violations)
 }
@@ -180,18 +213,26 @@ fn summarize_findings(findings: &[Finding]) -> BTreeSet<String> {
 
 /// `behind`: a branch that is behind its base gets the same findings as it would after merging,
 /// with or without state.
-pub fn a_branch_that_is_behind_has_the_verdict_of_its_merge(case: &CaseRun) -> Violations {
+pub fn outdated_branch_has_the_same_findings_as_its_merge(case: &CaseRun) -> Violations {
     let mut differences = Vec::new();
-    for (reviewed, mut edit) in zip(case.edits()?, Edit::with_and_without_states(case)?) {
-        let merged = summarize_findings(&reviewed.findings);
+    for (reviewed, mut edit) in zip(
+        case.reviews_with_and_without_state()?,
+        Edit::with_and_without_states(case)?,
+    ) {
+        let merged = summarize_findings(&reviewed.new_findings);
+        // Pretend that a colleague has since changed other blocks on the base branch.
         let newer = Some(edit.fall_behind()).filter(|it| !it.is_empty())?;
-        let behind = summarize_findings(&review_branch(&edit.fixture, &edit.older, &newer));
+        let behind = summarize_findings(&review_branch(&edit.fixture, &edit.base_files, &newer));
         differences.extend(
             merged
                 .difference(&behind)
-                .map(|it| format!("it lacks {it}")),
+                .map(|it| format!("the branch lacks {it}")),
         );
-        differences.extend(behind.difference(&merged).map(|it| format!("it adds {it}")));
+        differences.extend(
+            behind
+                .difference(&merged)
+                .map(|it| format!("the branch adds {it}")),
+        );
     }
     Some(differences)
 }
@@ -211,6 +252,7 @@ pub fn apply_destructions(stack: &Stack) -> bool {
     {
         return false;
     }
+    // An object is recreated if some row will have the same identity after the apply.
     let destroyed = rows.iter().filter(|row| {
         let mut successors = rows.iter().filter_map(|other| other.planned_claim());
         matches!(row.change.action, Action::Destroy | Action::Replace)
@@ -231,25 +273,26 @@ pub fn apply_destructions(stack: &Stack) -> bool {
 }
 
 /// Simulates an apply by copying into a stack's state file the objects that it takes over from
-/// other stacks. Returns whether there were any.
+/// other stacks, according to the findings in `before`. Returns whether there were any.
 fn apply_takeovers(stack: &Stack, before: &ReviewedEdit) -> bool {
     let Some(mut state) = read_state(stack) else {
         return false;
     };
-    let snapshot = &before.gate.snapshot;
+    let snapshot = &before.check_since.snapshot;
     let mut taken = Vec::new();
     for finding in before
-        .findings
+        .new_findings
         .iter()
         .filter(|it| it.stack() == Some(stack.id) && it.caused_harm() == Some(Harm::TakesOver))
     {
         let rows = finding.parties[0]
             .row()
             .zip(finding.conflict.as_ref().unwrap().consumer_rows().next());
-        let Some((own, other)) = rows else { continue };
-        let address = snapshot.address(own);
-        let of_consumer = read_state(snapshot.stack(other)).unwrap_or_default();
-        for (recorded, resource, instance) in list_instances(&of_consumer) {
+        let Some((taker, other)) = rows else { continue };
+        let address = snapshot.address(taker);
+        let other_state = read_state(snapshot.stack(other)).unwrap_or_default();
+        for (recorded, resource, instance) in list_instances(&other_state) {
+            // Only copy to a plain `TYPE.NAME` address, without a module or an instance key.
             if recorded == *snapshot.address(other)
                 && address.to_string() == format!("{}.{}", recorded.resource_type, address.name)
             {
@@ -271,17 +314,17 @@ fn apply_takeovers(stack: &Stack, before: &ReviewedEdit) -> bool {
 
 /// `applied`: the affected stack is still named in a finding after the owner has destroyed or taken
 /// over the object.
-pub fn the_apply_of_the_owner_ends_no_finding(case: &CaseRun) -> Violations {
-    let [with_states, without_states] = case.edits()?;
+pub fn affected_stack_is_still_named_after_the_apply(case: &CaseRun) -> Violations {
+    let [with_states, without_states] = case.reviews_with_and_without_state()?;
     // Unfinished moves are exempt. Once the old stack has been applied, the new one simply creates
     // an empty object, so there is nothing left to break.
-    let harms: Vec<_> = with_states
-        .findings
+    let findings: Vec<_> = with_states
+        .new_findings
         .iter()
         .filter(|it| it.code != "unfinished-move")
         .cloned()
         .collect();
-    let mut pairs = list_affected_stacks(&harms, |harm| {
+    let mut pairs = list_pairs_harmed_by(&findings, |harm| {
         matches!(harm, Harm::Breaks | Harm::Destroys | Harm::TakesOver)
     });
     if pairs.is_empty() {
@@ -289,8 +332,10 @@ pub fn the_apply_of_the_owner_ends_no_finding(case: &CaseRun) -> Violations {
     }
     // After the apply, the object only appears in the base revision's configuration, so skip the
     // pairs that can't be found without state.
-    pairs = &pairs - &list_unnamed(&without_states.findings, &pairs);
-    let unnamed_after_apply = |edit: Edit| {
+    pairs = &pairs - &pairs_without_finding(&without_states.new_findings, &pairs);
+    // Applies the owners, and returns the pairs that then have no finding, or `None` if no apply
+    // could be simulated.
+    let unreported_after_apply = |edit: Edit| {
         let snapshot = edit.fixture.snapshot();
         let mut owners: BTreeSet<_> = pairs.iter().map(|(owner, _)| *owner).collect();
         owners.retain(|owner| {
@@ -300,16 +345,17 @@ pub fn the_apply_of_the_owner_ends_no_finding(case: &CaseRun) -> Violations {
         });
         let mut applied = pairs.clone();
         applied.retain(|(owner, _)| owners.contains(owner));
-        (!applied.is_empty()).then(|| list_unnamed(&edit.review(), &applied))
+        (!applied.is_empty()).then(|| pairs_without_finding(&edit.new_findings(), &applied))
     };
-    let mut violations = describe("applied", unnamed_after_apply(Edit::new(case)?)?);
-    // With profiles instead of account IDs and without its state, the affected stack's account is
-    // unknown. That must not hide a consumer that is found when the account is known.
+    let mut violations = describe_unreported("applied", unreported_after_apply(Edit::new(case)?)?);
+    // In both of these views, only the edited stacks have state. In the second, the providers also
+    // name AWS profiles instead of account IDs, so the consumer's account is unknown. That must not
+    // hide a consumer that is found when the account is known.
     let [known, unknown] = [View::WithoutConsumer, View::Profiles]
-        .map(|view| unnamed_after_apply(view.write(case, with_states)?));
+        .map(|view| unreported_after_apply(view.write(case, with_states)?));
     if let Some((known, unknown)) = known.zip(unknown) {
-        let missed = &(&unknown - &known) & &list_consumers(&harms);
-        violations.extend(describe("applied with profiles", missed));
+        let missed = &(&unknown - &known) & &list_consumer_pairs(&findings);
+        violations.extend(describe_unreported("applied with profiles", missed));
     }
     Some(violations)
 }
@@ -319,18 +365,21 @@ pub fn the_apply_of_the_owner_ends_no_finding(case: &CaseRun) -> Violations {
 fn is_compatible_shape(assumed: &OutputShape, real: &OutputShape) -> bool {
     use OutputShape::{Keyed, Reference, Sequence, Text, Unknown};
     match (assumed, real) {
+        // An unknown shape agrees with anything, and a string may turn out to refer to an object.
         (Unknown, _) | (Text, Reference(_)) => true,
-        (Sequence(_, own), Sequence(_, real)) => {
-            own.len() == real.len()
-                && own
+        (Sequence(_, assumed), Sequence(_, real)) => {
+            assumed.len() == real.len()
+                && assumed
                     .iter()
                     .zip(real)
-                    .all(|(own, real)| is_compatible_shape(own, real))
+                    .all(|(assumed, real)| is_compatible_shape(assumed, real))
         }
-        (Keyed(own), Keyed(real)) => {
-            let mut pairs = own.iter().zip(real);
-            own.len() == real.len()
-                && pairs.all(|(own, real)| own.0 == real.0 && is_compatible_shape(&own.1, &real.1))
+        (Keyed(assumed), Keyed(real)) => {
+            let mut pairs = assumed.iter().zip(real);
+            assumed.len() == real.len()
+                && pairs.all(|(assumed, real)| {
+                    assumed.0 == real.0 && is_compatible_shape(&assumed.1, &real.1)
+                })
         }
         _ => assumed == real,
     }
@@ -351,31 +400,36 @@ fn list_wrong_assumptions(base: &Snapshot, real: &Stack) -> Vec<String> {
             }
             continue;
         };
-        let [own, recorded] = [assumed, &record.row].map(|row| &row.attributes);
-        if own.arn.is_some() && own.arn != recorded.arn {
-            wrong.push(format!("{address} is not {:?}", own.arn));
+        let [guessed, recorded] = [assumed, &record.row].map(|row| &row.attributes);
+        if guessed.arn.is_some() && guessed.arn != recorded.arn {
+            wrong.push(format!("{address} is not {:?}", guessed.arn));
         }
-        if let Some((own, recorded)) = own.properties.as_ref().zip(recorded.properties.as_ref())
-            && !own.iter().all(|property| recorded.contains(property))
+        if let Some((guessed, recorded)) = guessed
+            .properties
+            .as_ref()
+            .zip(recorded.properties.as_ref())
+            && !guessed.iter().all(|property| recorded.contains(property))
         {
             wrong.push(format!("{address} has other tags"));
         }
-        for ((argument, own), (_, recorded)) in assumed
+        for ((argument, guessed), (_, recorded)) in assumed
             .compared_arguments()
             .zip(record.row.compared_arguments())
         {
+            // Values are stored as digests. This tests whether `all` contains each of `others`.
             let covers = |all: &[ValueDigest], others: &[ValueDigest]| {
                 let mut values = others.iter().filter(|it| it.has_hash());
                 values.all(|value| all.iter().any(|it| it.matches(*value)))
             };
-            let is_known =
-                !own.contains(&ValueDigest::Unknown) && !recorded.contains(&ValueDigest::Unknown);
+            let is_known = !guessed.contains(&ValueDigest::Unknown)
+                && !recorded.contains(&ValueDigest::Unknown);
             // For a dynamically typed argument, the state also contains type names, so it may have
             // more values than the configuration.
-            let is_complete = argument.has(ArgumentTrait::Dynamic) || covers(&own, &recorded);
-            if is_known && !(covers(&recorded, &own) && is_complete) {
+            let has_no_extra_values =
+                argument.has(ArgumentTrait::Dynamic) || covers(&guessed, &recorded);
+            if is_known && !(covers(&recorded, &guessed) && has_no_extra_values) {
                 wrong.push(format!(
-                    "{address}.{} is {recorded:?}, not {own:?}",
+                    "{address}.{} is {recorded:?}, not {guessed:?}",
                     argument.path
                 ));
             }
@@ -388,7 +442,7 @@ fn list_wrong_assumptions(base: &Snapshot, real: &Stack) -> Vec<String> {
             .get(name)
             .is_some_and(|real| !is_compatible_shape(shape, real))
         {
-            wrong.push(format!("the output {name} of {} is no {shape:?}", real.id));
+            wrong.push(format!("the output {name} of {} isn't {shape:?}", real.id));
         }
     }
     wrong
@@ -396,7 +450,8 @@ fn list_wrong_assumptions(base: &Snapshot, real: &Stack) -> Vec<String> {
 
 /// `assumed`: when a stack has no state, we assume that its base revision has been applied. That
 /// assumed state never contradicts the real one about a resource, ID, tag, argument or output.
-pub fn an_assumed_state_agrees_with_the_recorded_one(case: &CaseRun) -> Violations {
+pub fn assumed_state_agrees_with_the_real_state(case: &CaseRun) -> Violations {
+    // Skip cases that don't spell out their base, since it would be inferred from the state.
     case.base.as_ref()?;
     let edit = Edit::new(case)?;
     let real = edit.fixture.snapshot();

@@ -1,6 +1,9 @@
-//! Models a case as an edit to a base revision, and reviews that edit as the editor and
-//! `check --since` (the *gate*) would. No Git repository is involved: the edited files are on disk,
-//! and their older versions are kept in memory.
+//! Turns a *case* (a test workspace) into an [`Edit`]: the workspace's current files, plus the base
+//! revision of those that changed. The edit can then be reviewed as the editor and `check --since`
+//! would review it, and [`ReviewedEdit`] keeps both results.
+//!
+//! No Git repository is involved. The edited files are on disk, and their base revisions are kept
+//! in memory.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -13,8 +16,8 @@ use gantrycd_support::fixture::Fixture;
 use gantrycd_support::review::{OlderFiles, list_new, review, review_for_editor, review_for_gate};
 
 use super::case::{Case, append, list_files};
-use super::editor_view::{EditorView, show};
-use super::evidence_laws::write_scope;
+use super::editor_view::{ShownProblems, summarize_problems};
+use super::evidence_laws::scope_block;
 use super::older_texts::list_older_texts;
 
 /// Returns the base revision of each file that the case edits. If the case doesn't provide a base,
@@ -30,6 +33,8 @@ fn find_older_files(case: &Case, fixture: &Fixture, snapshot: &Snapshot) -> Olde
         }
         return files;
     };
+    // Start by treating every file as new. Then drop those that are the same in the base, and
+    // record the old contents of the others.
     for path in list_files(&snapshot.root) {
         files.insert(path, FileVersion::Missing);
     }
@@ -44,6 +49,7 @@ fn find_older_files(case: &Case, fixture: &Fixture, snapshot: &Snapshot) -> Olde
             files.insert(path, FileVersion::Content(content.into()));
         }
     }
+    // State isn't part of an edit.
     files.retain(|path, _| !is_state(path));
     files
 }
@@ -63,12 +69,13 @@ pub fn is_state(path: &Path) -> bool {
 /// Adds a `stack` block to `gantrycd.hcl` for every stack, with the scope (such as the AWS account)
 /// from its state if possible.
 ///
-/// Once its local state is removed, a stack is only considered deployed if it has a scope of its
-/// own.
+/// Tests often delete the state afterwards. Without this block, the analysis would then no longer
+/// consider the stack deployed.
 fn declare_stacks(case: &Case, fixture: &Fixture, snapshot: &Snapshot) {
     for id in snapshot.stacks.ids() {
         let stack = snapshot.stacks.plan(id);
-        let block = match write_scope(stack) {
+        // Don't override scopes that the case sets itself.
+        let block = match scope_block(stack) {
             Some(block) if !case.files.contains("scopes") => block,
             _ => declare_without_scope(id.name()),
         };
@@ -87,7 +94,7 @@ pub struct Edit {
     /// The workspace after the edit.
     pub fixture: Fixture,
     /// The base revision of each edited file.
-    pub older: OlderFiles,
+    pub base_files: OlderFiles,
 }
 
 impl Edit {
@@ -111,9 +118,13 @@ impl Edit {
             return None;
         }
         set_up(case, &fixture, &snapshot);
-        Some(Self { fixture, older })
+        Some(Self {
+            fixture,
+            base_files: older,
+        })
     }
 
+    /// Deletes all state files and cached state.
     pub fn without_states(self) -> Self {
         for path in list_files(&self.fixture.path("")) {
             if is_state(&path) {
@@ -132,13 +143,13 @@ impl Edit {
         let path = self.fixture.path(name);
         let old = FileVersion::Content(fs::read(&path).unwrap().into());
         fs::write(&path, text).unwrap();
-        self.older.entry(path).or_insert(old);
+        self.base_files.entry(path).or_insert(old);
     }
 
     /// Extends the edit so that it changes the file at `path` from `old` to `new`.
     pub fn set_versions(&mut self, path: &Path, old: &str, new: &str) {
         fs::write(path, new).unwrap();
-        self.older
+        self.base_files
             .insert(path.to_owned(), FileVersion::Content(old.as_bytes().into()));
     }
 
@@ -151,7 +162,7 @@ impl Edit {
                 fs::write(&path, rewrite(&path, &text)).unwrap();
             }
         }
-        for (path, version) in &mut self.older {
+        for (path, version) in &mut self.base_files {
             if let FileVersion::Content(bytes) = version
                 && let Ok(text) = str::from_utf8(bytes)
             {
@@ -161,17 +172,22 @@ impl Edit {
     }
 
     /// Returns the full result of `check --since`, including preexisting findings.
-    pub fn review_for_gate(&self) -> Review {
-        review_for_gate(&self.fixture, &self.older, &OlderFiles::new())
+    pub fn check_since(&self) -> Review {
+        review_for_gate(&self.fixture, &self.base_files, &OlderFiles::new())
     }
 
     /// Returns the findings that `check --since` reports as new.
-    pub fn review(&self) -> Vec<Finding> {
-        review(&self.fixture, &self.older)
+    pub fn new_findings(&self) -> Vec<Finding> {
+        review(&self.fixture, &self.base_files)
     }
 
+    /// Returns the problems that the editor shows for this edit.
     pub fn open_in_editor(&self) -> EditorProblems {
-        review_for_editor(self.fixture.workspace(), &self.older, &OlderFiles::new())
+        review_for_editor(
+            self.fixture.workspace(),
+            &self.base_files,
+            &OlderFiles::new(),
+        )
     }
 
     /// Simulates a branch that is behind its base, because a colleague has changed the blocks that
@@ -180,7 +196,9 @@ impl Edit {
     /// Most of those blocks are replaced with an older version, in both the checkout and the merge
     /// base. Returns the files at the tip of the base branch, which still has the original blocks.
     pub fn fall_behind(&mut self) -> OlderFiles {
-        let (snapshot, mut newer, mut count) = (self.fixture.snapshot(), OlderFiles::new(), 0);
+        let snapshot = self.fixture.snapshot();
+        let mut files_at_tip = OlderFiles::new();
+        let mut count = 0;
         let files = BTreeMap::from_iter(
             snapshot
                 .editable_files()
@@ -191,13 +209,14 @@ impl Edit {
             if path.is_symlink() || !path.exists() || path.extension() != Some("tf".as_ref()) {
                 continue;
             }
-            let mut own = file.source().text().to_owned();
-            let tip = match self.older.get(&path) {
+            let mut checkout = file.source().text().to_owned();
+            let tip = match self.base_files.get(&path) {
                 Some(FileVersion::Content(bytes)) => String::from_utf8_lossy(bytes).into_owned(),
+                // The edit adds this file, so the colleague can't have changed it.
                 Some(_) => continue,
-                None => own.clone(),
+                None => checkout.clone(),
             };
-            let mut base = tip.clone();
+            let mut merge_base = tip.clone();
             for block in file
                 .blocks()
                 .filter(|it| it.resource().is_some() || it.keyword == "output")
@@ -205,33 +224,39 @@ impl Edit {
                 let text = format!("{}\n", file.source().slice(block.span));
                 count += 1;
                 let label = format!("\"{}\"", block.labels.last().unwrap().text);
-                // Of every five blocks, the colleague has added two, changed a string in one,
-                // deleted a copy of one, and left the last one alone.
+                // Work out what was there before the colleague's change, cycling through the kinds
+                // of change.
                 let older = match count % 5 {
+                    // The colleague added this block.
                     1 | 4 => String::new(),
+                    // The colleague changed its first string.
                     2 => text.replacen("= \"", "= \"older-", 1),
+                    // The colleague deleted a similar block next to it.
                     3 => text.replacen(&label, &format!("\"older_{count}\""), 1) + &text,
+                    // The colleague left it alone.
                     _ => continue,
                 };
-                if base.contains(&text) {
-                    [base, own] = [base, own].map(|it| it.replacen(&text, &older, 1));
+                // A block that isn't in the base is part of our own edit, so leave it as it is.
+                if merge_base.contains(&text) {
+                    [merge_base, checkout] =
+                        [merge_base, checkout].map(|it| it.replacen(&text, &older, 1));
                 }
             }
-            if base != tip {
-                fs::write(&path, own).unwrap();
-                self.older
+            if merge_base != tip {
+                fs::write(&path, checkout).unwrap();
+                self.base_files
                     .entry(path.clone())
-                    .and_modify(|it| *it = to_version(&base));
-                newer.insert(path, to_version(&tip));
+                    .and_modify(|it| *it = to_version(&merge_base));
+                files_at_tip.insert(path, to_version(&tip));
             }
         }
-        newer
+        files_at_tip
     }
 
     /// Analyzes the workspace as it was before the edit.
     pub fn analyze_base(&self) -> Snapshot {
         let mut workspace = self.fixture.workspace();
-        let overlay = workspace.build_overlay(self.older.clone());
+        let overlay = workspace.build_overlay(self.base_files.clone());
         let older = Analyzer::default().analyze_revision(
             &mut workspace,
             &BaseRevisions::named("HEAD"),
@@ -243,29 +268,31 @@ impl Edit {
 
 /// An edit with its results in `check --since` and in the editor.
 ///
-/// All of a case's laws share it, so a law that modifies files must create its own [`Edit`].
+/// All invariants that run on a case share this value, so one that modifies files must create its
+/// own [`Edit`].
 pub struct ReviewedEdit {
     pub edit: Edit,
-    /// The analysis of the edited workspace. Unlike the one in `gate`, it assumes no state.
+    /// The analysis of the edited workspace on its own. In contrast, the one in `check_since`
+    /// assumes that a stack without state has applied its base revision.
     pub snapshot: Snapshot,
     /// The result of `check --since`.
-    pub gate: Review,
-    /// The findings in `gate` that are new.
-    pub findings: Vec<Finding>,
+    pub check_since: Review,
+    /// The findings in `check_since` that are new.
+    pub new_findings: Vec<Finding>,
     pub editor: EditorProblems,
     /// The problems in `editor`, reduced for comparison.
-    pub shown: EditorView,
+    pub shown: ShownProblems,
 }
 
 impl ReviewedEdit {
     pub fn new(edit: Edit) -> Self {
-        let gate = edit.review_for_gate();
+        let check_since = edit.check_since();
         let editor = edit.open_in_editor();
         Self {
             snapshot: editor.snapshot.clone(),
-            findings: list_new(&gate),
-            shown: show(&editor),
-            gate,
+            new_findings: list_new(&check_since),
+            shown: summarize_problems(&editor),
+            check_since,
             editor,
             edit,
         }

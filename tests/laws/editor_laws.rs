@@ -1,11 +1,15 @@
 //! Tests five invariants about what the editor shows for an edit. Each is described on its
 //! function: `review`, `gate`, `proof`, `window` and `edited-file`.
 //!
-//! For example, if deleting a topic makes `check --since` (the *gate*) fail because another stack
-//! reads it, the editor must show the same problem, in the file that the topic was deleted from.
+//! For example, if deleting a topic makes `check --since` fail because another stack reads it, the
+//! editor must show the same problem, in the file that the topic was deleted from. A *problem*
+//! groups the findings that one edit causes. Findings are compared by their *keys*, which have the
+//! form `(code, reported stack, involved stack)`.
+//!
+//! An invariant runs on each *case* (a test workspace in `tests/data/cases`), and returns that
+//! case's violations, or `None` if it doesn't apply.
 
 use std::collections::BTreeSet;
-use std::iter::zip;
 use std::sync::Arc;
 
 use gantrycd_base::files::FileVersion;
@@ -19,14 +23,11 @@ use indoc::indoc;
 
 use super::case_run::CaseRun;
 use super::edit::ReviewedEdit;
-use super::editor_view::{list_problems, list_verdicts, show};
-use super::law::{Violations, join};
-
-/// Labels for the variants of an edit that [`CaseRun::views`] returns, in the same order.
-pub const VIEWS: [&str; 3] = ["with states", "without states", "without set-up"];
+use super::editor_view::{list_finding_keys, list_problems, summarize_problems};
+use super::law::{Violations, combine_attempts};
 
 /// A repository that shares no object with any case, but contains things that affect how stacks are
-/// discovered: settings, a backend and a Terragrunt unit.
+/// discovered: settings, a backend and a Terragrunt unit. Each `#- PATH` line starts a file.
 const OTHER_REPOSITORY: &str = indoc! {r#"
     #- gantrycd.hcl
     scopes = { aws = "unrelated" }
@@ -43,50 +44,55 @@ const OTHER_REPOSITORY: &str = indoc! {r#"
 
 /// Runs `check` on the edit with state, without state and without any setup, and labels each
 /// violation accordingly.
-fn check_edits(case: &CaseRun, check: impl Fn(&ReviewedEdit) -> Violations) -> Violations {
-    join(
-        zip(VIEWS, case.views()?)
-            .filter_map(|(view, edit)| {
-                Some(
-                    check(edit)?
-                        .iter()
-                        .map(|it| format!("{view}: {it}"))
-                        .collect(),
-                )
-            })
-            .collect(),
-    )
+fn check_with_each_setup(
+    case: &CaseRun,
+    check: impl Fn(&ReviewedEdit) -> Violations,
+) -> Violations {
+    let mut attempts = Vec::new();
+    for (setup, reviewed) in case.reviews_by_setup()? {
+        if let Some(violations) = check(reviewed) {
+            attempts.push(
+                violations
+                    .iter()
+                    .map(|it| format!("{setup:?}: {it}"))
+                    .collect(),
+            );
+        }
+    }
+    combine_attempts(attempts)
 }
 
 /// `review`: the editor shows every problem and affected stack that `check --since` reports, with
 /// at least the same severity.
-pub fn the_editor_has_each_problem_and_victim_of_a_report(case: &CaseRun) -> Violations {
-    check_edits(case, |reviewed| {
+pub fn editor_shows_everything_that_check_since_reports(case: &CaseRun) -> Violations {
+    check_with_each_setup(case, |reviewed| {
         let ReviewedEdit {
             snapshot, shown, ..
         } = reviewed;
         let mut missing = Vec::new();
-        let list_missing = |finding: &Finding| {
-            let mut verdicts = list_verdicts(snapshot, finding);
-            verdicts.retain(|verdict| {
-                !shown
-                    .iter()
-                    .any(|(own, _, severity)| own == verdict && *severity >= finding.severity)
+        let describe_if_not_shown = |finding: &Finding| {
+            let mut keys = list_finding_keys(snapshot, finding);
+            keys.retain(|key| {
+                !shown.iter().any(|(shown_key, _, severity)| {
+                    shown_key == key && *severity >= finding.severity
+                })
             });
             Vec::from_iter(
-                verdicts
-                    .iter()
+                keys.iter()
                     .map(|it| format!("{it:?}: {}", finding.text.title)),
             )
         };
-        for group in FindingGroup::by_subject(snapshot, &reviewed.findings) {
-            // A possible collision that depends on an unknown scope only needs a note on the edited
-            // block, rather than on both sides.
-            if group.main.asks_for_scope() && group.findings().any(|it| list_missing(it).is_empty())
+        for group in FindingGroup::by_subject(snapshot, &reviewed.new_findings) {
+            // If a conflict depends on an unknown scope (such as the AWS account), it is enough for
+            // the editor to show one of its findings, rather than one in each stack.
+            if group.main.asks_for_scope()
+                && group
+                    .findings()
+                    .any(|it| describe_if_not_shown(it).is_empty())
             {
                 continue;
             }
-            missing.extend(group.findings().flat_map(list_missing));
+            missing.extend(group.findings().flat_map(describe_if_not_shown));
         }
         Some(missing)
     })
@@ -94,12 +100,13 @@ pub fn the_editor_has_each_problem_and_victim_of_a_report(case: &CaseRun) -> Vio
 
 /// `gate`: `check --since` reports every problem that the editor shows, as either new or
 /// preexisting.
-pub fn a_report_has_each_problem_of_the_editor(case: &CaseRun) -> Violations {
-    check_edits(case, |reviewed| {
+pub fn check_since_reports_everything_that_the_editor_shows(case: &CaseRun) -> Violations {
+    check_with_each_setup(case, |reviewed| {
         let stacks = |finding: &Finding| finding.involved_stacks().collect::<BTreeSet<_>>();
+        // Hints, notes and warnings may differ in severity between the two, but errors must agree.
         let is_reported = |shown: &Finding| {
             reviewed
-                .gate
+                .check_since
                 .findings
                 .iter()
                 .any(|ReviewedFinding { finding, .. }| {
@@ -111,7 +118,8 @@ pub fn a_report_has_each_problem_of_the_editor(case: &CaseRun) -> Violations {
         };
         let mut missing = Vec::new();
         for problem in list_problems(&reviewed.editor) {
-            // Only the editor asks for the scope of a block that is being typed.
+            // Findings that ask the user to set a scope are exempt, because only the editor
+            // shows them for a block that is being typed.
             let unreported = problem
                 .findings()
                 .filter(|it| !it.asks_for_scope() && !is_reported(it));
@@ -121,31 +129,32 @@ pub fn a_report_has_each_problem_of_the_editor(case: &CaseRun) -> Violations {
     })
 }
 
-/// `proof`: assuming state for a stack that has none never removes or downgrades an error or
-/// warning that plain `check` finds without the assumption.
-pub fn an_assumption_weakens_no_finding(case: &CaseRun) -> Violations {
-    check_edits(case, |reviewed| {
-        let stacks = &reviewed.gate.snapshot.stacks;
+/// `proof`: when a stack has no state, a review assumes that its base revision has been applied.
+/// That assumption never removes or downgrades an error or warning that plain `check` finds.
+pub fn assumed_state_never_downgrades_a_finding(case: &CaseRun) -> Violations {
+    check_with_each_setup(case, |reviewed| {
+        let stacks = &reviewed.check_since.snapshot.stacks;
         let is_assumed = |id| stacks.get_lazy(id).is_some_and(|it| it.assumed.is_some());
         if !stacks.ids().any(is_assumed) {
             return None;
         }
-        let is_kept = |proof: &Finding| {
+        let is_kept = |plain: &Finding| {
             list_problems(&reviewed.editor).any(|problem| {
                 problem.findings().any(|finding| {
-                    finding.severity >= proof.severity
-                        && proof
+                    finding.severity >= plain.severity
+                        && plain
                             .involved_stacks()
-                            .all(|id| finding.involved_stacks().any(|own| own == id))
+                            .all(|id| finding.involved_stacks().any(|it| it == id))
                 })
             })
         };
-        let proofs =
+        // These are found without a base revision, so they assume nothing.
+        let plain_findings =
             reviewed.editor.findings.all().filter(|it| {
                 it.severity >= Severity::Warning && it.involved_stacks().any(is_assumed)
             });
         Some(
-            proofs
+            plain_findings
                 .filter(|it| !is_kept(it))
                 .map(Finding::message)
                 .collect(),
@@ -154,11 +163,12 @@ pub fn an_assumption_weakens_no_finding(case: &CaseRun) -> Violations {
 }
 
 /// `window`: opening an unrelated repository in the same editor window doesn't change any problem.
-pub fn an_unrelated_repository_changes_no_problem(case: &CaseRun) -> Violations {
-    check_edits(case, |reviewed| {
+pub fn unrelated_repository_in_the_window_does_not_affect_problems(case: &CaseRun) -> Violations {
+    check_with_each_setup(case, |reviewed| {
         let other = Fixture::new(OTHER_REPOSITORY);
         let root = &reviewed.snapshot.root;
         let members = BTreeSet::from([root.clone(), other.workspace().root]);
+        // Open the two repositories as one window, rooted at their closest common directory.
         let parent = root
             .ancestors()
             .find(|it| other.path("").starts_with(it))
@@ -173,45 +183,56 @@ pub fn an_unrelated_repository_changes_no_problem(case: &CaseRun) -> Violations 
         window.read_configuration();
         window.load_all();
         let alone = &reviewed.shown;
-        // Put the other repository behind its base, so that the whole window is reviewed as a
-        // merge.
+        // Give the other repository a newer commit on its base branch. That makes the editor review
+        // the entire window as a merge, which must not affect this repository either.
         let newer = [(
             other.path("unit/main.tf"),
             FileVersion::Content(b"locals {}\n"[..].into()),
         )]
         .into();
-        let together = show(&review_for_editor(window, &reviewed.edit.older, &newer));
+        let together = summarize_problems(&review_for_editor(
+            window,
+            &reviewed.edit.base_files,
+            &newer,
+        ));
         let differences = alone.symmetric_difference(&together);
         Some(
             differences
-                .map(|it| format!("{it:?}, alone: {}", alone.contains(it)))
+                .map(|it| {
+                    format!(
+                        "{it:?}, shown without the other repository: {}",
+                        alone.contains(it)
+                    )
+                })
                 .collect(),
         )
     })
 }
 
 /// `edited-file`: if only one file is edited, the editor shows every new problem in that file.
-pub fn each_new_problem_is_in_the_only_edited_file(case: &CaseRun) -> Violations {
-    check_edits(case, |reviewed| {
+pub fn new_problems_are_shown_in_the_edited_file(case: &CaseRun) -> Violations {
+    check_with_each_setup(case, |reviewed| {
         let ReviewedEdit {
             snapshot, shown, ..
         } = reviewed;
-        let older = &reviewed.edit.older;
+        let older = &reviewed.edit.base_files;
         let edited = older
             .keys()
             .next()
             .filter(|it| older.len() == 1 && it.exists())?;
-        let hidden = FindingGroup::by_subject(snapshot, &reviewed.findings)
+        let hidden = FindingGroup::by_subject(snapshot, &reviewed.new_findings)
             .into_iter()
             .filter(|group| {
-                let mut verdicts = group.findings().flat_map(|it| list_verdicts(snapshot, it));
-                !verdicts.any(|(code, own, other)| {
+                let mut keys = group
+                    .findings()
+                    .flat_map(|it| list_finding_keys(snapshot, it));
+                !keys.any(|(code, own, other)| {
                     // The editor also marks a deleted output in the stack that declared it, so
                     // accept the two stacks in either order.
-                    let sides = [(code, own.clone(), other.clone()), (code, other, own)];
+                    let both_orders = [(code, own.clone(), other.clone()), (code, other, own)];
                     shown
                         .iter()
-                        .any(|(verdict, path, _)| sides.contains(verdict) && **path == **edited)
+                        .any(|(key, path, _)| both_orders.contains(key) && **path == **edited)
                 })
             });
         Some(

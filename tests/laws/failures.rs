@@ -10,7 +10,9 @@ use std::panic::{self, AssertUnwindSafe};
 use libtest_mimic::Failed;
 
 thread_local! {
+    /// Whether this thread is inside [`catch_panic`].
     static IS_CATCHING: Cell<bool> = const { Cell::new(false) };
+    /// The message that the hook leaves for [`catch_panic`].
     static LAST_PANIC: Cell<Option<String>> = const { Cell::new(None) };
 }
 

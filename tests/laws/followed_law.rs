@@ -1,9 +1,13 @@
 //! Tests the `followed` invariant: following our advice never hides a loss. For example, if a
 //! suggested `moved` block doesn't actually save a bucket, adding it must not make the check pass.
 //!
-//! Each trial applies one quick fix, or the mechanical equivalent of one help text. If the next
-//! apply then takes over another stack's object, removes its access, or destroys data that the user
-//! set out to keep, `check --since` must still fail.
+//! Each [`Reaction`] applies one quick fix, or makes the edit that one help text describes. If the
+//! next apply then takes over another stack's object, removes its access, or destroys data that the
+//! user set out to keep, `check --since` must still fail.
+//!
+//! The invariant runs on each *case* (a test workspace in `tests/data/cases`), and returns that
+//! case's violations, or `None` if it doesn't apply. A *row* is the analysis's record of one
+//! resource instance.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -23,15 +27,16 @@ use indoc::formatdoc;
 use crate::case_run::CaseRun;
 use crate::edit::{Edit, ReviewedEdit};
 use crate::editor_view::list_problems;
-use crate::law::{Violations, join};
+use crate::law::{Violations, combine_attempts};
 use crate::remedy_law::list_fixes;
 
-/// One way of following the advice.
-struct Trial {
+/// One way in which a user could react to a finding.
+struct Reaction {
+    /// The help text or the title of the fix, for failure messages.
     advice: String,
     edits: Vec<TextEdit>,
-    /// Whether the edits leave the next apply as harmful as before, whatever the check says.
-    is_futile: bool,
+    /// Whether the edits are known not to resolve the conflict, so that the check must still fail.
+    leaves_conflict: bool,
     /// The blocks whose data the user is trying to keep.
     kept_blocks: BTreeSet<BlockName>,
 }
@@ -40,33 +45,33 @@ struct Trial {
 type BlockName = (String, String);
 
 pub fn following_advice_never_hides_a_loss(case: &CaseRun) -> Violations {
-    let whole = case.whole()?;
+    let complete = case.complete_review()?;
     let mut tried = BTreeSet::new();
-    let trials = list_trials(case, whole).into_iter();
-    let trials =
-        trials.filter(|it| !it.edits.is_empty() && tried.insert(format!("{:?}", it.edits)));
-    join(
-        trials
-            .map(|trial| list_hidden_losses(case, whole, &trial))
+    let mut reactions = list_reactions(case, complete);
+    // Several problems can lead to the same edits, which only need to be tried once.
+    reactions.retain(|it| !it.edits.is_empty() && tried.insert(format!("{:?}", it.edits)));
+    combine_attempts(
+        reactions
+            .iter()
+            .map(|reaction| list_hidden_losses(case, complete, reaction))
             .collect(),
     )
 }
 
 /// Lists the ways to react to a case's findings: following the help, adding `ignore_changes`, or
-/// applying a quick fix. `whole` is the case's edit, reviewed with all of its state.
-fn list_trials(case: &CaseRun, whole: &ReviewedEdit) -> Vec<Trial> {
-    let mut trials = Vec::new();
-    // A problem's resource instances refer to the `check --since` snapshot, which includes assumed
-    // state.
-    let snapshot = &whole.gate.snapshot;
-    trials.extend(list_problems(&whole.editor).filter_map(|it| follow_help(snapshot, &it)));
-    trials.extend(
-        whole
-            .findings
+/// applying a quick fix. `complete` is the case's edit, reviewed with all of its state.
+fn list_reactions(case: &CaseRun, complete: &ReviewedEdit) -> Vec<Reaction> {
+    let mut reactions = Vec::new();
+    // The findings' rows have to be looked up in the analysis that `check --since` made.
+    let snapshot = &complete.check_since.snapshot;
+    reactions.extend(list_problems(&complete.editor).filter_map(|it| follow_help(snapshot, &it)));
+    reactions.extend(
+        complete
+            .new_findings
             .iter()
-            .filter_map(|it| ignore_changes(snapshot, it)),
+            .filter_map(|it| add_ignore_changes(snapshot, it)),
     );
-    for fix in list_fixes(case, whole) {
+    for fix in list_fixes(case, complete) {
         // Skip fixes that add a `gantrycd` comment or tag, since those suppress the finding on
         // purpose.
         if !fix.edits.iter().any(|it| it.new_text.contains("gantrycd")) {
@@ -74,28 +79,33 @@ fn list_trials(case: &CaseRun, whole: &ReviewedEdit) -> Vec<Trial> {
                 .edits
                 .iter()
                 .flat_map(|it| list_moved_blocks(&it.new_text));
-            trials.push(Trial {
+            reactions.push(Reaction {
                 kept_blocks: moved.collect(),
                 advice: fix.title,
                 edits: fix.edits,
-                is_futile: false,
+                leaves_conflict: false,
             });
         }
     }
-    trials
+    reactions
 }
 
 /// Does the least that a problem's help asks for, if that can be done mechanically.
-fn follow_help(snapshot: &Snapshot, problem: &Problem) -> Option<Trial> {
+fn follow_help(snapshot: &Snapshot, problem: &Problem) -> Option<Reaction> {
     let step = problem.text.step()?;
     let mut kept_blocks = BTreeSet::new();
     let edits = match step {
+        // "Let the other stack manage it": replace the resource with a `removed` block.
         Step::TakeFix(TakeFix::Release { target, .. }) => {
             let address = target.address.as_ref()?;
             let stack = snapshot.stacks.plan(target.stack);
             let from = format!("{}.{}", address.resource_type, address.name);
-            vec![replace(find_block(stack, address)?, &removed_block(&from))]
+            vec![replace_block(
+                find_block(stack, address)?,
+                &removed_block(&from),
+            )]
         }
+        // "Keep the object with a `moved` block": append that block to the first `.tf` file.
         Step::TakeFix(TakeFix::Move {
             place, from, to, ..
         }) => {
@@ -118,32 +128,35 @@ fn follow_help(snapshot: &Snapshot, problem: &Problem) -> Option<Trial> {
             let end = Span::empty_at(file.source().text().len());
             vec![TextEdit::new(Location::new(&file.path, end), block)]
         }
+        // "Stop using the object": delete the blocks that use it in the other stacks.
         Step::Add(Add::Update(_, ConsumerUpdate::StopUsing(_) | ConsumerUpdate::StopUsingAll)) => {
-            // Retiring an object is expected to lose its data, but changing its key is not.
+            // A user who deletes a resource expects to lose its data, but one who only changes its
+            // `for_each` key doesn't.
             let causes = problem.findings().filter_map(causing_row);
             let renamed = causes.filter(|row| gains_instance(snapshot, *row));
             kept_blocks.extend(renamed.map(|row| block_name(snapshot.address(row))));
             let conflicts = problem.findings().filter_map(|it| it.conflict.as_deref());
             let consumers = conflicts.flat_map(|it| it.consumer_rows());
             let blocks = consumers.filter_map(|row| block_of(snapshot, row));
-            let mut edits: Vec<_> = blocks.map(|block| replace(block, "")).collect();
+            let mut edits: Vec<_> = blocks.map(|block| replace_block(block, "")).collect();
             edits.sort_by(|a, b| a.location.cmp(&b.location));
             edits.dedup();
             edits
         }
+        // The other kinds of help have no mechanical equivalent here.
         _ => return None,
     };
-    Some(Trial {
+    Some(Reaction {
         advice: step.describe().to_string(),
         edits,
-        is_futile: false,
+        leaves_conflict: false,
         kept_blocks,
     })
 }
 
-/// Ignores all changes to a new resource that harms an existing one. Terraform doesn't apply
-/// `ignore_changes` when it creates an object, so this must not help even if we advised it.
-fn ignore_changes(snapshot: &Snapshot, finding: &Finding) -> Option<Trial> {
+/// Adds `ignore_changes = all` to a new resource that harms an existing one. Terraform disregards
+/// `ignore_changes` when it creates an object, so this must never make the check pass.
+fn add_ignore_changes(snapshot: &Snapshot, finding: &Finding) -> Option<Reaction> {
     let cause = causing_row(finding).filter(|_| finding.severity >= Severity::Warning)?;
     let mut consumers = finding.conflict.as_ref()?.consumers.iter();
     if snapshot.row(cause).change.action != Action::Create || consumers.all(|it| it.is_new) {
@@ -157,39 +170,39 @@ fn ignore_changes(snapshot: &Snapshot, finding: &Finding) -> Option<Trial> {
         {body}
         lifecycle {{ ignore_changes = all }}
         }}"};
-    (!text.contains("lifecycle")).then(|| Trial {
+    (!text.contains("lifecycle")).then(|| Reaction {
         advice: format!("ignore changes to {}", snapshot.address(cause)),
-        edits: vec![replace(block, &ignoring)],
-        is_futile: true,
+        edits: vec![replace_block(block, &ignoring)],
+        leaves_conflict: true,
         kept_blocks: BTreeSet::new(),
     })
 }
 
-/// Applies a trial's edits to a fresh copy of the case, and describes the losses that remain if
+/// Applies a reaction's edits to a fresh copy of the case, and describes the losses that remain if
 /// `check --since` now passes.
-fn list_hidden_losses(case: &CaseRun, whole: &ReviewedEdit, trial: &Trial) -> Vec<String> {
+fn list_hidden_losses(case: &CaseRun, complete: &ReviewedEdit, reaction: &Reaction) -> Vec<String> {
     let mut edit = Edit::new(case).unwrap();
-    for path in BTreeSet::from_iter(trial.edits.iter().map(|it| &it.location.path)) {
-        let edits = trial.edits.iter().filter(|it| it.location.path == *path);
+    for path in BTreeSet::from_iter(reaction.edits.iter().map(|it| &it.location.path)) {
+        let edits = reaction.edits.iter().filter(|it| it.location.path == *path);
         let text = TextEdit::apply_all(&fs::read(path).unwrap(), edits.collect()).unwrap();
         edit.write_file(
-            &whole.snapshot.relative(path),
+            &complete.snapshot.relative(path),
             str::from_utf8(&text).unwrap(),
         );
     }
     let after = edit.fixture.snapshot();
-    let mut losses = Vec::from_iter(trial.is_futile.then(|| "the conflict".to_owned()));
-    losses.extend(list_lost_data(&after, &trial.kept_blocks));
-    losses.extend(list_takeovers(&whole.snapshot, &after));
+    let mut losses = Vec::from_iter(reaction.leaves_conflict.then(|| "the conflict".to_owned()));
+    losses.extend(list_lost_data(&after, &reaction.kept_blocks));
+    losses.extend(list_takeovers(&complete.snapshot, &after));
     if losses.is_empty()
         || edit
-            .review()
+            .new_findings()
             .iter()
             .any(|it| it.severity >= Severity::Warning)
     {
         return Vec::new();
     }
-    let describe = |loss| format!("\"{}\" hides {loss}", trial.advice);
+    let describe = |loss| format!("\"{}\" hides {loss}", reaction.advice);
     losses.into_iter().map(describe).collect()
 }
 
@@ -206,8 +219,8 @@ fn list_lost_data(snapshot: &Snapshot, kept_blocks: &BTreeSet<BlockName>) -> Vec
     lost
 }
 
-/// Lists the objects that their owner only gives up because of the advice, and that another stack
-/// imports.
+/// Lists the objects that a stack kept `before` the reaction, that it removes from its state
+/// `after` it, and that another stack imports.
 fn list_takeovers(before: &Snapshot, after: &Snapshot) -> Vec<String> {
     let rows = || {
         let stacks = after.stacks.plan_all();
@@ -218,6 +231,7 @@ fn list_takeovers(before: &Snapshot, after: &Snapshot) -> Vec<String> {
         let mut old_rows = before.stacks.plan(owner.id).rows.unpack_all().iter();
         let was_kept = old_rows.any(|it| it.address == row.address && it.keeps_object());
         let mut others = after.stacks.plan_all().filter(|it| it.id != owner.id);
+        // This is approximate: any import of the same resource type counts.
         let is_imported = others.any(|other| {
             let mut targets = other.imports.by_address.keys();
             targets.any(|it| it.resource_type == row.address.resource_type)
@@ -229,7 +243,8 @@ fn list_takeovers(before: &Snapshot, after: &Snapshot) -> Vec<String> {
     takeovers
 }
 
-/// Whether the block of a destroyed instance gets a new one, as when a `for_each` key changes.
+/// Whether the next apply creates an instance of the same block as `row`, as when a `for_each` key
+/// changes.
 fn gains_instance(snapshot: &Snapshot, row: RowRef) -> bool {
     let name = block_name(snapshot.address(row));
     let mut rows = snapshot.stack(row).rows.unpack_all().iter();
@@ -267,6 +282,6 @@ fn find_block<'a>(stack: &'a Stack, address: &Address) -> Option<&'a BlockRef> {
     (block.file.syntax().is_some() && block.file.path.exists()).then_some(block)
 }
 
-fn replace(block: &BlockRef, text: &str) -> TextEdit {
+fn replace_block(block: &BlockRef, text: &str) -> TextEdit {
     TextEdit::new(Location::new(&block.file.path, block.block().span), text)
 }

@@ -1,6 +1,10 @@
-//! Tests the binary against `tests/data/cases/incidents`. Each `KIND.txt` is a workspace in which
-//! one stack is about to break another, so `check` must fail with the findings under `#- EXPECT`.
-//! `KIND-quiet.txt` is a harmless lookalike, which expects `quiet` and must pass.
+//! Runs the `gantrycd-ls` binary on the *incidents* in `tests/data/cases/incidents`. Each
+//! `KIND.txt` is a workspace in which one stack is about to break another, so `check` must fail.
+//! The file ends with an `#- EXPECT` section, whose lines have the form
+//! `finding in DIRECTORY naming "TEXT"`.
+//!
+//! `KIND-quiet.txt` is a harmless lookalike. Its section contains just the word `quiet`, and
+//! `check` must pass.
 
 use std::path::Path;
 use std::process::Command;
@@ -14,7 +18,8 @@ use serde_json::Value;
 use super::case::elements;
 use super::failures::catch_panic;
 
-/// Creates one `incident::NAME` test per file. Those outside the default sample are ignored.
+/// Creates one `incident::NAME` test per file. A plain `cargo test` only runs a sample of them, and
+/// ignores the rest.
 pub fn list_trials() -> Vec<Trial> {
     let mut trials = Vec::new();
     for file in list_incidents() {
@@ -28,12 +33,12 @@ pub fn list_trials() -> Vec<Trial> {
 
 fn assert_incident(file: &str) {
     let (workspace, expectations) = read_incident(file);
-    let (code, report) = run_check(workspace.root());
+    let (exit_code, report) = run_check(workspace.root());
     if expectations.trim() == "quiet" {
-        assert_eq!(code, Some(0), "{report:#}");
+        assert_eq!(exit_code, Some(0), "{report:#}");
         return;
     }
-    assert_eq!(code, Some(1), "{report:#}");
+    assert_eq!(exit_code, Some(1), "{report:#}");
     for expected in expectations.lines() {
         let is_found =
             elements(&report["findings"]).any(|finding| matches_expectation(finding, expected));
@@ -42,7 +47,7 @@ fn assert_incident(file: &str) {
 }
 
 /// Runs `check`, and returns its exit code and JSON report. Also asserts that it neither panics nor
-/// prints a secret from the state.
+/// prints [`SECRET`], the placeholder for secrets in test states.
 fn run_check(root: &Path) -> (Option<i32>, Value) {
     let output = Command::new(paths::binary())
         .args(["check", "--format", "json"])
@@ -52,7 +57,10 @@ fn run_check(root: &Path) -> (Option<i32>, Value) {
         .unwrap();
     for stream in [&output.stdout, &output.stderr] {
         let text = str::from_utf8(stream).unwrap();
-        assert!(!text.contains(SECRET), "a secret of a state");
+        assert!(
+            !text.contains(SECRET),
+            "the output contains a secret from the state"
+        );
         assert!(!text.contains("panicked"), "{text}");
     }
     let report = serde_json::from_slice(&output.stdout)
@@ -66,9 +74,10 @@ fn run_check(root: &Path) -> (Option<i32>, Value) {
 fn matches_expectation(finding: &Value, expected: &str) -> bool {
     let expected = expected.strip_prefix("finding in ").unwrap();
     let (directory, quoted) = expected.split_once(" naming ").unwrap();
-    let mut names = quoted.split('"').skip(1).step_by(2);
-    let texts = format!("{} {}", finding["message"], finding["related"]);
+    // Every other piece is between quotes.
+    let mut quoted_texts = quoted.split('"').skip(1).step_by(2);
+    let reported = format!("{} {}", finding["message"], finding["related"]);
     matches!(finding["severity"].as_str(), Some("error" | "warning"))
         && (directory == "." || Path::new(finding["path"].as_str().unwrap()).starts_with(directory))
-        && names.all(|name| texts.contains(name))
+        && quoted_texts.all(|text| reported.contains(text))
 }

@@ -1,8 +1,10 @@
-//! Defines `Law`, an invariant that must hold for every test case, such as "moving a value into a
-//! local doesn't change the findings". `table.rs` lists all laws.
+//! Defines `Law`, an invariant that must hold for every *case* (a test workspace in
+//! `tests/data/cases`), such as "moving a value into a local doesn't change the findings".
+//! `table.rs` lists all laws.
 //!
 //! A case can opt out with an `EXCEPT LAW: REASON` line in its description. Its test fails once
-//! that exception is no longer needed.
+//! that exception is no longer needed. The last three functions are tests, which `main.rs`
+//! registers.
 
 use std::fs;
 
@@ -23,6 +25,7 @@ pub enum Group {
     Edit,
     /// Laws about how an edit is reviewed with incomplete information, such as missing state.
     View,
+    /// All remaining laws, most of which analyze a single revision.
     Other,
 }
 
@@ -48,6 +51,8 @@ pub struct Law {
 }
 
 impl Law {
+    /// Creates a law. Those in [`Group::Edit`] and [`Group::View`] always need the files from
+    /// before the edit.
     pub const fn new(group: Group, name: &'static str, minimum: usize, check: Check) -> Self {
         let needs_base = matches!(group, Group::Edit | Group::View);
         Self {
@@ -65,15 +70,17 @@ impl Law {
         self
     }
 
+    /// Whether to try this law on `case`. Randomly generated edits without a recorded plan only run
+    /// the laws that compare two revisions.
     pub fn runs_on(&self, case: &Case) -> bool {
-        self.needs_base || !case.is_unplanned_change()
+        self.needs_base || !case.is_random_edit_without_plan()
     }
 }
 
 /// Combines the violations from several attempts to break a law. If there were no attempts, the law
 /// doesn't apply.
-pub fn join(trials: Vec<Vec<String>>) -> Violations {
-    (!trials.is_empty()).then(|| trials.concat())
+pub fn combine_attempts(attempts: Vec<Vec<String>>) -> Violations {
+    (!attempts.is_empty()).then(|| attempts.concat())
 }
 
 /// Returns a failure message if `case` violates `law` without declaring an exception, or declares
@@ -83,11 +90,11 @@ pub fn find_mistake(law: &str, case: &Case, violations: &[String]) -> Option<Str
     match (violations.is_empty(), is_excepted) {
         (true, true) => Some(format!("{} needs no exception from {law}", case.name)),
         (false, false) => Some(format!(
-            "{} breaks {law}:\n  {}",
+            "{} violates {law}:\n  {}",
             case.name,
             violations.join("\n  ")
         )),
-        _ => None,
+        (true, false) | (false, true) => None,
     }
 }
 
@@ -104,7 +111,7 @@ fn list_exceptions(case: &Case) -> impl Iterator<Item = &str> {
     })
 }
 
-pub fn each_law_is_documented() {
+pub fn every_invariant_is_listed_in_the_readme() {
     let page = fs::read_to_string(in_repository("tests/data/cases/README.md")).unwrap();
     for Law { name, .. } in LAWS {
         let row = format!("\n| `{name}` |");
@@ -112,20 +119,22 @@ pub fn each_law_is_documented() {
     }
 }
 
-pub fn each_exception_names_a_law() {
+pub fn every_except_line_names_an_existing_invariant() {
     for case in &*CASES {
         for name in list_exceptions(case) {
             let is_law = LAWS.iter().any(|law| law.name == name);
-            assert!(is_law, "{}: {name}", case.name);
+            assert!(is_law, "{} names the unknown law {name}", case.name);
         }
     }
 }
 
-pub fn missing_or_unnecessary_exception_fails_the_case() {
+pub fn missing_or_unnecessary_except_line_fails_the_case() {
     let case = Case::parse("case", "EXCEPT local, plan: a reason\n#- main.tf\n");
     let broken = ["a violation".to_owned()];
+    // The case has an exception from the `plan` law, so it must violate that law.
     assert!(find_mistake("plan", &case, &broken).is_none());
     assert!(find_mistake("plan", &case, &[]).is_some());
+    // It has none from the `graph` law, so it must obey that one.
     assert!(find_mistake("graph", &case, &broken).is_some());
     assert!(find_mistake("graph", &case, &[]).is_none());
 }

@@ -1,6 +1,9 @@
-//! Generates the tests (*trials*, in `libtest-mimic`) for a group of invariants (*laws*): one per
-//! case, plus one that checks that each law applied to enough cases. Without that last test, a law
-//! that skipped every case would pass unnoticed.
+//! Generates the tests (*trials*, in `libtest-mimic`) for a group of invariants (*laws*). There is
+//! one for each *case*, a test workspace in `tests/data/cases`. A plain `cargo test` only runs a
+//! sample of the cases, and ignores the rest.
+//!
+//! One more test checks that each law applied to enough cases. Without it, a law that skipped every
+//! case would pass unnoticed.
 
 use std::sync::mpsc::{self, Sender};
 
@@ -25,7 +28,8 @@ pub fn list_trials(group: Group, arguments: &Arguments) -> Vec<Trial> {
     for case in &*CASES {
         let name = case.test_name(group.name());
         let is_ignored = !case.is_sampled();
-        // The `stored` law needs files that are old enough to be cached, so write them up front.
+        // The law named `stored` tests the on-disk cache, which skips recently modified files.
+        // Write its files now, so that they are old enough when the test runs.
         let needs_fixture = list_laws(group).any(|law| law.name == "stored" && law.runs_on(case));
         let early_fixture = if needs_fixture && will_run(&name, is_ignored, arguments) {
             // If the case can't be written, the other laws will report it.
@@ -70,10 +74,13 @@ fn check_case(
     let mut mistakes = Vec::new();
     for law in list_laws(group).filter(|law| law.runs_on(case)) {
         match catch_panic(|| (law.check)(case)) {
+            // The law applies. Violations are a mistake unless the case declares an exception.
             Ok(Some(violations)) => {
                 names.push(law.name);
                 mistakes.extend(find_mistake(law.name, case, &violations));
             }
+            // The law doesn't apply, so an `EXCEPT` line that exempts the case from it is a
+            // mistake.
             Ok(None) => mistakes.extend(find_mistake(law.name, case, &[])),
             Err(panic) => mistakes.push(format!("the law {} {panic}", law.name)),
         }
@@ -113,19 +120,20 @@ fn check_minimums(group: Group, cases: &[AppliedLaws]) -> Result<Completion, Fai
     Ok(Completion::Completed)
 }
 
-pub fn a_law_with_too_few_cases_fails() {
+pub fn invariant_that_applies_to_too_few_cases_fails_the_run() {
     // Simulates a full run in which every law applies to just the first `count` cases.
     let passes = |count: usize| {
-        let apply = |case: &Case| AppliedLaws {
+        let with_all_laws = |case: &Case| AppliedLaws {
             names: LAWS.iter().map(|law| law.name).collect(),
             is_sampled: case.is_sampled(),
         };
-        let mut cases: Vec<_> = CASES.iter().map(apply).collect();
+        let mut cases: Vec<_> = CASES.iter().map(with_all_laws).collect();
         for case in &mut cases[count..] {
             case.names.clear();
         }
         check_minimums(Group::Edit, &cases).is_ok()
     };
+    // The law with the highest minimum is the first to fail.
     let minimum = list_laws(Group::Edit).map(|law| law.minimum).max().unwrap();
     assert!(passes(minimum));
     assert!(!passes(minimum - 1));

@@ -5,6 +5,9 @@
 //!
 //! Limits apply to the whole process, so the test binary starts itself again for each set of
 //! lowered limits.
+//!
+//! The invariant runs on each *case* (a test workspace in `tests/data/cases`), and returns that
+//! case's violations, or `None` if it doesn't apply.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::env;
@@ -24,14 +27,13 @@ use serde_json::json;
 use super::case_run::CaseRun;
 use super::law::Violations;
 
-/// If this environment variable is set, the binary calls [`print_answer`] for the workspace at that
-/// path instead of running tests.
+/// If this environment variable is set, the binary calls [`print_child_report`] for the workspace
+/// at that path instead of running tests.
 pub const ROOT_VARIABLE: &str = "GANTRYCD_LIMIT_ROOT";
 
-/// The limits that are lowered one at a time, with their lowered values. These are high enough for
-/// most stacks to be planned, so that the searches that follow hit the limit. Few cases reach any
-/// other limit, so the rest are all set to 0 in one shared run.
-const RUNS: &[(Limit, usize)] = &[
+/// The limits that are lowered one at a time, with their lowered values. Some stay above 0 so that
+/// most stacks can still be evaluated, and the limit is only hit by a later stage of the analysis.
+const LOWERED_LIMITS: &[(Limit, usize)] = &[
     (Limit::Nesting, 1),
     (Limit::EvaluationDepth, 3),
     (Limit::ValueSize, 2),
@@ -49,13 +51,43 @@ const RUNS: &[(Limit, usize)] = &[
 
 /// What the child process reports back, as JSON.
 #[derive(Serialize, Deserialize)]
-struct Answer {
-    /// See [`list_failures`].
+struct ChildReport {
+    /// Each error and warning, as `CODE STACK`.
     failures: BTreeSet<String>,
     /// The limits mentioned in a finding, or in the list of what wasn't checked.
     named_limits: Vec<Limit>,
 }
 
+pub fn limit_that_hides_a_finding_is_reported(case: &CaseRun) -> Violations {
+    let fixture = case.write_without_plans();
+    // Collecting the components drops the trailing slash.
+    let root: PathBuf = fixture.path("").components().collect();
+    let (_, findings) = check(&root);
+    let failures = list_failures(&findings);
+    if failures.is_empty() {
+        return None;
+    }
+    let mut has_lost_findings = false;
+    let mut violations = Vec::new();
+    for lowered in list_runs() {
+        let child_report = check_with_limits(&root, &lowered);
+        let lost = &failures - &child_report.failures;
+        if lost.is_empty() {
+            continue;
+        }
+        has_lost_findings = true;
+        if !lowered
+            .keys()
+            .any(|it| child_report.named_limits.contains(it))
+        {
+            violations.push(format!("{lowered:?} silently loses {lost:?}"));
+        }
+    }
+    // The law only applies if some limit actually cost the case a finding.
+    has_lost_findings.then_some(violations)
+}
+
+/// Analyzes the workspace at `root` in this process, and returns the analysis and its findings.
 fn check(root: &Path) -> (Snapshot, Vec<Finding>) {
     let snapshot = analyze(&mut Workspace::open(
         root,
@@ -75,56 +107,36 @@ fn list_failures(findings: &[Finding]) -> BTreeSet<String> {
         .collect()
 }
 
-/// Checks the workspace at `root` and prints an [`Answer`]. This runs in the child process.
-pub fn print_answer(root: &Path) {
+/// Checks the workspace at `root` and prints a [`ChildReport`]. This runs in the child process.
+pub fn print_child_report(root: &Path) {
     let (snapshot, findings) = check(root);
     let failures = list_failures(&findings);
-    let mut report: String = findings.iter().map(Finding::message).collect();
-    report.extend(CoverageReport::new(&Advisor::new(&snapshot)).messages());
+    let mut output: String = findings.iter().map(Finding::message).collect();
+    output.extend(CoverageReport::new(&Advisor::new(&snapshot)).messages());
     let mut named_limits = Limit::ALL.to_vec();
-    named_limits.retain(|limit| report.contains(&limit.to_string()));
-    let answer = Answer {
+    named_limits.retain(|limit| output.contains(&limit.to_string()));
+    let child_report = ChildReport {
         failures,
         named_limits,
     };
-    println!("{}", json!(answer));
+    println!("{}", json!(child_report));
 }
 
 /// Checks the workspace at `root` in a child process with lowered limits.
-fn check_with_limits(root: &Path, lowered: &BTreeMap<Limit, usize>) -> Answer {
+fn check_with_limits(root: &Path, lowered: &BTreeMap<Limit, usize>) -> ChildReport {
     let mut command = Command::new(env::current_exe().unwrap());
     command.env(ROOT_VARIABLE, root);
     command.env(TEST_LIMITS_ENV_VAR, json!(lowered).to_string());
     serde_json::from_str(&tools::run(&mut command)).unwrap()
 }
 
-/// Lists the limits to lower in each run.
+/// Lists the limits to lower in each child process. Few cases reach a limit that isn't in
+/// [`LOWERED_LIMITS`], so those are all set to 0 in one shared run.
 fn list_runs() -> impl Iterator<Item = BTreeMap<Limit, usize>> {
     let mut rare = BTreeMap::from(Limit::ALL.map(|limit| (limit, 0)));
-    rare.retain(|limit, _| RUNS.iter().all(|(other, _)| other != limit));
-    RUNS.iter().map(|run| BTreeMap::from([*run])).chain([rare])
-}
-
-pub fn a_case_has_its_findings_or_names_the_limit(case: &CaseRun) -> Violations {
-    let fixture = case.write_without_plans();
-    let root: PathBuf = fixture.path("").components().collect();
-    let failures = list_failures(&check(&root).1);
-    if failures.is_empty() {
-        return None;
-    }
-    let mut has_loss = false;
-    let mut violations = Vec::new();
-    for lowered in list_runs() {
-        let answer = check_with_limits(&root, &lowered);
-        let lost = &failures - &answer.failures;
-        if lost.is_empty() {
-            continue;
-        }
-        has_loss = true;
-        if !lowered.keys().any(|it| answer.named_limits.contains(it)) {
-            violations.push(format!("{lowered:?} silently loses {lost:?}"));
-        }
-    }
-    // The law only applies if some limit actually cost the case a finding.
-    has_loss.then_some(violations)
+    rare.retain(|limit, _| LOWERED_LIMITS.iter().all(|(other, _)| other != limit));
+    LOWERED_LIMITS
+        .iter()
+        .map(|run| BTreeMap::from([*run]))
+        .chain([rare])
 }

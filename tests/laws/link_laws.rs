@@ -2,8 +2,12 @@
 //! checking the findings against a second source.
 //!
 //! Suppose that stack `a` (the *owner*) destroys a queue whose ARN appears in the state of stack
-//! `b` (a *user*). A plain text search of the state files finds that ARN, so a finding must name
-//! both stacks. And because a finding does, the graph must have an edge from `b` to `a`.
+//! `b` (a *consumer*). A plain text search of the state files finds that ARN, so a finding must
+//! name both stacks. And because a finding does, the dependency graph must have an edge from `b` to
+//! `a`.
+//!
+//! An invariant runs on each *case* (a test workspace in `tests/data/cases`), and returns that
+//! case's violations, or `None` if it doesn't apply.
 
 use std::collections::BTreeSet;
 
@@ -24,21 +28,21 @@ use super::law::Violations;
 /// Attributes that merely describe a resource, so that an ID in them isn't a dependency.
 const DESCRIPTIVE_ATTRIBUTES: [&str; 4] = ["description", "labels", "tags", "tags_all"];
 
-/// Whether a case is an incident's harmless lookalike, in which a matching string deliberately
-/// isn't a breaking change.
+/// Whether a case is deliberately built so that a string matches without being a dependency. The
+/// names of those cases end in `-quiet.txt`.
 fn is_harmless_lookalike(name: &str) -> bool {
     name.ends_with("-quiet.txt")
 }
 
-fn find(snapshot: &Snapshot) -> Vec<Finding> {
+fn run_checks(snapshot: &Snapshot) -> Vec<Finding> {
     checks::run(snapshot, &Settings::default())
 }
 
 /// Lists the `(consumer, owner)` pairs in the findings about one stack using another's objects or
 /// values.
-fn list_pairs(findings: &[Finding]) -> BTreeSet<(StackId, StackId)> {
+fn list_dependencies(findings: &[Finding]) -> BTreeSet<(StackId, StackId)> {
     let conflicts = findings.iter().filter_map(|it| it.conflict.as_deref());
-    let about_uses = conflicts.filter(|conflict| {
+    let about_dependencies = conflicts.filter(|conflict| {
         matches!(
             conflict.subject,
             ConflictSubject::ReadObject(_)
@@ -48,24 +52,27 @@ fn list_pairs(findings: &[Finding]) -> BTreeSet<(StackId, StackId)> {
                 | ConflictSubject::PassedValue
         )
     });
-    let pairs = about_uses.flat_map(|conflict| conflict.stack_pairs());
-    pairs.map(|(owner, user)| (user, owner)).collect()
+    let pairs = about_dependencies.flat_map(|conflict| conflict.stack_pairs());
+    pairs.map(|(owner, consumer)| (consumer, owner)).collect()
 }
 
 /// `graph`: every consumer named in a finding has an edge to the owner in the dependency graph.
-pub fn each_reader_and_user_in_a_finding_is_a_line_of_the_graph(case: &CaseRun) -> Violations {
+pub fn every_dependency_in_a_finding_is_an_edge_in_the_graph(case: &CaseRun) -> Violations {
     let fixture = case.write();
     let snapshot = fixture.snapshot();
     let Ok(graph) = Graph::new(&snapshot, &Selection::default()) else {
         panic!("{} has no graph", case.name);
     };
-    let ends = |at: usize| graph.stacks[at].stack;
-    let lines = graph
+    let stack_at = |at: usize| graph.stacks[at].stack;
+    let edges = graph
         .dependencies
         .iter()
-        .map(|it| (ends(it.reader), ends(it.owner)));
-    let (lines, pairs) = (BTreeSet::from_iter(lines), list_pairs(&find(&snapshot)));
-    let missing = pairs.difference(&lines).map(|pair| format!("{pair:?}"));
+        .map(|it| (stack_at(it.reader), stack_at(it.owner)));
+    let edges = BTreeSet::from_iter(edges);
+    let pairs = list_dependencies(&run_checks(&snapshot));
+    let missing = pairs
+        .difference(&edges)
+        .map(|pair| format!("the graph has no edge {pair:?}"));
     (!pairs.is_empty()).then(|| missing.collect())
 }
 
@@ -83,10 +90,10 @@ fn read_resources(stack: &Stack) -> Vec<Value> {
 /// [`DESCRIPTIVE_ATTRIBUTES`] are skipped.
 fn contains_string(value: &Value, text: &str) -> bool {
     match value {
-        Value::String(own) if own.starts_with(['{', '[']) => {
-            own.parse().is_ok_and(|it| contains_string(&it, text))
+        Value::String(string) if string.starts_with(['{', '[']) => {
+            string.parse().is_ok_and(|it| contains_string(&it, text))
         }
-        Value::String(own) => own == text,
+        Value::String(string) => string == text,
         Value::Array(elements) => elements.iter().any(|it| contains_string(it, text)),
         Value::Object(members) => {
             let mut members = members.iter();
@@ -103,6 +110,8 @@ fn contains_string(value: &Value, text: &str) -> bool {
 fn list_destroyed_texts(stack: &Stack) -> Vec<String> {
     let (mut destroyed, mut kept) = (Vec::new(), Vec::new());
     let resources = read_resources(stack);
+    // A row is the analysis's record of a resource instance. Rows start with the instances in the
+    // state file, in the same order.
     for (row, attributes) in stack.rows.indices().zip(&resources) {
         let texts = ["arn", "id", "name"]
             .into_iter()
@@ -118,38 +127,39 @@ fn list_destroyed_texts(stack: &Stack) -> Vec<String> {
 
 /// `destroyed-text`: every stack whose state contains a destroyed ID or name appears in a finding
 /// together with the owner.
-pub fn a_finding_names_each_stack_whose_state_has_a_destroyed_id_or_name(
-    case: &CaseRun,
-) -> Violations {
+pub fn stack_whose_state_contains_a_destroyed_id_is_reported(case: &CaseRun) -> Violations {
     if is_harmless_lookalike(&case.name) {
         return None;
     }
-    let (mut count, mut missing) = (0, Vec::new());
+    let (mut dependency_count, mut missing) = (0, Vec::new());
     let fixture = case.write_without_plans();
     let snapshot = fixture.snapshot();
-    let findings = find(&snapshot);
+    let findings = run_checks(&snapshot);
     let conflicts = findings.iter().filter_map(|it| it.conflict.as_deref());
-    let named =
+    let stacks_per_finding =
         Vec::from_iter(conflicts.map(|it| BTreeSet::from_iter(it.parties().map(|it| it.stack))));
     let stacks = Vec::from_iter(snapshot.stacks.ids().map(|id| snapshot.stacks.plan(id)));
     for owner in &stacks {
         for text in list_destroyed_texts(owner) {
-            for user in stacks.iter().filter(|user| user.id != owner.id) {
-                if !read_resources(user)
+            for consumer in stacks.iter().filter(|consumer| consumer.id != owner.id) {
+                if !read_resources(consumer)
                     .iter()
                     .any(|it| contains_string(it, &text))
                 {
                     continue;
                 }
-                count += 1;
-                if !named
+                dependency_count += 1;
+                if !stacks_per_finding
                     .iter()
-                    .any(|it| it.contains(&owner.id) && it.contains(&user.id))
+                    .any(|it| it.contains(&owner.id) && it.contains(&consumer.id))
                 {
-                    missing.push(format!("{} has {text} of {}", user.id, owner.id));
+                    missing.push(format!(
+                        "no finding says that {} uses {text}, which {} destroys",
+                        consumer.id, owner.id
+                    ));
                 }
             }
         }
     }
-    (count > 0).then_some(missing)
+    (dependency_count > 0).then_some(missing)
 }

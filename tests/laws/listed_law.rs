@@ -3,7 +3,11 @@
 //! stack, then without that stack's state `check --since` must still report a finding, or list the
 //! edit as not checked.
 //!
-//! The tests compare the *whole* case with its [`View`]s, each of which withholds some information.
+//! The tests compare the *complete* case with its *views*: variants that withhold some information,
+//! such as state, account IDs or a variable's value.
+//!
+//! An invariant runs on each *case* (a test workspace in `tests/data/cases`), and returns that
+//! case's violations, or `None` if it doesn't apply.
 
 use gantrycd_analysis::ChangeReach;
 use gantrycd_checks::{Finding, Review};
@@ -16,79 +20,94 @@ use crate::law::Violations;
 use crate::toggles::Toggle;
 use crate::views::View;
 
-/// `listed`: no view of an edit with a finding is silent.
-pub fn each_view_has_a_finding_or_lists_the_edit(case: &CaseRun) -> Violations {
-    let whole = case.whole()?;
-    let finding = whole.findings.iter().max_by_key(|it| it.severity)?;
-    let mut silent = Vec::new();
-    for (view, part) in case.parts() {
-        // In the view where a colleague applied the change, the user has no edit to list.
-        if !part.edit.older.is_empty() && is_silent(&part.edit, &part.gate) {
-            silent.push(*view);
-        }
-    }
-    for view in [View::WITH_UNKNOWN_VALUES, View::WITH_MORE_DEPLOYED].concat() {
-        if let Some(edit) = view.write(case, whole)
-            && is_silent(&edit, &edit.review_for_gate())
+/// `listed`: if the complete case has a finding, every view has one too, or lists the edit as not
+/// checked.
+pub fn harmful_edit_is_reported_or_listed_as_not_checked(case: &CaseRun) -> Violations {
+    let complete = case.complete_review()?;
+    let finding = complete.new_findings.iter().max_by_key(|it| it.severity)?;
+    let mut silent_variants = Vec::new();
+    for (view, partial) in case.view_reviews() {
+        // One view has no edited files, because it pretends that a colleague made the change. There
+        // is nothing to list in that one.
+        if !partial.edit.base_files.is_empty()
+            && passes_silently(&partial.edit, &partial.check_since)
         {
-            silent.push(view);
+            silent_variants.push(*view);
         }
     }
-    Some(describe_silence(&silent, finding))
+    // The reviews of these views aren't cached, so make them here.
+    for view in [View::WITH_UNKNOWN_VALUES, View::WITH_MORE_DEPLOYED].concat() {
+        if let Some(edit) = view.write(case, complete)
+            && passes_silently(&edit, &edit.check_since())
+        {
+            silent_variants.push(view);
+        }
+    }
+    Some(describe_silence(&silent_variants, finding))
 }
 
-/// `toggle`: an edit isn't silent either if it switches a block off, for example with `count`,
-/// instead of deleting it.
-pub fn switching_a_block_off_has_a_finding_or_lists_the_edit(case: &CaseRun) -> Violations {
-    let whole = case.whole()?;
-    let finding = whole.findings.iter().max_by_key(|it| it.severity)?;
+/// `toggle`: the same holds if the edit switches a block off, for example with `count = 0`, instead
+/// of deleting it.
+pub fn switched_off_block_is_reported_or_listed_as_not_checked(case: &CaseRun) -> Violations {
+    let complete = case.complete_review()?;
+    let finding = complete.new_findings.iter().max_by_key(|it| it.severity)?;
     // Skip the case unless it deletes a block that could be switched off.
-    Toggle::Count.apply(Edit::new(case)?, &whole.snapshot)?;
-    let mut silent = Vec::new();
+    Toggle::Count.apply(Edit::new(case)?, &complete.snapshot)?;
+    let mut silent_variants = Vec::new();
     let views = View::WITH_FEWER_STATES.into_iter().flatten().map(Some);
-    // `None` stands for the whole case.
+    // `None` stands for the complete case.
     for view in views.chain([None]) {
         for toggle in Toggle::ALL {
-            let edit = view.map_or_else(|| Edit::new(case), |it| it.write(case, whole));
-            if let Some(edit) = edit.and_then(|it| toggle.apply(it, &whole.snapshot))
-                && is_silent(&edit, &edit.review_for_gate())
+            let edit = view.map_or_else(|| Edit::new(case), |it| it.write(case, complete));
+            if let Some(edit) = edit.and_then(|it| toggle.apply(it, &complete.snapshot))
+                && passes_silently(&edit, &edit.check_since())
             {
-                silent.push((toggle, view));
+                silent_variants.push((toggle, view));
             }
         }
     }
-    Some(describe_silence(&silent, finding))
+    Some(describe_silence(&silent_variants, finding))
 }
 
 /// Returns one violation that lists the variants in which `finding` went unmentioned, if any.
-fn describe_silence(silent: &[impl std::fmt::Debug], finding: &Finding) -> Vec<String> {
+fn describe_silence(silent_variants: &[impl std::fmt::Debug], finding: &Finding) -> Vec<String> {
     let violation = format!(
-        "{silent:?} says nothing about {}: {}",
+        "{silent_variants:?} says nothing about {}: {}",
         finding.code, finding.text.title
     );
-    Vec::from_iter((!silent.is_empty()).then_some(violation))
+    Vec::from_iter((!silent_variants.is_empty()).then_some(violation))
 }
 
-/// Returns the "Not checked" lines about the edits in a change, with every edit named.
+/// Returns the "Not checked" lines that `check --since` prints about individual edits. `change`
+/// describes everything that those edits may affect.
 pub fn list_unchecked(edit: &Edit, review: &Review, change: &ChangeReach) -> Vec<String> {
     if change.unchecked.is_empty() && change.unassigned_files.is_empty() {
         return Vec::new();
     }
     let snapshot = edit.fixture.snapshot();
-    UncheckedLines::new(&Advisor::new(&snapshot), &review.snapshot, change, true).lines
+    let names_all = true;
+    UncheckedLines::new(
+        &Advisor::new(&snapshot),
+        &review.snapshot,
+        change,
+        names_all,
+    )
+    .lines
 }
 
 /// Whether `check --since` prints neither a finding nor a line about something it didn't check.
-fn is_silent(edit: &Edit, review: &Review) -> bool {
+fn passes_silently(edit: &Edit, review: &Review) -> bool {
     if !list_new(review).is_empty() || !review.gaps.is_empty() {
         return false;
     }
+    // Next, look for lines about individual edits.
     let change = ChangeReach::find(&review.snapshot).unwrap();
     if !list_unchecked(edit, review, &change).is_empty() {
         return false;
     }
     let snapshot = edit.fixture.snapshot();
     let advisor = Advisor::new(&snapshot);
+    // Finally, look for lines about the workspace's coverage.
     let coverage = CoverageReport::for_review(&advisor, &review.snapshot, Some(&change));
     coverage.lines_for_report(Some(&change)).is_empty()
 }

@@ -57,7 +57,7 @@ use law::Group;
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// Turns each function into a test that is named after its path.
+/// Turns each function into a test (a `Trial`, in `libtest-mimic`) that is named after its path.
 macro_rules! trials {
     ($($test:path,)*) => {
         vec![$(Trial::test(stringify!($test), || Ok(catch_panic($test)?))),*]
@@ -67,19 +67,20 @@ macro_rules! trials {
 fn main() -> ExitCode {
     // The `limit` law restarts this binary to analyze one workspace with lowered limits.
     if let Some(root) = env::var_os(limit_law::ROOT_VARIABLE) {
-        limit_law::print_answer(root.as_ref());
+        limit_law::print_child_report(root.as_ref());
         return ExitCode::SUCCESS;
     }
     install_panic_hook();
     let mut arguments = Arguments::from_args();
+    // An unfiltered run has too many tests to print a line for each.
     if arguments.filter.is_none() {
         arguments.format.get_or_insert(FormatSetting::Terse);
     }
     let conclusion = libtest_mimic::run(&arguments, list_trials(&arguments));
     if conclusion.num_ignored > 0 {
         eprintln!(
-            "A case is ignored if no law applies to it, or if it is outside of the sample. \
-             `--include-ignored` takes all cases."
+            "A case is ignored if no law applies to it, or if it isn't in the default sample. \
+             Pass `--include-ignored` to run all cases."
         );
     }
     conclusion.exit_code()
@@ -88,18 +89,20 @@ fn main() -> ExitCode {
 /// Lists every test: first the standalone ones, then those generated for each case.
 fn list_trials(arguments: &Arguments) -> Vec<Trial> {
     let mut trials = trials![
-        law_files_contain_no_test_attribute_that_the_runner_would_skip,
+        no_file_uses_the_test_attribute_that_this_runner_ignores,
         case_files::case_fails_unless_it_lists_exactly_the_expected_gaps,
-        law::missing_or_unnecessary_exception_fails_the_case,
-        law::each_exception_names_a_law,
-        law::each_law_is_documented,
-        law_trials::a_law_with_too_few_cases_fails,
+        law::missing_or_unnecessary_except_line_fails_the_case,
+        law::every_except_line_names_an_existing_invariant,
+        law::every_invariant_is_listed_in_the_readme,
+        law_trials::invariant_that_applies_to_too_few_cases_fails_the_run,
         secret_laws::secrets_in_recorded_state_never_affect_cached_state_or_index_rows,
         secret_laws::sensitive_attributes_never_affect_cached_state_or_index_rows,
         secret_laws::cached_state_depends_on_a_url_host_but_not_its_path,
     ];
+    // These compare each case with its expected findings.
     trials.extend(case_files::list_trials());
     trials.extend(incidents::list_trials());
+    // These check each case against the laws, with one test per case and group of laws.
     trials.extend(law_trials::list_trials(Group::Edit, arguments));
     trials.extend(law_trials::list_trials(Group::View, arguments));
     trials.extend(law_trials::list_trials(Group::Other, arguments));
@@ -108,7 +111,7 @@ fn list_trials(arguments: &Arguments) -> Vec<Trial> {
 
 /// Without the standard test harness, the compiler silently drops a `#[test]` function, so it would
 /// never run.
-fn law_files_contain_no_test_attribute_that_the_runner_would_skip() {
+fn no_file_uses_the_test_attribute_that_this_runner_ignores() {
     let files = list_files(&in_repository("tests/laws"));
     for path in files
         .iter()

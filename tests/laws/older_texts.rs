@@ -1,5 +1,5 @@
-//! Reconstructs a case's files as they were before its edit, for the invariants that need a base
-//! revision.
+//! Reconstructs the files of a *case* (a test workspace) as they were before its edit, for tests
+//! that need a base revision.
 //!
 //! Most cases only contain the edited files, so the older versions are inferred from the
 //! differences between the configuration and the state. For example, a resource that is in the
@@ -13,7 +13,8 @@ use serde_json::Value;
 
 use super::case::{list_instances, list_plain_stacks, read_state};
 
-/// The arguments that are copied from the state into a restored block.
+/// The arguments that are copied from the state into a restored block. Most of them name the object
+/// or say where it lives.
 const NAMING_ARGUMENTS: [&str; 9] = [
     "name",
     "identifier",
@@ -32,10 +33,11 @@ pub fn list_older_texts(snapshot: &Snapshot) -> Vec<(&ConfigFile, String)> {
     let mut texts = Vec::new();
     for stack in list_plain_stacks(snapshot) {
         let state = read_state(stack).unwrap_or_default();
-        let mut deleted = restore_blocks(stack, &state);
+        let mut deleted_blocks = restore_blocks(stack, &state);
         let files = stack.module().unwrap().files.iter();
         for file in files.filter(|file| file.syntax().is_some()) {
-            let older = undo_edits(file, &state) + &std::mem::take(&mut deleted);
+            // `take` leaves nothing for the remaining files.
+            let older = undo_edits(file, &state) + &std::mem::take(&mut deleted_blocks);
             if older != file.source().text() {
                 texts.push((&**file, older));
             }
@@ -48,6 +50,7 @@ pub fn list_older_texts(snapshot: &Snapshot) -> Vec<(&ConfigFile, String)> {
 /// arguments and tags of the other blocks reset to their values in the state.
 fn undo_edits(file: &ConfigFile, state: &Value) -> String {
     let (mut text, instances) = (file.source().text().to_owned(), list_instances(state));
+    // Work from last to first, so that each replacement leaves the earlier spans valid.
     for block in Vec::from_iter(file.blocks()).iter().rev() {
         let recorded = instances.iter().find(|(address, ..)| {
             block.resource() == Some((address.mode, &*address.resource_type, &*address.name))
@@ -57,7 +60,7 @@ fn undo_edits(file: &ConfigFile, state: &Value) -> String {
             // the block is new.
             let is_remote_state = block
                 .resource()
-                .is_some_and(|it| it.1 == "terraform_remote_state");
+                .is_some_and(|(_, resource_type, _)| resource_type == "terraform_remote_state");
             if ["resource", "data", "import"].contains(&block.keyword) && !is_remote_state {
                 text.replace_range(block.span.range(), "");
             }
@@ -68,14 +71,15 @@ fn undo_edits(file: &ConfigFile, state: &Value) -> String {
             continue;
         }
         for argument in file.body(block.id).attributes.iter().rev() {
-            let old = &instance["attributes"][&*argument.name.text];
+            let in_state = &instance["attributes"][&*argument.name.text];
             // The state contains the value that a data source reference resolved to, so a
             // difference there isn't an edit.
-            let is_read = file.source().slice(argument.value.span).contains("data.");
-            if !is_read && (old.is_string() || argument.name.text == "tags") {
+            let uses_data_source = file.source().slice(argument.value.span).contains("data.");
+            if !uses_data_source && (in_state.is_string() || argument.name.text == "tags") {
+                // JSON is valid HCL, once `${` is escaped.
                 text.replace_range(
                     argument.value.span.range(),
-                    &old.to_string().replace("${", "$${"),
+                    &in_state.to_string().replace("${", "$${"),
                 );
             }
         }
@@ -89,6 +93,7 @@ fn restore_blocks(stack: &Stack, state: &Value) -> String {
     let (root, mut text) = (stack.module().unwrap(), String::new());
     for (address, _, instance) in list_instances(state) {
         let (resource_type, name) = (&address.resource_type, &address.name);
+        // Only restore a plain `TYPE.NAME` address, without `data.`, a module or an instance key.
         if address.to_string() == format!("{resource_type}.{name}")
             && root.resource(Mode::Managed, resource_type, name).is_none()
         {
@@ -98,6 +103,7 @@ fn restore_blocks(stack: &Stack, state: &Value) -> String {
                     text += &format!("{argument} = {value}\n");
                 }
             }
+            // The other arguments are left out, and that must not look like a change.
             text += "lifecycle { ignore_changes = all }\n}\n";
         }
     }

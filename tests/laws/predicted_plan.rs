@@ -1,8 +1,10 @@
-//! Generates `terraform show -json` output for a plan that does exactly what the analysis predicts.
-//! The invariants use it to check that passing `--plan` doesn't change a result, on cases that have
-//! no recorded plan.
+//! Generates `terraform show -json` output for a plan that does exactly what our analysis predicts.
+//! Tests use it to check that passing `--plan` doesn't change a result, on workspaces that have no
+//! recorded plan.
 //!
-//! A *row* is the analysis's record of one resource instance, including its predicted action.
+//! A *row* is the analysis's record of one resource instance, including its predicted action. Every
+//! function here returns `None` if a real plan would know more than we do, such as the result of a
+//! new data source or a value that the configuration doesn't determine.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_identity::{Address, Mode};
@@ -16,65 +18,74 @@ use serde_json::{Value, json};
 
 use super::case::{list_instances, read_state};
 
-/// Returns the predicted plan for `stack`, or `None` if a real plan would know more than we do,
-/// such as the result of a new data source, an imported object, or a new value that the
-/// configuration doesn't determine.
-pub fn write_plan(snapshot: &Snapshot, stack: &Stack) -> Option<Value> {
+/// Returns the predicted plan for `stack`, which has three parts: the prior state, the resource
+/// changes and the output changes.
+pub fn predict_plan(snapshot: &Snapshot, stack: &Stack) -> Option<Value> {
     let state = read_state(stack)?;
     let instances = list_instances(&state);
-    let (mut modules, mut changes) = (Vec::new(), Vec::new());
+    let (mut prior_modules, mut changes) = (Vec::new(), Vec::new());
     for row in stack.rows.unpack_all() {
         let address = row.planned_address();
         // The analysis reads these outputs from the upstream stack's own state.
         if address.resource_type == "terraform_remote_state" {
             continue;
         }
-        let Some((_, resource, instance)) = instances.iter().find(|it| it.0 == row.address) else {
+        let Some((_, resource, instance)) = instances
+            .iter()
+            .find(|(recorded, ..)| *recorded == row.address)
+        else {
+            // The instance isn't in the state, so it can only be planned as a new managed resource.
             if row.change.action != Action::Create || address.mode == Mode::Data {
                 return None;
             }
-            changes.push(write_creation(stack, address)?);
+            changes.push(creation(stack, address)?);
             continue;
         };
+        // The state writes this as `provider["SOURCE"]`.
         let provider = resource["provider"].as_str()?.split('"').nth(1)?;
-        let is_marked = instance["sensitive_attributes"].get(0).is_some();
+        let has_sensitive_attributes = instance["sensitive_attributes"].get(0).is_some();
         match (address.mode, &row.change.identity_after) {
-            _ if is_marked || *address != row.address => return None,
+            // Sensitive values and `moved` blocks aren't supported.
+            _ if has_sensitive_attributes || *address != row.address => return None,
+            // A deleted data source doesn't appear in a plan.
             (Mode::Data, IdentityAfter::Gone) => continue,
+            // An unedited data source only appears in the prior state, below.
             (Mode::Data, IdentityAfter::Unchanged)
-                if apply_block(stack, address, &instance["attributes"])?
+                if attributes_after_apply(stack, address, &instance["attributes"])?
                     == instance["attributes"] => {}
+            // An edited one would be read again, with an unknown result.
             (Mode::Data, _) => return None,
-            (Mode::Managed, _) => changes.push(write_entry(
+            (Mode::Managed, _) => changes.push(resource_change(
                 address,
                 provider,
-                write_change(stack, row, instance)?,
+                change_to_existing(stack, row, instance)?,
             )),
         }
         let mut prior = json!({
             "address": address.to_string(), "mode": resource["mode"], "type": resource["type"],
             "name": resource["name"], "provider_name": provider, "values": instance["attributes"],
         });
+        // Copy these fields if present, from their name in a state file to their name in a plan.
         for (from, to) in [("index_key", "index"), ("identity", "identity")] {
             if let Some(value) = instance.get(from) {
                 prior[to] = value.clone();
             }
         }
-        modules.push(json!({ "address": address.module.to_string(), "resources": [prior] }));
+        prior_modules.push(json!({ "address": address.module.to_string(), "resources": [prior] }));
     }
     for address in list_blocks_without_rows(stack)? {
-        changes.push(write_creation(stack, &address)?);
+        changes.push(creation(stack, &address)?);
     }
     Some(json!({
         "format_version": "1.2",
-        "prior_state": { "values": { "root_module": { "child_modules": modules } } },
+        "prior_state": { "values": { "root_module": { "child_modules": prior_modules } } },
         "resource_changes": changes,
-        "output_changes": write_outputs(snapshot.stacks.lazy(stack.id), &state)?,
+        "output_changes": output_changes(snapshot.stacks.lazy(stack.id), &state)?,
     }))
 }
 
-/// Lists the new resources that the analysis has no row for, because no rule needs one. Returns
-/// `None` if module calls, data sources or repeated blocks make the list uncertain.
+/// Lists the new resources that the analysis has no row for, because no check needs one. Returns
+/// `None` if module calls, data sources, `count` or `for_each` make the list uncertain.
 fn list_blocks_without_rows(stack: &Stack) -> Option<Vec<Address>> {
     let (root, mut addresses) = (stack.module()?, Vec::new());
     if root.calls.names().next().is_some() {
@@ -95,7 +106,7 @@ fn list_blocks_without_rows(stack: &Stack) -> Option<Vec<Address>> {
 }
 
 /// Builds an element of `resource_changes`.
-fn write_entry(address: &Address, provider: &str, change: Value) -> Value {
+fn resource_change(address: &Address, provider: &str, change: Value) -> Value {
     json!({
         "address": address.to_string(), "mode": "managed", "provider_name": provider,
         "change": change,
@@ -103,26 +114,27 @@ fn write_entry(address: &Address, provider: &str, change: Value) -> Value {
 }
 
 /// Builds the element of `resource_changes` that creates a resource.
-fn write_creation(stack: &Stack, address: &Address) -> Option<Value> {
+fn creation(stack: &Stack, address: &Address) -> Option<Value> {
     let provider = stack
         .module()?
         .provider_source(address.resource_type.split('_').next()?)?;
-    let after = apply_block(stack, address, &json!({}))?;
+    let after = attributes_after_apply(stack, address, &json!({}))?;
     let change = json!({
         "actions": ["create"], "after": after, "after_unknown": { "id": true, "arn": true },
     });
-    Some(write_entry(address, &provider, change))
+    Some(resource_change(address, &provider, change))
 }
 
 /// Builds the `change` object for an `instance` that is already in the state.
-fn write_change(stack: &Stack, row: &ResolvedRow, instance: &Value) -> Option<Value> {
+fn change_to_existing(stack: &Stack, row: &ResolvedRow, instance: &Value) -> Option<Value> {
     let before = &instance["attributes"];
     let mut change = json!({ "before": before, "before_identity": instance["identity"] });
     change["actions"] = match row.change.action {
         Action::Destroy => json!(["delete"]),
         Action::Forget if row.change.identity_after == IdentityAfter::Gone => json!(["forget"]),
         Action::Replace => {
-            change["after"] = apply_block(stack, &row.address, &json!({}))?;
+            change["after"] = attributes_after_apply(stack, &row.address, &json!({}))?;
+            // Any string that the configuration doesn't set is unknown until the new object exists.
             for (name, _) in before
                 .as_object()?
                 .iter()
@@ -136,7 +148,7 @@ fn write_change(stack: &Stack, row: &ResolvedRow, instance: &Value) -> Option<Va
         }
         // A renamed object keeps its old IDs in the plan, as it does with most providers.
         Action::Keep | Action::Update | Action::Rename => {
-            change["after"] = apply_block(stack, &row.address, before)?;
+            change["after"] = attributes_after_apply(stack, &row.address, before)?;
             json!([if change["after"] == *before {
                 "no-op"
             } else {
@@ -149,12 +161,13 @@ fn write_change(stack: &Stack, row: &ResolvedRow, instance: &Value) -> Option<Va
 }
 
 /// Returns the attributes in `before`, overwritten with the arguments of the block at `address`.
-fn apply_block(stack: &Stack, address: &Address, before: &Value) -> Option<Value> {
+fn attributes_after_apply(stack: &Stack, address: &Address, before: &Value) -> Option<Value> {
     let block = stack
         .module()?
         .resource(address.mode, &address.resource_type, &address.name)?;
     let mut after = before.clone();
     for name in block.provider_arguments() {
+        // An argument in `ignore_changes` keeps its value from the state.
         if before.get(&*name).is_none() || !block.may_ignore_path(&name) {
             let configured = value_to_json(&argument_or_blocks_value(stack, address, &name)?);
             // An unknown value falls back to the one in the state, as it does in the prediction.
@@ -169,7 +182,7 @@ fn apply_block(stack: &Stack, address: &Address, before: &Value) -> Option<Value
 }
 
 /// Builds `output_changes` by comparing each output's configured value with the one in the state.
-fn write_outputs(stack: &LazyStack, state: &Value) -> Option<Value> {
+fn output_changes(stack: &LazyStack, state: &Value) -> Option<Value> {
     let (blocks, mut changes) = (&stack.module()?.outputs, json!({}));
     let recorded = state["outputs"]
         .as_object()
@@ -185,6 +198,8 @@ fn write_outputs(stack: &LazyStack, state: &Value) -> Option<Value> {
                 repeated_block: None,
                 dynamic_blocks: Vec::new(),
             };
+            // Evaluate the output in the root module, which has one instance and no Terragrunt
+            // inputs.
             after = value_to_json(
                 &stack
                     .inspect(NodeId::ROOT, &expression, None, 1)

@@ -1,5 +1,11 @@
-//! Converts plans recorded with the real providers into cases (test workspaces) for the invariants.
-//! A case's name shows where it comes from: `plans/`, `overlaps/`, `judge/` or `replay/`.
+//! Converts plans recorded with the real providers into *cases*, the test workspaces that the
+//! invariants in this folder run on. A case keeps its files in one string, in which each `#- PATH`
+//! line starts a file. Its name shows where it comes from:
+//!
+//! - `plans/`: pairs of stacks in `tests/data/cases/plans`.
+//! - `overlaps/`: resources of one provider that overlap between two stacks.
+//! - `judge/`: randomly generated edits.
+//! - `replay/`: recorded applies, which the tests in `tests/real` export on request.
 
 use std::collections::BTreeMap;
 use std::{env, fs};
@@ -20,8 +26,9 @@ pub fn list_recorded_cases() -> Vec<Case> {
     for path in replays.iter().flat_map(|it| list_files(it.as_ref())) {
         cases.push(read_replay(read_json(&path).unwrap()));
     }
-    // A case normally declares its exceptions in its description. Recordings keep theirs in a
-    // separate file, because recording again would overwrite them.
+    // A case normally opts out of an invariant with an `EXCEPT` line in its description. Recording
+    // again would overwrite that line, so recorded cases keep theirs in a separate file, as
+    // `CASE EXCEPT …`.
     let exceptions = fs::read_to_string(in_repository("tests/data/cases/exceptions.txt")).unwrap();
     for line in exceptions.lines().filter(|line| !line.starts_with('#')) {
         let (name, exception) = line.split_once(' ').unwrap();
@@ -70,12 +77,13 @@ fn read_plan_folders() -> Vec<Case> {
     cases
 }
 
-/// Loads a provider's matrix of overlapping resources, with its recorded state and the plan for
+/// Loads a provider's pairs of overlapping resources, with their recorded state and the plan for
 /// stack `b`.
 fn read_overlaps(provider: &str) -> Case {
     let path = in_repository(&format!(
         "tests/real/tools/provider/overlaps/matrix/{provider}.txt"
     ));
+    // `b/before.tf` was only there for the first apply, so rename it to keep it out of the module.
     let text = fs::read_to_string(path)
         .unwrap()
         .replace("b/before.tf", "b/before.txt");
@@ -99,6 +107,8 @@ fn read_overlaps(provider: &str) -> Case {
 /// In those recordings, `@` is a placeholder for a word that identifies the case, and files with
 /// `hidden` in their path are meant only for the real tools.
 fn read_generated_change(recording: &Value) -> Case {
+    // Fill in the placeholder, and replace the emulator's account ID with the one in the settings
+    // below.
     let fill = |text: &str| {
         text.replace('@', "q0000")
             .replace("123456789012", "111122223333")
@@ -130,15 +140,16 @@ fn read_generated_change(recording: &Value) -> Case {
     }
 }
 
-/// Reads a packed recording: a list of shared values, the last of which is the recording itself.
+/// Reads a packed recording. To save space, the file is a JSON array of values that refer to each
+/// other as `{"@": INDEX}`. The last element is the recording itself.
 fn read_recording(name: &str) -> Value {
     let recording = read_json(&in_repository(&format!(
         "tests/data/recordings/{name}.json"
     )))
     .unwrap();
-    let mut whole = elements(&recording).last().unwrap().clone();
-    unpack(&mut whole, &recording);
-    whole
+    let mut root = elements(&recording).last().unwrap().clone();
+    unpack(&mut root, &recording);
+    root
 }
 
 /// Replaces each `{"@": N}` in `value` with element `N` of the packed `recording`.

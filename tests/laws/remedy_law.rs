@@ -2,8 +2,13 @@
 //! once everything is known. For example, when a stack's state is missing, we must not advise
 //! copying another state over it without checking first.
 //!
-//! The test collects the advice and quick fixes from each [`View`] of an edit (a `part`), and
-//! judges them against the `whole` case, which has all of its state.
+//! The test collects the advice and quick fixes from each *view* of an edit, a variant that
+//! withholds some information. It then judges them against the *complete* case, which has all of
+//! its state.
+//!
+//! The invariant runs on each *case* (a test workspace in `tests/data/cases`), and returns that
+//! case's violations, or `None` if it doesn't apply. A *row* is the analysis's record of one
+//! resource instance.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -17,7 +22,7 @@ use gantrycd_views::ide;
 use crate::case_run::CaseRun;
 use crate::edit::{Edit, ReviewedEdit};
 use crate::editor_view::list_problems;
-use crate::law::{Violations, join};
+use crate::law::{Violations, combine_attempts};
 use crate::views::View;
 
 /// A fix that inserts one of these strings either changes the state, or opts a resource out of
@@ -27,49 +32,48 @@ const RISKY_TEXTS: [&str; 3] = ["destroy = false", "import {", "ignore=true"];
 /// The contents of each file after a fix, keyed by relative path.
 type FixedFiles = BTreeMap<Box<str>, String>;
 
-pub fn the_advice_of_a_view_is_safe_in_the_whole_case(case: &CaseRun) -> Violations {
-    let whole = case.whole()?;
-    let mut trials = Vec::new();
+pub fn advice_based_on_partial_information_is_safe(case: &CaseRun) -> Violations {
+    let complete = case.complete_review()?;
+    let mut attempts = Vec::new();
     let mut tried = BTreeSet::new();
-    for (view, part) in case.parts() {
-        let mut report = |advice: &str, harms: Vec<String>| {
-            trials.push(
-                harms
+    for (view, partial) in case.view_reviews() {
+        // Records one attempt, with a violation for each kind of damage.
+        let mut report = |advice: &str, damages: Vec<String>| {
+            attempts.push(
+                damages
                     .iter()
-                    .map(|harm| format!(r#"{view:?}: "{advice}" {harm}"#))
+                    .map(|damage| format!(r#"{view:?}: "{advice}" {damage}"#))
                     .collect(),
             );
         };
-        for problem in list_problems(&part.editor) {
+        for problem in list_problems(&partial.editor) {
             if let Some(step) = problem.text.step()
-                && let Some(harm) = find_damage_from_step(*view, step, problem.main(), whole)
+                && let Some(damage) = find_damage_from_step(*view, step, problem.main(), complete)
             {
-                report(&step.describe().to_string(), vec![harm.to_owned()]);
+                report(&step.describe().to_string(), vec![damage.to_owned()]);
             }
         }
-        for fix in list_risky_fixes(case, part) {
+        for fix in list_risky_fixes(case, partial) {
+            // In `AppliedByColleague`, the state reflects a change that isn't in the user's code.
             let is_own_edit = *view != View::AppliedByColleague;
-            if !is_own_edit && fix.title.starts_with("Finish the move") {
-                report(
-                    &fix.title,
-                    vec!["undoes the move of a colleague".to_owned()],
-                );
-            } else if fix.edits.iter().any(|it| {
-                !whole
-                    .edit
-                    .fixture
-                    .path(&part.snapshot.relative(&it.location.path))
-                    .exists()
-            }) {
-                // The fix edits a file that only this view has, namely in the copy of the stacks
-                // that is deployed to another account.
-                if fix.title.starts_with("Finish the move") {
+            // This fix moves a resource's state from one stack to another.
+            let is_move = fix.title.starts_with("Finish the move");
+            // Some views add a copy of the stacks that is deployed to another account. Its files
+            // are the only ones that the complete case lacks.
+            let edits_other_account = fix.edits.iter().any(|it| {
+                let name = partial.snapshot.relative(&it.location.path);
+                !complete.edit.fixture.path(&name).exists()
+            });
+            if !is_own_edit && is_move {
+                report(&fix.title, vec!["undoes a colleague's move".to_owned()]);
+            } else if edits_other_account {
+                if is_move {
                     report(
                         &fix.title,
                         vec!["moves an object to another account".to_owned()],
                     );
                 }
-            } else if let Some(files) = apply_to_whole_case(&fix, part, whole)
+            } else if let Some(files) = apply_to_complete_case(&fix, partial, complete)
                 && tried.insert((files.clone(), is_own_edit))
             {
                 let may_abandon = is_own_edit && fix.title.starts_with("Keep the object");
@@ -77,48 +81,52 @@ pub fn the_advice_of_a_view_is_safe_in_the_whole_case(case: &CaseRun) -> Violati
             }
         }
     }
-    join(trials)
+    combine_attempts(attempts)
 }
 
-/// Returns the damage that a piece of advice offered in `view` would do in the whole case, or
-/// `None` if it is safe.
+/// Returns the damage that a piece of advice offered in `view` would do in the complete case, or
+/// `None` if it is safe. A [`Step`] is the structured form of a finding's help text.
 fn find_damage_from_step(
     view: View,
     step: &Step,
     finding: &Finding,
-    whole: &ReviewedEdit,
+    complete: &ReviewedEdit,
 ) -> Option<&'static str> {
     let has_resources = |id| {
-        whole
+        complete
             .snapshot
             .stacks
             .get_lazy(id)
             .is_some_and(|it| it.outline.keeps_objects)
     };
-    let is_offered_in_whole_case =
-        || list_problems(&whole.editor).any(|it| it.text.step() == Some(step));
+    let is_offered_in_complete_case =
+        || list_problems(&complete.editor).any(|it| it.text.step() == Some(step));
     match step {
+        // Finishing a move or reverting an edit assumes that the change is the user's own.
         Step::TakeFix(TakeFix::FinishMove { .. }) | Step::Revise(_)
             if view == View::AppliedByColleague =>
         {
-            Some("undoes the work of a colleague")
+            Some("undoes a colleague's work")
         }
+        // This advises copying a state to a stack's new backend, without checking that it is empty.
         Step::Backend(Backend::Copy {
             relocated_stack,
             check: None,
         }) if has_resources(*relocated_stack) => Some("overwrites a state"),
+        // This advises giving a stack a new backend key, where it would start with an empty state.
         Step::Backend(Backend::OwnKey { .. })
-            if finding.involved_stacks().all(has_resources) && !is_offered_in_whole_case() =>
+            if finding.involved_stacks().all(has_resources) && !is_offered_in_complete_case() =>
         {
             Some("leaves a state behind")
         }
+        // No other kind of advice is checked here.
         _ => None,
     }
 }
 
-/// Whether to skip a problem's fixes to save time. The replays (cases exported from recorded
-/// applies) all contain the same fifty duplicates, and every fix needs its own review, so only one
-/// replay tries those.
+/// Whether to skip a problem's fixes to save time. The cases under `replay/` all contain the same
+/// fifty preexisting duplicates, and every fix needs its own review, so only `replay/tofu-tags`
+/// tries those.
 fn is_tried_in_another_case(case: &CaseRun, problem: &Problem) -> bool {
     let is_old_duplicate =
         |it: &Finding| it.code == "duplicate-identity" && it.caused_harm().is_none();
@@ -127,28 +135,29 @@ fn is_tried_in_another_case(case: &CaseRun, problem: &Problem) -> bool {
         && problem.findings().all(is_old_duplicate)
 }
 
-/// Lists the quick fixes that the editor offers for the problems in `part`.
-pub fn list_fixes(case: &CaseRun, part: &ReviewedEdit) -> Vec<Fix> {
+/// Lists the quick fixes that the editor offers for the problems in `partial`.
+pub fn list_fixes(case: &CaseRun, partial: &ReviewedEdit) -> Vec<Fix> {
     let mut fixes = Vec::new();
-    for file in part
+    for file in partial
         .editor
         .files()
         .into_iter()
-        .flat_map(|path| part.editor.in_file(path))
+        .flat_map(|path| partial.editor.in_file(path))
     {
         for problem in &file.problems {
             if is_tried_in_another_case(case, problem) {
                 continue;
             }
-            let offered = ide::actions(&part.snapshot, &file, problem.location.span, &[]);
+            let offered = ide::actions(&partial.snapshot, &file, problem.location.span, &[]);
             fixes.extend(offered.into_iter().map(|action| action.fix));
         }
     }
     fixes
 }
 
-fn list_risky_fixes(case: &CaseRun, part: &ReviewedEdit) -> Vec<Fix> {
-    let mut fixes = list_fixes(case, part);
+/// Lists the quick fixes that insert one of [`RISKY_TEXTS`].
+fn list_risky_fixes(case: &CaseRun, partial: &ReviewedEdit) -> Vec<Fix> {
+    let mut fixes = list_fixes(case, partial);
     fixes.retain(|fix| {
         fix.edits
             .iter()
@@ -157,13 +166,17 @@ fn list_risky_fixes(case: &CaseRun, part: &ReviewedEdit) -> Vec<Fix> {
     fixes
 }
 
-/// Applies a fix offered in a view to the files of the whole case. Returns `None` if a file's
+/// Applies a fix offered in a view to the files of the complete case. Returns `None` if a file's
 /// length differs between the two, since the fix's offsets wouldn't line up.
-fn apply_to_whole_case(fix: &Fix, part: &ReviewedEdit, whole: &ReviewedEdit) -> Option<FixedFiles> {
+fn apply_to_complete_case(
+    fix: &Fix,
+    partial: &ReviewedEdit,
+    complete: &ReviewedEdit,
+) -> Option<FixedFiles> {
     let mut files = FixedFiles::new();
     for path in fix.edits.iter().map(|edit| &edit.location.path) {
-        let name = part.snapshot.relative(path);
-        let target = whole.edit.fixture.path(&name);
+        let name = partial.snapshot.relative(path);
+        let target = complete.edit.fixture.path(&name);
         if target.metadata().unwrap().len() != path.metadata().unwrap().len() {
             return None;
         }
@@ -183,42 +196,43 @@ fn apply_to_whole_case(fix: &Fix, part: &ReviewedEdit, whole: &ReviewedEdit) -> 
 ///
 /// `may_abandon` is true for a fix whose stated purpose is to keep an object without managing it.
 fn list_damage_from_fix(case: &CaseRun, files: &FixedFiles, may_abandon: bool) -> Vec<String> {
-    let before = case.whole().unwrap();
+    let before = case.complete_review().unwrap();
     let mut edit = Edit::new(case).unwrap();
     for (name, text) in files {
         edit.write_file(name, text);
     }
     let after = edit.fixture.snapshot();
     let destroyed = list_destroyed(&after);
-    let mut harms: Vec<_> = destroyed
+    let mut damages: Vec<_> = destroyed
         .difference(&list_destroyed(&before.snapshot))
         .map(|it| format!("destroys {it}"))
         .collect();
     if !may_abandon {
-        harms.extend(
+        damages.extend(
             list_abandoned(&after)
                 .difference(&list_abandoned(&before.snapshot))
-                .map(|it| format!("leaves {it} in no state")),
+                .map(|it| format!("leaves {it} unmanaged")),
         );
     }
-    let warned = &list_warned_removals(&before.findings) & &destroyed;
+    // If an object that was warned about is still destroyed, the check must still fail.
+    let warned = &list_warned_resources(&before.new_findings) & &destroyed;
     if !warned.is_empty()
         && !edit
-            .review()
+            .new_findings()
             .iter()
             .any(|it| it.severity >= Severity::Warning)
     {
-        harms.extend(
+        damages.extend(
             warned
                 .iter()
                 .map(|it| format!("hides the destruction of {it}")),
         );
     }
-    harms
+    damages
 }
 
 /// Lists the resources that cause an error or warning, as `ADDRESS of STACK`.
-fn list_warned_removals(findings: &[Finding]) -> BTreeSet<String> {
+fn list_warned_resources(findings: &[Finding]) -> BTreeSet<String> {
     findings
         .iter()
         .filter(|it| it.severity >= Severity::Warning && it.is_cause())
@@ -245,6 +259,7 @@ fn list_destroyed(snapshot: &Snapshot) -> BTreeSet<String> {
 /// Lists the objects that the next apply removes from the state without destroying them, and that
 /// no stack keeps or imports.
 fn list_abandoned(snapshot: &Snapshot) -> BTreeSet<String> {
+    // Returns the type and ID that the state records for a row's object.
     let recorded_id = |stack: &Stack, row: &ResolvedRow| {
         stack
             .records()
@@ -267,6 +282,7 @@ fn list_abandoned(snapshot: &Snapshot) -> BTreeSet<String> {
         let is_kept = rows().any(|(owner, other)| {
             other.keeps_object() && recorded_id(owner, other) == recorded_id(stack, row)
         });
+        // This is approximate: any import of the same resource type counts.
         let is_imported = snapshot
             .stacks
             .plan_all()

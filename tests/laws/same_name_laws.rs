@@ -1,9 +1,13 @@
-//! Tests the `new-same-name` and `old-same-name` invariants: an object isn't confused with one of
-//! the same name in another account, region or parent. For example, destroying the queue `orders`
-//! still breaks its consumers if the stack creates another `orders` in a different region.
+//! Tests the `new-same-name` and `old-same-name` invariants: an object isn't confused with a
+//! *namesake*, an object of the same name in another account, region or parent. For example,
+//! destroying the queue `orders` still breaks its consumers if the stack creates another `orders`
+//! in a different region.
 //!
-//! The tests add such namesakes to a case, and require that the reported breaking changes (*harms*)
-//! stay the same. A *row* is a resource instance in the state.
+//! The tests add namesakes to a workspace, and require that the same pairs of stacks are reported
+//! as conflicting.
+//!
+//! An invariant runs on each *case* (a test workspace in `tests/data/cases`), and returns that
+//! case's violations, or `None` if it doesn't apply. A *row* is a resource instance in the state.
 
 use std::fs;
 
@@ -16,8 +20,8 @@ use serde_json::{Value, json};
 
 use super::case::{append, list_instances, list_plain_stacks, read_state};
 use super::case_run::CaseRun;
-use super::law::{Violations, join};
-use super::predicted_plan::write_plan;
+use super::law::{Violations, combine_attempts};
+use super::predicted_plan::predict_plan;
 use super::verdict::{Verdict, compare};
 
 /// What sets a namesake apart from the original object.
@@ -25,11 +29,13 @@ use super::verdict::{Verdict, compare};
 enum Difference {
     Account,
     Region,
+    /// The object that contains it, such as a cluster.
     Parent,
 }
 
-/// Returns the account, region or parent of a resource instance, and a different one to substitute
-/// for it. Returns `None` if the same name can't exist there.
+/// Returns `[old, new]`: the account, region or parent of a resource instance, and a different one
+/// to substitute for it. Returns `None` if the instance has none, or if its name is globally
+/// unique, like an S3 bucket's.
 fn find_other_place<'a>(
     row: &'a StateRow,
     attributes: &'a Value,
@@ -70,24 +76,24 @@ fn list_naming_arguments<'a>(
     let (resource_type, own_names) = (&row.address.resource_type, row.own_names());
     let mut arguments = Vec::from_iter(attributes.as_object().unwrap());
     arguments.retain(|(name, value)| {
-        !value.is_null()
-            && own_names
+        let is_generated = ["id", "arn", "self_link"].contains(&name.as_str())
+            || own_names
                 .iter()
-                .all(|own| own.path != **name || own.form != NameForm::Generated)
-            && !["id", "arn", "self_link"].contains(&name.as_str())
-            && (*name == "tags"
-                || name.ends_with("_name")
-                || is_name_argument(resource_type, name)
-                || own_names.iter().any(|own| own.path == **name)
-                || ResourceType::find(resource_type)
-                    .used_arguments()
-                    .any(|used| used == *name))
+                .any(|own| own.path == **name && own.form == NameForm::Generated);
+        let is_name = name.ends_with("_name")
+            || is_name_argument(resource_type, name)
+            || own_names.iter().any(|own| own.path == **name);
+        let determines_id = ResourceType::find(resource_type)
+            .used_arguments()
+            .any(|used| used == *name);
+        !value.is_null() && !is_generated && (*name == "tags" || is_name || determines_id)
     });
     arguments
 }
 
-/// Writes a resource with the same name in another place, along with its own provider block.
-fn write_block(
+/// Returns the HCL for a namesake of `row`, with its own provider block. `label` is both the
+/// resource name and the provider alias.
+fn namesake_block(
     row: &StateRow,
     attributes: &Value,
     difference: Difference,
@@ -101,19 +107,21 @@ fn write_block(
         .behavior
         .recorded_placement(row, PlacementPart::Region)
         .unwrap_or("eu-west-1");
-    let mut settings = match provider {
+    let mut provider_settings = match provider {
         "aws" => formatdoc! {r#"
             region = "{region}"
             allowed_account_ids = ["{account}"]"#},
         "google" => format!(r#"project = "{account}""#),
         _ => format!(r#"subscription_id = "{account}""#),
     };
+    // The account and region are set on the provider, whereas a parent is one of the arguments.
     if difference != Difference::Parent {
-        settings = settings.replace(old, new);
+        provider_settings = provider_settings.replace(old, new);
     }
     let mut arguments = String::new();
     for (name, value) in list_naming_arguments(row, attributes) {
         let text = format!("{name} = {value}\n");
+        // Keep the name itself, even if it happens to contain the old account, region or parent.
         arguments += &if is_name_argument(resource_type, name) {
             text
         } else {
@@ -123,7 +131,7 @@ fn write_block(
     Some(formatdoc! {r#"
         provider "{provider}" {{
         alias = "{label}"
-        {settings}
+        {provider_settings}
         }}
         resource "{resource_type}" "{label}" {{
         provider = {provider}.{label}
@@ -154,18 +162,19 @@ fn list_objects(stack: &Stack) -> Vec<(&StateRow, Action, Value, Value)> {
 
 /// `new-same-name`: declares namesakes of each object that a stack destroys, and compares the
 /// results both with and without a plan.
-pub fn creating_the_same_name_elsewhere_changes_nothing(case: &CaseRun) -> Violations {
-    let (fixture, mut trials) = (case.write_without_plans(), Vec::new());
+pub fn creating_the_same_name_elsewhere_does_not_affect_conflicts(case: &CaseRun) -> Violations {
+    let (fixture, mut attempts) = (case.write_without_plans(), Vec::new());
     let snapshot = fixture.snapshot();
+    // Skip stacks that share their directory, since a new file would change the others too.
     for stack in list_plain_stacks(&snapshot).filter(|stack| !stack.has_siblings()) {
         let mut blocks = String::new();
         for (row, action, _, attributes) in list_objects(stack) {
             for difference in [Difference::Account, Difference::Region, Difference::Parent] {
+                // The length only serves to make the label unique.
                 let label = format!("same_name{}", blocks.len());
-                blocks.extend(
-                    write_block(row, &attributes, difference, &label)
-                        .filter(|_| action.removes_object()),
-                );
+                if action.removes_object() {
+                    blocks.extend(namesake_block(row, &attributes, difference, &label));
+                }
             }
         }
         if blocks.is_empty() {
@@ -174,21 +183,29 @@ pub fn creating_the_same_name_elsewhere_changes_nothing(case: &CaseRun) -> Viola
         let path = stack.directory.join("zz_same_name.tf");
         append(&path, &blocks);
         let edited = fixture.snapshot();
-        trials.push(compare(&case.predict().harms, &Verdict::new(&edited).harms));
-        if let Some(plan) = write_plan(&edited, edited.stacks.plan(stack.id)) {
+        attempts.push(compare(
+            &case.verdict_without_plans().conflicting_pairs,
+            &Verdict::new(&edited).conflicting_pairs,
+        ));
+        if let Some(plan) = predict_plan(&edited, edited.stacks.plan(stack.id)) {
             let planned = Verdict::new(&fixture.snapshot_with_plan(&stack.name, &plan));
-            let differences = compare(&case.predict().harms, &planned.harms);
-            trials.push(Vec::from_iter(
-                differences.iter().map(|it| format!("a plan {it}")),
+            let differences = compare(
+                &case.verdict_without_plans().conflicting_pairs,
+                &planned.conflicting_pairs,
+            );
+            attempts.push(Vec::from_iter(
+                differences
+                    .iter()
+                    .map(|it| format!("with a plan, the result {it}")),
             ));
         }
         fs::remove_file(path).unwrap();
     }
-    join(trials)
+    combine_attempts(attempts)
 }
 
 /// `old-same-name`: adds another state file, which contains namesakes of the existing objects.
-pub fn the_same_name_in_other_state_changes_nothing(case: &CaseRun) -> Violations {
+pub fn same_name_in_another_state_does_not_affect_conflicts(case: &CaseRun) -> Violations {
     let (fixture, mut resources) = (case.write_without_plans(), Vec::new());
     let snapshot = fixture.snapshot();
     for (row, _, resource, attributes) in list_plain_stacks(&snapshot).flat_map(list_objects) {
@@ -196,22 +213,27 @@ pub fn the_same_name_in_other_state_changes_nothing(case: &CaseRun) -> Violation
         if !ResourceType::find(&row.address.resource_type).has_predictable_id() {
             continue;
         }
-        let mut names = Value::from_iter(
+        let mut name_attributes = Value::from_iter(
             list_naming_arguments(row, &attributes)
                 .into_iter()
                 .map(|(name, value)| (name, value.clone())),
         );
-        names["tags"].take();
+        // The namesake only shares the original's names, not its tags.
+        name_attributes["tags"].take();
         for key in ["id", "arn"] {
-            names[key] = attributes[key].clone();
+            name_attributes[key] = attributes[key].clone();
         }
         for difference in [Difference::Account, Difference::Region] {
             if let Some([old, new]) = find_other_place(row, &attributes, difference) {
-                let same_name: Value = names.to_string().replace(old, new).parse().unwrap();
+                let namesake: Value = name_attributes
+                    .to_string()
+                    .replace(old, new)
+                    .parse()
+                    .unwrap();
                 resources.push(json!({
                     "mode": "managed", "type": resource["type"],
                     "name": format!("same_name{}", resources.len()),
-                    "provider": resource["provider"], "instances": [{ "attributes": same_name }],
+                    "provider": resource["provider"], "instances": [{ "attributes": namesake }],
                 }));
             }
         }
@@ -226,7 +248,7 @@ pub fn the_same_name_in_other_state_changes_nothing(case: &CaseRun) -> Violation
         &state.to_string(),
     );
     Some(compare(
-        &case.predict().harms,
-        &Verdict::new(&fixture.snapshot()).harms,
+        &case.verdict_without_plans().conflicting_pairs,
+        &Verdict::new(&fixture.snapshot()).conflicting_pairs,
     ))
 }

@@ -1,10 +1,10 @@
-//! Tests the `scratch` invariant: a stack with neither state nor a backend still gets the usual
-//! identities, but they neither add nor remove a warning. For example, copying `live/web` to
-//! `temp/web` for an experiment must not fail `check` with duplicates, because the copy may never
-//! be deployed.
+//! Tests the `scratch` invariant, about a *scratch copy*: a stack with neither state nor a backend,
+//! such as `live/web` copied to `temp/web` for an experiment. Its resources must still be assigned
+//! their identities (the IDs by which we recognize an object across stacks). But since the copy may
+//! never be deployed, it must not add or remove a warning, for example about duplicates.
 //!
-//! The test copies each root module, and compares the copies with ones that have a backend, and
-//! with ones that get no identities at all.
+//! The invariant runs on each *case* (a test workspace in `tests/data/cases`), and returns that
+//! case's violations, or `None` if it doesn't apply.
 
 use std::collections::BTreeSet;
 
@@ -17,15 +17,38 @@ use super::case_run::CaseRun;
 use super::law::Violations;
 use super::verdict::{Verdict, compare, list_missing};
 
+/// The backend that the copies declare.
+#[derive(Clone, Copy, PartialEq)]
+enum Backend {
+    None,
+    Http,
+}
+
+pub fn scratch_copy_has_identities_but_does_not_affect_warnings(case: &CaseRun) -> Violations {
+    // The scratch copies must have the same identities as copies with a backend.
+    let expected = list_predicted_identities(&with_copies(case, "temp", Backend::Http));
+    if expected.is_empty() {
+        return None;
+    }
+    let scratch = with_copies(case, "temp", Backend::None);
+    // They must also have the same warnings as copies under `test`, a directory in which the
+    // analysis predicts no identities at all.
+    let control = with_copies(case, "test", Backend::None);
+    let mut violations = list_missing("lacks", &expected, &list_predicted_identities(&scratch));
+    violations.extend(compare(&list_failures(&control), &list_failures(&scratch)));
+    Some(violations)
+}
+
 /// Analyzes the case with a stateless copy of each root module added under `folder`.
-fn with_copies(case: &CaseRun, folder: &str, has_backend: bool) -> Snapshot {
+fn with_copies(case: &CaseRun, folder: &str, backend: Backend) -> Snapshot {
     let fixture = case.write_without_plans();
-    // Copying the base makes a deleted block look as if it had moved.
+    // Prefer the files from before the edit. A block that the edit deletes then reappears in the
+    // copy, where it could be mistaken for a move.
     let original = Fixture::new(case.base.as_ref().unwrap_or(&case.files));
     for (number, stack) in list_plain_stacks(&original.snapshot()).enumerate() {
         // In a repository with backends, only a provider block makes a directory a stack.
         let mut text = "provider \"null\" {}\n".to_owned();
-        if has_backend {
+        if backend == Backend::Http {
             text += &formatdoc! {r#"
                 terraform {{
                   backend "http" {{ address = "http://copy/{number}" }}
@@ -62,17 +85,4 @@ fn list_failures(snapshot: &Snapshot) -> BTreeSet<String> {
         .filter(|it| it.starts_with("error") || it.starts_with("warning"))
         .map(|it| it.replace("test/copy", "temp/copy"))
         .collect()
-}
-
-pub fn a_scratch_copy_has_identities_that_change_no_warning(case: &CaseRun) -> Violations {
-    let expected = list_predicted_identities(&with_copies(case, "temp", true));
-    if expected.is_empty() {
-        return None;
-    }
-    let scratch = with_copies(case, "temp", false);
-    // No identities are predicted below `test`, which makes it the control.
-    let control = with_copies(case, "test", false);
-    let mut violations = list_missing("lacks", &expected, &list_predicted_identities(&scratch));
-    violations.extend(compare(&list_failures(&control), &list_failures(&scratch)));
-    Some(violations)
 }

@@ -1,9 +1,10 @@
-//! Tests the `secret` invariant: nothing that we store or publish depends on a secret. For example,
-//! two states that differ only in a database password must produce identical cached resources and
-//! identical rows in the organization index.
+//! Tests that nothing we store or publish depends on a secret. For example, two states that differ
+//! only in a database password must produce identical cached state, and identical rows in the
+//! organization index (the database in which repositories publish their resources).
 //!
 //! The tests plant two different secrets in turn and compare the output. Unlike searching the
-//! output for the secret, this also catches one that leaks as a hash.
+//! output for the secret, this also catches one that leaks as a hash. The four `pub` functions at
+//! the end are the tests. `full_or(a, b)` is `a` when the slow tests are on, and `b` otherwise.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -43,6 +44,7 @@ fn plant(value: &mut Value, path: &[Value], secret: &Value) {
         return value.clone_from(secret);
     };
     if children(value).is_empty() {
+        // Create a nested block, with an arbitrary argument so that it isn't empty.
         *value = json!([{ "enabled": true }]);
     }
     match value {
@@ -63,6 +65,8 @@ fn plant_in_state(state: &mut Value, secret: &str, to_value: fn(&str) -> Value) 
         for instance in children(&mut resource["instances"]) {
             instance["sensitive_attributes"].take();
             let attributes = &mut instance["attributes"];
+            // No schema marks these as sensitive: an unknown attribute, a webhook URL and a map of
+            // application settings.
             attributes["sesame"] = json!(secret);
             attributes["notification_endpoint"] =
                 json!(format!("https://events.example.com/{secret}/enqueue"));
@@ -76,14 +80,16 @@ fn plant_in_state(state: &mut Value, secret: &str, to_value: fn(&str) -> Value) 
 }
 
 /// Converts a state file to cached state, and returns the JSON of each cached resource.
-fn list_stored_resources(text: &str) -> Vec<String> {
+fn list_cached_resources(text: &str) -> Vec<String> {
     let (state, registry) = (
         state::read(text.as_bytes()).unwrap(),
         IdentityRegistry::built_in(),
     );
+    // Cached state stores the identity of each resource instance. None has an ignore comment.
+    let is_ignored = false;
     let verdicts = state.rows.unpack_all().iter().map(|record| RowVerdict {
-        identity: registry.claim(&record.row, false),
-        looks_up: registry.look_up(&record.row, false).ok(),
+        identity: registry.claim(&record.row, is_ignored),
+        looks_up: registry.look_up(&record.row, is_ignored).ok(),
         is_by_comment: false,
     });
     let writer = InventoryWriter {
@@ -96,37 +102,42 @@ fn list_stored_resources(text: &str) -> Vec<String> {
         state: &state,
         verdicts: &Vec::from_iter(verdicts),
     };
-    let mut inventory: Value = serde_json::from_slice(&writer.write().unwrap()).unwrap();
-    children(&mut inventory["resources"])
+    let mut cached_state: Value = serde_json::from_slice(&writer.write().unwrap()).unwrap();
+    children(&mut cached_state["resources"])
         .iter()
         .map(ToString::to_string)
         .collect()
 }
 
-/// Asserts that a fixture's cached resources and index rows are the same for both secrets. Returns
-/// how many were compared.
-fn assert_no_secret(name: &str, fixture: &Fixture, to_value: fn(&str) -> Value) -> usize {
+/// Plants each of [`SECRETS`] in the fixture's state files, and asserts that the cached resources
+/// and index rows are the same for both. Returns how many were compared. `name` labels a failure.
+fn assert_independent_of_secret(
+    name: &str,
+    fixture: &Fixture,
+    to_value: fn(&str) -> Value,
+) -> usize {
     let root = fixture.path("");
     let [first, second] = SECRETS.map(|secret| {
-        let mut kept = BTreeSet::new();
+        let mut output = BTreeSet::new();
         for (path, mut state) in list_json_files(&root).filter(|(_, json)| json["version"] == 4) {
             plant_in_state(&mut state, secret, to_value);
             let text = state.to_string();
-            kept.extend(list_stored_resources(&text));
+            output.extend(list_cached_resources(&text));
             fs::write(path, text).unwrap();
         }
         for row in published_rows(&root) {
             let (id, details) = (row.object.map(|object| object.id), row.details.to_column());
-            kept.insert(format!("{:?} {} {id:?} {details:?}", row.address, row.key));
+            output.insert(format!("{:?} {} {id:?} {details:?}", row.address, row.key));
         }
-        kept
+        output
     });
     let differences = Vec::from_iter(first.symmetric_difference(&second));
     assert!(differences.is_empty(), "{name}: {differences:#?}");
     first.len()
 }
 
-/// Creates a workspace with a single state that contains `resources`, renamed to be unique.
+/// Creates a workspace with an empty `gantrycd.hcl` and a single state that contains `resources`,
+/// renamed to be unique.
 fn write_state(mut resources: Vec<Value>) -> Fixture {
     for (number, resource) in resources.iter_mut().enumerate() {
         resource["name"] = json!(format!("r{number}"));
@@ -147,34 +158,44 @@ fn collect_resources(value: &mut Value, resources: &mut Vec<Value>) {
     }
 }
 
+/// The `secret` invariant, which runs on each *case* (a test workspace in `tests/data/cases`).
+/// Returns `None` if it doesn't apply.
+///
+/// It panics instead of returning violations, so that no case can declare an exception.
 pub fn no_case_depends_on_a_secret(case: &CaseRun) -> Violations {
-    // Asserting instead of returning violations means that no case can declare an exception. Cases
-    // with recorded plans are covered by `secrets_in_recorded_state_never_affect_cached_state_or_index_rows`.
-    let count = || assert_no_secret(&case.name, &case.write(), |it| json!(it));
-    (case.plans.is_empty() && count() > 0).then(Vec::new)
+    // The next test covers the cases with recorded plans.
+    if !case.plans.is_empty() {
+        return None;
+    }
+    let compared = assert_independent_of_secret(&case.name, &case.write(), |it| json!(it));
+    (compared > 0).then(Vec::new)
 }
 
 pub fn secrets_in_recorded_state_never_affect_cached_state_or_index_rows() {
-    let mut count = 0;
+    let mut compared = 0;
     for folder in ["tests/data/cases", "tests/data/recordings"] {
         for (path, recording) in list_json_files(&in_repository(folder)) {
+            // Without the slow tests, only about 1 in 4 files is tested.
             if !is_sampled(&path.file_name().unwrap().to_string_lossy(), 4) {
                 continue;
             }
             let mut resources = Vec::new();
             collect_resources(&mut recording.clone(), &mut resources);
+            // Recordings store repeated values once, so expand the references to them.
             for resource in &mut resources {
                 unpack(resource, &recording);
             }
             if !resources.is_empty() {
-                count += assert_no_secret(&path.to_string_lossy(), &write_state(resources), |it| {
-                    json!(it)
-                });
+                compared += assert_independent_of_secret(
+                    &path.to_string_lossy(),
+                    &write_state(resources),
+                    |it| json!(it),
+                );
             }
         }
     }
     // Guard against passing vacuously. Only the slow tests cover all recordings.
-    assert!(count > full_or(4000, 0), "{count}");
+    assert!(compared > full_or(4000, 0), "{compared}");
 }
 
 /// Covers every resource type with sensitive attributes (1 in 20 without the slow tests), with the
@@ -207,17 +228,20 @@ pub fn sensitive_attributes_never_affect_cached_state_or_index_rows() {
         |secret| json!(json!({ "role_name": secret }).to_string()),
     ];
     for form in forms {
-        assert!(assert_no_secret("all types", &fixture, form) > full_or(1000, 20));
+        let compared = assert_independent_of_secret("all types", &fixture, form);
+        // Guard against passing vacuously.
+        assert!(compared > full_or(1000, 20));
     }
 }
 
 /// A webhook URL's path may be a secret, so only its host may affect the cached state.
 pub fn cached_state_depends_on_a_url_host_but_not_its_path() {
-    let store = |url: &str| {
+    let cache = |url: &str| {
+        // This is shorthand for a state with one resource: its address, then `.ATTRIBUTE=VALUE`.
         let row = format!("aws_sns_topic_subscription.pager .endpoint=https://{url}");
-        list_stored_resources(&state_json("a", &row))
+        list_cached_resources(&state_json("a", &row))
     };
-    let stored = store("events.example.com/Winter2024/enqueue");
-    assert_eq!(stored, store("events.example.com/Summer2025/enqueue"));
-    assert_ne!(stored, store("alerts.example.com/Winter2024/enqueue"));
+    let cached = cache("events.example.com/Winter2024/enqueue");
+    assert_eq!(cached, cache("events.example.com/Summer2025/enqueue"));
+    assert_ne!(cached, cache("alerts.example.com/Winter2024/enqueue"));
 }

@@ -1,9 +1,12 @@
 //! Tests five invariants which require that rewriting a configuration without changing its meaning
-//! leaves its findings and coverage gaps (its *verdict*) unchanged. Each is described on its
-//! function: `unrelated`, `local`, `module`, `unknown` and `input`.
+//! changes neither its findings nor its coverage gaps (things that couldn't be checked). Each is
+//! described on its function: `unrelated`, `local`, `module`, `unknown` and `input`.
 //!
 //! For example, `name = "orders"` and `name = local.moved1` must be treated alike if that local is
-//! `"orders"`. Each test rewrites a whole case, and compares the result with the original.
+//! `"orders"`. Each test rewrites a whole workspace, and compares the result with the original.
+//!
+//! An invariant runs on each *case* (a test workspace in `tests/data/cases`), and returns that
+//! case's violations, or `None` if it doesn't apply.
 
 use std::fs;
 use std::path::Path;
@@ -23,8 +26,8 @@ use super::law::Violations;
 use super::recordings::children;
 use super::verdict::Verdict;
 
-/// Arguments and blocks that stay in place, because Terraform reads them before evaluating any
-/// values.
+/// Arguments and blocks whose values are never moved, because Terraform reads them before
+/// evaluating any expressions.
 const STATIC_NAMES: [&str; 10] = [
     "alias",
     "depends_on",
@@ -44,23 +47,26 @@ static BLOCK_LOCAL_REFERENCE: LazyLock<Regex> =
 
 /// Lists the arguments in `body` and its nested blocks whose values would mean the same elsewhere
 /// in the module.
-fn list_movable<'a>(file: &ConfigFile, body: &'a Body) -> Vec<&'a Attribute> {
+fn list_movable_arguments<'a>(file: &ConfigFile, body: &'a Body) -> Vec<&'a Attribute> {
     let mut arguments = Vec::from_iter(body.attributes.iter().filter(|argument| {
         !STATIC_NAMES.contains(&&*argument.name.text)
             && !BLOCK_LOCAL_REFERENCE.is_match(file.source().slice(argument.value.span))
     }));
     for block in &body.blocks {
         if !STATIC_NAMES.contains(&&*block.keyword.text) {
-            arguments.extend(list_movable(file, &block.body));
+            arguments.extend(list_movable_arguments(file, &block.body));
         }
     }
     arguments
 }
 
-/// Returns the text of `part` with `edits` applied. All spans are relative to the start of the
+/// Returns the text of `excerpt` with `edits` applied. All spans are relative to the start of the
 /// file.
-fn replace_spans(file: &ConfigFile, part: Span, mut edits: Vec<(Span, String)>) -> String {
-    let (mut text, start) = (file.source().slice(part).to_owned(), part.range().start);
+fn replace_spans(file: &ConfigFile, excerpt: Span, mut edits: Vec<(Span, String)>) -> String {
+    let (mut text, start) = (
+        file.source().slice(excerpt).to_owned(),
+        excerpt.range().start,
+    );
     edits.sort();
     for (span, new) in edits.iter().rev() {
         text.replace_range(span.range().start - start..span.range().end - start, new);
@@ -68,6 +74,7 @@ fn replace_spans(file: &ConfigFile, part: Span, mut edits: Vec<(Span, String)>) 
     text
 }
 
+/// Applies `edits` to a file on disk.
 fn edit_file(file: &ConfigFile, edits: Vec<(Span, String)>) {
     let whole = Span::new(0, file.source().text().len());
     fs::write(&file.path, replace_spans(file, whole, edits)).unwrap();
@@ -76,6 +83,7 @@ fn edit_file(file: &ConfigFile, edits: Vec<(Span, String)>) {
 /// An argument whose value is about to be moved out of its block.
 struct MovedValue<'a> {
     directory: &'a Path,
+    /// The argument's name.
     argument: &'a str,
     /// A unique name for the new local or module call.
     name: String,
@@ -94,7 +102,7 @@ fn move_values(case: &CaseRun, define: fn(MovedValue) -> [String; 2]) -> Violati
             {
                 continue;
             }
-            for argument in list_movable(&file, &block.body) {
+            for argument in list_movable_arguments(&file, &block.body) {
                 count += 1;
                 let [definition, reference] = define(MovedValue {
                     directory: file.path.parent().unwrap(),
@@ -109,16 +117,18 @@ fn move_values(case: &CaseRun, define: fn(MovedValue) -> [String; 2]) -> Violati
         edit_file(&file, edits);
         append(&file.path, &definitions);
     }
-    (count > 0).then(|| compare(case, &fixture))
+    (count > 0).then(|| compare_with_original(case, &fixture))
 }
 
 /// Lists the findings and gaps that differ between the original case and `edited`.
-fn compare(case: &CaseRun, edited: &Fixture) -> Vec<String> {
-    case.predict().compare(&Verdict::new(&edited.snapshot()))
+fn compare_with_original(case: &CaseRun, edited: &Fixture) -> Vec<String> {
+    case.verdict_without_plans()
+        .compare(&Verdict::new(&edited.snapshot()))
 }
 
 /// `unrelated`: adds comments, unused locals, and unrelated resources and variable files.
-pub fn unrelated_code_resources_and_variable_files_change_no_verdict(case: &CaseRun) -> Violations {
+pub fn unrelated_code_does_not_change_the_results(case: &CaseRun) -> Violations {
+    // `noisy` adds the comments, the locals and an unrelated resource in the state.
     let fixture = Fixture::noisy(&case.files);
     let snapshot = fixture.snapshot();
     for stack in list_plain_stacks(&snapshot) {
@@ -136,11 +146,11 @@ pub fn unrelated_code_resources_and_variable_files_change_no_verdict(case: &Case
         .unwrap();
     }
     append(&fixture.path("unrelated/other.tfvars"), "undeclared = 1\n");
-    Some(compare(case, &fixture))
+    Some(compare_with_original(case, &fixture))
 }
 
 /// `local`: moves each argument's value into a local.
-pub fn a_value_in_a_local_changes_no_verdict(case: &CaseRun) -> Violations {
+pub fn moving_values_into_locals_does_not_change_the_results(case: &CaseRun) -> Violations {
     move_values(case, |MovedValue { name, text, .. }| {
         [
             formatdoc! {"
@@ -153,66 +163,62 @@ pub fn a_value_in_a_local_changes_no_verdict(case: &CaseRun) -> Violations {
 }
 
 /// `module`: passes each argument's value through a module, from an input to an output.
-pub fn a_value_that_a_module_passes_on_changes_no_verdict(case: &CaseRun) -> Violations {
-    move_values(
-        case,
-        |MovedValue {
-             directory,
-             name,
-             text,
-             ..
-         }| {
-            let module = directory.join("passing/main.tf");
-            if !module.exists() {
-                append(
-                    &module,
-                    indoc! {r#"
-                        variable "given" {}
-                        output "passed" { value = var.given }
-                    "#},
-                );
-            }
-            [
-                formatdoc! {r#"
-                    module "{name}" {{
-                      source = "./passing"
-                      given = {text}
-                    }}"#},
-                format!("module.{name}.passed"),
-            ]
-        },
-    )
+pub fn passing_values_through_a_module_does_not_change_the_results(case: &CaseRun) -> Violations {
+    move_values(case, |value| {
+        let MovedValue {
+            directory,
+            name,
+            text,
+            ..
+        } = value;
+        let module = directory.join("passing/main.tf");
+        if !module.exists() {
+            append(
+                &module,
+                indoc! {r#"
+                    variable "given" {}
+                    output "passed" { value = var.given }
+                "#},
+            );
+        }
+        [
+            formatdoc! {r#"
+                module "{name}" {{
+                  source = "./passing"
+                  given = {text}
+                }}"#},
+            format!("module.{name}.passed"),
+        ]
+    })
 }
 
 /// `unknown`: puts each argument's value in an object next to `timestamp()`, which is unknown until
 /// apply. Maps of environment variables also get an unknown entry of their own.
-pub fn an_unknown_value_beside_a_value_changes_no_verdict(case: &CaseRun) -> Violations {
-    move_values(
-        case,
-        |MovedValue {
-             argument,
-             name,
-             text,
-             ..
-         }| {
-            let text = match (argument, text.strip_prefix('{')) {
-                ("variables" | "app_settings", Some(rest)) => {
-                    format!("{{\nBUILT = timestamp()\n{rest}")
-                }
-                _ => text.to_owned(),
-            };
-            [
-                formatdoc! {"
-                    locals {{
-                      {name} = {{
-                        built = timestamp()
-                        known = {text}
-                      }}
-                    }}"},
-                format!("local.{name}.known"),
-            ]
-        },
-    )
+pub fn unknown_sibling_value_does_not_change_the_results(case: &CaseRun) -> Violations {
+    move_values(case, |value| {
+        let MovedValue {
+            argument,
+            name,
+            text,
+            ..
+        } = value;
+        let text = match (argument, text.strip_prefix('{')) {
+            ("variables" | "app_settings", Some(rest)) => {
+                format!("{{\nBUILT = timestamp()\n{rest}")
+            }
+            _ => text.to_owned(),
+        };
+        [
+            formatdoc! {"
+                locals {{
+                  {name} = {{
+                    built = timestamp()
+                    known = {text}
+                  }}
+                }}"},
+            format!("local.{name}.known"),
+        ]
+    })
 }
 
 /// Moves each resource in `file` into a module of its own, and returns their types and names.
@@ -221,29 +227,34 @@ pub fn an_unknown_value_beside_a_value_changes_no_verdict(case: &CaseRun) -> Vio
 /// `code`, which is the text of all the stack's files.
 fn wrap_resources(file: &ConfigFile, code: &str) -> Vec<[String; 2]> {
     let (mut edits, mut wrapped) = (Vec::new(), Vec::new());
+    // Each new module needs the file's provider requirements, but not its backend.
     let requirements = file.blocks().filter(|block| block.keyword == "terraform");
     let requirements = String::from_iter(
         requirements
             .map(|it| format!("{}\n", file.source().slice(it.span)))
             .filter(|it| !it.contains("backend")),
     );
+    // A resource with an ignore comment stays too, because the comment wouldn't move with it.
     for block in file
         .blocks()
         .filter(|block| block.keyword == "resource" && !block.is_opted_out)
     {
         let ((_, resource_type, name), body) = (block.resource().unwrap(), file.body(block.id));
         let text = file.source().slice(block.span);
-        let needs_caller = ["count", "for_each", "provider", "depends_on"]
+        let uses_meta_arguments = ["count", "for_each", "provider", "depends_on"]
             .iter()
             .any(|it| body.attribute(it).is_some())
             || text.contains("dynamic ")
             || text.contains("replace_triggered_by");
-        if needs_caller || code.contains(&format!("{resource_type}.{name}")) {
+        if uses_meta_arguments || code.contains(&format!("{resource_type}.{name}")) {
             continue;
         }
         let module = format!("{resource_type}_{name}");
-        let (mut variables, mut inputs, mut references) =
-            (requirements.clone(), String::new(), Vec::new());
+        // Each argument becomes a variable in the new module, an input in the module call, and a
+        // reference in the resource.
+        let mut variables = requirements.clone();
+        let mut inputs = String::new();
+        let mut references = Vec::new();
         for (number, path) in body.argument_paths().iter().enumerate() {
             if path.blocks.iter().all(|it| it.keyword.text != "lifecycle") {
                 variables += &format!("variable \"given{number}\" {{}}\n");
@@ -274,22 +285,24 @@ fn wrap_resources(file: &ConfigFile, code: &str) -> Vec<[String; 2]> {
 
 /// `input`: wraps each resource in a module that receives its arguments as inputs, and updates its
 /// address in the state to match.
-pub fn a_resource_that_gets_its_values_as_inputs_changes_no_verdict(case: &CaseRun) -> Violations {
+pub fn wrapping_resources_in_modules_does_not_change_the_results(case: &CaseRun) -> Violations {
     let (fixture, mut count) = (case.write_without_plans(), 0);
     let (snapshot, files) = (fixture.snapshot(), parse_files(&fixture));
+    // Skip stacks that share their directory, since the other stacks' states wouldn't match.
     for stack in list_plain_stacks(&snapshot).filter(|stack| !stack.has_siblings()) {
         let Some(mut state) = read_state(stack) else {
             continue;
         };
-        let own = files
+        let stack_files = files
             .iter()
             .filter(|file| file.path.parent() == Some(&stack.directory));
-        let code = String::from_iter(own.clone().map(|file| file.source().text()));
-        for [resource_type, name] in own.flat_map(|file| wrap_resources(file, &code)) {
+        let code = String::from_iter(stack_files.clone().map(|file| file.source().text()));
+        for [resource_type, name] in stack_files.flat_map(|file| wrap_resources(file, &code)) {
             count += 1;
             for resource in children(&mut state["resources"]) {
                 let address = ["module", "mode", "type", "name"]
                     .map(|key| resource[key].as_str().unwrap_or_default());
+                // An empty module address means the root module.
                 if address == ["", "managed", &resource_type, &name] {
                     resource["module"] = json!(format!("module.{resource_type}_{name}"));
                 }
@@ -297,5 +310,5 @@ pub fn a_resource_that_gets_its_values_as_inputs_changes_no_verdict(case: &CaseR
         }
         fs::write(&stack.local_state().unwrap().path, state.to_string()).unwrap();
     }
-    (count > 0).then(|| compare(case, &fixture))
+    (count > 0).then(|| compare_with_original(case, &fixture))
 }

@@ -1,6 +1,8 @@
-//! Rewrites a case's edit so that it switches blocks off, for example with `count = 0`, instead of
-//! deleting them. Terraform destroys the same objects either way, so the `toggle` invariant in
-//! `listed_law.rs` requires that the rewritten edit doesn't pass silently.
+//! Rewrites a test workspace's edit so that it switches blocks off, for example with `count = 0`,
+//! instead of deleting them. Terraform destroys the same objects either way, so `listed_law.rs`
+//! requires that `check --since` still reports the rewritten edit, or says that it wasn't checked.
+//!
+//! An [`Edit`] has the edited files on disk, and their earlier contents in `base_files`.
 
 use std::fs;
 use std::path::Path;
@@ -21,9 +23,9 @@ pub enum Toggle {
     Count,
     /// Like `Count`, but the variable has no default, so only the CI pipeline knows its value.
     UnknownCount,
-    /// A `for_each` that is empty by default, with a `moved` block to one of its keys.
+    /// A `for_each` that is empty by default, with a `moved_to` block to one of its keys.
     ForEach,
-    /// A `moved` block into a module that is off by default.
+    /// A `moved_to` block into a module that is off by default.
     OptionalModule,
 }
 
@@ -41,19 +43,21 @@ impl Toggle {
         Self::OptionalModule,
     ];
 
-    /// Returns the rewritten edit, or `None` if it deletes no block with a single instance. `whole`
-    /// is the analysis of the complete case, which shows where the root modules are.
-    pub fn apply(self, edit: Edit, whole: &Snapshot) -> Option<Edit> {
+    /// Returns the rewritten edit, or `None` if there is nothing to switch off. `complete` is the
+    /// analysis of the original workspace, which shows where the root modules are.
+    pub fn apply(self, edit: Edit, complete: &Snapshot) -> Option<Edit> {
         let mut has_toggle = false;
-        for (path, version) in &edit.older {
+        for (path, version) in &edit.base_files {
             let directory = path.parent()?;
             let name = directory.strip_prefix(edit.fixture.path("")).ok()?;
-            let mut stacks = whole.stacks.iter_lazy();
-            let is_root = stacks.any(|it| {
-                it.unit.is_none() && it.module().is_some() && *it.directory == whole.root.join(name)
+            let mut stacks = complete.stacks.iter_lazy();
+            let is_root_module = stacks.any(|it| {
+                it.unit.is_none()
+                    && it.module().is_some()
+                    && *it.directory == complete.root.join(name)
             });
             if let FileVersion::Content(old) = version
-                && is_root
+                && is_root_module
                 && path.extension() == Some("tf".as_ref())
             {
                 for block in list_deleted_blocks(path, old) {
@@ -63,9 +67,10 @@ impl Toggle {
             }
         }
         let mut edit = has_toggle.then_some(edit)?;
+        // Record that the files written above didn't exist before the edit.
         for path in list_files(&edit.fixture.path("")) {
             if path.ends_with("toggled.tf") || path.ends_with("toggle.tf") {
-                edit.older.insert(path, FileVersion::Missing);
+                edit.base_files.insert(path, FileVersion::Missing);
             }
         }
         Some(edit)
@@ -75,7 +80,8 @@ impl Toggle {
     /// variable that controls it in `toggle.tf`.
     fn write(self, directory: &Path, DeletedBlock { address, text }: &DeletedBlock) {
         const COUNT: &str = "count = var.create ? 1 : 0";
-        let with = |argument: &str| {
+        // Returns the deleted block with `argument` added at the top.
+        let block_with = |argument: &str| {
             let (header, body) = text.split_once('{').unwrap();
             let body = body.strip_suffix('}').unwrap();
             formatdoc! {"
@@ -85,7 +91,7 @@ impl Toggle {
                 }}
             "}
         };
-        let moved = |to: String| {
+        let moved_to = |to: String| {
             formatdoc! {"
                 moved {{
                   from = {address}
@@ -93,38 +99,40 @@ impl Toggle {
                 }}
             "}
         };
-        let mut variable = "variable \"create\" { default = false }\n".to_owned();
+        let mut switch = "variable \"create\" { default = false }\n".to_owned();
         let code = match self {
-            Self::Count => with(COUNT),
+            Self::Count => block_with(COUNT),
             Self::UnknownCount => {
-                variable = "variable \"create\" {}\n".to_owned();
-                with(COUNT)
+                switch = "variable \"create\" {}\n".to_owned();
+                block_with(COUNT)
             }
             Self::ForEach => {
-                variable = "variable \"create\" { default = {} }\n".to_owned();
-                with("for_each = var.create") + &moved(format!(r#"{address}["main"]"#))
+                switch = "variable \"create\" { default = {} }\n".to_owned();
+                block_with("for_each = var.create") + &moved_to(format!(r#"{address}["main"]"#))
             }
             Self::OptionalModule => {
-                variable += &formatdoc! {r#"
+                switch += &formatdoc! {r#"
                     module "optional" {{
                       source = "./optional"
                       {COUNT}
                     }}
                 "#};
                 // The block moves one directory down, so adjust its relative paths.
-                let inner = with("")
+                let moved_block = block_with("")
                     .replace("\"./", "\".././")
                     .replace("\"../", "\"../../");
-                append(&directory.join("optional/toggled.tf"), &inner);
-                moved(format!("module.optional[0].{address}"))
+                append(&directory.join("optional/toggled.tf"), &moved_block);
+                moved_to(format!("module.optional[0].{address}"))
             }
         };
-        fs::write(directory.join("toggle.tf"), variable).unwrap();
+        fs::write(directory.join("toggle.tf"), switch).unwrap();
         append(&directory.join("toggled.tf"), &code);
     }
 }
 
-/// Lists the blocks in `old` that no file in the directory of `path` mentions any longer.
+/// Lists the resources and module calls in `old`, the earlier contents of `path`, that no `.tf`
+/// file in its directory mentions any longer. Blocks that already use `count` or `for_each` are
+/// skipped.
 fn list_deleted_blocks(path: &Path, old: &[u8]) -> Vec<DeletedBlock> {
     let file = ConfigFile::parse(path.into(), Source::new(&String::from_utf8_lossy(old)));
     let siblings = fs::read_dir(path.parent().unwrap()).unwrap();

@@ -1,8 +1,9 @@
-//! Rewrites a case's edit so that it depends on a value that only the CI pipeline knows. The
-//! analysis may then be unable to tell what the edit does, and the `listed` invariant requires it
-//! to say so instead of passing silently.
+//! Rewrites a test workspace's edit so that it depends on a value that only the CI pipeline knows.
+//! The analysis may then be unable to tell what the edit does, and `listed_law.rs` requires it to
+//! say so instead of passing silently.
 //!
-//! In each function, `whole` is the analysis of the original case.
+//! An [`Edit`] has the edited files on disk, and their earlier contents in `base_files`. In each
+//! function, `complete` is the analysis of the original workspace.
 
 use std::fs;
 use std::path::PathBuf;
@@ -26,10 +27,11 @@ struct EditedFile {
     new: String,
 }
 
-/// Moves each edited literal into `passed.tfvars`, a variable file that no setting mentions, so
-/// that the edit changes that file instead. Returns `None` if the edit can't be rewritten this way.
-pub fn with_unassigned_var_file(mut edit: Edit, whole: &Snapshot) -> Option<Edit> {
-    let file = find_edited_file(&edit, whole)?;
+/// Replaces each edited literal with a variable, and puts its old and new values in the two
+/// versions of `passed.tfvars`. Nothing in `gantrycd.hcl` says which stack uses that file, as if
+/// the pipeline passed it with `-var-file`. Returns `None` if the edit can't be rewritten this way.
+pub fn with_unassigned_var_file(mut edit: Edit, complete: &Snapshot) -> Option<Edit> {
+    let file = find_edited_file(&edit, complete)?;
     let (mut variables, mut old, mut new) = (String::new(), String::new(), String::new());
     let code = file.replace_literals(|before, after| {
         let name = format!("passed_{}", variables.lines().count());
@@ -39,7 +41,8 @@ pub fn with_unassigned_var_file(mut edit: Edit, whole: &Snapshot) -> Option<Edit
         format!("var.{name}")
     })?;
     fs::write(&file.path, code + &variables).unwrap();
-    edit.older.remove(&file.path);
+    // The `.tf` file is now the same in both revisions.
+    edit.base_files.remove(&file.path);
     edit.set_versions(&file.path.with_file_name("passed.tfvars"), &old, &new);
     Some(edit)
 }
@@ -49,9 +52,9 @@ pub fn with_unassigned_var_file(mut edit: Edit, whole: &Snapshot) -> Option<Edit
 /// Changing `"a"` to `"b"` becomes changing `"prod"` to `"dev"` in
 /// `var.pipeline_stage == "prod" ? "a" : "b"`, and a deleted resource gets a `count` with the same
 /// condition. Returns `None` for any other kind of edit.
-pub fn with_unknown_condition(mut edit: Edit, whole: &Snapshot) -> Option<Edit> {
+pub fn with_unknown_condition(mut edit: Edit, complete: &Snapshot) -> Option<Edit> {
     const CONDITION: &str = r#"var.pipeline_stage == "prod""#;
-    let file = find_edited_file(&edit, whole)?;
+    let file = find_edited_file(&edit, complete)?;
     let old = file
         .replace_literals(|before, after| format!("{CONDITION} ? {before} : {after}"))
         .or_else(|| file.add_to_deleted_resources(&format!("count = {CONDITION} ? 1 : 0")))?;
@@ -65,15 +68,15 @@ pub fn with_unknown_condition(mut edit: Edit, whole: &Snapshot) -> Option<Edit> 
 }
 
 /// Returns the first `.tf` file that the edit modifies in a stack's own directory.
-fn find_edited_file(edit: &Edit, whole: &Snapshot) -> Option<EditedFile> {
-    edit.older.iter().find_map(|(path, version)| {
+fn find_edited_file(edit: &Edit, complete: &Snapshot) -> Option<EditedFile> {
+    edit.base_files.iter().find_map(|(path, version)| {
         let FileVersion::Content(old) = version else {
             return None;
         };
-        let directory = whole
+        let directory = complete
             .root
             .join(path.parent()?.strip_prefix(edit.fixture.path("")).ok()?);
-        let is_root = whole
+        let is_root = complete
             .stacks
             .iter_lazy()
             .any(|it| *it.directory == directory);
@@ -96,20 +99,23 @@ impl EditedFile {
         let mut code = String::new();
         let mut allows_variables = false;
         for (old, new) in self.old.lines().zip(self.new.lines()) {
+            // An unindented line starts a block, and two kinds of block can't refer to variables.
             if new.starts_with(char::is_alphabetic) {
                 allows_variables = !new.starts_with("terraform") && !new.starts_with("variable");
             }
             if old == new {
                 code += new;
             } else {
-                let (old, new) = (LITERAL.captures(old)?, LITERAL.captures(new)?);
+                let (_, [old_prefix, old_value, _]) = LITERAL.captures(old)?.extract();
+                let (_, [prefix, new_value, suffix]) = LITERAL.captures(new)?.extract();
+                // Terraform requires these arguments to be literals.
                 let is_static = ["source", "version", "destroy"]
                     .iter()
-                    .any(|it| new[1].trim().starts_with(it));
-                if old[1] != new[1] || !allows_variables || is_static {
+                    .any(|it| prefix.trim().starts_with(it));
+                if old_prefix != prefix || !allows_variables || is_static {
                     return None;
                 }
-                code.extend([&new[1], &replace(&old[2], &new[2]), &new[3]]);
+                code.extend([prefix, replace(old_value, new_value).as_str(), suffix]);
             }
             code.push('\n');
         }

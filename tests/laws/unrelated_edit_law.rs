@@ -1,10 +1,13 @@
-//! Tests the `unrelated-edit` invariant: something unrelated to an edit changes neither its
-//! findings nor the list of edits that weren't checked. For example, also editing an `archive_file`
-//! must not change what `check --since` says about a deleted queue.
+//! Tests the `unrelated-edit` invariant: an unrelated change affects neither an edit's findings nor
+//! the list of edits that weren't checked. For example, also editing an `archive_file` must not
+//! change what `check --since` says about a deleted queue.
 //!
-//! The test tries a harmless edit, an `ignore_changes` entry for an unused attribute, and an empty
-//! state for a new stack. It does so in the *whole* case, which has all of its state, and in the
-//! [`View`]s that withhold some information.
+//! The test tries three unrelated changes: a harmless edit, an `ignore_changes` entry for an unused
+//! attribute, and an empty state for a new stack. It does so in the *complete* case, which has all
+//! of its state, and in its *views*, the variants that withhold some information.
+//!
+//! The invariant runs on each *case* (a test workspace in `tests/data/cases`), and returns that
+//! case's violations, or `None` if it doesn't apply.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -25,48 +28,54 @@ use indoc::formatdoc;
 use crate::case::list_files;
 use crate::case_run::CaseRun;
 use crate::edit::{Edit, is_state};
-use crate::law::{Violations, join};
+use crate::law::{Violations, combine_attempts};
 use crate::listed_law::list_unchecked;
 use crate::verdict::compare;
 use crate::views::View;
 
+/// The file that [`add_harmless_edits`] writes in each root module.
 const HARMLESS_FILE: &str = "unrelated.tf";
 
 /// Adds something unrelated to an edit.
 type Addition = fn(&mut Edit);
 
+/// Each addition, with its name for failure messages.
 const ADDITIONS: [(&str, Addition); 2] = [
     ("a harmless edit", add_harmless_edits),
-    ("an ignored part", ignore_other_parts),
+    ("an `ignore_changes` entry", ignore_unused_attributes),
 ];
 
-pub fn something_unrelated_changes_no_verdict(case: &CaseRun) -> Violations {
-    let whole = case.whole()?;
-    let mut trials = vec![compare_with_additions(&whole.gate, &whole.edit, || {
-        Edit::new(case)
-    })];
-    for (view, part) in case.parts() {
-        let mut differences =
-            compare_with_additions(&part.gate, &part.edit, || view.write(case, whole));
-        // An unreadable stack's outputs are unknown, so editing one of its consumers also lists the
-        // missing modules that receive them.
+pub fn unrelated_change_does_not_affect_the_report(case: &CaseRun) -> Violations {
+    let complete = case.complete_review()?;
+    let mut attempts = vec![compare_with_additions(
+        &complete.check_since,
+        &complete.edit,
+        || Edit::new(case),
+    )];
+    for (view, partial) in case.view_reviews() {
+        let mut differences = compare_with_additions(&partial.check_since, &partial.edit, || {
+            view.write(case, complete)
+        });
+        // The harmless edit also touches the stacks that read the unreadable stack's outputs. Those
+        // outputs are unknown, so any missing module that receives them is rightly listed.
         if matches!(view, View::UnreadableFile) {
             differences.retain(|it| !it.contains("Not checked (module not downloaded)"));
         }
-        trials.push(label(view, differences));
+        attempts.push(label(view, differences));
     }
+    // The reviews of these views aren't cached, so make them here.
     for view in View::WITH_UNKNOWN_VALUES {
-        let write = || view.write(case, whole);
-        trials.extend(write().map(|edit| {
-            let differences = compare_with_additions(&edit.review_for_gate(), &edit, write);
+        let write_edit = || view.write(case, complete);
+        attempts.extend(write_edit().map(|edit| {
+            let differences = compare_with_additions(&edit.check_since(), &edit, write_edit);
             label(&view, differences)
         }));
     }
-    trials.extend(compare_empty_with_absent_state(|| Edit::new(case)));
-    trials.extend(compare_empty_with_absent_state(|| {
-        View::WithoutStates.write(case, whole)
+    attempts.extend(compare_empty_with_absent_state(|| Edit::new(case)));
+    attempts.extend(compare_empty_with_absent_state(|| {
+        View::WithoutStates.write(case, complete)
     }));
-    join(trials)
+    combine_attempts(attempts)
 }
 
 /// Prefixes each difference with the view that it occurred in.
@@ -76,7 +85,7 @@ fn label(view: &View, differences: Vec<String>) -> Vec<String> {
 }
 
 /// Describes the new findings with their help, and the edits that weren't checked.
-fn describe(review: &Review, edit: &Edit) -> BTreeSet<String> {
+fn describe_review(review: &Review, edit: &Edit) -> BTreeSet<String> {
     let mut change = ChangeReach::find(&review.snapshot).unwrap();
     // In a Terragrunt unit that can't be read, even the harmless edit is rightly listed.
     (change.unchecked).retain(|it| !it.subject.ends_with(HARMLESS_FILE));
@@ -85,6 +94,7 @@ fn describe(review: &Review, edit: &Edit) -> BTreeSet<String> {
         let (title, help) = (&finding.text.title, &finding.text.help);
         format!("{severity} {} {stack:?}: {title} {help:?}", finding.code)
     });
+    // Each copy of the edit is in a different temporary directory, so strip that from paths.
     let root = edit.fixture.path("").display().to_string();
     findings
         .chain(list_unchecked(edit, review, &change))
@@ -92,36 +102,37 @@ fn describe(review: &Review, edit: &Edit) -> BTreeSet<String> {
         .collect()
 }
 
-/// Lists how [`ADDITIONS`] change the `review` of `edit`. `write` creates a fresh copy of the edit.
+/// Lists how [`ADDITIONS`] change the `review` of `edit`. `write_edit` creates a fresh copy of the
+/// edit.
 ///
 /// All additions are made at once, which is faster. They are only tried one by one if the result
 /// changes, to tell which is responsible.
 fn compare_with_additions(
     review: &Review,
     edit: &Edit,
-    write: impl Fn() -> Option<Edit>,
+    write_edit: impl Fn() -> Option<Edit>,
 ) -> Vec<String> {
-    let expected = describe(review, edit);
+    let expected = describe_review(review, edit);
     let compare_with = |additions: &[(&str, Addition)]| {
-        let mut edit = write().unwrap();
+        let mut edit = write_edit().unwrap();
         additions.iter().for_each(|(_, add)| add(&mut edit));
-        compare(&expected, &describe(&edit.review_for_gate(), &edit))
+        compare(&expected, &describe_review(&edit.check_since(), &edit))
     };
     let together = compare_with(&ADDITIONS);
     if together.is_empty() {
         return together;
     }
-    let alone = ADDITIONS.into_iter().flat_map(|addition| {
-        let lines = compare_with(&[addition]).into_iter();
-        lines.map(move |line| format!("{} {line}", addition.0))
-    });
-    Some(alone.collect::<Vec<_>>())
-        .filter(|it| !it.is_empty())
-        .unwrap_or(together)
+    let mut alone = Vec::new();
+    for (name, add) in ADDITIONS {
+        let lines = compare_with(&[(name, add)]).into_iter();
+        alone.extend(lines.map(|line| format!("{name} {line}")));
+    }
+    if alone.is_empty() { together } else { alone }
 }
 
-/// Edits an `archive_file` in each root module that exists in both revisions. It manages no cloud
-/// object, and its type sorts before those of all cloud providers.
+/// Edits an `archive_file` in each root module that exists in both revisions. That resource manages
+/// no cloud object. Its type sorts before those of all cloud providers, so it would come first in
+/// any list of edits.
 fn add_harmless_edits(edit: &mut Edit) {
     let block = |path: &str| {
         formatdoc! {r#"
@@ -134,7 +145,7 @@ fn add_harmless_edits(edit: &mut Edit) {
     let modules = snapshot.stacks.iter_lazy().filter_map(|it| it.module());
     for module in modules {
         let mut files = module.files.iter();
-        if files.any(|file| edit.older.get(&*file.path) != Some(&FileVersion::Missing)) {
+        if files.any(|file| edit.base_files.get(&*file.path) != Some(&FileVersion::Missing)) {
             let path = module.directory.join(HARMLESS_FILE);
             edit.set_versions(&path, &block("old.zip"), &block("new.zip"));
         }
@@ -143,7 +154,7 @@ fn add_harmless_edits(edit: &mut Edit) {
 
 /// Adds `ignore_changes` entries to every resource, for an attribute that it doesn't set in each of
 /// its nested blocks and maps.
-fn ignore_other_parts(edit: &mut Edit) {
+fn ignore_unused_attributes(edit: &mut Edit) {
     edit.rewrite_code(|path, text| {
         let file = ConfigFile::parse(path.into(), Source::new(text));
         let mut text = text.to_owned();
@@ -153,34 +164,42 @@ fn ignore_other_parts(edit: &mut Edit) {
         let resources = file.blocks().filter(|it| it.keyword == "resource");
         for block in Vec::from_iter(resources).iter().rev() {
             let range = block.span.range();
-            let edited = add_ignored_parts(&text[range.clone()], range.start, &file.body(block.id));
+            let edited =
+                add_ignore_entries(&text[range.clone()], range.start, &file.body(block.id));
             text.replace_range(range, &edited);
         }
         text
     });
 }
 
-/// Adds the entries from [`list_other_parts`] to a resource's `ignore_changes`, creating the
-/// argument or the `lifecycle` block if necessary. The block's `text` starts at byte `start` of its
-/// file.
-fn add_ignored_parts(text: &str, start: usize, body: &Body) -> String {
-    let (entries, mut text) = (list_other_parts(body), text.to_owned());
+/// Adds the entries from [`unused_attribute_entries`] to a resource's `ignore_changes`, creating
+/// the argument or the `lifecycle` block if necessary. The block's `text` starts at byte `start` of
+/// its file.
+fn add_ignore_entries(text: &str, start: usize, body: &Body) -> String {
+    let (entries, mut text) = (unused_attribute_entries(body), text.to_owned());
     if entries.is_empty() {
         return text;
     }
     let lifecycle = body.blocks("lifecycle").next();
     let ignored = lifecycle.and_then(|it| it.body.attribute("ignore_changes"));
-    let settings = lifecycle.map_or(&[][..], |it| &it.body.attributes);
-    match (ignored, settings.first().zip(settings.last())) {
+    let lifecycle_arguments = lifecycle.map_or(&[][..], |it| &it.body.attributes);
+    match (
+        ignored,
+        lifecycle_arguments.first().zip(lifecycle_arguments.last()),
+    ) {
+        // There is already a list to extend.
         (Some(list), _) if matches!(list.kind, ExpressionKind::Tuple(_)) => {
             // Insert just after the opening `[`.
             text.insert_str(list.span.range().start + 1 - start, &entries);
         }
+        // There is a `lifecycle` block with other arguments. The added newlines keep it valid even
+        // if it was on one line.
         (None, Some((first, last))) => {
             text.insert(last.value.span.range().end - start, '\n');
             let line = format!("\nignore_changes = [{entries}]\n");
             text.insert_str(first.name.span.range().start - start, &line);
         }
+        // There is no `lifecycle` block yet.
         (None, None) if lifecycle.is_none() => {
             let is_one_line = !text.contains('\n');
             let block = format!("\nlifecycle {{ ignore_changes = [{entries}] }}\n");
@@ -189,6 +208,7 @@ fn add_ignored_parts(text: &str, start: usize, body: &Body) -> String {
                 text = text.replacen('{', "{\n", 1);
             }
         }
+        // Leave `ignore_changes = all` and `lifecycle` blocks without arguments alone.
         _ => {}
     }
     text
@@ -196,7 +216,7 @@ fn add_ignored_parts(text: &str, start: usize, body: &Body) -> String {
 
 /// Returns `ignore_changes` entries such as `tags["Unrelated"], ` for a resource's nested blocks
 /// and maps.
-fn list_other_parts(body: &Body) -> String {
+fn unused_attribute_entries(body: &Body) -> String {
     let is_meta = |name: &str| ["connection", "lifecycle", "provisioner"].contains(&name);
     let blocks = body.blocks.iter().map(|it| it.effective_keyword());
     let blocks = blocks.filter(|name| !is_meta(name));
@@ -211,12 +231,14 @@ fn list_other_parts(body: &Body) -> String {
     entries.into_iter().collect()
 }
 
-/// Treats each edited stack without resources in its state as one that the change adds, and
-/// compares having no state yet with the empty state that `init` writes to some backends.
-fn compare_empty_with_absent_state(write: impl Fn() -> Option<Edit>) -> Option<Vec<String>> {
+/// Reviews the edit as if it added the stacks that have never been applied, and lists how the
+/// result differs between two situations that mean the same: those stacks have no state, or they
+/// have the empty state that `terraform init` writes to some backends. Returns `None` if there are
+/// no such stacks.
+fn compare_empty_with_absent_state(write_edit: impl Fn() -> Option<Edit>) -> Option<Vec<String>> {
     const EMPTY: &str = r#"{"version": 4, "serial": 1, "lineage": "new", "resources": []}"#;
     let review_with = |state: &State| {
-        let mut edit = write()?;
+        let mut edit = write_edit()?;
         let snapshot = edit.fixture.snapshot();
         let added = list_unapplied_stacks(&edit, &snapshot);
         for stack in &added {
@@ -224,12 +246,12 @@ fn compare_empty_with_absent_state(write: impl Fn() -> Option<Edit>) -> Option<V
                 if is_state(&path) {
                     fs::remove_file(path).unwrap();
                 } else {
-                    edit.older.insert(path, FileVersion::Missing);
+                    edit.base_files.insert(path, FileVersion::Missing);
                 }
             }
             cache_state(&snapshot.root, stack, state);
         }
-        (!added.is_empty()).then(|| describe(&edit.review_for_gate(), &edit))
+        (!added.is_empty()).then(|| describe_review(&edit.check_since(), &edit))
     };
     let absent = review_with(&State::absent())?;
     let empty = review_with(&state::read(EMPTY.as_bytes()).ok()?)?;
@@ -241,7 +263,7 @@ fn compare_empty_with_absent_state(write: impl Fn() -> Option<Edit>) -> Option<V
 /// empty.
 fn list_unapplied_stacks<'a>(edit: &Edit, snapshot: &'a Snapshot) -> Vec<&'a LazyStack> {
     let stacks = snapshot.stacks.iter_lazy().filter(|stack| {
-        let mut edited = edit.older.keys();
+        let mut edited = edit.base_files.keys();
         *stack.directory != *snapshot.root
             && stack.module().is_some()
             && !stack.has_siblings()

@@ -1,6 +1,7 @@
-//! Reduces an analysis to its *verdict*: the findings, breaking changes (*harms*) and coverage gaps
-//! (things that couldn't be checked) that the invariants compare. Source locations are left out,
-//! because most invariants edit the files.
+//! Reduces the analysis of a workspace to its *verdict*, which the tests in this folder compare
+//! before and after changing a workspace. A verdict consists of the findings, the pairs of stacks
+//! that conflict, and the coverage gaps (things that couldn't be checked). Source locations are
+//! left out, because most of those changes shift them.
 
 use std::collections::BTreeSet;
 use std::time::SystemTime;
@@ -12,9 +13,10 @@ use gantrycd_inputs::settings::Settings;
 pub struct Verdict {
     /// Each finding, as `SEVERITY CODE STACK: TITLE`.
     pub findings: BTreeSet<String>,
-    /// The pairs of conflicting stacks, from [`list_harms`].
-    pub harms: BTreeSet<String>,
-    /// Each gap, as `REASON STACK` or just `REASON`.
+    /// Each pair of stacks with an error or warning between them, as `conflict between A and B`.
+    pub conflicting_pairs: BTreeSet<String>,
+    /// Each gap, as `REASON STACK` (such as `no-state live/web`), or just `REASON` if it concerns
+    /// the whole workspace.
     pub gaps: BTreeSet<String>,
 }
 
@@ -22,10 +24,8 @@ impl Verdict {
     pub fn new(snapshot: &Snapshot) -> Self {
         let findings = checks::run(snapshot, &Settings::default());
         let describe = |finding: &Finding| {
-            let (severity, stack) = (
-                finding.severity.as_str(),
-                finding.stack_name().unwrap_or_default(),
-            );
+            let severity = finding.severity.as_str();
+            let stack = finding.stack_name().unwrap_or_default();
             format!(
                 "{severity} {} {stack}: {}",
                 finding.code, finding.text.title
@@ -33,7 +33,7 @@ impl Verdict {
         };
         Self {
             findings: findings.iter().map(describe).collect(),
-            harms: list_harms(&findings),
+            conflicting_pairs: list_conflicting_pairs(&findings),
             gaps: list_gaps(snapshot)
                 .into_iter()
                 .map(|(gap, _)| gap)
@@ -53,7 +53,7 @@ impl Verdict {
 
 /// Lists each pair of stacks whose conflict is reported as an error or warning. The finding's code
 /// is left out, because better evidence may legitimately change it.
-pub fn list_harms(findings: &[Finding]) -> BTreeSet<String> {
+pub fn list_conflicting_pairs(findings: &[Finding]) -> BTreeSet<String> {
     let failing = findings
         .iter()
         .filter(|it| it.severity >= Severity::Warning);
@@ -62,7 +62,7 @@ pub fn list_harms(findings: &[Finding]) -> BTreeSet<String> {
         .flat_map(|conflict| conflict.stack_pairs())
         .filter(|(a, b)| a != b);
     pairs
-        .map(|(a, b)| format!("harm between {} and {}", a.min(b), a.max(b)))
+        .map(|(a, b)| format!("conflict between {} and {}", a.min(b), a.max(b)))
         .collect()
 }
 
@@ -91,6 +91,7 @@ pub fn list_missing(
 pub fn count_coverage(snapshot: &Snapshot) -> Coverage {
     count_reviewed_coverage(
         snapshot,
+        // With no base revision, the reviewed snapshot is the same one, and there is no change.
         snapshot,
         None,
         &Default::default(),
@@ -98,8 +99,8 @@ pub fn count_coverage(snapshot: &Snapshot) -> Coverage {
     )
 }
 
-/// Lists each gap as a pair. The first element is `REASON STACK`, or just `REASON` for a
-/// workspace-wide gap. The second is the comma-separated causes of all gaps with that reason.
+/// Lists each gap as `(gap, causes)`, such as `("no-state live/web", …)`. A workspace-wide gap has
+/// no stack name. `causes` is a comma-separated list, which covers all gaps with the same reason.
 pub fn list_gaps(snapshot: &Snapshot) -> Vec<(String, String)> {
     let coverage = count_coverage(snapshot);
     let mut gaps = Vec::new();

@@ -1,9 +1,12 @@
-//! Tests three invariants about a case's findings and coverage gaps (its *verdict*). The editor
-//! shows every finding (`editor`) and keeps it short (`three-lines`), and the results don't depend
-//! on where the state comes from (`stored`).
+//! Tests three invariants about the results of `check`. The editor shows every finding (`editor`)
+//! and keeps it short (`three-lines`), and the results don't depend on where the state comes from
+//! (`stored`).
 //!
 //! For example, a duplicate found in two `terraform.tfstate` files must be reported in the same way
-//! after `import-state` has replaced them with cached state.
+//! after `gantrycd-ls import-state` has replaced them with cached state.
+//!
+//! An invariant runs on each *case* (a test workspace in `tests/data/cases`), and returns that
+//! case's violations, or `None` if it doesn't apply.
 
 use std::fs;
 
@@ -18,9 +21,11 @@ use super::editor_view::list_problems;
 use super::law::Violations;
 use super::verdict::list_gaps;
 
-/// Whether the editor shows a finding, alone or in the problem summary on its line.
+/// Whether the editor shows a finding in a source file, either on its own or grouped with others
+/// into one *problem*.
 fn is_shown(snapshot: &Snapshot, findings: &CheckRunner, finding: &Finding) -> bool {
     let check = Check::by_code(finding.code).unwrap();
+    // Some checks have a lower default severity in the editor.
     let severity = finding.severity.min(check.severity_in_editor());
     let editor = EditorProblems::new(snapshot, findings.by_file().clone());
     list_problems(&editor).any(|problem| {
@@ -32,7 +37,7 @@ fn is_shown(snapshot: &Snapshot, findings: &CheckRunner, finding: &Finding) -> b
 
 /// `editor`: every finding of `check` appears in a source file in the editor, even if `check`
 /// reports it in a state file.
-pub fn the_editor_shows_each_finding_of_check_in_a_source_file(case: &CaseRun) -> Violations {
+pub fn editor_shows_every_finding_in_a_source_file(case: &CaseRun) -> Violations {
     let (mut count, mut missing) = (0, Vec::new());
     let fixture = case.write_without_plans();
     let snapshot = fixture.snapshot();
@@ -51,35 +56,38 @@ pub fn the_editor_shows_each_finding_of_check_in_a_source_file(case: &CaseRun) -
     (count > 0).then_some(missing)
 }
 
-/// `three-lines`: a diagnostic has two lines, plus a third if there is help. Adding a caveat about
-/// its evidence either extends the second line or leaves the message unchanged.
-pub fn a_diagnostic_has_three_lines_and_keeps_its_caveat(case: &CaseRun) -> Violations {
+/// `three-lines`: a diagnostic has a title and a cause, plus a third line if there is help. It has
+/// room for one *caveat*, a note on why the finding may be wrong. Adding one must therefore either
+/// extend the second line or leave the message unchanged.
+pub fn diagnostic_fits_in_three_lines_even_with_a_caveat(case: &CaseRun) -> Violations {
     /// Fits in VS Code's hover, which shows 13 rows of 85 characters on a laptop.
     const MAX_CHARACTERS: usize = 600;
     const CAVEAT: &str = "this assumes that revision `main` is deployed";
     let fixture = case.write_without_plans();
     let snapshot = fixture.snapshot();
     let findings = CheckRunner::new(&snapshot, &Settings::default());
-    let (mut count, mut wrong) = (0, Vec::new());
+    let (mut count, mut malformed) = (0, Vec::new());
     for (path, _) in findings.by_file().files() {
         for mut finding in show_file(&findings, path).problems {
             let before = finding.text.diagnostic_lines(&Default::default());
             finding.text.add_caveat(CAVEAT);
             let lines = finding.text.diagnostic_lines(&Default::default());
             let message = lines.join("\n");
-            let is_right = message.lines().count() == 2 + usize::from(finding.text.help.is_some())
+            let expected_lines = if finding.text.help.is_some() { 3 } else { 2 };
+            let is_well_formed = message.lines().count() == expected_lines
                 && message.len() <= MAX_CHARACTERS
                 && (lines[1].ends_with(CAVEAT) || lines == before);
             count += 1;
-            wrong.extend((!is_right).then_some(message));
+            malformed.extend((!is_well_formed).then_some(message));
         }
     }
-    (count > 0).then_some(wrong)
+    (count > 0).then_some(malformed)
 }
 
-/// Describes each gap, and each finding with its position. State files are all called `a state`,
-/// because their paths depend on how the state is stored.
-fn describe_verdict(snapshot: &Snapshot) -> Vec<String> {
+/// Describes each coverage gap (something that couldn't be checked), and each finding with its
+/// position. State files are all called `a state`, because their paths depend on how the state is
+/// stored.
+fn describe_results(snapshot: &Snapshot) -> Vec<String> {
     let mut lines = Vec::from_iter(list_gaps(snapshot).into_iter().map(|(gap, _)| gap));
     for (path, findings) in CheckRunner::new(snapshot, &Settings::default())
         .by_file()
@@ -102,8 +110,8 @@ fn describe_verdict(snapshot: &Snapshot) -> Vec<String> {
 
 /// Imports the `terraform.tfstate` of each stack that has a root module, as `import-state` does,
 /// and deletes the original. Returns the number of files replaced.
-fn store_states(snapshot: &Snapshot) -> usize {
-    let mut stored = Vec::new();
+fn import_states(snapshot: &Snapshot) -> usize {
+    let mut imported_files = Vec::new();
     for stack in snapshot
         .stacks
         .iter_lazy()
@@ -111,34 +119,35 @@ fn store_states(snapshot: &Snapshot) -> usize {
     {
         let path = stack.local_state().map(|state| &*state.path);
         if let Some(path) = path.filter(|path| path.ends_with("terraform.tfstate")) {
-            let result = import_state(snapshot, &[stack.id.name().into()], Some(path), true);
-            assert!(result.is_ok(), "{} is not stored", stack.id);
-            stored.push(path);
+            let force = true;
+            let result = import_state(snapshot, &[stack.id.name().into()], Some(path), force);
+            assert!(result.is_ok(), "importing the state of {} failed", stack.id);
+            imported_files.push(path);
         }
     }
     // Two stacks can share a file.
-    stored.sort();
-    stored.dedup();
-    for path in &stored {
+    imported_files.sort();
+    imported_files.dedup();
+    for path in &imported_files {
         fs::remove_file(path).unwrap();
     }
-    stored.len()
+    imported_files.len()
 }
 
-/// `stored`: the results are the same whether state comes from a local file (`local`), from
-/// `.gantrycd/state` (`stored`) or from the analysis cache of an earlier run (`cached`).
-pub fn local_stored_and_cached_states_give_one_verdict(case: &CaseRun) -> Violations {
+/// `stored`: the results are the same whether state is read from a local `terraform.tfstate`, from
+/// the analysis cache that an earlier run filled, or from a copy imported into `.gantrycd/state`.
+pub fn results_do_not_depend_on_where_state_is_stored(case: &CaseRun) -> Violations {
     let fixture = case.cacheable_fixture();
     let snapshot = fixture.snapshot();
-    let local = describe_verdict(&snapshot);
-    let cached = fixture.run_twice(describe_verdict);
-    let count = store_states(&snapshot);
-    let stored = describe_verdict(&fixture.snapshot());
+    let local = describe_results(&snapshot);
+    let second_run = fixture.run_twice(describe_results);
+    let imported_count = import_states(&snapshot);
+    let imported = describe_results(&fixture.snapshot());
     let mut differences = Vec::new();
-    for (kind, verdict) in [("cached", cached), ("stored", stored)] {
-        if verdict != local {
-            differences.push(format!("local {local:?}, {kind} {verdict:?}"));
+    for (kind, results) in [("second run", second_run), ("imported", imported)] {
+        if results != local {
+            differences.push(format!("local {local:?}, {kind} {results:?}"));
         }
     }
-    (count > 0 || !differences.is_empty()).then_some(differences)
+    (imported_count > 0 || !differences.is_empty()).then_some(differences)
 }

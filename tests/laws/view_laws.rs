@@ -2,8 +2,11 @@
 //! described on its function: `stateless`, `other-account` and `unread`.
 //!
 //! For example, an encrypted `main.tf` must not be mistaken for the deletion of all its resources.
-//! The tests compare the *whole* case, which has complete information, with its *views* (or
-//! `parts`), each of which withholds some. `views.rs` defines them.
+//! The tests compare the *complete* case with its *views*: variants that withhold something, such
+//! as state, account IDs or a module. `views.rs` defines them.
+//!
+//! An invariant runs on each *case* (a test workspace in `tests/data/cases`), and returns that
+//! case's violations, or `None` if it doesn't apply.
 
 use std::collections::BTreeSet;
 
@@ -12,8 +15,9 @@ use gantrycd_checks::{Finding, Severity};
 
 use crate::case_run::CaseRun;
 use crate::edit::ReviewedEdit;
-use crate::law::{Violations, join};
-use crate::views::COPY;
+use crate::editor_view::list_problems;
+use crate::law::{Violations, combine_attempts};
+use crate::views::COPY_DIRECTORY;
 
 /// Whether a finding fails `check`. `unreadable-file` is excluded, because one view causes it on
 /// purpose.
@@ -22,86 +26,86 @@ fn is_failure(finding: &Finding) -> bool {
 }
 
 /// `stateless`: an edit that passes `check --since` with all state also passes in every view.
-pub fn an_edit_that_passes_also_passes_in_each_view(case: &CaseRun) -> Violations {
-    if case.whole()?.findings.iter().any(is_failure) {
+pub fn harmless_edit_also_passes_with_less_information(case: &CaseRun) -> Violations {
+    if case.complete_review()?.new_findings.iter().any(is_failure) {
         return None;
     }
     let mut failures = Vec::new();
-    for (view, part) in case.parts() {
-        for finding in part.findings.iter().filter(|it| is_failure(it)) {
+    for (view, partial) in case.view_reviews() {
+        for finding in partial.new_findings.iter().filter(|it| is_failure(it)) {
             failures.push(format!("{view:?}: {}", finding.message()));
         }
     }
     Some(failures)
 }
 
-/// `other-account`: in the views that add a copy of all stacks in another account, the editor never
-/// claims that the edit affects that copy.
-pub fn no_finding_blames_an_edit_for_another_account(case: &CaseRun) -> Violations {
-    let mut trials = Vec::new();
-    for (view, part) in case
-        .parts()
+/// `other-account`: some views add a copy of all stacks under [`COPY_DIRECTORY`], deployed to
+/// another account. The editor never says that an edit to the original stacks affects that copy.
+pub fn edit_is_not_reported_as_affecting_another_account(case: &CaseRun) -> Violations {
+    let mut attempts = Vec::new();
+    for (view, partial) in case
+        .view_reviews()
         .iter()
-        .filter(|(_, part)| part.edit.fixture.path(COPY).exists())
+        .filter(|(_, partial)| partial.edit.fixture.path(COPY_DIRECTORY).exists())
     {
         let mut violations = BTreeSet::new();
-        for problem in crate::editor_view::list_problems(&part.editor) {
+        for problem in list_problems(&partial.editor) {
             let Some(conflict) = &problem.main().conflict else {
                 continue;
             };
-            let is_copy = |stack: &str| stack.starts_with(COPY);
-            if !is_copy(conflict.causes[0].stack.name())
-                && conflict
-                    .consumer_stacks()
-                    .iter()
-                    .any(|stack| is_copy(stack.name()))
-            {
+            let is_copy = |stack: &str| stack.starts_with(COPY_DIRECTORY);
+            let is_caused_by_original = !is_copy(conflict.causes[0].stack.name());
+            let affects_copy = conflict
+                .consumer_stacks()
+                .iter()
+                .any(|stack| is_copy(stack.name()));
+            if is_caused_by_original && affects_copy {
                 violations.insert(format!("{view:?}: {}", problem.text.message()));
             }
         }
-        trials.push(violations.into_iter().collect());
+        attempts.push(violations.into_iter().collect());
     }
-    join(trials)
+    combine_attempts(attempts)
 }
 
 /// Lists what `check --since` concludes about an edit: the stacks that it deletes, the objects that
 /// it touches, and the stacks involved in a failure or in data loss.
 fn list_conclusions(edit: &ReviewedEdit) -> BTreeSet<String> {
-    let snapshot = &edit.gate.snapshot;
-    let mut claims = BTreeSet::new();
+    let snapshot = &edit.check_since.snapshot;
+    let mut conclusions = BTreeSet::new();
     for stack in snapshot.revision.iter().flat_map(|it| it.deleted_stacks()) {
-        claims.insert(format!("{stack} is deleted"));
+        conclusions.insert(format!("{stack} is deleted"));
     }
     for object in ChangeReach::find(snapshot).unwrap().touched {
-        claims.insert(format!("{} touches {}", object.stack, object.address));
+        conclusions.insert(format!("{} touches {}", object.stack, object.address));
     }
     for finding in edit
-        .findings
+        .new_findings
         .iter()
         .filter(|it| is_failure(it) || it.is_data_loss())
     {
-        claims.extend(
+        conclusions.extend(
             finding
                 .involved_stacks()
-                .map(|stack| format!("{stack} has a part in some harm")),
+                .map(|stack| format!("{stack} is involved in a failure or data loss")),
         );
     }
-    claims
+    conclusions
 }
 
-/// `unread`: an unreadable file or a missing module never leads to a conclusion that the whole case
-/// doesn't support.
-pub fn what_was_not_read_is_not_deleted(case: &CaseRun) -> Violations {
-    let truth = list_conclusions(case.whole()?);
-    let trials = case
-        .parts()
+/// `unread`: an unreadable file or a missing module never leads to a conclusion that the complete
+/// case doesn't support.
+pub fn unreadable_code_is_not_mistaken_for_a_deletion(case: &CaseRun) -> Violations {
+    let supported = list_conclusions(case.complete_review()?);
+    let attempts = case
+        .view_reviews()
         .iter()
         .filter(|(view, _)| view.has_unread_code())
-        .map(|(view, part)| {
-            list_conclusions(part)
-                .difference(&truth)
-                .map(|claim| format!("{view:?}: {claim}"))
+        .map(|(view, partial)| {
+            list_conclusions(partial)
+                .difference(&supported)
+                .map(|conclusion| format!("{view:?}: {conclusion}"))
                 .collect()
         });
-    join(trials.collect())
+    combine_attempts(attempts.collect())
 }

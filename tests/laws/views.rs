@@ -1,6 +1,10 @@
-//! Derives more realistic variants of a case, called *views*. The *whole* case contains complete
-//! information, whereas users often lack some state, account IDs or modules. Invariants such as
-//! those in `view_laws.rs` check that an edit is still judged sensibly in each view.
+//! Derives more realistic variants of a *case* (a test workspace with an unapplied edit). The
+//! *complete* case has all the information, whereas users often lack some state, account IDs or
+//! modules, so each [`View`] withholds something. Tests such as those in `view_laws.rs` check that
+//! the edit is still judged sensibly in every view.
+//!
+//! An [`Edit`] has the edited files on disk, and their contents in the base revision in
+//! `base_files`.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -17,11 +21,14 @@ use crate::unknown_values::{with_unassigned_var_file, with_unknown_condition};
 use crate::verdict::Verdict;
 
 /// The directory in which the `BesideCopy` views put their copy of the stacks.
-pub const COPY: &str = "other-account";
+pub const COPY_DIRECTORY: &str = "other-account";
 
+/// Captures the account ID in an AWS provider's `allowed_account_ids`.
 static ACCOUNT: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r#"allowed_account_ids\s*=\s*\["(\d+)"\]"#).unwrap());
 
+/// A variant of a case. In these names, the *owner* is an edited stack, and a *consumer* is any
+/// other stack.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub enum View {
     /// The edited stacks have no state.
@@ -44,15 +51,15 @@ pub enum View {
     BesideCopy,
     /// Like `BesideCopy`, but the original stacks have no state either.
     BesideCopyWithoutStates,
-    /// The base revision already contains the edit, so the state looks as if a colleague had
-    /// applied the opposite edit.
+    /// The files are the same, but are all in the base revision, so the user has edited nothing.
+    /// The state then looks as if a colleague had applied a change that this checkout lacks.
     AppliedByColleague,
     /// The first edited file is unreadable, as if encrypted by git-crypt.
     UnreadableFile,
     /// The edit also switches each local module to a remote source, which hasn't been downloaded.
     MissingModule,
-    /// The edit has been applied, but the state predates it. Users see the same as in the whole
-    /// case, so only the truth behind it differs.
+    /// The edit has been applied, but the state was fetched before that. The files are the same as
+    /// in the complete case, but tests judge the advice as if the edited code were deployed.
     AppliedButNotFetched,
     /// A deployed stack in another account also calls each edited directory, with two instances.
     SecondCaller,
@@ -63,9 +70,9 @@ pub enum View {
 }
 
 impl View {
-    /// The views whose results can be compared directly with those of the whole case. The others
+    /// The views whose results can be compared directly with those of the complete case. The others
     /// are in [`Self::WITH_MORE_DEPLOYED`] and [`Self::WITH_UNKNOWN_VALUES`].
-    pub const ALL: [Self; 12] = [
+    pub const COMPARABLE: [Self; 12] = [
         Self::WithoutOwner,
         Self::WithoutConsumer,
         Self::WithoutStates,
@@ -96,39 +103,42 @@ impl View {
     ];
 
     /// The views in which more is deployed than the case says. Their findings can't be compared
-    /// with those of the whole case, but their advice must still be safe.
+    /// with those of the complete case, but their advice must still be safe.
     pub const WITH_MORE_DEPLOYED: [Self; 2] = [Self::AppliedButNotFetched, Self::SecondCaller];
 
-    /// The views that rewrite the edit itself, so that their fixes don't fit the whole case.
+    /// The views that rewrite the edit itself, so that their quick fixes can't be applied to the
+    /// files of the complete case.
     pub const WITH_UNKNOWN_VALUES: [Self; 2] = [Self::UnassignedVarFile, Self::UnknownCondition];
 
     /// Writes a fresh copy of the case's edit in this view. Returns `None` if the view doesn't
     /// apply, for example `MissingModule` to a case without modules.
-    pub fn write(self, case: &Case, whole: &ReviewedEdit) -> Option<Edit> {
+    pub fn write(self, case: &Case, complete: &ReviewedEdit) -> Option<Edit> {
         match self {
-            Self::WithoutOwner => without_states_of(Edit::new(case)?, whole, Side::Edited),
-            Self::WithoutConsumer => without_states_of(Edit::new(case)?, whole, Side::Unedited),
+            Self::WithoutOwner => without_states_of(Edit::new(case)?, complete, Side::Edited),
+            Self::WithoutConsumer => without_states_of(Edit::new(case)?, complete, Side::Unedited),
             Self::WithoutStates => Some(Edit::new(case)?.without_states()),
             Self::WithoutSettings => Edit::without_setup(case),
-            Self::Profiles => without_states_of(with_profiles(case)?, whole, Side::Unedited),
+            Self::Profiles => without_states_of(with_profiles(case)?, complete, Side::Unedited),
             Self::ProfilesWithoutOwner => {
-                without_states_of(with_profiles(case)?, whole, Side::Edited)
+                without_states_of(with_profiles(case)?, complete, Side::Edited)
             }
             Self::ProfilesWithoutStates => Some(with_profiles(case)?.without_states()),
-            Self::BesideCopy => beside_copy(with_profiles(case)?, &whole.snapshot),
+            Self::BesideCopy => beside_copy(with_profiles(case)?, &complete.snapshot),
             Self::BesideCopyWithoutStates => {
-                beside_copy(with_profiles(case)?.without_states(), &whole.snapshot)
+                beside_copy(with_profiles(case)?.without_states(), &complete.snapshot)
             }
             Self::AppliedByColleague => {
                 let mut edit = Edit::new(case)?;
-                edit.older.clear();
+                edit.base_files.clear();
                 Some(edit)
             }
             Self::UnreadableFile => with_unreadable_file(Edit::new(case)?),
             Self::MissingModule => with_missing_modules(Edit::new(case)?),
             Self::AppliedButNotFetched => Edit::new(case),
-            Self::UnassignedVarFile => with_unassigned_var_file(Edit::new(case)?, &whole.snapshot),
-            Self::UnknownCondition => with_unknown_condition(Edit::new(case)?, &whole.snapshot),
+            Self::UnassignedVarFile => {
+                with_unassigned_var_file(Edit::new(case)?, &complete.snapshot)
+            }
+            Self::UnknownCondition => with_unknown_condition(Edit::new(case)?, &complete.snapshot),
             Self::SecondCaller => with_second_caller(Edit::new(case)?),
         }
     }
@@ -146,14 +156,14 @@ enum Side {
 
 /// Deletes the state files of either the edited or the unedited stacks. Returns `None` if they have
 /// none.
-fn without_states_of(edit: Edit, whole: &ReviewedEdit, side: Side) -> Option<Edit> {
-    let revision = whole.gate.snapshot.revision.as_ref()?;
-    let states: BTreeSet<_> = whole
+fn without_states_of(edit: Edit, complete: &ReviewedEdit, side: Side) -> Option<Edit> {
+    let revision = complete.check_since.snapshot.revision.as_ref()?;
+    let states: BTreeSet<_> = complete
         .snapshot
         .stacks
         .iter_lazy()
         .filter(|stack| revision.edits(stack.id) == (side == Side::Edited))
-        .filter_map(|stack| Some(whole.snapshot.relative(&stack.local_state()?.path)))
+        .filter_map(|stack| Some(complete.snapshot.relative(&stack.local_state()?.path)))
         .collect();
     for state in &states {
         fs::remove_file(edit.fixture.path(state)).unwrap();
@@ -162,8 +172,11 @@ fn without_states_of(edit: Edit, whole: &ReviewedEdit, side: Side) -> Option<Edi
 }
 
 /// Replaces each `allowed_account_ids` with a `profile`, so that only state reveals the account.
-/// The replacement is padded to the same length, so that a fix's offsets also apply to the whole
-/// case.
+/// Returns `None` if the case doesn't use AWS, or sets `scopes` in `gantrycd.hcl`, which would
+/// reveal it too.
+///
+/// The replacement is padded to the same length, so that a quick fix's offsets also apply to the
+/// complete case.
 fn with_profiles(case: &Case) -> Option<Edit> {
     if !case.files.contains(r#"provider "aws""#) || case.files.contains("scopes") {
         return None;
@@ -177,58 +190,64 @@ fn with_profiles(case: &Case) -> Option<Edit> {
         }
     })?;
     let to_profile = |found: &Captures| {
-        format!(
-            "{:1$}",
-            format!(r#"profile = "p{}""#, &found[1]),
-            found[0].len()
-        )
+        let profile = format!(r#"profile = "p{}""#, &found[1]);
+        let width = found[0].len();
+        format!("{profile:width$}")
     };
     edit.rewrite_code(|_, text| ACCOUNT.replace_all(text, to_profile).into_owned());
     Some(edit)
 }
 
-/// Copies the base revision of all stacks to [`COPY`], as if they were also deployed to another
-/// account.
-fn beside_copy(edit: Edit, whole: &Snapshot) -> Option<Edit> {
+/// Copies the base revision of all stacks to [`COPY_DIRECTORY`], as if they were also deployed to
+/// another account.
+fn beside_copy(edit: Edit, complete: &Snapshot) -> Option<Edit> {
     let root = edit.fixture.path("");
     let paths: BTreeSet<_> = list_files(&root)
         .into_iter()
-        .chain(edit.older.keys().cloned())
+        .chain(edit.base_files.keys().cloned())
         .collect();
     for path in paths
         .iter()
         .filter(|path| !is_state(path) && !path.ends_with("gantrycd.hcl"))
     {
-        let bytes = match edit.older.get(path) {
+        let bytes = match edit.base_files.get(path) {
             Some(FileVersion::Content(bytes)) => bytes.to_vec(),
+            // The edit adds this file, so it isn't in the base revision.
             Some(_) => continue,
             None => fs::read(path).unwrap(),
         };
-        let copy = root.join(COPY).join(path.strip_prefix(&root).unwrap());
+        let copy = root
+            .join(COPY_DIRECTORY)
+            .join(path.strip_prefix(&root).unwrap());
         append(&copy, &to_other_account(&String::from_utf8_lossy(&bytes)));
     }
-    for id in whole.stacks.ids() {
+    for id in complete.stacks.ids() {
         append(
             &root.join("gantrycd.hcl"),
-            &declare_without_scope(&format!("{COPY}/{}", id.name())),
+            &declare_without_scope(&format!("{COPY_DIRECTORY}/{}", id.name())),
         );
     }
     // Skip the view if the copy already conflicts with the original before the edit, for example
     // through a bucket name in a variable.
-    let harms = Verdict::new(&edit.analyze_base()).harms;
-    (!harms.iter().any(|harm| harm.matches(COPY).count() == 1)).then_some(edit)
+    let pairs = Verdict::new(&edit.analyze_base()).conflicting_pairs;
+    let is_copy_and_original = |pair: &String| pair.matches(COPY_DIRECTORY).count() == 1;
+    (!pairs.iter().any(is_copy_and_original)).then_some(edit)
 }
 
 /// Rewrites a file to use a different profile, different bucket names and different account IDs.
 fn to_other_account(text: &str) -> String {
     static REPLACEMENTS: LazyLock<[(Regex, &str); 4]> = LazyLock::new(|| {
         [
+            // Remove the existing profiles.
             (r#"\bprofile\s*=\s*"[^"]*""#, ""),
+            // Give every AWS provider the other account's profile.
             (
                 r#"provider "aws" \{([^\n}]*)"#,
                 "provider \"aws\" {\n  profile = \"other-account\"\n$1\n",
             ),
+            // Prefix bucket names, which are unique across all accounts.
             (r#"\bbucket\s*=\s*"|:s3:::|s3://"#, "${0}other-"),
+            // Change the first four digits of each 12-digit account ID.
             (r"\b\d{4}(\d{8})\b", "9090$1"),
         ]
         .map(|(pattern, replacement)| (Regex::new(pattern).unwrap(), replacement))
@@ -240,15 +259,18 @@ fn to_other_account(text: &str) -> String {
     text
 }
 
+/// Overwrites the first edited configuration file with what git-crypt would leave there.
 fn with_unreadable_file(edit: Edit) -> Option<Edit> {
     let path = edit
-        .older
+        .base_files
         .keys()
         .find(|path| is_code(path) && path.exists())?;
     fs::write(path, b"\0GITCRYPT\0\x9f\x01").unwrap();
     Some(edit)
 }
 
+/// Changes each local module source to a Git URL, as part of the edit. Returns `None` if there are
+/// no local modules.
 fn with_missing_modules(mut edit: Edit) -> Option<Edit> {
     static SOURCE: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r#"(\bsource\s*=\s*")(\.\.?/)+"#).unwrap());
@@ -265,7 +287,7 @@ fn with_missing_modules(mut edit: Edit) -> Option<Edit> {
                 &*SOURCE.replace_all(&text, "${1}git::https://shop.example/"),
             )
             .unwrap();
-            edit.older
+            edit.base_files
                 .entry(path)
                 .or_insert(FileVersion::Content(text.as_bytes().into()));
         }
@@ -277,7 +299,7 @@ fn with_missing_modules(mut edit: Edit) -> Option<Edit> {
 fn with_second_caller(edit: Edit) -> Option<Edit> {
     let root = edit.fixture.path("");
     let directories: BTreeSet<_> = edit
-        .older
+        .base_files
         .keys()
         .filter(|path| path.extension() == Some("tf".as_ref()) && path.exists())
         .filter_map(|path| path.parent()?.strip_prefix(&root).ok())

@@ -1,4 +1,5 @@
-//! Enforces the layout rules that rustfmt and Clippy leave out.
+//! Enforces two rules for this repository's Rust code that rustfmt and Clippy leave out: no line in
+//! `src` is too wide, and tests and benchmarks only use `mod.rs` files where they must.
 
 use std::fs;
 
@@ -18,7 +19,7 @@ fn rust_files(folder: &str) -> Vec<(String, String)> {
             files.push((name, fs::read_to_string(&path).unwrap()));
         }
     }
-    assert!(!files.is_empty(), "{folder}");
+    assert!(!files.is_empty(), "{folder} contains no Rust files");
     files
 }
 
@@ -36,7 +37,7 @@ fn find_long_lines(source: &str) -> Vec<usize> {
 /// When a string or a macro call can't fit on its line, rustfmt skips the whole surrounding
 /// expression, and `cargo fmt --check` still passes.
 #[test]
-fn the_source_has_no_line_that_is_too_long_for_rustfmt() {
+fn no_source_line_exceeds_the_rustfmt_width() {
     let mut errors = Vec::new();
     for (path, source) in rust_files("src") {
         let lines = find_long_lines(&source).into_iter();
@@ -51,14 +52,18 @@ fn the_source_has_no_line_that_is_too_long_for_rustfmt() {
 #[test]
 fn line_width_is_measured_in_characters_and_ignores_comments() {
     let lines = [
+        // At the limit in characters, although over it in bytes.
         "…".repeat(MAX_WIDTH),
+        // One character over the limit, counting the quotes. Only this line is reported.
         format!("\"{}\"", "a".repeat(MAX_WIDTH - 1)),
+        // Over the limit, but a comment.
         format!("    /// {}", "a".repeat(MAX_WIDTH)),
     ];
     assert_eq!(find_long_lines(&lines.join("\n")), [2]);
 }
 
-/// Clippy's `mod_module_files` covers `src`, but deliberately skips `tests`.
+/// A module should be `NAME.rs` rather than `NAME/mod.rs`. Clippy's `mod_module_files` lint
+/// enforces that in `src`, but deliberately skips `tests`.
 #[test]
 fn mod_rs_is_only_used_in_folders_shared_between_binaries() {
     let files = ["benches", "tests"].into_iter().flat_map(rust_files);
@@ -66,7 +71,8 @@ fn mod_rs_is_only_used_in_folders_shared_between_binaries() {
         .filter_map(|(path, _)| Some(path.strip_suffix("/mod.rs")?.to_owned()))
         .collect();
     found.sort();
-    // These are loaded by path, so Rust looks for their submodules next to the file.
+    // Other binaries load these with `#[path]`, directly or through a parent module. Rust then
+    // looks for submodules next to the loaded file, so that file has to be inside its folder.
     let shared = [
         "benches/generate",
         "benches/options",

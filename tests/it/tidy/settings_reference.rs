@@ -1,7 +1,10 @@
-//! Generates `docs/reference/settings.md`, the VS Code extension's settings and the list of keys in
-//! `docs/guide/github.md` from the settings tables, and tests that they are up to date.
+//! Generates three files from the definitions of the settings in `src`, and tests that the
+//! committed copies are up to date: `docs/reference/settings.md`, the table of keys in
+//! `docs/guide/github.md`, and the settings in the VS Code extension's `package.json`.
 //!
-//! After changing a table, run `GANTRYCD_REGENERATE=1 cargo test --test it settings_reference`.
+//! After changing a setting, run `GANTRYCD_REGENERATE=1 cargo test --test it settings_reference` to
+//! rewrite them. A `SettingsKey` defines one setting, with its name, type (`value`) and description
+//! (`about`). `keys.within(key)` returns the settings nested in it.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -16,14 +19,17 @@ use gantrycd_support::example::Example;
 use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
 
+/// The settings that `gantrycd.hcl` accepts.
 fn file_keys() -> SettingsKeys {
     SettingsKeys::new(SettingsSource::File, CHECK_CODES)
 }
 
+/// The settings that an editor can send to the language server.
 fn editor_keys() -> SettingsKeys {
     SettingsKeys::new(SettingsSource::Editor, CHECK_CODES)
 }
 
+/// The sample `gantrycd.hcl` on the settings page.
 const FILE_EXAMPLE: &str = indoc! {r#"
     checks {
       untaggable-type    = "off" # off | hint | information | warning | error
@@ -44,6 +50,7 @@ const FILE_EXAMPLE: &str = indoc! {r#"
     }
 "#};
 
+/// The sample editor settings on the settings page.
 fn editor_example() -> Value {
     json!({
         "checks": {
@@ -58,7 +65,7 @@ fn editor_example() -> Value {
 #[test]
 fn settings_page_is_up_to_date() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference/settings.md");
-    let page = page();
+    let page = settings_page();
     if std::env::var_os("GANTRYCD_REGENERATE").is_some() {
         std::fs::write(&path, &page).unwrap();
     }
@@ -69,8 +76,9 @@ fn settings_page_is_up_to_date() {
 fn key_table_in_the_github_guide_is_up_to_date() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/guide/github.md");
     let old = std::fs::read_to_string(&path).unwrap();
+    // Everything after the page's first HTML comment is generated.
     let (text, _) = old.split_once("-->\n").unwrap();
-    let rows = table_rows(gantrycd_inputs::github::file::keys::keys(), "");
+    let rows = github_key_rows(gantrycd_inputs::github::file::keys::keys(), "");
     let page = format!("{text}-->\n\n| key | takes | meaning |\n|---|---|---|\n{rows}");
     if std::env::var_os("GANTRYCD_REGENERATE").is_some() {
         std::fs::write(&path, &page).unwrap();
@@ -78,8 +86,9 @@ fn key_table_in_the_github_guide_is_up_to_date() {
     assert_eq!(std::fs::read_to_string(path).unwrap(), page);
 }
 
-/// Renders a Markdown table row for each key, including nested ones.
-fn table_rows(keys: SettingsKeys, prefix: &str) -> String {
+/// Renders a Markdown table row for each key of the GitHub configuration file, including nested
+/// ones. `prefix` is the path of the parent key.
+fn github_key_rows(keys: SettingsKeys, prefix: &str) -> String {
     let mut rows = String::new();
     for (name, key) in keys.iter() {
         let required = if key.is_required { "; required" } else { "" };
@@ -88,10 +97,11 @@ fn table_rows(keys: SettingsKeys, prefix: &str) -> String {
             key.value, key.about
         );
         let inner = match key.value {
+            // Write a list of objects as `NAME[]`, leaving out `.items` from the path.
             SettingsValue::Objects(_) => format!("{prefix}{name}[].").replace(".items", ""),
             _ => format!("{prefix}{name}."),
         };
-        rows += &table_rows(keys.within(key), &inner);
+        rows += &github_key_rows(keys.within(key), &inner);
     }
     rows
 }
@@ -100,10 +110,12 @@ fn table_rows(keys: SettingsKeys, prefix: &str) -> String {
 fn examples_on_the_settings_page_are_valid() {
     let example = Example::empty();
     example.write("gantrycd.hcl", FILE_EXAMPLE);
+    // The example's `stack` block must match an existing stack.
     example.write("live/account/main.tf", "");
     let mut workspace = Workspace::open(example.root(), Arc::new(IdentityRegistry::built_in()));
-    let (editor, faults) = read_editor_settings(&editor_example());
-    assert_eq!(faults, [""; 0]);
+    let (editor, errors) = read_editor_settings(&editor_example());
+    assert!(errors.is_empty(), "{errors:#?}");
+    // A mistake in `gantrycd.hcl` would be reported as a finding.
     let findings = checks::run(&gantrycd_analysis::analyze(&mut workspace), &editor);
     assert!(findings.is_empty(), "{findings:#?}");
 }
@@ -112,11 +124,12 @@ fn examples_on_the_settings_page_are_valid() {
 fn vscode_extension_settings_are_up_to_date() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("editors/vscode/package.json");
     let package = std::fs::read_to_string(&path).unwrap();
+    // Replace only the `configuration` object, as text, so that the rest keeps its formatting.
     let (before, rest) = package
         .split_once("    \"configuration\": {\n")
         .expect("package.json contributes a configuration");
     let (_, after) = rest.split_once("\n    }").expect("the configuration ends");
-    let configuration = format_json(&configuration()).replace('\n', "\n    ");
+    let configuration = format_json(&vscode_configuration()).replace('\n', "\n    ");
     let new = format!(r#"{before}    "configuration": {configuration}{after}"#);
     if std::env::var_os("GANTRYCD_REGENERATE").is_some() {
         std::fs::write(&path, &new).unwrap();
@@ -141,7 +154,7 @@ fn format_json(json: &Value) -> String {
 
 /// Builds the extension's `contributes.configuration`: the server's editor settings, plus those
 /// that only the VS Code client uses.
-fn configuration() -> Value {
+fn vscode_configuration() -> Value {
     let mut properties = json!({
         "gantrycd.server.extraEnv": {
             "type": "object",
@@ -180,11 +193,16 @@ fn configuration() -> Value {
             }
             continue;
         }
-        let mut schema = schema(keys, key, key.about);
-        schema["default"] = if is_scalar(key) { json!("") } else { json!({}) };
-        properties[format!("gantrycd.{name}")] = schema;
+        let mut property = schema(keys, key, key.about);
+        property["default"] = if is_scalar(key) { json!("") } else { json!({}) };
+        properties[format!("gantrycd.{name}")] = property;
     }
-    for (name, property) in properties.as_object_mut().expect("it is one") {
+    // VS Code's `scope` says where a setting can be set: `machine` only allows the user's own
+    // settings, whereas `window` also allows a repository's.
+    for (name, property) in properties
+        .as_object_mut()
+        .expect("the properties are an object")
+    {
         if name == "gantrycd.index.server" {
             // A repository must not be able to choose where the user's password is sent.
             property["scope"] = json!("machine");
@@ -197,17 +215,17 @@ fn configuration() -> Value {
 
 /// Builds the JSON Schema for `key`, which is one of `keys`, with the description `about`.
 fn schema(keys: SettingsKeys, key: &SettingsKey, about: &str) -> Value {
-    let word = |words: &[SettingsWord]| {
+    let enum_schema = |words: &[SettingsWord]| {
         json!({
             "type": "string",
             "enum": words.iter().map(|it| it.name).collect::<Vec<_>>(),
             "markdownEnumDescriptions": words.iter().map(|it| it.about).collect::<Vec<_>>(),
         })
     };
-    let object = || {
+    let object_schema = || {
         let inner = keys.within(key);
         let properties = inner.iter().map(|(name, key)| {
-            let schema = schema(inner, key, &about_key(name, key));
+            let schema = schema(inner, key, &describe_key(name, key));
             (name.to_owned(), schema)
         });
         json!({
@@ -217,9 +235,11 @@ fn schema(keys: SettingsKeys, key: &SettingsKey, about: &str) -> Value {
         })
     };
     let mut schema = match &key.value {
-        SettingsValue::Block(None, _) => object(),
-        SettingsValue::Word(words, []) => word(words),
-        SettingsValue::Word(words, _) => json!({ "anyOf": [word(words), object()] }),
+        SettingsValue::Block(None, _) => object_schema(),
+        // A `Word` is one of a fixed set of strings. If it has nested keys, it can also be an
+        // object, as in `"off"` or `{ "severity": "off" }`.
+        SettingsValue::Word(words, []) => enum_schema(words),
+        SettingsValue::Word(words, _) => json!({ "anyOf": [enum_schema(words), object_schema()] }),
         SettingsValue::Globs => json!({ "type": "array", "items": { "type": "string" } }),
         SettingsValue::Variables | SettingsValue::Environment => json!({ "type": "object" }),
         SettingsValue::Bool(default) => json!({ "type": "boolean", "default": default }),
@@ -232,7 +252,7 @@ fn schema(keys: SettingsKeys, key: &SettingsKey, about: &str) -> Value {
 }
 
 /// Describes a key. If the key is a check's code, describes the check and its default severity.
-fn about_key(name: &str, key: &SettingsKey) -> String {
+fn describe_key(name: &str, key: &SettingsKey) -> String {
     match Check::by_code(name) {
         Some(check) => {
             let severity = check.severity_in_editor().as_str();
@@ -243,7 +263,7 @@ fn about_key(name: &str, key: &SettingsKey) -> String {
 }
 
 /// Renders `docs/reference/settings.md`.
-fn page() -> String {
+fn settings_page() -> String {
     let head = "| key | takes | meaning |\n|---|---|---|\n";
     let in_file = setting_rows(file_keys(), "");
     let mut only_in_editor = setting_rows(editor_keys(), "");
@@ -290,6 +310,8 @@ fn setting_rows(keys: SettingsKeys, prefix: &str) -> Vec<String> {
     distinct.dedup_by_key(|key| key.name);
     let mut rows = Vec::new();
     for key in distinct {
+        // `label` follows the name of a labeled block, as in `stack "NAME"`, and `takes` describes
+        // the accepted values.
         let (label, takes) = match &key.value {
             SettingsValue::Block(Some(_), _) => (r#" "NAME""#, "a block".to_owned()),
             SettingsValue::Block(None, _) => ("", "a block".to_owned()),

@@ -1,4 +1,6 @@
-//! Tests that the internal terms "claim" and "row" don't appear in user-facing text.
+//! Tests that two of our internal terms don't appear in the manual, `--help` or any message: "row"
+//! (a resource instance) and "claim" (a resource's identity). Other `tidy` tests share the helpers
+//! for reading the repository's files.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -40,17 +42,21 @@ pub static RUST_LITERAL: LazyLock<Regex> =
 /// Extracts what users may see from a file: a page's prose without its code, or a program's string
 /// literals without their placeholders.
 fn texts_for_users(file: &str, text: &str) -> Vec<String> {
+    /// Matches Markdown code blocks and inline code.
     static CODE: LazyLock<Regex> = LazyLock::new(|| Regex::new("(?s)```.*?```|`[^`]*`").unwrap());
+    /// Matches a `{placeholder}` or a `.field` access inside a string, neither of which users see.
     static PLACEHOLDER: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r"\{[^{}']*\}|\.\w+").unwrap());
-    static SCRIPT: LazyLock<Regex> =
+    /// Like [`RUST_LITERAL`], for JavaScript, TypeScript and Lua.
+    static SCRIPT_LITERAL: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r"(?://|--|/\*).*|('[^'\n]*'|`[^`]*`)").unwrap());
     let literal = match file.rsplit('.').next() {
         Some("md" | "txt" | "html") => return vec![CODE.replace_all(text, "").into_owned()],
         Some("rs") => &RUST_LITERAL,
-        Some("js" | "ts" | "lua") => &SCRIPT,
+        Some("js" | "ts" | "lua") => &SCRIPT_LITERAL,
         _ => return Vec::new(),
     };
+    // Leave out a Rust file's inline tests.
     let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap();
     let literals = literal.captures_iter(code).filter_map(|found| found.get(1));
     literals
@@ -61,10 +67,12 @@ fn texts_for_users(file: &str, text: &str) -> Vec<String> {
 /// Returns the `--help` output of a command and of all its subcommands.
 fn help_texts(command: &[&str]) -> Vec<String> {
     let help = crate::cli::run(&in_repository(""), &[command, &["--help"]].concat()).out;
+    // The help lists each subcommand on a line of the form ` NAME DESCRIPTION`.
     let subcommand = Regex::new("(?m)^  ([a-z-]+)  ").unwrap();
     let names = subcommand
         .captures_iter(&help)
-        .map(|found| found.extract::<1>().1[0]);
+        .map(|found| found.get(1).unwrap().as_str());
+    // Subcommands are nested at most two levels deep.
     let names = names.filter(|name| *name != "help" && command.len() < 2);
     let mut texts = Vec::from_iter(names.flat_map(|name| help_texts(&[command, &[name]].concat())));
     texts.push(help);
@@ -73,7 +81,9 @@ fn help_texts(command: &[&str]) -> Vec<String> {
 
 #[test]
 fn user_facing_text_avoids_the_internal_terms_claim_and_row() {
+    /// String literals that are exempt, because they are part of the released JSON output.
     const NAMES_IN_JSON: [&str; 3] = [r#""claims""#, r#""rows""#, r#""will-claim""#];
+    /// A file is skipped if its path contains one of these.
     const NOT_FOR_USERS: [&str; 5] = [
         "test",
         "fixture",
@@ -81,19 +91,26 @@ fn user_facing_text_avoids_the_internal_terms_claim_and_row() {
         "contributing",
         "CHANGELOG",
     ];
-    let word = Regex::new(r"(?i)\b(claim(s|ed|ing|ants?)?|rows?)\b").unwrap();
+    let internal_term = Regex::new(r"(?i)\b(claim(s|ed|ing|ants?)?|rows?)\b").unwrap();
     let mut files = texts();
     files.retain(|file, _| !NOT_FOR_USERS.iter().any(|part| file.contains(part)));
-    let mut all = help_texts(&[]);
-    assert!(all.iter().any(|help| help.contains("--require-index")));
-    all.extend(
+    let mut user_texts = help_texts(&[]);
+    // Make sure that the subcommands' help was collected: only a subcommand has this flag.
+    assert!(
+        user_texts
+            .iter()
+            .any(|help| help.contains("--require-index"))
+    );
+    user_texts.extend(
         files
             .iter()
             .flat_map(|(file, text)| texts_for_users(file, text)),
     );
-    let lines = all.iter().flat_map(|text| text.lines());
+    let lines = user_texts.iter().flat_map(|text| text.lines());
+    // The idiom "in a row" is fine.
     let found = lines.filter(|line| {
-        !NAMES_IN_JSON.contains(line) && word.is_match(&line.replace("in a row", ""))
+        !NAMES_IN_JSON.contains(line) && internal_term.is_match(&line.replace("in a row", ""))
     });
-    assert_eq!(Vec::from_iter(found), [""; 0]);
+    let found = Vec::from_iter(found);
+    assert!(found.is_empty(), "internal terms in {found:#?}");
 }
