@@ -1,5 +1,6 @@
 //! Runs the fuzz targets as ordinary tests, on their seed inputs, on reproducible mutations of
-//! those, and on every saved input that once caused a failure.
+//! those, and on every saved input that once caused a failure. The assertions are in `targets`,
+//! which has one module per parser.
 
 mod targets;
 
@@ -18,9 +19,11 @@ const TOKENS: &[&str] = &[
 /// Picks a seed, and replaces up to three short ranges in it with nothing, a token, a random byte
 /// or part of another seed.
 fn mutate(seeds: &[Vec<u8>], random: &mut Random) -> Vec<u8> {
-    let pick_part = |input: &[u8], random: &mut Random| {
-        let (start, longest) = (random.below(input.len() + 1), 1 << random.below(6));
-        start..input.len().min(start + random.below(longest))
+    let pick_range = |input: &[u8], random: &mut Random| {
+        let start = random.below(input.len() + 1);
+        // A random power of two up to 32, so that short ranges are the most likely.
+        let length_bound = 1 << random.below(6);
+        start..input.len().min(start + random.below(length_bound))
     };
     let mut input = seeds[random.below(seeds.len())].clone();
     for _ in 0..=random.below(3) {
@@ -29,9 +32,9 @@ fn mutate(seeds: &[Vec<u8>], random: &mut Random) -> Vec<u8> {
             0 => Vec::new(),
             1 => random.pick(TOKENS).into(),
             2 => vec![random.number() as u8],
-            _ => other[pick_part(other, random)].into(),
+            _ => other[pick_range(other, random)].into(),
         };
-        input.splice(pick_part(&input, random), replacement);
+        input.splice(pick_range(&input, random), replacement);
     }
     input
 }
@@ -41,6 +44,7 @@ fn mutate(seeds: &[Vec<u8>], random: &mut Random) -> Vec<u8> {
 fn run(target: &Target, mutation_count: usize) {
     let seeds = target.seeds();
     assert!(!seeds.is_empty());
+    // A fixed starting value makes the mutations the same on every run.
     let mut random = Random(1);
     let mutation_count = full_or(mutation_count, mutation_count / 10);
     let mutations = (0..mutation_count).map(|_| mutate(&seeds, &mut random));
@@ -81,12 +85,12 @@ fn mutated_plans_read_the_same_when_streamed_or_utf16_encoded() {
 }
 
 #[test]
-fn quoting_and_comments_in_mutated_shell_scripts_are_respected() {
+fn mutated_text_in_shell_quotes_or_comments_is_not_parsed_as_a_command() {
     run(&targets::shell::TARGET, 300);
 }
 
 #[test]
-fn mutated_state_reads_the_same_when_streamed_cached_or_utf16_encoded() {
+fn mutated_state_reads_the_same_in_every_encoding() {
     run(&targets::state::TARGET, 300);
 }
 

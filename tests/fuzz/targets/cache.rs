@@ -1,5 +1,6 @@
-//! Fuzzes the cache formats: binary-encoded state, `github.json` and provider schemas. Anything
-//! that can be read must survive a round trip through writing and reading.
+//! Fuzzes the three formats that gantrycd-ls caches on disk: binary-encoded state, variables read
+//! from GitHub, and provider schemas. Each input is tried as all three. Reading may fail but must
+//! not panic, and anything that can be read must be the same after it is written and read again.
 
 use std::fmt::Debug;
 
@@ -17,7 +18,7 @@ pub const TARGET: Target = Target {
     fixtures,
 };
 
-/// Returns the seeds of the state target in the binary cache format.
+/// Converts the sample state files to the binary format. The JSON seeds are in `fuzz/seeds/cache`.
 fn fixtures() -> Vec<Vec<u8>> {
     let files = super::state::fixtures();
     let states = files.iter().filter_map(|file| state::read(file).ok());
@@ -25,6 +26,7 @@ fn fixtures() -> Vec<Vec<u8>> {
 }
 
 fn check(input: &[u8]) {
+    // `encode` returns `None` for the few states that the binary format can't represent.
     if let Some(state) = binary::decode(input)
         && let Some(encoded) = binary::encode(&state)
     {
@@ -33,6 +35,8 @@ fn check(input: &[u8]) {
     }
     round_trip_json::<ProviderSchema>(input);
     if let Some(cache) = round_trip_json::<GithubCache>(input) {
+        // Looking up each repository or environment that the cache lists must not panic, and
+        // neither must converting its timestamp.
         for scope in cache.scopes() {
             cache.scope(&scope).unwrap().read_at();
         }

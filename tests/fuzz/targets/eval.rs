@@ -12,7 +12,7 @@ use gantrycd_language::eval::{
 use gantrycd_language::syntax::{Expression, parse_expression, string_literal};
 use serde_json::json;
 
-use super::spans::assert_span;
+use super::spans::assert_valid_span;
 use super::{Target, read_files};
 
 pub const TARGET: Target = Target {
@@ -21,9 +21,11 @@ pub const TARGET: Target = Target {
     fixtures,
 };
 
+/// The value of the sensitive variable `var.secret`.
 const SECRET: &str = "7e3a91c5d04b";
 
-/// Returns the expressions that other tests compare with Terraform, which are stored one per line.
+/// Returns the expressions that other tests compare with Terraform. Their files have one per line,
+/// as well as blank lines and `#` comments.
 fn fixtures() -> Vec<Vec<u8>> {
     let files = ["functions.txt", "operators.txt", "values.txt", "yaml.txt"];
     let texts = files.map(|name| read_files("real/tools/terraform/expressions", name).concat());
@@ -32,14 +34,16 @@ fn fixtures() -> Vec<Vec<u8>> {
     expressions.map(Vec::from).collect()
 }
 
-/// Resolves the references that the fixtures use. `var.unset` and `var.unset_text` resolve to the
-/// wrapped value.
-struct FixtureScope(Value);
+/// Resolves the variables and local values that the seed expressions refer to.
+struct FixtureScope {
+    /// The value of `var.unset` and `var.unset_text`, which is either unknown or a sample value.
+    unset: Value,
+}
 
 impl Scope for FixtureScope {
     fn resolve(&self, root: &str, names: &[&str]) -> Option<ResolvedReference> {
         let value = match (root, *names.first()?) {
-            ("var", "unset" | "unset_text") => self.0.clone(),
+            ("var", "unset" | "unset_text") => self.unset.clone(),
             ("var", "realm") => Value::text("alice"),
             ("var", "secret") => Value::text(SECRET).with_marks(Marks::SENSITIVE),
             ("local", "tags") => json_to_value(&json!({"Name": "web", "count": 3, "none": null})),
@@ -47,7 +51,9 @@ impl Scope for FixtureScope {
             ("local", "users") => json_to_value(&json!([{"name": "a"}, {"name": "b", "age": 2}])),
             _ => return None,
         };
-        Some(ResolvedReference::new(value, 1))
+        // Only the first name after `var` or `local` was resolved.
+        let names_used = 1;
+        Some(ResolvedReference::new(value, names_used))
     }
 }
 
@@ -57,25 +63,31 @@ fn check(input: &[u8]) {
     };
     let file: Arc<Path> = Path::new("/stack/main.tf").into();
     let expression = parse(&source);
-    let evaluate_with = |unset| evaluate(&expression, &FixtureScope(unset), &file);
+    let evaluate_with = |unset| evaluate(&expression, &FixtureScope { unset }, &file);
 
     let value = evaluate_with(Value::unknown());
     assert_well_formed(&source, &value);
+    // Using the same expression as a variable's `type` must not panic.
     parse_type_constraint(&expression, &file).apply(&value, &Budget::default());
-    let may_reveal = |word| source.text().contains(word);
-    if !may_reveal("nonsensitive") && !may_reveal(SECRET) {
+    // An expression may reveal the secret on purpose, by unmarking it or by spelling it out.
+    let mentions = |word| source.text().contains(word);
+    if !mentions("nonsensitive") && !mentions(SECRET) {
         assert_hides_secret(&value);
     }
     // If the result is known despite the unknown variable, no actual value may change it.
-    if let Some(claimed) = value_to_json(&value) {
+    if let Some(known_result) = value_to_json(&value) {
         for unset in [json!("a"), json!(true), json!([1]), json!({"a": "b"})] {
             // What Terraform would reject evaluates to unknown here, which isn't a contradiction.
-            if let Some(real) = value_to_json(&evaluate_with(json_to_value(&unset))) {
-                assert_eq!(claimed, real, "the unknown value may be {unset}");
+            if let Some(actual_result) = value_to_json(&evaluate_with(json_to_value(&unset))) {
+                assert_eq!(
+                    known_result, actual_result,
+                    "the unknown value may be {unset}"
+                );
             }
         }
     }
 
+    // Quoting the whole input as an HCL string, and parsing that, must give the input back.
     let literal = parse(&Source::new(&string_literal(source.text())));
     assert_eq!(literal.literal().unwrap().0, source.text());
 }
@@ -84,10 +96,11 @@ fn parse(source: &Source) -> Expression {
     parse_expression(source, Span::new(0, source.text().len()))
 }
 
-/// Asserts that the value's origins are valid spans, and that its keys are sorted and unique.
+/// Asserts that the value and its children point at valid spans of the source, and that map keys
+/// are sorted and unique.
 fn assert_well_formed(source: &Source, value: &Value) {
     if let Some(origin) = &value.origin {
-        assert_span(source, origin.location.span);
+        assert_valid_span(source, origin.location.span);
     }
     let entries = value.entries();
     assert!(entries.is_sorted_by(|a, b| a.key < b.key), "{entries:?}");

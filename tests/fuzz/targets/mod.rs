@@ -22,11 +22,11 @@ use gantrycd_inputs::config::ConfigFile;
 
 /// One parser and its inputs.
 pub struct Target {
-    /// The target's name, which is also that of its folders in `seeds`, `failed` and `corpus`.
+    /// The name of the target's folder in each of `fuzz/seeds`, `fuzz/failed` and `fuzz/corpus`.
     pub name: &'static str,
     /// Panics if the parser violates a property for this input.
     pub check: fn(&[u8]),
-    /// Inputs from the fixtures of other tests.
+    /// Returns extra seed inputs, borrowed from the data files of other tests.
     pub fixtures: fn() -> Vec<Vec<u8>>,
 }
 
@@ -55,14 +55,16 @@ impl Target {
     }
 }
 
-/// Locates the repository's `tests` folder, from either of the crates that compile this file.
+/// Locates the repository's `tests` folder, whether this file is compiled as part of the `it`
+/// tests or of the fuzzers' own crate.
 fn tests_folder() -> PathBuf {
     let crate_root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let mut candidates = crate_root.ancestors().map(|folder| folder.join("tests"));
     candidates.find(|tests| tests.is_dir()).unwrap()
 }
 
-/// Reads the files at or below `tests/PATH` whose names end with `suffix`, ordered by path.
+/// Reads the files at or below `path` whose names end with `suffix`, ordered by path. `path` is
+/// relative to the `tests` folder.
 fn read_files(path: &str, suffix: &str) -> Vec<Vec<u8>> {
     let entries = ignore::WalkBuilder::new(tests_folder().join(path))
         .standard_filters(false)

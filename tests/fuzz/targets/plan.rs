@@ -1,5 +1,6 @@
-//! Fuzzes the plan reader. Streamed and UTF-16 input must produce the same result as the plain
-//! file, a truncated plan must be rejected, and errors must not quote values.
+//! Fuzzes the reader for the JSON that `terraform show -json` prints for a plan. Streamed and
+//! UTF-16 input must produce the same result as the plain file, a truncated plan must be rejected,
+//! and error messages must not quote the plan's values, which may be secrets.
 
 use std::io::Read;
 
@@ -16,14 +17,20 @@ pub const TARGET: Target = Target {
 };
 
 fn check(input: &[u8]) {
-    let expected = describe(input);
-    assert_eq!(describe(SmallReads::new(input)), expected);
+    let expected = read_as_debug_text(input);
+    assert_eq!(read_as_debug_text(SmallReads::new(input)), expected);
     if let Some(utf16) = as_utf16(input) {
-        assert_eq!(describe(&*utf16), expected);
+        assert_eq!(read_as_debug_text(&*utf16), expected);
     }
-    if expected.is_some() && serde_json::from_slice::<IgnoredAny>(input).is_ok() {
+    // If the input is a plan with nothing after it, cutting it anywhere must make it invalid.
+    let is_one_json_value = serde_json::from_slice::<IgnoredAny>(input).is_ok();
+    if expected.is_some() && is_one_json_value {
         let length = pick_below(input.trim_ascii_end().len(), input);
-        assert_eq!(describe(&input[..length]), None, "cut at {length}");
+        assert_eq!(
+            read_as_debug_text(&input[..length]),
+            None,
+            "cut at {length}"
+        );
     }
     assert_error_quotes_nothing(input, |mut input| {
         let error = read_whole_plan(&mut input).err()?.to_string();
@@ -33,6 +40,6 @@ fn check(input: &[u8]) {
 }
 
 /// Reads a plan and returns its `Debug` output, or `None` if it is rejected.
-fn describe(mut input: impl Read) -> Option<String> {
+fn read_as_debug_text(mut input: impl Read) -> Option<String> {
     Some(format!("{:?}", read_whole_plan(&mut input).ok()?))
 }

@@ -1,5 +1,6 @@
-//! Fuzzes the state reader. Streamed input, UTF-16 input and a round trip through the cache must
-//! produce the same result as the plain file, and errors must not quote values.
+//! Fuzzes the reader for Terraform state. Streamed input, UTF-16 input and a round trip through the
+//! binary cache format must produce the same result as the plain file, and error messages must not
+//! quote the state's values, which may be secrets.
 
 use gantrycd_inputs::state::{self, State, StateFormat, binary};
 
@@ -12,6 +13,7 @@ pub const TARGET: Target = Target {
     fixtures,
 };
 
+/// Returns sample files in each format that the reader accepts.
 pub(super) fn fixtures() -> Vec<Vec<u8>> {
     [
         read_files("data/cases/small", ".tfstate"),
@@ -27,6 +29,7 @@ pub(super) fn fixtures() -> Vec<Vec<u8>> {
 
 fn check(input: &[u8]) {
     let from_file = state::read(input);
+    // Results are compared by their `Debug` output, in which every error is `None`.
     let describe = |state: Option<&State>| format!("{state:?}");
     let expected = describe(from_file.as_ref().ok());
     if let Some(utf16) = as_utf16(input) {
@@ -34,13 +37,13 @@ fn check(input: &[u8]) {
     }
     let from_stream = state::read_stream(SmallReads::new(input)).ok();
     match &from_file {
-        // Streams only accept Terraform's own formats, not the cached state that gantrycd-ls
-        // writes.
+        // An inventory is the JSON subset of a state that `gantrycd-ls refresh` saves. It can be
+        // read from a file, but streams only accept Terraform's own formats.
         Ok(state) if state.format == StateFormat::Inventory => assert!(from_stream.is_none()),
         _ => assert_eq!(describe(from_stream.as_ref()), expected),
     }
-    if let Some(cached) = from_file.ok().as_ref().and_then(binary::encode) {
-        assert_eq!(describe(binary::decode(&cached).as_ref()), expected);
+    if let Some(encoded) = from_file.ok().as_ref().and_then(binary::encode) {
+        assert_eq!(describe(binary::decode(&encoded).as_ref()), expected);
     }
     assert_error_quotes_nothing(input, |input| {
         Some(format!("{:?}", state::read(input).err()?))
