@@ -1,6 +1,11 @@
 //! Tests for the command line's output, error messages and exit codes, with helpers that the
-//! submodules share. Most tests here use `tests/example`, a workspace of eight stacks with two
-//! duplicates and a malformed realm tag. `Example::copy()` copies it to a temporary directory.
+//! submodules share.
+//!
+//! Most tests here use `tests/example`, which `Example::copy()` copies to a temporary directory. Of
+//! its eight stacks, `live/account` and `live/legacy` manage the same bucket, and `emulators/alice`
+//! and `emulators/bob` manage the same KMS alias. `emulators/bob` also has a malformed realm tag (a
+//! realm distinguishes objects with the same ID), and `emulators/alice` has a note. Findings are
+//! written as `SEVERITY CODE PATH START-END`, with zero-based `LINE:COLUMN` positions.
 
 mod affected;
 mod cache;
@@ -151,6 +156,7 @@ fn check_prints_findings_as_json() {
     assert_eq!((checked.code, checked.err.as_str()), (Some(1), ""));
     let mut report = json(&checked);
     assert_eq!(report["version"], 1);
+    // `take` leaves `null` behind, which is what the comparison of the whole summary expects.
     let coverage = report["summary"]["coverage"].take();
     assert_eq!([&coverage["compared"], &coverage["total"]], [45, 50]);
     let summary = json!({
@@ -173,6 +179,7 @@ fn check_prints_findings_as_json() {
             "error duplicate-identity live/legacy/main.tf 3:0-3:43",
         ]
     );
+    // The fifth finding is the duplicate bucket in `live/account`.
     let uploads = &findings[4];
     assert_eq!(uploads["stack"], "live/account");
     assert_eq!(uploads["address"], "aws_s3_bucket.uploads");
@@ -233,30 +240,32 @@ fn export_contains_identities_duplicates_and_dependencies() {
             "other-clouds/google",
         ]
     );
-    let row = |stack: usize, address: &str| {
-        let rows = stacks[stack]["resources"].as_array().unwrap();
-        let row = rows.iter().find(|it| it["address"] == address);
-        row.unwrap_or_else(|| panic!("{address} is not exported"))
+    let resource = |stack_name: &str, address: &str| {
+        let stack = stacks.iter().find(|it| it["name"] == stack_name).unwrap();
+        let resources = stack["resources"].as_array().unwrap();
+        let found = resources.iter().find(|it| it["address"] == address);
+        found.unwrap_or_else(|| panic!("{address} is not exported"))
     };
     let id = "arn:aws:acm:eu-west-1:111122223333:certificate/06298432-e806-4b29-a222-3bcc23aa9504";
-    let certificate = row(2, "aws_acm_certificate.wildcard");
+    let certificate = resource("live/account", "aws_acm_certificate.wildcard");
     assert_eq!(certificate["cloud_identity_id"], id);
     assert_eq!(certificate["cloud_identity_realm"], json!(null));
     assert_eq!(certificate["source"]["path"], "live/account/dns.tf");
-    let reader = row(5, "data.aws_acm_certificate.wildcard");
+    // A data source has no identity of its own, but records the one that it looks up.
+    let reader = resource("live/web", "data.aws_acm_certificate.wildcard");
     assert_eq!(reader["cloud_identity_id"], json!(null));
     assert_eq!(reader["no_identity"]["reason"], "data-source");
     assert_eq!(reader["looks_up"]["cloud_identity_id"], id);
-    let queue = row(0, "aws_sqs_queue.orders");
+    let queue = resource("emulators/alice", "aws_sqs_queue.orders");
     assert_eq!(queue["cloud_identity_realm"], "localstack-alice");
-    let queue = row(1, "aws_sqs_queue.orders");
+    let queue = resource("emulators/bob", "aws_sqs_queue.orders");
     assert_eq!(queue["no_identity"]["reason"], "malformed-realm");
-    let ignored = row(3, "aws_cloudwatch_log_group.audit");
+    let ignored = resource("live/legacy", "aws_cloudwatch_log_group.audit");
     assert_eq!(ignored["no_identity"]["reason"], "opted-out-by-comment");
 
-    let ids = |of: &str| {
-        let of = export[of].as_array().unwrap();
-        let ids = of
+    let ids = |key: &str| {
+        let entries = export[key].as_array().unwrap();
+        let ids = entries
             .iter()
             .map(|it| it["cloud_identity_id"].as_str().unwrap());
         ids.map(str::to_owned).collect::<Vec<_>>()
@@ -339,13 +348,13 @@ fn secrets_in_state_are_never_printed() {
 #[test]
 fn check_can_be_limited_to_a_path() {
     let example = Example::copy();
-    let codes =
+    let findings_in =
         |path| formatted_findings(&run(example.root(), &["check", path, "--format", "json"]));
     // Without `gantrycd.hcl` or `.git` above it, the path's directory is the whole workspace.
     let bob = "error malformed-realm providers.tf 21:44-21:58";
-    assert_eq!(codes("emulators/bob"), [bob]);
-    assert_eq!(codes("emulators/bob/providers.tf"), [bob]);
-    assert_eq!(codes("emulators/bob/main.tf"), [""; 0]);
+    assert_eq!(findings_in("emulators/bob"), [bob]);
+    assert_eq!(findings_in("emulators/bob/providers.tf"), [bob]);
+    assert_eq!(findings_in("emulators/bob/main.tf"), [""; 0]);
 
     // Once `gantrycd.hcl` marks the root, all stacks are read and the path only filters the report.
     example.write("gantrycd.hcl", "");
@@ -363,6 +372,7 @@ fn check_can_be_limited_to_a_path() {
         "{}",
         checked.out
     );
+    // The path defaults to the current directory, and this stack has no findings.
     let checked = run(&example.path("live/orders"), &["check"]);
     assert_eq!((checked.code, checked.err.as_str()), (Some(0), ""));
 }
@@ -408,6 +418,7 @@ fn gantrycd_hcl_sets_severities() {
     "#});
     let expected = "warning declaration-does-not-reach";
     assert_eq!((code, text.as_str()), (Some(1), expected));
+    // There is no check called `declaration-reaches`, so `gantrycd.hcl` itself gets an error.
     let (code, text) = check(indoc! {r#"
         checks {
           duplicate-identity = "off"
@@ -443,6 +454,7 @@ fn a_missing_path_is_an_error() {
 fn a_directory_without_configuration_is_an_error() {
     let example = Example::empty();
     example.write("docs/README.md", "# Nothing to see here\n");
+    // Terraform test files are not configuration, whether or not they can be read.
     example.write("docs/a.tftest.hcl", "run \"a\" {}\n");
     example.write("docs/b.tftest.hcl", b"\xff\0");
     let message = "error: no configuration or state found in `docs`\n";
@@ -454,6 +466,7 @@ fn a_directory_without_configuration_is_an_error() {
 #[test]
 fn a_directory_with_only_an_empty_state_is_an_error() {
     let example = Example::empty();
+    // One state file is empty, and the other is really a directory.
     example.write("zero/terraform.tfstate", "");
     example.write("directory/terraform.tfstate/README.md", "");
     for path in ["zero", "directory", "zero/terraform.tfstate"] {
@@ -475,7 +488,7 @@ fn a_directory_with_only_utf_16_files_is_an_error() {
 
 /// Runs `check` on an edited copy of the example. Returns the exit code, standard error, and the
 /// findings that disappeared (`-`) or appeared (`+`) compared with the original.
-fn differences(example: &Example) -> (Option<i32>, String, Vec<String>) {
+fn compare_with_original(example: &Example) -> (Option<i32>, String, Vec<String>) {
     let before = formatted_findings(&run_in_repository(&[
         "check",
         "tests/example",
@@ -492,12 +505,12 @@ fn differences(example: &Example) -> (Option<i32>, String, Vec<String>) {
 }
 
 #[test]
-fn a_truncated_state_affects_only_its_own_stack() {
+fn a_truncated_state_is_reported_and_the_other_stacks_are_still_checked() {
     let example = Example::copy();
     let path = "live/legacy/terraform.tfstate";
     let state = example.read(path);
     example.write(path, &state[..state.len() / 2]);
-    let (code, err, differences) = differences(&example);
+    let (code, err, differences) = compare_with_original(&example);
     // Without its state, the stack's duplicate is downgraded from an error to a note.
     assert_eq!((code, err.as_str()), (Some(1), ""));
     assert_eq!(
@@ -520,6 +533,7 @@ fn a_truncated_state_affects_only_its_own_stack() {
     );
     assert!(checked.out.contains(text), "{}", checked.out);
 
+    // `export` has no findings, so it warns on standard error and still lists every stack.
     let exported = run(example.root(), &["export", "--format", "json"]);
     let text = "warning: live/legacy/terraform.tfstate: the file is truncated, so its JSON is \
                 incomplete\n";
@@ -546,7 +560,7 @@ fn a_truncated_state_without_configuration_is_reported() {
 }
 
 #[test]
-fn an_empty_file_or_a_directory_is_treated_as_missing_state() {
+fn a_state_path_that_is_an_empty_file_or_a_directory_is_treated_as_missing() {
     for is_empty_file in [true, false] {
         let example = Example::copy();
         let path = "live/legacy/terraform.tfstate";
@@ -556,7 +570,7 @@ fn an_empty_file_or_a_directory_is_treated_as_missing_state() {
             example.remove(path);
             example.write("live/legacy/terraform.tfstate/README.md", "");
         }
-        let (code, err, differences) = differences(&example);
+        let (code, err, differences) = compare_with_original(&example);
         assert_eq!((code, err.as_str()), (Some(1), ""));
         assert_eq!(
             differences,
@@ -577,13 +591,13 @@ fn a_file_that_is_not_utf_8_does_not_affect_other_files() {
     let text = example.read(path);
     let utf16: Vec<_> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
     example.write(path, [&b"\xff\xfe"[..], &utf16].concat());
-    let (code, err, lost) = differences(&example);
+    let (code, err, differences) = compare_with_original(&example);
     assert_eq!(code, Some(1));
     let message = "warning: live/account/storage.tf: the file is UTF-16; save it as UTF-8\n";
     assert_eq!(err, message);
-    // The other side of the duplicate keeps its finding.
+    // `live/legacy`, which manages the same bucket, keeps its finding.
     assert_eq!(
-        lost,
+        differences,
         [
             "- error duplicate-identity live/account/storage.tf 1:0-1:34",
             "+ warning unreadable-file live/account/storage.tf 0:0-0:0",
@@ -593,11 +607,11 @@ fn a_file_that_is_not_utf_8_does_not_affect_other_files() {
     // One invalid byte doesn't hide the rest of the file. It is appended as line 45.
     let example = Example::copy();
     example.write(path, [text.as_bytes(), b"# caf\xe9\n"].concat());
-    let (code, err, lost) = differences(&example);
+    let (code, err, differences) = compare_with_original(&example);
     let message = "warning: live/account/storage.tf: line 45 contains invalid UTF-8; the \
                 rest of the file was read\n";
     assert_eq!((code, err.as_str()), (Some(1), message));
-    assert_eq!(lost, [""; 0]);
+    assert_eq!(differences, [""; 0]);
 }
 
 #[test]
@@ -635,6 +649,7 @@ fn a_full_disk_is_an_error() {
 #[test]
 fn invalid_arguments_are_errors() {
     for arguments in [
+        // An unknown command, an unknown format, and paths that don't exist.
         &["chekc"][..],
         &["check", "--format", "xml"],
         &["check", "a", "b"],
@@ -643,6 +658,7 @@ fn invalid_arguments_are_errors() {
         assert_eq!((done.code, done.out.as_str()), (Some(2), ""));
         assert!(done.err.starts_with("error: "), "{}", done.err);
     }
+    // `--version` and `--help` are valid without a command.
     let version = run_in_repository(&["--version"]);
     let expected = concat!("gantrycd-ls ", env!("CARGO_PKG_VERSION"), "\n");
     assert_eq!((version.code, version.out.as_str()), (Some(0), expected));

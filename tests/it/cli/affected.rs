@@ -1,4 +1,5 @@
-//! Tests for the `affected` command, which lists the stacks that changed files may affect.
+//! Tests for `gantrycd-ls affected FILE...`, which lists the stacks that may be affected if those
+//! files change. The files needn't exist, since they may have been deleted.
 
 use gantrycd_support::example::Example;
 use indoc::indoc;
@@ -62,24 +63,30 @@ fn a_stack_is_affected_by_its_configuration_and_the_files_it_reads() {
     ] {
         workspace.write(path, text);
     }
-    let api = "api@dev\napi@prod\n";
+    // Each `.tfbackend` file makes `api` a separate stack, which uses the `.tfvars` of its name.
+    let both_api_stacks = "api@dev\napi@prod\n";
     // Each case is the arguments to `affected`, and the stacks that it should print.
     for (files, expected) in [
         ("", ""),
-        ("modules/queue/main.tf", api),
-        ("modules/deleted/main.tf", api),
-        ("modules/queue/orders.json", api),
+        ("modules/queue/main.tf", both_api_stacks),
+        ("modules/deleted/main.tf", both_api_stacks),
+        ("modules/queue/orders.json", both_api_stacks),
+        // The module reads neither this template nor its own examples.
         (
             "modules/queue/other.json modules/queue/examples/main.tf",
             "",
         ),
         ("api/prod.tfvars web/deleted.tf", "api@prod\nweb\n"),
         ("api/dev.tfbackend", "api@dev\n"),
+        // No stack reads these: they match no environment, glob or partly known path.
         ("api/other.tfvars web/README.md site/a.css texts/a.sh", ""),
+        // `web` doesn't declare its variable files, so it may use any that are below it.
         ("web/env/prod.tfvars", "web\n"),
         ("web/.terraform.lock.hcl", "web\n"),
+        // These match the glob and the two partly known paths in `WEB`.
         ("site/a/index.html", "web\n"),
         ("scripts/start.sh", "web\n"),
+        // `-C` changes the directory that paths are relative to.
         ("-C api ../texts/a.txt", "web\n"),
     ] {
         let arguments: Vec<_> = ["affected"]
@@ -92,10 +99,12 @@ fn a_stack_is_affected_by_its_configuration_and_the_files_it_reads() {
 }
 
 #[test]
-fn backslash_module_sources_and_mark_glob_as_read_are_followed() {
+fn files_read_through_a_backslash_path_or_a_terragrunt_glob_affect_their_stack() {
     let workspace = Example::empty();
+    // Stack `api` writes its module sources with Windows path separators.
     workspace.write("api/main.tf", API.replace("../modules/", r"..\\modules\\"));
     workspace.write("modules/queue/main.tf", QUEUE);
+    // `unit` is a Terragrunt unit, which declares the files it reads with `mark_glob_as_read`.
     workspace.write("unit/main.tf", "");
     let unit = indoc! {r#"
         locals {

@@ -1,6 +1,10 @@
-//! Tests for the cache that persists between runs. To *plan* a stack here means to evaluate its
-//! configuration and predict its next apply, which a cache hit avoids. `tests/it/soak` also
-//! compares cached results with fresh ones.
+//! Tests for the cache that `check` keeps between runs, in the user's cache directory. A cached run
+//! must print the same report as an uncached one, while planning as few stacks as possible. To
+//! *plan* a stack here means that gantrycd-ls evaluates its configuration and predicts its next
+//! apply. Terraform is never run.
+//!
+//! The cache skips files that changed in the last two seconds, so tests call `wait_until_cacheable`
+//! after writing a file that should be cached.
 
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
@@ -43,8 +47,18 @@ impl Workspace {
         file.set_modified(an_hour_ago()).unwrap();
     }
 
-    /// Runs `check` with the cache and these extra environment variables, and returns its report.
-    fn run(&self, environment: &[(&str, &Path)]) -> String {
+    /// Runs `check` with the cache, and returns its text report.
+    fn report(&self) -> String {
+        self.report_with_env(&[])
+    }
+
+    /// Runs `check` without reading or writing the cache, and returns its text report.
+    fn uncached_report(&self) -> String {
+        self.report_with_env(&[("GANTRYCD_LS_NO_CACHE", Path::new("1"))])
+    }
+
+    /// Like [`Self::report`], with extra environment variables.
+    fn report_with_env(&self, environment: &[(&str, &Path)]) -> String {
         let mut check = binary(&self.path(""), &["check"]);
         check.env_remove("GANTRYCD_LS_NO_CACHE");
         check.env("XDG_CACHE_HOME", self.0.path().join("cache"));
@@ -54,8 +68,13 @@ impl Workspace {
         String::from_utf8(stdout).unwrap()
     }
 
-    /// Returns the exit code of `check`, and the number of stacks that it had to plan.
-    fn count_plans(&self) -> (Option<i32>, usize) {
+    /// Runs `check` with the cache, and returns the number of stacks that it had to plan.
+    fn planned_stacks(&self) -> usize {
+        self.exit_code_and_planned_stacks().1
+    }
+
+    /// Like [`Self::planned_stacks`], but also returns the exit code.
+    fn exit_code_and_planned_stacks(&self) -> (Option<i32>, usize) {
         let output = self.check(&["--stats"]);
         (output.status.code(), read_count(&output, "stacks planned"))
     }
@@ -69,7 +88,7 @@ impl Workspace {
     }
 
     /// Runs `check --format json`, and asserts that the report is the same without the cache.
-    fn check_json(&self) -> Output {
+    fn check_json_matches_uncached(&self) -> Output {
         let output = self.check(&["--format", "json", "--stats"]);
         let fresh = super::run(&self.path(""), &["check", "--format", "json"]);
         assert_eq!(String::from_utf8_lossy(&output.stdout), fresh.out);
@@ -96,8 +115,8 @@ fn read_count(output: &Output, name: &str) -> usize {
     count.unwrap().trim().parse().unwrap()
 }
 
+/// Returns the same past time on every call, as if all files had been restored with `cp -p`.
 fn an_hour_ago() -> SystemTime {
-    // Every file gets the same time, as if it had been restored with `cp -p`.
     static AT: std::sync::LazyLock<SystemTime> =
         std::sync::LazyLock::new(|| SystemTime::now() - Duration::from_secs(3600));
     *AT
@@ -119,32 +138,33 @@ fn state(vpc: &str) -> String {
 
 #[cfg(unix)]
 #[test]
-fn a_replaced_state_with_the_same_size_and_mtime_is_read_again() {
+fn a_state_rewritten_with_the_same_size_and_mtime_is_read_again() {
     let workspace = Workspace::new();
-    let first = workspace.run(&[]);
+    let first = workspace.report();
     assert!(first.contains("duplicate-identity"), "{first}");
     let stored = fs::read(workspace.cache_file()).unwrap();
     assert!(!String::from_utf8_lossy(&stored).contains("not-a-real-secret"));
 
-    assert_eq!(workspace.run(&[]), first);
+    assert_eq!(workspace.report(), first);
 
     workspace.write("b/terraform.tfstate", &state("vpc-2"));
     wait_until_cacheable();
+    // The duplicate is gone. An uncached run sees that without touching the cache file, and a
+    // cached run sees it too and updates the file.
     let clean = "0 errors, 0 warnings, 0 notes in 2 stacks. Compared 2 of 2 resources.\n";
-    assert_eq!(
-        workspace.run(&[("GANTRYCD_LS_NO_CACHE", Path::new("1"))]),
-        clean
-    );
+    assert_eq!(workspace.uncached_report(), clean);
     assert_eq!(fs::read(workspace.cache_file()).unwrap(), stored);
-    assert_eq!(workspace.run(&[]), clean);
+    assert_eq!(workspace.report(), clean);
     assert_ne!(fs::read(workspace.cache_file()).unwrap(), stored);
-    assert_eq!(workspace.run(&[]), clean);
+    assert_eq!(workspace.report(), clean);
 }
 
 #[cfg(unix)]
 #[test]
 fn a_new_checkout_uses_the_cache_for_states_with_the_same_content() {
     let workspace = Workspace(tempfile::tempdir().unwrap());
+    // Recreates the workspace, imports a state with the given VPC for each of `a` and `b`, and
+    // returns the exit code of `check` and the number of stacks that it planned.
     let check_out_and_check = |vpcs: [&str; 2]| {
         _ = fs::remove_dir_all(workspace.path(""));
         for (stack, vpc) in ["a", "b"].into_iter().zip(vpcs) {
@@ -155,6 +175,7 @@ fn a_new_checkout_uses_the_cache_for_states_with_the_same_content() {
                 resource "aws_vpc" "v" {}
             "#};
             workspace.write(&format!("{stack}/main.tf"), code);
+            // Give each stack's state its own lineage, in a file outside the workspace.
             workspace.write(
                 "../pulled.json",
                 &state(vpc).replace("\"l\"", &format!("{stack:?}")),
@@ -164,27 +185,30 @@ fn a_new_checkout_uses_the_cache_for_states_with_the_same_content() {
                 &["import-state", stack, "../pulled.json"],
             );
         }
-        workspace.count_plans()
+        workspace.exit_code_and_planned_stacks()
     };
 
     assert_eq!(check_out_and_check(["vpc-1", "vpc-2"]), (Some(0), 2));
     // Importing the same state a second later gives it a different timestamp.
     std::thread::sleep(Duration::from_secs(1));
     assert_eq!(check_out_and_check(["vpc-1", "vpc-2"]), (Some(0), 0));
+    // Only the stack whose state changed is planned, unless it now conflicts with the other.
     assert_eq!(check_out_and_check(["vpc-1", "vpc-3"]), (Some(0), 1));
     assert_eq!(check_out_and_check(["vpc-1", "vpc-1"]), (Some(1), 2));
 }
 
 #[cfg(unix)]
 #[test]
-fn a_lock_file_change_invalidates_a_cached_replacement() {
+fn changing_the_locked_provider_version_invalidates_a_predicted_replacement() {
     let workspace = Workspace::new();
-    let with_range =
+    // Stacks `a` and `c` both change their VPC's `cidr_block`. Stack `b` also manages the one in
+    // `a`. The state gets the old value in front of the secret, whose key becomes `p`.
+    let state_with_cidr =
         |vpc| state(vpc).replace("\"password\"", r#""cidr_block": "10.0.0.0/16", "p""#);
     for (stack, vpc) in [("a", "vpc-1"), ("c", "vpc-3")] {
         let code = r#"resource "aws_vpc" "v" { cidr_block = "10.9.0.0/16" }"#;
         workspace.write(&format!("{stack}/main.tf"), code);
-        workspace.write(&format!("{stack}/terraform.tfstate"), &with_range(vpc));
+        workspace.write(&format!("{stack}/terraform.tfstate"), &state_with_cidr(vpc));
     }
     wait_until_cacheable();
     // Changing `cidr_block` forces replacement, but that can't be assumed for a future provider.
@@ -193,14 +217,14 @@ fn a_lock_file_change_invalidates_a_cached_replacement() {
             r#"provider "registry.terraform.io/hashicorp/aws" {{ version = "{version}" }}"#
         );
         workspace.write("a/.terraform.lock.hcl", &lock);
-        let output = workspace.run(&[]);
+        let output = workspace.report();
         assert_eq!(
             output.contains("The next apply destroys"),
             is_replaced,
             "{output}"
         );
         // No other stack uses the VPC in `c`, so its replacement doesn't require planning it again.
-        assert!(workspace.count_plans().1 < 3);
+        assert!(workspace.planned_stacks() < 3);
     }
 }
 
@@ -235,20 +259,21 @@ fn a_stack_is_replanned_only_when_a_file_it_reads_changes() {
     ] {
         workspace.write(file, text);
         wait_until_cacheable();
-        let fresh = workspace.run(&[("GANTRYCD_LS_NO_CACHE", Path::new("1"))]);
+        let fresh = workspace.uncached_report();
         assert_eq!(fresh.contains("[malformed-realm]"), is_malformed, "{fresh}");
-        assert_eq!(workspace.run(&[]), fresh, "{file}");
-        assert_eq!(workspace.run(&[]), fresh, "{file}");
-        assert_eq!(workspace.count_plans().1, 0, "{file}");
+        assert_eq!(workspace.report(), fresh, "{file}");
+        assert_eq!(workspace.report(), fresh, "{file}");
+        assert_eq!(workspace.planned_stacks(), 0, "{file}");
     }
 }
 
 #[cfg(unix)]
 #[test]
-fn a_destroyed_id_is_found_in_the_current_arguments_of_a_cached_stack() {
+fn a_cached_stack_is_reported_once_a_variable_makes_it_use_a_deleted_vpc() {
     const DESTROYED: &str = "vpc-0123456789abcdef0";
     let workspace = Workspace::new();
     workspace.write("a/terraform.tfstate", &state(DESTROYED));
+    // Stack `a` deletes its VPC. A variable in `b` chooses between that VPC's ID and another.
     workspace.write("a/main.tf", "terraform {}\n");
     workspace.write(
         "b/subnet.tf",
@@ -262,11 +287,11 @@ fn a_destroyed_id_is_found_in_the_current_arguments_of_a_cached_stack() {
     for (position, is_used) in [(1, false), (0, true)] {
         workspace.write("b/terraform.tfvars", &format!("at = {position}\n"));
         wait_until_cacheable();
-        let fresh = workspace.run(&[("GANTRYCD_LS_NO_CACHE", Path::new("1"))]);
+        let fresh = workspace.uncached_report();
         assert_eq!(fresh.contains("aws_subnet.s"), is_used, "{fresh}");
         // The first run fills the cache, and the second reads it.
-        assert_eq!(workspace.run(&[]), fresh);
-        assert_eq!(workspace.run(&[]), fresh);
+        assert_eq!(workspace.report(), fresh);
+        assert_eq!(workspace.report(), fresh);
     }
 }
 
@@ -284,6 +309,7 @@ fn output_values_and_keys_are_never_written_to_disk() {
         "a/terraform.tfstate",
         &state("vpc-2").replacen('{', outputs, 1),
     );
+    // The new value drops `token`, which stack `b` reads.
     let owner = indoc! {r#"
         output "team" {
           value = { alice-key = {}, carol-key = "new-value" }
@@ -303,14 +329,15 @@ fn output_values_and_keys_are_never_written_to_disk() {
         "#},
     );
     wait_until_cacheable();
-    let report = workspace.run(&[]);
+    let report = workspace.report();
     assert!(report.contains("by changing the output `team`"), "{report}");
-    assert_eq!(workspace.run(&[]), report);
+    assert_eq!(workspace.report(), report);
     super::run(
         &workspace.path(""),
         &["import-state", "a", "a/terraform.tfstate"],
     );
 
+    // Both the cache and the imported state may contain an output's name, but nothing inside it.
     for file in [
         workspace.cache_file(),
         workspace.path(".gantrycd/state/a.json"),
@@ -327,32 +354,37 @@ fn output_values_and_keys_are_never_written_to_disk() {
 #[test]
 fn a_broken_cache_is_replaced_silently() {
     let workspace = Workspace::new();
-    let first = workspace.run(&[]);
+    let first = workspace.report();
     let stored = fs::read(workspace.cache_file()).unwrap();
-    // The order of the entries depends on the threads.
+    // The order of the entries varies between runs, so only the rebuilt file's length is compared.
     let length = || fs::read(workspace.cache_file()).unwrap().len();
     for damaged in [
+        // Not a cache file, an empty file, one without its end, and one without its start.
         &b"garbage"[..],
         b"",
         &stored[..stored.len() / 2],
         &stored[7..],
     ] {
         fs::write(workspace.cache_file(), damaged).unwrap();
-        assert_eq!(workspace.run(&[]), first);
+        assert_eq!(workspace.report(), first);
         assert_eq!(length(), stored.len());
     }
-    // The cache directory can't be created, and then there is no home directory at all.
+    // The cache directory can't be created, because its parent is a file.
     let file = workspace.path("a/main.tf");
-    assert_eq!(workspace.run(&[("XDG_CACHE_HOME", &file)]), first);
+    assert_eq!(
+        workspace.report_with_env(&[("XDG_CACHE_HOME", &file)]),
+        first
+    );
+    // There is no home directory at all.
     let nowhere = Path::new("");
     assert_eq!(
-        workspace.run(&[("XDG_CACHE_HOME", nowhere), ("HOME", nowhere)]),
+        workspace.report_with_env(&[("XDG_CACHE_HOME", nowhere), ("HOME", nowhere)]),
         first
     );
     // Several runs rebuild the cache at the same time.
     std::thread::scope(|scope| {
         fs::remove_file(workspace.cache_file()).unwrap();
-        let runs = [(); 8].map(|()| scope.spawn(|| workspace.run(&[])));
+        let runs = [(); 8].map(|()| scope.spawn(|| workspace.report()));
         for run in runs {
             assert_eq!(run.join().unwrap(), first);
         }
@@ -366,6 +398,7 @@ fn the_cache_is_private_and_skips_recently_modified_state() {
     use std::os::unix::fs::MetadataExt as _;
 
     let workspace = Workspace::new();
+    // Returns whether the cache has an entry for the states of `a` and `b`.
     let cached_stacks = || {
         let bytes = fs::read(workspace.cache_file()).unwrap();
         let text = String::from_utf8_lossy(&bytes);
@@ -376,13 +409,13 @@ fn the_cache_is_private_and_skips_recently_modified_state() {
     state
         .set_modified(SystemTime::now() + Duration::from_secs(3600))
         .unwrap();
-    let first = workspace.run(&[]);
+    let first = workspace.report();
     assert_eq!(cached_stacks(), [true, false]);
     let before = workspace.cache_file().metadata().unwrap();
 
     state.set_modified(an_hour_ago()).unwrap();
     wait_until_cacheable();
-    assert_eq!(workspace.run(&[]), first);
+    assert_eq!(workspace.report(), first);
     assert_eq!(cached_stacks(), [true, true]);
 
     let file = workspace.cache_file().metadata().unwrap();
@@ -394,7 +427,7 @@ fn the_cache_is_private_and_skips_recently_modified_state() {
     assert_ne!(
         file.ino(),
         before.ino(),
-        "the file was overwritten in place"
+        "the cache file should be replaced atomically, not overwritten in place"
     );
 }
 
@@ -424,25 +457,27 @@ fn a_stack_with_a_data_loss_finding_is_replanned_only_when_edited() {
         }
     "#};
     workspace.write("b/main.tf", code);
+    // Changing the hash key replaces the table, which loses its data.
     workspace.write("b/terraform.tfvars", "key = \"other\"\n");
     workspace.write("b/terraform.tfstate", &table_state());
     wait_until_cacheable();
-    let fresh = || workspace.run(&[("GANTRYCD_LS_NO_CACHE", Path::new("1"))]);
-    let first = workspace.run(&[]);
+    let first = workspace.report();
     assert!(
         first.contains("[data-loss]") && first.contains("b/terraform.tfvars:1:"),
         "{first}"
     );
-    assert_eq!(workspace.run(&[]), first);
-    assert_eq!(workspace.count_plans().1, 0);
+    assert_eq!(workspace.report(), first);
+    assert_eq!(workspace.planned_stacks(), 0);
 
+    // Editing `a` only plans `a`.
     workspace.write("a/notes.tf", "# a comment\n");
-    assert_eq!(workspace.count_plans().1, 1);
+    assert_eq!(workspace.planned_stacks(), 1);
 
+    // Editing `b` updates the line number in its cached finding.
     workspace.write("b/terraform.tfvars", "\nkey = \"other\"\n");
-    let moved = workspace.run(&[]);
+    let moved = workspace.report();
     assert!(moved.contains("b/terraform.tfvars:2:"), "{moved}");
-    assert_eq!(moved, fresh());
+    assert_eq!(moved, workspace.uncached_report());
 }
 
 #[cfg(unix)]
@@ -452,10 +487,11 @@ fn a_gitignore_change_updates_the_fixes_of_a_cached_data_loss_finding() {
     workspace.write("b/main.tf", "provider \"aws\" {}\n");
     workspace.write("b/terraform.tfstate", &table_state());
     wait_until_cacheable();
-    // The fix is only offered if there is a file to write it to that Git doesn't ignore.
+    // Stack `b` no longer declares its table. The fix that keeps the table is only offered if there
+    // is a file to write it to that Git doesn't ignore.
     for (ignored, has_fix) in [("", true), ("b/*.tf\n", false), ("", true)] {
         workspace.write(".gitignore", ignored);
-        let report = String::from_utf8(workspace.check_json().stdout).unwrap();
+        let report = String::from_utf8(workspace.check_json_matches_uncached().stdout).unwrap();
         assert!(report.contains("data-loss"), "{report}");
         assert_eq!(report.contains("Keep the object"), has_fix, "{report}");
     }
@@ -465,6 +501,7 @@ fn a_gitignore_change_updates_the_fixes_of_a_cached_data_loss_finding() {
 #[test]
 fn a_stack_that_calls_fileset_is_replanned_only_when_a_file_is_added() {
     let workspace = Workspace::new();
+    // Stack `a` has a bucket for each file below `names`, and `b` has one called `taken`.
     let bucket = indoc! {r#"
         resource "aws_s3_bucket" "b" {
           for_each = fileset("names", "**")
@@ -480,10 +517,13 @@ fn a_stack_that_calls_fileset_is_replanned_only_when_a_file_is_added() {
     for (file, is_duplicate) in [("a/names/team/free", false), ("a/names/team/taken", true)] {
         workspace.write(file, "");
         wait_until_cacheable();
-        assert_eq!(workspace.run(&[]).contains("aws_s3_bucket"), is_duplicate);
-        assert!(is_duplicate || workspace.count_plans().1 == 0);
-        // JSON output includes fixes, and computing those plans the cached stack.
-        workspace.check_json();
+        assert_eq!(workspace.report().contains("aws_s3_bucket"), is_duplicate);
+        if !is_duplicate {
+            // The run above cached the result, and there is no duplicate to plan the stacks for.
+            assert_eq!(workspace.planned_stacks(), 0);
+        }
+        // The JSON report must match an uncached one too, although its fixes need planned stacks.
+        workspace.check_json_matches_uncached();
     }
 }
 
@@ -501,17 +541,19 @@ fn a_second_run_replans_only_the_stacks_with_a_duplicate() {
     "#};
     workspace.write("c/main.tf", code);
     wait_until_cacheable();
-    let first = workspace.check_json();
+    let first = workspace.check_json_matches_uncached();
     assert!(String::from_utf8_lossy(&first.stdout).contains("malformed-realm"));
     assert_eq!(read_count(&first, "stacks planned"), 3);
 
-    assert_eq!(workspace.count_plans(), (Some(1), 2));
+    // `a` and `b` manage the same VPC and are planned again. The finding in `c` comes from the
+    // cache.
+    assert_eq!(workspace.exit_code_and_planned_stacks(), (Some(1), 2));
 
-    // The data source fix also writes a `removed` block, so it needs a file that Git doesn't
-    // ignore.
+    // The duplicate's fixes stay current too. Replacing it with a data source also writes a
+    // `removed` block, so that fix needs a file that Git doesn't ignore.
     for (ignored, has_fix) in [("*.tf\n", false), ("", true)] {
         workspace.write(".gitignore", ignored);
-        let report = String::from_utf8(workspace.check_json().stdout).unwrap();
+        let report = String::from_utf8(workspace.check_json_matches_uncached().stdout).unwrap();
         assert_eq!(
             report.contains("Replace with a data source"),
             has_fix,
@@ -531,6 +573,8 @@ fn cached_stacks_are_replanned_only_if_a_new_resource_matches_a_deleted_one() {
         r#"{"version": 4, "serial": 1, "lineage": "c"}"#,
     );
     wait_until_cacheable();
+    // Stack `b` has deleted the table `t`, and `c` declares a new table. If it is the same one,
+    // that is an unfinished move, and both stacks are planned.
     for (label, name, is_move) in [("new", "other", false), ("t", "t", true)] {
         let table = formatdoc! {r#"
             resource "aws_dynamodb_table" {label:?} {{
@@ -539,8 +583,8 @@ fn cached_stacks_are_replanned_only_if_a_new_resource_matches_a_deleted_one() {
             }}
         "#};
         workspace.write("c/main.tf", &table);
-        let report = String::from_utf8(workspace.check_json().stdout).unwrap();
+        let report = String::from_utf8(workspace.check_json_matches_uncached().stdout).unwrap();
         assert_eq!(report.contains("unfinished-move"), is_move, "{report}");
-        assert_eq!(workspace.count_plans().1, if is_move { 2 } else { 0 });
+        assert_eq!(workspace.planned_stacks(), if is_move { 2 } else { 0 });
     }
 }

@@ -11,7 +11,7 @@ use indoc::formatdoc;
 use serde_json::{Value, json};
 
 /// Returns the directories in `tests/data/cases/small` and `tests/data/cases/real`.
-fn workspaces() -> Vec<PathBuf> {
+fn list_workspaces() -> Vec<PathBuf> {
     let cases = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/cases");
     let mut found = Vec::new();
     for kind in ["small", "real"] {
@@ -24,7 +24,7 @@ fn workspaces() -> Vec<PathBuf> {
 }
 
 /// Returns the output of `export --format json` for a copy of the workspace at `root`.
-fn export(root: &Path) -> Vec<u8> {
+fn run_export(root: &Path) -> Vec<u8> {
     let copy = gantrycd_support::example::Example::copy_of(root);
     let out = Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"))
         .args(["export", "--format", "json"])
@@ -37,65 +37,67 @@ fn export(root: &Path) -> Vec<u8> {
 }
 
 /// Serializes each value, so that two lists can be compared regardless of order.
-fn set(values: impl IntoIterator<Item = Value>) -> BTreeSet<String> {
+fn to_string_set(values: impl IntoIterator<Item = Value>) -> BTreeSet<String> {
     values.into_iter().map(|it| it.to_string()).collect()
 }
 
-fn list(value: &Value) -> impl Iterator<Item = &Value> {
+fn elements(value: &Value) -> impl Iterator<Item = &Value> {
     value.as_array().unwrap().iter()
 }
 
-/// Converts an export to the format of `expected.json`, which is
+/// Converts an export's resources to the format of `expected.json`, in which each is
 /// `[stack, address, mode, ID, realm, reason for having no identity]`. A data source is listed with
-/// the identity that it looks up.
+/// the identity that it looks up. Resources without an identity are only listed for AWS.
 fn identities(export: &Value) -> BTreeSet<String> {
-    let mut rows = BTreeSet::new();
-    for stack in list(&export["stacks"]) {
-        for row in list(&stack["resources"]) {
-            let looks_up = &row["looks_up"];
-            let (columns, reason) = if looks_up.is_null() {
-                (row, row["no_identity"]["reason"].clone())
+    let mut entries = BTreeSet::new();
+    for stack in elements(&export["stacks"]) {
+        for resource in elements(&stack["resources"]) {
+            let looks_up = &resource["looks_up"];
+            let (identity, reason) = if looks_up.is_null() {
+                (resource, resource["no_identity"]["reason"].clone())
             } else {
-                assert_eq!(row["no_identity"]["reason"], "data-source");
-                assert!(row["cloud_identity_id"].is_null());
+                assert_eq!(resource["no_identity"]["reason"], "data-source");
+                assert!(resource["cloud_identity_id"].is_null());
                 (looks_up, Value::Null)
             };
-            let id = &columns["cloud_identity_id"];
-            let is_aws = row["type"].as_str().unwrap().starts_with("aws_");
+            let id = &identity["cloud_identity_id"];
+            let is_aws = resource["type"].as_str().unwrap().starts_with("aws_");
             if is_aws || !id.is_null() {
-                let realm = &columns["cloud_identity_realm"];
-                let row = json!([
+                let realm = &identity["cloud_identity_realm"];
+                let entry = json!([
                     stack["name"],
-                    row["address"],
-                    row["mode"],
+                    resource["address"],
+                    resource["mode"],
                     id,
                     realm,
                     reason
                 ]);
-                rows.insert(row.to_string());
+                entries.insert(entry.to_string());
             }
         }
     }
-    rows
+    entries
 }
 
 #[test]
 fn export_matches_the_expected_identities_duplicates_and_dependencies() {
-    let workspaces = workspaces();
+    let workspaces = list_workspaces();
+    // Guard against passing because the cases were not found.
     assert!(workspaces.len() >= 18, "{workspaces:?}");
     for root in workspaces {
         let expected = fs::read(root.join("expected.json")).unwrap();
         let expected: Value = serde_json::from_slice(&expected).unwrap();
-        let export: Value = serde_json::from_slice(&export(&root)).unwrap();
+        let export: Value = serde_json::from_slice(&run_export(&root)).unwrap();
         let name = root.display();
         assert_eq!(export["version"], 1);
         assert_eq!(
             identities(&export),
-            set(list(&expected["identities"]).cloned()),
+            to_string_set(elements(&expected["identities"]).cloned()),
             "identities of {name}"
         );
-        let duplicates = list(&export["duplicates"]).map(|it| {
-            let claims = list(&it["claims"]).map(|it| json!([it["stack"], it["address"]]));
+        let duplicates = elements(&export["duplicates"]).map(|it| {
+            // `claims` lists the resources that manage the duplicated object.
+            let claims = elements(&it["claims"]).map(|it| json!([it["stack"], it["address"]]));
             json!({
                 "id": it["cloud_identity_id"],
                 "realm": it["cloud_identity_realm"],
@@ -105,11 +107,11 @@ fn export_matches_the_expected_identities_duplicates_and_dependencies() {
             })
         });
         assert_eq!(
-            set(duplicates),
-            set(list(&expected["duplicates"]).cloned()),
+            to_string_set(duplicates),
+            to_string_set(elements(&expected["duplicates"]).cloned()),
             "duplicates of {name}"
         );
-        let dependencies = list(&export["dependencies"]).map(|it| {
+        let dependencies = elements(&export["dependencies"]).map(|it| {
             json!({
                 "reader": it["reader"]["stack"],
                 "data": it["reader"]["address"],
@@ -120,8 +122,8 @@ fn export_matches_the_expected_identities_duplicates_and_dependencies() {
             })
         });
         assert_eq!(
-            set(dependencies),
-            set(list(&expected["dependencies"]).cloned()),
+            to_string_set(dependencies),
+            to_string_set(elements(&expected["dependencies"]).cloned()),
             "dependencies of {name}"
         );
     }
@@ -129,31 +131,33 @@ fn export_matches_the_expected_identities_duplicates_and_dependencies() {
 
 #[test]
 fn google_and_azure_resources_have_their_expected_identities() {
+    // Each case has a name, a resource from a state file (`row`), and either the expected ID and
+    // realm or the reason for having none (`refused`). They all go into one state, named by case.
     let cases: Value =
         serde_json::from_str(include_str!("../../data/cases/google-azure.json")).unwrap();
-    let rows = list(&cases["cases"]).map(|case| {
-        let mut row = case["row"].clone();
-        row["name"] = case["name"].clone();
-        row
+    let resources = elements(&cases["cases"]).map(|case| {
+        let mut resource = case["row"].clone();
+        resource["name"] = case["name"].clone();
+        resource
     });
-    let state = json!({ "version": 4, "resources": rows.collect::<Vec<_>>() });
+    let state = json!({ "version": 4, "resources": resources.collect::<Vec<_>>() });
     let directory = tempfile::tempdir().unwrap();
     fs::write(
         directory.path().join("terraform.tfstate"),
         state.to_string(),
     )
     .unwrap();
-    let export: Value = serde_json::from_slice(&export(directory.path())).unwrap();
-    let found = list(&export["stacks"][0]["resources"]).map(|row| {
-        let name = row["address"].as_str().unwrap().rsplit('.').next();
+    let export: Value = serde_json::from_slice(&run_export(directory.path())).unwrap();
+    let found = elements(&export["stacks"][0]["resources"]).map(|resource| {
+        let name = resource["address"].as_str().unwrap().rsplit('.').next();
         json!([
             name,
-            row["cloud_identity_id"],
-            row["cloud_identity_realm"],
-            row["no_identity"]["reason"]
+            resource["cloud_identity_id"],
+            resource["cloud_identity_realm"],
+            resource["no_identity"]["reason"]
         ])
     });
-    let expected = list(&cases["cases"]).map(|case| {
+    let expected = elements(&cases["cases"]).map(|case| {
         let expect = &case["expect"];
         json!([
             case["name"],
@@ -162,18 +166,19 @@ fn google_and_azure_resources_have_their_expected_identities() {
             expect["refused"]
         ])
     });
-    assert_eq!(set(found), set(expected));
+    assert_eq!(to_string_set(found), to_string_set(expected));
 }
 
 #[test]
 #[ignore = "slow"]
 fn export_is_reproducible() {
-    for root in workspaces() {
-        assert!(export(&root) == export(&root), "{}", root.display());
+    for root in list_workspaces() {
+        assert!(run_export(&root) == run_export(&root), "{}", root.display());
     }
 }
 
-/// The data source has a known `arn` but hasn't been applied yet, so only `explain` shows it.
+/// Stack `reader` has a data source for a queue in stack `owner`, but no state. `export` therefore
+/// omits it, whereas `explain` predicts what it will read.
 #[test]
 fn export_omits_resources_that_are_not_in_state() {
     let directory = tempfile::tempdir().unwrap();
@@ -198,9 +203,10 @@ fn export_omits_resources_that_are_not_in_state() {
         }}
     "#};
     write("reader/main.tf", &data);
-    let export: Value = serde_json::from_slice(&export(directory.path())).unwrap();
+    let export: Value = serde_json::from_slice(&run_export(directory.path())).unwrap();
     assert_eq!(export["dependencies"], json!([]));
-    assert_eq!(export["stacks"][1]["resources"], json!([]));
+    let reader_stack = &export["stacks"][1];
+    assert_eq!(reader_stack["resources"], json!([]));
 
     let explain = Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"))
         .args(["explain", "--format", "json", "reader/data.aws_sqs_queue.q"])
@@ -209,10 +215,11 @@ fn export_omits_resources_that_are_not_in_state() {
         .output()
         .unwrap();
     let explain: Value = serde_json::from_slice(&explain.stdout).unwrap();
-    let only = &explain["resources"][0];
-    assert_eq!(only["planned"]["outcome"], "changed");
-    assert_eq!(only["planned"]["why"], "reads");
-    assert_eq!(only["planned"]["looks_up"]["cloud_identity_id"], arn);
-    assert_eq!(only["owned_by"], json!([]));
-    assert_eq!(only["owned_after_apply_by"][0]["stack"], "owner");
+    let data_source = &explain["resources"][0];
+    // The next apply changes what the data source reads, from nothing to the queue.
+    assert_eq!(data_source["planned"]["outcome"], "changed");
+    assert_eq!(data_source["planned"]["why"], "reads");
+    assert_eq!(data_source["planned"]["looks_up"]["cloud_identity_id"], arn);
+    assert_eq!(data_source["owned_by"], json!([]));
+    assert_eq!(data_source["owned_after_apply_by"][0]["stack"], "owner");
 }

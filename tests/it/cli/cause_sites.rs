@@ -1,5 +1,5 @@
-//! Tests that CI annotations point at the edit that causes a problem, such as a copied module call,
-//! while JSON output still points at the resource block.
+//! Tests that the CI formats (GitHub, GitLab and SARIF) point at the edit that causes a problem,
+//! such as a copied module call, while JSON output still points at the resource block.
 
 use gantrycd_support::{example::Example, terraform::write_files};
 
@@ -8,11 +8,12 @@ use super::{json, run};
 #[test]
 fn duplicate_from_a_copied_module_call_is_annotated_on_the_call() {
     let workspace = Example::empty();
+    // In this fixture, `a/store.tf` calls `modules/store`, whose two buckets have been applied.
     write_files(
         workspace.root(),
         include_str!("../../real/editors/session.txt"),
     );
-    // Copy the call to `modules/store`, which creates two buckets, from stack `a` to stack `b`.
+    // Copying the call to stack `b` makes both buckets duplicates.
     workspace.write("b/store.tf", workspace.read("a/store.tf"));
     let check = |format| run(workspace.root(), &["check", "--format", format]);
 
@@ -37,11 +38,13 @@ fn duplicate_from_a_copied_module_call_is_annotated_on_the_call() {
             .to_string()
             .contains("modules/store/main.tf")
     );
+    // SARIF and GitLab identify the problem by the same fingerprint.
     assert_eq!(
         result["partialFingerprints"]["gantrycdFinding/v2"],
         json(&check("gitlab"))[0]["fingerprint"]
     );
 
+    // JSON has one finding per bucket, on the resource block inside the module.
     let report = json(&check("json"));
     let paths = report["findings"]
         .as_array()

@@ -1,6 +1,10 @@
 //! Tests for the `explain` command, which shows step by step how a resource's identity was
 //! determined, what the next apply does to it, and who else uses the object. The *subject* to
 //! explain is an address, a cloud ID or a `FILE:LINE` position.
+//!
+//! An *identity* is the ID of a cloud object, plus an optional *realm* that distinguishes objects
+//! with the same ID. Rules are tried in order until one decides it, and each is one *step*. In the
+//! JSON output, `recorded` has the steps for the state, and `planned` those for the next apply.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -17,15 +21,15 @@ use serde_json::{Value, json};
 use super::Run;
 
 /// The tag that overrides a resource's ID, or opts it out with the value `"null"`.
-const ID: &str = "gantrycd:resource-identity";
+const ID_TAG: &str = "gantrycd:resource-identity";
 /// The tag that distinguishes objects with the same ID.
-const REALM: &str = "gantrycd:resource-identity-realm";
+const REALM_TAG: &str = "gantrycd:resource-identity-realm";
 
-/// A secret that [`state`] plants in an attribute and a tag. No output may contain it.
+/// A secret that [`state_file`] plants in an attribute and a tag. Any run that prints it fails.
 const SECRET: &str = "not-a-real-secret";
 
 /// Runs `explain`, and asserts that it prints no terminal escape codes.
-fn run(directory: &Path, arguments: &[&str]) -> Run {
+fn run_explain(directory: &Path, arguments: &[&str]) -> Run {
     let run = super::run(directory, &[&["explain"], arguments].concat());
     for stream in [&run.out, &run.err] {
         assert!(
@@ -38,16 +42,16 @@ fn run(directory: &Path, arguments: &[&str]) -> Run {
 
 /// Returns the output of an `explain` that must succeed.
 #[track_caller]
-fn text(directory: &Path, arguments: &[&str]) -> String {
-    let run = run(directory, arguments);
+fn explain_text(directory: &Path, arguments: &[&str]) -> String {
+    let run = run_explain(directory, arguments);
     assert_eq!((run.code, run.err.as_str()), (Some(0), ""), "{arguments:?}");
     run.out
 }
 
 /// Returns the JSON output of an `explain` that must succeed.
 #[track_caller]
-fn document(directory: &Path, arguments: &[&str]) -> Value {
-    let text = text(directory, &[arguments, &["--format", "json"]].concat());
+fn explain_json(directory: &Path, arguments: &[&str]) -> Value {
+    let text = explain_text(directory, &[arguments, &["--format", "json"]].concat());
     serde_json::from_str(&text).unwrap()
 }
 
@@ -62,7 +66,7 @@ fn expect_lines(output: &str, lines: &[&str]) {
 /// Returns the JSON for the one resource that `subject` matches.
 #[track_caller]
 fn explain_one(directory: &Path, subject: &str) -> Value {
-    let document = document(directory, &[subject]);
+    let document = explain_json(directory, &[subject]);
     let resources = document["resources"].as_array().unwrap();
     assert_eq!(resources.len(), 1, "{subject}: {resources:#?}");
     resources[0].clone()
@@ -97,9 +101,10 @@ fn deciding_step(resource: &Value) -> String {
     format!("{}: {output}", last["rule"].as_str().unwrap())
 }
 
-/// Builds a state file from pairs of an address and its attributes. The keys `@provider`,
-/// `@deposed` and `@sensitive` set properties of the instance instead of attributes.
-fn state(rows: &[(&str, Value)]) -> String {
+/// Builds a state file from pairs of an address and its attributes, and plants [`SECRET`] in each
+/// resource. The keys `@provider`, `@deposed` and `@sensitive` aren't attributes: they set the
+/// provider's source address, the deposed key and `sensitive_attributes`.
+fn state_file(rows: &[(&str, Value)]) -> String {
     let resources = rows.iter().map(|(address, attributes)| {
         let address = Address::parse(address).unwrap();
         let mut attributes = attributes.as_object().unwrap().clone();
@@ -142,14 +147,15 @@ fn state(rows: &[(&str, Value)]) -> String {
     json!({ "version": 4, "serial": 7, "lineage": lineage, "resources": resources }).to_string()
 }
 
+/// Runs `explain` in the root of this project's own repository.
 fn explain_in_repository(arguments: &[&str]) -> String {
-    text(Path::new(env!("CARGO_MANIFEST_DIR")), arguments)
+    explain_text(Path::new(env!("CARGO_MANIFEST_DIR")), arguments)
 }
 
 // ------------------------------------------------------------------------------------------------
 // The steps and the identity
 
-fn open(root: &Path) -> Snapshot {
+fn analyze_workspace(root: &Path) -> Snapshot {
     gantrycd_analysis::analyze(&mut Workspace::open(
         root,
         Arc::new(IdentityRegistry::built_in()),
@@ -158,23 +164,30 @@ fn open(root: &Path) -> Snapshot {
 
 /// Asserts that each explanation arrives at the same identity as the analysis, both in the state
 /// and after the next apply. Returns the number of resource instances whose steps were checked.
-fn check_explanations(snapshot: &Snapshot) -> usize {
-    let mut rows = 0;
-    for it in snapshot.stacks.plan_all() {
-        for (row, analyzed) in it.rows.unpack_all().iter_enumerated() {
-            let at = RowRef { stack: it.id, row };
-            let outlook = snapshot.planned_outcome(at);
-            let planned = |it: &IdentityAfter| format!("{it:?}");
-            let name = format!("{} of {}", snapshot.address(at), it.name);
+fn assert_explanations_match_analysis(snapshot: &Snapshot) -> usize {
+    let mut checked_instances = 0;
+    for stack in snapshot.stacks.plan_all() {
+        // A row is one resource instance.
+        for (row, analyzed) in stack.rows.unpack_all().iter_enumerated() {
+            let at = RowRef {
+                stack: stack.id,
+                row,
+            };
+            let explained = snapshot.planned_outcome(at);
+            let describe = |it: &IdentityAfter| format!("{it:?}");
+            let name = format!("{} of {}", snapshot.address(at), stack.name);
             assert_eq!(
-                planned(&outlook.change.identity_after),
-                planned(&analyzed.change.identity_after),
+                describe(&explained.change.identity_after),
+                describe(&analyzed.change.identity_after),
                 "{name}"
             );
+            // Only an instance that is already in the state has a trace of the rules' steps.
             let Some(trace) = snapshot.trace(at) else {
                 continue;
             };
-            rows += 1;
+            checked_instances += 1;
+            // For a data source, the steps lead to the identity that it looks up. For a resource,
+            // they lead to its own, which is called its claim.
             let expected = match (snapshot.address(at).mode, analyzed.lookup.as_deref()) {
                 (Mode::Data, Some(looked_up)) => Ok(looked_up),
                 _ => analyzed.claim.as_ref().unwrap().as_ref(),
@@ -191,26 +204,30 @@ fn check_explanations(snapshot: &Snapshot) -> usize {
             );
         }
     }
-    rows
+    checked_instances
 }
 
 #[test]
-fn explanations_agree_with_the_analysis_for_all_test_cases() {
+fn explained_identities_match_the_analysis_for_all_test_cases() {
     let cases = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/cases");
-    let mut rows = 0;
+    let mut instances = 0;
     for kind in ["small", "real"] {
         for case in std::fs::read_dir(cases.join(kind)).unwrap() {
-            rows += check_explanations(&open(&case.unwrap().path()));
+            instances +=
+                assert_explanations_match_analysis(&analyze_workspace(&case.unwrap().path()));
         }
     }
-    rows += check_explanations(&open(&gantrycd_support::example::original()));
-    assert!(rows > 400, "only {rows} rows");
+    instances += assert_explanations_match_analysis(&analyze_workspace(
+        &gantrycd_support::example::original(),
+    ));
+    // Guard against passing because the cases were not found.
+    assert!(instances > 400, "only {instances} instances were checked");
 }
 
 #[test]
-fn explanations_agree_with_the_analysis_for_the_purpose_built_workspaces() {
+fn explained_identities_match_the_analysis_for_every_rule_and_pending_change() {
     for workspace in [one_resource_per_rule(), pending_changes(), shared_module()] {
-        assert!(check_explanations(&open(workspace.root())) > 0);
+        assert!(assert_explanations_match_analysis(&analyze_workspace(workspace.root())) > 0);
     }
 }
 
@@ -249,6 +266,7 @@ fn text_output_for_the_example_matches_the_snapshot() {
         assert_eq!(output, expected);
     }
     assert_eq!(output.len(), expected.len());
+    // The text wraps at 96 columns, except that an ARN is never split.
     let longest = output
         .lines()
         .filter(|it| !it.contains("arn:"))
@@ -259,7 +277,7 @@ fn text_output_for_the_example_matches_the_snapshot() {
 #[test]
 fn json_output_contains_the_steps_findings_owners_and_readers() {
     let root = gantrycd_support::example::original();
-    let queues = document(&root, &["aws_sqs_queue.orders"]);
+    let queues = explain_json(&root, &["aws_sqs_queue.orders"]);
     assert_eq!(
         (&queues["version"], &queues["asked"]),
         (&json!(1), &json!("address"))
@@ -272,12 +290,14 @@ fn json_output_contains_the_steps_findings_owners_and_readers() {
             "live/orders/aws_sqs_queue.orders"
         ]
     );
+    // Bob's provider sets the realm `localstack/bob` in `default_tags`, and `/` is invalid there.
     let bob = &queues["resources"][1];
     assert_eq!(deciding_step(bob), "realm: malformed-realm");
     assert_eq!(
         bob["no_identity"]["detail"],
         "it contains the character `/`"
     );
+    // These rules come after `realm`, so they never ran.
     let not_reached = json!([
         "declared-id",
         "terraform-identity",
@@ -291,15 +311,15 @@ fn json_output_contains_the_steps_findings_owners_and_readers() {
     // The step at index 4 is the `realm` rule, which consults `tags` and then `tags_all`.
     let consulted = &bob["recorded"]["steps"][4]["consulted"];
     assert_eq!(consulted[0]["absent"], "absent or null");
-    let default = json!({
+    let from_default_tags = json!({
         "section": "tags_all",
-        "key": REALM,
+        "key": REALM_TAG,
         "value": "localstack/bob",
         "absent": null,
         "counts": true,
         "source": null,
     });
-    assert_eq!(consulted[1], default);
+    assert_eq!(consulted[1], from_default_tags);
     assert_eq!(bob["findings"][0]["code"], "malformed-realm");
     assert_eq!(bob["findings"][0]["path"], "emulators/bob/providers.tf");
     assert_eq!(bob["source"]["path"], "emulators/bob/main.tf");
@@ -309,11 +329,16 @@ fn json_output_contains_the_steps_findings_owners_and_readers() {
         (&json!("emulators/bob/terraform.tfstate"), &json!(6))
     );
     assert!(state["modified"].as_u64().is_some());
-    let only = document(&root, &["aws_sqs_queue.orders", "--stack", "live/orders"]);
-    assert_eq!(resource_names(&only), ["live/orders/aws_sqs_queue.orders"]);
-    let again = document(&root, &["live/orders/aws_sqs_queue.orders"]);
-    assert_eq!(only["resources"], again["resources"]);
+    // A stack can be selected with `--stack` or with a prefix on the address.
+    let by_option = explain_json(&root, &["aws_sqs_queue.orders", "--stack", "live/orders"]);
+    assert_eq!(
+        resource_names(&by_option),
+        ["live/orders/aws_sqs_queue.orders"]
+    );
+    let by_prefix = explain_json(&root, &["live/orders/aws_sqs_queue.orders"]);
+    assert_eq!(by_option["resources"], by_prefix["resources"]);
 
+    // A data source and the resource that it reads refer to each other.
     let reader = explain_one(&root, "data.aws_acm_certificate.wildcard");
     let owner = json!([{ "stack": "live/account", "address": "aws_acm_certificate.wildcard" }]);
     assert_eq!(reader["owned_by"], owner);
@@ -336,46 +361,57 @@ fn one_resource_per_rule() -> Example {
     let example = Example::empty();
     example.write("gantrycd.hcl", "");
     let role = "arn:aws:iam::111122223333:role/r";
-    let tagged = |own: Value, all: Value| json!({ "arn": role, "tags": own, "tags_all": all });
-    let sensitive = json!([
-        [{ "type": "get_attr", "value": "tags" }, { "type": "index", "value": { "value": ID, "type": "string" } }],
-        [{ "type": "get_attr", "value": "tags_all" }, { "type": "index", "value": { "value": ID, "type": "string" } }],
-    ]);
-    let mut hidden = tagged(json!({ ID: SECRET }), json!({ ID: SECRET }));
-    hidden["@sensitive"] = sensitive;
-    let mut unsupported = tagged(json!({ ID: "x" }), json!({ ID: "x" }));
+    // `tags` holds the resource's own tags, and `tags_all` also includes the provider's defaults.
+    let tagged =
+        |tags: Value, tags_all: Value| json!({ "arn": role, "tags": tags, "tags_all": tags_all });
+    let path_to_id_tag = |attribute: &str| {
+        json!([
+            { "type": "get_attr", "value": attribute },
+            { "type": "index", "value": { "value": ID_TAG, "type": "string" } },
+        ])
+    };
+    // An ID tag that the state marks as sensitive.
+    let mut hidden = tagged(json!({ ID_TAG: SECRET }), json!({ ID_TAG: SECRET }));
+    hidden["@sensitive"] = json!([path_to_id_tag("tags"), path_to_id_tag("tags_all")]);
+    // A provider from another registry, for which there are no identity rules.
+    let mut unsupported = tagged(json!({ ID_TAG: "x" }), json!({ ID_TAG: "x" }));
     unsupported["@provider"] = json!("registry.example.com/hashicorp/aws");
     let mut deposed = tagged(json!({}), json!({}));
     deposed["@deposed"] = json!("abcd1234");
     let database = "arn:aws:glue:eu-west-1:111122223333:database/d";
     example.write(
         "a/terraform.tfstate",
-        state(&[
+        state_file(&[
             (
                 "aws_iam_role.declared",
-                tagged(json!({ ID: "r/1" }), json!({ ID: "r/1", REALM: "blue" })),
+                tagged(
+                    json!({ ID_TAG: "r/1" }),
+                    json!({ ID_TAG: "r/1", REALM_TAG: "blue" }),
+                ),
             ),
             (
                 "aws_iam_role.by_tag",
-                tagged(json!({ ID: "null" }), json!({ ID: "null" })),
+                tagged(json!({ ID_TAG: "null" }), json!({ ID_TAG: "null" })),
             ),
+            // An empty ID in the default tags opts out too.
             (
                 "aws_iam_role.by_default",
-                tagged(json!(null), json!({ ID: "" })),
+                tagged(json!(null), json!({ ID_TAG: "" })),
             ),
             ("aws_iam_role.by_comment", tagged(json!({}), json!({}))),
+            // An ID in the default tags would be the same for every resource.
             (
                 "aws_iam_role.default_id",
-                tagged(json!({}), json!({ ID: "all" })),
+                tagged(json!({}), json!({ ID_TAG: "all" })),
             ),
             (
                 "aws_iam_role.bad_realm",
-                tagged(json!({ REALM: "" }), json!({ REALM: "" })),
+                tagged(json!({ REALM_TAG: "" }), json!({ REALM_TAG: "" })),
             ),
             ("aws_iam_role.hidden", hidden),
             (
                 "aws_iam_role.discovered",
-                tagged(json!({}), json!({ REALM: "blue" })),
+                tagged(json!({}), json!({ REALM_TAG: "blue" })),
             ),
             ("aws_iam_role.deposed", deposed),
             ("aws_iam_role.mirror", unsupported),
@@ -383,14 +419,17 @@ fn one_resource_per_rule() -> Example {
                 "aws_kms_alias.untaggable",
                 json!({ "arn": "arn:aws:kms:eu-west-1:111122223333:alias/k" }),
             ),
+            // This type's `arn` is that of the target, not its own.
             (
                 "aws_cloudwatch_event_target.foreign",
                 json!({ "arn": role }),
             ),
+            // The catalog belongs to a different account than the one in the ARN.
             (
                 "aws_glue_catalog_database.elsewhere",
                 json!({ "arn": database, "catalog_id": "444455556666" }),
             ),
+            // An AWS-managed policy, whose ARN names no account.
             (
                 "aws_iam_policy.published",
                 json!({ "arn": "arn:aws:iam::aws:policy/ReadOnlyAccess" }),
@@ -398,7 +437,7 @@ fn one_resource_per_rule() -> Example {
             ("aws_iam_policy.without", json!({ "arn": "" })),
             (
                 "data.aws_iam_role.read",
-                json!({ "arn": role, "tags": { REALM: "green" } }),
+                json!({ "arn": role, "tags": { REALM_TAG: "green" } }),
             ),
         ]),
     );
@@ -424,10 +463,11 @@ fn one_resource_per_rule() -> Example {
 }
 
 #[test]
-fn every_explanation_names_the_deciding_rule() {
+fn every_explanation_names_the_rule_that_decided_the_identity() {
     let example = one_resource_per_rule();
     let role = "arn:aws:iam::111122223333:role/r";
     for (address, expected) in [
+        // Each case is a resource, and its deciding step as `RULE: ID` or `RULE: REASON FOR NO ID`.
         ("aws_iam_role.declared", "declared-id: r/1"),
         ("aws_iam_role.by_tag", "opt-out-tag: opted-out-by-tag"),
         ("aws_iam_role.by_default", "opt-out-tag: opted-out-by-tag"),
@@ -468,7 +508,7 @@ fn every_explanation_names_the_deciding_rule() {
 #[test]
 fn text_output_explains_why_each_rule_applied() {
     let example = one_resource_per_rule();
-    // `run` fails the test if the output contains this secret.
+    // The state contains a secret, and every run of `explain` asserts that it isn't printed.
     assert!(example.read("a/terraform.tfstate").contains(SECRET));
     for (address, lines) in [
         (
@@ -545,7 +585,7 @@ fn text_output_explains_why_each_rule_applied() {
             ],
         ),
     ] {
-        expect_lines(&text(example.root(), &[address]), lines);
+        expect_lines(&explain_text(example.root(), &[address]), lines);
     }
 }
 
@@ -558,17 +598,17 @@ fn pending_changes() -> Example {
     let example = Example::empty();
     example.write("gantrycd.hcl", "");
     let vpc = |id: &str| format!("arn:aws:ec2:eu-west-1:111122223333:vpc/{id}");
-    let bare = |arn: &str| json!({ "arn": arn, "tags": null, "tags_all": {} });
+    let untagged = |arn: &str| json!({ "arn": arn, "tags": null, "tags_all": {} });
     example.write(
         "net/terraform.tfstate",
-        state(&[
-            ("aws_vpc.main", bare(&vpc("main"))),
-            ("aws_vpc.old", bare(&vpc("old"))),
-            ("aws_vpc.gone", bare(&vpc("gone"))),
-            (r#"aws_vpc.each["a"]"#, bare(&vpc("a"))),
-            (r#"aws_vpc.each["b"]"#, bare(&vpc("b"))),
-            ("aws_vpc.unknown", bare(&vpc("unknown"))),
-            ("aws_vpc.frozen", bare(&vpc("frozen"))),
+        state_file(&[
+            ("aws_vpc.main", untagged(&vpc("main"))),
+            ("aws_vpc.old", untagged(&vpc("old"))),
+            ("aws_vpc.gone", untagged(&vpc("gone"))),
+            (r#"aws_vpc.each["a"]"#, untagged(&vpc("a"))),
+            (r#"aws_vpc.each["b"]"#, untagged(&vpc("b"))),
+            ("aws_vpc.unknown", untagged(&vpc("unknown"))),
+            ("aws_vpc.frozen", untagged(&vpc("frozen"))),
         ]),
     );
     example.write(
@@ -626,11 +666,16 @@ fn pending_changes() -> Example {
             resource "aws_ecs_service" "never_applied" {}
         "#},
     );
+    let blue = json!({ REALM_TAG: "blue" });
+    let bucket = json!({ "arn": "arn:aws:s3:::imported", "tags": blue, "tags_all": blue });
     example.write(
         "old/terraform.tfstate",
-        state(&[
-            ("aws_s3_bucket.b", json!({ "arn": "arn:aws:s3:::imported", "tags": { REALM: "blue" }, "tags_all": { REALM: "blue" } })),
-            ("data.aws_vpc.main", json!({ "arn": vpc("main"), "tags": {} })),
+        state_file(&[
+            ("aws_s3_bucket.b", bucket),
+            (
+                "data.aws_vpc.main",
+                json!({ "arn": vpc("main"), "tags": {} }),
+            ),
         ]),
     );
     example
@@ -640,7 +685,8 @@ fn pending_changes() -> Example {
 fn explanation_predicts_the_identity_after_the_next_apply() {
     let example = pending_changes();
     let planned = |address: &str| explain_one(example.root(), address)["planned"].clone();
-    // Formats a prediction as `OUTCOME WHY ID`, where the ID may be empty.
+    // Formats a prediction as `OUTCOME WHY ID`: whether the identity is `changed`, the `same` or
+    // `gone`, the code for the reason, and the new ID, which is empty unless it changed.
     let outcome = |it: &Value| {
         let word = |key: &str| it[key].as_str().unwrap_or_default().to_owned();
         let (outcome, why, id) = (word("outcome"), word("why"), word("cloud_identity_id"));
@@ -655,17 +701,21 @@ fn explanation_predicts_the_identity_after_the_next_apply() {
     );
     for (address, expected) in [
         ("aws_vpc.gone", "gone removed "),
+        // `for_each` no longer includes this key.
         (r#"aws_vpc.each["b"]"#, "gone counted-out "),
+        // `var.team` has no value.
         ("aws_vpc.unknown", "same not-known "),
         ("aws_vpc.frozen", "same ignores-changes "),
         (
             "aws_s3_bucket.imported",
             "changed imported arn:aws:s3:::imported",
         ),
+        // Stack `old` only has a state.
         ("data.aws_vpc.main", "same no-configuration "),
     ] {
         assert_eq!(outcome(&planned(address)), expected, "{address}");
     }
+    // This resource isn't in the state and has no ID to predict, so only its tags are shown.
     let never = explain_one(example.root(), "aws_ecs_service.never_applied");
     assert_eq!(
         (&never["planned"], &never["is_recorded"]),
@@ -689,7 +739,7 @@ fn a_moved_resource_is_found_by_both_addresses() {
         assert_eq!(row["source"]["range"]["start"]["line"], new_block);
     }
     let in_moved_block = format!("net/main.tf:{}", line_index("from = aws_vpc.old") + 1);
-    let by_line = document(example.root(), &[&in_moved_block]);
+    let by_line = explain_json(example.root(), &[&in_moved_block]);
     assert_eq!(resource_names(&by_line), ["net/aws_vpc.old"]);
 }
 
@@ -746,9 +796,10 @@ fn the_explanation_shows_tags_and_where_they_come_from() {
             ],
         ),
     ] {
-        expect_lines(&text(example.root(), &[address]), lines);
+        expect_lines(&explain_text(example.root(), &[address]), lines);
+        // Only gantrycd's tags are explained, so the value of the `Name` tag never appears.
         let another_tag = "aws_vpc.new.id";
-        assert!(!text(example.root(), &[address]).contains(another_tag));
+        assert!(!explain_text(example.root(), &[address]).contains(another_tag));
     }
 }
 
@@ -797,7 +848,7 @@ fn shared_module() -> Example {
             json!({ "arn": "arn:aws:sqs:eu-west-1:111122223333:q" }),
         )
     }));
-    example.write("a/terraform.tfstate", state(&rows));
+    example.write("a/terraform.tfstate", state_file(&rows));
     example.write(
         "b/main.tf",
         indoc! {r#"
@@ -811,7 +862,7 @@ fn shared_module() -> Example {
     );
     example.write(
         "b/terraform.tfstate",
-        state(&[("module.m.aws_s3_bucket.b", bucket("z"))]),
+        state_file(&[("module.m.aws_s3_bucket.b", bucket("z"))]),
     );
     example.write(
         "c/main.tf",
@@ -830,17 +881,17 @@ fn shared_module() -> Example {
 #[test]
 fn an_address_without_a_key_explains_all_instances() {
     let example = shared_module();
-    let all = document(example.root(), &["aws_sqs_queue.q"]);
+    let all = explain_json(example.root(), &["aws_sqs_queue.q"]);
     // Only the first ten instances are shown.
     assert_eq!((resource_names(&all).len(), &all["more"]), (10, &json!(2)));
-    let output = text(example.root(), &["aws_sqs_queue.q"]);
+    let output = explain_text(example.root(), &["aws_sqs_queue.q"]);
     assert!(
         output.contains("\n  and 2 more: narrow the search with an instance key or `--stack`\n"),
         "{output}"
     );
-    let last = document(example.root(), &["aws_sqs_queue.q[11]"]);
+    let last = explain_json(example.root(), &["aws_sqs_queue.q[11]"]);
     assert_eq!(resource_names(&last), ["a/aws_sqs_queue.q[11]"]);
-    let modules = document(example.root(), &["module.m.aws_s3_bucket.b"]);
+    let modules = explain_json(example.root(), &["module.m.aws_s3_bucket.b"]);
     let expected = [
         r#"a/module.m["x"].aws_s3_bucket.b"#,
         r#"a/module.m["y"].aws_s3_bucket.b"#,
@@ -865,7 +916,7 @@ fn a_line_in_a_module_explains_its_resources_in_every_stack() {
     let absolute = format!("{}:3:1", example.path("m/main.tf").display());
     for line in ["m/main.tf:4", "m/main.tf:5:1", &absolute] {
         assert_eq!(
-            resource_names(&document(example.root(), &[line])),
+            resource_names(&explain_json(example.root(), &[line])),
             all,
             "{line}"
         );
@@ -873,39 +924,42 @@ fn a_line_in_a_module_explains_its_resources_in_every_stack() {
     // The path may be relative to the current directory or to the workspace root.
     for line in ["main.tf:3", "../m/main.tf:3", "m/main.tf:3"] {
         assert_eq!(
-            resource_names(&document(&example.path("m"), &[line])),
+            resource_names(&explain_json(&example.path("m"), &[line])),
             all,
             "{line}"
         );
     }
-    let of_stack = document(example.root(), &["m/main.tf:3", "--stack", "b"]);
+    let of_stack = explain_json(example.root(), &["m/main.tf:3", "--stack", "b"]);
     assert_eq!(resource_names(&of_stack), all[2..3]);
     // A line in a module call selects the resources in that module.
-    let called = document(example.root(), &["a/main.tf:2"]);
+    let called = explain_json(example.root(), &["a/main.tf:2"]);
     assert_eq!(resource_names(&called), all[..2]);
-    let through = &called["resources"][0]["configured"]["tags"][1];
-    let references: Vec<_> = through["through"].as_array().unwrap().iter().collect();
+    // The realm tag's value comes through `var.realm`, and then through the call in `a/main.tf`.
+    let realm_tag = &called["resources"][0]["configured"]["tags"][1];
+    let references: Vec<_> = realm_tag["through"].as_array().unwrap().iter().collect();
     assert_eq!(references[0]["reference"], "var.realm");
     assert_eq!(
-        (&through["value"], &references[1]["path"]),
+        (&realm_tag["value"], &references[1]["path"]),
         (&json!("x"), &json!("a/main.tf"))
     );
 }
 
 #[test]
-fn an_id_explains_owners_readers_and_duplicates() {
+fn explaining_a_cloud_id_lists_the_resources_that_manage_or_read_it() {
     let example = pending_changes();
+    // Returns each resource as `STACK/ADDRESS RELATION`. It `claims` the ID if it manages the
+    // object now, and `will-claim` it if it does after the next apply.
     let relations = |subject: &str| {
-        let found = document(example.root(), &[subject]);
+        let found = explain_json(example.root(), &[subject]);
         assert_eq!(found["asked"], "identity");
-        let all = found["resources"].as_array().unwrap().clone();
-        let all = all
+        let resources = found["resources"].as_array().unwrap();
+        let relations = resources
             .iter()
             .map(|it| it["relation"].as_str().unwrap().to_owned());
         resource_names(&found)
             .into_iter()
-            .zip(all)
-            .map(|(a, b)| format!("{a} {b}"))
+            .zip(relations)
+            .map(|(name, relation)| format!("{name} {relation}"))
             .collect::<Vec<_>>()
     };
     let imported = [
@@ -920,15 +974,15 @@ fn an_id_explains_owners_readers_and_duplicates() {
         relations("arn:aws:ec2:eu-west-1:111122223333:vpc/main"),
         main
     );
-    let decisions = one_resource_per_rule();
-    let found = document(decisions.root(), &["arn:aws:iam::111122223333:role/r"]);
-    let declared = found["resources"].as_array().unwrap().iter();
-    let declared = declared.filter(|it| it["relation"] == "records").count();
+    let roles = one_resource_per_rule();
+    let found = explain_json(roles.root(), &["arn:aws:iam::111122223333:role/r"]);
+    // `records` means that a resource has this ARN in its state, but not as its identity.
+    let resources = found["resources"].as_array().unwrap();
     assert!(
-        declared > 0,
-        "no resource has this ARN but another identity"
+        resources.iter().any(|it| it["relation"] == "records"),
+        "expected a resource with this ARN but another identity"
     );
-    let output = text(decisions.root(), &["arn:aws:iam::111122223333:role/r"]);
+    let output = explain_text(roles.root(), &["arn:aws:iam::111122223333:role/r"]);
     let lines = "\n  `aws_iam_role.declared` in stack `a`\n      has this ARN in its \
                  state: r/1 in realm blue\n";
     assert!(output.contains(lines), "{output}");
@@ -939,7 +993,7 @@ fn an_id_explains_owners_readers_and_duplicates() {
 
 #[test]
 #[ignore = "slow"]
-fn an_unknown_subject_is_an_error_with_a_reason_or_suggestion() {
+fn an_unmatched_argument_is_an_error_with_a_reason_or_suggestion() {
     let example = shared_module();
     for (subject, expected) in [
         (
@@ -978,14 +1032,14 @@ fn an_unknown_subject_is_an_error_with_a_reason_or_suggestion() {
         ("m/main.tf:0", "line and column numbers start at 1"),
         ("m/main.tf:3:0", "line and column numbers start at 1"),
     ] {
-        let found = run(example.root(), &[subject]);
+        let found = run_explain(example.root(), &[subject]);
         assert_eq!(found.code, Some(1), "{found:?}");
         let line = format!("{expected}\n");
         assert_eq!(
             (found.out.as_str(), found.err.as_str()),
             ("", line.as_str())
         );
-        let found = run(example.root(), &[subject, "--format", "json"]);
+        let found = run_explain(example.root(), &[subject, "--format", "json"]);
         assert_eq!(found.code, Some(1));
         let document: Value = serde_json::from_str(&found.out).unwrap();
         assert_eq!(
@@ -993,7 +1047,7 @@ fn an_unknown_subject_is_an_error_with_a_reason_or_suggestion() {
             (&json!([]), &json!(expected))
         );
     }
-    let found = run(example.root(), &["aws_sqs_queue.q", "--stack", "aa"]);
+    let found = run_explain(example.root(), &["aws_sqs_queue.q", "--stack", "aa"]);
     assert_eq!(found.code, Some(1));
     assert_eq!(
         found.err,
@@ -1004,10 +1058,10 @@ fn an_unknown_subject_is_an_error_with_a_reason_or_suggestion() {
 #[test]
 fn invalid_arguments_are_errors() {
     let example = shared_module();
-    let gone = run(example.root(), &["aws_sqs_queue.q", "no/such/place"]);
+    let gone = run_explain(example.root(), &["aws_sqs_queue.q", "no/such/place"]);
     assert_eq!((gone.code, gone.out.as_str()), (Some(2), ""));
     assert_eq!(gone.err, "error: the path `no/such/place` doesn't exist\n");
-    assert_eq!(run(example.root(), &[]).code, Some(2), "no subject");
+    assert_eq!(run_explain(example.root(), &[]).code, Some(2), "no subject");
 }
 
 #[test]
@@ -1029,7 +1083,7 @@ fn resources_without_a_state_are_explained_from_configuration() {
               }
             }
 
-            resource "aws_sqs_queue" "of_nobody" {
+            resource "aws_sqs_queue" "missing_provider" {
               provider = aws.nowhere
             }
 
@@ -1046,7 +1100,7 @@ fn resources_without_a_state_are_explained_from_configuration() {
     let not_known = "    default_tags   unknown, so it may include gantrycd tags";
     for (address, lines) in [
         (
-            "aws_sqs_queue.of_nobody",
+            "aws_sqs_queue.missing_provider",
             &[
                 "  identity   unknown",
                 "  state      this stack has no state",
@@ -1073,7 +1127,7 @@ fn resources_without_a_state_are_explained_from_configuration() {
             &["  identity   none: gantrycd has no identity rules for this provider"],
         ),
     ] {
-        expect_lines(&text(example.root(), &[address]), lines);
+        expect_lines(&explain_text(example.root(), &[address]), lines);
     }
 }
 
@@ -1081,7 +1135,7 @@ fn resources_without_a_state_are_explained_from_configuration() {
 fn an_unreadable_state_is_reported() {
     let example = shared_module();
     example.write("b/terraform.tfstate", r#"{ "version": 4,"#);
-    let output = run(example.root(), &["b/module.m.aws_s3_bucket.b"]);
+    let output = run_explain(example.root(), &["b/module.m.aws_s3_bucket.b"]);
     let problem = "the file is truncated, so its JSON is incomplete";
     assert_eq!(output.code, Some(0));
     assert_eq!(
@@ -1096,20 +1150,20 @@ fn an_unreadable_state_is_reported() {
 fn state_values_cannot_send_escape_codes_to_the_terminal() {
     let example = Example::empty();
     let id = "x\u{1b}[31mred\nline";
-    let tags = json!({ ID: id });
+    let tags = json!({ ID_TAG: id });
     example.write(
         "terraform.tfstate",
-        state(&[(
+        state_file(&[(
             "aws_vpc.v",
             json!({ "arn": "a\u{7}", "tags": tags, "tags_all": tags }),
         )]),
     );
-    let output = text(example.root(), &["aws_vpc.v"]);
+    let output = explain_text(example.root(), &["aws_vpc.v"]);
     assert!(
         output.contains(r"  identity   x\u{1b}[31mred\nline"),
         "{output}"
     );
-    let output = text(example.root(), &[id]);
+    let output = explain_text(example.root(), &[id]);
     assert!(output.contains("`aws_vpc.v` in the root stack"), "{output}");
 }
 
@@ -1121,10 +1175,10 @@ fn directory_names_cannot_send_escape_codes_to_the_terminal() {
     for stack in ["a\u{1b}[31m", "b\u{1b}[31m"] {
         example.write(
             &format!("{stack}/terraform.tfstate"),
-            state(std::slice::from_ref(&vpc)),
+            state_file(std::slice::from_ref(&vpc)),
         );
     }
-    let output = text(example.root(), &["aws_vpc.v"]);
+    let output = explain_text(example.root(), &["aws_vpc.v"]);
     assert!(
         output.contains(r"`aws_vpc.v` in stack `a\u{1b}[31m`"),
         "{output}"

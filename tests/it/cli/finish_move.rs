@@ -22,15 +22,17 @@ const PROVIDER: &str = indoc! {r#"
 "#};
 
 /// Creates a repository in which the table's block has moved from stack `shop` to stack `orders`,
-/// while the table is still in the state of `shop`. Each stack has cached state, `backend.tf` and
-/// `main.tf`.
+/// while the table is still in the state of `shop`. Each stack has `backend.tf`, `main.tf` and
+/// cached state, which is the subset of its state that gantrycd-ls keeps in `.gantrycd/state`.
 fn repository_with_moved_table() -> Repository {
     let repository = Repository::new("shop", Example::empty());
     let arn = "arn:aws:dynamodb:eu-west-1:111122223333:table/orders";
     let table = json!({ "arn": arn, "id": "orders", "name": "orders" });
-    let rows = [("aws_dynamodb_table.orders", table)];
-    for (stack, blocks, rows) in [("shop", "", &rows[..]), ("orders", TABLE, &[])] {
-        repository.write_applied_stack(stack, "", rows);
+    let resources = [("aws_dynamodb_table.orders", table)];
+    for (stack, blocks, resources) in [("shop", "", &resources[..]), ("orders", TABLE, &[])] {
+        // This writes a state file, and a `main.tf` with only the backend, which becomes
+        // `backend.tf` below.
+        repository.write_applied_stack(stack, "", resources);
         let (main, state) = (
             format!("{stack}/main.tf"),
             format!("{stack}/terraform.tfstate"),
@@ -44,22 +46,23 @@ fn repository_with_moved_table() -> Repository {
     repository
 }
 
-/// Overwrites top-level fields in a stack's cached state, and removes its checksum.
+/// Overwrites top-level fields in a stack's cached state. Also removes its checksum, which would
+/// no longer match.
 fn edit_cached_state(repository: &Repository, stack: &str, changes: &Value) {
     let file = format!(".gantrycd/state/{stack}.json");
-    let mut inventory: Value = serde_json::from_str(&repository.read(&file)).unwrap();
-    let fields = inventory.as_object_mut().unwrap();
+    let mut cached_state: Value = serde_json::from_str(&repository.read(&file)).unwrap();
+    let fields = cached_state.as_object_mut().unwrap();
     fields.remove("checksum");
     fields.extend(changes.as_object().unwrap().clone());
-    repository.write(&file, inventory.to_string());
+    repository.write(&file, cached_state.to_string());
 }
 
-fn finish(repository: &Repository) -> Run {
+fn write_move(repository: &Repository) -> Run {
     run(repository.root(), &["finish-move", "--write"])
 }
 
 /// Returns the files in `shop` that contain a `removed` block.
-fn list_removals(repository: &Repository) -> Vec<&'static str> {
+fn files_with_removed_block(repository: &Repository) -> Vec<&'static str> {
     let mut files = vec!["backend.tf", "main.tf", "moves.tf"];
     files.retain(|name| {
         let text = std::fs::read_to_string(repository.path(&format!("shop/{name}")));
@@ -69,7 +72,7 @@ fn list_removals(repository: &Repository) -> Vec<&'static str> {
 }
 
 #[test]
-fn outdated_or_malformed_state_blocks_both_the_command_and_the_quick_fix() {
+fn move_is_refused_if_cached_state_is_outdated_or_malformed() {
     for (changes, cause) in [
         (json!({ "outdated": true }), "is outdated"),
         (json!({ "malformed_resources": 1 }), "can't be read"),
@@ -77,17 +80,16 @@ fn outdated_or_malformed_state_blocks_both_the_command_and_the_quick_fix() {
         for stack in ["shop", "orders"] {
             let repository = repository_with_moved_table();
             edit_cached_state(&repository, stack, &changes);
-            let (refused, remedy) = (
-                finish(&repository),
-                format!("`gantrycd-ls refresh {stack}`"),
-            );
+            let refused = write_move(&repository);
+            let remedy = format!("`gantrycd-ls refresh {stack}`");
             assert_eq!(refused.code, Some(1));
             assert!(
                 refused.err.contains(cause) && refused.err.contains(&remedy),
                 "{refused:?}"
             );
-            assert_eq!(list_removals(&repository), [""; 0]);
+            assert_eq!(files_with_removed_block(&repository), [""; 0]);
 
+            // `check` gives the same advice, and withholds its quick fix for finishing the move.
             let arguments = ["check", "--only=unfinished-move", "--format=json"];
             let finding = &json(&run(repository.root(), &arguments))["findings"][0];
             assert!(finding["message"].as_str().unwrap().contains(&remedy));
@@ -102,6 +104,7 @@ fn outdated_or_malformed_state_blocks_both_the_command_and_the_quick_fix() {
 #[test]
 fn command_fails_if_outdated_state_may_hide_a_move() {
     let repository = repository_with_moved_table();
+    // The cached state of `shop` is outdated and doesn't list the table, so no move is found.
     edit_cached_state(
         &repository,
         "shop",
@@ -130,9 +133,10 @@ fn cached_state_older_than_max_age_produces_a_warning() {
             "},
         );
         if is_old {
+            // This Unix timestamp is in November 2023.
             edit_cached_state(&repository, "shop", &json!({ "cached_at": 1_700_000_000 }));
         }
-        let done = finish(&repository);
+        let done = write_move(&repository);
         assert_eq!(
             (done.code, done.err.contains(warning)),
             (Some(0), is_old),
@@ -143,19 +147,26 @@ fn cached_state_older_than_max_age_produces_a_warning() {
 
 #[test]
 fn removed_block_is_not_written_to_a_git_ignored_file() {
-    // Each case is an ignore file, its patterns, and the file that should receive the block.
+    // Each case is an ignore file, its patterns, and the file that should receive the block. That
+    // is `backend.tf`, unless Git ignores it.
     for (file, patterns, expected) in [
         (".gitignore", "other.tf\n", "backend.tf"),
         (".gitignore", "backend.tf\n", "main.tf"),
         (".gitignore", "*.tf\n!main.tf\n", "main.tf"),
+        // This pattern only matches in the repository root, not in `shop`.
         (".gitignore", "/backend.tf\n", "backend.tf"),
         ("shop/.gitignore", "/backend.tf\r\n", "main.tf"),
         (".git/info/exclude", "shop/back*\n", "main.tf"),
     ] {
         let repository = repository_with_moved_table();
         repository.write(file, patterns);
-        assert_eq!(finish(&repository).code, Some(0));
-        assert_eq!(list_removals(&repository), [expected], "{patterns}");
+        assert_eq!(write_move(&repository).code, Some(0));
+        assert_eq!(
+            files_with_removed_block(&repository),
+            [expected],
+            "{patterns}"
+        );
+        // Git confirms that it sees the file.
         let listed = repository.git(&["status", "--short", "--untracked-files"]);
         assert!(listed.contains(&format!("shop/{expected}")), "{listed}");
     }
@@ -166,8 +177,8 @@ fn a_tracked_file_is_used_even_if_it_matches_gitignore() {
     let repository = repository_with_moved_table();
     repository.write(".gitignore", "backend.tf\n");
     repository.git(&["add", "--force", "shop/backend.tf"]);
-    assert_eq!(finish(&repository).code, Some(0));
-    assert_eq!(list_removals(&repository), ["backend.tf"]);
+    assert_eq!(write_move(&repository).code, Some(0));
+    assert_eq!(files_with_removed_block(&repository), ["backend.tf"]);
 }
 
 #[test]
@@ -175,7 +186,7 @@ fn command_asks_for_a_new_file_if_all_files_are_ignored_or_generated() {
     let repository = repository_with_moved_table();
     repository.write(".gitignore", "backend.tf\n");
     repository.write("shop/main.tf", ["# AUTO-GENERATED\n", PROVIDER].concat());
-    let refused = finish(&repository);
+    let refused = write_move(&repository);
     assert_eq!(refused.code, Some(1));
     assert!(
         refused
@@ -183,9 +194,10 @@ fn command_asks_for_a_new_file_if_all_files_are_ignored_or_generated() {
             .contains("Create an empty file such as `moves.tf`"),
         "{refused:?}"
     );
+    // The other half of the move, the `import` block, isn't written either.
     assert!(!repository.read("orders/main.tf").contains("import"));
 
     repository.write("shop/moves.tf", "");
-    assert_eq!(finish(&repository).code, Some(0));
-    assert_eq!(list_removals(&repository), ["moves.tf"]);
+    assert_eq!(write_move(&repository).code, Some(0));
+    assert_eq!(files_with_removed_block(&repository), ["moves.tf"]);
 }

@@ -1,6 +1,12 @@
 //! Tests for what a newcomer tries first: small folders without Git, credentials or real state.
+//!
 //! Bucket names are global, so two equal ones are a duplicate. Equal IAM names are only a
-//! *possible* duplicate (`unknown-scope`) until the AWS account is known.
+//! *possible* duplicate (`unknown-scope`) until the AWS account is known. A folder with neither
+//! state nor a backend may never be deployed, so its duplicates are only notes (severity
+//! `information`). A *realm* is a tag that distinguishes objects with the same ID.
+//!
+//! The argument of `hover` is a set of files, each introduced by `#- PATH`, with the cursor at
+//! `$0`.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::fixture::{hover, state_json};
@@ -13,10 +19,11 @@ const ROLE_AND_USER: &str = indoc! {r#"
     resource "aws_iam_role" "ci" { name = "ci" }
     resource "aws_iam_user" "ci" { name = "ci" }
 "#};
-const IGNORE: &str = "# gantrycd:resource-identity: ignore=true\n";
-const REALM: &str = "\"gantrycd:resource-identity-realm\"";
+const IGNORE_COMMENT: &str = "# gantrycd:resource-identity: ignore=true\n";
+const REALM_TAG: &str = "\"gantrycd:resource-identity-realm\"";
 
-/// The baseline that version 0.6.0 wrote for `with_backends(ROLE_AND_USER)`.
+/// The baseline (a file of known findings) that version 0.6.0 wrote for
+/// `with_backends(ROLE_AND_USER)`. It has one `unknown-scope` finding per stack, on its backend.
 const OLD_BASELINE: &str = indoc! {r#"
     {
       "version": 2,
@@ -61,8 +68,8 @@ fn with_backends(text: &str) -> Example {
     workspace
 }
 
-/// Writes a state with the bucket from [`BUCKET`]. `tags` uses the fixture format, as in
-/// `all-realm=dev`.
+/// Writes a state with the bucket from [`BUCKET`]. `tags` is either empty, or `all-realm=VALUE`
+/// to put a realm in the bucket's `tags_all`.
 fn write_bucket_state(workspace: &Example, stack: &str, tags: &str) {
     let path = format!("{stack}/terraform.tfstate");
     let row = format!("aws_s3_bucket.b arn=arn:aws:s3:::photos {tags}");
@@ -86,7 +93,7 @@ fn list_findings(workspace: &Example, options: &[&str]) -> Vec<String> {
 }
 
 #[test]
-fn duplicate_in_a_scratch_folder_stays_a_note_even_if_configured_as_an_error() {
+fn duplicate_in_undeployed_folders_stays_a_note_even_if_configured_as_an_error() {
     let workspace = with_copies(&["a", "b"], &format!("{BUCKET}{ROLE_AND_USER}"));
     workspace.write(
         "gantrycd.hcl",
@@ -102,6 +109,7 @@ fn duplicate_in_a_scratch_folder_stays_a_note_even_if_configured_as_an_error() {
     for part in [
         "This bucket is also declared in stack `b`",
         "0 errors, 0 warnings, 2 notes",
+        // Only the two buckets can be compared without knowing the account.
         "Compared 2 of 6",
     ] {
         assert!(checked.out.contains(part), "{checked:?}");
@@ -112,6 +120,7 @@ fn duplicate_in_a_scratch_folder_stays_a_note_even_if_configured_as_an_error() {
 fn example_and_test_directories_are_skipped_unless_declared_as_stacks() {
     let directories = ["a", "examples/b", "test/c", "tests/d", "fixtures/e"];
     let workspace = with_copies(&directories, &format!("provider \"aws\" {{}}\n{BUCKET}"));
+    // Not even a lock file makes an example a stack.
     workspace.write("examples/b/.terraform.lock.hcl", "");
     assert_eq!(list_findings(&workspace, &[]), [""; 0]);
     workspace.write("gantrycd.hcl", "stack \"test/c\" {}\n");
@@ -135,7 +144,7 @@ fn more_than_ten_undeployed_stacks_get_no_unknown_account_notes() {
 }
 
 #[test]
-fn a_scratch_copy_does_not_reopen_a_duplicate_in_the_baseline() {
+fn undeployed_copy_of_a_baselined_duplicate_is_the_only_new_finding() {
     let workspace = with_copies(&["a", "b"], BUCKET);
     write_bucket_state(&workspace, "a", "");
     write_bucket_state(&workspace, "b", "");
@@ -168,6 +177,7 @@ fn a_baselined_note_does_not_hide_the_error_once_both_stacks_are_applied() {
 #[test]
 fn possible_duplicates_are_reported_on_each_resource_but_counted_once() {
     let workspace = with_backends(ROLE_AND_USER);
+    // There is a finding on both resources in both stacks.
     assert_eq!(list_findings(&workspace, &[]).len(), 4);
     assert!(
         run(workspace.root(), &["check"])
@@ -182,7 +192,8 @@ fn possible_duplicates_are_reported_on_each_resource_but_counted_once() {
         "Ignore aws_iam_role.ci with a comment"
     );
 
-    workspace.write("a/main.tf", format!("{IGNORE}{ROLE_AND_USER}"));
+    // The comment opts out the role in `a`, which leaves the two users.
+    workspace.write("a/main.tf", format!("{IGNORE_COMMENT}{ROLE_AND_USER}"));
     assert_eq!(
         list_findings(&workspace, &[]),
         [
@@ -202,17 +213,18 @@ fn an_ignore_comment_on_a_downloaded_module_resolves_a_possible_duplicate() {
         json!({ "Modules": [module] }).to_string(),
     );
     workspace.write("a/.terraform/modules/m/main.tf", ROLE_AND_USER);
+    // Stack `a` now gets its role and user from the module, so the finding is on the call.
     workspace.write("a/main.tf", call);
     assert_eq!(
         list_findings(&workspace, &[])[0],
         "information unknown-scope a/main.tf:1"
     );
-    workspace.write("a/main.tf", format!("{IGNORE}{call}"));
+    workspace.write("a/main.tf", format!("{IGNORE_COMMENT}{call}"));
     assert_eq!(list_findings(&workspace, &[]), [""; 0]);
 }
 
 #[test]
-fn suppressions_on_the_backend_still_cover_possible_duplicates() {
+fn suppression_on_the_backend_block_hides_the_possible_duplicates_in_its_stack() {
     let workspace = with_backends(ROLE_AND_USER);
     workspace.write("known.json", OLD_BASELINE);
     assert_eq!(
@@ -234,20 +246,23 @@ fn a_malformed_realm_in_the_state_is_reported_until_the_code_corrects_it() {
     // Each case is the realm in the configuration, the realm in the state, and the expected
     // severity. A realm may not contain `/`.
     for (value, recorded, severity) in [
+        // Nothing suggests that the next apply will set a different realm.
         ("var.unset", "feature/login", Some("error")),
         ("\"pr-${var.unset}\"", "pr-feature/login", Some("error")),
+        // The code may already produce a valid realm, so these are only notes.
         (
             r#"replace(var.unset, "/", "-")"#,
             "feature/login",
             Some("information"),
         ),
         ("var.with_default", "feature/login", Some("information")),
+        // The code has been corrected, or the state was valid all along.
         ("\"feature-login\"", "feature/login", None),
         ("var.unset", "feature-login", None),
     ] {
         let text = formatdoc! {r#"
             provider "aws" {{
-              default_tags {{ tags = {{ {REALM} = {value} }} }}
+              default_tags {{ tags = {{ {REALM_TAG} = {value} }} }}
             }}
             variable "unset" {{}}
             variable "with_default" {{ default = "dev" }}
@@ -264,7 +279,7 @@ fn a_malformed_realm_in_the_state_is_reported_until_the_code_corrects_it() {
 }
 
 #[test]
-fn a_realm_takes_effect_with_a_handwritten_state() {
+fn adding_a_realm_resolves_a_duplicate_even_if_the_state_has_no_tag_attributes() {
     let workspace = with_copies(&["a", "b"], BUCKET);
     let state = json!({ "version": 4, "resources": [{
         "mode": "managed", "type": "aws_s3_bucket", "name": "b",
@@ -279,7 +294,7 @@ fn a_realm_takes_effect_with_a_handwritten_state() {
         formatdoc! {r#"
             resource "aws_s3_bucket" "b" {{
               bucket = "photos"
-              tags = {{ {REALM} = "dev" }}
+              tags = {{ {REALM_TAG} = "dev" }}
             }}
         "#},
     );
@@ -295,7 +310,8 @@ fn hover_shows_the_identity_or_why_there_is_none() {
           alias = "local"
           endpoints { s3 = "http://localhost:4566" }
         }"#};
-    let realm = |value| format!("tags = {{ {REALM} = {value} }}");
+    let realm = |value| format!("tags = {{ {REALM_TAG} = {value} }}");
+    // Each case is the bucket's directory, an extra argument for it, and part of its hover.
     for (directory, argument, expected) in [
         ("a", "", "`arn:aws:s3:::photos`"),
         (
@@ -314,6 +330,7 @@ fn hover_shows_the_identity_or_why_there_is_none() {
         ("a", "count = 0", "turns this block or its module off"),
         ("a", "count = var.unset", "`count` or `for_each` is unknown"),
         ("a", "provider = aws.local", "custom endpoint"),
+        // Test and example directories aren't stacks.
         ("tests/a", "", "an example or a module"),
         ("tests/a", &realm("\"dev\""), "Configured realm: `dev`"),
         ("examples/a", "", "No known stack uses"),
@@ -332,10 +349,10 @@ fn hover_shows_the_identity_or_why_there_is_none() {
 }
 
 #[test]
-fn when_nothing_can_be_compared_the_next_step_needs_no_credentials() {
-    const EMPTY: &str = "No resource could be compared";
+fn advice_for_an_unknown_account_is_to_set_scopes_instead_of_fetching_state() {
+    const NOTHING_COMPARED: &str = "No resource could be compared";
     let out = run(with_backends(ROLE_AND_USER).root(), &["check"]).out;
-    let (_, advice) = out.split_once(EMPTY).expect(&out);
+    let (_, advice) = out.split_once(NOTHING_COMPARED).expect(&out);
     assert!(
         advice.contains("`gantrycd-ls status`") && !advice.contains("refresh"),
         "{out}"
@@ -346,15 +363,16 @@ fn when_nothing_can_be_compared_the_next_step_needs_no_credentials() {
         advice.contains("scopes =") && !advice.contains("refresh"),
         "{out}"
     );
+    // A bucket can be compared without knowing the account.
     assert!(
         !run(with_copies(&["a"], BUCKET).root(), &["check"])
             .out
-            .contains(EMPTY)
+            .contains(NOTHING_COMPARED)
     );
 }
 
 #[test]
-fn require_states_suggests_the_right_command_for_each_stack() {
+fn require_states_suggests_refresh_or_import_state_depending_on_the_backend() {
     let workspace = with_backends(ROLE_AND_USER);
     workspace.write(
         "bootstrap/main.tf",
@@ -362,6 +380,8 @@ fn require_states_suggests_the_right_command_for_each_stack() {
     );
     let checked = run(workspace.root(), &["check", "--require-states"]);
     assert_eq!(checked.code, Some(2));
+    // `a` has a remote backend to fetch from. `bootstrap` has none, so its state must be imported,
+    // or the stack excluded.
     for part in ["refresh a`", "import-state bootstrap FILE`", "`exclude`"] {
         assert!(checked.err.contains(part), "{checked:?}");
     }
@@ -371,9 +391,10 @@ fn require_states_suggests_the_right_command_for_each_stack() {
 fn summary_does_not_blame_missing_state_for_an_invalid_or_opt_out_tag() {
     for (tag, expected) in [
         (
-            &*format!(r#"{REALM} = "a b""#),
+            &*format!(r#"{REALM_TAG} = "a b""#),
             "1 resource has an invalid gantrycd tag",
         ),
+        // A VPC that opts out is left out of the total, so only the bucket remains.
         (
             r#""gantrycd:resource-identity" = "null""#,
             "Compared 1 of 1 ",
@@ -386,9 +407,10 @@ fn summary_does_not_blame_missing_state_for_an_invalid_or_opt_out_tag() {
 }
 
 #[test]
-fn a_misspelled_label_on_an_untaggable_type_produces_both_warnings() {
+fn misspelled_label_on_an_untaggable_type_is_reported_as_unknown_and_untaggable() {
+    // Google Cloud labels can't contain `:`, so the AWS spelling of the key is wrong here.
     let text = format!(
-        "resource \"google_project_iam_member\" \"m\" {{ labels = {{ {REALM} = \"a\" }} }}\n"
+        "resource \"google_project_iam_member\" \"m\" {{ labels = {{ {REALM_TAG} = \"a\" }} }}\n"
     );
     assert_eq!(
         list_findings(&with_copies(&["a"], &text), &[]),
@@ -431,6 +453,8 @@ fn init_does_not_assign_one_cloud_workspace_to_two_directories() {
             workspace.write(&format!("{directory}/prod.tfvars"), "size = 2\n");
         }
         let proposal = run(workspace.root(), &["init"]).out;
+        // `gantrycd-ls init` infers the Terraform workspace `prod` from `prod.tfvars`, unless two
+        // directories would then share it.
         assert_eq!(
             proposal.contains("\"prod\"]"),
             directories.len() == 1,
@@ -450,6 +474,7 @@ fn a_renamed_output_is_not_blamed_on_an_unrelated_block() {
         "#},
     );
     let state = "net/terraform.tfstate";
+    // The state has only the output `old`, which the configuration has renamed to `new`.
     workspace.write(state, state_json(state, "output.old=1"));
     workspace.write(
         "app/main.tf",
@@ -462,6 +487,7 @@ fn a_renamed_output_is_not_blamed_on_an_unrelated_block() {
         "#},
     );
     let out = run(workspace.root(), &["check"]).out;
+    // The old output has no block to point at, so the finding points at the stack's directory.
     assert!(
         out.contains("error[breaks-reader]") && out.contains("--> net\n"),
         "{out}"
@@ -471,6 +497,7 @@ fn a_renamed_output_is_not_blamed_on_an_unrelated_block() {
 
 #[test]
 fn conflict_over_an_account_wide_setting_is_not_described_as_a_name_clash() {
+    // An account has only one alias, so the two stacks may conflict although their aliases differ.
     let workspace =
         with_backends("resource \"aws_iam_account_alias\" \"a\" { account_alias = \"dev\" }\n");
     workspace.write(

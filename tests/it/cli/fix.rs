@@ -1,4 +1,5 @@
-//! Tests that `check --fix` applies safe fixes and changes nothing else.
+//! Tests that `check --fix` applies safe fixes, such as correcting a typo in one of gantrycd's
+//! comments or tags, and changes nothing else. It exits with 1 if any warnings or errors remain.
 
 use std::fs;
 
@@ -7,13 +8,13 @@ use indoc::{formatdoc, indoc};
 
 use super::{Run, json, run};
 
-/// An ignore comment with `.` instead of `:`, which `--fix` corrects to [`WELL_FORMED`].
-const NEAR_MISS: &str = "# gantrycd.resource-identity: ignore=true\n";
-const WELL_FORMED: &str = "# gantrycd:resource-identity: ignore=true\n";
+/// An ignore comment with `.` instead of `:`, which `--fix` corrects to [`CORRECT_IGNORE`].
+const MISSPELLED_IGNORE: &str = "# gantrycd.resource-identity: ignore=true\n";
+const CORRECT_IGNORE: &str = "# gantrycd:resource-identity: ignore=true\n";
 const VPC: &str = "resource \"aws_vpc\" \"v\" {}\n";
 
-/// Returns the line that `--fix` prints after correcting a [`NEAR_MISS`] in `path`.
-fn message(path: &str) -> String {
+/// Returns the line that `--fix` prints after correcting a [`MISSPELLED_IGNORE`] in `path`.
+fn fixed_message(path: &str) -> String {
     format!("fixed: {path}: Write `gantrycd:resource-identity: ignore=true`\n")
 }
 
@@ -47,25 +48,34 @@ fn read_files(example: &Example) -> Vec<(String, Vec<u8>)> {
 #[test]
 fn safe_fixes_are_applied_and_other_findings_are_reported() {
     let example = Example::empty();
-    let unclear = "# gantrycd:resource-identity: ignore=maybe\n";
-    example.write("a/main.tf", format!("{NEAR_MISS}{VPC}{NEAR_MISS}"));
-    example.write("b/main.tf", format!("{unclear}{VPC}"));
+    // There is no safe fix for this, because `maybe` could mean either value.
+    let ambiguous_ignore = "# gantrycd:resource-identity: ignore=maybe\n";
+    example.write(
+        "a/main.tf",
+        format!("{MISSPELLED_IGNORE}{VPC}{MISSPELLED_IGNORE}"),
+    );
+    example.write("b/main.tf", format!("{ambiguous_ignore}{VPC}"));
     let done = fix(&example, &[]);
     assert_eq!(done.code, Some(1));
-    let twice = message("a/main.tf") + &message("a/main.tf");
+    let twice = fixed_message("a/main.tf") + &fixed_message("a/main.tf");
     assert_eq!(done.err, twice);
-    let fixed = format!("{WELL_FORMED}{VPC}{WELL_FORMED}");
+    let fixed = format!("{CORRECT_IGNORE}{VPC}{CORRECT_IGNORE}");
     assert_eq!(example.read("a/main.tf"), fixed);
-    assert_eq!(example.read("b/main.tf"), format!("{unclear}{VPC}"));
+    assert_eq!(
+        example.read("b/main.tf"),
+        format!("{ambiguous_ignore}{VPC}")
+    );
     assert_eq!(read_files(&example).len(), 2, "no temporary files");
-    // The last comment isn't above a block, which is reported now that it is well-formed.
-    let code = |it: &str| done.out.contains(&format!("warning[{it}]"));
+    // The comment in `b` is still malformed. The last one in `a` is now correct, which reveals that
+    // it isn't above a block.
+    let has_warning = |code: &str| done.out.contains(&format!("warning[{code}]"));
     assert!(
-        code("malformed-ignore") && code("misplaced-ignore"),
+        has_warning("malformed-ignore") && has_warning("misplaced-ignore"),
         "{}",
         done.out
     );
 
+    // A second run has nothing left to fix.
     let before = read_files(&example);
     let again = fix(&example, &["--format", "json"]);
     assert_eq!((again.code, again.err.as_str()), (Some(1), ""));
@@ -76,18 +86,21 @@ fn safe_fixes_are_applied_and_other_findings_are_reported() {
 #[test]
 fn a_fixed_workspace_has_no_findings() {
     let example = Example::empty();
-    example.write("main.tf", format!("{NEAR_MISS}{VPC}"));
+    example.write("main.tf", format!("{MISSPELLED_IGNORE}{VPC}"));
     let done = fix(&example, &["--format", "json"]);
-    assert_eq!((done.code, &*done.err), (Some(0), &*message("main.tf")));
+    assert_eq!(
+        (done.code, &*done.err),
+        (Some(0), &*fixed_message("main.tf"))
+    );
     assert_eq!(json(&done)["findings"], serde_json::json!([]));
     // `--quiet` applies the fix without printing anything.
-    example.write("main.tf", format!("{NEAR_MISS}{VPC}"));
+    example.write("main.tf", format!("{MISSPELLED_IGNORE}{VPC}"));
     let done = fix(&example, &["--quiet"]);
     assert_eq!(
         (done.code, done.out, done.err),
         (Some(0), String::new(), String::new())
     );
-    assert_eq!(example.read("main.tf"), format!("{WELL_FORMED}{VPC}"));
+    assert_eq!(example.read("main.tf"), format!("{CORRECT_IGNORE}{VPC}"));
 }
 
 #[test]
@@ -95,7 +108,10 @@ fn findings_that_are_filtered_out_are_not_fixed() {
     let example = Example::empty();
     example.write("gantrycd.hcl", "");
     for stack in ["a", "b"] {
-        example.write(&format!("{stack}/main.tf"), format!("{NEAR_MISS}{VPC}"));
+        example.write(
+            &format!("{stack}/main.tf"),
+            format!("{MISSPELLED_IGNORE}{VPC}"),
+        );
     }
     let before = read_files(&example);
     for flags in [["--exclude", "malformed-ignore"], ["--only", "syntax"]] {
@@ -103,13 +119,18 @@ fn findings_that_are_filtered_out_are_not_fixed() {
         assert_eq!((done.code, done.err.as_str()), (Some(0), ""));
         assert_eq!(read_files(&example), before);
     }
+    // A path argument filters the fixes too.
     let done = fix(&example, &["b"]);
-    assert_eq!((done.code, done.err), (Some(0), message("b/main.tf")));
-    assert_eq!(example.read("a/main.tf"), format!("{NEAR_MISS}{VPC}"));
+    assert_eq!((done.code, done.err), (Some(0), fixed_message("b/main.tf")));
+    assert_eq!(
+        example.read("a/main.tf"),
+        format!("{MISSPELLED_IGNORE}{VPC}")
+    );
 }
 
 #[test]
 fn unsafe_fixes_are_not_applied() {
+    // The example workspace has duplicates, whose fixes need a person's decision.
     let example = Example::copy();
     let before = read_files(&example);
     let done = fix(&example, &[]);
@@ -120,17 +141,19 @@ fn unsafe_fixes_are_not_applied() {
 #[test]
 fn fixes_preserve_the_bom_line_endings_and_invalid_utf_8() {
     let example = Example::empty();
-    let with = |comment: &str| {
+    // A byte order mark and an invalid byte precede the comment. After it come Windows line
+    // endings, more invalid bytes, and a valid `é`.
+    let file_with = |comment: &str| {
         let rest = b"\r\n# caf\xe9 \xff\r\nresource \"aws_vpc\" \"\xc3\xa9\" {}\r\n\r\n".to_vec();
         [b"\xef\xbb\xbf# \xe9 ", comment.as_bytes(), &rest].concat()
     };
     example.write(
         "main.tf",
-        with("gantrycd:resource-identity ignore=OFF # why"),
+        file_with("gantrycd:resource-identity ignore=OFF # why"),
     );
     let done = fix(&example, &[]);
     assert_eq!(done.code, Some(0), "{done:?}");
-    let expected = with("gantrycd:resource-identity: ignore=false # why");
+    let expected = file_with("gantrycd:resource-identity: ignore=false # why");
     let found = fs::read(example.path("main.tf")).unwrap();
     assert_eq!(
         found.escape_ascii().to_string(),
@@ -144,7 +167,7 @@ fn fixes_preserve_permissions_and_symlinks() {
     use std::os::unix::fs::{PermissionsExt, symlink};
 
     let example = Example::empty();
-    example.write("shared/common.tf", format!("{NEAR_MISS}{VPC}"));
+    example.write("shared/common.tf", format!("{MISSPELLED_IGNORE}{VPC}"));
     fs::set_permissions(
         example.path("shared/common.tf"),
         PermissionsExt::from_mode(0o640),
@@ -162,11 +185,11 @@ fn fixes_preserve_permissions_and_symlinks() {
     assert_eq!(done.code, Some(0), "{done:?}");
     // A file with several links is only reported once.
     let everywhere = " in both stacks that use it\n";
-    let message = message("shared/common.tf").replace('\n', everywhere);
+    let message = fixed_message("shared/common.tf").replace('\n', everywhere);
     assert_eq!(done.err, message);
     assert_eq!(
         example.read("shared/common.tf"),
-        format!("{WELL_FORMED}{VPC}")
+        format!("{CORRECT_IGNORE}{VPC}")
     );
     let mode = fs::metadata(example.path("shared/common.tf"))
         .unwrap()
@@ -183,7 +206,7 @@ fn fixes_preserve_permissions_and_symlinks() {
 fn a_read_only_file_does_not_stop_other_fixes() {
     let example = Example::empty();
     for file in ["a.tf", "b.tf", "c.tf"] {
-        example.write(file, NEAR_MISS);
+        example.write(file, MISSPELLED_IGNORE);
     }
     let path = example.path("b.tf");
     let mut permissions = fs::metadata(&path).unwrap().permissions();
@@ -192,17 +215,20 @@ fn a_read_only_file_does_not_stop_other_fixes() {
     let done = fix(&example, &["--only", "malformed-ignore"]);
     assert_eq!(done.code, Some(2));
     let error = "error: b.tf: not fixed: the file is read-only\n";
-    assert_eq!(done.err, message("a.tf") + &message("c.tf") + error);
-    assert_eq!(example.read("b.tf"), NEAR_MISS);
+    assert_eq!(
+        done.err,
+        fixed_message("a.tf") + &fixed_message("c.tf") + error
+    );
+    assert_eq!(example.read("b.tf"), MISSPELLED_IGNORE);
     for file in ["a.tf", "c.tf"] {
-        assert_eq!(example.read(file), WELL_FORMED);
+        assert_eq!(example.read(file), CORRECT_IGNORE);
     }
     assert!(
         done.out.starts_with("warning[malformed-ignore]"),
         "{}",
         done.out
     );
-    assert_eq!(read_files(&example).len(), 3);
+    assert_eq!(read_files(&example).len(), 3, "no temporary files");
 }
 
 #[test]
@@ -210,7 +236,10 @@ fn installed_modules_are_never_changed() {
     let example = Example::empty();
     let manifest = r#"{"Modules":[{"Key":"m","Source":"x","Dir":".terraform/modules/m"}]}"#;
     example.write(".terraform/modules/modules.json", manifest);
-    example.write(".terraform/modules/m/main.tf", format!("{NEAR_MISS}{VPC}"));
+    example.write(
+        ".terraform/modules/m/main.tf",
+        format!("{MISSPELLED_IGNORE}{VPC}"),
+    );
     example.write(
         "main.tf",
         indoc! {r#"
@@ -224,10 +253,8 @@ fn installed_modules_are_never_changed() {
     let before = read_files(&example);
     // On Unix, the symlink exposes the typo, which is reported but still not fixed.
     let done = fix(&example, &[]);
-    assert_eq!(
-        (done.code, done.err.as_str()),
-        (Some(i32::from(cfg!(unix))), "")
-    );
+    let expected_code = if cfg!(unix) { 1 } else { 0 };
+    assert_eq!((done.code, done.err.as_str()), (Some(expected_code), ""));
     assert_eq!(read_files(&example), before);
 }
 
@@ -258,16 +285,18 @@ fn gantrycd_hcl_is_fixed_first_and_its_settings_apply() {
             }
         "#}
     );
+    // The unquoted `null` would be fixed too, but its check, `bare-null`, is now turned off.
     assert_eq!(example.read("main.tf"), tags);
 }
 
+/// The mistakes are the ignore comment, an unquoted `null`, and `relam` in a tag's key.
 #[test]
-fn all_kinds_of_safe_fixes_are_applied() {
+fn misspelled_comments_and_tags_are_fixed_in_one_run() {
     let example = Example::empty();
     example.write(
         "main.tf",
         formatdoc! {r#"
-            {NEAR_MISS}{VPC}resource "aws_vpc" "w" {{
+            {MISSPELLED_IGNORE}{VPC}resource "aws_vpc" "w" {{
               tags = {{ "gantrycd:resource-identity" = null }}
             }}
             resource "aws_vpc" "x" {{
@@ -280,7 +309,7 @@ fn all_kinds_of_safe_fixes_are_applied() {
     assert_eq!(
         example.read("main.tf"),
         formatdoc! {r#"
-            {WELL_FORMED}{VPC}resource "aws_vpc" "w" {{
+            {CORRECT_IGNORE}{VPC}resource "aws_vpc" "w" {{
               tags = {{ "gantrycd:resource-identity" = "null" }}
             }}
             resource "aws_vpc" "x" {{
@@ -294,9 +323,12 @@ fn all_kinds_of_safe_fixes_are_applied() {
 #[test]
 fn symlink_targets_outside_the_workspace_are_not_changed() {
     let (example, elsewhere) = (Example::empty(), Example::empty());
-    elsewhere.write("shared.tf", format!("{NEAR_MISS}{VPC}"));
+    elsewhere.write("shared.tf", format!("{MISSPELLED_IGNORE}{VPC}"));
     std::os::unix::fs::symlink(elsewhere.path("shared.tf"), example.path("main.tf")).unwrap();
     let done = fix(&example, &[]);
     assert_eq!(done.code, Some(1), "{done:?}");
-    assert_eq!(elsewhere.read("shared.tf"), format!("{NEAR_MISS}{VPC}"));
+    assert_eq!(
+        elsewhere.read("shared.tf"),
+        format!("{MISSPELLED_IGNORE}{VPC}")
+    );
 }

@@ -1,5 +1,8 @@
 //! Tests for the command-line options of `check`, such as `--only`, `--fail-on`, `--color`,
-//! `--quiet`, `--stats` and path arguments. Most use `tests/example`, which has eight stacks.
+//! `--quiet`, `--stats` and path arguments.
+//!
+//! Most use the eight stacks in `tests/example`, which `Example::copy()` copies. They have two
+//! `duplicate-identity` errors, a `malformed-realm` error and a `declaration-does-not-reach` note.
 
 use gantrycd_support::example::Example;
 use indoc::{formatdoc, indoc};
@@ -7,7 +10,7 @@ use indoc::{formatdoc, indoc};
 use super::{Run, format_finding, json, run, run_in_repository};
 
 /// Runs `check` on a copy of the example, with a misspelled ignore comment added so that there is a
-/// warning as well as errors and a note.
+/// `malformed-ignore` warning as well as errors and a note.
 fn check(arguments: &[&str]) -> Run {
     let example = Example::copy();
     example.write(
@@ -32,21 +35,23 @@ fn codes(arguments: &[&str]) -> Vec<String> {
 
 #[test]
 fn exit_code_is_1_if_a_finding_reaches_the_fail_on_severity() {
-    let code = |only: &str, fail_on: &[&str]| check(&[&["--only", only], fail_on].concat()).code;
+    let exit_code =
+        |only: &str, fail_on: &[&str]| check(&[&["--only", only], fail_on].concat()).code;
     for (only, severity) in [
         ("malformed-realm", "error"),
         ("malformed-ignore", "warning"),
         ("declaration-does-not-reach", "information"),
     ] {
-        let order = ["hint", "information", "warning", "error", "never"];
-        let own = order.iter().position(|it| *it == severity).unwrap();
-        for (at, fail_on) in order.iter().enumerate() {
-            let expected = Some(i32::from(at <= own));
-            let code = code(only, &["--fail-on", fail_on]);
+        let thresholds = ["hint", "information", "warning", "error", "never"];
+        let finding_rank = thresholds.iter().position(|it| *it == severity).unwrap();
+        for (threshold_rank, fail_on) in thresholds.iter().enumerate() {
+            let expected = Some(if finding_rank >= threshold_rank { 1 } else { 0 });
+            let code = exit_code(only, &["--fail-on", fail_on]);
             assert_eq!(code, expected, "{severity} with --fail-on {fail_on}");
         }
-        let expected = Some(i32::from(severity != "information"));
-        assert_eq!(code(only, &[]), expected, "{severity}");
+        // The default threshold is `warning`.
+        let expected = Some(if severity == "information" { 0 } else { 1 });
+        assert_eq!(exit_code(only, &[]), expected, "{severity}");
     }
 }
 
@@ -58,10 +63,11 @@ fn checks_can_be_selected_and_excluded() {
     assert_eq!(codes(&["--only", "malformed-realm,malformed-ignore"]), both);
     let repeated = ["--only", "malformed-realm", "--only=malformed-ignore"];
     assert_eq!(codes(&repeated), both);
-    let but = "duplicate-identity,declaration-does-not-reach";
-    assert_eq!(codes(&["--exclude", but]), both);
-    let none = [&repeated[..], &["--exclude", "malformed-ignore"]].concat();
-    assert_eq!(codes(&none), realm);
+    let other_codes = "duplicate-identity,declaration-does-not-reach";
+    assert_eq!(codes(&["--exclude", other_codes]), both);
+    // `--exclude` takes precedence over `--only`.
+    let combined = [&repeated[..], &["--exclude", "malformed-ignore"]].concat();
+    assert_eq!(codes(&combined), realm);
     // Findings that are filtered out don't appear in the summary either.
     let report = json(&check(&["--only", "malformed-ignore", "--format", "json"]));
     assert_eq!(report["summary"]["errors"], 0);
@@ -69,7 +75,7 @@ fn checks_can_be_selected_and_excluded() {
 }
 
 #[test]
-fn an_unknown_code_is_an_error_with_a_suggestion() {
+fn an_unknown_finding_code_or_severity_is_an_error_with_a_suggestion() {
     for flag in ["--only", "--exclude"] {
         let done = run_in_repository(&[
             "check",
@@ -121,6 +127,7 @@ fn check_status_and_refresh_report_stacks_without_state() {
     let status = run(example.root(), &["status"]);
     assert!(status.out.starts_with("a: no state; "));
     assert!(status.out.contains("\nb: b/terraform.tfstate\n"));
+    // Version 3 of the state format isn't supported.
     example.write("b/terraform.tfstate", r#"{"version": 3}"#);
     let status = run(example.root(), &["status"]);
     assert!(
@@ -128,12 +135,13 @@ fn check_status_and_refresh_report_stacks_without_state() {
             .out
             .contains("\nb: b/terraform.tfstate cannot be read; ")
     );
+    // Without a remote backend there is nothing to fetch, and `refresh` says why.
     example.write("a/main.tf", "terraform {}\n");
-    for (which, why) in [
+    for (option, why) in [
         ("--all", "no stack has a remote backend"),
         ("--changed", "every remote stack's cached state is newer"),
     ] {
-        let done = run(example.root(), &["refresh", which]);
+        let done = run(example.root(), &["refresh", option]);
         assert_eq!(done.code, Some(0));
         assert!(done.out.contains(why), "{}", done.out);
     }
@@ -143,6 +151,7 @@ fn check_status_and_refresh_report_stacks_without_state() {
 fn an_external_state_path_that_matches_no_file_produces_a_warning() {
     let example = Example::empty();
     example.write("shop/a/main.tf", "");
+    // An `external` block adds state files from outside the workspace, whose root is `shop`.
     let external = |path: &str| {
         formatdoc! {r#"
             states {{
@@ -168,7 +177,8 @@ fn an_external_state_path_that_matches_no_file_produces_a_warning() {
 fn paths_limit_the_report_but_not_the_analysis() {
     let example = Example::copy();
     example.write("gantrycd.hcl", "");
-    let paths = ["live/legacy", "emulators/bob/main.tf"];
+    // The paths are relative to the current directory, `live`. Each duplicate's other half is
+    // outside them, so it must have been analyzed although it isn't reported.
     let done = run(
         &example.path("live"),
         &[
@@ -187,9 +197,11 @@ fn paths_limit_the_report_but_not_the_analysis() {
         ]
     );
     assert_eq!(json(&done)["summary"]["stacks"], 8);
+    // The order of the paths doesn't matter, and neither does repeating one.
+    let (legacy, bob) = ("live/legacy", "emulators/bob/main.tf");
     let reversed = run(
         example.root(),
-        &["check", "--format=json", paths[1], paths[0], paths[0]],
+        &["check", "--format=json", bob, legacy, legacy],
     );
     assert_eq!(format_findings(&reversed), format_findings(&done));
 }
@@ -197,6 +209,7 @@ fn paths_limit_the_report_but_not_the_analysis() {
 #[test]
 fn a_path_in_another_workspace_is_an_error() {
     let example = Example::copy();
+    // The copy has no `gantrycd.hcl` or `.git`, so the first path becomes the workspace root.
     let refused = |paths: &[&str]| {
         let done = run(example.root(), &[&["check"], paths].concat());
         assert_eq!((done.code, done.out.as_str()), (Some(2), ""));
@@ -237,7 +250,7 @@ fn a_symlinked_file_is_reported_under_the_path_of_the_link() {
 }
 
 #[test]
-fn piped_output_is_colored_only_as_text_with_color_always() {
+fn piped_output_is_uncolored_unless_color_is_forced_for_the_text_format() {
     let is_colored = |arguments: &[&str]| {
         let done = run_in_repository(&[&["check", "tests/example"], arguments].concat());
         // The `github` format prints its coverage summary to standard error.
@@ -325,6 +338,7 @@ fn a_finding_in_a_file_with_several_symlinks_is_reported_once() {
     let findings = report["findings"].as_array().unwrap();
     let lines: Vec<_> = findings.iter().map(format_finding).collect();
     assert_eq!(lines, ["hint emulator-without-realm provider.tf 2:10-2:31"]);
+    // The hint asks for a realm tag, to tell the emulator's objects from others with the same ID.
     // No fix is offered, because it would give both stacks the same realm.
     assert_eq!(findings[0]["fixes"].as_array().unwrap().len(), 0);
 }
@@ -333,25 +347,35 @@ fn a_finding_in_a_file_with_several_symlinks_is_reported_once() {
 fn statistics_are_printed_to_standard_error() {
     let example = Example::copy();
     let plain = run(example.root(), &["check", "--format", "json"]);
-    let text = run(example.root(), &["check", "--format", "json", "--stats"]);
-    assert_eq!((plain.code, plain.out), (text.code, text.out));
+    let with_stats = run(example.root(), &["check", "--format", "json", "--stats"]);
+    assert_eq!((plain.code, plain.out), (with_stats.code, with_stats.out));
     assert_eq!(plain.err, "");
     // Returns the number on the first line that starts with `name`. Trailing spaces in a name keep
     // it from matching a longer one.
     let value = |name: &str| {
-        let line = text.err.lines().find(|it| it.starts_with(name));
-        let line = line.unwrap_or_else(|| panic!("{name}: {}", text.err));
+        let line = with_stats.err.lines().find(|it| it.starts_with(name));
+        let line = line.unwrap_or_else(|| panic!("{name}: {}", with_stats.err));
         let value = line[name.len()..].split_whitespace().next().unwrap();
         value.parse::<f64>().unwrap()
     };
+    // Every phase of the run takes some time.
     for name in ["listing", "configuration", "states ", "snapshot", "checks"] {
-        assert!(value(name) > 0.0, "{name}: {}", text.err);
+        assert!(value(name) > 0.0, "{name}: {}", with_stats.err);
     }
-    let times = text.err.lines().filter_map(|it| it.strip_suffix(" ms"));
+    let times = with_stats
+        .err
+        .lines()
+        .filter_map(|it| it.strip_suffix(" ms"));
     let times = times.map(|it| it.rsplit(' ').next().unwrap().parse::<f64>().unwrap());
-    let sum_of_steps = times.sum::<f64>() - value("total");
-    assert!((sum_of_steps - value("total")).abs() < 1.0, "{}", text.err);
-    assert!(value("fixes and output") > 0.0, "{}", text.err);
+    // The times of the phases add up to the total, which is itself one of the lines in `times`.
+    let sum_of_phases = times.sum::<f64>() - value("total");
+    assert!(
+        (sum_of_phases - value("total")).abs() < 1.0,
+        "{}",
+        with_stats.err
+    );
+    assert!(value("fixes and output") > 0.0, "{}", with_stats.err);
+    // The remaining lines are counters, which should be plausible.
     assert!(value("blocks parsed") > 0.0 && value("blocks  ") > 0.0);
     let report = json(&run(example.root(), &["check", "--format", "json"]));
     assert_eq!(report["summary"]["files"].as_f64(), Some(value("files")));

@@ -1,5 +1,6 @@
 //! Tests for the output formats that other programs consume: SARIF, GitHub workflow commands and
-//! JUnit. Most use [`tricky`], a workspace whose names and contents are hard to serialize.
+//! JUnit. Most use [`tricky_workspace`], whose names and contents are hard to serialize. The others
+//! use `tests/example`, which has five error findings and one note.
 
 use std::collections::BTreeSet;
 use std::process::{Command, Stdio};
@@ -9,13 +10,16 @@ use gantrycd_support::programs;
 use indoc::formatdoc;
 use serde_json::{Value, json};
 
-use super::{binary, json as document, run, run_in_repository};
+use super::{binary, json as parse_json, run, run_in_repository};
 
 /// Creates a workspace with paths that need escaping, surrogate pairs, Windows line endings, a byte
-/// order mark, invalid UTF-8 and a control character. It has seven findings: three malformed
-/// comments in one file, an unreadable state, another malformed comment, and a duplicate queue in
-/// stacks `one` and `two`.
-fn tricky() -> Example {
+/// order mark, invalid UTF-8 and a control character. Its seven findings have these indices:
+///
+/// - 0 to 2: malformed ignore comments in `a b,ü:%`
+/// - 3: an unreadable state in `broken`
+/// - 4: a malformed ignore comment in `latin`
+/// - 5 and 6: a duplicate queue in `one` and `two`
+fn tricky_workspace() -> Example {
     let example = Example::empty();
     example.write(".git/HEAD", "ref: refs/heads/main\n");
     example.write("infra/gantrycd.hcl", "");
@@ -34,14 +38,14 @@ fn tricky() -> Example {
             &format!("infra/{stack}/main.tf"),
             "resource \"aws_sqs_queue\" \"é\" {}\n",
         );
-        example.write(&format!("infra/{stack}/terraform.tfstate"), queue());
+        example.write(&format!("infra/{stack}/terraform.tfstate"), queue_state());
     }
     example.write("infra/broken/terraform.tfstate", r#"{ "version": 4,"#);
     example
 }
 
 /// Returns a state file with one SQS queue.
-fn queue() -> String {
+fn queue_state() -> String {
     let arn = "arn:aws:sqs:eu-west-1:111122223333:q";
     json!({ "version": 4, "serial": 1, "lineage": "l", "resources": [{
         "mode": "managed", "type": "aws_sqs_queue", "name": "é",
@@ -52,14 +56,14 @@ fn queue() -> String {
 }
 
 /// Returns the report for the `infra` directory in `format`. The check must fail with findings.
-fn checked(example: &Example, format: &str) -> String {
+fn check_output(example: &Example, format: &str) -> String {
     let done = run(example.root(), &["check", "infra", "--format", format]);
     assert_eq!(done.code, Some(1), "{done:?}");
     done.out
 }
 
 fn sarif(example: &Example) -> Value {
-    serde_json::from_str(&checked(example, "sarif")).unwrap()
+    serde_json::from_str(&check_output(example, "sarif")).unwrap()
 }
 
 fn results(log: &Value) -> &Vec<Value> {
@@ -104,7 +108,7 @@ fn find_schema_violations(logs: &[Value]) -> Vec<BTreeSet<String>> {
 fn sarif_follows_its_schema() {
     programs::require(&["check-jsonschema", "jest-sarif"]);
     let arguments = ["check", "tests/example", "--format", "sarif"];
-    let valid = document(&run_in_repository(&arguments));
+    let valid = parse_json(&run_in_repository(&arguments));
     // A deliberately broken log proves that the validator can fail.
     let mut invalid = valid.clone();
     let result = &mut invalid["runs"][0]["results"][0];
@@ -116,7 +120,7 @@ fn sarif_follows_its_schema() {
     ];
     let refused = refused.map(|path| format!("$.runs[0].results[0].{path}"));
     assert_eq!(
-        find_schema_violations(&[valid, sarif(&tricky()), invalid]),
+        find_schema_violations(&[valid, sarif(&tricky_workspace()), invalid]),
         [BTreeSet::new(), BTreeSet::new(), BTreeSet::from(refused)]
     );
 }
@@ -140,6 +144,7 @@ fn sarif_escapes_link_and_placeholder_syntax_in_ids() {
     }
     let log = sarif(&example);
     let message = results(&log)[0]["message"]["text"].as_str().unwrap();
+    // In a SARIF message, `[text](target)` is a link and `{0}` is a placeholder.
     assert!(
         message.contains(r"\[x\](https://e.example){{0}}"),
         "{message}"
@@ -149,13 +154,15 @@ fn sarif_escapes_link_and_placeholder_syntax_in_ids() {
 
 #[test]
 fn sarif_has_the_links_and_descriptions_that_github_needs() {
-    let example = tricky();
-    example.write("infra/[x]/terraform.tfstate", queue());
+    let example = tricky_workspace();
+    // Add a third copy of the queue, in a directory whose name must be escaped in a link.
+    example.write("infra/[x]/terraform.tfstate", queue_state());
     example.write("infra/[x]/main.tf", example.read("infra/one/main.tf"));
     let log = sarif(&example);
     let mut messages = String::new();
     for result in results(&log) {
         let message = result["message"]["text"].as_str().unwrap();
+        // The message links to each related location by its ID.
         for related in result["relatedLocations"].as_array().unwrap() {
             assert!(
                 message.contains(&format!("]({})", related["id"])),
@@ -165,6 +172,7 @@ fn sarif_has_the_links_and_descriptions_that_github_needs() {
         messages += message;
     }
     assert!(messages.contains(r"[infra/\[x\]/main.tf:1]("), "{messages}");
+    // GitHub limits a rule's description to 1,024 characters.
     for rule in log["runs"][0]["tool"]["driver"]["rules"]
         .as_array()
         .unwrap()
@@ -180,7 +188,7 @@ fn sarif_has_the_links_and_descriptions_that_github_needs() {
 
 #[test]
 fn every_sarif_result_has_a_rule() {
-    let log = sarif(&tricky());
+    let log = sarif(&tricky_workspace());
     let driver = &log["runs"][0]["tool"]["driver"];
     assert_eq!(driver["name"], "gantrycd-ls");
     let rules = driver["rules"].as_array().unwrap();
@@ -204,7 +212,7 @@ fn every_sarif_result_has_a_rule() {
 }
 
 /// Reads a file without its byte order mark, replacing each invalid byte with `?`.
-fn text(example: &Example, path: &str) -> String {
+fn read_lossy(example: &Example, path: &str) -> String {
     let bytes = std::fs::read(example.path(path)).unwrap();
     let text = bytes.utf8_chunks().fold(String::new(), |text, it| {
         text + it.valid() + &"?".repeat(it.invalid().len())
@@ -213,27 +221,27 @@ fn text(example: &Example, path: &str) -> String {
 }
 
 /// Converts a zero-based line and UTF-16 column to a byte offset.
-fn offset(text: &str, line: u64, column: u64) -> usize {
+fn byte_offset(text: &str, line: u64, column: u64) -> usize {
     let start: usize = text
         .split_inclusive('\n')
         .take(line as usize)
         .map(str::len)
         .sum();
-    let mut left = column as usize;
-    let mut chars = text[start..].char_indices();
-    let found = chars.find(|(_, c)| {
-        let found = left == 0;
-        left = left.saturating_sub(c.len_utf16());
-        found
-    });
-    found.map_or(text.len(), |(at, _)| start + at)
+    let mut units_left = column as usize;
+    for (at, character) in text[start..].char_indices() {
+        if units_left == 0 {
+            return start + at;
+        }
+        units_left = units_left.saturating_sub(character.len_utf16());
+    }
+    text.len()
 }
 
 /// Converts a SARIF region, which is one-based, to a byte range.
 fn sarif_range(text: &str, region: &Value) -> std::ops::Range<usize> {
     let at = |line: &str, column: &str| {
         let number = |key: &str| region[key].as_u64().unwrap() - 1;
-        offset(text, number(line), number(column))
+        byte_offset(text, number(line), number(column))
     };
     at("startLine", "startColumn")..at("endLine", "endColumn")
 }
@@ -242,13 +250,13 @@ fn sarif_range(text: &str, region: &Value) -> std::ops::Range<usize> {
 fn json_range(text: &str, range: &Value) -> std::ops::Range<usize> {
     let at = |end: &str| {
         let number = |key: &str| range[end][key].as_u64().unwrap();
-        offset(text, number("line"), number("character"))
+        byte_offset(text, number("line"), number("character"))
     };
     at("start")..at("end")
 }
 
 /// Returns the decoded path of a SARIF location, relative to the repository.
-fn path(location: &Value) -> String {
+fn decode_path(location: &Value) -> String {
     assert_eq!(location["uriBaseId"], "%SRCROOT%");
     let uri = location["uri"].as_str().unwrap();
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "-._~/%".contains(c);
@@ -261,15 +269,15 @@ fn path(location: &Value) -> String {
 
 #[test]
 fn sarif_regions_cover_the_exact_text_of_each_finding() {
-    let example = tricky();
+    let example = tricky_workspace();
     let log = sarif(&example);
     assert_eq!(log["runs"][0]["columnKind"], "utf16CodeUnits");
     let covered: Vec<_> = results(&log)
         .iter()
         .map(|it| {
             let place = &it["locations"][0]["physicalLocation"];
-            let path = path(&place["artifactLocation"]);
-            let text = text(&example, &path);
+            let path = decode_path(&place["artifactLocation"]);
+            let text = read_lossy(&example, &path);
             let covered = text[sarif_range(&text, &place["region"])].to_owned();
             (path, covered)
         })
@@ -307,7 +315,7 @@ fn sarif_regions_cover_the_exact_text_of_each_finding() {
         "`aws_sqs_queue.é` in stack `two` manages it too"
     );
     assert_eq!(
-        path(&related["physicalLocation"]["artifactLocation"]),
+        decode_path(&related["physicalLocation"]["artifactLocation"]),
         "infra/two/main.tf"
     );
     let logical = &queue["locations"][0]["logicalLocations"][0];
@@ -317,7 +325,7 @@ fn sarif_regions_cover_the_exact_text_of_each_finding() {
 /// Applies a fix's edits in memory, and returns each edited path with its new text. An edit is a
 /// path, a range and the replacement, and the last edit in a file must come first. `range` converts
 /// a range to byte offsets.
-fn applied<'a>(
+fn apply_edits<'a>(
     example: &Example,
     edits: impl Iterator<Item = (String, &'a Value, &'a Value)>,
     range: fn(&str, &Value) -> std::ops::Range<usize>,
@@ -325,7 +333,7 @@ fn applied<'a>(
     let mut files: Vec<(String, String)> = Vec::new();
     for (path, place, new_text) in edits {
         if files.iter().all(|(it, _)| *it != path) {
-            files.push((path.clone(), text(example, &path)));
+            files.push((path.clone(), read_lossy(example, &path)));
         }
         let (_, text) = files.iter_mut().find(|(it, _)| *it == path).unwrap();
         let range = range(text, place);
@@ -336,78 +344,84 @@ fn applied<'a>(
 
 #[test]
 fn sarif_fixes_match_the_json_fixes_and_what_check_fix_writes() {
-    let example = tricky();
+    let example = tricky_workspace();
     let log = sarif(&example);
-    let report: Value = serde_json::from_str(&checked(&example, "json")).unwrap();
+    let report: Value = serde_json::from_str(&check_output(&example, "json")).unwrap();
     let findings = report["findings"].as_array().unwrap();
-    let mut fixes = 0;
-    let mut safe = Vec::new();
+    let mut fix_count = 0;
+    // The files as edited by each safe fix, which is the kind that `--fix` applies.
+    let mut safe_results = Vec::new();
     for (result, finding) in results(&log).iter().zip(findings) {
         let message = result["message"]["text"].as_str().unwrap();
         let message = message.replace("{{", "{").replace("}}", "}");
         assert!(message.starts_with(finding["message"].as_str().unwrap()));
-        let pair = (&result["fixes"], &finding["fixes"]);
-        let (in_sarif, in_json) = (pair.0.as_array().unwrap(), pair.1.as_array().unwrap());
+        let in_sarif = result["fixes"].as_array().unwrap();
+        let in_json = finding["fixes"].as_array().unwrap();
         assert_eq!(in_sarif.len(), in_json.len());
         for (sarif_fix, json_fix) in in_sarif.iter().zip(in_json) {
             assert_eq!(sarif_fix["description"]["text"], json_fix["title"]);
             let changes = sarif_fix["artifactChanges"].as_array().unwrap().iter();
             let replacements = changes.flat_map(|it| {
-                let path = path(&it["artifactLocation"]);
+                let path = decode_path(&it["artifactLocation"]);
                 let replacements = it["replacements"].as_array().unwrap().iter();
                 replacements.map(move |it| {
                     let text = &it["insertedContent"]["text"];
                     (path.clone(), &it["deletedRegion"], text)
                 })
             });
-            let edited = applied(&example, replacements, sarif_range);
+            let edited = apply_edits(&example, replacements, sarif_range);
             let edits = json_fix["edits"].as_array().unwrap().iter().map(|it| {
                 let path = format!("infra/{}", it["path"].as_str().unwrap());
                 (path, &it["range"], &it["new_text"])
             });
-            assert_eq!(edited, applied(&example, edits, json_range));
-            fixes += 1;
+            assert_eq!(edited, apply_edits(&example, edits, json_range));
+            fix_count += 1;
             if result["ruleId"] == "malformed-ignore" {
-                safe.push(edited);
+                safe_results.push(edited);
             }
         }
     }
     assert_eq!(
-        (fixes, safe.len()),
+        (fix_count, safe_results.len()),
         (9, 3),
-        "one for each comment, three for each queue"
+        "expected a safe fix for each comment in `a b,ü:%`, and three others for each queue"
     );
 
     // Each safe fix was applied separately above. Merged, they should match the result of `--fix`.
-    let only = ["check", "infra", "--fix", "--only", "malformed-ignore"];
+    let fix_arguments = ["check", "infra", "--fix", "--only", "malformed-ignore"];
     let lines = |text: &str| text.lines().map(str::to_owned).collect::<Vec<_>>();
-    let before = lines(&text(&example, "infra/a b,ü:%/main.tf"));
+    let before = lines(&read_lossy(&example, "infra/a b,ü:%/main.tf"));
     let mut expected = before.clone();
-    for files in &safe {
-        let after = lines(&files[0].1);
+    for files in &safe_results {
+        let (_, edited_text) = &files[0];
+        let after = lines(edited_text);
         for at in 0..after.len() {
             if after[at] != before[at] {
                 expected[at].clone_from(&after[at]);
             }
         }
     }
-    run(example.root(), &only);
-    assert_eq!(lines(&text(&example, "infra/a b,ü:%/main.tf")), expected);
+    run(example.root(), &fix_arguments);
+    assert_eq!(
+        lines(&read_lossy(&example, "infra/a b,ü:%/main.tf")),
+        expected
+    );
     assert_ne!(before, expected);
 }
 
+/// Returns each result's `v1` fingerprint, by which code scanning recognizes it across runs.
 fn fingerprints(log: &Value) -> Vec<String> {
-    let of = |it: &Value| {
-        let all = it["partialFingerprints"].as_object().unwrap();
-        assert_eq!(all.len(), 2);
-        all["gantrycdFinding/v1"].as_str().unwrap().to_owned()
+    let fingerprint = |result: &Value| {
+        let versions = result["partialFingerprints"].as_object().unwrap();
+        assert_eq!(versions.len(), 2, "expected a v1 and a v2 fingerprint");
+        versions["gantrycdFinding/v1"].as_str().unwrap().to_owned()
     };
-    results(log).iter().map(of).collect()
+    results(log).iter().map(fingerprint).collect()
 }
 
 #[test]
-fn sarif_fingerprints_survive_moving_the_code_or_the_workspace() {
-    let example = tricky();
+fn sarif_fingerprints_do_not_change_when_the_code_or_workspace_moves() {
+    let example = tricky_workspace();
     let before = fingerprints(&sarif(&example));
     let distinct: BTreeSet<_> = before.iter().collect();
     assert_eq!(
@@ -416,19 +430,23 @@ fn sarif_fingerprints_survive_moving_the_code_or_the_workspace() {
         "two findings share a fingerprint"
     );
 
-    let other = tricky();
+    let other = tricky_workspace();
     assert_ne!(other.root(), example.root());
-    assert_eq!(fingerprints(&sarif(&other)), before, "elsewhere");
+    assert_eq!(fingerprints(&sarif(&other)), before, "in another directory");
     let moved = Example::empty();
     std::fs::rename(other.path("infra"), moved.path("infra")).unwrap();
-    assert_eq!(fingerprints(&sarif(&moved)), before, "in no repository");
+    assert_eq!(fingerprints(&sarif(&moved)), before, "outside a repository");
 
     for file in ["infra/a b,ü:%/main.tf", "infra/one/main.tf"] {
         let text = example.read(file);
         let text = text.trim_start_matches('\u{feff}');
         example.write(file, format!("# a line\r\n\r\n{text}"));
     }
-    assert_eq!(fingerprints(&sarif(&example)), before, "further down");
+    assert_eq!(
+        fingerprints(&sarif(&example)),
+        before,
+        "after inserting lines above"
+    );
 
     // Changing the flagged text changes only that finding's fingerprint. The finding in `infra/one`
     // is at index 5.
@@ -445,9 +463,9 @@ fn sarif_fingerprints_survive_moving_the_code_or_the_workspace() {
 
 #[test]
 fn sarif_is_reproducible_and_contains_no_absolute_paths() {
-    let example = tricky();
-    let log = checked(&example, "sarif");
-    assert_eq!(checked(&example, "sarif"), log);
+    let example = tricky_workspace();
+    let log = check_output(&example, "sarif");
+    assert_eq!(check_output(&example, "sarif"), log);
     assert!(!log.contains(example.root().to_str().unwrap()));
 }
 
@@ -456,17 +474,17 @@ fn sarif_is_reproducible_and_contains_no_absolute_paths() {
 
 #[test]
 fn github_format_prints_a_workflow_command_for_each_finding() {
-    let annotations = checked(&tricky(), "github");
+    let annotations = check_output(&tricky_workspace(), "github");
     let lines: Vec<_> = annotations.lines().collect();
     assert_eq!(lines.len(), 7);
-    let near_miss = "This comment has no effect%0Athe key must be `gantrycd:resource-identity`, \
+    let misspelled_key = "This comment has no effect%0Athe key must be `gantrycd:resource-identity`, \
                      not `gantrycd.resource-identity`%0Ahelp: write `gantrycd:resource-identity: \
                      ignore=true`";
     assert_eq!(
         lines[0],
         format!(
             "::warning file=infra/a b%2Cü%3A%25/main.tf,line=1,endLine=1,col=7,endColumn=46,\
-             title=malformed-ignore::{near_miss}"
+             title=malformed-ignore::{misspelled_key}"
         )
     );
     let state = "::warning file=infra/broken/terraform.tfstate,line=1,endLine=1,col=1,endColumn=1,\
@@ -479,8 +497,9 @@ fn github_format_prints_a_workflow_command_for_each_finding() {
     let related = "%0Ainfra/two/main.tf:1: `aws_sqs_queue.é` in stack `two` manages it too";
     assert!(lines[5].ends_with(related), "{}", lines[5]);
 
-    let notes = run_in_repository(&["check", "tests/example", "--format", "github"]).out;
-    let commands: Vec<_> = notes
+    // An error becomes an `::error` command, and a note becomes a `::notice`.
+    let example_output = run_in_repository(&["check", "tests/example", "--format", "github"]).out;
+    let commands: Vec<_> = example_output
         .lines()
         .filter_map(|it| it.split(' ').next())
         .collect();
@@ -495,12 +514,12 @@ fn github_format_prints_a_workflow_command_for_each_finding() {
 // ------------------------------------------------------------------------------------------------
 // JUnit
 
-fn report(text: &str) -> quick_junit::Report {
+fn parse_junit(text: &str) -> quick_junit::Report {
     quick_junit::Report::deserialize_from_str(text).unwrap_or_else(|why| panic!("{why}: {text}"))
 }
 
 /// Returns every test case as `SUITE: CASE, failed` or `SUITE: CASE, passed`.
-fn cases(report: &quick_junit::Report) -> Vec<String> {
+fn junit_cases(report: &quick_junit::Report) -> Vec<String> {
     let suites = report.test_suites.iter();
     suites
         .flat_map(|suite| {
@@ -517,11 +536,11 @@ fn cases(report: &quick_junit::Report) -> Vec<String> {
 
 #[test]
 fn junit_has_a_suite_for_each_file_and_a_case_for_each_finding() {
-    let text = checked(&tricky(), "junit");
-    let report = report(&text);
+    let text = check_output(&tricky_workspace(), "junit");
+    let report = parse_junit(&text);
     assert_eq!((report.tests, report.failures, report.errors), (7, 7, 0));
     assert_eq!(
-        cases(&report),
+        junit_cases(&report),
         [
             "infra/a b,ü:%/main.tf: malformed-ignore, failed",
             "infra/a b,ü:%/main.tf: malformed-ignore (2), failed",
@@ -532,6 +551,7 @@ fn junit_has_a_suite_for_each_file_and_a_case_for_each_finding() {
             "infra/two/main.tf: duplicate-identity aws_sqs_queue.é, failed",
         ]
     );
+    // XML can't contain the escape character, so it is replaced with a visible symbol.
     assert!(
         !text.contains('\u{1b}') && text.contains("not `␛[31m`"),
         "{text}"
@@ -554,9 +574,10 @@ fn junit_has_a_suite_for_each_file_and_a_case_for_each_finding() {
 #[test]
 fn a_junit_case_fails_if_its_finding_fails_the_run() {
     let arguments = ["check", "tests/example", "--format", "junit", "--fail-on"];
+    // Returns the exit code and the number of failed cases.
     let failures = |fail_on: &str| {
         let done = run_in_repository(&[&arguments[..], &[fail_on]].concat());
-        let report = report(&done.out);
+        let report = parse_junit(&done.out);
         assert_eq!(report.tests, 6);
         (done.code, report.failures)
     };
@@ -564,6 +585,7 @@ fn a_junit_case_fails_if_its_finding_fails_the_run() {
     assert_eq!(failures("warning"), (Some(1), 5));
     // With `--fail-on never`, the job succeeds but the report still lists the failures.
     assert_eq!(failures("never"), (Some(0), 5));
+    // By default, the note is a passed case with its message as output.
     let text = run_in_repository(&["check", "tests/example", "--format", "junit"]).out;
     assert!(
         text.contains("<system-out>tests/example/emulators/alice/workers.tf:7:1: information: ")
@@ -580,7 +602,7 @@ fn a_run_without_findings_is_a_passed_junit_case() {
         done.out
     };
     assert_eq!(
-        cases(&report(&clean("junit"))),
+        junit_cases(&parse_junit(&clean("junit"))),
         ["gantrycd-ls: check, passed"]
     );
     assert_eq!(clean("github"), "");
@@ -591,9 +613,28 @@ fn a_run_without_findings_is_a_passed_junit_case() {
 // ------------------------------------------------------------------------------------------------
 // All formats
 
+/// Returns the notes and help in a JSON message, which reads `TITLE. Note: …. Help: …`.
+///
+/// A note that reads `A manages the same object as B: ID (…)` is reduced to the ID, because the
+/// text and GitHub formats show the other block as a related location instead.
+fn notes_and_help(message: &str) -> impl Iterator<Item = &str> {
+    let parts = message
+        .split(". Note: ")
+        .flat_map(|it| it.split(". Help: "));
+    parts.skip(1).map(
+        |part| match part.split_once(" manages the same object as ") {
+            Some((_, other)) => {
+                let object = other.split_once(": ").unwrap().1;
+                object.split_once(" (").unwrap().0
+            }
+            None => part,
+        },
+    )
+}
+
 #[test]
 fn all_formats_have_the_same_messages() {
-    let report = document(&run_in_repository(&[
+    let report = parse_json(&run_in_repository(&[
         "check",
         "tests/example",
         "--format",
@@ -604,31 +645,20 @@ fn all_formats_have_the_same_messages() {
         for finding in report["findings"].as_array().unwrap() {
             let message = finding["message"].as_str().unwrap();
             // The text format reports a duplicate once, using the message of its first block.
-            let is_second = finding["code"] == "duplicate-identity"
+            let is_second_block = finding["code"] == "duplicate-identity"
                 && finding["path"].as_str() > finding["related"][0]["path"].as_str();
             let written = match format {
-                "text" if is_second => continue,
+                "text" if is_second_block => continue,
+                // SARIF doubles braces, and may add links before the closing quote.
                 "sarif" => json!(message)
                     .to_string()
                     .trim_end_matches('"')
                     .replace('{', "{{")
                     .replace('}', "}}"),
                 "junit" => message.replace('\'', "&apos;").replace('"', "&quot;"),
+                // The text and GitHub formats print the title, notes and help on separate lines.
                 _ => {
-                    for part in message
-                        .split(". Note: ")
-                        .flat_map(|it| it.split(". Help: "))
-                        .skip(1)
-                        // These formats list the other block as a related location, so only the ID
-                        // is left to compare.
-                        .map(|it| match it.split_once(" manages the same object as ") {
-                            Some((_, other)) => {
-                                let object = other.split_once(": ").unwrap().1;
-                                object.split_once(" (").unwrap().0
-                            }
-                            _ => it,
-                        })
-                    {
+                    for part in notes_and_help(message) {
                         assert!(
                             out.contains(part.trim_end_matches('.')),
                             "{part} in {format}"
@@ -644,7 +674,7 @@ fn all_formats_have_the_same_messages() {
 
 #[test]
 fn a_closed_output_pipe_does_not_change_the_exit_code_in_any_format() {
-    let example = tricky();
+    let example = tricky_workspace();
     for format in ["sarif", "github", "junit"] {
         let (reader, writer) = std::io::pipe().unwrap();
         drop(reader);

@@ -1,6 +1,6 @@
-//! Tests that every output reports what was compared, why the rest wasn't, and which command would
-//! improve the coverage. Each thing that couldn't be checked, such as a stack without state, is
-//! called a *gap*.
+//! Tests that every output reports its *coverage*: how many resources could be compared with those
+//! in other stacks to find conflicts, why the rest couldn't, and which command would help. Each
+//! thing that couldn't be checked, such as a stack without state, is called a *gap*.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::git;
@@ -10,7 +10,7 @@ use serde_json::Value;
 use crate::cli::{json, run};
 
 /// A call to a registry module that isn't installed.
-const MODULE: &str = indoc! {r#"
+const UNINSTALLED_MODULE: &str = indoc! {r#"
     module "x" {
       source = "acme/bucket/aws"
       bucket = "shop-uploads"
@@ -22,6 +22,7 @@ const BUCKET: &str = indoc! {r#"
     }
 "#};
 
+/// Writes a stack with an S3 backend and these blocks, but no state.
 fn write_s3_stack(workspace: &Example, name: &str, blocks: &str) {
     let key = format!("key = {name:?}");
     workspace
@@ -51,8 +52,8 @@ fn import_state(workspace: &Example, stack: &str, module: Option<&str>, buckets:
 /// Creates two stacks without state or installed modules. Only the bucket in `a` can be compared.
 fn fresh_clone() -> Example {
     let workspace = Example::empty();
-    write_s3_stack(&workspace, "a", &format!("{MODULE}{BUCKET}"));
-    write_s3_stack(&workspace, "b", MODULE);
+    write_s3_stack(&workspace, "a", &format!("{UNINSTALLED_MODULE}{BUCKET}"));
+    write_s3_stack(&workspace, "b", UNINSTALLED_MODULE);
     workspace
 }
 
@@ -62,7 +63,7 @@ fn coverage(workspace: &Example) -> Value {
 }
 
 /// Returns the reason code of each gap.
-fn reasons(workspace: &Example) -> Vec<String> {
+fn gap_reasons(workspace: &Example) -> Vec<String> {
     let coverage = coverage(workspace);
     let gaps = coverage["gaps"].as_array().unwrap().iter();
     Vec::from_iter(gaps.map(|gap| gap["reason"].as_str().unwrap().to_owned()))
@@ -72,20 +73,20 @@ fn reasons(workspace: &Example) -> Vec<String> {
 fn all_commands_and_formats_report_the_same_coverage() {
     let workspace = fresh_clone();
     let output = |arguments: &[&str]| run(workspace.root(), arguments);
-    let modules = "2 resources are in 2 modules that are not installed (stacks `a` and `b`): run \
+    let modules_gap = "2 resources are in 2 modules that are not installed (stacks `a` and `b`): run \
         `gantrycd-ls refresh --modules`";
-    let states = "Stacks `a` and `b` have no state, so some resources may have been missed: run \
+    let states_gap = "Stacks `a` and `b` have no state, so some resources may have been missed: run \
         `gantrycd-ls refresh --all`";
     let details = output(&["check", "--details"]).out;
     assert!(
-        details.starts_with(&format!("{modules}\n{states}\n0 errors")),
+        details.starts_with(&format!("{modules_gap}\n{states_gap}\n0 errors")),
         "{details}"
     );
     let expected = json!({ "compared": 1, "total": 3, "gaps": [
         { "reason": "module-not-installed", "resources": 2, "stacks": 2, "stack_names": ["a", "b"],
-          "command": "gantrycd-ls refresh --modules", "message": modules },
+          "command": "gantrycd-ls refresh --modules", "message": modules_gap },
         { "reason": "no-state", "resources": 0, "stacks": 2, "stack_names": ["a", "b"],
-          "command": "gantrycd-ls refresh --all", "message": states },
+          "command": "gantrycd-ls refresh --all", "message": states_gap },
     ]});
     assert_eq!(coverage(&workspace), expected);
     for command in ["status", "graph"] {
@@ -103,8 +104,9 @@ fn all_commands_and_formats_report_the_same_coverage() {
         assert!(text.contains("2 modules that are not installed"), "{text}");
     }
     let status = output(&["status"]).err;
+    // `status` prints the reason and the command separately.
     assert!(
-        modules.split(": ").all(|it| status.contains(it)),
+        modules_gap.split(": ").all(|it| status.contains(it)),
         "{status}"
     );
     assert!(
@@ -134,6 +136,7 @@ fn markdown_says_no_problems_only_if_everything_was_compared() {
     let gap = "Stack `b` has no state";
     assert!(text.contains(gap), "{text}");
 
+    // Both stacks now have state, but their module is still not installed.
     import_state(&workspace, "b", Some("module.x"), &["shop-uploads"]);
     assert_eq!(
         headline(),
@@ -150,19 +153,22 @@ fn markdown_says_no_problems_only_if_everything_was_compared() {
         "{explained}"
     );
 
+    // Removing the module calls closes the last gap.
     write_s3_stack(&workspace, "a", BUCKET);
     write_s3_stack(&workspace, "b", "");
     assert_eq!(
         coverage(&workspace),
         json!({ "compared": 2, "total": 2, "gaps": [] })
     );
+    // That also deletes the bucket in the state of `b`, so turn off the check that reports it.
     workspace.write("gantrycd.hcl", "checks { data-loss = \"off\" }\n");
     assert_eq!(headline(), "## gantrycd-ls: no problems found");
 }
 
 #[test]
-fn the_summary_has_one_next_step_and_leaves_the_reasons_to_status() {
+fn check_prints_one_next_step_while_status_lists_every_reason() {
     let workspace = fresh_clone();
+    // These add two more gaps: Okta is an unsupported provider, and the queues' account is unknown.
     let blocks = indoc! {r#"
         resource "okta_group" "h" {
           count = 5
@@ -174,14 +180,14 @@ fn the_summary_has_one_next_step_and_leaves_the_reasons_to_status() {
     "#};
     write_s3_stack(&workspace, "c", blocks);
     let text = run(workspace.root(), &["check"]).out;
-    let starts = [
+    let line_starts = [
         "0 errors",
         "Next step: run `gantrycd-ls refresh --all`. To see what else is missing, run",
     ];
-    assert_eq!(text.lines().count(), starts.len(), "{text}");
+    assert_eq!(text.lines().count(), line_starts.len(), "{text}");
     assert!(
         text.lines()
-            .zip(starts)
+            .zip(line_starts)
             .all(|(line, start)| line.starts_with(start)),
         "{text}"
     );
@@ -199,6 +205,7 @@ fn the_summary_has_one_next_step_and_leaves_the_reasons_to_status() {
 #[test]
 fn graph_counts_unresolved_remote_state_references() {
     let workspace = Example::empty();
+    // No stack in the workspace has the key `other`.
     let reader = indoc! {r#"
         data "terraform_remote_state" "r" {
           backend = "s3"
@@ -219,6 +226,7 @@ fn sparse_checkouts_and_empty_submodules_are_reported_as_unchecked() {
     git::run(workspace.root(), "init");
     git::run(workspace.root(), "add .");
     git::run(workspace.root(), "commit --no-gpg-sign -m stacks");
+    // Whether `status` says that part of the workspace, whose root is `live`, is not checked out.
     let is_sparse = || {
         let report = run(&workspace.path("live"), &["status"]);
         report.err.contains("sparse checkout")
@@ -232,12 +240,13 @@ fn sparse_checkouts_and_empty_submodules_are_reported_as_unchecked() {
     git::run(workspace.root(), "sparse-checkout disable");
     assert!(!is_sparse());
 
+    // Make the whole repository the workspace, and add a submodule that isn't checked out.
     workspace.remove("live/gantrycd.hcl");
     workspace.write(".gitmodules", "[submodule \"team\"]\n\tpath = team\n");
     std::fs::create_dir(workspace.path("team")).unwrap();
-    assert_eq!(reasons(&workspace), ["no-state", "empty-submodule"]);
+    assert_eq!(gap_reasons(&workspace), ["no-state", "empty-submodule"]);
     workspace.write("team/README", "");
-    assert_eq!(reasons(&workspace), ["no-state"]);
+    assert_eq!(gap_reasons(&workspace), ["no-state"]);
 }
 
 #[test]
@@ -254,7 +263,7 @@ fn directories_without_a_backend_are_possible_stacks_until_init_declares_them() 
         workspace.write(&format!("{directory}/main.tf"), bucket);
     }
     // Without variable files, the directories may just be modules.
-    assert_eq!(reasons(&workspace), ["possible-stack"]);
+    assert_eq!(gap_reasons(&workspace), ["possible-stack"]);
     assert_eq!(
         run(workspace.root(), &["check", "--require-states"]).code,
         Some(0)
@@ -265,6 +274,8 @@ fn directories_without_a_backend_are_possible_stacks_until_init_declares_them() 
             .contains("Needs your input: stacks/a and stacks/b")
     );
 
+    // With variable files they are probably stacks, so their buckets count toward the total, and
+    // `--require-states` fails.
     for stack in ["a", "b"] {
         workspace.write(
             &format!("stacks/{stack}/values.tfvars"),
@@ -283,10 +294,11 @@ fn directories_without_a_backend_are_possible_stacks_until_init_declares_them() 
             .contains("no stack calls them: modules/unused")
     );
 
+    // `gantrycd-ls init` now declares them as stacks, and has nothing to add the second time.
     run(workspace.root(), &["init"]);
     let settings = workspace.read("gantrycd.hcl");
     assert!(settings.contains(r#"stack "stacks/*" {}"#), "{settings}");
-    assert!(!reasons(&workspace).contains(&"possible-stack".to_owned()));
+    assert!(!gap_reasons(&workspace).contains(&"possible-stack".to_owned()));
     assert!(
         run(workspace.root(), &["init"])
             .out
@@ -310,6 +322,7 @@ fn an_unreadable_variable_file_is_not_mistaken_for_unset_variables() {
         "#},
     );
     import_state(&workspace, "a", None, &[]);
+    // The file is UTF-16, which can't be read.
     workspace.write("a/prod.tfvars", b"\xff\xfe#\0\n\0");
     let checked = run(workspace.root(), &["check", "--details"]);
     assert_eq!(checked.code, Some(1));
@@ -319,6 +332,7 @@ fn an_unreadable_variable_file_is_not_mistaken_for_unset_variables() {
             .contains("The values in 1 file can't be read (a/prod.tfvars)"),
         "{checked:?}"
     );
+    // Advice to set `var_files` would be wrong, because the file is already listed there.
     assert!(!checked.out.contains("var_files"), "{checked:?}");
 }
 
@@ -326,23 +340,29 @@ fn an_unreadable_variable_file_is_not_mistaken_for_unset_variables() {
 fn a_missing_module_at_an_absolute_path_is_reported_as_not_found() {
     let (workspace, outside) = (Example::empty(), Example::empty());
     let source = outside.path("m").display().to_string().replace('\\', "/");
-    write_s3_stack(&workspace, "a", &MODULE.replace("acme/bucket/aws", &source));
-    assert_eq!(reasons(&workspace), ["module-not-found", "no-state"]);
+    write_s3_stack(
+        &workspace,
+        "a",
+        &UNINSTALLED_MODULE.replace("acme/bucket/aws", &source),
+    );
+    assert_eq!(gap_reasons(&workspace), ["module-not-found", "no-state"]);
 }
 
 #[test]
-fn unsupported_formats_are_listed_and_require_states_fails_without_stacks() {
+fn files_in_unsupported_formats_are_reported_as_not_read() {
     let workspace = Example::empty();
     workspace.write("modules/m/main.tf", BUCKET);
+    // A plain Terramate `stack` block hides nothing, so it isn't a gap.
     workspace.write("a/stack.tm.hcl", "stack {}\n");
-    assert_eq!(reasons(&workspace), [""; 0]);
+    assert_eq!(gap_reasons(&workspace), [""; 0]);
 
     workspace.write("main.tfdeploy.hcl", "deployment \"prod\" {}\n");
     workspace.write("a/inputs.tm.hcl", "input \"vpc_id\" {}\n");
-    assert_eq!(reasons(&workspace), ["unread-format"]);
+    assert_eq!(gap_reasons(&workspace), ["unread-format"]);
     let gap = "More resources may be in files that gantrycd-ls does not read (Terraform Stacks and \
                `input` blocks of Terramate)";
     assert!(run(workspace.root(), &["status"]).err.contains(gap));
+    // The workspace has only a module, and `--require-states` fails if there is no stack at all.
     let checked = run(
         workspace.root(),
         &["check", "--require-states", "--details"],

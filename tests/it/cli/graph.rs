@@ -1,5 +1,7 @@
 //! Tests for the formats, filters and errors of the `graph` command, using the eight stacks in
-//! `tests/example`.
+//! `tests/example`. There, `live/orders` depends on `live/web`, which depends on `live/account`.
+//! `live/account` and `live/legacy` manage the same bucket, and the two `emulators` stacks also
+//! share a duplicate.
 
 use gantrycd_support::example::Example;
 use serde_json::Value;
@@ -18,17 +20,17 @@ fn stack_names(document: &Value) -> Vec<&str> {
 
 #[test]
 fn every_format_is_reproducible_and_dot_is_the_default() {
-    let begins = [
+    let prefixes = [
         ("html", "<!DOCTYPE html>\n"),
         ("svg", r#"<svg xmlns="http://www.w3.org/2000/svg" "#),
         ("dot", "digraph stacks {\n"),
         ("mermaid", "flowchart RL\n"),
         ("json", "{\n  \"coverage\": "),
     ];
-    for (format, begin) in begins {
+    for (format, prefix) in prefixes {
         let drawn = graph(&["--format", format]);
         assert_eq!((drawn.code, drawn.err.as_str()), (Some(0), ""));
-        assert!(drawn.out.starts_with(begin), "{}", drawn.out);
+        assert!(drawn.out.starts_with(prefix), "{}", drawn.out);
         assert!(drawn.out.ends_with('\n'), "{format}");
         assert_eq!(
             drawn.out,
@@ -54,9 +56,9 @@ fn json_contains_stacks_dependencies_and_duplicates() {
     ];
     assert_eq!(stack_names(&document), all);
     // Each edge is `CONSUMER OWNER READS USES`, where the numbers count the objects that are read
-    // by data sources and those that are used by ID or name.
-    let lines = document["dependencies"].as_array().unwrap().iter();
-    let lines: Vec<_> = lines
+    // by data sources and those whose ID or name appears in a resource's arguments.
+    let edges = document["dependencies"].as_array().unwrap().iter();
+    let edges: Vec<_> = edges
         .map(|it| {
             let objects = it["objects"].as_array().unwrap();
             let uses = objects.iter().filter(|it| it["kind"] == "uses").count();
@@ -69,20 +71,22 @@ fn json_contains_stacks_dependencies_and_duplicates() {
         })
         .collect();
     assert_eq!(
-        lines,
+        edges,
         ["live/orders live/web 1 1", "live/web live/account 3 4"]
     );
+    // A duplicate line joins two stacks, and refers to their shared objects by index in
+    // `duplicates`. The first line is between the emulators.
+    let bucket_line = &document["duplicate_lines"][1];
     assert_eq!(
-        document["duplicate_lines"][1]["stacks"],
+        bucket_line["stacks"],
         serde_json::json!(["live/account", "live/legacy"])
     );
-    let at = document["duplicate_lines"][1]["duplicates"][0]
-        .as_u64()
-        .unwrap() as usize;
+    let index = bucket_line["duplicates"][0].as_u64().unwrap() as usize;
     assert_eq!(
-        document["duplicates"][at]["cloud_identity_id"],
+        document["duplicates"][index]["cloud_identity_id"],
         "arn:aws:s3:::example-shop-uploads-eu-west-1"
     );
+    // Without a filter, no stack is left out.
     assert_eq!(document["left_out"], 0);
     // `export` lists the same four reads, but not the uses.
     let exported = json(&run_in_repository(&[
@@ -97,7 +101,7 @@ fn json_contains_stacks_dependencies_and_duplicates() {
 #[test]
 fn the_graph_can_be_limited_to_a_stack_and_its_neighbors() {
     // Returns the stacks that are drawn, and how many were left out.
-    let of = |arguments: &[&str]| {
+    let select = |arguments: &[&str]| {
         let document = json(&graph(&[&["--format", "json"], arguments].concat()));
         (
             stack_names(&document).join(" "),
@@ -105,19 +109,20 @@ fn the_graph_can_be_limited_to_a_stack_and_its_neighbors() {
         )
     };
     assert_eq!(
-        of(&["--stack", "live/web"]),
+        select(&["--stack", "live/web"]),
         ("live/account live/orders live/web".into(), 5)
     );
     assert_eq!(
-        of(&["--stack", "live/web", "--depth", "0"]),
+        select(&["--stack", "live/web", "--depth", "0"]),
         ("live/web".into(), 7)
     );
-    let far = ["--stack", "live/orders", "--depth", "3"];
+    // The third hop follows the duplicate between `live/account` and `live/legacy`.
+    let three_hops = ["--stack", "live/orders", "--depth", "3"];
     assert_eq!(
-        of(&far),
+        select(&three_hops),
         ("live/account live/legacy live/orders live/web".into(), 4)
     );
-    let two = [
+    let two_filters = [
         "--stack",
         "emulators/*",
         "--stack",
@@ -126,39 +131,60 @@ fn the_graph_can_be_limited_to_a_stack_and_its_neighbors() {
         "0",
     ];
     assert_eq!(
-        of(&two),
+        select(&two_filters),
         ("emulators/alice emulators/bob live/orders".into(), 5)
     );
 }
 
 #[test]
 fn invalid_arguments_are_errors() {
+    // A valid filter that matches nothing exits with 1, and any other mistake with 2.
     let missing = graph(&["--format", "dot", "--stack", "live/missing"]);
     assert_eq!((missing.code, missing.out.as_str()), (Some(1), ""));
     assert_eq!(missing.err, "no stack matches `live/missing`\n");
-    let nothing = graph(&["--format", "dot", "--realm", "localstack-eve"]);
-    assert_eq!((nothing.code, nothing.out.as_str()), (Some(1), ""));
-    assert_eq!(nothing.err, "no resource is in realm \"localstack-eve\"\n");
-    let no_glob = graph(&["--format", "dot", "--stack", "live/[a"]);
-    assert_eq!((no_glob.code, no_glob.out.as_str()), (Some(2), ""));
+    let unknown_realm = graph(&["--format", "dot", "--realm", "localstack-eve"]);
+    assert_eq!(
+        (unknown_realm.code, unknown_realm.out.as_str()),
+        (Some(1), "")
+    );
+    assert_eq!(
+        unknown_realm.err,
+        "no resource is in realm \"localstack-eve\"\n"
+    );
+    let invalid_glob = graph(&["--format", "dot", "--stack", "live/[a"]);
+    assert_eq!(
+        (invalid_glob.code, invalid_glob.out.as_str()),
+        (Some(2), "")
+    );
     assert!(
-        no_glob
+        invalid_glob
             .err
             .starts_with("error: `live/[a` is not a valid glob: "),
         "{}",
-        no_glob.err
+        invalid_glob.err
     );
-    let no_stack = graph(&["--format", "dot", "--depth", "2"]);
-    assert_eq!(no_stack.code, Some(2));
-    assert!(no_stack.err.contains("--stack <GLOB>"), "{}", no_stack.err);
+    let depth_without_stack = graph(&["--format", "dot", "--depth", "2"]);
+    assert_eq!(depth_without_stack.code, Some(2));
+    assert!(
+        depth_without_stack.err.contains("--stack <GLOB>"),
+        "{}",
+        depth_without_stack.err
+    );
     let links = "https://forge.example/{realtive}#L{line}";
-    let no_name = graph(&["--format", "html", "--links", links]);
-    assert_eq!((no_name.code, no_name.out.as_str()), (Some(2), ""));
+    let unknown_placeholder = graph(&["--format", "html", "--links", links]);
+    assert_eq!(
+        (unknown_placeholder.code, unknown_placeholder.out.as_str()),
+        (Some(2), "")
+    );
     let message = "unknown placeholder {realtive}; expected {path}, {relative}, {line} or {column}";
-    assert!(no_name.err.contains(message), "{}", no_name.err);
-    let nothing = Example::empty();
-    let nothing = run(nothing.root(), &["graph", "--format", "dot"]);
-    assert_eq!((nothing.code, nothing.out.as_str()), (Some(2), ""));
+    assert!(
+        unknown_placeholder.err.contains(message),
+        "{}",
+        unknown_placeholder.err
+    );
+    let empty = Example::empty();
+    let no_stacks = run(empty.root(), &["graph", "--format", "dot"]);
+    assert_eq!((no_stacks.code, no_stacks.out.as_str()), (Some(2), ""));
 }
 
 #[test]

@@ -1,5 +1,6 @@
-//! Tests that the output and the amount of work grow in proportion to the input. A *shape*
-//! generates one kind of workspace at any size, and work is measured by the counters that `--stats`
+//! Tests that the output and the amount of work grow in proportion to the input, and that reports
+//! stay short for large inputs. A *shape* generates one kind of workspace at any size, and lists
+//! its *usages*: the commands to measure on it. Work is measured by the counters that `--stats`
 //! prints. Time and memory are measured by the `growth` benchmark instead.
 
 use gantrycd_support::example::Example;
@@ -9,9 +10,9 @@ use serde_json::Value;
 
 use super::{json, run};
 
-/// The `--stats` counters that measure work. A trial plans stacks with a fix applied, to validate
-/// it.
-const COUNTS: [&str; 5] = [
+/// The `--stats` counters that measure work. A *trial* validates a quick fix by analyzing the
+/// stacks as if it had been applied.
+const WORK_COUNTERS: [&str; 5] = [
     "blocks parsed",
     "evaluation steps",
     "plans",
@@ -22,36 +23,42 @@ const COUNTS: [&str; 5] = [
 /// The shape that splits one stack into many, with a new stack for every 10 units of size. Each new
 /// stack needs its own trial until the limit on trials is reached, so the work grows faster than
 /// the input at small sizes.
-const SPLIT: &str = "a split into many stacks";
+const SPLIT_SHAPE: &str = "a split into many stacks";
 
-/// Generates `shape` at `size`, runs the command for `usage`, and returns the [`COUNTS`].
+/// Generates `shape` at `size`, runs the command for `usage`, and returns the [`WORK_COUNTERS`].
 fn count_work(shape: &GrowingShape, usage: Usage, size: usize) -> [u64; 5] {
     let example = Example::empty();
     shape.write(example.root(), size);
     let arguments = [usage.arguments().unwrap(), &["--stats"]].concat();
     let stats = run(example.root(), &arguments).err;
-    COUNTS.map(|name| read_count(&stats, name))
+    WORK_COUNTERS.map(|name| read_count(&stats, name))
 }
 
+/// Returns the counter called `name` from the output of `--stats`.
 fn read_count(stats: &str, name: &str) -> u64 {
     let count = stats.lines().find_map(|line| line.strip_prefix(name));
     count.expect(stats).trim().parse().unwrap()
 }
 
 /// Quadratic growth would be nine times the work. The bound is well above three because two threads
-/// can duplicate work. Both sizes exceed 64 stacks, below which the analysis takes different paths.
+/// can duplicate work. Both sizes exceed 64, because the analysis switches to a more compact
+/// representation above that many stacks.
 #[test]
 #[ignore = "slow"]
 fn three_times_the_input_is_at_most_seven_times_the_work() {
     let mut quadratic = Vec::new();
-    for shape in list_shapes().filter(|it| it.name != SPLIT && !WITH_SHARED_FILE.contains(&it.name))
+    // Two kinds of shape are known not to be linear: the split, and those in which every stack
+    // reads a file that has an entry for each stack.
+    for shape in
+        list_shapes().filter(|it| it.name != SPLIT_SHAPE && !WITH_SHARED_FILE.contains(&it.name))
     {
+        // Measure `check --format json` or `check --since`, whichever the shape lists first.
         let mut usages = shape.usages.iter().copied();
         let Some(usage) = usages.find(|it| matches!(it, Usage::Json | Usage::Since)) else {
             continue;
         };
         let [small, large] = [70, 210].map(|size| count_work(shape, usage, size));
-        for ((name, small), large) in COUNTS.into_iter().zip(small).zip(large) {
+        for ((name, small), large) in WORK_COUNTERS.into_iter().zip(small).zip(large) {
             if large > 7 * small {
                 quadratic.push(format!("{}: {small} and {large} {name}", shape.name));
             }
@@ -63,6 +70,7 @@ fn three_times_the_input_is_at_most_seven_times_the_work() {
 #[test]
 #[ignore = "slow"]
 fn evaluation_steps_grow_linearly_with_the_size_of_a_map() {
+    // In each of these shapes, the size is the number of entries in a map.
     for shape in MAPS {
         let [small, large] = [50, 500].map(|size| {
             let example = Example::empty();
@@ -75,6 +83,8 @@ fn evaluation_steps_grow_linearly_with_the_size_of_a_map() {
                 .output()
                 .unwrap();
             let report = String::from_utf8(output.stdout).unwrap();
+            // The work must really have been done: the shape's expected findings are all there,
+            // and the analysis didn't stop at a limit.
             assert!(
                 report.matches(shape.code).count() >= (shape.findings)(size)
                     && !report.contains("analysis-limit"),
@@ -86,6 +96,7 @@ fn evaluation_steps_grow_linearly_with_the_size_of_a_map() {
                 "evaluation steps",
             )
         });
+        // Ten times the input may take up to twelve times the steps.
         assert!(
             large <= 12 * small,
             "{}: {small} and {large} steps",
@@ -96,17 +107,21 @@ fn evaluation_steps_grow_linearly_with_the_size_of_a_map() {
 
 #[test]
 fn a_report_says_how_many_fixes_it_omits() {
-    let shape = list_shapes().find(|it| it.name == SPLIT).unwrap();
-    // A report validates at most 32 fixes per file. Each move is reported in both of its stacks.
-    for (parts, note) in [(3, None), (34, Some("the report omits 2 possible fixes"))] {
+    let shape = list_shapes().find(|it| it.name == SPLIT_SHAPE).unwrap();
+    // Each new stack needs one fix, to finish moving resources into it, which is offered in both
+    // the old and the new stack. A report validates at most 32 fixes per file, and omits the rest.
+    for (new_stacks, note) in [(3, None), (34, Some("the report omits 2 possible fixes"))] {
         let example = Example::empty();
-        shape.write(example.root(), 10 * parts);
+        shape.write(example.root(), 10 * new_stacks);
         let output = run(example.root(), &["check", "--format", "json"]);
         let report = json(&output);
         let findings = report["findings"].as_array().unwrap().iter();
         let with_fix = findings.filter(|it| it["fixes"][0].is_object());
-        assert_eq!(with_fix.count(), 2 * parts.min(32));
-        assert_eq!(report["summary"]["omitted_fixes"], parts.saturating_sub(32));
+        assert_eq!(with_fix.count(), 2 * new_stacks.min(32));
+        assert_eq!(
+            report["summary"]["omitted_fixes"],
+            new_stacks.saturating_sub(32)
+        );
         match note {
             Some(note) => {
                 assert!(output.err.contains(note), "{}", output.err);
@@ -119,8 +134,8 @@ fn a_report_says_how_many_fixes_it_omits() {
 }
 
 /// Creates stacks `a` and `b`, which manage the same `count` buckets with one `for_each` block.
-/// `more` returns extra configuration to append to `a` for each bucket's key.
-fn copied_stack(count: usize, more: impl Fn(&str) -> String) -> Example {
+/// `extra_blocks` returns extra configuration to append to `a` for each bucket's key.
+fn copied_stack(count: usize, extra_blocks: impl Fn(&str) -> String) -> Example {
     let keys: Vec<_> = (0..count).map(|it| format!("files-{it}")).collect();
     let instance = |key| {
         let attributes =
@@ -144,7 +159,7 @@ fn copied_stack(count: usize, more: impl Fn(&str) -> String) -> Example {
             }}
         "#};
         if stack == "a" {
-            text.extend(keys.iter().map(|key| more(key)));
+            text.extend(keys.iter().map(|key| extra_blocks(key)));
         }
         example.write(&format!("{stack}/main.tf"), text);
     }
@@ -162,25 +177,30 @@ fn report_size_grows_linearly_with_the_findings_on_one_block() {
             }}
         "}
     };
-    for more in [&import as &dyn Fn(&str) -> String, &|_: &str| String::new()] {
+    let nothing = |_: &str| String::new();
+    // Try it both with an `import` block for each bucket and without any.
+    for extra_blocks in [&import as &dyn Fn(&str) -> String, &nothing] {
         for format in ["json", "sarif"] {
             let [small, large] = [100, 400].map(|count| {
-                let example = copied_stack(count, more);
+                let example = copied_stack(count, extra_blocks);
                 run(example.root(), &["check", "--format", format])
                     .out
                     .len()
             });
+            // Four times the findings must take less than five times the space.
             assert!(large < 5 * small, "{format}: {small} and {large} bytes");
         }
     }
 }
 
 #[test]
-fn every_finding_gets_a_fix_that_edits_around_a_long_for_each() {
+fn data_source_fix_does_not_repeat_a_long_for_each_expression() {
     let example = copied_stack(500, |_| String::new());
     let report = json(&run(example.root(), &["check", "a", "--format", "json"]));
     let findings = report["findings"].as_array().unwrap();
     assert_eq!(findings.len(), 500);
+    // Every finding offers the same fixes. The first one turns the resource into a data source with
+    // two edits, so that it needn't repeat the 500 keys between them.
     assert!(
         findings
             .iter()
@@ -197,20 +217,21 @@ fn every_finding_gets_a_fix_that_edits_around_a_long_for_each() {
         "{texts:?}"
     );
     // The first edit ends where the `for_each` expression starts, and the second starts after it.
-    let line = example.read("a/main.tf").lines().nth(1).unwrap().len();
+    let line_length = example.read("a/main.tf").lines().nth(1).unwrap().len();
     assert_eq!(
         edits[0]["range"]["end"],
         json!({ "line": 1, "character": "  for_each = ".len() })
     );
     assert_eq!(
         edits[1]["range"]["start"],
-        json!({ "line": 1, "character": line })
+        json!({ "line": 1, "character": line_length })
     );
 }
 
 #[test]
 fn a_very_long_line_is_shortened_but_the_column_stays_correct() {
     let example = Example::empty();
+    // One line of JSON, in which a long comment precedes a realm tag that is malformed by its `/`.
     let text = format!(
         r#"{{"//": "{}", "resource": {{"aws_vpc": {{"v": {{"tags": {{"gantrycd:resource-identity-realm": "a/b"}}}}}}}}}}"#,
         "é".repeat(5000)
@@ -226,8 +247,9 @@ fn a_very_long_line_is_shortened_but_the_column_stays_correct() {
 }
 
 #[test]
-fn a_long_cycle_is_one_text_report_but_a_json_finding_per_stack() {
-    for (count, path) in [(30, "s0 → s1 → "), (200, "200 stacks depend on each other")] {
+fn a_dependency_cycle_is_reported_once_in_text_but_per_stack_in_json() {
+    // A cycle of 30 stacks is spelled out, and one of 200 is only summarized.
+    for (count, description) in [(30, "s0 → s1 → "), (200, "200 stacks depend on each other")] {
         let example = Example::empty();
         example.write("gantrycd.hcl", "");
         for number in 0..count {
@@ -243,7 +265,7 @@ fn a_long_cycle_is_one_text_report_but_a_json_finding_per_stack() {
         }
         let out = run(example.root(), &["check"]).out;
         assert_eq!(out.matches("warning[dependency-cycle]").count(), 1);
-        assert!(out.contains(path), "{out}");
+        assert!(out.contains(description), "{out}");
         let report = json(&run(example.root(), &["check", "--format", "json"]));
         assert_eq!(report["findings"].as_array().unwrap().len(), count);
     }

@@ -1,11 +1,17 @@
-//! Tests that baselines and `allow` comments track each consumer affected by a conflict between
-//! stacks, so that suppressing one doesn't hide the others. Findings are written as `STACK CODE`.
+//! Tests that suppressing a conflict between stacks doesn't hide a consumer or resource that it
+//! affects later. A conflict is suppressed by an `allow` comment or by a *baseline*, which is a
+//! file of known findings.
+//!
+//! Findings are written as `STACK CODE`. `breaks-reader` means that the stack deletes something
+//! that another stack consumes. `write_topic_consumer` writes a stack that looks up the SNS topic
+//! `pages`, and `write_with_state` writes a stack from its configuration and the resources in its
+//! state.
 
 use indoc::{formatdoc, indoc};
 
 use super::*;
 
-const NONE: [&str; 0] = [];
+const NO_FINDINGS: [&str; 0] = [];
 
 /// Writes `base.json`, and asserts that it suppresses all current findings.
 fn write_baseline(workspace: &Example) {
@@ -13,7 +19,7 @@ fn write_baseline(workspace: &Example) {
         workspace.root(),
         &["check", "--write-baseline", "base.json"],
     );
-    assert_eq!(new_findings(workspace), NONE);
+    assert_eq!(new_findings(workspace), NO_FINDINGS);
 }
 
 /// Rewrites the baseline in the format of older releases, which had no `conflicts` field.
@@ -29,44 +35,51 @@ fn downgrade_baseline(workspace: &Example) {
 
 /// Returns the findings that the baseline doesn't suppress.
 fn new_findings(workspace: &Example) -> Vec<String> {
-    reported(workspace, &["--baseline", "base.json"])
+    list_findings(workspace, &["--baseline", "base.json"])
 }
 
 /// Creates a workspace in which stack `a` deletes a topic that `count` stacks look up. They are
 /// named `r00`, `r01` and so on.
-fn with_readers(count: usize) -> Example {
-    let workspace = workspace();
-    write_with_state(&workspace, "a", "", &[topic("aws_sns_topic.t", "pages")]);
-    (0..count).for_each(|number| write_reader(&workspace, &format!("r{number:02}")));
+fn deleted_topic_with_consumers(count: usize) -> Example {
+    let workspace = empty_workspace();
+    write_with_state(
+        &workspace,
+        "a",
+        "",
+        &[topic_in_state("aws_sns_topic.t", "pages")],
+    );
+    (0..count).for_each(|number| write_topic_consumer(&workspace, &format!("r{number:02}")));
     workspace
 }
 
 #[test]
-fn a_baseline_tolerates_a_removed_consumer_but_reports_an_added_one() {
+fn a_baselined_deletion_is_reported_again_only_if_it_gains_a_consumer() {
     // A finding lists at most 20 related locations, so some of these consumers aren't listed.
-    let workspace = with_readers(22);
+    let workspace = deleted_topic_with_consumers(22);
     write_baseline(&workspace);
+    // `r00` stops looking up the topic, and then a new stack starts to.
     write_with_state(&workspace, "r00", "", &[]);
-    assert_eq!(new_findings(&workspace), NONE);
-    write_reader(&workspace, "r99");
+    assert_eq!(new_findings(&workspace), NO_FINDINGS);
+    write_topic_consumer(&workspace, "r99");
     assert_eq!(new_findings(&workspace), ["a breaks-reader"]);
 }
 
 #[test]
 fn a_breaking_change_is_suppressed_only_if_every_consumer_has_an_allow_comment() {
-    let workspace = with_readers(22);
-    let report = check(&workspace, &[]);
+    let workspace = deleted_topic_with_consumers(22);
+    let report = check_json(&workspace, &[]);
+    // No quick fix inserts the comment, because `check` would pass while the apply did the damage.
     let fixes = report["findings"][0]["fixes"].as_array().unwrap();
     assert!(fixes.iter().all(|fix| !fix.to_string().contains("allow")));
     for number in 0..22 {
         // The finding remains while the last consumer has no comment.
         if number == 21 {
-            assert_eq!(reported(&workspace, &[]), ["a breaks-reader"]);
+            assert_eq!(list_findings(&workspace, &[]), ["a breaks-reader"]);
         }
-        let code = format!("{PROVIDER}# gantrycd-ls: allow breaks-reader\n{READER}");
+        let code = format!("{PROVIDER}# gantrycd-ls: allow breaks-reader\n{TOPIC_LOOKUP}");
         workspace.write(&format!("r{number:02}/main.tf"), code);
     }
-    assert_eq!(reported(&workspace, &[]), NONE);
+    assert_eq!(list_findings(&workspace, &[]), NO_FINDINGS);
 }
 
 const BACKEND: &str = indoc! {r#"
@@ -80,7 +93,7 @@ const BACKEND: &str = indoc! {r#"
 "#};
 
 /// Returns [`BACKEND`] followed by a topic resource for each name.
-fn topics(names: &[&str]) -> String {
+fn backend_and_topics(names: &[&str]) -> String {
     let block = |name| {
         formatdoc! {r#"
             resource "aws_sns_topic" "{name}" {{
@@ -93,40 +106,46 @@ fn topics(names: &[&str]) -> String {
 
 /// Writes stack `a` with the topics `x`, `y` and `z`, and stack `copy`, which has the same backend
 /// key but only declares the topics in `kept`. Applying `copy` would destroy the others.
-fn write_copy(workspace: &Example, kept: &[&str]) {
+fn write_stacks_sharing_state(workspace: &Example, kept: &[&str]) {
     let names = ["x", "y", "z"];
-    let rows = names.map(|name| topic(&format!("aws_sns_topic.{name}"), name));
-    write_with_state(workspace, "a", &topics(&names), &rows);
-    workspace.write("copy/main.tf", format!("{PROVIDER}{}", topics(kept)));
+    let resources = names.map(|name| topic_in_state(&format!("aws_sns_topic.{name}"), name));
+    write_with_state(workspace, "a", &backend_and_topics(&names), &resources);
+    workspace.write(
+        "copy/main.tf",
+        format!("{PROVIDER}{}", backend_and_topics(kept)),
+    );
 }
 
 #[test]
-fn a_baseline_reports_each_additional_resource_destroyed_through_shared_state() {
-    let workspace = workspace();
-    write_copy(&workspace, &["x", "y"]);
+fn baselined_shared_state_is_reported_again_if_it_destroys_another_resource() {
+    let workspace = empty_workspace();
+    write_stacks_sharing_state(&workspace, &["x", "y"]);
     write_baseline(&workspace);
+    // The baseline knows that `z` is destroyed. In both cases, `y` is now destroyed too or instead.
     for kept in [&["x"][..], &["x", "z"]] {
-        write_copy(&workspace, kept);
+        write_stacks_sharing_state(&workspace, kept);
         assert_eq!(
             new_findings(&workspace),
             ["a shared-state", "copy shared-state"]
         );
     }
-    write_copy(&workspace, &["x"]);
+    // Destroying fewer topics than the baseline knows about is not a new finding.
+    write_stacks_sharing_state(&workspace, &["x"]);
     write_baseline(&workspace);
-    write_copy(&workspace, &["x", "z"]);
-    assert_eq!(new_findings(&workspace), NONE);
+    write_stacks_sharing_state(&workspace, &["x", "z"]);
+    assert_eq!(new_findings(&workspace), NO_FINDINGS);
 }
 
 #[test]
 fn an_older_baseline_warns_that_it_may_hide_newly_affected_resources() {
-    let workspace = workspace();
-    write_copy(&workspace, &["x", "y"]);
+    let workspace = empty_workspace();
+    write_stacks_sharing_state(&workspace, &["x", "y"]);
     write_baseline(&workspace);
     downgrade_baseline(&workspace);
     let check = || run(workspace.root(), &["check", "--baseline", "base.json"]);
     assert_eq!((check().code, &*check().err), (Some(0), ""));
-    write_copy(&workspace, &["x"]);
+    // `y` is now destroyed as well, which the older format has no way to track.
+    write_stacks_sharing_state(&workspace, &["x"]);
     let warning = "may hide resources that are newly affected";
     assert!(check().err.contains(warning));
 }
@@ -142,27 +161,30 @@ fn write_notifications(workspace: &Example, stacks: &[(&str, bool)]) {
             }
         "#};
         let attributes = json!({ "id": "logs", "bucket": "logs", "region": "eu-west-1" });
-        let mut row = resource("aws_s3_bucket_notification.n", attributes);
+        let mut resource = resource_in_state("aws_s3_bucket_notification.n", attributes);
         if *has_identity {
-            row["instances"][0]["identity"] =
+            resource["instances"][0]["identity"] =
                 json!({ "account_id": "111122223333", "bucket": "logs", "region": "eu-west-1" });
         }
-        write_with_state(workspace, stack, code, &[row]);
+        write_with_state(workspace, stack, code, &[resource]);
     }
 }
 
 #[test]
 fn a_baseline_still_suppresses_a_conflict_whose_finding_code_changes() {
-    for (had_identity, is_older) in [(false, false), (true, false), (false, true), (true, true)] {
-        let workspace = workspace();
+    for (had_identity, is_older_baseline) in
+        [(false, false), (true, false), (false, true), (true, true)]
+    {
+        let workspace = empty_workspace();
         write_notifications(&workspace, &[("a", had_identity), ("b", had_identity)]);
-        let before = reported(&workspace, &[]);
+        let before = list_findings(&workspace, &[]);
         write_baseline(&workspace);
-        if is_older {
+        if is_older_baseline {
             downgrade_baseline(&workspace);
         }
         write_notifications(&workspace, &[("a", !had_identity), ("b", !had_identity)]);
-        let mut codes = [before, reported(&workspace, &[])].map(|it| it.join(", "));
+        // The code changes in one direction or the other, so sort the two results.
+        let mut codes = [before, list_findings(&workspace, &[])].map(|it| it.join(", "));
         codes.sort();
         assert_eq!(
             codes,
@@ -171,17 +193,23 @@ fn a_baseline_still_suppresses_a_conflict_whose_finding_code_changes() {
                 "a same-slot, b same-slot"
             ]
         );
-        assert_eq!(new_findings(&workspace), NONE, "{had_identity} {is_older}");
+        assert_eq!(
+            new_findings(&workspace),
+            NO_FINDINGS,
+            "{had_identity} {is_older_baseline}"
+        );
     }
 }
 
 #[test]
-fn a_baseline_survives_states_gaining_resource_identities_one_by_one() {
-    let workspace = workspace();
+fn a_baselined_conflict_stays_suppressed_while_states_are_upgraded_one_by_one() {
+    let workspace = empty_workspace();
     write_notifications(&workspace, &[("a", false), ("b", false), ("c", false)]);
     write_baseline(&workspace);
+    // Two of the states are upgraded to record Terraform's resource identity.
     write_notifications(&workspace, &[("a", true), ("b", true)]);
-    assert_eq!(new_findings(&workspace), NONE);
+    assert_eq!(new_findings(&workspace), NO_FINDINGS);
+    // The third follows. Only `d`, which is new to the conflict, is reported.
     write_notifications(&workspace, &[("c", true), ("d", true)]);
     assert_eq!(new_findings(&workspace), ["d duplicate-identity"]);
 }

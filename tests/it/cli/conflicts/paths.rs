@@ -1,6 +1,10 @@
 //! Tests that a path argument to `check` selects stacks, whose findings are reported even if the
-//! block is outside that path, for example in a shared module. Findings are written as
-//! `STACK CODE`.
+//! block is outside that path, for example in a shared module.
+//!
+//! Findings are written as `STACK CODE`. `breaks-reader` means that the stack destroys something
+//! that another stack consumes. `write_topic_consumer` writes a stack that looks up the SNS topic
+//! `pages`, and `write_with_state` writes a stack from its configuration and the resources in its
+//! state.
 
 use indoc::{formatdoc, indoc};
 
@@ -12,28 +16,28 @@ const MODULE: &str = indoc! {r#"
       name = var.name
     }
 "#};
-const NONE: [&str; 0] = [];
+const NO_FINDINGS: [&str; 0] = [];
 
-/// Writes a stack that calls [`MODULE`]. Its topic is named `recorded` in the state and `planned`
+/// Writes a stack that calls [`MODULE`]. Its topic is named `old_name` in the state and `new_name`
 /// in the configuration.
-fn call_module(workspace: &Example, stack: &str, recorded: &str, planned: &str) {
+fn call_module(workspace: &Example, stack: &str, old_name: &str, new_name: &str) {
     let call = formatdoc! {r#"
         module "m" {{
           source = "../../modules/m"
-          name = "{planned}"
+          name = "{new_name}"
         }}
     "#};
-    let row = topic("module.m.aws_sns_topic.t", recorded);
+    let resource = topic_in_state("module.m.aws_sns_topic.t", old_name);
     workspace.write("modules/m/main.tf", MODULE);
-    write_with_state(workspace, stack, &call, &[row]);
+    write_with_state(workspace, stack, &call, &[resource]);
 }
 
 /// Creates a workspace in which `live/a` renames a topic that `live/b` looks up. The topic is
 /// declared in a module that the unrelated stack `live/c` also calls.
 fn renamed_in_module() -> Example {
-    let workspace = workspace();
+    let workspace = empty_workspace();
     call_module(&workspace, "live/a", "pages", "other");
-    write_reader(&workspace, "live/b");
+    write_topic_consumer(&workspace, "live/b");
     call_module(&workspace, "live/c", "own", "own");
     workspace
 }
@@ -43,27 +47,29 @@ fn breaking_change_in_a_shared_module_is_reported_for_the_stack_that_causes_it()
     let workspace = renamed_in_module();
     for path in [".", "live", "live/a", "live/a/main.tf", "modules"] {
         assert_eq!(
-            reported(&workspace, &[path]),
+            list_findings(&workspace, &[path]),
             ["live/a breaks-reader"],
             "{path}"
         );
     }
     assert_eq!(run(&workspace.path("live/a"), &["check"]).code, Some(1));
+    // Neither the affected stack nor the module's other caller causes the problem.
     for path in ["live/b", "live/c", "live/c/main.tf"] {
-        assert_eq!(reported(&workspace, &[path]), NONE, "{path}");
+        assert_eq!(list_findings(&workspace, &[path]), NO_FINDINGS, "{path}");
     }
 }
 
 #[test]
 fn breaking_change_in_a_terragrunt_source_is_reported_for_the_unit() {
-    let workspace = workspace();
+    let workspace = empty_workspace();
     workspace.write("modules/m/main.tf", format!("{PROVIDER}{MODULE}"));
     write_with_state(
         &workspace,
         "live/a",
         "",
-        &[topic("aws_sns_topic.t", "pages")],
+        &[topic_in_state("aws_sns_topic.t", "pages")],
     );
+    // Turn `live/a` into a Terragrunt unit that renames the topic in its state.
     workspace.remove("live/a/main.tf");
     let unit = indoc! {r#"
         terraform {
@@ -74,9 +80,9 @@ fn breaking_change_in_a_terragrunt_source_is_reported_for_the_unit() {
         }
     "#};
     workspace.write("live/a/terragrunt.hcl", unit);
-    write_reader(&workspace, "live/b");
+    write_topic_consumer(&workspace, "live/b");
     for path in ["live/a", "live/a/terragrunt.hcl"] {
-        assert_eq!(reported(&workspace, &[path]), ["live/a breaks-reader"]);
+        assert_eq!(list_findings(&workspace, &[path]), ["live/a breaks-reader"]);
     }
 }
 
@@ -89,7 +95,7 @@ fn summary_counts_problems_outside_the_checked_paths() {
     assert!(inside.out.contains(note), "{}", inside.out);
     let counts = json!({ "errors": 1, "warnings": 0, "notes": 0 });
     assert_eq!(
-        check(&workspace, &["live/c"])["summary"]["outside_paths"],
+        check_json(&workspace, &["live/c"])["summary"]["outside_paths"],
         counts
     );
     let markdown = run(
@@ -98,9 +104,10 @@ fn summary_counts_problems_outside_the_checked_paths() {
     )
     .out;
     assert!(markdown.starts_with("## gantrycd-ls: no problems in the checked paths\n"));
+    // The count is omitted if the problem is inside the path, or its check is excluded.
     for options in [&["live/a"][..], &["live/c", "--exclude", "breaks-reader"]] {
         assert_eq!(
-            check(&workspace, options)["summary"].get("outside_paths"),
+            check_json(&workspace, options)["summary"].get("outside_paths"),
             None
         );
     }
@@ -108,7 +115,7 @@ fn summary_counts_problems_outside_the_checked_paths() {
 
 #[test]
 fn duplicate_in_a_shared_module_is_reported_for_each_stack_involved() {
-    let workspace = workspace();
+    let workspace = empty_workspace();
     call_module(&workspace, "live/a", "pages", "pages");
     call_module(&workspace, "live/b", "pages", "pages");
     call_module(&workspace, "live/c", "own", "own");
@@ -122,23 +129,24 @@ fn duplicate_in_a_shared_module_is_reported_for_each_stack_involved() {
         &workspace,
         "live/d",
         call,
-        &[topic("module.m.aws_sns_topic.t", "pages")],
+        &[topic_in_state("module.m.aws_sns_topic.t", "pages")],
     );
+    // The one finding is attributed to `live/a`, but checking any of the three stacks shows it.
     for path in ["live/a", "live/b", "live/d"] {
         assert_eq!(
-            reported(&workspace, &[path]),
+            list_findings(&workspace, &[path]),
             ["live/a duplicate-identity"],
             "{path}"
         );
     }
-    assert_eq!(reported(&workspace, &["live/c"]), NONE);
+    assert_eq!(list_findings(&workspace, &["live/c"]), NO_FINDINGS);
 }
 
 /// `aws_iam_policy_attachment` is authoritative, so applying `a` removes the attachment that `b`
-/// adds.
+/// adds. The finding is on the block in `a`, but checking `b` shows it until `b` has been applied.
 #[test]
-fn exclusive_list_conflict_is_reported_for_the_stack_adding_an_entry_until_applied() {
-    let workspace = workspace();
+fn unapplied_attachment_is_reported_if_another_stack_owns_the_exclusive_list() {
+    let workspace = empty_workspace();
     let arn = "arn:aws:iam::111122223333:policy/read";
     let list = formatdoc! {r#"
         resource "aws_iam_policy_attachment" "all" {{
@@ -148,12 +156,12 @@ fn exclusive_list_conflict_is_reported_for_the_stack_adding_an_entry_until_appli
         }}
     "#};
     let attributes = json!({ "id": "all", "name": "all", "policy_arn": arn, "roles": ["a"] });
-    let row = resource("aws_iam_policy_attachment.all", attributes);
+    let resource = resource_in_state("aws_iam_policy_attachment.all", attributes);
     write_with_state(
         &workspace,
         "a",
         &list,
-        &[row, topic("aws_sns_topic.t", "a")],
+        &[resource, topic_in_state("aws_sns_topic.t", "a")],
     );
     let entry = formatdoc! {r#"
         resource "aws_iam_role_policy_attachment" "b" {{
@@ -161,20 +169,24 @@ fn exclusive_list_conflict_is_reported_for_the_stack_adding_an_entry_until_appli
           policy_arn = "{arn}"
         }}
     "#};
-    let mut rows = vec![topic("aws_sns_topic.t", "b")];
-    write_with_state(&workspace, "b", &entry, &rows);
-    assert_eq!(reported(&workspace, &["b"]), ["a exclusive-list"]);
+    let mut resources = vec![topic_in_state("aws_sns_topic.t", "b")];
+    write_with_state(&workspace, "b", &entry, &resources);
+    assert_eq!(list_findings(&workspace, &["b"]), ["a exclusive-list"]);
 
+    // Now `b` has been applied.
     let attributes = json!({ "id": "b-1", "role": "b", "policy_arn": arn });
-    rows.push(resource("aws_iam_role_policy_attachment.b", attributes));
-    write_with_state(&workspace, "b", &entry, &rows);
-    assert_eq!(reported(&workspace, &["a"]), ["a exclusive-list"]);
-    assert_eq!(reported(&workspace, &["b"]), NONE);
+    resources.push(resource_in_state(
+        "aws_iam_role_policy_attachment.b",
+        attributes,
+    ));
+    write_with_state(&workspace, "b", &entry, &resources);
+    assert_eq!(list_findings(&workspace, &["a"]), ["a exclusive-list"]);
+    assert_eq!(list_findings(&workspace, &["b"]), NO_FINDINGS);
 }
 
 #[test]
 fn module_findings_are_reported_only_for_the_stacks_they_apply_to() {
-    let workspace = workspace();
+    let workspace = empty_workspace();
     let module = indoc! {r#"
         variable "realm" {}
         resource "aws_sns_topic" "t" {
@@ -185,7 +197,8 @@ fn module_findings_are_reported_only_for_the_stacks_they_apply_to() {
         }
     "#};
     workspace.write("modules/m/main.tf", module);
-    // Both stacks get the `null` tag, but only `b` passes a realm that is malformed by a space.
+    // Both callers get a `bare-null` finding for the unquoted `null`, but only `b` passes a realm
+    // that is malformed, because it contains a space. Stack `c` doesn't call the module.
     for (stack, realm) in [("a", "b"), ("b", " b")] {
         let call = formatdoc! {r#"
             module "m" {{
@@ -196,7 +209,7 @@ fn module_findings_are_reported_only_for_the_stacks_they_apply_to() {
         write_with_state(&workspace, stack, &call, &[]);
     }
     write_with_state(&workspace, "c", "", &[]);
-    let count = |path, code| reported(&workspace, &[path, "--only", code]).len();
+    let count = |path, code| list_findings(&workspace, &[path, "--only", code]).len();
     assert_eq!(
         ["a", "b", "c"].map(|path| count(path, "bare-null")),
         [1, 1, 0]
@@ -212,24 +225,27 @@ fn module_findings_are_reported_only_for_the_stacks_they_apply_to() {
 #[test]
 fn fix_does_not_edit_files_outside_the_checked_paths() {
     let workspace = renamed_in_module();
+    // The comment has `.` instead of `:`, which `--fix` can correct.
     let typo = MODULE.replace(
         "resource",
         "# gantrycd.resource-identity: ignore=false\nresource",
     );
     workspace.write("modules/m/main.tf", &typo);
     let options = ["--only", "malformed-ignore", "--fix"];
+    // `live/c` calls the module, so the typo is reported, but the file is outside `live/c`.
     assert_eq!(
-        reported(&workspace, &[&["live/c"], &options[..]].concat()).len(),
+        list_findings(&workspace, &[&["live/c"], &options[..]].concat()).len(),
         1
     );
     assert_eq!(workspace.read("modules/m/main.tf"), typo);
-    assert_eq!(reported(&workspace, &options), NONE);
+    // Without a path, the module is included and gets fixed.
+    assert_eq!(list_findings(&workspace, &options), NO_FINDINGS);
 }
 
 #[cfg(unix)]
 #[test]
 fn duplicate_in_a_symlinked_file_is_reported_for_each_stack_that_links_it() {
-    let workspace = workspace();
+    let workspace = empty_workspace();
     let block = indoc! {r#"
         resource "aws_sns_topic" "t" {
           name = "pages"
@@ -237,17 +253,23 @@ fn duplicate_in_a_symlinked_file_is_reported_for_each_stack_that_links_it() {
     "#};
     workspace.write("shared/topic.tf", block);
     for stack in ["a", "b"] {
-        write_with_state(&workspace, stack, "", &[topic("aws_sns_topic.t", "pages")]);
+        write_with_state(
+            &workspace,
+            stack,
+            "",
+            &[topic_in_state("aws_sns_topic.t", "pages")],
+        );
         let link = workspace.path(&format!("{stack}/topic.tf"));
         std::os::unix::fs::symlink("../shared/topic.tf", link).unwrap();
     }
+    // The one finding is attributed to `a`, but checking either stack shows it.
     for path in ["a", "b"] {
-        assert_eq!(reported(&workspace, &[path]), ["a duplicate-identity"]);
+        assert_eq!(list_findings(&workspace, &[path]), ["a duplicate-identity"]);
     }
 }
 
 #[test]
-fn a_directory_affects_the_stacks_that_use_its_files() {
+fn affected_lists_the_stacks_that_use_the_files_in_a_directory() {
     let workspace = renamed_in_module();
     let affected = |path| run(workspace.root(), &["affected", path]).out;
     assert_eq!(affected("live/b"), "live/b\n");
@@ -255,6 +277,7 @@ fn a_directory_affects_the_stacks_that_use_its_files() {
     assert_eq!(affected("modules"), "live/a\nlive/c\n");
     workspace.write("docs/index.md", "");
     assert_eq!(affected("docs"), "");
+    // A deleted module still affects the stacks that call it.
     std::fs::remove_dir_all(workspace.path("modules/m")).unwrap();
     assert_eq!(affected("modules/m"), "live/a\nlive/c\n");
 }

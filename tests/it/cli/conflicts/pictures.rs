@@ -1,6 +1,9 @@
-//! Tests that the graph and the Markdown summary show the same breaking changes as the findings. In
-//! the graph's JSON, `harms` lists the breaking changes, and `when` is `until-applied` for a
-//! duplicate or dependency that the next apply resolves safely, or `now` if it doesn't.
+//! Tests that the graph and the Markdown summary show the same breaking changes as the findings.
+//!
+//! In the graph's JSON, `harms` lists the breaking changes, each with the stacks that it affects as
+//! `victims`. A duplicate or dependency has a `when` field, which is `until-applied` if the next
+//! apply ends it safely, and `now` otherwise. `write_with_state` writes a stack from its
+//! configuration and the resources in its state.
 
 use indoc::indoc;
 
@@ -13,7 +16,7 @@ const TOPIC: &str = indoc! {r#"
     }
 "#};
 /// Removes the topic from the state without destroying it.
-const FORGET: &str = indoc! {"
+const REMOVE_WITHOUT_DESTROYING: &str = indoc! {"
     removed {
       from = aws_sns_topic.t
       lifecycle {
@@ -22,24 +25,24 @@ const FORGET: &str = indoc! {"
     }
 "};
 
-fn graph(workspace: &Example, format: &str) -> String {
+fn render_graph(workspace: &Example, format: &str) -> String {
     run(workspace.root(), &["graph", "--format", format]).out
 }
 
 fn graph_json(workspace: &Example) -> Value {
-    serde_json::from_str(&graph(workspace, "json")).unwrap()
+    serde_json::from_str(&render_graph(workspace, "json")).unwrap()
 }
 
 /// Creates stacks `a` and `b`, which have the same topic in their state. `code` is the current
 /// configuration of `a`.
-fn duplicate(code: &str) -> Example {
-    let workspace = workspace();
+fn with_duplicate_topic(code: &str) -> Example {
+    let workspace = empty_workspace();
     for (stack, code) in [("a", code), ("b", TOPIC)] {
         write_with_state(
             &workspace,
             stack,
             code,
-            &[topic("aws_sns_topic.t", "pages")],
+            &[topic_in_state("aws_sns_topic.t", "pages")],
         );
     }
     workspace
@@ -49,10 +52,10 @@ fn duplicate(code: &str) -> Example {
 fn graph_shows_a_duplicate_as_resolved_only_if_the_apply_keeps_the_object() {
     // Deleting the block and renaming the topic both destroy it.
     for code in ["", &TOPIC.replace("pages", "other")] {
-        let workspace = duplicate(code);
-        let drawn = graph_json(&workspace);
-        assert_eq!(drawn["duplicates"][0]["when"], "now");
-        let harm = &drawn["harms"][0];
+        let workspace = with_duplicate_topic(code);
+        let graph = graph_json(&workspace);
+        assert_eq!(graph["duplicates"][0]["when"], "now");
+        let harm = &graph["harms"][0];
         assert_eq!(
             harm["title"],
             "The next apply destroys a topic managed by stack `b`"
@@ -61,52 +64,64 @@ fn graph_shows_a_duplicate_as_resolved_only_if_the_apply_keeps_the_object() {
             [&harm["stack"], &harm["victims"]],
             [&json!("a"), &json!(["b"])]
         );
-        let picture = graph(&workspace, "svg");
-        assert!(picture.contains("aria-label=\"Next apply: 1 deletion. 2 stacks"));
-        assert!(!picture.contains(r#"class="duplicate until-applied""#));
+        let svg = render_graph(&workspace, "svg");
+        assert!(svg.contains("aria-label=\"Next apply: 1 deletion. 2 stacks"));
+        assert!(!svg.contains(r#"class="duplicate until-applied""#));
         for format in ["dot", "mermaid"] {
-            assert!(graph(&workspace, format).contains("next apply: 1 deletion; 1 known object"));
+            assert!(
+                render_graph(&workspace, format).contains("next apply: 1 deletion; 1 known object")
+            );
         }
     }
-    let drawn = graph_json(&duplicate(FORGET));
-    assert_eq!(drawn["duplicates"][0]["when"], "until-applied");
-    assert_eq!(drawn["harms"], json!([]));
+    // Removing the topic from one state resolves the duplicate safely.
+    let graph = graph_json(&with_duplicate_topic(REMOVE_WITHOUT_DESTROYING));
+    assert_eq!(graph["duplicates"][0]["when"], "until-applied");
+    assert_eq!(graph["harms"], json!([]));
 }
 
 #[test]
 fn graph_does_not_show_a_broken_dependency_as_resolved() {
-    let workspace = workspace();
-    write_reader(&workspace, "b");
-    for (code, when) in [("", "now"), (FORGET, "until-applied")] {
-        write_with_state(&workspace, "a", code, &[topic("aws_sns_topic.t", "pages")]);
-        let drawn = graph_json(&workspace);
-        assert_eq!(drawn["dependencies"][0]["objects"][0]["when"], when);
+    let workspace = empty_workspace();
+    write_topic_consumer(&workspace, "b");
+    // Stack `b` looks up the topic, which `a` either destroys or only removes from its state.
+    for (code, when) in [("", "now"), (REMOVE_WITHOUT_DESTROYING, "until-applied")] {
+        write_with_state(
+            &workspace,
+            "a",
+            code,
+            &[topic_in_state("aws_sns_topic.t", "pages")],
+        );
+        let graph = graph_json(&workspace);
+        assert_eq!(graph["dependencies"][0]["objects"][0]["when"], when);
     }
 }
 
 #[test]
 #[ignore = "slow"]
-fn graph_and_check_report_the_same_breaking_changes_for_each_incident() {
+fn graph_and_check_report_the_same_kinds_of_breaking_change() {
+    // An incident is a test workspace in which one stack is about to break another. `checked` is
+    // the result of `check --format json` there.
     for (name, workspace, checked) in incidents() {
         // The graph's `harms` leaves out `overwrites`, which is the mildest kind.
-        let harms = |list: &Value| {
+        let kinds = |list: &Value| {
             let all = list.as_array().unwrap().iter();
             let harms = all.filter_map(|it| it["harm"].as_str().map(str::to_owned));
             std::collections::BTreeSet::from_iter(harms.filter(|harm| harm != "overwrites"))
         };
-        let (drawn, checked) = (graph_json(&workspace), crate::cli::json(checked));
+        let (graph, checked) = (graph_json(&workspace), crate::cli::json(checked));
         assert_eq!(
-            harms(&drawn["harms"]),
-            harms(&checked["findings"]),
+            kinds(&graph["harms"]),
+            kinds(&checked["findings"]),
             "{name}"
         );
     }
 }
 
 #[test]
-fn markdown_names_the_cause_even_if_only_the_affected_stack_is_checked() {
+fn markdown_names_the_destroying_stack_when_only_the_affected_one_is_checked() {
     let arguments = ["check", "b", "--format", "markdown"];
-    let markdown = run(duplicate("").root(), &arguments).out;
+    // Stack `a` deletes its block for the topic that `b` also manages.
+    let markdown = run(with_duplicate_topic("").root(), &arguments).out;
     let cause =
         "stack `a` destroys `aws_sns_topic.t`, because it is no longer in the configuration";
     assert_eq!(markdown.matches(cause).count(), 1, "{markdown}");

@@ -1,6 +1,9 @@
 //! Tests for breaking changes whose effect is uncertain. Stack `a` deletes something that stack `b`
-//! consumes. A consumer that can't be evaluated produces a warning instead of an error, and one
-//! that has already been destroyed produces a note.
+//! consumes, which is normally an error. A consumer that can't be evaluated produces a warning
+//! instead, and one that has already been destroyed produces a note.
+//!
+//! `TOPIC_LOOKUP` is a data source for the SNS topic `pages`, and `write_with_state` writes a stack
+//! from its configuration and the resources in its state.
 
 use indoc::indoc;
 
@@ -12,7 +15,7 @@ const REMOTE_CALL: &str = indoc! {r#"
       source = "org/m/aws"
     }
 "#};
-const STATE_READER: &str = indoc! {r#"
+const REMOTE_STATE_OF_A: &str = indoc! {r#"
     data "terraform_remote_state" "a" {
       backend = "local"
       config = { path = "../a/terraform.tfstate" }
@@ -20,7 +23,7 @@ const STATE_READER: &str = indoc! {r#"
 "#};
 
 /// The options for four ways to check stack `a`, with and without a path and a saved plan.
-const RUNS: [&[&str]; 4] = [
+const CHECK_OPTIONS: [&[&str]; 4] = [
     &[],
     &["a"],
     &["--plan", "a=plan.txt"],
@@ -29,8 +32,8 @@ const RUNS: [&[&str]; 4] = [
 
 /// Creates stack `a`, whose state has `resource` and the output `old` although its configuration no
 /// longer declares them. The matching saved plan is in `plan.txt`.
-fn deleted(resource: Value) -> Example {
-    let workspace = workspace();
+fn with_deleted(resource: Value) -> Example {
+    let workspace = empty_workspace();
     write_with_state(&workspace, "a", "", std::slice::from_ref(&resource));
     let outputs = json!({ "old": { "value": "x", "type": "string" } });
     let state = workspace.read("a/terraform.tfstate");
@@ -39,34 +42,43 @@ fn deleted(resource: Value) -> Example {
 
     let (resource_type, name) = (&resource["type"], &resource["name"]);
     let values = &resource["instances"][0]["attributes"];
-    let mut row = json!({
+    let mut prior_resource = json!({
         "address": format!("{resource_type}.{name}").replace('"', ""),
         "mode": "managed", "type": resource_type, "name": name,
         "provider_name": "registry.terraform.io/hashicorp/aws",
     });
-    let mut change = row.clone();
-    row["values"] = values.clone();
+    let mut change = prior_resource.clone();
+    prior_resource["values"] = values.clone();
     change["change"] = json!({ "actions": ["delete"], "before": values, "after": null });
     let plan = json!({
         "format_version": "1.2", "terraform_version": "1.11.5", "planned_values": {},
         "resource_changes": [change],
         "output_changes": { "old": { "actions": ["delete"], "before": "x", "after": null } },
-        "prior_state": { "values": { "outputs": outputs, "root_module": { "resources": [row] } } },
+        "prior_state": {
+            "values": { "outputs": outputs, "root_module": { "resources": [prior_resource] } },
+        },
     });
     workspace.write("plan.txt", plan.to_string());
     workspace
 }
 
-fn deleted_topic() -> Example {
-    deleted(topic("aws_sns_topic.t", "pages"))
+/// Returns a resource that keeps the state of `b` from being empty, which would mean that the stack
+/// is new or has been destroyed.
+fn unrelated_topic() -> Value {
+    topic_in_state("aws_sns_topic.own", "own")
 }
 
-/// Asserts that each of [`RUNS`] reports exactly one finding in stack `a`, with this severity and a
-/// message that contains `reason`.
+/// Like [`with_deleted`], for the topic `pages`.
+fn with_deleted_topic() -> Example {
+    with_deleted(topic_in_state("aws_sns_topic.t", "pages"))
+}
+
+/// Asserts that each of [`CHECK_OPTIONS`] reports exactly one finding in stack `a`, with this
+/// severity and a message that contains `reason`.
 #[track_caller]
 fn assert_reported(workspace: &Example, severity: &str, reason: &str) {
-    for options in RUNS {
-        let report = check(workspace, options);
+    for options in CHECK_OPTIONS {
+        let report = check_json(workspace, options);
         let findings = report["findings"].as_array().unwrap().iter();
         let [finding] = Vec::from_iter(findings.filter(|it| it["stack"] == "a"))[..] else {
             panic!("{options:?}: {report:#}")
@@ -78,28 +90,31 @@ fn assert_reported(workspace: &Example, severity: &str, reason: &str) {
 }
 
 #[test]
-fn a_consumer_that_cannot_be_evaluated_produces_a_warning() {
-    let by_variable = READER.replace("\"pages\"", "\"${var.env}pages\"") + "variable \"env\" {}\n";
+fn deleting_an_object_is_only_a_warning_if_its_consumer_cannot_be_evaluated() {
+    let by_variable =
+        TOPIC_LOOKUP.replace("\"pages\"", "\"${var.env}pages\"") + "variable \"env\" {}\n";
+    // Each case is the configuration of `b`, the module prefix of the data source in its state, and
+    // the reason that the warning gives.
     for (code, module, reason) in [
         (REMOTE_CALL, "module.m.", "`module.m` is not installed"),
         (&by_variable, "", "the value of `var.env` is unknown"),
         (
-            &READER.replace("\"pages\"", "("),
+            &TOPIC_LOOKUP.replace("\"pages\"", "("),
             "",
             "`b/main.tf` has a syntax error",
         ),
     ] {
-        let workspace = deleted_topic();
-        let read = topic(&format!("{module}data.aws_sns_topic.t"), "pages");
+        let workspace = with_deleted_topic();
+        let read = topic_in_state(&format!("{module}data.aws_sns_topic.t"), "pages");
         write_with_state(&workspace, "b", code, &[read]);
         assert_reported(&workspace, "warning", reason);
     }
 }
 
 #[test]
-fn a_consumer_in_an_undownloaded_terragrunt_module_produces_a_warning() {
-    let workspace = deleted_topic();
-    write_reader(&workspace, "b");
+fn deleting_an_object_used_in_an_undownloaded_terragrunt_module_is_a_warning() {
+    let workspace = with_deleted_topic();
+    write_topic_consumer(&workspace, "b");
     workspace.remove("b/main.tf");
     let unit = indoc! {r#"
         terraform {
@@ -115,26 +130,30 @@ fn a_consumer_in_an_undownloaded_terragrunt_module_produces_a_warning() {
 }
 
 #[test]
-fn an_output_reference_with_a_syntax_error_produces_a_warning() {
-    let workspace = deleted_topic();
+fn deleting_an_output_is_only_a_warning_if_its_consumer_has_a_syntax_error() {
+    let workspace = with_deleted_topic();
     let broken = indoc! {"
         locals {
           a = data.terraform_remote_state.a.outputs.old +
         }
     "};
-    let own = topic("aws_sns_topic.own", "own");
-    write_with_state(&workspace, "b", &[STATE_READER, broken].concat(), &[own]);
+    write_with_state(
+        &workspace,
+        "b",
+        &[REMOTE_STATE_OF_A, broken].concat(),
+        &[unrelated_topic()],
+    );
     assert_reported(&workspace, "warning", "`b/main.tf` has a syntax error");
 }
 
 #[test]
-fn an_attachment_in_an_uninstalled_module_produces_a_warning() {
+fn deleting_a_policy_attached_in_an_uninstalled_module_is_only_a_warning() {
     let arn = "arn:aws:iam::111122223333:policy/p";
-    let workspace = deleted(resource(
+    let workspace = with_deleted(resource_in_state(
         "aws_iam_policy.p",
         json!({ "arn": arn, "id": arn }),
     ));
-    let attachment = resource(
+    let attachment = resource_in_state(
         "module.m.aws_iam_role_policy_attachment.p",
         json!({ "id": "r-1", "role": "r", "policy_arn": arn }),
     );
@@ -144,9 +163,10 @@ fn an_attachment_in_an_uninstalled_module_produces_a_warning() {
 
 #[test]
 fn deleting_an_object_passes_once_its_consumer_has_been_destroyed() {
-    let by_id = READER.replace("name = \"", "arn = \"arn:aws:sns:eu-west-1:111122223333:");
+    // Stack `b` consumes either the topic, by its ARN, or the output.
+    let by_id = TOPIC_LOOKUP.replace("name = \"", "arn = \"arn:aws:sns:eu-west-1:111122223333:");
     let by_output = [
-        STATE_READER,
+        REMOTE_STATE_OF_A,
         indoc! {"
             locals {
               a = data.terraform_remote_state.a.outputs.old
@@ -154,7 +174,7 @@ fn deleting_an_object_passes_once_its_consumer_has_been_destroyed() {
         "},
     ];
     for code in [by_id, by_output.concat()] {
-        let workspace = deleted_topic();
+        let workspace = with_deleted_topic();
         // A state that has never held anything belongs to a new stack, not to a destroyed one.
         write_with_state(&workspace, "b", &code, &[]);
         assert_reported(&workspace, "error", "The next apply");
@@ -174,24 +194,27 @@ fn deleting_an_object_passes_once_its_consumer_has_been_destroyed() {
             markdown.out
         );
 
-        write_with_state(&workspace, "b", &code, &[topic("aws_sns_topic.own", "own")]);
+        // With anything in its state, the stack is in use again.
+        write_with_state(&workspace, "b", &code, &[unrelated_topic()]);
         assert_reported(&workspace, "error", "The next apply");
     }
 }
 
 #[test]
 fn text_and_markdown_group_references_to_the_same_missing_output() {
-    let workspace = deleted_topic();
-    let read = |line: &str| {
-        let (local, output) = line.split_once(' ').unwrap();
-        format!("  {local} = data.terraform_remote_state.a.outputs.{output}\n")
-    };
-    // Each entry is a local value and the output it reads. `never` has never existed.
-    let reads = ["a never", "b never", "c never", "d old", "e old"]
-        .map(read)
-        .concat();
-    let code = format!("{STATE_READER}locals {{\n{reads}}}\n");
-    write_with_state(&workspace, "b", &code, &[topic("aws_sns_topic.own", "own")]);
+    let workspace = with_deleted_topic();
+    // The output `never` has never existed, and stack `a` is about to delete `old`.
+    let reads = indoc! {"
+        locals {
+          a = data.terraform_remote_state.a.outputs.never
+          b = data.terraform_remote_state.a.outputs.never
+          c = data.terraform_remote_state.a.outputs.never
+          d = data.terraform_remote_state.a.outputs.old
+          e = data.terraform_remote_state.a.outputs.old
+        }
+    "};
+    let code = [REMOTE_STATE_OF_A, reads].concat();
+    write_with_state(&workspace, "b", &code, &[unrelated_topic()]);
     for (format, code) in [
         ("text", "[missing-output]"),
         ("markdown", "`missing-output`"),
@@ -206,24 +229,32 @@ fn text_and_markdown_group_references_to_the_same_missing_output() {
             assert!(is_shown, "{line}: {text}");
         }
     }
-    let report = check(&workspace, &[]);
+    // JSON doesn't group them: it has a warning per reference, and the error in stack `a`.
+    let report = check_json(&workspace, &[]);
     assert_eq!(report["findings"].as_array().unwrap().len(), 6);
     assert_eq!(report["summary"]["warnings"], 5);
 }
 
 #[test]
-fn keywords_in_a_comment_inside_a_syntax_error_do_not_change_findings() {
+fn provider_keywords_in_a_comment_in_a_broken_file_do_not_hide_a_finding() {
+    // Unparsable text might hide a provider declaration, but these words in a comment can't be one.
+    // So `a` is still known to replace the topic that `b` looks up.
     for comment in ["", "# provider required_providers"] {
-        let workspace = workspace();
+        let workspace = empty_workspace();
         let code = indoc! {r#"
             resource "aws_sns_topic" "t" {
               name = "other"
             }
         "#};
-        write_with_state(&workspace, "a", code, &[topic("aws_sns_topic.t", "pages")]);
+        write_with_state(
+            &workspace,
+            "a",
+            code,
+            &[topic_in_state("aws_sns_topic.t", "pages")],
+        );
         workspace.write("a/broken.tf", format!("?? [\n  {comment}\n]\n"));
-        write_reader(&workspace, "b");
-        let found = reported(&workspace, &["--only", "breaks-reader"]);
+        write_topic_consumer(&workspace, "b");
+        let found = list_findings(&workspace, &["--only", "breaks-reader"]);
         assert_eq!(found, ["a breaks-reader"], "{comment}");
     }
 }
