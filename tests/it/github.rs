@@ -1,4 +1,8 @@
-//! Tests for the `gantrycd-ls github` commands, which run against an in-process fake of GitHub.
+//! Tests for the `gantrycd-ls github` commands, which sync a repository's environments and
+//! variables with a settings file.
+//!
+//! This file holds what the submodules share. A test creates a [`Sandbox`], which pairs a checkout
+//! with an in-process fake of GitHub, runs commands in it, and inspects each resulting [`Run`].
 
 mod apply;
 mod export;
@@ -22,9 +26,12 @@ use server::{Fault, Request, Server};
 
 const BINARY: &str = env!("CARGO_BIN_EXE_gantrycd-ls");
 const TOKEN: &str = "not-a-real-token";
+/// The paths of the settings file in each of its two formats.
 const HCL: &str = ".github/settings.hcl";
 const YAML: &str = ".github/settings.yml";
+/// Where the commands cache the values that they read from GitHub.
 const CACHE: &str = ".gantrycd/github.json";
+const NO_REQUESTS: [&str; 0] = [];
 
 /// A local checkout with a settings file, and the fake GitHub that hosts its repository.
 struct Sandbox {
@@ -47,6 +54,7 @@ impl Sandbox {
     /// Creates a checkout with `settings` in the file `path`, and an empty repository on GitHub.
     fn new(path: &'static str, settings: &str) -> Self {
         let checkout = Example::empty();
+        // This is enough to mark the directory as the root of a repository.
         checkout.write(".git/HEAD", "");
         checkout.write(path, settings);
         Self {
@@ -65,20 +73,25 @@ impl Sandbox {
         let production = repository.environment("production");
         production.wait_timer = 10;
         production.reviewers = [ADA, PLATFORM_TEAM].into();
-        (production.prevent_self_review, production.prevent_bypass) = (true, true);
+        production.prevent_self_review = true;
+        production.prevent_bypass = true;
         production.policy = custom_policy(&["branch main", "tag v*"]);
         production.variables =
             variables("AWS_ROLE_ARN=arn:aws:iam::111122223333:role/deploy REALM=live");
         let old = repository.environment("old");
-        (old.variables, old.secrets) = (variables("A=1 B=2 C=3"), 2);
+        old.variables = variables("A=1 B=2 C=3");
+        old.secrets = 2;
         drop(repository);
         sandbox
     }
 
+    /// Locks the fake, so that a test can change its behavior. Drop the guard before running a
+    /// command.
     fn github(&self) -> MappedMutexGuard<'_, FakeGithub> {
         MutexGuard::map(self.server.state(), |state| &mut state.github)
     }
 
+    /// Like [`Self::github`], but returns the settings of the hosted repository.
     fn repository(&self) -> MappedMutexGuard<'_, Repository> {
         MappedMutexGuard::map(self.github(), |github| &mut github.repository)
     }
@@ -98,6 +111,7 @@ impl Sandbox {
         self
     }
 
+    /// Builds `gantrycd-ls github` with these space-separated arguments, pointed at the fake.
     fn command(&self, arguments: &str) -> Command {
         let mut command = Command::new(BINARY);
         command.arg("github").args(arguments.split(' '));
@@ -112,8 +126,8 @@ impl Sandbox {
         self.run_command(&mut self.command(arguments))
     }
 
-    /// Runs a command, and asserts that the token appears nowhere but in the `Authorization`
-    /// header.
+    /// Runs a command, collects its requests and clears any injected faults. Also asserts that the
+    /// token appears nowhere but in the `Authorization` header.
     fn run_command(&self, command: &mut Command) -> Run {
         let output = command.output().unwrap();
         let mut state = self.server.state();
@@ -152,14 +166,17 @@ impl Sandbox {
     fn converge(&self, options: &str) -> Run {
         let plan = self.succeed(format!("plan {options}").trim());
         let apply = self.succeed(format!("apply --yes {options}").trim());
+        // `apply` prints the same plan before it makes any changes.
         assert!(apply.out.starts_with(&plan.out), "{}", apply.out);
         let again = self.succeed(format!("apply --yes {options}").trim());
         assert_eq!(
             again.out,
             format!("No changes to acme/infra from {}.\n", self.path)
         );
-        assert_eq!([plan.writes(), again.writes()].concat(), [""; 0]);
+        assert_eq!([plan.writes(), again.writes()].concat(), NO_REQUESTS);
 
+        // Temporarily replace the file with an export. `--detailed-exitcode` only exits with 0 if
+        // the plan is empty.
         let original = self.checkout.read(self.path);
         let format = if self.path == HCL { "hcl" } else { "yaml" };
         self.checkout.write(
@@ -180,6 +197,7 @@ impl Run {
                  method, path, body, ..
              }| {
                 let line = format!("{method} {} {body}", path.replace("/repos/acme/infra/", ""));
+                // A request without a body has `null` here.
                 line.trim_end_matches(" null").to_owned()
             },
         );
@@ -226,8 +244,8 @@ fn numbered_variables(count: usize) -> String {
     format!("variables:\n{}", String::from_iter(items))
 }
 
-/// Finds the first code block in `docs/guide/github.md` that begins with `start`, counting its
-/// language tag, and returns the rest of it.
+/// Returns the rest of the first code block in `docs/guide/github.md` that begins with `start`.
+/// `start` is the block's language tag, optionally followed by its first lines.
 fn documented_block(start: &str) -> String {
     let page = include_str!("../../docs/guide/github.md");
     let (_, rest) = page.split_once(&format!("```{start}\n")).unwrap();

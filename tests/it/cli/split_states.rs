@@ -1,7 +1,11 @@
-//! Tests that references within real state files are still detected across stacks. Wherever a
-//! resource's attributes contain the ID or name of one of its recorded dependencies, the test puts
-//! the two in separate stacks and deletes the dependency's block. A finding should then name the
-//! consumer. At most 3% of the kinds of references may be missed.
+//! Measures how many of the references in real state files would still be detected if the two
+//! resources were in different stacks.
+//!
+//! The only test, at the end of this file, works in two steps. [`add_references`] finds the
+//! resources (*consumers*) whose attributes contain the ARN, ID or name of one of their
+//! dependencies (*owners*), and keeps one example for each combination of types and attribute.
+//! [`is_detected`] then puts each pair in separate stacks, deletes the owner's block, and expects a
+//! finding that points to the consumer. At most 3% of the examples may be missed.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -15,10 +19,10 @@ use serde_json::Value;
 use crate::cli::{json, run};
 
 /// The attributes by which other resources refer to an object.
-const NAMES: [&str; 3] = ["arn", "id", "name"];
+const IDENTIFYING_ATTRIBUTES: [&str; 3] = ["arn", "id", "name"];
 
 /// The attributes that describe or name a resource's own object, and so aren't references.
-const NO_REFERENCES: [&str; 7] = [
+const NON_REFERENCE_ATTRIBUTES: [&str; 7] = [
     "arn",
     "description",
     "id",
@@ -35,48 +39,52 @@ struct Resource {
     instance: Value,
 }
 
-/// A reference in which `attribute` of the consumer, `user`, contains the ID or name of `owner`.
+/// A reference in which `attribute` of `consumer` contains the ID or name of `owner`.
 struct Reference {
-    user: Resource,
+    consumer: Resource,
     attribute: String,
     owner: Resource,
 }
 
 impl Resource {
-    fn text(&self, key: &str) -> &str {
+    /// Returns a string field of the block, such as `type`, or an empty string if it's missing.
+    fn field(&self, key: &str) -> &str {
         self.block[key].as_str().unwrap_or_default()
     }
 
     /// Returns the address without instance keys, as it appears in `dependencies`.
     fn address(&self) -> String {
-        let modules = self.text("module").split(['[', ']']).step_by(2);
+        // Splitting at brackets leaves the instance keys at the odd positions.
+        let modules = self.field("module").split(['[', ']']).step_by(2);
         let address = [
             &String::from_iter(modules),
-            self.text("type"),
-            self.text("name"),
+            self.field("type"),
+            self.field("name"),
         ]
         .join(".");
         address.trim_start_matches('.').to_owned()
     }
 
+    /// Returns the values of the [`IDENTIFYING_ATTRIBUTES`].
     fn names(&self) -> impl Iterator<Item = &str> {
-        NAMES
+        IDENTIFYING_ATTRIBUTES
             .iter()
             .filter_map(|key| self.instance["attributes"][key].as_str())
     }
 
-    /// Returns whether this is an AWS object with its own ARN. A setting such as a bucket policy
-    /// isn't, because it reuses the ID of the object that it configures.
+    /// Returns whether this resource creates an AWS object with its own ARN. A setting such as a
+    /// bucket policy doesn't, because it reuses the ID of the object that it configures, and an
+    /// `aws_default_*` resource only adopts an object.
     fn is_object(&self) -> bool {
-        self.text("mode") == "managed"
-            && self.text("type").starts_with("aws_")
-            && !self.text("type").starts_with("aws_default_")
+        self.field("mode") == "managed"
+            && self.field("type").starts_with("aws_")
+            && !self.field("type").starts_with("aws_default_")
             && self.instance["attributes"]["arn"]
                 .as_str()
                 .is_some_and(|arn| !arn.is_empty())
     }
 
-    /// Returns a state file that contains only this instance.
+    /// Returns a state file that contains only this instance, under the resource name `it`.
     fn to_state(&self, lineage: &str) -> String {
         let instance = json!({ "attributes": self.instance["attributes"] });
         let resource = json!({
@@ -89,22 +97,23 @@ impl Resource {
 }
 
 /// Returns whether `text` is one of the strings in `value`, including embedded JSON but not tags.
-fn has_text(value: &Value, text: &str) -> bool {
+fn contains_string(value: &Value, text: &str) -> bool {
     match value {
         Value::String(own) if own.starts_with(['{', '[']) => {
-            own.parse().is_ok_and(|it| has_text(&it, text))
+            own.parse().is_ok_and(|it| contains_string(&it, text))
         }
         Value::String(own) => own == text,
-        Value::Array(elements) => elements.iter().any(|it| has_text(it, text)),
+        Value::Array(elements) => elements.iter().any(|it| contains_string(it, text)),
         Value::Object(members) => {
             let mut members = members.iter();
-            members.any(|(key, it)| !key.starts_with("tag") && has_text(it, text))
+            members.any(|(key, it)| !key.starts_with("tag") && contains_string(it, text))
         }
         _ => false,
     }
 }
 
-/// Returns all states under `path`, including those embedded in fixture files.
+/// Returns all states under `path`, including those embedded in test cases, where a `#- PATH` line
+/// starts each file.
 fn read_states(path: &Path) -> Vec<Value> {
     if let Ok(entries) = fs::read_dir(path) {
         let mut paths = Vec::from_iter(entries.map(|entry| entry.unwrap().path()));
@@ -133,9 +142,10 @@ fn add_references(state: &Value, kinds: &mut BTreeMap<String, Reference>) {
             instance: instance.clone(),
         }));
     }
-    for user in resources.iter().filter(|it| it.text("mode") == "managed") {
+    for consumer in resources.iter().filter(|it| it.field("mode") == "managed") {
         let owners = resources.iter().filter(|owner| {
-            owner.is_object() && has_text(&user.instance["dependencies"], &owner.address())
+            owner.is_object()
+                && contains_string(&consumer.instance["dependencies"], &owner.address())
         });
         for owner in owners {
             // A name that several objects share doesn't show which of them is meant.
@@ -147,25 +157,25 @@ fn add_references(state: &Value, kinds: &mut BTreeMap<String, Reference>) {
                     == 1
             };
             let names = Vec::from_iter(owner.names().filter(is_unique));
-            for (attribute, value) in user.instance["attributes"]
+            for (attribute, value) in consumer.instance["attributes"]
                 .as_object()
                 .into_iter()
                 .flatten()
             {
-                if NO_REFERENCES.contains(&&**attribute)
+                if NON_REFERENCE_ATTRIBUTES.contains(&&**attribute)
                     || !names
                         .iter()
-                        .any(|name| !name.is_empty() && has_text(value, name))
+                        .any(|name| !name.is_empty() && contains_string(value, name))
                 {
                     continue;
                 }
                 let kind = format!(
                     "{}.{attribute} -> {}",
-                    user.text("type"),
-                    owner.text("type")
+                    consumer.field("type"),
+                    owner.field("type")
                 );
                 kinds.entry(kind).or_insert_with(|| Reference {
-                    user: user.clone(),
+                    consumer: consumer.clone(),
                     attribute: attribute.clone(),
                     owner: owner.clone(),
                 });
@@ -178,12 +188,13 @@ fn add_references(state: &Value, kinds: &mut BTreeMap<String, Reference>) {
 /// the owner's stack points to the consumer.
 fn is_detected(reference: &Reference) -> bool {
     let Reference {
-        user,
+        consumer,
         attribute,
         owner,
     } = reference;
     let workspace = Example::empty();
     let arn = owner.instance["attributes"]["arn"].as_str().unwrap();
+    // Put both stacks in the owner's account. Some ARNs, such as a bucket's, don't name one.
     let account = arn
         .split(':')
         .nth(4)
@@ -197,27 +208,30 @@ fn is_detected(reference: &Reference) -> bool {
             }}
         "#},
     );
+    // The owner is in the state but not in the code, so the next apply destroys it.
     workspace.write("owner/main.tf", "locals {}\n");
     workspace.write("owner/terraform.tfstate", owner.to_state("owner"));
-    let body = json!({ attribute: user.instance["attributes"][attribute] });
-    let block = json!({ "resource": { user.text("type"): { "it": body } } });
-    workspace.write("user/main.tf.json", block.to_string().replace("${", "$${"));
-    workspace.write("user/terraform.tfstate", user.to_state("user"));
+    // The consumer's code only sets the referring attribute, with any `${` escaped.
+    let body = json!({ attribute: consumer.instance["attributes"][attribute] });
+    let block = json!({ "resource": { consumer.field("type"): { "it": body } } });
+    workspace.write(
+        "consumer/main.tf.json",
+        block.to_string().replace("${", "$${"),
+    );
+    workspace.write("consumer/terraform.tfstate", consumer.to_state("consumer"));
     let report = json(&run(workspace.root(), &["check", "--format", "json"]));
     let mut findings = report["findings"].as_array().unwrap().iter();
     findings.any(|finding| {
         let mut related = finding["related"].as_array().unwrap().iter();
         finding["stack"] == "owner"
-            && related.any(|it| it["path"].as_str().unwrap().starts_with("user/"))
+            && related.any(|it| it["path"].as_str().unwrap().starts_with("consumer/"))
     })
 }
 
 #[test]
 fn nearly_all_kinds_of_real_references_are_detected_across_stacks() {
-    let (tests, mut kinds) = (
-        Path::new(env!("CARGO_MANIFEST_DIR")).join("tests"),
-        BTreeMap::new(),
-    );
+    let tests = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests");
+    let mut kinds = BTreeMap::new();
     for folder in ["example", "data/cases/real", "data/cases/incidents"] {
         for state in read_states(&tests.join(folder)) {
             add_references(&state, &mut kinds);
@@ -228,5 +242,6 @@ fn nearly_all_kinds_of_real_references_are_detected_across_stacks() {
         .filter(|(_, reference)| !is_detected(reference));
     let missed: Vec<_> = missed.map(|(kind, _)| kind).collect();
     println!("of {} kinds, these are missed: {missed:#?}", kinds.len());
-    assert!(kinds.len() >= 50 && missed.len() * 100 <= kinds.len() * 3);
+    assert!(kinds.len() >= 50, "too few examples for a meaningful rate");
+    assert!(missed.len() * 100 <= kinds.len() * 3, "over 3% were missed");
 }

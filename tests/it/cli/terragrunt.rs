@@ -1,4 +1,5 @@
-//! Tests for running the commands in a workspace with Terragrunt units.
+//! Tests that `affected`, `check`, `status`, `export` and `graph` understand Terragrunt units:
+//! which files a unit reads, what it depends on, and what couldn't be read. Each unit is a stack.
 
 use gantrycd_support::example::Example;
 use indoc::{formatdoc, indoc};
@@ -6,8 +7,9 @@ use indoc::{formatdoc, indoc};
 use crate::cli::{json, run};
 
 /// Creates the units `dev/q` and `prod/q`, which share a local module, and `prod/vpc`, whose
-/// registry module isn't downloaded. `more` has a stack file with a remote source that can't be
-/// read.
+/// registry module isn't downloaded. All three include `root.hcl`, which reads the nearest
+/// `env.hcl`, and `prod/q` depends on `prod/vpc`. The directory `more` contains a Terragrunt stack
+/// file whose remote source can't be read.
 fn workspace() -> Example {
     let workspace = Example::empty();
     let unit = |source: &str, rest: &str| {
@@ -76,10 +78,13 @@ fn affected_lists_the_units_that_read_or_copy_a_file() {
         ("root.hcl", "dev/q prod/q prod/vpc"),
         ("prod/env.hcl", "prod/q prod/vpc"),
         ("dev/q/terragrunt.hcl", "dev/q"),
+        // This file doesn't exist, as after a deletion, but Terraform would have loaded it.
         ("dev/q/deleted.tf", "dev/q"),
+        // Terragrunt copies the module's directory into each unit that uses it.
         ("modules/q/main.tf", "dev/q prod/q"),
         ("modules/q/deleted.auto.tfvars", "dev/q prod/q"),
         ("modules/q/policy.json", "dev/q prod/q"),
+        // No unit reads these files.
         ("dev/q/README.md", ""),
         ("dev/other.hcl", ""),
     ] {
@@ -89,9 +94,11 @@ fn affected_lists_the_units_that_read_or_copy_a_file() {
             expected,
             "{file}"
         );
+        // An HCL file that nothing reads is worth a remark, but a README isn't.
+        let is_unused_hcl = file == "dev/other.hcl";
         assert_eq!(
             listed.err.contains("no stack is known"),
-            file == "dev/other.hcl",
+            is_unused_hcl,
             "{file}"
         );
     }
@@ -114,19 +121,21 @@ fn check_and_status_report_undownloaded_modules_and_unread_stack_files() {
         "{text}"
     );
     let summary = &json(&run(workspace.root(), &["check", "--format", "json"]))["summary"];
-    let counts = ["stacks", "units_not_predicted", "unread_stack_files"].map(|it| &summary[it]);
-    assert_eq!(counts, [3, 1, 1]);
+    assert_eq!(summary["stacks"], 3);
+    assert_eq!(summary["units_not_predicted"], 1);
+    assert_eq!(summary["unread_stack_files"], 1);
     let status = run(workspace.root(), &["status"]).out;
-    let is_explained = |line: &str| line.contains("`gantrycd-ls refresh --modules`");
+    // Only the last of the four lines, which is about `prod/vpc`, suggests the download.
+    let suggests_download = |line: &str| line.contains("`gantrycd-ls refresh --modules`");
     assert_eq!(
-        Vec::from_iter(status.lines().map(is_explained)),
+        Vec::from_iter(status.lines().map(suggests_download)),
         [false, false, false, true],
         "{status}"
     );
 }
 
 #[test]
-fn a_declared_dependency_is_in_the_export_and_the_graph() {
+fn dependencies_block_appears_in_the_export_and_the_graph() {
     let workspace = workspace();
     let export = json(&run(workspace.root(), &["export", "--format", "json"]));
     let dependency = &export["dependencies"][0];
@@ -134,6 +143,7 @@ fn a_declared_dependency_is_in_the_export_and_the_graph() {
         [&dependency["kind"], &dependency["reader"]["stack"]],
         ["declared", "prod/q"]
     );
+    // The block links whole units, so neither end has a resource address.
     assert!(dependency["reader"]["address"].is_null() && dependency["owner"]["address"].is_null());
     for format in ["dot", "svg", "json"] {
         assert!(
@@ -146,6 +156,7 @@ fn a_declared_dependency_is_in_the_export_and_the_graph() {
 
 #[test]
 fn an_invalid_plan_for_a_unit_suggests_the_terragrunt_command() {
+    // `root.hcl` stands in for any file that isn't a plan.
     let refused = run(workspace().root(), &["check", "--plan", "dev/q=root.hcl"]);
     assert_eq!(refused.code, Some(2));
     assert!(
@@ -188,14 +199,16 @@ fn graph_says_why_a_dependency_is_unresolved() {
     "#};
     workspace.write("prod/q/terragrunt.hcl", text);
     let graph = json(&run(workspace.root(), &["graph", "--format", "json"]));
+    // `found` resolves and `off` is disabled, so only the other three are listed, by line and
+    // reason.
     let readers = graph["readers_without_owner"].as_array().unwrap();
-    let found = readers.iter().map(|it| {
+    let unresolved = readers.iter().map(|it| {
         let line = it["source"]["range"]["start"]["line"].as_u64().unwrap();
         (line, it["reasons"][0]["code"].as_str().unwrap())
     });
     let line_of = |part: &str| text.lines().position(|it| it.contains(part)).unwrap() as u64;
     assert_eq!(
-        Vec::from_iter(found),
+        Vec::from_iter(unresolved),
         [
             (line_of("absent"), "no-stack"),
             (line_of("unknown"), "unknown-address"),
@@ -210,6 +223,7 @@ fn graph_says_why_a_dependency_is_unresolved() {
 
 #[test]
 fn a_syntax_error_fails_only_the_units_that_read_the_file() {
+    // Gives `more` a local source, so that it reads the stack file in `catalog`.
     let nested = indoc! {r#"
         stack "s" {
           source = "../catalog"

@@ -33,6 +33,7 @@ fn explain_prints_a_value_and_its_source() {
     write_files(workspace.root(), FILES);
     let explain =
         |subject, format| run(workspace.root(), &["explain", subject, "--format", format]);
+    // A subject is a stack's name, a slash and an address. The stack is optional.
     assert_eq!(
         explain("live/a/module.m.local.name", "text").out,
         "local.name\n\"shop-prod\" in `live/a`, from env in terraform.tfvars \
@@ -46,8 +47,10 @@ fn explain_prints_a_value_and_its_source() {
         ("live/unit/local.name", "\"shop-${…}\""),
     ] {
         let report = json(&explain(subject, "json"));
+        // `asked` says what kind of subject this is.
         assert_eq!(report["asked"], "value");
         assert_eq!(report["values"][0]["value"], value, "{subject}");
     }
+    // In this stack, the local is inside `module.m`, so the root module has no such value.
     assert_eq!(explain("live/a/local.name", "text").code, Some(1));
 }

@@ -1,5 +1,8 @@
 //! Tests that a plan or state that doesn't belong to a stack, or is out of date, isn't used as
 //! evidence about that stack.
+//!
+//! `check` exits with 1 if it finds a problem. With `--require-states`, it exits with 2 if a stack
+//! has neither a usable state nor a usable plan. Every test starts from [`TwoStacks`].
 
 use gantrycd_support::example::Example;
 use indoc::{formatdoc, indoc};
@@ -9,8 +12,12 @@ use crate::cli::{Run, binary, json, run};
 
 const TOPIC: &str = "resource \"aws_sns_topic\" \"t\" { name = \"pages\" }\n";
 const QUEUE: &str = "resource \"aws_sqs_queue\" \"q\" { name = \"jobs\" }\n";
-const READER: &str = "data \"aws_sns_topic\" \"t\" { name = \"pages\" }\n";
-const REQUIRE: &str = "check --require-states";
+const TOPIC_LOOKUP: &str = "data \"aws_sns_topic\" \"t\" { name = \"pages\" }\n";
+const CHECK_REQUIRING_STATES: &str = "check --require-states";
+
+/// Years for a plan's timestamp, which make it older or newer than any cached state.
+const OLDER: u32 = 2000;
+const NEWER: u32 = 2999;
 
 fn backend(key: &str) -> String {
     formatdoc! {r#"
@@ -47,65 +54,71 @@ fn queue() -> Value {
 }
 
 /// Builds a state with these resources, in the format of `terraform show -json`.
-fn shown(resources: &[Value]) -> Value {
+fn state_with(resources: &[Value]) -> Value {
     json!({ "format_version": "1.0", "values": { "root_module": { "resources": resources } } })
 }
 
-/// Builds a plan without changes. `blocks` are the addresses in its configuration, and `prior` is
-/// its prior state. The `year` 2000 makes it older than any cached state, and 2999 newer.
+/// Builds a plan without changes. `blocks` are the addresses in its configuration, `prior` is its
+/// prior state, and `year` is [`OLDER`] or [`NEWER`].
 fn plan(blocks: &[&str], prior: &[Value], year: u32) -> Value {
     let blocks = blocks.iter();
     let blocks = blocks.map(|it| json!({ "address": it, "provider_config_key": "aws" }));
     json!({
         "format_version": "1.2", "timestamp": format!("{year}-01-01T00:00:00Z"),
-        "planned_values": {}, "prior_state": shown(prior),
+        "planned_values": {}, "prior_state": state_with(prior),
         "configuration": { "root_module": { "resources": Vec::from_iter(blocks) } },
     })
 }
 
 /// A workspace with cached state, in which stack `a` manages a topic, and stack `b` looks up that
 /// topic and manages a queue.
-struct TwoStacks(Example);
+struct TwoStacks {
+    files: Example,
+}
 
 impl TwoStacks {
     fn new() -> Self {
-        let stacks = Self(Example::empty());
-        stacks.0.write("gantrycd.hcl", "");
+        let stacks = Self {
+            files: Example::empty(),
+        };
+        stacks.files.write("gantrycd.hcl", "");
         stacks.configure("a", "a", &[TOPIC]);
-        stacks.configure("b", "b", &[READER, QUEUE]);
-        stacks.import("a", &shown(&[topic()]));
+        stacks.configure("b", "b", &[TOPIC_LOOKUP, QUEUE]);
+        stacks.import("a", &state_with(&[topic()]));
         let reader = resource("data.aws_sns_topic.t", "pages");
-        stacks.import("b", &shown(&[reader, queue()]));
-        stacks.expect(REQUIRE, 0, "");
+        stacks.import("b", &state_with(&[reader, queue()]));
+        stacks.expect(CHECK_REQUIRING_STATES, 0, "");
         stacks
     }
 
     /// Writes a stack's configuration, with `key` as its S3 backend key.
     fn configure(&self, stack: &str, key: &str, blocks: &[&str]) {
         let text = backend(key) + &blocks.concat();
-        self.0.write(&format!("{stack}/main.tf"), text);
+        self.files.write(&format!("{stack}/main.tf"), text);
     }
 
     fn run(&self, command: &str) -> Run {
-        run(self.0.root(), &Vec::from_iter(command.split(' ')))
+        run(self.files.root(), &Vec::from_iter(command.split(' ')))
     }
 
     /// Runs `import-state`. `arguments` is the stack's name, optionally followed by flags.
     fn import(&self, arguments: &str, state: &Value) -> Run {
-        self.0.write("input", state.to_string());
+        self.files.write("input", state.to_string());
         self.run(&format!("import-state {arguments} input"))
     }
 
-    /// Edits the JSON of a stack's cached state, and clears its checksum.
+    /// Edits the JSON of a stack's cached state, and clears the checksum that would reject the
+    /// edit.
     fn edit_cached_state(&self, stack: &str, edit: impl FnOnce(&mut Value)) {
         let path = format!(".gantrycd/state/{stack}.json");
-        let mut inventory: Value = self.0.read(&path).parse().unwrap();
-        inventory["checksum"].take();
-        edit(&mut inventory);
-        self.0.write(&path, inventory.to_string());
+        let mut cached: Value = self.files.read(&path).parse().unwrap();
+        cached["checksum"].take();
+        edit(&mut cached);
+        self.files.write(&path, cached.to_string());
     }
 
-    /// Asserts that `command` exits with `code`, and prints `text` on either stream.
+    /// Asserts that `command` exits with `code`, and prints `text` on either stream. An empty
+    /// `text` only checks the exit code.
     #[track_caller]
     fn expect(&self, command: &str, code: i32, text: &str) {
         let done = self.run(command);
@@ -117,75 +130,85 @@ impl TwoStacks {
 #[test]
 fn a_plan_that_does_not_match_the_stack_cannot_hide_a_predicted_error() {
     let stacks = TwoStacks::new();
+    // Deleting the topic breaks stack `b`, although none of these plans shows a change.
     stacks.configure("a", "a", &[]);
     let other_topic = resource("aws_sns_topic.t", "other");
     for (plan, reason) in [
-        (plan(&[], &[], 2999), "it was created without state"),
+        (plan(&[], &[], NEWER), "it was created without state"),
+        // The prior state has another stack's queue, or a topic with another name.
         (
-            plan(&[], &[queue()], 2999),
+            plan(&[], &[queue()], NEWER),
             "most objects in this stack's state are missing",
         ),
         (
-            plan(&[], &[other_topic], 2999),
+            plan(&[], &[other_topic], NEWER),
             "most objects in this stack's state are missing",
         ),
+        // The plan's configuration has a block that the stack doesn't.
         (
-            plan(&["aws_sns_topic.t"], &[topic()], 2999),
+            plan(&["aws_sns_topic.t"], &[topic()], NEWER),
             "most of its blocks",
         ),
     ] {
-        stacks.0.write("plan", plan.to_string());
+        stacks.files.write("plan", plan.to_string());
+        // The plan is ignored in favor of the prediction, or refused under `--require-states`.
         stacks.expect("check --plan a=plan", 1, "breaks-reader");
         stacks.expect("check --plan a=plan --require-states", 2, reason);
     }
 }
 
 #[test]
-fn an_old_plan_is_refused_and_a_newer_one_passes() {
+fn plan_is_refused_if_it_predates_the_code_or_the_cached_state() {
     let stacks = TwoStacks::new();
-    let (both, objects) = (
-        ["aws_sqs_queue.q", "aws_sns_topic.t"],
-        [resource("aws_sqs_queue.q", "own"), topic()],
-    );
+    let objects = [resource("aws_sqs_queue.q", "own"), topic()];
+    let plan_with_both = |year| plan(&["aws_sqs_queue.q", "aws_sns_topic.t"], &objects, year);
+    let plan_with_queue = |year| plan(&["aws_sqs_queue.q"], &objects[..1], year);
+    let plan_with_topic = |year| plan(&["aws_sns_topic.t"], &objects[1..], year);
     let own_queue = QUEUE.replace("jobs", "own");
+    // Gives stack `a` these blocks, and asserts the exit code and output of a check with this plan.
     let check = |blocks: &[&str], plan: Value, code, text| {
         stacks.configure("a", "a", blocks);
-        stacks.0.write("plan", plan.to_string());
+        stacks.files.write("plan", plan.to_string());
         stacks.expect("check --plan a=plan --require-states", code, text);
     };
     // The queue isn't in the cached state, so an apply must have added it since.
-    check(&[TOPIC, &own_queue], plan(&both, &objects, 2000), 0, "");
+    check(&[TOPIC, &own_queue], plan_with_both(OLDER), 0, "");
+    // The plan was made before the queue was added to the code.
     check(
         &[TOPIC, &own_queue],
-        plan(&both[1..], &objects[1..], 2999),
+        plan_with_topic(NEWER),
         2,
         "which didn't have `aws_sqs_queue.q`",
     );
 
-    stacks.import("a", &shown(&objects));
+    // From here on, the cached state has both objects.
+    stacks.import("a", &state_with(&objects));
+    // The plan was made before the topic was deleted from the code.
     check(
         &[&own_queue],
-        plan(&both, &objects, 2999),
+        plan_with_both(NEWER),
         2,
         "which still had `aws_sns_topic.t`",
     );
+    // The plan is older than the cached state, and doesn't know about the topic in it.
     check(
         &[&own_queue],
-        plan(&both[..1], &objects[..1], 2000),
+        plan_with_queue(OLDER),
         2,
         "older than this stack's state",
     );
     // The plan is newer than the cached state, so an apply must have destroyed the queue since.
-    check(&[TOPIC], plan(&both[1..], &objects[1..], 2999), 0, "");
+    check(&[TOPIC], plan_with_topic(NEWER), 0, "");
 }
 
 #[test]
 fn a_plan_from_before_the_deletion_of_an_output_is_refused() {
     let stacks = TwoStacks::new();
+    // The state and the plan have the output `arn`, but the code doesn't.
     stacks.edit_cached_state("a", |it| it["outputs"] = json!(["arn"]));
-    let mut plan = plan(&["aws_sns_topic.t"], &[topic()], 2999);
+    let mut plan = plan(&["aws_sns_topic.t"], &[topic()], NEWER);
     plan["configuration"]["root_module"]["outputs"] = json!({ "arn": {} });
-    stacks.0.write("plan", plan.to_string());
+    stacks.files.write("plan", plan.to_string());
     let command = "check --plan a=plan --require-states";
     stacks.expect(command, 2, "which still had `output.arn`");
     stacks.configure("a", "a", &[TOPIC, "output \"arn\" { value = 1 }\n"]);
@@ -196,18 +219,19 @@ fn a_plan_from_before_the_deletion_of_an_output_is_refused() {
 fn the_first_plan_of_a_new_stack_satisfies_require_states() {
     let stacks = TwoStacks::new();
     stacks.configure("new", "new", &[&TOPIC.replace("pages", "new")]);
-    let plan = plan(&["aws_sns_topic.t"], &[], 2000);
-    stacks.0.write("plan", plan.to_string());
+    let plan = plan(&["aws_sns_topic.t"], &[], OLDER);
+    stacks.files.write("plan", plan.to_string());
     stacks.expect("check --plan new=plan --require-states", 0, "");
 }
 
 #[test]
 fn cached_state_does_not_hide_a_changed_backend_key() {
     let stacks = TwoStacks::new();
+    // Stack `b` now uses the backend key of stack `a`. Addresses are shown as `s3:BUCKET/KEY`.
     stacks.configure("b", "a", &[QUEUE]);
     stacks.expect("check", 1, "destroys 1 resource managed by stack `a`");
     stacks.expect(
-        REQUIRE,
+        CHECK_REQUIRING_STATES,
         2,
         "the backend of stack `b` has changed, and its cached state is from the old address s3:b/b",
     );
@@ -220,9 +244,10 @@ fn cached_state_does_not_hide_a_changed_backend_key() {
         backend("b").replace(r#"key = "b""#, ""),
         String::new(),
     ] {
-        stacks.0.write("b/main.tf", text + READER + QUEUE);
-        stacks.expect(REQUIRE, 0, "");
+        stacks.files.write("b/main.tf", text + TOPIC_LOOKUP + QUEUE);
+        stacks.expect(CHECK_REQUIRING_STATES, 0, "");
     }
+    // Another endpoint or backend type does.
     for text in [
         backend("b").replace("bucket", "endpoint = \"https://other.test\"\nbucket"),
         indoc! {r#"
@@ -232,27 +257,34 @@ fn cached_state_does_not_hide_a_changed_backend_key() {
         "#}
         .to_owned(),
     ] {
-        stacks.0.write("b/main.tf", text + READER + QUEUE);
-        stacks.expect(REQUIRE, 2, "the backend of stack `b` has changed");
+        stacks.files.write("b/main.tf", text + TOPIC_LOOKUP + QUEUE);
+        stacks.expect(
+            CHECK_REQUIRING_STATES,
+            2,
+            "the backend of stack `b` has changed",
+        );
     }
 }
 
 #[test]
-fn backend_digest_is_stable_and_cached_state_without_one_is_accepted() {
+fn cached_state_without_a_recorded_backend_is_accepted() {
     let stacks = TwoStacks::new();
-    stacks.edit_cached_state("b", |inventory| {
+    // `take` removes the record of the backend. Its digest is stored on disk, so it must be stable.
+    stacks.edit_cached_state("b", |cached| {
         assert_eq!(
-            inventory["backend"].take(),
+            cached["backend"].take(),
             json!({ "address": "s3:b/b", "digest": "5cc4026ce54b6d6a866847df5052b8d9" })
         );
     });
-    stacks.configure("b", "moved", &[READER, QUEUE]);
-    stacks.expect(REQUIRE, 0, "");
+    // Without that record, nothing shows that the key has changed.
+    stacks.configure("b", "moved", &[TOPIC_LOOKUP, QUEUE]);
+    stacks.expect(CHECK_REQUIRING_STATES, 0, "");
 }
 
 #[test]
 fn a_token_in_a_backend_url_is_never_written_to_disk() {
     let (stacks, cache) = (TwoStacks::new(), Example::empty());
+    // Puts `query` in the backend URL of stack `a`, and in the data source that reads its state.
     let configure = |query: &str| {
         let address = format!(r#"address = "https://h.test/a?{query}""#);
         let text = formatdoc! {r#"
@@ -260,7 +292,7 @@ fn a_token_in_a_backend_url_is_never_written_to_disk() {
               backend "http" {{ {address} }}
             }}
             {TOPIC}"#};
-        stacks.0.write("a/main.tf", text);
+        stacks.files.write("a/main.tf", text);
         let reader = formatdoc! {r#"
             data "terraform_remote_state" "a" {{
               backend = "http"
@@ -268,22 +300,24 @@ fn a_token_in_a_backend_url_is_never_written_to_disk() {
             }}
             output "o" {{ value = data.terraform_remote_state.a.outputs.missing }}
         "#};
-        stacks.0.write("b/reader.tf", reader);
+        stacks.files.write("b/reader.tf", reader);
     };
     configure("env=1&private_token=hidden-heron");
-    stacks.import("a", &shown(&[topic()]));
-    // Files are only cached once they are a few seconds old.
+    stacks.import("a", &state_with(&[topic()]));
+    // The analysis cache skips files until they are a few seconds old, so repeat the check until
+    // the queue's ARN shows up in it.
     gantrycd_support::tools::wait_until("the stacks are cached", || {
-        let mut check = binary(stacks.0.root(), &["check"]);
+        let mut check = binary(stacks.files.root(), &["check"]);
         check.env_remove("GANTRYCD_LS_NO_CACHE");
         check.env("XDG_CACHE_HOME", cache.root()).output().unwrap();
         read_all(cache.root()).contains("sqs:eu-west-1")
     });
-    for directory in [cache.root(), &stacks.0.path(".gantrycd")] {
+    for directory in [cache.root(), &stacks.files.path(".gantrycd")] {
         assert!(!read_all(directory).contains("hidden-heron"));
     }
 
-    let required = format!("{REQUIRE} --fail-on never");
+    // A new token doesn't change which state the URL refers to, but another parameter does.
+    let required = format!("{CHECK_REQUIRING_STATES} --fail-on never");
     configure("env=1&private_token=new");
     stacks.expect(&required, 0, "");
     configure("env=2&private_token=new");
@@ -301,8 +335,9 @@ fn read_all(directory: &std::path::Path) -> String {
 #[test]
 fn importing_state_that_lacks_most_known_objects_requires_force() {
     let stacks = TwoStacks::new();
-    let before = stacks.0.read(".gantrycd/state/b.json");
-    let other_environment = shown(&[resource("aws_sqs_queue.q", "jobs-dev")]);
+    let before = stacks.files.read(".gantrycd/state/b.json");
+    // Both an empty state and one from another environment lack the queue `jobs`.
+    let other_environment = state_with(&[resource("aws_sqs_queue.q", "jobs-dev")]);
     for state in [&json!({ "format_version": "1.0" }), &other_environment] {
         let refused = stacks.import("b", state);
         assert_eq!(refused.code, Some(2));
@@ -310,9 +345,11 @@ fn importing_state_that_lacks_most_known_objects_requires_force() {
             refused.err.contains("is missing 1 of 1 known resource"),
             "{refused:?}"
         );
-        assert_eq!(stacks.0.read(".gantrycd/state/b.json"), before);
+        assert_eq!(stacks.files.read(".gantrycd/state/b.json"), before);
     }
-    let moved = shown(&[resource("aws_sqs_queue.moved", "jobs"), topic()]);
+    // The import succeeds if the queue only has a new address, if the state is imported as another
+    // Terraform workspace, or with `--force`.
+    let moved = state_with(&[resource("aws_sqs_queue.moved", "jobs"), topic()]);
     assert_eq!(stacks.import("b", &moved).code, Some(0));
     assert_eq!(stacks.import("b@dev", &other_environment).code, Some(0));
     assert_eq!(stacks.import("b --force", &other_environment).code, Some(0));
@@ -326,9 +363,10 @@ fn importing_state_that_lacks_most_known_objects_requires_force() {
 }
 
 #[test]
-fn importing_state_that_lacks_a_stacks_only_data_sources_requires_force() {
+fn importing_unrelated_state_over_one_with_only_data_sources_requires_force() {
     let stacks = TwoStacks::new();
-    let reads = |name| shown(&[resource("data.aws_sns_topic.t", name)]);
+    // Builds a state that contains nothing but a lookup of the topic with this name.
+    let reads = |name| state_with(&[resource("data.aws_sns_topic.t", name)]);
     assert_eq!(stacks.import("b --force", &reads("pages")).code, Some(0));
     for state in [json!({ "format_version": "1.0" }), reads("pages-dev")] {
         assert_eq!(stacks.import("b", &state).code, Some(2), "{state}");
@@ -341,14 +379,16 @@ fn a_leftover_local_state_or_plan_does_not_satisfy_require_states() {
     let local = json!({ "version": 4, "lineage": "old", "serial": 1, "resources": [] });
     for (file, content) in [
         ("b/terraform.tfstate", local),
-        ("b/plan.json", plan(&[], &[], 2000)),
+        ("b/plan.json", plan(&[], &[], OLDER)),
     ] {
         let stacks = TwoStacks::new();
-        stacks.0.write(file, content.to_string());
-        stacks.expect(REQUIRE, 0, "");
-        stacks.0.remove(".gantrycd/state/b.json");
+        // The stack uses S3, so this file is ignored while there is cached state, and can't replace
+        // it.
+        stacks.files.write(file, content.to_string());
+        stacks.expect(CHECK_REQUIRING_STATES, 0, "");
+        stacks.files.remove(".gantrycd/state/b.json");
         stacks.expect(
-            REQUIRE,
+            CHECK_REQUIRING_STATES,
             2,
             &format!("the only state for stack `b` is `{file}`"),
         );
@@ -368,39 +408,44 @@ fn require_states_fails_if_an_external_state_path_matches_no_file() {
           external "x" { path = "other/*.txt" }
         }
     "#};
-    stacks.0.write("gantrycd.hcl", settings);
+    stacks.files.write("gantrycd.hcl", settings);
     stacks.expect("check", 0, "doesn't match any files");
-    stacks.expect(REQUIRE, 2, "doesn't match any files");
-    stacks.0.write("other/x.txt", shown(&[]).to_string());
-    stacks.expect(REQUIRE, 0, "");
+    stacks.expect(CHECK_REQUIRING_STATES, 2, "doesn't match any files");
+    stacks
+        .files
+        .write("other/x.txt", state_with(&[]).to_string());
+    stacks.expect(CHECK_REQUIRING_STATES, 0, "");
 }
 
 #[test]
 fn cached_state_of_a_deleted_stack_is_reported_and_removed_by_refresh_force() {
     let stacks = TwoStacks::new();
-    stacks.import("b", &shown(&[topic(), queue()]));
-    std::fs::remove_dir_all(stacks.0.path("b")).unwrap();
-    stacks.0.write("a/main.tf", "provider \"aws\" {}\n");
-    let command = "`gantrycd-ls refresh --force b`";
+    // The state of the deleted stack `b` still has the topic, which stack `a` is about to destroy.
+    stacks.import("b", &state_with(&[topic(), queue()]));
+    std::fs::remove_dir_all(stacks.files.path("b")).unwrap();
+    stacks.files.write("a/main.tf", "provider \"aws\" {}\n");
+    let advice = "`gantrycd-ls refresh --force b`";
     stacks.expect("check", 1, "the directory of stack `b` no longer exists");
-    for (asked, code) in [
+    for (command, code) in [
         ("check --details", 1),
         ("status", 0),
         ("refresh --all", 0),
         ("refresh b", 2),
     ] {
-        stacks.expect(asked, code, command);
+        stacks.expect(command, code, advice);
     }
     stacks.expect("refresh --force b", 0, "deleted .gantrycd/state/b.json");
     stacks.expect("check", 0, "");
 }
 
 #[test]
-fn refresh_is_suggested_if_the_former_owner_has_the_older_cached_state() {
+fn refresh_is_suggested_after_a_move_if_the_source_has_the_older_cached_state() {
     let stacks = TwoStacks::new();
+    // The topic has moved from `a` to `b`, and is in both cached states. If the state of `a` is the
+    // older one, that stack may have forgotten the topic since.
     stacks.configure("a", "a", &[]);
     stacks.configure("b", "b", &[TOPIC, QUEUE]);
-    stacks.import("b", &shown(&[topic(), queue()]));
+    stacks.import("b", &state_with(&[topic(), queue()]));
     for (older, newer) in [("a", "b"), ("b", "a")] {
         stacks.edit_cached_state(older, |it| it["cached_at"] = json!(1000));
         stacks.edit_cached_state(newer, |it| it["cached_at"] = json!(2000));
@@ -413,7 +458,7 @@ fn refresh_is_suggested_if_the_former_owner_has_the_older_cached_state() {
 #[test]
 fn max_age_does_not_apply_to_local_state() {
     let stacks = TwoStacks::new();
-    stacks.0.write(
+    stacks.files.write(
         "gantrycd.hcl",
         indoc! {"
             states {
@@ -421,15 +466,16 @@ fn max_age_does_not_apply_to_local_state() {
             }
         "},
     );
-    stacks.0.write("boot/main.tf", "");
+    stacks.files.write("boot/main.tf", "");
     let path = "boot/terraform.tfstate";
     stacks
-        .0
+        .files
         .write(path, r#"{"version": 4, "serial": 3, "resources": []}"#);
-    let file = std::fs::File::open(stacks.0.path(path)).unwrap();
+    let file = std::fs::File::open(stacks.files.path(path)).unwrap();
     file.set_modified(std::time::UNIX_EPOCH).unwrap();
     stacks.expect("status", 0, "boot: boot/terraform.tfstate, serial 3\n");
-    stacks.expect(REQUIRE, 0, "");
+    stacks.expect(CHECK_REQUIRING_STATES, 0, "");
     let status = json(&stacks.run("status --format json"));
+    // The third stack is `boot`, whose state is read in place rather than cached.
     assert!(status["stacks"][2]["state"]["cached_at"].is_null());
 }

@@ -1,7 +1,12 @@
 //! Tests for `github plan` and `github apply` when the API is working normally.
 //!
-//! `Sandbox::converge` applies the settings and asserts that a second apply changes nothing. The
-//! expected requests are written as `METHOD PATH BODY`.
+//! A `Sandbox` pairs a settings file with an initially empty repository on a fake GitHub.
+//! `Sandbox::documented` sets up the example in `docs/guide/github.md`, and `numbered_variables(N)`
+//! is a file that declares `V00`, `V01` and so on, all set to 1.
+//!
+//! `converge(OPTIONS)` applies the settings, asserts that a second apply changes nothing, and
+//! returns the first run. Its `lines` are the requests as `METHOD PATH BODY`, and its `writes` omit
+//! the `GET`s. `assert_fails` takes an exit code and a fragment of the error.
 
 use gantrycd_support::{terminal::Terminal, tools};
 use indoc::indoc;
@@ -26,6 +31,7 @@ fn documented_example_prints_the_documented_plan() {
         apply.out,
         documented_block("console\n$ gantrycd-ls github plan") + applied
     );
+    // Only the field that differs is sent.
     assert_eq!(
         apply.writes()[0],
         r#"PUT environments/production {"wait_timer":15}"#
@@ -55,17 +61,20 @@ fn missing_environment_is_created_before_its_variables() {
 }
 
 #[test]
-fn only_variables_option_covers_environment_variables_but_creates_no_environment() {
+fn only_option_limits_the_apply_to_the_given_kinds_of_settings() {
     let file = r#"environments = [{ name = "staging", wait_timer = 5, variables = [{ name = "a", value = 1.10 }] }]"#;
     let sandbox = Sandbox::new(HCL, file);
+    // `--only variables` includes an environment's variables, but can't create the environment.
     let refused = sandbox.run("apply --yes --only variables");
     refused.assert_fails(
         2,
         "error: environment `staging` does not exist, so its variables cannot be created. Run the \
          command without `--only`.\n",
     );
-    assert_eq!(refused.writes(), [""; 0]);
+    assert_eq!(refused.writes(), NO_REQUESTS);
 
+    // Once it exists, only the variable is written, with its name in uppercase and its number as
+    // typed.
     sandbox.repository().environment("staging");
     assert_eq!(
         sandbox.converge("--only variables").lines(),
@@ -74,6 +83,7 @@ fn only_variables_option_covers_environment_variables_but_creates_no_environment
             r#"POST environments/staging/variables {"name":"A","value":"1.10"}"#,
         ]
     );
+    // The environment takes one write, and its variable takes another.
     assert_eq!(
         Sandbox::new(HCL, file)
             .converge("--only environments")
@@ -92,35 +102,40 @@ fn only_variables_option_covers_environment_variables_but_creates_no_environment
 
 #[test]
 fn pruning_deletes_only_from_the_lists_that_the_file_manages() {
+    // On GitHub, the repository and the environments `managed`, `unmanaged` and `other` each have a
+    // variable `X`. The file omits `other`, and only has a `variables` list for `managed`.
     let items = "[{ name: managed, variables: [] }, { name: unmanaged }]";
     let prunes_environments =
         format!("environments: {{ prune: true, items: {items} }}\nvariables: []");
     let prunes_variables =
         format!("environments: {items}\nvariables: {{ prune: true, items: [] }}");
-    let of_repository = &["DELETE actions/variables/X"][..];
-    let of_environments = &[
+    let repository_deletions = &["DELETE actions/variables/X"][..];
+    let environment_deletions = &[
         "DELETE environments/other",
         "DELETE environments/managed/variables/X",
     ][..];
     for (file, option, expected) in [
+        // `--prune` leaves alone any list that the file doesn't mention.
         (
             "variables: { prune: true, items: [] }",
             "--prune",
-            of_repository,
+            repository_deletions,
         ),
         (
             &format!("environments: {items}"),
             "--prune",
-            of_environments,
+            environment_deletions,
         ),
+        // Without the option, only a list with `prune: true` is pruned, unless `--no-prune` is set.
         (&format!("environments: {items}\nvariables: []"), "", &[]),
-        (&prunes_variables, "", of_repository),
+        (&prunes_variables, "", repository_deletions),
         (&prunes_variables, "--no-prune", &[]),
-        (&prunes_environments, "", of_environments),
+        (&prunes_environments, "", environment_deletions),
+        // This keeps the environment `other`, and only deletes the variable.
         (
             &prunes_environments,
             "--only variables",
-            &of_environments[1..],
+            &environment_deletions[1..],
         ),
         (&prunes_environments, "--no-prune", &[]),
     ] {
@@ -138,7 +153,7 @@ fn pruning_deletes_only_from_the_lists_that_the_file_manages() {
 }
 
 #[test]
-fn environments_are_written_before_variables_and_deletions_come_last() {
+fn environments_are_synced_before_variables_and_each_kind_deletes_last() {
     // GitHub treats `CAFÉ ` and `cafe` as the same environment.
     let file = indoc! {"
         environments:
@@ -171,11 +186,13 @@ fn environments_are_written_before_variables_and_deletions_come_last() {
 
 #[test]
 fn requests_are_sent_only_for_the_settings_that_the_file_manages() {
+    // `labels` belongs to other tools that share the file, so there is nothing to read.
     assert_eq!(
         Sandbox::new(YAML, "labels: []").converge("--prune").lines(),
-        [""; 0]
+        NO_REQUESTS
     );
 
+    // 35 variables take two pages, and only the one that differs is written.
     let sandbox = Sandbox::new(YAML, &numbered_variables(35));
     sandbox.converge("");
     sandbox
@@ -191,6 +208,7 @@ fn requests_are_sent_only_for_the_settings_that_the_file_manages() {
         ]
     );
 
+    // Branch policies are only read for the one environment that the file names.
     let sandbox = Sandbox::new(YAML, "environments: [{ name: preview-99 }]");
     for number in 0..300 {
         sandbox
@@ -207,13 +225,16 @@ fn requests_are_sent_only_for_the_settings_that_the_file_manages() {
 }
 
 #[test]
-fn default_protection_rules_are_not_sent_so_limited_billing_plans_work() {
+fn default_protection_rules_apply_cleanly_on_a_billing_plan_that_lacks_them() {
     let file = "environments: [{ name: a, wait_timer: 0, reviewers: [], deployment_branch_policy: \
                 protected }]";
     let sandbox = Sandbox::new(YAML, file);
+    // This billing plan rejects any request that sets a wait timer or reviewers, even to nothing.
     sandbox.github().has_small_plan = true;
     sandbox.converge("");
-    sandbox.checkout.write(YAML, file.replace('0', "5"));
+    sandbox
+        .checkout
+        .write(YAML, file.replace("wait_timer: 0", "wait_timer: 5"));
     sandbox
         .run("apply --yes")
         .assert_fails(1, " ^ GitHub: The billing plan does not support this rule");
@@ -221,29 +242,35 @@ fn default_protection_rules_are_not_sent_so_limited_billing_plans_work() {
 
 #[test]
 fn apply_fails_if_github_silently_drops_or_resets_a_field() {
-    for (setting, error) in [
+    for (setting, resets_omitted_fields, error) in [
+        // `stranger` has no access to the repository, so GitHub drops them.
         (
             "reviewers: [{ user: stranger }]",
+            false,
             r#"GitHub set `reviewers` to [] instead of [{ user = "stranger" }]"#,
         ),
+        // The request omits the wait timer, which this server then resets.
         (
             "can_admins_bypass: false",
+            true,
             "GitHub set `wait_timer` to 0 instead of 5",
         ),
     ] {
         let sandbox = Sandbox::new(YAML, &format!("environments: [{{ name: a, {setting} }}]"));
         sandbox.repository().environment("a").wait_timer = 5;
-        sandbox.github().resets_omitted_fields = error.contains("wait_timer");
+        sandbox.github().resets_omitted_fields = resets_omitted_fields;
         sandbox.run("apply --yes").assert_fails(1, error);
     }
 }
 
 #[test]
-fn json_and_exit_codes_are_stable() {
+fn json_plan_format_and_exit_codes_are_stable() {
     let sandbox = Sandbox::documented();
     let run = sandbox.run("plan --format json --detailed-exitcode");
+    // As in Terraform, `--detailed-exitcode` uses 2 for pending changes and 1 for errors.
     assert_eq!((run.code, &*run.err), (2, ""));
     let mut plan: Value = serde_json::from_str(&run.out).unwrap();
+    // Take out the changes, and compare one deletion and one creation separately.
     let changes = plan["changes"].take();
     assert_eq!(
         plan,
@@ -270,6 +297,7 @@ fn json_and_exit_codes_are_stable() {
             "fields": [{ "name": "value", "before": null, "after": "staging" }],
         })
     );
+    // An API error and an unknown option exit with the same code.
     let error = "cannot read the environments of acme/typo: GitHub: Not Found";
     for (command, code) in [
         ("plan", 2),
@@ -290,7 +318,7 @@ fn invalid_settings_file_is_rejected_before_any_request() {
     let assert_rejected = |error| {
         let run = sandbox.run("apply --yes");
         run.assert_fails(2, error);
-        assert_eq!(run.lines(), [""; 0]);
+        assert_eq!(run.lines(), NO_REQUESTS);
     };
     assert_rejected("The required key `items` is missing, so `github apply` rejects the file.");
     sandbox.checkout.write(YAML, "variables: [");
@@ -314,22 +342,21 @@ fn apply_without_a_terminal_requires_the_yes_flag() {
 fn apply_in_a_terminal_proceeds_only_after_typing_yes() {
     tools::require(&["tmux"]);
     let sandbox = Sandbox::new(YAML, &numbered_variables(1));
+    // Each case is what the user types, the result on screen, and the number of variables created.
     for (answer, result, created) in [("y", "exit code 1", 0), ("yes", "exit code 0", 1)] {
         let environment = sandbox
             .environment()
             .map(|(name, value)| (name, value.into()));
+        // `read` keeps the terminal open after the command ends.
         let program = [
             "sh",
             "-c",
             "\"$0\" github apply; echo exit code $?; read end",
             BINARY,
         ];
-        let terminal = Terminal::start(
-            sandbox.checkout.path(answer),
-            sandbox.checkout.root(),
-            &environment,
-            &program,
-        );
+        let tmux_socket = sandbox.checkout.path(answer);
+        let terminal =
+            Terminal::start(tmux_socket, sandbox.checkout.root(), &environment, &program);
         terminal.wait_for("Type `yes` to apply these changes:");
         terminal.press(&[answer, "Enter"]);
         terminal.wait_for(result);
@@ -347,6 +374,8 @@ fn apply_writes_the_new_values_to_a_private_gitignored_cache() {
             .current_dir(sandbox.checkout.path(".github")),
     );
     let cache: Value = serde_json::from_str(&sandbox.checkout.read(CACHE)).unwrap();
+    // The cache has one entry per environment, and one with a `null` environment for the
+    // repository.
     let scopes = cache["scopes"].as_array().unwrap().iter();
     let scopes = scopes.map(|scope| json!([scope["environment"], scope["variables"]]));
     let production = sandbox
@@ -381,9 +410,10 @@ fn apply_writes_the_new_values_to_a_private_gitignored_cache() {
 #[test]
 fn planning_another_repository_does_not_write_the_cache() {
     let sandbox = Sandbox::documented();
-    for (own, is_written) in [("acme/other", false), ("Acme/Infra", true)] {
+    // `GITHUB_REPOSITORY` names the checkout's own repository, and is compared ignoring case.
+    for (own_repository, is_written) in [("acme/other", false), ("Acme/Infra", true)] {
         let mut command = sandbox.command("plan --repo acme/infra");
-        let run = sandbox.run_command(command.env("GITHUB_REPOSITORY", own));
+        let run = sandbox.run_command(command.env("GITHUB_REPOSITORY", own_repository));
         assert_eq!(
             (run.code, sandbox.checkout.path(CACHE).exists()),
             (0, is_written)
@@ -415,11 +445,13 @@ fn the_previous_reviewers_are_restored_if_github_drops_all_new_ones() {
     let file =
         "environments: [{ name: a, reviewers: [{ user: stranger }], prevent_self_review: true }]";
     let warning = "The environment has no reviewers, so deployments need no approval";
+    // `stranger` has no access, so GitHub drops them. A new environment has no reviewers to
+    // restore.
     Sandbox::new(YAML, file)
         .run("apply --yes")
         .assert_fails(1, warning);
-    // `stranger` has no access, so GitHub drops them. It responds with 422 if the request also sets
-    // `prevent_self_review`, and with 200 otherwise.
+    // If `prevent_self_review` is off, the request turns it on, and GitHub responds with 422 for
+    // lack of reviewers. If it's already on, GitHub responds with 200.
     for prevent_self_review in [false, true] {
         let sandbox = Sandbox::new(YAML, file);
         sandbox.repository().environment("a").reviewers = [ADA, PLATFORM_TEAM].into();

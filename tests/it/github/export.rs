@@ -1,5 +1,8 @@
 //! Tests for `github export`, which prints a repository's current settings. With `--write`, it
 //! updates the settings file in place and has to preserve its comments and formatting.
+//!
+//! A `Sandbox` pairs a settings file, at the path `HCL` or `YAML`, with a repository on a fake
+//! GitHub. `assert_fails` takes an exit code and a fragment of the error.
 
 use std::collections::BTreeSet;
 
@@ -43,22 +46,25 @@ fn export_prints_or_creates_a_file_with_environments_and_variables() {
             format!("Created {path}.\n")
         );
         assert_eq!(sandbox.checkout.read(path), expected);
-        assert_eq!(sandbox.converge("--prune").writes(), [""; 0]);
+        // Applying the exported file changes nothing.
+        assert_eq!(sandbox.converge("--prune").writes(), NO_REQUESTS);
     }
 }
 
 #[test]
 fn export_sends_each_request_only_once() {
-    let lines = Sandbox::documented().succeed("export").lines();
-    assert_eq!((lines.len(), BTreeSet::from_iter(&lines).len()), (5, 5));
+    let requests = Sandbox::documented().succeed("export").lines();
+    let distinct = BTreeSet::from_iter(&requests);
+    assert_eq!((requests.len(), distinct.len()), (5, 5));
 }
 
-/// Asserts that `export --write` edits the file as `diff` shows, both with LF and with CRLF and a
-/// BOM. A line starts with `-` if it's removed, `+` if it's added, `~` if only `--prune` removes
-/// it, and a space if it's unchanged.
+/// Asserts that `export --write` updates the file to match [`with_production`] as `diff` shows,
+/// both with LF and with CRLF and a BOM. A line starts with `-` if it's removed, `+` if it's added,
+/// `~` if only `--prune` removes it, and a space if it's unchanged.
 #[track_caller]
 fn check_write(path: &'static str, diff: &str) {
     for (bom, ending) in [("", "\n"), ("\u{feff}", "\r\n")] {
+        // Builds a version of the file from the lines that start with one of these marks.
         let version = |marks: &[char]| {
             let lines = diff.lines().filter_map(|line| line.strip_prefix(marks));
             lines.fold(bom.to_owned(), |text, line| text + line + ending)
@@ -75,12 +81,14 @@ fn check_write(path: &'static str, diff: &str) {
         );
         sandbox.succeed("export --write --prune");
         assert_eq!(sandbox.checkout.read(path), version(&[' ', '+']));
+        // This only exits with 0 if the file now matches GitHub.
         sandbox.succeed("plan --prune --detailed-exitcode");
     }
 }
 
 #[test]
 fn write_keeps_comments_order_and_spelling_in_hcl() {
+    // Names keep their case, keys keep their order, and a new key goes last.
     check_write(
         HCL,
         indoc! {r#"
@@ -107,6 +115,7 @@ fn write_keeps_comments_order_and_spelling_in_hcl() {
              }
         "#},
     );
+    // An empty list is filled in, and a missing list is added.
     check_write(
         HCL,
         indoc! {r#"
@@ -117,6 +126,7 @@ fn write_keeps_comments_order_and_spelling_in_hcl() {
             +variables = [{ name = "AWS_REGION", value = "eu-west-1" }]
         "#},
     );
+    // A heredoc is replaced, and a template that already has the right value is left alone.
     check_write(
         HCL,
         indoc! {r#"
@@ -133,6 +143,7 @@ fn write_keeps_comments_order_and_spelling_in_hcl() {
 
 #[test]
 fn write_keeps_comments_order_and_spelling_in_yaml() {
+    // Block values are replaced, while comments and the unrelated key `labels` stay.
     check_write(
         YAML,
         indoc! {"
@@ -160,6 +171,7 @@ fn write_keeps_comments_order_and_spelling_in_yaml() {
              labels: [bug]
         "},
     );
+    // An anchor, comments before a value, and `~` as the spelling of null all stay.
     check_write(
         YAML,
         indoc! {"
@@ -183,19 +195,32 @@ fn write_keeps_comments_order_and_spelling_in_yaml() {
 #[test]
 fn write_leaves_a_file_unchanged_if_an_edit_could_damage_it() {
     for (text, error) in [
+        // The file is invalid to begin with.
         (
             "variables: [{ name: A }]",
             "The required key `value` is missing",
         ),
         ("labels: []\n---\nvariables: []", "Multiple YAML documents"),
+        // The comment is inside the value that has to be replaced.
         (
-            "variables:\n- name: AWS_REGION\n  value: | # why\n    old\n",
+            indoc! {"
+                variables:
+                - name: AWS_REGION
+                  value: | # why
+                    old
+            "},
             "would delete a comment",
         ),
         (
-            "environments:\n- name: production\n  deployment_branch_policy: # why\n    tags: [v]\n",
+            indoc! {"
+                environments:
+                - name: production
+                  deployment_branch_policy: # why
+                    tags: [v]
+            "},
             "would delete a comment",
         ),
+        // `|+` keeps trailing blank lines, so adding anything after it could change the string.
         (
             "variables:\n- name: A\n  value: |+\n    a\n\n",
             "would also change a multi-line string",
@@ -204,6 +229,7 @@ fn write_leaves_a_file_unchanged_if_an_edit_could_damage_it() {
             "repository:\n  description: |+\n    a\n\n",
             "would also change a multi-line string",
         ),
+        // Editing an aliased value would change it in both places.
         (
             "variables: [{ name: A, value: &x a }, { name: AWS_REGION, value: *x }]",
             "it uses YAML aliases",
@@ -230,6 +256,7 @@ fn variable_that_contains_the_token_is_not_exported() {
         );
     }
     assert_eq!(sandbox.checkout.read(HCL), "");
+    // A value that merely looks masked is exported.
     sandbox.repository().environment("production").variables = variables("A=***");
     sandbox.succeed("export --write");
 }

@@ -1,6 +1,9 @@
-//! A fake GitHub that hosts the repository `acme/infra` and follows the rules of the real API.
+//! A fake GitHub that hosts the repository `acme/infra`, whose ID is 1, and follows the rules of
+//! the real API. It shares no code with the product.
 //!
-//! The fake shares no code with the product.
+//! [`FakeGithub::respond`] is the entry point, which the HTTP server in `server.rs` calls for each
+//! request. Tests set up and inspect the [`Repository`] directly, and use the other public fields
+//! of [`FakeGithub`] to turn on unusual behavior.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
@@ -24,6 +27,13 @@ pub const ADA: usize = 0;
 pub const BOB: usize = 1;
 pub const PLATFORM_TEAM: usize = 2;
 
+/// GitHub's limits.
+const MAX_REPOSITORY_VARIABLES: usize = 500;
+const MAX_ENVIRONMENT_VARIABLES: usize = 100;
+const MAX_WRITES_PER_MINUTE: usize = 80;
+const MINUTES_IN_30_DAYS: u64 = 43_200;
+
+/// Values by variable name.
 pub type Variables = BTreeMap<String, String>;
 
 #[derive(Clone, PartialEq, Default, Debug)]
@@ -40,6 +50,7 @@ pub struct Environment {
     /// Indices into [`REVIEWERS`].
     pub reviewers: BTreeSet<usize>,
     pub prevent_self_review: bool,
+    /// The opposite of the API's `can_admins_bypass`, so that `Default` matches GitHub's default.
     pub prevent_bypass: bool,
     pub policy: Policy,
     pub variables: Variables,
@@ -66,7 +77,8 @@ pub struct FakeGithub {
     pub is_renamed: bool,
     /// Whether `PUT` resets an omitted wait timer, as some servers do.
     pub resets_omitted_fields: bool,
-    /// A permission that the token lacks, and the HTTP status of requests that need it.
+    /// A permission that the token lacks, such as `environments=read`, and the HTTP status (403 or
+    /// 404) of requests that need it.
     pub missing_permission: Option<(&'static str, u16)>,
     /// How long it takes for a write to become visible to reads.
     pub read_delay: Duration,
@@ -75,7 +87,7 @@ pub struct FakeGithub {
 }
 
 /// Both variants are sent to the client. `Err` only exists so that `?` can respond early.
-type Answer = Result<Response, Response>;
+type Outcome = Result<Response, Response>;
 
 /// Normalizes an environment name as GitHub does, ignoring case, accents and trailing spaces. `é`
 /// is the only accent that the tests use.
@@ -112,7 +124,7 @@ impl FakeGithub {
 
     /// Handles authentication, redirects, permissions, delayed reads and the rate limit, and leaves
     /// the rest to [`Self::process`].
-    fn route(&mut self, request: &Request) -> Answer {
+    fn route(&mut self, request: &Request) -> Outcome {
         require(
             request.header("authorization") == format!("Bearer {TOKEN}"),
             401,
@@ -139,33 +151,32 @@ impl FakeGithub {
             _ => return Err(not_found()),
         };
         self.check_permission(path, is_read)?;
+        // `process` borrows `self`, so it has to work on a copy.
         let mut repository = self.repository.clone();
         if is_read {
-            let unseen = self
-                .writes
-                .iter()
-                .find(|(time, _)| time.elapsed() < self.read_delay);
-            return self.process(
-                &mut unseen.map_or(repository, |it| it.1.clone()),
-                path,
-                request,
-            );
+            // Serve the repository as it was before the oldest write that isn't visible yet.
+            let mut writes = self.writes.iter();
+            if let Some((_, before)) = writes.find(|(time, _)| time.elapsed() < self.read_delay) {
+                repository = before.clone();
+            }
+            return self.process(&mut repository, path, request);
         }
         let recent = self
             .writes
             .iter()
             .filter(|(time, _)| time.elapsed().as_secs() < 60);
         require(
-            recent.count() < 80,
+            recent.count() < MAX_WRITES_PER_MINUTE,
             403,
             "You have exceeded a secondary rate limit",
         )?;
         self.writes.push((request.time, repository.clone()));
-        let answer = self.process(&mut repository, path, request);
+        let outcome = self.process(&mut repository, path, request);
         self.repository = repository;
-        answer
+        outcome
     }
 
+    /// Refuses the request if its endpoint needs the permission that the token lacks.
     fn check_permission(&self, path: &[&str], is_read: bool) -> Result<(), Response> {
         let permission = match path {
             [] => "metadata",
@@ -175,7 +186,7 @@ impl FakeGithub {
             _ => "administration",
         };
         let needed = format!("{permission}={}", if is_read { "read" } else { "write" });
-        let refusal = match self.missing_permission.filter(|it| it.0 == needed) {
+        let refusal = match self.missing_permission.filter(|(name, _)| *name == needed) {
             None => return Ok(()),
             Some((_, 404)) => not_found(),
             Some(_) => Response::error(403, "Resource not accessible by personal access token"),
@@ -184,7 +195,7 @@ impl FakeGithub {
     }
 
     /// Handles a request whose `path` is relative to the repository.
-    fn process(&self, repository: &mut Repository, path: &[&str], request: &Request) -> Answer {
+    fn process(&self, repository: &mut Repository, path: &[&str], request: &Request) -> Outcome {
         match (&*request.method, path) {
             ("GET", []) => {
                 let name = if self.is_renamed {
@@ -194,9 +205,12 @@ impl FakeGithub {
                 };
                 Ok(Response::new(200, json!({ "full_name": name })))
             }
-            (_, ["actions", "variables", name @ ..]) => {
-                process_variables(&mut repository.variables, 500, name, request)
-            }
+            (_, ["actions", "variables", name @ ..]) => process_variables(
+                &mut repository.variables,
+                MAX_REPOSITORY_VARIABLES,
+                name,
+                request,
+            ),
             ("GET", ["environments"]) => {
                 let all = repository.environments.values().map(environment_json);
                 page(request, "environments", all.collect())
@@ -218,9 +232,12 @@ impl FakeGithub {
                     .get_mut(&normalize_name(name))
                     .ok_or(not_found())?;
                 match (*list, &mut environment.policy) {
-                    ("variables", _) => {
-                        process_variables(&mut environment.variables, 100, item, request)
-                    }
+                    ("variables", _) => process_variables(
+                        &mut environment.variables,
+                        MAX_ENVIRONMENT_VARIABLES,
+                        item,
+                        request,
+                    ),
                     ("secrets", _) => page(
                         request,
                         "secrets",
@@ -238,8 +255,8 @@ impl FakeGithub {
 
     /// Updates an environment. Omitted fields keep their values, and an error doesn't roll back the
     /// fields that were already changed.
-    fn put_environment(&self, environment: &mut Environment, body: &Value) -> Answer {
-        let check_plan = || {
+    fn put_environment(&self, environment: &mut Environment, body: &Value) -> Outcome {
+        let check_billing_plan = || {
             require(
                 !self.has_small_plan,
                 422,
@@ -247,11 +264,13 @@ impl FakeGithub {
             )
         };
         if let Some(reviewers) = body["reviewers"].as_array() {
-            check_plan()?;
+            check_billing_plan()?;
             require(reviewers.len() <= 6, 422, "Too many reviewers")?;
             let is_listed =
                 |id: &usize| reviewers.contains(&json!({ "type": REVIEWERS[*id].0, "id": id }));
+            // The range leaves out the last reviewer, who has no access.
             environment.reviewers = (0..REVIEWERS.len() - 1).filter(is_listed).collect();
+            // The setting is part of the reviewers rule, and disappears with it.
             environment.prevent_self_review &= !environment.reviewers.is_empty();
         }
         if let Some(prevent) = body["prevent_self_review"].as_bool() {
@@ -262,8 +281,12 @@ impl FakeGithub {
             )?;
             environment.prevent_self_review = prevent;
         }
-        if let Some(minutes) = body["wait_timer"].as_u64().filter(|it| *it < 43_200) {
-            check_plan()?;
+        // A timer of 30 days or more is silently ignored.
+        if let Some(minutes) = body["wait_timer"]
+            .as_u64()
+            .filter(|it| *it < MINUTES_IN_30_DAYS)
+        {
+            check_billing_plan()?;
             environment.wait_timer = minutes;
         } else if self.resets_omitted_fields {
             environment.wait_timer = 0;
@@ -277,6 +300,7 @@ impl FakeGithub {
             environment.policy = match (flags, &environment.policy) {
                 _ if policy.is_null() => Policy::Any,
                 ([Some(true), Some(false)], _) => Policy::Protected,
+                // A policy that is already custom keeps its patterns.
                 ([Some(false), Some(true)], Policy::Custom(_)) => environment.policy.clone(),
                 ([Some(false), Some(true)], _) => Policy::Custom(BTreeSet::new()),
                 _ => return Err(Response::error(422, "Exactly one flag must be true")),
@@ -286,13 +310,15 @@ impl FakeGithub {
     }
 }
 
-fn find_reviewer(kind: &str, name: &str) -> Answer {
-    let id = REVIEWERS
-        .iter()
-        .position(|known| known.0 == kind && known.1.eq_ignore_ascii_case(name));
+/// Responds with the ID of a user or team. `kind` is `User` or `Team`.
+fn find_reviewer(kind: &str, name: &str) -> Outcome {
+    let id = REVIEWERS.iter().position(|(known_kind, known_name)| {
+        *known_kind == kind && known_name.eq_ignore_ascii_case(name)
+    });
     Ok(Response::new(200, json!({ "id": id.ok_or(not_found())? })))
 }
 
+/// Renders an environment as the API does, listing only the protection rules that are in effect.
 fn environment_json(environment: &Environment) -> Value {
     let reviewers = environment.reviewers.iter().map(|id| match REVIEWERS[*id] {
         ("User", login) => json!({ "type": "User", "reviewer": { "id": id, "login": login } }),
@@ -328,7 +354,7 @@ fn process_variables(
     limit: usize,
     item: &[&str],
     request: &Request,
-) -> Answer {
+) -> Outcome {
     let text = |key| request.body[key].as_str().unwrap_or_default().to_owned();
     let check_value = || {
         require(
@@ -377,7 +403,9 @@ pub fn pattern_id(pattern: &str) -> u32 {
     crc32fast::hash(pattern.as_bytes())
 }
 
-fn process_patterns(patterns: &mut BTreeSet<String>, item: &[&str], request: &Request) -> Answer {
+/// Handles a request for an environment's branch and tag patterns. `item` is the rest of the path,
+/// which is either empty or a pattern's ID.
+fn process_patterns(patterns: &mut BTreeSet<String>, item: &[&str], request: &Request) -> Outcome {
     let pattern_json = |pattern: &String| {
         let (kind, name) = pattern.split_once(' ').unwrap();
         json!({ "id": pattern_id(pattern), "name": name, "type": kind })
@@ -392,6 +420,7 @@ fn process_patterns(patterns: &mut BTreeSet<String>, item: &[&str], request: &Re
             let pattern = ["type", "name"]
                 .map(|key| request.body[key].as_str().unwrap())
                 .join(" ");
+            // GitHub really does report a duplicate pattern with 303.
             require(patterns.insert(pattern.clone()), 303, "Already exists")?;
             Ok(Response::new(200, pattern_json(&pattern)))
         }
@@ -407,14 +436,15 @@ fn process_patterns(patterns: &mut BTreeSet<String>, item: &[&str], request: &Re
 }
 
 /// Responds with 204 if the item was found, and with 404 otherwise.
-fn no_content<T>(found: Option<T>) -> Answer {
+fn no_content<T>(found: Option<T>) -> Outcome {
     found
         .map(|_| Response::new(204, Value::Null))
         .ok_or(not_found())
 }
 
-/// Responds with the requested page of a list. A page size above the maximum is silently reduced.
-fn page(request: &Request, key: &str, items: Vec<Value>) -> Answer {
+/// Responds with the requested page of `items`, in the JSON field `key`. A page size above the
+/// maximum is silently reduced.
+fn page(request: &Request, key: &str, items: Vec<Value>) -> Outcome {
     let (path, query) = request.path.split_once('?').unwrap_or((&request.path, ""));
     let parameter = |name| {
         query

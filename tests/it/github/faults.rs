@@ -1,7 +1,14 @@
-//! Tests how the `github` commands handle API errors, rate limits and redirects.
+//! Tests how the `github` commands handle API errors, rate limits and redirects. They exit with 1
+//! if a change fails, and with 2 if they couldn't get as far as a plan.
 //!
-//! `Sandbox::inject` picks a fault by the request's zero-based number. With a file that declares
-//! one variable, request 0 lists the variables and request 1 creates it.
+//! A `Sandbox` pairs a settings file with a fake GitHub. `Sandbox::documented` sets up the example
+//! in `docs/guide/github.md`, and `numbered_variables(N)` is a file that declares `V00`, `V01` and
+//! so on, all set to 1.
+//!
+//! `Sandbox::inject` picks a fault by the request's zero-based number, `at`. With a file that
+//! declares one variable, request 0 lists the variables and request 1 creates it. `Fault::Reject`
+//! responds without processing the request, while the other faults strike after it has been
+//! processed.
 
 use std::thread;
 use std::time::Duration;
@@ -31,19 +38,22 @@ fn with_all_requests() -> Sandbox {
 fn unapplied_changes(run: &Run) -> Vec<String> {
     let document: Value = serde_json::from_str(&run.out).unwrap();
     let changes = document["changes"].as_array().unwrap().iter();
-    let open = changes.filter(|change| change["outcome"] != "applied");
-    open.map(|change| format!("{} {}", change["environment"], change["name"]))
+    let unapplied = changes.filter(|change| change["outcome"] != "applied");
+    unapplied
+        .map(|change| format!("{} {}", change["environment"], change["name"]))
         .collect()
 }
 
 #[test]
 fn fault_at_any_request_is_reported_accurately_and_the_next_apply_finishes() {
+    // A run without faults provides the number of requests and the expected end result.
     let undisturbed = with_all_requests();
     let count = undisturbed.converge("").requests.len();
     assert_eq!(count, 18);
     // Injects `fault` at one request. `fails` says whether the run should fail as a result.
     let check = |number: usize, fault: Fault, fails: fn(&Request) -> bool| {
         let sandbox = with_all_requests();
+        // Writes stay invisible for just under the second that the client allows for.
         sandbox.github().read_delay = Duration::from_millis(900);
         let context = format!("{fault:?} at request {number}");
         sandbox.inject(move |at, _| (at == number).then(|| fault.clone()));
@@ -57,11 +67,15 @@ fn fault_at_any_request_is_reported_accurately_and_the_next_apply_finishes() {
 
         sandbox.github().read_delay = Duration::ZERO;
         if run.code == 2 {
+            // Planning failed, so nothing was printed or written.
             assert_eq!((&*run.out, run.writes()), ("", vec![]), "{context}");
         } else {
+            // The changes reported as unapplied are exactly those that a new plan finds.
             let rest = unapplied_changes(&sandbox.succeed("plan --format json"));
             assert_eq!(unapplied_changes(&run), rest, "{context}");
-            assert_eq!(run.out.matches("\"failed\"").count(), run.code as usize);
+            // Exit code 1 goes with exactly one failed change, and 0 with none.
+            let failed_changes = run.out.matches("\"failed\"").count();
+            assert_eq!(failed_changes, run.code as usize);
         }
         sandbox.succeed("apply --yes");
         assert_eq!(
@@ -75,9 +89,12 @@ fn fault_at_any_request_is_reported_accurately_and_the_next_apply_finishes() {
         for number in 0..count {
             scope.spawn(move || {
                 check(number, reject(403, "Forbidden"), |_| true);
+                // A read is retried, but a write isn't.
                 check(number, reject(502, "Bad Gateway"), |request| {
                     request.method != "GET"
                 });
+                // The request took effect, although its response was lost or another client got
+                // there first.
                 check(number, Fault::Disconnect, |_| false);
                 check(number, Fault::Race, |_| false);
             });
@@ -117,11 +134,12 @@ fn missing_permission_is_not_mistaken_for_a_missing_environment() {
 
 #[test]
 #[ignore = "slow"]
-fn a_write_without_a_response_is_checked_after_30_seconds() {
+fn unanswered_write_is_confirmed_by_a_read_after_30_seconds() {
     let sandbox = Sandbox::new(YAML, &numbered_variables(1));
     let run = sandbox
         .inject(|at, _| (at == 1).then_some(Fault::Silence))
         .succeed("apply --yes");
+    // The write isn't repeated. A third request reads the variable back instead.
     assert_eq!((run.requests.len(), run.writes().len()), (3, 1));
     // Measure from the first request, because the client may start its timer before the server sees
     // the write.
@@ -139,9 +157,10 @@ fn unconfirmed_write_is_reported_as_uncertain_after_three_failed_reads() {
 }
 
 #[test]
-fn a_variable_that_appeared_after_the_plan_is_updated() {
+fn variable_created_by_someone_else_after_the_plan_is_updated_instead() {
     let sandbox = Sandbox::new(YAML, &numbered_variables(1));
     sandbox.repository().variables = variables("V00=other");
+    // The first listing is empty, so the plan tries to create a variable that already exists.
     let outdated = Response::new(200, serde_json::json!({ "variables": [] }));
     sandbox
         .inject(move |at, _| (at == 0).then(|| Fault::Reject(outdated.clone())))
@@ -152,10 +171,10 @@ fn a_variable_that_appeared_after_the_plan_is_updated() {
 #[test]
 fn short_rate_limit_is_waited_out_but_a_long_or_persistent_one_fails() {
     let sandbox = Sandbox::new(YAML, &numbered_variables(1));
-    let limit =
+    let retry_after =
         |seconds| Fault::Reject(Response::error(429, "Slow down").with("retry-after", seconds));
     let run = sandbox
-        .inject(move |at, _| (at == 1).then(|| limit("1")))
+        .inject(move |at, _| (at == 1).then(|| retry_after("1")))
         .run("apply --yes");
     assert_eq!(
         (run.code, &*run.err),
@@ -163,10 +182,14 @@ fn short_rate_limit_is_waited_out_but_a_long_or_persistent_one_fails() {
     );
     assert!(run.requests[2].time - run.requests[1].time >= Duration::from_secs(1));
     for (seconds, requests, error) in [
+        // The limit persists through the first attempt and five retries.
         ("0", 6, "Slow down"),
+        // The client waits for at most five minutes.
         ("301", 1, "rate limit resets in 6 min"),
     ] {
-        let run = sandbox.inject(move |_, _| Some(limit(seconds))).run("plan");
+        let run = sandbox
+            .inject(move |_, _| Some(retry_after(seconds)))
+            .run("plan");
         run.assert_fails(2, error);
         assert_eq!(run.requests.len(), requests);
     }
@@ -174,8 +197,8 @@ fn short_rate_limit_is_waited_out_but_a_long_or_persistent_one_fails() {
 
 #[test]
 fn more_than_60_writes_are_throttled_to_one_per_second() {
-    // The environment and its two patterns bring the total to 61 writes. Rejecting the second one
-    // ends the run early.
+    // The environment and its two patterns bring the total to 61 writes. Requests 2 and 3 are the
+    // first two, and rejecting the second ends the run early.
     let patterns = "environments: [{ name: a, deployment_branch_policy: { tags: [a, b] } }]";
     let sandbox = Sandbox::new(YAML, &(numbered_variables(58) + patterns));
     let run = sandbox
@@ -183,6 +206,7 @@ fn more_than_60_writes_are_throttled_to_one_per_second() {
         .run("apply --yes");
     assert!(run.requests[3].time - run.requests[2].time >= Duration::from_secs(1));
 
+    // Exactly 60 writes aren't throttled.
     let run = Sandbox::new(YAML, &numbered_variables(60)).succeed("apply --yes");
     let mut pauses = run.requests[1..=60]
         .windows(2)
@@ -196,6 +220,7 @@ fn a_renamed_repository_is_read_but_not_written() {
     sandbox.github().is_renamed = true;
     let run = sandbox.run("apply --yes");
     run.assert_fails(1, "the repository is now called acme/platform");
+    // The first write is redirected, and is neither repeated at the new URL nor followed by others.
     assert_eq!(run.writes().len(), 1);
 }
 
@@ -209,18 +234,21 @@ fn token_is_never_sent_to_another_host() {
     for (number, response, code, error) in [
         (0, redirect(301), 2, "a different host"),
         (0, redirect(307), 2, "a different host"),
+        // The link to the next page points to the other host.
         (
             0,
             page.with("link", &format!(r#"<{}/2>; rel="next""#, other.url)),
             2,
             "a different host",
         ),
+        // A redirected write is never followed.
         (1, redirect(307), 1, "the repository has moved"),
         (1, redirect(308), 1, "GitHub: Moved"),
     ] {
         sandbox.inject(move |at, _| (at == number).then(|| Fault::Reject(response.clone())));
         sandbox.run("apply --yes").assert_fails(code, error);
     }
+    // The fake is on this machine, so its requests must bypass a proxy too.
     let proxy = [
         ("ALL_PROXY", &*other.url),
         ("NO_PROXY", ""),
@@ -238,11 +266,14 @@ fn token_is_never_sent_to_another_host() {
 #[test]
 fn errors_name_the_source_of_the_token_but_never_the_token() {
     let sandbox = Sandbox::documented();
+    // Every run also asserts that the token isn't in the output.
     let with_token =
         |token: String| sandbox.run_command(sandbox.command("plan").env("GH_TOKEN", token));
     with_token(format!("{TOKEN}-expired"))
         .assert_fails(2, "the token from `GH_TOKEN` is not valid");
+    // A line break makes the token an invalid header value.
     with_token(format!("{TOKEN}\nx")).assert_fails(2, "header");
+    // The server echoes the token in its error message.
     let echo = sandbox.inject(|_, request| Some(reject(400, request.header("authorization"))));
     echo.run("plan").assert_fails(2, "GitHub: Bearer ***");
 }
@@ -250,12 +281,15 @@ fn errors_name_the_source_of_the_token_but_never_the_token() {
 #[test]
 fn a_response_cannot_send_control_characters_to_the_terminal() {
     let sandbox = Sandbox::new(YAML, "environments: []\nvariables: []");
+    // This would clear the screen, and then start a line with a GitHub Actions workflow command.
     let text = "a\u{1b}[2J\n::error::b";
     sandbox
         .repository()
         .variables
         .insert(text.into(), text.into());
     sandbox.repository().environment(text);
+    // The string reaches the output in a plan, in an API error, and as an environment's name in our
+    // own error.
     let planned = sandbox.succeed("plan --prune");
     let refused = sandbox
         .inject(move |_, _| Some(reject(400, text)))

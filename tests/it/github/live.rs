@@ -1,5 +1,5 @@
-//! A manual test against the real GitHub, whose scenario also runs against the fake.
-//! `CONTRIBUTING.md` explains how to run it.
+//! A manual test that creates, changes and deletes settings on the real GitHub. `CONTRIBUTING.md`
+//! explains how to run it. The same scenario also runs against the fake, so that it keeps working.
 
 use std::time::Duration;
 
@@ -7,6 +7,8 @@ use indoc::indoc;
 
 use crate::github::*;
 
+/// The first version of the settings, written exactly as `export` prints it. The slash, the space
+/// and the `${{ }}` exercise escaping.
 const CREATED: &str = indoc! {r#"
     environments:
       - name: "live test/1"
@@ -22,7 +24,8 @@ const CREATED: &str = indoc! {r#"
 #[test]
 #[ignore = "manual: changes the repository in GANTRYCD_LIVE_REPOSITORY"]
 fn settings_are_created_changed_and_deleted_on_github() {
-    let repository = std::env::var("GANTRYCD_LIVE_REPOSITORY").expect("OWNER/NAME of a sandbox");
+    let repository = std::env::var("GANTRYCD_LIVE_REPOSITORY")
+        .expect("set GANTRYCD_LIVE_REPOSITORY to the OWNER/NAME of a disposable repository");
     create_change_and_delete(
         &[("GITHUB_REPOSITORY", &repository)],
         Duration::from_secs(2),
@@ -37,22 +40,23 @@ fn settings_are_created_changed_and_deleted_on_the_fake() {
 #[test]
 #[should_panic = "the repository has settings"]
 fn live_test_refuses_a_repository_that_already_has_settings() {
+    // This fake repository already has environments and variables.
     create_change_and_delete(&Sandbox::documented().environment(), Duration::ZERO);
 }
 
-/// Applies three versions of the settings, and asserts that each is exported unchanged.
-/// `environment` selects the server and repository, and `read_delay` gives writes time to become
+/// Applies three versions of the settings, and asserts that `export` reads each one back.
+/// `env_vars` select the server and repository, and `read_delay` gives writes time to become
 /// visible.
-fn create_change_and_delete(environment: &[(&str, &str)], read_delay: Duration) {
+fn create_change_and_delete(env_vars: &[(&str, &str)], read_delay: Duration) {
     let checkout = Example::empty();
     checkout.write(".git/HEAD", "");
+    // Returns the standard output, and panics if the command fails.
     let run = |arguments: &str| {
         let mut command = Command::new(BINARY);
-        command
-            .args(arguments.split(' '))
-            .envs(environment.to_vec());
+        command.args(arguments.split(' ')).envs(env_vars.to_vec());
         gantrycd_support::tools::run(command.current_dir(checkout.root()))
     };
+    // The scenario prunes everything, so it must not run on a repository that is in use.
     assert_eq!(run("github export"), "", "the repository has settings");
     let changed = CREATED
         .replace("main", "trunk")
@@ -65,6 +69,7 @@ fn create_change_and_delete(environment: &[(&str, &str)], read_delay: Duration) 
         checkout.write(YAML, file);
         run("github apply --yes --prune");
         std::thread::sleep(read_delay);
+        // This only exits with 0 if no changes are pending.
         run("github plan --prune --detailed-exitcode");
         assert_eq!(run("github export --format yaml"), exported);
     }

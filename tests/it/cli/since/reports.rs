@@ -1,6 +1,11 @@
-//! Tests that a `--since` report focuses on the change. It shows one problem per edit, lists the
-//! *touched* objects that are edited and that other stacks use, and only mentions the limitations
-//! that are relevant to the change.
+//! Tests that a `check --since` report focuses on the change. It groups all the findings that one
+//! edit causes into one *problem*, lists the edited objects that other stacks use, and only
+//! mentions the limitations that are relevant to the change.
+//!
+//! `Repository::new` commits each stack as a `main.tf` with the given code, and a `setup.tf` with
+//! an S3 backend, keyed by the stack's name, and an AWS provider for account 111122223333. `TOPIC`
+//! declares the SNS topic `sales`, and `TOPIC_LOOKUP` is a data source that reads it. Findings
+//! are written as `SEVERITY CODE STACK`.
 
 use indoc::{formatdoc, indoc};
 use pulldown_cmark::{Event, Parser, Tag};
@@ -17,9 +22,11 @@ const NETWORK: &str = indoc! {r#"
       cidr_block = "10.0.1.0/24"
     }
 "#};
+/// The names of four downstream stacks.
 const CONSUMERS: [&str; 4] = ["billing", "data", "orders", "reports"];
 
-const TABLE: &str = indoc! {r#"
+/// The code of stack `data`. Other stacks read all of its objects except the table `private`.
+const DATA_STACK: &str = indoc! {r#"
     locals {
       capacity = 5
     }
@@ -96,12 +103,12 @@ fn network() -> Repository {
     repository
 }
 
-/// Commits stack `data` with the code in [`TABLE`], two stacks that read its table, and one that
-/// reads its bucket and its output.
+/// Commits stack `data` with the code in [`DATA_STACK`], two stacks that read its table, and one
+/// that reads its bucket and its output.
 fn tables() -> Repository {
     let web = [BUCKET_LOOKUP, &remote_state("data")].concat();
     Repository::new(&[
-        ("data", TABLE),
+        ("data", DATA_STACK),
         ("shop", TABLE_LOOKUP),
         ("reports", TABLE_LOOKUP),
         ("web", &web),
@@ -115,7 +122,8 @@ impl Repository {
             .out
     }
 
-    /// Returns the lines in the report's "This change affects" section.
+    /// Returns the lines in the report's "This change affects" section, which lists the edited
+    /// objects that other stacks use. The JSON report calls them `touched`.
     pub(super) fn touched(&self) -> Vec<String> {
         let report = self.report("");
         let lines = report
@@ -134,23 +142,27 @@ fn changed_vpc_cidr_block_is_one_short_problem_in_every_format() {
     for format in ["text", "markdown", "github"] {
         let report = repository
             .report(&format!("--format={format}"))
+            // GitHub annotations escape their line breaks.
             .replace("%0A", "\n");
-        let unfolded = report.split("<details>").next().unwrap();
-        assert!(unfolded.split_whitespace().count() <= 300, "{report}");
-        assert_eq!(unfolded.matches("The next apply").count(), 1, "{report}");
+        // Markdown folds its details away, so only the text before them has to be short.
+        let visible = report.split("<details>").next().unwrap();
+        assert!(visible.split_whitespace().count() <= 300, "{report}");
+        assert_eq!(visible.matches("The next apply").count(), 1, "{report}");
         for name in CONSUMERS
             .into_iter()
             .chain(["replaces a VPC", "aws_vpc.main"])
         {
-            assert!(unfolded.contains(name), "{name}: {report}");
+            assert!(visible.contains(name), "{name}: {report}");
         }
     }
+    // The only annotation is on the edited `cidr_block`.
     let annotations = repository.report("--format=github");
     assert!(
         annotations.starts_with("::warning file=network/main.tf,line=2,"),
         "{annotations}"
     );
     assert_eq!(annotations.lines().count(), 1);
+    // Replacing the VPC also replaces its subnet, which only the details mention.
     for options in ["--details", "--format=markdown"] {
         assert!(
             repository.report(options).contains("aws_subnet.jobs"),
@@ -158,6 +170,7 @@ fn changed_vpc_cidr_block_is_one_short_problem_in_every_format() {
         );
     }
 
+    // JSON keeps the findings for the VPC and the subnet apart, but puts them in one group.
     let report = json(&repository.run("check --since=HEAD --format=json"));
     let findings = report["findings"].as_array().unwrap();
     assert_eq!(
@@ -167,20 +180,22 @@ fn changed_vpc_cidr_block_is_one_short_problem_in_every_format() {
     assert_eq!(findings[0]["group"], findings[1]["group"]);
     assert_ne!(findings[0]["title"], findings[1]["title"]);
 
+    // One comment on the edit suppresses both findings.
     let comment = "  # gantrycd-ls: allow destroys-parent\n  cidr_block = \"10.9";
     repository.edit("network/main.tf", "  cidr_block = \"10.9", comment);
     assert_eq!(repository.run("check --since=HEAD").code, Some(0));
 }
 
 #[test]
-fn two_edits_are_two_problems_and_a_deletion_is_shown_on_its_former_line() {
-    let second = |code: &str| code.replace("sales", "stock");
-    let owner = format!("{TOPIC}\n{}", second(TOPIC));
+fn rename_and_deletion_in_one_file_are_annotated_on_their_own_lines() {
+    let for_stock = |code: &str| code.replace("sales", "stock");
+    let owner = format!("{TOPIC}\n{}", for_stock(TOPIC));
     let repository = Repository::new(&[
         ("a", &owner),
         ("b", TOPIC_LOOKUP),
-        ("c", &second(TOPIC_LOOKUP)),
+        ("c", &for_stock(TOPIC_LOOKUP)),
     ]);
+    // Rename the first topic, and delete the second.
     repository.write(
         "a/main.tf",
         format!("{}\nlocals {{}}\n", TOPIC.replace("= \"sales", "= \"other")),
@@ -208,8 +223,10 @@ fn updated_object_is_listed_with_its_consumers_without_failing_the_check() {
                  `shop` use (edited: `read_capacity`)";
     let bucket = "stack `data` updates `aws_s3_bucket.files`, which stack `web` uses (edited: \
                   `aws_s3_bucket_policy.files`)";
+    // Each case is an edit, and the lines expected under "This change affects".
     for (old, new, expected) in [
         ("capacity = 5", "capacity = 6", &[table][..]),
+        // The policy document feeds the bucket's policy, so editing it updates the bucket.
         ("s3:GetObject", "s3:ListBucket", &[bucket]),
         (
             "first",
@@ -237,20 +254,23 @@ fn updated_object_is_listed_with_its_consumers_without_failing_the_check() {
 #[ignore = "slow"]
 fn text_report_only_prints_limitations_that_could_hide_an_effect_of_the_change() {
     let repository = tables();
-    let gap_lines = || {
+    // These edits produce no findings, so every line but the totals describes a limitation.
+    let limitations = || {
         let report = repository.report("");
         let lines = report.lines().filter(|line| !line.starts_with("0 errors"));
         Vec::from_iter(lines).join("\n")
     };
-    assert_eq!(gap_lines(), "");
+    assert_eq!(limitations(), "");
 
+    // No stack has state, but that doesn't matter for these two edits.
     repository.write("data/topic.tf", TOPIC);
     repository.edit("data/main.tf", "capacity = 7", "capacity = 8");
-    assert_eq!(gap_lines(), "");
+    assert_eq!(limitations(), "");
 
+    // A topic with an unknown name can't be compared with other stacks.
     repository.edit("data/topic.tf", r#"= "sales""#, "= var.name");
     repository.write("data/variables.tf", "variable \"name\" {}\n");
-    let listed = gap_lines();
+    let listed = limitations();
     assert!(
         listed.contains("adds `aws_sns_topic.sales` in `data` (unknown value"),
         "{listed}"
@@ -261,14 +281,15 @@ fn text_report_only_prints_limitations_that_could_hide_an_effect_of_the_change()
         assert!(details.contains(remedy), "{details}");
     }
 
-    // The JSON report lists every limitation, even when nothing has changed.
+    // The JSON report lists every limitation, even when nothing has changed. This one applies to
+    // all four stacks.
     repository.commit();
     let report = json(&repository.run("check --since=HEAD --format=json"));
     assert_eq!(report["summary"]["coverage"]["gaps"][1]["stacks"], 4);
 }
 
 #[test]
-fn deleted_table_is_reported_as_data_loss_without_state_or_consumers() {
+fn deleting_an_unused_table_is_reported_as_data_loss_even_without_state() {
     let repository = tables();
     let private = indoc! {r#"
         resource "aws_dynamodb_table" "private" {
@@ -292,7 +313,7 @@ fn deleted_table_is_reported_as_data_loss_without_state_or_consumers() {
 
 #[test]
 #[ignore = "slow"]
-fn edit_to_a_module_in_500_stacks_is_one_problem_with_stack_names_escaped() {
+fn edit_to_a_module_that_500_stacks_call_is_reported_as_one_problem() {
     let module = indoc! {r#"
         variable "name" {}
         resource "aws_sns_topic" "events" {
@@ -305,7 +326,7 @@ fn edit_to_a_module_in_500_stacks_is_one_problem_with_stack_names_escaped() {
     "#};
     let repository = Repository::new(&[]);
     repository.write("modules/service/main.tf", module);
-    let mut reads = String::new();
+    let mut lookups = String::new();
     for number in 0..500 {
         let call = formatdoc! {r#"
             module "service" {{
@@ -313,8 +334,9 @@ fn edit_to_a_module_in_500_stacks_is_one_problem_with_stack_names_escaped() {
               name   = "s{number}"
             }}
         "#};
+        // Unless it's escaped, this name renders as a link, HTML, emphasis, a mention and an issue.
         repository.add_stack(&format!("[x](y) <b>*{number}* @all #1"), &call);
-        reads += &formatdoc! {r#"
+        lookups += &formatdoc! {r#"
             data "aws_sns_topic" "s{number}" {{
               name = "s{number}-events"
             }}
@@ -323,13 +345,15 @@ fn edit_to_a_module_in_500_stacks_is_one_problem_with_stack_names_escaped() {
             }}
         "#};
     }
-    repository.add_stack("![hub](z)", &reads);
+    repository.add_stack("![hub](z)", &lookups);
     repository.commit();
+    // Rename every topic, and update every queue in place.
     repository.write(
         "modules/service/main.tf",
         module.replace("-events", "-news").replace("= 1", "= 2"),
     );
 
+    // Print Markdown, and write two more formats to the files `annotations` and `report`.
     let options = "--format=markdown --report=github=annotations --report=json=report";
     let markdown = repository.report(options);
     // This is GitHub's size limit for a comment.
@@ -345,6 +369,7 @@ fn edit_to_a_module_in_500_stacks_is_one_problem_with_stack_names_escaped() {
         markdown.contains("<summary>490 more</summary>"),
         "{markdown}"
     );
+    // No stack name may turn into markup. The only HTML is the report's own `<details>`.
     for event in Parser::new(&markdown) {
         match event {
             Event::Start(Tag::Link { .. } | Tag::Image { .. } | Tag::Emphasis) => {
@@ -357,6 +382,7 @@ fn edit_to_a_module_in_500_stacks_is_one_problem_with_stack_names_escaped() {
             _ => {}
         }
     }
+    // Line 3 of the module is the topic's name.
     let annotations = repository.read("annotations");
     assert!(
         annotations.starts_with("::warning file=modules/service/main.tf,line=3,"),
@@ -405,6 +431,7 @@ fn new_backend_key_in_a_terragrunt_root_file_is_one_problem_for_all_units() {
         repository.write(&format!("{unit}/terragrunt.hcl"), code);
     }
     repository.commit();
+    // This edits `key`, on line 5.
     repository.edit("root.hcl", "old/", "new/");
     let annotations = repository.report("--format=github");
     assert!(
@@ -419,19 +446,22 @@ fn new_backend_key_in_a_terragrunt_root_file_is_one_problem_for_all_units() {
 }
 
 #[test]
-fn equal_names_in_an_unknown_account_are_grouped_into_one_problem() {
+fn findings_about_the_same_topic_name_are_grouped_into_one_problem() {
     let twice = TOPIC.to_owned() + &TOPIC.replacen("sales", "again", 1);
     let other = TOPIC.replace("sales", "stock");
     // Each case is the stacks, the finding code, and how often it appears in the default report and
     // with `--details`.
     for (stacks, code, problems, findings) in [
+        // One stack declares the topic twice.
         (&[("a", &*twice)][..], "[duplicate-in-stack]", 1, 2),
+        // Three stacks declare it, and may or may not share an account.
         (
             &[("a", TOPIC), ("b", TOPIC), ("c", TOPIC)],
             "[unknown-scope]",
             1,
             3,
         ),
+        // Two different topic names make two problems.
         (
             &[("a", TOPIC), ("b", TOPIC), ("c", &other), ("d", &other)],
             "[unknown-scope]",
@@ -440,14 +470,17 @@ fn equal_names_in_an_unknown_account_are_grouped_into_one_problem() {
         ),
     ] {
         let repository = Repository::new(stacks);
+        // Comment out the account ID, so that the account is unknown.
         for (name, _) in stacks {
             repository.edit(&format!("{name}/setup.tf"), "allowed_account_ids", "#");
         }
         let [text, details] = ["check", "check --details"].map(|it| repository.run(it).out);
         assert_eq!(text.matches(code).count(), problems, "{text}");
+        // A problem that spans three stacks names the third one instead of being repeated.
+        let spans_three_stacks = findings == 3;
         assert_eq!(
             text.contains("the same problem occurs in stack `c`"),
-            findings == 3,
+            spans_three_stacks,
             "{text}"
         );
         assert_eq!(details.matches(code).count(), findings, "{details}");
@@ -459,7 +492,9 @@ fn equal_names_in_an_unknown_account_are_grouped_into_one_problem() {
 #[ignore = "slow"]
 fn sarif_and_gitlab_reports_locate_a_breaking_change_at_the_edit() {
     for (edited, line) in [
+        // A rename is located at the `name` argument.
         (TOPIC.replace(r#"= "sales""#, r#"= "orders""#), 2),
+        // A deletion is located where the block started.
         ("\n".to_owned(), 1),
     ] {
         let repository = Repository::new(&[("a", TOPIC), ("b", TOPIC_LOOKUP)]);
@@ -474,7 +509,7 @@ fn sarif_and_gitlab_reports_locate_a_breaking_change_at_the_edit() {
 }
 
 #[test]
-fn a_moved_block_is_shown_where_it_was_and_not_at_the_backend() {
+fn move_between_stacks_is_reported_in_the_file_that_lost_the_block() {
     let bucket = indoc! {r#"
         resource "aws_s3_bucket" "b" {
           bucket = "photos"
@@ -487,6 +522,7 @@ fn a_moved_block_is_shown_where_it_was_and_not_at_the_backend() {
         repository.new_findings(),
         ["warning unfinished-move a", "warning unfinished-move b"]
     );
+    // The block is gone from stack `a`, but the report must not point at its backend instead.
     for options in ["", "--format=markdown", "--format=github"] {
         let report = repository.report(options);
         assert!(
@@ -497,12 +533,13 @@ fn a_moved_block_is_shown_where_it_was_and_not_at_the_backend() {
 }
 
 #[test]
-fn shared_assumption_is_printed_once_and_the_coverage_summary_is_omitted() {
+fn assumption_that_the_base_is_deployed_is_printed_once_per_report() {
     let other = |text: &str| text.replace("sales", "news");
     let repository = Repository::new(&[
         ("a", &(other(TOPIC) + TOPIC)),
         ("b", &(other(TOPIC_LOOKUP) + TOPIC_LOOKUP)),
     ]);
+    // Rename both topics. Without state, both findings assume that `HEAD` is deployed.
     repository.write(
         "a/main.tf",
         (other(TOPIC) + TOPIC).replace("= \"", "= \"new-"),
@@ -515,8 +552,10 @@ fn shared_assumption_is_printed_once_and_the_coverage_summary_is_omitted() {
     );
     for report in [report, repository.report("--format=markdown")] {
         assert_eq!(report.matches("is deployed").count(), 1, "{report}");
+        // The "Compared …" summary of the whole repository isn't about this change.
         assert!(!report.contains("Compared"), "{report}");
     }
+    // Each annotation is read on its own, so each repeats the assumption.
     let annotations = repository.report("--format=github");
     assert_eq!(
         annotations.matches("is deployed").count(),

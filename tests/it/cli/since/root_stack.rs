@@ -1,11 +1,18 @@
 //! Tests that a stack in the repository root is called "the root stack" in sentences, and `.`
 //! everywhere else, such as in commands and JSON fields.
+//!
+//! `Repository::new` commits each stack as a `main.tf` with the given code, and a `setup.tf` with
+//! an S3 backend, keyed by the stack's name, and an AWS provider for account 111122223333. `TOPIC`
+//! declares the SNS topic `sales`, `TOPIC_LOOKUP` reads it, and `BUCKET` declares the bucket
+//! `shop-logs` as `aws_s3_bucket.logs`. `remote_state(KEY)` reads the output `id` of the stack with
+//! that backend key.
 
 use regex::Regex;
 
 use super::*;
 
-/// Returns a repository in which the root stack and stack `b` each break the other.
+/// Returns a repository in which the root stack and stack `b` each rename something that the other
+/// reads, and both declare the same bucket. The root stack thus appears in many kinds of message.
 fn with_mutual_breakage() -> Repository {
     let stock = |code: &str| code.replace("sales", "stock");
     let root = [
@@ -25,11 +32,13 @@ fn with_mutual_breakage() -> Repository {
 
 /// Asserts that prose never calls the stack `.` or "stack the root stack", and that the commands
 /// quoted in it never say "root stack".
-fn assert_sentences(text: &str) {
+fn assert_naming_in_prose(text: &str) {
     let command = Regex::new(r"`(gantrycd-ls|stack) [^`]*`").unwrap();
     for found in command.find_iter(text) {
         assert!(!found.as_str().contains("root stack"), "{text}");
     }
+    // Matches `.` or `.@WORKSPACE` as a word of its own, with or without backticks, and the doubled
+    // nouns "stack the root" and "unit the root".
     let mistake =
         Regex::new(r"(?m)(^|[ (])`?\.(@\w+)?([ ,;)`]|\.? |$)|(stack|unit) the root").unwrap();
     assert_eq!(
@@ -39,18 +48,21 @@ fn assert_sentences(text: &str) {
     );
 }
 
-/// Checks the JSON fields that contain prose with [`assert_sentences`], and asserts that no other
-/// field says "root stack".
-fn assert_fields(key: &str, value: &Value) {
+/// Walks `value`, the JSON field called `key`. Fields that contain prose are checked with
+/// [`assert_naming_in_prose`], and no other field may say "root stack".
+fn assert_naming_in_json(key: &str, value: &Value) {
     match value {
-        Value::Object(fields) => fields.iter().for_each(|(key, it)| assert_fields(key, it)),
-        Value::Array(items) => items.iter().for_each(|it| assert_fields(key, it)),
+        Value::Object(fields) => fields
+            .iter()
+            .for_each(|(key, it)| assert_naming_in_json(key, it)),
+        Value::Array(items) => items.iter().for_each(|it| assert_naming_in_json(key, it)),
         Value::String(text) => match key {
             "title" | "message" | "label" | "notes" | "help" | "text" | "description" | "value" => {
-                assert_sentences(text)
+                assert_naming_in_prose(text)
             }
             _ => assert!(!text.contains("root stack"), "{key}: {text}"),
         },
+        // Numbers, booleans and null can't name a stack.
         _ => {}
     }
 }
@@ -63,12 +75,12 @@ fn assert_all_outputs(repository: &Repository) {
         "--format=github",
         "--format=concise",
     ] {
-        let done = run(repository.root(), &["check", "--since=HEAD", options]);
-        assert!(done.out.contains("the root stack"), "{done:?}");
-        assert_sentences(&(done.out + &done.err));
+        let output = run(repository.root(), &["check", "--since=HEAD", options]);
+        assert!(output.out.contains("the root stack"), "{output:?}");
+        assert_naming_in_prose(&(output.out + &output.err));
     }
-    assert_sentences(&repository.run("status").err);
-    assert_sentences(&repository.run("affected --order --since=HEAD").err);
+    assert_naming_in_prose(&repository.run("status").err);
+    assert_naming_in_prose(&repository.run("affected --order --since=HEAD").err);
     for command in [
         "check --since=HEAD",
         "status",
@@ -78,27 +90,28 @@ fn assert_all_outputs(repository: &Repository) {
         "explain .",
         "explain aws_s3_bucket.logs",
     ] {
-        let done = repository.run(&format!("{command} --format=json"));
-        assert!(done.out.contains("\".\""), "{command}: {done:?}");
-        assert_fields("", &json(&done));
+        let output = repository.run(&format!("{command} --format=json"));
+        assert!(output.out.contains("\".\""), "{command}: {output:?}");
+        assert_naming_in_json("", &json(&output));
     }
 
     let mut editor = TestEditor::start(repository.root());
-    let mut answers = Vec::new();
-    assert_sentences(&editor.all_problems().join("\n"));
+    let mut responses = Vec::new();
+    assert_naming_in_prose(&editor.all_problems().join("\n"));
     for file in ["main.tf", "setup.tf", "b/main.tf"] {
         let document = json!({ "uri": editor.uri(file) });
-        answers.push(editor.request("textDocument/codeLens", json!({ "textDocument": document })));
+        responses
+            .push(editor.request("textDocument/codeLens", json!({ "textDocument": document })));
         for line in 0..repository.read(file).lines().count() {
             // Column 9 is where the type starts in a `resource` header.
             let at =
                 json!({ "textDocument": document, "position": { "line": line, "character": 9 } });
-            answers.push(editor.request("textDocument/hover", at));
+            responses.push(editor.request("textDocument/hover", at));
         }
     }
-    let answers = Value::from(answers);
-    assert!(answers.to_string().contains("the root stack"));
-    assert_fields("", &answers);
+    let responses = Value::from(responses);
+    assert!(responses.to_string().contains("the root stack"));
+    assert_naming_in_json("", &responses);
 }
 
 #[test]
@@ -106,7 +119,8 @@ fn assert_all_outputs(repository: &Repository) {
 fn root_stack_is_spelled_out_in_prose_but_is_a_dot_in_commands_and_json() {
     let repository = with_mutual_breakage();
     assert_all_outputs(&repository);
-    let rows = [
+    // State produces different messages, so check again with it, and with a Terraform workspace.
+    let state = [
         ("aws_sns_topic.sales", json!({ "arn": TOPIC_ARN })),
         (
             "aws_s3_bucket.logs",
@@ -114,17 +128,18 @@ fn root_stack_is_spelled_out_in_prose_but_is_a_dot_in_commands_and_json() {
         ),
         ("output.id", json!(1)),
     ];
-    repository.import_state(".", &rows);
-    repository.import_state(".@prod", &rows);
+    repository.import_state(".", &state);
+    repository.import_state(".@prod", &state);
     assert_all_outputs(&repository);
 }
 
 #[test]
-fn baseline_hashes_for_the_root_stack_match_existing_baselines() {
+fn baseline_hashes_of_findings_in_the_root_stack_are_stable() {
     let repository = Repository::new(&[(".", BUCKET), ("b", BUCKET)]);
     repository.run("check --write-baseline=baseline.json");
     let baseline = repository.read("baseline.json");
-    // Users' baselines contain these hashes, so they must not change.
+    // A baseline identifies known findings by hash. Existing baselines contain these hashes for the
+    // duplicate bucket, so the way that messages name the stack must not change them.
     for hash in [
         "4aa233ece16a43ccf5bb975fcbc38664",
         "4e4ae9bd2edbdd320fb8d4a5cc0f0ac4",

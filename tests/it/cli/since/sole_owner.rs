@@ -1,6 +1,13 @@
 //! Tests for dependencies that can't be proven, for example because a name contains an unknown
 //! variable. If exactly one stack can own what the consumer refers to, we assume that it does and
-//! report a warning. With several candidates or weaker evidence, we only report a note.
+//! report a warning, which fails the check. With several candidates or weaker evidence, we only
+//! report a note, whose severity is `information`.
+//!
+//! `Repository::new` commits each stack as a `main.tf` with the given code, and a `setup.tf` with
+//! an S3 backend, keyed by the stack's name, and an AWS provider for account 111122223333.
+//! `use_profile` replaces that account with an AWS profile. `TOPIC` declares the SNS topic `sales`,
+//! and `TOPIC_LOOKUP` is a data source that reads it. Findings are written as `SEVERITY CODE
+//! STACK`.
 
 use indoc::{formatdoc, indoc};
 
@@ -16,6 +23,7 @@ const QUEUE_LOOKUP: &str = indoc! {r#"
     data "aws_sqs_queue" "jobs" { name = "jobs-${var.env}" }
 "#};
 
+/// Calls a registry module that isn't installed, so only its `name` hints at what it creates.
 const VPC_CALL: &str = indoc! {r#"
     module "vpc" {
       source = "terraform-aws-modules/vpc/aws"
@@ -55,7 +63,7 @@ impl Repository {
     }
 
     /// Removes `bucket` from a stack's backend, which leaves its state address partly unknown.
-    fn remove_bucket(&self, stack: &str) {
+    fn remove_backend_bucket(&self, stack: &str) {
         self.edit(&format!("{stack}/setup.tf"), r#"bucket = "states""#, "");
     }
 }
@@ -74,10 +82,10 @@ fn read_output(key: &str) -> String {
 }
 
 /// Commits two Terragrunt units, where `app` reads an output of `net` and looks up its topic.
-/// `unread_part` is the `terragrunt.hcl` of `net`.
-fn with_units(unread_part: &str) -> Repository {
+/// `terragrunt_code` is the `terragrunt.hcl` of `net`.
+fn with_units(terragrunt_code: &str) -> Repository {
     let repository = Repository::new(&[("net", OUTPUT), ("app", r#"variable "id" {}"#)]);
-    repository.write("net/terragrunt.hcl", unread_part);
+    repository.write("net/terragrunt.hcl", terragrunt_code);
     repository.write("net/topic.tf", TOPIC);
     repository.write("app/topic.tf", TOPIC_LOOKUP);
     repository.write(
@@ -92,24 +100,28 @@ fn with_units(unread_part: &str) -> Repository {
 }
 
 #[test]
-fn a_name_built_the_same_way_warns_and_states_the_assumption() {
+fn removing_a_queue_warns_if_a_lookup_uses_the_same_name_template() {
+    // Rename the queue, or delete it.
     for (old, new) in [("jobs-", "tasks-"), (QUEUE, "")] {
         let repository = Repository::new(&[("queues", QUEUE), ("app", QUEUE_LOOKUP)]);
         repository.edit("queues/main.tf", old, new);
         repository.assert_reports(&["warning breaks-reader queues"]);
         let report = json(&repository.run("check --since=HEAD --format=json --exclude=data-loss"));
         let finding = &report["findings"][0];
+        // The message states its assumption about `var.env`, rather than hedging with "may use".
         assert_contains_but_not(
             &finding["message"].to_string(),
             "assumes that unknown",
             "may use",
         );
-        assert_contains_but_not(&finding["fixes"].to_string(), "", "removed");
+        // An assumption never justifies a fix that changes state, such as a `removed` block.
+        let fixes = finding["fixes"].to_string();
+        assert!(!fixes.contains("removed"), "{fixes}");
     }
 }
 
 #[test]
-fn second_possible_owner_reduces_the_finding_to_a_note_about_the_same_environment() {
+fn renamed_queue_is_only_a_note_if_two_stacks_could_own_it() {
     let repository = Repository::new(&[
         ("dev/queues", QUEUE),
         ("dev/app", QUEUE_LOOKUP),
@@ -118,6 +130,7 @@ fn second_possible_owner_reduces_the_finding_to_a_note_about_the_same_environmen
     ]);
     repository.edit("dev/queues/main.tf", "jobs-", "tasks-");
     repository.assert_reports(&["information breaks-reader dev/queues"]);
+    // The note only names the consumer in the same environment.
     assert_contains_but_not(
         &repository.run("check --since=HEAD").out,
         "dev/app",
@@ -126,7 +139,7 @@ fn second_possible_owner_reduces_the_finding_to_a_note_about_the_same_environmen
 }
 
 #[test]
-fn edit_in_dev_is_only_a_note_if_prod_declares_a_matching_name_itself() {
+fn renamed_queue_in_dev_is_only_a_note_if_prod_has_its_own_queue() {
     let repository = Repository::new(&[
         ("dev/queues", QUEUE),
         ("prod/queues", &QUEUE.replace("${var.env}", "prod")),
@@ -137,32 +150,35 @@ fn edit_in_dev_is_only_a_note_if_prod_declares_a_matching_name_itself() {
 }
 
 #[test]
-fn an_edit_in_dev_never_warns_about_prod_however_its_copy_is_written() {
+fn renamed_topic_in_dev_passes_if_prod_may_have_its_own_topic() {
     let from_variable = TOPIC.replace(r#"= "sales""#, "= var.name") + r#"variable "name" {}"#;
     let in_module = r#"module "topic" { source = "git::https://example.com/topic.git" }"#;
-    // Each case is a third stack's name, code and AWS profile, followed by the expected exit code.
-    for (stack, copy, profile, expected) in [
+    let in_module_with_name = indoc! {r#"
+        module "topic" {
+          source     = "git::https://example.com/topic.git"
+          topic_name = "sales"
+        }
+    "#};
+    // `prod/app` reads a topic with the name that `dev/topics` gives up. Each case adds a third
+    // stack, and lists its name, code and AWS profile, followed by the expected exit code.
+    for (stack, code, profile, expected) in [
+        // A topic with an unknown name may be the one that `prod/app` reads.
         ("prod/topics", &*from_variable, "ci", 0),
         ("prod/messaging", &from_variable, "ci", 0),
-        ("prod/topics", in_module, "ci", 0),
+        // So may a topic with the same name, even under another profile.
         ("prod/topics", TOPIC, "admin", 0),
+        // A module that isn't installed may declare the topic.
+        ("prod/topics", in_module, "ci", 0),
         ("prod/platform", in_module, "ci", 0),
-        (
-            "prod/topics",
-            &in_module
-                .replace("}", "\ntopic_name = \"sales\"\n}")
-                .replace("{", "{\n"),
-            "ci",
-            0,
-        ),
-        // These aren't copies, so `prod/app` really depends on `dev/topics`.
+        ("prod/topics", in_module_with_name, "ci", 0),
+        // With another name, or outside `prod`, `dev/topics` remains the only likely owner.
         ("prod/topics", &TOPIC.replace("sales", "alerts"), "ci", 1),
         ("shared/cluster", in_module, "ci", 1),
     ] {
         let repository = Repository::new(&[
             ("dev/topics", TOPIC),
             ("prod/app", TOPIC_LOOKUP),
-            (stack, copy),
+            (stack, code),
         ]);
         for (name, profile) in [("dev/topics", "ci"), ("prod/app", "ci"), (stack, profile)] {
             repository.use_profile(name, profile);
@@ -170,12 +186,12 @@ fn an_edit_in_dev_never_warns_about_prod_however_its_copy_is_written() {
         repository.commit();
         repository.edit("dev/topics/main.tf", r#"= "sales""#, r#"= "orders""#);
         let report = repository.run("check --since=HEAD");
-        assert_eq!(report.code, Some(expected), "{stack} {copy} {report:?}");
+        assert_eq!(report.code, Some(expected), "{stack} {code} {report:?}");
     }
 }
 
 #[test]
-fn owner_with_different_credentials_only_produces_a_note() {
+fn renamed_queue_is_only_a_note_if_the_consumer_uses_another_profile() {
     let stacks = [("a", QUEUE, "dev"), ("b", QUEUE_LOOKUP, "prod")];
     let repository = Repository::new(&stacks.map(|(name, code, _)| (name, code)));
     for (name, _, profile) in stacks {
@@ -187,7 +203,7 @@ fn owner_with_different_credentials_only_produces_a_note() {
 }
 
 #[test]
-fn workspaces_of_owner_and_consumer_are_paired_by_name() {
+fn terraform_workspaces_of_owner_and_consumer_are_paired_by_name() {
     let repository = Repository::new(&[("queues", QUEUE), ("app", QUEUE_LOOKUP)]);
     repository.write(
         "gantrycd.hcl",
@@ -195,13 +211,15 @@ fn workspaces_of_owner_and_consumer_are_paired_by_name() {
     );
     repository.commit();
     repository.edit("queues/main.tf", "jobs-", "tasks-");
+    // `app@prod` can only mean the queue of `queues@prod`, so this is a warning and not a note.
     let report = repository.run("check --since=HEAD --format=concise --exclude=data-loss");
     assert_eq!(report.code, Some(1), "{report:?}");
     assert_contains_but_not(&report.out, "app@prod", "information");
 }
 
 #[test]
-fn name_without_distinctive_literal_text_only_produces_a_note() {
+fn deleted_queue_with_a_generic_name_is_only_a_note() {
+    // Unlike `jobs-`, these prefixes don't single out one queue.
     for prefix in ["${var.team}-", "default-"] {
         let [owner, consumer] = [QUEUE, QUEUE_LOOKUP]
             .map(|code| code.replace("jobs-", prefix) + r#"variable "team" {}"#);
@@ -212,7 +230,8 @@ fn name_without_distinctive_literal_text_only_produces_a_note() {
 }
 
 #[test]
-fn building_a_name_from_other_variables_is_listed_as_not_checked() {
+fn changing_the_variable_in_a_queue_name_is_listed_as_not_checked() {
+    // Rename the variable, or replace it with a literal. The queue's name may well stay the same.
     for (old, new) in [("env", "environment"), ("${var.env}", "prod")] {
         let repository = Repository::new(&[("queues", QUEUE), ("app", QUEUE_LOOKUP)]);
         repository.edit("queues/main.tf", old, new);
@@ -224,7 +243,7 @@ fn building_a_name_from_other_variables_is_listed_as_not_checked() {
 }
 
 #[test]
-fn arn_in_another_account_is_never_linked_to_the_topic() {
+fn deleting_a_topic_ignores_a_similar_arn_in_another_account() {
     let alarm = indoc! {r#"
         resource "aws_cloudwatch_metric_alarm" "cpu" {
           alarm_actions = ["arn:aws:sns:eu-west-1:444455556666:sales"]
@@ -236,7 +255,7 @@ fn arn_in_another_account_is_never_linked_to_the_topic() {
 }
 
 #[test]
-fn uninstalled_module_warns_only_if_it_is_clearly_deleted_or_renamed() {
+fn edit_to_an_uninstalled_module_call_warns_only_if_its_vpc_clearly_goes_away() {
     let forget = indoc! {"
         removed {
           from = module.vpc
@@ -245,15 +264,19 @@ fn uninstalled_module_warns_only_if_it_is_clearly_deleted_or_renamed() {
     "};
     let unknown = VPC_CALL.replace("\"shop-net\"", "var.name") + r#"variable "name" {}"#;
     for (edited, severity) in [
+        // The call is deleted, or replaced by something unrelated.
         ("", "warning"),
         (BUCKET, "warning"),
+        // Another call still passes `shop-net`, so it may create the same VPC.
         (
             &VPC_CALL
                 .replace("\"vpc\"", "\"net\"")
                 .replace("name ", "title "),
             "information",
         ),
+        // The VPC is renamed.
         (&VPC_CALL.replace("shop-net", "shop-vpc"), "warning"),
+        // The VPC is kept, or its new name is unknown.
         (forget, "information"),
         (&unknown, "information"),
     ] {
@@ -269,13 +292,13 @@ fn uninstalled_module_warns_only_if_it_is_clearly_deleted_or_renamed() {
 }
 
 #[test]
-fn an_output_in_an_unknown_bucket_warns_if_only_one_stack_has_the_key_and_the_output() {
+fn deleted_output_warns_if_only_one_stack_could_have_provided_it() {
     for key in ["live/net", "${var.env}/net"] {
         let repository = Repository::new(&[("live/net", OUTPUT), ("app", &read_output(key))]);
         // This stack has the same key, but not the output.
         repository.add_stack("other", "");
         repository.edit("other/setup.tf", "\"other\"", "\"live/net\"");
-        repository.remove_bucket("live/net");
+        repository.remove_backend_bucket("live/net");
         repository.commit();
         repository.write("live/net/main.tf", "");
         repository.assert_reports(&["warning breaks-reader live/net"]);
@@ -292,7 +315,7 @@ fn deleted_output_that_two_stacks_may_provide_only_produces_a_note() {
 }
 
 #[test]
-fn match_on_a_generic_backend_key_only_produces_a_note() {
+fn deleted_output_is_only_a_note_if_the_matching_backend_key_is_generic() {
     let repository = Repository::new(&[
         ("net", OUTPUT),
         ("app", &read_output("prod/terraform.tfstate")),
@@ -304,7 +327,7 @@ fn match_on_a_generic_backend_key_only_produces_a_note() {
 }
 
 #[test]
-fn unknown_cloud_workspace_is_matched_to_a_stack_by_its_directory_name() {
+fn partly_known_hcp_workspace_name_is_matched_to_a_stack_by_directory() {
     let reader = indoc! {r#"
         variable "env" {}
         data "tfe_outputs" "net" {
@@ -313,6 +336,8 @@ fn unknown_cloud_workspace_is_matched_to_a_stack_by_its_directory_name() {
         }
         output "id" { value = data.tfe_outputs.net.values.vpc_id }
     "#};
+    // This backend selects its HCP Terraform workspace by tag, so only the directory's name can
+    // link the stack to `network-${var.env}`.
     let backend = indoc! {r#"
         terraform {
           cloud {
@@ -334,7 +359,7 @@ fn unknown_cloud_workspace_is_matched_to_a_stack_by_its_directory_name() {
 }
 
 #[test]
-fn a_read_with_a_fallback_does_not_warn() {
+fn deleted_output_does_not_warn_if_the_consumer_wraps_it_in_try() {
     let reader = read_output("net")
         .replace("value = data", "value = try(data")
         .replace("vpc_id }", "vpc_id, null) }");
@@ -345,11 +370,12 @@ fn a_read_with_a_fallback_does_not_warn() {
 
 #[test]
 fn terragrunt_hook_or_generated_file_does_not_hide_a_deleted_output_or_resource() {
-    for unread_part in [HOOK, UNKNOWN_FILE, &UNKNOWN_FILE.repeat(2)] {
-        let repository = with_units(unread_part);
+    for terragrunt_code in [HOOK, UNKNOWN_FILE, &UNKNOWN_FILE.repeat(2)] {
+        let repository = with_units(terragrunt_code);
         repository.write("net/main.tf", "");
         repository.assert_reports(&["warning breaks-reader net"]);
     }
+    // The same goes for a deleted resource.
     let repository = with_units(HOOK);
     repository.write("net/topic.tf", "");
     repository.assert_reports(&["warning breaks-reader net"]);
@@ -365,6 +391,7 @@ fn deleted_output_does_not_warn_if_a_new_hook_might_generate_it() {
 
 #[test]
 fn deleting_an_object_named_in_an_iam_policy_warns_only_if_it_holds_data() {
+    // A policy only grants access. We assume that access to data is really used.
     for (owner, arn, severity) in [
         (BUCKET, "arn:aws:s3:::shop-logs", "warning"),
         (TOPIC, TOPIC_ARN, "information"),

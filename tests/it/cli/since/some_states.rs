@@ -1,20 +1,27 @@
 //! Tests that an edit to stack `a` that breaks stack `b` is reported regardless of which stacks
-//! have state available, and even after `a` has been applied. Most tests run every combination
-//! through [`assert_exit_codes`].
+//! have state available, and even after `a` has been applied. Many tests run every combination
+//! through [`assert_exit_codes`], where 1 means that the check fails.
+//!
+//! `Repository::new` commits each stack as a `main.tf` with the given code, and a `setup.tf` with
+//! an S3 backend, keyed by the stack's name, and an AWS provider for account 111122223333.
+//! `use_profile` replaces that account with an AWS profile. `TOPIC` declares the SNS topic `sales`,
+//! `TOPIC_LOOKUP` reads it, and `BUCKET` declares the bucket `shop-logs` as `aws_s3_bucket.logs`.
+//! `remote_state(KEY)` reads the output `id` of the stack with that backend key. Findings are
+//! written as `SEVERITY CODE STACK`, and a *note* has the severity `information`.
 
 use indoc::{formatdoc, indoc};
 
 use super::*;
 
 /// The resources in a state, as pairs of an address and its attributes.
-type Rows = Vec<(&'static str, Value)>;
+type Resources = Vec<(&'static str, Value)>;
 
 /// The states to try: that of stack `a` before (`owner`) and after (`applied`) it applies the edit,
 /// and that of stack `b` (`consumer`).
 struct States {
-    owner: Rows,
-    applied: Rows,
-    consumer: Rows,
+    owner: Resources,
+    applied: Resources,
+    consumer: Resources,
 }
 
 /// Asserts that `check --since` exits with `code` for every combination of states, first with known
@@ -22,6 +29,7 @@ struct States {
 #[track_caller]
 fn assert_exit_codes(repository: &Repository, states: &States, code: i32) {
     assert_with_any_states(repository, states, code);
+    // Commit the switch to a profile underneath the edit, so that it isn't part of the change.
     repository.git("stash --include-untracked");
     for stack in ["a", "b"] {
         repository.use_profile(stack, "prod");
@@ -29,30 +37,35 @@ fn assert_exit_codes(repository: &Repository, states: &States, code: i32) {
     repository.commit();
     repository.git("stash pop");
     assert_with_any_states(repository, states, code);
+    // Undo that commit, so that the caller can go on using the repository.
     repository.git("reset --keep HEAD^");
 }
 
+/// Asserts the exit code with each of the owner's states or none, and with and without the
+/// consumer's.
 #[track_caller]
 fn assert_with_any_states(repository: &Repository, states: &States, code: i32) {
     for owner in [None, Some(&states.owner), Some(&states.applied)] {
+        // Discard all cached state.
         _ = fs::remove_dir_all(repository.path(".gantrycd"));
-        if let Some(rows) = owner {
-            repository.import_state("a", rows);
+        if let Some(resources) = owner {
+            repository.import_state("a", resources);
         }
-        for has_consumer in [false, true] {
-            if has_consumer {
+        for consumer_has_state in [false, true] {
+            if consumer_has_state {
                 repository.import_state("b", &states.consumer);
             }
             let report = repository.run("check --since=HEAD");
             assert_eq!(
                 report.code,
                 Some(code),
-                "{owner:?} {has_consumer} {report:?}"
+                "{owner:?} {consumer_has_state} {report:?}"
             );
         }
     }
 }
 
+/// Returns the HCL block `header { body }`.
 fn block(header: &str, body: &str) -> String {
     let body = body.replace('\n', "\n  ");
     formatdoc! {"
@@ -62,8 +75,9 @@ fn block(header: &str, body: &str) -> String {
     "}
 }
 
-/// Returns the state attributes of an AWS object whose ARN ends in `prefix` and `name`.
-fn named(service: &str, prefix: &str, name: &str) -> Value {
+/// Returns the state attributes of an object of this AWS service, whose ARN ends in `prefix` and
+/// `name`.
+fn aws_attributes(service: &str, prefix: &str, name: &str) -> Value {
     json!({ "arn": format!("arn:aws:{service}:eu-west-1:111122223333:{prefix}{name}"), "id": name, "name": name })
 }
 
@@ -75,13 +89,15 @@ fn table(prefix: &str) -> String {
     )
 }
 
-fn table_row() -> (&'static str, Value) {
+/// Returns the state entry for a [`table`] that was applied with the prefix `shop`.
+fn table_in_state() -> (&'static str, Value) {
     (
         "aws_dynamodb_table.t",
-        named("dynamodb", "table/", "shop-orders"),
+        aws_attributes("dynamodb", "table/", "shop-orders"),
     )
 }
 
+/// Returns the resource `aws_vpc.{label}`, with the HCL expression `tags` as its tags.
 fn vpc(label: &str, tags: &str) -> String {
     block(
         &format!(r#"resource "aws_vpc" "{label}""#),
@@ -90,17 +106,18 @@ fn vpc(label: &str, tags: &str) -> String {
 }
 
 /// Returns the state attributes of a VPC, whose ID ends in `number` and whose `Name` tag is `name`.
-fn vpc_row(number: u8, name: &str) -> Value {
+fn vpc_attributes(number: u8, name: &str) -> Value {
     let id = format!("vpc-0123456789abcdef{number}");
     json!({ "arn": format!("arn:aws:ec2:eu-west-1:111122223333:vpc/{id}"), "id": id, "tags": { "Name": name }, "tags_all": { "Name": name } })
 }
 
-/// Returns the states for a VPC tagged `shop` that stack `b` looks up.
-fn vpc_states(applied: Rows) -> States {
+/// Returns the states for a VPC tagged `shop` that stack `b` looks up. `applied` is the state of
+/// stack `a` after the edit.
+fn vpc_states(applied: Resources) -> States {
     States {
-        owner: vec![("aws_vpc.m", vpc_row(0, "shop"))],
+        owner: vec![("aws_vpc.m", vpc_attributes(0, "shop"))],
         applied,
-        consumer: vec![("data.aws_vpc.m", vpc_row(0, "shop"))],
+        consumer: vec![("data.aws_vpc.m", vpc_attributes(0, "shop"))],
     }
 }
 
@@ -111,7 +128,8 @@ const VPC_LOOKUP: &str = indoc! {r#"
     }
 "#};
 
-/// Makes stack `a` a Terragrunt unit, and changes its inputs from `old` to `new`.
+/// Commits `module` as the Terragrunt unit `a` and `consumer` as stack `b`, then changes the unit's
+/// `inputs` from `old` to `new`.
 fn with_unit(module: &str, consumer: &str, old: &str, new: &str) -> Repository {
     let repository = Repository::new(&[("a", module), ("b", consumer)]);
     repository.write("a/terragrunt.hcl", block("inputs =", old));
@@ -133,7 +151,7 @@ fn changed_output_that_renames_a_downstream_table_fails_regardless_of_state() {
         let states = States {
             owner: vec![("output.id", json!("shop"))],
             applied: vec![("output.id", json!(value))],
-            consumer: vec![table_row()],
+            consumer: vec![table_in_state()],
         };
         assert_exit_codes(&repository, &states, code);
     }
@@ -146,36 +164,36 @@ fn output_switched_to_another_resource_fails_if_it_renames_a_downstream_table() 
     let reader = remote_state("a") + &table("data.terraform_remote_state.other.outputs.id");
     let repository = Repository::new(&[("a", &owner), ("b", &reader)]);
     repository.edit("a/main.tf", ".shop.", ".sales.");
-    let rows = |value| {
+    let resources = |value| {
         vec![
-            ("aws_sns_topic.sales", named("sns", "", "sales")),
-            ("aws_sns_topic.shop", named("sns", "", "shop")),
+            ("aws_sns_topic.sales", aws_attributes("sns", "", "sales")),
+            ("aws_sns_topic.shop", aws_attributes("sns", "", "shop")),
             ("output.id", json!(value)),
         ]
     };
     assert_exit_codes(
         &repository,
         &States {
-            owner: rows("shop"),
-            applied: rows("sales"),
-            consumer: vec![table_row()],
+            owner: resources("shop"),
+            applied: resources("sales"),
+            consumer: vec![table_in_state()],
         },
         1,
     );
 }
 
 #[test]
-fn tag_lookup_in_an_unknown_account_warns_only_if_the_profiles_match() {
-    for (profile, count) in [("dev", 1), ("prod", 0)] {
+fn changed_tag_warns_only_if_the_stack_that_looks_it_up_uses_the_same_profile() {
+    for (profile, warnings) in [("dev", 1), ("prod", 0)] {
         let repository = Repository::new(&[("a", &vpc("m", TAGS)), ("b", VPC_LOOKUP)]);
         repository.use_profile("a", "dev");
         repository.use_profile("b", profile);
         repository.commit();
         repository.edit("a/main.tf", "shop", "store");
-        repository.import_state("b", &[("data.aws_vpc.m", vpc_row(0, "shop"))]);
+        repository.import_state("b", &[("data.aws_vpc.m", vpc_attributes(0, "shop"))]);
         assert_eq!(
             repository.new_findings(),
-            vec!["warning breaks-reader a"; count]
+            vec!["warning breaks-reader a"; warnings]
         );
     }
 }
@@ -190,31 +208,33 @@ fn changed_parameter_that_renames_a_downstream_table_fails_regardless_of_state()
         + &table("data.aws_ssm_parameter.p.value");
     let repository = Repository::new(&[("a", &owner), ("b", &reader)]);
     repository.edit("a/main.tf", "shop", "store");
-    let row = named("ssm", "parameter", "/prefix");
-    let owner = vec![("aws_ssm_parameter.p", row.clone())];
+    let attributes = aws_attributes("ssm", "parameter", "/prefix");
+    let owner = vec![("aws_ssm_parameter.p", attributes.clone())];
     let states = States {
+        // This state doesn't record the parameter's value, so the apply leaves it the same.
         applied: owner.clone(),
         owner,
-        consumer: vec![table_row(), ("data.aws_ssm_parameter.p", row)],
+        consumer: vec![table_in_state(), ("data.aws_ssm_parameter.p", attributes)],
     };
     assert_exit_codes(&repository, &states, 1);
 }
 
 #[test]
 fn second_vpc_that_makes_a_tag_lookup_ambiguous_fails_regardless_of_state() {
+    // Each case is the new VPC's `Name` tag and the exit code. Stack `b` looks up `shop`.
     for (name, code) in [("shop", 1), ("other", 0)] {
         let repository = Repository::new(&[("a", &vpc("m", TAGS)), ("b", VPC_LOOKUP)]);
         repository.write("a/more.tf", vpc("n", &TAGS.replace("shop", name)));
         let states = vpc_states(vec![
-            ("aws_vpc.m", vpc_row(0, "shop")),
-            ("aws_vpc.n", vpc_row(1, name)),
+            ("aws_vpc.m", vpc_attributes(0, "shop")),
+            ("aws_vpc.n", vpc_attributes(1, name)),
         ]);
         assert_exit_codes(&repository, &states, code);
     }
 }
 
 #[test]
-fn changing_a_looked_up_tag_that_is_merged_with_a_default_fails_regardless_of_state() {
+fn changed_terragrunt_input_that_breaks_a_tag_lookup_fails_regardless_of_state() {
     let module = indoc! {r#"
         variable "own" { type = map(string) }
         variable "tags" { default = {} }
@@ -229,7 +249,7 @@ fn changing_a_looked_up_tag_that_is_merged_with_a_default_fails_regardless_of_st
     );
     assert_exit_codes(
         &repository,
-        &vpc_states(vec![("aws_vpc.m", vpc_row(0, "x"))]),
+        &vpc_states(vec![("aws_vpc.m", vpc_attributes(0, "x"))]),
         1,
     );
 }
@@ -238,38 +258,40 @@ fn changing_a_looked_up_tag_that_is_merged_with_a_default_fails_regardless_of_st
 fn rename_caused_by_falling_back_to_a_variable_default_fails_regardless_of_state() {
     let module = "variable \"title\" { default = \"app\" }\n".to_owned()
         + &TOPIC.replace(r#"= "sales""#, "= var.title");
-    let topic = |address, name| vec![(address, named("sns", "", name))];
+    let topic = |address, name| vec![(address, aws_attributes("sns", "", name))];
     let states = States {
         owner: topic("aws_sns_topic.sales", "sales"),
         applied: topic("aws_sns_topic.sales", "app"),
         consumer: topic("data.aws_sns_topic.sales", "sales"),
     };
+    // Without the input, the topic takes the default name `app`.
     let repository = with_unit(&module, TOPIC_LOOKUP, r#"title = "sales""#, "");
     assert_exit_codes(&repository, &states, 1);
 
+    // The same happens if the variable is renamed, since the input no longer matches it.
     repository.git("checkout .");
     repository.edit("a/main.tf", "title", "label");
     assert_exit_codes(&repository, &states, 1);
 }
 
 #[test]
-fn renamed_secret_fails_regardless_of_state_but_not_across_accounts() {
+fn renamed_secret_fails_the_check_only_if_its_consumer_is_in_the_same_account() {
     let secret = |keyword| {
         block(
             &format!(r#"{keyword} "aws_secretsmanager_secret" "s""#),
             r#"name = "shop/key""#,
         )
     };
-    let row = |address, name: &str| {
+    let state = |address, name: &str| {
         let arn = format!("arn:aws:secretsmanager:eu-west-1:111122223333:secret:{name}-AbCdEf");
         vec![(address, json!({ "arn": arn, "id": arn, "name": name }))]
     };
     let repository = Repository::new(&[("a", &secret("resource")), ("b", &secret("data"))]);
     repository.edit("a/main.tf", "shop/key", "shop/token");
     let states = States {
-        owner: row("aws_secretsmanager_secret.s", "shop/key"),
-        applied: row("aws_secretsmanager_secret.s", "shop/token"),
-        consumer: row("data.aws_secretsmanager_secret.s", "shop/key"),
+        owner: state("aws_secretsmanager_secret.s", "shop/key"),
+        applied: state("aws_secretsmanager_secret.s", "shop/token"),
+        consumer: state("data.aws_secretsmanager_secret.s", "shop/key"),
     };
     assert_exit_codes(&repository, &states, 1);
 
@@ -282,7 +304,8 @@ fn renamed_secret_fails_regardless_of_state_but_not_across_accounts() {
 }
 
 #[test]
-fn input_that_enables_a_second_bucket_policy_fails_regardless_of_state() {
+fn enabling_a_second_policy_for_one_bucket_fails_regardless_of_state() {
+    // `count` is the block's `count` line, or empty. A bucket can only have one policy.
     let policy = |count| {
         block(
             r#"resource "aws_s3_bucket_policy" "p""#,
@@ -295,20 +318,24 @@ fn input_that_enables_a_second_bucket_policy_fails_regardless_of_state() {
     );
     let repository = with_unit(&module, &policy(""), "attach = false", "attach = true");
     let bucket = ("aws_s3_bucket.logs", behind::bucket("logs"));
-    let row = json!({ "id": "shop-logs", "bucket": "shop-logs" });
+    let attributes = json!({ "id": "shop-logs", "bucket": "shop-logs" });
     let states = States {
         owner: vec![bucket.clone()],
-        applied: vec![bucket, ("aws_s3_bucket_policy.p[0]", row.clone())],
-        consumer: vec![("aws_s3_bucket_policy.p", row)],
+        applied: vec![bucket, ("aws_s3_bucket_policy.p[0]", attributes.clone())],
+        consumer: vec![("aws_s3_bucket_policy.p", attributes)],
     };
     assert_exit_codes(&repository, &states, 1);
 }
 
 #[test]
-fn applied_deletion_of_a_duplicate_leaves_a_note_unless_it_was_forgotten() {
+fn applied_deletion_of_a_duplicate_is_a_note_unless_a_removed_block_kept_it() {
     let repository = Repository::new(&[("a", TOPIC), ("b", TOPIC)]);
+    // Stack `a` has already applied the deletion, which destroyed the topic that `b` also manages.
     repository.import_state("a", &[]);
-    repository.import_state("b", &[("aws_sns_topic.sales", named("sns", "", "sales"))]);
+    repository.import_state(
+        "b",
+        &[("aws_sns_topic.sales", aws_attributes("sns", "", "sales"))],
+    );
     repository.write("a/main.tf", "\n");
     assert_eq!(repository.new_findings(), ["information breaks-reader a"]);
     repository.write(
@@ -322,14 +349,21 @@ fn applied_deletion_of_a_duplicate_leaves_a_note_unless_it_was_forgotten() {
 }
 
 #[test]
-fn renamed_resource_is_a_note_that_suggests_a_moved_block() {
+fn renaming_a_resource_block_suggests_a_moved_block() {
     let repository = Repository::new(&[("a", TOPIC), ("b", TOPIC_LOOKUP)]);
+    // Only the address changes. The topic keeps its name, so this is just a note.
     repository.edit("a/main.tf", "\"sales\" {", "\"sales_v1\" {");
     assert_eq!(repository.new_findings(), ["information breaks-reader a"]);
-    repository.import_state("a", &[("aws_sns_topic.sales", named("sns", "", "sales"))]);
+    repository.import_state(
+        "a",
+        &[("aws_sns_topic.sales", aws_attributes("sns", "", "sales"))],
+    );
     repository.import_state(
         "b",
-        &[("data.aws_sns_topic.sales", named("sns", "", "sales"))],
+        &[(
+            "data.aws_sns_topic.sales",
+            aws_attributes("sns", "", "sales"),
+        )],
     );
     for text in repository.report_and_diagnostics() {
         assert_contains_but_not(&text, "`moved`", "`removed`");
@@ -351,6 +385,8 @@ fn renamed_resource_is_a_note_that_suggests_a_moved_block() {
 
 #[test]
 fn identical_partial_backends_do_not_hide_a_duplicate() {
+    // The rest of each backend comes from `-backend-config`, so equal blocks don't prove that the
+    // stacks share a state.
     for arguments in ["encrypt = true", r#"bucket = "states""#, r#"key = "state""#] {
         let repository = Repository::new(&[("a", BUCKET), ("b", BUCKET)]);
         for file in ["a/setup.tf", "b/setup.tf"] {
@@ -371,6 +407,7 @@ fn identical_partial_backends_do_not_hide_a_duplicate() {
 #[test]
 fn gitignored_copy_of_a_stack_is_skipped_with_every_git_index_format() {
     let repository = Repository::new(&[("a", BUCKET)]);
+    // Both directories are ignored, but `a` is tracked, which only the Git index reveals.
     repository.write(".gitignore", "/backup/\n/a/\n");
     for file in ["main.tf", "setup.tf"] {
         repository.write(
@@ -395,7 +432,7 @@ fn gitignored_copy_of_a_stack_is_skipped_with_every_git_index_format() {
 }
 
 #[test]
-fn changing_a_shared_role_membership_breaks_the_other_stack_without_its_state() {
+fn changing_a_shared_role_membership_reports_the_other_stack_even_without_its_state() {
     let membership = |role: &str| {
         let provider = block(r#"provider "postgresql""#, r#"host = "db.example.com""#);
         let body = format!("role = \"app\"\ngrant_role = \"{role}\"");
@@ -406,8 +443,8 @@ fn changing_a_shared_role_membership_breaks_the_other_stack_without_its_state() 
     };
     let old = membership("readers");
     let repository = Repository::new(&[("a", &old), ("b", &old)]);
-    let row = json!({ "role": "app", "grant_role": "readers" });
-    repository.import_state("a", &[("postgresql_grant_role.x", row)]);
+    let attributes = json!({ "role": "app", "grant_role": "readers" });
+    repository.import_state("a", &[("postgresql_grant_role.x", attributes)]);
     assert_eq!(repository.new_findings(), NOTHING);
     repository.write("a/main.tf", membership("writers"));
     let report = repository.run("check --since=HEAD");
@@ -435,13 +472,17 @@ fn shared_parameter(value: &str) -> [String; 2] {
 }
 
 #[test]
-fn changed_output_warns_if_a_name_combines_it_with_an_unchanged_parameter() {
+fn changed_output_warns_if_a_table_name_combines_it_with_an_ssm_parameter() {
     let [parameter, lookup] = shared_parameter("eu");
-    let prefix =
-        "data.terraform_remote_state.other.outputs.id}-${data.aws_ssm_parameter.p.insecure_value";
+    let output = "data.terraform_remote_state.other.outputs.id";
+    let value = "data.aws_ssm_parameter.p.insecure_value";
+    let table = block(
+        r#"resource "aws_dynamodb_table" "t""#,
+        &format!(r#"name = "${{{output}}}-${{{value}}}-orders""#),
+    );
     let repository = Repository::new(&[
         ("a", "output \"id\" { value = \"shop\" }\n"),
-        ("b", &(remote_state("a") + &lookup + &table(prefix))),
+        ("b", &(remote_state("a") + &lookup + &table)),
         ("c", &parameter),
     ]);
     repository.edit("a/main.tf", "shop", "store");
@@ -449,7 +490,7 @@ fn changed_output_warns_if_a_name_combines_it_with_an_unchanged_parameter() {
 }
 
 #[test]
-fn parameter_edit_that_removes_a_downstream_instance_is_a_note() {
+fn ssm_parameter_edit_that_removes_a_downstream_for_each_key_is_a_note() {
     let [parameter, lookup] = shared_parameter("x,y");
     let topics = block(
         r#"resource "aws_sns_topic" "t""#,
@@ -460,6 +501,7 @@ fn parameter_edit_that_removes_a_downstream_instance_is_a_note() {
     let repository = Repository::new(&[("a", &parameter), ("b", &(lookup + &topics))]);
     repository.edit("a/main.tf", "x,y", "x");
     assert_eq!(repository.new_findings(), ["information breaks-reader a"]);
+    // Adding a key destroys nothing.
     repository.edit("a/main.tf", "\"x\"", "\"x,y,z\"");
     assert_eq!(repository.new_findings(), NOTHING);
 }

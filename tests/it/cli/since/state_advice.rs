@@ -1,6 +1,14 @@
-//! Tests for the advice that follows a change of state address, such as a moved directory or a new
-//! backend key. We only suggest copying a state or leaving it behind when there is evidence that
+//! Tests for the advice that follows a change of *state address*, the place where a backend keeps a
+//! stack's state. We only suggest copying a state or leaving it behind when there is evidence that
 //! doing so is safe.
+//!
+//! `Repository::new` commits each stack as a `main.tf` with the given code, and a `setup.tf` with
+//! an S3 backend, keyed by the stack's name, and an AWS provider for account 111122223333. `TOPIC`
+//! declares the SNS topic `sales`, and `BUCKET` declares `aws_s3_bucket.logs`.
+//!
+//! `report_and_diagnostics` returns the text of `check --since=HEAD` and of the editor.
+//! `assert_contains_but_not` takes a string, a fragment that it must contain, and one that it must
+//! not.
 
 use indoc::{formatdoc, indoc};
 
@@ -19,7 +27,7 @@ fn replace_directory(old: &str, new: &str) -> Repository {
 }
 
 #[test]
-fn new_directory_is_treated_as_a_moved_stack_only_if_its_names_match() {
+fn new_directory_is_treated_as_a_moved_stack_only_if_its_object_names_match() {
     for code in [
         indoc! {r#"
             module "db" {
@@ -34,10 +42,12 @@ fn new_directory_is_treated_as_a_moved_stack_only_if_its_names_match() {
             }
         "#},
     ] {
+        // With other names, it's an unrelated stack that happens to look alike.
         assert_eq!(
             replace_directory(code, &code.replace("acme", "globex")).new_findings(),
             NOTHING
         );
+        // With the same names, the stack has moved and left its state behind.
         for text in replace_directory(code, code).report_and_diagnostics() {
             assert_contains_but_not(
                 &text,
@@ -51,10 +61,12 @@ fn new_directory_is_treated_as_a_moved_stack_only_if_its_names_match() {
 #[test]
 fn copying_state_is_not_advised_for_another_account_or_other_credentials() {
     let repository = replace_directory(TOPIC, TOPIC);
+    // In another account it's a different topic, so nothing has moved.
     repository.edit("new/setup.tf", "111122223333", "444455556666");
     assert_eq!(repository.new_findings(), NOTHING);
 
     let repository = replace_directory(TOPIC, TOPIC);
+    // With a profile instead of an account ID, we can't tell whether it's the same topic.
     repository.use_profile("new", "prod");
     assert_contains_but_not(
         &repository.report_and_diagnostics().concat(),
@@ -76,6 +88,7 @@ fn copying_state_is_not_advised_if_the_new_stack_lacks_some_resources() {
 #[test]
 fn copying_state_is_not_advised_if_it_would_overwrite_another_moved_stack() {
     let repository = Repository::new(&[("a", TOPIC), ("b", BUCKET)]);
+    // Stack `a` takes the key that still holds the state of stack `b`.
     repository.edit("a/setup.tf", "\"a\"", "\"b\"");
     repository.edit("b/setup.tf", "\"b\"", "\"c\"");
     assert!(
@@ -99,6 +112,7 @@ fn merged_stacks_are_reported_as_unfinished_moves_and_not_as_abandoned_state() {
             repository.delete_directory(name);
         }
         repository.add_stack("all", &blocks.concat());
+        // Each bucket still has to be moved into the state of stack `all`.
         let findings = repository.new_findings();
         assert!(
             findings.len() == 3
@@ -114,6 +128,7 @@ fn merged_stacks_are_reported_as_unfinished_moves_and_not_as_abandoned_state() {
 fn changing_a_shared_backend_key_is_advised_only_for_a_new_stack() {
     let repository = Repository::new(&[("a", TOPIC)]);
     repository.add_stack("b", BUCKET);
+    // The new stack `b` uses the backend key of stack `a`.
     repository.edit("b/setup.tf", "\"b\"", "\"a\"");
     for text in repository.report_and_diagnostics() {
         assert_contains_but_not(
@@ -122,6 +137,7 @@ fn changing_a_shared_backend_key_is_advised_only_for_a_new_stack() {
             "from stack `a`",
         );
     }
+    // Once that is committed, either stack may have written the state.
     repository.commit();
     assert_contains_but_not(
         &repository.report_and_diagnostics().concat(),
@@ -131,7 +147,7 @@ fn changing_a_shared_backend_key_is_advised_only_for_a_new_stack() {
 }
 
 #[test]
-fn assumed_state_does_not_imply_that_the_default_workspace_is_shared() {
+fn stacks_with_one_key_but_different_workspace_prefixes_do_not_share_state() {
     let repository = Repository::new(&[]);
     for name in ["shop", "blog"] {
         repository.add_stack(
@@ -142,6 +158,8 @@ fn assumed_state_does_not_imply_that_the_default_workspace_is_shared() {
                 }}
             "#},
         );
+        // Give both stacks the same key, and turn the old key into the `workspace_key_prefix`. They
+        // would only share a state in the default Terraform workspace.
         repository.edit(
             &format!("{name}/setup.tf"),
             "key    =",
@@ -150,6 +168,8 @@ fn assumed_state_does_not_imply_that_the_default_workspace_is_shared() {
     }
     repository.write("shop/topic.tf", TOPIC);
     repository.commit();
+    // Without state, `--since` assumes that the base revision is deployed. That assumption isn't
+    // evidence that anyone uses the default workspace.
     repository.write("shop/topic.tf", "\n");
     assert_eq!(repository.new_findings(), NOTHING);
 }
@@ -165,10 +185,11 @@ fn swapped_backend_keys_advise_restoring_the_old_addresses() {
 }
 
 #[test]
-fn key_that_points_at_an_unrelated_state_advises_restoring_it_not_a_removed_block() {
+fn backend_key_that_points_at_an_unrelated_state_advises_restoring_the_old_key() {
     let repository = Repository::new(&[("a", TOPIC)]);
     repository.edit("a/setup.tf", r#"= "a""#, r#"= "other""#);
-    repository.import_state("a", &[("aws_s3_bucket.logs", behind::bucket("logs"))]);
+    // The state under the new key contains a bucket that the stack never declared.
+    repository.import_state("a", &[("aws_s3_bucket.logs", bucket("logs"))]);
     assert_contains_but_not(
         &repository.run("check --since=HEAD --details").out,
         "restore the old state address",
@@ -184,10 +205,12 @@ fn finish_move_does_not_mistake_an_outdated_state_for_the_source_of_a_move() {
           lifecycle { destroy = false }
         }
     "};
+    // A commit moved the bucket from `a` to `b`, but the cached states predate that move.
     let repository = Repository::new(&[("a", forgotten), ("b", BUCKET), ("c", "")]);
-    repository.import_state("a", &[("aws_s3_bucket.logs", behind::bucket("logs"))]);
+    repository.import_state("a", &[("aws_s3_bucket.logs", bucket("logs"))]);
     repository.import_state("b", &[]);
     repository.import_state("c", &[]);
+    // The change moves it on to `c`. `finish-move` must refuse, rather than take it from `a`.
     repository.write("b/main.tf", "\n");
     repository.write("c/main.tf", BUCKET);
     assert_contains_but_not(
@@ -199,6 +222,7 @@ fn finish_move_does_not_mistake_an_outdated_state_for_the_source_of_a_move() {
 
 #[test]
 fn finish_move_refuses_a_move_to_another_profile_whose_account_is_unknown() {
+    // The topic moves from profile `dev` to `profile`. Each case ends with the expected exit code.
     for (profile, code) in [("dev", 0), ("prod", 1)] {
         let repository = Repository::new(&[("a", TOPIC), ("b", "")]);
         repository.use_profile("a", "dev");

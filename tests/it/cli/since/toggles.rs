@@ -1,13 +1,17 @@
 //! Tests for edits that switch an existing block off with a variable, when all state is available.
-//! A new variable is assumed to use its default. If its value could be overridden, the edit is
-//! listed as not checked instead.
+//! A new variable is assumed to use its default. If its value could be overridden, the report lists
+//! the edit as not checked instead, and `list_unchecked` returns that list.
+//!
+//! `Repository::new` commits each stack's `main.tf`, and later edits are the change under test.
+//! `TOPIC` declares the SNS topic `sales`, and `TOPIC_LOOKUP` is a data source that reads it.
+//! Findings are written as `SEVERITY CODE STACK`, and a *note* has the severity `information`.
 
 use indoc::{formatdoc, indoc};
 
 use super::unchecked_edits::list_unchecked;
 use super::*;
 
-const OFF: &str = "variable \"create\" { default = false }\n";
+const OFF_BY_DEFAULT: &str = "variable \"create\" { default = false }\n";
 const COUNT: &str = "count = var.create ? 1 : 0";
 
 /// Commits and applies stack `a`, which contains a topic followed by `rest`, and stack `b`, which
@@ -26,10 +30,10 @@ fn add_count(repository: &Repository) {
 }
 
 #[test]
-fn a_new_variable_that_is_off_by_default_is_a_warning() {
+fn disabling_a_topic_with_a_new_variable_warns_about_its_consumer() {
     let repository = with_applied_topic("");
     add_count(&repository);
-    repository.write("a/toggle.tf", OFF);
+    repository.write("a/toggle.tf", OFF_BY_DEFAULT);
     assert_eq!(repository.new_findings(), ["warning breaks-reader a"]);
     for advice in repository.report_and_diagnostics() {
         assert!(advice.contains("`var.create`"), "{advice}");
@@ -37,8 +41,12 @@ fn a_new_variable_that_is_off_by_default_is_a_warning() {
 }
 
 #[test]
-fn a_new_variable_that_is_on_destroys_nothing() {
-    for (variable, values) in [(&*OFF.replace("false", "true"), ""), (OFF, "create = true")] {
+fn making_a_topic_conditional_is_not_reported_if_the_variable_is_true() {
+    // The variable is true either by default or through `terraform.tfvars`.
+    for (variable, values) in [
+        (&*OFF_BY_DEFAULT.replace("false", "true"), ""),
+        (OFF_BY_DEFAULT, "create = true"),
+    ] {
         let repository = with_applied_topic("");
         add_count(&repository);
         repository.write("a/toggle.tf", variable);
@@ -51,14 +59,19 @@ fn a_new_variable_that_is_on_destroys_nothing() {
 #[test]
 fn toggle_that_a_pipeline_may_switch_on_is_listed_as_not_checked() {
     // Each case is the code that is already committed, and a file that the change adds.
-    for (older, added) in [
-        (OFF, None),
+    for (committed, added) in [
+        // A pipeline may already be setting a variable that existed before.
+        (OFF_BY_DEFAULT, None),
+        // A variable without a default has to be set from outside.
         ("", Some(("a/toggle.tf", "variable \"create\" {}\n"))),
-        (OFF, Some(("a/prod.tfvars", "create = true\n"))),
+        // A pipeline may pass this file with `-var-file`.
+        (OFF_BY_DEFAULT, Some(("a/prod.tfvars", "create = true\n"))),
     ] {
-        let repository = with_applied_topic(older);
+        let repository = with_applied_topic(committed);
         add_count(&repository);
-        added.inspect(|(file, text)| repository.write(file, text));
+        if let Some((file, text)) = added {
+            repository.write(file, text);
+        }
         assert_eq!(repository.new_findings(), NOTHING);
         let lines = list_unchecked(&repository).concat();
         assert!(lines.contains("`aws_sns_topic.sales`"), "{lines}");
@@ -66,10 +79,10 @@ fn toggle_that_a_pipeline_may_switch_on_is_listed_as_not_checked() {
 }
 
 #[test]
-fn a_new_variable_is_not_trusted_if_a_variable_file_may_set_it() {
+fn new_toggle_is_listed_as_not_checked_if_a_variable_file_may_set_it() {
     let repository = with_applied_topic("");
     add_count(&repository);
-    repository.write("a/toggle.tf", OFF);
+    repository.write("a/toggle.tf", OFF_BY_DEFAULT);
     repository.write("a/prod.tfvars", "create = true\n");
     assert_eq!(repository.new_findings(), NOTHING);
     assert_ne!(list_unchecked(&repository), NOTHING);
@@ -85,6 +98,7 @@ fn switching_off_a_block_with_an_unknown_count_is_listed_as_not_checked() {
     repository.commit();
     let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
     repository.import_state("a", &[("aws_sns_topic.sales[0]", topic)]);
+    // `var.env` defaults to `dev`, but a pipeline may override it.
     repository.edit(
         "a/main.tf",
         "var.create ?",
@@ -95,11 +109,12 @@ fn switching_off_a_block_with_an_unknown_count_is_listed_as_not_checked() {
 }
 
 #[test]
-fn switching_to_another_block_with_the_same_name_is_a_note() {
+fn disabling_a_topic_is_only_a_note_if_another_block_recreates_it() {
     let repository = with_applied_topic("");
     add_count(&repository);
+    // `aws_sns_topic.twin` declares a topic that is also named `sales`.
     let twin = TOPIC.replacen("\"sales\"", "\"twin\"", 1);
-    repository.write("a/toggle.tf", format!("{OFF}{twin}"));
+    repository.write("a/toggle.tf", format!("{OFF_BY_DEFAULT}{twin}"));
     assert_eq!(repository.new_findings(), ["information breaks-reader a"]);
 }
 
@@ -116,13 +131,18 @@ fn moving_a_block_into_a_disabled_module_warns_or_is_listed_as_not_checked() {
           source = "./m"
           {COUNT}
         }}
-        {moved}{OFF}"#};
-    for (older, expected) in [("", &["warning breaks-reader a"][..]), (OFF, &[])] {
-        let repository = with_applied_topic(older);
+        {moved}{OFF_BY_DEFAULT}"#};
+    // A new variable is assumed to be off, but one that was already committed may be overridden.
+    for (committed, expected) in [
+        ("", &["warning breaks-reader a"][..]),
+        (OFF_BY_DEFAULT, &[]),
+    ] {
+        let repository = with_applied_topic(committed);
         repository.write("a/m/main.tf", TOPIC);
         repository.write("a/main.tf", &call);
         assert_eq!(repository.new_findings(), expected);
-        // Whenever there is no warning, the edit is listed as not checked.
-        assert_eq!(list_unchecked(&repository).len(), 1 - expected.len());
+        // The edit is listed as not checked exactly when there is no warning.
+        let unchecked_edits = if expected.is_empty() { 1 } else { 0 };
+        assert_eq!(list_unchecked(&repository).len(), unchecked_edits);
     }
 }

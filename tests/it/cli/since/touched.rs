@@ -1,23 +1,27 @@
 //! Tests for the "This change affects" section of a report, which lists the *touched* objects:
-//! those that the change edits and that other stacks use. It omits objects that a problem already
-//! covers.
+//! those that the change edits and that other stacks use. It omits objects that a finding already
+//! covers. `Repository::touched` returns the section's lines.
+//!
+//! `Repository::new` commits each stack's `main.tf`, and later edits are the change under test.
+//! `TOPIC` declares the SNS topic `sales`, and `TOPIC_LOOKUP` is a data source that reads it.
 
 use indoc::{formatdoc, indoc};
 
 use super::{NOTHING, Repository, TOPIC, TOPIC_LOOKUP, json};
 
 #[test]
-fn added_resource_is_listed_as_updating_its_security_group_but_not_its_resource_group() {
+fn new_azure_resource_updates_its_security_group_but_not_its_resource_group() {
     let provider = indoc! {r#"
         provider "azurerm" {
           subscription_id = "11111111-1111-1111-1111-111111111111"
         }
     "#};
-    let block = |kind: &str, more: &str| {
+    // Builds a resource of type `azurerm_{kind}` named `shop`, with further `arguments`.
+    let block = |kind: &str, arguments: &str| {
         formatdoc! {r#"
             resource "azurerm_{kind}" "x" {{
               name = "shop"
-            {more}}}
+            {arguments}}}
         "#}
     };
     let in_group = "  resource_group_name = \"shop\"\n";
@@ -27,13 +31,16 @@ fn added_resource_is_listed_as_updating_its_security_group_but_not_its_resource_
         &block("network_security_group", in_group),
     ]
     .concat();
+    // Stack `a` manages both groups, and stack `b` reads them.
     let repository = Repository::new(&[
         ("a", &owned),
         ("b", &owned.replace("resource \"", "data \"")),
     ]);
+    // Adding something to a resource group doesn't change the group.
     repository.write("a/new.tf", block("dns_zone", in_group));
     assert_eq!(repository.touched(), NOTHING);
 
+    // A new rule does change its security group.
     let in_both = format!("{in_group}  network_security_group_name = \"shop\"\n");
     repository.write("a/new.tf", block("network_security_rule", &in_both));
     assert_eq!(
@@ -51,9 +58,10 @@ fn value_that_becomes_unknown_is_listed_as_not_checked_rather_than_as_an_update(
         + "variable \"name\" {}\n";
     let repository = Repository::new(&[("a", &topic), ("b", TOPIC_LOOKUP)]);
     repository.write("a/terraform.tfvars", "name = \"sales\"\n");
-    let row = json!({ "arn": super::TOPIC_ARN, "name": "sales" });
-    repository.import_state("a", &[("aws_sns_topic.sales", row)]);
+    let attributes = json!({ "arn": super::TOPIC_ARN, "name": "sales" });
+    repository.import_state("a", &[("aws_sns_topic.sales", attributes)]);
     repository.commit();
+    // The topic's name is now unknown, so it may or may not have changed.
     repository.remove("a/terraform.tfvars");
     assert_eq!(repository.touched(), NOTHING);
     assert!(
@@ -62,6 +70,7 @@ fn value_that_becomes_unknown_is_listed_as_not_checked_rather_than_as_an_update(
             .contains("(unknown value): changes `var.name`")
     );
 
+    // A definite edit to the same topic is still listed.
     repository.edit("a/main.tf", "old", "new");
     assert_eq!(
         repository.touched(),
@@ -82,12 +91,14 @@ fn tag_edit_is_listed_only_if_a_consumer_looks_up_that_tag() {
     let repository = Repository::new(&[("a", vpc), ("b", &vpc.replace("resource", "data"))]);
     let tags = json!({ "Name": "main" });
     let arn = "arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-0a0a0a0a";
-    let row = json!({ "arn": arn, "id": "vpc-0a0a0a0a", "tags": tags, "tags_all": tags });
-    repository.import_state("a", &[("aws_vpc.v", row.clone())]);
-    repository.import_state("b", &[("data.aws_vpc.v", row)]);
+    let attributes = json!({ "arn": arn, "id": "vpc-0a0a0a0a", "tags": tags, "tags_all": tags });
+    repository.import_state("a", &[("aws_vpc.v", attributes.clone())]);
+    repository.import_state("b", &[("data.aws_vpc.v", attributes)]);
+    // Stack `b` finds the VPC by its `Name` tag, so another tag doesn't matter.
     repository.edit("a/main.tf", "{ Name", r#"{ Owner = "me", Name"#);
     assert_eq!(repository.touched(), NOTHING);
 
+    // The new value is unknown, so the edit is listed here rather than reported as a finding.
     repository.edit("a/main.tf", "\"main\"", "timestamp()");
     assert_eq!(
         repository.touched(),
@@ -96,7 +107,7 @@ fn tag_edit_is_listed_only_if_a_consumer_looks_up_that_tag() {
 }
 
 #[test]
-fn object_in_an_apply_order_note_is_not_listed_again_in_the_text_report() {
+fn object_with_an_apply_order_finding_is_not_listed_again_in_the_text_report() {
     let vpc = "resource \"aws_vpc\" \"v\" {}\n";
     let group = indoc! {r#"
         resource "aws_security_group" "g" {
@@ -109,10 +120,12 @@ fn object_in_an_apply_order_note_is_not_listed_again_in_the_text_report() {
     let group = json!({ "arn": arn("security-group/sg-0c0c0c0c"), "vpc_id": "vpc-0a0a0a0a" });
     repository.import_state("a", &[("aws_vpc.v", vpc)]);
     repository.import_state("b", &[("aws_security_group.g", group)]);
+    // Delete the VPC and the security group in it, which means that stack `b` has to go first.
     repository.write("a/main.tf", "");
     repository.write("b/main.tf", "");
     assert_eq!(repository.new_findings(), ["information apply-order a"]);
     assert_eq!(repository.touched(), NOTHING);
+    // The JSON report still lists the VPC.
     let report = json(&repository.run("check --since=HEAD --format=json"));
     assert_eq!(report["touched"][0]["address"], "aws_vpc.v");
 }
@@ -127,6 +140,7 @@ fn new_secret_value_lists_only_the_stacks_that_read_that_secret() {
         }
     "#};
     let reader = r#"data "aws_secretsmanager_secret_version" "db" { secret_id = "shop-db" }"#;
+    // Stack `c` reads another secret, so it must not be listed.
     let other_reader = reader.replace("shop-db", "bank-db");
     let repository = Repository::new(&[("a", secret), ("b", reader), ("c", &other_reader)]);
     repository.edit("a/main.tf", "endpoint", "url");
@@ -135,7 +149,7 @@ fn new_secret_value_lists_only_the_stacks_that_read_that_secret() {
          `aws_secretsmanager_secret_version.db`)",
     ];
     let arn = "arn:aws:secretsmanager:eu-west-1:111122223333:secret:shop-db-AbCdEf";
-    let rows = [
+    let resources = [
         (
             "aws_secretsmanager_secret.db",
             json!({ "arn": arn, "id": arn, "name": "shop-db" }),
@@ -145,7 +159,7 @@ fn new_secret_value_lists_only_the_stacks_that_read_that_secret() {
             json!({ "arn": arn, "secret_id": arn }),
         ),
     ];
-    repository.import_state("a", &rows);
+    repository.import_state("a", &resources);
     let read = json!({ "arn": arn, "secret_id": "shop-db" });
     repository.import_state("b", &[("data.aws_secretsmanager_secret_version.db", read)]);
     assert_eq!(repository.touched(), expected);

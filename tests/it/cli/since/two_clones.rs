@@ -1,6 +1,10 @@
 //! Simulates two people who edit, apply and merge in random order, each with their own clone and
-//! language server. A running server must agree with a freshly started one, and its fixes must not
-//! undo work in the *tip*, the latest commit of `origin/main`.
+//! language server. The three stacks only contain buckets and data sources that read them.
+//!
+//! After every step, the only test, at the end of this file, asserts two things for each person.
+//! Their long-running language server shows the same diagnostics as a freshly started one, and none
+//! of its quick fixes would undo a colleague's work in the *tip*, the latest commit of
+//! `origin/main`.
 
 use std::collections::BTreeSet;
 
@@ -13,8 +17,26 @@ use super::*;
 
 const STACKS: [&str; 3] = ["a", "b", "c"];
 
-/// A block's keyword (`resource` or `data`) and the name of its bucket.
-type Block = (String, String);
+/// A block that manages or reads a bucket.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct Block {
+    /// Either `resource` or `data`.
+    keyword: String,
+    /// The name of both the block and its bucket.
+    name: String,
+}
+
+impl Block {
+    fn new(keyword: &str, name: &str) -> Self {
+        Self {
+            keyword: keyword.to_owned(),
+            name: name.to_owned(),
+        }
+    }
+}
+
+/// The blocks in each of the [`STACKS`].
+type Configuration = [Vec<Block>; 3];
 
 /// Reads back the blocks that [`render`] wrote.
 fn parse(text: &str) -> Vec<Block> {
@@ -22,11 +44,11 @@ fn parse(text: &str) -> Vec<Block> {
         line.strip_suffix("\" {")?
             .split_once(" \"aws_s3_bucket\" \"")
     });
-    Vec::from_iter(headers.map(|(keyword, name)| (keyword.to_owned(), name.to_owned())))
+    Vec::from_iter(headers.map(|(keyword, name)| Block::new(keyword, name)))
 }
 
 fn render(blocks: &[Block]) -> String {
-    let texts = blocks.iter().map(|(keyword, name)| {
+    let texts = blocks.iter().map(|Block { keyword, name }| {
         formatdoc! {r#"
             {keyword} "aws_s3_bucket" "{name}" {{
               bucket = "{name}"
@@ -36,6 +58,7 @@ fn render(blocks: &[Block]) -> String {
     Vec::from_iter(texts).join("\n")
 }
 
+/// Returns the path of the `main.tf` of the stack at this index in [`STACKS`].
 fn file(stack: usize) -> String {
     format!("{}/main.tf", STACKS[stack])
 }
@@ -44,10 +67,11 @@ struct Person {
     clone: Repository,
     editor: TestEditor,
     /// The blocks in each stack's editor buffer, which may be unsaved.
-    documents: [Vec<Block>; 3],
+    documents: Configuration,
 }
 
 impl Person {
+    /// Clones `origin`, and starts a language server on a new branch.
     fn new(origin: &Repository) -> Self {
         let clone = git::clone(origin, "--quiet");
         clone.git("checkout -b change");
@@ -62,26 +86,29 @@ impl Person {
         person
     }
 
-    fn read_commit(&self, commit: &str) -> [Vec<Block>; 3] {
+    fn read_commit(&self, commit: &str) -> Configuration {
         [0, 1, 2].map(|stack| parse(&self.clone.git(&format!("show {commit}:{}", file(stack)))))
     }
 
     /// Returns each stack's blocks at the merge base and at `origin/main`.
-    fn read_base_and_tip(&self) -> [[Vec<Block>; 3]; 2] {
+    fn read_base_and_tip(&self) -> [Configuration; 2] {
         let base = self.clone.git("merge-base HEAD origin/main");
         [base.trim(), "origin/main"].map(|it| self.read_commit(it))
     }
 
-    /// Adds, deletes or moves a block.
+    /// Adds, deletes or moves a block in the editor, without saving.
     fn edit(&mut self, random: &mut Random) {
         let source = &mut self.documents[random.below(3)];
-        let new = (
-            random.pick(&["resource", "data"]).to_owned(),
-            format!("shop-{}", random.below(6)),
+        let new = Block::new(
+            random.pick(&["resource", "data"]),
+            &format!("shop-{}", random.below(6)),
         );
         let added = match random.below(4) {
+            // Half of the edits remove a block, and two in three of those paste it back somewhere.
             0 | 1 if !source.is_empty() => {
-                Some(source.remove(random.below(source.len()))).filter(|_| random.below(3) > 0)
+                let removed = source.remove(random.below(source.len()));
+                let is_move = random.below(3) > 0;
+                is_move.then_some(removed)
             }
             _ => Some(new),
         };
@@ -92,6 +119,7 @@ impl Person {
         open_all(&mut self.editor, &self.documents);
     }
 
+    /// Saves every editor buffer, and commits.
     fn commit(&mut self) {
         open_all(&mut self.editor, &self.documents);
         for stack in 0..STACKS.len() {
@@ -105,6 +133,7 @@ impl Person {
         self.commit();
         self.clone.git("fetch");
         let [base, tip] = self.read_base_and_tip();
+        // Git only records the merge. The loop below merges the blocks themselves.
         self.clone
             .git("merge --no-ff --no-commit --strategy=ours origin/main");
         for ((own, base), tip) in self.documents.iter_mut().zip(base).zip(tip) {
@@ -119,18 +148,21 @@ impl Person {
     }
 
     /// Caches a state with these blocks, and notifies the server.
-    fn store_state(&mut self, stack: usize, blocks: &[Block]) {
-        let addresses = Vec::from_iter(blocks.iter().map(|(keyword, name)| {
+    fn cache_state(&mut self, stack: usize, blocks: &[Block]) {
+        let addresses = Vec::from_iter(blocks.iter().map(|Block { keyword, name }| {
             format!("{keyword}.aws_s3_bucket.{name}").replace("resource.", "")
         }));
-        let rows = addresses.iter().zip(blocks).map(|(address, (_, name))| {
-            (
-                &**address,
-                json!({ "arn": format!("arn:aws:s3:::{name}"), "bucket": name, "id": name }),
-            )
-        });
+        let resources = addresses
+            .iter()
+            .zip(blocks)
+            .map(|(address, Block { name, .. })| {
+                (
+                    &**address,
+                    json!({ "arn": format!("arn:aws:s3:::{name}"), "bucket": name, "id": name }),
+                )
+            });
         self.clone
-            .import_state(STACKS[stack], &Vec::from_iter(rows));
+            .import_state(STACKS[stack], &Vec::from_iter(resources));
         self.editor
             .report_files(&[&format!(".gantrycd/state/{}.json", STACKS[stack])]);
     }
@@ -140,65 +172,75 @@ impl Person {
         let mut fresh = TestEditor::start(self.clone.root());
         open_all(&mut fresh, &self.documents);
         let expected = fresh.all_problems();
+        // Advance the clock, so that the running server notices if a branch has moved.
         self.editor.advance(editor::BRANCH_POLL);
         assert_eq!(self.editor.all_problems(), expected);
         expected
     }
 
-    /// Asserts that no quick fix imports or forgets a bucket that was only changed in the tip and
-    /// is deployed that way. Returns the number of such buckets.
-    fn assert_no_fix_undoes_the_tip(&mut self, deployed: &[Vec<Block>; 3]) -> usize {
+    /// Finds the buckets that a colleague has changed, merged and deployed, and that this person
+    /// hasn't touched. Asserts that no quick fix writes an `import`, `moved` or `removed` block for
+    /// one of them, and returns how many there are.
+    fn assert_no_fix_undoes_the_tip(&mut self, deployed: &Configuration) -> usize {
         let [base, tip] = self.read_base_and_tip();
-        let changed = &list_differences(&base, &tip) - &list_differences(&base, &self.documents);
-        let settled = &changed - &list_differences(&tip, deployed);
-        let refactoring = Regex::new(r"(?:from|to) += aws_s3_bucket\.(shop-\d)").unwrap();
-        for stack in STACKS.into_iter().filter(|_| !settled.is_empty()) {
-            for name in ["main", "setup"] {
+        let changed_only_in_tip =
+            &list_differences(&base, &tip) - &list_differences(&base, &self.documents);
+        let protected = &changed_only_in_tip - &list_differences(&tip, deployed);
+        let fix_target = Regex::new(r"(?:from|to) += aws_s3_bucket\.(shop-\d)").unwrap();
+        for stack in STACKS.into_iter().filter(|_| !protected.is_empty()) {
+            for file in ["main.tf", "setup.tf"] {
                 let fixes = self.editor.code_actions(
-                    &format!("{stack}/{name}.tf"),
+                    &format!("{stack}/{file}"),
                     WHOLE_FILE,
                     Some(&["quickfix"]),
                 );
                 let text = json!(fixes).to_string();
-                for name in refactoring.captures_iter(&text) {
+                for found in fix_target.captures_iter(&text) {
+                    let bucket = &found[1];
                     // A fix may still resolve a duplicate that exists in the tip.
                     let owners = tip
                         .iter()
                         .flatten()
-                        .filter(|it| it.0 == "resource" && it.1 == name[1]);
-                    assert!(!settled.contains(&name[1]) || owners.count() > 1, "{text}");
+                        .filter(|it| it.keyword == "resource" && it.name == bucket);
+                    assert!(!protected.contains(bucket) || owners.count() > 1, "{text}");
                 }
             }
         }
-        settled.len()
+        protected.len()
     }
 }
 
-fn open_all(editor: &mut TestEditor, documents: &[Vec<Block>; 3]) {
+/// Sets each stack's editor buffer to its blocks in `documents`.
+fn open_all(editor: &mut TestEditor, documents: &Configuration) {
     for (stack, blocks) in documents.iter().enumerate() {
         editor.open_with(&file(stack), &render(blocks));
     }
 }
 
 /// Returns the names of the buckets whose blocks differ between two versions.
-fn list_differences(old: &[Vec<Block>; 3], new: &[Vec<Block>; 3]) -> BTreeSet<String> {
+fn list_differences(old: &Configuration, new: &Configuration) -> BTreeSet<String> {
     let pairs = old.iter().zip(new);
     let blocks = pairs.flat_map(|(old, new)| &BTreeSet::from_iter(old) ^ &BTreeSet::from_iter(new));
-    blocks.map(|(_, name)| name.clone()).collect()
+    blocks.map(|block| block.name.clone()).collect()
 }
 
 #[test]
 fn running_server_matches_a_fresh_one_and_its_fixes_never_undo_merged_work() {
-    let (mut behind_findings, mut guarded_buckets) = (0, 0);
+    let (mut behind_findings, mut protected_buckets) = (0, 0);
+    // `full_or` picks its first argument if the slow tests are enabled.
     for seed in 0..tools::full_or(2, 1) {
         let random = &mut Random(seed);
-        let mut deployed = [0, 1, 2].map(|it| vec![("resource".to_owned(), format!("shop-{it}"))]);
+        let mut deployed = [0, 1, 2].map(|it| vec![Block::new("resource", &format!("shop-{it}"))]);
         let texts = deployed.each_ref().map(|it| render(it));
         let origin = Repository::new(&[0, 1, 2].map(|it| (STACKS[it], &*texts[it])));
+        // Allow pushes to the branch that `origin` has checked out.
         origin.git("config receive.denyCurrentBranch ignore");
         let mut people = [(); 2].map(|()| Person::new(&origin));
         for step in 0..tools::full_or(30, 8) {
             let who = random.below(2);
+            // Every step starts with an edit. `type` leaves it unsaved, `commit` and `apply` commit
+            // it, and the rest also merge `origin/main`. `release` is listed twice to make it
+            // likelier.
             let action = random.pick(&[
                 "type", "commit", "apply", "merge", "push", "release", "release",
             ]);
@@ -224,7 +266,7 @@ fn running_server_matches_a_fresh_one_and_its_fixes_never_undo_merged_work() {
                 deployed[stack].clone_from(&people[who].documents[stack]);
                 people
                     .iter_mut()
-                    .for_each(|it| it.store_state(stack, &deployed[stack]));
+                    .for_each(|it| it.cache_state(stack, &deployed[stack]));
             }
             for person in &mut people {
                 if random.below(3) > 0 {
@@ -235,13 +277,14 @@ fn running_server_matches_a_fresh_one_and_its_fixes_never_undo_merged_work() {
                     .concat()
                     .matches("branch-behind")
                     .count();
-                guarded_buckets += person.assert_no_fix_undoes_the_tip(&deployed);
+                protected_buckets += person.assert_no_fix_undoes_the_tip(&deployed);
             }
         }
     }
-    // Make sure that the random steps reached the situations under test.
+    // Make sure that the random steps reached the situations under test: a branch that is behind
+    // the tip, and a colleague's work that a fix could have undone.
     assert!(
-        behind_findings > 0 && guarded_buckets > 0,
-        "{behind_findings} {guarded_buckets}"
+        behind_findings > 0 && protected_buckets > 0,
+        "{behind_findings} {protected_buckets}"
     );
 }

@@ -1,6 +1,13 @@
 //! Tests that a report lists the edits that couldn't be checked, for example because a name is
 //! unknown or a module isn't downloaded, but leaves out limitations that are unrelated to the
-//! change. In the test names, "listed" means listed as not checked.
+//! change. In this file, "listed" means listed as not checked.
+//!
+//! `Repository::new` commits each stack as a `main.tf` with the given code, and a `setup.tf` with
+//! an S3 backend, keyed by the stack's name, and an AWS provider for account 111122223333. `TOPIC`
+//! declares the SNS topic `sales`, `TOPIC_LOOKUP` reads it, and `BUCKET` declares the bucket
+//! `shop-logs` as `aws_s3_bucket.logs`. A variable without a default has an unknown value.
+//! `assert_contains_but_not` takes a string, a fragment that it must contain, and one that it must
+//! not.
 
 use indoc::{formatdoc, indoc};
 
@@ -15,7 +22,8 @@ pub(super) const CALL: &str = indoc! {r#"
     locals { name = "one" }
 "#};
 
-/// Lists the unchecked edits as `(CAUSE): EFFECT NAMES`.
+/// Lists the unchecked edits without their remedies, for example ``(unknown value): may replace
+/// `aws_sns_topic.sales` in stack `a` ``.
 pub(super) fn list_unchecked(repository: &Repository) -> Vec<String> {
     let report = json(&repository.run("check --since=HEAD --format=json"));
     let lines = report["summary"]["since"]["unchecked"].as_array().unwrap();
@@ -26,12 +34,29 @@ pub(super) fn list_unchecked(repository: &Repository) -> Vec<String> {
         .collect()
 }
 
+/// Tries each edit to `file` separately. An edit is given as the old text, the new text, and the
+/// subject that the report should list as not checked, if any.
+fn assert_listed(repository: &Repository, file: &str, edits: &[(&str, &str, Option<&str>)]) {
+    for (old, new, expected) in edits {
+        repository.edit(file, old, new);
+        let lines = list_unchecked(repository);
+        match expected {
+            Some(subject) => assert!(
+                lines.concat().contains(&format!("`{subject}`")),
+                "{new}: {lines:?}"
+            ),
+            None => assert_eq!(lines, NOTHING, "{new}"),
+        }
+        repository.git("checkout .");
+    }
+}
+
 #[test]
 fn deletions_and_replacements_are_listed_by_name_and_other_edits_are_counted() {
     let queue = |name: &str| {
         formatdoc! {r#"
             resource "aws_sqs_queue" "{name}" {{
-              name = "{name}-${{var.open}}"
+              name = "{name}-${{var.unknown}}"
             }}
         "#}
     };
@@ -43,7 +68,9 @@ fn deletions_and_replacements_are_listed_by_name_and_other_edits_are_counted() {
             }}
         "#}
     };
-    let variable = "variable \"open\" {}\n";
+    let variable = "variable \"unknown\" {}\n";
+    // The change deletes queue `z`, gives queue `y` another unknown name, and adds queue `a`. It
+    // deletes the module call `gone`, moves `old` to `new`, and edits the other three.
     let before = [
         queue("z"),
         queue("y"),
@@ -61,7 +88,8 @@ fn deletions_and_replacements_are_listed_by_name_and_other_edits_are_counted() {
         }
     "}
     .to_owned();
-    let renamed = queue("y").replace("y-${var.open}", "${var.other}") + "variable \"other\" {}\n";
+    let renamed =
+        queue("y").replace("y-${var.unknown}", "${var.other}") + "variable \"other\" {}\n";
     let after = [
         queue("a"),
         renamed,
@@ -72,6 +100,7 @@ fn deletions_and_replacements_are_listed_by_name_and_other_edits_are_counted() {
         call("grown", "count = 3"),
     ];
     repository.write("a/main.tf", after.concat() + variable);
+    // Returns the report's indented list of unchecked edits, with each line cut off at its stack.
     let list = || {
         let report = repository.run("check --since=HEAD").out;
         let (_, list) = report.split_once("other stacks:\n").expect(&report);
@@ -79,6 +108,7 @@ fn deletions_and_replacements_are_listed_by_name_and_other_edits_are_counted() {
         Vec::from_iter(lines.map(|line| line.split(" in `a`").next().unwrap().to_owned()))
     };
     let mut lines = list();
+    // The two definite deletions come first, in either order.
     lines[..2].sort();
     assert_eq!(
         lines,
@@ -102,14 +132,13 @@ fn deletions_and_replacements_are_listed_by_name_and_other_edits_are_counted() {
 }
 
 #[test]
-fn removing_a_key_is_not_described_as_deleting_the_whole_resource() {
+fn removing_a_for_each_key_is_not_described_as_deleting_the_whole_resource() {
     let queues = |names: &str| {
         formatdoc! {r#"
-
-            variable "open" {{}}
+            variable "unknown" {{}}
             resource "aws_sqs_queue" "jobs" {{
               for_each = toset([{names}])
-              name     = "${{each.key}}-${{var.open}}"
+              name     = "${{each.key}}-${{var.unknown}}"
             }}
         "#}
     };
@@ -118,15 +147,16 @@ fn removing_a_key_is_not_described_as_deleting_the_whole_resource() {
     let listed = list_unchecked(&repository).concat();
     assert_contains_but_not(&listed, "deletes instances of `aws_sqs_queue.jobs`", "adds");
 
-    repository.write("a/main.tf", "variable \"open\" {}\n");
+    repository.write("a/main.tf", "variable \"unknown\" {}\n");
     let listed = list_unchecked(&repository).concat();
     assert_contains_but_not(&listed, "deletes `aws_sqs_queue.jobs`", "instances");
 }
 
 #[test]
-fn unassigned_backend_file_is_a_next_step_only_if_it_existed_in_the_base() {
+fn unassigned_backend_file_prompts_a_next_step_when_edited_but_not_when_added() {
     let repository = Repository::new(&[("a", TOPIC), ("b", TOPIC_LOOKUP)]);
     let report = || repository.run("check --since=HEAD").out;
+    // No `gantrycd.hcl` says which stack uses this file, so its effect is unknown.
     repository.write("a/env/backend.tfvars", "key = \"one\"\n");
     assert_contains_but_not(&report(), "adds `a/env/backend.tfvars`", "Next step");
 
@@ -136,10 +166,9 @@ fn unassigned_backend_file_is_a_next_step_only_if_it_existed_in_the_base() {
 }
 
 #[test]
-fn a_replacement_only_names_the_arguments_that_force_it() {
+fn listed_replacement_names_only_the_arguments_that_force_it() {
     let subnet = |number: u8| {
         formatdoc! {r#"
-
             resource "aws_subnet" "main" {{
               vpc_id     = "vpc-1"
               cidr_block = "10.0.{number}.0/24"
@@ -156,7 +185,6 @@ fn a_replacement_only_names_the_arguments_that_force_it() {
 #[test]
 fn a_lock_file_is_not_mistaken_for_a_file_that_a_resource_reads() {
     let image = indoc! {r#"
-
         variable "directory" {}
         resource "docker_image" "app" {
           triggers = { hash = filesha1("${var.directory}/main.go") }
@@ -166,6 +194,7 @@ fn a_lock_file_is_not_mistaken_for_a_file_that_a_resource_reads() {
     repository.write("a/.terraform.lock.hcl", "# upgraded\n");
     assert_eq!(list_unchecked(&repository), NOTHING);
 
+    // The path's directory is unknown, so the image may read this file.
     repository.write("a/main.go", "package main\n");
     assert_contains_but_not(
         &list_unchecked(&repository).concat(),
@@ -175,11 +204,11 @@ fn a_lock_file_is_not_mistaken_for_a_file_that_a_resource_reads() {
 }
 
 #[test]
-fn a_deleted_stack_is_listed_first_and_counted() {
+fn deleted_stack_comes_first_in_the_list_of_unchecked_edits() {
     let vpc = "resource \"aws_vpc\" \"main\" {}\n";
     let repository = Repository::new(&[("a", vpc), ("b", TOPIC_LOOKUP), ("c", vpc)]);
     repository.write("a/main.tf", "");
-    std::fs::remove_dir_all(repository.path("c")).unwrap();
+    repository.delete_directory("c");
     let report = repository.run("check --since=HEAD").out;
     assert!(
         report.contains("other stacks:\n  deletes stack `c`"),
@@ -200,17 +229,19 @@ fn an_unreadable_file_in_another_stack_is_not_mentioned_for_a_harmless_edit() {
     let repository = Repository::new(&[("a", &logs(7)), ("b", "resource {")]);
     repository.write("a/main.tf", logs(14));
     let report = |options| repository.run(&format!("check --since=HEAD{options}")).out;
+    // "ot checked" matches both "Not checked" and "not checked".
     assert_contains_but_not(&report(""), "0 errors", "ot checked");
     assert_contains_but_not(&report(" --details"), "b/main.tf", "edit not checked");
 
+    // The file does matter once the change itself edits it.
     repository.write("b/main.tf", "resource { x");
     assert!(report("").contains("ot checked"), "{}", report(""));
 }
 
 #[test]
-fn a_stack_that_starts_to_call_a_module_is_not_said_to_replace_its_resources() {
-    let topic = |name: &str| {
-        TOPIC.replace(r#"= "sales""#, &format!("= var.{name}"))
+fn new_caller_of_an_edited_module_is_listed_as_adding_rather_than_replacing() {
+    let topic_named_by = |variable: &str| {
+        TOPIC.replace(r#"= "sales""#, &format!("= var.{variable}"))
             + "variable \"x\" {}\nvariable \"y\" {}\n"
     };
     let call = indoc! {r#"
@@ -223,9 +254,9 @@ fn a_stack_that_starts_to_call_a_module_is_not_said_to_replace_its_resources() {
         }
     "#};
     let repository = Repository::new(&[("a", call), ("b", "")]);
-    repository.write("m/main.tf", topic("x"));
+    repository.write("m/main.tf", topic_named_by("x"));
     repository.commit();
-    repository.write("m/main.tf", topic("y"));
+    repository.write("m/main.tf", topic_named_by("y"));
     repository.write("b/main.tf", call);
     let report = repository.run("check --since=HEAD").out;
     assert!(
@@ -238,23 +269,27 @@ fn a_stack_that_starts_to_call_a_module_is_not_said_to_replace_its_resources() {
 #[test]
 fn only_edits_that_could_not_be_checked_are_listed() {
     let repository = Repository::new(&[
-        ("a", &format!("{TOPIC}variable \"open\" {{}}\n")),
+        ("a", &format!("{TOPIC}variable \"unknown\" {{}}\n")),
         ("b", CALL),
     ]);
+    // Each case is an edit, and the line that lists it, or an empty string if it isn't listed.
     for (file, old, new, expected) in [
+        // Neither an argument that can be updated in place nor a comment can break anything.
         (
             "a/main.tf",
             "  name",
-            "  display_name = var.open\n  name",
+            "  display_name = var.unknown\n  name",
             "",
         ),
         ("b/main.tf", "locals", "# A comment\nlocals", ""),
+        // The topic's name becomes unknown.
         (
             "a/main.tf",
             r#"= "sales""#,
-            "= var.open",
+            "= var.unknown",
             "(unknown value): may replace `aws_sns_topic.sales` in stack `a`",
         ),
+        // The topic is deleted, and the module in stack `b` may use it.
         (
             "a/main.tf",
             TOPIC,
@@ -262,6 +297,7 @@ fn only_edits_that_could_not_be_checked_are_listed() {
             "(module not downloaded in stack `b`, which may use the same object): \
              deletes `aws_sns_topic.sales` in stack `a`",
         ),
+        // The module's input changes, or its call is deleted.
         (
             "b/main.tf",
             "one",
@@ -286,20 +322,19 @@ fn import_of_a_generated_id_is_listed_until_the_other_stacks_have_state() {
     let repository = Repository::new(&[("a", TOPIC), ("b", CALL)]);
     let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
     repository.import_state("a", &[("aws_sns_topic.sales", topic)]);
-    let import = |block: &str, address: &str, id: &str| {
-        let text = formatdoc! {"
-            {block}
-            import {{
-              to = {address}
-              id = {id:?}
-            }}
-        "};
-        repository.write("a/imports.tf", text);
-        list_unchecked(&repository).concat()
-    };
-    let vpc = r#"resource "aws_vpc" "main" { cidr_block = "10.0.0.0/16" }"#;
+    // AWS generates the ID of a VPC, so only state can show whether stack `b` has it too.
+    repository.write(
+        "a/imports.tf",
+        indoc! {r#"
+            resource "aws_vpc" "main" { cidr_block = "10.0.0.0/16" }
+            import {
+              to = aws_vpc.main
+              id = "vpc-0123456789abcdef0"
+            }
+        "#},
+    );
     assert_eq!(
-        import(vpc, "aws_vpc.main", "vpc-0123456789abcdef0"),
+        list_unchecked(&repository).concat(),
         "(stacks without state may also use it): imports `aws_vpc.main` in stack `a`"
     );
     repository.import_state("b", &[]);
@@ -314,9 +349,12 @@ fn an_import_is_listed_if_a_missing_module_may_manage_the_object() {
           id = "shop-logs"
         }
     "#};
+    // Each case is the code of stack `b`, the code added to stack `a`, and whether that is listed.
     for (other, added, is_listed) in [
         (CALL, format!("{BUCKET}{import}"), true),
+        // Without the import, the bucket is new.
         (CALL, BUCKET.to_owned(), false),
+        // All the code of stack `b` is known, and it doesn't manage the bucket.
         (TOPIC_LOOKUP, format!("{BUCKET}{import}"), false),
     ] {
         let repository = Repository::new(&[("a", TOPIC), ("b", other)]);
@@ -326,6 +364,7 @@ fn an_import_is_listed_if_a_missing_module_may_manage_the_object() {
         let lines = list_unchecked(&repository).concat();
         assert_eq!(lines.contains("`aws_s3_bucket.logs`"), is_listed, "{lines}");
         assert_eq!(lines.contains("in stack `b`"), is_listed, "{lines}");
+        // The state of stack `b` shows what its module manages.
         repository.import_state("b", &[("data.aws_sns_topic.sales", topic)]);
         assert_eq!(list_unchecked(&repository), NOTHING);
     }
@@ -347,12 +386,17 @@ fn added_or_deleted_default_provider_is_listed_if_it_may_change_the_account() {
     for (provider, code, is_listed) in [
         (with_profile, TOPIC, true),
         (with_profile, CALL, true),
+        // Nothing uses the provider.
         (with_profile, "locals {}\n", false),
+        // The topic doesn't use the aliased configuration.
         (&with_alias, TOPIC, false),
+        // Retries have no bearing on the account.
         (with_retries, TOPIC, false),
     ] {
         let repository = Repository::new(&[("a", code)]);
         let setup = repository.read("a/setup.tf");
+        // Remove the usual provider block, then add `provider` in one change and delete it in the
+        // next.
         repository.write("a/setup.tf", setup.split("provider").next().unwrap());
         for next in [provider, ""] {
             repository.commit();
@@ -365,6 +409,7 @@ fn added_or_deleted_default_provider_is_listed_if_it_may_change_the_account() {
 
 #[test]
 fn edit_to_a_block_with_an_unknown_for_each_is_listed() {
+    // gantrycd-ls can't evaluate `convert`, so the instances are unknown.
     let bucket = BUCKET.replace(
         "\"shop-logs\"",
         "each.key\n  for_each = convert([\"shop-logs\"], set(string))",
@@ -383,7 +428,9 @@ fn edit_to_a_block_with_an_unknown_for_each_is_listed() {
 
 #[test]
 fn deleted_output_is_listed_if_a_dependency_path_cannot_be_resolved() {
-    for (body, read) in [
+    // Each case is the body of a Terragrunt `dependency` block whose path we can't evaluate, and
+    // the way to refer to that dependency.
+    for (body, reference) in [
         (r#"config_path = get_env("OWNER")"#, "s"),
         (
             "expansion { for_each = toset([\"a\"]) }\n  config_path = \"../${each.key}\"",
@@ -401,7 +448,7 @@ fn deleted_output_is_listed_if_a_dependency_path_cannot_be_resolved() {
                 dependency "s" {{
                   {body}
                 }}
-                inputs = {{ arn = dependency.{read}.outputs.arn }}
+                inputs = {{ arn = dependency.{reference}.outputs.arn }}
             "#},
         );
         repository.commit();
@@ -423,7 +470,7 @@ fn with_applied_reader() -> Repository {
 }
 
 #[test]
-fn changed_provider_region_is_listed_only_for_the_change_that_makes_it() {
+fn changed_provider_region_is_no_longer_listed_once_it_is_committed() {
     let repository = with_applied_reader();
     let setup = repository.read("a/setup.tf");
     repository.write("a/setup.tf", setup.replace("eu-west-1", "eu-west-2"));
@@ -442,8 +489,9 @@ fn changed_provider_region_is_listed_only_for_the_change_that_makes_it() {
 }
 
 #[test]
-fn bare_removed_block_may_destroy_its_object_if_the_cli_in_use_is_unknown() {
+fn removed_block_without_lifecycle_is_reported_as_possibly_destroying() {
     let repository = with_applied_reader();
+    // Terraform destroys the topic but OpenTofu keeps it, and nothing shows which one is in use.
     repository.write(
         "a/main.tf",
         indoc! {"
@@ -459,25 +507,10 @@ fn bare_removed_block_may_destroy_its_object_if_the_cli_in_use_is_unknown() {
     );
 }
 
-/// Tries each edit to `file` separately. An edit is given as the old text, the new text, and the
-/// subject that the report should list as not checked, if any.
-fn assert_listed(repository: &Repository, file: &str, edits: &[(&str, &str, Option<&str>)]) {
-    for (old, new, expected) in edits {
-        repository.edit(file, old, new);
-        let lines = list_unchecked(repository);
-        match expected {
-            Some(subject) => assert!(
-                lines.concat().contains(&format!("`{subject}`")),
-                "{new}: {lines:?}"
-            ),
-            None => assert_eq!(lines, NOTHING, "{new}"),
-        }
-        repository.git("checkout .");
-    }
-}
-
 #[test]
 fn edit_is_listed_only_if_it_can_change_an_unknown_name_or_count() {
+    // The bucket's `count` and name and the module's `for_each` are all unknown. `local.loop`
+    // refers to itself, which must not send the comparison into a loop.
     let code = indoc! {r#"
         variable "env" {}
         variable "other" {}
@@ -506,30 +539,37 @@ fn edit_is_listed_only_if_it_can_change_an_unknown_name_or_count() {
         }
         resource "aws_s3_bucket" "c""#};
     let edits = [
+        // This may change the count.
         (r#""dev", "prod""#, "\"dev\"", bucket),
+        // These may change the bucket's name.
         ("\"shop\"", "\"store\"", bucket),
         ("[var.env].name", "[var.other].name", bucket),
         ("upper(", "lower(", bucket),
         ("upper(var.other)", "upper(var.env)", bucket),
+        // The resource is renamed without a `moved` block.
         ("\"b\"", "\"c\"", bucket),
+        // This may change the module's instances.
         (
             r#"!= "test""#,
             r#"== "test""#,
             Some("module.m.aws_sns_topic.sales"),
         ),
+        // `days` only affects `force_destroy`.
         ("days = 30", "days = 1", None),
+        // Only the formatting changes.
         (
             r#""dev", "prod""#,
             "\n\"dev\", # a comment\n\"prod\",\n",
             None,
         ),
+        // The resource is renamed with a `moved` block.
         (r#"resource "aws_s3_bucket" "b""#, moved, None),
     ];
     assert_listed(&repository, "a/main.tf", &edits);
 }
 
 #[test]
-fn a_new_resource_is_listed_only_if_it_can_collide() {
+fn new_resource_is_listed_only_if_another_stack_could_manage_the_same_object() {
     let repository = Repository::new(&[(
         "a",
         indoc! {r#"
@@ -559,17 +599,23 @@ fn a_new_resource_is_listed_only_if_it_can_collide() {
           id = var.id
         }"#};
     let edits = [
+        // The record's zone ID is unknown.
         ("# new", record, Some("aws_route53_record.r")),
+        // We don't know what identifies an object of this type.
         (
             "# new",
             r#"resource "aws_novelty" "n" {}"#,
             Some("aws_novelty.n"),
         ),
+        // The imported ID is unknown.
         ("# new", import, Some("aws_vpc.v")),
+        // A new VPC gets a fresh ID, so neither it nor a group inside it can already exist.
         ("# new", network, None),
+        // This resource has no object in the cloud.
         ("# new", r#"resource "null_resource" "n" {}"#, None),
     ];
     assert_listed(&repository, "a/main.tf", &edits);
+    // Another profile may mean another account, but the number of retries doesn't.
     let edits = [
         ("\"shop\"", "\"other\"", Some("provider.aws")),
         ("\"shop\"", "\"shop\"\n  max_retries = 3", None),
@@ -578,7 +624,7 @@ fn a_new_resource_is_listed_only_if_it_can_collide() {
 }
 
 #[test]
-fn incomplete_backend_lists_edits_to_itself_and_to_outputs_that_may_be_read() {
+fn edits_that_depend_on_an_unknown_backend_key_are_listed() {
     let reader = indoc! {r#"
         data "terraform_remote_state" "net" {
           backend = "s3"
@@ -591,24 +637,30 @@ fn incomplete_backend_lists_edits_to_itself_and_to_outputs_that_may_be_read() {
         output "spare" { value = 2 }
     "#};
     let repository = Repository::new(&[("net", outputs), ("app", reader)]);
+    // Move the key of stack `net` to a file that we can't link to it, so `app` may or may not be
+    // reading that stack.
     repository.edit("net/setup.tf", r#"key    = "net""#, "");
     repository.write("backends/prod.tfbackend", "key = \"network\"\n");
     repository.commit();
+    // Renaming an output only matters if `app` reads one with that name.
     assert_listed(
         &repository,
         "net/main.tf",
         &[("vpc", "id", Some("output.vpc")), ("spare", "id", None)],
     );
+    // The backend's bucket changes.
     assert_listed(
         &repository,
         "net/setup.tf",
         &[("states", "others", Some("backend"))],
     );
+    // The consumer reads another output, which may not exist.
     assert_listed(
         &repository,
         "app/main.tf",
         &[(".vpc", ".subnet", Some("outputs.subnet"))],
     );
+    // The key in the file changes, or only its formatting does.
     let file = "backends/prod.tfbackend";
     assert_listed(
         &repository,
@@ -621,7 +673,7 @@ fn incomplete_backend_lists_edits_to_itself_and_to_outputs_that_may_be_read() {
 }
 
 #[test]
-fn an_unknown_input_of_a_unit_is_listed_only_if_it_is_edited() {
+fn unknown_terragrunt_input_is_listed_only_if_it_is_edited() {
     let code = indoc! {r#"
         variable "name" {}
         variable "title" {}
@@ -648,7 +700,7 @@ fn an_unknown_input_of_a_unit_is_listed_only_if_it_is_edited() {
 }
 
 #[test]
-fn edit_to_an_unassigned_variable_file_is_listed_until_init_assigns_it() {
+fn edit_to_a_variable_file_is_listed_until_gantrycd_init_assigns_it_to_a_stack() {
     const FILE: &str = "a/envs/prod.tfvars";
     let topic = TOPIC.replace(r#"= "sales""#, "= var.name") + "variable \"name\" {}\n";
     let repository = Repository::new(&[("a", &topic), ("b", TOPIC_LOOKUP)]);
@@ -678,9 +730,11 @@ fn edit_to_an_unassigned_variable_file_is_listed_until_init_assigns_it() {
             .to_string()
             .contains(FILE)
     );
+    // The editor's diagnostics are written as `LINE SEVERITY CODE`.
     let problems = || TestEditor::start(repository.root()).problems(FILE);
     assert_eq!(problems(), ["1 information unused-var-file"]);
 
+    // `gantrycd-ls init` adds the file to the stack's `var_files`, so the rename can be checked.
     repository.run("init");
     assert_eq!(repository.new_findings(), ["warning breaks-reader a"]);
     assert_eq!(list_unchecked(&repository), NOTHING);
@@ -691,6 +745,8 @@ fn edit_to_an_unassigned_variable_file_is_listed_until_init_assigns_it() {
 fn shared_variable_file_edit_is_listed_for_a_stack_that_may_also_use_it() {
     let topic = TOPIC.replace(r#"= "sales""#, "= var.name") + "variable \"name\" {}\n";
     let repository = Repository::new(&[("a", &topic), ("b", "variable \"name\" {}\n")]);
+    // The settings assign the file to stack `b`. If it's outside that directory, stack `a` may use
+    // it too. No stack declares `size`, so editing that never matters.
     for (file, subject) in [("b/prod.tfvars", None), ("prod.tfvars", Some("var.name"))] {
         repository.write(file, "name = \"sales\"\nsize = 1\n");
         let settings = format!("stack \"b\" {{ var_files = [\"../{file}\"] }}\n");
@@ -702,7 +758,7 @@ fn shared_variable_file_edit_is_listed_for_a_stack_that_may_also_use_it() {
 }
 
 #[test]
-fn init_does_not_assign_one_of_several_variable_files_or_an_example_file() {
+fn gantrycd_init_does_not_assign_ambiguous_or_example_variable_files() {
     for files in [&["dev", "prod"][..], &["prod.example"]] {
         let repository = Repository::new(&[("a", "variable \"name\" {}\n")]);
         for name in files {
@@ -715,7 +771,8 @@ fn init_does_not_assign_one_of_several_variable_files_or_an_example_file() {
 }
 
 #[test]
-fn a_new_name_is_listed_if_an_unknown_one_in_another_stack_could_match() {
+fn new_topic_is_listed_if_a_partly_unknown_name_in_another_stack_could_match() {
+    // This name starts with `s`, so it could be `sales` but not `orders`.
     let other = TOPIC.replace(r#"= "sales""#, r#"= "s${var.rest}""#) + "variable \"rest\" {}\n";
     let repository = Repository::new(&[("a", "# new\n"), ("b", &other)]);
     let orders = TOPIC.replace("sales", "orders");
@@ -730,10 +787,11 @@ fn a_new_name_is_listed_if_an_unknown_one_in_another_stack_could_match() {
 }
 
 #[test]
-fn a_block_that_a_default_turns_off_is_listed_if_a_file_may_turn_it_on() {
+fn edit_to_a_disabled_block_is_listed_if_a_variable_file_may_enable_it() {
     let topic = TOPIC.replace("  name", "  count = var.is_on ? 1 : 0\n  name");
     let code = format!("variable \"is_on\" {{ default = false }}\n{topic}");
     let repository = Repository::new(&[("a", &code), ("b", TOPIC_LOOKUP)]);
+    // Delete the topic, or rename it.
     let edits = |listed| {
         [
             (&*topic, "", listed),
@@ -769,6 +827,7 @@ fn deletion_does_not_hide_other_unchecked_edits_in_its_stack() {
           id = "c"
         }
     "#};
+    // Delete the topic, drop one of the queues, and import the cluster, all in one change.
     repository.write("a/main.tf", code.replace(r#", "two""#, "") + import);
     let lines = list_unchecked(&repository).concat();
     for block in [

@@ -1,6 +1,12 @@
-//! Tests that a risky edit produces the same result next to something unrelated: an
-//! `ignore_changes` entry for another part of a block, a harmless edit, or the empty state of a new
-//! stack.
+//! Tests that something unrelated doesn't hide a risky edit: an `ignore_changes` entry for another
+//! part of a block, a harmless edit, or the empty state of a new stack. The edit must still produce
+//! a finding, or appear in the report's list of unchecked edits, which `list_unchecked` returns.
+//!
+//! `Repository::new` commits each stack as a `main.tf` with the given code, and a `setup.tf` with
+//! an S3 backend, keyed by the stack's name, and an AWS provider for account 111122223333. `TOPIC`
+//! declares the SNS topic `sales`, and `TOPIC_LOOKUP` is a data source that reads it. `CALL` calls
+//! `module.m`, which isn't downloaded. `remote_state(KEY)` reads the output `id` of the stack with
+//! that backend key. Findings are written as `SEVERITY CODE STACK`.
 
 use indoc::{formatdoc, indoc};
 
@@ -29,6 +35,7 @@ fn with_cluster(entry: &str) -> Repository {
           value = aws_subnet.a.id
         }
     "#};
+    // Keep only the `terraform_remote_state` block.
     let state = remote_state("net");
     let (data_source, _) = state.split_once("output \"").unwrap();
     let lifecycle = ignoring(entry);
@@ -44,6 +51,7 @@ fn with_cluster(entry: &str) -> Repository {
     Repository::new(&[("net", subnet), ("eks", &cluster)])
 }
 
+/// Caches a state for both stacks of [`with_cluster`].
 fn import_cluster_states(repository: &Repository) {
     let arn =
         |service: &str, name: &str| format!("arn:aws:{service}:eu-west-1:111122223333:{name}");
@@ -51,8 +59,8 @@ fn import_cluster_states(repository: &Repository) {
         "id": SUBNET_ID, "arn": arn("ec2", &format!("subnet/{SUBNET_ID}")),
         "cidr_block": "10.0.1.0/24",
     });
-    let rows = [("aws_subnet.a", subnet), ("output.id", json!(SUBNET_ID))];
-    repository.import_state("net", &rows);
+    let resources = [("aws_subnet.a", subnet), ("output.id", json!(SUBNET_ID))];
+    repository.import_state("net", &resources);
     let cluster = json!({
         "arn": arn("eks", "cluster/main"), "name": "main",
         "vpc_config": [{ "subnet_ids": [SUBNET_ID] }],
@@ -67,10 +75,12 @@ fn ignore_changes_downgrades_the_finding_only_if_it_covers_the_subnet_ids() {
     for (entry, without_state, with_state) in [
         ("", BROKEN, BROKEN),
         ("vpc_config[0].public_access_cidrs", BROKEN, BROKEN),
+        // The cluster ignores the new ID, but its state shows that it still uses the old subnet.
         ("vpc_config[0].subnet_ids", &[], POSSIBLE),
         ("vpc_config", &[], POSSIBLE),
     ] {
         let repository = with_cluster(entry);
+        // A new CIDR block replaces the subnet.
         repository.edit("net/main.tf", "10.0.1.0", "10.0.2.0");
         assert_eq!(repository.new_findings(), without_state, "{entry}");
         import_cluster_states(&repository);
@@ -92,30 +102,36 @@ fn ignore_changes_hides_edits_to_the_ignored_attribute_but_not_to_its_siblings()
         resource "aws_vpc" "v" {
           tags = { Name = "shop", Owner = "red" }
     "#};
-    let search = indoc! {r#"
+    let vpc_lookup = indoc! {r#"
         data "aws_vpc" "v" {
           tags = { Name = "shop" }
         }
     "#};
+    // Each entry ignores the value `red`, but not the value `shop` next to it.
     for (block, entry) in [
         (namespace, "metadata[0].labels"),
         (vpc, r#"tags["Owner"]"#),
         (vpc, "tags.Owner"),
     ] {
-        let review = |entry: &str, old: &str| {
+        // Changes the value `old`, and returns the findings and unchecked edits.
+        let report_edit = |entry: &str, old: &str| {
             let code = format!("{block}{}}}\n", ignoring(entry));
-            let repository = Repository::new(&[("a", &code), ("b", search)]);
+            let repository = Repository::new(&[("a", &code), ("b", vpc_lookup)]);
             repository.edit("a/main.tf", old, "other");
             [repository.new_findings(), list_unchecked(&repository)].concat()
         };
-        assert_ne!(review("", "shop"), NOTHING);
-        assert_eq!(review(entry, "shop"), review("", "shop"), "{entry}");
-        assert_eq!(review(entry, "red"), NOTHING, "{entry}");
+        assert_ne!(report_edit("", "shop"), NOTHING);
+        assert_eq!(
+            report_edit(entry, "shop"),
+            report_edit("", "shop"),
+            "{entry}"
+        );
+        assert_eq!(report_edit(entry, "red"), NOTHING, "{entry}");
     }
 }
 
 #[test]
-fn ignoring_one_tag_only_protects_that_tag_from_removal() {
+fn tag_added_by_another_stack_conflicts_unless_ignore_changes_covers_it() {
     const VPC_ID: &str = "vpc-0123456789abcdef0";
     let arn = format!("arn:aws:ec2:eu-west-1:111122223333:vpc/{VPC_ID}");
     let tag = formatdoc! {r#"
@@ -125,6 +141,7 @@ fn ignoring_one_tag_only_protects_that_tag_from_removal() {
           value = "main"
         }}
     "#};
+    // Stack `b` adds the tag `Cluster` to the VPC of stack `a`, whose next apply would remove it.
     for (entry, conflicts) in [
         ("", true),
         (r#"tags["Owner"]"#, true),
@@ -149,7 +166,7 @@ fn ignoring_one_tag_only_protects_that_tag_from_removal() {
 }
 
 #[test]
-fn harmless_edit_that_sorts_first_does_not_hide_an_unchecked_edit() {
+fn harmless_edit_to_an_earlier_resource_does_not_hide_an_unchecked_edit() {
     let code = indoc! {r#"
         variable "key" {}
         variable "new_key" {}
@@ -167,11 +184,12 @@ fn harmless_edit_that_sorts_first_does_not_hide_an_unchecked_edit() {
         |service: &str, name: &str| format!("arn:aws:{service}:eu-west-1:111122223333:{name}");
     let logs = json!({ "arn": arn("logs", "log-group:app"), "name": "app" });
     let database = json!({ "arn": arn("rds", "db:orders"), "identifier": "orders" });
-    let rows = [
+    let resources = [
         ("aws_cloudwatch_log_group.app", logs),
         ("aws_db_instance.orders", database),
     ];
-    repository.import_state("a", &rows);
+    repository.import_state("a", &resources);
+    // Both keys are unknown, and a different key would replace the database.
     repository.edit("a/main.tf", "= var.key", "= var.new_key");
     let alone = list_unchecked(&repository);
     assert!(alone.concat().contains("`aws_db_instance.orders`"));
@@ -190,6 +208,8 @@ fn new_stack_with_an_empty_state_is_checked_as_part_of_the_change() {
           name = var.n
         }
     "#};
+    // The new stack has two blocks that can't be checked, duplicates the topic, and reads an output
+    // that stack `a` lacks.
     repository.add_stack("b", &format!("{queue}{CALL}{TOPIC}{}", remote_state("a")));
     repository.import_state("b", &[]);
     let lines = list_unchecked(&repository).concat();
@@ -199,6 +219,7 @@ fn new_stack_with_an_empty_state_is_checked_as_part_of_the_change() {
     let findings = repository.new_findings();
     assert!(findings.contains(&"error duplicate-identity b".into()));
     assert!(findings.contains(&"warning missing-output b".into()));
+    // The advice must not claim that the new stack "isn't part of your change".
     for advice in repository.report_and_diagnostics() {
         assert!(!advice.contains("part of your change"), "{advice}");
     }
@@ -207,6 +228,7 @@ fn new_stack_with_an_empty_state_is_checked_as_part_of_the_change() {
 #[test]
 fn new_stack_is_checked_even_if_it_reuses_the_directory_of_a_moved_one() {
     let repository = Repository::new(&[("a", TOPIC)]);
+    // The old stack keeps the backend key `a`, and the new one gets a key of its own.
     repository.rename("a", "b");
     repository.add_stack("a", CALL);
     repository.edit("a/setup.tf", "\"a\"", "\"new\"");
@@ -218,7 +240,8 @@ fn new_stack_is_checked_even_if_it_reuses_the_directory_of_a_moved_one() {
 fn new_variable_file_does_not_hide_an_edit_to_the_same_variable() {
     const SOPS: &str = r#"{"data": "ENC[]", "sops": {"mac": "ENC[]"}}"#;
     let topic = TOPIC.replace(r#"= "sales""#, "= var.name") + "variable \"name\" {}\n";
-    let review_beside = |text: &str| {
+    // Renames the topic in `terraform.tfvars`, and adds a `prod.tfvars` that contains `text`.
+    let rename_and_add_tfvars = |text: &str| {
         let repository = Repository::new(&[("a", &topic), ("b", TOPIC_LOOKUP)]);
         repository.write("a/terraform.tfvars", "name = \"sales\"\n");
         repository.commit();
@@ -229,7 +252,10 @@ fn new_variable_file_does_not_hide_an_edit_to_the_same_variable() {
             list_unchecked(&repository).concat(),
         )
     };
-    assert_eq!(review_beside(SOPS).0, ["warning breaks-reader a"]);
-    let (_, lines) = review_beside("name = \"third\"\n");
-    assert!(lines.contains("`aws_sns_topic.sales`"), "{lines}");
+    // An encrypted SOPS file is assumed to hold only secrets, so it doesn't override the name.
+    let (findings, _) = rename_and_add_tfvars(SOPS);
+    assert_eq!(findings, ["warning breaks-reader a"]);
+    // This file may override the name, so the edit is listed as not checked.
+    let (_, unchecked) = rename_and_add_tfvars("name = \"third\"\n");
+    assert!(unchecked.contains("`aws_sns_topic.sales`"), "{unchecked}");
 }

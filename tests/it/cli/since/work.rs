@@ -1,6 +1,10 @@
 //! Tests that comparing with a base revision does no unnecessary work, using the counters from
 //! `check --stats`. The `plans` counter is the number of times that gantrycd-ls predicted a stack's
 //! next apply, and doesn't involve running Terraform.
+//!
+//! `Repository::new` commits each stack as a `main.tf` with the given code, and a `setup.tf` with
+//! an S3 backend, keyed by the stack's name, and an AWS provider for account 111122223333. `TOPIC`
+//! declares the SNS topic `sales`, and `TOPIC_LOOKUP` is a data source that reads it.
 
 use indoc::{formatdoc, indoc};
 
@@ -8,18 +12,20 @@ use super::behind::branch_behind_main;
 use super::*;
 
 /// Runs `check --since=HEAD`, and returns the value of the counter with this name.
-fn count(repository: &Repository, name: &str) -> u64 {
+fn read_counter(repository: &Repository, name: &str) -> u64 {
     let stats = run(repository.root(), &["check", "--since=HEAD", "--stats"]).err;
     let count = stats.lines().find_map(|line| line.strip_prefix(name));
     count.unwrap().trim().parse().unwrap()
 }
 
 #[test]
-fn an_ignored_variable_file_costs_at_most_one_plan_for_each_unit() {
+fn gitignored_variable_file_costs_at_most_one_extra_plan_per_terragrunt_unit() {
     const UNITS: u64 = 20;
-    let create = |ignored: &str| {
+    // Builds units that take their account ID from `secret.tfvars`, and makes a harmless edit to
+    // two of them. `gitignore` is the contents of `.gitignore`.
+    let create = |gitignore: &str| {
         let repository = Repository::new(&[]);
-        repository.write(".gitignore", ignored);
+        repository.write(".gitignore", gitignore);
         repository.write("secret.tfvars", "account = \"111122223333\"\n");
         repository.write("root.hcl", r#"inputs = jsondecode(read_tfvars_file("${get_parent_terragrunt_dir()}/secret.tfvars"))"#);
         for unit in 0..UNITS {
@@ -54,9 +60,11 @@ fn an_ignored_variable_file_costs_at_most_one_plan_for_each_unit() {
         }
         repository
     };
+    // Git has no earlier version of an ignored file, so the base is analyzed again without it.
     let with_ignored = create("secret.tfvars\n");
-    let further = count(&with_ignored, "plans") - count(&create(""), "plans");
-    assert!((1..=UNITS).contains(&further), "{further}");
+    let extra_plans = read_counter(&with_ignored, "plans") - read_counter(&create(""), "plans");
+    assert!((1..=UNITS).contains(&extra_plans), "{extra_plans}");
+    // For the same reason, the duplicate topic is reported as new, with advice on suppressing it.
     let report = run(with_ignored.root(), &["check", "--since=HEAD"]).out;
     assert!(
         report.contains("To suppress it, use `--write-baseline`"),
@@ -76,12 +84,13 @@ fn sources_of_unknown_arguments_are_traced_only_for_stacks_with_state() {
           alarm_actions = [SOURCES]
         }
     "#};
+    // Each of these 100 values is unknown, and tracing it means finding what it could refer to.
     let code = code.replace("SOURCES", &["local.topics[var.unset]"; 100].join(", "));
     let repository = Repository::new(&[("a", &code)]);
-    // Tracing the sources should add more than half again to the evaluation steps.
-    let without_state = count(&repository, "evaluation steps");
+    let without_state = read_counter(&repository, "evaluation steps");
     repository.import_state("a", &[]);
-    let with_state = count(&repository, "evaluation steps");
+    let with_state = read_counter(&repository, "evaluation steps");
+    // Tracing adds over 50% to the steps, which shows that it was skipped without state.
     assert!(
         3 * without_state < 2 * with_state,
         "{without_state} {with_state}"
@@ -89,7 +98,8 @@ fn sources_of_unknown_arguments_are_traced_only_for_stacks_with_state() {
 }
 
 #[test]
-fn a_save_on_a_branch_that_is_behind_plans_no_stack() {
+fn saving_a_file_replans_nothing_even_if_the_branch_is_behind_main() {
+    // The closure makes the commit on `origin/main` that the branch lacks.
     let repository =
         branch_behind_main(&[("a", TOPIC), ("b", TOPIC_LOOKUP), ("c", "")], |origin| {
             origin.write(
@@ -107,18 +117,21 @@ fn a_save_on_a_branch_that_is_behind_plans_no_stack() {
     for new in [r#"= "orders""#, r#"= "returns""#, r#"= "invoices""#] {
         editor.replace("a/main.tf", old, new);
         old = new;
+        // The server has analyzed the unsaved edit by now, so saving has nothing left to do.
         let plans = editor.count_work("plans");
         for save in 1..=3 {
             editor.save("a/main.tf");
             assert_eq!(editor.count_work("plans"), plans, "{new}, save {save}");
         }
+        // The rename is still reported, and the edit left the file valid.
         assert_contains_but_not(&editor.all_problems().concat(), "breaks-reader", "syntax");
     }
 }
 
 #[test]
 fn deleting_a_dns_record_does_not_replan_the_other_stacks_in_its_zone() {
-    let further_plans = |stacks: u64| {
+    // Returns the number of plans beyond the one that every stack needs.
+    let extra_plans = |stacks: u64| {
         let repository = Repository::new(&[]);
         for stack in 0..stacks {
             let record = formatdoc! {r#"
@@ -132,13 +145,13 @@ fn deleting_a_dns_record_does_not_replan_the_other_stacks_in_its_zone() {
         }
         repository.commit();
         repository.write("s0/main.tf", "");
-        count(&repository, "plans") - stacks
+        read_counter(&repository, "plans") - stacks
     };
-    assert_eq!(further_plans(10), further_plans(2));
+    assert_eq!(extra_plans(10), extra_plans(2));
 }
 
 #[test]
-fn plan_count_does_not_grow_with_the_tables_that_a_changed_output_replaces() {
+fn changed_output_costs_the_same_plans_however_many_tables_it_replaces() {
     let owner = indoc! {r#"
         locals { prefix = "old" }
         output "domain" { value = "${local.prefix}.example.com" }
@@ -158,8 +171,10 @@ fn plan_count_does_not_grow_with_the_tables_that_a_changed_output_replaces() {
     let plans = |tables: &str| {
         let repository =
             Repository::new(&[("a", owner), ("b", &consumer.replace("TABLES", tables))]);
+        // Both outputs change, and finding that `prefix` is to blame must not take a plan per
+        // table.
         repository.edit("a/main.tf", "old", "new");
-        let plans = count(&repository, "plans");
+        let plans = read_counter(&repository, "plans");
         let report = repository.run("check --since=HEAD").out;
         assert!(
             report.contains("warning[breaks-reader]") && report.contains("output `prefix`"),
@@ -171,7 +186,7 @@ fn plan_count_does_not_grow_with_the_tables_that_a_changed_output_replaces() {
 }
 
 #[test]
-fn plan_count_does_not_grow_with_the_tables_that_a_changed_parameter_replaces() {
+fn changed_parameter_costs_the_same_plans_however_many_tables_it_replaces() {
     let owner = indoc! {r#"
         resource "aws_ssm_parameter" "p" {
           for_each = toset(["domain", "prefix"])
@@ -191,18 +206,20 @@ fn plan_count_does_not_grow_with_the_tables_that_a_changed_parameter_replaces() 
     let plans = |tables: &str| {
         let repository =
             Repository::new(&[("a", owner), ("b", &consumer.replace("TABLES", tables))]);
+        // Both parameters change, but only `prefix` replaces the tables.
         repository.edit("a/main.tf", "old", "new");
-        let plans = count(&repository, "plans");
+        let plans = read_counter(&repository, "plans");
         assert_eq!(repository.new_findings(), ["warning breaks-reader a"]);
         plans
     };
     assert_eq!(plans("10"), plans("2"));
 }
 
-/// The stack is planned for the base, for the change, and against the assumed state.
+/// The stack is planned once for the base revision and once for the change. Since it has no state,
+/// the change is then planned again, against the state that applying the base would have produced.
 #[test]
 fn deleting_an_unused_object_costs_exactly_three_plans() {
     let repository = Repository::new(&[("a", TOPIC)]);
     repository.write("a/main.tf", "");
-    assert_eq!(count(&repository, "plans"), 3);
+    assert_eq!(read_counter(&repository, "plans"), 3);
 }

@@ -1,10 +1,15 @@
 //! Tests for Terraform workspaces that are only known because `gantrycd.hcl` declares them. Each
 //! workspace is a separate stack, such as `a@prod`, and plain `a` is the default workspace.
+//!
+//! `Repository::new` commits each stack as a `main.tf` with the given code, and a `setup.tf` with
+//! an S3 backend, keyed by the stack's name, and an AWS provider for account 111122223333. `TOPIC`
+//! declares the SNS topic `sales`. Findings are written as `SEVERITY CODE STACK`.
 
 use indoc::indoc;
 
 use super::*;
 
+/// The code of stack `a`, whose topic is `dev-trial` in workspace `dev` and `prod-sales` in `prod`.
 const OWNER: &str = indoc! {r#"
     variable "name" {}
     resource "aws_sns_topic" "t" { name = "${terraform.workspace}-${var.name}" }
@@ -19,9 +24,10 @@ const WORKSPACE_LIST: &str = indoc! {r#"
 /// Settings that declare a workspace by naming it in a block label.
 const WORKSPACE_LABEL: &str = "stack \"a@prod\" { var_files = [\"*.tfvars\"] }\n";
 
-/// Commits stack `a` with these settings, and stack `b`, which manages or reads the topic of
-/// `a@prod` depending on whether `keyword` is `resource` or `data`.
-fn repository(keyword: &str, settings: &str) -> Repository {
+/// Commits stack `a` with one variable file per workspace, `settings` as `gantrycd.hcl`, and stack
+/// `b`, which manages or reads the topic of `a@prod` depending on whether `keyword` is `resource`
+/// or `data`.
+fn with_workspaces(keyword: &str, settings: &str) -> Repository {
     let other = format!("{keyword} \"aws_sns_topic\" \"t\" {{ name = \"prod-sales\" }}\n");
     let repository = Repository::new(&[("a", OWNER), ("b", &other)]);
     repository.write("a/dev.tfvars", "name = \"trial\"\n");
@@ -40,9 +46,10 @@ fn list_stacks(repository: &Repository) -> String {
 
 #[test]
 fn declared_workspace_is_evaluated_with_its_own_name_and_variable_file() {
+    // The topics only collide if `a@prod` uses its workspace name and `prod.tfvars`.
     for settings in [WORKSPACE_LIST, WORKSPACE_LABEL] {
         assert_eq!(
-            repository("resource", settings).findings("--only=duplicate-identity"),
+            with_workspaces("resource", settings).findings("--only=duplicate-identity"),
             [
                 "error duplicate-identity a@prod",
                 "error duplicate-identity b"
@@ -50,29 +57,34 @@ fn declared_workspace_is_evaluated_with_its_own_name_and_variable_file() {
         );
     }
     // A glob configures existing workspaces, but doesn't declare any.
-    let with_glob = repository("resource", &WORKSPACE_LABEL.replace("a@", "**@"));
+    let with_glob = with_workspaces("resource", &WORKSPACE_LABEL.replace("a@", "**@"));
     assert_eq!(list_stacks(&with_glob), "a b");
     assert_eq!(with_glob.run("check").code, Some(0));
 }
 
 #[test]
 fn edit_breaks_only_the_consumers_of_the_affected_workspace() {
-    let repository = repository("data", WORKSPACE_LIST);
+    let repository = with_workspaces("data", WORKSPACE_LIST);
+    // Nobody reads the topic of `a@dev`.
     repository.edit("a/dev.tfvars", "trial", "other");
     assert_eq!(repository.new_findings(), NOTHING);
+    // This deletes the topic from both workspaces.
     repository.write("a/main.tf", "variable \"name\" {}\n");
     assert_eq!(repository.new_findings(), ["warning breaks-reader a@prod"]);
 }
 
 #[test]
-fn default_workspace_is_hidden_only_if_it_is_empty_and_missing_from_the_list() {
+fn status_hides_the_default_workspace_only_if_it_is_empty_and_undeclared() {
     for (settings, stacks) in [
+        // A label adds a workspace, but doesn't rule out others.
         (WORKSPACE_LABEL, "a a@prod b"),
+        // This list includes `default`.
         (&WORKSPACE_LIST.replace("dev", "default"), "a a@prod b"),
     ] {
-        assert_eq!(list_stacks(&repository("data", settings)), stacks);
+        assert_eq!(list_stacks(&with_workspaces("data", settings)), stacks);
     }
-    let repository = repository("data", WORKSPACE_LIST);
+    // This list omits `default`, so `a` only appears if its state has resources.
+    let repository = with_workspaces("data", WORKSPACE_LIST);
     repository.import_state("a", &[]);
     assert_eq!(list_stacks(&repository), "a@dev a@prod b");
     repository.import_state("a", &[("aws_sns_topic.t", json!({ "name": "old" }))]);
@@ -80,16 +92,19 @@ fn default_workspace_is_hidden_only_if_it_is_empty_and_missing_from_the_list() {
 }
 
 #[test]
-fn new_resource_is_listed_as_not_checked_while_its_stack_seems_to_share_a_state() {
+fn duplicate_in_stacks_with_one_backend_key_is_found_once_workspaces_are_declared() {
     let repository = Repository::new(&[("a", TOPIC), ("b", BUCKET)]);
+    // With the same backend key, the stacks seem to share a state.
     repository.edit("b/setup.tf", "\"b\"", "\"a\"");
     repository.commit();
     assert!(repository.run("check").out.contains("set `workspaces`"));
+    // The duplicate topic is therefore only listed as not checked.
     repository.write("b/topic.tf", TOPIC);
     let report = json(&repository.run("check --since=HEAD --format=json"));
     let unchecked = report["summary"]["since"]["unchecked"].to_string();
     assert!(unchecked.contains("aws_sns_topic.sales"), "{report}");
 
+    // Separate workspaces mean separate states, so the duplicate is reported.
     repository.write(
         "gantrycd.hcl",
         indoc! {r#"
