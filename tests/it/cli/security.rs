@@ -1,5 +1,9 @@
-//! Tests the guarantees that `docs/reference/security.md` makes about repositories and state. The
-//! tests plant `not-a-real-secret` in their inputs, and `run` fails if the output contains it.
+//! Tests the guarantees in `docs/reference/security.md`: read-only commands have no side effects,
+//! secrets aren't printed or cached, and symlinks can't redirect a write.
+//!
+//! `two_stacks` creates stacks `a` and `b` with one bucket each, and only `a` has state. Both that
+//! state and the one that `state` returns contain the bucket `files-one` and the password
+//! `not-a-real-secret`. `run` fails the test if the output contains that password.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -14,7 +18,7 @@ use crate::cli::inputs::{state, two_stacks};
 use crate::cli::{binary, run};
 
 /// The commands that are documented as read-only.
-const READING_COMMANDS: [&[&str]; 8] = [
+const READ_ONLY_COMMANDS: [&[&str]; 8] = [
     &["init", "--dry-run"],
     &["check"],
     &["check", "--format", "markdown"],
@@ -52,6 +56,7 @@ fn strace_parser_keeps_only_calls_that_are_not_reads() {
 fn read_only_commands_never_run_programs_use_the_network_or_change_files() {
     tools::require(&["strace"]);
     let (workspace, scratch) = (two_stacks(), Example::empty());
+    // Terraform, Terragrunt or CI would use the network or run a program for each of these files.
     workspace.write(
         "b/remote.tf",
         indoc! {r#"
@@ -79,10 +84,10 @@ fn read_only_commands_never_run_programs_use_the_network_or_change_files() {
         "},
     );
     workspace.write(".git/HEAD", "ref: refs/heads/main\n");
-    for arguments in READING_COMMANDS {
-        let calls = "trace=%network,/^exec,/^open,/^rename,/^unlink,/^mkdir";
+    for arguments in READ_ONLY_COMMANDS {
+        let filter = "trace=%network,/^exec,/^open,/^rename,/^unlink,/^mkdir";
         Command::new("strace")
-            .args(["-f", "-e", calls, "-o"])
+            .args(["-f", "-e", filter, "-o"])
             .arg(scratch.path("calls"))
             .arg(env!("CARGO_BIN_EXE_gantrycd-ls"))
             .args(arguments)
@@ -91,16 +96,19 @@ fn read_only_commands_never_run_programs_use_the_network_or_change_files() {
             .output()
             .unwrap();
         let calls = scratch.read("calls");
+        // Make sure that the command got as far as reading the configuration.
         assert!(calls.contains("b/remote.tf"), "{calls}");
         assert_eq!(calls_that_do_not_read(&calls), [""; 0], "{arguments:?}");
     }
 }
 
 #[test]
-fn a_finding_can_quote_a_linked_file_but_not_the_environment() {
+fn finding_can_quote_a_symlinked_file_but_not_the_process_environment() {
     let (workspace, outside) = (two_stacks(), Example::empty());
+    // The bracket causes a syntax error, which quotes the line. This is a documented limitation.
     outside.write("private", "[content of a private file\n");
     symlink(outside.path("private"), workspace.path("a/private.tf")).unwrap();
+    // The environment must not be read, either as a `.tf` file or through `file()`.
     symlink("/proc/self/environ", workspace.path("b/environment.tf")).unwrap();
     symlink("/proc/self/environ", workspace.path("b/environment")).unwrap();
     workspace.write(
@@ -112,13 +120,13 @@ fn a_finding_can_quote_a_linked_file_but_not_the_environment() {
         "#},
     );
     let mut check = binary(workspace.root(), &["check"]);
-    let done = check
+    let result = check
         .env_clear()
         .env("TOKEN", "not-a-real-secret")
         .env("GANTRYCD_LS_NO_CACHE", "1")
         .output()
         .unwrap();
-    let output = String::from_utf8_lossy(&[done.stdout, done.stderr].concat()).into_owned();
+    let output = String::from_utf8_lossy(&[result.stdout, result.stderr].concat()).into_owned();
     assert!(output.contains("content of a private file"), "{output}");
     assert!(!output.contains("not-a-real-secret"), "{output}");
 }
@@ -129,11 +137,11 @@ fn secrets_in_state_are_neither_printed_nor_stored() {
     workspace.write("saved", state("b"));
     run(workspace.root(), &["import-state", "b", "saved"]);
     // `run` fails if the output has the secret.
-    for arguments in READING_COMMANDS {
+    for arguments in READ_ONLY_COMMANDS {
         assert_ne!(run(workspace.root(), arguments).out, "");
     }
-    let inventory = workspace.read(".gantrycd/state/b.json");
-    assert!(inventory.contains("files-one") && !inventory.contains("not-a-real-secret"));
+    let cached_state = workspace.read(".gantrycd/state/b.json");
+    assert!(cached_state.contains("files-one") && !cached_state.contains("not-a-real-secret"));
     for path in [".gantrycd", ".gantrycd/state", ".gantrycd/state/b.json"] {
         let mode = workspace
             .path(path)
@@ -141,13 +149,15 @@ fn secrets_in_state_are_neither_printed_nor_stored() {
             .unwrap()
             .permissions()
             .mode();
-        assert_eq!(mode & 0o077, 0, "{path}");
+        assert_eq!(mode & 0o077, 0, "only the owner may access {path}");
     }
+    // Git ignores the whole directory, so cached state isn't committed by accident.
     assert!(workspace.read(".gantrycd/.gitignore").ends_with("\n*\n"));
 }
 
 #[test]
 fn a_syntax_error_does_not_quote_backend_files_or_terragrunt_inputs() {
+    // In both files, the password lacks its closing quote.
     for (file, text) in [
         ("a/prod.tfbackend", "password = \"not-a-real-secret\n"),
         (
@@ -192,6 +202,8 @@ fn errors_about_malformed_state_do_not_quote_its_contents() {
         r#"{"version": 4} not-a-real-secret"#,
     ] {
         workspace.write("b/terraform.tfstate", text);
+        // Malformed state is a finding (exit code 1) if `check` comes across it, but a fatal error
+        // (2) if it was passed as an argument. Either way, `run` fails if the secret is printed.
         for (arguments, code) in [
             (&["check"][..], 1),
             (&["import-state", "b", "b/terraform.tfstate"], 2),
@@ -204,9 +216,12 @@ fn errors_about_malformed_state_do_not_quote_its_contents() {
 
 #[test]
 fn a_symlink_cannot_redirect_cached_state_outside_the_workspace() {
+    // Each case is a symlink, its target in the outside directory, and the exit code of the import.
     for (link, target, code) in [
+        // A symlinked directory is refused.
         (".gantrycd", "", 2),
         (".gantrycd/state", "", 2),
+        // A symlinked file is never written through, whether or not its target exists.
         (".gantrycd/state/b.json", "file", 0),
         (".gantrycd/.gitignore", "new", 0),
     ] {
@@ -217,6 +232,7 @@ fn a_symlink_cannot_redirect_cached_state_outside_the_workspace() {
         symlink(outside.path(target), workspace.path(link)).unwrap();
         let imported = run(workspace.root(), &["import-state", "b", "saved"]);
         assert_eq!(imported.code, Some(code), "{link}: {imported:?}");
+        // The outside directory still contains just its one file, unchanged.
         let entries = fs::read_dir(outside.root()).unwrap();
         let names: BTreeSet<_> = entries.map(|it| it.unwrap().file_name()).collect();
         assert_eq!((names.len(), &*outside.read("file")), (1, "kept"), "{link}");
@@ -229,6 +245,7 @@ fn reports_never_quote_lines_from_variable_or_data_files() {
     // Each case is a file, its content, the realm tag's expression, and text that the report must
     // contain. `Winter2024` is the password that it must not contain.
     for (file, text, realm, expected) in [
+        // `a/b!` is not a valid realm, so the report points at the line that sets it.
         ("ci.auto.tfvars.json", json, "var.realm", "in `realm`"),
         (
             "terragrunt.hcl",
@@ -236,6 +253,7 @@ fn reports_never_quote_lines_from_variable_or_data_files() {
             "var.realm",
             "in `inputs`",
         ),
+        // In these two cases, the password itself has a syntax error.
         (
             "terraform.tfvars",
             "word = \"Winter2024\\q\"\n",
@@ -248,6 +266,7 @@ fn reports_never_quote_lines_from_variable_or_data_files() {
             "null",
             "[syntax]",
         ),
+        // This is only a variable file because `var_files` lists it.
         (
             "passed.conf",
             "realm = \"a/b!\" # Winter2024\n",

@@ -1,5 +1,6 @@
-//! Tests that `explain` and `graph` show when a resource uses another stack's object by its ID.
-//! Such uses don't contribute to cycles, apply order or the export.
+//! Tests that `explain` and `graph` show a *use*: a resource whose state contains the ID of another
+//! stack's object. Unlike reading remote state, a use doesn't contribute to cycles, apply order or
+//! the output of `export`.
 
 use gantrycd_support::example::Example;
 use indoc::indoc;
@@ -13,22 +14,24 @@ const SUBNET: &str = "subnet-0123456789abcdef0";
 /// reads the state of `web`, so the use would close a cycle if it were an ordinary dependency.
 fn workspace() -> Example {
     let workspace = Example::empty();
-    let reader = indoc! {r#"
+    let remote_state = indoc! {r#"
         data "terraform_remote_state" "web" {
           backend = "local"
           config = { path = "../web/terraform.tfstate" }
         }
     "#};
     let sensitive = json!([[{ "type": "get_attr", "value": "subnet_id" }]]);
-    let user = json!({ "attributes": { "subnet_id": SUBNET }, "sensitive_attributes": sensitive });
-    for (name, resource_type, instance, more) in [
+    let instance_in_subnet =
+        json!({ "attributes": { "subnet_id": SUBNET }, "sensitive_attributes": sensitive });
+    // Each stack has one resource named `x`, with `instance` as its entry in the state.
+    for (name, resource_type, instance, extra_code) in [
         (
             "net",
             "aws_subnet",
             json!({ "attributes": { "id": SUBNET } }),
-            reader,
+            remote_state,
         ),
-        ("web", "aws_instance", user, ""),
+        ("web", "aws_instance", instance_in_subnet, ""),
     ] {
         let resource = json!({
             "mode": "managed", "type": resource_type, "name": "x", "instances": [instance],
@@ -36,7 +39,7 @@ fn workspace() -> Example {
         });
         let state = json!({ "version": 4, "serial": 1, "lineage": name, "resources": [resource] });
         workspace.write(&format!("{name}/terraform.tfstate"), state.to_string());
-        let text = format!("resource \"{resource_type}\" \"x\" {{}}\n{more}");
+        let text = format!("resource \"{resource_type}\" \"x\" {{}}\n{extra_code}");
         workspace.write(&format!("{name}/main.tf"), text);
     }
     workspace
@@ -44,15 +47,16 @@ fn workspace() -> Example {
 
 /// Returns the output of `command`, which must succeed without revealing the sensitive subnet ID.
 #[track_caller]
-fn print(workspace: &Example, command: &str) -> String {
+fn text_output(workspace: &Example, command: &str) -> String {
     let result = run(workspace.root(), &Vec::from_iter(command.split(' ')));
     assert_eq!(result.code, Some(0), "{result:#?}");
     assert!(!result.out.contains(SUBNET), "{}", result.out);
     result.out
 }
 
-fn document(workspace: &Example, command: &str) -> Value {
-    serde_json::from_str(&print(workspace, &format!("{command} --format json"))).unwrap()
+/// Returns the output of `command` with `--format json`.
+fn json_output(workspace: &Example, command: &str) -> Value {
+    serde_json::from_str(&text_output(workspace, &format!("{command} --format json"))).unwrap()
 }
 
 #[test]
@@ -76,23 +80,24 @@ fn explain_shows_a_reference_by_id_on_both_the_consumer_and_the_owner() {
             "Uses objects in\n    net\n      aws_instance.x uses aws_subnet.x in subnet_id\n",
         ),
     ] {
-        let text = print(&workspace, &format!("explain {subject}"));
+        let text = text_output(&workspace, &format!("explain {subject}"));
         assert!(text.contains(expected), "{text}");
     }
-    let owner = &document(&workspace, "explain aws_subnet.x")["resources"][0];
-    let user = json!({
+    // The JSON output shows both directions too. The state contains the ID, so the use is `proven`.
+    let owner = &json_output(&workspace, "explain aws_subnet.x")["resources"][0];
+    let consumer = json!({
         "stack": "web", "address": "aws_instance.x", "attributes": ["subnet_id"], "grade": "proven",
     });
     assert_eq!(
         [&owner["used_by"], &owner["uses"]],
-        [&json!([user]), &json!([])]
+        [&json!([consumer]), &json!([])]
     );
-    let web = &document(&workspace, "explain web")["stacks"][0];
+    let web = &json_output(&workspace, "explain web")["stacks"][0];
     assert_eq!(web["reads"], json!([]));
     assert_eq!(web["uses"][0]["kind"], "uses");
     assert_eq!(
         web["uses"],
-        document(&workspace, "explain net")["stacks"][0]["used_by"]
+        json_output(&workspace, "explain net")["stacks"][0]["used_by"]
     );
 }
 
@@ -105,32 +110,26 @@ fn every_graph_format_shows_a_reference_by_id_without_forming_a_cycle() {
         ("svg", "<title>web depends on net: uses 1 object</title>"),
         ("html", r#""attribute":"subnet_id""#),
     ] {
-        let text = print(&workspace, &format!("graph --format {format}"));
+        let text = text_output(&workspace, &format!("graph --format {format}"));
         assert!(text.contains(expected), "{text}");
     }
-    let graph = document(&workspace, "graph");
-    let (line, object) = (
-        &graph["dependencies"][1],
-        &graph["dependencies"][1]["objects"][0],
-    );
-    assert_eq!(
-        json!([
-            line["reader"],
-            line["cycle"],
-            object["kind"],
-            object["type"],
-            graph["cycles"]
-        ]),
-        json!(["web", null, "uses", "aws_subnet", []])
-    );
+    let graph = json_output(&workspace, "graph");
+    // The first dependency is the remote state that `net` reads, and the second is the use.
+    let dependency = &graph["dependencies"][1];
+    assert_eq!(dependency["reader"], "web");
+    assert_eq!(dependency["cycle"], Value::Null);
+    assert_eq!(dependency["objects"][0]["kind"], "uses");
+    assert_eq!(dependency["objects"][0]["type"], "aws_subnet");
+    assert_eq!(graph["cycles"], json!([]));
 }
 
 #[test]
-fn a_reference_by_id_does_not_change_check_affected_or_export() {
+fn reference_by_id_is_ignored_by_the_check_affected_and_export_commands() {
     let workspace = workspace();
-    assert!(print(&workspace, "check").starts_with("0 errors, 0 warnings, 0 notes"));
-    assert_eq!(print(&workspace, "affected --order ."), "web\nnet\n");
-    assert_eq!(print(&workspace, "affected net"), "net\n");
+    assert!(text_output(&workspace, "check").starts_with("0 errors, 0 warnings, 0 notes"));
+    // These commands only see the remote state dependency of `net` on `web`.
+    assert_eq!(text_output(&workspace, "affected --order ."), "web\nnet\n");
+    assert_eq!(text_output(&workspace, "affected net"), "net\n");
     let exported = json(&run(workspace.root(), &["export", "--format", "json"]));
     assert_eq!(exported["dependencies"].as_array().unwrap().len(), 1);
 }

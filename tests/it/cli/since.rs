@@ -1,4 +1,6 @@
-//! Tests for `--since`, which compares the working tree with a base revision.
+//! Tests for `--since`, which compares the working tree with a base revision. This file provides
+//! the [`Repository`] fixture that the submodules share, and ends with a test of `affected
+//! --since`.
 //!
 //! A typical test commits a few stacks with [`Repository::new`], edits them, and checks the edit
 //! against `HEAD`. Stacks have no state until the test calls [`Repository::import_state`].
@@ -76,6 +78,7 @@ const BUCKET: &str = indoc! {r#"
     }
 "#};
 const TOPIC_ARN: &str = "arn:aws:sns:eu-west-1:111122223333:sales";
+/// An empty list of findings or diagnostics.
 const NOTHING: [&str; 0] = [];
 
 /// Editor ranges, as `[line, character, end_line, end_character]`.
@@ -152,21 +155,24 @@ impl Repository {
     }
 
     /// Caches a state for `stack`, as if it had been applied. Each entry is a resource address with
-    /// its attributes, or `output.NAME` with its value.
-    fn import_state(&self, stack: &str, rows: &[(&str, Value)]) {
-        let (outputs, rows): (Vec<_>, Vec<_>) =
-            rows.iter().partition(|it| it.0.starts_with("output."));
+    /// its attributes, or `output.NAME` with its value. The only module that an address may be in
+    /// is `module.m`.
+    fn import_state(&self, stack: &str, entries: &[(&str, Value)]) {
+        let (outputs, resources): (Vec<_>, Vec<_>) =
+            entries.iter().partition(|it| it.0.starts_with("output."));
         let outputs = outputs
             .iter()
             .map(|(address, value)| (&address["output.".len()..], json!({ "value": value })));
         let outputs = Value::from_iter(outputs);
-        let resources = rows.iter().map(|(address, attributes)| {
+        let resources = resources.iter().map(|(address, attributes)| {
             let (block, key) = address
                 .trim_end_matches(']')
                 .split_once('[')
                 .unwrap_or((address, ""));
+            // A managed resource is `TYPE.NAME`, and a data source is `data.TYPE.NAME`.
             let parts = Vec::from_iter(block.rsplit('.'));
-            let provider = match parts[1].split('_').next() {
+            let (name, resource_type, is_data_source) = (parts[0], parts[1], parts.len() == 3);
+            let provider = match resource_type.split('_').next() {
                 Some("postgresql") => "cyrilgdn/postgresql",
                 Some("google") => "hashicorp/google",
                 Some("azurerm") => "hashicorp/azurerm",
@@ -177,8 +183,8 @@ impl Repository {
                 instance["index_key"] = key.parse().unwrap();
             }
             json!({
-                "mode": if parts.len() == 3 { "data" } else { "managed" },
-                "type": parts[1], "name": parts[0], "instances": [instance],
+                "mode": if is_data_source { "data" } else { "managed" },
+                "type": resource_type, "name": name, "instances": [instance],
                 "module": address.strip_prefix("module.m.").map(|_| "module.m"),
                 "provider": format!(r#"provider["registry.terraform.io/{provider}"]"#),
             })
@@ -187,7 +193,7 @@ impl Repository {
         let state = json!({
             "version": 4, "serial": 1, "lineage": stack, "outputs": outputs, "resources": resources,
         });
-        // Write the file outside the workspace, where a running server can't pick it up.
+        // Write the file outside the workspace, where a language server can't pick it up.
         let outside = Example::empty();
         outside.write("imported.tfstate", state.to_string());
         let file = outside.path("imported.tfstate");
@@ -195,8 +201,9 @@ impl Repository {
         assert_eq!(imported.code, Some(0), "{imported:?}");
     }
 
-    /// Runs gantrycd-ls with space-separated arguments. In a sample of the tests, `check --since=…`
-    /// also asserts that the editor shows the same problems.
+    /// Runs gantrycd-ls with space-separated arguments. In about one test in 15, a `check
+    /// --since=…` that doesn't end in a fatal error (exit code 2) also asserts that the editor
+    /// shows the same problems.
     fn run(&self, arguments: &str) -> Run {
         let arguments = Vec::from_iter(arguments.split(' '));
         let result = run(self.root(), &arguments);
@@ -267,6 +274,12 @@ fn remote_state(key: &str) -> String {
     "#}
 }
 
+/// Asserts that `text` contains `wanted` and doesn't contain `unwanted`.
+#[track_caller]
+fn assert_contains_but_not(text: &str, wanted: &str, unwanted: &str) {
+    assert!(text.contains(wanted) && !text.contains(unwanted), "{text}");
+}
+
 #[test]
 fn affected_since_lists_changed_moved_new_and_deleted_stacks() {
     let stacks = [("a", TOPIC), ("b", BUCKET), ("c", TOPIC_LOOKUP), ("d", "")];
@@ -280,15 +293,10 @@ fn affected_since_lists_changed_moved_new_and_deleted_stacks() {
     let listed = repository.run("affected --since=HEAD");
     assert_eq!(listed.out, "a\nb\nmoved/c\nnew\n");
     assert!(listed.err.contains("stack `b` was deleted"), "{listed:?}");
+    // A path argument adds its stack, `d`, to those that changed. JSON lists deleted stacks apart.
     let report = json(&repository.run("affected --since=HEAD --format=json d/main.tf"));
     let names = report["stacks"].as_array().unwrap().iter();
     let names = Vec::from_iter(names.map(|stack| &stack["name"]));
     assert_eq!(names, ["a", "d", "moved/c", "new"]);
     assert_eq!(report["deleted_stacks"], json!(["b"]));
-}
-
-/// Asserts that `text` contains `wanted` and doesn't contain `unwanted`.
-#[track_caller]
-fn assert_contains_but_not(text: &str, wanted: &str, unwanted: &str) {
-    assert!(text.contains(wanted) && !text.contains(unwanted), "{text}");
 }

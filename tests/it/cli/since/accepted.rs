@@ -1,5 +1,10 @@
-//! Tests that an `allow` comment above the underlined line suppresses a problem, both in the editor
-//! and in `check --since`. Unless a test says otherwise, stack `a` owns an object and `b` reads it.
+//! Tests that a `# gantrycd-ls: allow CODE` comment above the underlined line suppresses a finding,
+//! both in the editor and in `check --since`. Unless a test says otherwise, stack `a` owns an
+//! object and `b` reads it.
+//!
+//! `TOPIC` and `BUCKET` declare the topic `sales` and the bucket `shop-logs`, and `TOPIC_LOOKUP`
+//! reads the topic. `remote_state(KEY)` reads the output `id` from the state with that backend key.
+//! Findings are listed as `SEVERITY CODE STACK`.
 
 use indoc::{formatdoc, indoc};
 
@@ -40,10 +45,12 @@ fn assert_no_findings(repository: &Repository) {
     );
 }
 
+/// Returns the topic's block with one more argument.
 fn topic_with_argument(argument: &str) -> String {
     TOPIC.replace("{\n", &format!("{{\n  {argument}\n"))
 }
 
+/// Returns a call of the module in directory `m`, which the test has to write.
 fn module_call(argument: &str) -> String {
     formatdoc! {r#"
         module "m" {{
@@ -55,11 +62,12 @@ fn module_call(argument: &str) -> String {
 
 #[test]
 fn allow_comment_suppresses_each_kind_of_breaking_edit() {
-    let keys =
+    let topic_per_key =
         topic_with_argument(r#"for_each = toset(["sales"])"#).replace(r#"= "sales""#, "= each.key");
-    let map = OUTPUT.replace("\"x\"", "{ x = 1 }");
+    let map_output = OUTPUT.replace("\"x\"", "{ x = 1 }");
     // Each case is the code of stacks `a` and `b`, followed by the edit to `a`.
     for (owner, reader, old, new) in [
+        // `count` drops to zero, on the topic or on its module call.
         (
             &*topic_with_argument("count = 1"),
             TOPIC_LOOKUP,
@@ -67,15 +75,19 @@ fn allow_comment_suppresses_each_kind_of_breaking_edit() {
             "= 0",
         ),
         (&module_call("count = 1"), TOPIC_LOOKUP, "= 1", "= 0"),
-        (&keys, TOPIC_LOOKUP, "[\"sales", "[\"orders"),
+        // A `for_each` key changes.
+        (&topic_per_key, TOPIC_LOOKUP, "[\"sales", "[\"orders"),
+        // A subnet loses the tag that `b` looks it up by.
         (NETWORK, SUBNET_LOOKUP, r#"Tier = "db""#, r#"Tier = "data""#),
+        // An output's key, or the output itself, is renamed.
         (
-            &map,
+            &map_output,
             &remote_state("a").replace("outputs.id", "outputs.id.x"),
             "x =",
             "y =",
         ),
         (OUTPUT, &remote_state("a"), "\"id\"", "\"key\""),
+        // The topic is deleted, from the start or the end of the file.
         (&format!("{TOPIC}\n{BUCKET}"), TOPIC_LOOKUP, TOPIC, ""),
         (&format!("{BUCKET}\n{TOPIC}"), TOPIC_LOOKUP, TOPIC, ""),
     ] {
@@ -98,13 +110,14 @@ fn allow_comment_suppresses_each_kind_of_breaking_edit() {
 #[test]
 fn allow_comment_suppresses_unknown_scope_note_on_a_pasted_block() {
     let repository = Repository::new(&[("a", TOPIC), ("b", "")]);
+    // Without `allowed_account_ids` in the provider blocks, both accounts are unknown.
     for file in ["a/setup.tf", "b/setup.tf"] {
         repository.edit(file, "allowed_account_ids", "# allowed_account_ids");
     }
     repository.commit();
     repository.write("b/main.tf", TOPIC);
-    // Bypass `Repository::run`, which compares the report with the editor, because the report shows
-    // this note at both backends.
+    // `Repository::run` would assert that the editor agrees with the report. Bypass it, because the
+    // report shows this note at both backends rather than on the pasted block.
     let report = run(repository.root(), &["check", "--since=HEAD"]).out;
     assert!(report.contains("unknown-scope"), "{report}");
     suppress_first_problem(&repository, "b/main.tf");
@@ -112,7 +125,7 @@ fn allow_comment_suppresses_unknown_scope_note_on_a_pasted_block() {
 }
 
 #[test]
-fn comment_and_baseline_still_suppress_after_the_apply_but_only_for_their_edit() {
+fn suppressed_rename_stays_suppressed_after_it_is_applied() {
     let named = |name: &str| TOPIC.replace(r#"= "sales""#, &format!("= {name}"));
     let with_variable = named("var.n") + "variable \"n\" {}\n";
     // Each case is the `main.tf` of stack `a`, and another file that determines the topic's name.
@@ -149,12 +162,14 @@ fn comment_and_baseline_still_suppress_after_the_apply_but_only_for_their_edit()
         let apply = |name| repository.import_state("a", &[(address, topic(name))]);
         apply("sales");
         repository.import_state("b", &[("data.aws_sns_topic.sales", topic("sales"))]);
+        // `empty.json` is a baseline from before the rename, and `known.json` one from after it.
         repository.run("check --write-baseline empty.json");
         repository.edit(file, r#"= "sales""#, r#"= "orders""#);
         // A comment on an unrelated edit must not suppress the finding.
         repository.edit("a/other.tf", "  other = 1", &format!("{ALLOW}  other = 2"));
         repository.run("check --write-baseline known.json");
 
+        // Once the rename is applied, only the baseline that recorded it suppresses it.
         apply("orders");
         assert_eq!(
             repository.findings("--since=HEAD --baseline=empty.json"),
@@ -166,6 +181,7 @@ fn comment_and_baseline_still_suppress_after_the_apply_but_only_for_their_edit()
             NOTHING,
             "{file}"
         );
+        // Go back to before the apply, and suppress the rename with a comment instead.
         apply("sales");
         suppress_first_problem(&repository, file);
         assert_no_findings(&repository);
@@ -182,21 +198,25 @@ fn deleted_output_is_suppressed_once_every_consumer_has_an_allow_comment() {
         ("c", &remote_state("a")),
     ]);
     repository.write("a/main.tf", "\n");
-    let comment = indoc! {r#"
-        # gantrycd-ls: allow breaks-reader, missing-output
-        output ""#};
-    repository.edit("b/main.tf", "output \"", comment);
+    // Adds the comment above the block in which a consumer reads the deleted output.
+    let allow_in = |file| {
+        let comment = "# gantrycd-ls: allow breaks-reader, missing-output\n";
+        repository.edit(file, "output \"", &format!("{comment}output \""));
+    };
+    allow_in("b/main.tf");
     assert_eq!(
         repository.new_findings(),
         [BREAKS_READER_WARNING[0], "warning missing-output c"]
     );
-    repository.edit("c/main.tf", "output \"", comment);
+    allow_in("c/main.tf");
     assert_no_findings(&repository);
 }
 
 #[test]
 fn existing_allow_comment_on_a_neighboring_block_does_not_suppress_a_deletion() {
+    // The comment belongs to the bucket, which comes after or before the deleted topic.
     for owner in [[TOPIC, ALLOW, BUCKET], [ALLOW, BUCKET, TOPIC]] {
+        // Both stacks have state, which makes the finding an error.
         let repository = with_applied_reader(&owner.concat());
         repository.edit("a/main.tf", TOPIC, "");
         assert_eq!(repository.new_findings(), ["error breaks-reader a"]);
@@ -215,11 +235,11 @@ fn duplicate_is_suppressed_only_when_both_blocks_have_an_allow_comment() {
 }
 
 #[test]
-fn one_allow_comment_suppresses_the_move_of_one_object_but_not_of_two() {
-    let two = [BUCKET, &BUCKET.replace("logs", "mail")].concat();
+fn allow_comment_suppresses_the_move_of_only_one_object() {
+    let two_buckets = [BUCKET, &BUCKET.replace("logs", "mail")].concat();
     for (blocks, remaining) in [
         (BUCKET, &NOTHING[..]),
-        (&two, &["warning unfinished-move b"]),
+        (&two_buckets, &["warning unfinished-move b"]),
     ] {
         let repository = Repository::new(&[("a", blocks), ("b", "")]);
         repository.write("a/main.tf", "\n");
@@ -234,6 +254,7 @@ fn allow_comment_in_either_stack_suppresses_a_new_dependency_cycle() {
     for file in ["a/main.tf", "b/main.tf"] {
         let repository = Repository::new(&[("a", &remote_state("b")), ("b", OUTPUT)]);
         repository.write("b/main.tf", remote_state("a"));
+        // The stacks now read each other's state, and the cycle is reported in both.
         assert_eq!(repository.new_findings().len(), 2);
         suppress_first_problem(&repository, file);
         assert_no_findings(&repository);

@@ -1,11 +1,15 @@
 //! Tests for stacks that are assumed to share an account because their provider blocks don't name
 //! one but use the same credentials, such as an AWS profile. The assumption is weak evidence, so it
 //! can produce a warning but never an error.
+//!
+//! `TOPIC` declares the SNS topic `sales`, and `TOPIC_LOOKUP` is a data source that reads it. Each
+//! stack's provider block is in its `setup.tf`. Findings are listed as `SEVERITY CODE STACK`.
 
 use indoc::{formatdoc, indoc};
 
 use super::*;
 
+/// The part of a finding's message that states the assumption.
 const ASSUMPTION: &str = "assumes that these stacks use the same account";
 
 /// Commits stacks whose accounts are unknown, each given as its name, AWS profile and code.
@@ -22,16 +26,16 @@ fn with_profiles(stacks: &[(&str, &str, &str)]) -> Repository {
 /// Returns the code of owner and consumer stacks, one pair for each kind of dependency. The
 /// consumer breaks if the owner renames `shop-x`.
 fn owners_and_consumers() -> Vec<[String; 2]> {
-    let lookup = |kind: &str, body: &str| {
+    let resource_and_lookup = |resource_type: &str, body: &str| {
         ["resource", "data"].map(|mode| {
             formatdoc! {r#"
-                {mode} "{kind}" "x" {{
+                {mode} "{resource_type}" "x" {{
                   {body}
                 }}
             "#}
         })
     };
-    let by_name = |kind| lookup(kind, r#"name = "shop-x""#);
+    let by_name = |resource_type| resource_and_lookup(resource_type, r#"name = "shop-x""#);
     let [role, _] = by_name("aws_iam_role");
     let [group, _] = by_name("aws_security_group");
     let parameter = indoc! {r#"
@@ -46,19 +50,22 @@ fn owners_and_consumers() -> Vec<[String; 2]> {
         resource "aws_lb" "b" { security_groups = [data.aws_ssm_parameter.p.value] }
     "#};
     vec![
+        // A data source looks the object up by its name or tags.
         by_name("aws_sns_topic"),
         by_name("aws_secretsmanager_secret"),
-        lookup("aws_vpc", r#"tags = { Name = "shop-x" }"#),
+        resource_and_lookup("aws_vpc", r#"tags = { Name = "shop-x" }"#),
+        // An argument contains the object's name.
         [
             role,
             "resource \"aws_iam_instance_profile\" \"p\" { role = \"shop-x\" }\n".to_owned(),
         ],
+        // The object's ID is passed through an SSM parameter.
         [group + parameter, balancer.to_owned()],
     ]
 }
 
 #[test]
-fn each_kind_of_dependency_warns_only_about_the_consumer_with_the_same_profile() {
+fn renamed_object_warns_only_about_the_consumer_with_the_same_profile() {
     for [owner, consumer] in &owners_and_consumers() {
         let repository = with_profiles(&[
             ("prod/a", "prod", owner),
@@ -72,22 +79,25 @@ fn each_kind_of_dependency_warns_only_about_the_consumer_with_the_same_profile()
             ["warning breaks-reader prod/a"],
             "{owner}"
         );
-        let [report, editor] = repository.report_and_diagnostics();
+        let [report, diagnostics] = repository.report_and_diagnostics();
         assert_contains_but_not(&report, ASSUMPTION, "dev/");
+        // The report explains how to state the account, so that it no longer has to be assumed.
         assert_contains_but_not(&report, "set `scopes`", "aws of");
-        assert_contains_but_not(&editor, "prod/b", "dev/");
+        assert_contains_but_not(&diagnostics, "prod/b", "dev/");
     }
 }
 
 #[test]
-fn no_account_is_assumed_with_different_profiles_or_a_second_possible_owner() {
+fn shared_account_is_not_assumed_if_profiles_differ_or_the_owner_is_ambiguous() {
     for [owner, consumer] in &owners_and_consumers() {
         for stacks in [
+            // The consumer uses another profile than the owner.
             [
                 ("a", "prod", &**owner),
                 ("b", "dev", consumer),
                 ("c", "prod", ""),
             ],
+            // The consumer could be reading the object of either `a` or `c`.
             [
                 ("a", "ci", owner),
                 ("b", "ci", consumer),
@@ -118,6 +128,7 @@ fn shared_provider_alias_does_not_put_all_environments_in_one_account() {
         ("dev/a", "dev", owner),
         ("dev/b", "dev", consumer),
     ]);
+    // Delete the topic. All four stacks share the `dns` profile, but the topic doesn't use it.
     repository.write("prod/a/main.tf", alias);
     assert_contains_but_not(
         &repository.run("check --since=HEAD").out,
@@ -128,15 +139,17 @@ fn shared_provider_alias_does_not_put_all_environments_in_one_account() {
 
 #[test]
 fn assumed_account_does_not_turn_equal_names_into_duplicates() {
-    let shared = indoc! {r#"
+    let same_in_both = indoc! {r#"
         resource "aws_sqs_queue" "q" { name = "jobs" }
         resource "aws_iam_account_password_policy" "p" {}
     "#};
     let repository = with_profiles(&[
         ("a", "prod", TOPIC),
-        ("b", "prod", &format!("{TOPIC_LOOKUP}{shared}")),
+        ("b", "prod", &format!("{TOPIC_LOOKUP}{same_in_both}")),
     ]);
-    repository.write("a/main.tf", shared);
+    // Stack `a` deletes the topic, and declares the same resources as `b`. The assumption is enough
+    // to warn about the topic, but the possible duplicates are only `unknown-scope` notes.
+    repository.write("a/main.tf", same_in_both);
     let mut findings = repository.new_findings();
     assert!(
         findings.contains(&"information unknown-scope a".to_owned()),
@@ -154,6 +167,7 @@ fn new_resource_in_an_assumed_account_is_listed_as_not_checked() {
         "resource \"aws_sqs_queue\" \"q\" { name = \"jobs\" }\n",
     );
     let report = json(&repository.run("check --since=HEAD --format=json"));
+    // The topic's deletion could be checked, but not whether the new queue is a duplicate.
     assert_contains_but_not(
         &report["summary"]["since"]["unchecked"].to_string(),
         "aws_sqs_queue.q",
@@ -162,11 +176,13 @@ fn new_resource_in_an_assumed_account_is_listed_as_not_checked() {
 }
 
 #[test]
-fn error_and_keep_object_fix_require_the_state_of_both_stacks() {
+fn deletion_is_an_error_with_a_quick_fix_only_once_both_stacks_have_state() {
     let repository = with_profiles(&[("a", "prod", TOPIC), ("b", "prod", TOPIC_LOOKUP)]);
     let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
     repository.import_state("a", &[("aws_sns_topic.sales", topic.clone())]);
     repository.write("a/main.tf", "\n");
+    // Only the owner has state, so neither a `removed` block nor the "Keep the object" quick fix is
+    // suggested.
     assert_eq!(repository.new_findings(), ["warning breaks-reader a"]);
     assert_contains_but_not(
         &repository.run("check --since=HEAD").out,
@@ -192,6 +208,8 @@ fn adding_the_account_id_in_the_same_change_causes_no_extra_finding() {
         ("a", "prod", &(other(TOPIC) + TOPIC)),
         ("b", "prod", &(other(TOPIC_LOOKUP) + TOPIC_LOOKUP)),
     ]);
+    // Delete the topic `other`, and give the owner an account ID. The topic `sales`, which stays,
+    // must not be reported just because its account has become known.
     repository.write("a/main.tf", TOPIC);
     repository.edit(
         "a/setup.tf",
@@ -230,9 +248,10 @@ fn applied_rename_still_warns_when_another_environment_uses_the_old_name() {
     let id = "vpc-0123456789abcdef0";
     let secret = json!({ "arn": "arn:aws:secretsmanager:eu-west-1:111122223333:secret:shop-y-AbCdEf", "name": "shop-y" });
     let vpc = json!({ "arn": format!("arn:aws:ec2:eu-west-1:111122223333:vpc/{id}"), "id": id, "tags": { "Name": "shop-y" }, "tags_all": { "Name": "shop-y" } });
+    // The state of `prod/a` after it has applied the rename, for a secret and for a VPC.
     let applied = [("aws_secretsmanager_secret.x", secret), ("aws_vpc.x", vpc)];
-    // The second and third pairs are the secret and the VPC.
-    for ([owner, consumer], row) in owners_and_consumers()[1..].iter().zip(applied) {
+    // Skip the topic, so that the pairs line up with these states.
+    for ([owner, consumer], renamed_object) in owners_and_consumers()[1..].iter().zip(applied) {
         let repository = with_profiles(&[
             ("prod/a", "prod", owner),
             ("prod/b", "prod", consumer),
@@ -240,7 +259,7 @@ fn applied_rename_still_warns_when_another_environment_uses_the_old_name() {
             ("dev/b", "dev", consumer),
         ]);
         repository.edit("prod/a/main.tf", "shop-x", "shop-y");
-        repository.import_state("prod/a", &[row]);
+        repository.import_state("prod/a", &[renamed_object]);
         assert_eq!(
             repository.new_findings(),
             ["warning breaks-reader prod/a"],
@@ -255,7 +274,7 @@ fn applied_rename_still_warns_when_another_environment_uses_the_old_name() {
 }
 
 #[test]
-fn parameter_edit_is_listed_as_not_checked_if_either_account_is_unknown() {
+fn ssm_parameter_edit_is_listed_as_not_checked_if_either_account_is_unknown() {
     let owner = indoc! {r#"
         resource "aws_ssm_parameter" "p" {
           name = "/db"
@@ -263,9 +282,9 @@ fn parameter_edit_is_listed_as_not_checked_if_either_account_is_unknown() {
         }
     "#};
     let reader = "data \"aws_ssm_parameter\" \"p\" { name = \"/db\" }\n";
-    for unknown in [&[][..], &["a"], &["b"]] {
+    for stacks_with_unknown_account in [&[][..], &["a"], &["b"]] {
         let repository = Repository::new(&[("a", owner), ("b", reader)]);
-        for stack in unknown {
+        for stack in stacks_with_unknown_account {
             repository.use_profile(stack, "other");
             repository.commit();
         }
@@ -273,7 +292,7 @@ fn parameter_edit_is_listed_as_not_checked_if_either_account_is_unknown() {
         let report = repository.run("check --since=HEAD").out;
         assert_eq!(
             report.contains("Not checked"),
-            !unknown.is_empty(),
+            !stacks_with_unknown_account.is_empty(),
             "{report}"
         );
     }
@@ -288,6 +307,7 @@ fn deleted_azure_resource_group_finding_mentions_the_assumed_subscription() {
           resource_group_name = "shop-shared"
         }
     "#};
+    // Neither stack configures the Azure provider, so their subscriptions are unknown.
     let repository = Repository::new(&[("a", group), ("b", identity)]);
     repository.write("a/main.tf", "");
     assert_contains_but_not(

@@ -1,6 +1,12 @@
 //! Tests for assumed state. When a stack's real state isn't available, `--since` assumes that the
 //! base revision is deployed, and checks the change against the state that it would have produced.
 //! Findings that rely on this assumption are at most warnings.
+//!
+//! `TOPIC` and `BUCKET` declare the topic `sales` and the bucket `shop-logs`, and `TOPIC_LOOKUP`
+//! reads the topic. `remote_state(KEY)` reads the output `id` from the state with that backend key.
+//! Besides its `main.tf`, each stack has a `setup.tf` that sets its AWS account and an S3 backend
+//! whose key is the stack's name. `new_findings` runs `check --since=HEAD` and `findings("")` a
+//! plain `check`. Both list `SEVERITY CODE STACK`.
 
 use indoc::{formatdoc, indoc};
 
@@ -24,9 +30,10 @@ fn with_reader(events: &str) -> Repository {
 }
 
 #[test]
-fn a_deleted_or_renamed_topic_breaks_its_reader() {
+fn deleted_or_renamed_topic_warns_about_the_stack_that_reads_it() {
     let renamed = TOPIC.replace(r#"= "sales""#, r#"= "orders""#);
-    for content in ["", &renamed, &TOPIC.replace("{\n", "{\n  count = 0\n")] {
+    let disabled = TOPIC.replace("{\n", "{\n  count = 0\n");
+    for content in ["", &renamed, &disabled] {
         let repository = with_reader(TOPIC);
         repository.write("events/main.tf", content);
         assert_eq!(repository.findings(""), NOTHING);
@@ -43,6 +50,8 @@ fn removing_a_duplicate_warns_even_if_an_ignore_comment_opts_it_out() {
         "# gantrycd:resource-identity: ignore=true\n{}",
         TOPIC.trim_start()
     );
+    // The ignore comment allows the duplicate, so an unrelated edit passes. But deleting or
+    // renaming the block in `b` still destroys the topic that `a` manages.
     for before in [TOPIC, &ignored] {
         let repository = Repository::new(&[("a", &ignored), ("b", before)]);
         repository.write("b/main.tf", format!("{before}{OUTPUT}"));
@@ -79,16 +88,19 @@ fn changes_that_keep_the_topic_are_not_reported() {
     for content in [
         &(other_address.clone() + moved),
         forgotten,
+        // The new name is unknown, so it may still be `sales`.
         &TOPIC.replace(r#"= "sales""#, "= data.external.name.result"),
     ] {
         repository.write("events/main.tf", content);
         assert_eq!(repository.new_findings(), NOTHING, "{content}");
     }
 
+    // Moving the file and its directory keeps the topic too.
     repository.write("events/main.tf", TOPIC);
     repository.rename("events/main.tf", "events/topics.tf");
     repository.rename("events", "live/events");
     assert_eq!(repository.new_findings(), NOTHING);
+    // Deleting it from there is reported, unless the consumer stops reading it.
     repository.remove("live/events/topics.tf");
     assert_eq!(
         repository.new_findings(),
@@ -110,36 +122,44 @@ fn consumer_in_another_account_or_region_is_not_reported() {
 }
 
 #[test]
-fn unknown_account_warns_only_with_matching_credentials_and_a_single_owner() {
+fn rename_in_an_unknown_account_warns_only_if_credentials_single_out_the_owner() {
     let account = r#"allowed_account_ids = ["111122223333"]"#;
-    // Each case is the provider arguments of the owner and the consumer, whether a third stack
-    // without credentials declares the same topic, and whether a warning is expected.
-    for (logins, has_twin, is_found) in [
+    // Each case is the provider arguments of the owner and the consumer, whether a third stack (the
+    // twin) declares the same topic without credentials, and whether a warning is expected.
+    for (arguments, has_twin, expects_warning) in [
+        // Nothing suggests that the accounts differ, and there is only one possible owner.
         (["", ""], false, true),
         ([account, ""], false, true),
         (["", account], false, true),
+        // The shared profile tells the owner from its twin.
         ([r#"profile = "a""#, r#"profile = "a""#], true, true),
+        // Different profiles may be different accounts.
         ([r#"profile = "a""#, r#"profile = "b""#], false, false),
+        // The consumer might be reading the twin's topic.
         (["", ""], true, false),
     ] {
         let twin = if has_twin { TOPIC } else { "" };
         let repository =
             Repository::new(&[("events", TOPIC), ("orders", TOPIC_LOOKUP), ("twin", twin)]);
-        for (stack, login) in ["events", "orders", "twin"]
-            .iter()
-            .zip([logins[0], logins[1], ""])
+        for (stack, argument) in
+            ["events", "orders", "twin"]
+                .iter()
+                .zip([arguments[0], arguments[1], ""])
         {
-            repository.edit(&format!("{stack}/setup.tf"), account, login);
+            repository.edit(&format!("{stack}/setup.tf"), account, argument);
         }
         repository.commit();
         repository.edit("events/main.tf", r#"= "sales""#, r#"= "orders""#);
         let checked = repository.run("check --since=HEAD");
         assert_eq!(
             checked.code,
-            Some(is_found.into()),
-            "{logins:?} {checked:?}"
+            Some(expects_warning.into()),
+            "{arguments:?} {checked:?}"
         );
-        assert_eq!(checked.out.contains("use the same account"), is_found);
+        assert_eq!(
+            checked.out.contains("use the same account"),
+            expects_warning
+        );
     }
 }
 
@@ -169,13 +189,13 @@ fn topic_consumers() -> [String; 6] {
           default = "eu-west-1"
         }
     "#};
-    let count = "count = length(data.external.on.result)";
+    let unknown_count = "count = length(data.external.on.result)";
     let subscription = r#"resource "aws_sns_topic_subscription" "s""#;
     [
         TOPIC_LOOKUP.to_owned(),
-        TOPIC_LOOKUP.replace("{\n", &format!("{{\n{count}\n")),
+        TOPIC_LOOKUP.replace("{\n", &format!("{{\n{unknown_count}\n")),
         alarm("", TOPIC_ARN),
-        alarm(count, TOPIC_ARN),
+        alarm(unknown_count, TOPIC_ARN),
         alarm("", &TOPIC_ARN.replace("eu-west-1", "${var.region}")) + region,
         formatdoc! {r#"
             {subscription} {{
@@ -188,15 +208,16 @@ fn topic_consumers() -> [String; 6] {
 #[test]
 #[ignore = "slow"]
 fn every_kind_of_consumer_is_reported_for_a_deleted_block_or_stack() {
-    for user in topic_consumers() {
+    for consumer in topic_consumers() {
+        // A consumer of some other topic must not be reported.
         for (name, count) in [("sales", 1), ("other", 0)] {
-            let user = user.replace("sales", name);
-            let repository = Repository::new(&[("events", TOPIC), ("orders", &user)]);
+            let consumer = consumer.replace("sales", name);
+            let repository = Repository::new(&[("events", TOPIC), ("orders", &consumer)]);
             repository.write("events/main.tf", "");
-            assert_eq!(repository.new_findings().len(), count, "{user}");
+            assert_eq!(repository.new_findings().len(), count, "{consumer}");
             repository.delete_directory("events");
             let expected = vec!["warning missing-stack orders"; count];
-            assert_eq!(repository.new_findings(), expected, "{user}");
+            assert_eq!(repository.new_findings(), expected, "{consumer}");
         }
     }
 }
@@ -223,9 +244,11 @@ fn arn_from_a_deleted_stack_warns_until_the_consumer_stops_using_it() {
 #[test]
 fn deleted_stack_with_unknown_generated_ids_is_listed_as_not_checked() {
     let network = "resource \"aws_vpc\" \"main\" {}\n";
-    for (content, has_state, is_gap) in [
+    for (content, has_state, is_listed) in [
+        // AWS generates a VPC's ID, so without state there is no ID to search other stacks for.
         (network, false, true),
         (network, true, false),
+        // A topic's ARN follows from its configuration.
         (TOPIC, false, false),
     ] {
         let repository = with_reader(content);
@@ -237,9 +260,10 @@ fn deleted_stack_with_unknown_generated_ids_is_listed_as_not_checked() {
         }
         repository.delete_directory("events");
         let report = json(&repository.run("check --since=HEAD --format json"));
+        // The JSON report calls what wasn't checked `gaps`.
         let gaps = report["summary"]["coverage"]["gaps"].as_array().unwrap();
         let gap = gaps.iter().find(|gap| gap["reason"] == "deleted-stack");
-        assert_eq!(gap.is_some(), is_gap, "{report}");
+        assert_eq!(gap.is_some(), is_listed, "{report}");
         assert!(
             gap.is_none_or(|it| it["message"].as_str().unwrap().contains("events")),
             "{report}"
@@ -248,7 +272,7 @@ fn deleted_stack_with_unknown_generated_ids_is_listed_as_not_checked() {
 }
 
 #[test]
-fn assumed_state_uses_the_base_version_of_every_input_file() {
+fn assumed_state_uses_the_base_version_of_each_file_that_sets_a_name() {
     let with_name = |name: &str| TOPIC.replace(r#"= "sales""#, &format!("= {name}"));
     let variable = with_name("var.name") + "variable \"name\" {}\n";
     let call = indoc! {r#"
@@ -276,6 +300,7 @@ fn assumed_state_uses_the_base_version_of_every_input_file() {
         let repository = with_reader(content);
         repository.write(file, text);
         repository.commit();
+        // Rename the topic to `orders`, in the file's contents or, for `fileset`, in its path.
         repository.remove(file);
         let text = text
             .replace("sales\"\n", "orders\"\n")
@@ -292,6 +317,7 @@ fn assumed_state_uses_the_base_version_of_a_symlinked_file() {
     repository.write("shared/topic.txt", TOPIC);
     std::os::unix::fs::symlink("../shared/topic.txt", repository.path("events/topic.tf")).unwrap();
     repository.commit();
+    // Delete the topic by emptying the symlink's target, and then by removing the symlink.
     repository.write("shared/topic.txt", "");
     assert_eq!(repository.new_findings(), BREAKS_READER);
     repository.write("shared/topic.txt", TOPIC);
@@ -312,7 +338,7 @@ fn assumed_state_uses_the_base_version_of_a_file_that_terragrunt_reads() {
 }
 
 #[test]
-fn duplicates_child_resources_arns_and_outputs_are_checked_without_state() {
+fn deletion_is_reported_without_state_for_each_kind_of_dependency() {
     let policy = indoc! {r#"
         resource "aws_s3_bucket_policy" "p" {
           bucket = "shop-logs"
@@ -323,7 +349,9 @@ fn duplicates_child_resources_arns_and_outputs_are_checked_without_state() {
           alarm_actions = ["{TOPIC_ARN}"]
         }}
     "#};
-    for (owner, user, expected) in [
+    // The other stack manages the same topic, attaches a policy to the bucket, mentions the topic's
+    // ARN, or reads the output.
+    for (owner, consumer, expected) in [
         (TOPIC, TOPIC, "warning duplicate-identity events"),
         (BUCKET, policy, "warning destroys-parent events"),
         (TOPIC, &alarm, "warning breaks-reader events"),
@@ -333,7 +361,7 @@ fn duplicates_child_resources_arns_and_outputs_are_checked_without_state() {
             "warning breaks-reader events",
         ),
     ] {
-        let repository = Repository::new(&[("events", owner), ("user", user)]);
+        let repository = Repository::new(&[("events", owner), ("user", consumer)]);
         repository.write("events/main.tf", "");
         let new = repository.new_findings();
         assert_eq!(new.first().map(|it| &**it), Some(expected), "{new:?}");
@@ -348,6 +376,8 @@ fn a_finding_that_needs_no_assumption_stays_an_error() {
         ("orders", TOPIC_LOOKUP),
         ("other", &other),
     ]);
+    // The rename breaks `orders` only if the base is deployed, but the new name collides with the
+    // topic in stack `other` in any case.
     repository.write("events/main.tf", other);
     let new = repository.new_findings();
     assert!(new.contains(&BREAKS_READER[0].to_owned()), "{new:?}");
@@ -359,8 +389,10 @@ fn a_finding_that_needs_no_assumption_stays_an_error() {
 }
 
 #[test]
-fn deleting_a_stack_or_changing_its_key_warns_about_its_remote_state_consumer() {
+fn remote_state_consumer_is_warned_if_the_upstream_backend_key_disappears() {
     let repository = Repository::new(&[("net", OUTPUT), ("web", &remote_state("net"))]);
+    // Moving the directory keeps the backend key, and a key that is left out may be passed to
+    // `terraform init`.
     repository.rename("net", "live/net");
     assert_eq!(repository.new_findings(), NOTHING);
     repository.edit("live/net/setup.tf", r#"key    = "net""#, "");
@@ -379,9 +411,11 @@ fn deleting_a_stack_or_changing_its_key_warns_about_its_remote_state_consumer() 
 }
 
 #[test]
-fn assumed_state_never_satisfies_require_states_or_leaks_into_a_plain_check() {
+fn assumed_state_is_never_mistaken_for_real_state() {
     let repository = with_reader(TOPIC);
     repository.write("events/main.tf", "");
+    // Apart from the comparison and its warning, `--since` doesn't change the summary, which
+    // includes how many stacks have state.
     let summary = |options: &str| {
         let mut report = json(&repository.run(&format!("check --format=json{options}")));
         let mut summary = report["summary"].take();
@@ -415,6 +449,7 @@ fn assumed_state_never_satisfies_require_states_or_leaks_into_a_plain_check() {
 fn real_state_takes_precedence_over_assumed_state() {
     let repository = with_reader(TOPIC);
     repository.write("events/main.tf", "");
+    // The real state shows that the topic is already gone, so the next apply doesn't destroy it.
     repository.import_state("events", &[]);
     let report = repository.run("check --since=HEAD").out;
     assert!(
@@ -440,6 +475,7 @@ fn topic_imported_by_a_stack_with_the_same_scope_label_is_a_duplicate() {
         }}
     "#};
     let repository = Repository::new(&[("a", TOPIC), ("b", ""), ("c", "")]);
+    // Comment out the account IDs, and give all stacks the same account label, `prod`, instead.
     for stack in ["a", "b", "c"] {
         repository.edit(&format!("{stack}/setup.tf"), "allowed_account_ids", "#");
     }
@@ -456,10 +492,12 @@ fn topic_imported_by_a_stack_with_the_same_scope_label_is_a_duplicate() {
     repository.write("b/main.tf", format!("{TOPIC}{import}"));
     assert!(has_duplicate("b"));
     repository.write("a/main.tf", "");
-    assert!(has_duplicate("a"), "it destroys the imported topic");
+    assert!(has_duplicate("a"), "`a` would destroy the imported topic");
     repository.write("a/main.tf", TOPIC);
     repository.commit();
 
+    // Once the duplicate is in the base, deleting its `import` block is nothing new, but a third
+    // copy is.
     repository.write("b/main.tf", TOPIC);
     assert_eq!(repository.new_findings(), NOTHING);
     repository.write("c/main.tf", TOPIC);
@@ -477,9 +515,9 @@ fn deleted_namespace_only_affects_the_cluster_of_its_provider_alias() {
           host = "https://b.acme.example"
         }
     "#};
-    let stack = |kind: &str, provider: &str, metadata: &str| {
+    let stack = |resource_type: &str, provider: &str, metadata: &str| {
         formatdoc! {r#"
-            {providers}resource "kubernetes_{kind}" "x" {{
+            {providers}resource "kubernetes_{resource_type}" "x" {{
               provider = {provider}
               metadata {{
                 {metadata}
@@ -492,6 +530,7 @@ fn deleted_namespace_only_affects_the_cluster_of_its_provider_alias() {
         "kubernetes.dr",
         "name = \"db\"\nnamespace = \"shop\"",
     );
+    // The secret is in the `dr` cluster, so it only depends on a namespace in that cluster.
     for (provider, count) in [("kubernetes.dr", 1), ("kubernetes", 0)] {
         let namespace = stack("namespace", provider, r#"name = "shop""#);
         let repository = Repository::new(&[("a", &namespace), ("b", &secret)]);
@@ -501,16 +540,18 @@ fn deleted_namespace_only_affects_the_cluster_of_its_provider_alias() {
 }
 
 #[test]
-fn fixing_a_name_collision_passes_because_only_one_apply_can_have_succeeded() {
+fn resolving_a_duplicate_passes_if_its_second_creation_must_have_failed() {
     let policy = r#"resource "aws_iam_policy" "x" { name = "shop-logs" }"#;
     let secret = r#"resource "aws_secretsmanager_secret" "x" { name = "shop-logs" }"#;
     let bucket = format!(
         r#"{BUCKET}resource "aws_s3_bucket_policy" "p" {{ bucket = aws_s3_bucket.logs.id }}"#
     );
+    // Creating any of these fails if the name is taken, so the stacks can't both manage the object,
+    // and `b` may delete or rename its copy.
     for block in [policy, secret, &bucket] {
         let repository = Repository::new(&[("a", block), ("b", block)]);
-        for repair in ["", &block.replace("shop-logs", "b-logs")] {
-            repository.write("b/main.tf", repair);
+        for resolved in ["", &block.replace("shop-logs", "b-logs")] {
+            repository.write("b/main.tf", resolved);
             let checked = repository.run("check --since=HEAD");
             assert_eq!(checked.code, Some(0), "{checked:?}");
             assert!(checked.out.contains("only the first apply"), "{checked:?}");
@@ -529,17 +570,22 @@ fn deleting_a_duplicate_fails_if_it_was_imported_or_both_copies_are_deleted() {
     let reader = BUCKET.replace("resource", "data");
     // Each case is extra code for stack `b`, the code of stack `c`, and the stacks that delete the
     // bucket.
-    for (b, c, emptied) in [
+    for (extra_in_b, code_of_c, deleting_stacks) in [
+        // After the import, both stacks manage the bucket, so either would destroy it.
         (import, "", &["b"][..]),
         (import, "", &["a"]),
+        // Whichever stack created the bucket now destroys it, which breaks `c`.
         ("", &reader, &["a", "b"]),
     ] {
-        let repository =
-            Repository::new(&[("a", BUCKET), ("b", &format!("{BUCKET}{b}")), ("c", c)]);
-        for stack in emptied {
+        let repository = Repository::new(&[
+            ("a", BUCKET),
+            ("b", &format!("{BUCKET}{extra_in_b}")),
+            ("c", code_of_c),
+        ]);
+        for stack in deleting_stacks {
             repository.write(&format!("{stack}/main.tf"), "");
         }
         let checked = repository.run("check --since=HEAD");
-        assert_eq!(checked.code, Some(1), "{emptied:?} {checked:?}");
+        assert_eq!(checked.code, Some(1), "{deleting_stacks:?} {checked:?}");
     }
 }

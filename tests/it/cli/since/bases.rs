@@ -1,5 +1,9 @@
 //! Tests that the language server picks the right base revision to compare with, or explains why
-//! there is none. It should pick the shared branch whose merge base is nearest to `HEAD`.
+//! there is none. Among the branches that the team shares, such as `origin/main`, it should pick
+//! the one whose merge base is nearest to `HEAD`.
+//!
+//! `TOPIC` declares the SNS topic `sales`, and `TOPIC_LOOKUP` is a data source that reads it. Each
+//! repository starts with one commit on `main`.
 
 use std::process::Command;
 
@@ -20,8 +24,8 @@ fn with_status(repository: &Repository) -> EditorBuilder {
         .capabilities(json!({ "experimental": { "gantrycd": { "status": true } } }))
 }
 
-/// Asserts that the server picks `revision`, which is `commits_behind` commits ahead of the
-/// checkout, and that deleting the topic then produces a warning.
+/// Asserts that the server picks `revision` as the base, that the checkout lacks `commits_behind`
+/// of its commits, and that deleting the topic from stack `a` produces a warning.
 #[track_caller]
 fn assert_base(repository: &Repository, revision: &str, commits_behind: usize) {
     let mut editor = with_status(repository).start();
@@ -71,6 +75,8 @@ fn renamed_default_branch_is_preferred_to_its_stale_old_name() {
     let repository = git::clone(&origin, "--quiet");
     origin.git("branch --move main");
     commit_topic_and_consumer(&origin);
+    // Fetching doesn't prune, so the clone now has `origin/master` as well as the newer
+    // `origin/main`.
     repository.git("fetch");
     assert_base(&repository, "origin/main", 1);
 }
@@ -82,6 +88,7 @@ fn develop_is_the_base_only_for_branches_created_from_it() {
     origin.commit();
     origin.git("checkout main");
     let repository = git::clone(&origin, "--quiet");
+    // The clone is on `main`, so this branch starts from there.
     repository.git("checkout -b repair");
     assert_base(&repository, "origin/main", 0);
     repository.git("checkout --no-track -b change origin/develop");
@@ -99,6 +106,8 @@ fn tracked_branch_is_the_base_unless_the_user_pushed_to_it() {
     assert_base(&repository, "origin/release", 0);
     repository.write("a/main.tf", "\n");
     repository.commit();
+    // After a push, the tracked branch contains the user's own deletion. Comparing with it would
+    // hide that change, whether or not it has the local branch's name.
     for name in ["change", "other-name"] {
         repository.git(&format!("push --set-upstream origin HEAD:{name}"));
         assert_base(&repository, "origin/main", 0);
@@ -109,13 +118,15 @@ fn tracked_branch_is_the_base_unless_the_user_pushed_to_it() {
 fn branch_being_merged_is_the_base_even_without_a_remote() {
     let repository = Repository::new(&[]);
     commit_topic_and_consumer(&repository);
+    // On `main` without a remote, only uncommitted edits are compared.
     assert_base(&repository, "HEAD", 0);
     repository.git("checkout -b change HEAD^");
     repository.git("merge --no-ff --no-commit main");
     assert_base(&repository, "main", 0);
 }
 
-/// Returns the warning that explains why there is no base, and asserts that the status repeats it.
+/// Returns the warning that explains why there is no base, and asserts that the status notification
+/// also lists it under `gaps`, the things that weren't checked.
 fn take_base_warning(editor: &mut TestEditor) -> String {
     let message = take_warning(editor);
     assert_eq!(editor.status()["coverage"]["gaps"][0], message);
@@ -123,7 +134,7 @@ fn take_base_warning(editor: &mut TestEditor) -> String {
 }
 
 #[test]
-fn suggested_git_commands_make_an_incomplete_clone_comparable() {
+fn suggested_git_commands_fetch_the_base_that_an_incomplete_clone_lacks() {
     let origin = Repository::new(&[("a", TOPIC), ("b", TOPIC_LOOKUP)]);
     origin.git("config uploadpack.allowFilter true");
     origin.git("checkout -b change");
@@ -134,12 +145,13 @@ fn suggested_git_commands_make_an_incomplete_clone_comparable() {
     for (option, steps) in [
         ("--filter=blob:none", 1),
         ("--single-branch", 1),
+        // This implies `--single-branch`, so the clone lacks both `main` and the history.
         ("--depth=1", 2),
     ] {
         let repository = git::clone(&origin, &format!("{option} --branch=change"));
         for _ in 0..steps {
-            let gap = take_base_warning(&mut with_status(&repository).start());
-            follow_advice(&repository, &gap);
+            let warning = take_base_warning(&mut with_status(&repository).start());
+            follow_advice(&repository, &warning);
         }
         assert_base(&repository, "origin/main", 0);
     }

@@ -1,13 +1,18 @@
 //! Tests for a branch that is behind `origin/main`, because a colleague has merged and applied work
-//! in the meantime. The latest commit of `origin/main`, its *tip*, is merged into the user's files
-//! in memory, so that their edits are checked against the colleague's work too.
+//! in the meantime. gantrycd-ls merges `origin/main` into the user's files in memory, so that their
+//! edits are checked against the colleague's work too.
+//!
+//! `TOPIC` and `BUCKET` declare the topic `sales` and the bucket `shop-logs`, and `TOPIC_LOOKUP`
+//! reads the topic. Each stack's backend is in its `setup.tf`. A stack has no state until
+//! `import_state` caches one. Findings are listed as `SEVERITY CODE STACK`. Exit code 1 means that
+//! findings failed the check, and 2 that it couldn't run.
 
 use gantrycd_support::test_editor::{TestEditor, range};
 use indoc::{formatdoc, indoc};
 
 use super::*;
 
-const REPORTS: &str = indoc! {r#"
+const REPORTS_BUCKET: &str = indoc! {r#"
     resource "aws_s3_bucket" "reports" {
       bucket = "shop-reports"
     }
@@ -15,13 +20,13 @@ const REPORTS: &str = indoc! {r#"
 const SINCE: &str = "--since=origin/main";
 
 /// Returns a clone whose branch starts at a commit with `stacks`. `origin/main` is one commit
-/// ahead, with the edits that `work` makes.
+/// ahead, with the changes that `colleague_edits` makes.
 pub(super) fn branch_behind_main(
     stacks: &[(&str, &str)],
-    work: impl FnOnce(&Repository),
+    colleague_edits: impl FnOnce(&Repository),
 ) -> Repository {
     let origin = Repository::new(stacks);
-    work(&origin);
+    colleague_edits(&origin);
     origin.commit();
     let repository = git::clone(&origin, "--quiet");
     repository.git("checkout -b change HEAD^");
@@ -33,6 +38,7 @@ pub(super) fn bucket(name: &str) -> Value {
     json!({ "arn": format!("arn:aws:s3:::shop-{name}"), "bucket": format!("shop-{name}") })
 }
 
+/// Caches states in which stack `a` manages the topic and stack `b` reads it.
 fn apply_topic_and_reader(repository: &Repository) {
     let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
     repository.import_state("a", &[("aws_sns_topic.sales", topic.clone())]);
@@ -40,7 +46,7 @@ fn apply_topic_and_reader(repository: &Repository) {
 }
 
 /// Lists the editor's diagnostics as `FILE:LINE SEVERITY CODE`.
-fn list_shown(editor: &mut TestEditor) -> Vec<String> {
+fn list_diagnostics(editor: &mut TestEditor) -> Vec<String> {
     let all = editor.all_problems();
     Vec::from_iter(
         all.iter()
@@ -63,6 +69,7 @@ fn consumer_that_only_exists_on_main_is_reported_as_broken() {
     assert_eq!(repository.findings(SINCE), ["warning breaks-reader a"]);
     apply_topic_and_reader(&repository);
     assert_eq!(repository.findings(SINCE), ["error breaks-reader a"]);
+    // Without `--since`, the consumer's code isn't seen.
     assert_eq!(repository.findings(""), NOTHING);
     let shown = TestEditor::start(repository.root()).all_problems().concat();
     assert!(
@@ -76,18 +83,21 @@ fn consumer_that_only_exists_on_main_is_reported_as_broken() {
 }
 
 #[test]
-fn move_finished_on_main_is_reported_as_branch_behind_and_never_undone() {
+fn move_finished_on_main_is_reported_as_branch_behind_without_a_fix() {
     let repository = branch_behind_main(&[("a", BUCKET), ("z", "")], |it| {
         it.write("a/main.tf", "");
         it.write("z/main.tf", BUCKET);
     });
     repository.import_state("a", &[]);
     repository.import_state("z", &[("aws_s3_bucket.logs", bucket("logs"))]);
+    // To a plain `check`, the outdated branch looks like a move from `z` back to `a`.
     assert_eq!(repository.run("check").code, Some(1));
     assert_eq!(
         repository.findings(SINCE),
         ["information branch-behind a", "information branch-behind z"]
     );
+    // The notes don't fail even the strictest check, and the report counts no finding as "Already
+    // in" the base.
     let report = check(&repository, "--fail-on=hint");
     assert!(
         report.code == Some(0) && !report.out.contains("Already in"),
@@ -99,7 +109,7 @@ fn move_finished_on_main_is_reported_as_branch_behind_and_never_undone() {
     editor.open_with("a/main.tf", &format!("{BUCKET}{TOPIC}"));
     // The findings are on the new topic in `a`, and on the backend block of `z`.
     assert_eq!(
-        list_shown(&mut editor),
+        list_diagnostics(&mut editor),
         [
             "a/main.tf:4 warning branch-behind",
             "z/setup.tf:2 information branch-behind"
@@ -108,6 +118,7 @@ fn move_finished_on_main_is_reported_as_branch_behind_and_never_undone() {
     let fixes = editor.code_actions("a/main.tf", WHOLE_FILE, Some(&["quickfix"]));
     assert!(fixes.iter().all(|it| it["edit"].is_null()), "{fixes:?}");
 
+    // Saving that edit doesn't make `affected --order` fail on an unfinished move either.
     repository.write("a/main.tf", format!("{BUCKET}{TOPIC}"));
     assert_eq!(
         repository.run("affected --since=origin/main --order").code,
@@ -117,17 +128,18 @@ fn move_finished_on_main_is_reported_as_branch_behind_and_never_undone() {
 
 #[test]
 fn finish_move_ignores_a_move_that_was_made_on_main() {
-    let repository = branch_behind_main(&[("a", BUCKET), ("z", REPORTS)], |it| {
+    let repository = branch_behind_main(&[("a", BUCKET), ("z", REPORTS_BUCKET)], |it| {
         it.rename("a/main.tf", "z/logs.tf")
     });
     repository.import_state("a", &[]);
-    let rows = [
+    let resources = [
         ("aws_s3_bucket.logs", bucket("logs")),
         ("aws_s3_bucket.reports", bucket("reports")),
     ];
-    repository.import_state("z", &rows);
+    repository.import_state("z", &resources);
+    // `main` moved `logs` from `a` to `z`. The user now moves `reports` in the opposite direction.
     repository.write("z/main.tf", "\n");
-    repository.write("a/reports.tf", REPORTS);
+    repository.write("a/reports.tf", REPORTS_BUCKET);
     assert!(
         check(&repository, "--format=text")
             .out
@@ -149,12 +161,14 @@ fn name_already_taken_on_main_is_reported_as_a_duplicate() {
     let repository = branch_behind_main(&[("a", "")], |it| it.add_stack("b", BUCKET));
     repository.import_state("a", &[]);
     repository.write("a/main.tf", BUCKET);
+    // Stack `b` has no state, but it only exists on `main`, so `--require-states` doesn't demand
+    // one.
     assert_eq!(check(&repository, "--require-states").code, Some(1));
     assert_eq!(
-        list_shown(&mut TestEditor::start(repository.root())),
+        list_diagnostics(&mut TestEditor::start(repository.root())),
         ["a/main.tf:1 error duplicate-identity"]
     );
-    repository.write("a/main.tf", REPORTS);
+    repository.write("a/main.tf", REPORTS_BUCKET);
     assert_eq!(check(&repository, "--require-states").code, Some(0));
 }
 
@@ -162,7 +176,7 @@ fn name_already_taken_on_main_is_reported_as_a_duplicate() {
 fn findings_and_fixes_use_the_line_numbers_of_the_checkout() {
     for line_end in ["\n", "\r\n"] {
         let repository = branch_behind_main(&[("a", TOPIC), ("b", TOPIC_LOOKUP)], |it| {
-            it.write("a/main.tf", [BUCKET, TOPIC, REPORTS].concat())
+            it.write("a/main.tf", [BUCKET, TOPIC, REPORTS_BUCKET].concat())
         });
         apply_topic_and_reader(&repository);
         let text = TOPIC.replace("= \"sales", "= \"orders");
@@ -173,7 +187,10 @@ fn findings_and_fixes_use_the_line_numbers_of_the_checkout() {
                 .contains("file=a/main.tf,line=2,")
         );
         let mut editor = TestEditor::start(repository.root());
-        assert_eq!(list_shown(&mut editor), ["a/main.tf:2 error breaks-reader"]);
+        assert_eq!(
+            list_diagnostics(&mut editor),
+            ["a/main.tf:2 error breaks-reader"]
+        );
         // The cursor is on the topic's `name`, which is three lines further down on `main`.
         let actions = editor.code_actions("a/main.tf", [1, 4, 1, 4], Some(&["quickfix"]));
         let uri = editor.uri("a/main.tf");
@@ -186,7 +203,8 @@ fn findings_and_fixes_use_the_line_numbers_of_the_checkout() {
 }
 
 #[test]
-fn breaking_edit_is_found_when_the_other_side_renames_the_file() {
+fn breaking_edit_is_found_when_either_branch_renames_a_file() {
+    // `main` renames the file that the user edits.
     let owner = [TOPIC, BUCKET].concat();
     let repository = branch_behind_main(&[("a", &owner), ("b", TOPIC_LOOKUP)], |it| {
         it.rename("a/main.tf", "a/topics.tf")
@@ -194,6 +212,7 @@ fn breaking_edit_is_found_when_the_other_side_renames_the_file() {
     repository.edit("a/main.tf", "= \"sales", "= \"orders");
     assert_eq!(repository.findings(SINCE), ["warning breaks-reader a"]);
 
+    // The user renames the file in which `main` adds a consumer.
     let repository = branch_behind_main(&[("a", TOPIC), ("b", BUCKET)], |it| {
         it.write("b/main.tf", [BUCKET, TOPIC_LOOKUP].concat())
     });
@@ -210,7 +229,7 @@ fn finding_stays_at_the_checkout_path_when_main_moves_the_directory() {
     });
     repository.edit("a/main.tf", "= \"sales", "= \"orders");
     assert_eq!(
-        list_shown(&mut TestEditor::start(repository.root())),
+        list_diagnostics(&mut TestEditor::start(repository.root())),
         ["a/main.tf:2 warning breaks-reader"]
     );
 }
@@ -242,6 +261,7 @@ fn plan_file_is_checked_against_consumers_added_on_main() {
     });
     repository.import_state("b", &[("data.aws_s3_bucket.logs", bucket("logs"))]);
     repository.write("a/main.tf", "\n");
+    // The consumer's code is on `main`, so the breakage is certain.
     assert_contains_but_not(
         &check_plan_that_deletes_bucket(&repository).out,
         "error[breaks-reader]",
@@ -250,7 +270,7 @@ fn plan_file_is_checked_against_consumers_added_on_main() {
 }
 
 #[test]
-fn block_added_on_both_sides_is_assumed_deployed_as_on_main() {
+fn block_added_on_both_branches_is_assumed_to_be_deployed() {
     let add = |it: &Repository| {
         it.write("a/main.tf", TOPIC);
         it.write("b/main.tf", TOPIC_LOOKUP);
@@ -302,6 +322,7 @@ fn breaking_edit_is_found_when_main_moves_the_block() {
         repository.edit("a/main.tf", "\"sales\"\n", "\"sales\" # Harmless\n");
         assert_eq!(check(&repository, "--quiet").code, Some(0), "{address}");
         repository.edit("a/main.tf", r#"= "sales""#, r#"= "orders""#);
+        // The topic is renamed rather than deleted, so a `removed` block would be the wrong advice.
         assert_contains_but_not(
             &check(&repository, "--details").out,
             "error[breaks-reader]",
@@ -324,7 +345,7 @@ fn merge_conflict_is_reported_as_branch_behind_and_not_as_a_breaking_change() {
         "{report}"
     );
     assert_eq!(
-        list_shown(&mut TestEditor::start(repository.root())),
+        list_diagnostics(&mut TestEditor::start(repository.root())),
         ["a/main.tf:1 warning branch-behind"]
     );
 }
@@ -341,6 +362,7 @@ fn module_upgrade_on_main_does_not_hide_a_breaking_edit() {
     let repository = branch_behind_main(&[("a", call), ("b", TOPIC_LOOKUP)], |it| {
         it.edit("a/main.tf", "v1", "v2")
     });
+    // The user has `v1` installed, whereas `main` calls `v2`.
     let entry = json!({ "Key": "m", "Source": "git::https://example.com/m.git?ref=v1", "Dir": ".terraform/modules/m" });
     repository.write(
         "a/.terraform/modules/modules.json",
@@ -350,6 +372,7 @@ fn module_upgrade_on_main_does_not_hide_a_breaking_edit() {
     repository.write("a/.terraform/modules/m/main.tf", module);
     repository.edit("a/main.tf", "sales", "orders");
     assert_eq!(repository.findings(SINCE), ["warning breaks-reader a"]);
+    // The report lists the version mismatch under `gaps`, the things that weren't checked.
     let report = json(&check(&repository, "--format=json"));
     assert!(
         report["summary"]["since"]["gaps"]
@@ -359,7 +382,7 @@ fn module_upgrade_on_main_does_not_hide_a_breaking_edit() {
 }
 
 #[test]
-fn partial_clone_passes_until_the_suggested_command_fetches_the_files_of_main() {
+fn partial_clone_finds_a_consumer_on_main_after_the_suggested_fetch() {
     let origin = Repository::new(&[("a", TOPIC)]);
     origin.git("config uploadpack.allowFilter true");
     origin.git("branch change");
@@ -367,6 +390,8 @@ fn partial_clone_passes_until_the_suggested_command_fetches_the_files_of_main() 
     origin.commit();
     let repository = git::clone(&origin, "--filter=blob:none --branch=change");
     repository.write("a/main.tf", "\n");
+    // The clone lacks the files of stack `b`, so the check passes, but it prints a Git command that
+    // fetches them.
     let report = check(&repository, "--quiet");
     assert_eq!(report.code, Some(0));
     bases::follow_advice(&repository, &report.err);
@@ -374,7 +399,7 @@ fn partial_clone_passes_until_the_suggested_command_fetches_the_files_of_main() 
 }
 
 #[test]
-fn suggested_command_and_ci_guide_recipe_both_complete_a_partial_clone() {
+fn commands_from_the_error_and_the_ci_guide_both_complete_a_partial_clone() {
     let origin = Repository::new(&[("a", TOPIC)]);
     origin.git("config uploadpack.allowFilter true");
     origin.git("checkout -b change");
@@ -389,6 +414,7 @@ fn suggested_command_and_ci_guide_recipe_both_complete_a_partial_clone() {
         .find(|block| block.code.starts_with("git diff"))
         .unwrap();
     for filter in ["blob:none", "tree:0"] {
+        // `None` follows the command in the error message instead of the one in the guide.
         for advice in [None, Some(format!("`{}`", recipe.code))] {
             let repository = git::clone(&origin, &format!("--filter={filter} --branch=change"));
             let report = check(&repository, "--quiet");
@@ -399,32 +425,35 @@ fn suggested_command_and_ci_guide_recipe_both_complete_a_partial_clone() {
     }
 }
 
-/// A colleague has applied an open pull request, so the states contain a bucket and a data source
-/// that neither branch declares.
+/// A colleague has applied an open pull request, so the states contain the bucket `reports` and a
+/// lookup of the topic, which neither branch declares.
 #[test]
-fn state_ahead_of_main_warns_against_applying_and_offers_no_state_fix() {
+fn state_that_is_ahead_of_main_warns_against_applying() {
     let repository = branch_behind_main(&[("a", TOPIC), ("b", ""), ("c", BUCKET)], |it| {
         it.write("README", "")
     });
     apply_topic_and_reader(&repository);
-    let rows = [
+    let resources = [
         ("aws_s3_bucket.logs", bucket("logs")),
         ("aws_s3_bucket.reports", bucket("reports")),
     ];
-    repository.import_state("c", &rows);
+    repository.import_state("c", &resources);
     let shown = TestEditor::start(repository.root()).all_problems();
     assert!(
         shown.len() == 1 && shown[0].contains("help: don't apply"),
         "{shown:?}"
     );
 
+    // This fix would remove the colleague's bucket from the state.
     assert!(
         !repository
             .action_titles("c/setup.tf")
             .contains("Keep the object")
     );
 
-    repository.import_state("c", &rows[..1]);
+    // Drop the colleague's bucket from the state. The user's own deletions are then reported as
+    // usual, but the lookup is only a note, because no branch has its code.
+    repository.import_state("c", &resources[..1]);
     repository.write("c/main.tf", "\n");
     repository.write("a/main.tf", "\n");
     assert_eq!(
@@ -440,20 +469,24 @@ fn state_ahead_of_main_warns_against_applying_and_offers_no_state_fix() {
 
 #[test]
 fn consumer_on_main_of_another_workspace_folder_is_reported() {
-    let reading = Repository::new(&[("b", "")]);
-    reading.write("b/main.tf", TOPIC_LOOKUP);
-    reading.commit();
+    let consumer_origin = Repository::new(&[("b", "")]);
+    consumer_origin.write("b/main.tf", TOPIC_LOOKUP);
+    consumer_origin.commit();
     let window = Repository(Example::empty());
-    for (name, origin) in [("one", Repository::new(&[("a", TOPIC)])), ("two", reading)] {
+    for (name, origin) in [
+        ("one", Repository::new(&[("a", TOPIC)])),
+        ("two", consumer_origin),
+    ] {
         window.git(&format!("clone {} {name}", origin.root().display()));
     }
+    // In the second folder, go back to before the lookup was added.
     window.git("-C two checkout -b change HEAD^");
     let mut editor = TestEditor::builder(window.root())
         .folders(&["one", "two"])
         .start();
     editor.open_with("one/a/main.tf", "\n");
     assert_eq!(
-        list_shown(&mut editor),
+        list_diagnostics(&mut editor),
         ["one/a/main.tf:1 warning breaks-reader"]
     );
 }
@@ -466,6 +499,7 @@ fn keystroke_does_not_replan_the_stacks_added_on_main() {
         }
     });
     let mut editor = deployed::start_with_log(&repository);
+    // Simulate three keystrokes, and record the total number of plans after each.
     let counts = ["# a\n", "# ab\n", "# abc\n"].map(|text| {
         editor.open_with("own/main.tf", text);
         deployed::count_plans(&repository, &mut editor)

@@ -1,5 +1,9 @@
 //! Tests that reports and editor diagnostics stay short. The findings that one edit causes are
 //! grouped into a single *problem*, and its assumptions, help text and fixes aren't repeated.
+//!
+//! `TOPIC` declares the SNS topic `sales`, and `TOPIC_LOOKUP` is a data source that reads it.
+//! `editor::list_problems` lists the editor's errors and warnings as `FILE:LINE SEVERITY CODE:
+//! MESSAGE`.
 
 use gantrycd_support::test_editor::{Hold, TestEditor};
 use indoc::{formatdoc, indoc};
@@ -9,7 +13,7 @@ use super::{
     remote_state,
 };
 
-const CALL: &str = indoc! {r#"
+const MODULE_CALL: &str = indoc! {r#"
     module "m" {
       source = "../modules/m"
     }
@@ -18,7 +22,7 @@ const CALL: &str = indoc! {r#"
 /// Commits stacks `a` and `b`, which each create a bucket through the same module, and stack `web`,
 /// which reads both buckets.
 fn shared_module() -> Repository {
-    let call = |name| CALL.replace('}', &format!("  name = \"{name}\"\n}}"));
+    let call = |name| MODULE_CALL.replace('}', &format!("  name = \"{name}\"\n}}"));
     let read = |name| format!("data \"aws_s3_bucket\" \"{name}\" {{ bucket = \"shop-{name}\" }}\n");
     let reads = read("a") + &read("b");
     let repository = Repository::new(&[("a", &call("a")), ("b", &call("b")), ("web", &reads)]);
@@ -36,9 +40,10 @@ fn shared_module() -> Repository {
 }
 
 #[test]
-fn a_problem_lists_each_assumption_and_each_address_once() {
+fn problem_in_two_stacks_prints_its_assumption_and_address_only_once() {
     let repository = shared_module();
     repository.edit("modules/m/main.tf", "shop-", "store-");
+    // Neither stack has state, so both findings assume that `HEAD` is deployed.
     let report = repository.run("check --since=HEAD").out;
     assert_eq!(report.matches("this assumes").count(), 1, "{report}");
     let loss = "the contents of `module.m.aws_s3_bucket.it` in stacks `a` and `b` are lost";
@@ -48,6 +53,7 @@ fn a_problem_lists_each_assumption_and_each_address_once() {
 #[test]
 fn line_that_causes_several_findings_shows_one_diagnostic_and_one_code_lens() {
     let repository = shared_module();
+    // This replaces both buckets, breaks their consumer, and gives them the same name.
     repository.edit("modules/m/main.tf", "${var.name}", "one");
     let mut editor = TestEditor::start(repository.root());
     let problems = editor::list_problems(&mut editor);
@@ -116,7 +122,9 @@ fn undoing_an_edit_clears_its_finding_before_the_next_analysis() {
 
 #[test]
 fn imports_into_one_module_call_share_a_single_help_message() {
-    let repository = Repository::new(&[("a", CALL)]);
+    let repository = Repository::new(&[("a", MODULE_CALL)]);
+    // An import can't fill in `triggers_replace`, so each of these would be replaced, and is
+    // reported.
     let block =
         |name| format!("resource \"terraform_data\" \"{name}\" {{ triggers_replace = [1] }}\n");
     repository.write("modules/m/main.tf", block("x") + &block("y"));
@@ -143,6 +151,7 @@ fn imports_into_one_module_call_share_a_single_help_message() {
         report.contains("the same applies to `module.m.terraform_data.y`\n"),
         "{report}"
     );
+    // `--details` and the JSON report still list all three findings separately.
     let details = repository.run("check --since=HEAD --details").out;
     assert_eq!(details.matches("help: ").count(), 3, "{details}");
     let all = json(&repository.run("check --since=HEAD --format=json"));
@@ -150,8 +159,8 @@ fn imports_into_one_module_call_share_a_single_help_message() {
 }
 
 #[test]
-fn duplicate_from_a_shared_module_explains_the_takeover_and_the_shared_block() {
-    let repository = Repository::new(&[("a", CALL), ("b", CALL)]);
+fn duplicate_from_a_shared_module_says_that_its_block_is_shared() {
+    let repository = Repository::new(&[("a", MODULE_CALL), ("b", MODULE_CALL)]);
     repository.write("modules/m/main.tf", TOPIC);
     let report = repository.run("check").out;
     for expected in [
@@ -194,12 +203,14 @@ fn subnet_replaced_by_a_vpc_rename_suggests_a_moved_block_for_the_vpc() {
         }
         output "id" { value = aws_subnet.a.id }
     "#};
+    // Stack `b` puts an instance in the subnet, whose ID it reads through remote state.
     let instance = indoc! {r#"
         resource "aws_instance" "i" { subnet_id = data.terraform_remote_state.other.outputs.id }
     "#};
-    let user = remote_state("a") + instance;
-    let repository = Repository::new(&[("a", network), ("b", &user)]);
+    let consumer = remote_state("a") + instance;
+    let repository = Repository::new(&[("a", network), ("b", &consumer)]);
     repository.edit("a/main.tf", "old", "new");
+    // Adding the new subnet "beside the old one" is the advice for a deliberate replacement.
     for text in repository.report_and_diagnostics() {
         assert_contains_but_not(
             &text,
@@ -208,7 +219,8 @@ fn subnet_replaced_by_a_vpc_rename_suggests_a_moved_block_for_the_vpc() {
         );
     }
     // If the old VPC is still declared, the new one is an addition rather than a rename.
-    let both = repository.read("a/main.tf") + network.lines().next().unwrap() + "\n";
+    let old_vpc = network.lines().next().unwrap();
+    let both = repository.read("a/main.tf") + old_vpc + "\n";
     repository.write("a/main.tf", both);
     for text in repository.report_and_diagnostics() {
         assert_contains_but_not(&text, "beside the old one", "`moved`");

@@ -1,12 +1,14 @@
-//! Tests for edits whose effect depends on a variable's default. A pipeline may override any
-//! default, so these edits are only reported as breaking if the state of stack `a` confirms that
-//! the default was used.
+//! Tests for edits whose effect depends on a variable's default. A CI pipeline may override any
+//! default, so these edits are only reported as breaking if the state of the edited stack, `a`,
+//! confirms that the default was used. The last test covers defaults in stacks that have no state.
 
 use indoc::indoc;
 
 use super::deployed::{SUBNET_LOOKUP, output_consumer};
 use super::*;
 
+/// The code of stack `a`. Every resource depends on `var.key`, whose deployed value can be read
+/// from the topic's name.
 const OWNER: &str = indoc! {r#"
     variable "key" { default = "sales" }
     resource "aws_sns_topic" "sales" { name = var.key }
@@ -33,33 +35,34 @@ fn api() -> Value {
 }
 
 /// Replaces `old` with `new` in [`OWNER`], and asserts that the check only fails if the topic's
-/// name in the state matches the default of `var.key`. `user` is the code of the downstream stack,
-/// and `row` is the only resource in its state.
+/// name in the state matches the default of `var.key`. `consumer` is the code of the downstream
+/// stack, and `consumer_resource` is the address and attributes of the only resource in its state.
 #[track_caller]
 fn assert_breaks_only_if_default_is_confirmed(
-    user: &str,
-    row: (&str, Value),
+    consumer: &str,
+    consumer_resource: (&str, Value),
     [old, new]: [&str; 2],
 ) {
-    let repository = Repository::new(&[("a", OWNER), ("b", user)]);
-    repository.import_state("b", &[row]);
+    let repository = Repository::new(&[("a", OWNER), ("b", consumer)]);
+    repository.import_state("b", &[consumer_resource]);
     repository.edit("a/main.tf", old, new);
-    for (name, code) in [("sales", 1), ("other", 0)] {
+    for (name, exit_code) in [("sales", 1), ("other", 0)] {
         let topic = json!({ "arn": TOPIC_ARN.replace("sales", name), "name": name });
-        let rows = [
+        let owner_state = [
             ("aws_sns_topic.sales", topic),
             (r#"aws_subnet.db["sales"]"#, subnet()),
             ("aws_api_gateway_rest_api.public", api()),
             ("output.ids", json!([subnet()["id"]])),
         ];
-        repository.import_state("a", &rows);
+        repository.import_state("a", &owner_state);
         let report = repository.run("check --since=HEAD --only=breaks-reader");
-        assert_eq!(report.code, Some(code), "{name}: {}", report.out);
+        assert_eq!(report.code, Some(exit_code), "{name}: {}", report.out);
     }
 }
 
 #[test]
 fn changed_tag_breaks_a_lookup_only_if_state_confirms_the_default() {
+    // `SUBNET_LOOKUP` finds the subnet by its tag, `Tier = "db"`.
     assert_breaks_only_if_default_is_confirmed(
         SUBNET_LOOKUP,
         ("data.aws_subnet.db", subnet()),
@@ -79,6 +82,8 @@ fn in_place_rename_breaks_a_lookup_only_if_state_confirms_the_default() {
 
 #[test]
 fn changed_output_type_breaks_a_consumer_only_if_state_confirms_the_default() {
+    // `OUTPUTS` stands for the remote state outputs of `a`. The edit turns the list `ids` into a
+    // map.
     assert_breaks_only_if_default_is_confirmed(
         &output_consumer("aws_instance", "subnet_id = OUTPUTS.ids[0]"),
         ("aws_instance.x", json!({})),
@@ -97,12 +102,15 @@ fn environments_detected_by_init_use_variable_defaults_to_find_duplicates() {
         resource "aws_sns_topic" "sales" { name = "${var.product}-${var.env}" }
     "#};
     let repository = Repository::new(&[("a", topic), ("b", "")]);
+    // With an incomplete backend and one variable file per environment, `gantrycd-ls init` sets up
+    // the stacks `a@t1`, `a@t2` and `a@prod`.
     repository.edit("a/setup.tf", r#"bucket = "states""#, "");
     for name in ["t1", "t2", "prod"] {
         repository.write(&format!("a/{name}.tfvars"), format!(r#"env = "{name}""#));
     }
     repository.run("init");
     repository.commit();
+    // The topic of `a@t2` only has this name if `var.product` keeps its default.
     repository.write("b/main.tf", TOPIC.replace(r#"= "sales""#, r#"= "shop-t2""#));
     let findings = repository.new_findings();
     assert!(

@@ -1,5 +1,11 @@
-//! Tests that the base revision is treated as deployed when no state is available. In these tests,
-//! stack `a` owns an object and stack `b` depends on it.
+//! Tests that `check --since` finds breaking edits without state, by assuming that the base
+//! revision is deployed. Stack `a` owns an object and stack `b` depends on it. The last two tests
+//! check that the language server doesn't plan more stacks than it has to for this.
+//!
+//! `TOPIC` declares the SNS topic `sales`, and `TOPIC_LOOKUP` is a data source that reads it.
+//! `remote_state(KEY)` reads the output `id` from the state with that backend key. Besides its
+//! `main.tf`, each stack has a `setup.tf` that sets its AWS account and an S3 backend whose key is
+//! the stack's name. Findings are listed as `SEVERITY CODE STACK`.
 
 use gantrycd_support::test_editor::{TestEditor, server};
 use indoc::{formatdoc, indoc};
@@ -43,12 +49,12 @@ pub(super) fn output_consumer(resource_type: &str, argument: &str) -> String {
     "#}
 }
 
-/// Commits `owner` as stack `a` and `user` as stack `b`, then tries each edit to `a` separately. An
-/// edit is given as the old text, the new text and the expected findings. The last edit is left in
-/// place.
+/// Commits `owner` as stack `a` and `consumer` as stack `b`, then tries each edit to `a`
+/// separately. An edit is given as the old text, the new text and the expected findings. The last
+/// edit is left in place.
 #[track_caller]
-fn assert_edits(owner: &str, user: &str, edits: &[(&str, &str, &[&str])]) -> Repository {
-    let repository = Repository::new(&[("a", owner), ("b", user)]);
+fn assert_edits(owner: &str, consumer: &str, edits: &[(&str, &str, &[&str])]) -> Repository {
+    let repository = Repository::new(&[("a", owner), ("b", consumer)]);
     for (old, new, expected) in edits {
         repository.write("a/main.tf", owner);
         repository.edit("a/main.tf", old, new);
@@ -58,11 +64,12 @@ fn assert_edits(owner: &str, user: &str, edits: &[(&str, &str, &[&str])]) -> Rep
 }
 
 #[test]
-fn generated_id_consumer_is_broken_by_a_replacement_but_not_by_an_update_or_move() {
+fn consumer_of_a_subnet_id_is_reported_only_if_the_subnet_is_replaced() {
     let repository = assert_edits(
         NETWORK,
         &output_consumer("aws_instance", "subnet_id = OUTPUTS.id"),
         &[
+            // Tags are updated in place.
             ("\"shop\"", "\"store\"", &NOTHING),
             // AWS may already have placed the subnet in this zone.
             (
@@ -70,9 +77,12 @@ fn generated_id_consumer_is_broken_by_a_replacement_but_not_by_an_update_or_move
                 "  availability_zone = \"eu-west-1a\"\n  vpc_id",
                 &NOTHING,
             ),
+            // An unknown value may equal the old one.
             ("\"10.1.1.0/24\"", "var.unknown", &NOTHING),
+            // A new CIDR block replaces the subnet, either directly or through its VPC.
             ("10.1.1.0", "10.1.2.0", &BREAKS_READER_WARNING),
             ("10.1.0.0/16", "10.1.0.0/17", &BREAKS_READER_WARNING),
+            // So does a new resource name for either, without a `moved` block.
             ("main", "core", &BREAKS_READER_WARNING),
             ("db", "data", &BREAKS_READER_WARNING),
         ],
@@ -90,6 +100,7 @@ fn generated_id_consumer_is_broken_by_a_replacement_but_not_by_an_update_or_move
     "};
     repository.write("a/moved.tf", moved);
     assert_eq!(repository.new_findings(), NOTHING);
+    // Assuming that the base is deployed doesn't satisfy `--require-states`.
     assert_ne!(
         repository.run("check --since=HEAD --require-states").code,
         Some(0)
@@ -98,15 +109,21 @@ fn generated_id_consumer_is_broken_by_a_replacement_but_not_by_an_update_or_move
 
 #[test]
 fn no_replacement_is_reported_if_the_deployed_value_is_unknown() {
-    let user = output_consumer("aws_instance", "subnet_id = OUTPUTS.id");
+    let consumer = output_consumer("aws_instance", "subnet_id = OUTPUTS.id");
+    // The old CIDR block came from a variable without a value.
     let owner = NETWORK.replace("\"10.1.1.0/24\"", "var.range") + "variable \"range\" {}\n";
-    assert_edits(&owner, &user, &[("var.range", "\"10.1.2.0/24\"", &NOTHING)]);
+    assert_edits(
+        &owner,
+        &consumer,
+        &[("var.range", "\"10.1.2.0/24\"", &NOTHING)],
+    );
 
+    // With `ignore_changes`, the deployed CIDR block may differ from the one in the code.
     let ignoring = "lifecycle { ignore_changes = [cidr_block] }\n  cidr_block = \"10.1.1.0/24\"";
     let owner = NETWORK.replace(r#"cidr_block = "10.1.1.0/24""#, ignoring);
     assert_edits(
         &owner,
-        &user,
+        &consumer,
         &[(ignoring, r#"cidr_block = "10.1.2.0/24""#, &NOTHING)],
     );
 
@@ -116,18 +133,19 @@ fn no_replacement_is_reported_if_the_deployed_value_is_unknown() {
         .replace("main.id", "main[0].id");
     assert_edits(
         &(owner + "variable \"n\" {}\n"),
-        &user,
+        &consumer,
         &[("var.n", "1", &NOTHING)],
     );
 }
 
 #[test]
 fn resource_consumed_through_an_output_shows_a_code_lens() {
-    let user = output_consumer("aws_instance", "subnet_id = OUTPUTS.id");
-    let repository = Repository::new(&[("a", NETWORK), ("b", &user)]);
+    let consumer = output_consumer("aws_instance", "subnet_id = OUTPUTS.id");
+    let repository = Repository::new(&[("a", NETWORK), ("b", &consumer)]);
     let mut editor = TestEditor::start(repository.root());
     let document = editor.document_params("a/main.tf");
     let lenses = editor.request("textDocument/codeLens", document);
+    // The relation `User` marks the code lens that lists the stacks which use a resource.
     let used = lenses
         .as_array()
         .unwrap()
@@ -155,6 +173,7 @@ fn renaming_an_output_key_is_reported_only_if_a_consumer_reads_it() {
             ("port", "number", &NOTHING),
         ],
     );
+    // The consumer has a fallback, so losing the output is only a note.
     let optional = output_consumer("aws_instance", "user_data = try(OUTPUTS.db.user, null)");
     assert_edits(
         owner,
@@ -168,16 +187,18 @@ fn renaming_an_output_key_is_reported_only_if_a_consumer_reads_it() {
 
 #[test]
 fn tag_lookup_warns_when_it_loses_its_match_or_becomes_ambiguous() {
-    let second = indoc! {r#"
+    // Replacing the word `output` with this inserts a second matching subnet above the output.
+    let second_subnet = indoc! {r#"
         resource "aws_subnet" "two" {
           tags = { Tier = "db" }
         }
         output"#};
+    // `aws_subnets` accepts several matches, whereas `aws_subnet` needs exactly one.
     assert_edits(
         NETWORK,
         &SUBNET_LOOKUP.replace("aws_subnet", "aws_subnets"),
         &[
-            ("output", second, &NOTHING),
+            ("output", second_subnet, &NOTHING),
             ("Tier", "Layer", &BREAKS_READER_WARNING),
         ],
     );
@@ -186,10 +207,11 @@ fn tag_lookup_warns_when_it_loses_its_match_or_becomes_ambiguous() {
         SUBNET_LOOKUP,
         &[
             ("Tier =", r#"Team = "shop", Tier ="#, &NOTHING),
-            ("output", second, &BREAKS_READER_WARNING),
+            ("output", second_subnet, &BREAKS_READER_WARNING),
             ("Tier", "Layer", &BREAKS_READER_WARNING),
         ],
     );
+    // Once the consumer uses the new tag too, it only has to be applied after `a`.
     repository.edit("b/main.tf", "Tier", "Layer");
     assert_eq!(repository.new_findings(), ["information apply-order b"]);
 
@@ -208,16 +230,18 @@ fn replacement_warns_if_a_consumer_uses_the_id_through_a_data_source() {
     );
     for data_source in [SUBNET_LOOKUP, &by_output] {
         for (attribute, expected) in [
+            // A replacement subnet has a new ID, but the lookup still finds it, so using another
+            // attribute isn't reported.
             ("id", &BREAKS_READER_WARNING[..]),
             ("availability_zone", &NOTHING),
         ] {
-            let user = output_consumer(
+            let consumer = output_consumer(
                 "aws_instance",
                 &format!("user_data = data.aws_subnet.db.{attribute}"),
             );
             assert_edits(
                 NETWORK,
-                &(user + data_source),
+                &(consumer + data_source),
                 &[
                     ("10.1.0.0/16", "10.1.0.0/17", expected),
                     ("shop", "store", &NOTHING),
@@ -236,13 +260,13 @@ fn renaming_a_json_key_in_a_parameter_warns_only_if_a_consumer_reads_it() {
         }
     "#};
     let reader = "data \"aws_ssm_parameter\" \"db\" { name = \"/db\" }\n";
-    let user = output_consumer(
+    let consumer = output_consumer(
         "aws_instance",
         "user_data = jsondecode(data.aws_ssm_parameter.db.value).host",
     );
     assert_edits(
         owner,
-        &(user + reader),
+        &(consumer + reader),
         &[
             ("host", "server", &BREAKS_READER_WARNING),
             ("port", "number", &NOTHING),
@@ -251,7 +275,7 @@ fn renaming_a_json_key_in_a_parameter_warns_only_if_a_consumer_reads_it() {
 }
 
 #[test]
-fn existing_private_zone_does_not_stand_in_for_a_deleted_public_zone() {
+fn deleted_public_zone_breaks_its_lookup_despite_a_private_zone_of_that_name() {
     let public = indoc! {r#"
         resource "aws_route53_zone" "public" {
           name = "acme.example"
@@ -270,6 +294,7 @@ fn existing_private_zone_does_not_stand_in_for_a_deleted_public_zone() {
 
 #[test]
 fn uncertain_dependency_warns_unless_a_second_stack_could_be_the_owner() {
+    // The module isn't installed, so only its `name` argument suggests that it creates the queue.
     let call = indoc! {r#"
         module "q" {
           source = "acme/sqs/aws"
@@ -286,10 +311,12 @@ fn uncertain_dependency_warns_unless_a_second_stack_could_be_the_owner() {
         &[
             ("orders", "sales", &BREAKS_READER_WARNING),
             (call, "", &BREAKS_READER_WARNING),
+            // Renaming the call keeps that argument.
             ("\"q\"", "\"queue\"", &NOTHING),
         ],
     );
 
+    // Both state buckets are unknown, so only the key `net` connects the consumer with stack `a`.
     let reader =
         remote_state("net").replace("\"states\"", "var.states") + "variable \"states\" {}\n";
     let repository = Repository::new(&[("a", "output \"id\" { value = 1 }\n"), ("b", &reader)]);
@@ -298,6 +325,7 @@ fn uncertain_dependency_warns_unless_a_second_stack_could_be_the_owner() {
     repository.commit();
     repository.write("a/main.tf", "\n");
     assert_eq!(repository.new_findings(), BREAKS_READER_WARNING);
+    // Now the consumer could also be reading stack `c`, which has the same key.
     repository.add_stack("c", "output \"id\" { value = 1 }\n");
     repository.edit("c/setup.tf", "\"c\"", "\"net\"");
     assert_eq!(repository.new_findings(), BREAKS_READER_NOTE);
@@ -306,6 +334,8 @@ fn uncertain_dependency_warns_unless_a_second_stack_could_be_the_owner() {
 #[test]
 fn stacks_with_one_key_but_different_workspace_prefixes_have_separate_states() {
     let repository = Repository::new(&[("a", TOPIC), ("b", TOPIC_LOOKUP)]);
+    // Give both backends `key = "state"`, and turn their old keys into a `workspace_key_prefix`. If
+    // they were taken for one state, `b` would not be reported as a consumer.
     for stack in ["a", "b"] {
         let prefix = "key    = \"state\"\n    workspace_key_prefix";
         repository.edit(&format!("{stack}/setup.tf"), "key   ", prefix);
@@ -324,7 +354,8 @@ pub(super) fn start_with_log(repository: &Repository) -> TestEditor {
         .start()
 }
 
-/// Returns how many times the server has planned a stack so far.
+/// Returns how many times the language server has planned a stack so far, that is, predicted its
+/// next apply.
 pub(super) fn count_plans(repository: &Repository, editor: &mut TestEditor) -> usize {
     // The server logs the count after it handles a message, so send one.
     editor.request("workspace/diagnostic", json!({ "previousResultIds": [] }));
@@ -355,8 +386,10 @@ fn keystroke_replans_only_the_edited_stack_even_if_others_have_changed() {
         );
     }
     repository.commit();
+    // This changes all six stacks that call the module, and breaks the reader of topic `a`.
     repository.edit("m/main.tf", "var.name", "\"new-${var.name}\"");
     let mut editor = start_with_log(&repository);
+    // Sets a file's text, checks the number of problems, and returns the total number of plans.
     let mut type_text = |file, text: &str, problems| {
         editor.open_with(file, text);
         assert_eq!(editor::list_problems(&mut editor).len(), problems);
@@ -366,6 +399,7 @@ fn keystroke_replans_only_the_edited_stack_even_if_others_have_changed() {
     let second = type_text("own/main.tf", "# ab\n", 1);
     // Only `own` is planned: once without state, and once with its assumed state.
     assert_eq!(second - first, 2);
+    // Reverting the module resolves the problem, and the plans of the base revision are reused.
     assert_eq!(type_text("m/main.tf", &topic, 0), second);
 }
 

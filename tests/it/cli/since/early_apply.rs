@@ -1,6 +1,11 @@
-//! Tests for edits that stack `a` applies before they are merged. Its plan is then empty, but the
-//! finding has to remain until the downstream stack `b` is fixed. Importing a state with the new
-//! values simulates the apply.
+//! Tests for edits that stack `a` applies before they are merged. Its plan is then empty, but
+//! `check --since` has to keep reporting the edit until the downstream stack `b` is fixed.
+//! Importing a state with the new values simulates the apply.
+//!
+//! `TOPIC` declares the SNS topic `sales`, and `TOPIC_LOOKUP` is a data source that reads it.
+//! `NETWORK` declares a VPC and a subnet tagged `Tier = "db"`, whose ID is the output `id`.
+//! `SUBNET_LOOKUP` finds the subnet by that tag, and in `output_consumer`, `OUTPUTS` stands for the
+//! outputs of `a`. Findings are listed as `SEVERITY CODE STACK`.
 
 use indoc::indoc;
 
@@ -50,7 +55,9 @@ fn applied_rename_warns_only_if_the_new_state_confirms_the_variable_default() {
     let repository = with_applied_reader(&owner);
     repository.edit("a/main.tf", "var.n", "\"new-${var.n}\"");
     for (name, expected) in [
+        // This name shows that `var.n` has its default, so the old name was `sales`.
         ("new-sales", &BREAKS_READER_WARNING[..]),
+        // Here the variable was overridden, so this was never the topic that `b` reads.
         ("new-other", &NOTHING),
     ] {
         repository.import_state("a", &[("aws_sns_topic.sales", topic(name))]);
@@ -63,6 +70,7 @@ fn applied_rename_warns_if_only_the_literal_part_of_the_name_changed() {
     let owner =
         TOPIC.replace("= \"sales", "= \"sale${var.n}") + "variable \"n\" { default = \"s\" }\n";
     let repository = with_applied_reader(&owner);
+    // With the default `s`, the name changes from `sales` to `orders`.
     repository.edit("a/main.tf", "sale$", "order$");
     repository.import_state("a", &[("aws_sns_topic.sales", topic("orders"))]);
     assert_eq!(repository.new_findings(), BREAKS_READER_WARNING);
@@ -103,6 +111,7 @@ fn applied_deletion_does_not_warn_if_the_object_was_forgotten_or_moved() {
     repository.write("a/main.tf", "\n");
     repository.import_state("a", &[]);
     assert_eq!(repository.new_findings(), BREAKS_READER_WARNING);
+    // With a `removed` block, the topic left the state without being destroyed.
     let removed = indoc! {"
         removed {
           from = aws_sns_topic.sales
@@ -112,6 +121,7 @@ fn applied_deletion_does_not_warn_if_the_object_was_forgotten_or_moved() {
     repository.write("a/main.tf", removed);
     assert_eq!(repository.new_findings(), NOTHING);
 
+    // The topic also still exists if another stack's state contains it.
     repository.write("a/main.tf", "\n");
     repository.add_stack("c", TOPIC);
     repository.import_state("c", &[("aws_sns_topic.sales", topic("sales"))]);
@@ -124,6 +134,7 @@ fn consumer_that_misspells_the_new_name_is_reported_as_a_note() {
     repository.edit("a/main.tf", r#"= "sales""#, r#"= "shop-sales""#);
     repository.edit("b/main.tf", r#"= "sales""#, r#"= "shop_sales""#);
     assert_eq!(repository.new_findings(), BREAKS_READER_NOTE);
+    // With the right name, all that is left is to apply `b` after `a`.
     repository.edit("b/main.tf", "shop_", "shop-");
     assert_eq!(repository.new_findings(), ["information apply-order b"]);
 }
@@ -153,21 +164,25 @@ fn changed_tag_warns_until_the_lookup_uses_the_new_value() {
     let [old, new] = ["db", "data"].map(|tier| subnet("subnet-0a1b2c3d", "10.1.1.0/24", tier));
     repository.import_state("b", &[("data.aws_subnet.db", old.clone())]);
     repository.edit("a/main.tf", r#"= "db""#, r#"= "data""#);
-    for (state, with_new_tag) in [(old, &["information apply-order b"][..]), (new, &NOTHING)] {
+    // The warning is the same before and after `a` applies the tag. Once the lookup is fixed, `b`
+    // only has to wait if `a` hasn't been applied yet.
+    for (state, expected_once_fixed) in [(old, &["information apply-order b"][..]), (new, &NOTHING)]
+    {
         apply_network(&repository, state);
         repository.write("b/main.tf", SUBNET_LOOKUP);
         assert_eq!(repository.new_findings(), BREAKS_READER_WARNING);
         repository.edit("b/main.tf", r#"= "db""#, r#"= "data""#);
-        assert_eq!(repository.new_findings(), with_new_tag);
+        assert_eq!(repository.new_findings(), expected_once_fixed);
     }
 }
 
 #[test]
 fn applied_replacement_leaves_a_note_until_the_output_consumer_is_applied() {
-    let user = output_consumer("aws_instance", "subnet_id = OUTPUTS.id");
-    let repository = Repository::new(&[("a", NETWORK), ("b", &user)]);
+    let consumer = output_consumer("aws_instance", "subnet_id = OUTPUTS.id");
+    let repository = Repository::new(&[("a", NETWORK), ("b", &consumer)]);
     repository.edit("a/main.tf", "10.1.1.0", "10.1.2.0");
     apply_network(&repository, subnet("subnet-4e5f6a7b", "10.1.2.0/24", "db"));
+    // The state of `b` contains the ID of the old subnet at first, and then that of the new one.
     for (id, expected) in [
         ("subnet-0a1b2c3d", &BREAKS_READER_NOTE[..]),
         ("subnet-4e5f6a7b", &NOTHING),
@@ -183,18 +198,20 @@ fn consumer_is_reported_only_while_its_state_contains_the_old_arn() {
     let alarm = output_consumer("aws_cloudwatch_metric_alarm", "ok_actions = [OUTPUTS.id]");
     let repository = Repository::new(&[("a", &owner), ("b", &alarm)]);
     repository.edit("a/main.tf", "sales", "pager");
-    let rows = [
+    // Stack `a` is partly applied: the output has the new topic's ARN, but the old topic still
+    // exists.
+    let owner_state = [
         ("aws_sns_topic.sales", topic("sales")),
         ("aws_sns_topic.pager", topic("pager")),
         ("output.id", topic("pager")["arn"].clone()),
     ];
-    repository.import_state("a", &rows);
-    for (name, is_named) in [("sales", true), ("pager", false)] {
+    repository.import_state("a", &owner_state);
+    for (name, is_reported) in [("sales", true), ("pager", false)] {
         let alarm = json!({ "ok_actions": [topic(name)["arn"]] });
         repository.import_state("b", &[("aws_cloudwatch_metric_alarm.x", alarm)]);
         assert_eq!(
             repository.new_findings().len(),
-            usize::from(is_named),
+            usize::from(is_reported),
             "{name}"
         );
     }
@@ -210,9 +227,11 @@ fn cached_state_is_still_used_after_its_stack_moves_to_another_directory() {
 }
 
 #[test]
-fn tfvars_edit_next_to_an_example_file_is_reported_if_state_matches_the_old_value() {
+fn tfvars_edit_is_reported_only_if_state_confirms_its_old_value() {
     let owner = TOPIC.replace(r#"= "sales""#, "= var.n") + "variable \"n\" {}\n";
     let repository = with_applied_reader(&owner);
+    // A second variable file must not hide the edit. The state has the name `sales`, so the edit
+    // is only reported if `terraform.tfvars` had that value before.
     repository.write("a/example.tfvars", "n = \"change-me\"\n");
     for (old, expected) in [("sales", &BREAKS_READER_ERROR[..]), ("unused", &NOTHING)] {
         repository.write("a/terraform.tfvars", format!("n = \"{old}\"\n"));
@@ -227,6 +246,7 @@ fn applied_replacement_leaves_a_note_until_the_lookup_is_refreshed() {
     let repository = Repository::new(&[("a", NETWORK), ("b", SUBNET_LOOKUP)]);
     repository.edit("a/main.tf", "10.1.1.0", "10.1.2.0");
     apply_network(&repository, subnet("subnet-4e5f6a7b", "10.1.2.0/24", "db"));
+    // The state of `b` contains the ID of the old subnet at first, and then that of the new one.
     for (id, expected) in [
         ("subnet-0a1b2c3d", &BREAKS_READER_NOTE[..]),
         ("subnet-4e5f6a7b", &NOTHING),

@@ -1,5 +1,9 @@
-//! Tests for consumers that read a key which is missing from an output that the upstream stack has
-//! already applied. Stack `a` declares the output, and stack `b` reads it through remote state.
+//! Tests for consumers that read a key which is missing from an object-valued output. Stack `a`
+//! declares the output `id` and has already applied it, and stack `b` reads it through remote
+//! state.
+//!
+//! `new_findings` runs `check --since=HEAD`, and `findings` runs `check` with the given options.
+//! Both list `SEVERITY CODE STACK`.
 
 use super::*;
 
@@ -23,6 +27,7 @@ fn with_keys(declared: &str, read: &str) -> Repository {
 #[test]
 fn renamed_output_key_is_reported_even_if_applied_before_the_merge() {
     let repository = with_keys("old", ".old");
+    // The state already has the key `new`, as if this edit had been applied.
     repository.edit("a/main.tf", "old", "new");
     assert_eq!(repository.new_findings(), MISSING_OUTPUT);
     repository.edit("b/main.tf", ".old", ".new");
@@ -30,23 +35,27 @@ fn renamed_output_key_is_reported_even_if_applied_before_the_merge() {
 }
 
 #[test]
-fn a_wrong_key_is_reported_only_by_the_change_that_adds_it() {
+fn misspelled_output_key_is_reported_only_for_the_change_that_adds_it() {
     let repository = with_keys("new", ".new");
     repository.edit("b/main.tf", ".new", ".nwe");
     assert_eq!(repository.new_findings(), MISSING_OUTPUT);
     repository.commit();
+    // The typo is now in the base revision, so an unrelated edit isn't blamed for it.
     repository.write("a/bucket.tf", BUCKET);
     assert_eq!(repository.new_findings(), NOTHING);
 }
 
 #[test]
-fn key_from_a_variable_default_is_listed_as_not_checked_only_with_since() {
+fn since_lists_an_output_key_from_a_variable_default_as_not_checked() {
     let repository = with_keys("new", ".new");
+    // A pipeline may override the default, so the typo isn't a finding. The JSON report lists the
+    // access as not checked instead, with the reason `unknown-read`.
     repository.write("b/key.tf", r#"variable "key" { default = "nwe" }"#);
     repository.edit("b/main.tf", ".new", "[var.key]");
-    let has_gap = |command| repository.run(command).out.contains("\"unknown-read\"");
-    assert!(has_gap("check --format json --since HEAD"));
-    assert!(!has_gap("check --format json"));
+    let is_listed_as_not_checked =
+        |command| repository.run(command).out.contains("\"unknown-read\"");
+    assert!(is_listed_as_not_checked("check --format json --since HEAD"));
+    assert!(!is_listed_as_not_checked("check --format json"));
 }
 
 #[test]
@@ -55,6 +64,7 @@ fn variable_in_the_plan_file_of_a_consumer_overrides_its_default() {
     repository.write("b/key.tf", r#"variable "key" { default = "new" }"#);
     repository.edit("a/main.tf", "new", "other");
     assert_eq!(repository.findings(""), ["error breaks-reader a"]);
+    // The plan shows that `b` really reads the renamed key, rather than the default `new`.
     let variables = json!({ "key": { "value": "other" } });
     let plan = json!({ "format_version": "1.2", "planned_values": {}, "resource_changes": [], "variables": variables });
     repository.write("b.plan", plan.to_string());

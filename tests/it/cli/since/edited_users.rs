@@ -1,5 +1,8 @@
-//! Tests for changes that delete an object and also edit its consumer. The warning only becomes a
-//! note if the consumer's argument now comes from a different source.
+//! Tests for a change that deletes an SNS topic from stack `a`, and also edits the alarm in stack
+//! `b` whose state contains the topic's ARN. The `breaks-reader` warning only becomes a note
+//! (severity `information`) if the alarm now takes the ARN from somewhere else.
+//!
+//! Findings are listed as `SEVERITY CODE STACK`.
 
 use indoc::indoc;
 
@@ -21,7 +24,7 @@ const CONSUMER: &str = indoc! {r#"
 "#};
 
 #[test]
-fn warning_becomes_a_note_only_if_the_consumer_reads_the_arn_from_another_source() {
+fn deleted_topic_is_only_a_note_if_its_consumer_switches_to_another_parameter() {
     let repository = Repository::new(&[("a", TOPIC), ("b", CONSUMER)]);
     repository.import_state("a", &[("aws_sns_topic.sales", json!({ "arn": TOPIC_ARN }))]);
     repository.import_state(
@@ -34,6 +37,7 @@ fn warning_becomes_a_note_only_if_the_consumer_reads_the_arn_from_another_source
     repository.write("a/main.tf", "");
     // Each case is an edit to the consumer, and the severity of the finding that remains.
     for (old, new, severity) in [
+        // These edits don't affect `alarm_actions`.
         ("{\n", "{\n\n  # a comment\n", "warning"),
         (
             "locals {",
@@ -41,6 +45,7 @@ fn warning_becomes_a_note_only_if_the_consumer_reads_the_arn_from_another_source
             "warning",
         ),
         ("60", "120", "warning"),
+        // These still read the same parameter.
         ("topic", "label", "warning"),
         (
             "local.arn",
@@ -48,7 +53,9 @@ fn warning_becomes_a_note_only_if_the_consumer_reads_the_arn_from_another_source
             "warning",
         ),
         ("local.arn", r#"local.arn, "more""#, "warning"),
+        // An unset variable may contain the same ARN.
         ("local.arn", "var.unset", "warning"),
+        // Only this edit reads a different parameter.
         ("/sales", "/orders", "information"),
     ] {
         repository.write("b/main.tf", CONSUMER.replace(old, new));

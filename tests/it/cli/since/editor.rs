@@ -1,6 +1,11 @@
 //! Tests that the language server compares with the base revision in the same way as `check
-//! --since`. Also provides [`assert_same_problems`], which repeats that comparison for the edits in
-//! other tests.
+//! --since`. The file starts with [`assert_same_problems`], which `Repository::run` calls to check
+//! the same for the edits in other tests.
+//!
+//! `TOPIC` and `BUCKET` declare the topic `sales` and the bucket `shop-logs`, and `TOPIC_LOOKUP`
+//! reads the topic. Each stack sets its backend and AWS account in its `setup.tf`. `open_with`
+//! gives a file unsaved text, and editor positions count from zero, whereas listed diagnostics
+//! count lines from one.
 
 use std::collections::BTreeSet;
 use std::os::unix::fs::PermissionsExt as _;
@@ -20,6 +25,7 @@ const TOPIC_DELETED: &str = "warning breaks-reader: The next apply destroys a to
 /// How often the server checks whether a branch has moved.
 pub(super) const BRANCH_POLL: Duration = Duration::from_secs(1);
 
+/// Starts an editor with these language server settings.
 fn start(repository: &Repository, settings: Value) -> TestEditor {
     TestEditor::builder(repository.root())
         .settings(settings)
@@ -49,19 +55,23 @@ pub(super) fn assert_same_problems(repository: &Repository, revision: &str) {
     let settings = json!({ "since": revision });
     let shown = start(repository, settings.clone()).all_problems();
 
+    // Every annotation in the report must have a matching diagnostic. An annotation looks like
+    // `::warning file=FILE,line=LINE,…title=CODE::MESSAGE`. Its message lists related locations as
+    // `FILE:LINE: ` after an escaped newline, `%0A`.
     let annotation = Regex::new(r"(?m)^::\w+ file=(.*?),line=(\d+),.*?title=(.*?)::(.*)").unwrap();
     let related = Regex::new(r"%0A([^%: ]+):(\d+): ").unwrap();
     for found in annotation.captures_iter(&report.out) {
         let (_, [file, line, code, message]) = found.extract();
-        let mut starts = possible_locations(repository, file, line.parse().unwrap());
+        let mut prefixes = possible_locations(repository, file, line.parse().unwrap());
         // The editor only shows this note on the new block, so accept its related locations too.
         if code == "unknown-scope" {
             for (_, [file, line]) in related.captures_iter(message).map(|it| it.extract()) {
-                starts.extend(possible_locations(repository, file, line.parse().unwrap()));
+                prefixes.extend(possible_locations(repository, file, line.parse().unwrap()));
             }
         }
         let is_shown = |it: &String| {
-            starts.iter().any(|start| it.starts_with(start)) && it.contains(&format!(" {code}: "))
+            prefixes.iter().any(|prefix| it.starts_with(prefix))
+                && it.contains(&format!(" {code}: "))
         };
         assert!(
             shown.iter().any(is_shown),
@@ -69,6 +79,7 @@ pub(super) fn assert_same_problems(repository: &Repository, revision: &str) {
             report.out
         );
     }
+    // Conversely, every diagnostic must have a code that one of the two checks reports.
     let reports =
         [check(&["--format=json"]), check(&[&since, "--format=json"])].map(|it| json(&it));
     let findings = reports
@@ -77,15 +88,18 @@ pub(super) fn assert_same_problems(repository: &Repository, revision: &str) {
     let codes = BTreeSet::from_iter(findings.map(|it| it["code"].as_str().unwrap()));
     let unchecked = reports[1]["summary"]["since"]["unchecked"].to_string();
     for diagnostic in &shown {
+        // A diagnostic is formatted as `FILE:LINE SEVERITY CODE: MESSAGE`.
         let code = diagnostic.split([' ', ':']).nth(3).unwrap();
         let file = diagnostic.split(':').next().unwrap();
+        // Where the editor shows `unused-var-file`, the report lists the file's edit as not
+        // checked.
         let is_listed = code == "unused-var-file" && unchecked.contains(&format!("`{file}`"));
         assert!(
             codes.contains(code) || is_listed || diagnostic.contains(" hint "),
             "{diagnostic}\n{unchecked}"
         );
     }
-    assert_same_before_the_save(repository, settings, &shown);
+    assert_same_before_and_after_saving(repository, settings, &shown);
 }
 
 /// Returns the prefixes that a diagnostic may start with to match a line in a report.
@@ -101,21 +115,28 @@ fn possible_locations(repository: &Repository, file: &str, line: usize) -> Vec<S
     if lines.get(line - 1).is_some_and(|it| it.contains("backend")) {
         return vec![file.rsplit_once('/').unwrap().0.to_owned()];
     }
-    let is_inside = |number: &usize| {
+    let continues_a_block = |number: &usize| {
         lines
             .get(number - 1)
             .is_some_and(|it| it.starts_with("  ") || *it == "}")
     };
-    let first = (1..=line).rev().find(|it| !is_inside(it)).unwrap_or(1);
+    let first = (1..=line)
+        .rev()
+        .find(|it| !continues_a_block(it))
+        .unwrap_or(1);
     let block = [first]
         .into_iter()
-        .chain((first + 1..).take_while(is_inside));
+        .chain((first + 1..).take_while(continues_a_block));
     block.map(|line| format!("{file}:{line} ")).collect()
 }
 
 /// Redoes the modifications in unsaved editor buffers, and asserts that the diagnostics equal
 /// `expected` both before and after saving.
-fn assert_same_before_the_save(repository: &Repository, settings: Value, expected: &[String]) {
+fn assert_same_before_and_after_saving(
+    repository: &Repository,
+    settings: Value,
+    expected: &[String],
+) {
     let names =
         repository.git("diff HEAD --name-only --no-renames --diff-filter=M -- *.tf *.tfvars");
     let edited = Vec::from_iter(names.lines().map(|file| (file, repository.read(file))));
@@ -156,25 +177,24 @@ fn warning_remains_after_a_commit_and_disappears_once_it_is_merged() {
     repository.git("checkout -b change");
     let mut editor = TestEditor::start(repository.root());
     assert_eq!(list_problems(&mut editor), NOTHING);
-    let (text, harm) = (
-        format!("{BUCKET}\n# gone\n"),
-        [format!("events/main.tf:5 {TOPIC_DELETED}")],
-    );
+    let text = format!("{BUCKET}\n# gone\n");
+    let warning = [format!("events/main.tf:5 {TOPIC_DELETED}")];
     editor.open_with("events/main.tf", &text);
-    assert_eq!(list_problems(&mut editor), harm);
+    assert_eq!(list_problems(&mut editor), warning);
     let assumption = "this assumes that revision `origin/main` is deployed";
     assert!(editor.all_problems()[0].contains(assumption));
     // The cursor is on the `# gone` line, where the topic was.
     let actions = editor.code_actions("events/main.tf", [4, 0, 4, 0], None);
     assert_eq!(actions.last().unwrap()["title"], "Fetch state");
 
+    // The warning survives a commit and a restart, unless the `since` setting hides it.
     editor.save("events/main.tf");
     repository.commit();
     editor.advance(BRANCH_POLL);
-    assert_eq!(list_problems(&mut editor), harm);
+    assert_eq!(list_problems(&mut editor), warning);
     assert_eq!(
         list_problems(&mut TestEditor::start(repository.root())),
-        harm
+        warning
     );
     assert_eq!(
         list_problems(&mut start(&repository, json!({ "since": "HEAD" }))),
@@ -198,6 +218,8 @@ fn warning_remains_after_a_commit_and_disappears_once_it_is_merged() {
 #[test]
 fn unknown_account_suggests_fetching_state_instead_of_setting_scopes() {
     let repository = Repository::new(&[("events", TOPIC), ("copy", TOPIC)]);
+    // Comment out the account IDs. Fetching state would reveal them, so the user needn't set them
+    // through `scopes` in `gantrycd.hcl`.
     for stack in ["events", "copy"] {
         repository.edit(&format!("{stack}/setup.tf"), "allowed_account_ids", "# ");
     }
@@ -216,7 +238,7 @@ fn unknown_account_suggests_fetching_state_instead_of_setting_scopes() {
 }
 
 #[test]
-fn an_unknown_revision_is_reported() {
+fn unknown_revision_in_the_since_setting_shows_a_warning() {
     let repository = with_reader();
     let mut editor = start(&repository, json!({ "since": "trunk" }));
     assert!(take_warning(&mut editor).contains("revision `trunk` isn't in this clone"));
@@ -227,6 +249,7 @@ fn half_typed_block_is_a_syntax_error_and_not_a_deletion() {
     let repository = with_reader();
     let mut editor = TestEditor::start(repository.root());
     let whole = repository.read("events/main.tf");
+    // Each case drops a closing quote, a brace or a value.
     for (part, broken) in [
         ("\"sales\" {", "\"sales {"),
         ("\"sales\" {", "\"sales\""),
@@ -247,6 +270,7 @@ fn half_typed_block_is_a_syntax_error_and_not_a_deletion() {
 #[test]
 fn block_committed_after_the_state_was_cached_is_assumed_to_be_deployed() {
     let repository = with_reader();
+    // Neither state contains the topic or its lookup.
     let bucket = json!({ "arn": "arn:aws:s3:::shop-logs", "bucket": "shop-logs" });
     repository.import_state("events", &[("aws_s3_bucket.logs", bucket)]);
     repository.import_state("orders", &[("aws_vpc.main", json!({}))]);
@@ -265,6 +289,7 @@ fn block_committed_after_the_state_was_cached_is_assumed_to_be_deployed() {
             .contains("destroys a topic")
     );
 
+    // Backdate both states by three days, so that the topic may have been applied since.
     let earlier = SystemTime::UNIX_EPOCH.elapsed().unwrap() - Duration::from_secs(3 * 86400);
     for stack in ["events", "orders"] {
         let path = format!(".gantrycd/state/{stack}.json");
@@ -308,19 +333,23 @@ fn block_committed_after_the_state_was_cached_is_assumed_to_be_deployed() {
 }
 
 #[test]
-fn in_an_unknown_account_a_lookup_by_name_warns_but_a_matching_tag_does_not() {
+fn deleted_zone_in_an_unknown_account_warns_for_a_lookup_but_not_for_a_tag() {
     let zone = indoc! {r#"
         resource "aws_route53_zone" "z" {
           name = "shop.example.com"
         }
     "#};
-    let mention = indoc! {r#"
+    let tagged_with_zone_name = indoc! {r#"
         resource "aws_acm_certificate" "c" {
           tags = { Zone = "shop.example.com" }
         }
     "#};
-    for (user, is_warning) in [(&*zone.replace("resource", "data"), true), (mention, false)] {
-        let repository = Repository::new(&[("dns", zone), ("web", user)]);
+    // A data source proves that `web` needs the zone, whereas a tag merely mentions its name.
+    for (consumer, is_warning) in [
+        (&*zone.replace("resource", "data"), true),
+        (tagged_with_zone_name, false),
+    ] {
+        let repository = Repository::new(&[("dns", zone), ("web", consumer)]);
         for stack in ["dns", "web"] {
             repository.edit(&format!("{stack}/setup.tf"), "allowed_account_ids", "# ");
         }
@@ -373,8 +402,8 @@ fn deleting_a_removed_block_is_reported_on_its_former_line() {
         ("events", &format!("{BUCKET}{removed}# end\n")),
         ("orders", TOPIC_LOOKUP),
     ]);
-    let row = json!({ "arn": TOPIC_ARN, "name": "sales" });
-    repository.import_state("events", &[("aws_sns_topic.sales", row)]);
+    let attributes = json!({ "arn": TOPIC_ARN, "name": "sales" });
+    repository.import_state("events", &[("aws_sns_topic.sales", attributes)]);
     repository.edit("events/main.tf", removed, "");
     // The `removed` block started on line 4, right after the bucket.
     let problems = list_problems(&mut TestEditor::start(repository.root()));
@@ -406,7 +435,7 @@ fn diagnostic_appears_only_on_the_edited_value() {
         "#},
     );
     repository.commit();
-    let row = json!({ "arn": TOPIC_ARN, "name": "sales" });
+    let attributes = json!({ "arn": TOPIC_ARN, "name": "sales" });
     let mut editor = TestEditor::start(repository.root());
     // Each case edits one of the values that make up the topic's name, on the given line.
     for (file, old, new, line) in [
@@ -414,7 +443,10 @@ fn diagnostic_appears_only_on_the_edited_value() {
         ("events/main.tf", "\"les\"", "\"lt\"", 7),
         ("m/main.tf", "second}", "second}x", 2),
     ] {
-        repository.import_state("events", &[("module.m.aws_sns_topic.sales", row.clone())]);
+        repository.import_state(
+            "events",
+            &[("module.m.aws_sns_topic.sales", attributes.clone())],
+        );
         editor.open_with(file, &repository.read(file).replace(old, new));
         let shown = editor.all_problems();
         assert!(
@@ -443,8 +475,8 @@ fn removing_an_output_key_through_tfvars_is_reported_in_that_file() {
     "};
     repository.write("a/terraform.tfvars", values);
     repository.commit();
-    let kind = json!(["object", { "east": "number", "west": "number" }]);
-    let outputs = json!({ "id": { "value": { "east": 1, "west": 2 }, "type": kind } });
+    let output_type = json!(["object", { "east": "number", "west": "number" }]);
+    let outputs = json!({ "id": { "value": { "east": 1, "west": 2 }, "type": output_type } });
     let state =
         json!({ "version": 4, "serial": 1, "lineage": "a", "outputs": outputs, "resources": [] });
     repository.write("a.json", state.to_string());
@@ -463,17 +495,23 @@ fn removing_an_output_key_through_tfvars_is_reported_in_that_file() {
 #[test]
 fn unrelated_variable_file_does_not_hide_a_replacement() {
     let topic = TOPIC.replace(r#"= "sales""#, "= var.name") + "variable \"name\" {}\n";
-    // A variable file outside any stack might override the name, so only `--since` can tell that
-    // the topic is replaced.
-    for (other, is_proven) in [("orders/prod.tfvars", true), ("values/prod.tfvars", false)] {
+    // A variable file in another stack can't affect the topic. One outside any stack might override
+    // its name, so only `--since` can tell that the topic is replaced.
+    for (other, plain_check_reports_it) in
+        [("orders/prod.tfvars", true), ("values/prod.tfvars", false)]
+    {
         let repository = Repository::new(&[("events", &topic), ("orders", TOPIC_LOOKUP)]);
         repository.write("events/terraform.tfvars", "name = \"sales\"\n");
         repository.write(other, "name = \"other\"\n");
         repository.commit();
-        let row = json!({ "arn": TOPIC_ARN, "name": "sales" });
-        repository.import_state("events", &[("aws_sns_topic.sales", row)]);
+        let attributes = json!({ "arn": TOPIC_ARN, "name": "sales" });
+        repository.import_state("events", &[("aws_sns_topic.sales", attributes)]);
         repository.edit("events/terraform.tfvars", "sales", "returns");
-        assert_eq!(!repository.findings("").is_empty(), is_proven, "{other}");
+        assert_eq!(
+            !repository.findings("").is_empty(),
+            plain_check_reports_it,
+            "{other}"
+        );
         assert!(
             repository
                 .new_findings()
@@ -515,6 +553,7 @@ fn git_is_not_run_in_an_untrusted_workspace_or_on_a_keystroke() {
     editor.advance(BRANCH_POLL);
     assert_eq!(outside.read("calls"), "");
 
+    // Trusting the workspace runs Git, which enables the comparison.
     editor.configure(json!({ "gantrycd": { "trusted": true } }));
     assert_eq!(
         list_problems(&mut editor),
@@ -524,7 +563,8 @@ fn git_is_not_run_in_an_untrusted_workspace_or_on_a_keystroke() {
     // Type the topic back in, below the bucket.
     editor.edit("events/main.tf", &[([3, 0, 3, 0], TOPIC)]);
     assert_eq!(list_problems(&mut editor), NOTHING);
-    assert!(!calls.is_empty() && outside.read("calls") == calls);
+    assert!(!calls.is_empty());
+    assert_eq!(outside.read("calls"), calls, "the keystroke ran Git");
 }
 
 #[test]
@@ -539,6 +579,7 @@ fn git_never_runs_filters_or_an_fsmonitor_configured_by_the_repository() {
         .open(repository.path("orders/main.tf"));
     file.unwrap().set_modified(future).unwrap();
     repository.git("update-index --refresh");
+    // Configure a filter and an fsmonitor that create a marker file when they run.
     let marker = repository.path(".git/started");
     let program = format!("touch {}; cat", marker.display());
     let settings = formatdoc! {r#"
@@ -555,6 +596,7 @@ fn git_never_runs_filters_or_an_fsmonitor_configured_by_the_repository() {
         [format!("events/main.tf:3 {TOPIC_DELETED}")]
     );
     assert!(!marker.exists());
+    // Make sure that the setup works: an ordinary Git command does run the filter.
     repository.git("-c core.fsmonitor=false diff-index HEAD");
     assert!(marker.exists(), "git itself runs the filter");
 }

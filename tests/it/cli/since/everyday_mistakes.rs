@@ -1,11 +1,17 @@
-//! Tests that common mistakes are reported, and that similar but harmless edits aren't.
+//! Tests that `check --since` and the editor report common mistakes, such as a forgotten `moved`
+//! block or a copied backend file, but not similar edits that are harmless.
+//!
+//! `TOPIC` declares the SNS topic `sales`. Besides its `main.tf`, each stack has a `setup.tf` that
+//! sets its AWS account and an S3 backend whose key is the stack's name. `use_profile` replaces the
+//! account with an AWS profile, which leaves the account unknown. Findings are listed as `SEVERITY
+//! CODE STACK`.
 
 use indoc::{formatdoc, indoc};
 
 use super::*;
 
 #[test]
-fn a_forgotten_moved_block_warns_if_another_stack_may_access_the_table() {
+fn table_renamed_without_a_moved_block_warns_about_the_policy_that_names_it() {
     const ARN: &str = "arn:aws:dynamodb:eu-west-1:111122223333:table/orders";
     let table = indoc! {r#"
         resource "aws_dynamodb_table" "orders" {
@@ -53,6 +59,8 @@ fn a_forgotten_moved_block_warns_if_another_stack_may_access_the_table() {
 
 #[test]
 fn copied_backend_file_warns_until_its_key_is_changed() {
+    // Each pair of backend and variable files is a stack, such as `a@prod`, whether it is detected
+    // or the variable files are listed in `gantrycd.hcl`.
     for settings in ["", "stack \"a\" { var_files = [\"*.tfvars\"] }\n"] {
         let topic = TOPIC.replace(r#"= "sales""#, "= var.env") + "variable \"env\" {}\n";
         let repository = Repository::new(&[("a", &topic)]);
@@ -61,7 +69,7 @@ fn copied_backend_file_warns_until_its_key_is_changed() {
         repository.write("a/prod.tfbackend", "key = \"prod\"\n");
         repository.write("a/prod.tfvars", "env = \"prod\"\n");
         repository.commit();
-        let is_shared = || {
+        let warns_of_shared_state = || {
             repository
                 .new_findings()
                 .concat()
@@ -70,9 +78,9 @@ fn copied_backend_file_warns_until_its_key_is_changed() {
         // Without a variable file of its own, the copy may be another way to reach the same
         // deployment.
         repository.write("a/test.tfbackend", "key = \"prod\"\n");
-        assert!(!is_shared(), "{settings}");
+        assert!(!warns_of_shared_state(), "{settings}");
         repository.write("a/test.tfvars", "env = \"test\"\n");
-        assert!(is_shared(), "{settings}");
+        assert!(warns_of_shared_state(), "{settings}");
         for advice in repository.report_and_diagnostics() {
             assert!(
                 advice.contains("from stack `a@test` yet, give it its own `key`")
@@ -87,7 +95,9 @@ fn copied_backend_file_warns_until_its_key_is_changed() {
 
 #[test]
 fn deleting_a_possible_duplicate_names_the_other_stack_if_the_profiles_match() {
-    for (profile, is_named) in [("shop", true), ("other", false)] {
+    // The same profile suggests the same account, where `a` would destroy the topic of `billing`.
+    // That isn't certain, so the check passes either way.
+    for (profile, mentions_billing) in [("shop", true), ("other", false)] {
         let repository = Repository::new(&[("a", TOPIC), ("billing", TOPIC)]);
         repository.use_profile("a", "shop");
         repository.use_profile("billing", profile);
@@ -95,13 +105,13 @@ fn deleting_a_possible_duplicate_names_the_other_stack_if_the_profiles_match() {
         repository.write("a/main.tf", "\n");
         assert_eq!(repository.run("check --since=HEAD").code, Some(0));
         for advice in repository.report_and_diagnostics() {
-            assert_eq!(advice.contains("billing"), is_named, "{advice}");
+            assert_eq!(advice.contains("billing"), mentions_billing, "{advice}");
         }
     }
 }
 
 #[test]
-fn same_name_written_with_format_is_noted_as_a_possible_duplicate() {
+fn name_built_with_format_is_a_possible_duplicate_of_the_same_interpolation() {
     let policy = |name| {
         formatdoc! {r#"
             variable "env" {{}}
@@ -111,13 +121,15 @@ fn same_name_written_with_format_is_noted_as_a_possible_duplicate() {
         "#}
     };
     let repository = Repository::new(&[("a", &policy("\"${var.env}-read\"")), ("b", "")]);
+    // `var.env` is unknown, so a name with the same pattern is only an `unknown-scope` note, and
+    // one with another suffix isn't reported.
     for (name, count) in [
         (r#"format("%s-read", var.env)"#, 1),
         (r#"format("%s-write", var.env)"#, 0),
     ] {
         repository.write("b/main.tf", policy(name));
         let problems = TestEditor::start(repository.root()).problems("b/main.tf");
-        // Line 2 is the `resource` header.
+        // Diagnostics are listed as `LINE SEVERITY CODE`, and line 2 is the `resource` header.
         assert_eq!(problems, vec!["2 information unknown-scope"; count]);
     }
 }

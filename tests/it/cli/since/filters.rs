@@ -1,5 +1,9 @@
 //! Tests for variable files that Git stores through a filter, as git-crypt does. We never run
-//! filters, so the base version of such a file is only known if the file hasn't changed.
+//! filters, so we can't decode the file's version in the base revision. Its contents there are only
+//! known if the file hasn't changed since.
+//!
+//! `TOPIC` declares the SNS topic `sales`, and `TOPIC_LOOKUP` is a data source that reads it.
+//! Findings are listed as `SEVERITY CODE STACK`.
 
 use std::time::{Duration, SystemTime};
 
@@ -19,8 +23,8 @@ fn with_encoded_name() -> Repository {
     repository.write(".gitattributes", "*.tfvars filter=encode\n");
     repository.write("a/variables.tf", "variable \"name\" {}\n");
     repository.write(VARIABLES, "name = \"sales\"\n");
-    // Git can't rely on the timestamp of a file that is at least as new as the index, as happens in
-    // a fresh clone.
+    // Date the file in the future, so that Git can't tell from its timestamp that it is unchanged.
+    // That also happens in a fresh clone, where files are as new as the index.
     let future = SystemTime::now() + Duration::from_secs(3600);
     let file = fs::File::options()
         .append(true)
@@ -34,6 +38,7 @@ fn with_encoded_name() -> Repository {
 fn unchanged_filtered_file_supplies_its_values_to_both_revisions() {
     let repository = with_encoded_name();
     assert_eq!(repository.run("affected --since=HEAD").out, "");
+    // Delete the topic. Finding its consumer requires the name from the filtered file.
     repository.write("a/main.tf", "");
     repository.commit();
     assert_eq!(
@@ -49,7 +54,7 @@ fn unchanged_filtered_file_supplies_its_values_to_both_revisions() {
 }
 
 #[test]
-fn changed_filtered_file_is_mentioned_and_its_findings_are_treated_as_new() {
+fn findings_from_a_changed_filtered_file_are_reported_as_new_with_a_warning() {
     let repository = with_encoded_name();
     let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
     repository.import_state("a", &[("aws_sns_topic.sales", topic.clone())]);
@@ -68,6 +73,7 @@ fn changed_filtered_file_is_mentioned_and_its_findings_are_treated_as_new() {
             .out
             .contains(FILTER_WARNING)
     );
+    // Compared with `HEAD` rather than `HEAD^`, the file is unchanged, so the finding isn't new.
     assert_eq!(repository.new_findings(), NOTHING);
 }
 
@@ -77,6 +83,8 @@ fn editor_warns_that_it_cannot_compare_a_filtered_file_once_it_is_saved() {
     let mut editor = TestEditor::builder(repository.root())
         .file_events(FileEvents::Manual)
         .start();
+    // While the edit is unsaved, the file on disk still supplies the base version, so the broken
+    // consumer is found. Saving overwrites that version.
     editor.open_with(VARIABLES, "name = \"other\"\n");
     assert_eq!(editor::list_problems(&mut editor).len(), 1);
     editor.save(VARIABLES);

@@ -1,5 +1,11 @@
-//! Tests that follow the help text of a finding step by step. The advice has to fit the situation,
-//! and the check has to keep failing until it has been followed completely.
+//! Tests that the help text of a finding fits the situation. Where a test follows the advice step
+//! by step, the check has to keep failing until the last step.
+//!
+//! `TOPIC` and `BUCKET` declare the topic `sales` and the bucket `shop-logs`, and `TOPIC_LOOKUP`
+//! reads the topic. `bucket(NAME)` returns the state attributes of `shop-NAME`. Besides its
+//! `main.tf`, each stack has a `setup.tf` that sets its AWS account and an S3 backend whose key is
+//! the stack's name. `a@prod` is stack `a` in the Terraform workspace `prod`. Findings are listed
+//! as `SEVERITY CODE STACK`.
 
 use indoc::{formatdoc, indoc};
 
@@ -38,12 +44,12 @@ fn moved(from: &str, to: &str) -> String {
 /// Commits [`BUCKETS`] as stack `a`, with all three buckets in its state.
 fn with_counted_buckets() -> Repository {
     let repository = Repository::new(&[("a", BUCKETS)]);
-    let rows = [
+    let resources = [
         ("aws_s3_bucket.all[0]", bucket("carts")),
         ("aws_s3_bucket.all[1]", bucket("orders")),
         ("aws_s3_bucket.all[2]", bucket("stock")),
     ];
-    repository.import_state("a", &rows);
+    repository.import_state("a", &resources);
     repository
 }
 
@@ -54,6 +60,8 @@ fn exit_code(repository: &Repository) -> Option<i32> {
 #[test]
 fn a_shifted_count_index_fails_until_every_remaining_bucket_is_moved() {
     let repository = with_counted_buckets();
+    // Removing the first name shifts the indices of the others, which replaces them. Adding new
+    // buckets "beside the old one" would be the advice for a deliberate replacement.
     repository.edit("a/main.tf", "\"carts\", ", "");
     assert_eq!(exit_code(&repository), Some(1));
     for text in repository.report_and_diagnostics() {
@@ -69,6 +77,7 @@ fn a_shifted_count_index_fails_until_every_remaining_bucket_is_moved() {
         let to = format!(r#"aws_s3_bucket.all["{name}"]"#);
         append(&repository, "a/main.tf", &moved(&from, &to));
     }
+    // Only the intended deletion of `carts` remains.
     assert_eq!(
         repository.findings("--since=HEAD"),
         ["information data-loss a"]
@@ -83,6 +92,7 @@ fn removing_the_last_element_of_a_count_list_is_only_a_note() {
         repository.findings("--since=HEAD"),
         ["information data-loss a"]
     );
+    // No index shifts, so there is no reason to suggest `for_each`.
     assert!(
         !repository
             .report_and_diagnostics()
@@ -92,21 +102,24 @@ fn removing_the_last_element_of_a_count_list_is_only_a_note() {
 }
 
 #[test]
-fn shared_backend_key_hides_only_the_findings_that_it_causes() {
+fn shared_backend_key_is_reported_instead_of_the_deletions_that_it_implies() {
     let repository =
         Repository::new(&[("a", &format!("{TOPIC}{BUCKET}")), ("reader", TOPIC_LOOKUP)]);
     let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
-    let rows = [
+    let resources = [
         ("aws_sns_topic.sales", topic.clone()),
         ("aws_s3_bucket.logs", bucket("logs")),
     ];
-    repository.import_state("a", &rows);
+    repository.import_state("a", &resources);
     repository.import_state("reader", &[("data.aws_sns_topic.sales", topic)]);
+    // `copy` takes the backend key of `a`, so it appears to delete all of that stack's resources.
+    // Only the cause, `shared-state`, is reported.
     repository.add_stack("copy", "resource \"aws_sqs_queue\" \"jobs\" {}\n");
     repository.edit("copy/setup.tf", "\"copy\"", "\"a\"");
     let findings = repository.findings("--since=HEAD");
     assert!(!findings.is_empty() && findings.iter().all(|it| it.contains("shared-state")));
 
+    // A real deletion in `a` is still reported.
     repository.write("a/main.tf", BUCKET);
     let findings = repository.findings("--since=HEAD --only=breaks-reader");
     assert_eq!(findings, ["error breaks-reader a"]);
@@ -120,10 +133,13 @@ fn a_new_backend_key_warns_until_every_workspace_is_migrated() {
         let topic = json!({ "arn": format!("{TOPIC_ARN}-{workspace}") });
         repository.import_state(&format!("a@{workspace}"), &[("aws_sns_topic.sales", topic)]);
     };
+    // The advice is to copy the state of every workspace. "Only if" belongs to the advice for a
+    // stack with a single state.
     for text in repository.report_and_diagnostics() {
         assert_contains_but_not(&text, "copy the state of each one", "Only if");
     }
 
+    // Other workspaces may exist, so the warning stays until they are listed and all migrated.
     migrate("dev");
     assert_eq!(repository.new_findings(), ["warning abandoned-state a"]);
     let settings = "stack \"a\" { workspaces = [\"dev\", \"prod\"] }\n";
@@ -137,7 +153,7 @@ fn a_new_backend_key_warns_until_every_workspace_is_migrated() {
 }
 
 #[test]
-fn a_new_workspace_is_told_to_derive_its_name_from_the_workspace() {
+fn duplicate_across_workspaces_suggests_using_terraform_workspace_in_the_name() {
     let repository = Repository::new(&[("a", TOPIC)]);
     repository.write("gantrycd.hcl", "stack \"a\" { workspaces = [\"prod\"] }\n");
     let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
@@ -152,7 +168,7 @@ fn a_new_workspace_is_told_to_derive_its_name_from_the_workspace() {
 }
 
 #[test]
-fn new_backend_key_advises_copying_every_workspace_even_if_default_has_resources() {
+fn new_backend_key_advises_copying_all_workspaces_even_if_the_default_one_is_used() {
     let repository = Repository::new(&[("a", WORKSPACE_TOPIC)]);
     let topic = json!({ "arn": format!("{TOPIC_ARN}-default") });
     repository.import_state("a", &[("aws_sns_topic.sales", topic)]);
@@ -163,7 +179,7 @@ fn new_backend_key_advises_copying_every_workspace_even_if_default_has_resources
 }
 
 #[test]
-fn one_fix_moves_every_renamed_block_in_the_stack() {
+fn one_fix_adds_a_moved_block_for_every_renamed_resource_in_the_stack() {
     let repository = Repository::new(&[("a", &format!("{BUCKET}{TOPIC}"))]);
     repository.edit("a/main.tf", "\"logs\" {", "\"audit\" {");
     repository.edit("a/main.tf", "\"sales\" {", "\"news\" {");
@@ -178,6 +194,8 @@ fn one_fix_moves_every_renamed_block_in_the_stack() {
 fn secret_renamed_without_a_moved_block_warns_only_if_it_keeps_its_cloud_name() {
     let secret = "resource \"aws_secretsmanager_secret\" \"old\" { name = \"token\" }\n";
     let repository = Repository::new(&[("a", secret)]);
+    // Recreating the same secret at another address means that a `moved` block is missing. With
+    // another `name` as well, the replacement looks deliberate.
     repository.edit("a/main.tf", "old", "new");
     assert_eq!(repository.findings("--since=HEAD"), ["warning data-loss a"]);
     repository.edit("a/main.tf", "token", "other");
@@ -192,8 +210,8 @@ fn conflicting_bucket_policies_print_the_help_for_only_one_stack() {
     let policy = "resource \"aws_s3_bucket_policy\" \"p\" { bucket = \"shop-logs\" }\n";
     let repository = Repository::new(&[("a", policy), ("b", policy)]);
     for stack in ["a", "b"] {
-        let row = json!({ "id": "shop-logs", "bucket": "shop-logs" });
-        repository.import_state(stack, &[("aws_s3_bucket_policy.p", row)]);
+        let attributes = json!({ "id": "shop-logs", "bucket": "shop-logs" });
+        repository.import_state(stack, &[("aws_s3_bucket_policy.p", attributes)]);
     }
     assert_eq!(
         repository.findings(""),
@@ -220,7 +238,9 @@ fn with_applied_table(code: &str) -> Repository {
 }
 
 #[test]
-fn a_copied_import_warns_even_if_the_account_is_unknown() {
+fn copied_stack_with_an_import_block_warns_even_if_its_account_is_unknown() {
+    // The stacks only name an AWS profile, so the same table name is normally just a note. With an
+    // `import` block, the copy would take the table over if the accounts do match.
     for (import, severity) in [(IMPORT, "warning"), ("", "information")] {
         let repository = with_applied_table(TABLE);
         repository.use_profile("a", "shop");
@@ -231,6 +251,7 @@ fn a_copied_import_warns_even_if_the_account_is_unknown() {
         let expected = format!("{severity} unknown-scope copy");
         assert_eq!(repository.new_findings(), [expected]);
 
+        // Stating that the copy is in another account resolves the finding.
         repository.write(
             "gantrycd.hcl",
             "stack \"copy\" { scopes = { aws = \"444455556666\" } }\n",
@@ -243,6 +264,7 @@ fn a_copied_import_warns_even_if_the_account_is_unknown() {
 fn handover_advice_mentions_the_import_block_of_the_old_owner_if_it_has_one() {
     for import in [IMPORT, ""] {
         let repository = with_applied_table(&format!("{TABLE}{import}"));
+        // Stack `b` imports the table, which `a` still manages.
         repository.add_stack("b", &format!("{TABLE}{IMPORT}"));
         repository.import_state("b", &[]);
         for text in repository.report_and_diagnostics() {
@@ -253,14 +275,17 @@ fn handover_advice_mentions_the_import_block_of_the_old_owner_if_it_has_one() {
 }
 
 #[test]
-fn leftover_import_fails_in_a_never_applied_workspace_once_its_stack_is_edited() {
+fn leftover_import_for_another_workspace_fails_once_its_stack_is_edited() {
     let table = TABLE.replace(r#"= "jobs""#, r#"= "jobs-${terraform.workspace}""#);
+    // The `import` block names the table of `prod`, so the empty workspace `dev` would import it
+    // too.
     let code = table + &IMPORT.replace("\"jobs\"", "\"jobs-prod\"");
     let repository = Repository::new(&[("a", &code), ("b", "")]);
     let arn = "arn:aws:dynamodb:eu-west-1:111122223333:table/jobs-prod";
-    let row = json!({ "arn": arn, "id": "jobs-prod", "name": "jobs-prod" });
-    repository.import_state("a@prod", &[("aws_dynamodb_table.jobs", row)]);
+    let attributes = json!({ "arn": arn, "id": "jobs-prod", "name": "jobs-prod" });
+    repository.import_state("a@prod", &[("aws_dynamodb_table.jobs", attributes)]);
     repository.import_state("a@dev", &[]);
+    // A change to another stack isn't blamed for that, but any edit to `a` leads to its apply.
     repository.write("b/main.tf", TOPIC);
     assert_eq!(exit_code(&repository), Some(0));
 
@@ -279,8 +304,8 @@ fn copied_state_advises_removing_the_resource_from_the_new_stack() {
         let repository = with_applied_table(TABLE);
         repository.add_stack(copy, TABLE);
         let arn = "arn:aws:dynamodb:eu-west-1:111122223333:table/jobs";
-        let row = json!({ "arn": arn, "id": "jobs", "name": "jobs" });
-        repository.import_state(copy, &[("aws_dynamodb_table.jobs", row)]);
+        let attributes = json!({ "arn": arn, "id": "jobs", "name": "jobs" });
+        repository.import_state(copy, &[("aws_dynamodb_table.jobs", attributes)]);
         assert_contains_but_not(
             &repository.run("check --since=HEAD").out,
             &format!("replace the block in stack `{copy}`"),

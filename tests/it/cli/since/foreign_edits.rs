@@ -1,5 +1,12 @@
-//! Tests that what is already in the base revision, such as a colleague's work, isn't attributed to
-//! the user's edit. In particular, no fix that changes state may be offered for it.
+//! Tests that code which is already in the base revision, such as a colleague's work, isn't
+//! attributed to the user's edit. In particular, no quick fix may add `removed` or `import` blocks
+//! for it.
+//!
+//! `TOPIC` and `BUCKET` declare the topic `sales` and the bucket `shop-logs`, and `TOPIC_LOOKUP`
+//! reads the topic. Besides its `main.tf`, each stack has a `setup.tf` that sets its AWS account
+//! and an S3 backend whose key is the stack's name. `use_profile` replaces the account with an AWS
+//! profile, which leaves the account unknown. `action_titles` returns the titles of a file's quick
+//! fixes. Findings are listed as `SEVERITY CODE STACK`.
 
 use indoc::{formatdoc, indoc};
 
@@ -18,6 +25,7 @@ fn unchanged_block_in_another_environment_is_not_the_destination_of_a_move() {
     assert_eq!(repository.new_findings(), NOTHING);
     assert_eq!(repository.run("finish-move").out, "");
 
+    // A block that the same change adds can be the destination.
     repository.add_stack("new", TOPIC);
     repository.use_profile("new", "dev");
     assert_contains_but_not(
@@ -30,6 +38,7 @@ fn unchanged_block_in_another_environment_is_not_the_destination_of_a_move() {
 #[test]
 fn already_committed_move_is_still_an_error_but_offers_no_quick_fix() {
     let repository = Repository::new(&[("a", BUCKET), ("b", "")]);
+    // The bucket is in the state of `a`, and its block is cut from there and pasted into `b`.
     apply_bucket(&repository);
     move_bucket(&repository);
     assert!(
@@ -46,6 +55,7 @@ fn already_committed_move_is_still_an_error_but_offers_no_quick_fix() {
             .contains("Finish the move")
     );
     assert_eq!(repository.findings("")[0], "error unfinished-move a");
+    // The JSON report doesn't include the fix either, which would write `destroy = false`.
     assert_contains_but_not(
         &repository.run("check --format=json").out,
         "unless you made this edit",
@@ -69,8 +79,10 @@ fn already_committed_move_is_still_an_error_but_offers_no_quick_fix() {
 }
 
 #[test]
-fn keep_object_fix_covers_only_the_deleted_block_and_not_a_colleagues_bucket() {
+fn keep_object_fix_skips_a_bucket_that_the_user_did_not_delete() {
     let repository = Repository::new(&[("a", BUCKET)]);
+    // A colleague applied `fines` from another branch, so it was never in this code. The "Keep the
+    // object" fix must not remove it from the state.
     repository.import_state(
         "a",
         &[
@@ -97,6 +109,8 @@ fn duplicate_advice_targets_the_block_that_the_change_adds() {
             "is also created by",
         );
     }
+    // Only the new block can be replaced with a data source. The old one just offers an ignore
+    // comment.
     assert!(
         repository
             .action_titles("b/main.tf")
@@ -107,6 +121,7 @@ fn duplicate_advice_targets_the_block_that_the_change_adds() {
         "Ignore",
         "manage it in stack `b`",
     );
+    // Once both blocks are in the base, neither is the new one.
     repository.commit();
     assert_contains_but_not(
         &repository.action_titles("b/main.tf"),
@@ -142,10 +157,10 @@ fn resolving_a_duplicate_with_a_removed_block_is_not_an_unfinished_move() {
 }
 
 #[test]
-fn renaming_a_duplicate_in_one_stack_passes_if_its_creation_must_have_failed() {
+fn renaming_a_duplicate_within_a_stack_passes_if_it_was_never_created() {
     // Creating a role with a taken name fails, whereas creating a topic adopts the existing one,
     // which the rename would then destroy.
-    for (resource_type, has_account, code) in [
+    for (resource_type, has_account, exit_code) in [
         ("aws_iam_role", true, 0),
         ("aws_iam_role", false, 0),
         ("aws_sns_topic", true, 1),
@@ -165,13 +180,15 @@ fn renaming_a_duplicate_in_one_stack_passes_if_its_creation_must_have_failed() {
         repository.commit();
         repository.write("a/worker.tf", block("worker", "worker"));
         let report = repository.run("check --since=HEAD");
-        assert_eq!(report.code, Some(code), "{report:?}");
+        assert_eq!(report.code, Some(exit_code), "{report:?}");
     }
 }
 
 #[test]
 fn environment_branch_is_the_base_for_itself_and_for_branches_created_from_it() {
     let origin = Repository::new(&[("a", "")]);
+    // The long-lived branch `prod` has its own backend key. Comparing it with `main` would report
+    // that key as `abandoned-state`.
     origin.git("checkout -b prod");
     origin.edit("a/setup.tf", "\"a\"", "\"prod/a\"");
     origin.write("a/main.tf", TOPIC);
@@ -219,6 +236,9 @@ fn outdated_submodule_suggests_git_submodule_update_and_offers_no_fix() {
         modules.root().display()
     ));
     repository.commit();
+    // The submodule falls back to the commit without the topic, as after a pull without an update.
+    // That looks like a deletion, but updating the consumer or adding a `removed` block would be
+    // wrong.
     repository.git("-C modules checkout HEAD^");
     for text in repository.report_and_diagnostics() {
         assert_contains_but_not(&text, "run `git submodule update`", "to stop using");
@@ -228,6 +248,7 @@ fn outdated_submodule_suggests_git_submodule_update_and_offers_no_fix() {
         "breaks-reader",
         "destroy = false",
     );
+    // Committing the older submodule makes the deletion deliberate, so the usual advice applies.
     repository.commit();
     assert_contains_but_not(
         &repository.run("check --since=HEAD^").out,

@@ -1,6 +1,9 @@
 //! Tests for dependencies and conflicts that are specific to Google Cloud and Azure, most of which
-//! are found without state. A *slot* is a setting or name that only one resource can manage, and an
-//! *exclusive list* is one that removes the entries that other resources add.
+//! `check --since` finds without state.
+//!
+//! The `same-slot` check reports two resources that manage a *slot*, which is a setting or name
+//! that only one can manage. `exclusive-list` reports a resource that would remove the list entries
+//! which others add. Exit code 1 means that the check found a conflict.
 
 use indoc::{formatdoc, indoc};
 
@@ -15,6 +18,7 @@ const AZURE: &str = indoc! {r#"
     }
 "#};
 
+/// The part of a managed identity's Azure ID between its resource group and its name.
 const IDENTITIES: &str = "providers/Microsoft.ManagedIdentity/userAssignedIdentities";
 
 /// Returns a repository with the stacks `a` and `b`, which both configure `provider`.
@@ -27,7 +31,7 @@ fn with_provider(provider: &str, [a, b]: [&str; 2]) -> Repository {
 }
 
 #[test]
-fn deleting_a_secret_that_cloud_run_names_warns() {
+fn deleted_secret_warns_only_if_a_cloud_run_service_mounts_it() {
     let secret = r#"resource "google_secret_manager_secret" "db" { secret_id = "orders-db-url" }"#;
     let service = indoc! {r#"
         resource "google_cloud_run_v2_service" "api" {
@@ -51,7 +55,7 @@ fn deleting_a_secret_that_cloud_run_names_warns() {
 }
 
 #[test]
-fn iam_member_for_a_new_service_account_conflicts_with_a_binding_that_omits_it() {
+fn iam_member_conflicts_with_a_binding_that_omits_its_service_account() {
     let binding = indoc! {r#"
         resource "google_project_iam_binding" "sql" {
           project = "acme-prod"
@@ -67,21 +71,23 @@ fn iam_member_for_a_new_service_account_conflicts_with_a_binding_that_omits_it()
           member  = MEMBER
         }
     "#};
+    // Both attributes can be predicted from `account_id`, before the service account exists.
     for member in [
         "google_service_account.worker.member",
         r#""serviceAccount:${google_service_account.worker.email}""#,
     ] {
-        for (listed, code) in [("backup", 1), ("worker", 0)] {
+        // A binding removes every member that it doesn't list.
+        for (listed, exit_code) in [("backup", 1), ("worker", 0)] {
             let repository = with_provider(GOOGLE, [&binding.replace("LISTED", listed), ""]);
             repository.write("b/main.tf", grant.replace("MEMBER", member));
             let report = repository.run("check --since=HEAD --only=exclusive-list");
-            assert_eq!(report.code, Some(code), "{report:?}");
+            assert_eq!(report.code, Some(exit_code), "{report:?}");
         }
     }
 }
 
 #[test]
-fn renaming_one_of_two_equal_service_accounts_is_only_a_note() {
+fn renaming_one_of_two_duplicate_service_accounts_is_only_a_note() {
     let accounts = indoc! {r#"
         resource "google_service_account" "first" { account_id = "deployer" }
         resource "google_service_account" "second" { account_id = "deployer" }
@@ -96,6 +102,8 @@ fn renaming_one_of_two_equal_service_accounts_is_only_a_note() {
     "#};
     let consumer = remote_state("a") + grant;
     let repository = with_provider(r#"provider "google" {}"#, [accounts, &consumer]);
+    // Only one of the two can have been created, so the rename resolves a duplicate rather than
+    // breaking stack `b`, which reads the output.
     let second = r#""second" { account_id = "#;
     repository.edit(
         "a/main.tf",
@@ -110,17 +118,32 @@ fn renaming_one_of_two_equal_service_accounts_is_only_a_note() {
     );
 }
 
-/// Each entry is a resource type, its arguments, and the type of the data source that looks up its
-/// parent, if any. `PARENT` stands for the parent's ID, and `KEY` for the value that decides
-/// whether two resources collide.
+/// The arguments of a firewall rule collection, whose priority has to be unique.
+const RULE_COLLECTION_ARGUMENTS: &str = r#"
+  resource_group_name = "hub"
+  azure_firewall_name = "egress"
+  priority            = KEY
+"#;
+
+/// Resources that occupy a slot. Each entry is a resource type, its arguments, and the type of the
+/// data source that looks up its parent, if any. [`declare_slots`] replaces `PARENT` with the
+/// parent's ID, and `KEY` with the value that decides whether two resources collide.
 const SLOTS: &[(&str, &str, &str)] = &[
     (
         "azurerm_firewall_application_rule_collection",
-        COLLECTION,
+        RULE_COLLECTION_ARGUMENTS,
         "",
     ),
-    ("azurerm_firewall_nat_rule_collection", COLLECTION, ""),
-    ("azurerm_firewall_network_rule_collection", COLLECTION, ""),
+    (
+        "azurerm_firewall_nat_rule_collection",
+        RULE_COLLECTION_ARGUMENTS,
+        "",
+    ),
+    (
+        "azurerm_firewall_network_rule_collection",
+        RULE_COLLECTION_ARGUMENTS,
+        "",
+    ),
     (
         "azurerm_firewall_policy_rule_collection_group",
         "firewall_policy_id = PARENT",
@@ -199,15 +222,9 @@ const SLOTS: &[(&str, &str, &str)] = &[
     ("google_logging_organization_sink", r#"org_id = "KEY""#, ""),
 ];
 
-/// The arguments of a firewall rule collection, whose priority has to be unique.
-const COLLECTION: &str = r#"
-  resource_group_name = "hub"
-  azure_firewall_name = "egress"
-  priority            = KEY
-"#;
-
-/// Declares every resource in [`SLOTS`], each with a parent of its own.
-fn fill_slots(key: &str) -> String {
+/// Declares every resource in [`SLOTS`], each with a parent of its own. `key` is part of the
+/// parent's name, or is the priority of a rule collection, so only equal keys collide.
+fn declare_slots(key: &str) -> String {
     let mut code = String::new();
     for (resource_type, arguments, parent) in SLOTS {
         let arguments = arguments.replace("PARENT", &format!("data.{parent}.{resource_type}.id"));
@@ -230,12 +247,12 @@ fn fill_slots(key: &str) -> String {
 }
 
 #[test]
-fn resources_under_the_same_parent_collide_and_others_do_not() {
-    let repository = with_provider(&format!("{GOOGLE}\n{AZURE}"), [&fill_slots("100"), ""]);
-    repository.write("b/main.tf", fill_slots("200"));
+fn resources_with_the_same_name_collide_only_under_the_same_parent() {
+    let repository = with_provider(&format!("{GOOGLE}\n{AZURE}"), [&declare_slots("100"), ""]);
+    repository.write("b/main.tf", declare_slots("200"));
     assert_eq!(repository.findings("--only=same-slot"), NOTHING);
 
-    repository.write("b/main.tf", fill_slots("100"));
+    repository.write("b/main.tf", declare_slots("100"));
     let report = json(&repository.run("check --since=HEAD --format=json --only=same-slot"));
     let findings = report["findings"].as_array().unwrap();
     for (resource_type, ..) in SLOTS {
@@ -261,19 +278,20 @@ fn subscription_association_conflicts_with_a_management_group_that_omits_it() {
           subscription_id     = "/subscriptions/0a1b2c3d-0000-4000-8000-000000000002"
         }
     "#};
-    for (last, code) in [(1, 1), (2, 0)] {
-        let listed = format!("0a1b2c3d-0000-4000-8000-00000000000{last}");
+    // The association is for the subscription that ends in 2, so the group has to list that one.
+    for (last_digit, exit_code) in [(1, 1), (2, 0)] {
+        let listed = format!("0a1b2c3d-0000-4000-8000-00000000000{last_digit}");
         let repository = with_provider(AZURE, [&group.replace("LISTED", &listed), ""]);
         repository.write("b/main.tf", association);
         let report = repository.run("check --since=HEAD --only=exclusive-list");
-        assert_eq!(report.code, Some(code), "{report:?}");
+        assert_eq!(report.code, Some(exit_code), "{report:?}");
     }
 }
 
 #[test]
 fn two_assignments_of_a_role_to_the_same_managed_identity_collide() {
     let scope = "/subscriptions/0a1b2c3d-0000-4000-8000-0a1b2c3d4e5f";
-    let principal = |last: u8| format!("0a1b2c3d-0000-4000-8000-00000000000{last}");
+    let principal_id = |last_digit: u8| format!("0a1b2c3d-0000-4000-8000-00000000000{last_digit}");
     let assign = |principal: &str| {
         formatdoc! {r#"
             resource "azurerm_role_assignment" "reader" {{
@@ -289,12 +307,14 @@ fn two_assignments_of_a_role_to_the_same_managed_identity_collide() {
           resource_group_name = "identities"
         }
     "#};
-    for (last, code) in [(1, 1), (2, 0)] {
-        let repository = with_provider(AZURE, [&assign(&format!("{:?}", principal(1))), lookup]);
+    // Stack `a` assigns the role to the principal that ends in 1. Only the state of `b` shows
+    // whether its lookup finds the same one.
+    for (last_digit, exit_code) in [(1, 1), (2, 0)] {
+        let repository = with_provider(AZURE, [&assign(&format!("{:?}", principal_id(1))), lookup]);
         let identity = json!({
             "id": format!("{scope}/resourceGroups/identities/{IDENTITIES}/orders"),
             "name": "orders",
-            "principal_id": principal(last),
+            "principal_id": principal_id(last_digit),
         });
         repository.import_state(
             "b",
@@ -303,6 +323,6 @@ fn two_assignments_of_a_role_to_the_same_managed_identity_collide() {
         let assignment = assign("data.azurerm_user_assigned_identity.app.principal_id");
         repository.write("b/roles.tf", assignment);
         let report = repository.run("check --since=HEAD --only=same-slot");
-        assert_eq!(report.code, Some(code), "{report:?}");
+        assert_eq!(report.code, Some(exit_code), "{report:?}");
     }
 }

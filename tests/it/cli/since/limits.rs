@@ -1,6 +1,7 @@
-//! Tests that the output says so when a search for consumers or moves is truncated by a size limit.
-//! The tests lower two limits: `StackSteps` caps the evaluation steps in one stack, and
-//! `MoveOrigins` caps the candidates for where a block was moved from.
+//! Tests that the output says so when a size limit cuts short the search for an object's consumers,
+//! or for the stack that a block was moved from. Each test commits a few stacks, edits them, and
+//! runs `check --since=HEAD` with one of two limits lowered: `StackSteps` caps the evaluation steps
+//! in one stack, and `MoveOrigins` caps the stacks that a block may have come from.
 
 use gantrycd_base::limits::TEST_LIMITS_ENV_VAR;
 use gantrycd_support::example::Example;
@@ -15,9 +16,9 @@ const ROLE: &str = indoc! {r#"
     }
 "#};
 
-/// Refers to [`ROLE`] through an expression that exceeds [`FEW_STEPS`]. Planning doesn't need
-/// `role`, so only the search for consumers evaluates it.
-const PROFILE: &str = indoc! {r#"
+/// Refers to [`ROLE`] through an expression that exceeds [`FEW_STEPS`]. The profile's own ID
+/// doesn't depend on `role`, so only the search for consumers evaluates it.
+const INSTANCE_PROFILE: &str = indoc! {r#"
     resource "aws_iam_instance_profile" "p" {
       name = "p"
       role = [for it in range(900) : "ci-prod"][0]
@@ -47,34 +48,38 @@ fn run_with_limits(
 #[test]
 fn truncated_consumer_search_is_reported_by_check_only_if_an_object_is_deleted() {
     let (repository, cache) = (
-        Repository::new(&[("a", PROFILE), ("b", ROLE)]),
+        Repository::new(&[("a", INSTANCE_PROFILE), ("b", ROLE)]),
         Example::empty(),
     );
     let run = |limits, arguments| run_with_limits(&repository, &cache, limits, arguments).1;
+    // While nothing is deleted, `check` needs no consumers, whereas `graph` always does.
     assert!(!run(FEW_STEPS, "check").contains("limit"));
     assert!(run(FEW_STEPS, "graph").contains("dependencies of stack `a` may be missing"));
 
     repository.write("b/main.tf", "");
-    let cached = run(FEW_STEPS, "check --since=HEAD");
-    assert!(cached.contains("information[analysis-limit]"), "{cached}");
-    assert!(cached.contains("1 edit not checked"), "{cached}");
+    let truncated = run(FEW_STEPS, "check --since=HEAD");
+    assert!(
+        truncated.contains("information[analysis-limit]"),
+        "{truncated}"
+    );
+    assert!(truncated.contains("1 edit not checked"), "{truncated}");
     let details = run(FEW_STEPS, "check --since=HEAD --details");
     assert!(
         details.contains("stack `a` at a size limit (500 steps in one stack)"),
         "{details}"
     );
 
-    // Results that were cached under different limits must not be reused.
+    // With the default limits, the consumer is found. Neither run may reuse what the other cached.
     let complete = run("", "check --since=HEAD");
     assert!(
         complete.contains("warning[breaks-reader]") && !complete.contains("limit"),
         "{complete}"
     );
-    assert_eq!(run(FEW_STEPS, "check --since=HEAD"), cached);
+    assert_eq!(run(FEW_STEPS, "check --since=HEAD"), truncated);
 }
 
 #[test]
-fn truncated_move_search_fails_only_if_a_table_may_have_moved() {
+fn truncated_move_search_warns_only_if_a_resource_may_have_moved() {
     let table = |name| {
         formatdoc! {r#"
             resource "aws_dynamodb_table" "t" {{
@@ -85,25 +90,27 @@ fn truncated_move_search_fails_only_if_a_table_may_have_moved() {
     let repository = Repository::new(&[("dev/app", &table("dev")), ("prod/app", &table("prod"))]);
     let cache = Example::empty();
     let run = |limits| run_with_limits(&repository, &cache, limits, "check --since=HEAD");
-    let (none, one) = (r#"{"MoveOrigins": 0}"#, r#"{"MoveOrigins": 1}"#);
+    let (no_origins, one_origin) = (r#"{"MoveOrigins": 0}"#, r#"{"MoveOrigins": 1}"#);
     for name in ["dev", "prod"] {
         repository.write(&format!("{name}/app/main.tf"), "");
     }
     // No stack adds a table, so nothing can have moved.
-    assert!(!run(none).1.contains("limit"));
+    assert!(!run(no_origins).1.contains("limit"));
 
+    // Now both tables move to new stacks, but the limit allows no candidate for their origin.
     for name in ["dev", "prod"] {
         repository.add_stack(&format!("{name}/db"), &table(name));
     }
-    let (code, text) = run(none);
+    let (code, text) = run(no_origins);
     assert_eq!(
         (code, text.matches("warning[analysis-limit]").count()),
         (Some(1), 1),
         "{text}"
     );
 
-    // The table names identify both moves, although too many stacks share the address.
-    let (_, text) = run(one);
+    // Two stacks remove the same address, which exceeds the limit. But each table's name matches
+    // only one of them, so both moves are still found.
+    let (_, text) = run(one_origin);
     assert!(
         text.contains("unfinished-move") && !text.contains("limit"),
         "{text}"
@@ -111,18 +118,20 @@ fn truncated_move_search_fails_only_if_a_table_may_have_moved() {
 }
 
 #[test]
-fn merges_of_sibling_stacks_are_found_even_beyond_the_move_limit() {
+fn move_from_a_deleted_sibling_stack_is_found_despite_the_origin_limit() {
     let key = "resource \"aws_kms_key\" \"main\" {}\n";
     let repository = Repository::new(&[
         ("dev/old", key),
         ("prod/old", key),
         ("dev/new", ROLE),
-        ("prod/new", PROFILE),
+        ("prod/new", INSTANCE_PROFILE),
     ]);
     for name in ["dev", "prod"] {
         repository.delete_directory(&format!("{name}/old"));
         repository.write(&format!("{name}/new/pasted.tf"), key);
     }
+    // The keys have no name, so either deleted stack could be the origin, which exceeds the limit.
+    // Each key is still matched with the stack in its own parent directory.
     let (limits, cache) = (r#"{"MoveOrigins": 1}"#, Example::empty());
     let (_, text) = run_with_limits(&repository, &cache, limits, "check --since=HEAD");
     assert_eq!(

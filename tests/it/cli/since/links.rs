@@ -1,14 +1,14 @@
 //! Tests for links, the dependencies that are inferred when one stack mentions the name of another
-//! stack's object. Without state, a matching string only links two stacks if no other evidence,
-//! such as the resource type or the parent object, contradicts the match.
+//! stack's object. Without state, a matching name only links two stacks if nothing else, such as
+//! the resource type or the parent object, contradicts it. The tests read the links from `graph`.
 
-use indoc::formatdoc;
+use indoc::{formatdoc, indoc};
 
 use super::*;
 
-/// Returns a block named `x`. In `body`, `; ` separates the lines.
-fn block(header: &str, body: &str) -> String {
-    let body = body.replace("; ", "\n");
+/// Returns a block named `x`, such as `resource "aws_sqs_queue" "x"`, with these lines as its body.
+fn block(header: &str, lines: &[&str]) -> String {
+    let body = lines.join("\n");
     formatdoc! {r#"
         {header} "x" {{
           {body}
@@ -16,11 +16,24 @@ fn block(header: &str, body: &str) -> String {
     "#}
 }
 
+/// Returns a queue and a data source that looks it up. Both set `name` to this expression, in which
+/// `var.env` is unknown.
+fn queue_and_lookup(name: &str) -> [String; 2] {
+    ["resource", "data"].map(|mode| {
+        formatdoc! {r#"
+            variable "env" {{}}
+            {mode} "aws_sqs_queue" "x" {{
+              name = {name}
+            }}
+        "#}
+    })
+}
+
 /// Lists the dependencies that `graph` finds among these stacks, as `CONSUMER OWNER`.
 fn list_dependencies(stacks: &[(&str, &str)]) -> Vec<String> {
     let graph = json(&Repository::new(stacks).run("graph --format=json"));
-    let lines = graph["dependencies"].as_array().unwrap().iter();
-    lines
+    let dependencies = graph["dependencies"].as_array().unwrap().iter();
+    dependencies
         .map(|it| {
             ["reader", "owner"]
                 .map(|end| it[end].as_str().unwrap())
@@ -40,53 +53,54 @@ fn assert_only_first_links(owner: &str, [linked, other]: [String; 2]) {
 
 #[test]
 fn matching_name_links_stacks_only_if_the_resource_type_fits() {
-    let name = r#"name = "web-shop""#;
+    let named = |header| block(header, &[r#"name = "web-shop""#]);
     assert_only_first_links(
-        &block(r#"resource "aws_cloudwatch_log_group""#, name),
+        &named(r#"resource "aws_cloudwatch_log_group""#),
         [
-            r#"data "aws_cloudwatch_log_group""#,
-            r#"data "aws_ecr_repository""#,
-        ]
-        .map(|it| block(it, name)),
+            named(r#"data "aws_cloudwatch_log_group""#),
+            named(r#"data "aws_ecr_repository""#),
+        ],
     );
-    let [own, other] = [
-        r#"name = "reloader""#,
-        r#"name = "other"; chart = "reloader""#,
-    ]
-    .map(|it| block(r#"resource "helm_release""#, it));
-    assert!(list_dependencies(&[("a", &own), ("b", &other)]).is_empty());
+
+    // `chart` names a Helm chart, so it doesn't refer to a release with that name.
+    let release = r#"resource "helm_release""#;
+    let owner = block(release, &[r#"name = "reloader""#]);
+    let other = block(release, &[r#"name = "other""#, r#"chart = "reloader""#]);
+    assert!(list_dependencies(&[("a", &owner), ("b", &other)]).is_empty());
 }
 
 #[test]
 fn uninstalled_module_is_linked_only_through_its_name_argument() {
-    let call = block(
-        "module",
-        r#"source = "acme/api-management-api/azurerm"; name = "orders-api"; api_management_name = "shop-apim""#,
-    );
+    // The module presumably creates the API `orders-api`, and only refers to `shop-apim`.
+    let call = indoc! {r#"
+        module "x" {
+          source              = "acme/api-management-api/azurerm"
+          name                = "orders-api"
+          api_management_name = "shop-apim"
+        }
+    "#};
     assert_only_first_links(
-        &call,
+        call,
         [
             block(
                 r#"data "azurerm_api_management_api""#,
-                r#"name = "orders-api""#,
+                &[r#"name = "orders-api""#],
             ),
-            block(r#"data "azurerm_api_management""#, r#"name = "shop-apim""#),
+            block(
+                r#"data "azurerm_api_management""#,
+                &[r#"name = "shop-apim""#],
+            ),
         ],
     );
 }
 
 #[test]
 fn partly_unknown_name_links_stacks_only_if_it_contains_literal_text() {
-    for (name, count) in [("\"shop-${var.env}\"", 1), ("var.env", 0)] {
-        let [owner, user] = ["resource", "data"].map(|it| {
-            block(
-                &format!("variable \"env\" {{}}\n{it} \"aws_sqs_queue\""),
-                &format!("name = {name}"),
-            )
-        });
+    for (name, link_count) in [("\"shop-${var.env}\"", 1), ("var.env", 0)] {
+        let [owner, consumer] = queue_and_lookup(name);
         assert_eq!(
-            list_dependencies(&[("a", &owner), ("b", &user)]).len(),
-            count,
+            list_dependencies(&[("a", &owner), ("b", &consumer)]).len(),
+            link_count,
             "{name}"
         );
     }
@@ -94,25 +108,39 @@ fn partly_unknown_name_links_stacks_only_if_it_contains_literal_text() {
 
 #[test]
 fn same_name_under_a_different_parent_does_not_link_stacks() {
-    let vault = block(r#"data "azurerm_key_vault""#, r#"name = "PARENT""#);
+    // `MODE` stands for `resource` or `data`, and `PARENT` for a namespace, bucket or key vault.
     for template in [
-        block(
-            r#"MODE "kubernetes_secret""#,
-            r#"metadata {; name = "audit-queue"; namespace = "PARENT"; }"#,
-        ),
-        block(
-            r#"MODE "kubernetes_config_map_v1""#,
-            r#"metadata {; name = "audit-queue"; namespace = "PARENT"; }"#,
-        ),
-        block(
-            r#"MODE "aws_s3_object""#,
-            r#"key = "ca.pem"; bucket = "PARENT""#,
-        ),
-        vault
-            + &block(
-                r#"MODE "azurerm_key_vault_secret""#,
-                r#"name = "login-url"; key_vault_id = data.azurerm_key_vault.x.id"#,
-            ),
+        indoc! {r#"
+            MODE "kubernetes_secret" "x" {
+              metadata {
+                name      = "audit-queue"
+                namespace = "PARENT"
+              }
+            }
+        "#},
+        indoc! {r#"
+            MODE "kubernetes_config_map_v1" "x" {
+              metadata {
+                name      = "audit-queue"
+                namespace = "PARENT"
+              }
+            }
+        "#},
+        indoc! {r#"
+            MODE "aws_s3_object" "x" {
+              key    = "ca.pem"
+              bucket = "PARENT"
+            }
+        "#},
+        indoc! {r#"
+            data "azurerm_key_vault" "x" {
+              name = "PARENT"
+            }
+            MODE "azurerm_key_vault_secret" "x" {
+              name         = "login-url"
+              key_vault_id = data.azurerm_key_vault.x.id
+            }
+        "#},
     ] {
         let fill = |mode, parent| template.replace("MODE", mode).replace("PARENT", parent);
         assert_only_first_links(
@@ -124,17 +152,13 @@ fn same_name_under_a_different_parent_does_not_link_stacks() {
 
 #[test]
 fn ambiguous_name_links_only_to_the_owner_in_the_same_environment() {
-    let [owner, user] = ["resource", "data"].map(|it| {
-        block(
-            &format!("variable \"env\" {{}}\n{it} \"aws_sqs_queue\""),
-            r#"name = "jobs-${var.env}""#,
-        )
-    });
+    let [owner, consumer] = queue_and_lookup(r#""jobs-${var.env}""#);
+    // Both owners match, so the directory decides. `lab` has no owner, so `lab/web` isn't linked.
     let stacks = [
         ("dev/base", &*owner),
         ("prod/base", &owner),
-        ("prod/web", &user),
-        ("lab/web", &user),
+        ("prod/web", &consumer),
+        ("lab/web", &consumer),
     ];
     assert_eq!(list_dependencies(&stacks), ["prod/web prod/base"]);
 }

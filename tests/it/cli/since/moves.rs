@@ -1,6 +1,10 @@
 //! Tests for moving a resource between stacks, where a single change cuts a block from `shop` and
 //! pastes it into `orders`. The move is unfinished until `orders` has an `import` block and `shop`
 //! has a `removed` block, which `finish-move` can write.
+//!
+//! `Repository::new` puts every stack in the AWS account `111122223333`, which is set in its
+//! `setup.tf`. Findings are listed as `SEVERITY CODE STACK`. Exit code 1 means that a command
+//! failed or refused.
 
 use indoc::indoc;
 
@@ -11,25 +15,26 @@ const TABLE: &str = indoc! {r#"
       name = "orders"
     }
 "#};
-const KEY: &str = "resource \"aws_kms_key\" \"main\" {}\n";
+const KMS_KEY: &str = "resource \"aws_kms_key\" \"main\" {}\n";
 
 /// Commits `blocks` in stack `shop`, then moves them to `orders/pasted.tf` without committing.
-fn paste(blocks: &str) -> Repository {
+/// Stack `orders` also has an unrelated bucket and topic.
+fn cut_and_paste(blocks: &str) -> Repository {
     let repository = Repository::new(&[("shop", blocks), ("orders", &format!("{BUCKET}{TOPIC}"))]);
     repository.write("shop/main.tf", "");
     repository.write("orders/pasted.tf", blocks);
     repository
 }
 
-/// Caches a state with the table and the `further` resources for `shop`, and an empty one for
+/// Caches a state with the table and the `extra` resources for `shop`, and an empty one for
 /// `orders`.
-fn import_states(repository: &Repository, further: &[(&str, Value)]) {
+fn import_states(repository: &Repository, extra: &[(&str, Value)]) {
     let arn = "arn:aws:dynamodb:eu-west-1:111122223333:table/orders";
     let table = (
         "aws_dynamodb_table.orders",
         json!({ "arn": arn, "id": "orders", "name": "orders" }),
     );
-    repository.import_state("shop", &[&[table], further].concat());
+    repository.import_state("shop", &[&[table], extra].concat());
     repository.import_state("orders", &[]);
 }
 
@@ -39,14 +44,15 @@ fn move_is_reported_without_state_but_its_fix_asks_for_state() {
         "warning unfinished-move orders",
         "warning unfinished-move shop",
     ];
-    for blocks in [TABLE, KEY] {
-        let repository = paste(blocks);
+    for blocks in [TABLE, KMS_KEY] {
+        let repository = cut_and_paste(blocks);
         assert_eq!(repository.new_findings(), expected, "{blocks}");
         let text = repository.run("check --since=main shop").out;
         assert!(
             text.contains("come from the state of stack `shop`"),
             "{text}"
         );
+        // In another account, the pasted block is a different object, so nothing moves.
         repository.edit("orders/setup.tf", "111122223333", "444455556666");
         assert_eq!(repository.new_findings(), NOTHING, "{blocks}");
     }
@@ -54,7 +60,7 @@ fn move_is_reported_without_state_but_its_fix_asks_for_state() {
 
 #[test]
 fn block_that_already_existed_in_the_other_stack_is_not_a_move() {
-    let repository = Repository::new(&[("shop", KEY), ("orders", KEY)]);
+    let repository = Repository::new(&[("shop", KMS_KEY), ("orders", KMS_KEY)]);
     repository.write("shop/main.tf", "");
     repository.write("orders/more.tf", TOPIC);
     assert_eq!(repository.new_findings(), NOTHING);
@@ -62,32 +68,37 @@ fn block_that_already_existed_in_the_other_stack_is_not_a_move() {
 
 #[test]
 fn check_and_affected_fail_until_finish_move_has_written_the_blocks() {
-    let repository = paste(TABLE);
+    let repository = cut_and_paste(TABLE);
     import_states(&repository, &[]);
-    let gates = [
+    let apply_order = "affected --since=main --order";
+    let commands = [
         "check --fix",
         "check shop",
         "check --since=main shop",
-        "affected --since=main --order",
+        apply_order,
     ];
-    let codes = || gates.map(|gate| repository.run(gate).code);
+    let exit_codes = || commands.map(|command| repository.run(command).code);
+    // Without `--write`, this only prints a diff. Not even `check --fix` writes the blocks.
     let preview = repository.run("finish-move");
     assert!(
         preview.out.contains("+++ b/orders/pasted.tf\n") && preview.out.contains("+removed {"),
         "{preview:?}"
     );
-    assert_eq!(codes(), [Some(1); 4]);
+    assert_eq!(exit_codes(), [Some(1); 4]);
     assert_eq!(repository.read("orders/pasted.tf"), TABLE);
 
     assert_eq!(repository.run("finish-move shop --write").out, preview.out);
-    assert_eq!(codes(), [Some(0); 4]);
-    assert_eq!(repository.run(gates[3]).out, "orders\nshop\n");
+    assert_eq!(exit_codes(), [Some(0); 4]);
+    // `orders` has to import the table before `shop` forgets it.
+    assert_eq!(repository.run(apply_order).out, "orders\nshop\n");
     assert_eq!(repository.run("finish-move --write").out, "");
 }
 
 #[test]
 fn finish_move_writes_nothing_if_one_of_the_moves_is_refused() {
-    let repository = paste(TABLE);
+    let repository = cut_and_paste(TABLE);
+    // An access key also moves, from `shop` to `keys`. That is refused, because an import would
+    // lose its secret.
     repository.add_stack("keys", r#"resource "aws_iam_access_key" "ci" {}"#);
     repository.import_state("keys", &[]);
     import_states(
@@ -102,13 +113,15 @@ fn finish_move_writes_nothing_if_one_of_the_moves_is_refused() {
         "{refused:?}"
     );
     assert_eq!(repository.git("status --short"), "");
+    // Naming a stack finishes only its own move.
     assert_eq!(repository.run("finish-move orders --write").code, Some(0));
     assert!(repository.read("orders/pasted.tf").contains("import {"));
 }
 
 #[test]
 fn finish_move_names_a_table_that_will_still_be_destroyed() {
-    let repository = paste(&TABLE.replace("= \"orders", "= \"sales"));
+    // The pasted table is named `sales`, so it doesn't take over the table `orders` in the state.
+    let repository = cut_and_paste(&TABLE.replace("= \"orders", "= \"sales"));
     import_states(&repository, &[]);
     let messages = repository.run("finish-move").err;
     assert!(
@@ -118,11 +131,12 @@ fn finish_move_names_a_table_that_will_still_be_destroyed() {
 }
 
 #[test]
-fn baseline_does_not_suppress_the_loss_of_an_additional_object() {
-    let repository = paste(TABLE);
+fn baselined_move_fails_again_if_the_stack_also_destroys_a_bucket() {
+    let repository = cut_and_paste(TABLE);
     import_states(&repository, &[]);
     repository.run("check --write-baseline known.json");
     assert_eq!(repository.run("check --baseline known.json").code, Some(0));
+    // The state of `shop` now also contains a bucket that only `orders` declares.
     import_states(
         &repository,
         &[(
@@ -138,12 +152,13 @@ fn baseline_does_not_suppress_the_loss_of_an_additional_object() {
 
 #[test]
 fn move_with_a_handwritten_import_only_asks_for_a_removed_block() {
-    let repository = paste(indoc! {r#"
+    let repository = cut_and_paste(indoc! {r#"
         resource "helm_release" "web" {
           name = "web"
         }
     "#});
     let help = "in stack `shop`, use a `removed` block with `lifecycle { destroy = false }`";
+    // Until there is an `import` block, a `removed` block alone would be the wrong advice.
     assert!(!repository.run("check --since=HEAD").out.contains(help));
 
     let import = indoc! {r#"

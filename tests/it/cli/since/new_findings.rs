@@ -1,11 +1,17 @@
 //! Tests that `check --since` reports the *new* findings that a change introduces, but not the
 //! *old* ones that already exist in the base revision.
+//!
+//! `TOPIC` and `BUCKET` declare the topic `sales` and the bucket `shop-logs`, and `TOPIC_LOOKUP`
+//! reads the topic. `remote_state(KEY)` reads the output `id` from the state with that backend key.
+//! Each stack's backend key, which is its name, and its AWS account are set in its `setup.tf`.
+//! `new_findings` runs `check --since=HEAD` and `findings("")` a plain `check`. Both list `SEVERITY
+//! CODE STACK`.
 
 use indoc::{formatdoc, indoc};
 
 use super::*;
 
-/// A queue with a misused identity tag, which triggers `bare-null`.
+/// A queue whose gantrycd tag is `null` rather than `"null"`, which the `bare-null` check reports.
 const BARE_NULL: &str = indoc! {r#"
     resource "aws_sqs_queue" "jobs" {
       tags = { "gantrycd:resource-identity" = null }
@@ -26,12 +32,13 @@ fn with_old_findings() -> Repository {
         "},
     );
     repository.commit();
+    // Make sure that all four mistakes are reported without `--since`.
     assert!(repository.findings("").len() >= 4);
     repository
 }
 
 #[test]
-fn older_findings_are_counted_and_not_shown() {
+fn findings_that_exist_in_the_base_are_counted_but_not_shown() {
     let repository = with_old_findings();
     repository.write("a/more.tf", TOPIC);
     let checked = repository.run("check --since=main");
@@ -70,6 +77,7 @@ fn moving_files_or_stacks_does_not_make_their_findings_new() {
         repository.rename(name, &format!("live/{name}"));
         assert_eq!(repository.new_findings(), NOTHING, "{name}");
     }
+    // If the backend key changes too, only that is reported.
     repository.rename("b", "live/z");
     repository.edit("live/z/setup.tf", "\"b\"", "\"z\"");
     repository.commit();
@@ -82,12 +90,14 @@ fn moving_files_or_stacks_does_not_make_their_findings_new() {
 #[test]
 fn duplicate_that_already_exists_on_main_is_not_new() {
     let repository = Repository::new(&[("a", BUCKET), ("reader", TOPIC_LOOKUP)]);
+    // After the branch point, `main` gains a topic and a duplicate bucket in stack `b`.
     repository.git("branch change");
     repository.add_stack("events", TOPIC);
     repository.add_stack("b", BUCKET);
     repository.commit();
     repository.git("checkout change");
     assert_eq!(repository.findings("--since=main"), NOTHING);
+    // Adding the same stack on the branch introduces nothing, but a third copy does.
     repository.add_stack("b", BUCKET);
     assert_eq!(repository.findings("--since=main"), NOTHING);
     repository.add_stack("c", BUCKET);
@@ -98,12 +108,13 @@ fn duplicate_that_already_exists_on_main_is_not_new() {
 fn duplicate_in_a_stack_applied_before_its_merge_is_still_new() {
     let repository = Repository::new(&[("a", BUCKET)]);
     repository.add_stack("b", BUCKET);
-    let row = [(
+    let state = [(
         "aws_s3_bucket.logs",
         json!({ "arn": "arn:aws:s3:::shop-logs" }),
     )];
-    repository.import_state("a", &row);
-    repository.import_state("b", &row);
+    repository.import_state("a", &state);
+    repository.import_state("b", &state);
+    // The duplicate is reported in both stacks, and both findings are new.
     assert_eq!(repository.new_findings(), repository.findings(""));
     assert_eq!(repository.new_findings().len(), 2);
     repository.commit();
@@ -111,7 +122,7 @@ fn duplicate_in_a_stack_applied_before_its_merge_is_still_new() {
 }
 
 #[test]
-fn settings_edit_reports_its_own_mistakes_but_not_the_findings_it_reveals() {
+fn existing_duplicate_revealed_by_a_settings_edit_is_not_new() {
     let bucket = indoc! {r#"
         variable "name" {}
         resource "aws_s3_bucket" "b" {
@@ -124,6 +135,7 @@ fn settings_edit_reports_its_own_mistakes_but_not_the_findings_it_reveals() {
           variables = { name = "shop-logs" }
         }
     "#};
+    // The setting reveals that `b` has had the same bucket as `a` all along.
     repository.write("gantrycd.hcl", settings);
     assert_ne!(repository.findings(""), NOTHING);
     assert_eq!(repository.new_findings(), NOTHING);
@@ -134,6 +146,7 @@ fn settings_edit_reports_its_own_mistakes_but_not_the_findings_it_reveals() {
     assert_eq!(repository.new_findings(), NOTHING);
     repository.commit();
 
+    // A mistake in the settings file itself is new, and the `workspace-file` check reports it.
     repository.write("gantrycd.hcl", "exclud = []\n");
     let new = repository.new_findings();
     assert!(
@@ -165,13 +178,14 @@ fn breaking_change_in_a_plan_file_is_always_reported_as_new() {
     repository.write("plan.out", plan.to_string());
     repository.write("events/more.tf", BUCKET);
 
+    // The topic's block was already gone in the base, so only the plan makes its deletion new.
     assert_eq!(repository.new_findings(), NOTHING);
     let with_plan = repository.findings("--since=HEAD --plan=events=plan.out");
     assert_eq!(with_plan, ["error breaks-reader events"]);
 }
 
 #[test]
-fn switching_the_consumer_to_another_unset_variable_keeps_the_warning() {
+fn deleted_topic_still_warns_after_its_consumer_renames_an_unset_variable() {
     let alarm = indoc! {r#"
         variable "topics" {}
         resource "aws_cloudwatch_metric_alarm" "a" {
@@ -188,6 +202,7 @@ fn switching_the_consumer_to_another_unset_variable_keeps_the_warning() {
     repository.write("events/main.tf", "");
     assert_eq!(repository.new_findings(), ["warning breaks-reader events"]);
 
+    // The other variable is unknown too, so it may still contain the topic's ARN.
     repository.edit("web/main.tf", "topics", "other_topics");
     assert_eq!(repository.findings(""), ["warning breaks-reader events"]);
     assert_eq!(repository.new_findings(), ["warning breaks-reader events"]);
@@ -214,10 +229,13 @@ fn edited_default_is_reported_only_if_the_state_matches_the_old_default() {
     "#};
     // Each case is the owner's code, the topic's instance key in the state, the old and new
     // defaults, and whether the edit is predicted to break the consumer.
-    for (content, key, [old, new], is_predicted) in [
+    for (content, key, [old, new], is_reported) in [
         (named, "", ["sales", "orders"], true),
+        // The state has the name `sales`, so a pipeline must be overriding the default.
         (named, "", ["overridden", "orders"], false),
         (counted, "[0]", ["true", "false"], true),
+        // The topic exists although the default is false, so it is overridden here too. The
+        // parentheses edit the default without changing its value.
         (counted, "[0]", ["false", "(false)"], false),
     ] {
         let stacks = [
@@ -231,15 +249,18 @@ fn edited_default_is_reported_only_if_the_state_matches_the_old_default() {
         repository.import_state("orders", &[("data.aws_sns_topic.sales", attributes)]);
         repository.write("events/main.tf", content.replace("OLD", new));
 
+        // A plain `check` doesn't know the old default, so it can't rule out an override.
         assert_eq!(repository.findings(""), NOTHING);
-        let expected = Vec::from_iter(is_predicted.then_some("error breaks-reader events"));
+        let expected = Vec::from_iter(is_reported.then_some("error breaks-reader events"));
         assert_eq!(repository.new_findings(), expected, "{old}");
     }
 }
 
 #[test]
-fn edited_name_is_reported_only_if_the_state_matches_the_default_it_uses() {
-    for (default, is_predicted) in [("sales", true), ("overridden", false)] {
+fn edited_topic_name_is_reported_only_if_state_confirms_the_variable_default() {
+    // The state has the name `sales`. Any other default must be overridden, so the new name is
+    // unknown.
+    for (default, is_reported) in [("sales", true), ("overridden", false)] {
         let owner = formatdoc! {r#"
             variable "name" {{ default = "{default}" }}
             resource "aws_sns_topic" "sales" {{ name = var.name }}
@@ -251,7 +272,7 @@ fn edited_name_is_reported_only_if_the_state_matches_the_default_it_uses() {
         repository.edit("events/main.tf", "var.name", "md5(var.name)");
 
         assert_eq!(repository.findings(""), NOTHING);
-        let expected = Vec::from_iter(is_predicted.then_some("error breaks-reader events"));
+        let expected = Vec::from_iter(is_reported.then_some("error breaks-reader events"));
         assert_eq!(repository.new_findings(), expected, "{default}");
     }
 }
@@ -259,7 +280,7 @@ fn edited_name_is_reported_only_if_the_state_matches_the_default_it_uses() {
 #[test]
 fn edited_count_is_reported_only_if_the_state_confirms_the_default() {
     // The topic exists, which proves the value of `var.env` for `==` but not for `!=`.
-    for (condition, is_predicted) in [(r#"== "dev""#, true), (r#"!= "test""#, false)] {
+    for (condition, is_reported) in [(r#"== "dev""#, true), (r#"!= "test""#, false)] {
         let owner = formatdoc! {r#"
             variable "env" {{ default = "dev" }}
             resource "aws_sns_topic" "sales" {{
@@ -273,7 +294,7 @@ fn edited_count_is_reported_only_if_the_state_confirms_the_default() {
         repository.import_state("orders", &[("data.aws_sns_topic.sales", attributes)]);
         repository.edit("events/main.tf", condition, r#"== "prod""#);
 
-        let expected = Vec::from_iter(is_predicted.then_some("error breaks-reader events"));
+        let expected = Vec::from_iter(is_reported.then_some("error breaks-reader events"));
         assert_eq!(repository.new_findings(), expected, "{condition}");
     }
 }
@@ -297,7 +318,8 @@ fn deleting_an_import_block_does_not_make_an_existing_duplicate_new() {
     assert_eq!(repository.findings("").len(), 2);
     assert_eq!(repository.findings("--since HEAD"), NOTHING);
 
-    // This state shows that the import was not applied.
+    // This state lacks the account, so the import was never applied, and deleting it makes `b`
+    // create a second one.
     repository.import_state("b", &[("aws_sns_topic.t", json!({ "arn": TOPIC_ARN }))]);
     assert_ne!(repository.findings("--since HEAD"), NOTHING);
 }
@@ -305,6 +327,8 @@ fn deleting_an_import_block_does_not_make_an_existing_duplicate_new() {
 #[test]
 fn renaming_a_resource_does_not_make_an_existing_duplicate_in_its_stack_new() {
     let topic = |label: &str| TOPIC.replacen("sales", label, 1);
+    // Test with a known account, and with its ID commented out. Within one stack, it is the same
+    // account either way.
     for account in ["allowed_account_ids", "# allowed_account_ids"] {
         let repository = Repository::new(&[("a", &(topic("one") + &topic("two")))]);
         repository.edit("a/setup.tf", "allowed_account_ids", account);
@@ -320,6 +344,7 @@ fn renaming_a_resource_does_not_make_an_existing_duplicate_in_its_stack_new() {
             "},
         );
         assert_eq!(repository.new_findings(), NOTHING, "{account}");
+        // A third copy is new.
         repository.write("a/copy.tf", topic("third"));
         let found = repository.new_findings();
         assert!(

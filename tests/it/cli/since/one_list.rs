@@ -1,6 +1,11 @@
-//! Tests that the editor and `check --since` agree on problems, help text and fixes, because both
+//! Tests that the editor and `check --since` agree on findings, help text and fixes, because both
 //! derive them from the same comparison with the base revision. In the editor, that comparison runs
-//! as a background job, which `Hold::Job` pauses.
+//! as a background job. It is *pending* while `Hold::Job` pauses it.
+//!
+//! `TOPIC` and `BUCKET` declare the topic `sales` and the bucket `shop-logs`, and `TOPIC_LOOKUP`
+//! reads the topic. `bucket` and `topic` return their state attributes. Each stack's backend key is
+//! its name, and is set in its `setup.tf`. `problems` lists a file's diagnostics as `LINE SEVERITY
+//! CODE`.
 
 use gantrycd_support::test_editor::Hold;
 use indoc::{formatdoc, indoc};
@@ -38,6 +43,7 @@ fn list_actions(editor: &mut TestEditor, file: &str) -> String {
 #[test]
 fn ignore_comment_is_not_offered_for_an_unfinished_move_and_does_not_suppress_it() {
     for has_states in [false, true] {
+        // `origin/main` is one unrelated commit ahead of the checkout.
         let repository = branch_behind_main(&[("a", BUCKET), ("b", ""), ("c", "")], |it| {
             it.write("c/main.tf", TOPIC)
         });
@@ -47,6 +53,7 @@ fn ignore_comment_is_not_offered_for_an_unfinished_move_and_does_not_suppress_it
         move_bucket(&repository);
         let actions = list_actions(&mut TestEditor::start(repository.root()), "b/main.tf");
         assert!(!actions.contains("Ignore"), "{actions}");
+        // This fix needs the bucket's ID from the state.
         assert_eq!(actions.contains("Finish the move"), has_states, "{actions}");
 
         repository.write(
@@ -70,6 +77,7 @@ fn consumer_of_a_moved_object_is_grouped_with_the_move_and_shares_its_help() {
 
     let report = json(&repository.run("check --since=HEAD --format=json"));
     let findings = report["findings"].as_array().unwrap();
+    // The move is reported in both of its stacks, and the third finding is the broken consumer.
     assert_eq!(findings.len(), 3);
     for finding in findings {
         assert_eq!(finding["group"]["id"], 0);
@@ -83,7 +91,7 @@ fn consumer_of_a_moved_object_is_grouped_with_the_move_and_shares_its_help() {
 }
 
 #[test]
-fn taking_the_backend_key_of_another_stack_advises_restoring_it_not_migrating() {
+fn backend_key_of_another_stack_suggests_restoring_the_old_key() {
     for has_states in [false, true] {
         let repository = Repository::new(&[("a", BUCKET), ("b", TOPIC), ("c", &remote_state("b"))]);
         if has_states {
@@ -94,6 +102,8 @@ fn taking_the_backend_key_of_another_stack_advises_restoring_it_not_migrating() 
         let shown = TestEditor::start(repository.root()).all_problems().concat();
         for text in [shown, repository.run("check --since=HEAD").out] {
             assert!(text.contains("restore the `key` of stack `b`"), "{text}");
+            // Migrating with `terraform init` would overwrite the state of `a`, so nothing may
+            // suggest it.
             assert!(
                 !["abandoned-state", "init", "new state"]
                     .iter()
@@ -101,6 +111,7 @@ fn taking_the_backend_key_of_another_stack_advises_restoring_it_not_migrating() 
                 "{text}"
             );
         }
+        // A key that no other stack uses does call for a migration.
         repository.edit("b/setup.tf", "\"a\"", "\"free\"");
         assert_eq!(repository.new_findings()[0], "warning abandoned-state b");
     }
@@ -120,6 +131,7 @@ fn deleting_one_copy_of_an_existing_duplicate_is_not_an_unfinished_move() {
 
 #[test]
 fn consumer_without_state_does_not_downgrade_the_error_for_one_with_state() {
+    // Stack `a` owns the topic and `b` reads it, and both have state. `c` reads it without state.
     let repository = with_applied_reader(TOPIC);
     repository.add_stack("c", TOPIC_LOOKUP);
     repository.commit();
@@ -139,6 +151,8 @@ fn existing_duplicate_stays_an_error_in_a_stack_with_assumed_state() {
         ("c", BUCKET),
     ]);
     let mut editor = TestEditor::start(repository.root());
+    // Deleting the topic is checked against the state that the base is assumed to have produced.
+    // Findings that rely on that are only warnings, but the duplicate bucket doesn't.
     editor.open_with("a/main.tf", BUCKET);
     for file in ["a/main.tf", "b/main.tf", "c/main.tf"] {
         assert_eq!(
@@ -151,6 +165,7 @@ fn existing_duplicate_stays_an_error_in_a_stack_with_assumed_state() {
 
 #[test]
 fn each_repository_in_a_multi_root_workspace_names_its_own_base() {
+    // The base of `other` is `origin/main`. `own` has no remote, so its base is `HEAD`.
     let other = branch_behind_main(&[("x", "")], |it| it.write("x/main.tf", "locals {}\n"));
     let own = Repository::new(&[
         ("a", &[BUCKET, TOPIC].concat()),
@@ -159,7 +174,7 @@ fn each_repository_in_a_multi_root_workspace_names_its_own_base() {
     ]);
     let parent = Example::empty();
     // Moves both repositories under one directory for long enough to collect the diagnostics.
-    let show = || {
+    let collect_diagnostics = || {
         for (name, repository) in [("own", &own), ("other", &other)] {
             fs::rename(repository.root(), parent.path(name)).unwrap();
         }
@@ -171,6 +186,7 @@ fn each_repository_in_a_multi_root_workspace_names_its_own_base() {
         for (name, repository) in [("own", &own), ("other", &other)] {
             fs::rename(parent.path(name), repository.root()).unwrap();
         }
+        // All diagnostics are in `own`, and they point to quick fixes rather than commands.
         assert!(
             !shown.contains("origin/main") && !shown.contains("gantrycd-ls"),
             "{shown}"
@@ -178,9 +194,12 @@ fn each_repository_in_a_multi_root_workspace_names_its_own_base() {
         shown
     };
     move_bucket(&own);
-    assert!(show().contains("this assumes that revision `HEAD` is deployed"));
+    assert!(collect_diagnostics().contains("this assumes that revision `HEAD` is deployed"));
     apply_bucket(&own);
-    assert!(show().contains(r#"help: to keep the object, use the "Finish the move" quick fix"#));
+    assert!(
+        collect_diagnostics()
+            .contains(r#"help: to keep the object, use the "Finish the move" quick fix"#)
+    );
 }
 
 #[test]
@@ -191,12 +210,15 @@ fn pending_comparison_keeps_earlier_diagnostics_but_offers_no_fix() {
     let mut editor = TestEditor::start(repository.root());
     let before = editor.problems("b/main.tf");
     editor.hold(Hold::Job);
+    // The malformed comment needs no comparison, so it is reported at once.
     editor.open_with("b/main.tf", &format!("{BUCKET}# gantrycd-ls: allow\n"));
     assert_eq!(
         editor.problems("b/main.tf"),
         [&before[0], "4 warning malformed-allow"]
     );
 
+    // Request code actions by hand, and let the server give up waiting for the comparison. No
+    // action may contain an edit (`newText`).
     let mut params = editor.document_params("b/main.tf");
     params["range"] = gantrycd_support::test_editor::range(FILE_START);
     params["context"] = json!({ "diagnostics": [] });
@@ -212,13 +234,14 @@ fn pending_comparison_keeps_earlier_diagnostics_but_offers_no_fix() {
 
     editor.release(Hold::Job);
     assert!(list_actions(&mut editor, "b/main.tf").contains("Finish the move"));
+    // An earlier diagnostic disappears with its block, even while the comparison is pending.
     editor.hold(Hold::Job);
     editor.set_text("b/main.tf", "\n");
     assert_eq!(editor.problems("b/main.tf"), NOTHING);
 }
 
 #[test]
-fn applied_breakage_does_not_hide_pending_data_loss_on_the_same_line() {
+fn module_edit_applied_in_one_stack_still_shows_data_loss_for_the_other() {
     let call = |name| {
         formatdoc! {r#"
             module "m" {{
@@ -238,6 +261,8 @@ fn applied_breakage_does_not_hide_pending_data_loss_on_the_same_line() {
     );
     repository.commit();
     repository.edit("m/main.tf", "shop-", "shop-new-");
+    // Stack `a` has applied the rename, which broke `c`. Stack `b` hasn't, so it will lose its
+    // bucket.
     let address = "module.m.aws_s3_bucket.logs";
     repository.import_state("a", &[(address, bucket("new-logs"))]);
     repository.import_state("b", &[(address, bucket("mail"))]);
@@ -250,7 +275,7 @@ fn applied_breakage_does_not_hide_pending_data_loss_on_the_same_line() {
 }
 
 #[test]
-fn pending_comparison_does_not_show_a_deleted_duplicate_as_a_plain_duplicate() {
+fn deleted_duplicate_shows_no_diagnostic_until_the_comparison_finishes() {
     let repository = Repository::new(&[("a", TOPIC), ("b", TOPIC)]);
     for stack in ["a", "b"] {
         repository.import_state(stack, &[("aws_sns_topic.sales", topic("sales"))]);
@@ -259,6 +284,7 @@ fn pending_comparison_does_not_show_a_deleted_duplicate_as_a_plain_duplicate() {
     let mut editor = TestEditor::start(repository.root());
     assert_eq!(editor.problems("a/main.tf").len(), 1);
     editor.hold(Hold::Job);
+    // Both states still contain the topic, but the real problem is now that `a` destroys it.
     editor.open_with("a/main.tf", "\n");
     assert_eq!(editor.problems("a/main.tf"), NOTHING);
     editor.release(Hold::Job);

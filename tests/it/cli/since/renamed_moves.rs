@@ -1,12 +1,17 @@
 //! Tests for moves between stacks that can only be recognized from the base revision's source,
 //! because the resource was renamed, its name has a new prefix, or its stack was deleted. Blocks
-//! move from `shop` to `orders`. A *merge* is a move that also deletes the source stack.
+//! move from `shop` to `orders`, which is reported as `unfinished-move` until `finish-move` has
+//! written the `import` and `removed` blocks. A *merge* is a move that also deletes the source
+//! stack.
+//!
+//! Every stack is in the AWS account `111122223333`, which is set in its `setup.tf`. Findings are
+//! listed as `SEVERITY CODE STACK`.
 
 use indoc::{formatdoc, indoc};
 
 use super::*;
 
-const KEY: &str = indoc! {r#"
+const KMS_KEY: &str = indoc! {r#"
     resource "aws_kms_key" "main" {
       description         = "orders"
       enable_key_rotation = true
@@ -18,20 +23,19 @@ const TABLE: &str = indoc! {r#"
     }
 "#};
 const KEY_ID: &str = "1234abcd-12ab-34cd-56ef-1234567890ab";
+/// The finding in the destination stack, which is the only one if the source stack was deleted.
+const IN_DESTINATION: &str = "warning unfinished-move orders";
 /// The findings for a move, in the destination and in the source stack.
-const UNFINISHED_MOVE: [&str; 2] = [
-    "warning unfinished-move orders",
-    "warning unfinished-move shop",
-];
+const UNFINISHED_MOVE: [&str; 2] = [IN_DESTINATION, "warning unfinished-move shop"];
 
 /// Returns the state entry for a KMS key.
-fn key_row(address: &'static str, id: &str) -> (&'static str, Value) {
+fn key_in_state(address: &'static str, id: &str) -> (&'static str, Value) {
     let arn = format!("arn:aws:kms:eu-west-1:111122223333:key/{id}");
     (address, json!({ "arn": arn, "id": id }))
 }
 
 /// Returns the state entry for the table as stack `shop` created it.
-fn table_row() -> (&'static str, Value) {
+fn table_in_state() -> (&'static str, Value) {
     let arn = "arn:aws:dynamodb:eu-west-1:111122223333:table/shop-orders";
     let attributes = json!({ "arn": arn, "id": "shop-orders", "name": "shop-orders" });
     ("aws_dynamodb_table.orders", attributes)
@@ -39,7 +43,7 @@ fn table_row() -> (&'static str, Value) {
 
 /// Returns a repository whose uncommitted change deletes `old` from `shop` and adds `new` to
 /// `orders`. Each stack sets `local.prefix` to its own name.
-fn paste(old: &str, new: &str) -> Repository {
+fn cut_and_paste(old: &str, new: &str) -> Repository {
     let repository = Repository::new(&[("shop", old), ("orders", TOPIC)]);
     for stack in ["shop", "orders"] {
         let locals = formatdoc! {r#"
@@ -55,24 +59,25 @@ fn paste(old: &str, new: &str) -> Repository {
     repository
 }
 
-/// Caches a state with `rows` for `shop`, and one with an unrelated topic for `orders`.
-fn import_states(repository: &Repository, rows: &[(&str, Value)]) {
-    repository.import_state("shop", rows);
+/// Caches a state with `resources` for `shop`, and one with an unrelated topic for `orders`.
+fn import_states(repository: &Repository, resources: &[(&str, Value)]) {
+    repository.import_state("shop", resources);
     let topic = ("aws_sns_topic.sales", json!({ "arn": TOPIC_ARN }));
     repository.import_state("orders", &[topic]);
 }
 
 #[test]
 fn identical_block_with_a_new_resource_name_is_recognized_as_a_move() {
-    let repository = paste(KEY, &KEY.replace("main", "orders"));
+    let repository = cut_and_paste(KMS_KEY, &KMS_KEY.replace("main", "orders"));
     assert_eq!(repository.new_findings(), UNFINISHED_MOVE);
-    import_states(&repository, &[key_row("aws_kms_key.main", KEY_ID)]);
+    import_states(&repository, &[key_in_state("aws_kms_key.main", KEY_ID)]);
     let text = repository.run("check --since=HEAD").out;
     assert!(text.contains("finish-move --since HEAD"), "{text}");
     assert_eq!(
         repository.run("affected --since=HEAD --order").code,
         Some(1)
     );
+    // Without the base revision, the old block's arguments are unknown, so the move isn't found.
     assert!(
         repository
             .run("finish-move")
@@ -90,13 +95,14 @@ fn identical_block_with_a_new_resource_name_is_recognized_as_a_move() {
 
 #[test]
 #[ignore = "slow"]
-fn deletion_next_to_an_unrelated_new_key_is_listed_but_not_reported_as_a_move() {
-    let other = KEY.replace("main", "logs").replace("orders", "logs");
+fn deleted_kms_key_is_not_matched_with_an_unrelated_new_key() {
+    let other = KMS_KEY.replace("main", "logs").replace("orders", "logs");
     let empty = "resource \"aws_kms_key\" \"main\" {}\n";
-    for (old, new) in [(KEY, &*other), (empty, &*empty.replace("main", "logs"))] {
-        let repository = paste(old, new);
+    // The keys have different descriptions, or no arguments that could show them to be the same.
+    for (old, new) in [(KMS_KEY, &*other), (empty, &*empty.replace("main", "logs"))] {
+        let repository = cut_and_paste(old, new);
         assert_eq!(repository.new_findings(), NOTHING);
-        import_states(&repository, &[key_row("aws_kms_key.main", KEY_ID)]);
+        import_states(&repository, &[key_in_state("aws_kms_key.main", KEY_ID)]);
         assert_eq!(repository.new_findings(), NOTHING);
         let messages = repository.run("check --since=HEAD").out;
         assert!(
@@ -108,17 +114,18 @@ fn deletion_next_to_an_unrelated_new_key_is_listed_but_not_reported_as_a_move() 
 
 #[test]
 fn existing_block_in_another_environment_is_not_the_destination_of_a_move() {
-    let repository = Repository::new(&[("shop", KEY), ("orders", KEY)]);
-    repository.import_state("shop", &[key_row("aws_kms_key.main", KEY_ID)]);
+    let repository = Repository::new(&[("shop", KMS_KEY), ("orders", KMS_KEY)]);
+    repository.import_state("shop", &[key_in_state("aws_kms_key.main", KEY_ID)]);
     repository.write("shop/main.tf", "");
     assert_eq!(repository.run("check --since=HEAD").code, Some(0));
 }
 
 #[test]
 fn finish_move_refuses_a_table_whose_name_changes_in_the_new_stack() {
-    let repository = paste(TABLE, TABLE);
+    // The same block names the table `shop-orders` in one stack and `orders-orders` in the other.
+    let repository = cut_and_paste(TABLE, TABLE);
     assert_eq!(repository.new_findings(), UNFINISHED_MOVE);
-    import_states(&repository, &[table_row()]);
+    import_states(&repository, &[table_in_state()]);
     assert_eq!(repository.new_findings(), UNFINISHED_MOVE);
     let refused = repository.run("finish-move --since=HEAD --write");
     assert!(
@@ -134,14 +141,14 @@ fn finish_move_refuses_a_table_whose_name_changes_in_the_new_stack() {
 
 #[test]
 fn finish_move_refuses_identical_renamed_blocks_that_could_be_mixed_up() {
-    let keys = |labels: [&str; 2]| labels.map(|it| KEY.replace("main", it)).concat();
-    let repository = paste(&keys(["a", "b"]), &keys(["c", "d"]));
+    let keys = |labels: [&str; 2]| labels.map(|it| KMS_KEY.replace("main", it)).concat();
+    let repository = cut_and_paste(&keys(["a", "b"]), &keys(["c", "d"]));
     let other_id = KEY_ID.replace("1234abcd", "ffffffff");
     import_states(
         &repository,
         &[
-            key_row("aws_kms_key.a", KEY_ID),
-            key_row("aws_kms_key.b", &other_id),
+            key_in_state("aws_kms_key.a", KEY_ID),
+            key_in_state("aws_kms_key.b", &other_id),
         ],
     );
     assert_eq!(repository.new_findings(), UNFINISHED_MOVE);
@@ -151,9 +158,9 @@ fn finish_move_refuses_identical_renamed_blocks_that_could_be_mixed_up() {
 
 #[test]
 fn merging_stacks_without_state_warns_until_the_import_is_added() {
-    let repository = paste(KEY, KEY);
+    let repository = cut_and_paste(KMS_KEY, KMS_KEY);
     repository.delete_directory("shop");
-    assert_eq!(repository.new_findings(), [UNFINISHED_MOVE[0]]);
+    assert_eq!(repository.new_findings(), [IN_DESTINATION]);
     assert_eq!(repository.run("finish-move --since=HEAD").code, Some(1));
     let import = formatdoc! {r#"
         import {{
@@ -167,11 +174,11 @@ fn merging_stacks_without_state_warns_until_the_import_is_added() {
 
 #[test]
 fn finish_move_writes_the_imports_for_merged_stacks_from_cached_state() {
-    let blocks = KEY.to_owned() + &TABLE.replace("${local.prefix}", "shop");
-    let repository = paste(&blocks, &blocks);
+    let blocks = KMS_KEY.to_owned() + &TABLE.replace("${local.prefix}", "shop");
+    let repository = cut_and_paste(&blocks, &blocks);
     import_states(
         &repository,
-        &[key_row("aws_kms_key.main", KEY_ID), table_row()],
+        &[key_in_state("aws_kms_key.main", KEY_ID), table_in_state()],
     );
     repository.delete_directory("shop");
     assert_eq!(repository.run("check --since=HEAD").code, Some(1));
@@ -179,6 +186,8 @@ fn finish_move_writes_the_imports_for_merged_stacks_from_cached_state() {
     assert_eq!(finished.out.matches("+import {").count(), 2, "{finished:?}");
     assert!(!finished.out.contains("removed"));
 
+    // The deleted stack has no code to put a `removed` block in, so the advice is to drop its
+    // cached state instead.
     let text = repository.run("check --since=HEAD").out;
     assert!(
         text.contains("refresh --force shop") && !text.contains("`removed`"),
@@ -200,8 +209,11 @@ fn new_import_that_would_replace_the_object_is_reported_without_state() {
           id = "shop"
         }
     "#};
-    let repository = paste("", database);
-    assert_eq!(repository.new_findings(), [UNFINISHED_MOVE[0]]);
+    // An import can't read `snapshot_identifier`, so the apply would see it as new and replace the
+    // cluster.
+    let repository = cut_and_paste("", database);
+    assert_eq!(repository.new_findings(), [IN_DESTINATION]);
+    // Without `--since` or state, the import may have been applied long ago.
     repository.commit();
     assert_eq!(repository.run("check").code, Some(0));
 }
@@ -220,6 +232,7 @@ fn password(label: &str, parameter: &str) -> String {
     "#}
 }
 
+/// Caches a state for `shop` that contains the resources of `password("old", "shop")`.
 fn import_password_state(repository: &Repository) {
     let arn = "arn:aws:ssm:eu-west-1:111122223333:parameter/shop";
     let parameter = (
@@ -231,10 +244,12 @@ fn import_password_state(repository: &Repository) {
 
 #[test]
 fn generic_random_password_is_a_move_only_if_the_resource_using_it_moves_too() {
-    let repository = paste(&password("old", "shop"), &password("new", "other"));
+    // Any two passwords look alike, and the new one is stored in a different parameter.
+    let repository = cut_and_paste(&password("old", "shop"), &password("new", "other"));
     import_password_state(&repository);
     assert_eq!(repository.new_findings(), NOTHING);
 
+    // Here the parameter `shop` moves too, into a module, which identifies its password.
     repository.write("module/main.tf", password("this", "shop"));
     repository.write(
         "orders/pasted.tf",
@@ -253,27 +268,28 @@ fn generic_random_password_is_a_move_only_if_the_resource_using_it_moves_too() {
 }
 
 #[test]
-fn key_with_the_same_resource_name_but_another_description_is_not_a_move() {
-    let repository = paste(KEY, &KEY.replace("orders", "search"));
-    import_states(&repository, &[key_row("aws_kms_key.main", KEY_ID)]);
+fn kms_key_with_a_different_description_is_not_a_move() {
+    let repository = cut_and_paste(KMS_KEY, &KMS_KEY.replace("orders", "search"));
+    import_states(&repository, &[key_in_state("aws_kms_key.main", KEY_ID)]);
     assert_eq!(repository.new_findings(), NOTHING);
-    repository.write("orders/pasted.tf", KEY.replace("true", "false"));
+    // Key rotation doesn't identify a key, so changing only that is still a move.
+    repository.write("orders/pasted.tf", KMS_KEY.replace("true", "false"));
     assert_eq!(repository.new_findings(), UNFINISHED_MOVE);
 }
 
 #[test]
-fn new_import_is_matched_with_a_deleted_key_unless_state_shows_another_id() {
-    let key = KEY.replace("main", "new").replace("orders", "search");
+fn imported_kms_key_is_matched_with_a_deleted_one_unless_their_ids_differ() {
+    let key = KMS_KEY.replace("main", "new").replace("orders", "search");
     let import = formatdoc! {r#"
         import {{
           to = aws_kms_key.new
           id = "{KEY_ID}"
         }}
     "#};
-    let repository = paste(KEY, &(key + &import));
+    let repository = cut_and_paste(KMS_KEY, &(key + &import));
     assert_eq!(repository.new_findings(), UNFINISHED_MOVE);
     let other_id = KEY_ID.replace("1234abcd", "ffffffff");
-    import_states(&repository, &[key_row("aws_kms_key.main", &other_id)]);
+    import_states(&repository, &[key_in_state("aws_kms_key.main", &other_id)]);
     assert_eq!(repository.new_findings(), NOTHING);
 }
 
@@ -287,8 +303,8 @@ fn renamed_module_call_is_recognized_as_a_move_before_the_module_is_installed() 
             }}
         "#}
     };
-    let repository = paste(&call("old"), &call("new"));
-    let (_, attributes) = key_row("", KEY_ID);
+    let repository = cut_and_paste(&call("old"), &call("new"));
+    let (_, attributes) = key_in_state("", KEY_ID);
     let state = json!({ "version": 4, "serial": 1, "lineage": "shop", "resources": [{
         "module": "module.old", "mode": "managed", "type": "aws_kms_key", "name": "this",
         "provider": r#"provider["registry.terraform.io/hashicorp/aws"]"#,
@@ -300,15 +316,15 @@ fn renamed_module_call_is_recognized_as_a_move_before_the_module_is_installed() 
 }
 
 #[test]
-fn matching_description_or_name_tag_identifies_a_renamed_and_edited_move() {
-    let tagged = KEY.replace(
+fn renamed_and_edited_kms_key_is_matched_by_its_description_or_name_tag() {
+    let tagged = KMS_KEY.replace(
         r#"description         = "orders""#,
         r#"tags = merge({}, { Name = "orders" })"#,
     );
-    for old in [KEY, &tagged] {
-        let repository = paste(old, &old.replace("main", "new").replace("true", "false"));
+    for old in [KMS_KEY, &tagged] {
+        let repository = cut_and_paste(old, &old.replace("main", "new").replace("true", "false"));
         assert_eq!(repository.new_findings(), UNFINISHED_MOVE);
-        import_states(&repository, &[key_row("aws_kms_key.main", KEY_ID)]);
+        import_states(&repository, &[key_in_state("aws_kms_key.main", KEY_ID)]);
         assert!(
             repository
                 .run("finish-move --since=HEAD")
@@ -319,7 +335,7 @@ fn matching_description_or_name_tag_identifies_a_renamed_and_edited_move() {
 }
 
 #[test]
-fn module_call_with_another_name_or_account_is_not_a_merge_of_stacks() {
+fn module_call_from_a_deleted_stack_is_a_move_only_with_the_same_name_and_account() {
     let call = |name: &str| {
         formatdoc! {r#"
             module "t" {{
@@ -332,14 +348,15 @@ fn module_call_with_another_name_or_account_is_not_a_merge_of_stacks() {
     let table = TABLE.replace("local.prefix", "var.name");
     repository.write(
         "modules/t/main.tf",
-        format!("variable \"name\" {{}}\n{table}{KEY}"),
+        format!("variable \"name\" {{}}\n{table}{KMS_KEY}"),
     );
     repository.commit();
     repository.delete_directory("shop");
     repository.write("orders/pasted.tf", call("sales"));
     assert_eq!(repository.new_findings(), NOTHING);
     repository.write("orders/pasted.tf", call("scratch"));
-    assert_eq!(repository.new_findings(), [UNFINISHED_MOVE[0]]);
+    assert_eq!(repository.new_findings(), [IN_DESTINATION]);
+    // Put `orders` in another account.
     repository.edit("orders/setup.tf", "1111", "4444");
     assert_eq!(repository.new_findings(), NOTHING);
 }
@@ -348,13 +365,13 @@ fn module_call_with_another_name_or_account_is_not_a_merge_of_stacks() {
 fn merged_stacks_are_matched_within_each_environment() {
     let (repository, environments) = (Repository::new(&[]), ["dev", "prod", "stage"]);
     for name in environments {
-        repository.add_stack(&format!("{name}/old"), KEY);
+        repository.add_stack(&format!("{name}/old"), KMS_KEY);
         repository.add_stack(&format!("{name}/new"), &TOPIC.replace("sales", name));
     }
     repository.commit();
     for name in environments {
         repository.delete_directory(&format!("{name}/old"));
-        repository.write(&format!("{name}/new/pasted.tf"), KEY);
+        repository.write(&format!("{name}/new/pasted.tf"), KMS_KEY);
     }
     assert_eq!(repository.new_findings().len(), environments.len());
     let text = repository.run("check --since=HEAD").out;
@@ -367,14 +384,14 @@ fn merged_stacks_are_matched_within_each_environment() {
 }
 
 #[test]
-fn generic_resource_name_with_a_different_object_name_is_not_a_move() {
+fn user_pool_with_the_same_address_but_a_different_name_is_not_a_move() {
     let pool = indoc! {r#"
         resource "aws_cognito_user_pool" "this" {
           name = "customers"
         }
     "#};
-    assert_eq!(paste(pool, pool).new_findings(), UNFINISHED_MOVE);
-    let findings = paste(pool, &pool.replace("customers", "staff")).new_findings();
+    assert_eq!(cut_and_paste(pool, pool).new_findings(), UNFINISHED_MOVE);
+    let findings = cut_and_paste(pool, &pool.replace("customers", "staff")).new_findings();
     assert!(
         findings.iter().all(|it| it.starts_with("information")),
         "{findings:?}"

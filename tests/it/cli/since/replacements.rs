@@ -1,10 +1,15 @@
 //! Tests that cached state reveals when changing an argument other than the name forces
 //! replacement. The cache stores digests of those arguments rather than their values.
+//!
+//! `new_findings` runs `check --since=HEAD`, and `findings` runs `check` with the given options.
+//! Both list `SEVERITY CODE STACK`.
 
 use indoc::{formatdoc, indoc};
 
 use super::{NOTHING, Repository, Value, json};
 
+/// The code of stack `network`: a subnet, and an unrelated instance whose arguments hold a
+/// password.
 const SUBNET: &str = indoc! {r#"
     variable "range" { default = "10.0.0.0/16" }
     resource "aws_subnet" "jobs" {
@@ -19,6 +24,7 @@ const INSTANCE: &str = indoc! {r#"
       subnet_id = "subnet-0a0a0a0a"
     }
 "#};
+/// The finding for replacing the subnet while another stack's instance is in it.
 const DESTROYS_PARENT: [&str; 1] = ["warning destroys-parent network"];
 
 /// Commits stack `network` with a subnet, and stack `jobs` with an instance in that subnet, and
@@ -42,6 +48,7 @@ fn applied_repository() -> Repository {
 #[test]
 fn cached_state_does_not_contain_the_values_of_compared_arguments() {
     let stored = applied_repository().read(".gantrycd/state/network.json");
+    // The digests are stored in the `arguments` field.
     assert!(stored.contains(r#""arguments":""#), "{stored}");
     for text in ["hunter2", "PASSWORD", "user_data"] {
         assert!(!stored.contains(text), "{stored}");
@@ -49,7 +56,9 @@ fn cached_state_does_not_contain_the_values_of_compared_arguments() {
 }
 
 #[test]
-fn changed_cidr_block_warns_only_if_since_can_confirm_the_old_default() {
+fn cidr_block_change_that_depends_on_a_default_warns_only_with_since() {
+    // Edit the variable's default, or the expression that uses it. With `--since`, the old code
+    // reproduces the CIDR block in the state, which confirms that the default is used.
     for (old, new) in [("10.0.0.0/16", "10.1.0.0/16"), ("8, 1)", "8, 2)")] {
         let repository = applied_repository();
         assert_eq!(repository.new_findings(), NOTHING);
@@ -89,8 +98,9 @@ fn baseline_suppresses_a_replacement_regardless_of_the_new_value() {
     assert_eq!(repository.findings("--baseline=baseline.json"), NOTHING);
 }
 
-/// Replaces `old` with `new` in an applied resource whose ID another stack refers to. Asserts that
-/// the check passes, and returns its report.
+/// Commits a resource with this `body` in stack `a`, and caches `state` as its attributes. Stack
+/// `b` refers to its ID. Then replaces `old` with `new` in `a`, asserts that `check --since`
+/// passes, and returns its report.
 fn check_edit_to_used_object(
     resource_type: &str,
     body: &str,
@@ -98,7 +108,7 @@ fn check_edit_to_used_object(
     [old, new]: [&str; 2],
 ) -> String {
     let id = &state["id"];
-    let (grant, argument) = match resource_type.split_once('_') {
+    let (consumer_type, argument) = match resource_type.split_once('_') {
         Some(("azurerm", _)) => ("azurerm_role_assignment", "scope"),
         _ => ("google_cloud_scheduler_job", "target"),
     };
@@ -114,13 +124,16 @@ fn check_edit_to_used_object(
         (
             "b",
             &formatdoc! {r#"
-                resource "{grant}" "g" {{
+                resource "{consumer_type}" "g" {{
                   {argument} = {id}
                 }}
             "#},
         ),
     ]);
-    repository.import_state("b", &[(&format!("{grant}.g"), json!({ argument: id }))]);
+    repository.import_state(
+        "b",
+        &[(&format!("{consumer_type}.g"), json!({ argument: id }))],
+    );
     repository.import_state("a", &[(&format!("{resource_type}.x"), state)]);
     repository.edit("a/main.tf", old, new);
     let checked = repository.run("check --since=HEAD");
@@ -129,12 +142,13 @@ fn check_edit_to_used_object(
 }
 
 #[test]
-fn an_edit_that_only_the_provider_can_judge_is_a_possible_replacement() {
+fn edit_that_only_sometimes_forces_replacement_is_listed_as_not_checked() {
     let group = "/subscriptions/aaaaaaaa-2222-3333-4444-555555555555/resourceGroups/rg-shop";
     let in_group = |path| format!("{group}/providers/Microsoft.{path}/shop");
     // Each case is a resource type, its arguments, its attributes in the state, and an edit that
     // forces replacement only under conditions that the provider decides.
     for (resource_type, body, state, edit) in [
+        // In the first two cases, only the capitalization of the name changes.
         (
             "azurerm_resource_group",
             r#"name = "rg-shop""#,
@@ -182,6 +196,7 @@ fn an_edit_that_only_the_provider_can_judge_is_a_possible_replacement() {
             "{report}"
         );
         assert!(report.contains("1 edit not checked"), "{report}");
+        // By contrast, adding a description is known to be an update in place.
         let report = check_edit_to_used_object(
             resource_type,
             body,
